@@ -109,7 +109,7 @@ const COMMANDS: readonly (readonly [heading: string, makers: readonly CommandMak
 export function createProgram(context: CommandContext, options: { readonly isJson: boolean }): Command {
   const { host } = context;
   const root = new Command("echomq")
-    .description("A job queue for Node.js on Valkey; the embedded engine needs no server.")
+    .description("A job queue for Node.js that runs in-process or on Valkey or Redis.")
     .version(packageVersion())
     .enablePositionalOptions()
     .addHelpText("after", HELP_END);

@@ -76,8 +76,8 @@ export async function assertQueueExists(engine: Engine, queue: string): Promise<
   // The operator ACL allows SSCAN but not SISMEMBER.
   if (names.includes(queue)) return;
   const nearest = nearestName(queue, names);
-  const advice = nearest === undefined ? "echomq queues lists the names" : `did you mean ${quote(nearest)}?`;
-  throw new EchoMQError("queue_absent", `There is no queue ${quote(queue)} here: ${advice}`, {
+  const advice = nearest === undefined ? "list the queues with echomq queues" : `did you mean ${quote(nearest)}?`;
+  throw new EchoMQError("queue_absent", `There is no queue ${quote(queue)}: ${advice}`, {
     details: { queue, ...(nearest === undefined ? {} : { nearest }) },
   });
 }

@@ -9,7 +9,7 @@ import { isSharedMode } from "./shared-mode.ts";
 const CONSEQUENCES = {
   attempts: "they apply their own limit",
   backoff: "they apply their own retry delay",
-  timeout: "they let the job run on",
+  timeout: "they let the job keep running",
   keepLogs: "they apply their own limit",
   keepResult: "they store no result",
   removeOnComplete: "they delete every completed job",

@@ -228,7 +228,7 @@ export class JobAdder {
 
   #bulkDraft(item: UncheckedItem | undefined, index: number): Draft {
     try {
-      if (item === undefined) throw new EchoMQError("invalid_option", "An item of addBulk must be an object");
+      if (item === undefined) throw new EchoMQError("invalid_option", "Each addBulk item must be an object");
       assertKnownOptions(item, BULK_TABLE);
       return this.#drafter.draft(item.name, item.data, item.opts);
     } catch (cause) {

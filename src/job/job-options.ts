@@ -177,9 +177,9 @@ const DEFAULTS_TABLE = {
   known: SHARED_OPTIONS,
   foreign: {
     ...FOREIGN,
-    id: "an id belongs to one job: pass it to add",
+    id: "it belongs to one job: pass it to add",
     ...Object.fromEntries(SAMENESS_OPTIONS.map((name) => [name, "it belongs to one job: pass it to add"])),
-    retryOnDisconnect: "it is an option of the queue itself, and of add",
+    retryOnDisconnect: "set it on the Queue, or pass it to add",
   },
 };
 

@@ -64,7 +64,7 @@ function jsonOf(data: unknown, refused: readonly ObjectType[]): string {
     if (isEchoMQError(cause, "invalid_payload")) throw cause;
     // User getters and `toJSON` can throw anything, even on the second read.
     const why = cause instanceof Error ? cause.message.split("\n")[0] : quote(cause);
-    throw new EchoMQError("invalid_payload", `The payload cannot be written as JSON: ${why}`, { cause });
+    throw new EchoMQError("invalid_payload", `The payload cannot be serialized as JSON: ${why}`, { cause });
   }
   if (text === undefined) {
     const advice = data === undefined ? "; use null or {} for an empty payload" : "";

@@ -73,7 +73,7 @@ export const bytes: Codec<Uint8Array> = {
   name: "bytes",
   encode(data) {
     if (data instanceof Uint8Array) return data;
-    throw new EchoMQError("invalid_payload", `The codec bytes takes a Uint8Array, not ${quote(data)}`);
+    throw new EchoMQError("invalid_payload", `The bytes codec requires a Uint8Array, not ${quote(data)}`);
   },
   decode: (array) => array,
 };

@@ -50,7 +50,7 @@ export function validatedEagerly(schema: StandardSchema, value: unknown): unknow
 function outputOf<Output>(result: SchemaResult<Output>): Output {
   if (result.issues === undefined) return result.value;
   const shown = result.issues.slice(0, ISSUES_SHOWN).map(issueText).join("; ");
-  throw new EchoMQError("invalid_payload", `The payload does not fit its schema: ${shown}`, {
+  throw new EchoMQError("invalid_payload", `The payload does not match its schema: ${shown}`, {
     details: { path: pathText(result.issues[0]), issues: result.issues },
   });
 }

@@ -983,5 +983,5 @@ export class QueueCore<Payloads extends PayloadMap<Payloads> = Record<string, un
 /** Narrows the reply of a command sent without a fencing token, which cannot be stale. */
 function unfenced<Answer extends string>(answer: Answer): Exclude<Answer, "stale"> {
   if (answer !== "stale") return answer as Exclude<Answer, "stale">;
-  throw new EchoMQError("internal", "The server compared a token that was not sent");
+  throw new EchoMQError("internal", "The server reported a stale token, but no token was sent");
 }

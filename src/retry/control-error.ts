@@ -104,11 +104,11 @@ export class DelayedError extends ControlError {
       if (!Number.isSafeInteger(atMs) || atMs < 0) {
         throw new EchoMQError("invalid_option", "A DelayedError needs a valid date or a duration");
       }
-      super(`put off until ${atMs}`, { kind: "delayUntil", atMs });
+      super(`delayed until ${atMs}`, { kind: "delayUntil", atMs });
       return;
     }
     const ms = checkedDelayMs(delay, "delay");
-    super(`put off for ${ms} ms`, { kind: "delay", ms });
+    super(`delayed for ${ms} ms`, { kind: "delay", ms });
   }
 }
 
@@ -138,7 +138,7 @@ export class GiveBackError extends ControlError {
 
   override readonly name = "GiveBackError";
 
-  constructor(message = "given back") {
+  constructor(message = "requeued by the handler") {
     super(message, { kind: "giveBack" });
   }
 }

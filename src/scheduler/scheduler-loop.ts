@@ -224,7 +224,7 @@ export class SchedulerLoop extends PeriodicService {
     if (this.#loggedAt.size >= RULES_KEPT_MAX) this.#loggedAt.clear();
     this.#loggedAt.set(key, clock.now());
     const why = causeText(error);
-    logger.error(`queue ${queue}: the scheduler ${quote(textOf(name))} cannot be fired here: ${why}`, { queue });
+    logger.error(`queue ${queue}: this process cannot run the scheduler ${quote(textOf(name))}: ${why}`, { queue });
   }
 }
 

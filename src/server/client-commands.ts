@@ -78,7 +78,7 @@ function reply(session: Session, args: readonly Bytes[]): Bytes | undefined {
 }
 
 function tracking(): never {
-  throw new CommandError("ERR this server tracks no keys for client-side caching; read them when you need them");
+  throw new CommandError("ERR this server does not support client-side caching");
 }
 
 function list(session: Session, args: readonly Bytes[]): Bytes {

@@ -150,7 +150,7 @@ function configGet({ hub, resp }: Session, args: readonly Bytes[]): Bytes {
 }
 
 function configSet(): never {
-  throw new CommandError("ERR this server takes its settings when it is started; see echomq serve --help");
+  throw new CommandError("ERR this server can only be configured at startup; see echomq serve --help");
 }
 
 function resetStats({ hub }: Session): Bytes {

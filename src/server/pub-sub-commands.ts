@@ -37,7 +37,7 @@ const LEFT: Readonly<Record<Listening, string>> = { channels: "unsubscribe", pat
 
 function join(session: Session, names: readonly Bytes[], kind: Listening): Bytes {
   if (session.channels.size + session.patterns.size + names.length > LISTENED_MAX) {
-    throw new CommandError(`ERR a client may listen to at most ${LISTENED_MAX} channels and patterns`);
+    throw new CommandError(`ERR a client can subscribe to at most ${LISTENED_MAX} channels and patterns`);
   }
   let frames = "";
   for (const name of names) {

@@ -305,7 +305,7 @@ export class Session {
     if (isEchoMQError(error, "not_stored")) return encodeError(bytesOf(`MISCONF ${text}`));
     if (isEchoMQError(error, "closed")) return encodeError(bytesOf(`ERR ${text}`));
     this.hub.logger.error(`A command failed: ${text}`, { command: this.lastCommand, error });
-    return encodeError(bytesOf(`ERR the command failed by a fault of the server: ${text}`));
+    return encodeError(bytesOf(`ERR internal server error: ${text}`));
   }
 
   #reply(frame: Bytes, held?: Promise<void>): void {

@@ -23,7 +23,7 @@ export function queue(session: Session, call: PreparedCommand): void {
   queued.bytes += WORD_BYTES;
   if (queued.bytes > QUEUED_BYTES_MAX) {
     spoil(session);
-    throw new CommandError("ERR the transaction has grown beyond what this server keeps for one client");
+    throw new CommandError("ERR the transaction exceeds this server's size limit");
   }
   queued.calls.push(call);
 }

@@ -120,5 +120,5 @@ export class StreamRunner {
 }
 
 function tooOften({ attempts }: Delivery): EchoMQError {
-  return new EchoMQError("job_failed", `It was delivered ${attempts} times and never settled`);
+  return new EchoMQError("job_failed", `The record was delivered ${attempts} times without being acknowledged`);
 }

@@ -23,8 +23,7 @@ const FOREIGN: Readonly<Record<string, string>> = {
   active: "listen on the Worker, or on QueueEvents from other processes",
   drained: "listen on the Worker, or on QueueEvents from other processes",
   progress: "QueueEvents emits it, and queue.getJob(id) has it",
-  stalled:
-    "QueueEvents emits it, job.crashes counts it, and onPoison of the Worker is called when a job reaches crashLimit",
+  stalled: "QueueEvents emits it, job.crashes counts it, and the Worker calls onPoison when a job reaches crashLimit",
   dead: "the Worker emits it as failed with the outcome dead, QueueEvents as dead",
   added: "use the result of add(), or QueueEvents",
   waiting: "use the result of add(), or the added event of QueueEvents",
@@ -131,7 +130,7 @@ export class Emitter<Events extends { [Name in keyof Events]: readonly unknown[]
 
   #assertListener(name: unknown, listener: unknown): void {
     if (!(this.#names as readonly unknown[]).includes(name)) {
-      throw new EchoMQError("unknown_option", `There is no event ${quote(name)} here: ${this.#adviceFor(name)}`);
+      throw new EchoMQError("unknown_option", `Unknown event ${quote(name)}: ${this.#adviceFor(name)}`);
     }
     if (typeof listener === "function") return;
     throw new EchoMQError("invalid_option", `A listener must be a function, not ${quote(listener)}`);

@@ -79,22 +79,20 @@ export function likePattern(jobs: readonly AddedJobRecord[], pattern: AddedPatte
 
 /** Builds the failure message for no matches or the wrong number of matches. */
 export function missText(queue: string, jobs: readonly AddedJobRecord[], miss: Miss): string {
-  const wanted = `${miss.found.length === 0 ? "no job" : `${miss.found.length} jobs`} of queue ${queue}`;
-  const asked = miss.times === undefined ? "was added like" : `and not ${miss.times} were added like`;
-  const lines = [`${wanted} ${asked} ${shown(miss.pattern)}`];
+  const expected = miss.times === undefined ? "a job" : jobCount(miss.times);
+  const lines = [`expected ${expected} matching ${shown(miss.pattern)} in queue ${queue}, found ${miss.found.length}`];
   if (jobs.length === 0) return `${lines[0]}: no jobs were added to this queue`;
   if (miss.found.length > 0) return [...lines, ...list(miss.found)].join("\n");
   const [nearest, found] = nearestOf(jobs, checkedPattern(miss.pattern));
-  lines.push(`${jobs.length === 1 ? "1 was added" : `${jobs.length} were added`}, the nearest is ${title(nearest)}:`);
-  for (const { path, expected, actual } of found)
-    lines.push(`  ${path}: ${shown(expected)} wanted, ${shown(actual)} is`);
+  lines.push(`${jobCount(jobs.length)} added; the closest match is ${title(nearest)}:`);
+  for (const one of found) lines.push(`  ${one.path}: expected ${shown(one.expected)}, got ${shown(one.actual)}`);
   return lines.join("\n");
 }
 
 /** Builds the failure message for unexpected matches. */
 export function hitText(queue: string, pattern: AddedPattern, found: readonly AddedJobRecord[]): string {
-  const count = found.length === 1 ? "a job was" : `${found.length} jobs were`;
-  return [`${count} added to queue ${queue} like ${shown(pattern)}:`, ...list(found)].join("\n");
+  const headline = `expected no job matching ${shown(pattern)} in queue ${queue}, found ${found.length}`;
+  return [headline, ...list(found)].join("\n");
 }
 
 export interface Miss {
@@ -149,6 +147,10 @@ function distance(found: readonly Difference[]): number {
 function list(jobs: readonly AddedJobRecord[]): string[] {
   const lines = jobs.slice(0, LISTED_MAX).map((job) => `  ${title(job)}: ${shown(job.data)}`);
   return jobs.length > LISTED_MAX ? [...lines, `  … and ${jobs.length - LISTED_MAX} more`] : lines;
+}
+
+function jobCount(count: number): string {
+  return count === 1 ? "1 job" : `${count} jobs`;
 }
 
 function title(job: AddedJobRecord | undefined): string {

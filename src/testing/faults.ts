@@ -144,7 +144,8 @@ export class Faults {
     assertWhole(times, "times", { min: 1, max: 1000 });
     if (verb !== undefined) assertOneOf(verb, "verb", VERBS);
     assertOneOf(code, "code", ERROR_CODES);
-    if (this.#armed.length === ARMED_MAX) throw new Error(`${ARMED_MAX} faults are armed already`);
+    if (this.#armed.length === ARMED_MAX)
+      throw new Error(`${ARMED_MAX} faults are already pending, which is the limit`);
     this.#armed.push({ when, verb, code, left: times });
   }
 }

@@ -64,7 +64,7 @@ export class Signal<T = void> {
       return;
     }
     if (kept.length === SIGNAL_VALUES_MAX)
-      throw new Error(`a signal keeps ${SIGNAL_VALUES_MAX} values that were never read`);
+      throw new Error(`a signal can hold at most ${SIGNAL_VALUES_MAX} unread values`);
     kept.push(value);
   }
 }

@@ -282,7 +282,7 @@ export class TestWorld implements AsyncDisposable {
     assertKnownOptions(options, {
       owner: "waitForState",
       known: ["queue", "within"],
-      foreign: { timeout: "it is called within, and counts on the virtual clock" },
+      foreign: { timeout: "it is called within, and uses virtual time" },
     });
     assertWaitedState(state);
     const id = idOf(job);
@@ -422,7 +422,7 @@ export class TestWorld implements AsyncDisposable {
       const ids = [...(await inspector.listIds("pending", { limit: 1 })).ids];
       if (ids.length === 0 && withScheduled) ids.push(...(await inspector.listIds("scheduled", { limit: 1 })).ids);
       const why = ids[0] === undefined ? "" : `: ${(await inspector.explain(ids[0])).text}`;
-      throw new Error(`${left} jobs of queue ${quote(queue)} are left that no worker of this world has run${why}`);
+      throw new Error(`queue ${quote(queue)} still has ${left} unprocessed job${left === 1 ? "" : "s"}${why}`);
     }
   }
 }

@@ -116,13 +116,13 @@ export class VirtualClock implements Clock {
 
   /** Advances to a timestamp in Unix ms. Throws if it is in the past. */
   async advanceTo(at: number): Promise<void> {
-    finite(at, "the instant");
+    finite(at, "the timestamp");
     await this.advance(at - this.now());
   }
 
   /** Advances toward a timestamp in Unix ms, stopping early if `isEnough` returns true after a timer's effects. */
   async advanceUntil(at: number, isEnough: () => boolean): Promise<void> {
-    const endMs = this.#elapsedMs + Math.max(0, finite(at, "the instant") - this.now());
+    const endMs = this.#elapsedMs + Math.max(0, finite(at, "the timestamp") - this.now());
     await this.#move(async () => {
       await this.settle();
       let isOver = isEnough();
@@ -141,7 +141,7 @@ export class VirtualClock implements Clock {
   async runUntilIdle(options: { readonly limitMs?: number } = {}): Promise<number> {
     const { limitMs } = options;
     if (limitMs !== undefined && finite(limitMs, "limitMs") < 0) {
-      throw new RangeError(`limitMs must be 0 ms or more, not ${limitMs}: time does not go back`);
+      throw new RangeError(`limitMs must be 0 ms or more, not ${limitMs}`);
     }
     const endMs = this.#elapsedMs + (limitMs ?? Number.POSITIVE_INFINITY);
     let fired = 0;
@@ -176,7 +176,7 @@ export class VirtualClock implements Clock {
   async #fire(isWanted: (next: Entry) => boolean): Promise<number> {
     let fired = 0;
     for (let next = this.#timers[0]; next !== undefined && isWanted(next); next = this.#timers[0]) {
-      if (fired === TIMERS_MAX) throw new Error(`${TIMERS_MAX} timers fired and more are set: use a limit`);
+      if (fired === TIMERS_MAX) throw new Error(`${TIMERS_MAX} timers fired and more are pending: pass limitMs`);
       this.#timers.shift();
       this.#elapsedMs = Math.max(this.#elapsedMs, next.dueMs);
       next.action();

@@ -408,7 +408,7 @@ function decoded(part: string, name: string): string {
   try {
     return decodeURIComponent(part);
   } catch {
-    throw invalid(`The ${name} has a broken percent escape; write % as %25.`);
+    throw invalid(`The ${name} has an invalid percent escape; write % as %25.`);
   }
 }
 

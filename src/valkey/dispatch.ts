@@ -118,7 +118,12 @@ export class Dispatcher implements CallOwner {
     const { ports, timeoutMs, pendingMax, offline } = this.#options;
     if (this.#refusal !== undefined) return end.onFailed(this.#refusal);
     if (this.#pending.count + (this.#options.unconfirmedCount?.() ?? 0) >= pendingMax) {
-      return end.onFailed(new EchoMQError("overloaded", `${pendingMax} calls are already waiting; see maxPending.`));
+      return end.onFailed(
+        new EchoMQError(
+          "overloaded",
+          `${pendingMax} calls are already waiting. Await earlier calls, or raise maxPending.`,
+        ),
+      );
     }
     const call = new PendingCall(this, end, content);
     const session = this.#sessionFor(call);
@@ -349,8 +354,8 @@ export class Dispatcher implements CallOwner {
     const { timeoutMs, name } = this.#options;
     if (call.place === "waiting" && call.busyText === "") return this.#away(undefined);
     if (call.place === "sent") {
-      const before = call.busyText === "" ? "" : ` Before, it said: ${textOf(call.busyText)}`;
-      const text = `${name} did not answer within ${timeoutMs} ms.${before}`;
+      const before = call.busyText === "" ? "" : ` Its last error was: ${textOf(call.busyText)}`;
+      const text = `${name} did not reply within ${timeoutMs} ms.${before}`;
       return new EchoMQError("timeout", text, { details: { sent: true } });
     }
     return refusalError(call.busyText);

@@ -41,7 +41,7 @@ export async function passFence(ask: Ask, options: FenceOptions): Promise<void> 
     if (found !== null) throw mismatch(String(found), options);
     await ask(["SET", key, own, "NX"]);
   }
-  throw new EchoMQError("server_busy", `The key ${key} vanished ${CLAIMS_MAX} times after it was set.`);
+  throw new EchoMQError("server_busy", `The key ${key} was deleted ${CLAIMS_MAX} times right after it was set.`);
 }
 
 /** Whether a connection error is permanent. */
@@ -67,7 +67,7 @@ function mismatch(found: Bytes, options: FenceOptions, cause?: unknown): EchoMQE
     "fence",
     `The server uses protocol version ${shown}, but this client uses ${options.wireVersion}. ` +
       "Inspect it with echomq fence. If all other clients use that version, set the option wireVersion; " +
-      `if none does any more, run echomq fence --set ${options.wireVersion}.`,
+      `if no client uses it, run echomq fence --set ${options.wireVersion}.`,
     { details: { found: shown, expected: options.wireVersion }, ...(cause === undefined ? {} : { cause }) },
   );
 }

@@ -29,7 +29,7 @@ export async function assertSuitable(ask: Ask, logger: Logger): Promise<void> {
   if (policy === undefined || policy === "noeviction") return;
   const lost = policy.startsWith("volatile-") ? "deduplication windows, rate limits and results" : "jobs";
   logger.warn(
-    `The server evicts keys when its memory is full, so ${lost} may vanish; set maxmemory-policy noeviction.`,
+    `The server evicts keys when its memory is full, so ${lost} may be lost; set maxmemory-policy noeviction.`,
     {
       code: "EVICTION_POLICY",
       policy,

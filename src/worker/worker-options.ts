@@ -153,8 +153,6 @@ export interface WorkerSettings {
   readonly logger: Logger;
 }
 
-const NOT_YET = "it is not available yet";
-
 const WORKER_TABLE = {
   owner: "Worker",
   example: "new Worker(name, handler, { connection })",
@@ -195,7 +193,7 @@ const WORKER_TABLE = {
     useWorkerThreads: 'use sandbox: "thread"',
     limiter: "limits apply to the whole queue: await queue.setLimits({ rate: { max, duration } })",
     group: "a group is called lane: set queue.lane(name).limit(n)",
-    batch: NOT_YET,
+    batch: "use BatchWorker to process jobs in batches",
     metrics: "counters are always kept: see queue.throughput()",
     ttl: "use timeout to limit a handler's run time",
     settings: "pass a function as backoff",

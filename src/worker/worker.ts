@@ -138,7 +138,7 @@ export class WorkerCore<Payloads = Record<string, unknown>, Result = unknown> im
    *   calls applies.
    */
   close(options: { readonly timeout?: Duration } = {}): Promise<void> {
-    assertKnownOptions(options, { owner: "close", known: ["timeout"], foreign: { force: "give timeout: 0" } });
+    assertKnownOptions(options, { owner: "close", known: ["timeout"], foreign: { force: "use timeout: 0" } });
     const timeoutMs = durationMs(options.timeout ?? WORKER_CLOSE_MS_DEFAULT, "timeout");
     return this.#life.close(timeoutMs);
   }

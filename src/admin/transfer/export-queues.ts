@@ -196,10 +196,10 @@ class Export {
   assertMayChange(running: boolean): void {
     const family = this.#tallies.find(({ hasFamilies }) => hasFamilies);
     if (running && family === undefined) return;
-    const rest = "pause the queues, let active jobs end, stop producers, and export again";
+    const rest = "pause the queues, let active jobs finish, stop producers, and export again";
     const message = running
-      ? `Jobs of ${quote(family?.name)} wait for their children, and the queues changed while they were read: ${rest}`
-      : `The queues changed while they were read: ${rest}, or allow it (running: true, --running)`;
+      ? `The queues changed during the export, and ${quote(family?.name)} has jobs waiting for children: ${rest}`
+      : `The queues changed during the export: ${rest}, or allow it (running: true, --running)`;
     throw new EchoMQError("queue_changed", message, { details: { queues: this.#tallies.map(({ name }) => name) } });
   }
 

@@ -31,7 +31,7 @@ export function jobCommand(context: CommandContext): Command {
   return serverCommand(JOB)
     .argument("<queue>", "queue name")
     .argument("<id>", "job ID or custom jobId")
-    .option("--full", "cut nothing")
+    .option("--full", "do not truncate long values")
     .action(async (queue: string, id: string, options: ServerOptions & { full?: boolean }) => {
       assertIdOrJobId(id);
       const { host } = context;

@@ -122,7 +122,7 @@ function addPageOptions(command: Command): Command {
       durationOption("--older-than"),
     )
     .option("--newer-than <duration>", "only jobs below this age", durationOption("--newer-than"))
-    .option("--full", "cut nothing");
+    .option("--full", "do not truncate long values");
 }
 
 /** A page request. */

@@ -41,7 +41,7 @@ export function resultCommand(context: CommandContext): Command {
   return serverCommand(RESULT)
     .argument("<queue>", "queue name")
     .argument("<id>", "job ID or custom jobId")
-    .option("--wait", "wait for the job to end")
+    .option("--wait", "wait for the job to finish")
     .option("--timeout <duration>", "how long to wait, such as 30s or 5m (default: 1m)", durationOption("--timeout"))
     .action(async (queue: string, id: string, options: ServerOptions & { wait?: true; timeout?: number }) => {
       assertIdOrJobId(id);

@@ -146,7 +146,7 @@ function hostVerdict(key: string, queue: string | undefined): Verdict {
   }
   try {
     assertValidQueue(queue);
-    return { isAccepted: true, reason: `the name ${JSON.stringify(queue)} contains no braces or NUL` };
+    return { isAccepted: true, reason: `the name ${JSON.stringify(queue)} is valid` };
   } catch (error) {
     return { isAccepted: false, reason: causeText(error) };
   }

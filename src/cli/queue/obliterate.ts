@@ -78,6 +78,6 @@ async function lookAt(core: QueueCore, queue: string, { isChecked }: { readonly 
   const total = Object.values(jobs).reduce((sum, count) => sum + count, 0);
   const parts = Object.entries(jobs).filter(([, count]) => count > 0);
   const list = parts.map(([word, count]) => `${word} ${count}`).join(", ");
-  const held = total === 0 ? "no job" : `${jobCount(total)} (${list})`;
+  const held = total === 0 ? "no jobs" : `${jobCount(total)} (${list})`;
   return { total, text: `the queue ${printable(queue)} with ${held}, its settings and counters`, details: { jobs } };
 }

@@ -241,7 +241,12 @@ function previewCommand(context: CommandContext): Command {
   const command = serverCommand(PREVIEW)
     .argument("[queue]", "queue name")
     .argument("[id]", "scheduler ID")
-    .option("--count <n>", `slots, 1 to ${PREVIEW_MAX}`, wholeNumber({ min: 1, max: PREVIEW_MAX }), PREVIEW_DEFAULT);
+    .option(
+      "--count <n>",
+      `run times to print, 1 to ${PREVIEW_MAX}`,
+      wholeNumber({ min: 1, max: PREVIEW_MAX }),
+      PREVIEW_DEFAULT,
+    );
   return withWhen(command).action(
     async (
       queue: string | undefined,

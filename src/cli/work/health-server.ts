@@ -174,7 +174,7 @@ function answer(request: IncomingMessage, response: ServerResponse, sources: Hea
   if (probe === undefined && path !== METRICS_PATH) {
     return end(request, response, 404, { error: "available paths: /healthz, /readyz, /livez and /metrics" });
   }
-  if (!isRead) return end(request, response.setHeader("allow", "GET, HEAD"), 405, { error: "GET it" });
+  if (!isRead) return end(request, response.setHeader("allow", "GET, HEAD"), 405, { error: "use GET or HEAD" });
   const report = healthReport(sources.health(), probe);
   end(request, response, report.status === "ok" ? 200 : 503, report);
 }

@@ -108,7 +108,7 @@ export class Confirmer {
     const { session, durability } = this.#options;
     const [own, other] = await Promise.all([question(["INFO", "server"]), this.#ask(session)(["INFO", "server"])]);
     if (infoField(own, "run_id") !== infoField(other, "run_id")) {
-      throw new Error("the address now leads to another server than the one that stored the job");
+      throw new Error("the address now points to a different server from the one that stored the job");
     }
     this.#needsWait = !repliesAreDurable(durability, own);
   }

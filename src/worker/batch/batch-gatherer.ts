@@ -216,7 +216,7 @@ export class BatchGatherer {
       return;
     }
     if (!(answer instanceof Map)) {
-      const text = `bad verdict: a batch handler answers nothing, or a Map of verdicts by id, not ${quote(answer)}`;
+      const text = `bad verdict: a batch handler must return nothing or a Map of outcomes by job ID, not ${quote(answer)}`;
       for (const { reject } of members) reject(new Error(text));
       return;
     }

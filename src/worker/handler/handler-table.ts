@@ -81,7 +81,7 @@ function checkedMap(handler: unknown): ReadonlyMap<string, AnyHandler> {
   if (namesFile(handler)) {
     throw invalid(
       `A worker needs ${CALL_FORM}, not a file name: import the file and pass its handler, ` +
-        'or give Worker the option sandbox: "process"',
+        'or set the Worker option sandbox: "process"',
     );
   }
   if (typeof handler !== "object" || handler === null || Array.isArray(handler)) {

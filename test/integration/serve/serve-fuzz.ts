@@ -151,7 +151,7 @@ function countReplies(
       throw new Error(`seed ${seed}: no whole reply: ${output.toString("latin1", at, at + 200)}`);
     }
     const text = output.toString("latin1", at, end);
-    if (/fault of the server|internal/.test(text) && sign === "-") throw new Error(`seed ${seed}: ${text}`);
+    if (/internal/.test(text) && sign === "-") throw new Error(`seed ${seed}: ${text}`);
     if (sign !== ">") replies++;
     at = end;
   }

@@ -30,7 +30,7 @@ function setup() {
 }
 
 describe("export and import", () => {
-  it("take a queue through a file that only its owner may read", async () => {
+  it("copy a queue through a file that only its owner can read", async () => {
     const { source, target, path } = setup();
     await source.queue.add("welcome", { to: "ada" });
     await source.queue.pause();
@@ -46,7 +46,7 @@ describe("export and import", () => {
     expect(await target.queue.getJobCounts("pending")).toEqual({ pending: 1 });
   });
 
-  it("take a queue through a pipe, and keep words out of it", async () => {
+  it("copy a queue through a pipe without mixing in messages", async () => {
     const { source, target } = setup();
     await source.queue.add("welcome", { to: "Zoë" });
     const { out, err } = await source.run(["export", "mail"]);
@@ -56,7 +56,7 @@ describe("export and import", () => {
     expect({ code, json }).toMatchObject({ code: 0, json: { jobs: 1, isExact: true, queues: [{ queue: "mail" }] } });
   });
 
-  it("tell programs what they did", async () => {
+  it("print a JSON summary", async () => {
     const { source, path } = setup();
     await source.queue.add("welcome", 1);
     const { json } = await source.runJson(["export", "--out", path]);
@@ -70,7 +70,7 @@ describe("export and import", () => {
     expect(missing).toMatchObject({ code: 1, json: { error: { code: "bad_file" } } });
   });
 
-  it("refuse a queue that is not there, and say when there is none at all", async () => {
+  it("reject a missing queue, and warn if there are no queues", async () => {
     const { source, path } = setup();
     const { code, out } = await source.run(["export", "--out", path]);
     expect(code).toBe(0);
@@ -82,10 +82,10 @@ describe("export and import", () => {
     expect(existsSync(path)).toBe(false);
     const toOutput = await source.run(["export", "mial"]);
     expect([toOutput.code, toOutput.out]).toEqual([1, ""]);
-    expect(toOutput.err).toContain('There is no queue "mial" here');
+    expect(toOutput.err).toContain('There is no queue "mial"');
   });
 
-  it("write into a pipe and out of one, which can be read once", async () => {
+  it("write to and read from a named pipe", async () => {
     const { source, target, path } = setup();
     await source.queue.add("welcome", { to: "ada" });
     execFileSync("mkfifo", [path]);
@@ -98,7 +98,7 @@ describe("export and import", () => {
     expect(statSync(path).isFIFO()).toBe(true);
   });
 
-  it("leave devices, links and folders what they are", async () => {
+  it("do not replace devices, links or folders", async () => {
     const { source, path } = setup();
     await source.queue.add("welcome", 1);
     symlinkSync("/dev/null", path);
@@ -116,7 +116,7 @@ describe("export and import", () => {
     expect(existsSync(`${path}.folder.part`)).toBe(false);
   });
 
-  it("leave the file before alone until the next one is whole", async () => {
+  it("keep the previous file until the new one is complete", async () => {
     const { source, path } = setup();
     writeFileSync(path, "the one before");
     await source.queue.addBulk(Array.from({ length: 150 }, () => ({ name: "a", data: 1 })));
@@ -144,7 +144,7 @@ describe("export and import", () => {
     expect(existsSync(`${path}.part`)).toBe(false);
   });
 
-  it("say that an import that was interrupted goes on", async () => {
+  it("explain how to resume an interrupted import", async () => {
     const { source, target } = setup();
     await source.queue.addBulk(Array.from({ length: 350 }, () => ({ name: "a", data: 1 })));
     const { out } = await source.run(["export", "mail"]);

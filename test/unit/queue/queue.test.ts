@@ -44,7 +44,7 @@ const NEVER = "JOB00000000001";
 const TIME = ["1800000000", "0"];
 
 describe("add", () => {
-  it("stores a job with nothing beyond record, member and name", async () => {
+  it("stores only the job hash, the set member and the name", async () => {
     const { queue, jobs, keys } = setup();
     const named = await queue.add("welcome", { to: "ada" });
     const plain = await queue.add("default", { to: "bob" });
@@ -63,7 +63,7 @@ describe("add", () => {
     );
   });
 
-  it("mints rising ids by the clock of its host", async () => {
+  it("generates increasing IDs from the local clock", async () => {
     const { queue, clock } = setup();
     const jobs = await Promise.all([queue.add("a", 1), queue.add("b", 2), queue.add("c", 3)]);
     const ids = jobs.map((job) => job.id);
@@ -71,7 +71,7 @@ describe("add", () => {
     expect(jobs[0]?.createdAt.getTime()).toBe(clock.now());
   });
 
-  it("tells that a job of the id lives already, and where", async () => {
+  it("reports a duplicate ID with the existing job's state", async () => {
     const { queue, jobs } = setup();
     const first = await queue.add("a", "old");
     await jobs.claim("q", LEASE_MS);
@@ -98,7 +98,7 @@ describe("add", () => {
     expect(await engine.command(["ZSCORE", "emq:{q}:schedule", id])).toBe(String(clock.now() + 2_147_483_648));
   });
 
-  it("gives every job the defaults of its queue unless it has its own", async () => {
+  it("applies the queue's defaults unless the job overrides them", async () => {
     const { queue } = setup({ defaultJobOptions: { priority: 3, attempts: 9 } });
     const [a, b] = await Promise.all([queue.add("a", 1), queue.add("b", 1, { priority: 0, attempts: 1 })]);
     expect(await queue.getJob(a.id)).toMatchObject({ priority: 3, options: { attempts: 9 } });
@@ -118,20 +118,20 @@ describe("add", () => {
     ["options that are a date", "a", 1, new Date(0), "invalid_option"],
     ["a name with half a character, which would be stored as another", "a\ud800", 1, undefined, "invalid_name"],
     ["a lane with half a character", "a", 1, { lane: "\udc00" }, "invalid_lane"],
-  ])("refuses %s before anything is written", async (_, name, data, options, code) => {
+  ])("rejects %s before anything is written", async (_, name, data, options, code) => {
     const { engine, queue } = scripted();
     const error = await errorOf(() => queue.add(name as string, data, options as JobOptions));
     expect(error.code).toBe(code);
     expect(engine.asks).toEqual([]);
   });
 
-  it("takes 16 MiB of payload and not a byte more", async () => {
+  it("accepts a payload of at most 16 MiB", async () => {
     const { queue } = setup();
     await queue.add("a", "x".repeat(16 * 2 ** 20 - 2));
     expect((await errorOf(() => queue.add("a", "x".repeat(16 * 2 ** 20 - 1)))).code).toBe("payload_too_large");
   });
 
-  it("fails a neighbour of nothing: a refused row goes alone", async () => {
+  it("does not fail other jobs batched with a rejected one", async () => {
     const { engine, queue } = scripted();
     engine.answer = (ask) => {
       if (ask.args.includes('"bad"')) throw new EchoMQError("refused", "WRONGTYPE");
@@ -141,7 +141,7 @@ describe("add", () => {
     expect(adds.map((add) => add.status)).toEqual(["fulfilled", "rejected", "fulfilled"]);
   });
 
-  it("rejects with the id while the server is away, ends no process, and tells `error`", async () => {
+  it("rejects with the ID during an outage and emits `error` without crashing", async () => {
     const { engine, queue, clock, logger } = scripted();
     engine.answer = () => {
       throw away();
@@ -158,7 +158,7 @@ describe("add", () => {
     expect(logger.messages("warn")).toEqual([]);
   });
 
-  it("warns once in ten seconds when nobody listens to `error`", async () => {
+  it("warns once every ten seconds without an `error` listener", async () => {
     const { engine, queue, clock, logger } = scripted();
     engine.answer = () => {
       throw away();
@@ -170,7 +170,7 @@ describe("add", () => {
     expect(logger.messages("warn")).toHaveLength(2);
   });
 
-  it("refuses more adds than may wait", async () => {
+  it("rejects adds beyond maxPending", async () => {
     const { engine, queue, clock } = scripted({ maxPending: 3 });
     const answer = later();
     engine.answer = () => answer.promise;
@@ -184,7 +184,7 @@ describe("add", () => {
     await queue.add("a", 5);
   });
 
-  it("is repeated by itself under its id when its answer was lost, and stores one job", async () => {
+  it("retries with the same ID after a lost reply, and stores one job", async () => {
     const { ports, engine: store } = setup();
     // The act is done and its answer lost, twice.
     let losses = 2;
@@ -213,7 +213,7 @@ describe("add", () => {
     expect(await queue.count()).toBe(2);
   });
 
-  it("is repeated until its deadline, which counts from the call, by queue or by add", async () => {
+  it("retries until the deadline set by the queue or the add, counted from the call", async () => {
     const { engine, queue, clock } = scripted({ retryOnDisconnect: "10s" });
     engine.answer = () => {
       throw away();
@@ -243,10 +243,10 @@ describe("add", () => {
     );
     expect((await errorOf(() => scripted({ retryOnDisconnect: -1 }))).code).toBe("invalid_option");
     const asDefault = { defaultJobOptions: { retryOnDisconnect: true } as never };
-    expect((await errorOf(() => scripted(asDefault))).message).toContain("an option of the queue itself");
+    expect((await errorOf(() => scripted(asDefault))).message).toContain("set it on the Queue");
   });
 
-  it("waits for an ID block as long as it may be repeated, and in a bulk as well", async () => {
+  it("waits for an ID block until the retry deadline, also in bulk", async () => {
     const ports = createTestPorts();
     const engine = new ScriptedEngine(ports, "valkey");
     engine.answer = () => {
@@ -265,7 +265,7 @@ describe("add", () => {
     expect(engine.actsOf("ADMIT").length).toBeGreaterThan(0);
   });
 
-  it("is repeated no more once its queue is closed", async () => {
+  it("stops retrying once the queue is closed", async () => {
     const { engine, queue, clock } = scripted({ retryOnDisconnect: true });
     engine.answer = () => {
       throw away();
@@ -279,7 +279,7 @@ describe("add", () => {
     expect(clock.timerCount).toBe(0);
   });
 
-  it("writes the queue's name to the list of queues, at most once a minute", async () => {
+  it("registers the queue at most once a minute", async () => {
     const { queue, engine, clock } = scripted();
     const writes = () => engine.asks.filter(({ args }) => args[0] === "SADD");
     await queue.addBulk(Array.from({ length: 250 }, (_, at) => ({ name: "a", data: at })));
@@ -291,7 +291,7 @@ describe("add", () => {
     expect(writes()).toHaveLength(2);
   });
 
-  it("brings its name back to the list of queues after another process has obliterated it", async () => {
+  it("registers the queue again after another process obliterates it", async () => {
     const { queue, engine, clock } = setup();
     await queue.add("a", 1);
     const other: AnyQueue = new QueueCore("q", lease(engine));
@@ -302,7 +302,7 @@ describe("add", () => {
     expect(await engine.command(["SMEMBERS", "{emq}:queues"])).toEqual(["q"]);
   });
 
-  it("is not hindered by a user who may not write the list of queues, who is refused once a minute", async () => {
+  it("succeeds without permission to register the queue, and retries that once a minute", async () => {
     const { queue, engine } = scripted();
     engine.answer = (ask) => {
       if (ask.args[0] === "SADD") throw new EchoMQError("permission", "NOPERM");
@@ -331,7 +331,7 @@ describe("add", () => {
     expect(engine.actsOf("ADMIT")).toHaveLength(1);
   });
 
-  it("needs no ID block for a job that brings its id", async () => {
+  it("needs no ID block for a job with an explicit ID", async () => {
     const engine = new ScriptedEngine(createTestPorts(), "valkey");
     engine.answer = (ask) => {
       if (ask.args[0] === "HINCRBY") throw away();
@@ -343,7 +343,7 @@ describe("add", () => {
 });
 
 describe("addBulk", () => {
-  it("adds five thousand in order, in acts of at most 200, four on their way at once", async () => {
+  it("adds 5,000 jobs in order, in chunks of at most 200 with four in flight", async () => {
     const { engine, queue } = scripted();
     let underWay = 0;
     let most = 0;
@@ -365,7 +365,7 @@ describe("addBulk", () => {
     expect(most).toBe(4);
   });
 
-  it("really stores five thousand", async () => {
+  it("stores all 5,000 jobs", async () => {
     const { queue } = setup();
     const items = Array.from({ length: 5000 }, (_, at) => ({ name: `kind-${at % 3}`, data: { at } }));
     const ids = (await queue.addBulk(items)).map((job) => job.id);
@@ -387,7 +387,7 @@ describe("addBulk", () => {
     ["an item", null, "invalid_option"],
     ["a missing item", undefined, "invalid_option"],
     ["a name", { data: 1 }, "invalid_name"],
-  ])("refuses the whole for %s that is bad, and stores nothing", async (_, bad, code) => {
+  ])("stores nothing if %s is invalid", async (_, bad, code) => {
     const { queue, engine } = scripted();
     const items = [{ name: "a", data: 1 }, bad, { name: "a", data: 2 }] as BulkItem<Record<string, unknown>>[];
     const error = await errorOf(() => queue.addBulk(items));
@@ -397,7 +397,7 @@ describe("addBulk", () => {
     expect(engine.asks).toEqual([]);
   });
 
-  it("may be repeated with the ids of its error, and stores each job once", async () => {
+  it("can be retried with the IDs from its error, and stores each job once", async () => {
     const { queue, engine } = scripted();
     let acts = 0;
     engine.answer = (ask) => {
@@ -415,7 +415,7 @@ describe("addBulk", () => {
     expect(again.map((job) => job.id)).toEqual(failed.map((at) => ids[at]));
   });
 
-  it("stands alone beside that of another queue, and each of its acts is whole or absent", async () => {
+  it("is independent of another queue's bulk, and each chunk is atomic", async () => {
     const engine = new ScriptedEngine();
     const stored: string[] = [];
     engine.answer = ({ verb, keys, args }) => {
@@ -445,7 +445,7 @@ describe("addBulk", () => {
     expect(engine.asks.length).toBe(before);
   });
 
-  it("tells a duplicate within the bulk", async () => {
+  it("reports a duplicate within the bulk", async () => {
     const { queue } = setup();
     const outcomes = await queue.addBulk([
       { name: "a", data: 1, opts: { id: NEVER } },
@@ -454,7 +454,7 @@ describe("addBulk", () => {
     expect(outcomes.map((job) => job.outcome)).toEqual(["added", "duplicate"]);
   });
 
-  it("refuses what is no array", async () => {
+  it("rejects a non-array", async () => {
     const { queue } = scripted();
     expect((await errorOf(() => queue.addBulk({} as never))).code).toBe("invalid_option");
   });
@@ -474,7 +474,7 @@ describe("schemas", () => {
     },
   };
 
-  it("judge the data of their job and store them as they were given", async () => {
+  it("validate job data and store it unchanged", async () => {
     const { queue } = setup({ schemas: { even } });
     const good = await queue.add("even", 4);
     expect((await queue.getJob(good.id))?.data).toBe(4);
@@ -494,7 +494,7 @@ describe("schemas", () => {
   });
 });
 
-describe("the construction of a queue", () => {
+describe("the constructor", () => {
   it.each([
     ["", "invalid_queue"],
     ["emq", "invalid_queue"],
@@ -502,7 +502,7 @@ describe("the construction of a queue", () => {
     ["nul\u0000", "invalid_queue"],
     ["x".repeat(257), "invalid_queue"],
     [5, "invalid_queue"],
-  ])("refuses the name %s", async (name, code) => {
+  ])("rejects the name %s", async (name, code) => {
     expect((await errorOf(() => new QueueCore(name as string, lease(new ScriptedEngine())))).code).toBe(code);
   });
 
@@ -520,7 +520,7 @@ describe("the construction of a queue", () => {
     [{ defaultJobOptions: { attempts: -1 } }, "invalid_option"],
     [{ defaultJobOptions: { sizeLimit: "1" } }, "invalid_option"],
     [7, "invalid_option"],
-  ])("refuses the options %o as %s", async (options, code) => {
+  ])("rejects the options %o as %s", async (options, code) => {
     const call = () => new QueueCore("q", lease(new ScriptedEngine()), options as QueueOptions);
     expect((await errorOf(call)).code).toBe(code);
   });
@@ -533,7 +533,7 @@ describe("one job", () => {
     expect((await errorOf(() => setup().queue.getJob(null as never))).code).toBe("invalid_id");
   });
 
-  it("shows what its row holds", async () => {
+  it("exposes the fields of its hash", async () => {
     const { queue, jobs } = setup();
     const { id } = await queue.add("mail", { to: "ada" });
     await jobs.turn("q", { worker: "host:1:x", leaseMs: LEASE_MS, want: 1 });
@@ -555,7 +555,7 @@ describe("one job", () => {
     });
   });
 
-  it("shows foreign bytes and foreign progress as they are", async () => {
+  it("returns data and progress written by other clients unchanged", async () => {
     const { queue, jobs } = setup();
     await jobs.enqueue("q", NEVER, Uint8Array.of(0xff, 0));
     await jobs.updateProgress("q", NEVER, "half way");
@@ -566,7 +566,7 @@ describe("one job", () => {
     expect(job?.progress).toBe("half way");
   });
 
-  it("takes data, progress and logs", async () => {
+  it("accepts data, progress and log updates", async () => {
     const { queue } = setup();
     const job = await queue.add("a", { n: 1 }, { keepLogs: 2 });
     expect(await job.updateData({ n: "ü" })).toBe("ok");
@@ -581,7 +581,7 @@ describe("one job", () => {
     expect((await errorOf(() => queue.log(job.id, "x", 0))).code).toBe("invalid_option");
   });
 
-  it("answers gone when it is not there", async () => {
+  it("returns gone when it no longer exists", async () => {
     const { queue } = setup();
     expect(await queue.updateData(NEVER, 1)).toBe("gone");
     expect(await queue.updateProgress(NEVER, 1)).toBe("gone");
@@ -593,7 +593,7 @@ describe("one job", () => {
     expect(await queue.getState(NEVER)).toBe("absent");
   });
 
-  it("is removed, retried and promoted by its own verbs", async () => {
+  it("can be removed, retried and promoted through its own methods", async () => {
     const { queue, jobs, keys } = setup();
     const job = await queue.add("a", 1, { delay: "1h", priority: 4 });
     expect(await job.retry()).toBe("not_dead");
@@ -623,7 +623,7 @@ describe("one job", () => {
 });
 
 describe("reading a queue", () => {
-  it("counts by the words of the wire", async () => {
+  it("counts by the protocol's state names", async () => {
     const { queue, jobs } = setup();
     await queue.addBulk([
       { name: "a", data: 1 },
@@ -654,7 +654,7 @@ describe("reading a queue", () => {
     expect(await queue.getJobs([])).toEqual([]);
   });
 
-  it("makes one list of several states, whatever page is read", async () => {
+  it("treats several states as one list on every page", async () => {
     const { queue, jobs } = setup();
     await queue.addBulk(Array.from({ length: 7 }, (_, at) => ({ name: "a", data: at })));
     await queue.addBulk(Array.from({ length: 4 }, (_, at) => ({ name: "a", data: at, opts: { delay: 1000 + at } })));
@@ -674,7 +674,7 @@ describe("reading a queue", () => {
     }
   });
 
-  it("leaves out a job whose row is gone", async () => {
+  it("skips a job whose hash is gone", async () => {
     const { queue, engine } = setup();
     const [a, b] = await queue.addBulk([
       { name: "a", data: 1 },
@@ -691,7 +691,7 @@ describe("reading a queue", () => {
     [-1, 5],
     [0.5, 5],
     [0, Number.NaN],
-  ])("refuses the page from %d to %d", async (start, end) => {
+  ])("rejects the range %d to %d", async (start, end) => {
     const error = await errorOf(() => scripted().queue.getJobs("pending", start, end));
     expect(error.code).toBe("invalid_option");
   });
@@ -701,13 +701,13 @@ describe("reading a queue", () => {
     ["delayed", "scheduled"],
     ["schedule", "scheduled"],
     ["failed", "dead"],
-  ])("answers the state %s with %s", async (state, right) => {
+  ])("rejects the state %s with %s", async (state, right) => {
     const error = await errorOf(() => scripted().queue.getJobs(state as "pending"));
     expect([error.code, error.details["use"]]).toEqual(["unknown_state", right]);
   });
 
   it.each([undefined, null, 5, [5], "__proto__", "constructor", ["toString"]])(
-    "refuses %o as a state, with the states that there are",
+    "rejects %o as a state and lists the valid ones",
     async (states) => {
       const error = await errorOf(() => scripted().queue.getJobs(states as never));
       expect(error.code).toBe("unknown_state");
@@ -716,12 +716,12 @@ describe("reading a queue", () => {
     },
   );
 
-  it.each(["asc", 1, null])("refuses %o as the order", async (ascending) => {
+  it.each(["asc", 1, null])("rejects %o as the order", async (ascending) => {
     const error = await errorOf(() => scripted().queue.getJobs("pending", 0, 1, ascending as never));
     expect(error.code).toBe("invalid_option");
   });
 
-  it("lists the completed jobs that are kept", async () => {
+  it("lists retained completed jobs", async () => {
     const { queue, engine } = setup();
     const { id } = await queue.add("a", 1);
     await engine.command(["HSET", `emq:{q}:job:${id}`, "state", "completed", "finished_at", "5"]);
@@ -743,7 +743,7 @@ describe("reading a queue", () => {
 });
 
 describe("close", () => {
-  it("waits for adds that are on their way, then releases its share once", async () => {
+  it("waits for in-flight adds, then releases the connection once", async () => {
     const { engine, queue, share, clock } = scripted();
     const answer = later();
     engine.answer = () => answer.promise;
@@ -764,14 +764,14 @@ describe("close", () => {
     [5, "invalid_option"],
     [{ timeout: -1 }, "invalid_option"],
     [{ timout: 5 }, "unknown_option"],
-  ])("refuses %o and stays open", async (options, code) => {
+  ])("rejects %o and stays open", async (options, code) => {
     const { queue } = setup();
     expect((await errorOf(() => queue.close(options as never))).code).toBe(code);
     expect((await queue.add("a", 1)).outcome).toBe("added");
     await queue.close();
   });
 
-  it("waits no longer than it is told", async () => {
+  it("waits no longer than its timeout", async () => {
     const { engine, queue, share, clock } = scripted();
     engine.answer = () => later().promise;
     void queue.add("a", 1);
@@ -822,7 +822,7 @@ describe("close", () => {
     expect([share.counter.released, clock.timerCount]).toEqual([1, 0]);
   });
 
-  it("tells of its end although the connection could not be ended, and of that as well", async () => {
+  it("emits closed, and reports the error if the connection fails to close", async () => {
     const { engine } = scripted();
     const release = () => Promise.reject(new Error("no end"));
     const queue: AnyQueue = new QueueCore("q", { engine, release });
@@ -832,7 +832,7 @@ describe("close", () => {
     expect(closed).toBe(1);
   });
 
-  it("refuses every call afterwards and says so", async () => {
+  it("rejects every later call", async () => {
     const { queue, engine } = scripted();
     let closed = 0;
     queue.once("closed", () => closed++);
@@ -861,13 +861,13 @@ describe("close", () => {
     expect(engine.asks).toEqual([]);
   });
 
-  it("comes with `await using`", async () => {
+  it("is called by `await using`", async () => {
     const { queue, share } = scripted();
     await queue[Symbol.asyncDispose]();
     expect(share.counter.released).toBe(1);
   });
 
-  it("waits until the engine is ready, or never will be", async () => {
+  it("waits until the engine is ready or has failed permanently", async () => {
     const { engine, queue } = scripted();
     let becomeReady = (): void => undefined;
     engine.ready = () =>
@@ -886,7 +886,7 @@ describe("close", () => {
     await expect(queue.waitUntilReady()).rejects.toMatchObject({ code: "disconnected" });
   });
 
-  it("lets a minted id of another mint pass as an id", async () => {
+  it("accepts an ID from another generator", async () => {
     const { queue, clock } = setup();
     const mint = createMinter({ node: 1000, clock: () => clock.now() });
     const id = mint("JOB");

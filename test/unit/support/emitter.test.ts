@@ -22,11 +22,11 @@ describe("Emitter", () => {
     expect(calls).toEqual(["1 a b", "2 a b"]);
   });
 
-  it("says that nobody listened instead of throwing an error event", () => {
+  it("reports that there was no listener instead of throwing an error event", () => {
     expect(setup().emitter.emit("error", new Error("lost"))).toBe(false);
   });
 
-  it("tells what an async listener rejects with, and lets no rejection go unhandled", async () => {
+  it("reports an async listener's rejection instead of leaving it unhandled", async () => {
     const { emitter, failures } = setup();
     emitter.on("error", () => Promise.reject(new Error("first")));
     emitter.once("error", async () => await Promise.reject(new Error("second")));
@@ -35,7 +35,7 @@ describe("Emitter", () => {
     expect(failures).toEqual([new Error("first"), new Error("second")]);
   });
 
-  it("refuses an event that there is not with the nearest one, and a listener that is no function", async () => {
+  it("rejects an unknown event with a suggestion, and a listener that is not a function", async () => {
     const { emitter } = setup();
     const misspelt = await errorOf(() => emitter.on("movd" as "moved", () => {}));
     expect(misspelt).toMatchObject({ code: "unknown_option" });
@@ -52,12 +52,12 @@ describe("Emitter", () => {
   it("suggests a replacement for event names of other libraries", async () => {
     const { emitter } = setup();
     const asked = async (name: string) => (await errorOf(() => emitter.on(name as "moved", () => {}))).message;
-    expect(await asked("stalled")).toMatch(/^There is no event "stalled" here: QueueEvents emits it, .*onPoison/);
+    expect(await asked("stalled")).toMatch(/^Unknown event "stalled": QueueEvents emits it, .*onPoison/);
     expect(await asked("progress")).toContain("queue.getJob(id)");
     expect(await asked("completed")).toContain("QueueEvents");
   });
 
-  it("takes back a listener of once before its event, and of two registrations only one", () => {
+  it("removes a once listener before it fires, and only one of two registrations", () => {
     const { emitter } = setup();
     let calls = 0;
     const listener = () => calls++;
@@ -71,7 +71,7 @@ describe("Emitter", () => {
     expect(emitter.has("error")).toBe(false);
   });
 
-  it("calls a listener of once only once, also when another one causes the event again", () => {
+  it("calls a once listener only once, even if another listener emits the event again", () => {
     const { emitter } = setup();
     const calls: unknown[] = [];
     emitter.on("error", (error) => {
@@ -83,7 +83,7 @@ describe("Emitter", () => {
     expect(calls).toEqual([2]);
   });
 
-  it("calls a listener of once only once", () => {
+  it("calls a once listener only once", () => {
     const { emitter } = setup();
     let calls = 0;
     emitter.once("error", () => calls++);
@@ -92,7 +92,7 @@ describe("Emitter", () => {
     expect(calls).toBe(1);
   });
 
-  it("forgets a removed listener and ignores one that it does not know", () => {
+  it("removes a listener and ignores an unknown one", () => {
     const { emitter } = setup();
     let calls = 0;
     const listener = () => {
@@ -108,7 +108,7 @@ describe("Emitter", () => {
     expect(emitter.has("error")).toBe(false);
   });
 
-  it("goes on after a listener that throws, and tells of it", () => {
+  it("reports a listener that throws and continues with the next", () => {
     const { emitter, failures } = setup();
     const calls: number[] = [];
     emitter.on("error", () => {
@@ -120,7 +120,7 @@ describe("Emitter", () => {
     expect(failures).toHaveLength(1);
   });
 
-  it("does not call a listener that was added while the event was under way", () => {
+  it("does not call a listener that was added during the emit", () => {
     const { emitter } = setup();
     const calls: string[] = [];
     emitter.on("error", () => emitter.on("error", () => calls.push("late")));

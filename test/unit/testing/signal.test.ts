@@ -16,7 +16,7 @@ describe("Signal", () => {
     expect(await next).toBe(2);
   });
 
-  it("keeps what is emitted before anybody waits, once armed", async () => {
+  it("buffers values emitted before a wait, once armed", async () => {
     const signal = setup().arm();
     signal.emit(1);
     signal.emit(2);
@@ -31,7 +31,7 @@ describe("Signal", () => {
     expect(await Promise.all(waiting)).toEqual([1, 2]);
   });
 
-  it("waits for the value that is asked for and leaves the others to others", async () => {
+  it("waits for a matching value and leaves the rest for other waiters", async () => {
     const signal = setup().arm();
     signal.emit(1);
     const even = signal.next((value) => value % 2 === 0);
@@ -41,13 +41,13 @@ describe("Signal", () => {
     expect(await signal.take(2)).toEqual([1, 3]);
   });
 
-  it("can be handed out as a listener", async () => {
+  it("can be passed as a listener", async () => {
     const signal = setup().arm();
     for (const listener of [signal.emit]) listener(9);
     expect(await signal.next()).toBe(9);
   });
 
-  it("forgets when it is disarmed", async () => {
+  it("drops its values when disarmed", async () => {
     const signal = setup().arm();
     signal.emit(1);
     signal.disarm();
@@ -57,9 +57,9 @@ describe("Signal", () => {
     expect(await next).toBe(2);
   });
 
-  it("refuses to grow without bound", () => {
+  it("throws instead of growing without bound", () => {
     const signal = setup().arm();
     for (let value = 0; value < SIGNAL_VALUES_MAX; value++) signal.emit(value);
-    expect(() => signal.emit(0)).toThrow(/never read/);
+    expect(() => signal.emit(0)).toThrow(/unread values/);
   });
 });

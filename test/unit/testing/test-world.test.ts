@@ -42,7 +42,7 @@ describe("time", () => {
     await world.close();
   });
 
-  it("is the same for the same seed, ids included", async () => {
+  it("is deterministic for a seed, including IDs", async () => {
     const run = async (seed: number) => {
       const { world, mail } = setup({ seed });
       const { id } = await mail.add("digest", { day: 1 });
@@ -53,7 +53,7 @@ describe("time", () => {
     expect(await run(7)).not.toBe(await run(8));
   });
 
-  it("may be stepped as an operator steps a clock, and moves nothing that was set", async () => {
+  it("can be shifted like a system clock without affecting timers", async () => {
     const { world, mail } = setup();
     const ran: number[] = [];
     world.worker<Mail>("mail", () => void ran.push(world.clock.now()));
@@ -67,7 +67,7 @@ describe("time", () => {
 });
 
 describe("drain", () => {
-  it("runs what waits and what that adds, and says what ran", async () => {
+  it("runs waiting jobs and the jobs they add, and reports what ran", async () => {
     const { world, mail } = setup();
     world.worker<Mail>("mail", {
       welcome: async (job) => {
@@ -86,7 +86,7 @@ describe("drain", () => {
     await world.close();
   });
 
-  it("alone runs the workers that do not run by themselves", async () => {
+  it("is the only thing that runs workers that are not started automatically", async () => {
     const { world, mail } = setup();
     world.worker<Mail>("mail", () => {}, { autorun: false });
     await mail.add("digest", { day: 1 });
@@ -101,7 +101,7 @@ describe("drain", () => {
     await world.close();
   });
 
-  it("goes on with retries and delayed jobs when asked, through all of their time", async () => {
+  it("advances time through retries and delayed jobs on request", async () => {
     const { world, mail } = setup();
     const begin = world.clock.now();
     const hours: number[] = [];
@@ -127,7 +127,7 @@ describe("drain", () => {
     await world.close();
   });
 
-  it("waits for real work of handlers, over which time stands still", async () => {
+  it("waits for a handler's real work while virtual time is stopped", async () => {
     const { world, mail } = setup();
     const begin = world.clock.now();
     world.worker<Mail>("mail", async () => await realWork(20, "done"), { timeout: "1s", lease: "1s" });
@@ -138,21 +138,21 @@ describe("drain", () => {
     await world.close();
   });
 
-  it("says which jobs nobody takes, and why", async () => {
+  it("reports jobs that no worker takes, and why", async () => {
     const { world, mail } = setup();
     await mail.add("digest", { day: 1 });
-    expect(await refusal(world.drain())).toMatch(/^Error: 1 jobs of queue "mail" are left .*: .*no worker/i);
+    expect(await refusal(world.drain())).toMatch(/^Error: queue "mail" still has 1 unprocessed job\b.*: .*no worker/i);
     expect(await refusal(world.drain({ scheduled: true }))).toMatch(/no worker/i);
     world.worker<Mail>("mail", () => {});
     await mail.pause();
     expect(await refusal(world.drain({ scheduled: true }))).toMatch(/paused/);
     await mail.resume();
     await mail.add("digest", { day: 2 }, { delay: "8d" });
-    expect(await refusal(world.drain({ scheduled: true }))).toMatch(/1 jobs of queue "mail" are left/);
+    expect(await refusal(world.drain({ scheduled: true }))).toMatch(/still has 1 unprocessed job:/);
     await world.close();
   });
 
-  it("lets the test's own timers fire while jobs make jobs without end", async () => {
+  it("lets the test's own timers fire while jobs add jobs forever", async () => {
     const { world, mail } = setup();
     let isStopped = false;
     world.worker<Mail>("mail", async (job) => {
@@ -169,7 +169,7 @@ describe("drain", () => {
     await world.close();
   });
 
-  it("says which handler does not end, within its patience", async () => {
+  it("reports a handler that does not finish within the patience limit", async () => {
     const { world, mail } = setup({ patience: 50 });
     world.worker<Mail>("mail", () => new Promise(() => {}));
     const { id } = await mail.add("digest", { day: 1 });
@@ -229,7 +229,7 @@ describe("inline", () => {
     await world.close();
   });
 
-  it("add rejects with the very error of the handler, and the job stands as in production", async () => {
+  it("add rejects with the handler's own error, and the job has its production state", async () => {
     const { world, mail } = setup({ inline: true });
     const fault = new Error("no connection");
     world.worker<Mail>("mail", () => {
@@ -241,7 +241,7 @@ describe("inline", () => {
     await world.close();
   });
 
-  it("holds for queues that others make on the connection too", async () => {
+  it("applies to other queues on the same connection", async () => {
     const { world } = setup({ inline: true });
     const connection = world.connection;
     const queue = new Queue("app", { connection });
@@ -259,7 +259,7 @@ describe("inline", () => {
     await world.close();
   });
 
-  it("leaves a delayed job to its time", async () => {
+  it("does not run a delayed job early", async () => {
     const { world, mail } = setup({ inline: true });
     world.worker<Mail>("mail", () => {});
     const job = await mail.add("digest", { day: 1 }, { delay: "1h" });
@@ -286,7 +286,7 @@ describe("waiting for a state", () => {
     await world.close();
   });
 
-  it("sees every state on the way, also of jobs of which nothing is kept", async () => {
+  it("sees intermediate states, even of jobs that are not retained", async () => {
     const { world, mail } = setup();
     const job = await mail.add("digest", { day: 1 }, { delay: "1h" });
     const gone = await mail.add("welcome", { to: "nobody" }, { removeOnFail: true, attempts: 1 });
@@ -308,7 +308,7 @@ describe("waiting for a state", () => {
     await world.close();
   });
 
-  it("goes along with a clock that the test moves itself", async () => {
+  it("works while the test moves the clock", async () => {
     const { world, mail } = setup();
     world.worker<Mail>("mail", () => {});
     const job = await mail.add("digest", { day: 1 }, { delay: "1h" });
@@ -318,7 +318,7 @@ describe("waiting for a state", () => {
     await world.close();
   });
 
-  it("says where the job is and why it does not get there", async () => {
+  it("reports the job's state and why it is blocked", async () => {
     const { world, mail } = setup();
     const job = await mail.add("digest", { day: 1 });
     expect(await refusal(world.waitForState(job, "completed"))).toMatch(
@@ -332,8 +332,8 @@ describe("waiting for a state", () => {
   });
 });
 
-describe("what was added", () => {
-  it("is found by any part of it, whatever became of it since", async () => {
+describe("added jobs", () => {
+  it("are matched by any property, whatever their current state", async () => {
     const { world, mail } = setup();
     world.worker<Mail>("mail", () => {});
     await mail.add("welcome", { to: "ada", tags: ["a", "b"] }, { priority: 3, jobId: "first" });
@@ -353,33 +353,33 @@ describe("what was added", () => {
     await world.close();
   });
 
-  it("that is missed shows the nearest job and where it differs", async () => {
+  it("that do not match are reported with the closest job and its differences", async () => {
     const { world, mail } = setup();
     expect(await refusal(world.assertAdded(mail, { name: "welcome" }))).toBe(
-      'AssertionError: no job of queue mail was added like {"name":"welcome"}: no jobs were added to this queue',
+      'AssertionError: expected a job matching {"name":"welcome"} in queue mail, found 0: no jobs were added to this queue',
     );
     await mail.add("digest", { day: 1 });
     await mail.add("welcome", { to: "bob", tags: ["a"] }, { delay: "1m" });
     const text = await refusal(world.assertAdded(mail, { name: "welcome", data: { to: "ada" }, delay: "1h" }));
     expect(text.replaceAll(/JOB\w{11}/g, "JOB…")).toBe(
       [
-        'AssertionError: no job of queue mail was added like {"name":"welcome","data":{"to":"ada"},"delay":"1h"}',
-        "2 were added, the nearest is JOB… (welcome, scheduled):",
-        '  data.to: "ada" wanted, "bob" is',
-        "  delayMs: 3600000 wanted, 60000 is",
+        'AssertionError: expected a job matching {"name":"welcome","data":{"to":"ada"},"delay":"1h"} in queue mail, found 0',
+        "2 jobs added; the closest match is JOB… (welcome, scheduled):",
+        '  data.to: expected "ada", got "bob"',
+        "  delayMs: expected 3600000, got 60000",
       ].join("\n"),
     );
     expect(await refusal(world.assertAdded(mail, {}, { times: 3 }))).toMatch(
-      /^AssertionError: 2 jobs of queue mail and not 3 were added like \{\}\n {2}JOB\w+ \(digest, pending\): /,
+      /^AssertionError: expected 3 jobs matching \{\} in queue mail, found 2\n {2}JOB\w+ \(digest, pending\): /,
     );
     expect(await refusal(world.assertNotAdded(mail, { name: "digest" }))).toMatch(
-      /^AssertionError: a job was added to queue mail like \{"name":"digest"\}:\n {2}JOB/,
+      /^AssertionError: expected no job matching \{"name":"digest"\} in queue mail, found 1\n {2}JOB/,
     );
     expect(await refusal(world.assertAdded("mail", { nam: "x" } as object))).toMatch(/^unknown_option: .*name\?/);
     await world.close();
   });
 
-  it("counts children of flows, jobs of schedulers and of other producers, and no job that was held back", async () => {
+  it("include flow children and jobs from schedulers and other producers, but not deduplicated jobs", async () => {
     const { world, mail } = setup();
     const { connection } = world;
     const flows = new FlowProducer({ connection });
@@ -406,7 +406,7 @@ describe("what was added", () => {
 });
 
 describe("faults", () => {
-  it("refuses a fault that could meet nothing", async () => {
+  it("reject a fault that can never trigger", async () => {
     const { world } = setup();
     const arm = (options: object) => refusal((async () => world.faults.refuseNext(options))());
     expect(await arm({ verb: "ADMTI" })).toContain('Unknown fault verb: "ADMTI": did you mean ADMIT?');
@@ -415,7 +415,7 @@ describe("faults", () => {
     await world.close();
   });
 
-  it("refuse the next act, which is not done", async () => {
+  it("reject the next operation without executing it", async () => {
     const { world, mail } = setup();
     world.faults.refuseNext({ verb: "ADMIT" });
     expect(await refusal(mail.add("digest", { day: 1 }))).toMatch(/^server_busy: /);
@@ -428,7 +428,7 @@ describe("faults", () => {
     await world.close();
   });
 
-  it("lose the answer of the next act, which is done", async () => {
+  it("lose the reply of the next operation after executing it", async () => {
     const { world, mail } = setup();
     world.faults.loseNextAnswer({ verb: "ADMIT" });
     expect(await refusal(mail.add("digest", { day: 1 }))).toMatch(/^disconnected: /);
@@ -436,7 +436,7 @@ describe("faults", () => {
     await world.close();
   });
 
-  it("of a settlement make a worker settle again, and no job runs twice", async () => {
+  it("in an acknowledgement make the worker resend it, and no job runs twice", async () => {
     const { world, mail } = setup();
     let runs = 0;
     const worker = world.worker<Mail>("mail", () => void runs++);
@@ -455,7 +455,7 @@ describe("faults", () => {
     await world.close();
   });
 
-  it("keep the server away: calls wait for it and are refused after their time, workers go on when it is back", async () => {
+  it("simulate an outage: calls wait and time out, and workers continue afterwards", async () => {
     const { world, mail } = setup();
     const ran: number[] = [];
     world.worker<Mail>("mail", { digest: ({ data }) => void ran.push(data.day) });
@@ -481,8 +481,8 @@ describe("faults", () => {
   });
 });
 
-describe("the end of a world", () => {
-  it("ends workers, also over handlers that never end, queues and the store, and leaves no timer", async () => {
+describe("a test world", () => {
+  it("closes workers, queues and the store, even with stuck handlers, and leaves no timer", async () => {
     const { world, mail } = setup();
     const reasons: unknown[] = [];
     const worker = world.worker<Mail>("mail", async (_, { signal }) => {
@@ -502,7 +502,7 @@ describe("the end of a world", () => {
     expect(world.clock.timerCount).toBe(0);
   });
 
-  it("comes at the end of its block", async () => {
+  it("closes at the end of its block", async () => {
     let worker: Worker | undefined;
     {
       await using world = createTestWorld();
@@ -511,7 +511,7 @@ describe("the end of a world", () => {
     expect(worker.isRunning()).toBe(false);
   });
 
-  it("is not asked of queues, jobs and states that cannot be", async () => {
+  it("rejects invalid queues, jobs and states", async () => {
     await using world = createTestWorld();
     const mail = world.queue("mail");
     const { id } = await mail.add("welcome", {});
@@ -530,7 +530,7 @@ describe("the end of a world", () => {
     await world.assertAdded(mail, { state: "pending" });
   });
 
-  it("is not refused for options that there are not", () => {
+  it("rejects unknown options", () => {
     expect(() => createTestWorld({ inlined: true } as object)).toThrow(/did you mean inline\?/);
     expect(() => createTestWorld({ connection: "memory:" } as object)).toThrow(/has its own store/);
   });

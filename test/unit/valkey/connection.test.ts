@@ -48,7 +48,7 @@ describe("a connection", () => {
     expect(parseConnection(url)).toEqual({ ...PLAIN, ...expected });
   });
 
-  it("is read from options, which win over the parts of a URL beside them", () => {
+  it("is read from options, which override the parts of a URL", () => {
     expect(parseConnection({})).toEqual(PLAIN);
     expect(parseConnection({ url: "valkey://a:pw@host/1", db: 2, connectTimeoutMs: 100 })).toEqual({
       ...PLAIN,
@@ -77,7 +77,7 @@ describe("a connection", () => {
     ["valkey://localhost?client=redis", /client must be one of iovalkey, ioredis/],
     ["valkey://localhost?protocol=3", /Protocol 3 needs ioredis 6/],
     ["valkey://localhost?client=ioredis&protocol=4", /protocol must be 2 or 3/],
-    ["valkey://a:%zz@localhost", /password has a broken percent escape/],
+    ["valkey://a:%zz@localhost", /password has an invalid percent escape/],
     ["valkey://a:b#c@localhost", /Invalid connection URL|must be written as %23/],
     ["unix:", /needs a path/],
     [{ path: "" }, /needs a path/],
@@ -92,7 +92,7 @@ describe("a connection", () => {
     [{ connectTimeoutMs: 0 }, /connectTimeoutMs must be a whole number/],
     [null as unknown as string, /an options object or a client/],
     [7 as unknown as string, /an options object or a client/],
-  ])("is refused with what would be right: %j", (input, message) => {
+  ])("is rejected with advice: %j", (input, message) => {
     expect(() => parseConnection(input)).toThrow(
       expect.objectContaining({ code: "invalid_connection", message: expect.stringMatching(message) }),
     );
@@ -107,7 +107,7 @@ describe("a connection", () => {
     },
   );
 
-  it("never shows a password, neither in its name nor in a refusal", () => {
+  it("never shows a password in its name or in an error", () => {
     for (const url of [
       "valkey://u:hunter2@h:99999",
       "gopher://u:hunter2@h",

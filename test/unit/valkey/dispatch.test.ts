@@ -35,7 +35,7 @@ function setup(options: Partial<DispatcherOptions> = {}) {
 }
 
 describe("the dispatcher", () => {
-  it("keeps calls until there is a session and sends them in their order", () => {
+  it("buffers calls until there is a session and sends them in order", () => {
     const { dispatcher, act, session, told } = setup();
     act("a");
     act("b");
@@ -49,7 +49,7 @@ describe("the dispatcher", () => {
     expect(dispatcher.pendingCount).toBe(0);
   });
 
-  it("rejects what was sent when the session is over and sends only what never was", () => {
+  it("rejects sent calls when the session ends, and resends none of them", () => {
     const { dispatcher, act, session, told } = setup();
     dispatcher.onUp(session);
     act("sent");
@@ -63,7 +63,7 @@ describe("the dispatcher", () => {
     expect(next.texts).toEqual(["EVALSHA unsent"]);
   });
 
-  it("gives each call up at its deadline, by whether it was sent, and never later", async () => {
+  it("times out each call at its deadline, with an error that says whether it was sent", async () => {
     const { dispatcher, act, session, told, ports } = setup();
     act("waiting");
     await ports.clock.advance(3000);
@@ -81,7 +81,7 @@ describe("the dispatcher", () => {
     expect(ports.clock.timerCount).toBe(0);
   });
 
-  it("gives a call up in time although the clock of its host is set back", async () => {
+  it("times out a call even if the system clock is set back", async () => {
     const { dispatcher, act, session, told, ports } = setup();
     dispatcher.onUp(session);
     act("before");
@@ -95,7 +95,7 @@ describe("the dispatcher", () => {
     expect(ports.clock.timerCount).toBe(0);
   });
 
-  it("ends calls that wait for a connection in time although the clock of their host is set back", async () => {
+  it("times out calls that wait for a connection even if the system clock is set back", async () => {
     const { act, told, ports } = setup();
     act("before");
     await ports.clock.advance(1000);
@@ -105,7 +105,7 @@ describe("the dispatcher", () => {
     expect(told).toEqual(["before: disconnected", "after: disconnected"]);
   });
 
-  it("rejects in two seconds what has two seconds, and sends nothing of it later", async () => {
+  it("rejects a call at its two-second timeout and never sends it later", async () => {
     const { dispatcher, act, session, told, ports } = setup({ timeoutMs: 2000 });
     act("a");
     await ports.clock.advance(1999);
@@ -117,7 +117,7 @@ describe("the dispatcher", () => {
     expect([session.texts, told]).toEqual([[], ["a: disconnected"]]);
   });
 
-  it("fails calls at once while there is no session, when asked to", () => {
+  it("fails calls immediately without a session, if configured to", () => {
     const { dispatcher, act, session, told } = setup({ offline: "fail" });
     act("early");
     dispatcher.onUp(session);
@@ -142,7 +142,7 @@ describe("the dispatcher", () => {
     expect(told).toEqual(["a: 1", "b: 2", "d: 4", "c: 3"]);
   });
 
-  it("loads again when the scripts were flushed again, but not for ever", () => {
+  it("reloads scripts after each flush, up to a limit", () => {
     const { dispatcher, act, session, told } = setup();
     dispatcher.onUp(session);
     act("a");
@@ -157,7 +157,7 @@ describe("the dispatcher", () => {
     expect(told).toEqual(["a: refused"]);
   });
 
-  it("tells why a script could not be loaded", () => {
+  it("reports why a script could not be loaded", () => {
     const { dispatcher, act, session, told } = setup();
     dispatcher.onUp(session);
     act("a");
@@ -167,7 +167,7 @@ describe("the dispatcher", () => {
     expect(told).toEqual(["a: permission"]);
   });
 
-  it("sends a call again to a busy server with growing pauses, and gives up at the deadline", async () => {
+  it("retries on a busy server with increasing delays until the deadline", async () => {
     const { dispatcher, act, session, told, ports } = setup({ timeoutMs: 300 });
     dispatcher.onUp(session);
     act("a");
@@ -194,7 +194,7 @@ describe("the dispatcher", () => {
     expect(ports.clock.timerCount).toBe(0);
   });
 
-  it("does not send in the last share of a call's time, so that a refusal stays one that is known", async () => {
+  it("does not resend just before the deadline, so that the outcome stays known", async () => {
     const { dispatcher, act, session, told, ports } = setup({ timeoutMs: 1000 });
     dispatcher.onUp(session);
     const startedAt = ports.clock.now();
@@ -212,7 +212,7 @@ describe("the dispatcher", () => {
     expect(lastSentMs).toBeLessThan(950);
   });
 
-  it("tells of a call that got no answer what the server said before", async () => {
+  it("includes the server's last error when a call times out", async () => {
     const { dispatcher, session, ports } = setup({ timeoutMs: 1000 });
     const errors: EchoMQError[] = [];
     dispatcher.onUp(session);
@@ -224,12 +224,12 @@ describe("the dispatcher", () => {
     await ports.clock.advance(1000);
     expect(errors[0]).toMatchObject({
       code: "timeout",
-      message: "valkey://here did not answer within 1000 ms. Before, it said: BUSY running a script",
+      message: "valkey://here did not reply within 1000 ms. Its last error was: BUSY running a script",
       details: { sent: true },
     });
   });
 
-  it("lets a call that rests survive the end of the session, because nothing of it happened", async () => {
+  it("keeps a call that is waiting to retry when the session ends, because it had no effect", async () => {
     const { dispatcher, act, session, told, ports } = setup();
     dispatcher.onUp(session);
     act("a");
@@ -242,7 +242,7 @@ describe("the dispatcher", () => {
     expect(told).toEqual(["a: 1"]);
   });
 
-  it("says that the server takes no writes, since it may be the wrong one", () => {
+  it("reports a read-only server, which may be the wrong one", () => {
     const { dispatcher, act, session, readonlyCount } = setup();
     dispatcher.onUp(session);
     act("a");
@@ -250,7 +250,7 @@ describe("the dispatcher", () => {
     expect(readonlyCount()).toBe(1);
   });
 
-  it("refuses one call more than may be pending", () => {
+  it("rejects calls beyond maxPending", () => {
     const { dispatcher, act, session, told } = setup({ pendingMax: 2 });
     dispatcher.onUp(session);
     act("a");
@@ -262,7 +262,7 @@ describe("the dispatcher", () => {
     expect(session.texts).toEqual(["EVALSHA b", "EVALSHA d"]);
   });
 
-  it("refuses everything, now and later, with the first reason that it was given", () => {
+  it("rejects all current and future calls with the first fatal error", () => {
     const { dispatcher, act, session, told, ports } = setup();
     dispatcher.onUp(session);
     act("a");

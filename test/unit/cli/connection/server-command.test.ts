@@ -87,7 +87,7 @@ function setupRefusal() {
 }
 
 describe("without a server", () => {
-  it.each(COMMANDS)("%s %s is refused with the reason and a line to type", async (...args) => {
+  it.each(COMMANDS)("%s %s fails with the reason and an example command", async (...args) => {
     const { code, out, err } = await run(args);
     expect(code).toBe(2);
     expect(out).toBe("");
@@ -99,7 +99,7 @@ describe("without a server", () => {
     );
   });
 
-  it("memory: is refused where it is named, for what it would lose or hide", async () => {
+  it("rejects an explicit memory: URL and explains why", async () => {
     const lost = await run(["add", "mail", "welcome", "--url", "memory:"]);
     expect(lost.err).toContain("jobs in memory: would be lost when this command exits");
     expect(lost.err).not.toContain("neither");
@@ -107,7 +107,7 @@ describe("without a server", () => {
     expect(hidden.err).toContain("visible only to its own process");
   });
 
-  it("is one JSON document with --json", async () => {
+  it("prints one JSON document with --json", async () => {
     const { code, json, err } = await runJson(["counts", "mail"]);
     expect(code).toBe(2);
     expect(json).toEqual({ error: { code: "memory", message: expect.stringContaining("--url") } });
@@ -116,7 +116,7 @@ describe("without a server", () => {
 });
 
 describe("with a server", () => {
-  it("takes --url before ECHOMQ_URL", async () => {
+  it("prefers --url to ECHOMQ_URL", async () => {
     const { asked, openEngine } = setupRefusal();
     const env = { ECHOMQ_URL: "valkey://from-env" };
     await run(["counts", "mail"], { env, openEngine });
@@ -124,7 +124,7 @@ describe("with a server", () => {
     expect(asked.map(({ url }) => url)).toEqual(["valkey://from-env", "valkey://from-line"]);
   });
 
-  it("passes on the version of the wire", async () => {
+  it("passes the protocol version to the connection", async () => {
     const { asked, openEngine } = setupRefusal();
     const env = { ECHOMQ_URL: "valkey://store" };
     await run(["counts", "mail", "--wire-version", "echomq:3.0.0"], { env, openEngine });
@@ -132,7 +132,7 @@ describe("with a server", () => {
   });
 
   it.each(COMMANDS.filter(([name]) => name !== "work"))(
-    "%s %s asks for no more rights than it needs",
+    "%s %s requests only the permissions it needs",
     async (...args) => {
       const { asked, openEngine } = setupRefusal();
       const { code, err } = await run(args, { env: { ECHOMQ_URL: "valkey://store" }, openEngine });
@@ -153,7 +153,7 @@ describe("with a server", () => {
     [["add", "mail", "welcome", "--lane", ""], "invalid_lane"],
     [["add", "mail", "welcome", "--delay", "soon"], "invalid_option"],
     [["counts", "mail", "--url", "http://localhost"], "invalid_connection"],
-  ])("%j ends with 2 and the code %s", async (args, expected) => {
+  ])("%j exits with 2 and the code %s", async (args, expected) => {
     const options = args.includes("--url") ? {} : { openEngine: setupStore().openEngine };
     const { code, json } = await runJson(args, { env: { ECHOMQ_URL: "valkey://store" }, ...options });
     expect(code).toBe(2);
@@ -161,7 +161,7 @@ describe("with a server", () => {
   });
 });
 
-describe("a queue that is not there", () => {
+describe("a missing queue", () => {
   const SERVERWIDE = new Set(["ping", "fence", "queues"]);
   const MAKING = new Set(["add", "work", "pause", "limit", "weight", "order"]);
   const more = [
@@ -175,12 +175,12 @@ describe("a queue that is not there", () => {
   ];
   const named = [...COMMANDS, ...more].filter(([name = ""]) => !SERVERWIDE.has(name));
 
-  it.each(named.filter(([name = ""]) => !MAKING.has(name)))("is refused by %s %s", async (...args) => {
+  it.each(named.filter(([name = ""]) => !MAKING.has(name)))("is rejected by %s %s", async (...args) => {
     const { engine, run, runJson } = setupStore({ isBare: true });
     await new QueueCore("mails", { engine, release: () => Promise.resolve() }).add("welcome", {});
     const { code, out, err } = await run(args);
     expect([code, out]).toEqual([1, ""]);
-    expect(err).toBe(`echomq: There is no queue "mail" here: did you mean "mails"? [queue_absent]\n`);
+    expect(err).toBe(`echomq: There is no queue "mail": did you mean "mails"? [queue_absent]\n`);
     expect((await runJson(args)).json).toMatchObject({ error: { code: "queue_absent" } });
     expect(await engine.command(["KEYS", "emq:{mail}:*"])).toEqual([]);
   });
@@ -190,19 +190,19 @@ describe("a queue that is not there", () => {
     ["limit", "mail", "acme", "5"],
     ["limits", "mail", "--concurrency", "5"],
     ["repeat", "add", "mail", "digest", "--every", "1h"],
-  ])("is made by %s %s, and there from then on", async (...args) => {
+  ])("is created by %s %s", async (...args) => {
     const { run } = setupStore({ isBare: true });
     expect(await run(args)).toMatchObject({ code: 0, err: "" });
     expect(await run(["doctor", "mail"])).toMatchObject({ code: 0, err: "" });
   });
 
-  it("is told without a guess where no name is near", async () => {
+  it("is reported without a suggestion if no name is similar", async () => {
     const { run } = setupStore({ isBare: true });
     const { err } = await run(["counts", "mail"]);
-    expect(err).toBe(`echomq: There is no queue "mail" here: echomq queues lists the names [queue_absent]\n`);
+    expect(err).toBe(`echomq: There is no queue "mail": list the queues with echomq queues [queue_absent]\n`);
   });
 
-  it("is another one than a queue of which only a lane is left, and than one that the user may not look for", async () => {
+  it("differs from a queue with only a lane left, and from one that the user may not look up", async () => {
     const { engine, queue, runJson, openEngine } = setupStore({ isBare: true });
     await queue.add("welcome", {}, { lane: "acme" });
     for (const key of (await engine.command(["KEYS", "emq:{mail}:*"])) as string[]) {
@@ -223,7 +223,7 @@ describe("a queue that is not there", () => {
     expect(await runJson(["counts", "other"], { openEngine: blind })).toMatchObject({ code: 0 });
   });
 
-  it("is none of the list that the user may walk and not ask", async () => {
+  it("is detected without permission to run SISMEMBER", async () => {
     const { runJson, openEngine } = setupStore();
     const walking: OpenEngine = (request) => {
       const asking = openEngine(request);

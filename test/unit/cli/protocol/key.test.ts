@@ -29,13 +29,13 @@ describe("building a key", () => {
       "  type     pending (zset)",
       "  hashtag  orders, every key of this queue shares it",
       "  slot     105",
-      '  host     accepts: the name "orders" contains no braces or NUL',
+      '  host     accepts: the name "orders" is valid',
       '  server   accepts: queue "orders", type "pending"; the version check is next',
       "",
     ]);
   });
 
-  it("builds the row of a job", async () => {
+  it("builds a job key", async () => {
     const row = await report("orders", "job", "JOB0Nb1VTbfnu4");
     expect(row).toMatchObject({
       key: "emq:{orders}:job:JOB0Nb1VTbfnu4",
@@ -45,13 +45,13 @@ describe("building a key", () => {
     });
   });
 
-  it("refuses to build the row of a malformed id", async () => {
+  it("rejects a job key with a malformed ID", async () => {
     const { code, json } = await runJson(["key", "orders", "job", "JOB-1"]);
     expect(code).toBe(1);
     expect(json).toEqual({ error: { code: "invalid_id", message: expect.stringContaining("JOB-1") } });
   });
 
-  it("says of the row of a foreign id what the act will say", async () => {
+  it("predicts the server's error for an ID from another namespace", async () => {
     const { code, server } = await report("orders", "job", "LNE0Nb1VTbfnu4");
     expect(code).toBe(0);
     expect(server.reason).toContain("job IDs begin with JOB");
@@ -73,13 +73,13 @@ describe("building a key", () => {
     ["orders", "metrics:other:data", "emq:{orders}:metrics:other:data", "orders", true, false],
     ["orders", "job:JOB0Nb1VTbfnu4:logs", "emq:{orders}:job:JOB0Nb1VTbfnu4:logs", "orders", true, true],
     ["orders", "job:x:logs", "emq:{orders}:job:x:logs", "orders", true, false],
-  ])("judges %j with type %j by both halves", async (queue, type, key, hashtag, host, server) => {
+  ])("checks %j with type %j for client and server", async (queue, type, key, hashtag, host, server) => {
     const got = await report(queue, type);
     expect(got).toMatchObject({ key, hashtag, host: { isAccepted: host }, server: { isAccepted: server } });
     expect(got.code).toBe(host && server ? 0 : 1);
   });
 
-  it("judges a name with NUL, which no command line can carry", () => {
+  it("checks a name that contains NUL", () => {
     const { host, server } = keyReport("emq:{a\0b}:pending", { queue: "a\0b", type: "pending" });
     expect([host.isAccepted, server.isAccepted]).toEqual([false, false]);
   });
@@ -103,20 +103,20 @@ describe("checking a key", () => {
     ["emq:{orders}:job:JOB0Nb1VTbfnu4", "orders", true, true],
     ["emq:{orders}:job:JOB0Nb1VTbfnu", "orders", true, false],
     ["emq:{orders}:de:a}:b", "orders", true, false],
-  ])("judges %j", async (key, queue, host, server) => {
+  ])("checks %j", async (key, queue, host, server) => {
     const got = await report("--check", key);
     expect(got).toMatchObject({ key, host: { isAccepted: host }, server: { isAccepted: server } });
     expect(got.queue).toBe(queue);
     expect(got.code).toBe(host && server ? 0 : 1);
   });
 
-  it("gives the slots that a cluster gives", async () => {
+  it("computes the same slots as a cluster", async () => {
     // Values of the page on the hashtag and the slot, and of `CLUSTER KEYSLOT`.
     expect((await report("--check", "123456789")).slot).toBe(12739);
     expect((await report("--check", "emq:{123456789}:pending")).slot).toBe(12739);
   });
 
-  it("moves no cursor with a key", async () => {
+  it("escapes terminal control characters in a key", async () => {
     const { out } = await run(["key", "--check", "emq:{\u001b[2J}:pending"], { columns: 80 });
     expect(out).not.toContain("\u001b[2J");
     expect(out).toContain("\\u001b[2J");

@@ -26,18 +26,18 @@ describe("a table of handlers", () => {
     ["more than it keeps", tooMany],
     ["a generator, whose body would never run", function* () {}],
     ["such a one that is async, under a name", { welcome: async function* () {} }],
-  ])("refuses %s", (_name, handler) => {
+  ])("rejects %s", (_name, handler) => {
     expect(() => new HandlerTable(handler)).toThrow(expect.objectContaining({ code: "invalid_handler" }));
   });
 
   test.each(["./send.mjs", new URL("file:///app/send.mjs")])(
     "explains what to pass instead of a file name: %s",
     (file) => {
-      expect(() => new HandlerTable(file)).toThrow(/pass its handler, or give Worker the option sandbox: "process"/);
+      expect(() => new HandlerTable(file)).toThrow(/pass its handler, or set the Worker option sandbox: "process"/);
     },
   );
 
-  test("knows every name with one function, and its own names with several", () => {
+  test("handles every name with one function, and only the given names with several", () => {
     expect(new HandlerTable(() => {}).has("toString")).toBe(true);
     expect(new HandlerTable(() => {}).names).toBeUndefined();
     const table = new HandlerTable({ welcome: () => {}, default: () => {} });
@@ -51,7 +51,7 @@ describe("a table of handlers", () => {
     ]);
   });
 
-  test("lets an unknown job wait twice as long each time, up to half a minute", () => {
+  test("doubles the delay of an unknown job each time, up to 30 seconds", () => {
     expect([0, 1, 2, 3, 4, 5, 1000].map(unknownDelayMs)).toEqual([1000, 2000, 4000, 8000, 16_000, 30_000, 30_000]);
     expect(unknownDelayMs(Number.MAX_SAFE_INTEGER)).toBe(UNKNOWN_DELAY_MS_MAX);
   });
@@ -74,7 +74,7 @@ describe("a worker with a handler for each name", () => {
     await world.closeAll();
   });
 
-  test("gives back what it does not know, which spends nothing, for whoever knows it", async () => {
+  test("requeues unknown names for other workers without using an attempt", async () => {
     const world = setup();
     const seen: unknown[] = [];
     // A job of the other kind whose holder died: a sweeps it, and may get it first.
@@ -97,7 +97,7 @@ describe("a worker with a handler for each name", () => {
     await world.closeAll();
   });
 
-  test("says once for each name that it does not know it, and does not spin", async () => {
+  test("reports each unknown name once and does not spin", async () => {
     const world = setup();
     const worker = world.worker({ a: () => {} });
     const told: unknown[] = [];
