@@ -74,7 +74,7 @@ export class CheckedEngine implements Engine {
     }
     this.#exercised.verbs.add(verb);
     const fault = replyFault(REPLIES[verb], reply);
-    if (fault !== undefined) this.#fail(`${verb} broke its reply schema: ${fault}`);
+    if (fault !== undefined) this.#fail(`the ${verb} reply does not match its schema: ${fault}`);
     return reply;
   }
 
@@ -112,7 +112,7 @@ export class CheckedEngine implements Engine {
     const named = REFUSALS[verb].find((text) => isSaid(text, message));
     if (named !== undefined) this.#exercised.refusals.add(`${verb} ${named}`);
     else if (isRefusal(error) && !COMMON_REFUSAL.test(message)) {
-      this.#fail(`${verb} refused with a text that its specification does not name: ${message}`);
+      this.#fail(`${verb} failed with an error that is not in its specification: ${message}`);
     }
   }
 

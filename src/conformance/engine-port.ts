@@ -70,7 +70,7 @@ export class EnginePort implements ConformancePort {
   async lacks(command: string): Promise<string | undefined> {
     try {
       const info = (await this.engine.command(["COMMAND", "INFO", command])) as readonly Reply[];
-      return info[0] === null ? `the server has no ${command}` : undefined;
+      return info[0] === null ? `the server does not support ${command}` : undefined;
     } catch {
       return await this.#lacksByTrial(command);
     }
@@ -83,7 +83,7 @@ export class EnginePort implements ConformancePort {
       return undefined;
     } catch (error) {
       const isUnknown = error instanceof Error && isUnknownCommand(error.message);
-      return isUnknown ? `the server has no ${command}` : undefined;
+      return isUnknown ? `the server does not support ${command}` : undefined;
     }
   }
 }

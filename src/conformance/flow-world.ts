@@ -48,17 +48,17 @@ export class FlowWorld {
     const children = root.children ?? [];
     if (children.every((child) => (child.queue ?? queue) === queue && child.children === undefined)) {
       const rows = children.map((child) => ({ policy: child.policy ?? "fp", row: rowOf(child) }));
-      same(await this.flows.flow(queue, rowOf(root), rows), children.length, "the answer of FLOW");
+      same(await this.flows.flow(queue, rowOf(root), rows), children.length, "the FLOW reply");
     } else await this.#landNode(root, queue, []);
   }
 
   async #landNode(node: Tree, queue: string, parents: readonly ParentOf[]): Promise<void> {
     const children = node.children ?? [];
     if (children.length === 0) {
-      same((await this.flows.child(queue, rowOf(node), parents)).outcome, "added", "the answer of CHILD");
+      same((await this.flows.child(queue, rowOf(node), parents)).outcome, "added", "the CHILD reply");
       return;
     }
-    same(await this.hold(node, queue, parents), true, "the answer of HOLD");
+    same(await this.hold(node, queue, parents), true, "the HOLD reply");
     for (const child of children) await this.#landNode(child, child.queue ?? queue, [linkOf(node, queue, child)]);
   }
 
@@ -108,7 +108,7 @@ export class FlowWorld {
 
   /** Claims the next job and asserts that it is `id`. */
   async claim(id: string, queue: string = this.#t.queue): Promise<number> {
-    const job = (await this.#t.jobs.claim(queue, LEASE_MS)) ?? fail(`nothing could be claimed where ${id} should be`);
+    const job = (await this.#t.jobs.claim(queue, LEASE_MS)) ?? fail(`expected to claim ${id}, got nothing`);
     same(job.id, id, "the claimed job");
     return job.attempts;
   }
@@ -128,7 +128,7 @@ export class FlowWorld {
 
   /** Asserts that the queue has no claimable job. */
   async idle(queue: string = this.#t.queue): Promise<void> {
-    same(await this.#t.jobs.claim(queue, LEASE_MS), undefined, "what could be claimed");
+    same(await this.#t.jobs.claim(queue, LEASE_MS), undefined, "claimable jobs");
   }
 
   /** Encodes a completion signal. */

@@ -26,22 +26,25 @@ export interface ReplySchema {
 export function replyFault(schema: ReplySchema, reply: Reply, place = "reply"): string | undefined {
   const { type, anyOf } = schema;
   if (type !== undefined && !([type].flat() as readonly string[]).includes(typeOf(reply))) {
-    return `${place} is ${typeOf(reply)} and not ${[type].flat().join(" or ")}`;
+    return `${place} is ${typeOf(reply)}, expected ${[type].flat().join(" or ")}`;
   }
-  if (schema.const !== undefined && reply !== schema.const) return `${place} is ${text(reply)}, not its one value`;
-  if (schema.enum !== undefined && !schema.enum.includes(reply)) return `${place} is ${text(reply)}, not in its list`;
+  if (schema.const !== undefined && reply !== schema.const)
+    return `${place} is ${text(reply)}, expected ${text(schema.const)}`;
+  if (schema.enum !== undefined && !schema.enum.includes(reply))
+    return `${place} is ${text(reply)}, not an allowed value`;
   if (schema.minimum !== undefined && typeof reply === "number" && reply < schema.minimum) {
     return `${place} is ${reply}, below ${schema.minimum}`;
   }
   if (anyOf?.every((one) => replyFault(one, reply, place) !== undefined)) {
-    return `${place} is ${text(reply)}, which fits none of its forms`;
+    return `${place} is ${text(reply)}, which matches no allowed form`;
   }
   return Array.isArray(reply) ? listFault(schema, reply as readonly Reply[], place) : undefined;
 }
 
 function listFault(schema: ReplySchema, list: readonly Reply[], place: string): string | undefined {
   const { items, prefixItems, maxItems } = schema;
-  if (maxItems !== undefined && list.length > maxItems) return `${place} has ${list.length} items, at most ${maxItems}`;
+  if (maxItems !== undefined && list.length > maxItems)
+    return `${place} has ${list.length} items, more than ${maxItems}`;
   if (prefixItems !== undefined && list.length !== prefixItems.length) {
     return `${place} has ${list.length} items, not ${prefixItems.length}`;
   }

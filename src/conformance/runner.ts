@@ -105,8 +105,8 @@ async function judgeQueues(port: ConformancePort, scenario: Scenario, trial: Tri
   }
   const surplus = [...found].filter(([code]) => !expected.has(code)).map(([, text]) => text);
   const missing = [...expected].filter((code) => !found.has(code));
-  if (surplus.length > 0) fail(`the doctor finds what the scenario does not expect: ${surplus.join("; ")}`);
-  if (missing.length > 0) fail(`the doctor does not find what the scenario breaks: ${missing.join(", ")}`);
+  if (surplus.length > 0) fail(`unexpected doctor findings: ${surplus.join("; ")}`);
+  if (missing.length > 0) fail(`expected doctor findings are missing: ${missing.join(", ")}`);
 }
 
 /** Returns the commands and errors that the run never exercised. */

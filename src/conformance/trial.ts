@@ -99,9 +99,7 @@ export class Trial {
   async refusal(verb: Verb, keys: readonly Bytes[], args: readonly Bytes[]): Promise<string> {
     try {
       const reply = await this.engine.act(verb, keys, args);
-      return fail(
-        `${verb} ${JSON.stringify(args).slice(0, 200)} was not refused but answered ${JSON.stringify(reply)}`,
-      );
+      return fail(`${verb} ${JSON.stringify(args).slice(0, 200)}: expected an error, got ${JSON.stringify(reply)}`);
     } catch (error) {
       if (!isEchoMQError(error)) throw error;
       return error.message;
@@ -152,7 +150,7 @@ export class Trial {
   async dead(error = "gave up"): Promise<string> {
     const { id, attempts } = await this.active();
     const outcome = await this.jobs.retry(this.queue, id, attempts, { delayMs: 10, maxAttempts: 1, error });
-    holds(outcome === "dead", `a failed job of one attempt is ${outcome}, not dead`);
+    holds(outcome === "dead", `a job that failed its only attempt is ${outcome}, not dead`);
     return id;
   }
 
@@ -209,7 +207,7 @@ export class Trial {
       if (await isThere()) return;
       await this.port.advance(LOOK_MS);
     }
-    fail(`${what} never came`);
+    fail(`timed out waiting for ${what}`);
   }
 
   /** Subscribes to a channel and returns an array that collects its messages. */

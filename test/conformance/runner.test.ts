@@ -26,7 +26,7 @@ function setup(instead: Record<string, Transition> = {}) {
 }
 
 describe("runConformance", () => {
-  it("prints a line a scenario in their order, and closes with what passed", async () => {
+  it("prints one line per scenario in order, then the summary", async () => {
     const { port, lines, print, engine } = setup();
     // All of them are run by the command of the tool.
     const report = await runConformance(port, { print, only: ["update_data", "dead", "fence", "claim", "retry"] });
@@ -39,7 +39,7 @@ describe("runConformance", () => {
     expect(await engine.command(["KEYS", "emq:*"])).toEqual([]);
   });
 
-  it("names what fails and why, and goes on", async () => {
+  it("reports a failure with its reason and continues", async () => {
     const { port, lines, print } = setup({ LOG: () => 7 });
     const report = await runConformance(port, { print, only: ["mint", "job_logs", "dead"], queue: "here" });
     expect(report).toEqual({ passed: 2, run: 3, skipped: 0, failed: ["job_logs"] });
@@ -53,25 +53,28 @@ describe("runConformance", () => {
 });
 
 describe("runScenario", () => {
-  it("fails for a reply that the specification does not name, although the scenario overlooks it", async () => {
+  it("fails on a reply outside the specification, even if the scenario ignores it", async () => {
     const { run } = setup({ STATE: () => "waiting", PROMOTE: () => -1 });
     const verdict = await run({
       run: async (t) => {
         await t.jobs.promote(t.queue, 1).catch(() => undefined);
       },
     });
-    expect(verdict).toEqual({ kind: "fail", why: "PROMOTE broke its reply schema: reply is -1, below 0" });
+    expect(verdict).toEqual({ kind: "fail", why: "the PROMOTE reply does not match its schema: reply is -1, below 0" });
     const answer = await run({ run: async (t) => void (await t.jobs.getState(t.queue, t.id())) });
-    expect(answer).toEqual({ kind: "fail", why: 'STATE broke its reply schema: reply is "waiting", not in its list' });
+    expect(answer).toEqual({
+      kind: "fail",
+      why: 'the STATE reply does not match its schema: reply is "waiting", not an allowed value',
+    });
   });
 
-  it("fails for a refusal in other words than those of the specification", async () => {
+  it("fails on an error message that is not in the specification", async () => {
     const { run } = setup({ RELEASE: (s) => s.error("EMQSTATE not there") });
     const verdict = await run({ run: async (t) => void (await t.act("RELEASE", [t.id()]).catch(() => undefined)) });
     expect(verdict).toMatchObject({ kind: "fail", why: expect.stringContaining("EMQSTATE not there") });
   });
 
-  it("purges the scenario's queues, whatever came of it, and no neighbour's", async () => {
+  it("always purges the scenario's queues, and no others", async () => {
     const { run, engine } = setup();
     await engine.command(["SET", "emq:{q.one*}:pending", "a neighbour's"]);
     await engine.command(["SET", "emq:{q.one}:pending", "left by an earlier run"]);
@@ -87,7 +90,7 @@ describe("runScenario", () => {
     expect(await engine.command(["KEYS", "emq:*"])).toEqual(["emq:{q.one*}:pending"]);
   });
 
-  it("fails when the queue is left wrong, unless the scenario names just what the doctor then finds", async () => {
+  it("fails on doctor findings, unless the scenario expects exactly those", async () => {
     const { run } = setup();
     const part: Pick<Scenario, "run"> = {
       run: async (t) => void (await t.command("HSET", t.row(t.id()), "state", "dead", "attempts", "0", "payload", "p")),
@@ -99,7 +102,7 @@ describe("runScenario", () => {
     expect(await run({ ...part, expectFindings: ["row-place"] })).toEqual({ kind: "ok" });
     expect(await run({ ...part, expectFindings: ["row-place", "lane-ring"] })).toEqual({
       kind: "fail",
-      why: "the doctor does not find what the scenario breaks: lane-ring",
+      why: "expected doctor findings are missing: lane-ring",
     });
     const elsewhere = await run({
       run: async (t) => void (await t.command("SET", `emq:{${t.otherQueue("x")}}:nonsense`, "1")),
@@ -107,13 +110,13 @@ describe("runScenario", () => {
     expect(elsewhere).toMatchObject({ kind: "fail", why: expect.stringContaining("key-known emq:{q.one.x}:nonsense") });
   });
 
-  it("skips what the server lacks and says so", async () => {
+  it("skips a scenario that needs a missing command, with the reason", async () => {
     const { run } = setup();
     const verdict = await run({ needs: ["FLY"], run: async () => await Promise.reject(new Error("was run")) });
-    expect(verdict).toEqual({ kind: "skip", lacks: "the server has no FLY" });
+    expect(verdict).toEqual({ kind: "skip", lacks: "the server does not support FLY" });
   });
 
-  it("remembers which verbs and refusals were exercised", async () => {
+  it("records which commands and errors were exercised", async () => {
     const { run, exercised } = setup();
     await run({ run: async (t) => void (await t.active()) });
     const missed = neverExercised(exercised);

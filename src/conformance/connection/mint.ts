@@ -23,13 +23,13 @@ export const mintScenarios: readonly ScenarioDraft[] = [
       const theirs = Array.from({ length: SEQUENCES * 2 }, () => neighbour("JOB"));
       holds(
         ids.every((id, at) => at === 0 || id > (ids[at - 1] ?? "")),
-        "every id is greater than the one before",
+        "the IDs do not increase",
       );
-      same(new Set(ids.map((id) => idParts(id).node)), new Set([1023]), "the nodes of the ids");
+      same(new Set(ids.map((id) => idParts(id).node)), new Set([1023]), "the nodes of the IDs");
       same(idParts(ids[SEQUENCES + 1] ?? "").ms, start + 1, "the millisecond after the carry");
-      same(new Set([...ids, ...theirs]).size, ids.length + theirs.length, "different ids of both minters");
+      same(new Set([...ids, ...theirs]).size, ids.length + theirs.length, "distinct IDs from both generators");
       const minted = t.ids(50);
-      same(minted.toSorted(), minted, "ids of this port, which rise");
+      same(minted.toSorted(), minted, "the order of this client's IDs");
     },
   },
 ];

@@ -14,9 +14,9 @@ export const poolScenarios: readonly ScenarioDraft[] = [
     async run(t) {
       await withPool(t, async ([first, second]) => {
         const id = t.id();
-        same(await first.enqueue(t.queue, id, "cargo"), "enqueued", "enqueue through one member");
-        same(await second.enqueue(t.queue, id, "again"), "duplicate", "enqueue through the other");
-        same(await t.fields(id), { state: "pending", attempts: "0", payload: "cargo" }, "the row");
+        same(await first.enqueue(t.queue, id, "cargo"), "enqueued", "enqueue through one connection");
+        same(await second.enqueue(t.queue, id, "again"), "duplicate", "enqueue through the other connection");
+        same(await t.fields(id), { state: "pending", attempts: "0", payload: "cargo" }, "the job hash");
         same([await t.score("pending", id), await t.jobs.pendingSize(t.queue)], [0, 1], "score and size");
       });
     },
@@ -32,7 +32,7 @@ export const poolScenarios: readonly ScenarioDraft[] = [
           same(await members[at % 2 === 0 ? 0 : 1].enqueue(t.queue, id, "p"), "enqueued", "enqueue");
         }
         const pending = await t.command("ZRANGE", t.key("pending"), "+", "-", "BYLEX", "REV");
-        same(pending, ids.toReversed(), "pending from the newest on");
+        same(pending, ids.toReversed(), "pending jobs, newest first");
       });
     },
   },

@@ -14,18 +14,18 @@ export const subscriptionScenarios: readonly ScenarioDraft[] = [
       try {
         const heard: string[] = [];
         const subscription = await connection.engine.subscribe(channel, (payload) => heard.push(payload));
-        same(await t.command("PUBLISH", channel, "before"), 1, "receivers before");
-        await t.until(() => heard.includes("before"), "the message before");
+        same(await t.command("PUBLISH", channel, "before"), 1, "subscribers before the reconnect");
+        await t.until(() => heard.includes("before"), "the message before the reconnect");
         await connection.drop();
         await connection.reopen();
         // Until the server has noticed the broken connection, it counts as a receiver too.
         const said = { count: 0 };
         const isAlone = async () => (await t.command("PUBLISH", channel, `after ${++said.count}`)) === 1;
-        await t.until(isAlone, "one receiver afterwards");
-        await t.until(() => heard.includes(`after ${said.count}`), "the message afterwards");
-        same([...new Set(heard)], heard, "messages heard, each once");
+        await t.until(isAlone, "exactly one subscriber after the reconnect");
+        await t.until(() => heard.includes(`after ${said.count}`), "the message after the reconnect");
+        same([...new Set(heard)], heard, "messages received");
         await subscription.close();
-        same(await t.command("PUBLISH", channel, "late"), 0, "receivers after the end");
+        same(await t.command("PUBLISH", channel, "late"), 0, "subscribers after unsubscribing");
       } finally {
         await connection.close();
       }

@@ -52,10 +52,10 @@ export const childScenarios: readonly ScenarioDraft[] = [
       await world.land({ id: top, children: [{ id: middle, queue: xn, children: [{ id: bottom, queue: xg }] }] });
       await world.complete(bottom, "g-done", xg);
       same(await world.open(middle, xn), "1", "the node before its signal");
-      same([await world.sweep(xg), await world.open(middle, xn)], [1, "0"], "the node over queues");
+      same([await world.sweep(xg), await world.open(middle, xn)], [1, "0"], "the cross-queue node");
       await world.complete(middle, "n", xn);
       same(await world.open(top), "1", "the root before its signal");
-      same([await world.sweep(xn), await world.open(top)], [1, "0"], "the root over queues");
+      same([await world.sweep(xn), await world.open(top)], [1, "0"], "the cross-queue root");
       same(await world.claim(top), 1, "the root's token");
     },
   },
@@ -75,10 +75,10 @@ export const childScenarios: readonly ScenarioDraft[] = [
         queue: queue === far ? far : "",
       }));
       const row = { id: child, payload: "c", shape: "", values: [] };
-      same((await world.flows.child(t.queue, row, links)).outcome, "added", "the answer of CHILD");
-      same(await world.said(child, "parents"), { [second]: "fp\0", [third]: `fp\0${far}` }, "further parents");
+      same((await world.flows.child(t.queue, row, links)).outcome, "added", "the CHILD reply");
+      same(await world.said(child, "parents"), { [second]: "fp\0", [third]: `fp\0${far}` }, "additional parents");
       await world.complete(child, "shared");
-      same(await world.state(first), "pending", "the first parent, in the act");
+      same(await world.state(first), "pending", "the first parent, updated in the same call");
       same(
         await world.outbox(),
         [world.doneSignal(second, child, "shared"), world.doneSignal(third, child, "shared", far)],
@@ -88,7 +88,7 @@ export const childScenarios: readonly ScenarioDraft[] = [
       same([await world.state(second), await world.state(third, far)], ["pending", "pending"], "the others");
       for (const { id, queue } of parents)
         same(await world.said(id, "processed", queue), { [child]: "shared" }, "results");
-      same(await t.exists(world.row(child, t.queue, ":parents")), false, "links of a job that is gone");
+      same(await t.exists(world.row(child, t.queue, ":parents")), false, "links of a deleted job");
     },
   },
   {
@@ -100,8 +100,8 @@ export const childScenarios: readonly ScenarioDraft[] = [
       const parents = t.ids(3);
       for (const id of parents) await world.hold({ id, children: [{ id: waiting }] });
       for (const id of parents) {
-        same(await world.child({ id: waiting }, id), "duplicate", "the answer");
-        same(await world.child({ id: waiting }, id), "duplicate", "the answer once more");
+        same(await world.child({ id: waiting }, id), "duplicate", "the reply");
+        same(await world.child({ id: waiting }, id), "duplicate", "the repeated reply");
       }
       same(await t.field(waiting, "parent"), parents[0], "its first parent");
       await world.complete(waiting, "r");
@@ -110,7 +110,7 @@ export const childScenarios: readonly ScenarioDraft[] = [
       const [late, dead, done] = t.ids(3);
       const keep = { count: 10, ms: 0 };
       const finished = await t.active();
-      same(await t.jobs.complete(t.queue, finished.id, 1, "kept", keep), "ok", "a completion that is kept");
+      same(await t.jobs.complete(t.queue, finished.id, 1, "kept", keep), "ok", "a retained completion");
       const failed = await t.dead("gave up");
       await world.hold({ id: late, children: [{ id: finished.id }] });
       await world.hold({ id: dead, children: [{ id: failed }] });
@@ -118,14 +118,14 @@ export const childScenarios: readonly ScenarioDraft[] = [
       await world.child({ id: finished.id }, late);
       await world.child({ id: failed }, dead);
       await world.child({ id: failed, policy: "id" }, done);
-      same(await world.sweep(), 3, "delivered for those that are over");
+      same(await world.sweep(), 3, "signals delivered for finished children");
       same(await world.said(late, "processed"), { [finished.id]: "kept" }, "the result of a finished job");
       same(
         [await world.state(late), await world.state(dead), await world.state(done)],
         ["pending", "dead", "pending"],
         "the parents",
       );
-      same(await world.said(done, "unsuccessful"), { [failed]: "gave up" }, "the error of a dead one");
+      same(await world.said(done, "unsuccessful"), { [failed]: "gave up" }, "the error of a dead child");
     },
   },
   {
@@ -143,9 +143,9 @@ export const childScenarios: readonly ScenarioDraft[] = [
       const link = { id: parent, queue: far, policy: "fp" };
       for (const id of [child, twin]) {
         const row = { id, payload: "second", shape: "d", values: ["d1"] };
-        same(await world.flows.child(t.queue, row, [link]), { outcome: "deduplicated", id: held }, "the answer");
+        same(await world.flows.child(t.queue, row, [link]), { outcome: "deduplicated", id: held }, "the reply");
       }
-      same(await t.exists(t.row(child)), false, "a row of the child");
+      same(await t.exists(t.row(child)), false, "a job hash of the child");
       await world.complete(held, "shared");
       same(await world.sweep(), 2, "delivered");
       same(await world.said(parent, "processed", far), { [child]: "shared", [twin]: "shared" }, "the results");
@@ -156,14 +156,14 @@ export const childScenarios: readonly ScenarioDraft[] = [
       same(
         (await world.flows.child(t.queue, row, [{ id: next, queue: "", policy: "fp" }])).outcome,
         "added",
-        "a free id",
+        "a free ID",
       );
-      same(await t.jobs.getDedup(t.queue, "d1"), fresh, "the holder of the id");
+      same(await t.jobs.getDedup(t.queue, "d1"), fresh, "the holder of the ID");
       const again = { id: t.id(), payload: "fourth", shape: "j", values: ["order-7"] };
       const answer = await world.flows.child(t.queue, again, [{ id: next, queue: "", policy: "fp" }]);
       same(answer, { outcome: "duplicate", id: fresh, state: "pending" }, "a taken alias");
       await world.complete(fresh, "r");
-      same(await t.jobs.getDedup(t.queue, "d1"), undefined, "the id afterwards");
+      same(await t.jobs.getDedup(t.queue, "d1"), undefined, "the ID afterwards");
     },
   },
   {
@@ -176,7 +176,7 @@ export const childScenarios: readonly ScenarioDraft[] = [
       await t.command("SET", t.key("de:self"), parent);
       await t.command("HSET", t.row(parent), "dedup", "self");
       const args = [parent, "", "fp", "d", child, "c", "self"];
-      same(await t.refusalOf("CHILD", args), "EMQSTATE job is its own parent", "the refusal");
+      same(await t.refusalOf("CHILD", args), "EMQSTATE job is its own parent", "the error");
     },
   },
   {
@@ -187,12 +187,12 @@ export const childScenarios: readonly ScenarioDraft[] = [
       const [child, late] = t.ids(2);
       const parents = t.ids(PARENTS_MAX + 1).map((id) => ({ id, queue: "", policy: "fp" }));
       const row = { id: child, payload: "c", shape: "", values: [] };
-      same((await world.flows.child(t.queue, row, parents)).outcome, "added", "a child of many");
+      same((await world.flows.child(t.queue, row, parents)).outcome, "added", "a child with many parents");
       await world.hold({ id: late, children: [{ id: child }] });
       const before = await t.snapshot();
       same(await t.refusalOf("CHILD", [late, "", "fp", "", child, "c"]), "EMQFULL parents of a job", "by CHILD");
       same(await t.refusalOf("HOLD", ["1", "", child, "c", late, "", "fp"]), "EMQFULL parents of a job", "by HOLD");
-      same(await t.snapshot(), before, "what they wrote");
+      same(await t.snapshot(), before, "keys after the calls");
     },
   },
 ];

@@ -35,7 +35,7 @@ export const expectScenarios: readonly ScenarioDraft[] = [
       await world.die(forgotten, "no");
       same(await world.open(parent.id), "0", "the count before");
       for (const round of ["first", "second"]) {
-        same(await world.flows.expect(t.queue, parent.id, children, 1), [open], `the ${round} answer`);
+        same(await world.flows.expect(t.queue, parent.id, children, 1), [open], `the ${round} reply`);
         same(await world.open(parent.id), "1", `the count after the ${round}`);
       }
       same(await world.said(parent.id, "unsuccessful"), { [ignored]: "no" }, "ignored failures");
@@ -53,17 +53,17 @@ export const expectScenarios: readonly ScenarioDraft[] = [
       const [child] = t.ids(1);
       const group = [child, "", "fp", "", ""];
       const before = await t.snapshot();
-      same(await t.act("EXPECT", [t.id(), "1", ...group]), -1, "a parent that is gone");
+      same(await t.act("EXPECT", [t.id(), "1", ...group]), -1, "a deleted parent");
       same(await t.refusalOf("EXPECT", [parent.id, "7", ...group]), "EMQSTALE expect token mismatch", "a stale token");
       same(await t.refusalOf("EXPECT", [idle, "0", ...group]), "EMQSTALE expect token mismatch", "the token 0");
       const dead = await t.dead();
       const then = await t.snapshot();
       same(await t.refusalOf("EXPECT", [dead, "1", ...group]), "EMQSTATE job is not active", "a dead parent");
-      same(await t.snapshot(), then, "what they wrote");
-      same(before.has(t.row(parent.id)), true, "the parent's row");
+      same(await t.snapshot(), then, "keys after the calls");
+      same(before.has(t.row(parent.id)), true, "the parent's hash");
       for (let told = 0; told < CHILDREN_MAX; told += GROUPS_MAX) {
         const ids = t.ids(GROUPS_MAX).map((id) => ({ id, queue: "", policy: "fp", key: "" }));
-        same((await world.flows.expect(t.queue, parent.id, ids, 1)).length, GROUPS_MAX, "the answer");
+        same((await world.flows.expect(t.queue, parent.id, ids, 1)).length, GROUPS_MAX, "the reply");
       }
       same(await world.open(parent.id), String(CHILDREN_MAX), "the count");
       same(await t.refusalOf("EXPECT", [parent.id, "1", ...group]), "EMQFULL children of a job", "one more");
@@ -84,11 +84,11 @@ export const expectScenarios: readonly ScenarioDraft[] = [
       for (const id of [ignored, failed, forgotten]) await world.die(id, "boom");
       const groups = [...Object.keys(policies), fresh].map((id) => ({ id, queue: "", policy: "fp", key: "" }));
       const before = await t.snapshot();
-      same(await world.flows.expect(t.queue, parent, groups), [open], "the answer while it runs");
-      same(await t.snapshot(), before, "what it wrote");
+      same(await world.flows.expect(t.queue, parent, groups), [open], "the reply while it runs");
+      same(await t.snapshot(), before, "keys after the call");
       const failure = { delayMs: 0, maxAttempts: 1, error: "boom" };
-      same(await t.jobs.retry(t.queue, parent, 1, failure), "dead", "its end");
-      same(await world.flows.expect(t.queue, parent, groups), "over", "the answer then");
+      same(await t.jobs.retry(t.queue, parent, 1, failure), "dead", "its final outcome");
+      same(await world.flows.expect(t.queue, parent, groups), "over", "the later reply");
     },
   },
   {
@@ -99,8 +99,8 @@ export const expectScenarios: readonly ScenarioDraft[] = [
       const [parent, child, other] = t.ids(3);
       await world.land({ id: parent, children: [{ id: child }] });
       const told = [{ id: child, queue: "", policy: "fp", key: "", stands: other }];
-      same(await world.flows.expect(t.queue, parent, told), [child], "the answer");
-      same(await world.said(parent, "children"), { [child]: `fp\0\0${other}` }, "what it knows");
+      same(await world.flows.expect(t.queue, parent, told), [child], "the reply");
+      same(await world.said(parent, "children"), { [child]: `fp\0\0${other}` }, "its registered children");
       same(await world.open(parent), "1", "open children");
     },
   },

@@ -26,8 +26,8 @@ export const fclearScenarios: readonly ScenarioDraft[] = [
         same(answer, deliverer === "one" ? "counted" : "idle", `the delivery by ${deliverer}`);
       }
       await world.complete(two, "2", far);
-      same(await world.flows.clear(far, "done", read), 1, "removed by one");
-      same(await world.flows.clear(far, "done", read), 0, "removed by another");
+      same(await world.flows.clear(far, "done", read), 1, "signals removed by the first relay");
+      same(await world.flows.clear(far, "done", read), 0, "signals removed by the second relay");
       same(await world.outbox(far), [world.doneSignal(parent, two, "2")], "the outbox");
       same(await world.sweep(far), 1, "delivered");
       same(await world.state(parent), "pending", "the parent");
@@ -54,7 +54,7 @@ export const fclearScenarios: readonly ScenarioDraft[] = [
       same(await world.sweep(far), 1, "delivered");
       same(await world.outbox(far), [], "the outbox");
       const aside = await t.command("LRANGE", world.key("flow:outbox:bad", far), "0", "-1");
-      same(new Set(aside as string[]), new Set(bad), "what was set aside");
+      same(new Set(aside as string[]), new Set(bad), "undeliverable signals");
       same(await world.said(parent, "processed"), { [child]: "r\0with zeros\0" }, "the result");
     },
   },
@@ -74,11 +74,11 @@ export const fclearScenarios: readonly ScenarioDraft[] = [
         ],
       });
       await world.complete(one, "1", far);
-      await t.until(() => messages.length > 0, "the call");
+      await t.until(() => messages.length > 0, "the relay notification");
       same(messages, ["f"], "the messages");
       await world.complete(two, "2", far);
       same(await world.sweep(far), 2, "delivered");
-      same(messages, ["f"], "the messages of a filled outbox");
+      same(messages, ["f"], "messages for a non-empty outbox");
     },
   },
   {
@@ -103,14 +103,14 @@ export const fclearScenarios: readonly ScenarioDraft[] = [
       await t.engine.act("OBLITERATE", [world.key("meta", far), world.key("", far)], ["force", "1000"]);
       const signals = [waiting, node].map((id) => world.failSignal(parent, id, "id", "removed"));
       same(new Set(await world.outbox(far)), new Set(signals), "the outbox");
-      same(await t.command("KEYS", `emq:{${far}}:job:*`), [], "what is left of jobs");
+      same(await t.command("KEYS", `emq:{${far}}:job:*`), [], "remaining job keys");
       same(await world.sweep(far), 2, "delivered");
       same(
         await world.said(parent, "unsuccessful"),
         { [waiting]: "removed", [node]: "removed" },
-        "what the parent was told",
+        "outcomes delivered to the parent",
       );
-      same(await world.open(parent), "1", "open children: the dead one's signal was taken away");
+      same(await world.open(parent), "1", "open children after the dead child's signal was deleted");
     },
   },
 ];

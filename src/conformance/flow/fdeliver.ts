@@ -62,14 +62,14 @@ export const fdeliverScenarios: readonly ScenarioDraft[] = [
       const children = [{ id: one, policy: "co" }, { id: two }, { id: three }] as const;
       await world.land({ id: parent, children });
       await world.die(one, "no");
-      same(await world.state(parent), "pending", "a parent that goes on at once");
+      same(await world.state(parent), "pending", "a parent that is released immediately");
       const tokens = [await world.claim(parent), await world.claim(two), await world.claim(three)];
       same(tokens, [1, 1, 1], "the tokens");
       same(await t.jobs.complete(t.queue, two, 1, "r"), "ok", "a completion");
       const failure = { delayMs: 0, maxAttempts: 1, error: "late" };
       same(await t.jobs.retry(t.queue, three, 1, failure), "dead", "a death");
       same([await world.state(parent), await t.members("pending")], ["active", []], "the parent");
-      same(await world.open(parent), "1", "open children: the dead one");
+      same(await world.open(parent), "1", "open children, counting the dead child");
       same(await world.said(parent, "failed"), { [three]: "late" }, "failures");
       same(await t.jobs.complete(t.queue, parent, 1), "ok", "its completion");
     },
@@ -86,7 +86,7 @@ export const fdeliverScenarios: readonly ScenarioDraft[] = [
       await world.complete(near, "r");
       await world.complete(far, "r", other);
       same(await world.sweep(other), 1, "delivered");
-      same(await t.command("KEYS", `emq:{${t.queue}}:job:*`), [], "what is left of jobs");
+      same(await t.command("KEYS", `emq:{${t.queue}}:job:*`), [], "remaining job keys");
       same(await t.command("ZCARD", t.key("awaiting")), 0, "waiting parents");
     },
   },
@@ -112,7 +112,7 @@ export const fdeliverScenarios: readonly ScenarioDraft[] = [
         await world.die(bad, "no");
         await t.jobs.removeJob(t.queue, bad);
         await end(parent);
-        same(await t.command("KEYS", `emq:{${t.queue}}:job:*`), [], `what ${name} leaves`);
+        same(await t.command("KEYS", `emq:{${t.queue}}:job:*`), [], `keys left by ${name}`);
       }
     },
   },

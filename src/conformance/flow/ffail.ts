@@ -54,22 +54,22 @@ export const ffailScenarios: readonly ScenarioDraft[] = [
       const leaves = [{ id: one, queue: far, policy: "id" }, { id: two, queue: far }, { id: good }] as const;
       await world.land({ id: root, children: [{ id: node, children: leaves }] });
       await world.die(one, "ignored", far);
-      same([await world.sweep(far), await world.outbox()], [1, []], "what a living parent signals");
+      same([await world.sweep(far), await world.outbox()], [1, []], "signals from an unfinished parent");
       same(await world.state(root), "awaiting_children", "the root");
       await world.die(two, "boom", far);
       const dead = world.failSignal(node, two, "fp", "boom");
       same(
         [await world.sweep(far), await world.outbox()],
         [1, [world.failSignal(root, node, "fp", "boom")]],
-        "a dead one",
+        "a dead job",
       );
       await t.command("RPUSH", world.key("flow:outbox", far), dead);
       same([await world.sweep(far), (await world.outbox()).length], [1, 1], "the same death again");
       await world.die(good, "late");
-      same((await world.outbox()).length, 1, "signals after another child of it");
-      same(await world.sweep(), 1, "delivered upwards");
+      same((await world.outbox()).length, 1, "signals after another child");
+      same(await world.sweep(), 1, "signals delivered to ancestors");
       same([await world.state(root), await world.said(root, "failed")], ["dead", { [node]: "boom" }], "the root");
-      same(await world.sweep(), 0, "what is left");
+      same(await world.sweep(), 0, "remaining entries");
     },
   },
   {
@@ -88,11 +88,15 @@ export const ffailScenarios: readonly ScenarioDraft[] = [
         await world.land({ id: parent, children: [{ id: child, queue, policy }] });
         same((await t.jobs.claim(queue, 10))?.id, child, "the claimed child");
         await t.advance(20);
-        same((await t.jobs.sweep(queue, { maxStalled: 1 })).dead, [child], "those the sweep ends");
+        same((await t.jobs.sweep(queue, { maxStalled: 1 })).dead, [child], "jobs failed by the sweep");
         if (queue === far) same(await world.sweep(far), 1, "delivered");
         const isDead = policy === "fp";
         same(await world.state(parent), isDead ? "dead" : "pending", `a parent with the policy ${policy}`);
-        same(await world.said(parent, isDead ? "failed" : "unsuccessful"), { [child]: "stalled" }, "what it was told");
+        same(
+          await world.said(parent, isDead ? "failed" : "unsuccessful"),
+          { [child]: "stalled" },
+          "outcomes delivered to it",
+        );
         if (!isDead) await world.complete(parent, "r");
       }
     },
@@ -110,13 +114,13 @@ export const ffailScenarios: readonly ScenarioDraft[] = [
         await world.land({ id: eager, children: [{ id: failed, queue, policy: "co" }, { id: open }] });
         await world.die(failed, "no", queue);
         await deliver();
-        same([await world.state(eager), await world.open(eager)], ["pending", "1"], "a parent that goes on");
+        same([await world.state(eager), await world.open(eager)], ["pending", "1"], "a parent that continues");
         same(await world.said(eager, "unsuccessful"), { [failed]: "no" }, "its failures");
         await world.complete(eager, "r");
         await world.complete(open, "r");
         const [parent, gone, good] = t.ids(3);
         await world.land({ id: parent, children: [{ id: gone, queue, policy: "rm" }, { id: good }] });
-        same(await t.command("HGET", world.row(gone, queue), "forget"), "1", "the mark of a forgotten child");
+        same(await t.command("HGET", world.row(gone, queue), "forget"), "1", "the marker of a dropped child");
         await world.die(gone, "no", queue);
         await deliver();
         if (queue === far)
@@ -125,11 +129,15 @@ export const ffailScenarios: readonly ScenarioDraft[] = [
         same(
           [await world.state(parent), await world.open(parent)],
           ["awaiting_children", "1"],
-          "a parent that forgets",
+          "a parent that drops the child",
         );
-        same([await world.said(parent, "unsuccessful"), await world.said(parent, "failed")], [{}, {}], "what it has");
+        same(
+          [await world.said(parent, "unsuccessful"), await world.said(parent, "failed")],
+          [{}, {}],
+          "its child outcomes",
+        );
         const entry = (await world.said(parent, "children"))[gone];
-        same(entry, `-\0${queue === far ? far : ""}`, "what it knows of the forgotten child");
+        same(entry, `-\0${queue === far ? far : ""}`, "its record of the dropped child");
         await world.complete(good, "g");
         await world.complete(parent, "r");
       }
@@ -148,7 +156,7 @@ export const ffailScenarios: readonly ScenarioDraft[] = [
           await remove(child);
           if (queue === far) same(await world.sweep(far), 1, `signals of ${name}`);
           same([await world.state(parent), await world.open(parent)], ["pending", "0"], `the parent after ${name}`);
-          same(await world.said(parent, "unsuccessful"), { [child]: "removed" }, `what it was told by ${name}`);
+          same(await world.said(parent, "unsuccessful"), { [child]: "removed" }, `outcomes delivered by ${name}`);
           await world.complete(parent, "r");
         }
       }
@@ -184,12 +192,12 @@ export const ffailScenarios: readonly ScenarioDraft[] = [
       same(await world.flows.hold(t.queue, row, { children, parents: [link] }), true, "the node");
       await world.child({ id: leaf }, node, far, t.queue);
       await t.advance(1010);
-      same((await t.jobs.sweep(t.queue, { keep })).overdue, [node], "those whose time is over");
+      same((await t.jobs.sweep(t.queue, { keep })).overdue, [node], "expired jobs");
       same([await world.state(node), await world.state(root)], ["dead", "pending"], "node and root");
-      same(await world.said(root, "unsuccessful"), { [node]: "expired" }, "what the root was told");
+      same(await world.said(root, "unsuccessful"), { [node]: "expired" }, "outcomes delivered to the root");
       same(await t.members("awaiting"), [], "waiting parents");
       await world.complete(leaf, "r", far);
-      same(await world.sweep(far), 1, "delivered to a parent that is over");
+      same(await world.sweep(far), 1, "signals delivered to a finished parent");
       same(await world.state(node), "dead", "the node afterwards");
     },
   },
@@ -201,19 +209,23 @@ export const ffailScenarios: readonly ScenarioDraft[] = [
       const far = t.otherQueue("far");
       for (const queue of [t.queue, far]) {
         const kept = await fallen(t, world, queue);
-        same(await t.jobs.sweep(t.queue, { keep: { count: 9, ms: 0 } }), { ...SWEPT }, "a sweep that keeps");
+        same(
+          await t.jobs.sweep(t.queue, { keep: { count: 9, ms: 0 } }),
+          { ...SWEPT },
+          "a sweep that retains dead jobs",
+        );
         same(await world.state(kept.parent), "dead", "the parent");
-        same(await t.exists(t.key("ttl")), false, "what is still to be settled");
+        same(await t.exists(t.key("ttl")), false, "jobs awaiting retention");
         await t.jobs.removeJob(t.queue, kept.parent);
         await t.jobs.removeJob(queue, kept.child);
         await world.complete(kept.other, "late");
         const { parent, child, other } = await fallen(t, world, queue);
         await t.jobs.sweep(t.queue, { keep: { count: 0, ms: 0 } });
-        same(await world.state(parent), null, "the parent after a sweep that keeps none");
+        same(await world.state(parent), null, "the parent after a sweep that retains nothing");
         await world.complete(other, "late");
         await t.jobs.removeJob(queue, child);
         for (const name of [t.queue, far]) {
-          same(await t.command("KEYS", `emq:{${name}}:job:*`), [], "what is left of jobs");
+          same(await t.command("KEYS", `emq:{${name}}:job:*`), [], "remaining job keys");
         }
       }
     },
@@ -230,7 +242,7 @@ export const ffailScenarios: readonly ScenarioDraft[] = [
       same(await t.jobs.reprocessJob(t.queue, child), "ok", "reprocess the child");
       await world.complete(child, "c");
       await world.complete(other, "o");
-      same([await world.state(parent), await world.open(parent)], ["dead", "0"], "a parent that is over");
+      same([await world.state(parent), await world.open(parent)], ["dead", "0"], "a finished parent");
       same(await t.jobs.reprocessJob(t.queue, parent), "ok", "reprocess the parent");
       same(await world.said(parent, "processed"), { [child]: "c", [other]: "o" }, "its results");
       await world.complete(parent, "p");
@@ -239,7 +251,7 @@ export const ffailScenarios: readonly ScenarioDraft[] = [
       await world.die(again, "boom");
       same(await t.jobs.reprocessJob(t.queue, again), "ok", "reprocess its child");
       same(await t.jobs.reprocessJob(t.queue, second), "ok", "reprocess it");
-      same([await world.state(second), await world.open(second)], ["awaiting_children", "2"], "a parent that waits");
+      same([await world.state(second), await world.open(second)], ["awaiting_children", "2"], "a waiting parent");
       await world.complete(again, "c");
       await world.complete(last, "l");
       await world.complete(second, "p");

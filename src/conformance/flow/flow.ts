@@ -15,12 +15,12 @@ export const flowScenarios: readonly ScenarioDraft[] = [
       const [parent, one, two] = t.ids(3);
       await world.land({ id: parent, payload: "P", children: [{ id: one }, { id: two }] });
       same(await world.open(parent), "2", "open children");
-      same(await t.fields(parent), { state: "awaiting_children", attempts: "0", payload: "P" }, "the parent's row");
+      same(await t.fields(parent), { state: "awaiting_children", attempts: "0", payload: "P" }, "the parent's hash");
       same(await t.score("pending", parent), null, "its place in the queue");
       same(
         Object.keys(await t.fields(one)),
         ["state", "attempts", "payload", "parent", "parent_policy"],
-        "a child's row",
+        "a child's hash",
       );
       const claimed = [await t.claimed(), await t.claimed()];
       same(new Set(claimed.map(({ id }) => id)), new Set([one, two]), "the claimed jobs");
@@ -42,13 +42,13 @@ export const flowScenarios: readonly ScenarioDraft[] = [
       await world.land({ id: parent, payload: "P", children: [{ id: one }, { id: two }] });
       const first = await t.claimed();
       same(await t.jobs.complete(t.queue, first.id, first.attempts), "ok", "the first completion");
-      same(await t.jobs.complete(t.queue, first.id, first.attempts + 999), "gone", "the same once more");
+      same(await t.jobs.complete(t.queue, first.id, first.attempts + 999), "gone", "the repeated completion");
       same(await world.open(parent), "1", "open children");
       const second = await t.claimed();
       await world.idle();
       same(await t.jobs.complete(t.queue, second.id, second.attempts), "ok", "the second completion");
       same(await world.open(parent), "0", "open children at the end");
-      same(new Set(Object.keys(await world.said(parent, "processed"))), new Set([one, two]), "what was processed");
+      same(new Set(Object.keys(await world.said(parent, "processed"))), new Set([one, two]), "processed children");
       same(await world.state(parent), "pending", "the parent's state");
       const claimed = await t.claimed();
       same([claimed.id, bytesIn(claimed.payload), claimed.attempts], [parent, "P", 1], "the claimed parent");
@@ -67,7 +67,7 @@ export const flowScenarios: readonly ScenarioDraft[] = [
       same(await world.open(parent), "1", "open children");
       await world.complete(two, `r-${two}`);
       const all = { [one]: `r-${one}`, [two]: `r-${two}` };
-      for (const look of ["one look", "another"]) {
+      for (const look of ["the first read", "another"]) {
         same([await world.said(parent, "processed"), await world.open(parent)], [all, "0"], look);
       }
     },
@@ -88,7 +88,7 @@ export const flowScenarios: readonly ScenarioDraft[] = [
       same(await world.said(parent, "unsuccessful"), { [ignored]: "skip-me" }, "ignored failures");
       same(await world.said(parent, "processed"), { [good]: "g-done" }, "results");
       same(await world.said(parent, "failed"), {}, "failures");
-      same(await world.said(t.id(), "unsuccessful"), {}, "what an unknown parent has");
+      same(await world.said(t.id(), "unsuccessful"), {}, "child outcomes of an unknown parent");
     },
   },
   {
@@ -110,7 +110,7 @@ export const flowScenarios: readonly ScenarioDraft[] = [
       same(await link(child, t.queue), [parent, null, "id"], "the link of a child");
       same(await link(far, other), [parent, t.queue, "fp"], "the link of a child in another queue");
       await world.complete(child, "r");
-      same(await t.exists(t.row(child)), false, "a row that was left");
+      same(await t.exists(t.row(child)), false, "an orphaned job hash");
     },
   },
   {
@@ -127,11 +127,11 @@ export const flowScenarios: readonly ScenarioDraft[] = [
         { op: "c", id: three, token: 1 },
       ] as const;
       const turn = await t.jobs.turn(t.queue, { worker: "w", leaseMs: 60_000, want: 1, settlements });
-      same(turn.exceptions, new Map(), "the exceptions of the turn");
+      same(turn.exceptions, new Map(), "the exceptions of TURN");
       same(
         turn.jobs.map(({ id }) => id),
         [parent],
-        "what the same turn claims",
+        "jobs claimed by the same TURN",
       );
       same(await world.said(parent, "processed"), { [one]: "eins", [two]: "", [three]: three }, "the results");
     },
@@ -155,21 +155,25 @@ export const flowScenarios: readonly ScenarioDraft[] = [
         const { keys, args } = await flow(root, ...children);
         return await t.refusal("FLOW", keys, args);
       };
-      same(await refusal(parent, fresh, taken), `EMQSTATE child exists ${taken}`, "a child that exists");
-      same(await refusal(order, fresh), "EMQKIND job id must be JOB-namespaced", "a parent of another kind");
-      same(await refusal(parent, fresh, order), "EMQKIND job id must be JOB-namespaced", "a child of another kind");
+      same(await refusal(parent, fresh, taken), `EMQSTATE child exists ${taken}`, "an existing child");
+      same(await refusal(order, fresh), "EMQKIND job id must be JOB-namespaced", "a parent from another namespace");
+      same(
+        await refusal(parent, fresh, order),
+        "EMQKIND job id must be JOB-namespaced",
+        "a child from another namespace",
+      );
       const { keys, args } = await flow(parent, fresh);
       const layout = "ERR EMQ.FLOW keys do not match the wire-4 layout";
-      same(await t.refusal("FLOW", keys.slice(0, 3), args), layout, "a row that is not declared");
-      same(await t.refusal("FLOW", [...keys.slice(0, 3), t.row(t.id())], args), layout, "the row of another job");
+      same(await t.refusal("FLOW", keys.slice(0, 3), args), layout, "a job hash that is not declared");
+      same(await t.refusal("FLOW", [...keys.slice(0, 3), t.row(t.id())], args), layout, "the job hash of another job");
       same(
         await world.flows.flow(t.queue, { id: taken, payload: "p", shape: "", values: [] }, [
           { policy: "fp", row: { id: fresh, payload: "c", shape: "", values: [] } },
         ]),
         0,
-        "a parent that exists",
+        "an existing parent",
       );
-      same(await t.snapshot(), before, "what they wrote");
+      same(await t.snapshot(), before, "keys after the calls");
     },
   },
   {
@@ -180,12 +184,12 @@ export const flowScenarios: readonly ScenarioDraft[] = [
       const [parent, child] = t.ids(2);
       const row = { id: parent, payload: "p", shape: "pg", values: ["7", "lane-a"] };
       const children = [{ policy: "fp", row: { id: child, payload: "c", shape: "n", values: ["part"] } }];
-      same(await world.flows.flow(t.queue, row, children), 1, "the answer of FLOW");
+      same(await world.flows.flow(t.queue, row, children), 1, "the FLOW reply");
       same(await t.exists(t.key("g:lane-a:pending")), false, "the lane while the parent waits");
       await t.takeTokens();
       await world.complete(child, "r");
       same(await t.score("g:lane-a:pending", parent), 7, "its place in the lane");
-      same([await t.list("ring"), await t.tokens()], [["lane-a"], 1], "ring and tokens");
+      same([await t.list("ring"), await t.tokens()], [["lane-a"], 1], "ring and wake-up tokens");
       same((await t.lanes.claim(t.queue, 60_000))?.id, parent, "the claim of the lane");
     },
   },
@@ -201,10 +205,10 @@ export const flowScenarios: readonly ScenarioDraft[] = [
         { policy: "fp", row: row(lane, "g", "lane-a") },
         { policy: "fp", row: row(urgent, "px", "1", "60000") },
       ];
-      same(await world.flows.flow(t.queue, row(parent, ""), children), 3, "the answer of FLOW");
+      same(await world.flows.flow(t.queue, row(parent, ""), children), 3, "the FLOW reply");
       same(await t.members("schedule"), [later], "the schedule");
       same(await t.members("g:lane-a:pending"), [lane], "the lane");
-      same(await t.members("ttl"), [urgent], "those with a time to live");
+      same(await t.members("ttl"), [urgent], "jobs with a time to live");
       await world.complete(urgent, "u");
       const claimed = await t.lanes.claim(t.queue, 60_000);
       same(await t.jobs.complete(t.queue, claimed?.id ?? "", 1, "l"), "ok", "the completion in the lane");

@@ -19,10 +19,14 @@ export const holdScenarios: readonly ScenarioDraft[] = [
         children: [{ id: node, queue: t.queue, policy: "rm", children: [{ id: leaf }] }],
       });
       const links = { parent: root, parent_queue: far, parent_policy: "id", forget: "1" };
-      same(await t.fields(node), { state: "awaiting_children", attempts: "0", payload: "work", ...links }, "the row");
+      same(
+        await t.fields(node),
+        { state: "awaiting_children", attempts: "0", payload: "work", ...links },
+        "the job hash",
+      );
       same(await t.members("awaiting"), [node], "waiting parents");
-      same(await world.said(node, "children"), { [leaf]: "fp\0" }, "the children that it knows");
-      same(await world.said(root, "children", far), { [node]: `rm\0${t.queue}` }, "those of the root");
+      same(await world.said(node, "children"), { [leaf]: "fp\0" }, "its registered children");
+      same(await world.said(root, "children", far), { [node]: `rm\0${t.queue}` }, "the root's children");
       same(await t.members("pending"), [leaf], "the queue");
     },
   },
@@ -32,9 +36,8 @@ export const holdScenarios: readonly ScenarioDraft[] = [
     async run(t) {
       const world = new FlowWorld(t);
       const [parent, one, two] = t.ids(3);
-      same(await t.act("HOLD", ["2", "", parent, "p"]), 1, "the answer");
-      for (const id of [one, two])
-        same(await t.act("CHILD", [parent, "", "fp", "", id, "c"]), 1, "the answer of CHILD");
+      same(await t.act("HOLD", ["2", "", parent, "p"]), 1, "the reply");
+      for (const id of [one, two]) same(await t.act("CHILD", [parent, "", "fp", "", id, "c"]), 1, "the CHILD reply");
       await world.complete(one, "1");
       same([await world.open(parent), await world.state(parent)], ["1", "awaiting_children"], "the parent");
       await world.complete(two, "2");
@@ -67,15 +70,15 @@ export const holdScenarios: readonly ScenarioDraft[] = [
     async run(t) {
       const world = new FlowWorld(t);
       const [parent, one, two] = t.ids(3);
-      same(await t.act("HOLD", ["1", "i", parent, "p", "1000"]), 1, "the answer");
+      same(await t.act("HOLD", ["1", "i", parent, "p", "1000"]), 1, "the reply");
       same(await t.field(parent, "delay"), "1000", "its delay");
-      same(await t.act("CHILD", [parent, "", "fp", "", one, "c"]), 1, "the answer of CHILD");
+      same(await t.act("CHILD", [parent, "", "fp", "", one, "c"]), 1, "the CHILD reply");
       await t.advance(2000);
       await t.takeTokens();
       await world.complete(one, "1");
-      same([await world.state(parent), await t.members("pending")], ["scheduled", []], "the parent, which rests");
-      same([await t.members("awaiting"), await t.members("schedule")], [[], [parent]], "where it stands");
-      same(await t.tokens(), 1, "tokens for a new head of the schedule");
+      same([await world.state(parent), await t.members("pending")], ["scheduled", []], "the delayed parent");
+      same([await t.members("awaiting"), await t.members("schedule")], [[], [parent]], "its position");
+      same(await t.tokens(), 1, "wake-up tokens for a new head of the schedule");
       await t.advance(1010);
       const turn = await t.jobs.turn(t.queue, { worker: "w", leaseMs: LEASE_MS, want: 1 });
       same(
@@ -83,10 +86,10 @@ export const holdScenarios: readonly ScenarioDraft[] = [
         [[parent, 1]],
         "the claim after its delay",
       );
-      same(await t.act("CHILD", [parent, "", "fp", "", two, "c"]), 1, "the answer of CHILD");
+      same(await t.act("CHILD", [parent, "", "fp", "", two, "c"]), 1, "the CHILD reply");
       const told = [{ id: two, queue: "", policy: "fp", key: "" }];
-      same(await world.flows.expect(t.queue, parent, told, 1), [two], "what it is told of");
-      same(await world.flows.park(t.queue, parent, 1, 0), "parked", "the rest");
+      same(await world.flows.expect(t.queue, parent, told, 1), [two], "its reported children");
+      same(await world.flows.park(t.queue, parent, 1, 0), "parked", "the wait");
       await world.complete(two, "2");
       same([await world.state(parent), await t.members("schedule")], ["pending", []], "the parent afterwards");
     },
@@ -107,7 +110,7 @@ export const holdScenarios: readonly ScenarioDraft[] = [
       await world.complete(done, "r");
       same(await world.hold(tree), false, "the root again");
       const children = [node, done, lost].map((id) => ({ id, queue: id === lost ? far : "", policy: "fp", key: "" }));
-      same(await world.flows.expect(t.queue, root, children), [node, lost], "what is still to land");
+      same(await world.flows.expect(t.queue, root, children), [node, lost], "children not yet added");
       same(await world.hold(leaves, t.queue, [link]), false, "the node again");
       same(await world.child({ id: leaf }, node), "added", "its leaf");
       same(await world.child({ id: lost }, root, far, t.queue), "added", "the other leaf");
@@ -117,7 +120,7 @@ export const holdScenarios: readonly ScenarioDraft[] = [
       await world.complete(lost, "f", far);
       same(await world.sweep(far), 1, "delivered");
       await world.complete(root, "end");
-      same(await world.flows.expect(t.queue, root, children), "gone", "once it is over");
+      same(await world.flows.expect(t.queue, root, children), "gone", "after it has finished");
     },
   },
   {
@@ -129,14 +132,14 @@ export const holdScenarios: readonly ScenarioDraft[] = [
       const twice = ["", parent, "p", "2", "fp", "", child, "c", "fp", "", child, "c"];
       const itself = ["", parent, "p", "1", "fp", "", parent, "c"];
       const bad = "ERR EMQ.FLOW bad argument id";
-      same(await t.refusalOf("FLOW", twice, rows), bad, "a child that stands twice");
+      same(await t.refusalOf("FLOW", twice, rows), bad, "a child listed twice");
       same(await t.refusalOf("FLOW", itself, { more: [`job:${parent}`] }), bad, "a parent as child");
       const groups = (...ids: string[]) => ids.flatMap((id) => ["c", id, "", "fp", ""]);
       const hold = (...ids: string[]) => [String(ids.length), "", parent, "p", "", "", "", ...groups(...ids)];
       const held = "ERR EMQ.HOLD bad argument child_id";
       same(await t.refusalOf("HOLD", hold(child, child)), held, "a child that HOLD names twice");
       same(await t.refusalOf("HOLD", hold(parent)), held, "a parent that HOLD names as its child");
-      same((await t.snapshot()).size, 0, "keys that were made");
+      same((await t.snapshot()).size, 0, "keys created");
     },
   },
   {
@@ -148,7 +151,7 @@ export const holdScenarios: readonly ScenarioDraft[] = [
       const before = await t.snapshot();
       same(await world.hold({ id, children: [{ id: t.id() }] }), false, "a pending job");
       same(await world.flows.expect(t.queue, id, [{ id: t.id(), queue: "", policy: "fp", key: "" }]), [], "EXPECT");
-      same(await t.snapshot(), before, "what they wrote");
+      same(await t.snapshot(), before, "keys after the calls");
     },
   },
 ];

@@ -13,20 +13,20 @@ export const parkScenarios: readonly ScenarioDraft[] = [
       const world = new FlowWorld(t);
       const parent = await t.active();
       const child = await addChild(t, world, parent.id, "fp");
-      same(await world.flows.park(t.queue, parent.id, 1, 0), "parked", "the answer");
+      same(await world.flows.park(t.queue, parent.id, 1, 0), "parked", "the reply");
       same(await t.members("active"), [], "leases");
       same(
         [await t.field(parent.id, "state"), await t.field(parent.id, "deferred")],
         ["awaiting_children", "1"],
-        "its row",
+        "its hash",
       );
       same(await t.members("awaiting"), [parent.id], "waiting parents");
       await world.complete(child, "r");
       same([await world.claim(parent.id), await world.open(parent.id)], [2, "0"], "its token and its open children");
       same(await world.said(parent.id, "processed"), { [child]: "r" }, "its results");
-      same(await world.flows.park(t.queue, parent.id, 2, 0), "open", "parking once more");
-      same(await t.jobs.complete(t.queue, parent.id, 2), "ok", "its end");
-      same(await t.command("KEYS", `emq:{${t.queue}}:job:*`), [], "what is left of jobs");
+      same(await world.flows.park(t.queue, parent.id, 2, 0), "open", "parking again");
+      same(await t.jobs.complete(t.queue, parent.id, 2), "ok", "its final outcome");
+      same(await t.command("KEYS", `emq:{${t.queue}}:job:*`), [], "remaining job keys");
     },
   },
   {
@@ -37,7 +37,7 @@ export const parkScenarios: readonly ScenarioDraft[] = [
       const parent = await t.active();
       const before = await t.snapshot();
       same(await world.flows.park(t.queue, parent.id, 1, 0), "open", "without children");
-      same(await t.snapshot(), before, "what it wrote");
+      same(await t.snapshot(), before, "keys after the call");
       const open = await addChild(t, world, parent.id, "fp");
       const eager = await addChild(t, world, parent.id, "co");
       same((await t.claimed()).id, open, "the first child");
@@ -60,8 +60,8 @@ export const parkScenarios: readonly ScenarioDraft[] = [
       const child = await addChild(t, world, node, "fp");
       await world.die(child, "boom");
       same(await world.state(node), "active", "the node before");
-      same(await world.flows.park(t.queue, node, 1, 0), "dead", "the answer");
-      same([await t.field(node, "last_error"), await t.field(node, "failed_child")], ["boom", child], "its row");
+      same(await world.flows.park(t.queue, node, 1, 0), "dead", "the reply");
+      same([await t.field(node, "last_error"), await t.field(node, "failed_child")], ["boom", child], "its hash");
       same(
         [await world.state(root), await world.said(root, "unsuccessful")],
         ["pending", { [node]: "boom" }],
@@ -78,9 +78,9 @@ export const parkScenarios: readonly ScenarioDraft[] = [
       const child = await addChild(t, world, parent.id, "fp");
       same((await t.claimed()).id, child, "the child");
       await t.takeTokens();
-      same(await world.flows.park(t.queue, parent.id, 1, 1000), "parked", "the answer");
-      same(await t.tokens(), 1, "tokens for a new head of the schedule");
-      same([await t.members("schedule"), await t.members("awaiting")], [[parent.id], [parent.id]], "where it stands");
+      same(await world.flows.park(t.queue, parent.id, 1, 1000), "parked", "the reply");
+      same(await t.tokens(), 1, "wake-up tokens for a new head of the schedule");
+      same([await t.members("schedule"), await t.members("awaiting")], [[parent.id], [parent.id]], "its position");
       const early = await t.jobs.turn(t.queue, { worker: "w", leaseMs: LEASE_MS, want: 1 });
       const { dueMs = -1 } = early;
       same([early.jobs.length, dueMs > 0 && dueMs <= 1000], [0, true], "an early turn");
@@ -89,14 +89,14 @@ export const parkScenarios: readonly ScenarioDraft[] = [
       same(
         turn.jobs.map(({ id, token }) => [id, token]),
         [[parent.id, 2]],
-        "the claim after the time",
+        "the claim after the deadline",
       );
       same([await world.open(parent.id), await t.members("awaiting")], ["1", []], "the parent");
-      same(Number(await t.field(parent.id, "wait_until")) > 0, true, "the end of its time");
+      same(Number(await t.field(parent.id, "wait_until")) > 0, true, "its child deadline");
       same(await t.jobs.complete(t.queue, child, 1), "ok", "the late child");
       same([await world.state(parent.id), await t.members("pending")], ["active", []], "the parent afterwards");
-      same(await world.flows.park(t.queue, parent.id, 2, 1000), "open", "the next rest");
-      same(await t.field(parent.id, "wait_until"), null, "the end of its time afterwards");
+      same(await world.flows.park(t.queue, parent.id, 2, 1000), "open", "the next wait");
+      same(await t.field(parent.id, "wait_until"), null, "its child deadline afterwards");
     },
   },
   {
@@ -109,17 +109,17 @@ export const parkScenarios: readonly ScenarioDraft[] = [
       const lease = await world.claim(open);
       for (const when of ["runs", "rests"]) {
         const child = await addChild(t, world, id, "co");
-        if (when === "rests") same(await world.flows.park(t.queue, id, attempts, 0), "parked", "the rest");
+        if (when === "rests") same(await world.flows.park(t.queue, id, attempts, 0), "parked", "the wait");
         await world.die(child, "boom");
         if (when === "rests") ({ id, attempts } = await t.claimed());
-        same(await world.flows.park(t.queue, id, attempts, 0), "open", `what a parent is told that ${when}`);
+        same(await world.flows.park(t.queue, id, attempts, 0), "open", `the reply to a parent that ${when}`);
       }
       const alone = await addChild(t, world, id, "co");
       same(await t.jobs.complete(t.queue, open, lease), "ok", "the other child");
       await world.die(alone, "boom");
-      same(await world.flows.park(t.queue, id, attempts, 0), "open", "what it is told when none is open");
+      same(await world.flows.park(t.queue, id, attempts, 0), "open", "the reply when no child is open");
       await addChild(t, world, id, "id");
-      same(await world.flows.park(t.queue, id, attempts, 0), "parked", "the next rest");
+      same(await world.flows.park(t.queue, id, attempts, 0), "parked", "the next wait");
     },
   },
   {
@@ -130,8 +130,8 @@ export const parkScenarios: readonly ScenarioDraft[] = [
       let { id, attempts } = await t.active();
       for (const how of ["done", "failed"]) {
         const child = await addChild(t, world, id, "id");
-        same(await world.flows.park(t.queue, id, attempts, 60_000), "parked", "the rest");
-        same(Number(await t.field(id, "wait_until")) > 0, true, "the end of its time");
+        same(await world.flows.park(t.queue, id, attempts, 60_000), "parked", "the wait");
+        same(Number(await t.field(id, "wait_until")) > 0, true, "its child deadline");
         if (how === "done") await world.complete(child, "fine");
         else await world.die(child, "boom");
         same([await world.state(id), await t.field(id, "wait_until")], ["pending", null], "the parent");
@@ -147,9 +147,9 @@ export const parkScenarios: readonly ScenarioDraft[] = [
       const world = new FlowWorld(t);
       const parent = await t.active();
       const child = await addChild(t, world, parent.id, "fp");
-      same(await world.flows.park(t.queue, parent.id, 1, LEASE_MS), "parked", "the answer");
+      same(await world.flows.park(t.queue, parent.id, 1, LEASE_MS), "parked", "the reply");
       await world.complete(child, "r");
-      same([await t.members("schedule"), await t.members("pending")], [[], [parent.id]], "where it stands");
+      same([await t.members("schedule"), await t.members("pending")], [[], [parent.id]], "its position");
     },
   },
   {
@@ -164,7 +164,7 @@ export const parkScenarios: readonly ScenarioDraft[] = [
       await t.jobs.admit(t.queue, [{ id: next, payload: "n", lane: "lane-a", priority: 1 }]);
       same(await t.list("ring"), [], "the ring while the lane is full");
       const child = await addChild(t, world, parent, "fp");
-      same(await world.flows.park(t.queue, parent, 1, 0), "parked", "the answer");
+      same(await world.flows.park(t.queue, parent, 1, 0), "parked", "the reply");
       same([await t.list("ring"), await t.exists(t.key("gactive"))], [["lane-a"], false], "the lane");
       await world.complete(child, "r");
       same(await t.members("g:lane-a:pending"), [next, parent], "the lane's order");
@@ -178,10 +178,10 @@ export const parkScenarios: readonly ScenarioDraft[] = [
       const parent = await t.active();
       const idle = await t.dead();
       const before = await t.snapshot();
-      same(await t.refusalOf("PARK", [t.id(), "1", "0"]), "EMQSTALE job gone", "a job that is gone");
+      same(await t.refusalOf("PARK", [t.id(), "1", "0"]), "EMQSTALE job gone", "a deleted job");
       same(await t.refusalOf("PARK", [parent.id, "7", "0"]), "EMQSTALE park token mismatch", "a stale token");
       same(await t.refusalOf("PARK", [idle, "1", "0"]), "EMQSTATE job is not active", "a dead job");
-      same(await t.snapshot(), before, "what they wrote");
+      same(await t.snapshot(), before, "keys after the calls");
     },
   },
   {
@@ -199,10 +199,14 @@ export const parkScenarios: readonly ScenarioDraft[] = [
         await world.land({ id: root, children: [{ id: node, children: [{ id: leaf }] }] });
         await end(node);
         same(await world.state(node), null, `the node after ${name}`);
-        same(await world.said(root, "unsuccessful"), { [node]: "removed" }, `what the root hears of ${name}`);
+        same(
+          await world.said(root, "unsuccessful"),
+          { [node]: "removed" },
+          `outcomes delivered to the root by ${name}`,
+        );
         await world.complete(root, "r");
         await world.complete(leaf, "r");
-        same(await t.command("KEYS", `emq:{${t.queue}}:job:*`), [], `what is left after ${name}`);
+        same(await t.command("KEYS", `emq:{${t.queue}}:job:*`), [], `keys left after ${name}`);
         same(await t.members("awaiting"), [], "waiting parents");
       }
     },
@@ -214,6 +218,6 @@ async function addChild(t: Trial, world: FlowWorld, parent: string, policy: Poli
   const id = t.id();
   same(await world.child({ id, policy }, parent), "added", "the child");
   const [token] = [Number(await t.field(parent, "attempts"))];
-  same(await world.flows.expect(t.queue, parent, [{ id, queue: "", policy, key: "" }], token), [id], "what is open");
+  same(await world.flows.expect(t.queue, parent, [{ id, queue: "", policy, key: "" }], token), [id], "open children");
   return id;
 }

@@ -21,7 +21,8 @@ export const admitScenarios: readonly ScenarioDraft[] = [
         "the outcomes",
       );
       same(await t.members("pending"), ids, "pending");
-      for (const id of ids) same(await t.fields(id), { state: "pending", attempts: "0", payload: `p-${id}` }, "a row");
+      for (const id of ids)
+        same(await t.fields(id), { state: "pending", attempts: "0", payload: `p-${id}` }, "a job hash");
     },
   },
   {
@@ -51,7 +52,10 @@ export const admitScenarios: readonly ScenarioDraft[] = [
       same([await t.fields(at), await t.score("schedule", at)], [{ ...birth, state: "scheduled" }, 1234], "a");
       const before = await t.port.serverNow();
       const later = (await t.score("schedule", await row("i", "5000"))) ?? 0;
-      holds(later >= before + 5000 && later <= (await t.port.serverNow()) + 5000, `i is the server's now and 5000`);
+      holds(
+        later >= before + 5000 && later <= (await t.port.serverNow()) + 5000,
+        `the due time for shape i is not the server time plus 5000 ms`,
+      );
       const all = await row("npgoa", "mail", "7", "lane-b", "{}", "99");
       const fields = { group: "lane-b", name: "mail", priority: "7", opts: "{}" };
       same(await t.fields(all), { ...birth, state: "scheduled", ...fields }, "all letters");
@@ -113,7 +117,7 @@ export const admitScenarios: readonly ScenarioDraft[] = [
       ];
       same(await t.act("ADMIT", args), [1, [0, "dead"], 3, [0, "dead"]], "the exceptions");
       same(await t.members("pending"), [first, third, second], "pending");
-      same(await t.field(taken, "payload"), "work", "the payload of the job that was there");
+      same(await t.field(taken, "payload"), "work", "the payload of the existing job");
     },
   },
   {
@@ -143,10 +147,10 @@ export const admitScenarios: readonly ScenarioDraft[] = [
         t.queue,
         [...t.ids(2), pending].map((id) => ({ id, payload: "other" })),
       );
-      same(last[2]?.state, "pending", "the state of a duplicate in the last row");
+      same(last[2]?.state, "pending", "the state of a duplicate in the last position");
       const late = t.id();
       const rows = [late, late].map((id) => ({ id, payload: "p", dueInMs: LEASE_MS }));
-      same((await t.jobs.admit(t.queue, rows))[1]?.state, "scheduled", "the state of a scheduled twin");
+      same((await t.jobs.admit(t.queue, rows))[1]?.state, "scheduled", "the state of a scheduled duplicate");
       same((await t.members("schedule")).length, 2, "scheduled jobs");
     },
   },
@@ -158,7 +162,7 @@ export const admitScenarios: readonly ScenarioDraft[] = [
       const before = await t.snapshot();
       const foreign = t.port.mint("ORD");
       const kind = "EMQKIND job id must be JOB-namespaced";
-      same(await t.refusalOf("ADMIT", ["", "2", good, "p", foreign, "p"]), kind, "an id of another kind");
+      same(await t.refusalOf("ADMIT", ["", "2", good, "p", foreign, "p"]), kind, "an ID from another namespace");
       same(await t.refusalOf("ADMIT", ["", "1", good, "p", "p", "1", foreign, "p", "5"]), kind, "in a later run");
       const bad = { priority: ["p", "-1"], lane: ["g", ""], name: ["n", "x".repeat(257)], due: ["a", "soon"] } as const;
       for (const [name, [shape, value]] of Object.entries(bad)) {
@@ -168,10 +172,10 @@ export const admitScenarios: readonly ScenarioDraft[] = [
       for (const shape of ["no", "np"]) {
         const rows = [good, "p", "short", "1", other, "p", "x".repeat(257), "1"];
         const text = await t.refusalOf("ADMIT", [shape, "2", ...rows]);
-        same(text, "ERR EMQ.ADMIT bad argument name", `a long name in the second row of ${shape}`);
+        same(text, "ERR EMQ.ADMIT bad argument name", `a long name in the second job of ${shape}`);
       }
       same(await t.refusalOf("ADMIT", ["p", "1", foreign, "p", "-1"]), "ERR EMQ.ADMIT bad argument priority", "both");
-      same(await t.snapshot(), before, "what was written");
+      same(await t.snapshot(), before, "keys after the call");
     },
   },
   {
@@ -179,15 +183,15 @@ export const admitScenarios: readonly ScenarioDraft[] = [
     contract: "A call accepts 1000 jobs and rejects 1001; a single job may exceed the payload budget.",
     async run(t) {
       const rows = (count: number) => t.ids(count).flatMap((id) => [id, "p"]);
-      same(await t.act("ADMIT", ["", "1000", ...rows(1000)]), [], "a thousand rows");
+      same(await t.act("ADMIT", ["", "1000", ...rows(1000)]), [], "1000 jobs");
       same(await t.jobs.pendingSize(t.queue), 1000, "pending");
       const count = "ERR EMQ.ADMIT bad argument count";
-      same(await t.refusalOf("ADMIT", ["", "1001", ...rows(1001)]), count, "a thousand and one");
+      same(await t.refusalOf("ADMIT", ["", "1001", ...rows(1001)]), count, "1001 items");
       same(await t.refusalOf("ADMIT", ["", "600", ...rows(600), "", "401", ...rows(401)]), count, "in two runs");
       const large = "x".repeat(2 ** 20);
       const payload = "ERR EMQ.ADMIT bad argument payload";
-      same(await t.refusalOf("ADMIT", ["", "2", t.id(), large, t.id(), "p"]), payload, "two rows above the budget");
-      same(await t.act("ADMIT", ["", "1", t.id(), `${large}p`]), [], "one row above the budget");
+      same(await t.refusalOf("ADMIT", ["", "2", t.id(), large, t.id(), "p"]), payload, "two jobs above the budget");
+      same(await t.act("ADMIT", ["", "1", t.id(), `${large}p`]), [], "one job above the budget");
     },
   },
   {
@@ -219,7 +223,7 @@ export const admitScenarios: readonly ScenarioDraft[] = [
         { id: second, payload: "p" },
       ]);
       same([await t.list("ring"), await t.score("g:lane-a:pending", first)], [["lane-a"], 3], "ring and score");
-      same(await t.score("pending", second), 0, "the score of the flat job");
+      same(await t.score("pending", second), 0, "the score of the laneless job");
     },
   },
   {
@@ -231,11 +235,11 @@ export const admitScenarios: readonly ScenarioDraft[] = [
         await t.command("SET", t.key(type), "foreign");
         const before = await t.snapshot();
         const text = await t.refusalOf("ADMIT", rows);
-        holds(text.startsWith("WRONGTYPE "), `${type}: the refusal begins with WRONGTYPE, not ${text}`);
-        same(await t.snapshot(), before, `what was written beside a foreign ${type}`);
+        holds(text.startsWith("WRONGTYPE "), `${type}: expected a WRONGTYPE error, got ${text}`);
+        same(await t.snapshot(), before, `keys after the call when ${type} has the wrong type`);
         await t.command("DEL", t.key(type));
       }
-      same(await t.act("ADMIT", rows), [], "the same rows afterwards");
+      same(await t.act("ADMIT", rows), [], "the same jobs afterwards");
     },
   },
 ];

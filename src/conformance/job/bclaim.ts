@@ -23,7 +23,7 @@ export const bclaimScenarios: readonly ScenarioDraft[] = [
       const deadlines = await Promise.all(batch.map(async ({ id }) => await t.score("active", id)));
       same(new Set(deadlines).size, 1, "different deadlines");
       same(deadlines.includes(null), false, "a member without a lease");
-      for (const { id } of batch) same(await t.field(id, "state"), "active", "the row's state");
+      for (const { id } of batch) same(await t.field(id, "state"), "active", "the job hash's state");
       same(await t.members("pending"), ids.slice(4), "pending");
     },
   },
@@ -55,13 +55,13 @@ export const bclaimScenarios: readonly ScenarioDraft[] = [
       const ids = await t.enqueuedMany(3);
       const batch = await t.jobs.claimBatch(t.queue, 3, LEASE_MS);
       const first = batch[0]?.id ?? "";
-      same(first, ids[0], "the oldest comes first");
+      same(first, ids[0], "the oldest job");
       same(await t.jobs.complete(t.queue, first, 99), "stale", "complete with a wrong token");
       const failure = { delayMs: 5, maxAttempts: 3, error: "poison" };
       same(await t.jobs.retry(t.queue, first, 1, failure), "scheduled", "retry");
       for (const id of ids.slice(1)) same(await t.jobs.complete(t.queue, id, 1), "ok", "complete");
       same([await t.field(first, "state"), await t.field(first, "last_error")], ["scheduled", "poison"], "the first");
-      for (const id of ids.slice(1)) same(await t.exists(t.row(id)), false, "a row of a completed job");
+      for (const id of ids.slice(1)) same(await t.exists(t.row(id)), false, "a job hash of a completed job");
       await t.advance(30);
       same(await t.jobs.promote(t.queue, 10), 1, "promoted");
       const next = await t.jobs.claimBatch(t.queue, 5, LEASE_MS);
@@ -131,7 +131,7 @@ export const bclaimScenarios: readonly ScenarioDraft[] = [
       }
       const [first, second, third] = ids as [string, string, string];
       same([await t.field(first, "state"), await t.field(first, "last_error")], ["scheduled", "poison"], "the first");
-      same(await t.exists(t.row(second)), false, "the row of the second");
+      same(await t.exists(t.row(second)), false, "the job hash of the second");
       same(await t.field(third, "last_error"), "missing verdict", "the error of the third");
       await t.advance(30);
       same(await t.jobs.promote(t.queue, 10), 2, "promoted");
@@ -173,8 +173,8 @@ export const bclaimScenarios: readonly ScenarioDraft[] = [
       const states = await Promise.all(
         [dead, scheduled, delayed, omitted].map(async (id) => await t.field(id, "state")),
       );
-      same(states, ["dead", "scheduled", "scheduled", "scheduled"], "the states of the rows");
-      same(await t.exists(t.row(done)), false, "the row of the completed job");
+      same(states, ["dead", "scheduled", "scheduled", "scheduled"], "the states of the job hashes");
+      same(await t.exists(t.row(done)), false, "the job hash of the completed job");
     },
   },
   {
@@ -192,6 +192,6 @@ export const bclaimScenarios: readonly ScenarioDraft[] = [
 async function completeAll(t: Trial, ids: readonly string[]): Promise<void> {
   for (const id of ids) {
     same(await t.jobs.complete(t.queue, id, 1), "ok", "complete");
-    if (await t.exists(t.row(id))) fail(`the row of ${id} is still there`);
+    if (await t.exists(t.row(id))) fail(`the job hash of ${id} still exists`);
   }
 }

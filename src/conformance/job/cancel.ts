@@ -12,7 +12,7 @@ export const cancelScenarios: readonly ScenarioDraft[] = [
     async run(t) {
       const { id } = await t.active();
       const renew = async () => await t.jobs.extendLock(t.queue, id, 1, LEASE_MS);
-      same([await renew(), await renew(), await t.field(id, "cancel")], ["ok", "ok", null], "before it is asked");
+      same([await renew(), await renew(), await t.field(id, "cancel")], ["ok", "ok", null], "before the cancellation");
       same(await t.jobs.cancel(t.queue, id, "stop"), "marked", "the first cancel");
       same([await renew(), await t.field(id, "cancel")], ["cancel", "stop"], "after the first cancel");
       same(await t.jobs.cancel(t.queue, id, "again"), "marked", "the second cancel");
@@ -35,7 +35,7 @@ export const cancelScenarios: readonly ScenarioDraft[] = [
         same(await t.jobs.getState(t.queue, id), "absent", "the state");
       }
       await t.takeTokens();
-      same([...(await t.snapshot()).keys()], [], "keys that are left");
+      same([...(await t.snapshot()).keys()], [], "remaining keys");
     },
   },
   {
@@ -45,7 +45,7 @@ export const cancelScenarios: readonly ScenarioDraft[] = [
       const { id } = await t.active();
       const heard = await t.messages(t.key("control"));
       same(await t.jobs.cancel(t.queue, id, "enough"), "marked", "cancel");
-      await t.until(() => heard.length > 0, "the message to its holder");
+      await t.until(() => heard.length > 0, "the message to the job's owner");
       same(heard, [`c${id}`], "messages");
       same(await t.jobs.cancel(t.queue, id, "at once"), "marked", "cancel again");
       same([await t.field(id, "cancel"), await t.members("active")], ["at once", [id]], "reason and active");
@@ -60,8 +60,8 @@ export const cancelScenarios: readonly ScenarioDraft[] = [
       const id = await t.dead();
       const before = await t.snapshot();
       same(await t.jobs.cancel(t.queue, id, "enough"), "gone", "a dead job");
-      same(await t.jobs.cancel(t.queue, t.id(), "enough"), "gone", "an unknown id");
-      same(await t.snapshot(), before, "what it changed");
+      same(await t.jobs.cancel(t.queue, t.id(), "enough"), "gone", "an unknown ID");
+      same(await t.snapshot(), before, "keys after the call");
     },
   },
   {

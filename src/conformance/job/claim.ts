@@ -13,7 +13,7 @@ export const claimScenarios: readonly ScenarioDraft[] = [
       const id = await t.enqueued("work");
       const job = await t.claimed();
       same([job.id, bytesIn(job.payload), job.attempts], [id, "work", 1], "the claim");
-      same(await t.field(id, "state"), "active", "the row's state");
+      same(await t.field(id, "state"), "active", "the job hash's state");
     },
   },
   {
@@ -33,8 +33,11 @@ export const claimScenarios: readonly ScenarioDraft[] = [
       await t.claimed(5000);
       const after = await t.port.serverNow();
       const deadline = (await t.score("active", id)) ?? 0;
-      holds(deadline >= before + 5000 && deadline <= after + 5000, `the deadline ${deadline} is now and 5000`);
-      same(await t.fields(id), { state: "active", attempts: "1", payload: "work" }, "the row");
+      holds(
+        deadline >= before + 5000 && deadline <= after + 5000,
+        `the deadline ${deadline} is not the server time plus 5000 ms`,
+      );
+      same(await t.fields(id), { state: "active", attempts: "1", payload: "work" }, "the job hash");
       same(await t.members("pending"), [], "pending");
     },
   },
@@ -44,8 +47,8 @@ export const claimScenarios: readonly ScenarioDraft[] = [
     async run(t) {
       const ids = await t.enqueuedMany(20);
       const claims = await Promise.all(ids.map(async () => await t.jobs.claim(t.queue, LEASE_MS)));
-      same(claims.map((job) => job?.id).sort(), ids, "the claimed ids");
-      same(await t.jobs.claim(t.queue, LEASE_MS), undefined, "one claim more");
+      same(claims.map((job) => job?.id).sort(), ids, "the claimed IDs");
+      same(await t.jobs.claim(t.queue, LEASE_MS), undefined, "one more claim");
     },
   },
   {
@@ -55,7 +58,7 @@ export const claimScenarios: readonly ScenarioDraft[] = [
       const id = await t.enqueued();
       await t.command("HSET", t.row(id), "group", "lane-a");
       same((await t.claimed()).id, id, "the claim");
-      same(await t.command("HGET", t.key("gactive"), "lane-a"), "1", "jobs of the lane that are leased");
+      same(await t.command("HGET", t.key("gactive"), "lane-a"), "1", "the lane's leased jobs");
       same(await t.jobs.complete(t.queue, id, 1), "ok", "complete");
       same(await t.exists(t.key("gactive")), false, "the count of leased jobs");
     },
@@ -78,7 +81,7 @@ export const claimScenarios: readonly ScenarioDraft[] = [
       for (const [verb, take] of Object.entries(takers)) {
         await makeRow("pending");
         await place("pending");
-        same(await take(), real, `${verb} takes the job behind the ghost`);
+        same(await take(), real, `the job that ${verb} takes after the orphaned ID`);
         same(await t.members("active"), [real], `active after ${verb}`);
         same(await t.members("pending"), [], `pending after ${verb}`);
         await t.command("DEL", t.key("active"), t.row(real));
@@ -92,11 +95,11 @@ export const claimScenarios: readonly ScenarioDraft[] = [
         await makeRow("active");
         await place("active");
         const back = verb === "REAP" ? await t.jobs.reap(t.queue) : (await t.jobs.sweep(t.queue)).recovered.length;
-        same(back, 1, `jobs that ${verb} takes back`);
+        same(back, 1, `jobs requeued by ${verb}`);
         same([await t.members("pending"), await t.members("active")], [[real], []], `pending and active after ${verb}`);
         await t.command("DEL", t.key("pending"));
       }
-      same(await t.exists(t.row(ghost)), false, "a row of the ghost");
+      same(await t.exists(t.row(ghost)), false, "a job hash for the orphaned ID");
     },
   },
   {
@@ -110,7 +113,7 @@ export const claimScenarios: readonly ScenarioDraft[] = [
       const before = await t.fields(dead);
       same((await t.claimed()).id, real, "the claim");
       same(await t.jobs.promote(t.queue, 10), 0, "promoted");
-      same(await t.fields(dead), before, "the dead row");
+      same(await t.fields(dead), before, "the dead hash");
       same([await t.members("pending"), await t.members("schedule")], [[], []], "pending and schedule");
     },
   },
@@ -128,7 +131,7 @@ export const claimScenarios: readonly ScenarioDraft[] = [
       same(await takes(), [undefined, 0, 0], "claims while paused");
       // Any value pauses the queue, even a falsy one.
       await t.command("HSET", t.key("meta"), "paused", "0");
-      same(await takes(), [undefined, 0, 0], "claims while another speaker's pause lies there");
+      same(await takes(), [undefined, 0, 0], "claims while paused by another client");
       await t.command("DEL", t.key("meta"));
       await t.command("SET", t.key("meta"), "foreign");
       const calls = [
@@ -138,7 +141,7 @@ export const claimScenarios: readonly ScenarioDraft[] = [
       ] as const;
       for (const [verb, args] of calls) {
         const text = await t.refusalOf(verb, args);
-        holds(text.startsWith("WRONGTYPE "), `${verb} is refused by WRONGTYPE, not ${text}`);
+        holds(text.startsWith("WRONGTYPE "), `${verb}: expected a WRONGTYPE error, got ${text}`);
       }
       same(await t.members("pending"), [id], "pending");
       same(await t.field(id, "attempts"), "0", "attempts");
@@ -160,10 +163,10 @@ export const claimScenarios: readonly ScenarioDraft[] = [
       ] as const;
       for (const [verb, args] of calls) {
         const text = await t.refusalOf(verb, args);
-        holds(text.startsWith("WRONGTYPE "), `${verb} is refused by WRONGTYPE, not ${text}`);
+        holds(text.startsWith("WRONGTYPE "), `${verb}: expected a WRONGTYPE error, got ${text}`);
       }
       same(await t.members("pending"), [id], "pending");
-      same(await t.fields(id), { state: "pending", attempts: "0", payload: "work" }, "the row");
+      same(await t.fields(id), { state: "pending", attempts: "0", payload: "work" }, "the job hash");
     },
   },
 ];

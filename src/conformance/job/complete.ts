@@ -24,7 +24,7 @@ export const completeScenarios: readonly ScenarioDraft[] = [
     async run(t) {
       const { id } = await t.active();
       same(await t.jobs.complete(t.queue, id, 1), "ok", "complete");
-      same(await t.exists(t.row(id)), false, "a row");
+      same(await t.exists(t.row(id)), false, "a job hash");
       same(await t.command("ZCARD", t.key("active")), 0, "leases");
     },
   },
@@ -64,7 +64,7 @@ export const completeScenarios: readonly ScenarioDraft[] = [
           same(await settle(t, id), "accepted", `${name} after the reap${lane === "" ? "" : " in a lane"}`);
           const waits = name === "giveback" ? id : null;
           const place = lane === "" ? "pending" : `g:${lane}:pending`;
-          same((await t.members(place))[0] ?? null, waits, `who waits after ${name}`);
+          same((await t.members(place))[0] ?? null, waits, `waiting jobs after ${name}`);
           same(await t.members("active"), [], `active after ${name}`);
           same(await t.list("ring"), lane !== "" && waits !== null ? [lane] : [], `the ring after ${name}`);
           same(await t.exists(t.key("gactive")), false, `leases of the lane after ${name}`);
@@ -82,9 +82,9 @@ export const completeScenarios: readonly ScenarioDraft[] = [
         same((await t.claimed()).attempts, 2, "the token of the second claim");
         const before = await t.snapshot();
         const answer = await settle(t, id);
-        same(answer, "stale", `${name} by the former holder`);
-        same(await t.snapshot(), before, `what ${name} changed`);
-        same(await t.jobs.complete(t.queue, id, 2), "ok", "complete by the new holder");
+        same(answer, "stale", `${name} by the previous owner`);
+        same(await t.snapshot(), before, `keys after ${name}`);
+        same(await t.jobs.complete(t.queue, id, 2), "ok", "complete by the new owner");
       }
     },
   },
@@ -107,7 +107,7 @@ export const completeScenarios: readonly ScenarioDraft[] = [
         for (const [name, settle] of Object.entries(settlements)) {
           same(await settle(t, id), "state", `${name} on a job that is ${state}`);
         }
-        same(await t.snapshot(), before, `what settlements of a ${state} job changed`);
+        same(await t.snapshot(), before, `keys after acknowledging a ${state} job`);
         await t.jobs.removeJob(t.queue, id);
       }
     },
@@ -123,7 +123,7 @@ export const completeScenarios: readonly ScenarioDraft[] = [
       }
       // The TURN call leaves claimable work, so it wakes a worker.
       await t.takeTokens();
-      same(await t.snapshot(), before, "what they changed");
+      same(await t.snapshot(), before, "keys after the calls");
     },
   },
 ];

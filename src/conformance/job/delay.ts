@@ -12,10 +12,10 @@ export const delayScenarios: readonly ScenarioDraft[] = [
     async run(t) {
       const { id } = await t.active();
       same(await t.jobs.delay(t.queue, id, 1, 40), "ok", "delay");
-      same([await t.field(id, "state"), await t.field(id, "attempts")], ["scheduled", "1"], "the row");
-      holds((await t.score("schedule", id)) !== null, "it stands in the schedule");
+      same([await t.field(id, "state"), await t.field(id, "attempts")], ["scheduled", "1"], "the job hash");
+      holds((await t.score("schedule", id)) !== null, "the job is not in the schedule");
       same(await t.score("active", id), null, "its score in active");
-      same(await t.jobs.claim(t.queue, LEASE_MS), undefined, "a claim before the time");
+      same(await t.jobs.claim(t.queue, LEASE_MS), undefined, "a claim before the due time");
       await t.advance(60);
       same(await t.jobs.promote(t.queue, 10), 1, "promoted");
       same((await t.claimed()).attempts, 2, "the token of the second claim");
@@ -32,11 +32,11 @@ export const delayScenarios: readonly ScenarioDraft[] = [
       await t.advance(60);
       same(await t.jobs.reap(t.queue), 1, "reaped");
       same((await t.claimed()).attempts, 2, "the token of the second claim");
-      same(await t.jobs.delay(t.queue, id, 1, 50), "stale", "delay by the former holder");
+      same(await t.jobs.delay(t.queue, id, 1, 50), "stale", "delay by the previous owner");
       same(await t.members("active"), [id], "active");
-      same(await t.jobs.delay(t.queue, id, 2, 50), "ok", "delay by the holder");
+      same(await t.jobs.delay(t.queue, id, 2, 50), "ok", "delay by the owner");
       same([await t.field(id, "state"), await t.members("active")], ["scheduled", []], "state and active");
-      same(await t.jobs.delay(t.queue, t.id(), 1, 50), "gone", "delay of an unknown id");
+      same(await t.jobs.delay(t.queue, t.id(), 1, 50), "gone", "delay of an unknown ID");
     },
   },
   {
@@ -44,7 +44,7 @@ export const delayScenarios: readonly ScenarioDraft[] = [
     contract: "A job can be delayed until a timestamp, and each delay counts as an interruption.",
     async run(t) {
       const { id } = await t.active();
-      same(await t.jobs.delay(t.queue, id, 1, 1, "at"), "ok", "delay until an instant that has passed");
+      same(await t.jobs.delay(t.queue, id, 1, 1, "at"), "ok", "delay until a past timestamp");
       same([await t.score("schedule", id), await t.field(id, "deferred")], [1, "1"], "score and interruptions");
       same(await t.jobs.promote(t.queue, 10), 1, "promoted");
       await t.claimed();
@@ -67,7 +67,7 @@ export const delayScenarios: readonly ScenarioDraft[] = [
       await t.takeTokens();
       same(await t.jobs.delay(t.queue, first, 1, LEASE_MS), "ok", "delay");
       same([await t.list("ring"), await t.exists(t.key("gactive"))], [["lane-a"], false], "ring and count afterwards");
-      same(await t.tokens(), 1, "wake tokens");
+      same(await t.tokens(), 1, "wake-up tokens");
     },
   },
 ];

@@ -11,7 +11,7 @@ export const enqueueScenarios: readonly ScenarioDraft[] = [
     async run(t) {
       const id = t.id();
       same(await t.jobs.enqueue(t.queue, id, "cargo"), "enqueued", "enqueue");
-      same(await t.fields(id), { state: "pending", attempts: "0", payload: "cargo" }, "the row");
+      same(await t.fields(id), { state: "pending", attempts: "0", payload: "cargo" }, "the job hash");
       same(Object.keys(await t.fields(id)), ["state", "attempts", "payload"], "the order of its fields");
       same(await t.score("pending", id), 0, "its score in pending");
     },
@@ -34,7 +34,7 @@ export const enqueueScenarios: readonly ScenarioDraft[] = [
     async run(t) {
       const id = t.port.mint("ORD");
       same(await t.jobs.enqueue(t.queue, id, "cargo"), "kind", "enqueue");
-      same(await t.exists(t.row(id)), false, "a row");
+      same(await t.exists(t.row(id)), false, "a job hash");
     },
   },
   {
@@ -44,7 +44,7 @@ export const enqueueScenarios: readonly ScenarioDraft[] = [
     async run(t) {
       const ids = await t.enqueuedMany(3);
       const members = await t.command("ZRANGE", t.key("pending"), "+", "-", "BYLEX", "REV");
-      same(members, ids.toReversed(), "pending from the newest on");
+      same(members, ids.toReversed(), "pending jobs, newest first");
       same(await t.jobs.browse(t.queue, 10), ids.toReversed(), "browse");
     },
   },
@@ -56,7 +56,7 @@ export const enqueueScenarios: readonly ScenarioDraft[] = [
       same(await t.jobs.addLog(t.queue, id, "line"), 1, "a log line");
       same(await t.jobs.complete(t.queue, id, attempts), "ok", "complete");
       same(await t.jobs.enqueue(t.queue, id, "second"), "enqueued", "enqueue again");
-      same(await t.fields(id), { state: "pending", attempts: "0", payload: "second" }, "the row");
+      same(await t.fields(id), { state: "pending", attempts: "0", payload: "second" }, "the job hash");
       same(await t.jobs.getLogs(t.queue, id), [], "its logs");
     },
   },
@@ -70,7 +70,7 @@ export const enqueueScenarios: readonly ScenarioDraft[] = [
       const outcomes = await t.jobs.enqueueMany(t.queue, items);
       same(outcomes, ["enqueued", "kind", "enqueued", "duplicate"], "the outcomes");
       same(await t.members("pending"), [first, second], "pending");
-      same(await t.jobs.enqueueMany(t.queue, []), [], "the outcomes of none");
+      same(await t.jobs.enqueueMany(t.queue, []), [], "the outcomes of an empty call");
     },
   },
   {
@@ -81,8 +81,8 @@ export const enqueueScenarios: readonly ScenarioDraft[] = [
       const id = t.id();
       await t.command("SET", t.key("pending"), "foreign");
       const text = await t.refusalOf("ENQUEUE", [id, "cargo"]);
-      holds(text.startsWith("WRONGTYPE "), `the refusal begins with WRONGTYPE, not ${text}`);
-      same(await t.exists(t.row(id)), false, "a row");
+      holds(text.startsWith("WRONGTYPE "), `expected a WRONGTYPE error, got ${text}`);
+      same(await t.exists(t.row(id)), false, "a job hash");
     },
   },
 ];

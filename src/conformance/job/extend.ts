@@ -17,7 +17,7 @@ export const extendScenarios: readonly ScenarioDraft[] = [
       same(await t.jobs.reap(t.queue), 0, "reaped");
       same(await t.members("active"), [id], "active");
       same(await t.jobs.extendLock(t.queue, id, 2, 60_000), "stale", "with a wrong token");
-      same(await t.jobs.extendLock(t.queue, t.id(), 1, 60_000), "gone", "an unknown id");
+      same(await t.jobs.extendLock(t.queue, t.id(), 1, 60_000), "gone", "an unknown ID");
     },
   },
   {
@@ -38,9 +38,9 @@ export const extendScenarios: readonly ScenarioDraft[] = [
         const attempts = Number(await t.field(held, "attempts"));
         same(await t.jobs.extendLock(t.queue, held, attempts, LEASE_MS), "stale", "extend");
         const { failed } = await t.jobs.extendLocks(t.queue, [{ id: held, token: attempts }], LEASE_MS);
-        same(failed, [held], "not extended as one of many");
+        same(failed, [held], "not extended by a bulk renewal");
       }
-      same(await t.snapshot(), before, "what it changed");
+      same(await t.snapshot(), before, "keys after the call");
     },
   },
   {
@@ -51,7 +51,7 @@ export const extendScenarios: readonly ScenarioDraft[] = [
       same(await t.jobs.cancel(t.queue, id, "enough"), "marked", "cancel");
       const before = await t.port.serverNow();
       same(await t.jobs.extendLock(t.queue, id, 1, 90_000), "cancel", "extend");
-      holds(((await t.score("active", id)) ?? 0) >= before + 90_000, "the lease goes on");
+      holds(((await t.score("active", id)) ?? 0) >= before + 90_000, "the lease was not extended");
     },
   },
 ];

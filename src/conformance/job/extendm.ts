@@ -18,10 +18,10 @@ export const extendmScenarios: readonly ScenarioDraft[] = [
         { id: gone, token: 1 },
       ];
       const before = await t.port.serverNow();
-      same(await t.jobs.extendLocks(t.queue, held, 90_000), { failed: [stale.id, gone], cancelled: [] }, "the answer");
-      holds(((await t.score("active", live.id)) ?? 0) >= before + 90_000, "the live lease goes on");
-      holds(((await t.score("active", stale.id)) ?? 0) < before + 90_000, "the other does not");
-      same(await t.score("active", gone), null, "a lease of the job that is gone");
+      same(await t.jobs.extendLocks(t.queue, held, 90_000), { failed: [stale.id, gone], cancelled: [] }, "the reply");
+      holds(((await t.score("active", live.id)) ?? 0) >= before + 90_000, "the live lease was not extended");
+      holds(((await t.score("active", stale.id)) ?? 0) < before + 90_000, "the stale lease was extended");
+      same(await t.score("active", gone), null, "a lease for the deleted job");
     },
   },
   {
@@ -34,7 +34,7 @@ export const extendmScenarios: readonly ScenarioDraft[] = [
       await t.jobs.cancel(t.queue, last, "enough");
       await t.jobs.cancel(t.queue, first, "enough");
       const held = ids.map((id) => ({ id, token: 1 }));
-      same(await t.jobs.extendLocks(t.queue, held, 90_000), { failed: [], cancelled: [first, last] }, "the answer");
+      same(await t.jobs.extendLocks(t.queue, held, 90_000), { failed: [], cancelled: [first, last] }, "the reply");
       same(await t.score("active", first), await t.score("active", last), "the deadlines of first and last");
       same(await t.jobs.extendLocks(t.queue, [], 90_000), { failed: [], cancelled: [] }, "none");
     },

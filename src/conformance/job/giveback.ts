@@ -15,7 +15,7 @@ export const givebackScenarios: readonly ScenarioDraft[] = [
       same(await t.members("pending"), [first, second], "pending");
       same(await t.members("active"), [], "active");
       const row = { state: "pending", attempts: "1", payload: "work", deferred: "1" };
-      same(await t.fields(first), row, "the row");
+      same(await t.fields(first), row, "the job hash");
       const next = await t.claimed();
       same([next.id, next.attempts], [first, 2], "the next claim");
       const failure = { delayMs: 5, maxAttempts: 2, error: "boom" };
@@ -28,8 +28,8 @@ export const givebackScenarios: readonly ScenarioDraft[] = [
     async run(t) {
       const { id } = await t.active();
       same(await t.jobs.giveBack(t.queue, id, 2), "stale", "with a wrong token");
-      same(await t.jobs.giveBack(t.queue, t.id(), 1), "gone", "an unknown id");
-      same(await t.jobs.giveBack(t.queue, id, 1), "ok", "by the holder");
+      same(await t.jobs.giveBack(t.queue, t.id(), 1), "gone", "an unknown ID");
+      same(await t.jobs.giveBack(t.queue, id, 1), "ok", "by the owner");
       same(await t.jobs.giveBack(t.queue, id, 1), "state", "a second time");
       same(await t.field(id, "deferred"), "1", "interruptions");
     },
@@ -45,7 +45,7 @@ export const givebackScenarios: readonly ScenarioDraft[] = [
       same(await t.jobs.giveBack(t.queue, id, 1), "ok", "giveBack");
       same([await t.list("ring"), await t.exists(t.key("gactive"))], [["lane-a"], false], "ring and count afterwards");
       same(await t.score("g:lane-a:pending", id), 7, "its score in the lane");
-      same(await t.members("pending"), [], "flat pending");
+      same(await t.members("pending"), [], "the default pending set");
     },
   },
 ];

@@ -26,7 +26,7 @@ export const measureScenarios: readonly ScenarioDraft[] = [
           ["5", "2", "4"],
           "the amounts",
         );
-        holds(Number(await t.command("PTTL", key)) > 0, "the key expires");
+        holds(Number(await t.command("PTTL", key)) > 0, "the key has no expiry");
       }
     },
   },

@@ -15,7 +15,10 @@ export const nackScenarios: readonly ScenarioDraft[] = [
         same(await t.act("NACK", [id, String(failure), "boom"]), "scheduled", "the reply");
         const due = Number(await t.score("schedule", id));
         const ms = 500_000 * 2 ** failure;
-        holds(due >= before + ms * 0.75 && due <= (await readServerNow(t.engine)) + ms, `delay ${failure} is in range`);
+        holds(
+          due >= before + ms * 0.75 && due <= (await readServerNow(t.engine)) + ms,
+          `retry delay ${failure} is out of range`,
+        );
         await t.act("RELEASE", [id]);
         await t.claimed();
       }

@@ -20,13 +20,17 @@ export const ownedScenarios: readonly ScenarioDraft[] = [
       const [known, ...lost] = ids.slice(0, 3) as [string, string, string];
       const before = await t.port.serverNow();
       const found = await t.jobs.owned(t.queue, { worker: "me", leaseMs: 90_000, known: [known] });
-      same(found.map(({ id }) => id).sort(), lost, "the ids");
+      same(found.map(({ id }) => id).sort(), lost, "the IDs");
       for (const { id, token, payload, name, opts, lane } of found) {
         same([token, bytesIn(payload), name, opts, lane], [1, `p-${id}`, "mail", '{"a":1}', ""], "the job");
-        holds(((await t.score("active", id)) ?? 0) >= before + 90_000, "its lease is extended");
+        holds(((await t.score("active", id)) ?? 0) >= before + 90_000, "the lease was not extended");
       }
-      holds(((await t.score("active", known)) ?? 0) < before + 90_000, "the known lease is not");
-      same(await t.jobs.owned(t.queue, { worker: "them", leaseMs: LEASE_MS, known: [] }), [], "leases of a stranger");
+      holds(((await t.score("active", known)) ?? 0) < before + 90_000, "the known lease was extended");
+      same(
+        await t.jobs.owned(t.queue, { worker: "them", leaseMs: LEASE_MS, known: [] }),
+        [],
+        "leases of an unknown worker",
+      );
     },
   },
   {
@@ -40,7 +44,7 @@ export const ownedScenarios: readonly ScenarioDraft[] = [
       const ask = async () => await t.jobs.owned(t.queue, { worker: "me", leaseMs: LEASE_MS, known: [] });
       same(await ask(), [], "after the reap");
       await t.jobs.turn(t.queue, { worker: "you", leaseMs: LEASE_MS, want: 1 });
-      same(await ask(), [], "after another's claim");
+      same(await ask(), [], "after another worker's claim");
       same(await t.field(id, "owner"), "you", "the owner");
     },
   },
@@ -60,7 +64,7 @@ export const ownedScenarios: readonly ScenarioDraft[] = [
       same(
         found.map(({ id }) => id),
         [lost],
-        "the ids",
+        "the IDs",
       );
     },
   },
@@ -77,8 +81,8 @@ export const ownedScenarios: readonly ScenarioDraft[] = [
         return found.map(({ id }) => id);
       };
       const first = await ask([]);
-      same(first.length, 2, "the first act");
-      same([...first, ...(await ask(first))].sort(), ids, "both acts");
+      same(first.length, 2, "the first call");
+      same([...first, ...(await ask(first))].sort(), ids, "both calls");
     },
   },
 ];

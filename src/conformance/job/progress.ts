@@ -16,7 +16,7 @@ export const progressScenarios: readonly ScenarioDraft[] = [
       same(await t.field(id, "progress"), "50", "the field");
       await t.until(() => messages.length > 0, "the event");
       same(JSON.parse(messages[0] ?? ""), { event: "progress", job: id, progress: "50" }, "the event");
-      same(await t.jobs.updateProgress(t.queue, t.id(), "50"), "gone", "an unknown id");
+      same(await t.jobs.updateProgress(t.queue, t.id(), "50"), "gone", "an unknown ID");
     },
   },
   {

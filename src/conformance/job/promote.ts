@@ -13,11 +13,11 @@ export const promoteScenarios: readonly ScenarioDraft[] = [
       await t.jobs.enqueueAt(t.queue, early, "p", 10);
       await t.jobs.enqueueAt(t.queue, middle, "p", 20);
       await t.jobs.enqueueIn(t.queue, future, "p", 60_000);
-      same(await t.jobs.promote(t.queue, 0), 0, "a batch of none");
+      same(await t.jobs.promote(t.queue, 0), 0, "an empty batch");
       same(await t.jobs.promote(t.queue, 2), 2, "a batch of two");
       same(await t.members("schedule"), [late, future], "the schedule");
       same(await t.jobs.promote(t.queue, 10), 1, "the rest");
-      same(await t.members("pending"), [late, early, middle], "pending, in mint order");
+      same(await t.members("pending"), [late, early, middle], "pending jobs, in ID order");
       same(await t.field(late, "state"), "pending", "the state");
     },
   },
@@ -36,7 +36,7 @@ export const promoteScenarios: readonly ScenarioDraft[] = [
       );
       same(await t.score("g:lane-a:pending", rows[0]?.id ?? ""), 3, "the score of the first");
       same(await t.list("ring"), ["lane-a"], "the ring");
-      same(await t.members("pending"), [], "flat pending");
+      same(await t.members("pending"), [], "the default pending set");
     },
   },
   {
@@ -55,7 +55,7 @@ export const promoteScenarios: readonly ScenarioDraft[] = [
       await t.takeTokens();
       same(await t.jobs.promote(t.queue, 10), 2, "promoted");
       for (const lane of lanes) same((await t.members(`g:${lane}:pending`)).length, 1, `jobs in ${lane}`);
-      same([await t.list("ring"), await t.tokens()], [[], 0], "ring and wake tokens");
+      same([await t.list("ring"), await t.tokens()], [[], 0], "ring and wake-up tokens");
     },
   },
   {
@@ -68,7 +68,7 @@ export const promoteScenarios: readonly ScenarioDraft[] = [
         await t.command("HSET", t.row(id), "state", "scheduled", "owner", "w");
         await t.command("ZADD", t.key("schedule"), "1", id);
         await t.act(verb, { PROMOTE: ["1"], RELEASE: [id], TURN: ["w", "60000", "0"] }[verb]);
-        same([await t.field(id, "state"), await t.field(id, "owner")], ["pending", null], `the row after ${verb}`);
+        same([await t.field(id, "state"), await t.field(id, "owner")], ["pending", null], `the job hash after ${verb}`);
         same(await t.jobs.complete(t.queue, id, 1), "state", `an old token after ${verb}`);
         await t.jobs.removeJob(t.queue, id);
       }

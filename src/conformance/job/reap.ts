@@ -25,14 +25,14 @@ export const reapScenarios: readonly ScenarioDraft[] = [
       for (let round = 1; round <= 5; round++) {
         await t.jobs.claimBatch(t.queue, 3, 10);
         await t.advance(20);
-        same(await t.jobs.reap(t.queue, 0), 0, "a limit of none");
+        same(await t.jobs.reap(t.queue, 0), 0, "a limit of 0");
         same(await t.jobs.reap(t.queue, 2), 2, "a limit of two");
         same(await t.jobs.reap(t.queue), 1, "the rest");
       }
-      for (const id of ids) same(await t.field(id, "stalled"), "5", "lapses");
+      for (const id of ids) same(await t.field(id, "stalled"), "5", "stalls");
       await t.jobs.claimBatch(t.queue, 3, 60_000);
       same(await t.jobs.reap(t.queue), 0, "live leases");
-      same(await t.members("dead"), [], "the dead");
+      same(await t.members("dead"), [], "dead jobs");
     },
   },
   {
@@ -46,7 +46,7 @@ export const reapScenarios: readonly ScenarioDraft[] = [
       same(await t.jobs.reap(t.queue), 1, "reaped");
       same(await t.members("g:lane-a:pending"), [id], "the lane");
       same([await t.list("ring"), await t.exists(t.key("gactive"))], [["lane-a"], false], "ring and count");
-      same(await t.members("pending"), [], "flat pending");
+      same(await t.members("pending"), [], "the default pending set");
     },
   },
 ];

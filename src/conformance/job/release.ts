@@ -14,7 +14,7 @@ export const releaseScenarios: readonly ScenarioDraft[] = [
         { id: flat, payload: "p", priority: 5, dueInMs: LEASE_MS },
         { id: inLane, payload: "p", priority: 6, lane: "lane-a", dueInMs: LEASE_MS },
       ]);
-      same(await t.act("RELEASE", [flat]), 1, "release the flat job");
+      same(await t.act("RELEASE", [flat]), 1, "release the laneless job");
       same(await t.act("RELEASE", [inLane]), 1, "release the lane job");
       same([await t.score("pending", flat), await t.score("g:lane-a:pending", inLane)], [5, 6], "scores");
       same([await t.field(flat, "state"), await t.field(inLane, "state")], ["pending", "pending"], "states");
@@ -28,7 +28,7 @@ export const releaseScenarios: readonly ScenarioDraft[] = [
     async run(t) {
       const { id } = await t.active();
       same(await t.refusalOf("RELEASE", [id]), "EMQSTATE not scheduled", "an active job");
-      same(await t.act("RELEASE", [t.id()]), -1, "an unknown id");
+      same(await t.act("RELEASE", [t.id()]), -1, "an unknown ID");
       same(await t.members("active"), [id], "active");
     },
   },

@@ -14,7 +14,7 @@ export const removeScenarios: readonly ScenarioDraft[] = [
       const id = t.id();
       await t.command("SET", t.key("de:order-42"), id);
       same(await t.jobs.getDedup(t.queue, "order-42"), id, "the key that was set");
-      same(await t.jobs.getDedup(t.queue, "never-parked"), undefined, "the key that was not");
+      same(await t.jobs.getDedup(t.queue, "never-parked"), undefined, "the key that was not set");
     },
   },
   {
@@ -25,7 +25,7 @@ export const removeScenarios: readonly ScenarioDraft[] = [
       const [free, held] = (await t.enqueuedMany(2)) as [string, string];
       await t.command("SET", t.key("de:dedup-7"), free);
       await t.command("SET", `${t.row(held)}:lock`, "worker-1");
-      same(await t.jobs.removeJob(t.queue, free, "dedup-7"), "ok", "remove the free job");
+      same(await t.jobs.removeJob(t.queue, free, "dedup-7"), "ok", "remove the unlocked job");
       same(await t.jobs.getState(t.queue, free), "absent", "its state");
       same(await t.jobs.getDedup(t.queue, "dedup-7"), undefined, "its deduplication key");
       same(await t.jobs.removeJob(t.queue, held), "locked", "remove the locked job");
@@ -59,10 +59,10 @@ export const removeScenarios: readonly ScenarioDraft[] = [
       await t.command("HSET", t.row(id), "dedup", "mine");
       await t.command("HSET", t.row(other), "dedup", "mine");
       same(await t.jobs.removeJob(t.queue, other, ""), "ok", "remove the other job");
-      same(await t.jobs.getDedup(t.queue, "mine"), id, "the key that its row wrongly names");
+      same(await t.jobs.getDedup(t.queue, "mine"), id, "the key that its job hash wrongly refers to");
       same(await t.jobs.removeJob(t.queue, id, "theirs"), "ok", "remove the job");
-      same(await t.jobs.getDedup(t.queue, "mine"), undefined, "the key that its row names");
-      same(await t.jobs.getDedup(t.queue, "theirs"), other, "the key that the caller wrongly names");
+      same(await t.jobs.getDedup(t.queue, "mine"), undefined, "the key that its job hash refers to");
+      same(await t.jobs.getDedup(t.queue, "theirs"), other, "the key that the caller wrongly refers to");
     },
   },
   {
@@ -86,7 +86,7 @@ export const removeScenarios: readonly ScenarioDraft[] = [
         same(await t.jobs.removeJob(t.queue, id), "gone", "remove again");
       }
       await t.command("DEL", t.key("wake"), t.key("metrics:failed"), t.key("metrics:failed:minutes"), t.key("tokens"));
-      same([...(await t.snapshot()).keys()], [], "keys that are left");
+      same([...(await t.snapshot()).keys()], [], "remaining keys");
     },
   },
   {
@@ -100,7 +100,7 @@ export const removeScenarios: readonly ScenarioDraft[] = [
       const other = await t.enqueued();
       await t.command("SET", `${t.row(other)}:lock`, "worker-1");
       same(await t.jobs.removeJob(t.queue, other, "", { force: true }), "ok", "remove by force");
-      same([...(await t.snapshot()).keys()], [], "keys that are left");
+      same([...(await t.snapshot()).keys()], [], "remaining keys");
     },
   },
   {

@@ -14,10 +14,10 @@ export const reprocessScenarios: readonly ScenarioDraft[] = [
       const pending = await t.enqueued();
       same(await t.jobs.reprocessJob(t.queue, id), "ok", "reprocess");
       same(await t.jobs.getState(t.queue, id), "pending", "its state");
-      same([await t.field(id, "state"), await t.field(id, "last_error")], ["pending", null], "the row");
+      same([await t.field(id, "state"), await t.field(id, "last_error")], ["pending", null], "the job hash");
       same(await t.jobs.reprocessJob(t.queue, pending), "not_dead", "reprocess a pending job");
       same(await t.jobs.getState(t.queue, pending), "pending", "its state");
-      same(await t.jobs.reprocessJob(t.queue, t.id()), "gone", "an unknown id");
+      same(await t.jobs.reprocessJob(t.queue, t.id()), "gone", "an unknown ID");
     },
   },
   {
@@ -36,11 +36,11 @@ export const reprocessScenarios: readonly ScenarioDraft[] = [
         }
         return outcomes;
       };
-      same(await failTwice(1), ["scheduled", "dead"], "the first life");
+      same(await failTwice(1), ["scheduled", "dead"], "the outcomes before reprocessing");
       same(await t.jobs.reprocessJob(t.queue, id), "ok", "reprocess");
       const { attempts, deferred, stalled } = await t.fields(id);
-      same([attempts, deferred, stalled], ["2", "2", undefined], "attempts, interruptions and lapses");
-      same(await failTwice(3), ["scheduled", "dead"], "the second life");
+      same([attempts, deferred, stalled], ["2", "2", undefined], "attempts, interruptions and stalls");
+      same(await failTwice(3), ["scheduled", "dead"], "the outcomes after reprocessing");
     },
   },
   {
@@ -69,10 +69,10 @@ export const reprocessScenarios: readonly ScenarioDraft[] = [
       const settlements = [{ op: "k", id, token: 1, error: "e" }] as const;
       await t.jobs.turn(t.queue, { worker: "w", leaseMs: LEASE_MS, want: 1 });
       await t.jobs.turn(t.queue, { worker: "w", leaseMs: LEASE_MS, want: 0, settlements });
-      same(await t.members("dead"), [id], "the dead");
+      same(await t.members("dead"), [id], "dead jobs");
       same(await t.jobs.reprocessJob(t.queue, id), "ok", "reprocess");
       same([await t.score("g:lane-a:pending", id), await t.list("ring")], [4, ["lane-a"]], "score and ring");
-      same([await t.members("pending"), await t.members("dead")], [[], []], "flat pending and dead");
+      same([await t.members("pending"), await t.members("dead")], [[], []], "the default pending set and the dead set");
     },
   },
 ];

@@ -21,11 +21,11 @@ const turn = async (t: Trial, settlement: Settlement) =>
 const ENDINGS: Readonly<Record<string, readonly [outcome: Bytes, end: (t: Trial, id: string) => Promise<unknown>]>> = {
   COMPLETE: ["c", async (t, id) => await t.jobs.complete(t.queue, id, 1)],
   "COMPLETE with a result": ["r{}", async (t, id) => await t.jobs.complete(t.queue, id, 1, "{}")],
-  "COMPLETE that keeps": ["r{}", async (t, id) => await t.jobs.complete(t.queue, id, 1, "{}", { count: 1, ms: 0 })],
+  "COMPLETE with retention": ["r{}", async (t, id) => await t.jobs.complete(t.queue, id, 1, "{}", { count: 1, ms: 0 })],
   "TURN with c": ["c", async (t, id) => await turn(t, { op: "c", id, token: 1 })],
   "TURN with r": ["r\u0000\u00ff", async (t, id) => await turn(t, { op: "r", id, token: 1, result: RAW })],
   RETRY: ["kboom", async (t, id) => await t.jobs.retry(t.queue, id, 1, failure)],
-  "RETRY that keeps none": ["kboom", async (t, id) => await t.jobs.retry(t.queue, id, 1, { ...failure, keep: none })],
+  "RETRY without retention": ["kboom", async (t, id) => await t.jobs.retry(t.queue, id, 1, { ...failure, keep: none })],
   "TURN with f": ["kboom", async (t, id) => await turn(t, { op: "f", id, token: 1, ...failure })],
   "TURN with k": ["kboom", async (t, id) => await turn(t, { op: "k", id, token: 1, error: "boom" })],
   SWEEP: [
@@ -50,17 +50,17 @@ export const resultScenarios: readonly ScenarioDraft[] = [
       const ended: string[] = [];
       for (const [name, [outcome, end]] of Object.entries(ENDINGS)) {
         const { id } = await t.active();
-        same(await look(t, id, WAIT_MS), ["active", ""], "the answer while it runs");
+        same(await look(t, id, WAIT_MS), ["active", ""], "the reply while it runs");
         await end(t, id);
         ended.push(id);
         await t.until(() => heard.length >= ended.length, `the message of ${name}`);
-        same(heard, ended, `ids told after ${name}`);
+        same(heard, ended, `IDs published after ${name}`);
         same(((await look(t, id)) as readonly Bytes[])[1], outcome, `the outcome after ${name}`);
         // The outcome survives deletion of the job hash.
         await t.command("DEL", t.row(id));
         await t.command("ZREM", t.key("dead"), id);
         await t.command("ZREM", t.key("completed"), id);
-        same(await look(t, id), ["absent", outcome], `the outcome of ${name} without the row`);
+        same(await look(t, id), ["absent", outcome], `the outcome of ${name} without the job hash`);
       }
     },
   },
@@ -71,7 +71,7 @@ export const resultScenarios: readonly ScenarioDraft[] = [
       const heard = await t.messages(t.key("results"));
       for (const [name, [, end]] of Object.entries(ENDINGS)) {
         const { id } = await t.active();
-        same(await look(t, id, 0), ["active", ""], "a mere look");
+        same(await look(t, id, 0), ["active", ""], "a read without waiting");
         await end(t, id);
         same(await t.exists(`${t.row(id)}:result`), false, `an outcome after ${name}`);
       }
@@ -79,12 +79,12 @@ export const resultScenarios: readonly ScenarioDraft[] = [
       await look(t, id, 5);
       await t.advance(10);
       await t.jobs.complete(t.queue, id, 1, "{}");
-      same(await look(t, id), ["absent", ""], "the outcome for a waiter that is late");
+      same(await look(t, id), ["absent", ""], "the outcome for a late waiter");
       const marked = await t.active();
       await look(t, marked.id, WAIT_MS);
       await t.jobs.complete(t.queue, marked.id, 1);
       await t.until(() => heard.length > 0, "the last message");
-      same(heard, [marked.id], "ids told");
+      same(heard, [marked.id], "published IDs");
     },
   },
   {
@@ -95,7 +95,7 @@ export const resultScenarios: readonly ScenarioDraft[] = [
       await look(t, id, 400);
       const until = Number(await t.field(id, "wait"));
       await look(t, id, 1);
-      same(Number(await t.field(id, "wait")), until, "the mark after a shorter wait");
+      same(Number(await t.field(id, "wait")), until, "the deadline after a shorter wait");
       await look(t, id, WAIT_MS);
       same(Number(await t.field(id, "wait")) > until, true, "whether a longer wait moves it");
       const other = await t.active();
@@ -118,7 +118,11 @@ export const resultScenarios: readonly ScenarioDraft[] = [
         await look(t, id, WAIT_MS);
         await t.jobs.complete(t.queue, id, 1, "x".repeat(bytes));
         const left = String(await t.command("GET", `${t.row(id)}:result`));
-        same([left[0], left.length], [outcome, outcome === "r" ? bytes + 1 : 1], `what is left of ${bytes} bytes`);
+        same(
+          [left[0], left.length],
+          [outcome, outcome === "r" ? bytes + 1 : 1],
+          `the stored outcome for ${bytes} bytes`,
+        );
       }
     },
   },
@@ -133,11 +137,11 @@ export const resultScenarios: readonly ScenarioDraft[] = [
       ] as const;
       const terms = { dead: none, resultMs: WAIT_MS };
       await t.jobs.turn(t.queue, { worker: "w", leaseMs: LEASE_MS, want: 0, settlements, terms });
-      same(await look(t, done.id), ["absent", "r7"], "the completed one");
-      same(await look(t, dead.id), ["absent", "kboom"], "the dead one");
+      same(await look(t, done.id), ["absent", "r7"], "the completed job");
+      same(await look(t, dead.id), ["absent", "kboom"], "the dead job");
       const late = await t.active();
       await t.jobs.complete(t.queue, late.id, 1, "8", { ...none, resultMs: WAIT_MS });
-      same(await look(t, late.id), ["absent", "r8"], "the one that COMPLETE ended");
+      same(await look(t, late.id), ["absent", "r8"], "the job finished by COMPLETE");
     },
   },
   {
@@ -151,9 +155,9 @@ export const resultScenarios: readonly ScenarioDraft[] = [
       await t.jobs.removeJob(t.queue, removed);
       await t.jobs.cancel(t.queue, cancelled, "enough");
       await t.until(() => heard.length === 2, "both messages");
-      same(heard, [removed, cancelled], "ids told");
+      same(heard, [removed, cancelled], "published IDs");
       same(await look(t, removed, WAIT_MS), ["absent", ""], "the outcome");
-      same([...(await t.snapshot()).keys()], [], "keys that are left");
+      same([...(await t.snapshot()).keys()], [], "remaining keys");
     },
   },
 ];

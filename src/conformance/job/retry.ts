@@ -14,7 +14,7 @@ export const retryScenarios: readonly ScenarioDraft[] = [
       const { id } = await t.active();
       const failure = { delayMs: 10, maxAttempts: 3, error: "boom" };
       same(await t.jobs.retry(t.queue, id, 1, failure), "scheduled", "retry");
-      same([await t.field(id, "state"), await t.field(id, "last_error")], ["scheduled", "boom"], "the row");
+      same([await t.field(id, "state"), await t.field(id, "last_error")], ["scheduled", "boom"], "the job hash");
       await t.advance(30);
       same(await t.jobs.promote(t.queue, 10), 1, "promoted");
       same((await t.claimed()).attempts, 2, "the token of the second claim");
@@ -29,8 +29,8 @@ export const retryScenarios: readonly ScenarioDraft[] = [
       const { id } = await t.active();
       const failure = { delayMs: 10, maxAttempts: 1, error: "gave up" };
       same(await t.jobs.retry(t.queue, id, 1, failure), "dead", "retry");
-      same([await t.field(id, "state"), await t.field(id, "last_error")], ["dead", "gave up"], "the row");
-      same(await t.command("ZRANGE", t.key("dead"), "+", "-", "BYLEX", "REV"), [id], "the dead");
+      same([await t.field(id, "state"), await t.field(id, "last_error")], ["dead", "gave up"], "the job hash");
+      same(await t.command("ZRANGE", t.key("dead"), "+", "-", "BYLEX", "REV"), [id], "dead jobs");
       same(await t.members("active"), [], "active");
       same((await t.jobs.getMetrics(t.queue, "failed")).count, 1, "failed jobs");
     },
@@ -54,8 +54,8 @@ export const retryScenarios: readonly ScenarioDraft[] = [
         }
       }
       same(outcomes, ["scheduled", "scheduled", "dead"], "the outcomes");
-      same([await t.field(id, "state"), await t.field(id, "last_error")], ["dead", "boom 3"], "the row");
-      same(await t.members("dead"), [id], "the dead");
+      same([await t.field(id, "state"), await t.field(id, "last_error")], ["dead", "boom 3"], "the job hash");
+      same(await t.members("dead"), [id], "dead jobs");
     },
   },
   {
@@ -63,7 +63,7 @@ export const retryScenarios: readonly ScenarioDraft[] = [
     contract: "Failing a job without a hash reports it as gone.",
     async run(t) {
       const failure = { delayMs: 10, maxAttempts: 3, error: "boom" };
-      same(await t.jobs.retry(t.queue, t.id(), 1, failure), "gone", "retry of an unknown id");
+      same(await t.jobs.retry(t.queue, t.id(), 1, failure), "gone", "retry of an unknown ID");
       const { id } = await t.active();
       same(await t.jobs.retry(t.queue, id, 2, failure), "stale", "retry with a wrong token");
       same(await t.field(id, "state"), "active", "the state");
@@ -77,7 +77,7 @@ export const retryScenarios: readonly ScenarioDraft[] = [
       same(await t.jobs.cancel(t.queue, id, "enough"), "marked", "cancel");
       const failure = { delayMs: 10, maxAttempts: 9, error: "stopped" };
       same(await t.jobs.retry(t.queue, id, 1, failure), "dead", "retry");
-      same(await t.members("dead"), [id], "the dead");
+      same(await t.members("dead"), [id], "dead jobs");
     },
   },
   {
@@ -127,7 +127,7 @@ export const retryScenarios: readonly ScenarioDraft[] = [
       await t.advance(20);
       same(await t.jobs.reap(t.queue), 1, "reaped again");
       const once = { delayMs: 5, maxAttempts: 1, error: "late" };
-      same(await t.jobs.retry(t.queue, last.id, 1, once), "dead", "a late failure of one");
+      same(await t.jobs.retry(t.queue, last.id, 1, once), "dead", "a late failure of the only attempt");
       same(await t.jobs.claim(t.queue, LEASE_MS), undefined, "a claim afterwards");
       const settlements = {
         RETRY: async (id: string) => await t.jobs.retry(t.queue, id, 1, failure),

@@ -12,8 +12,8 @@ export const scheduleScenarios: readonly ScenarioDraft[] = [
     async run(t) {
       const id = t.id();
       same(await t.jobs.enqueueIn(t.queue, id, "later", 30), "scheduled", "enqueueIn");
-      same(await t.field(id, "state"), "scheduled", "the row's state");
-      same(await t.jobs.claim(t.queue, LEASE_MS), undefined, "a claim before the time");
+      same(await t.field(id, "state"), "scheduled", "the job hash's state");
+      same(await t.jobs.claim(t.queue, LEASE_MS), undefined, "a claim before the due time");
       await t.advance(50);
       same(await t.jobs.promote(t.queue, 10), 1, "promoted");
       const job = await t.claimed();
@@ -30,9 +30,9 @@ export const scheduleScenarios: readonly ScenarioDraft[] = [
       same(await t.jobs.enqueueIn(t.queue, id, "later", 5000), "scheduled", "enqueueIn");
       const after = await t.port.serverNow();
       const due = (await t.score("schedule", id)) ?? 0;
-      holds(due >= before + 5000 && due <= after + 5000, `due ${due} is the server's now and 5000`);
-      same(await t.fields(id), { state: "scheduled", attempts: "0", payload: "later" }, "the row");
-      same(await t.tokens(), 0, "wake tokens");
+      holds(due >= before + 5000 && due <= after + 5000, `the due time ${due} is not the server time plus 5000 ms`);
+      same(await t.fields(id), { state: "scheduled", attempts: "0", payload: "later" }, "the job hash");
+      same(await t.tokens(), 0, "wake-up tokens");
     },
   },
   {
@@ -40,11 +40,11 @@ export const scheduleScenarios: readonly ScenarioDraft[] = [
     contract: "Timestamps are stored unchanged, including past and maximum values; an ID is enqueued once.",
     async run(t) {
       const [past, last] = t.ids(2);
-      same(await t.jobs.enqueueAt(t.queue, past, "p", 1), "scheduled", "an instant that has passed");
-      same(await t.jobs.enqueueAt(t.queue, last, "p", Number.MAX_SAFE_INTEGER), "scheduled", "the largest instant");
-      same(await t.jobs.enqueueAt(t.queue, past, "other", 5), "duplicate", "the same id");
-      same(await t.jobs.enqueueAt(t.queue, t.port.mint("ORD"), "p", 5), "kind", "an id of another namespace");
-      same(await t.score("schedule", past), 1, "the score that has passed");
+      same(await t.jobs.enqueueAt(t.queue, past, "p", 1), "scheduled", "a past timestamp");
+      same(await t.jobs.enqueueAt(t.queue, last, "p", Number.MAX_SAFE_INTEGER), "scheduled", "the largest timestamp");
+      same(await t.jobs.enqueueAt(t.queue, past, "other", 5), "duplicate", "the same ID");
+      same(await t.jobs.enqueueAt(t.queue, t.port.mint("ORD"), "p", 5), "kind", "an ID of another namespace");
+      same(await t.score("schedule", past), 1, "the past score");
       same(await t.score("schedule", last), Number.MAX_SAFE_INTEGER, "the largest score");
       same(await t.jobs.promote(t.queue, 10), 1, "promoted");
       same(await t.members("pending"), [past], "pending");

@@ -10,10 +10,10 @@ export const sweepScenarios: readonly ScenarioDraft[] = [
     contract: "A job is marked stalled at its first lease expiry and becomes dead at the stall limit.",
     async run(t) {
       const { id } = await t.active("work", 30);
-      same(await t.field(id, "stalled"), null, "lapses of a job that is held");
+      same(await t.field(id, "stalled"), null, "stalls of a job with a live lease");
       await t.advance(80);
       same(await t.jobs.sweep(t.queue, { maxStalled: 2 }), { recovered: [id], dead: [] }, "the first sweep");
-      same([await t.field(id, "stalled"), await t.jobs.getState(t.queue, id)], ["1", "pending"], "lapses and state");
+      same([await t.field(id, "stalled"), await t.jobs.getState(t.queue, id)], ["1", "pending"], "stalls and state");
       same((await t.claimed(30)).attempts, 2, "the token of the second claim");
       await t.advance(80);
       same(await t.jobs.sweep(t.queue, { maxStalled: 2 }), { recovered: [], dead: [id] }, "the second sweep");
@@ -33,11 +33,11 @@ export const sweepScenarios: readonly ScenarioDraft[] = [
         same((await t.claimed(10)).attempts, lapse, "the token");
         await t.advance(20);
         const expected = lapse < 3 ? { recovered: [id], dead: [] } : { recovered: [], dead: [id] };
-        same(await t.jobs.sweep(t.queue), expected, `the sweep after lapse ${lapse}`);
+        same(await t.jobs.sweep(t.queue), expected, `the sweep after stall ${lapse}`);
       }
-      same(await t.members("dead"), [id], "the dead");
+      same(await t.members("dead"), [id], "dead jobs");
       const { state, last_error, stalled } = await t.fields(id);
-      same([state, last_error, stalled], ["dead", "stalled", "3"], "state, error and lapses");
+      same([state, last_error, stalled], ["dead", "stalled", "3"], "state, error and stalls");
       same((await t.jobs.getMetrics(t.queue, "failed")).count, 1, "failed jobs");
     },
   },
@@ -50,13 +50,13 @@ export const sweepScenarios: readonly ScenarioDraft[] = [
       await t.jobs.claimBatch(t.queue, 3, 10);
       await t.advance(20);
       const live = await t.active();
-      same(await t.jobs.sweep(t.queue, { limit: 0 }), { recovered: [], dead: [] }, "a limit of none");
+      same(await t.jobs.sweep(t.queue, { limit: 0 }), { recovered: [], dead: [] }, "a limit of 0");
       same(await t.jobs.sweep(t.queue, { maxStalled: 1, limit: 2 }), { recovered: [], dead: ids.slice(0, 2) }, "two");
       same(await t.jobs.sweep(t.queue, { maxStalled: 2 }), { recovered: ids.slice(2), dead: [] }, "the rest");
       same(await t.members("active"), [live.id], "active");
       await t.jobs.claimBatch(t.queue, 9, 10);
       await t.advance(20);
-      same(await t.jobs.sweep(t.queue, { maxStalled: 0 }), { recovered: [], dead: ids.slice(2) }, "no lapse allowed");
+      same(await t.jobs.sweep(t.queue, { maxStalled: 0 }), { recovered: [], dead: ids.slice(2) }, "a stall limit of 1");
     },
   },
   {
@@ -82,9 +82,9 @@ export const sweepScenarios: readonly ScenarioDraft[] = [
         same(recovered.length + dead.length, 1, "swept");
         same(await t.members("g:lane-a:pending"), waiting, "the lane");
         same([await t.list("ring"), await t.exists(t.key("gactive"))], [["lane-a"], false], "ring and count");
-        same(await t.tokens(), 1, "wake tokens");
+        same(await t.tokens(), 1, "wake-up tokens");
       }
-      same(await t.members("dead"), [first], "the dead");
+      same(await t.members("dead"), [first], "dead jobs");
     },
   },
   {
@@ -95,7 +95,7 @@ export const sweepScenarios: readonly ScenarioDraft[] = [
       same(await told(), -1, "without repeats");
       await t.repeats.register(t.queue, "r", { everyMs: 1000, template: "p", firstInMs: 60_000 });
       const first = await told();
-      holds(first > 0 && first <= 60_000, `${first} ms until the repeat`);
+      holds(first > 0 && first <= 60_000, `the time until the next scheduler is wrong: ${first} ms`);
       const at = (await t.port.serverNow()) - 1;
       await t.repeats.put(t.queue, "s", { everyMs: 1000, template: "p", firstAtMs: at, pairs: [] });
       same(await told(), 0, "with a scheduler that is due");
@@ -111,8 +111,8 @@ export const sweepScenarios: readonly ScenarioDraft[] = [
       const sweep = async () => ((await t.act("SWEEP", ["3", "100", "9"])) as unknown[]).slice(0, 5);
       same(await sweep(), [[], [], 0, 0, 0], "an empty queue");
       const id = await t.enqueued();
-      same(await sweep(), [[], [], 0, 0, 1], "a job that woke nobody");
-      same([await sweep(), await t.tokens()], [[[], [], 0, 0, 1], 1], "the same beside its token");
+      same(await sweep(), [[], [], 0, 0, 1], "a job without a wake-up token");
+      same([await sweep(), await t.tokens()], [[[], [], 0, 0, 1], 1], "the same job with a wake-up token");
       await t.takeTokens();
       await t.jobs.pause(t.queue);
       same(await sweep(), [[], [], 0, 0, 0], "a paused queue");

@@ -13,13 +13,13 @@ export const turnScenarios: readonly ScenarioDraft[] = [
     async run(t) {
       const leave = async () => await t.act("TURN", ["w", String(LEASE_MS), "0", "w", "1", "1000", "0", "null"]);
       await leave();
-      same(await t.tokens(), 0, "tokens while nothing is scheduled");
+      same(await t.tokens(), 0, "wake-up tokens while nothing is scheduled");
       await t.jobs.admit(t.queue, [{ id: t.id(), payload: "p", dueInMs: LEASE_MS }]);
       await t.takeTokens();
       await t.jobs.turn(t.queue, { worker: "w", leaseMs: LEASE_MS, want: 0 });
-      same(await t.tokens(), 0, "tokens after a turn of one that stays");
+      same(await t.tokens(), 0, "wake-up tokens after a turn by a worker that stays");
       await leave();
-      same(await t.tokens(), 1, "tokens after one left");
+      same(await t.tokens(), 1, "wake-up tokens after a worker left");
     },
   },
   {
@@ -50,10 +50,10 @@ export const turnScenarios: readonly ScenarioDraft[] = [
       const deadline = deadlines[0] ?? 0;
       holds(
         deadline >= before + LEASE_MS && deadline <= after + LEASE_MS,
-        `the deadline ${deadline} is now and the lease`,
+        `the deadline ${deadline} is not the server time plus the lease`,
       );
       const row = { state: "active", attempts: "1", payload: "work", owner: "worker-1" };
-      same(await t.fields(ids[0] ?? ""), row, "the row");
+      same(await t.fields(ids[0] ?? ""), row, "the job hash");
       same(await t.members("pending"), ids.slice(2), "pending");
     },
   },
@@ -84,7 +84,7 @@ export const turnScenarios: readonly ScenarioDraft[] = [
         { op: "r", id: ids[3] ?? "", token: 1, result: "" },
       ];
       same((await turn(t, 0, settlements)).exceptions.size, 0, "exceptions");
-      for (const id of ids) same(await t.exists(t.row(id)), false, "a row");
+      for (const id of ids) same(await t.exists(t.row(id)), false, "a job hash");
       same(await t.members("active"), [], "active");
       same((await t.jobs.getMetrics(t.queue, "completed")).count, 4, "completed jobs");
     },
@@ -129,10 +129,13 @@ export const turnScenarios: readonly ScenarioDraft[] = [
         { op: "a", id: until, token: 1, ms: instant },
       ]);
       same(exceptions.size, 0, "exceptions");
-      holds(((await t.score("schedule", by)) ?? 0) >= before + 60_000, "the delay counts from the server's now");
-      same(await t.score("schedule", until), instant, "the instant");
+      holds(((await t.score("schedule", by)) ?? 0) >= before + 60_000, "the delay does not start at the server time");
+      same(await t.score("schedule", until), instant, "the timestamp");
       same([await t.field(by, "deferred"), await t.field(until, "deferred")], ["1", "1"], "interruptions");
-      holds(dueMs !== undefined && dueMs <= 60_000 && dueMs > 50_000, `due after ${dueMs}`);
+      holds(
+        dueMs !== undefined && dueMs <= 60_000 && dueMs > 50_000,
+        `the time until the next job is wrong: ${dueMs} ms`,
+      );
     },
   },
   {
@@ -253,11 +256,11 @@ export const turnScenarios: readonly ScenarioDraft[] = [
           0,
           left.map((id) => ({ op: "c", id, token: 1 })),
         );
-        same(last.exceptions.size, 0, "exceptions of the rest");
+        same(last.exceptions.size, 0, "exceptions of the remaining jobs");
         completed += left.length;
       }
       same((await t.jobs.getMetrics(t.queue, "completed")).count, completed, "completed jobs");
-      same(await t.command("KEYS", t.key("job:*")), [], "rows");
+      same(await t.command("KEYS", t.key("job:*")), [], "job hashes");
     },
   },
   {
@@ -274,7 +277,10 @@ export const turnScenarios: readonly ScenarioDraft[] = [
         "the jobs",
       );
       same(moved, 3, "moved");
-      holds(dueMs !== undefined && dueMs > 50_000 && dueMs <= 60_000, `due after ${dueMs}`);
+      holds(
+        dueMs !== undefined && dueMs > 50_000 && dueMs <= 60_000,
+        `the time until the next job is wrong: ${dueMs} ms`,
+      );
       same((await turn(t, 5)).moved, 0, "moved by the next turn");
     },
   },
@@ -288,8 +294,14 @@ export const turnScenarios: readonly ScenarioDraft[] = [
         await t.command("ZADD", t.key("schedule"), score, id);
         const before = await t.port.serverNow();
         const { dueMs = 0 } = await turn(t, 0);
-        holds(dueMs <= Number.MAX_SAFE_INTEGER - before, `due after ${dueMs} for ${score}`);
-        holds(dueMs > Number.MAX_SAFE_INTEGER / 2, `due after ${dueMs} for ${score}`);
+        holds(
+          dueMs <= Number.MAX_SAFE_INTEGER - before,
+          `the time until the next job is wrong for the score ${score}: ${dueMs} ms`,
+        );
+        holds(
+          dueMs > Number.MAX_SAFE_INTEGER / 2,
+          `the time until the next job is wrong for the score ${score}: ${dueMs} ms`,
+        );
       }
     },
   },
@@ -320,7 +332,7 @@ export const turnScenarios: readonly ScenarioDraft[] = [
       await t.takeTokens();
       const { jobs, exceptions, moved } = await turn(t, 5, [{ op: "c", id: id ?? "", token: 1 }]);
       same([jobs.length, exceptions.size, moved], [0, 0, 1], "jobs, exceptions and moved");
-      same([await t.members("pending"), await t.tokens()], [[flat, due], 0], "pending and wake tokens");
+      same([await t.members("pending"), await t.tokens()], [[flat, due], 0], "pending and wake-up tokens");
     },
   },
   {
@@ -331,7 +343,7 @@ export const turnScenarios: readonly ScenarioDraft[] = [
       const served: string[] = [];
       for (let at = 0; at < 9; at++) served.push((await turn(t, 1)).jobs[0]?.lane ?? "nothing");
       same(served, ["a", "b", "", "a", "b", "", "a", "b", ""], "the lanes served");
-      same((await turn(t, 1)).jobs, [], "one turn more");
+      same((await turn(t, 1)).jobs, [], "one more turn");
       same([await t.list("ring"), await t.exists(t.key("cursor"))], [[], false], "ring and cursor");
     },
   },
@@ -373,7 +385,7 @@ export const turnScenarios: readonly ScenarioDraft[] = [
         left -= jobs.length;
       }
       const b = served["b"] ?? 0;
-      holds(b >= 32 && b <= 48, `lane b was served ${b} of 200 jobs, 40 are its share`);
+      holds(b >= 32 && b <= 48, `lane b got ${b} of 200 claims instead of about 40`);
     },
   },
   {
@@ -388,7 +400,7 @@ export const turnScenarios: readonly ScenarioDraft[] = [
       same((await turn(t, 100)).jobs, [], "a turn at the limit");
       const held = first.jobs.find(({ lane }) => lane === "a");
       const next = await turn(t, 100, [{ op: "c", id: held?.id ?? "", token: 1 }]);
-      same(lanesOf(next), { a: 1 }, "the turn that ends one of its jobs");
+      same(lanesOf(next), { a: 1 }, "the turn that finishes one of its jobs");
       same(await t.command("HGET", t.key("gactive"), "a"), "2", "the count afterwards");
     },
   },
@@ -407,7 +419,7 @@ export const turnScenarios: readonly ScenarioDraft[] = [
         ["c"],
         "the lanes served",
       );
-      same([await t.list("ring"), await t.members("g:b:pending")], [[], []], "the ring and the ghost's lane");
+      same([await t.list("ring"), await t.members("g:b:pending")], [[], []], "the ring and the orphaned ID's lane");
     },
   },
   {
@@ -454,22 +466,22 @@ export const turnScenarios: readonly ScenarioDraft[] = [
       "TURN takes up to 1000 acknowledgements or claims; at 1 MiB of payload it stops and wakes another worker.",
     async run(t) {
       const done = (count: number) => ["c", String(count), ...t.ids(count).flatMap((id) => [id, "1"])];
-      same(((await t.act("TURN", ["w", "60000", "400", ...done(600)])) as unknown[]).length, 4, "a thousand units");
+      same(((await t.act("TURN", ["w", "60000", "400", ...done(600)])) as unknown[]).length, 4, "1000 items");
       const count = "ERR EMQ.TURN bad argument count";
-      same(await t.refusalOf("TURN", ["w", "60000", "400", ...done(601)]), count, "a thousand and one");
+      same(await t.refusalOf("TURN", ["w", "60000", "400", ...done(601)]), count, "1001 items");
       const third = "x".repeat(400_000);
       const ids = t.ids(4);
       for (const id of ids) await t.jobs.admit(t.queue, [{ id, payload: third }]);
       await t.takeTokens();
       same((await turn(t, 10)).jobs.length, 2, "jobs within 1 MiB");
-      same([await t.members("pending"), await t.tokens()], [ids.slice(2), 1], "pending and wake tokens");
-      same(await t.field(ids[2] ?? "", "attempts"), "0", "attempts of a job that was left");
+      same([await t.members("pending"), await t.tokens()], [ids.slice(2), 1], "pending and wake-up tokens");
+      same(await t.field(ids[2] ?? "", "attempts"), "0", "attempts of an unclaimed job");
       same((await t.jobs.claimBatch(t.queue, 10, LEASE_MS)).length, 2, "a batch within 1 MiB");
       const rest = t.ids(3);
       for (const id of rest) await t.jobs.admit(t.queue, [{ id, payload: third, priority: 5 }]);
       same((await t.jobs.claimBatch(t.queue, 10, LEASE_MS)).length, 2, "the next batch");
-      same(await t.score("pending", rest[2] ?? ""), 5, "the score of the job that it left");
-      same((await t.claimed()).id, rest[2], "the claim of what is left");
+      same(await t.score("pending", rest[2] ?? ""), 5, "the score of the unclaimed job");
+      same((await t.claimed()).id, rest[2], "the claim of the remaining jobs");
       const huge = t.id();
       await t.jobs.admit(t.queue, [{ id: huge, payload: "x".repeat(2 ** 20 + 1) }]);
       same((await turn(t, 10)).jobs[0]?.id, huge, "one job above 1 MiB");
@@ -485,7 +497,7 @@ export const turnScenarios: readonly ScenarioDraft[] = [
       }
       const real = await t.enqueued();
       same((await turn(t, 5)).jobs, [], "the first turn");
-      same([await t.jobs.pendingSize(t.queue), await t.tokens()], [501, 1], "pending and wake tokens");
+      same([await t.jobs.pendingSize(t.queue), await t.tokens()], [501, 1], "pending and wake-up tokens");
       same(
         (await turn(t, 5)).jobs.map(({ id }) => id),
         [real],
@@ -519,14 +531,14 @@ export const turnScenarios: readonly ScenarioDraft[] = [
       const left = async () => (await t.members("schedule")).length + (await t.members("pending")).length;
       let before = await left();
       for (let acts = 0; before > 0; acts++) {
-        holds(acts < 20, "there is no end of it");
+        holds(acts < 20, "the calls never finished");
         await t.takeTokens();
         const { exceptions } = await t.jobs.turn(t.queue, { worker: "w", leaseMs: LEASE_MS, want: 5, settlements });
         same(exceptions.size, 300, "exceptions");
         const after = await left();
-        holds(before - after <= 700, `one act dropped ${before - after} members beside 300 settlements`);
-        holds(after < before, "an act dropped none");
-        if ((await t.members("pending")).length > 0) same(await t.tokens(), 1, `tokens with ${after} left`);
+        holds(before - after <= 700, `one call dropped ${before - after} members in addition to 300 acknowledgements`);
+        holds(after < before, "the call dropped no member");
+        if ((await t.members("pending")).length > 0) same(await t.tokens(), 1, `wake-up tokens with ${after} left`);
         before = after;
       }
     },
@@ -552,11 +564,14 @@ export const turnScenarios: readonly ScenarioDraft[] = [
       const after = await t.port.serverNow();
       same((reply as readonly unknown[][])[3]?.[0], id, "the claimed job");
       const entry = JSON.parse(String(await t.command("HGET", t.key("workers"), "worker-1"))) as { askedAt: number };
-      holds(entry.askedAt >= before && entry.askedAt <= after, `asked at ${entry.askedAt}`);
+      holds(
+        entry.askedAt >= before && entry.askedAt <= after,
+        `the worker's last poll time is wrong: ${entry.askedAt}`,
+      );
       same({ ...entry, askedAt: 0 }, { askedAt: 0, beatMs: 1000, concurrency: 5, names: ["mail"] }, "the entry");
       // Registration does not shift the positions of later acknowledgements.
       const twice = ["worker-1", "1", "0", "w", "1", "1000", "0", "null", "c", "2", id, "1", id, "1"];
-      same(await t.act("TURN", twice), [[1, "0"], -1, 0, [], 0], "the settlements");
+      same(await t.act("TURN", twice), [[1, "0"], -1, 0, [], 0], "the acknowledgements");
       same(await t.exists(t.key("workers")), false, "the workers");
     },
   },
@@ -574,10 +589,14 @@ export const turnScenarios: readonly ScenarioDraft[] = [
       await t.command("HSET", t.key("workers"), "foreign", "x");
       await ask("worker-1", "1000");
       const fields = async () => [...((await t.command("HKEYS", t.key("workers"))) as string[])].sort();
-      same(await fields(), ["pruned", "slow", "worker-1"], "who is listed");
+      same(await fields(), ["pruned", "slow", "worker-1"], "listed workers");
       await t.command("HSET", t.key("workers"), "silent", entry(now - 11_000, 1000));
       await ask("worker-2", "1000");
-      same(await fields(), ["pruned", "silent", "slow", "worker-1", "worker-2"], "who is listed before the next look");
+      same(
+        await fields(),
+        ["pruned", "silent", "slow", "worker-1", "worker-2"],
+        "listed workers before the next pruning",
+      );
     },
   },
   {
@@ -594,10 +613,10 @@ export const turnScenarios: readonly ScenarioDraft[] = [
       }
       await ask("one-more", "1");
       const isListed = async (worker: string) => (await t.command("HEXISTS", t.key("workers"), worker)) === 1;
-      same([await isListed("one-more"), await isListed("worker-999")], [false, true], "who is listed");
+      same([await isListed("one-more"), await isListed("worker-999")], [false, true], "listed workers");
       await ask("worker-0", "0");
       await ask("one-more", "1");
-      same([await isListed("one-more"), await isListed("worker-0")], [true, false], "who is listed after one left");
+      same([await isListed("one-more"), await isListed("worker-0")], [true, false], "listed workers after one left");
     },
   },
   {
@@ -616,7 +635,7 @@ export const turnScenarios: readonly ScenarioDraft[] = [
       ];
       for (const [argument, settlements] of bad) {
         const refusal = await t.refusalOf("TURN", ["worker-1", "1", "0", ...settlements]);
-        same(refusal, `ERR EMQ.TURN bad argument ${argument}`, "the refusal");
+        same(refusal, `ERR EMQ.TURN bad argument ${argument}`, "the error");
       }
       same([await t.exists(t.key("workers")), await t.members("active")], [false, [id]], "workers and active");
     },

@@ -13,7 +13,7 @@ export const updateScenarios: readonly ScenarioDraft[] = [
       const id = await t.enqueued("old");
       same(await t.jobs.updateData(t.queue, id, "new"), "ok", "update");
       same((await t.jobs.getRow(t.queue, id))?.get("payload"), "new", "the payload");
-      same(await t.jobs.updateData(t.queue, t.id(), "new"), "gone", "an unknown id");
+      same(await t.jobs.updateData(t.queue, t.id(), "new"), "gone", "an unknown ID");
     },
   },
   {
@@ -25,7 +25,7 @@ export const updateScenarios: readonly ScenarioDraft[] = [
       same(await t.jobs.updateData(t.queue, id, "new", 2), "stale", "update with a wrong token");
       same(await t.jobs.updateProgress(t.queue, id, "50", 2), "stale", "progress with a wrong token");
       same(await t.jobs.addLog(t.queue, id, "line", 0, 2), "stale", "log with a wrong token");
-      same(await t.snapshot(), before, "what they changed");
+      same(await t.snapshot(), before, "keys after the calls");
       same(await t.jobs.updateData(t.queue, id, "new", 1), "ok", "update with the token");
       same(await t.jobs.updateProgress(t.queue, id, "50", 1), "ok", "progress with the token");
       same(await t.jobs.addLog(t.queue, id, "line", 0, 1), 1, "log with the token");

@@ -20,7 +20,7 @@ export const gbclaimScenarios: readonly ScenarioDraft[] = [
       const scores = new Set(await Promise.all(jobs.map(({ id }) => t.score("active", id))));
       same(scores.size, 1, "deadlines");
       holds(!scores.has(null), "a job is not leased");
-      for (const { id } of jobs) same(await t.field(id, "group"), "A", "the lane of a row");
+      for (const { id } of jobs) same(await t.field(id, "group"), "A", "the lane of a job hash");
       same(await t.members("g:B:pending"), ids.B, "the other lane");
     },
   },

@@ -58,7 +58,7 @@ export const gclaimScenarios: readonly ScenarioDraft[] = [
         await t.jobs.admit(t.queue, [{ id: full, payload: "p", lane: "full" }]);
         await t.jobs.admit(t.queue, [{ id, payload: "p", lane: "work" }]);
         await t.command("LPUSH", t.key("ring"), "full", "empty-1", "empty-2");
-        same(await claim(), id, `what ${verb} claimed`);
+        same(await claim(), id, `jobs claimed by ${verb}`);
         same(await t.list("ring"), [], `the ring after ${verb}`);
         await t.command("DEL", t.key("g:full:pending"), t.row(full));
         await t.command("HDEL", t.key("gactive"), "full");

@@ -15,7 +15,7 @@ export const gdrainScenarios: readonly ScenarioDraft[] = [
         await t.act("GENQUEUE", [id, "p", "a"]);
         same(await t.list("ring"), ["a"], "the ring with a job");
         await empty();
-        same(await t.list("ring"), [], "the ring without one");
+        same(await t.list("ring"), [], "the ring without a job");
       }
       await t.command("DEL", t.key("rest"));
     },
@@ -31,7 +31,7 @@ export const gdrainScenarios: readonly ScenarioDraft[] = [
       same((await t.lanes.claim(t.queue, LEASE_MS))?.id, a1, "the claim");
       await t.jobs.addLog(t.queue, a2, "line");
       await t.repeats.register(t.queue, "rep", { everyMs: 60_000, template: "tick" });
-      same(await t.lanes.drain(t.queue, "A", 1000), 2, "the answer");
+      same(await t.lanes.drain(t.queue, "A", 1000), 2, "the reply");
       for (const key of [t.row(a2), t.row(a3), t.key("g:A:pending"), `${t.row(a2)}:logs`]) {
         same(await t.exists(key), false, `whether ${key} is left`);
       }
@@ -40,7 +40,7 @@ export const gdrainScenarios: readonly ScenarioDraft[] = [
       same(await t.command("HGET", t.key("gactive"), "A"), "1", "the lane's count");
       same([await t.exists(t.row(b1)), await t.lanes.depth(t.queue, "B")], [true, 1], "the other lane");
       same(await t.exists(t.key("repeat")), true, "the repeats");
-      same(await t.lanes.drain(t.queue, "unknown", 1000), 0, "the answer for an unknown lane");
+      same(await t.lanes.drain(t.queue, "unknown", 1000), 0, "the reply for an unknown lane");
     },
   },
   {
@@ -50,7 +50,7 @@ export const gdrainScenarios: readonly ScenarioDraft[] = [
       await t.lanes.limit(t.queue, "a", 5);
       for (let at = 0; at < 5; at++) await t.lanes.enqueue(t.queue, "a", { id: t.id(), payload: "p" });
       same(await t.lanes.drain(t.queue, "a", 2), 2, "the first step");
-      same([await t.lanes.depth(t.queue, "a"), await t.list("ring")], [3, ["a"]], "depth and ring between");
+      same([await t.lanes.depth(t.queue, "a"), await t.list("ring")], [3, ["a"]], "depth and ring between steps");
       await t.lanes.pause(t.queue, "a");
       same(await t.lanes.drain(t.queue, "a", 1000), 3, "the last step");
       same(await t.command("HGET", t.key("glimit"), "a"), "5", "the limit");
@@ -70,9 +70,9 @@ export const gdrainScenarios: readonly ScenarioDraft[] = [
       await t.command("HSET", t.row(other), "dedup", "theirs");
       await t.command("SET", t.key("de:theirs"), t.id());
       const told = await t.messages(t.key("results"));
-      same(await t.lanes.drain(t.queue, "a", 1000), 2, "the answer");
+      same(await t.lanes.drain(t.queue, "a", 1000), 2, "the reply");
       same([await t.exists(t.key("de:mine")), await t.exists(t.key("de:theirs"))], [false, true], "the names");
-      await t.until(() => told.length > 0, "the message to those who wait");
+      await t.until(() => told.length > 0, "the message to result waiters");
       same(told, [id], "the messages");
     },
   },
@@ -82,7 +82,7 @@ export const gdrainScenarios: readonly ScenarioDraft[] = [
     async run(t) {
       const { id } = await t.active();
       await t.command("ZADD", t.key("g:a:pending"), "0", id, "0", t.id());
-      same(await t.lanes.drain(t.queue, "a", 1000), 2, "the answer");
+      same(await t.lanes.drain(t.queue, "a", 1000), 2, "the reply");
       same(await t.jobs.getState(t.queue, id), "active", "the state of the job");
       same(await t.exists(t.key("g:a:pending")), false, "the lane");
     },

@@ -10,19 +10,19 @@ export const genqueueScenarios: readonly ScenarioDraft[] = [
     async run(t) {
       const [id, next] = t.ids(2);
       same(await t.lanes.enqueue(t.queue, "a", { id, payload: "p" }), "enqueued", "the outcome");
-      same(await t.fields(id), { state: "pending", attempts: "0", payload: "p", group: "a" }, "the row");
+      same(await t.fields(id), { state: "pending", attempts: "0", payload: "p", group: "a" }, "the job hash");
       same(await t.score("g:a:pending", id), 0, "the score");
       same(await t.list("ring"), ["a"], "the ring");
-      same(await t.tokens(), 1, "tokens");
-      same(await t.lanes.enqueue(t.queue, "b", { id, payload: "q" }), "duplicate", "the repeated id");
+      same(await t.tokens(), 1, "wake-up tokens");
+      same(await t.lanes.enqueue(t.queue, "b", { id, payload: "q" }), "duplicate", "the repeated ID");
       same(await t.exists(t.key("g:b:pending")), false, "the other lane");
       await t.lanes.enqueue(t.queue, "a", { id: next, payload: "p" });
-      same([await t.list("ring"), await t.tokens()], [["a"], 1], "the ring and tokens after a second job");
+      same([await t.list("ring"), await t.tokens()], [["a"], 1], "the ring and wake-up tokens after a second job");
       same(await t.jobs.getState(t.queue, next), "pending", "its state");
       same(
         await t.lanes.enqueue(t.queue, "a", { id: t.port.mint("ORD"), payload: "p" }),
         "kind",
-        "an id of another kind",
+        "an ID from another namespace",
       );
     },
   },
@@ -36,7 +36,7 @@ export const genqueueScenarios: readonly ScenarioDraft[] = [
       await t.lanes.claim(t.queue, 60_000);
       await t.takeTokens();
       for (const lane of ["a", "b"]) await t.lanes.enqueue(t.queue, lane, { id: t.id(), payload: "p" });
-      same([await t.list("ring"), await t.tokens()], [[], 0], "the ring and tokens");
+      same([await t.list("ring"), await t.tokens()], [[], 0], "the ring and wake-up tokens");
       same(await Promise.all(["a", "b"].map((lane) => t.lanes.depth(t.queue, lane))), [1, 1], "the depths");
     },
   },
@@ -45,7 +45,7 @@ export const genqueueScenarios: readonly ScenarioDraft[] = [
     contract: "Each lane that joins the ring pushes a wake-up token, up to 64 in the list.",
     async run(t) {
       for (let at = 0; at < 70; at++) await t.lanes.enqueue(t.queue, `lane-${at}`, { id: t.id(), payload: "p" });
-      same(await t.tokens(), 64, "tokens");
+      same(await t.tokens(), 64, "wake-up tokens");
       same((await t.list("ring")).length, 70, "lanes on the ring");
     },
   },

@@ -37,7 +37,7 @@ export const gindexScenarios: readonly ScenarioDraft[] = [
       same(await t.command("ZRANGE", t.key("gindex:names"), "1", "-1"), ["b", "c", "d"], "the non-empty lanes");
       same(await index(t, 1), [7, 1], "the maintained index");
       for (const part of ["depths", "names"])
-        holds(Number(await t.command("PTTL", t.key(`gindex:${part}`))) > 0, `gindex:${part} expires`);
+        holds(Number(await t.command("PTTL", t.key(`gindex:${part}`))) > 0, `gindex:${part} has no expiry`);
     },
   },
   {

@@ -27,7 +27,7 @@ export const gorderScenarios: readonly ScenarioDraft[] = [
       await t.advance(DELAY_MS + 5);
       await t.takeTokens();
       same(await t.jobs.promote(t.queue, 10), 1, "the promotion");
-      same([await t.list("ring"), await t.tokens()], [["o"], 1], "the ring and tokens");
+      same([await t.list("ring"), await t.tokens()], [["o"], 1], "the ring and wake-up tokens");
       const again = await t.lanes.claim(t.queue, LEASE_MS);
       same([again?.id, again?.attempts], [a, 2], "the claim after it");
       await t.jobs.complete(t.queue, a, 2);
@@ -90,7 +90,7 @@ export const gorderScenarios: readonly ScenarioDraft[] = [
         await t.jobs.retry(t.queue, a, 1, { ...failure, delayMs: LEASE_MS });
         await t.takeTokens();
         await end(a);
-        same(await t.tokens(), 1, `tokens after ${name}`);
+        same(await t.tokens(), 1, `wake-up tokens after ${name}`);
         same((await t.lanes.claim(t.queue, LEASE_MS))?.id, b, `the claim after ${name}`);
         await t.jobs.complete(t.queue, b, 1);
         same(await t.exists(t.key("gactive")), false, `the lane's count after ${name}`);
@@ -116,12 +116,12 @@ export const gorderScenarios: readonly ScenarioDraft[] = [
       same((await t.lanes.claim(t.queue, LEASE_MS))?.id, first, "the first claim");
       await t.jobs.complete(t.queue, first, 1);
       await t.takeTokens();
-      same(await t.lanes.claim(t.queue, LEASE_MS), undefined, "the claim that met the delayed job");
+      same(await t.lanes.claim(t.queue, LEASE_MS), undefined, "the claim that reached the delayed job");
       same(await t.jobs.getState(t.queue, late), "scheduled", "its state then");
       same([await t.list("ring"), await t.tokens()], [[], 1], "the ring, and a token for the schedule");
       await t.advance(DELAY_MS * 5 + 5);
       await t.jobs.promote(t.queue, 10);
-      same((await t.lanes.claim(t.queue, LEASE_MS))?.id, late, "the claim when it fell due");
+      same((await t.lanes.claim(t.queue, LEASE_MS))?.id, late, "the claim once it is due");
       await t.jobs.complete(t.queue, late, 1);
       same((await t.lanes.claim(t.queue, LEASE_MS))?.id, last, "the last claim");
     },
@@ -159,7 +159,7 @@ export const gorderScenarios: readonly ScenarioDraft[] = [
         [other],
         "the claimed jobs",
       );
-      same((reply.dueMs ?? 0) > 0, true, "whether a time is told");
+      same((reply.dueMs ?? 0) > 0, true, "whether a due time is reported");
       same(await t.jobs.getState(t.queue, late), "scheduled", "the state of the delayed job");
       same(await t.list("ring"), [], "the ring");
     },

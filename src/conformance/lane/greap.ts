@@ -21,19 +21,19 @@ export const greapScenarios: readonly ScenarioDraft[] = [
         pairs.push([job?.id, job?.lane]);
       }
       same(new Set(pairs.map(String)), new Set([`${g},G`, `${h},H`]), "the claims");
-      same(await t.lanes.reap(t.queue, "G"), 0, "the answer while the leases hold");
+      same(await t.lanes.reap(t.queue, "G"), 0, "the reply while the leases are valid");
       const held = [g, h].map((id) => ({ id, token: 1 }));
       same(await t.jobs.extendLocks(t.queue, held, SHORT_MS), { failed: [], cancelled: [] }, "the shorter leases");
       await t.advance(SHORT_MS + 50);
       same(await t.command("HMGET", t.key("gactive"), "G", "H"), ["1", "1"], "the lanes' counts");
       await t.takeTokens();
-      same(await t.lanes.reap(t.queue, "G"), 1, "the answer");
+      same(await t.lanes.reap(t.queue, "G"), 1, "the reply");
       same(
         [await t.score("g:G:pending", g), await t.score("active", g), await t.score("pending", g)],
         [0, null, null],
-        "its places",
+        "its set memberships",
       );
-      same([await t.list("ring"), await t.tokens()], [["G"], 1], "the ring and tokens");
+      same([await t.list("ring"), await t.tokens()], [["G"], 1], "the ring and wake-up tokens");
       same((await t.score("active", h)) !== null, true, "whether the other is leased");
       same(await t.exists(t.key("g:H:pending")), false, "the other lane");
       same(await t.command("HMGET", t.key("gactive"), "G", "H"), [null, "1"], "the lanes' counts after it");
@@ -42,7 +42,7 @@ export const greapScenarios: readonly ScenarioDraft[] = [
       same(await t.command("HGET", t.key("gactive"), "G"), "1", "the count after the claim");
       await t.jobs.complete(t.queue, g, 2);
       same(await t.command("HGET", t.key("gactive"), "G"), null, "the count after the completion");
-      same(await t.lanes.reap(t.queue, "unknown"), 0, "the answer for an unknown lane");
+      same(await t.lanes.reap(t.queue, "unknown"), 0, "the reply for an unknown lane");
     },
   },
   {
@@ -55,7 +55,7 @@ export const greapScenarios: readonly ScenarioDraft[] = [
       await t.lanes.claim(t.queue, SHORT_MS);
       await t.advance(SHORT_MS + 50);
       same(await t.jobs.sweep(t.queue, { maxStalled: 2 }), { recovered: [id], dead: [] }, "the sweep");
-      same([await t.score("g:G:pending", id), await t.score("pending", id)], [0, null], "its places");
+      same([await t.score("g:G:pending", id), await t.score("pending", id)], [0, null], "its set memberships");
       const job = await t.lanes.claim(t.queue, LEASE_MS);
       same([job?.id, job?.attempts, job?.lane], [id, 2, "G"], "the claim");
     },
@@ -76,9 +76,9 @@ export const greapScenarios: readonly ScenarioDraft[] = [
       );
       same((await t.lanes.claimBatch(t.queue, 0, SHORT_MS)).length, 3, "leases of the lane");
       await t.advance(SHORT_MS + 50);
-      same(await t.lanes.reap(t.queue, "G", 2), 2, "the first answer");
-      same(await t.lanes.reap(t.queue, "G"), 1, "the second answer");
-      same((await t.members("active")).length, 150, "leases that stay");
+      same(await t.lanes.reap(t.queue, "G", 2), 2, "the first reply");
+      same(await t.lanes.reap(t.queue, "G"), 1, "the second reply");
+      same((await t.members("active")).length, 150, "remaining leases");
     },
   },
 ];

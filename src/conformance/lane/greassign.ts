@@ -14,7 +14,7 @@ export const greassignScenarios: readonly ScenarioDraft[] = [
       await t.lanes.enqueue(t.queue, "S", { id, payload: "move-me" });
       same(await t.lanes.reassign(t.queue, id, "D"), "reassigned", "the outcome");
       same([await t.score("g:S:pending", id), await t.score("g:D:pending", id)], [null, 0], "the scores");
-      same(await t.field(id, "group"), "D", "the row's lane");
+      same(await t.field(id, "group"), "D", "the job hash's lane");
       same(await t.list("ring"), ["D"], "the ring");
       same(await t.lanes.reassign(t.queue, id, "D"), "noop", "a second time");
       const job = await t.lanes.claim(t.queue, LEASE_MS);
@@ -31,8 +31,8 @@ export const greassignScenarios: readonly ScenarioDraft[] = [
       "Laneless jobs cannot be moved; a moved job keeps its priority; a blocked target lane stays off the ring.",
     async run(t) {
       const flat = await t.enqueued();
-      same(await t.lanes.reassign(t.queue, flat, "D"), "not_found", "the outcome for a flat job");
-      same(await t.lanes.reassign(t.queue, t.id(), "D"), "not_found", "the outcome for no job");
+      same(await t.lanes.reassign(t.queue, flat, "D"), "not_found", "the outcome for a laneless job");
+      same(await t.lanes.reassign(t.queue, t.id(), "D"), "not_found", "the outcome for a missing job");
       const [stays, moves] = t.ids(2);
       await t.jobs.admit(t.queue, [
         { id: stays, payload: "p", lane: "S" },

@@ -18,8 +18,11 @@ export const gwclaimScenarios: readonly ScenarioDraft[] = [
         const lane = await serveAll(t);
         for (const name of lane) served[name as "A" | "B"] += 1;
       }
-      holds(served.B > 0, "the light lane got nothing");
-      holds(2 * served.B <= served.A && served.A <= 4 * served.B, `shares are ${served.A} and ${served.B}`);
+      holds(served.B > 0, "the lane with weight 1 got no claims");
+      holds(
+        2 * served.B <= served.A && served.A <= 4 * served.B,
+        `the claim counts ${served.A} and ${served.B} do not match the weights`,
+      );
     },
   },
   {

@@ -14,7 +14,7 @@ export const gweightScenarios: readonly ScenarioDraft[] = [
       same(await t.command("HGETALL", t.key("gweight")), ["a", "3"], "the weights");
       await t.lanes.weight(t.queue, "a", null);
       await t.lanes.weight(t.queue, "b", null);
-      same(await t.snapshot(), before, "the keys after it was taken away");
+      same(await t.snapshot(), before, "keys after the weight was removed");
     },
   },
   {
@@ -40,7 +40,7 @@ export const gweightScenarios: readonly ScenarioDraft[] = [
         }
         const verb = { gweight: "GWEIGHT", paused: "GPAUSE", glimit: "GLIMIT", gordered: "GORDER" }[key] as "GPAUSE";
         const args = { gweight: ["x", "2"], paused: ["x"], glimit: ["x", "2"], gordered: ["x", "on"] }[key] ?? [];
-        same(await t.refusalOf(verb, args), "EMQFULL settings of lanes", `${verb} of one lane more`);
+        same(await t.refusalOf(verb, args), "EMQFULL settings of lanes", `${verb} for one more lane`);
         same(await set("l7"), 1, `${verb} of a lane that has it`);
         await t.command("DEL", t.key(key));
       }

@@ -51,7 +51,7 @@ export const lanecountsScenarios: readonly ScenarioDraft[] = [
         ],
         "the counts",
       );
-      same(await t.lanes.counts(t.queue, []), [], "the counts of no lane");
+      same(await t.lanes.counts(t.queue, []), [], "the counts for an empty list of lanes");
     },
   },
 ];

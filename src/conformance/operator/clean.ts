@@ -17,14 +17,14 @@ export const cleanScenarios: readonly ScenarioDraft[] = [
         { id: inLane, payload: "p", lane: "lane-a" },
       ]);
       const all = [dead, pending, scheduled, inLane, t.id()];
-      same(await t.jobs.clean(t.queue, "dead", all), 1, "dead ones");
-      same(await t.jobs.clean(t.queue, "scheduled", all), 1, "scheduled ones");
-      same(await t.jobs.getState(t.queue, pending), "pending", "a pending one meanwhile");
-      same(await t.jobs.clean(t.queue, "pending", all), 2, "pending ones, of lanes too");
+      same(await t.jobs.clean(t.queue, "dead", all), 1, "dead jobs");
+      same(await t.jobs.clean(t.queue, "scheduled", all), 1, "scheduled jobs");
+      same(await t.jobs.getState(t.queue, pending), "pending", "a pending job meanwhile");
+      same(await t.jobs.clean(t.queue, "pending", all), 2, "pending jobs, including those in lanes");
       const states = await Promise.all(all.map(async (id) => await t.jobs.getState(t.queue, id)));
       same(states, Array(5).fill("absent"), "the states");
       same(await t.list("ring"), [], "the ring");
-      same(await t.jobs.clean(t.queue, "dead", []), 0, "no ids");
+      same(await t.jobs.clean(t.queue, "dead", []), 0, "no IDs");
     },
   },
   {
@@ -46,7 +46,7 @@ export const cleanScenarios: readonly ScenarioDraft[] = [
     async run(t) {
       const id = await t.enqueued();
       const text = await t.refusalOf("CLEAN", ["pending", ...Array<string>(1001).fill(id)]);
-      same(text, "ERR EMQ.CLEAN bad argument ids", "the refusal");
+      same(text, "ERR EMQ.CLEAN bad argument ids", "the error");
       same(await t.jobs.getState(t.queue, id), "pending", "the job");
     },
   },

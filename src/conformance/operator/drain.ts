@@ -22,7 +22,7 @@ export const drainScenarios: readonly ScenarioDraft[] = [
       same(await t.jobs.drain(t.queue), 3, "drained");
       same(await t.jobs.getCounts(t.queue, ["pending", "active"]), { pending: 0, active: 1 }, "the counts");
       same(await t.jobs.getState(t.queue, active.id), "active", "the state of the active job");
-      same(await t.exists(t.row(waiting[0] ?? "")), false, "a row of a drained job is there");
+      same(await t.exists(t.row(waiting[0] ?? "")), false, "whether a drained job's hash exists");
     },
   },
   {
@@ -37,7 +37,7 @@ export const drainScenarios: readonly ScenarioDraft[] = [
       await t.command("SET", t.key(`de:d-${first}`), first);
       await t.command("SET", t.key(`de:d-${second}`), t.id());
       same(await t.jobs.drain(t.queue), 2, "drained");
-      same([...(await t.snapshot()).keys()], [t.key(`de:d-${second}`)], "keys that are left");
+      same([...(await t.snapshot()).keys()], [t.key(`de:d-${second}`)], "remaining keys");
     },
   },
   {
@@ -45,9 +45,9 @@ export const drainScenarios: readonly ScenarioDraft[] = [
     contract: "Jobs are removed in order, up to the budget; a count equal to the budget means more may remain.",
     async run(t) {
       const ids = await t.enqueuedMany(5);
-      same(await t.jobs.drain(t.queue, { budget: 0 }), 0, "a budget of none");
+      same(await t.jobs.drain(t.queue, { budget: 0 }), 0, "a budget of 0");
       same(await t.jobs.drain(t.queue, { budget: 2 }), 2, "the first slice");
-      same(await t.members("pending"), ids.slice(2), "what is left");
+      same(await t.members("pending"), ids.slice(2), "remaining entries");
       same(await t.jobs.drain(t.queue, { budget: 4 }), 3, "the last slice");
     },
   },

@@ -15,19 +15,19 @@ export const limitsScenarios: readonly ScenarioDraft[] = [
       await t.enqueuedMany(5);
       await t.takeTokens();
       const { dueMs } = await turn(t, 1);
-      holds((dueMs ?? 0) > LEASE_MS / 2 && (dueMs ?? 0) <= LEASE_MS, `TURN tells ${dueMs} ms`);
-      same(await t.tokens(), 1, "tokens after the turn that spent the rate");
+      holds((dueMs ?? 0) > LEASE_MS / 2 && (dueMs ?? 0) <= LEASE_MS, `TURN reported a wrong delay: ${dueMs} ms`);
+      same(await t.tokens(), 1, "wake-up tokens after the turn that exhausted the rate limit");
       await t.takeTokens();
       await t.jobs.admit(t.queue, [{ id: t.id(), payload: "p" }]);
       await turn(t, 0);
       await turn(t, 5);
-      same(await t.tokens(), 0, "tokens while limited");
+      same(await t.tokens(), 0, "wake-up tokens while limited");
       await t.jobs.setLimits(t.queue, { rate: { max: 3, duration: LEASE_MS } });
-      same(await t.tokens(), 1, "tokens after the rate was raised");
-      same((await turn(t, 9)).jobs.length, 2, "claims that a raised rate lets through");
+      same(await t.tokens(), 1, "wake-up tokens after the rate was raised");
+      same((await turn(t, 9)).jobs.length, 2, "claims after the rate was raised");
       await t.takeTokens();
       await t.jobs.setLimits(t.queue, { rate: null });
-      same(await t.tokens(), 1, "tokens after the rate was removed");
+      same(await t.tokens(), 1, "wake-up tokens after the rate was removed");
     },
   },
   {
@@ -37,9 +37,9 @@ export const limitsScenarios: readonly ScenarioDraft[] = [
       await t.enqueued();
       await t.jobs.setLimits(t.queue, { rate: { max: 2, duration: LEASE_MS } });
       await t.command("SET", t.key("limiter"), "2", "PX", String(LEASE_MS));
-      same(await t.jobs.claim(t.queue, LEASE_MS), undefined, "a claim with the counter spent");
+      same(await t.jobs.claim(t.queue, LEASE_MS), undefined, "a claim with the counter at its limit");
       await t.jobs.setLimits(t.queue, { rate: { max: 3, duration: LEASE_MS } });
-      holds((await t.jobs.claim(t.queue, LEASE_MS)) !== undefined, "a claim after the rate was raised");
+      holds((await t.jobs.claim(t.queue, LEASE_MS)) !== undefined, "nothing was claimed after the rate was raised");
     },
   },
 ];

@@ -58,11 +58,11 @@ export const obliterateScenarios: readonly ScenarioDraft[] = [
     async run(t) {
       const id = t.id();
       await t.jobs.admit(t.queue, [{ id, payload: "p", lane: "lane-g" }]);
-      same(await t.exists(t.row(id)), true, "the row");
+      same(await t.exists(t.row(id)), true, "the job hash");
       await t.jobs.pause(t.queue);
       same(await obliterated(t), "ok", "obliterate");
-      same([await t.exists(t.row(id)), await t.exists(t.key("g:lane-g:pending"))], [false, false], "row and lane");
-      same([...(await t.snapshot()).keys()], [], "keys that are left");
+      same([await t.exists(t.row(id)), await t.exists(t.key("g:lane-g:pending"))], [false, false], "job hash and lane");
+      same([...(await t.snapshot()).keys()], [], "remaining keys");
     },
   },
   {
@@ -72,11 +72,11 @@ export const obliterateScenarios: readonly ScenarioDraft[] = [
       await everything(t);
       await t.jobs.pause(t.queue);
       const before = await t.snapshot();
-      same(await t.jobs.obliterate(t.queue), "active", "the act");
-      same(await obliterated(t), "jobs_active", "the whole");
-      same(await t.snapshot(), before, "what is there");
+      same(await t.jobs.obliterate(t.queue), "active", "the call");
+      same(await obliterated(t), "jobs_active", "the whole obliteration");
+      same(await t.snapshot(), before, "the queue's keys");
       same(await obliterated(t, true), "ok", "forced");
-      same([...(await t.snapshot()).keys()], [], "keys that are left");
+      same([...(await t.snapshot()).keys()], [], "remaining keys");
     },
   },
   {
@@ -87,13 +87,13 @@ export const obliterateScenarios: readonly ScenarioDraft[] = [
       await t.jobs.pause(t.queue);
       let slices = 1;
       while ((await t.jobs.obliterate(t.queue, { force: true, budget: 1 })) === "more") {
-        if (++slices > 100) fail("a budget of 1 never ends");
+        if (++slices > 100) fail("calls with a budget of 1 never finished");
       }
       const left = [...(await t.snapshot()).keys()].map((key) => key.slice(t.base.length));
       const isOver = (key: string): boolean =>
         /^(?:job:|g:|ring$|paused$|g[alw]|pending$|active$|schedule$|dead$)/.test(key);
-      same(left.filter(isOver), [], "rows, sets, lanes and names of lanes that are left");
-      same(left.includes("meta"), true, "the pause is there");
+      same(left.filter(isOver), [], "remaining job hashes, sets, lanes and lane names");
+      same(left.includes("meta"), true, "whether the pause flag exists");
       same(await obliterated(t), "ok", "the rest");
     },
   },

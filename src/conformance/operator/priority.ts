@@ -10,7 +10,7 @@ export const priorityScenarios: readonly ScenarioDraft[] = [
     contract: "A waiting job is repositioned in the default pending set or its lane; priority 0 removes the field.",
     async run(t) {
       const [first, second] = (await t.enqueuedMany(2)) as [string, string];
-      same(await t.jobs.changePriority(t.queue, first, 7), "ok", "the flat job");
+      same(await t.jobs.changePriority(t.queue, first, 7), "ok", "the laneless job");
       same([await t.members("pending"), await t.field(first, "priority")], [[second, first], "7"], "order and field");
       same(await t.jobs.changePriority(t.queue, first, 0), "ok", "back to 0");
       same([await t.members("pending"), await t.field(first, "priority")], [[first, second], null], "order and field");
@@ -43,7 +43,7 @@ export const priorityScenarios: readonly ScenarioDraft[] = [
       same(await t.jobs.changePriority(t.queue, id, 5), "not_waiting", "an active job");
       same(await t.jobs.changePriority(t.queue, dead, 5), "not_waiting", "a dead job");
       same(await t.jobs.changePriority(t.queue, t.id(), 5), "gone", "an unknown job");
-      same(await t.snapshot(), before, "what is there");
+      same(await t.snapshot(), before, "the queue's keys");
       same((await t.jobs.extendLock(t.queue, id, 1, LEASE_MS)) === "ok", true, "the lease");
     },
   },

@@ -20,10 +20,10 @@ export const purgeScenarios: readonly ScenarioDraft[] = [
       }
       const many = Array.from({ length: 1001 }, (_, at) => t.key(`x${at}`));
       same(await t.refusal("PURGE", [...declared, ...many], []), "ERR EMQ.PURGE bad argument keys", "too many");
-      same(await t.exists(t.row(id)), true, "the row is there");
+      same(await t.exists(t.row(id)), true, "whether the job hash exists");
       same(await t.jobs.purge(t.queue, keys), 3, "unlinked");
-      same(await t.jobs.purge(t.queue, [t.key("meta")]), 1, "the pause last");
-      same([...(await t.snapshot()).keys()], [], "keys that are left");
+      same(await t.jobs.purge(t.queue, [t.key("meta")]), 1, "deleting the pause flag last");
+      same([...(await t.snapshot()).keys()], [], "remaining keys");
     },
   },
 ];

@@ -26,14 +26,14 @@ export const repairScenarios: readonly ScenarioDraft[] = [
         same(await repaired(t, "job", id), 1, `the repair of a lost ${state} job`);
         same(await repaired(t, "job", id), 0, "a second repair");
       }
-      same(await t.score("pending", waiting), 4, "the score of the job that waits");
+      same(await t.score("pending", waiting), 4, "the score of the waiting job");
       const now = await t.port.serverNow();
       const due = (await t.score("schedule", scheduled)) ?? Number.POSITIVE_INFINITY;
       same(due <= now, true, "the scheduled job is due");
       const deadline = (await t.score("active", active)) ?? 0;
       same(deadline > now && deadline <= now + 30_000, true, "the active job is leased again");
       same(await t.tokens(), 1, "a worker is woken");
-      same(await t.jobs.complete(t.queue, active, 1), "ok", "its holder settles it");
+      same(await t.jobs.complete(t.queue, active, 1), "ok", "its owner's acknowledgement");
     },
   },
   {
@@ -47,11 +47,11 @@ export const repairScenarios: readonly ScenarioDraft[] = [
       await t.command("RPUSH", t.key("ring"), "other");
       same(await repaired(t, "job", id, "keep", "other"), 1, "the repair");
       same(await t.members("g:own:pending"), [id], "its lane");
-      same([await t.members("dead"), await t.members("g:other:pending")], [[], []], "the other places");
+      same([await t.members("dead"), await t.members("g:other:pending")], [[], []], "the other sets");
       same(await t.list("ring"), ["own"], "the ring");
       const ghost = t.id();
       await t.command("ZADD", t.key("pending"), "0", ghost, "0", "no id");
-      same([await repaired(t, "job", ghost), await repaired(t, "job", "no id")], [1, 1], "the repair of ghosts");
+      same([await repaired(t, "job", ghost), await repaired(t, "job", "no id")], [1, 1], "the repair of orphaned IDs");
       same(await t.members("pending"), [], "pending");
     },
   },
@@ -76,7 +76,7 @@ export const repairScenarios: readonly ScenarioDraft[] = [
       );
       await t.command("ZADD", t.key("dead"), "7", id);
       same(await repaired(t, "job", id, "destroy", "", "colour", "payload"), 1, "the repair");
-      same(await t.fields(id), { payload: "p", state: "dead", attempts: "0" }, "the row");
+      same(await t.fields(id), { payload: "p", state: "dead", attempts: "0" }, "the job hash");
       same(await t.score("dead", id), 0, "the score");
       same(await repaired(t, "job", id, "destroy", "", "colour"), 0, "a second repair");
     },
@@ -90,13 +90,13 @@ export const repairScenarios: readonly ScenarioDraft[] = [
       await t.command("ZADD", t.key("active"), "1", empty);
       await t.command("RPUSH", `${t.row(gone)}:logs`, "line");
       const before = await t.snapshot();
-      same([await repaired(t, "job", empty), await repaired(t, "job", gone)], [2, 2], "without leave");
+      same([await repaired(t, "job", empty), await repaired(t, "job", gone)], [2, 2], "without destroy");
       same(await t.snapshot(), before, "the keys");
-      same(await repaired(t, "job", empty, "destroy"), 1, "the row without a payload");
+      same(await repaired(t, "job", empty, "destroy"), 1, "the job hash without a payload");
       same(await repaired(t, "job", gone, "destroy"), 1, "the side key");
-      same(await t.members("tokens"), [empty], "the last token of the row");
+      same(await t.members("tokens"), [empty], "the last token of the job hash");
       await t.command("DEL", t.key("tokens"));
-      same((await t.snapshot()).size, 0, "keys that are left");
+      same((await t.snapshot()).size, 0, "remaining keys");
     },
   },
   {
@@ -105,7 +105,7 @@ export const repairScenarios: readonly ScenarioDraft[] = [
     async run(t) {
       const rows = t.ids(2).map((id) => ({ id, payload: "p", lane: "tenant" }));
       await t.jobs.admit(t.queue, rows);
-      same(await repaired(t, "lane", "tenant"), 0, "a lane that is right");
+      same(await repaired(t, "lane", "tenant"), 0, "a consistent lane");
       await t.jobs.turn(t.queue, { worker: "w", leaseMs: LEASE_MS, want: 1 });
       await t.command("HSET", t.key("gactive"), "tenant", "9");
       await t.command("HSET", t.key("glimit"), "tenant", "2");
@@ -122,7 +122,7 @@ export const repairScenarios: readonly ScenarioDraft[] = [
       same(
         [await repaired(t, "lane", "tenant"), await repaired(t, "lane", "a{b")],
         [1, 1],
-        "at its limit, and no name",
+        "a lane at its limit, and an invalid lane name",
       );
       same(await t.list("ring"), [], "the ring of a lane at its limit");
     },
@@ -178,9 +178,9 @@ export const repairScenarios: readonly ScenarioDraft[] = [
       ] as const;
       for (const [subject, name] of calls) {
         const destroys = subject === "counter" || subject === "setting";
-        same(await repaired(t, subject, name), destroys ? 2 : 1, `${subject} without leave`);
-        same(await repaired(t, subject, name, "destroy"), destroys ? 1 : 0, `${subject} with it`);
-        same(await repaired(t, subject, name, "destroy"), 0, `${subject} once it is right`);
+        same(await repaired(t, subject, name), destroys ? 2 : 1, `${subject} without destroy`);
+        same(await repaired(t, subject, name, "destroy"), destroys ? 1 : 0, `${subject} with destroy`);
+        same(await repaired(t, subject, name, "destroy"), 0, `${subject} once repaired`);
       }
       same(await t.list("wake"), ["1"], "the wake list");
       same(await t.command("HGET", t.key("meta"), "concurrency"), "3", "the other setting");
@@ -188,9 +188,9 @@ export const repairScenarios: readonly ScenarioDraft[] = [
         same(await t.exists(t.key(type)), false, type);
       }
       await t.takeTokens();
-      same(await repaired(t, "wake", ""), 1, "a token that is missing");
-      for (const name of ["other", "keep"]) same(await repaired(t, "counter", name), 0, "a counter that there is not");
-      same([await repaired(t, "setting", "paused"), await repaired(t, "dedup", "a{b")], [0, 0], "what is none");
+      same(await repaired(t, "wake", ""), 1, "a missing token");
+      for (const name of ["other", "keep"]) same(await repaired(t, "counter", name), 0, "an unknown counter");
+      same([await repaired(t, "setting", "paused"), await repaired(t, "dedup", "a{b")], [0, 0], "an unknown subject");
     },
   },
   {
@@ -199,12 +199,12 @@ export const repairScenarios: readonly ScenarioDraft[] = [
     async run(t) {
       await t.command("SET", t.key("nonsense"), "1");
       const call = async (type: string, mode: string) => await repaired(t, "key", type, mode, "", "nonsense");
-      same([await call("zset", "destroy"), await call("string", "keep")], [0, 2], "another type, and no leave");
+      same([await call("zset", "destroy"), await call("string", "keep")], [0, 2], "another type, and without destroy");
       same(await t.exists(t.key("nonsense")), true, "the key");
       same(
         [await call("string", "destroy"), await call("string", "destroy")],
         [1, 0],
-        "with leave, and once it is gone",
+        "with destroy, and once it is deleted",
       );
     },
   },
@@ -215,7 +215,7 @@ export const repairScenarios: readonly ScenarioDraft[] = [
       const many = Array.from({ length: 1001 }, () => "x");
       const text = "ERR EMQ.REPAIR bad argument more";
       same(await t.refusalOf("REPAIR", ["job", t.id(), "", "keep", ...many]), text, "one too many");
-      same(await repaired(t, "job", t.id(), "destroy", "", ...many.slice(1)), 0, "as many as there may be");
+      same(await repaired(t, "job", t.id(), "destroy", "", ...many.slice(1)), 0, "the maximum number");
     },
   },
 ];

@@ -11,14 +11,17 @@ export const rescheduleScenarios: readonly ScenarioDraft[] = [
     async run(t) {
       const id = t.id();
       await t.jobs.enqueueAt(t.queue, id, "p", 1000);
-      same(await t.jobs.changeDelay(t.queue, id, 2000, "at"), "ok", "at an instant");
-      same(await t.score("schedule", id), 2000, "the instant");
+      same(await t.jobs.changeDelay(t.queue, id, 2000, "at"), "ok", "at a timestamp");
+      same(await t.score("schedule", id), 2000, "the timestamp");
       const before = await t.port.serverNow();
       same(await t.jobs.changeDelay(t.queue, id, LEASE_MS), "ok", "by a delay");
       const score = (await t.score("schedule", id)) ?? 0;
       const after = await t.port.serverNow();
-      holds(score >= before + LEASE_MS && score <= after + LEASE_MS, `the due time ${score} is not a delay from now`);
-      same(await t.fields(id), { state: "scheduled", attempts: "0", payload: "p" }, "the row");
+      holds(
+        score >= before + LEASE_MS && score <= after + LEASE_MS,
+        `the due time ${score} is not the server time plus the delay`,
+      );
+      same(await t.fields(id), { state: "scheduled", attempts: "0", payload: "p" }, "the job hash");
     },
   },
   {
@@ -40,9 +43,9 @@ export const rescheduleScenarios: readonly ScenarioDraft[] = [
       await t.jobs.enqueueIn(t.queue, far, "p", LEASE_MS * 2);
       await t.takeTokens();
       same(await t.jobs.changeDelay(t.queue, far, LEASE_MS * 3), "ok", "farther");
-      same(await t.tokens(), 0, "tokens after a move behind the head");
+      same(await t.tokens(), 0, "wake-up tokens after a move behind the head");
       same(await t.jobs.changeDelay(t.queue, far, 5), "ok", "nearer");
-      same(await t.tokens(), 1, "tokens after a move to the head");
+      same(await t.tokens(), 1, "wake-up tokens after a move to the head");
     },
   },
 ];

@@ -22,7 +22,7 @@ export const reviveScenarios: readonly ScenarioDraft[] = [
       same([await t.score("g:lane-a:pending", inLane), await t.list("ring")], [4, ["lane-a"]], "score and ring");
       const { attempts, deferred, last_error } = await t.fields(flat);
       same([attempts, deferred, last_error], ["1", "1", undefined], "attempts, interruptions and error");
-      same(await t.tokens(), 1, "tokens");
+      same(await t.tokens(), 1, "wake-up tokens");
     },
   },
   {
@@ -32,7 +32,7 @@ export const reviveScenarios: readonly ScenarioDraft[] = [
       const [ghost, stray] = [t.id(), await t.enqueued()];
       await t.command("ZADD", t.key("dead"), "0", ghost, "0", stray);
       same(await t.jobs.revive(t.queue, [ghost, stray]), 0, "revived");
-      same([await t.members("dead"), await t.exists(t.row(ghost))], [[], false], "dead, and a row");
+      same([await t.members("dead"), await t.exists(t.row(ghost))], [[], false], "dead, and a job hash");
       same(await t.members("pending"), [stray], "pending");
     },
   },

@@ -37,27 +37,27 @@ export const wpauseScenarios: readonly ScenarioDraft[] = [
       const id = await t.enqueued();
       for (const round of ["first", "second"]) {
         const { isPaused, jobs } = await tell(t, "w1");
-        same([isPaused, jobs], [true, []], `what it hears the ${round} time`);
+        same([isPaused, jobs], [true, []], `its reply the ${round} time`);
         same(await entry(t, "w1"), { ...plain, paused: true }, `its entry after the ${round} time`);
       }
       const other = await tell(t, "w2");
-      same([other.isPaused, other.jobs.map((job) => job.id)], [false, [id]], "what another one hears");
+      same([other.isPaused, other.jobs.map((job) => job.id)], [false, [id]], "another worker's reply");
       same(await t.jobs.pauseWorker(t.queue, "w1", false), "ok", "resume");
       same(await t.jobs.pauseWorker(t.queue, "w1", false), "unchanged", "resume again");
-      same([await entry(t, "w1"), (await tell(t, "w1")).isPaused], [plain, false], "its entry and what it hears");
+      same([await entry(t, "w1"), (await tell(t, "w1")).isPaused], [plain, false], "its entry and reply");
     },
   },
   {
     name: "wpause_gone",
     contract: "Only a registered worker can be paused, and the flag is deleted with its entry.",
     async run(t) {
-      same(await t.jobs.pauseWorker(t.queue, "w1", true), "gone", "a worker of nobody");
+      same(await t.jobs.pauseWorker(t.queue, "w1", true), "gone", "an unregistered worker");
       await tell(t, "w1");
-      same(await t.jobs.pauseWorker(t.queue, "pruned", true), "gone", "the mark of the last look");
+      same(await t.jobs.pauseWorker(t.queue, "pruned", true), "gone", "the pruning marker");
       same(await t.jobs.pauseWorker(t.queue, "w1", true), "ok", "pause");
       await tell(t, "w1", 0);
       same(await entry(t, "w1"), undefined, "its entry when it has left");
-      same([(await tell(t, "w1")).isPaused, await entry(t, "w1")], [false, plain], "what it hears when it is back");
+      same([(await tell(t, "w1")).isPaused, await entry(t, "w1")], [false, plain], "its reply after it returns");
     },
   },
   {

@@ -17,10 +17,10 @@ export const countsScenarios: readonly ScenarioDraft[] = [
       same(counts, { pending: 3, active: 1, schedule: 1, dead: 0 }, "the counts");
       try {
         await t.jobs.getCounts(t.queue, ["wait" as "pending"]);
-        fail("the word wait was not refused");
+        fail("the state name wait was not rejected");
       } catch (error) {
         if (!isEchoMQError(error)) throw error;
-        same([error.code, error.message.includes("pending")], ["unknown_state", true], "the refusal");
+        same([error.code, error.message.includes("pending")], ["unknown_state", true], "the error");
       }
     },
   },
@@ -44,8 +44,8 @@ export const countsScenarios: readonly ScenarioDraft[] = [
       await t.jobs.complete(t.queue, id, 1);
       await t.enqueuedMany(2);
       const more = ["dead", "completed", "active"];
-      same(await t.act("COUNTS", ["failed", "completed"], { more }), [2, 1, 0, 0, 1, 1], "the answer");
-      same(await t.act("COUNTS", []), [2], "the answer of the fewest");
+      same(await t.act("COUNTS", ["failed", "completed"], { more }), [2, 1, 0, 0, 1, 1], "the reply");
+      same(await t.act("COUNTS", []), [2], "the reply to the minimal call");
     },
   },
   {
@@ -77,7 +77,7 @@ export const countsScenarios: readonly ScenarioDraft[] = [
       same(await t.jobs.getCounts(t.queue, ["pending", "lanes"]), { pending: 0, lanes: 5 }, "the counts");
       const names = Array.from({ length: 1000 }, (_, at) => `lane-${at}`);
       await t.command("SADD", t.key("paused"), ...names);
-      same(await t.act("COUNTS", ["lanes"]), [0, -1], "more names than one act may look at");
+      same(await t.act("COUNTS", ["lanes"]), [0, -1], "more lanes than one call can examine");
       same(await t.jobs.getCounts(t.queue, ["lanes"]), { lanes: 5 }, "the sum of pages");
     },
   },

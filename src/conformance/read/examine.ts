@@ -22,22 +22,26 @@ export const examineScenarios: readonly ScenarioDraft[] = [
         { id: grouped, payload: "p", lane: "tenant" },
       ]);
       const held = await t.claimed(LEASE_MS);
-      same(held.id, flat, "the flat job is claimed first");
+      same(held.id, flat, "the laneless job is claimed first");
       const [now, lane, dedup, jobs] = await examined(t, "", "", "0", flat, grouped);
-      holds(Math.abs(Number(now) - (await t.port.serverNow())) < LEASE_MS, "the clock is not the server's");
-      same([lane, dedup], [[], []], "what was not asked for");
+      holds(Math.abs(Number(now) - (await t.port.serverNow())) < LEASE_MS, "the reported time is not the server time");
+      same([lane, dedup], [[], []], "parts that were not requested");
       const [first, second] = jobs as readonly (readonly Reply[])[];
       const nothing = Array.from({ length: 9 }, () => null);
-      same(first?.[0], ["active", "1", null, "3", ...nothing], "the fields of the flat job");
+      same(first?.[0], ["active", "1", null, "3", ...nothing], "the fields of the laneless job");
       same(
         [...((first?.[1] ?? []) as string[])].sort(),
         ["attempts", "name", "payload", "priority", "state"],
         "their names",
       );
       const deadline = String(await t.score("active", flat));
-      same(first?.[2], [null, deadline, null, null, null, null, null, null, null, null], "the scores of the flat job");
+      same(
+        first?.[2],
+        [null, deadline, null, null, null, null, null, null, null, null],
+        "the scores of the laneless job",
+      );
       same(second?.[2], [null, null, null, null, null, "0", null, null, null, null], "the scores of the job of a lane");
-      same([first?.[3], second?.[3]], [[], []], "side keys of jobs that have rows");
+      same([first?.[3], second?.[3]], [[], []], "side keys of jobs that have hashes");
     },
   },
   {
@@ -51,7 +55,7 @@ export const examineScenarios: readonly ScenarioDraft[] = [
       await admit(second);
       const [, , , jobs] = await examined(t, "", "", "0", first, second);
       const [leader, follower] = jobs as readonly (readonly Reply[])[];
-      same([leader?.[4], follower?.[4]], [[], ["active", second]], "the jobs before them");
+      same([leader?.[4], follower?.[4]], [[], ["active", second]], "their predecessors");
     },
   },
   {
@@ -74,7 +78,7 @@ export const examineScenarios: readonly ScenarioDraft[] = [
       const [first, second] = jobs as readonly (readonly Reply[])[];
       const since = String(await t.score("awaiting", parent));
       same(first?.[2], [null, null, null, null, null, null, null, null, since, null], "the scores of the parent");
-      same([first?.[5], second?.[5]], [["1", 1, 4], []], "what they count");
+      same([first?.[5], second?.[5]], [["1", 1, 4], []], "their child counts");
       const many = t.ids(2);
       for (const id of many) {
         const held = Array.from({ length: 600 }, () => ({ id: t.id(), queue: "", policy: "fp", key: "" }));
@@ -126,7 +130,7 @@ export const examineScenarios: readonly ScenarioDraft[] = [
       same(uncounted[1], [2, 0, "2", "1", "7", 0, 1, -1, 0], "the lane");
       const counted = await examined(t, "tenant", "", "1");
       same(counted[1], [2, 0, "2", "1", "7", 0, 1, 1, 0], "the lane with its leased jobs");
-      same((await examined(t, "nobody", "", "1"))[1], [0, 0, null, null, null, 0, 0, 0, 0], "a lane that is not there");
+      same((await examined(t, "nobody", "", "1"))[1], [0, 0, null, null, null, 0, 0, 0, 0], "a missing lane");
     },
   },
   {
@@ -138,11 +142,11 @@ export const examineScenarios: readonly ScenarioDraft[] = [
       const gone = t.id();
       await t.command("SET", t.key("de:here"), id);
       await t.command("SET", t.key("de:gone"), gone);
-      same((await examined(t, "", "here", "0"))[2], [id, 1, 0], "one whose job is there");
+      same((await examined(t, "", "here", "0"))[2], [id, 1, 0], "a key whose job exists");
       await t.command("SET", t.key("de:ends"), id, "PX", "600000");
-      same((await examined(t, "", "ends", "0"))[2], [id, 1, 1], "one that expires");
-      same((await examined(t, "", "gone", "0"))[2], [gone, 0, 0], "one whose job is not");
-      same((await examined(t, "", "none", "0"))[2], [], "one that is not there");
+      same((await examined(t, "", "ends", "0"))[2], [id, 1, 1], "a key that expires");
+      same((await examined(t, "", "gone", "0"))[2], [gone, 0, 0], "a key whose job is missing");
+      same((await examined(t, "", "none", "0"))[2], [], "a missing key");
     },
   },
   {
@@ -152,7 +156,7 @@ export const examineScenarios: readonly ScenarioDraft[] = [
       const many = Array.from({ length: 1001 }, () => "x");
       same(await t.refusalOf("EXAMINE", ["", "", "0", ...many]), "ERR EMQ.EXAMINE bad argument id", "one too many");
       const [, , , jobs] = await examined(t, "", "", "0", ...many.slice(1));
-      same((jobs as Reply[]).length, 1000, "as many as there may be");
+      same((jobs as Reply[]).length, 1000, "the maximum number");
     },
   },
 ];

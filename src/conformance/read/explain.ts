@@ -26,22 +26,28 @@ export const explainScenarios: readonly ScenarioDraft[] = [
       await t.command("SET", `${t.row(parent)}:dependencies`, "1");
       await t.command("HSET", t.row(stray), "state", "pending", "attempts", "0", "payload", "p");
       const place = async (id = "") => (await explain(t, id)).slice(1, 4);
-      same(await place(first), ["pending", "0", 0], "the first of the line");
+      same(await place(first), ["pending", "0", 0], "the first waiting job");
       same(await place(second), ["pending", "3", 1], "the second");
       same(await place(inLane), ["pending", "0", 0], "a job of a lane");
-      same(await place(dead), ["dead", "0", -1], "a dead one");
-      same(await place(kept), ["completed", "7", -1], "a completed one");
+      same(await place(dead), ["dead", "0", -1], "a dead job");
+      same(await place(kept), ["completed", "7", -1], "a completed job");
       same(await place(parent), ["awaiting_children", "", -1], "a parent");
-      same(await place(stray), ["unknown", "", -1], "one in no set");
-      same(await place(t.id()), ["absent", "", -1], "one that never was");
+      same(await place(stray), ["unknown", "", -1], "a job in no set");
+      same(await place(t.id()), ["absent", "", -1], "an unknown job");
       const [now, state, due, rank] = await explain(t, later);
       const nowMs = Number(now);
       const dueMs = Number(due);
-      same([state, rank], ["scheduled", 0], "a scheduled one");
-      holds(dueMs > nowMs + 50_000 && dueMs <= nowMs + 60_000, `due at ${dueMs}, now ${nowMs}`);
+      same([state, rank], ["scheduled", 0], "a scheduled job");
+      holds(
+        dueMs > nowMs + 50_000 && dueMs <= nowMs + 60_000,
+        `the due time ${dueMs} is wrong for the server time ${nowMs}`,
+      );
       const [, , end] = await explain(t, held);
       const endMs = Number(end);
-      holds(endMs > nowMs && endMs <= nowMs + LEASE_MS, `leased until ${endMs}, now ${nowMs}`);
+      holds(
+        endMs > nowMs && endMs <= nowMs + LEASE_MS,
+        `the lease deadline ${endMs} is wrong for the server time ${nowMs}`,
+      );
     },
   },
   {
@@ -51,13 +57,16 @@ export const explainScenarios: readonly ScenarioDraft[] = [
       const id = t.id();
       await t.jobs.admit(t.queue, [{ id, payload: "p", name: "mail", lane: "lane-a" }]);
       const before = await t.port.serverNow();
-      same((await explain(t, id)).slice(4), [0, 0, "0", "mail", "lane-a", "", "", "", "", ""], "a job that waits");
+      same((await explain(t, id)).slice(4), [0, 0, "0", "mail", "lane-a", "", "", "", "", ""], "a waiting job");
       await t.act("TURN", ["worker-1", String(LEASE_MS), "1"]);
       await t.jobs.pause(t.queue);
       await t.command("HSET", t.row(id), "last_error", "boom", "stalled", "2", "deferred", "1", "cancel", "stop");
       const told = await explain(t, id);
-      same(told.slice(4), [1, 1, "1", "mail", "lane-a", "worker-1", "boom", "2", "1", "stop"], "one that runs");
-      holds(Number(told[0]) >= before && Number(told[0]) <= (await t.port.serverNow()), "the instant is the server's");
+      same(told.slice(4), [1, 1, "1", "mail", "lane-a", "worker-1", "boom", "2", "1", "stop"], "an active job");
+      holds(
+        Number(told[0]) >= before && Number(told[0]) <= (await t.port.serverNow()),
+        "the reported time is not the server time",
+      );
     },
   },
 ];

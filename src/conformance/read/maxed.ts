@@ -10,13 +10,13 @@ export const maxedScenarios: readonly ScenarioDraft[] = [
     name: "rate",
     contract: "A queue is maxed only if it has a concurrency limit and has reached it.",
     async run(t) {
-      same(await t.jobs.isMaxed(t.queue), "ok", "without a ceiling");
+      same(await t.jobs.isMaxed(t.queue), "ok", "without a concurrency limit");
       await t.command("HSET", t.key("meta"), "concurrency", "1");
-      same(await t.jobs.isMaxed(t.queue), "ok", "below the ceiling");
+      same(await t.jobs.isMaxed(t.queue), "ok", "below the concurrency limit");
       const { id } = await t.active();
-      same(await t.jobs.isMaxed(t.queue), "rate", "at the ceiling");
+      same(await t.jobs.isMaxed(t.queue), "rate", "at the concurrency limit");
       await t.command("HSET", t.key("meta"), "concurrency", "0");
-      same(await t.jobs.isMaxed(t.queue), "ok", "at a ceiling of 0, which is none");
+      same(await t.jobs.isMaxed(t.queue), "ok", "with a limit of 0, which means unlimited");
       await t.command("HSET", t.key("meta"), "concurrency", "1");
       same(await t.jobs.complete(t.queue, id, 1), "ok", "complete");
       same(await t.jobs.isMaxed(t.queue), "ok", "below it again");
@@ -32,8 +32,8 @@ export const maxedScenarios: readonly ScenarioDraft[] = [
         (await t.jobs.isMaxed(t.queue)) === "rate" ? undefined : await t.jobs.claim(t.queue, LEASE_MS);
       const first = await t.enqueued();
       const second = await t.enqueued();
-      same((await claimIfBelow())?.id, first, "below the ceiling");
-      same(await claimIfBelow(), undefined, "at the ceiling");
+      same((await claimIfBelow())?.id, first, "below the concurrency limit");
+      same(await claimIfBelow(), undefined, "at the concurrency limit");
       const { active, pending } = await t.jobs.getCounts(t.queue, ["active", "pending"]);
       same([active, pending], [1, 1], "active and pending");
       same(await t.jobs.complete(t.queue, first, 1), "ok", "complete");

@@ -13,11 +13,11 @@ export const ratettlScenarios: readonly ScenarioDraft[] = [
       await t.command("HSET", t.key("meta"), "max", "5");
       await t.command("SET", t.key("limiter"), "5", "PX", String(LEASE_MS));
       const ttl = await t.jobs.rateLimitTtl(t.queue);
-      holds(ttl > 0 && ttl <= LEASE_MS, `RATETTL answers ${ttl}`);
+      holds(ttl > 0 && ttl <= LEASE_MS, `RATETTL is out of range: ${ttl}`);
       same(await t.jobs.rateLimitTtl(t.queue, 6), 0, "with a larger max");
-      holds((await t.jobs.rateLimitTtl(t.queue, 5)) > 0, "with the same max");
+      holds((await t.jobs.rateLimitTtl(t.queue, 5)) > 0, "RATETTL is out of range for the same max");
       await t.command("SET", t.key("limiter"), "5");
-      same(await t.jobs.rateLimitTtl(t.queue), 0, "with a counter that never ends");
+      same(await t.jobs.rateLimitTtl(t.queue), 0, "with a counter that never expires");
       await t.command("DEL", t.key("limiter"));
     },
   },

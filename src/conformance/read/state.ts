@@ -16,8 +16,8 @@ export const stateScenarios: readonly ScenarioDraft[] = [
         [id, scheduled, missing].map(async (one) => await t.jobs.getState(t.queue, one)),
       );
       same(states, ["active", "scheduled", "absent"], "the states");
-      same(await t.fields(id), { state: "active", attempts: "1", payload: "s" }, "the row");
-      same(await t.jobs.getRow(t.queue, missing), undefined, "the row of a missing job");
+      same(await t.fields(id), { state: "active", attempts: "1", payload: "s" }, "the job hash");
+      same(await t.jobs.getRow(t.queue, missing), undefined, "the job hash of a missing job");
     },
   },
   {
@@ -29,8 +29,8 @@ export const stateScenarios: readonly ScenarioDraft[] = [
       const { id } = await t.active();
       same(await t.command("ZREM", t.key("active"), id), 1, "taken out of active");
       same(await t.jobs.getState(t.queue, id), "unknown", "the state");
-      same((await t.jobs.getRow(t.queue, id))?.get("state"), "active", "the row's state");
-      same(await t.jobs.getState(t.queue, t.id()), "absent", "the state of an unknown id");
+      same((await t.jobs.getRow(t.queue, id))?.get("state"), "active", "the job hash's state");
+      same(await t.jobs.getState(t.queue, t.id()), "absent", "the state of an unknown ID");
     },
   },
   {

@@ -12,7 +12,7 @@ export const advanceScenarios: readonly ScenarioDraft[] = [
       same(await t.repeats.advance(t.queue, "r", 5), "advanced", "advance to the past");
       same(await t.score("repeat", "r"), 5, "the score");
       same(await t.repeats.advance(t.queue, "r", Number.MAX_SAFE_INTEGER), "advanced", "advance to the end");
-      same((await t.repeats.due(t.queue)).entries, [], "what is due");
+      same((await t.repeats.due(t.queue)).entries, [], "due schedulers");
       await t.command("DEL", t.key("repeat:r"));
       same(await t.repeats.advance(t.queue, "r", 5), "absent", "advance without a record");
       same(await t.members("repeat"), [], "the set");

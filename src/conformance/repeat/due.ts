@@ -21,12 +21,12 @@ export const dueScenarios: readonly ScenarioDraft[] = [
       await t.repeats.register(t.queue, "old", { everyMs: 7, template: "p" });
       await t.command("ZADD", t.key("cron"), String(Number.MAX_SAFE_INTEGER), "ended");
       const found = await t.repeats.due(t.queue);
-      holds(found.nowMs >= now, "the server's clock");
-      same(found.nextAtMs, now + 3_600_000, "the next instant");
+      holds(found.nowMs >= now, "the reported time is not the server time");
+      same(found.nextAtMs, now + 3_600_000, "the next timestamp");
       same(
         found.entries.map(({ set, name }) => `${set} ${name}`),
         ["cron b", "cron a", "repeat old"],
-        "what is due",
+        "due schedulers",
       );
       const [first] = found.entries;
       same(
@@ -51,7 +51,7 @@ export const dueScenarios: readonly ScenarioDraft[] = [
       same(
         entries.map(({ name, everyMs }) => [name, everyMs]),
         [["stray", undefined]],
-        "what is due",
+        "due schedulers",
       );
       same(await t.repeats.fire(t.queue, "stray", { id: t.id(), dueAtMs: 1 }, "cron"), "gone", "fire");
       same(await t.members("cron"), [], "the set");

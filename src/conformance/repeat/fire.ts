@@ -25,7 +25,7 @@ async function recorded(t: Trial, ...fields: string[]): Promise<unknown> {
 /** Completes a job that can be claimed; returns its id. */
 async function completeOne(t: Trial): Promise<string> {
   const [job] = (await t.jobs.turn(t.queue, { worker: "w", leaseMs: LEASE_MS, want: 1 })).jobs;
-  holds(job !== undefined, "a job can be claimed");
+  holds(job !== undefined, "no job could be claimed");
   await t.jobs.complete(t.queue, job?.id ?? "", job?.token ?? 0);
   return job?.id ?? "";
 }
@@ -42,7 +42,7 @@ export const fireScenarios: readonly ScenarioDraft[] = [
       same(
         await t.fields(id),
         { state: "pending", attempts: "0", payload: "p", name: "n", priority: "7", opts },
-        "the row",
+        "the job hash",
       );
       same(await t.score("pending", id), 7, "its place");
       same(await recorded(t, "fired", "last", "last_slot"), ["1", id, String(now)], "the record");
@@ -58,7 +58,7 @@ export const fireScenarios: readonly ScenarioDraft[] = [
       const id = t.id();
       same(await t.repeats.fire(t.queue, "r", { id, dueAtMs: at }), "fired", "fire");
       const opts = `{"repeat":"r","slot":${at}}`;
-      same(await t.fields(id), { state: "pending", attempts: "0", payload: "x\0y", opts }, "the row");
+      same(await t.fields(id), { state: "pending", attempts: "0", payload: "x\0y", opts }, "the job hash");
       same(bytesIn((await t.claimed()).payload), "x\0y", "the payload");
     },
   },
@@ -68,11 +68,11 @@ export const fireScenarios: readonly ScenarioDraft[] = [
     async run(t) {
       const now = await dueNow(t, 60_000);
       const outcomes = await Promise.all([fire(t, now), fire(t, now), fire(t, now)]);
-      same(outcomes.map(({ outcome }) => outcome).sort(), ["fired", "not_due", "not_due"], "three that fire");
+      same(outcomes.map(({ outcome }) => outcome).sort(), ["fired", "not_due", "not_due"], "three concurrent calls");
       same((await t.members("pending")).length, 1, "jobs");
       same((await fire(t, now)).outcome, "not_due", "the same one again");
-      same((await fire(t, now + 60_000)).outcome, "not_due", "the next one, before its time");
-      same((await fire(t, now + 1)).outcome, "not_due", "another instant");
+      same((await fire(t, now + 60_000)).outcome, "not_due", "the next occurrence, before it is due");
+      same((await fire(t, now + 1)).outcome, "not_due", "another timestamp");
       same((await t.members("pending")).length, 1, "jobs afterwards");
     },
   },
@@ -88,7 +88,10 @@ export const fireScenarios: readonly ScenarioDraft[] = [
       same(outcome, "fired", "fire");
       const next = (await t.score("cron", "s")) ?? 0;
       same((next - first) % 1000, 0, "the grid");
-      holds(next > (await t.port.serverNow()) - 1000 && next >= first + 4000, `the next one ${next} is beyond now`);
+      holds(
+        next > (await t.port.serverNow()) - 1000 && next >= first + 4000,
+        `the next occurrence ${next} is not in the future`,
+      );
       same(await t.field(id, "opts"), `{"repeat":"s","slot":${next - 1000}}`, "the slot");
     },
   },
@@ -105,12 +108,12 @@ export const fireScenarios: readonly ScenarioDraft[] = [
       const stale = { ...firing, plan: { ...plan, rev: rev + 1 } };
       same(await t.repeats.fire(t.queue, "s", stale, "cron"), "not_due", "another revision");
       same(await t.repeats.fire(t.queue, "s", firing, "cron"), "fired", "fire");
-      same(await t.score("schedule", id), now + 61_000, "when the job falls due");
+      same(await t.score("schedule", id), now + 61_000, "the job's due time");
       same(await t.score("cron", "s"), now + 500_000, "the next occurrence");
       same(
         await recorded(t, "skipped", "skip_slot", "skip_why"),
         ["3", String(now - 1), "missed"],
-        "what was left out",
+        "skipped occurrences",
       );
     },
   },
@@ -124,7 +127,7 @@ export const fireScenarios: readonly ScenarioDraft[] = [
       const plan = { rev, slotAtMs: now, delayMs: Number.MAX_SAFE_INTEGER };
       const firing = { id, dueAtMs: now, nextAtMs: now + 500_000, plan };
       same(await t.repeats.fire(t.queue, "s", firing, "cron"), "fired", "fire");
-      same(await t.score("schedule", id), Number.MAX_SAFE_INTEGER, "when the job falls due");
+      same(await t.score("schedule", id), Number.MAX_SAFE_INTEGER, "the job's due time");
     },
   },
   {
@@ -143,9 +146,9 @@ export const fireScenarios: readonly ScenarioDraft[] = [
       same((await fire(t, now)).outcome, "fired", "the last one before the end");
       same(await t.score("cron", "s"), ended, "beyond the end");
       now = await dueNow(t, 0, "rule", "3");
-      same((await fire(t, now)).outcome, "fired", "one that none follows");
+      same((await fire(t, now)).outcome, "fired", "the last occurrence");
       same(await t.score("cron", "s"), ended, "without a period");
-      same((await t.repeats.due(t.queue)).entries, [], "what is due");
+      same((await t.repeats.due(t.queue)).entries, [], "due schedulers");
       same(await t.exists(t.key("cron:s")), true, "the record");
     },
   },
@@ -165,9 +168,9 @@ export const fireScenarios: readonly ScenarioDraft[] = [
       await t.jobs.retry(t.queue, job.id, job.attempts, { delayMs: LEASE_MS, maxAttempts: 3, error: "e" });
       same((await again()).outcome, "overlapping", "while it waits for its next attempt");
       same(await t.repeats.fireNow(t.queue, "s", t.id()), "overlapping", "at once");
-      same(await recorded(t, "skipped", "skip_why"), ["3", "overlap"], "what was left out");
+      same(await recorded(t, "skipped", "skip_why"), ["3", "overlap"], "skipped occurrences");
       await t.jobs.removeJob(t.queue, job.id);
-      same((await again()).outcome, "fired", "when it has gone");
+      same((await again()).outcome, "fired", "after it has finished");
     },
   },
   {
@@ -195,11 +198,11 @@ export const fireScenarios: readonly ScenarioDraft[] = [
       const now = await dueNow(t, 1, "dedup", "d");
       same((await fire(t, now)).outcome, "fired", "the first");
       await t.advance(3);
-      same((await fire(t, (await t.score("cron", "s")) ?? 0)).outcome, "held", "while the first lives");
-      same(await recorded(t, "skipped", "skip_why"), ["1", "dedup"], "what was left out");
+      same((await fire(t, (await t.score("cron", "s")) ?? 0)).outcome, "held", "while the first job is unfinished");
+      same(await recorded(t, "skipped", "skip_why"), ["1", "dedup"], "skipped occurrences");
       await completeOne(t);
       await t.advance(3);
-      same((await fire(t, (await t.score("cron", "s")) ?? 0)).outcome, "fired", "when it has ended");
+      same((await fire(t, (await t.score("cron", "s")) ?? 0)).outcome, "fired", "after it has finished");
     },
   },
   {
@@ -210,10 +213,10 @@ export const fireScenarios: readonly ScenarioDraft[] = [
       const now = await dueNow(t, 1000);
       const before = await t.snapshot();
       const order = t.port.mint("ORD");
-      same(await t.repeats.fire(t.queue, "s", { id: order, dueAtMs: now }, "cron"), "kind", "another kind");
-      same([...(await t.snapshot())], [...before], "what it changed");
+      same(await t.repeats.fire(t.queue, "s", { id: order, dueAtMs: now }, "cron"), "kind", "another namespace");
+      same([...(await t.snapshot())], [...before], "keys after the call");
       const id = await t.enqueued();
-      same(await t.repeats.fire(t.queue, "s", { id, dueAtMs: now }, "cron"), "not_due", "an id that is taken");
+      same(await t.repeats.fire(t.queue, "s", { id, dueAtMs: now }, "cron"), "not_due", "a duplicate ID");
       same(await t.score("cron", "s"), now, "the next occurrence");
       await t.command("DEL", t.key("cron:s"));
       same((await fire(t, now)).outcome, "gone", "without a record");

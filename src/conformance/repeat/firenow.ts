@@ -15,12 +15,12 @@ export const firenowScenarios: readonly ScenarioDraft[] = [
       const id = t.id();
       same(await t.repeats.fireNow(t.queue, "s", id), "fired", "fire now");
       const opts = JSON.parse((await t.field(id, "opts")) ?? "{}") as { repeat: string; slot: number };
-      holds(opts.repeat === "s" && opts.slot >= before, `the slot ${opts.slot} is the server's now`);
+      holds(opts.repeat === "s" && opts.slot >= before, `the slot ${opts.slot} is not the server time`);
       same(await t.score("cron", "s"), firstAtMs, "the next occurrence");
       same(await t.command("HMGET", t.key("cron:s"), "fired", "last"), [null, id], "the record");
-      same(await t.repeats.fireNow(t.queue, "s", id), "not_due", "an id that is taken");
-      same(await t.repeats.fireNow(t.queue, "nobody", t.id()), "gone", "of no repeat");
-      same(await t.repeats.fireNow(t.queue, "s", t.port.mint("ORD")), "kind", "an id of another kind");
+      same(await t.repeats.fireNow(t.queue, "s", id), "not_due", "a duplicate ID");
+      same(await t.repeats.fireNow(t.queue, "nobody", t.id()), "gone", "a missing scheduler");
+      same(await t.repeats.fireNow(t.queue, "s", t.port.mint("ORD")), "kind", "an ID from another namespace");
       same((await t.members("pending")).length, 1, "jobs");
     },
   },

@@ -25,7 +25,7 @@ export const repeatScenarios: readonly ScenarioDraft[] = [
       const ids: string[] = [];
       for (let round = 0; round < 2; round++) {
         const { entries } = await t.repeats.due(t.queue, { limit: 10 });
-        same([entries.length, entries[0]?.name, entries[0]?.everyMs], [1, "report", 10], "what is due");
+        same([entries.length, entries[0]?.name, entries[0]?.everyMs], [1, "report", 10], "due schedulers");
         same(await t.command("HGET", t.key("repeat:report"), "template"), "daily", "the template");
         const id = t.id();
         same(await t.jobs.enqueue(t.queue, id, "daily"), "enqueued", "enqueue");
@@ -35,7 +35,7 @@ export const repeatScenarios: readonly ScenarioDraft[] = [
         ids.push(id);
       }
       same((await t.members("pending")).join(), ids.join(), "the occurrences");
-      holds((ids[0] ?? "") < (ids[1] ?? ""), "the ids rise");
+      holds((ids[0] ?? "") < (ids[1] ?? ""), "the IDs do not increase");
       same(await t.jobs.drain(t.queue), 2, "drain");
       same(await t.repeats.cancel(t.queue, "report"), "cancelled", "cancel");
       same(await t.repeats.cancel(t.queue, "report"), "absent", "the second cancel");
@@ -50,11 +50,15 @@ export const repeatScenarios: readonly ScenarioDraft[] = [
       await t.repeats.register(t.queue, "r", { everyMs: 1000, template: "x\0y", firstInMs: 500 });
       const after = await t.port.serverNow();
       const at = (await t.score("repeat", "r")) ?? 0;
-      holds(at >= before + 500 && at <= after + 500, `the first run ${at} is the server's now and 500`);
+      holds(at >= before + 500 && at <= after + 500, `the first run ${at} is not the server time plus 500 ms`);
       same(await t.command("HGETALL", t.key("repeat:r")), ["every_ms", "1000", "template", "x\0y"], "the record");
       same(await t.repeats.count(t.queue), 1, "the count");
       await t.command("ZREM", t.key("repeat"), "r");
-      same(await t.repeats.register(t.queue, "r", { everyMs: 5, template: "z" }), "exists", "a record without a place");
+      same(
+        await t.repeats.register(t.queue, "r", { everyMs: 5, template: "z" }),
+        "exists",
+        "a record that is not in the set",
+      );
       same(await t.members("repeat"), [], "its place");
       await t.repeats.cancel(t.queue, "r");
     },
@@ -68,10 +72,10 @@ export const repeatScenarios: readonly ScenarioDraft[] = [
       same(await put(t, "s", first, "name", "a", "limit", "5", "rule", "r1"), "added", "the first time");
       const before = await t.snapshot();
       same(await put(t, "s", first + 77, "name", "a", "limit", "5", "rule", "r1"), "unchanged", "the same");
-      same([...(await t.snapshot())], [...before], "what it changed");
+      same([...(await t.snapshot())], [...before], "keys after the call");
       same(await put(t, "s", first + 77, "priority", "3", "limit", "5", "rule", "r1"), "replaced", "other jobs");
       same(await t.score("cron", "s"), first, "the next occurrence");
-      same(await t.command("HMGET", t.key("cron:s"), "name", "priority"), [null, "3"], "what the jobs have");
+      same(await t.command("HMGET", t.key("cron:s"), "name", "priority"), [null, "3"], "the job template");
       same(await put(t, "s", first + 78, "priority", "3", "limit", "5", "rule", "r2"), "replaced", "another rule");
       same(await t.score("cron", "s"), first + 78, "the next occurrence of another rule");
       same(await put(t, "s", first + 79, "until", String(first), "rule", "r2"), "replaced", "an end");
@@ -98,7 +102,7 @@ export const repeatScenarios: readonly ScenarioDraft[] = [
         [...new Set(revs)].sort((a, b) => a - b),
         "the revisions",
       );
-      same(await t.command("HGET", t.key("cron:s"), "fired"), "1", "what has occurred");
+      same(await t.command("HGET", t.key("cron:s"), "fired"), "1", "the scheduler's counters");
     },
   },
   {
@@ -108,11 +112,11 @@ export const repeatScenarios: readonly ScenarioDraft[] = [
       const heard = await t.messages(t.key("control"));
       const now = await t.port.serverNow();
       await put(t, "a", now + FAR_MS);
-      await t.until(() => heard.length === 1, "the first one");
+      await t.until(() => heard.length === 1, "the notification for the first scheduler");
       await put(t, "b", now + 2 * FAR_MS);
       await put(t, "c", now + FAR_MS - 1);
-      await t.until(() => heard.length === 2, "the earlier one");
-      same(heard, ["r", "r"], "what was told");
+      await t.until(() => heard.length === 2, "the notification for the earlier scheduler");
+      same(heard, ["r", "r"], "published messages");
     },
   },
   {
@@ -138,7 +142,7 @@ export const repeatScenarios: readonly ScenarioDraft[] = [
       }
       const args = (name: string) => [name, "replace", "1000", "p", late];
       same(await t.refusalOf("REPEAT", args("more"), { isOther: true }), "EMQFULL repeats", "one more");
-      same(await t.act("REPEAT", args("s7"), { isOther: true }), 1, "one that has a place");
+      same(await t.act("REPEAT", args("s7"), { isOther: true }), 1, "an existing scheduler");
       await t.command("DEL", t.key("cron"), t.key("cron:s7"));
     },
   },
@@ -152,7 +156,7 @@ export const repeatScenarios: readonly ScenarioDraft[] = [
       const ids = t.ids(2);
       await t.takeTokens();
       same(await t.repeats.fire(t.queue, "flat", { id: ids[0] ?? "", dueAtMs: now }, "cron"), "fired", "fire");
-      same(await t.tokens(), 1, "tokens");
+      same(await t.tokens(), 1, "wake-up tokens");
       same(
         await t.repeats.fire(t.queue, "laned", { id: ids[1] ?? "", dueAtMs: now }, "cron"),
         "fired",
@@ -181,8 +185,8 @@ export const repeatScenarios: readonly ScenarioDraft[] = [
       ];
       same(await put(t, "s", now, ...inOrder), "added", "add");
       same(await t.repeats.fire(t.queue, "s", { id: t.id(), dueAtMs: now }, "cron"), "fired", "fire");
-      same(await put(t, "s", now, "name", "n", ...inOrder), "replaced", "a change of the jobs");
-      same(await settings(), ["1", 1], "the settings while it is in order");
+      same(await put(t, "s", now, "name", "n", ...inOrder), "replaced", "a change of the job template");
+      same(await settings(), ["1", 1], "the settings while it is ordered");
       same(await put(t, "s", now, "group", "one"), "replaced", "a change of the order with a job in the lane");
       same(await settings(), ["1", 1], "the settings while a job waits");
       same(await put(t, "s", now, ...inOrder), "replaced", "a change back");

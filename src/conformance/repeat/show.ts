@@ -16,7 +16,7 @@ export const showScenarios: readonly ScenarioDraft[] = [
       const shown = await t.act("SHOW", ["r", "stray", "a{b", "loose", "nobody"]);
       const record = ["every_ms", "1000", "template", "p"];
       const loose = ["", "every_ms", "1", "template", "x"];
-      same(shown, [[at, ...record], ["5"], ["6"], loose, [""]], "what is told");
+      same(shown, [[at, ...record], ["5"], ["6"], loose, [""]], "the reply");
       same(await t.act("SHOW", ["r"], { isOther: true }), [[""]], "the same name in the other set");
       const many = Array.from({ length: 101 }, () => "r");
       same(await t.refusalOf("SHOW", many), "ERR EMQ.SHOW bad argument name", "too many");

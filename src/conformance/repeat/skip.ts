@@ -25,8 +25,8 @@ export const skipScenarios: readonly ScenarioDraft[] = [
       const event = { event: "skipped", job: "", repeat: "s", slot: String(at), count: "1", why: "hand" };
       same(JSON.parse(heard[0] ?? "{}"), event, "the event");
       const quiet = { dueAtMs: at + 1000, rev: 0, nextAtMs: at + 2000, skipped: { ...skipped, count: 0 } };
-      same(await t.repeats.skip(t.queue, "s", quiet), "skipped", "an instant that was no slot");
-      same(await t.command("HGET", t.key("cron:s"), "skipped"), "1", "what is counted");
+      same(await t.repeats.skip(t.queue, "s", quiet), "skipped", "a timestamp that is not an occurrence");
+      same(await t.command("HGET", t.key("cron:s"), "skipped"), "1", "the counters");
       await t.command("DEL", t.key("cron:s"), t.key("listeners"));
       same(await t.repeats.skip(t.queue, "s", { ...options, dueAtMs: at + 2000 }), "gone", "without a record");
       same(await t.members("cron"), [], "its place");

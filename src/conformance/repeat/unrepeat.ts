@@ -14,7 +14,7 @@ export const unrepeatScenarios: readonly ScenarioDraft[] = [
       const id = t.id();
       same(await t.repeats.fire(t.queue, "s", { id, dueAtMs: now }, "cron"), "fired", "fire");
       same(await t.repeats.cancel(t.queue, "s", "cron"), "cancelled", "cancel");
-      same([await t.exists(t.key("cron")), await t.exists(t.key("cron:s"))], [false, false], "what is left");
+      same([await t.exists(t.key("cron")), await t.exists(t.key("cron:s"))], [false, false], "remaining entries");
       same(await t.members("pending"), [id], "the job");
       same(await t.repeats.fire(t.queue, "s", { id: t.id(), dueAtMs: now + 1000 }, "cron"), "gone", "fire afterwards");
       await t.command("HSET", t.key("cron:s"), "every_ms", "1", "template", "x");

@@ -39,7 +39,7 @@ function named(mode: string, more: readonly (readonly [string, string])[] = [], 
 /** Submits a row, asserts that it was added and returns its ID. */
 async function admitted(t: Trial, row: Row): Promise<string> {
   const [id, verdict] = await admit(t, row);
-  same(verdict, undefined, "the verdict of a row that nothing holds back");
+  same(verdict, undefined, "the verdict of a job that is not a duplicate");
   return id;
 }
 
@@ -50,7 +50,7 @@ async function holder(t: Trial): Promise<string | undefined> {
 /** Claims the first job and ends it in the given way. */
 async function end(t: Trial, id: string, how: "complete" | "die"): Promise<void> {
   const job = await t.claimed();
-  same(job.id, id, "the job that is claimed");
+  same(job.id, id, "the claimed job");
   if (how === "complete") same(await t.jobs.complete(t.queue, id, job.attempts), "ok", "COMPLETE");
   else await t.jobs.retry(t.queue, id, job.attempts, { delayMs: 1, maxAttempts: 1, error: "e" });
 }
@@ -131,11 +131,11 @@ export const dedupScenarios: readonly ScenarioDraft[] = [
     contract: "A deduplication ID is held only while its job is waiting, active or scheduled, even if its key remains.",
     async run(t) {
       const first = await admitted(t, { letters: [["d", "x"]] });
-      same(await t.fields(first), { state: "pending", attempts: "0", payload: "p", dedup: "x" }, "its row");
+      same(await t.fields(first), { state: "pending", attempts: "0", payload: "p", dedup: "x" }, "its hash");
       same(await holder(t), first, "the key of its name");
       const before = await t.snapshot();
       same((await admit(t, { letters: [["d", "x"]] }))[1], [2, first], "while it is pending");
-      same(await t.snapshot(), before, "what a job that is held back leaves");
+      same(await t.snapshot(), before, "keys left by a deduplicated job");
       const { attempts } = await t.claimed();
       same((await admit(t, { letters: [["d", "x"]] }))[1], [2, first], "while it is active");
       await t.jobs.retry(t.queue, first, attempts, { delayMs: LEASE_MS, maxAttempts: 5, error: "e" });
@@ -165,7 +165,7 @@ export const dedupScenarios: readonly ScenarioDraft[] = [
       const second = await admitted(t, named("short"));
       same(await holder(t), second, "the holder");
       same(await t.jobs.complete(t.queue, first, attempts), "ok", "COMPLETE of the first");
-      same(await holder(t), second, "the holder after the end of the first");
+      same(await holder(t), second, "the holder after the first job finished");
     },
   },
   {
@@ -183,7 +183,7 @@ export const dedupScenarios: readonly ScenarioDraft[] = [
       });
       await t.command("HSET", t.row(first), "last_error", "e", "stalled", "2", "progress", "1");
       same((await admit(t, named("replace", [], "p2")))[1], [3, first], "while it is pending");
-      same(await t.fields(first), { state: "pending", attempts: "0", payload: "p2", dedup: "x" }, "its row");
+      same(await t.fields(first), { state: "pending", attempts: "0", payload: "p2", dedup: "x" }, "its hash");
       same(await t.score("pending", first), 0, "its score");
       const later: Row = {
         payload: "p3",
@@ -195,7 +195,7 @@ export const dedupScenarios: readonly ScenarioDraft[] = [
         ],
       };
       same((await admit(t, later))[1], [3, first], "into the schedule");
-      same([await t.members("pending"), await t.members("schedule")], [[], [first]], "where it is then");
+      same([await t.members("pending"), await t.members("schedule")], [[], [first]], "its new position");
       const inLane: Row = {
         payload: "p4",
         letters: [
@@ -205,17 +205,17 @@ export const dedupScenarios: readonly ScenarioDraft[] = [
         ],
       };
       same((await admit(t, inLane))[1], [3, first], "into a lane");
-      same([await t.members("schedule"), await t.members("g:lane-b:pending")], [[], [first]], "where it is then");
+      same([await t.members("schedule"), await t.members("g:lane-b:pending")], [[], [first]], "its new position");
       same(await t.list("ring"), ["lane-b"], "the ring");
       same((await admit(t, named("replace", [], "p5")))[1], [3, first], "out of the lane");
       same([await t.members("g:lane-b:pending"), await t.list("ring")], [[], []], "the lane and the ring");
-      same(await t.members("pending"), [first], "the flat queue");
+      same(await t.members("pending"), [first], "the default pending set");
       const { attempts } = await t.claimed();
       same((await admit(t, named("replace", [], "p6")))[1], [2, first], "while it is active");
       same(await t.field(first, "payload"), "p5", "its payload");
       await t.jobs.giveBack(t.queue, first, attempts);
-      same((await admit(t, named("replace", [], "p7")))[1], [3, first], "after it was given back");
-      same(await t.field(first, "deferred"), "1", "what its first claim counts as");
+      same((await admit(t, named("replace", [], "p7")))[1], [3, first], "after it was requeued");
+      same(await t.field(first, "deferred"), "1", "the counters of its first claim");
     },
   },
   {
@@ -227,7 +227,7 @@ export const dedupScenarios: readonly ScenarioDraft[] = [
       await t.advance(2);
       same(await t.jobs.reap(t.queue), 1, "REAP");
       same((await admit(t, named("replace", [], "p2")))[1], [3, first], "the replacement");
-      same(await t.jobs.complete(t.queue, first, attempts), "state", "COMPLETE of the late holder");
+      same(await t.jobs.complete(t.queue, first, attempts), "state", "COMPLETE by the previous owner");
       const next = await t.claimed();
       same([next.id, next.attempts], [first, 2], "the next claim");
     },
@@ -237,7 +237,7 @@ export const dedupScenarios: readonly ScenarioDraft[] = [
     contract: "A throttle window outlasts its job; an ordinary deduplication TTL also ends when the job finishes.",
     async run(t) {
       const first = await admitted(t, named("throttle", [["t", String(LONG_MS)]]));
-      same(await t.field(first, "dedup"), null, "the name in a row whose end does not end the window");
+      same(await t.field(first, "dedup"), null, "the deduplication name in a throttled job's hash");
       await end(t, first, "complete");
       same((await admit(t, named("throttle", [["t", String(LONG_MS)]])))[1], [2, first], "after its job");
       await t.command("DEL", t.key("de:x"));
@@ -245,7 +245,7 @@ export const dedupScenarios: readonly ScenarioDraft[] = [
       const short = await admitted(t, named("keep", [["t", "1"]]));
       await t.advance(5);
       const next = await admitted(t, named("throttle", [["t", "5"]]));
-      holds(next !== short, "a name is free after its time although its job waits");
+      holds(next !== short, "the deduplication ID did not expire while its job was waiting");
       await t.advance(10);
       await admitted(t, named("throttle", [["t", "5"]]));
     },
@@ -261,7 +261,7 @@ export const dedupScenarios: readonly ScenarioDraft[] = [
         same((await admit(t, named(mode, [["t", String(LONG_MS)]])))[1], [code, first], mode);
         const left = (await t.command("PTTL", t.key("de:x"))) as number;
         const isRenewed = mode !== "keep" && mode !== "replace";
-        holds(isRenewed ? left > 1000 : left <= 1000, `${mode} leaves ${left} ms`);
+        holds(isRenewed ? left > 1000 : left <= 1000, `${mode} did not restart the window: ${left} ms remain`);
       }
     },
   },
@@ -283,11 +283,11 @@ export const dedupScenarios: readonly ScenarioDraft[] = [
       const due = async () => (await t.score("schedule", first)) ?? 0;
       const firstDue = await due();
       same((await admit(t, wait(2000, "b")))[1], [3, first], "the second");
-      holds((await due()) > firstDue, "the second puts it off");
+      holds((await due()) > firstDue, "the second add did not postpone the job");
       same((await admit(t, wait(LONG_MS, "c")))[1], [3, first], "the third");
-      same([await due(), Number(await t.field(first, "latest"))], [begun, begun], "the bound");
+      same([await due(), Number(await t.field(first, "latest"))], [begun, begun], "the maximum wait");
       same(await t.jobs.release(t.queue, first), "ok", "RELEASE");
-      same((await t.claimed()).id, first, "the job that is claimed");
+      same((await t.claimed()).id, first, "the claimed job");
       const next = await admitted(t, wait(1000, "d"));
       same(await holder(t), next, "the holder");
     },
@@ -301,8 +301,8 @@ export const dedupScenarios: readonly ScenarioDraft[] = [
         same((await admit(t, named("follow")))[1], [2, first], "while it waits");
         const { attempts } = await t.claimed();
         const second = await admitted(t, named("follow", [], "b"));
-        same(await t.field(first, "next"), second, "the job that follows");
-        same(await t.field(second, "follows"), first, "whom it follows");
+        same(await t.field(first, "next"), second, "the successor");
+        same(await t.field(second, "follows"), first, "its predecessor");
         same(await t.score("schedule", second), Number.MAX_SAFE_INTEGER, "its score");
         same((await admit(t, named("follow", [], "c")))[1], [3, second], "the third");
         same(await holder(t), first, "the holder");
@@ -313,8 +313,8 @@ export const dedupScenarios: readonly ScenarioDraft[] = [
         same([await holder(t), await t.tokens()], [second, 1], `the holder, and tokens, after ${how}`);
         same(await t.jobs.promote(t.queue, 10), 1, "PROMOTE");
         const next = await t.claimed();
-        same([next.id, bytesFrom(next.payload)], [second, "c"], "the job that runs then");
-        same(await t.field(second, "follows"), null, "whom it follows then");
+        same([next.id, bytesFrom(next.payload)], [second, "c"], "the next job to run");
+        same(await t.field(second, "follows"), null, "its predecessor afterwards");
         await t.jobs.complete(t.queue, second, next.attempts);
         same(await holder(t), undefined, "the key at the end");
       }
@@ -336,7 +336,11 @@ export const dedupScenarios: readonly ScenarioDraft[] = [
           const settlements = [{ op: "c", id: first, token: attempts }] as const;
           await t.jobs.turn(t.queue, { worker: "w", leaseMs: LEASE_MS, want: 0, settlements });
         }
-        same([await t.tokens(), await t.field(second, "follows")], [1, null], `tokens and leader after ${how}`);
+        same(
+          [await t.tokens(), await t.field(second, "follows")],
+          [1, null],
+          `wake-up tokens and predecessor after ${how}`,
+        );
         await t.jobs.promote(t.queue, 1);
         same((await t.claimed()).id, second, `the job that runs after ${how}`);
         await t.jobs.complete(t.queue, second, 1);
@@ -353,11 +357,11 @@ export const dedupScenarios: readonly ScenarioDraft[] = [
       const { attempts } = await t.claimed();
       const [second, third] = [t.id(), t.id()];
       await t.act("ADMIT", ["dm", "2", second, "b", "x", "latest", third, "c", "x", "short"]);
-      same([await holder(t), await t.field(first, "next")], [third, second], "holder and follower");
+      same([await holder(t), await t.field(first, "next")], [third, second], "holder and successor");
       await t.jobs.complete(t.queue, first, attempts);
-      same(await t.field(second, "follows"), null, "the leader of the follower");
+      same(await t.field(second, "follows"), null, "the successor's predecessor");
       await t.jobs.promote(t.queue, 1);
-      same([(await t.claimed()).id, (await t.claimed()).id].sort(), [second, third].sort(), "what runs then");
+      same([(await t.claimed()).id, (await t.claimed()).id].sort(), [second, third].sort(), "the next job to run");
     },
   },
   {
@@ -377,7 +381,7 @@ export const dedupScenarios: readonly ScenarioDraft[] = [
       same(
         jobs.map(({ id }) => id),
         [second],
-        "what the turn claims",
+        "jobs claimed by TURN",
       );
       const due: Row = {
         letters: [
@@ -389,7 +393,7 @@ export const dedupScenarios: readonly ScenarioDraft[] = [
       const third = await admitted(t, due);
       await t.jobs.complete(t.queue, second, 1);
       const score = (await t.score("schedule", third)) ?? 0;
-      holds(score > (await t.port.serverNow()) && score < Number.MAX_SAFE_INTEGER, "a delay is kept after the end");
+      holds(score > (await t.port.serverNow()) && score < Number.MAX_SAFE_INTEGER, "the successor lost its delay");
     },
   },
   {
@@ -399,17 +403,17 @@ export const dedupScenarios: readonly ScenarioDraft[] = [
       const alias = (letter: string): Row => ({ letters: [[letter, "a"]] });
       const first = await admitted(t, alias("j"));
       const birth = { state: "pending", attempts: "0", payload: "p", dedup: "", alias: "a" };
-      same(await t.fields(first), birth, "its row");
+      same(await t.fields(first), birth, "its hash");
       same((await admit(t, alias("j")))[1], [1, first, "pending"], "while it is pending");
       same((await admit(t, alias("k")))[1], [1, first, "pending"], "while it is pending, though it may be replaced");
       await end(t, first, "die");
       same((await admit(t, alias("j")))[1], [1, first, "dead"], "while it is dead");
       const [second, verdict] = await admit(t, alias("k"));
-      same(verdict, [4, first, "dead"], "in place of the dead one");
-      same([await t.exists(t.row(first)), await t.members("dead")], [false, []], "what is left of it");
-      same(await t.jobs.getDedup(t.queue, "a"), second, "whom the alias names");
+      same(verdict, [4, first, "dead"], "replacing the dead job");
+      same([await t.exists(t.row(first)), await t.members("dead")], [false, []], "its remaining keys");
+      same(await t.jobs.getDedup(t.queue, "a"), second, "the alias target");
       await end(t, second, "complete");
-      same(await t.jobs.getDedup(t.queue, "a"), undefined, "whom it names at the end");
+      same(await t.jobs.getDedup(t.queue, "a"), undefined, "the alias target at the end");
       const lost = await admitted(t, alias("j"));
       await lose(t, lost);
       await admitted(t, alias("j"));
@@ -428,18 +432,18 @@ export const dedupScenarios: readonly ScenarioDraft[] = [
       });
       const first = await admitted(t, both("a"));
       same((await admit(t, both("a")))[1], [1, first, "pending"], "the same alias");
-      same((await admit(t, both("b")))[1], [2, first], "the same id");
+      same((await admit(t, both("b")))[1], [2, first], "the same ID");
       same((await admit(t, both("b", "replace")))[1], [3, first], "a replacement of another alias");
-      same(await t.jobs.getDedup(t.queue, "a"), undefined, "whom the old alias names");
-      same(await t.jobs.getDedup(t.queue, "b"), first, "whom the new alias names");
+      same(await t.jobs.getDedup(t.queue, "a"), undefined, "the old alias target");
+      same(await t.jobs.getDedup(t.queue, "b"), first, "the new alias target");
       same((await admit(t, both("b", "replace")))[1], [3, first], "a replacement of the same alias");
       const { attempts } = await t.claimed();
       const second = await admitted(t, both("b", "follow"));
-      same(await t.jobs.getDedup(t.queue, "b"), first, "whom the alias names while its job runs");
+      same(await t.jobs.getDedup(t.queue, "b"), first, "the alias target while its job runs");
       await t.jobs.retry(t.queue, first, attempts, { delayMs: 1, maxAttempts: 1, error: "e" });
-      same([await holder(t), await t.jobs.getDedup(t.queue, "b")], [second, second], "whom both name afterwards");
-      same(await t.jobs.removeJob(t.queue, first), "ok", "REMOVE of the dead one");
-      same(await t.jobs.getDedup(t.queue, "b"), second, "whom the alias names without the dead one");
+      same([await holder(t), await t.jobs.getDedup(t.queue, "b")], [second, second], "both targets afterwards");
+      same(await t.jobs.removeJob(t.queue, first), "ok", "REMOVE of the dead job");
+      same(await t.jobs.getDedup(t.queue, "b"), second, "the alias target after the dead job was removed");
     },
   },
   {
@@ -456,11 +460,11 @@ export const dedupScenarios: readonly ScenarioDraft[] = [
       );
       same(await t.members("pending"), [a, f], "pending");
       const row = { state: "pending", attempts: "0", payload: "4", dedup: "x", alias: "q" };
-      same(await t.fields(a), row, "the row");
+      same(await t.fields(a), row, "the job hash");
       same(await t.jobs.getDedup(t.queue, "y"), undefined, "the name of the duplicate");
       const rest = await t.snapshot();
       same(await t.act("ADMIT", ["dj", "1", t.id(), "7", "y", "q"]), [0, [1, a, "pending"]], "a further duplicate");
-      same(await t.snapshot(), rest, "what it leaves");
+      same(await t.snapshot(), rest, "the keys it leaves");
     },
   },
   {
@@ -485,11 +489,11 @@ export const dedupScenarios: readonly ScenarioDraft[] = [
           ["l", "1"],
         ],
       });
-      same(await t.command("HGET", t.key("glimit"), "lane-b"), "7", "the limit that was there");
+      same(await t.command("HGET", t.key("glimit"), "lane-b"), "7", "the existing limit");
       await admitted(t, { letters: [["g", "lane-c"]] });
       same((await t.jobs.turn(t.queue, turn)).jobs.length, 2, "jobs of the lanes with room");
       await t.act("ADMIT", ["gl", "2", t.id(), "p", "lane-c", "1", t.id(), "p", "lane-c", "2"]);
-      same(await t.command("HGET", t.key("glimit"), "lane-c"), "1", "the limit of the first row that gave one");
+      same(await t.command("HGET", t.key("glimit"), "lane-c"), "1", "the limit of the first job that set one");
       same(await t.command("LPOS", t.key("ring"), "lane-c"), null, "the place of the full lane on the ring");
     },
   },
@@ -502,8 +506,8 @@ export const dedupScenarios: readonly ScenarioDraft[] = [
         await t.command("HSET", t.key("glimit"), ...names.slice(from, from + 1000).flatMap((name) => [name, "1"]));
       }
       const refusal = await t.refusalOf("ADMIT", ["", "1", t.id(), "p", "gl", "1", t.id(), "p", "lane-a", "1"]);
-      same(refusal, "EMQFULL settings of lanes", "the refusal");
-      same(await t.members("pending"), [], "what was admitted");
+      same(refusal, "EMQFULL settings of lanes", "the error");
+      same(await t.members("pending"), [], "enqueued jobs");
       await t.command("DEL", t.key("glimit"));
     },
   },
@@ -533,12 +537,12 @@ export const dedupScenarios: readonly ScenarioDraft[] = [
           await t.command(isText ? "RPUSH" : "SET", t.key(target), "x");
           const answer = await wordOf(t, verb, args, id);
           if (answer === "done") continue;
-          const where = `${verb} with ${args.join(" ")}, which met ${target}`;
-          same(answer, "WRONGTYPE", `the refusal of ${where}`);
+          const where = `${verb} with ${args.join(" ")} when ${target} has the wrong type`;
+          same(answer, "WRONGTYPE", `the error of ${where}`);
           const after = await t.snapshot();
           const keys = [...new Set([...before.keys(), ...after.keys()])].filter((key) => key !== t.key(target));
           const changed = keys.filter((key) => before.get(key) !== after.get(key));
-          same(changed, [], `keys that changed by ${where}`);
+          same(changed, [], `keys changed by ${where}`);
         }
         await arrange(t, jobs);
         same(await wordOf(t, verb, args, id), "done", `${verb} with ${args.join(" ")}`);
@@ -575,9 +579,9 @@ export const dedupScenarios: readonly ScenarioDraft[] = [
       }
       const many = (count: number) => ["j", String(count), ...t.ids(count).flatMap((id) => [id, "p", id])];
       const refusal = await t.refusalOf("ADMIT", ["", "1", t.id(), "p", ...many(251)]);
-      same(refusal, "ERR EMQ.ADMIT bad argument count", "251 rows with names");
-      same(await t.snapshot(), before, "what was written");
-      same(await t.act("ADMIT", ["", "1", t.id(), "p", ...many(250)]), [], "250 rows with names");
+      same(refusal, "ERR EMQ.ADMIT bad argument count", "251 jobs with names");
+      same(await t.snapshot(), before, "keys after the call");
+      same(await t.act("ADMIT", ["", "1", t.id(), "p", ...many(250)]), [], "250 jobs with names");
     },
   },
   {
@@ -589,8 +593,12 @@ export const dedupScenarios: readonly ScenarioDraft[] = [
       const rows = [first, "q", "lane-a", "d1", "replace", second, "r", "lane-b", "d2", "replace"];
       same(await t.act("ADMIT", ["gdm", "2", ...rows]), [0, [3, one], 1, [3, one]], "the verdicts");
       same([await t.field(one, "payload"), await t.field(one, "group")], ["r", "lane-b"], "its values");
-      same([await t.members("g:lane-a:pending"), await t.members("g:lane-b:pending")], [[], [one]], "where it waits");
-      same([await t.list("ring"), await t.members("pending")], [["lane-b"], []], "ring and flat queue");
+      same([await t.members("g:lane-a:pending"), await t.members("g:lane-b:pending")], [[], [one]], "its position");
+      same(
+        [await t.list("ring"), await t.members("pending")],
+        [["lane-b"], []],
+        "the ring and the default pending set",
+      );
     },
   },
 ];

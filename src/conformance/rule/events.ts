@@ -67,7 +67,7 @@ export const eventScenarios: readonly ScenarioDraft[] = [
       await using silent = new QueueCore<Record<string, number>>(t.queue, lease, { node: 1 });
       await queue.add("work", 1, { id: traced });
       await silent.add("work", 2, { id: plain });
-      same(told, [[t.queue, "work", [[traced, "added"]], undefined]], "what was told");
+      same(told, [[t.queue, "work", [[traced, "added"]], undefined]], "published messages");
       const { jobs } = await t.jobs.turn(t.queue, { worker: "w1", leaseMs: LEASE_MS, want: 2 });
       same(
         jobs.map(({ id, opts }) => [id, opts]),
@@ -75,7 +75,7 @@ export const eventScenarios: readonly ScenarioDraft[] = [
           [traced, '{"trace":{"traceparent":"00-1"}}'],
           [plain, ""],
         ],
-        "what the holder gets",
+        "the trace context that the worker receives",
       );
     },
   },
@@ -296,8 +296,8 @@ export const eventScenarios: readonly ScenarioDraft[] = [
       same(messages[0]?.["error"], control, "control characters");
       same(messages[1]?.["error"], '"\\/', "quotes");
       same(messages[2]?.["error"], "\ufffd\ufffd bad", "bad UTF-8");
-      holds((messages[3]?.["error"] ?? "").startsWith("€".repeat(341)), "the beginning of a long text");
-      holds((messages[3]?.["error"] ?? "").length < 345, "a long text is cut");
+      holds((messages[3]?.["error"] ?? "").startsWith("€".repeat(341)), "the start of a long string was not kept");
+      holds((messages[3]?.["error"] ?? "").length < 345, "a long string was not truncated");
     },
   },
 ];

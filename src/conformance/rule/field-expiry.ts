@@ -33,10 +33,10 @@ export const fieldExpiryScenarios: readonly ScenarioDraft[] = [
       same(await t.command("HEXPIRE", t.row(id), "30", "FIELDS", "1", "lock"), [1], "the expiry");
       same(await t.command("HEXISTS", t.row(id), "lock"), 1, "the field");
       const [left] = (await t.command("HPTTL", t.row(id), "FIELDS", "1", "lock")) as number[];
-      holds(Number(left) > 0 && Number(left) <= 30_000, `the field lives for ${left} ms`);
+      holds(Number(left) > 0 && Number(left) <= 30_000, `the field's time to live is wrong: ${left} ms`);
       await lapsed(t, id);
       same(await t.command("HEXISTS", t.row(id), "lock"), 0, "the field afterwards");
-      same(await t.fields(id), { state: "pending", attempts: "0", payload: "work" }, "the row");
+      same(await t.fields(id), { state: "pending", attempts: "0", payload: "work" }, "the job hash");
     },
   },
   {

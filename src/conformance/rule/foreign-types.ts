@@ -181,8 +181,8 @@ export const foreignTypeScenarios: readonly ScenarioDraft[] = [
           const before = await t.snapshot();
           const answer = await ask(act);
           if (answer === "done") continue;
-          same(answer, "WRONGTYPE", `the refusal of ${what}, which met ${suffix}`);
-          same(changes(before, await t.snapshot()), [], `keys that changed by ${what}, which met ${suffix}`);
+          same(answer, "WRONGTYPE", `the error of ${what} when ${suffix} has the wrong type`);
+          same(changes(before, await t.snapshot()), [], `keys changed by ${what} when ${suffix} has the wrong type`);
         }
       }
     },
@@ -206,12 +206,12 @@ async function tryEveryKey(t: Trial, acts: readonly Act[]): Promise<void> {
       await t.command(foreign === "list" ? "RPUSH" : "SET", t.key(suffix), "x");
       const answer = await outcome(t, verb, args(id, t), id);
       if (answer === "done") continue;
-      const where = `${what}, which met ${suffix}`;
-      same(answer, "WRONGTYPE", `the refusal of ${where}`);
+      const where = `${what} when ${suffix} has the wrong type`;
+      same(answer, "WRONGTYPE", `the error of ${where}`);
       const after = await t.snapshot();
       const changed = changes(before, after).filter((key) => key !== t.key(suffix));
       const isAtomic = verb === "TURN" ? AHEAD_OF_TURN.has(suffix) : acts !== BATCHES;
-      if (isAtomic) same(changed, [], `keys that changed by ${where}`);
+      if (isAtomic) same(changed, [], `keys changed by ${where}`);
       else await everyJobInItsPlace(t, after, where);
     }
   }
@@ -305,7 +305,7 @@ async function everyJobInItsPlace(t: Trial, content: ReadonlyMap<Bytes, string>,
     if (found.length === 0 && homes.some(isForeign)) continue;
     holds(
       found.length === 1 && homes.includes(found[0] ?? ""),
-      `${id} is ${state} but lies in [${found.join()}] after ${where}`,
+      `${id} is ${state} but is in [${found.join()}] after ${where}`,
     );
   }
 }

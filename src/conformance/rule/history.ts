@@ -34,7 +34,10 @@ export const historyScenarios: readonly ScenarioDraft[] = [
       const { id } = await t.active();
       await t.command("HSET", t.row(id), "log_next", "999");
       await t.jobs.addLog(t.queue, id, "hello", 0);
-      holds(/^\d{13} 1 5$/.test((await t.field(id, "log:999")) ?? ""), "the stamp has time, attempt and length");
+      holds(
+        /^\d{13} 1 5$/.test((await t.field(id, "log:999")) ?? ""),
+        "the log stamp lacks the time, attempt or length",
+      );
       same([await t.field(id, "log_next"), await t.list(`job:${id}:logs`)], ["0", ["hello"]], "the ring and the log");
     },
   },

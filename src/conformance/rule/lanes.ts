@@ -43,7 +43,7 @@ const ENDS: Readonly<Record<string, Move>> = {
     waiting: 0,
     run: async (t, id) => await t.jobs.retry(t.queue, id, 1, failure),
   },
-  "RETRY to death": {
+  "RETRY of the last attempt": {
     active: -1,
     waiting: 0,
     run: async (t, id) => await t.jobs.retry(t.queue, id, 1, { ...failure, maxAttempts: 1 }),
@@ -67,7 +67,7 @@ const ENDS: Readonly<Record<string, Move>> = {
       await t.jobs.sweep(t.queue);
     },
   },
-  "SWEEP that kills": {
+  "SWEEP at the stall limit": {
     active: -1,
     waiting: 0,
     run: async (t, id) => {
@@ -256,7 +256,7 @@ async function playAll(
       const what = `after ${name} in ${JSON.stringify(situation)}`;
       const count = after.active === 0 ? null : String(after.active);
       same(await t.command("HGET", t.key("gactive"), LANE), count, `the lane's count ${what}`);
-      same(await t.command("ZCARD", t.key(LANE_SET)), after.waiting, `jobs that wait ${what}`);
+      same(await t.command("ZCARD", t.key(LANE_SET)), after.waiting, `waiting jobs ${what}`);
       same(await t.list("ring"), ringAfter(before, isOnRing(after)), `the ring ${what}`);
     }
     await wakesOnlyForWork(t, name, move, subject);
@@ -282,7 +282,11 @@ async function wakesOnlyForWork(t: Trial, name: string, move: Move, subject: str
     const id = await arrange(t, { active: subject === "active" ? 1 : 0, waiting: 0, isPaused }, subject);
     await t.command("DEL", t.key("ring"), t.key("wake"), t.key(`g:${OTHER}:pending`));
     await move.run(t, id);
-    same(await t.tokens(), isPaused ? 0 : 1, `tokens after ${name} into a ${isPaused ? "paused" : "free"} lane`);
+    same(
+      await t.tokens(),
+      isPaused ? 0 : 1,
+      `wake-up tokens after ${name} into a ${isPaused ? "paused" : "free"} lane`,
+    );
   }
 }
 

@@ -72,9 +72,9 @@ async function clear(t: Trial): Promise<void> {
 }
 
 const LIMITED = [
-  { what: "a ceiling of 2", limits: { concurrency: 2 } },
+  { what: "a concurrency limit of 2", limits: { concurrency: 2 } },
   ...WAYS.map((way) => ({
-    what: `a rate of 2 by ${way}`,
+    what: `a rate of 2 with ${way}`,
     limits: { rate: { max: 2, duration: LONG_MS, way } satisfies Rate },
   })),
 ] as const;
@@ -90,7 +90,7 @@ export const limitScenarios: readonly ScenarioDraft[] = [
           await t.jobs.setLimits(t.queue, limits);
           same(await claim(t), ids.slice(0, 2), `${verb} with ${what}`);
           same(await claim(t), [], `${verb} again with ${what}`);
-          same(await t.members("pending"), ids.slice(2), `what waits after ${verb} with ${what}`);
+          same(await t.members("pending"), ids.slice(2), `waiting jobs after ${verb} with ${what}`);
           same(
             await t.fields(ids[2] ?? ""),
             { state: "pending", attempts: "0", payload: "p" },
@@ -114,7 +114,7 @@ export const limitScenarios: readonly ScenarioDraft[] = [
           await t.jobs.setLimits(t.queue, limits);
           same(await claim(t), ids.slice(0, 2), `${verb} with ${what}`);
           same(await claim(t), [], `${verb} again with ${what}`);
-          same(await t.members("g:a:pending"), ids.slice(2), `what waits after ${verb} with ${what}`);
+          same(await t.members("g:a:pending"), ids.slice(2), `waiting jobs after ${verb} with ${what}`);
           same(await t.list("ring"), ["a"], `the ring after ${verb} with ${what}`);
           await clear(t);
         }
@@ -122,15 +122,15 @@ export const limitScenarios: readonly ScenarioDraft[] = [
           const ids = await admitFive(t, { lane: "a" });
           await t.lanes.weight(t.queue, "a", 9);
           await t.lanes.rate(t.queue, "a", { max: 2, duration: LONG_MS, way });
-          same(await claim(t), ids.slice(0, 2), `${verb} of a lane with a rate by ${way}`);
-          same(await claim(t), [], `${verb} again of a lane with a rate by ${way}`);
-          same(await t.list("ring"), [], `the ring after ${verb} by ${way}`);
-          same(await t.members("rest"), ["a"], `what rests after ${verb} by ${way}`);
+          same(await claim(t), ids.slice(0, 2), `${verb} of a lane with a ${way} rate`);
+          same(await claim(t), [], `${verb} again of a lane with a ${way} rate`);
+          same(await t.list("ring"), [], `the ring after ${verb} with ${way}`);
+          same(await t.members("rest"), ["a"], `throttled lanes after ${verb} with ${way}`);
           await t.takeTokens();
           await t.lanes.rate(t.queue, "a", null);
-          same([await t.list("ring"), await t.tokens()], [["a"], 1], `ring and tokens without the rate`);
-          same(await claim(t), ids.slice(2), `${verb} without the rate by ${way}`);
-          same([await t.exists(t.key("rate")), await t.exists(t.key("rest"))], [false, false], "what is left");
+          same([await t.list("ring"), await t.tokens()], [["a"], 1], `ring and wake-up tokens without the rate`);
+          same(await claim(t), ids.slice(2), `${verb} without the ${way} rate`);
+          same([await t.exists(t.key("rate")), await t.exists(t.key("rest"))], [false, false], "remaining entries");
           await clear(t);
         }
       }
@@ -145,15 +145,18 @@ export const limitScenarios: readonly ScenarioDraft[] = [
         const flat = await admitFive(t, {});
         await t.lanes.rate(t.queue, "a", { max: 1, duration: 40, way });
         const first = await turn(t, 9);
-        same(first.jobs.map(({ id }) => id).sort(), [...flat, ids[0]].sort(), `the first turn by ${way}`);
-        holds((first.dueMs ?? -1) >= 0 && (first.dueMs ?? 99) <= 41, `${way} tells ${first.dueMs} ms`);
+        same(first.jobs.map(({ id }) => id).sort(), [...flat, ids[0]].sort(), `the first turn with ${way}`);
+        holds(
+          (first.dueMs ?? -1) >= 0 && (first.dueMs ?? 99) <= 41,
+          `TURN reported a wrong delay for ${way}: ${first.dueMs} ms`,
+        );
         await t.advance(45);
         const second = await turn(t, 9);
-        same(second.moved, 1, `ends of rests by ${way}`);
+        same(second.moved, 1, `throttle deadlines with ${way}`);
         same(
           second.jobs.map(({ id }) => id),
           [ids[1]],
-          `the second turn by ${way}`,
+          `the second turn with ${way}`,
         );
         await clear(t);
       }
@@ -166,15 +169,23 @@ export const limitScenarios: readonly ScenarioDraft[] = [
       for (const way of WAYS) {
         for (const [verb, claim] of Object.entries(FLAT_CLAIMS)) {
           const ids = await admitCosts(t, [3, 1, 2, 1], {});
-          same(await t.field(ids[0] ?? "", "cost"), "3", "the cost in a row");
-          same(await t.fields(ids[1] ?? ""), { state: "pending", attempts: "0", payload: "p" }, "a row of cost 1");
+          same(await t.field(ids[0] ?? "", "cost"), "3", "the cost in a job hash");
+          same(
+            await t.fields(ids[1] ?? ""),
+            { state: "pending", attempts: "0", payload: "p" },
+            "a job hash with cost 1",
+          );
           await t.jobs.setLimits(t.queue, { rate: { max: 5, duration: LONG_MS, way } });
-          same(await claim(t), ids.slice(0, 2), `${verb} by ${way}`);
-          same(await claim(t), [], `${verb} again by ${way}`);
-          same([await t.members("pending"), await t.members("rest")], [ids.slice(2), [""]], `what waits after ${verb}`);
-          same(await t.field(ids[2] ?? "", "attempts"), "0", `attempts of the next job after ${verb} by ${way}`);
+          same(await claim(t), ids.slice(0, 2), `${verb} with ${way}`);
+          same(await claim(t), [], `${verb} again with ${way}`);
+          same(
+            [await t.members("pending"), await t.members("rest")],
+            [ids.slice(2), [""]],
+            `waiting jobs after ${verb}`,
+          );
+          same(await t.field(ids[2] ?? "", "attempts"), "0", `attempts of the next job after ${verb} with ${way}`);
           await t.jobs.setLimits(t.queue, { rate: { max: 7, duration: LONG_MS, way } });
-          same((await claim(t))[0], ids[2], `${verb} by ${way} with a raised rate`);
+          same((await claim(t))[0], ids[2], `${verb} with a raised ${way} rate`);
           await clear(t);
         }
       }
@@ -190,20 +201,20 @@ export const limitScenarios: readonly ScenarioDraft[] = [
         await t.lanes.weight(t.queue, "a", 9);
         await t.lanes.rate(t.queue, "a", { max: 5, duration: LONG_MS, way: "bucket" });
         const claimed = [...(await claim(t)), ...(await claim(t)), ...(await claim(t))];
-        same(claimed.sort(), [dear[0], ...cheap].sort(), `what ${verb} claims beside a lane that is short`);
-        same([await t.members("rest"), await t.list("ring")], [["a"], []], `what rests after ${verb}`);
+        same(claimed.sort(), [dear[0], ...cheap].sort(), `jobs claimed by ${verb} while a lane is rate-limited`);
+        same([await t.members("rest"), await t.list("ring")], [["a"], []], `throttled lanes after ${verb}`);
         await clear(t);
         const heads = await admitCosts(t, [3, 4, 1], { lane: "a" });
         const others = await admitCosts(t, [1, 1], { lane: "b" });
         await t.lanes.weight(t.queue, "a", 9);
         await t.jobs.setLimits(t.queue, { rate: { max: 5, duration: LONG_MS, way: "bucket" } });
         const taken = [...(await claim(t)), ...(await claim(t)), ...(await claim(t))];
-        same(taken.includes(heads[1] ?? ""), false, `${verb} of a job that is too dear for the queue`);
-        same(await t.members("rest"), [""], `what rests after ${verb} from a short queue`);
+        same(taken.includes(heads[1] ?? ""), false, `${verb} of a job that costs more than the queue's rate allows`);
+        same(await t.members("rest"), [""], `throttled lanes after ${verb} on a rate-limited queue`);
         same((await t.members("g:a:pending")).slice(0, 1), [heads[1]], `the head of the lane after ${verb}`);
-        same((await t.list("ring")).includes("a"), true, `the ring after ${verb} from a short queue`);
+        same((await t.list("ring")).includes("a"), true, `the ring after ${verb} on a rate-limited queue`);
         const left = (await t.members("g:b:pending")).length;
-        same(taken.length + left, others.length + 1, `what ${verb} leaves`);
+        same(taken.length + left, others.length + 1, `jobs left by ${verb}`);
         await clear(t);
       }
     },
@@ -217,16 +228,16 @@ export const limitScenarios: readonly ScenarioDraft[] = [
         const ids = await admitCosts(t, [10, 5], {});
         await t.jobs.setLimits(t.queue, { rate: { max: 10, duration: 1000, way } });
         const reply = await turn(t, 9);
-        same([reply.jobs.length, reply.dueMs], [1, waits[way]], `jobs and the time to wait by ${way}`);
+        same([reply.jobs.length, reply.dueMs], [1, waits[way]], `jobs and the time to wait with ${way}`);
         await clear(t);
         const huge = await admitCosts(t, [1_048_576, 1], {});
         await t.jobs.setLimits(t.queue, { rate: { max: 10, duration: LONG_MS, way } });
         same(
           (await turn(t, 9)).jobs.map(({ id }) => id),
           [huge[0]],
-          `a job that costs more than the rate holds by ${way}`,
+          `a job that costs more than the whole limit with ${way}`,
         );
-        holds(ids[0] !== huge[0], "ids differ");
+        holds(ids[0] !== huge[0], "the IDs are equal");
         await clear(t);
       }
     },
@@ -249,7 +260,7 @@ export const limitScenarios: readonly ScenarioDraft[] = [
         same(
           (await turn(t, 9)).jobs.map(({ id }) => id),
           ids.slice(0, 2),
-          `what a turn claims beside a cost of "${cost}"`,
+          `jobs claimed by TURN with a stored cost of "${cost}"`,
         );
         await clear(t);
       }
@@ -269,15 +280,15 @@ export const limitScenarios: readonly ScenarioDraft[] = [
       same(
         (await turn(t, 9)).jobs.map(({ id }) => id),
         [live],
-        "what a turn claims",
+        "jobs claimed by TURN",
       );
-      same(await t.field(late, "state"), "dead", "the job whose time is over");
-      same(await t.command("HGET", t.key("rate"), "l"), String(2 * LONG_MS), "what the bucket has lost");
+      same(await t.field(late, "state"), "dead", "the expired job");
+      same(await t.command("HGET", t.key("rate"), "l"), String(2 * LONG_MS), "capacity used from the bucket");
       const [next = ""] = await admitCosts(t, [8], {});
       await t.command("HSET", t.row(next), "expires", "9007199254740991");
       await t.command("ZADD", t.key("ttl"), "9007199254740991", next);
       same((await turn(t, 9)).jobs, [], "a turn that cannot afford the next job");
-      holds((await t.members("ttl")).includes(next), "its time to live does not go on");
+      holds((await t.members("ttl")).includes(next), "the job's time to live was cleared");
     },
   },
   {
@@ -298,9 +309,9 @@ export const limitScenarios: readonly ScenarioDraft[] = [
         await turn(t, 5);
         await t.takeTokens();
         await turn(t, 5);
-        same(await t.tokens(), 0, `tokens at the ceiling before ${verb}`);
+        same(await t.tokens(), 0, `wake-up tokens at the concurrency limit before ${verb}`);
         await end(first ?? "");
-        same(await t.tokens(), 1, `tokens after ${verb}`);
+        same(await t.tokens(), 1, `wake-up tokens after ${verb}`);
         await clear(t);
       }
     },
@@ -314,7 +325,7 @@ export const limitScenarios: readonly ScenarioDraft[] = [
         REAP: async () => await t.jobs.reap(t.queue),
         GREAP: async (id) => {
           await t.command("HSET", t.row(id), "state", "dead", "attempts", "1", "payload", "p", "group", "a");
-          same(await t.act("GREAP", ["a", "9"]), 0, "taken back");
+          same(await t.act("GREAP", ["a", "9"]), 0, "requeued jobs");
         },
         REMOVE: async (id) => {
           await t.command("HSET", t.row(id), "state", "dead", "attempts", "1", "payload", "p");
@@ -327,9 +338,9 @@ export const limitScenarios: readonly ScenarioDraft[] = [
         const stray = t.id();
         await t.command("ZADD", t.key("active"), "1", stray);
         await t.takeTokens();
-        same([(await turn(t, 1)).jobs, await t.tokens()], [[], 0], `claims and tokens before ${verb}`);
+        same([(await turn(t, 1)).jobs, await t.tokens()], [[], 0], `claims and wake-up tokens before ${verb}`);
         await drop(stray);
-        same([await t.members("active"), await t.tokens()], [[], 1], `leases and tokens after ${verb}`);
+        same([await t.members("active"), await t.tokens()], [[], 1], `leases and wake-up tokens after ${verb}`);
         await clear(t);
       }
     },
@@ -342,7 +353,7 @@ export const limitScenarios: readonly ScenarioDraft[] = [
       await admitFive(t, { lane: "a" });
       await t.command("SET", t.key("rest"), "x");
       const before = await t.snapshot();
-      holds((await t.refusalOf("GRESUME", ["a"])).startsWith("WRONGTYPE"), "GRESUME is not refused");
+      holds((await t.refusalOf("GRESUME", ["a"])).startsWith("WRONGTYPE"), "GRESUME was not rejected");
       same(await t.snapshot(), before, "all keys");
       await t.command("DEL", t.key("rest"));
       await t.lanes.resume(t.queue, "a");
@@ -358,12 +369,20 @@ export const limitScenarios: readonly ScenarioDraft[] = [
       same(job?.id, ids[0], "the first job");
       await t.takeTokens();
       const reply = await turn(t, 5, [{ op: "l", id: ids[0] ?? "", token: 1, ms: 40 }]);
-      same([reply.jobs.length, reply.exceptions.size], [0, 0], "claims and exceptions of the turn that asks for it");
-      holds((reply.dueMs ?? 0) > 0 && (reply.dueMs ?? 99) <= 40, `TURN tells ${reply.dueMs} ms`);
-      same(await t.tokens(), 1, "tokens, so that one worker keeps the time");
-      same(await t.fields(ids[0] ?? ""), { state: "pending", attempts: "1", payload: "p", deferred: "1" }, "the row");
+      same(
+        [reply.jobs.length, reply.exceptions.size],
+        [0, 0],
+        "claims and exceptions of the turn that requests the cooldown",
+      );
+      holds((reply.dueMs ?? 0) > 0 && (reply.dueMs ?? 99) <= 40, `TURN reported a wrong delay: ${reply.dueMs} ms`);
+      same(await t.tokens(), 1, "wake-up tokens after the cooldown starts");
+      same(
+        await t.fields(ids[0] ?? ""),
+        { state: "pending", attempts: "1", payload: "p", deferred: "1" },
+        "the job hash",
+      );
       await t.advance(45);
-      same((await turn(t, 1)).jobs[0]?.id, ids[0], "the job after that time");
+      same((await turn(t, 1)).jobs[0]?.id, ids[0], "the job after the cooldown");
       const stale = await turn(t, 0, [{ op: "l", id: ids[0] ?? "", token: 1, ms: 40 }]);
       same(stale.exceptions.get(0), "EMQSTALE giveback token mismatch", "an old token");
     },
@@ -377,14 +396,14 @@ export const limitScenarios: readonly ScenarioDraft[] = [
       await t.lanes.rate(t.queue, "@mail", { max: 2, duration: LONG_MS });
       const first = (await turn(t, 9)).jobs.map(({ id }) => id);
       const second = (await turn(t, 9)).jobs.map(({ id }) => id);
-      same([...first, ...second].sort(), [...plain, ...mails.slice(0, 2)].sort(), "what two turns claim");
+      same([...first, ...second].sort(), [...plain, ...mails.slice(0, 2)].sort(), "jobs claimed by two turns");
       same(await t.members("g:@mail:pending"), mails.slice(2), "the lane of the name");
-      same(await t.field(mails[2] ?? "", "group"), "@mail", "the lane in the row");
+      same(await t.field(mails[2] ?? "", "group"), "@mail", "the lane in the job hash");
       await t.lanes.rate(t.queue, "@mail", null);
       same(
         (await turn(t, 9)).jobs.map(({ id }) => id),
         mails.slice(2),
-        "what a turn claims without the rate",
+        "jobs claimed by TURN without the rate",
       );
     },
   },
@@ -404,9 +423,9 @@ export const limitScenarios: readonly ScenarioDraft[] = [
       for (let round = 0; round < 4; round++) {
         await t.takeTokens();
         claimed.push(...(await turn(t, 5)).jobs.map(({ id }) => id));
-        if (round < 2) same(await t.tokens(), 1, `tokens after turn ${round + 1}`);
+        if (round < 2) same(await t.tokens(), 1, `wake-up tokens after turn ${round + 1}`);
       }
-      same(claimed.sort(), [ids[0], last].sort(), "what the turns claimed");
+      same(claimed.sort(), [ids[0], last].sort(), "jobs claimed by all turns");
     },
   },
   {
@@ -417,10 +436,10 @@ export const limitScenarios: readonly ScenarioDraft[] = [
         await admitFive(t, {});
         await t.jobs.setLimits(t.queue, { rate: { max: 2, duration: LONG_MS, way } });
         await turn(t, 1);
-        same(await t.jobs.rateLimitTtl(t.queue), 0, `half spent by ${way}`);
+        same(await t.jobs.rateLimitTtl(t.queue), 0, `half of the limit used with ${way}`);
         await turn(t, 1);
         const ttl = await t.jobs.rateLimitTtl(t.queue);
-        holds(ttl > 0 && ttl <= 2 * LONG_MS, `RATETTL answers ${ttl} by ${way}`);
+        holds(ttl > 0 && ttl <= 2 * LONG_MS, `RATETTL is out of range for ${way}: ${ttl}`);
         await clear(t);
       }
     },

@@ -49,7 +49,7 @@ export const priorityScenarios: readonly ScenarioDraft[] = [
         ids.map((id, at) => ({ id, payload: "p", priority: priorities[at] ?? 0 })),
       );
       const order = [2, 5, 1, 4, 6, 3, 0].map((at) => ids[at] ?? "");
-      same(await t.jobs.browse(t.queue, 10), order.toReversed(), "browse, from the end of the line");
+      same(await t.jobs.browse(t.queue, 10), order.toReversed(), "browse, last job first");
       const served = [(await t.claimed()).id];
       for (const { id } of await t.jobs.claimBatch(t.queue, 3, LEASE_MS)) served.push(id);
       const { jobs } = await t.jobs.turn(t.queue, { worker: "w", leaseMs: LEASE_MS, want: 9 });

@@ -82,7 +82,7 @@ export const refusalScenarios: readonly ScenarioDraft[] = [
         for (const args of goodCalls(call)) {
           await refused(t, call, foreign, args, `ERR EMQ.${verb} keys do not match the wire-4 layout`);
         }
-        same(shape, VERBS[verb], "the table of verbs");
+        same(shape, VERBS[verb], "the command table");
       });
     },
   },
@@ -155,9 +155,9 @@ export const refusalScenarios: readonly ScenarioDraft[] = [
         DELAY: [id, "9", "in", "1"],
       } as const;
       for (const [verb, args] of Object.entries(calls)) {
-        same(await t.refusalOf(verb as Verb, args), kind, `the refusal of ${verb}`);
+        same(await t.refusalOf(verb as Verb, args), kind, `the error of ${verb}`);
       }
-      same(await t.snapshot(), before, "what they wrote");
+      same(await t.snapshot(), before, "keys after the calls");
     },
   },
   {
@@ -178,12 +178,11 @@ export const refusalScenarios: readonly ScenarioDraft[] = [
         ["RELEASE", [id], -1],
         ["STATE", [id], "absent"],
       ];
-      for (const [verb, args, answer] of answers)
-        same(await t.act(verb, args, { id }), answer, `the answer of ${verb}`);
+      for (const [verb, args, answer] of answers) same(await t.act(verb, args, { id }), answer, `the ${verb} reply`);
       for (const [verb, args] of settlementCalls(id, "0")) {
-        if (verb !== "COMPLETE") same(await t.refusalOf(verb, args), "EMQSTALE job gone", `the refusal of ${verb}`);
+        if (verb !== "COMPLETE") same(await t.refusalOf(verb, args), "EMQSTALE job gone", `the error of ${verb}`);
       }
-      same((await t.snapshot()).size, 0, "keys that were made");
+      same((await t.snapshot()).size, 0, "keys created");
     },
   },
   {
@@ -204,11 +203,11 @@ export const refusalScenarios: readonly ScenarioDraft[] = [
         ];
         for (const [verb, args] of calls) {
           const text = `EMQSTALE ${verb.toLowerCase()} token mismatch`;
-          same(await t.refusalOf(verb, args, { id: job }), text, `the refusal of ${verb}`);
+          same(await t.refusalOf(verb, args, { id: job }), text, `the error of ${verb}`);
         }
       }
-      same(await t.act("EXTENDM", ["60000", id, "7", dead, "1"]), [[id, dead], []], "the answer of EXTENDM");
-      same(await t.snapshot(), before, "what they changed");
+      same(await t.act("EXTENDM", ["60000", id, "7", dead, "1"]), [[id, dead], []], "the EXTENDM reply");
+      same(await t.snapshot(), before, "keys after the calls");
     },
   },
   {
@@ -225,9 +224,9 @@ export const refusalScenarios: readonly ScenarioDraft[] = [
       ];
       for (const [verb, args] of calls) {
         const text = `EMQSTALE ${verb.toLowerCase()} token mismatch`;
-        same(await t.refusalOf(verb, args, { id }), text, `the refusal of ${verb}`);
+        same(await t.refusalOf(verb, args, { id }), text, `the error of ${verb}`);
       }
-      same(await t.snapshot(), before, "what they changed");
+      same(await t.snapshot(), before, "keys after the calls");
     },
   },
   {
@@ -242,23 +241,19 @@ export const refusalScenarios: readonly ScenarioDraft[] = [
       const before = await t.snapshot();
       const inactive = "EMQSTATE job is not active";
       for (const [verb, args] of settlementCalls(dead, "1")) {
-        same(await t.refusalOf(verb, args), inactive, `the refusal of ${verb}`);
+        same(await t.refusalOf(verb, args), inactive, `the error of ${verb}`);
       }
-      same(
-        await t.refusalOf("EXTEND", [dead, "1", "60000"]),
-        "EMQSTALE extend token mismatch",
-        "the refusal of EXTEND",
-      );
-      same(await t.refusalOf("REPROCESS", [id]), "EMQSTATE not dead", "the refusal of REPROCESS");
-      same(await t.refusalOf("RELEASE", [id]), "EMQSTATE not scheduled", "the refusal of RELEASE");
-      same(await t.refusalOf("MAXED", []), "EMQRATE at concurrency ceiling", "the refusal of MAXED");
+      same(await t.refusalOf("EXTEND", [dead, "1", "60000"]), "EMQSTALE extend token mismatch", "the EXTEND error");
+      same(await t.refusalOf("REPROCESS", [id]), "EMQSTATE not dead", "the REPROCESS error");
+      same(await t.refusalOf("RELEASE", [id]), "EMQSTATE not scheduled", "the RELEASE error");
+      same(await t.refusalOf("MAXED", []), "EMQRATE at concurrency ceiling", "the MAXED error");
       const lock = "EMQLOCK job is locked";
       for (const job of [locked, id].filter((one) => one !== undefined)) {
         if (job === id) await t.command("SET", `${t.row(id)}:lock`, "w");
-        same(await t.refusalOf("REMOVE", [job, ""]), lock, "the refusal of REMOVE");
+        same(await t.refusalOf("REMOVE", [job, ""]), lock, "the REMOVE error");
       }
       await t.command("DEL", `${t.row(id)}:lock`);
-      same(await t.snapshot(), before, "what they changed");
+      same(await t.snapshot(), before, "keys after the calls");
     },
   },
 ];
@@ -281,7 +276,7 @@ async function eachVerb(t: Trial, run: (call: Call) => Promise<void>): Promise<v
     const args = goodArgs(VERBS[verb], id);
     await run({ verb, shape: VERBS[verb], keys: callKeys(verb, args, { base: t.base, id }), args });
   }
-  same(await t.snapshot(), before, "what refused acts wrote");
+  same(await t.snapshot(), before, "keys after rejected calls");
 }
 
 async function refused(
@@ -292,7 +287,7 @@ async function refused(
   text: string,
 ): Promise<void> {
   const shown = JSON.stringify([keys, args.slice(0, 20)]).slice(0, 300);
-  same(await t.refusal(call.verb, keys, args), text, `the refusal of ${call.verb} ${shown}`);
+  same(await t.refusal(call.verb, keys, args), text, `the error of ${call.verb} ${shown}`);
 }
 
 /** Returns arguments that pass value validation. */

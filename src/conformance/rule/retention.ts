@@ -49,8 +49,8 @@ export const retentionScenarios: readonly ScenarioDraft[] = [
         }
         const { finished_at, ...fields } = await t.fields(id);
         const expected = { state: "completed", attempts: "1", payload: "p", group: "lane-a", result: "{}" };
-        same(fields, expected, `the row after ${form}`);
-        holds(Number(finished_at) >= before, "finished_at lies before the act");
+        same(fields, expected, `the job hash after ${form}`);
+        holds(Number(finished_at) >= before, "finished_at is earlier than the call");
         same(await t.score("completed", id), Number(finished_at), "the score");
         same(await t.jobs.getState(t.queue, id), "completed", "the state");
         same([await t.exists(t.key("gactive")), await t.members("active")], [false, []], "lane and lease");
@@ -79,12 +79,12 @@ export const retentionScenarios: readonly ScenarioDraft[] = [
       await settle(ids.slice(0, 30), 30);
       same((await t.members("completed")).length, 30, "kept");
       await settle(ids.slice(30, 31), 3);
-      same(await t.members("completed"), [...ids.slice(10, 30), ids[30]], "kept after one settlement");
+      same(await t.members("completed"), [...ids.slice(10, 30), ids[30]], "retained after one acknowledgement");
       await settle(ids.slice(31, 39), 3);
-      same((await t.members("completed")).length, 21 + 8 - 17, "kept after eight more, which took nine beyond");
+      same((await t.members("completed")).length, 21 + 8 - 17, "retained after eight more acknowledgements");
       await settle(ids.slice(39), 3);
-      same(await t.members("completed"), ids.slice(37), "kept in the end");
-      same(await rows(t), ids.slice(37), "rows");
+      same(await t.members("completed"), ids.slice(37), "retained at the end");
+      same(await rows(t), ids.slice(37), "job hashes");
     },
   },
   {
@@ -112,7 +112,7 @@ export const retentionScenarios: readonly ScenarioDraft[] = [
       await t.command("RPUSH", t.key("de:a"), "x");
       const before = await t.snapshot();
       const sweep = ["9", "9", String(ALL), "0", "0"];
-      holds((await t.refusalOf("SWEEP", sweep)).startsWith("WRONGTYPE"), "SWEEP is not refused");
+      holds((await t.refusalOf("SWEEP", sweep)).startsWith("WRONGTYPE"), "SWEEP was not rejected");
       same(await t.snapshot(), before, "all keys");
       await t.command("DEL", t.key("de:a"));
       await t.act("SWEEP", sweep);
@@ -137,15 +137,15 @@ export const retentionScenarios: readonly ScenarioDraft[] = [
       await t.jobs.retry(t.queue, dying.id, 1, { ...failure, keep: { count: ALL, ms: 50 } });
       await t.jobs.addLog(t.queue, dying.id, "line");
       await t.advance(60);
-      same(await t.jobs.sweep(t.queue), { recovered: [], dead: [] }, "a sweep without terms");
+      same(await t.jobs.sweep(t.queue), { recovered: [], dead: [] }, "a sweep without retention arguments");
       const sweep = async (limit: number) =>
         (await t.jobs.sweep(t.queue, { limit, keep: { count: ALL, ms: 0 } })).expired;
-      same(await sweep(0), 0, "a limit of none");
+      same(await sweep(0), 0, "a limit of 0");
       same(await sweep(3), 3, "the first sweep");
       same(await sweep(100), 2, "the second");
       same(await sweep(100), 0, "the third");
       same([await t.members("completed"), await t.members("dead"), await rows(t)], [long, [], long], "kept");
-      same(await t.exists(`${t.row(dying.id)}:logs`), false, "logs of a dead job that is gone");
+      same(await t.exists(`${t.row(dying.id)}:logs`), false, "logs of a deleted dead job");
     },
   },
   {
@@ -161,14 +161,14 @@ export const retentionScenarios: readonly ScenarioDraft[] = [
       await kill(oldest, 3);
       same(await t.members("dead"), [...rest.slice(2), oldest], "kept");
       const { state, last_error, finished_at } = await t.fields(oldest);
-      same([state, last_error, finished_at !== undefined], ["dead", "boom", true], "the row");
+      same([state, last_error, finished_at !== undefined], ["dead", "boom", true], "the job hash");
       const settled = await t.active();
       const settlements = [{ op: "k", id: settled.id, token: 1, error: "boom" }] as const;
       await t.jobs.turn(t.queue, { ...request, settlements, terms: { dead: { count: 1, ms: 0 } } });
-      same([await t.members("dead"), await rows(t)], [[settled.id], [settled.id]], "kept after a TURN");
+      same([await t.members("dead"), await rows(t)], [[settled.id], [settled.id]], "retained after a TURN");
       const none = await t.active();
       await kill(none.id, 0);
-      same(await rows(t), [settled.id], "rows after a death that keeps none");
+      same(await rows(t), [settled.id], "job hashes after a failure without retention");
       same((await t.jobs.getMetrics(t.queue, "failed")).count, 7, "failed jobs");
     },
   },
@@ -185,11 +185,11 @@ export const retentionScenarios: readonly ScenarioDraft[] = [
       };
       const first = await lapse();
       const second = await lapse();
-      same(await t.members("dead"), [first, second], "kept without terms");
+      same(await t.members("dead"), [first, second], "retained without retention arguments");
       const third = await lapse({ count: 1, ms: 0 });
-      same([await t.members("dead"), await rows(t)], [[third], [third]], "kept with terms");
+      same([await t.members("dead"), await rows(t)], [[third], [third]], "retained with retention arguments");
       await lapse({ count: 0, ms: 0 });
-      same(await rows(t), [third], "rows after a death that keeps none");
+      same(await rows(t), [third], "job hashes after a failure without retention");
     },
   },
   {
@@ -207,21 +207,21 @@ export const retentionScenarios: readonly ScenarioDraft[] = [
       await t.command("HSET", t.key("meta"), "keep_n", "3");
       const ids = await activeMany(t, 4);
       await complete(ids);
-      same(await t.members("completed"), ids.slice(1), "kept by number");
+      same(await t.members("completed"), ids.slice(1), "retained by count");
       await t.command("HDEL", t.key("meta"), "keep_n");
       await t.command("HSET", t.key("meta"), "keep_ms", "5000");
       const more = await activeMany(t, 2);
       await complete(more);
-      same(await t.members("expiry"), more, "what has an end");
-      same((await t.members("completed")).length, 5, "kept by age");
+      same(await t.members("expiry"), more, "jobs with an expiry");
+      same((await t.members("completed")).length, 5, "retained by age");
       const removed = await t.active();
       await t.jobs.complete(t.queue, removed.id, 1, "", { count: 0, ms: 0 });
-      same(await t.exists(t.row(removed.id)), false, "the row of a call that says 0");
+      same(await t.exists(t.row(removed.id)), false, "the job hash after a call with a count of 0");
       for (const strange of ["x", "-1", "1.5"]) {
         await t.command("HSET", t.key("meta"), "keep_n", strange, "keep_ms", strange);
         const { id } = await t.active();
         await t.jobs.complete(t.queue, id, 1);
-        same(await t.exists(t.row(id)), false, `the row where meta says ${strange}`);
+        same(await t.exists(t.row(id)), false, `the job hash when meta has ${strange}`);
       }
     },
   },
@@ -235,13 +235,13 @@ export const retentionScenarios: readonly ScenarioDraft[] = [
       for (const id of [dead, forced]) {
         await t.jobs.retry(t.queue, id, 1, { ...failure, keep: { count: ALL, ms: LEASE_MS } });
       }
-      same((await t.members("expiry")).sort(), [...ids].sort(), "what has an end");
+      same((await t.members("expiry")).sort(), [...ids].sort(), "jobs with an expiry");
       same(await t.jobs.removeJob(t.queue, done), "ok", "remove of a completed job");
       same(await t.jobs.removeJob(t.queue, forced), "ok", "remove of a dead job");
       same(await t.jobs.reprocessJob(t.queue, dead), "ok", "reprocess");
-      same(await t.exists(t.key("expiry")), false, "what has an end afterwards");
-      same(await t.field(dead, "finished_at"), null, "the end of a job that lives again");
-      same([await t.members("completed"), await rows(t)], [[], [dead]], "what is left");
+      same(await t.exists(t.key("expiry")), false, "jobs with an expiry afterwards");
+      same(await t.field(dead, "finished_at"), null, "the expiry of a revived job");
+      same([await t.members("completed"), await rows(t)], [[], [dead]], "remaining entries");
     },
   },
   {

@@ -37,18 +37,22 @@ export const streamScenarios: readonly ScenarioDraft[] = [
       for (const draft of drafts) same(await streams.append(t.queue, "wl", draft), "appended", "an append");
       const read = await streams.read(t.queue, "wl");
       const receipts = drafts.map(({ id }) => id);
-      same(ids(read), receipts, "ids that are read");
-      same(receipts.toSorted(), receipts, "the receipts in the order of their bytes");
+      same(ids(read), receipts, "IDs read");
+      same(receipts.toSorted(), receipts, "entry IDs in byte order");
       same(
         read.map(({ fields }) => fields),
         drafts.map(({ fields }) => fields),
-        "fields that are read",
+        "fields read",
       );
 
       const foreign = t.port.mint("ORD");
       const refusal = await codeOf(streams.append(t.queue, "kd", { id: foreign, fields: {} }));
-      same([refusal, await t.exists(t.key("stream:kd"))], ["kind", false], "a record of another kind");
-      same(await streams.append(t.queue, "kd", { id: t.port.mint("EVT"), fields: {} }), "appended", "one of its own");
+      same([refusal, await t.exists(t.key("stream:kd"))], ["kind", false], "a record from another namespace");
+      same(
+        await streams.append(t.queue, "kd", { id: t.port.mint("EVT"), fields: {} }),
+        "appended",
+        "a record from the stream's namespace",
+      );
 
       const [older, newer] = [t.port.mint("EVT"), t.port.mint("EVT")];
       same(await streams.append(t.queue, "nm", { id: newer, fields: { k: "v" } }), "appended", "the newer one");
@@ -66,10 +70,10 @@ export const streamScenarios: readonly ScenarioDraft[] = [
       same(await t.command("XGROUP", "CREATE", key, "grp", "0"), "OK", "the group");
       const given = entriesOf(await t.command("XREADGROUP", "GROUP", "grp", "c1", "COUNT", "10", "STREAMS", key, ">"));
       const byReceipt = new Map(given.map((entry) => [receiptOf(entry), entryOf(entry)]));
-      same([...byReceipt.keys()], [keep, hold], "the receipts that are given");
+      same([...byReceipt.keys()], [keep, hold], "delivered entry IDs");
       same(await t.command("XACK", key, "grp", byReceipt.get(keep ?? "") ?? ""), 1, "the acknowledgement");
       const taken = await t.command("XAUTOCLAIM", key, "grp", "c2", "0", "0", "COUNT", "10");
-      same((taken as readonly Reply[][])[1]?.map(receiptOf), [hold], "the receipts that are taken over");
+      same((taken as readonly Reply[][])[1]?.map(receiptOf), [hold], "reclaimed entry IDs");
     },
   },
   {
@@ -80,13 +84,13 @@ export const streamScenarios: readonly ScenarioDraft[] = [
       const streams = new Streams(t.engine);
       const six = await appended(t, "ret_ml", 6);
       same(await streams.trim(t.queue, "ret_ml", { maxLength: 2 }), 4, "records removed by length");
-      same(ids(await streams.read(t.queue, "ret_ml")), six.slice(4), "records that stay by length");
+      same(ids(await streams.read(t.queue, "ret_ml")), six.slice(4), "records kept by length");
 
       const dt = Date.parse("2025-03-01T12:00:00.500Z");
       const minted = await appendedAt(t, "ret_mi", [dt - 3, dt - 2, dt - 1, dt, dt + 1, dt + 2]);
       same(await streams.trim(t.queue, "ret_mi", { from: dt }), 3, "records removed by age");
-      same(ids(await streams.read(t.queue, "ret_mi")), minted.slice(3), "records that stay by age");
-      same(windowFloor(dt), `${dt}-0`, "the bound of an instant");
+      same(ids(await streams.read(t.queue, "ret_mi")), minted.slice(3), "records kept by age");
+      same(windowFloor(dt), `${dt}-0`, "the range bound of a timestamp");
     },
   },
   {
@@ -96,17 +100,17 @@ export const streamScenarios: readonly ScenarioDraft[] = [
     async run(t) {
       const streams = new Streams(t.engine);
       const [w1, w2] = [t.port.mint("EVT"), t.port.mint("EVT")];
-      same(await streams.getArchived(t.queue, "arc"), undefined, "no mark");
+      same(await streams.getArchived(t.queue, "arc"), undefined, "no watermark");
       await streams.putArchived(t.queue, "arc", w1);
-      same(await t.command("GET", t.key("stream:arc:archived")), w1, "the key of the mark");
-      same(await streams.getArchived(t.queue, "arc"), w1, "the mark");
+      same(await t.command("GET", t.key("stream:arc:archived")), w1, "the watermark key");
+      same(await streams.getArchived(t.queue, "arc"), w1, "the watermark");
       await streams.putArchived(t.queue, "arc", w2);
-      same(await streams.getArchived(t.queue, "arc"), w2, "the later mark");
+      same(await streams.getArchived(t.queue, "arc"), w2, "the later watermark");
       await streams.putArchived(t.queue, "arc_clr", w1);
-      same(await streams.getArchived(t.queue, "arc_clr"), w1, "the mark of another stream");
-      same(await streams.clearArchived(t.queue, "arc_clr"), true, "forgetting it");
-      same(await streams.getArchived(t.queue, "arc_clr"), undefined, "no mark afterwards");
-      same(await streams.clearArchived(t.queue, "arc_clr"), false, "forgetting it again");
+      same(await streams.getArchived(t.queue, "arc_clr"), w1, "another stream's watermark");
+      same(await streams.clearArchived(t.queue, "arc_clr"), true, "deleting the watermark");
+      same(await streams.getArchived(t.queue, "arc_clr"), undefined, "no watermark afterwards");
+      same(await streams.clearArchived(t.queue, "arc_clr"), false, "deleting the watermark again");
     },
   },
   {
@@ -128,8 +132,8 @@ export const streamScenarios: readonly ScenarioDraft[] = [
         minted.filter((id) => isWithin(id, t0, t0 + 300)),
         "the window",
       );
-      same(window, minted.slice(3, 6), "the three within");
-      holds((await streams.read(t.queue, "tt")).length > window.length, "the whole is longer than the window");
+      same(window, minted.slice(3, 6), "the three records in the range");
+      holds((await streams.read(t.queue, "tt")).length > window.length, "the stream has no records outside the range");
 
       const edge = Date.parse("2025-06-10T06:30:00.000Z");
       const edges = await appendedAt(t, "tte", [edge - 1, edge, edge + 250, edge + 251]);
@@ -149,15 +153,15 @@ export const streamScenarios: readonly ScenarioDraft[] = [
       const streams = new Streams(t.engine);
       const minted = await appended(t, "bl", 5);
       const group = new StreamGroup(t.engine, { queue: t.queue, stream: "bl", group: "g", consumer: "c" });
-      same([await group.create("start"), await group.create("end")], [true, false], "making the group twice");
-      same(ids(await group.readNew(10)), minted, "what is given");
+      same([await group.create("start"), await group.create("end")], [true, false], "creating the group twice");
+      same(ids(await group.readNew(10)), minted, "delivered records");
       await t.command("XDEL", t.key("stream:bl"), entryIdOf(minted[1] ?? ""));
       await streams.trim(t.queue, "bl", { maxLength: 4 });
 
       const walked: StreamRecord[] = [];
       let pages = 0;
       for (let after: string | undefined = "0"; after !== undefined; pages++) {
-        holds(pages < 10, "the walk ends");
+        holds(pages < 10, "reading the backlog never finished");
         const page = await group.backlog(after, 2);
         walked.push(...page.deliveries);
         same(
@@ -167,12 +171,12 @@ export const streamScenarios: readonly ScenarioDraft[] = [
         );
         after = page.next;
       }
-      same(ids(walked), [minted[0], ...minted.slice(2)], "the backlog, settled or not, each once");
+      same(ids(walked), [minted[0], ...minted.slice(2)], "the backlog, with each record once");
       same(await t.command("XPENDING", t.key("stream:bl"), "g").then((reply) => (reply as Reply[])[0]), 4, "pending");
 
       await streams.remove(t.queue, "bl");
-      same(await toldOf(group.readNew(10)), true, "a read of a group that is gone says so");
-      same(await toldOf(group.takeOver(0, "0-0", 10)), true, "so does taking over");
+      same(await toldOf(group.readNew(10)), true, "reading a deleted group");
+      same(await toldOf(group.takeOver(0, "0-0", 10)), true, "reclaiming in a deleted group");
     },
   },
   {
@@ -187,7 +191,7 @@ export const streamScenarios: readonly ScenarioDraft[] = [
       await busy.readNew(40);
       await t.advance(60);
       const held = minted.slice(0, 30).map((id) => entryIdOf(id));
-      same(await busy.renew(held), [], "what was lost before the renewal");
+      same(await busy.renew(held), [], "records lost before the renewal");
 
       const taken: StreamRecord[] = [];
       for (let cursor: string | undefined = "0-0"; cursor !== undefined; ) {
@@ -195,21 +199,25 @@ export const streamScenarios: readonly ScenarioDraft[] = [
         taken.push(...page.deliveries);
         cursor = page.next;
       }
-      same(ids(taken), minted.slice(30), "what the peer takes over");
+      same(ids(taken), minted.slice(30), "records reclaimed by the other consumer");
       same(
         await busy.renew([held[0] ?? "", entryIdOf(minted[35] ?? "")]),
         [entryIdOf(minted[35] ?? "")],
-        "the lost one",
+        "the lost record",
       );
-      same(ids(await peer.takeOver(LONG_MS, "0-0", 10).then(({ deliveries }) => deliveries)), [], "nothing so old");
+      same(
+        ids(await peer.takeOver(LONG_MS, "0-0", 10).then(({ deliveries }) => deliveries)),
+        [],
+        "reclaiming with a longer idle time",
+      );
       same(
         await peer.retake([entryIdOf(minted[30] ?? "")]).then(([first]) => first?.attempts),
         3,
         "the third delivery",
       );
-      same(await peer.leave(), false, "leaving with records in hand");
-      same(await peer.acknowledge(minted.slice(30).map((id) => entryIdOf(id))), 10, "settled");
-      same(await peer.leave(), true, "leaving with none");
+      same(await peer.leave(), false, "leaving with pending records");
+      same(await peer.acknowledge(minted.slice(30).map((id) => entryIdOf(id))), 10, "acknowledged");
+      same(await peer.leave(), true, "leaving without pending records");
     },
   },
   {
@@ -221,11 +229,15 @@ export const streamScenarios: readonly ScenarioDraft[] = [
       const draft = (id: string): RecordDraft => ({ id, fields: { n: id } });
       const verdicts = await streams.appendMany(t.queue, "ba", [draft(b), draft(a), draft(c), draft(c)]);
       same(verdicts, ["appended", "nonmonotonic", "appended", "nonmonotonic"], "the verdicts");
-      same(ids(await streams.read(t.queue, "ba")), [b, c], "what stands");
-      same(await streams.appendMany(t.queue, "ba", []), [], "a batch of none");
+      same(ids(await streams.read(t.queue, "ba")), [b, c], "stored records");
+      same(await streams.appendMany(t.queue, "ba", []), [], "an empty batch");
       await t.command("SET", t.key("stream:text"), "text");
       const [refused] = await streams.appendMany(t.queue, "text", [draft(a)]);
-      same(isEchoMQError(refused, "refused") && refused.message.startsWith("WRONGTYPE"), true, "a foreign type");
+      same(
+        isEchoMQError(refused, "refused") && refused.message.startsWith("WRONGTYPE"),
+        true,
+        "a key of the wrong type",
+      );
       await t.command("DEL", t.key("stream:text"));
     },
   },
@@ -235,7 +247,7 @@ export const streamScenarios: readonly ScenarioDraft[] = [
     async run(t) {
       const key = t.key("stream:events");
       const silent = await t.active();
-      same(await t.exists(key), false, "a stream of a queue that keeps none");
+      same(await t.exists(key), false, "the stream of a queue that stores no events");
       await t.command("HSET", t.key("meta"), "events_bytes", "65536", "events_ms", "60000");
       await t.command("SET", t.key("listeners"), "0");
       same(await t.jobs.complete(t.queue, silent.id, silent.attempts), "ok", "the completion");
@@ -246,7 +258,7 @@ export const streamScenarios: readonly ScenarioDraft[] = [
         ["sum", "event", "completed", "job", silent.id, "attempts", "1"],
         "the event",
       );
-      holds(Number(fields[1]) > 0, "the bytes told so far");
+      holds(Number(fields[1]) > 0, "the event byte count is wrong");
 
       const big = "e".repeat(5000);
       for (let round = 0; round < 60; round++) {
@@ -255,18 +267,18 @@ export const streamScenarios: readonly ScenarioDraft[] = [
       }
       const kept = (await t.command("XRANGE", key, "-", "+")) as readonly Reply[];
       const sums = kept.map((each) => Number(((each as readonly Reply[])[1] as readonly Bytes[])[1]));
-      holds((sums.at(-1) ?? 0) > 65_536, "more was told than fits");
-      holds((sums.at(-1) ?? 0) - (sums[0] ?? 0) <= 65_536, "what is kept fits");
+      holds((sums.at(-1) ?? 0) > 65_536, "the events did not exceed the stream's size limit");
+      holds((sums.at(-1) ?? 0) - (sums[0] ?? 0) <= 65_536, "the stored events exceed the size limit");
       const texts = kept.flatMap((each) => (each as readonly Reply[])[1] as readonly Bytes[]);
       holds(
         texts.every((text) => text.length <= 1024),
-        "every text is cut",
+        "a string was not truncated",
       );
       await t.command("HDEL", t.key("meta"), "events_bytes", "events_ms");
       const before = kept.length;
       const last = await t.active();
       await t.jobs.complete(t.queue, last.id, last.attempts);
-      same(await t.command("XLEN", key), before, "the length after the end");
+      same(await t.command("XLEN", key), before, "the length after storing stops");
     },
   },
 ];
@@ -275,7 +287,7 @@ export const streamScenarios: readonly ScenarioDraft[] = [
 async function addAndRange(t: Trial): Promise<void> {
   const key = t.key("stream:s");
   const id = await t.command("XADD", key, "*", "field", "value");
-  holds(typeof id === "string" && /^\d+-\d+$/.test(id), "an id of two numbers");
+  holds(typeof id === "string" && /^\d+-\d+$/.test(id), "the entry ID is not two numbers");
   same(await t.command("XRANGE", key, "-", "+"), [[id, ["field", "value"]]], "the entries");
 }
 
@@ -286,15 +298,15 @@ async function readAndClaim(t: Trial): Promise<void> {
     entriesOf(await t.command("XREADGROUP", "GROUP", "grp", "c1", "COUNT", "10", "STREAMS", key, ">"));
   const first = await t.command("XADD", key, "*", "k", "v");
   same(await t.command("XGROUP", "CREATE", key, "grp", "0"), "OK", "the group");
-  same((await read()).map(entryOf), [first], "what is given first");
+  same((await read()).map(entryOf), [first], "the first delivery");
   same(await t.command("XACK", key, "grp", String(first)), 1, "the acknowledgement");
   const second = await t.command("XADD", key, "*", "k2", "v2");
-  same((await read()).map(entryOf), [second], "what is given next");
+  same((await read()).map(entryOf), [second], "the next delivery");
   const taken = (await t.command("XAUTOCLAIM", key, "grp", "c2", "0", "0")) as readonly Reply[];
   // Redis 6.2 omits the list of deleted entries, which EchoMQ does not read.
   const isRedis6 = taken.length === 2 && String(await t.command("INFO", "server")).includes("redis_version:6.2.");
   same(taken.length, isRedis6 ? 2 : 3, "the parts of the reply");
-  same((taken[1] as readonly Reply[]).map(entryOf), [second], "what is taken over");
+  same((taken[1] as readonly Reply[]).map(entryOf), [second], "reclaimed records");
 }
 
 /** Checks that pipelined appends keep their call order. */
@@ -316,11 +328,11 @@ async function shareWithSubscription(t: Trial): Promise<void> {
     const heard: Bytes[] = [];
     const subscription = await engine.subscribe(channel, (payload) => heard.push(payload));
     const id = await engine.command(["XADD", key, "*", "k", "v"]);
-    same(await t.command("PUBLISH", channel, "ping"), 1, "receivers");
+    same(await t.command("PUBLISH", channel, "ping"), 1, "subscribers");
     same(await engine.command(["XRANGE", key, "-", "+"]), [[id, ["k", "v"]]], "the entries");
     same(await engine.command(["XGROUP", "CREATE", key, "g", "0"]), "OK", "the group");
     const given = entriesOf(await engine.command(["XREADGROUP", "GROUP", "g", "c", "STREAMS", key, ">"]));
-    same(given.map(entryOf), [id], "what is given");
+    same(given.map(entryOf), [id], "delivered records");
     same(await engine.command(["XACK", key, "g", String(id)]), 1, "the acknowledgement");
     await t.until(() => heard.includes("ping"), "the message");
     await subscription.close();

@@ -45,11 +45,11 @@ const REMOVALS: Readonly<Record<string, (t: Trial, id: string) => Promise<unknow
     const keep = { count: 0, ms: 0 };
     await t.jobs.retry(t.queue, id, 1, { delayMs: 0, maxAttempts: 1, error: "e", keep });
   },
-  "RETRY that keeps one dead job, another": async (t, id) => {
+  "RETRY that keeps only another dead job": async (t, id) => {
     await t.jobs.retry(t.queue, id, 1, { delayMs: 0, maxAttempts: 1, error: "e" });
     await dieUnremembered(t);
   },
-  "SWEEP of a dead job whose time is over": async (t, id) => {
+  "SWEEP of an expired dead job": async (t, id) => {
     const keep = { count: 9, ms: 1 };
     await t.jobs.retry(t.queue, id, 1, { delayMs: 0, maxAttempts: 1, error: "e", keep });
     await t.advance(5);
@@ -83,14 +83,14 @@ export const tokenScenarios: readonly ScenarioDraft[] = [
           same(await claim(t), 1, `${what}: the first token`);
           await remove(t, id);
           same(await t.jobs.enqueue(t.queue, id, "second"), "enqueued", `${what}: the second add`);
-          same(await t.field(id, "attempts"), "0", `${what}: the row at birth`);
-          same(await t.jobs.complete(t.queue, id, 1), "stale", `${what}: the old holder before the claim`);
+          same(await t.field(id, "attempts"), "0", `${what}: the new job hash`);
+          same(await t.jobs.complete(t.queue, id, 1), "stale", `${what}: the old owner before the claim`);
           same(await claim(t), 2, `${what}: the second token`);
           same(await t.field(id, "deferred"), "1", `${what}: interruptions`);
-          same(await t.exists(t.key("tokens")), false, `${what}: the memory afterwards`);
-          same(await t.jobs.complete(t.queue, id, 1), "stale", `${what}: the old holder`);
+          same(await t.exists(t.key("tokens")), false, `${what}: saved tokens afterwards`);
+          same(await t.jobs.complete(t.queue, id, 1), "stale", `${what}: the old owner`);
           same(await t.jobs.extendLock(t.queue, id, 1, LEASE_MS), "stale", `${what}: the old lease`);
-          same(await t.jobs.complete(t.queue, id, 2), "ok", `${what}: the new holder`);
+          same(await t.jobs.complete(t.queue, id, 2), "ok", `${what}: the new owner`);
         }
       }
     },
@@ -114,7 +114,7 @@ export const tokenScenarios: readonly ScenarioDraft[] = [
         await t.jobs.giveBack(t.queue, id, job?.token ?? 0);
         await admit(fresh);
         await drain();
-        same(((await t.score("tokens", id)) ?? 0) % 2 ** 27, job?.token, "the token that is remembered");
+        same(((await t.score("tokens", id)) ?? 0) % 2 ** 27, job?.token, "the saved token");
         same(await t.score("tokens", fresh), null, "a job that was never claimed");
       }
       await admit(id);
@@ -156,7 +156,7 @@ export const tokenScenarios: readonly ScenarioDraft[] = [
       const now = Math.floor((await t.port.serverNow()) / 60_000);
       holds(minute === now || minute === now - 1, `the minute in the score is ${minute}, not ${now}`);
       const life = Number(await t.command("PTTL", t.key("tokens")));
-      holds(life > 86_000_000 && life <= 86_400_000, `the memory lasts ${life} ms`);
+      holds(life > 86_000_000 && life <= 86_400_000, `saved tokens have a wrong time to live: ${life} ms`);
       await t.jobs.enqueue(t.queue, id, "again");
       await t.jobs.removeJob(t.queue, id);
       same(((await t.score("tokens", id)) ?? 0) % 2 ** 27, 1, "the token after a removal before any claim");
@@ -172,9 +172,9 @@ export const tokenScenarios: readonly ScenarioDraft[] = [
         await t.command("ZADD", t.key("tokens"), ...members.slice(at, at + 1000));
       }
       await t.jobs.removeJob(t.queue, id);
-      same(await t.command("ZCARD", t.key("tokens")), 10_000, "ids that are remembered");
+      same(await t.command("ZCARD", t.key("tokens")), 10_000, "IDs with a saved token");
       same(await t.score("tokens", members[1] as string), null, "the oldest");
-      holds((await t.score("tokens", id)) !== null, "the newest is remembered");
+      holds((await t.score("tokens", id)) !== null, "the newest token was not saved");
     },
   },
 ];

@@ -30,9 +30,9 @@ async function looksExpired(t: Trial, id: string, name: string): Promise<void> {
   same(
     [state, last_error, expires, finished_at !== undefined],
     ["dead", "expired", undefined, true],
-    `the row ${name}`,
+    `the job hash ${name}`,
   );
-  same((await t.members("dead")).includes(id), true, `whether it lies in dead ${name}`);
+  same((await t.members("dead")).includes(id), true, `whether it is in the dead set ${name}`);
   same(await t.jobs.getState(t.queue, id), "dead", `its state ${name}`);
 }
 
@@ -67,11 +67,11 @@ export const ttlScenarios: readonly ScenarioDraft[] = [
         const late = await admitted(t);
         const early = await admitted(t, { expireInMs: LONG_MS });
         await outlive(t);
-        same(await claim(t), [early], `what ${name} hands out`);
+        same(await claim(t), [early], `jobs claimed by ${name}`);
         await looksExpired(t, late, `after ${name}`);
         failed += 1;
         same((await t.jobs.getMetrics(t.queue, "failed")).count, failed, "deaths");
-        same(await t.field(early, "expires"), null, `the mark of a job that ${name} let begin`);
+        same(await t.field(early, "expires"), null, `the TTL marker of a job claimed by ${name}`);
         await t.jobs.complete(t.queue, early, 1);
       }
     },
@@ -83,7 +83,7 @@ export const ttlScenarios: readonly ScenarioDraft[] = [
       for (const [name, claim] of Object.entries(LANE)) {
         const late = await admitted(t, { lane: "lane-a" });
         await outlive(t);
-        same(await claim(t), [], `what ${name} hands out`);
+        same(await claim(t), [], `jobs claimed by ${name}`);
         await looksExpired(t, late, `after ${name}`);
         same([await t.list("ring"), await t.exists(t.key("gactive"))], [[], false], `ring and counter after ${name}`);
       }
@@ -98,7 +98,7 @@ export const ttlScenarios: readonly ScenarioDraft[] = [
       const later = await admitted(t, { dueInMs: LEASE_MS, expireInMs: LONG_MS });
       const long = await admitted(t, { expireInMs: LONG_MS });
       await outlive(t);
-      same(await t.jobs.sweep(t.queue), { recovered: [], dead: [] }, "a sweep without terms");
+      same(await t.jobs.sweep(t.queue), { recovered: [], dead: [] }, "a sweep without retention arguments");
       same((await t.jobs.sweep(t.queue, { limit: 0, keep })).overdue, [], "a sweep without a limit");
       same((await t.jobs.sweep(t.queue, { limit: 1, keep })).overdue, [flat], "the first sweep");
       same((await t.jobs.sweep(t.queue, { limit: 100, keep })).overdue, [inLane], "the second sweep");
@@ -107,9 +107,9 @@ export const ttlScenarios: readonly ScenarioDraft[] = [
       same(
         [await t.members("pending"), await t.members("schedule"), await t.list("ring")],
         [[long], [later], []],
-        "rest",
+        "remaining jobs",
       );
-      same((await t.members("ttl")).sort(), [later, long].sort(), "what may still expire");
+      same((await t.members("ttl")).sort(), [later, long].sort(), "jobs that can still expire");
     },
   },
   {
@@ -122,12 +122,12 @@ export const ttlScenarios: readonly ScenarioDraft[] = [
       same(
         [await t.field(id, "expires"), await t.score("ttl", id)],
         [String(due + SHORT_MS), due + SHORT_MS],
-        "its end",
+        "its expiry",
       );
-      same(due >= before + LONG_MS, true, "whether it falls due later");
+      same(due >= before + LONG_MS, true, "whether it is due later");
       same(await t.jobs.changeDelay(t.queue, id, LONG_MS * 2), "ok", "another due time");
       const moved = ((await t.score("schedule", id)) ?? 0) + SHORT_MS;
-      same([await t.field(id, "expires"), await t.score("ttl", id)], [String(moved), moved], "its end after that");
+      same([await t.field(id, "expires"), await t.score("ttl", id)], [String(moved), moved], "its expiry afterwards");
       same(await t.jobs.changeDelay(t.queue, id, 0), "ok", "due at once");
       await outlive(t);
       same((await t.jobs.sweep(t.queue, { keep })).overdue, [id], "the sweep");
@@ -140,12 +140,12 @@ export const ttlScenarios: readonly ScenarioDraft[] = [
     async run(t) {
       const back = await admitted(t, { expireInMs: LONG_MS });
       same(await turn(t), [back], "claimed");
-      same(await t.jobs.giveBack(t.queue, back, 1), "ok", "given back");
+      same(await t.jobs.giveBack(t.queue, back, 1), "ok", "requeued");
       const failed = await admitted(t, { expireInMs: LONG_MS });
       same(await turn(t), [back, failed].sort(), "claimed");
       await t.jobs.retry(t.queue, failed, 1, { delayMs: 1, maxAttempts: 3, error: "boom" });
-      same(await t.exists(t.key("ttl")), false, "what may still expire");
-      same([await t.field(back, "expires"), await t.field(failed, "expires")], [null, null], "their marks");
+      same(await t.exists(t.key("ttl")), false, "jobs that can still expire");
+      same([await t.field(back, "expires"), await t.field(failed, "expires")], [null, null], "their TTL markers");
     },
   },
   {
@@ -162,18 +162,18 @@ export const ttlScenarios: readonly ScenarioDraft[] = [
       await t.jobs.removeJob(t.queue, removed);
       await t.jobs.cancel(t.queue, cancelled, "enough");
       await t.jobs.clean(t.queue, "pending", [cleaned]);
-      same((await t.members("ttl")).sort(), [drained, inLane].sort(), "what is left");
+      same((await t.members("ttl")).sort(), [drained, inLane].sort(), "remaining entries");
       same(await t.jobs.drain(t.queue, { lanes: true }), 2, "drained");
-      same(await t.exists(t.key("ttl")), false, "what is left when it is drained");
+      same(await t.exists(t.key("ttl")), false, "remaining entries after a drain");
       const [unmarked, longer] = t.ids(2);
       await t.jobs.admit(t.queue, [
         { id: unmarked, payload: "p" },
         { id: longer, payload: "p", expireInMs: LONG_MS },
       ]);
       await t.command("ZADD", t.key("ttl"), "1", unmarked, "1", longer, "1", t.id());
-      same((await t.jobs.sweep(t.queue, { keep })).overdue, [], "a sweep over entries that say nothing");
-      same(await t.members("ttl"), [longer], "the entry that the row bears out");
-      same(await t.score("ttl", longer), Number(await t.field(longer, "expires")), "its instant");
+      same((await t.jobs.sweep(t.queue, { keep })).overdue, [], "a sweep over stale entries");
+      same(await t.members("ttl"), [longer], "the entry that matches its job hash");
+      same(await t.score("ttl", longer), Number(await t.field(longer, "expires")), "its timestamp");
       same((await turn(t)).sort(), [unmarked, longer].sort(), "claimed");
     },
   },
@@ -185,18 +185,18 @@ export const ttlScenarios: readonly ScenarioDraft[] = [
         const id = await admitted(t);
         await outlive(t);
         same(await turn(t), [], "claimed");
-        same(await t.members("ttl"), [id], "what a sweep is to look at");
+        same(await t.members("ttl"), [id], "jobs awaiting retention");
         return id;
       };
       const aged = await claimLate();
       await t.jobs.sweep(t.queue, { keep: { count: ALL, ms: LONG_MS } });
-      same([await t.members("expiry"), await t.exists(t.key("ttl"))], [[aged], false], "what has an end");
+      same([await t.members("expiry"), await t.exists(t.key("ttl"))], [[aged], false], "jobs with an expiry");
       const gone = await claimLate();
       await t.jobs.sweep(t.queue, { keep: { count: 0, ms: 0 } });
-      same([await t.exists(t.row(gone)), await t.members("dead")], [false, [aged]], "what is kept of the second");
+      same([await t.exists(t.row(gone)), await t.members("dead")], [false, [aged]], "retention of the second job");
       const newest = await claimLate();
       await t.jobs.sweep(t.queue, { keep: { count: 1, ms: 0 } });
-      same(await t.members("dead"), [newest], "what is kept by number");
+      same(await t.members("dead"), [newest], "jobs retained by count");
     },
   },
   {
@@ -209,7 +209,7 @@ export const ttlScenarios: readonly ScenarioDraft[] = [
       await t.act("RESULT", [one, "60000"], {});
       await outlive(t);
       same((await t.jobs.sweep(t.queue, { keep })).overdue, [one], "the sweep");
-      same(await t.exists(t.key("de:d1")), false, "its deduplication id");
+      same(await t.exists(t.key("de:d1")), false, "its deduplication ID");
       same(await t.jobs.outcome(t.queue, one), { kind: "dead", error: "expired" }, "its outcome");
       same(await t.jobs.reprocessJob(t.queue, one), "ok", "revive");
       await outlive(t);
@@ -225,7 +225,7 @@ export const ttlScenarios: readonly ScenarioDraft[] = [
       await t.jobs.admit(t.queue, [{ id: leader, payload: "p", dedup }]);
       same((await t.claimed(SHORT_MS)).id, leader, "claimed");
       await t.jobs.admit(t.queue, [{ id: follower, payload: "p", dedup, expireInMs: SHORT_MS }]);
-      same(await t.field(leader, "next"), follower, "the job that follows");
+      same(await t.field(leader, "next"), follower, "the successor");
       await outlive(t);
       const swept = await t.jobs.sweep(t.queue, { maxStalled: 1, limit: 100, keep });
       same([swept.dead, swept.overdue], [[leader], [follower]], "the sweep");
@@ -241,9 +241,9 @@ export const ttlScenarios: readonly ScenarioDraft[] = [
       const one = t.id();
       await t.jobs.admit(t.queue, [{ id: one, payload: "p", dedup, expireInMs: SHORT_MS }]);
       await t.jobs.admit(t.queue, [{ id: t.id(), payload: "q", dedup, expireInMs: LONG_MS }]);
-      same(await t.score("ttl", one), Number(await t.field(one, "expires")), "the second end");
+      same(await t.score("ttl", one), Number(await t.field(one, "expires")), "the second expiry");
       await t.jobs.admit(t.queue, [{ id: t.id(), payload: "r", dedup }]);
-      same([await t.exists(t.key("ttl")), await t.field(one, "expires")], [false, null], "no end");
+      same([await t.exists(t.key("ttl")), await t.field(one, "expires")], [false, null], "no expiry");
       await outlive(t);
       same(await turn(t), [one], "claimed");
     },

@@ -50,7 +50,7 @@ const MAKES_WORK: Readonly<Record<string, WakeCase>> = {
   RELEASE: { prepare: scheduled, act: async (t, id) => await t.act("RELEASE", [id]) },
   REAP: { prepare: lapsed, act: async (t) => await t.jobs.reap(t.queue) },
   SWEEP: { prepare: lapsed, act: async (t) => await t.jobs.sweep(t.queue) },
-  "SWEEP of a job that woke nobody": {
+  "SWEEP of a job without a wake-up token": {
     prepare: async (t) => await t.enqueued(),
     act: async (t) => await t.jobs.sweep(t.queue),
   },
@@ -73,8 +73,8 @@ const MAKES_WORK: Readonly<Record<string, WakeCase>> = {
     prepare: async (t) => (await t.enqueuedMany(2))[0] ?? "",
     act: async (t) => await turn(t, 1),
   },
-  "a TURN without room": { prepare: async (t) => await t.enqueued(), act: async (t) => await turn(t, 0) },
-  "a TURN that promotes without room": { prepare: scheduled, act: async (t) => await turn(t, 0) },
+  "a TURN that requests no jobs": { prepare: async (t) => await t.enqueued(), act: async (t) => await turn(t, 0) },
+  "a TURN that promotes but requests no jobs": { prepare: scheduled, act: async (t) => await turn(t, 0) },
 };
 
 /** Operations that must not wake a worker, by contract or because they make no work claimable. */
@@ -87,7 +87,7 @@ const MAKES_NONE: Readonly<Record<string, WakeCase>> = {
   },
   CLAIM: { prepare: async (t) => (await t.enqueuedMany(2))[0] ?? "", act: async (t) => await t.claimed() },
   COMPLETE: { prepare: active, act: async (t, id) => await t.jobs.complete(t.queue, id, 1) },
-  "RETRY that kills": {
+  "RETRY of the last attempt": {
     prepare: active,
     act: async (t, id) => await t.jobs.retry(t.queue, id, 1, { ...failure, maxAttempts: 1 }),
   },
@@ -109,7 +109,7 @@ const MAKES_NONE: Readonly<Record<string, WakeCase>> = {
     act: async (t) => await t.jobs.sweep(t.queue),
   },
   "REAP of nothing": { prepare: active, act: async (t) => await t.jobs.reap(t.queue) },
-  "a TURN that takes all": { prepare: async (t) => await t.enqueued(), act: async (t) => await turn(t, 1) },
+  "a TURN that claims every job": { prepare: async (t) => await t.enqueued(), act: async (t) => await turn(t, 1) },
   "a TURN of an empty queue": { act: async (t) => await turn(t, 0) },
 };
 
@@ -133,8 +133,8 @@ export const wakeScenarios: readonly ScenarioDraft[] = [
     contract: "Every operation that makes work claimable pushes one wake-up token unless one is present.",
     async run(t) {
       for (const [name, one] of Object.entries(MAKES_WORK)) {
-        same(await tokensAfter(t, one), 1, `tokens after ${name}`);
-        same(await tokensAfter(t, one, ["1"]), 1, `tokens after ${name} beside another`);
+        same(await tokensAfter(t, one), 1, `wake-up tokens after ${name}`);
+        same(await tokensAfter(t, one, ["1"]), 1, `wake-up tokens after ${name} when one is present`);
       }
     },
   },
@@ -142,7 +142,8 @@ export const wakeScenarios: readonly ScenarioDraft[] = [
     name: "wake_no_work",
     contract: "An operation that makes no work claimable pushes no wake-up token.",
     async run(t) {
-      for (const [name, one] of Object.entries(MAKES_NONE)) same(await tokensAfter(t, one), 0, `tokens after ${name}`);
+      for (const [name, one] of Object.entries(MAKES_NONE))
+        same(await tokensAfter(t, one), 0, `wake-up tokens after ${name}`);
     },
   },
   {
@@ -153,11 +154,11 @@ export const wakeScenarios: readonly ScenarioDraft[] = [
         // The job becomes the head of the schedule, which always wakes a worker.
         if (name.startsWith("DELAY")) continue;
         const paused = async () => await t.command("HSET", t.key("meta"), "paused", "1");
-        same(await tokensAfter(t, one, [], paused), 0, `tokens after ${name} while paused`);
+        same(await tokensAfter(t, one, [], paused), 0, `wake-up tokens after ${name} while paused`);
         await t.jobs.resume(t.queue);
-        same(await t.tokens(), 1, `tokens after the resume that follows ${name}`);
+        same(await t.tokens(), 1, `wake-up tokens after the resume that follows ${name}`);
         await t.jobs.resume(t.queue);
-        same(await t.tokens(), 1, "tokens after a second resume");
+        same(await t.tokens(), 1, "wake-up tokens after a second resume");
       }
     },
   },
@@ -171,12 +172,12 @@ export const wakeScenarios: readonly ScenarioDraft[] = [
       const unripe = async () =>
         await t.command("ZADD", t.key("schedule"), String((await t.port.serverNow()) + 1000), "JOB00000000000");
       for (const [name, one] of Object.entries(SCHEDULES)) {
-        same(await tokensAfter(t, one), 1, `tokens after ${name}`);
-        same(await tokensAfter(t, one, [], paused), 1, `tokens after ${name} while paused`);
+        same(await tokensAfter(t, one), 1, `wake-up tokens after ${name}`);
+        same(await tokensAfter(t, one, [], paused), 1, `wake-up tokens after ${name} while paused`);
         same(
           await tokensAfter(t, one, [], name.startsWith("TURN") ? unripe : head),
           0,
-          `tokens after ${name} behind the head`,
+          `wake-up tokens after ${name} behind the head`,
         );
       }
     },
@@ -188,7 +189,7 @@ export const wakeScenarios: readonly ScenarioDraft[] = [
     async run(t) {
       for (const member of ["constructor", "__proto__", "JOB"]) {
         const head = async () => await t.command("ZADD", t.key("schedule"), "1", member);
-        same(await tokensAfter(t, SCHEDULES["ADMIT"] as WakeCase, [], head), 0, `tokens behind ${member}`);
+        same(await tokensAfter(t, SCHEDULES["ADMIT"] as WakeCase, [], head), 0, `wake-up tokens behind ${member}`);
       }
     },
   },
