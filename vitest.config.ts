@@ -41,7 +41,7 @@ export default defineConfig({
     sequence: { sequencer: SlowFirst },
     // CI has two cores. Many long tests spend their time waiting for outages and leases.
     maxWorkers: long ? 3 : 2,
-    // They end what hangs, and nothing else: on a machine with much else to do a test may take ten times its time.
+    // These timeouts only catch hangs. On a busy machine a test can take ten times as long as usual.
     testTimeout: long ? 1_200_000 : 180_000,
     hookTimeout: 180_000,
     teardownTimeout: 20_000,

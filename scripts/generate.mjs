@@ -1,9 +1,7 @@
 /**
- * Generates everything that comes from `spec/`: types, tables, checks and reference pages.
+ * Generates types, tables, checks and reference pages from `spec/`, then runs the Lua and Rust generators.
  *
- * `node scripts/generate.mjs` writes what changed; `--check` writes nothing and ends with 1 when a file is stale, which
- * is what the test does. The Lua files come from `tools/lua/build.mjs` and the Rust transitions from
- * `scripts/native/generate.mjs`, which this script runs as its last steps.
+ * `--check` writes nothing and exits with 1 if a file is stale.
  */
 
 import { spawnSync } from "node:child_process";
@@ -17,7 +15,7 @@ import { errorTable, registryTable, replyTable, transitionTable, verbTable } fro
 
 const root = join(dirname(fileURLToPath(import.meta.url)), "..");
 
-/** Reads the whole of `spec/`, verbs in order of plane and name. */
+/** Reads `spec/`, with commands sorted by group and name. */
 function readSpec() {
   const json = (path) => JSON.parse(readFileSync(join(root, path), "utf8"));
   const planes = readdirSync(join(root, "spec"), { withFileTypes: true })
@@ -44,7 +42,7 @@ export const PACKAGE_VERSION: string = "${version}";
 `;
 }
 
-/** Every generated file: path to text. */
+/** Returns the content of every generated file, by path. */
 export function generated(spec = readSpec()) {
   const files = new Map();
   files.set("src/protocol/verbs.generated.ts", verbTable(spec.verbs));
@@ -63,7 +61,7 @@ export function generated(spec = readSpec()) {
   return formatted(files);
 }
 
-/** The paths whose file on disk differs from what `files` says. */
+/** Returns the paths whose content on disk differs from `files`. */
 export function staleFiles(files, base = root) {
   return [...files].filter(([path, text]) => readOrEmpty(join(base, path)) !== text).map(([path]) => path);
 }
@@ -76,7 +74,7 @@ function readOrEmpty(path) {
   }
 }
 
-/** Runs a generator of its own; whether it is content. */
+/** Runs another generator and returns whether it succeeded. */
 function runScript(script, check) {
   const { status } = spawnSync(process.execPath, [script, ...(check ? ["--check"] : [])], {
     cwd: root,

@@ -1,10 +1,10 @@
 /**
- * `npm run soak`: jobs at a steady rate while everything breaks at random, and the accounts at the end.
+ * `npm run soak`: runs jobs at a steady rate under random faults, then checks every job's outcome.
  *
- *   --seconds N  how long; default 1800
- *   --seed N     which faults, in which order; default: any, and it is printed, so that a run can be repeated
+ * - `--seconds N`: the duration (default: 1800).
+ * - `--seed N`: selects the faults and their order (default: random, and printed).
  *
- * The soak itself is a test (test/soak/), so that a minute of it runs with the others; this script says how long.
+ * The soak is a test in `test/soak/`. This script sets its duration.
  */
 
 import { spawn } from "node:child_process";
@@ -38,7 +38,7 @@ function whole(text, name, max) {
   process.exit(2);
 }
 
-/** Runs a Node.js program with this terminal, and ends with its code where that is not 0. */
+/** Runs a Node.js program in this terminal, and exits with its code if it fails. */
 async function run(program, args, env = {}) {
   const child = spawn(process.execPath, [program, ...args], {
     cwd: root,

@@ -16,25 +16,25 @@ import { runVitest } from "./test/vitest.mjs";
 
 const root = join(dirname(fileURLToPath(import.meta.url)), "..");
 
-/** Longest time of one step that is no test run; a step that hangs must not hang everything. */
+/** The time limit for a step other than a test run. */
 const STEP_MS = 300_000;
 
-/** Names of one kind before the closing line, at most. */
+/** The maximum number of names listed per category in the summary. */
 const LISTED_MAX = 20;
 
 const bin = (name) => join(root, "node_modules", ...name.split("/"));
 
-/** Name of the step, what it says, and the Node.js program with its arguments. */
+/** Each step's name, description, and Node.js program with arguments. */
 const STEPS = [
   ["server", "a Valkey server is available", "scripts/server/find-server.mjs"],
   ["build", "the package compiles", bin("typescript/bin/tsc"), "-b"],
   ["build", "the dashboard bundles", "scripts/build-ui.mjs"],
   ["build", "the package bundles", "scripts/package/build.mjs"],
-  ["lint", "no lint finding", bin("oxlint/bin/oxlint"), "--type-aware", "--deny-warnings"],
+  ["lint", "lint passes", bin("oxlint/bin/oxlint"), "--type-aware", "--deny-warnings"],
   ["format", "files are formatted", bin("@biomejs/biome/bin/biome"), "ci", "--colors=off", "--error-on-warnings", "."],
   ["unused", "no unused file, export or dependency", bin("knip/bin/knip.js"), "--no-progress"],
-  ["generated", "generated files are fresh", "scripts/generate.mjs", "--check"],
-  ["api", "the API reference is fresh", "tools/api/build.mjs", "--check"],
+  ["generated", "generated files are up to date", "scripts/generate.mjs", "--check"],
+  ["api", "the API reference is up to date", "tools/api/build.mjs", "--check"],
   ["package", "the package is well formed", "scripts/test/package.mjs"],
 ];
 
@@ -52,7 +52,7 @@ async function main(args) {
   const seed = args.includes("--explore") ? freshSeed() : undefined;
   const isLong = args.includes("--long") || seed !== undefined;
   const total = { passed: 0, failed: 0, skipped: 0, failures: [], skips: [] };
-  // A long run relies on `npm test` for the steps; the build alone is needed, because tests import it.
+  // The long suite leaves the static checks to `npm test`, but its tests need the build.
   const steps = STEPS.filter(([name]) => only?.includes(name) ?? (!isLong || name === "build" || name === "server"));
   const native = runNativeSteps({ isWanted: (name) => only?.includes(name) ?? isLong, runStep });
   for (const step of steps) add(total, await runStep(step));
@@ -65,18 +65,18 @@ async function main(args) {
   return total.failed === 0 ? 0 : 1;
 }
 
-/** A seed that no run had before, or the one of the environment, to repeat one. */
+/** A new random seed, or the one set in the environment. */
 function freshSeed() {
   return process.env.ECHOMQ_SEED || String(randomInt(2 ** 31));
 }
 
-/** Runs the tests that draw at random, long ones as well, and says before and after from which seed. */
+/** Runs all randomised tests, including long ones, and prints the seed before and after. */
 async function explore(seed) {
-  const again = `ECHOMQ_SEED=${seed} npm run test:explore repeats it`;
-  console.log(`explores from seed ${seed}; ${again}`);
+  const again = `ECHOMQ_SEED=${seed} npm run test:explore reproduces this run`;
+  console.log(`running with seed ${seed}; ${again}`);
   const env = { ECHOMQ_EXPLORE: "1", ECHOMQ_SEED: seed };
   const result = await runVitest({ root, isLong: true, files: randomFiles(root), env });
-  console.log(`explored from seed ${seed}; ${again}`);
+  console.log(`ran with seed ${seed}; ${again}`);
   return result;
 }
 
@@ -88,7 +88,7 @@ function add(total, { passed, failed, skipped, failures, skips }) {
   total.skips.push(...skips);
 }
 
-/** A line a name, at most {@link LISTED_MAX}: what is to be looked at stands far up by now. */
+/** Lists up to {@link LISTED_MAX} names, because their own output has scrolled away by now. */
 function listed(word, names) {
   const lines = names.slice(0, LISTED_MAX).map((name) => `${word} ${name}`);
   return names.length > LISTED_MAX ? [...lines, `${word} … and ${names.length - LISTED_MAX} more`] : lines;
@@ -99,8 +99,8 @@ function closingLine({ passed, failed, skipped }) {
 }
 
 /**
- * Runs one step and shows its output only when it fails; the servers that were found are always told. `lacking` tells
- * what a step counts as that the machine cannot run.
+ * Runs one step and prints its output only if it fails. The servers found are always printed. `lacking` returns the
+ * result for a step whose tools are missing.
  */
 async function runStep([name, claim, ...command], { lacking, ...limits } = {}) {
   const start = performance.now();

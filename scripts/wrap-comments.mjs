@@ -1,10 +1,10 @@
 /**
- * Wraps block comments that have grown beyond the line: the formatter leaves prose alone, and a test counts columns.
+ * Wraps block comments that exceed the line limit, which the formatter does not do.
  *
- * Only paragraphs with a line that is too long are touched, and within them only from that line on, so a change shows
- * what it changed. Tables and fences stay as they are.
+ * A paragraph is rewrapped only from its first overlong line, to keep diffs small. Tables and code fences are
+ * unchanged.
  *
- * `node scripts/wrap-comments.mjs [path…]`; without paths all tracked sources.
+ * Usage: `node scripts/wrap-comments.mjs [path…]`. The default is all tracked sources.
  */
 
 import { execFileSync } from "node:child_process";
@@ -15,13 +15,13 @@ import { fileURLToPath } from "node:url";
 const COLUMNS_MAX = 120;
 const root = join(dirname(fileURLToPath(import.meta.url)), "..");
 
-/** A line in a block comment: its margin, the mark of a list item if it has one, and its words. */
+/** Matches a block comment line: its margin, optional list marker and text. */
 const PROSE = /^(\s*\* +)(- |\d+\. )?(?![-|`]{1,3}(?:\s|$|`))(\S.*)$/;
 
-/** A comment of one line. */
+/** Matches a single-line block comment. */
 const SINGLE = /^(\s*)\/\*\* (\S.*) \*\/$/;
 
-/** The text with every too long line of prose wrapped into the lines that follow it. */
+/** Wraps every overlong comment line in `text`. */
 export function wrapped(text) {
   const lines = text.split("\n");
   for (let at = 0; at < lines.length; at++) {
@@ -34,13 +34,13 @@ export function wrapped(text) {
   return lines.join("\n");
 }
 
-/** Moves the words that are too much to the next line, if it goes on in the same paragraph, or to one of their own. */
+/** Moves excess words to the paragraph's next line, or to a new line. */
 function wrapLine(lines, at, [, margin, mark = "", words]) {
   const cut = words.lastIndexOf(" ", COLUMNS_MAX - margin.length - mark.length);
   if (cut <= 0) return;
   lines[at] = margin + mark + words.slice(0, cut);
   const rest = words.slice(cut + 1);
-  // What follows an item of a list, or a tag, is indented by the mark or by two.
+  // Continuation lines are indented by the list marker's width, or by two after a tag.
   const inner = margin + " ".repeat(words.startsWith("@") ? 2 : mark.length);
   const next = PROSE.exec(lines[at + 1] ?? "");
   const goesOn = next !== null && next[1] === inner && next[2] === undefined && !next[3].startsWith("@");

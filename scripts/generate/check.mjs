@@ -6,7 +6,7 @@
 
 import { HEADER, pascal } from "./text.mjs";
 
-/** Hand-written checks for what a table cannot say, by kind of rest: module and function. */
+/** Hand-written validators for variadic arguments, as module and function by kind. */
 const REST = {
   admit: { module: "../../step/enqueue/admit-rows.ts", name: "badAdmitRow" },
   settle: { module: "../../step/finish/settlement-syntax.ts", name: "badSettlement" },
@@ -21,7 +21,7 @@ const REST = {
   repeat: { module: "../../step/scheduler/repeat-pairs.ts", name: "badRepeat" },
 };
 
-/** The whole module. */
+/** Returns the source of a command's validator module. */
 export function checkFile(verb) {
   const rest = REST[verb.rest?.kind];
   const lines = [...shape(verb), ...values(verb), ...(rest ? restCheck(verb, rest) : []), ...layout(verb)];
@@ -127,7 +127,7 @@ function layout(verb) {
   return lines;
 }
 
-/** Which of the two planes of keys a call is about, for a verb whose keys may be of either. */
+/** For a command that accepts two families of keys, determines which one a call uses. */
 function planeOf(verb) {
   const at = verb.keys.findIndex((key) => key.or !== undefined);
   if (at < 0) return [];
@@ -135,7 +135,7 @@ function planeOf(verb) {
   return [`const plane = keys[${at}] === \`\${base}${or}\` ? ${JSON.stringify(or)} : ${JSON.stringify(type)};`];
 }
 
-/** Whether `keys[i]` is not of a type; the star is any key of the queue, but not the base itself. */
+/** Whether `keys[i]` has the wrong type. `*` matches any key of the queue except the base key. */
 function otherKey(type) {
   if (type === "job:<id>")
     return `(keys[i] !== \`\${base}job:\${keys[i].slice(-14)}\` || !s.branded(keys[i].slice(-14)))`;
@@ -143,12 +143,12 @@ function otherKey(type) {
   return "(keys[i].indexOf(base) !== 0 || keys[i] === base)";
 }
 
-/** The base of a key that has one of two types. */
+/** The base of a key that can have either of two types. */
 function eitherBase({ type, or }, key) {
   return `${key}.slice(-${or.length + 1}) === ":${or}" ? ${key}.slice(0, -${or.length}) : ${key}.slice(0, -${type.length})`;
 }
 
-/** The key from which the base is taken, and the expression that takes it. */
+/** The key that determines the base, and the expression that extracts it. */
 function anchorOf(verb) {
   const base = verb.keys.findIndex((key) => key.type === "");
   if (base >= 0) return [base, `keys[${base}]`];

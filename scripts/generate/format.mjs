@@ -1,8 +1,7 @@
 /**
- * Brings generated TypeScript into the form that the formatter wants, so that generated files stand under the same
- * check as all others and a generator need not count columns.
+ * Formats generated TypeScript, so that it passes the same check as hand-written files.
  *
- * All files are formatted by one run in a temporary folder: a run for each would take seconds.
+ * All files are formatted in one run in a temporary folder, because a run per file would take seconds.
  */
 
 import { execFileSync } from "node:child_process";
@@ -13,7 +12,7 @@ import { fileURLToPath } from "node:url";
 
 const root = join(dirname(fileURLToPath(import.meta.url)), "..", "..");
 
-/** The same map of path to text, its `.ts` files formatted; others pass as they are. */
+/** Returns a copy of the path-to-text map with its `.ts` files formatted. */
 export function formatted(files) {
   const folder = mkdtempSync(join(tmpdir(), "echomq-format-"));
   try {

@@ -205,7 +205,7 @@ ${refusals.join("\n")}
 `;
 }
 
-/** The exported function of a transition: the verb in lower case, unless Lua keeps that word for itself. */
+/** The name of a transition's exported function: the command in lower case, unless that is a Lua keyword. */
 export function functionName(verb) {
   const name = verb.verb.toLowerCase();
   return name === "repeat" ? "repeatAct" : name;

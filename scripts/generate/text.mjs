@@ -1,11 +1,11 @@
-/** What all generated TypeScript files share. */
+/** Helpers shared by the TypeScript generators. */
 
 export const HEADER = `/**
  * Generated from \`spec/\` by \`npm run generate\`. Do not edit: a test fails when this file is stale.
  */
 `;
 
-/** \`EXTENDM\` to \`Extendm\`, for names of functions. */
+/** Converts `EXTENDM` to `Extendm`, for function names. */
 export function pascal(verb) {
   return verb[0] + verb.slice(1).toLowerCase();
 }

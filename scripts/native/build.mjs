@@ -1,9 +1,8 @@
 /**
- * Builds the native half with cargo: `npm run build:native`.
+ * Builds the native module: `npm run build:native`. Exits with 3 if cargo or libclang is missing, and with 1 on any
+ * other failure.
  *
- * It needs cargo and libclang, with which the server's interface is read; without one of them it says what to install
- * and ends with 3, for any other fault with 1. The acts are generated first, so that the module is never of another
- * state than the scripts; `--as-committed` leaves them as they are, for who checks that they are fresh.
+ * The Rust transitions are regenerated first, so that the module matches the Lua scripts. `--as-committed` skips that.
  */
 
 import { cargo, LACKING, run } from "./cargo.mjs";
@@ -12,7 +11,7 @@ import { MODULE_PATH } from "./module-path.mjs";
 function build() {
   const isFresh =
     process.argv.includes("--as-committed") || run(process.execPath, ["scripts/native/generate.mjs"]).status === 0;
-  if (!isFresh) return { isDone: false, isLack: false, fault: "the acts could not be generated" };
+  if (!isFresh) return { isDone: false, isLack: false, fault: "the Rust transitions could not be generated" };
   return cargo(["build", "--release", "--locked"]);
 }
 

@@ -1,8 +1,5 @@
 /**
- * Runs cargo on the crate of the native half, for the build and for its checks.
- *
- * Everything goes into one folder beside what else is built for this checkout, so that a second run, and another
- * command, finds what the first has built.
+ * Runs cargo on the native module's crate. Builds and checks share one target folder to reuse compiled dependencies.
  */
 
 import { spawnSync } from "node:child_process";
@@ -12,16 +9,16 @@ import { TARGET_FOLDER } from "./module-path.mjs";
 
 const root = join(fileURLToPath(import.meta.url), "../../..");
 
-/** What cargo says when libclang is not to be found. */
+/** Matches cargo's error when libclang is missing. */
 const NO_CLANG = /Unable to find libclang|libclang.*not found/i;
 
-/** What cargo says when a part of it is not installed. */
+/** Matches cargo's error when one of its components is not installed. */
 const NO_PART = /no such (?:sub)?command|is not installed for the toolchain/;
 
-/** How a command ends when the machine lacks something that it needs: no fault of the code. */
+/** The exit code for a missing tool. */
 export const LACKING = 3;
 
-/** Why cargo cannot be run here, `undefined` when it can. */
+/** Returns why cargo cannot run here, or `undefined` if it can. */
 export function whyNoCargo() {
   const { error, status } = spawnSync("cargo", ["--version"], { stdio: "ignore" });
   if (error === undefined && status === 0) return undefined;
@@ -29,8 +26,8 @@ export function whyNoCargo() {
 }
 
 /**
- * Runs `cargo <words> --manifest-path …`, shows what it says, and answers how it ended: `isDone`, or `fault` and
- * whether it is one of the machine (`isLack`).
+ * Runs `cargo <words> --manifest-path …` and prints its output. The result has `isDone` on success. Otherwise it has
+ * `fault`, and `isLack` if a tool is missing.
  */
 export function cargo(words, rest = []) {
   const why = whyNoCargo();
@@ -42,11 +39,11 @@ export function cargo(words, rest = []) {
     const fault = "libclang is missing: install libclang-dev (Debian, Ubuntu), clang-devel (Fedora) or clang (Alpine)";
     return { isDone: false, isLack: true, fault };
   }
-  if (NO_PART.test(text)) return { isDone: false, isLack: true, fault: `cargo has no ${words[0]} here` };
+  if (NO_PART.test(text)) return { isDone: false, isLack: true, fault: `cargo ${words[0]} is not installed` };
   return { isDone: false, isLack: false, fault: `cargo ${words[0]} failed` };
 }
 
-/** Runs a program in the checkout and shows what it says. */
+/** Runs a program in the checkout and prints its output. */
 export function run(program, args, env = {}) {
   const { status, stderr } = spawnSync(program, args, {
     cwd: root,

@@ -1,16 +1,16 @@
 /**
- * Checks the crate of the native half: `node scripts/native/check.mjs form`, `lint` or `units`.
+ * Checks the native module's crate: `node scripts/native/check.mjs form`, `lint` or `units`. Exits with 3 if cargo,
+ * libclang or a cargo component is missing.
  *
- * Lint and unit tests are built like the module itself, because what reads the server's interface is the larger part of
- * the work and is then shared. Unit tests run outside a server, so they bring an allocator of their own. It ends with 3
- * where the machine lacks cargo, libclang, or the part of cargo that is asked for.
+ * Lint and unit tests use the module's build profile to share the server bindings, which take longest to build. Unit
+ * tests run outside a server, so they use their own allocator.
  */
 
 import { cargo, LACKING } from "./cargo.mjs";
 
 const OUTSIDE = ["--release", "--locked", "--features", "system-alloc"];
 
-/** The words of cargo for each check, and what follows the path of the crate. */
+/** The cargo arguments for each check, before and after the manifest path. */
 const CHECKS = {
   form: [["fmt", "--check"]],
   lint: [
@@ -21,7 +21,7 @@ const CHECKS = {
 };
 
 const check = CHECKS[process.argv[2]];
-if (check === undefined) throw new Error(`name one of ${Object.keys(CHECKS).join(", ")}`);
+if (check === undefined) throw new Error(`specify one of ${Object.keys(CHECKS).join(", ")}`);
 const { isDone, isLack, fault } = cargo(...check);
 if (!isDone) {
   console.error(fault);

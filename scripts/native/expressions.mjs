@@ -1,9 +1,9 @@
 /**
- * Writes the expressions of the transition subset as Rust.
+ * Translates expressions of the transition subset to Rust.
  *
- * What differs between the languages: a call of the server may fail, so whatever reaches one answers a `Result`; what
- * makes text, lists or objects is given the server, whose arena they live in; and a value that may be `false` is an
- * `Option`, taken out where TypeScript has narrowed it.
+ * - Server calls can fail, so any function that reaches one returns a `Result`.
+ * - Functions that allocate strings, lists or objects receive the server, which owns the arena.
+ * - A value that can be `false` is an `Option`, unwrapped where TypeScript has narrowed it.
  */
 
 import { modulePath, snake, textLiteral, valueName } from "./names.mjs";
@@ -12,7 +12,7 @@ import { ts } from "./typescript.mjs";
 
 const K = ts.SyntaxKind;
 
-/** What functions of the runtime give, by primitive: their type, and whether they can fail. */
+/** The return type of each runtime primitive, and whether it can fail. */
 const PRIMITIVES = {
   num: { type: INT, fails: true },
   scaled: { type: INT, fails: true },
@@ -37,21 +37,21 @@ const RELATIONS = {
 const ARITHMETIC = { [K.PlusToken]: "+", [K.MinusToken]: "-", [K.AsteriskToken]: "*", [K.SlashToken]: "/" };
 export const COMPOUND = { [K.PlusEqualsToken]: "+", [K.MinusEqualsToken]: "-" };
 
-/** The function or constant that an identifier stands for, imports followed. */
+/** Resolves an identifier to its function or constant, following imports. */
 export function declarationOf(checker, node) {
   let symbol = checker.getSymbolAtLocation(node);
   if (symbol && symbol.flags & ts.SymbolFlags.Alias) symbol = checker.getAliasedSymbol(symbol);
   return symbol?.valueDeclaration;
 }
 
-/** Whether a call is one of the server's `call`. */
+/** Whether a call expression invokes the server's `call`. */
 export function isServerCall(node) {
   const callee = node.expression;
   if (ts.isIdentifier(callee)) return callee.text === "call";
   return ts.isPropertyAccessExpression(callee) && callee.name.text === "call" && callee.expression.getText() === "s";
 }
 
-/** The primitive that a call is of, undefined for none. */
+/** Returns the primitive that a call invokes, or `undefined`. */
 export function primitiveOf(node) {
   const callee = node.expression;
   if (!ts.isPropertyAccessExpression(callee) || callee.expression.getText() !== "s") return undefined;
@@ -60,11 +60,11 @@ export function primitiveOf(node) {
 
 const isConstant = (node) => ts.isVariableDeclaration(node) && ts.isSourceFile(node.parent.parent.parent);
 
-/** Whether two texts are the same place: an element appended at the length of its own list. */
+/** Whether two expressions have the same source, to detect an append at a list's own length. */
 export const isAppend = (target) =>
   target.argumentExpression.getText().replace(/\s/g, "") === `${target.expression.getText().replace(/\s/g, "")}.length`;
 
-/** Everything of a module but its statements. */
+/** Translates everything in a module except statements. */
 export class ExpressionWriter {
   constructor(facts, source, path) {
     this.facts = facts;
@@ -88,7 +88,7 @@ export class ExpressionWriter {
     this.lines.push(text === "" ? "" : `${"    ".repeat(this.depth)}${text}`);
   }
 
-  /** Notes what must be imported. */
+  /** Records a required import. */
   use(declaration, name) {
     const path = this.facts.pathOf(declaration.getSourceFile());
     if (path === this.path) return;
@@ -103,7 +103,7 @@ export class ExpressionWriter {
     for (const item of type.items ?? []) this.useType(item);
   }
 
-  /** Fields of an interface, those of what it extends left out. */
+  /** Returns an interface's own fields, without inherited ones. */
   fieldsOf(declaration) {
     return declaration.members.map((member) => ({
       name: member.name.text,
@@ -122,13 +122,13 @@ export class ExpressionWriter {
     return ts.isElementAccessExpression(node) && this.emit(node.expression).type.kind === "dict";
   }
 
-  /** An expression as a value of a type. */
+  /** Translates an expression to a value of the given type. */
   want(node, type, isRaw = false) {
     const given = this.emit(node, type, isRaw);
     return this.coerce(given, type, node);
   }
 
-  /** The code of a value as one of another type. */
+  /** Converts a value's code to another type. */
   coerce(given, wanted, node) {
     const { code, type } = given;
     if (same(type, wanted) || type.kind === "never" || wanted.kind === "unit") return code;
@@ -157,7 +157,7 @@ export class ExpressionWriter {
     return this.fail(node, `${keyOf(type)} for ${keyOf(wanted)}`);
   }
 
-  /** An expression: its code and its type. `wanted` is the type that the place asks for, where there is one. */
+  /** Returns an expression's code and type. `wanted` is the expected type, if there is one. */
   emit(node, wanted, isRaw = false) {
     switch (node.kind) {
       case K.ParenthesizedExpression: {
@@ -200,7 +200,7 @@ export class ExpressionWriter {
     }
   }
 
-  /** What an expression that may be narrowed gives: taken out of its option where the checker knows more. */
+  /** Unwraps an optional value where the type checker has narrowed it. */
   narrowed(node, code, type, isRaw) {
     if (isRaw) return { code, type };
     if (type.kind === "opt") {
@@ -340,7 +340,7 @@ export class ExpressionWriter {
       if (left.type.kind === "struct") return `${isEqual ? "" : "!"}std::ptr::eq(${left.code}, ${right.code})`;
       return `${left.code} ${operator} ${right.code}`;
     }
-    // The wider of both types is that of the comparison.
+    // The comparison uses the wider of the two types.
     const wider = ["value", "opt"].find((kind) => left.type.kind === kind || right.type.kind === kind);
     if (wider === undefined) this.fail(node, `${keyOf(left.type)} compared with ${keyOf(right.type)}`);
     const type = left.type.kind === wider ? left.type : right.type;
@@ -455,19 +455,19 @@ export class ExpressionWriter {
       if (command.text === "HMGET") this.assertDistinct(node, args.slice(1));
       return { code: `s.${snake(command.text)}(${given})?`, type: this.facts.replyOf(command.text) };
     }
-    // One of several commands that answer a number.
+    // One of several commands that return a number.
     return { code: `s.number(${this.want(command, TEXT)}, ${given})?`, type: INT };
   }
 
-  /** The host counts the fields that it finds: one that is asked for twice would count twice. */
+  /** The module counts the fields it finds, so a field requested twice would count twice. */
   assertDistinct(node, fields) {
     const words = fields.filter(ts.isStringLiteral).map((field) => field.text);
     if (new Set(words).size < words.length) this.fail(node, "one field asked for twice");
   }
 
-  /** An argument of a command: text or a number. */
+  /** A command argument: a string or a number. */
   argument(node) {
-    // A word of the program is kept by the server, by where it stands.
+    // String literals are interned by address.
     if (ts.isStringLiteral(node)) return `Arg::Word(${textLiteral(node.text)})`;
     const { code, type } = this.emit(node);
     if (type.kind === "text") return `Arg::Text(${code})`;

@@ -1,7 +1,4 @@
-/**
- * What the writer must know of all functions before it writes the first: their types, whether they can fail, and
- * whether they make something, for which they are given the server.
- */
+/** Analyses all functions before translation: their types, whether they can fail and whether they allocate. */
 
 import { join, relative } from "node:path";
 import { declarationOf, isServerCall, primitiveOf } from "./expressions.mjs";
@@ -48,7 +45,7 @@ export function factsOf(root, verbs) {
   return facts;
 }
 
-/** The type of what a command answers. */
+/** The reply type of a command. */
 function replyReader(program, folder, checker, typeOf) {
   const source = program.getSourceFile(join(folder, "server.ts"));
   const replies = source.statements.find(
@@ -59,12 +56,12 @@ function replyReader(program, folder, checker, typeOf) {
   );
   return (command) => {
     const type = types.get(command);
-    if (!type) throw new Error(`no reply of ${command}`);
+    if (!type) throw new Error(`unknown reply type for ${command}`);
     return type;
   };
 }
 
-/** Notes the functions of a file. */
+/** Records the functions of a file. */
 function collect(facts, source) {
   for (const node of source.statements.filter(ts.isFunctionDeclaration)) {
     const given = node.parameters.map((declaration) => ({
@@ -74,7 +71,7 @@ function collect(facts, source) {
     }));
     const signature = facts.checker.getSignatureFromDeclaration(node);
     const found = look(facts, node.body);
-    // The fence asks the server.
+    // The version check calls the server.
     if (facts.pathOf(source).startsWith("check/")) found.needsServer = true;
     facts.functions.set(node, {
       ...found,
@@ -85,7 +82,7 @@ function collect(facts, source) {
   }
 }
 
-/** What a body does by itself, and whom it calls. */
+/** Records a function body's direct effects and the functions it calls. */
 function look(facts, body) {
   const found = { fails: false, needsServer: false, calls: new Set() };
   const visit = (node) => {
@@ -105,7 +102,7 @@ function look(facts, body) {
   return found;
 }
 
-/** Whether an expression makes something that lives in the arena. */
+/** Whether an expression allocates in the arena. */
 function makes(facts, node) {
   if (ts.isTemplateExpression(node) || ts.isArrayLiteralExpression(node) || ts.isObjectLiteralExpression(node))
     return true;
@@ -124,7 +121,7 @@ function makes(facts, node) {
   return isPlus && facts.typeOf(facts.checker.getTypeAtLocation(node)).kind === "text";
 }
 
-/** Carries both properties from callees to callers until nothing changes. */
+/** Propagates both properties from callees to callers until nothing changes. */
 function spread(facts) {
   let isChanged = true;
   while (isChanged) {

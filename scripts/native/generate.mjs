@@ -1,8 +1,7 @@
 /**
- * Generates the acts of the native module from `src/transition/`: one Rust file for each file of the subset.
+ * Generates the native module's operations from `src/transition/`, one Rust file per source file. Needs no cargo.
  *
- * `node scripts/native/generate.mjs` writes what changed; `--check` writes nothing and ends with 1 when a file is
- * stale. Cargo is not needed: what is written here is not formatted by it.
+ * `--check` writes nothing and exits with 1 if a file is stale.
  */
 
 import { mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
@@ -18,7 +17,7 @@ import { verbTable } from "./verb-table.mjs";
 const root = join(dirname(fileURLToPath(import.meta.url)), "../..");
 const crate = join(root, "native/trafikey/src/act");
 
-/** Every verb of `spec/`, in order of plane and name. */
+/** All commands in `spec/`, sorted by group and name. */
 function readVerbs() {
   return readdirSync(join(root, "spec"), { withFileTypes: true })
     .filter((entry) => entry.isDirectory())
@@ -51,7 +50,7 @@ function read(path) {
   }
 }
 
-/** Files below the generated folder that nothing stands for. */
+/** Files in the generated folder that no longer have a source. */
 function strays(files) {
   try {
     return readdirSync(crate, { recursive: true, withFileTypes: true })

@@ -1,5 +1,5 @@
-/** What cargo builds into. */
+/** Cargo's target folder. */
 export const TARGET_FOLDER: string;
 
-/** The module as a server loads it. */
+/** The path of the built module. */
 export const MODULE_PATH: string;

@@ -1,8 +1,8 @@
 /**
- * Writes one module of the transition subset as Rust.
+ * Translates one module of the transition subset to Rust.
  *
- * The subset has no closures, classes or exceptions, and all that an act makes is handed on by reference, so a function
- * becomes a function and a statement a statement.
+ * The subset has no closures, classes or exceptions, and passes all objects by reference, so functions and statements
+ * translate one to one.
  */
 
 import { COMPOUND, ExpressionWriter, isAppend } from "./expressions.mjs";
@@ -12,9 +12,9 @@ import { ts } from "./typescript.mjs";
 
 const K = ts.SyntaxKind;
 
-/** One module, from its first line to its last. */
+/** Translates one module. */
 export class ModuleWriter extends ExpressionWriter {
-  /** The whole file. */
+  /** Returns the Rust source of the file. */
   module() {
     for (const statement of this.source.statements) this.topLevel(statement);
     const head = this.fileComment();
@@ -51,10 +51,10 @@ export class ModuleWriter extends ExpressionWriter {
     else this.fail(statement, "not understood at top level");
   }
 
-  /** The doc comment of a declaration; answers whether it marks it as seldom reached. */
+  /** Writes a declaration's doc comment and returns whether it marks the declaration as cold. */
   docComment(node) {
     const doc = node.jsDoc?.at(-1);
-    // The first comment of a file is the file's.
+    // The first comment is the file header.
     if (!doc || doc.pos === 0) return false;
     const lines = commentLines(doc.getText());
     const isCold = lines.includes("@cold");
@@ -187,7 +187,7 @@ export class ModuleWriter extends ExpressionWriter {
 
   returns(node) {
     const { type, fails } = this.fact;
-    // The last question of a check is the fence's: after shape, values and layout, and before all that an act asks.
+    // The version check runs after arity, value and layout validation, and before the operation's own checks.
     if (this.isCheck && node.parent === this.body)
       return this.line(fails ? "return Ok(s.fence());" : "return s.fence();");
     if (!node.expression) return this.line(fails ? "return Ok(());" : "return;");
@@ -238,11 +238,11 @@ export class ModuleWriter extends ExpressionWriter {
     const node = declaration.type;
     let type = this.typeOf(node ? this.checker.getTypeFromTypeNode(node) : this.checker.getTypeAtLocation(name));
     if (!declaration.type && initializer && this.isLookup(initializer)) {
-      // A dictionary answers nothing for what it does not hold, which the checker does not say.
+      // A dictionary lookup can miss, although its TypeScript type does not show that.
       type = opt(this.emit(initializer.expression).type.of);
     }
     this.locals.set(symbol, type);
-    // An empty list of no type is made anew wherever it is used.
+    // An untyped empty list is recreated at each use.
     if (type.kind === "list" && type.of.kind === "never") return;
     this.useType(type);
     const scope = enclosingFunction(declaration);
@@ -251,7 +251,7 @@ export class ModuleWriter extends ExpressionWriter {
     this.line(`let ${mutable}${snake(name.text)}: ${rustType(type)}${value};`);
   }
 
-  /** An expression for the sake of what it does. */
+  /** An expression evaluated for its side effects. */
   effect(node) {
     if (ts.isBinaryExpression(node) && node.operatorToken.kind === K.EqualsToken)
       return this.assign(node.left, node.right);
@@ -300,7 +300,7 @@ export class ModuleWriter extends ExpressionWriter {
   }
 }
 
-/** The lines of a comment without its marks. */
+/** Returns a comment's lines without the comment markers. */
 function commentLines(text) {
   return text
     .replace(/^\/\*\*/, "")
@@ -317,7 +317,7 @@ function enclosingFunction(node) {
   return at;
 }
 
-/** Whether a variable is written after it was made. */
+/** Whether a variable is reassigned. */
 function isReassigned(checker, body, name) {
   const symbol = checker.getSymbolAtLocation(name);
   let found = false;

@@ -1,4 +1,4 @@
-/** Names and literals as Rust writes them. */
+/** Converts names and literals to Rust syntax. */
 
 const KEYWORDS = new Set(
   "as box break const continue crate dyn else enum extern final fn for gen if impl in let loop macro match mod move mut pub ref return self static struct super trait true type unsafe use where while yield".split(
@@ -12,7 +12,7 @@ export function snake(name) {
   return KEYWORDS.has(text) ? `${text}_` : text;
 }
 
-/** The name of a value: constants keep theirs. */
+/** Converts a value's name. Constants keep theirs. */
 export function valueName(name) {
   return /^[A-Z][A-Z0-9_]*$/.test(name) ? name : snake(name);
 }
@@ -31,7 +31,7 @@ export function moduleFile(path) {
   return `${modulePath(path).replaceAll("::", "/")}.rs`;
 }
 
-/** A byte string as a Rust text. */
+/** Converts a byte string to a Rust literal. */
 export function textLiteral(value) {
   let out = "";
   for (const char of value) {

@@ -1,9 +1,8 @@
 /**
- * Packs the module for this platform as a package of its own: `npm run pack:native [-- --out <folder>]`.
+ * Packs the native module for this platform: `npm run pack:native [-- --out <folder>]`.
  *
- * The tarball `echomq-trafikey-<platform>-<arch>[-<libc>]-<version>.tgz` holds the module and nothing that runs, and
- * its manifest names the platform, so that npm refuses it elsewhere. With `--out` it goes to that folder, else to the
- * one that the command was called in. The module is built first unless `--as-built` says that it is there.
+ * Writes `echomq-trafikey-<platform>-<arch>[-<libc>]-<version>.tgz` to `--out` or the current folder. The package has
+ * no scripts, and npm rejects it on other platforms. The module is built first unless you pass `--as-built`.
  */
 
 import { execFileSync, spawnSync } from "node:child_process";
@@ -51,7 +50,7 @@ function manifestOf() {
   return {
     name: `echomq-trafikey-${platform}-${arch}${platform === "linux" ? `-${libc}` : ""}`,
     version,
-    description: `The native half of EchoMQ as a module of Valkey, built for ${platform} on ${arch}.`,
+    description: `EchoMQ's native Valkey module, built for ${platform} on ${arch}.`,
     license,
     os: [platform],
     cpu: [arch],
@@ -65,13 +64,13 @@ function readmeOf({ name, version, main }) {
   return [
     `# ${name}`,
     "",
-    `The native half of EchoMQ ${version}, ready-made: the module \`${main}\`, which Valkey 8.0 or later loads.`,
+    `The prebuilt native module of EchoMQ ${version}. Load \`${main}\` into Valkey 8.0 or later:`,
     "",
     "```sh",
     'valkey-server --loadmodule "$(npx echomq native)"',
     "```",
     "",
-    "Use the release of your package `echomq`. The page docs/operate/native-module.md of its repository says the rest.",
+    "Use the same version as your `echomq` package. See docs/operate/native-module.md in the EchoMQ repository.",
     "",
   ].join("\n");
 }

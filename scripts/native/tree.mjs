@@ -3,7 +3,7 @@
 const HEAD =
   "// Generated from `src/transition/` by `npm run generate`. Do not edit: a test fails when this file is stale.\n";
 
-/** Path to text, for the folders of these files. */
+/** Returns the `mod.rs` content for each folder of these files, by path. */
 export function moduleTree(paths) {
   const folders = new Map();
   const add = (folder, name) => {

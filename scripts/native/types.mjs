@@ -1,8 +1,8 @@
 /**
- * The types of the transition subset as the generated Rust knows them.
+ * Maps the types of the transition subset to Rust.
  *
- * Everything that an act makes lives in the arena of that act and is handed on as a reference, so each Rust type is
- * `Copy`, and an object or a list that two places hold is one object, as it is in TypeScript.
+ * An operation allocates in its own arena and passes references, so every Rust type is `Copy`. Objects and lists are
+ * shared, as in TypeScript.
  */
 
 import { ts } from "./typescript.mjs";
@@ -10,10 +10,10 @@ import { ts } from "./typescript.mjs";
 export const TEXT = { kind: "text" };
 export const INT = { kind: "int" };
 export const BOOL = { kind: "bool" };
-/** What may be text, a number, a list or nothing: an argument or a reply. */
+/** An argument or reply: a string, a number, a list or nil. */
 export const VALUE = { kind: "value" };
 export const UNIT = { kind: "unit" };
-/** The literal `false`, and `undefined`: nothing is there. */
+/** The literal `false` or `undefined`: no value. */
 export const ABSENT = { kind: "absent" };
 export const NEVER = { kind: "never" };
 export const SERVER = { kind: "server" };
@@ -24,7 +24,7 @@ export const dict = (of) => ({ kind: "dict", of });
 export const tuple = (items) => ({ kind: "tuple", items });
 export const struct = (name, declaration) => ({ kind: "struct", name, declaration });
 
-/** A text that is the same for equal types. */
+/** Returns a string that is equal for equal types. */
 export function keyOf(type) {
   if (type.of) return `${type.kind}<${keyOf(type.of)}>`;
   if (type.items) return `(${type.items.map(keyOf).join(",")})`;
@@ -33,7 +33,7 @@ export function keyOf(type) {
 
 export const same = (a, b) => keyOf(a) === keyOf(b);
 
-/** The Rust text of a type. */
+/** Returns a type's Rust source. */
 export function rustType(type) {
   switch (type.kind) {
     case "text":
@@ -61,14 +61,14 @@ export function rustType(type) {
   }
 }
 
-/** The type of a union, from the types of its parts. */
+/** Derives a union's type from its members. */
 function unionOf(parts) {
   const kinds = new Map(parts.map((part) => [keyOf(part), part]));
   const isAbsent = kinds.delete("absent");
   if (kinds.size === 0) return ABSENT;
   if (kinds.size > 1) return VALUE;
   const [only] = kinds.values();
-  // `true | false` is a boolean, and `true` alone is one as well.
+  // Both `true | false` and `true` alone are booleans.
   if (only.kind === "bool" || only.kind === "value") return only;
   return isAbsent ? opt(only) : only;
 }
@@ -85,7 +85,7 @@ export function typeReader(checker) {
     if (flags & (ts.TypeFlags.Void | ts.TypeFlags.Unknown)) return UNIT;
     if (flags & ts.TypeFlags.Never) return NEVER;
     if (type.isUnion()) {
-      // A reply may hold replies: its type has no end.
+      // Replies can be nested, so this type is recursive.
       if (type.types.some((part) => part.symbol?.name === "ErrorReply")) return VALUE;
       return unionOf(type.types.map(typeOf));
     }

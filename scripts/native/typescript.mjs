@@ -1,4 +1,4 @@
-/** The TypeScript whose API the generator reads the transitions with: the one that the Lua build is pinned to. */
+/** The TypeScript compiler API that the generator uses, at the version pinned by the Lua build. */
 
 import { createRequire } from "node:module";
 import { join } from "node:path";

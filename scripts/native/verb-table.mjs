@@ -1,9 +1,9 @@
-/** Writes the table of verbs that the module registers. */
+/** Generates the table of commands that the module registers. */
 
 import { functionName } from "../generate/tables.mjs";
 import { snake } from "./names.mjs";
 
-/** What a verb that blocks waits for, as the module calls it. */
+/** The kind of work that each blocking command waits for. */
 const BLOCKS = { flat: "Flat", whole: "Whole" };
 
 export function verbTable(verbs, revision) {

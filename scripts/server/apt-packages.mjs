@@ -1,10 +1,8 @@
 /**
- * Unpacks a server from the distribution's own packages without installing anything.
+ * Unpacks a server from the distribution's apt packages without installing it.
  *
- * The mirror is the one that apt is configured for; lists and archives lie in a private folder, `apt-get download` and
- * `dpkg -x` need no rights, and no service is started. Nothing outside the target folder is written, so this is safe on
- * a machine that belongs to somebody else. Several processes may ask at once: one holds the lock and unpacks, and the
- * finished folder appears by one rename, so nobody ever sees half a server.
+ * It uses apt's configured mirror, needs no root access, starts no service and writes only to its own folders.
+ * Concurrent callers share a lock, and the finished folder appears in one atomic rename.
  */
 
 import { execFileSync } from "node:child_process";
@@ -21,23 +19,23 @@ import {
 } from "node:fs";
 import { join } from "node:path";
 
-/** Longest time that one step (a list, a download) may take. */
+/** The time limit for one apt step. */
 const STEP_MS = 180_000;
 
-/** Longest wait for another process that is unpacking the same server. */
+/** The time limit for waiting on another process that is unpacking the same server. */
 const LOCK_MS = 400_000;
 
-/** Rounds in which libraries of libraries are fetched; two are enough for what the servers link to. */
+/** How many levels of shared library dependencies to fetch. */
 const LIBRARY_ROUNDS = 5;
 
-/** Only one thing is done here besides waiting, so a plain pause of the thread is enough. */
+/** Blocking the thread is fine, because nothing else runs here. */
 const pause = (ms) => Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, ms);
 
 /**
  * Fetches and unpacks `packages`, so that `<target>/bin/<binary>` can be run as it is.
  *
  * @param {{ binary: string, client: string, min: number[], packages: string[], backports: boolean, target: string,
- *   cache: string, isGood: () => boolean }} request `isGood` says whether the target is complete already.
+ *   cache: string, isGood: () => boolean }} request `isGood` returns whether the target is already complete.
  * @throws {Error} when the machine has no apt, no such package, or no network.
  */
 export function fetchPackages(request) {
@@ -52,15 +50,15 @@ function requireProgram(program) {
   try {
     execFileSync(program, ["--version"], { stdio: "ignore", timeout: STEP_MS });
   } catch {
-    throw new Error(`this machine has no ${program}`);
+    throw new Error(`${program} is not installed`);
   }
 }
 
-/** Runs `action` while holding a lock that a process which died with it cannot keep. */
+/** Runs `action` under a lock. A lock left by a dead process is broken. */
 function withLock(path, action) {
   const deadline = Date.now() + LOCK_MS;
   while (!takeLock(path)) {
-    if (Date.now() > deadline) throw new Error(`${path} is held for too long; remove it if nothing is running`);
+    if (Date.now() > deadline) throw new Error(`${path} has been locked for too long; remove it if nothing is running`);
     pause(100);
   }
   try {
@@ -118,9 +116,7 @@ function unpackAll(request) {
   }
 }
 
-/**
- * Puts the finished tree in place. Another process may have been quicker where a lock was broken; then its tree stays.
- */
+/** Moves the finished tree into place, unless another process did so first. */
 function publish(tree, { target, isGood }) {
   if (isGood()) return;
   rmSync(target, { recursive: true, force: true });
@@ -131,7 +127,7 @@ function publish(tree, { target, isGood }) {
   }
 }
 
-/** An apt with lists, archives and sources of its own, configured otherwise as the machine is. */
+/** Runs apt with private lists, archives and sources, and otherwise the system's configuration. */
 function openApt(work) {
   const mirror = findMirror();
   const config = join(work, "apt.conf");
@@ -150,7 +146,7 @@ function openApt(work) {
   return apt;
 }
 
-/** Hooks of the machine's own configuration are cleared: they would act on the system's caches. */
+/** Clear the system's apt hooks, which would modify its caches. */
 function configText(work) {
   const paths = [
     ["Dir::Etc::sourcelist", "sources.list"],
@@ -178,7 +174,7 @@ function configText(work) {
   ].join("\n");
 }
 
-/** The machine's own source of its release: address, release and components. */
+/** The system's apt source for its release: URL, release and components. */
 function findMirror() {
   const codename = /^VERSION_CODENAME="?([\w-]+)"?$/m.exec(readOr("/etc/os-release", ""))?.[1];
   if (codename === undefined) throw new Error("/etc/os-release names no release");
@@ -202,7 +198,7 @@ function sourceLine({ uri, components }, suite) {
   return `deb ${signed}${uri} ${suite} ${components.join(" ")}`;
 }
 
-/** The newest offered version that is new enough: of the release itself, else of its backports. */
+/** Returns the newest suitable version from the release, or else from its backports. */
 function chooseVersion(apt, { packages, min, backports }) {
   const { codename } = apt.mirror;
   const suites = backports ? [[codename], [codename, `${codename}-backports`]] : [[codename]];
@@ -231,19 +227,19 @@ function unpack(apt, tree, specs) {
   for (const file of fresh) run("dpkg", ["-x", join(folder, file), tree]);
 }
 
-/** Adds the shared libraries that the machine lacks, by what the packages say that they depend on. */
+/** Fetches missing shared libraries from the packages' declared dependencies. */
 function addLibraries(apt, tree, { binary }) {
   for (let round = 0; round < LIBRARY_ROUNDS; round++) {
     const lacking = lackingLibraries(tree, binary);
     if (lacking.length === 0) return;
     const depends = dependsOf(join(apt.work, "archives"));
-    // The package of libjemalloc.so.2 is libjemalloc2, perhaps with a suffix; where none fits, all are taken.
+    // libjemalloc.so.2 is in libjemalloc2, possibly with a suffix. If no name matches, fetch all dependencies.
     const stems = lacking.map((file) => file.replace(".so.", ""));
     const fitting = depends.filter((name) => stems.some((stem) => name.startsWith(stem)));
     unpack(apt, tree, fitting.length > 0 ? fitting : depends);
   }
   const still = lackingLibraries(tree, binary);
-  if (still.length > 0) throw new Error(`no package brought ${still.join(", ")}`);
+  if (still.length > 0) throw new Error(`no package provides ${still.join(", ")}`);
 }
 
 function lackingLibraries(tree, binary) {
@@ -273,7 +269,7 @@ function dependsOf(folder) {
   return [...new Set(names.filter((name) => name !== undefined))];
 }
 
-/** Writes `bin/`: programs that bring their libraries along and keep the process id, because they end by `exec`. */
+/** Writes wrapper scripts to `bin/` that set the library path. They use `exec` to keep the process ID. */
 function writePrograms(tree, { binary, client }) {
   mkdirSync(join(tree, "bin"), { recursive: true });
   const folders = libraryFolders(tree)

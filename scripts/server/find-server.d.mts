@@ -4,12 +4,12 @@
 
 export type ServerKind = "valkey" | "redis";
 
-/** A server program that can be started as it is. */
+/** A runnable server binary. */
 export interface FoundServer {
   readonly kind: ServerKind;
   /** Absolute path of the program. */
   readonly path: string;
-  /** Absolute path of the command line client, where one lies beside the server. */
+  /** Absolute path of the command line client, if there is one next to the server. */
   readonly client: string | undefined;
   /** Such as `8.0.1`. */
   readonly version: string;

@@ -1,10 +1,8 @@
 /**
- * Finds the servers that tests and benches run against, and fetches them where the machine has none.
+ * Finds the servers for tests and benchmarks, and downloads them if necessary.
  *
- * The order is: the path that an environment variable names, the PATH, what an earlier run unpacked, and last the
- * distribution's own packages (`apt-packages.mjs`). Every candidate is asked for its version, so a server that is too
- * old is never taken by accident. The functions are synchronous: they run once before everything else, and a caller
- * with nothing to wait for is easier to use from test files and scripts alike.
+ * It tries an environment variable, `PATH`, the cache, and finally the distribution's packages (`apt-packages.mjs`).
+ * Every candidate's version is checked. The functions are synchronous because they run once, before anything else.
  */
 
 import { execFileSync } from "node:child_process";
@@ -15,10 +13,10 @@ import { fetchPackages } from "./apt-packages.mjs";
 
 const root = join(dirname(fileURLToPath(import.meta.url)), "..", "..");
 
-/** Where fetched servers live. It goes with `node_modules`, so nothing outside the clone is ever written. */
+/** The cache of downloaded servers. It is in `node_modules`, so nothing is written outside the clone. */
 const CACHE = join(root, "node_modules", ".cache", "echomq");
 
-/** What is known of each kind of server. `min` is the oldest version that the project supports. */
+/** Settings for each kind of server. `min` is the oldest version that the tests accept. */
 const KINDS = {
   valkey: {
     product: "Valkey",
@@ -43,27 +41,27 @@ const KINDS = {
 /** @typedef {"valkey" | "redis"} ServerKind */
 
 /**
- * A server program that can be started as it is.
+ * A runnable server binary.
  *
  * @typedef {object} FoundServer
  * @property {ServerKind} kind
  * @property {string} path Absolute path of the program.
- * @property {string | undefined} client Absolute path of the command line client, where one lies beside the server.
+ * @property {string | undefined} client Absolute path of the command line client, if there is one next to the server.
  * @property {string} version Such as `8.0.1`.
  */
 
 /**
- * A Valkey of version 8.0 or later. `ECHOMQ_TEST_SERVER` names one by path.
+ * A Valkey of version 8.0 or later. `ECHOMQ_TEST_SERVER` overrides its path.
  *
  * @returns {FoundServer}
- * @throws {Error} whose message says what to install, when there is none and none can be fetched.
+ * @throws {Error} with installation advice, if none can be found or downloaded.
  */
 export function findServer() {
   return find("valkey");
 }
 
 /**
- * A Redis of version 7.0 or later. `ECHOMQ_TEST_REDIS` names one by path.
+ * A Redis of version 7.0 or later. `ECHOMQ_TEST_REDIS` overrides its path.
  *
  * @returns {FoundServer}
  * @throws {Error} with the reason, which tests print beside SKIP.
@@ -97,7 +95,7 @@ function missing(kind, reason) {
     `No ${kind.binary} ${version} or later was found, and none could be fetched: ${reason}`,
     `Install ${kind.product} ${version} or later (Debian and Ubuntu: apt-get install ${kind.packages.join(" ")};`,
     `macOS: brew install ${kind.product.toLowerCase()}),`,
-    `or name one by its path: ${kind.variable}=/path/to/${kind.binary}`,
+    `or set its path: ${kind.variable}=/path/to/${kind.binary}`,
   ].join("\n");
 }
 
@@ -119,7 +117,7 @@ function isProgram(path) {
   }
 }
 
-/** The server at `path` if it is there and new enough, else `undefined`: the search goes on. */
+/** Returns the server at `path`, or `undefined` if it is missing or too old. */
 function usable(name, path) {
   if (path === "" || !isProgram(path)) return undefined;
   try {
@@ -129,14 +127,14 @@ function usable(name, path) {
   }
 }
 
-/** The server at `path`, which somebody named and which is therefore right or an error. */
+/** Returns the server at an explicitly configured `path`, or throws if it is unusable. */
 function checked(name, path) {
   const kind = KINDS[name];
   if (!isProgram(path)) throw new Error(`${path} is not a program (${kind.variable} or cache)`);
   const text = execFileSync(path, ["--version"], { encoding: "utf8", timeout: 20_000 });
   // Both products print a line such as "Valkey server v=8.0.1 sha=…"; one may be installed under the other's name.
   const match = /^(\w+) server v=(\d+)\.(\d+)\.(\d+)/.exec(text);
-  if (match?.[1] !== kind.product) throw new Error(`${path} is no ${kind.product} server: ${text.trim()}`);
+  if (match?.[1] !== kind.product) throw new Error(`${path} is not a ${kind.product} server: ${text.trim()}`);
   const [major, minor, patch] = match.slice(2, 5).map(Number);
   if (major < kind.min[0] || (major === kind.min[0] && minor < kind.min[1])) {
     throw new Error(`${path} is version ${major}.${minor}.${patch}; ${kind.min.join(".")} or later is needed`);
@@ -145,7 +143,7 @@ function checked(name, path) {
   return { kind: name, path, client: existsSync(client) ? client : undefined, version: `${major}.${minor}.${patch}` };
 }
 
-/** Run as a program it prints what it found, one server a line, and ends with 1 when there is no Valkey. */
+/** As a script, prints one line per server found, and exits with 1 if there is no Valkey. */
 function main() {
   try {
     const server = findServer();

@@ -1,11 +1,9 @@
-/**
- * Finds out whether `npm ci` has been done for this very lock file, before a missing package fails somewhere deep.
- */
+/** Checks that `npm ci` was run for the current lock file, to fail early with a clear message. */
 
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 
-/** What to tell the caller, or `undefined` when everything of the lock file is installed. */
+/** Returns an error message, or `undefined` if every package in the lock file is installed. */
 export function lackOfInstall(root) {
   const [major, minor] = process.versions.node.split(".").map(Number);
   if (major < 20 || (major === 20 && minor < 19))
@@ -18,10 +16,10 @@ export function lackOfInstall(root) {
     .filter(([path, entry]) => installed[path]?.version !== entry.version)
     .map(([path]) => path.replace(/^.*node_modules\//, ""));
   if (lacking.length === 0) return undefined;
-  return `Not installed as package-lock.json says: ${lacking.slice(0, 5).join(", ")}. Run npm ci first.`;
+  return `Installed packages do not match package-lock.json: ${lacking.slice(0, 5).join(", ")}. Run npm ci first.`;
 }
 
-/** Binaries of other platforms are in the lock file and stay away. */
+/** The lock file also lists binaries for other platforms, which are not installed. */
 function isOptional(entry) {
   return entry.optional === true || entry.devOptional === true || entry.peer === true;
 }

@@ -5,10 +5,10 @@
  * fail instead.
  */
 
-/** How a step ends when the machine lacks what it needs; see `scripts/native/cargo.mjs`. */
+/** The exit code for a missing tool; see `scripts/native/cargo.mjs`. */
 const LACKING = 3;
 
-/** Longest time of one step, in ms: a first build on a machine with much else to do. */
+/** The time limit for one step, in ms. It allows for a first build on a busy machine. */
 const STEP_MS = 900_000;
 
 const BUILD = ["native", "the native module builds", "scripts/native/build.mjs", "--as-committed"];
@@ -28,7 +28,7 @@ export async function runNativeSteps({ isWanted, runStep }) {
   return results;
 }
 
-/** What a step counts as that ended with `code`, where it lacks something: `undefined` when it does not. */
+/** Returns the result for a step whose exit code means that a tool is missing, otherwise `undefined`. */
 function lacking({ code, output, name, claim }) {
   if (code !== LACKING) return undefined;
   const why = output.trim().split("\n").at(-1) ?? "";

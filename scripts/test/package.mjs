@@ -1,6 +1,6 @@
 /**
- * Packs the package as it would be published and looks at the result: by publint, and for what publint does not know,
- * that nothing but the promised folders is in it and that every entry point is.
+ * Packs the package and checks it with publint. Also checks that it contains every entry point and only the expected
+ * folders.
  */
 
 import { execFileSync } from "node:child_process";
@@ -13,10 +13,7 @@ import { formatMessage } from "publint/utils";
 
 const root = join(dirname(fileURLToPath(import.meta.url)), "..", "..");
 
-/**
- * What the archive may hold besides package.json. No source maps: the sources that they point at stay here, and what
- * the compiler writes reads like them, comments and all.
- */
+/** What the tarball may contain besides package.json. Source maps are excluded because the sources are not shipped. */
 const ALLOWED = [
   /^dist\/.+\.(?:c?js|d\.c?ts)$/,
   /^dist\/cjs\/package\.json$/,
@@ -26,12 +23,12 @@ const ALLOWED = [
 ];
 
 /**
- * Advice that is not taken: in place of `browser` as a table, `imports` with a condition. The sources would name their
- * own parts by it, and their tests, which load the sources, would load the built files beside them.
+ * publint suggests conditional `imports` instead of a `browser` map. Tests that load the sources would then load built
+ * files too.
  */
 const NOT_TAKEN = ["USE_EXPORTS_OR_IMPORTS_BROWSER"];
 
-/** Packs into `folder` without running scripts: the build was a step of its own. */
+/** Packs into `folder` without running scripts, because an earlier step built the package. */
 function pack(folder) {
   const args = ["pack", "--ignore-scripts", "--json", `--pack-destination=${folder}`];
   const output = execFileSync("npm", args, { cwd: root, encoding: "utf8", stdio: ["ignore", "pipe", "inherit"] });
@@ -49,9 +46,9 @@ function problemsOf(paths, manifest) {
   const entries = targets.filter((path) => path.endsWith(".js"));
   const untyped = entries.filter((path) => !paths.includes(path.slice(2).replace(/js$/, "d.ts")));
   return [
-    ...strange.map((path) => `${path} has no place in the package`),
-    ...missing.map((path) => `${path} is promised by package.json and not in the package`),
-    ...untyped.map((path) => `${path} has no types beside it`),
+    ...strange.map((path) => `${path} should not be in the package`),
+    ...missing.map((path) => `${path} is listed in package.json but missing from the package`),
+    ...untyped.map((path) => `${path} has no declaration file`),
   ];
 }
 

@@ -1,5 +1,5 @@
 /**
- * Which test files draw at random: those that reach fast-check, or the seed of a run, through the files of `test/`.
+ * Finds the randomised test files: those that import fast-check or the run's seed, directly or through test helpers.
  */
 
 import { existsSync, readdirSync, readFileSync } from "node:fs";
@@ -7,7 +7,7 @@ import { dirname, join, relative, sep } from "node:path";
 
 const SOURCES = /^(?:fast-check$|.*\/random\/seed\.ts$)/;
 
-/** The paths of these files, relative to the root and in order. */
+/** Returns their sorted paths, relative to the root. */
 export function randomFiles(root) {
   const folder = join(root, "test");
   const known = new Map();
@@ -21,7 +21,7 @@ export function randomFiles(root) {
 function isRandom(path, known) {
   const before = known.get(path);
   if (before !== undefined) return before;
-  // Files that import one another are looked at once.
+  // Visit each file once, even in an import cycle.
   known.set(path, false);
   const names = [...readFileSync(path, "utf8").matchAll(/from "([^"]+)"/g)].map(([, name]) => name);
   const found = names.some((name) => SOURCES.test(name) || isRandomThere(join(dirname(path), name), name, known));
@@ -29,7 +29,7 @@ function isRandom(path, known) {
   return found;
 }
 
-/** Sources of the product draw from their ports, which tests give them. */
+/** Product sources get randomness from ports, which the tests supply. */
 function isRandomThere(path, name, known) {
   return name.startsWith(".") && path.includes(`${sep}test${sep}`) && existsSync(path) && isRandom(path, known);
 }

@@ -1,8 +1,7 @@
 /**
- * Runs the test files and counts what they say.
+ * Runs Vitest and counts the results from its JSON report.
  *
- * Vitest prints to the terminal as it goes; the numbers come from its JSON report. A file that could not even be loaded
- * has no tests in the report, so it counts as one failure, and so does a run that ends badly for any other reason.
+ * A file that fails to load counts as one failure. So does a run that fails without a failed test.
  */
 
 import { spawn } from "node:child_process";
@@ -14,12 +13,12 @@ import { join, relative } from "node:path";
 const RUN_MS = 900_000;
 const LONG_RUN_MS = 4_300_000;
 
-/** Longest text of one reason, in characters. */
+/** The maximum length of a failure reason, in characters. */
 const REASON_MAX = 500;
 
 /**
- * Resolves to how many tests passed, failed and were skipped, and which did the last two. `files` are the only ones
- * that run, and `env` is added to the environment.
+ * Resolves to the counts of passed, failed and skipped tests, with the names of the last two. `files` restricts the
+ * run, and `env` adds environment variables.
  */
 export async function runVitest({ root, isLong, files = [], env = {} }) {
   const folder = mkdtempSync(join(tmpdir(), "echomq-report-"));
@@ -90,7 +89,7 @@ function count(report, { root, code }) {
   };
 }
 
-/** What a failed test said, in one line: a log that is cut keeps its end. */
+/** Shortens a failure message to one line, because a truncated log keeps only its end. */
 function reason({ failureMessages = [] }) {
   const text = failureMessages.join(" ").replaceAll(/\s+/g, " ").trim();
   return text === "" ? "" : `: ${text.slice(0, REASON_MAX)}`;

@@ -174,7 +174,7 @@ async function main(check) {
   process.exitCode = check && stale > 0 ? 1 : 0;
 }
 
-/** Files of `lua/` that no verb stands for. */
+/** Files in `lua/` that belong to no command. */
 function strays(files) {
   return readdirSync(join(root, "lua"), { recursive: true, withFileTypes: true })
     .filter((entry) => entry.isFile())

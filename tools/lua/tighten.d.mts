@@ -1,4 +1,4 @@
 /** The types of `tighten.mjs`, for its test. */
 
-/** A piece of Lua as the compiler writes it, in fewer steps. Strings and comments stay as they are. */
+/** Optimizes compiled Lua. Strings and comments are unchanged. */
 export declare function tightened(text: string): string;

@@ -1,29 +1,28 @@
 /**
- * Rewrites what the compiler to Lua writes longer than the server has to run it.
+ * Peephole optimizations for the compiled Lua.
  *
- * - `(a .. b) .. c` as `a .. b .. c`: the brackets would have the server make, hash and intern the text of the first
- *   two alone. Keys are put together so, many of them for each job.
- * - `[at + 1 + 1]` as `[at + 2]`: positions count from 1 there, and the server folds only what it knows.
- * - A counting `while` as a `for`, which counts in one instruction, where neither the counter nor its end is written to
- *   within.
+ * - `(a .. b) .. c` becomes `a .. b .. c`, which avoids interning an intermediate string for every key.
+ * - `[at + 1 + 1]` becomes `[at + 2]`, because Lua does not fold these constants.
+ * - A counting `while` becomes a `for`, which takes one instruction per step, if the body assigns neither the counter
+ *   nor its limit.
  */
 
-/** Pieces of Lua: comments, texts, names and numbers, the longer operators, single signs. Spaces are pieces too. */
+/** Matches Lua tokens, including comments and whitespace. */
 const PIECE = /--.*|"(?:[^"\\]|\\.)*"|[A-Za-z_]\w*|\d+(?:\.\d+)?|\.\.\.?|[=~<>]=|\s+|[^\s]/g;
 
-/** What binds less than `..` does, or begins something else: brackets around it must stay. */
+/** Tokens that bind less tightly than `..` or start another expression. Parentheses around them must stay. */
 const LOOSE = new Set(["and", "or", "not", "==", "~=", "<", ">", "<=", ">=", ",", "function", "="]);
 
 const isSpace = (piece) => /^\s/.test(piece);
 
-/** The place of the next piece that is no space. */
+/** Returns the index of the next token that is not whitespace. */
 function after(pieces, at) {
   let next = at + 1;
   while (next < pieces.length && isSpace(pieces[next])) next += 1;
   return next;
 }
 
-/** Behind what a bracket opens neither the arguments of a call nor a list of parameters. */
+/** Tokens after which a parenthesis cannot start an argument or parameter list. */
 const OPENERS = new Set([
   "and",
   "or",
@@ -42,14 +41,14 @@ const OPENERS = new Set([
   "~=",
 ]);
 
-/** Whether the bracket at a place holds a value and is not bound to a sign or a name before it. */
+/** Whether the parenthesis at an index groups a value and is not bound to a preceding operator or name. */
 function holdsValue(pieces, at) {
   let before = at - 1;
   while (before >= 0 && (isSpace(pieces[before]) || pieces[before] === "")) before -= 1;
   return OPENERS.has(pieces[before]);
 }
 
-/** Where the bracket at a place closes, and whether all between is texts put together. */
+/** Finds the closing parenthesis, and whether the content is only a concatenation. */
 function closing(pieces, at) {
   let depth = 0;
   let joins = false;
@@ -67,7 +66,7 @@ function closing(pieces, at) {
   throw new Error("a bracket is not closed");
 }
 
-/** Without the brackets around texts that are put together with more behind them. */
+/** Removes the parentheses around a concatenation that is followed by another. */
 function joined(text) {
   const pieces = text.match(PIECE) ?? [];
   for (let at = 0; at < pieces.length; at += 1) {
@@ -80,12 +79,12 @@ function joined(text) {
   return pieces.join("");
 }
 
-/** With the numbers at the end of a position added up. */
+/** Folds the constants at the end of an index expression. */
 function folded(text) {
   return text.replace(/ \+ (\d+) \+ 1\]/g, (_, number) => ` + ${Number(number) + 1}]`);
 }
 
-/** Whether a piece of Lua gives a variable another value. */
+/** Whether Lua source assigns to a variable. */
 function writes(body, word) {
   return new RegExp(`^ *(?:local )?(?:\\w+, )*${word}(?:, \\w+)* = `, "m").test(body);
 }
@@ -93,7 +92,7 @@ function writes(body, word) {
 const LOOP =
   /^( *)do\n\1 {4}local (\w+) = (.+)\n\1 {4}while \2 < (\w+) do\n((?:\1 {8}.*\n|\n)*?)\1 {8}\2 = \2 \+ (\w+)\n\1 {4}end\n\1end$/gm;
 
-/** With counting loops as Lua has them. */
+/** Converts counting `while` loops to numeric `for` loops. */
 function counted(text) {
   return text.replace(LOOP, (whole, indent, name, first, past, body, step) => {
     const inner = counted(body);
@@ -111,7 +110,7 @@ function coerced(text) {
   );
 }
 
-/** A piece of Lua as the compiler writes it, in fewer steps. Strings and comments stay as they are. */
+/** Optimizes compiled Lua. Strings and comments are unchanged. */
 export function tightened(text) {
   return coerced(counted(folded(joined(text))));
 }

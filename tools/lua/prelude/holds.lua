@@ -1,4 +1,4 @@
---- What kind of value a key holds. The server answers with a status, which its Lua gives as a table.
+--- A key's type. TYPE returns a status reply, which Lua receives as a table.
 local function holds(key)
     return redis.call("TYPE", key).ok
 end

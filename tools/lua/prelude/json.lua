@@ -9,7 +9,7 @@ local function lead(byte)
     if byte == 244 then return 3, 128, 143 end
     return nil
 end
---- Replaces each maximal part that is no UTF-8 by U+FFFD.
+--- Replaces each invalid UTF-8 sequence with U+FFFD.
 -- @cold
 local function repair(text)
     local out, at, size = {}, 1, #text

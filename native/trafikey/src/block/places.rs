@@ -275,7 +275,7 @@ mod tests {
         assert_eq!(call(&mut places), Some(flat));
         assert_eq!(call(&mut places), None);
         places.answer(&spot(), Kind::Flat);
-        // The queue has changed meanwhile, so the oldest tries again.
+        // The queue changed in the meantime, so the longest-waiting client retries.
         assert_eq!(places.pass(&spot(), Kind::Flat), Some(flat));
     }
 
