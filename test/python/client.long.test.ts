@@ -12,7 +12,7 @@ import { nativeModule, whyNoNative } from "../server/native-module.ts";
 import { startServed } from "../server/start-served.ts";
 import { startServer } from "../server/start-server.ts";
 import { useServer } from "../server/use-server.ts";
-import { root } from "../tidy/repository.ts";
+import { readText, root } from "../tidy/repository.ts";
 
 const run = promisify(execFile);
 const CLIENT = join(root, "clients/python");
@@ -215,6 +215,44 @@ for (const [kind, start] of Object.entries(SERVERS)) {
     });
   });
 }
+
+describe("a handler", { ...PATIENT, concurrent: true }, () => {
+  const server = useServer({ tcp: true });
+
+  it("shares one event loop if it is async, and is cancelled by its timeout", async (context) => {
+    const { queue, work } = setUp(server().url, context);
+    work();
+    const outcome = (name: string, opts = {}) =>
+      queue.addAndWait(name, 0, { opts: { attempts: 1, ...opts } }).catch(String);
+    expect(await outcome("loops")).toBe(1);
+    expect(await outcome("hangs", { timeout: 50 })).toContain("TimeoutError");
+    expect(await outcome("exits")).toContain("SystemExit: 3");
+    expect(await outcome("loops")).toBe(1);
+  });
+
+  it("can return an array type and half of a surrogate pair, and survives rejected progress", async (context) => {
+    const { queue, work } = setUp(server().url, context);
+    work();
+    const opts = { attempts: 1 };
+    expect(await queue.addAndWait("vector", [0.5, 2], { opts })).toEqual([0.5, 2]);
+    expect(await queue.addAndWait("echo", "🐢".slice(0, 1), { opts })).toEqual({ data: "\ud83d", lane: null });
+    expect(await queue.addAndWait("reports", 0, { opts })).toBe(1);
+  });
+
+  it("does not complete its job by returning early after it lost the lease", async (context) => {
+    const { name, work, started } = setUp(server().url, context);
+    const worker = work({ lease: 1 });
+    const job = await started("stoppable");
+    worker.kill("SIGSTOP");
+    const keys = [`emq:{${name}}:`, `emq:{${name}}:pending`];
+    await vi.waitUntil(async () => {
+      await server().command("EVAL", readText("lua/job/maintain.lua"), "2", ...keys);
+      return (await server().command("ZCARD", `emq:{${name}}:active`)) === 0;
+    }, PATIENT);
+    worker.kill("SIGCONT");
+    expect(await job.result()).toBe(2);
+  });
+});
 
 describe("the connection", PATIENT, () => {
   const server = useServer({ tcp: true });

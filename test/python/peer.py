@@ -1,14 +1,35 @@
 """The Python side of the tests: `peer.py work QUEUE OPTIONS`, or `peer.py call QUEUE CALLS`, with JSON arguments."""
 
+import asyncio
 import json
 import sys
+from array import array
 from typing import Any
 
 from echomq import EchoMQError, Job, Queue, UnrecoverableError, Worker
 
+LOOPS: set[asyncio.AbstractEventLoop] = set()
+
 
 async def echo(job: Job) -> object:
     return {"data": job.data, "lane": job.lane}
+
+
+async def loops(job: Job) -> int:
+    LOOPS.add(asyncio.get_running_loop())
+    return len(LOOPS)
+
+
+async def hangs(job: Job) -> None:
+    await asyncio.Event().wait()
+
+
+async def exits(job: Job) -> None:
+    sys.exit(3)
+
+
+def vector(job: Job) -> object:
+    return array("d", job.data)
 
 
 def flaky(job: Job) -> int:
@@ -29,9 +50,20 @@ def hold(job: Job) -> int:
     return job.token
 
 
-def stoppable(job: Job) -> None:
+def stoppable(job: Job) -> int:
+    """On the first claim, runs until it is told to stop."""
     job.progress("started")
-    job.stopped.wait()
+    if job.token == 1:
+        job.stopped.wait()
+    return job.token
+
+
+def reports(job: Job) -> int:
+    """Reports progress that the server rejects, because the token is not current."""
+    job.token += 1
+    job.progress("rejected")
+    job.token -= 1
+    return job.token
 
 
 def total(job: Job) -> object:
@@ -47,8 +79,8 @@ def call(queue: Queue, method: str, args: list[Any], options: dict[str, Any]) ->
 
 mode, name, argument = sys.argv[1:]
 if mode == "work":
-    handlers = {handler.__name__: handler for handler in (echo, flaky, fatal, hold, stoppable, total)}
-    Worker(name, handlers, **json.loads(argument)).run()
+    handlers = (echo, loops, hangs, exits, vector, flaky, fatal, hold, stoppable, reports, total)
+    Worker(name, {handler.__name__: handler for handler in handlers}, **json.loads(argument)).run()
 else:
     with Queue(name) as producer:
         print(json.dumps([call(producer, *each) for each in json.loads(argument)]))

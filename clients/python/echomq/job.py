@@ -1,7 +1,10 @@
 """The job that a handler receives."""
 
 import threading
+from contextlib import suppress
 from typing import Any
+
+from valkey.exceptions import ValkeyError
 
 from . import flows
 from .connection import Connection
@@ -26,8 +29,9 @@ class Job:
         """Set after a cancellation, a timeout, a lost lease or the shutdown deadline. The handler should return."""
 
     def progress(self, value: object) -> None:
-        """Stores and publishes any JSON value as the job's progress."""
-        self._connection.call("job/progress", encode(value), self.id, self.token, job=self.id)
+        """Stores and publishes any JSON value as the job's progress. It is skipped if the server fails."""
+        with suppress(ValkeyError):
+            self._connection.call("job/progress", encode(value), self.id, self.token, job=self.id)
 
     def child_results(self) -> dict[str, Any]:
         """Returns the results of the completed flow children, by key if they have one and otherwise by ID."""

@@ -9,11 +9,20 @@ PAYLOAD_BYTES_MAX = 16 * 2**20
 HEADER_MARK = b"\xffemq"
 
 
+def _to_plain(value: Any) -> object:
+    """Converts the arrays and numbers of NumPy, PyTorch and similar libraries."""
+    if hasattr(value, "tolist"):
+        return value.tolist()
+    raise TypeError(f"it contains an object of type {type(value).__name__}")
+
+
 def encode(value: object) -> bytes:
     try:
-        encoded = json.dumps(value, separators=(",", ":"), ensure_ascii=False, allow_nan=False).encode()
+        text = json.dumps(value, separators=(",", ":"), ensure_ascii=False, allow_nan=False, default=_to_plain)
     except (TypeError, ValueError, RecursionError) as error:
         raise EchoMQError("invalid_payload", f"The value cannot be encoded as JSON: {error}") from None
+    # JavaScript strings can contain half of a surrogate pair, which only a JSON escape can represent.
+    encoded = text.encode(errors="backslashreplace")
     if len(encoded) > PAYLOAD_BYTES_MAX:
         raise EchoMQError("payload_too_large", f"The value has {len(encoded)} bytes, but the limit is 16 MiB")
     return encoded
