@@ -11,7 +11,7 @@ const VALUED: ReadonlyMap<string, string> = new Map([
 ]);
 
 /** The flags that {@link readCliFlags} accepts. */
-export const CLI_FLAGS: readonly string[] = [...VALUED.keys(), "-c", "--tls", "--insecure"];
+export const CLI_FLAGS: readonly string[] = [...VALUED.keys(), "-c", "--tls", "--insecure", "--no-auth-warning"];
 
 /** Returns a URL and options, or `undefined` if a flag is unknown or lacks its value. */
 export function readCliFlags(flags: string): ({ url: string } & Record<string, unknown>) | undefined {

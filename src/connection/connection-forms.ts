@@ -1,13 +1,18 @@
 /** Translates the ordinary ways to write a connection into the canonical one. Unknown input passes unchanged. */
 
 import { EMBEDDED, readConnectionText } from "./connection-text.ts";
+import { unquoted } from "./env-value.ts";
 
 type Options = Record<string, unknown>;
 
 /** ioredis options without effect here, because EchoMQ manages its own sockets and retries. */
 const IGNORED = [
+  "autoPipeliningIgnoredCommands",
   "autoResendUnfulfilledCommands",
   "autoResubscribe",
+  "blockingTimeout",
+  "blockingTimeoutGrace",
+  "clientInfoTag",
   "connectionName",
   "disableClientInfo",
   "disconnectTimeout",
@@ -18,14 +23,21 @@ const IGNORED = [
   "family",
   "keepAlive",
   "lazyConnect",
+  "maxLoadingRetryTime",
   "maxRetriesPerRequest",
   "noDelay",
   "reconnectOnError",
+  "replyMapping",
   "retryStrategy",
+  "sentinelCommandTimeout",
+  "sentinelMaxConnections",
+  "sentinelReconnectStrategy",
   "sentinelRetryStrategy",
   "showFriendlyErrorStack",
   "skipVersionCheck",
   "socketTimeout",
+  "stringNumbers",
+  "updateSentinels",
 ] as const;
 
 /** ioredis options that a connection accepts. Those not listed by name have no effect. */
@@ -44,6 +56,15 @@ const RENAMED: ReadonlyMap<string, string> = new Map([
   ["connectTimeout", "connectTimeoutMs"],
   ["commandTimeout", "commandTimeoutMs"],
   ["sentinelTLS", "sentinelTls"],
+]);
+
+/** Values that leave an option unset: ioredis's defaults, and empty environment variables. */
+const UNSET: ReadonlyMap<string, unknown> = new Map<string, unknown>([
+  ["keyPrefix", ""],
+  ["role", "master"],
+  ["readOnly", false],
+  ["db", ""],
+  ["tls", ""],
 ]);
 
 const NUMBERS = ["port", "db", "protocol", "connectTimeoutMs", "commandTimeoutMs"];
@@ -69,7 +90,8 @@ export function normalizeConnection(given: string | object): string | object {
 }
 
 function translated(given: Options): Options {
-  const options = new Map<string, unknown>();
+  // Only ioredis 6 has this option. Its clients default to RESP3, which iovalkey lacks.
+  const options = new Map<string, unknown>(given["replyMapping"] === undefined ? [] : [["client", "ioredis"]]);
   for (const [name, value] of Object.entries(given)) {
     if (isWithoutEffect(name, value)) continue;
     const own = RENAMED.get(name) ?? name;
@@ -82,16 +104,16 @@ function translated(given: Options): Options {
 
 function isWithoutEffect(name: string, value: unknown): boolean {
   if (value === undefined || value === null || (IGNORED as readonly string[]).includes(name)) return true;
-  return (name === "keyPrefix" && value === "") || (name === "role" && value === "master");
+  return UNSET.get(name) === value;
 }
 
 /** Converts values that came from environment variables. */
 function valueOf(name: string, value: unknown): unknown {
   if (Array.isArray(value) && (name === "cluster" || name === "sentinels")) return value.map(addressOf);
   if (typeof value !== "string") return value;
-  const text = value.trim();
+  const text = unquoted(value.trim());
   if (NUMBERS.includes(name) && /^\d+$/.test(text)) return Number(text);
-  if (name === "tls" && /^(?:true|false)$/i.test(text)) return text.toLowerCase() === "true";
+  if (name === "tls" && /^(?:true|false|1|0)$/i.test(text)) return /true|1/i.test(text);
   return name === "host" ? text.replace(/^\[(.*)\]$/, "$1") : value;
 }
 

@@ -2,6 +2,7 @@
 
 import { EchoMQError } from "../protocol/errors.ts";
 import { CLI_FLAGS, readCliFlags } from "./cli-command.ts";
+import { envValue, hasFurtherVariable } from "./env-value.ts";
 
 /** A URL and the additional options in the string, with unparsed values. */
 export type TextConnection = { url: string } & Record<string, unknown>;
@@ -45,7 +46,8 @@ const SETTINGS: ReadonlyMap<string, string> = new Map([
 /** @throws EchoMQError `invalid_connection`, whose message never includes the text: it may hold a password. */
 export function readConnectionText(given: string): TextConnection {
   if (EMBEDDED.test(given)) return { url: given };
-  const text = unquoted(given.trim().replace(/^(?:export\s+)?[A-Z][A-Z\d_]*\s*=\s*/, ""));
+  const text = envValue(given);
+  if (hasFurtherVariable(text)) throw invalid("it holds several variables. Pass the value of one");
   if (EMBEDDED.test(text)) return { url: text };
   const flags = /^(?:redis|valkey)-cli\s(.*)/s.exec(text)?.[1];
   if (flags !== undefined) return readCommand(flags);
@@ -55,10 +57,6 @@ export function readConnectionText(given: string): TextConnection {
   if (/^[\w.-]+(?::\d+)?,\s*\w+=/.test(text)) return readSettings(text);
   assertUnambiguous(text);
   return splitParameters(withScheme(text));
-}
-
-function unquoted(text: string): string {
-  return /^(["'`])(.*)\1$/s.exec(text)?.[2]?.trim() ?? text;
 }
 
 function readCommand(flags: string): TextConnection {
@@ -83,6 +81,8 @@ function assertUnambiguous(text: string): void {
   if (/(?:^|\/\/|@)\$[{A-Z][^@]*$/.test(text) && !text.startsWith("unix:")) {
     throw invalid("it contains a $VARIABLE that was not expanded");
   }
+  if (/^[\w-]+:\/\/[\w-]+:\/\//.test(text))
+    throw invalid("it has two schemes. The host is already a URL, so pass it alone");
   if (/^https:/i.test(text)) throw invalid("https: is a REST endpoint. Use the provider's rediss:// URL");
   if (/^(?:redis|valkey)s?:\/\/[^/?#]*[/?#][^=]*@/i.test(text)) {
     throw invalid("the password contains /, ? or #. Encode it with encodeURIComponent");

@@ -1,5 +1,7 @@
 /** Ordinary spellings of a connection give the same settings as the clean one. Nothing here opens a socket. */
 
+import { Redis as Ioredis } from "ioredis";
+import { Redis as Iovalkey } from "iovalkey";
 import { expect, it } from "vitest";
 import { safeUrl } from "../../../src/cli/connection/connect-timeout.ts";
 import { normalizeConnection } from "../../../src/connection/connection-forms.ts";
@@ -22,6 +24,10 @@ const WITH_PASSWORD = [
   "db.test:6380,password=s3+cret=,ssl=True,abortConnect=False",
   "redis-cli -h db.test -p 6380 -a 's3+cret=' --tls",
   '"rediss://:s3+cret=@db.test:6380" # production',
+  "# Production\r\nREDIS_URL=rediss://:s3+cret=@db.test:6380\r\n",
+  "REDIS_URL: rediss://:s3+cret=@db.test:6380",
+  "$ redis-cli -h db.test -p 6380 \\\n  -a s3+cret= --tls --no-auth-warning",
+  "redis://:s3+cret=@db.test:6380?tls=1",
   "tls://:s3+cret=@db.test:6380",
   "db.test,password=s3+cret=,ssl=True",
   "redis://db.test:6380?password=s3+cret=&ssl=true",
@@ -48,6 +54,7 @@ it.each<[string | object, object]>([
   ["redis://:$Abc@db.test:6380", { ...PLAIN, password: "$Abc" }],
   [new URL("redis://db.test:6380"), PLAIN],
   [{ host: "db.test:6380" }, PLAIN],
+  [{ host: '"db.test"', port: '"6380"', db: "", tls: "" }, PLAIN],
   [{ host: "db.test\r", port: "6380", db: "0", password: null, tls: null }, PLAIN],
   [{ ...PLAIN, maxRetriesPerRequest: null, enableReadyCheck: false, family: 0, retryStrategy: () => 1 }, PLAIN],
   [
@@ -69,6 +76,8 @@ it.each<[string | object, RegExp]>([
   ["redis://db.test:$PORT/0", /port comes from a variable/],
   ["redis://:1 #secret@db.test", /encodeURIComponent/],
   ["redis-cli -h db.test secret", /redis-cli flags/],
+  ["A=redis://db.test\nB=secret", /several variables/],
+  ["redis://redis://db.test:6380", /two schemes/],
   ["./jobs", /put file:/],
   ["memory", /no scheme/],
   ["a.test:1,b.test:2", /several addresses/],
@@ -84,4 +93,11 @@ it.each<[string | object, RegExp]>([
 it("keeps the names of embedded stores unchanged", () => {
   for (const name of ["memory:6379", "file:./my jobs "]) expect(normalizeConnection(name)).toBe(name);
   expect(normalizeConnection('"file:./jobs"\n')).toBe("file:./jobs");
+});
+
+it.each([
+  ["ioredis", new Ioredis({ ...PLAIN, lazyConnect: true }).options],
+  ["iovalkey", new Iovalkey({ ...PLAIN, lazyConnect: true }).options],
+])("reads the options of an %s client", (client, options) => {
+  expect(read(options)).toMatchObject({ client, place: PLAIN, db: 0, password: undefined });
 });
