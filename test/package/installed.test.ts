@@ -124,6 +124,7 @@ describe.for(VERSIONS)("on Node.js %s", (version) => {
     try {
       program = nodeProgram(version);
     } catch (error) {
+      if (process.env["ECHOMQ_VERSIONS"] === "require") throw error;
       reason = error instanceof Error ? error.message : String(error);
     }
   }, 200_000);

@@ -40,6 +40,7 @@ function useStarted<Started extends { stop(): Promise<void> }>(start: () => Prom
 
 /** Why there is no Redis 7.0 or later on this machine, for `describe.skipIf`; `undefined` when there is one. */
 export function whyNoRedis(): string | undefined {
+  if (process.env["ECHOMQ_VERSIONS"] === "require") return undefined;
   try {
     findRedis();
     return undefined;
