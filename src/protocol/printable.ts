@@ -1,6 +1,12 @@
 /** Makes untrusted text safe for terminals and logs. */
 
-/** Replaces control characters with `\uXXXX` escapes. Compact JSON stays valid and keeps its value. */
+/**
+ * Replaces control characters, including those that reverse the text direction, with `\uXXXX` escapes. Compact JSON
+ * stays valid and keeps its value.
+ */
 export function printable(text: string): string {
-  return text.replace(/\p{Cc}/gu, (char) => `\\u${char.charCodeAt(0).toString(16).padStart(4, "0")}`);
+  return text.replace(
+    /[\p{Cc}\u202a-\u202e\u2066-\u2069]/gu,
+    (char) => `\\u${char.charCodeAt(0).toString(16).padStart(4, "0")}`,
+  );
 }

@@ -57,7 +57,9 @@ const AMBIGUOUS: readonly (readonly [RegExp, string])[] = [
 export function durationMs(value: Duration, name: string): number {
   const ms = typeof value === "string" ? textMs(value, name) : value;
   if (typeof ms !== "number" || Number.isNaN(ms)) {
-    throw invalid(value, name, 'Use milliseconds or a string such as "30s", "5 min" or "1h30m".');
+    // The CLI passes strings, and accepts no bare milliseconds.
+    const form = typeof value === "string" ? "a number and a unit," : "milliseconds or a string";
+    throw invalid(value, name, `Use ${form} such as "30s", "5 min" or "1h30m".`);
   }
   if (ms < 0 || ms > MS_MAX) throw invalid(value, name, `It must be from 0 to ${MS_MAX} ms.`);
   return ms === 0 ? 0 : Math.max(1, Math.round(ms));

@@ -23,3 +23,10 @@ export function folderPath(text: string): string {
   }
   return text;
 }
+
+/** Parses the address to listen on. Rejects a URL or a port, and drops the brackets of an IPv6 address. */
+export function listenHost(text: string): string {
+  const host = givenText("an address")(text).trim();
+  if (!/:\/\/|^(?:[^:]*|\[.*\]):\d+$/.test(host)) return host.replace(/^\[(.*)\]$/, "$1");
+  throw new InvalidArgumentError("Expected only a host name or IP address. Set the port with --port.");
+}

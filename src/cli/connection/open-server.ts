@@ -19,13 +19,15 @@ import { nodePorts } from "../../platform/node-ports.ts";
 import { EchoMQError } from "../../protocol/errors.ts";
 import { WIRE_VERSION } from "../../protocol/wire-version.ts";
 import { ValkeyEngine } from "../../valkey/valkey-engine.ts";
-import { connectionOf, type TlsFlags } from "./tls-options.ts";
+import { connectionOf, type TlsFlags, type TlsPrefix } from "./tls-options.ts";
 
 /** Options for opening an engine. */
 export interface EngineRequest {
   /** A server URL or `file:<folder>`. */
   readonly url: string;
   readonly tls?: TlsFlags;
+  /** Names the TLS options in messages. Default `--tls`. */
+  readonly tlsPrefix?: TlsPrefix;
   /** If true, the protocol version is checked but never set. */
   readonly isReadonly: boolean;
   /** Reads a snapshot of a folder, even while another process has it open. Default false. */
@@ -42,7 +44,7 @@ export type OpenEngine = (request: EngineRequest) => Engine;
 /** Opens an engine for a server or file store. */
 export const openServer: OpenEngine = (request) => {
   const { url, isReadonly, wireVersion, logger } = request;
-  const given = connectionOf(url, request.tls);
+  const given = connectionOf(url, request.tls, request.tlsPrefix);
   if (typeof given === "string") return openFolder({ ...request, url: given });
   const [connection, options] = splitConnection(given);
   return new ValkeyEngine({

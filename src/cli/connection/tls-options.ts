@@ -1,11 +1,10 @@
 /** The `--tls-*` options of commands that connect to a server. */
 
-import { readFileSync } from "node:fs";
 import type { Command } from "commander";
 import { normalizeConnection } from "../../connection/connection-forms.ts";
 import type { ConnectionOptions } from "../../connection/engine-registry.ts";
-import { causeText } from "../../protocol/cause-text.ts";
 import { CliError } from "../cli-error.ts";
+import { readPemFile } from "../input/pem-file.ts";
 
 /** The parsed options. Each of them enables TLS. */
 export interface TlsFlags {
@@ -16,26 +15,38 @@ export interface TlsFlags {
   readonly tlsInsecure?: boolean;
 }
 
+/** The start of each option's name. `echomq migrate` has a second set for its source. */
+export type TlsPrefix = "--tls" | "--from-tls";
+
 /** Adds the options to a command. */
-export function withTlsFlags(command: Command): Command {
+export function withTlsFlags(command: Command, prefix: TlsPrefix = "--tls"): Command {
+  const scope = prefix === "--tls" ? "" : "for --from: ";
   return command
-    .option("--tls-ca <file>", "trust this certificate authority (PEM)")
-    .option("--tls-cert <file>", "client certificate (PEM)")
-    .option("--tls-key <file>", "client private key (PEM)")
-    .option("--tls-servername <name>", "host name to expect in the server's certificate")
-    .option("--tls-insecure", "use TLS without verifying the server's certificate");
+    .option(`${prefix}-ca <file>`, `${scope}trust this certificate authority (PEM)`)
+    .option(`${prefix}-cert <file>`, `${scope}client certificate (PEM)`)
+    .option(`${prefix}-key <file>`, `${scope}client private key (PEM)`)
+    .option(`${prefix}-servername <name>`, `${scope}host name to expect in the server's certificate`)
+    .option(`${prefix}-insecure`, `${scope}use TLS without verifying the server's certificate`);
 }
 
 /** Combines `--url` with the TLS options. Returns a string only for `memory:` and `file:`. */
-export function connectionOf(url: string, flags: TlsFlags = {}): string | ConnectionOptions {
+export function connectionOf(
+  url: string,
+  flags: TlsFlags = {},
+  prefix: TlsPrefix = "--tls",
+): string | ConnectionOptions {
   const connection: string | ConnectionOptions = normalizeConnection(url);
   if ((flags.tlsCert === undefined) !== (flags.tlsKey === undefined)) {
-    throw new CliError("usage", "--tls-cert and --tls-key must be used together");
+    throw new CliError("usage", `${prefix}-cert and ${prefix}-key must be used together`);
   }
+  const pem = (name: string, path: string | undefined) =>
+    path === undefined
+      ? undefined
+      : readPemFile(`${prefix}-${name}`, path, name === "key" ? "PRIVATE KEY" : "CERTIFICATE");
   const given = Object.entries({
-    ca: readPem("--tls-ca", flags.tlsCa),
-    cert: readPem("--tls-cert", flags.tlsCert),
-    key: readPem("--tls-key", flags.tlsKey),
+    ca: pem("ca", flags.tlsCa),
+    cert: pem("cert", flags.tlsCert),
+    key: pem("key", flags.tlsKey),
     servername: flags.tlsServername,
     rejectUnauthorized: flags.tlsInsecure === true ? false : undefined,
   }).filter(([, value]) => value !== undefined);
@@ -43,18 +54,4 @@ export function connectionOf(url: string, flags: TlsFlags = {}): string | Connec
   if (typeof connection === "string") throw new CliError("usage", "the --tls options need a server URL");
   const ofUrl = typeof connection.tls === "object" ? connection.tls : {};
   return { ...connection, tls: { ...ofUrl, ...Object.fromEntries(given) } };
-}
-
-function readPem(flag: string, path: string | undefined): string | undefined {
-  if (path === undefined) return undefined;
-  let text: string;
-  try {
-    text = readFileSync(path, "latin1");
-  } catch (error) {
-    throw new CliError("usage", `cannot read the ${flag} file: ${causeText(error)}`);
-  }
-  // PEM is ASCII, so dropping all other bytes also handles byte order marks and UTF-16.
-  const pem = text.replaceAll(/\r\0?\n?/g, "\n").replaceAll(/[^\n -~]/g, "");
-  if (!pem.includes("-----BEGIN ")) throw new CliError("usage", `the ${flag} file is not in PEM format`);
-  return pem;
 }

@@ -2,7 +2,7 @@
 
 import { type Command, Option } from "commander";
 import { isLoopback } from "../../server/loopback.ts";
-import { givenText } from "../argument/non-empty-text.ts";
+import { givenText, listenHost } from "../argument/non-empty-text.ts";
 import { wholeNumber } from "../argument/whole-number.ts";
 import { CliError } from "../cli-error.ts";
 import type { CommandContext } from "../command-context.ts";
@@ -15,7 +15,7 @@ import {
   writeJson,
 } from "../connection/server-command.ts";
 import { EXIT } from "../exit-codes.ts";
-import { readPasswordFile } from "../input/password-file.ts";
+import { readPassword } from "../input/password-file.ts";
 import { hostLogger } from "../terminal/host-logger.ts";
 import { printable } from "../terminal/printable.ts";
 import { untilSignal } from "../terminal/until-signal.ts";
@@ -48,7 +48,7 @@ export function dashboardCommand(context: CommandContext): Command {
   return serverCommand(SPEC)
     .addOption(new Option("--demo", "run a sample workload in memory, without a server").conflicts("url"))
     .option("--port <n>", "port to listen on; 0 picks a free one", wholeNumber({ min: 0, max: 65_535 }), 4100)
-    .option("--host <address>", "address to listen on", givenText("an address"), "127.0.0.1")
+    .option("--host <address>", "address to listen on", listenHost, "127.0.0.1")
     .option("--password-file <path>", "file whose first line is the password", givenText("the path of a file"))
     .option("--allowed-host <names...>", "host names to accept besides localhost and IP addresses")
     .option("--queue <names...>", "show only these queues (default: all)")
@@ -61,7 +61,7 @@ export function dashboardCommand(context: CommandContext): Command {
 async function run(options: Options, context: CommandContext): Promise<number> {
   const { host } = context;
   const { port, redact, passwordFile, readOnly = false } = options;
-  const password = passwordFile ? await readPasswordFile(passwordFile, host) : host.env[PASSWORD_VARIABLE] || undefined;
+  const password = await readPassword(passwordFile, PASSWORD_VARIABLE, host);
   if (password === undefined && !isLoopback(options.host)) {
     throw new CliError(
       "usage",

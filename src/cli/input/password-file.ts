@@ -1,12 +1,25 @@
-/** Reads a password from the first line of a file. Spaces are part of the password; a byte order mark is not. */
+/** Reads a password from a file or the environment. Spaces are part of it; a byte order mark is not. */
 
 import { isUtf8 } from "node:buffer";
+import { unquoted } from "../../connection/env-value.ts";
 import { causeText } from "../../protocol/cause-text.ts";
 import { CliError } from "../cli-error.ts";
 import type { Host } from "../host.ts";
 import { textChunks } from "./text-input.ts";
 
 const PASSWORD_BYTES_MAX = 16_384;
+
+/** Returns the password from the file if there is one, and otherwise from the environment variable. */
+export async function readPassword(
+  path: string | undefined,
+  variable: string,
+  host: Host,
+): Promise<string | undefined> {
+  if (path !== undefined) return await readPasswordFile(path, host);
+  const password = host.env[variable] || undefined;
+  if (password !== undefined) warnOfPadding(password, host);
+  return password;
+}
 
 /** Returns the password. Throws CliError if it is unreadable, empty, too long or not Unicode. */
 export async function readPasswordFile(path: string, host: Host): Promise<string> {
@@ -18,10 +31,17 @@ export async function readPasswordFile(path: string, host: Host): Promise<string
   if (!isUtf8(line)) throw invalid("is not valid UTF-8: save the file as UTF-8");
   const password = new TextDecoder().decode(line);
   if (password === "") throw invalid("is empty");
+  warnOfPadding(password, host);
+  return password;
+}
+
+/** Editors and Docker's `--env-file` leave these characters in a value, but they may also be intended. */
+function warnOfPadding(password: string, host: Host): void {
   if (password !== password.trim()) {
     host.error.write("warning: the password starts or ends with whitespace, which clients must send too\n");
+  } else if (password !== unquoted(password)) {
+    host.error.write("warning: the password is in quotes, which clients must send too\n");
   }
-  return password;
 }
 
 async function firstLine(chunks: AsyncIterable<Uint8Array>): Promise<Uint8Array> {

@@ -6,6 +6,7 @@
  */
 
 import { Argument, type Command } from "commander";
+import { EXPORT_FORMAT } from "../../admin/transfer/export-line.ts";
 import type { AddedJob } from "../../job/job.ts";
 import type { JobOptions } from "../../job/job-options.ts";
 import {
@@ -181,6 +182,9 @@ function jobOptions(options: AddOptions): JobOptions {
 /** Options that identify a single job and cannot apply to a bulk add. */
 const ONE_JOB_OPTIONS = ["id", "jobId", "dedupId"] as const satisfies readonly (keyof AddOptions)[];
 
+const ARRAY_WARNING =
+  "warning: the input is one JSON array, which was added as one job. For one job per item, convert it with jq -c '.[]'\n";
+
 /** Bulk add progress. */
 interface BulkState {
   /** The number of jobs in the file; `undefined` if the input can be read only once. */
@@ -200,7 +204,15 @@ async function addFile(call: QueueCall, request: AddRequest & { readonly path: s
     if (value !== undefined) throw new CliError("usage", `${flag} applies to one job and cannot be used with --file`);
   }
   const fromLine = request.options.fromLine ?? 1;
-  const lines = () => linesFrom(textChunks(path, host), fromLine);
+  let isArray = false;
+  const lines = async function* () {
+    for await (const line of readJsonLines(textChunks(path, host))) {
+      if (line.line < fromLine) continue;
+      assertNoExport(line);
+      isArray = Array.isArray(line.value);
+      yield line;
+    }
+  };
   const watch = watchInterrupt(host);
   const state: BulkState = { total: canReread(path) ? await countOf(lines(), watch.signal) : undefined, added: 0 };
   const display = options.json === true ? undefined : new ProgressDisplay(host, () => progressOf(state));
@@ -224,6 +236,7 @@ async function addFile(call: QueueCall, request: AddRequest & { readonly path: s
   }
   const isInterrupted = watch.signal.aborted;
   if (state.added === 0 && !isInterrupted) warnOfNoJobs(host, path, fromLine);
+  if (state.added === 1 && isArray) host.error.write(ARRAY_WARNING);
   if (options.json === true) writeJson(host, { queue, name, added: state.added, isInterrupted });
   else if (isInterrupted) host.out.write(`interrupted: ${state.added} jobs were added\n`);
   else host.out.write(`${paint(host.out, "good", "added")}  ${state.added} jobs to ${printable(queue)}\n`);
@@ -247,8 +260,11 @@ async function countOf(lines: AsyncIterable<JsonLine>, signal: AbortSignal): Pro
   return count;
 }
 
-async function* linesFrom(chunks: AsyncIterable<Uint8Array>, fromLine: number): AsyncGenerator<JsonLine> {
-  for await (const line of readJsonLines(chunks)) if (line.line >= fromLine) yield line;
+/** An export is JSON Lines too, but its lines are not payloads. */
+function assertNoExport({ line, value }: JsonLine): void {
+  if (line === 1 && (value as { readonly format?: unknown } | null)?.format === EXPORT_FORMAT) {
+    throw new CliError("usage", "the input is an export: load it with echomq import", { code: "bad_line" });
+  }
 }
 
 function progressOf({ total, added }: BulkState): Progress {

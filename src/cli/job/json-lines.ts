@@ -25,6 +25,8 @@ const LINE_FEED = 0x0a;
 const MISTAKES: readonly (readonly [RegExp, string])[] = [
   [/^[[{]$/, "each document must be on one line. Convert the file with jq -c . (or jq -c '.[]' for an array)"],
   [/^$/, "it is empty"],
+  [/^@|^[\w./\\-]+\.(?:json|jsonl|ndjson)$/i, "it looks like a file name. Use --file, or pass - and redirect stdin"],
+  [/^"?[A-Za-z][\w ]*"?[,;\t]/, "it looks like CSV. Convert it to one JSON document per line"],
   [/^```/, "remove the Markdown code fence"],
   [/^(?:\/[/*]|#)/, "remove the comment"],
   [/,\s*[}\]]?$/, "remove the trailing comma"],

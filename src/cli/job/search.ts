@@ -1,6 +1,6 @@
 /** `echomq search`: finds jobs by a filter, and optionally retries, promotes or removes them. */
 
-import { type Command, Option } from "commander";
+import { type Command, InvalidArgumentError, Option } from "commander";
 import { readServerNow } from "../../command/server-clock.ts";
 import { LISTED_STATES, type ListedState } from "../../command/state-names.ts";
 import type { Engine } from "../../engine/engine.ts";
@@ -8,6 +8,7 @@ import type { JobFilter } from "../../search/job-filter.ts";
 import type { JobSummary } from "../../search/job-summary.ts";
 import { SEARCH_BUDGET_MAX, type SearchOptions } from "../../search/search-jobs.ts";
 import { durationOption } from "../argument/duration-option.ts";
+import { givenText } from "../argument/non-empty-text.ts";
 import { addStateChoice, chosenState } from "../argument/state-choice.ts";
 import { wholeNumber } from "../argument/whole-number.ts";
 import { CliError } from "../cli-error.ts";
@@ -55,11 +56,11 @@ interface SearchCall extends QueueCall {
 export function searchCommand(context: CommandContext): Command {
   const paging = ["cursor", "budget", "from"];
   return addStateChoice(serverCommand(SEARCH).argument("<queue>", "queue name"), LISTED_STATES)
-    .option("--id <id>", "job ID or custom jobId")
-    .option("--name <name>", "exact job name")
-    .option("--lane <name>", "exact lane name")
-    .option("--error <text>", "text in the last error, ignoring case")
-    .option("--payload <text>", "text in the stored payload, ignoring case")
+    .option("--id <id>", "job ID or custom jobId", once(String))
+    .option("--name <name>", "exact job name", once(String))
+    .option("--lane <name>", "exact lane name", once(String))
+    .option("--error <text>", "text in the last error, ignoring case", once(givenText("the text to find")))
+    .option("--payload <text>", "text in the stored payload, ignoring case", once(givenText("the text to find")))
     .option("--retrying", "only jobs waiting for a retry")
     .option("--older-than <duration>", "minimum age, such as 30m or 7d", durationOption("--older-than"))
     .option("--newer-than <duration>", "maximum age", durationOption("--newer-than"))
@@ -87,6 +88,14 @@ export function searchCommand(context: CommandContext): Command {
       else if (flags.retry === true || flags.promote === true) await requeueMatches(call);
       else await listMatches(call);
     });
+}
+
+/** Rejects a repeated filter. Keeping only the last one would select jobs that the first one excludes. */
+function once(parse: (text: string) => string): (text: string, earlier: string | undefined) => string {
+  return (text, earlier) => {
+    if (earlier !== undefined) throw new InvalidArgumentError("This filter can be given only once.");
+    return parse(text);
+  };
 }
 
 async function filterOf(flags: Flags, engine: Engine): Promise<JobFilter> {

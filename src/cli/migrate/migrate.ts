@@ -5,7 +5,9 @@ import { DEFAULT_PREFIX } from "../../bullmq/names.ts";
 import { Session } from "../../bullmq/session.ts";
 import { readConnectionText } from "../../connection/connection-text.ts";
 import type { Engine } from "../../engine/engine.ts";
+import { isEchoMQError } from "../../protocol/errors.ts";
 import { borrowed } from "../../support/engine-lease.ts";
+import { withoutAbsent } from "../argument/without-absent.ts";
 import { CliError } from "../cli-error.ts";
 import type { CommandContext } from "../command-context.ts";
 import {
@@ -17,6 +19,7 @@ import {
   withEngine,
   writeJson,
 } from "../connection/server-command.ts";
+import { type TlsFlags, withTlsFlags } from "../connection/tls-options.ts";
 import { EXIT } from "../exit-codes.ts";
 import { SILENT_LOGGER } from "../terminal/host-logger.ts";
 import { jobCount, printable, queueCount } from "../terminal/printable.ts";
@@ -38,7 +41,9 @@ const BULLMQ: ServerCommandSpec = {
   isReadonly: false,
 };
 
-interface MigrateOptions extends ServerOptions {
+type SourceTlsFlags = { readonly [Name in keyof TlsFlags as `from${Capitalize<Name>}`]: TlsFlags[Name] };
+
+interface MigrateOptions extends ServerOptions, SourceTlsFlags {
   readonly from: string;
   readonly prefix?: readonly string[];
   readonly dryRun?: boolean;
@@ -60,7 +65,7 @@ const PROBLEMS_MAX = 1000;
 
 /** Creates the `echomq migrate` command. */
 export function migrateCommand(context: CommandContext): Command {
-  const bullmq = serverCommand(BULLMQ)
+  const bullmq = withTlsFlags(serverCommand(BULLMQ), "--from-tls")
     .argument("[queues...]", "BullMQ queue names (default: all queues with the prefix)")
     .requiredOption("--from <url>", "URL of BullMQ's server")
     .option(
@@ -70,13 +75,11 @@ export function migrateCommand(context: CommandContext): Command {
     )
     .option("--dry-run", "check and count the source without connecting to the target")
     .action(async (names: string[], options: MigrateOptions) => {
-      const { from: url, prefix = [DEFAULT_PREFIX], wireVersion } = options;
-      if (url.trim() === "" || /^(?:memory|file):/.test(readConnectionText(url).url)) {
-        throw new CliError("usage", "--from must be the URL of BullMQ's server, such as redis://localhost:6379");
-      }
-      const from = context.openEngine({ url, isReadonly: true, wireVersion, logger: SILENT_LOGGER });
+      const { prefix = [DEFAULT_PREFIX] } = options;
+      const from = openSource(context, options);
       try {
-        await runWithProgress({ context, spec: BULLMQ, options, from, sources: await findQueues(from, prefix, names) });
+        const sources = await findQueues(from, prefix, names).catch(throwWithSourceFlags);
+        await runWithProgress({ context, spec: BULLMQ, options, from, sources });
       } finally {
         await from.close();
       }
@@ -86,6 +89,34 @@ export function migrateCommand(context: CommandContext): Command {
     .description("Copy queues from another job queue library.")
     .addHelpText("after", `\nExample:\n  echomq ${BULLMQ.example} --dry-run --json`)
     .addCommand(bullmq);
+}
+
+function openSource(context: CommandContext, options: MigrateOptions): Engine {
+  const { from: url, wireVersion } = options;
+  if (url.trim() === "" || /^(?:memory|file):/.test(readConnectionText(url).url)) {
+    throw new CliError("usage", "--from must be the URL of BullMQ's server, such as redis://localhost:6379");
+  }
+  const tls = withoutAbsent({
+    tlsCa: options.fromTlsCa,
+    tlsCert: options.fromTlsCert,
+    tlsKey: options.fromTlsKey,
+    tlsServername: options.fromTlsServername,
+    tlsInsecure: options.fromTlsInsecure,
+  });
+  return context.openEngine({
+    url,
+    tls,
+    tlsPrefix: "--from-tls",
+    isReadonly: true,
+    wireVersion,
+    logger: SILENT_LOGGER,
+  });
+}
+
+/** TLS errors recommend the `--tls` options, which apply only to the target. */
+function throwWithSourceFlags(cause: unknown): never {
+  if (!isEchoMQError(cause, "invalid_connection")) throw cause;
+  throw new CliError("usage", cause.message.replaceAll("--tls-", "--from-tls-"), { code: cause.code, cause });
 }
 
 async function run(call: MigrateCall, observer: Observer): Promise<Result> {

@@ -13,7 +13,7 @@ import {
   PREVIEW_MAX,
   scheduleSlots,
 } from "../../scheduler/scheduler-registry.ts";
-import type { Duration } from "../../support/duration.ts";
+import { durationOption } from "../argument/duration-option.ts";
 import { wholeNumber } from "../argument/whole-number.ts";
 import { withoutAbsent } from "../argument/without-absent.ts";
 import { CliError } from "../cli-error.ts";
@@ -83,11 +83,11 @@ const PREVIEW: ServerCommandSpec = {
 /** Schedule options. */
 interface WhenOptions {
   readonly pattern?: string;
-  readonly every?: string;
+  readonly every?: number;
   readonly tz?: string;
   readonly start?: string;
   readonly end?: string;
-  readonly offset?: string;
+  readonly offset?: number;
   readonly missingTime?: "shift" | "skip";
   readonly repeatedTime?: "first" | "last" | "both";
 }
@@ -95,7 +95,7 @@ interface WhenOptions {
 interface AddOptions extends ServerOptions, WhenOptions {
   readonly name?: string;
   readonly times?: number;
-  readonly jitter?: string;
+  readonly jitter?: number;
   readonly missed?: string;
   readonly overlap?: OverlapPolicy;
   readonly immediately?: true;
@@ -121,11 +121,11 @@ export function repeatCommand(context: CommandContext): Command {
 function withWhen(command: Command): Command {
   return command
     .option("--pattern <cron>", 'cron pattern of 5 to 7 fields, such as "0 6 * * 1-5"')
-    .option("--every <duration>", "period, such as 30s, 5m, 1d")
+    .option("--every <duration>", "period, such as 30s, 5m, 1d", durationOption("--every"))
     .option("--tz <zone>", "time zone of the pattern (default: UTC)")
     .option("--start <instant>", "earliest run time, such as 2026-03-01T00:00:00Z")
     .option("--end <instant>", "latest run time")
-    .option("--offset <duration>", "offset added to each run time")
+    .option("--offset <duration>", "offset added to each run time", durationOption("--offset"))
     .option("--missing-time <rule>", "when daylight saving skips a local time: shift (default) or skip")
     .option(
       "--repeated-time <rule>",
@@ -174,7 +174,7 @@ function addCommand(context: CommandContext): Command {
   )
     .option("--name <name>", "job name (default: the scheduler ID)")
     .option("--times <n>", "maximum number of jobs", wholeNumber({ min: 1, max: Number.MAX_SAFE_INTEGER }))
-    .option("--jitter <duration>", "maximum random delay per job")
+    .option("--jitter <duration>", "maximum random delay per job", durationOption("--jitter"))
     .option("--missed <policy>", "missed runs: skip, last (default), or how many recent runs to catch up")
     .option("--overlap <policy>", "if the previous job is unfinished: allow (default), skip or queue")
     .option("--immediately", "also run now if the scheduler is new or its schedule changes")
@@ -292,12 +292,12 @@ function repeatOf(options: WhenOptions & Partial<AddOptions>): RepeatOptions {
   const { missingTime: missing, repeatedTime: repeated } = options;
   const given = {
     pattern,
-    every: every as Duration | undefined,
+    every,
     tz,
     startDate: start,
     endDate: end,
-    offset: offset as Duration | undefined,
-    jitter: jitter as Duration | undefined,
+    offset,
+    jitter,
     limit: times,
     overlap,
     missed: missed === undefined ? undefined : missedOf(missed),

@@ -4,7 +4,7 @@ import { createRequire } from "node:module";
 import { resolve } from "node:path";
 import type { PostgresPool, SqliteDatabase } from "../../outbox/clients.ts";
 import { EchoMQError } from "../../protocol/errors.ts";
-import { CliError } from "../cli-error.ts";
+import { readDatabaseUrl } from "./database-url.ts";
 
 export interface OpenDatabase {
   readonly database: PostgresPool | SqliteDatabase;
@@ -14,10 +14,11 @@ export interface OpenDatabase {
 const TIMEOUT_MS = 30_000;
 
 export function openDatabase(url: string): OpenDatabase {
-  if (/^postgres(?:ql)?:\/\//i.test(url)) {
+  const location = readDatabaseUrl(url);
+  if ("connectionString" in location) {
     const { Pool } = loadDriver("pg") as { Pool: new (options: object) => PostgresPool & { end(): Promise<void> } };
     const pool = new Pool({
-      connectionString: url,
+      ...location,
       max: 3,
       keepAlive: true,
       connectionTimeoutMillis: TIMEOUT_MS,
@@ -27,10 +28,7 @@ export function openDatabase(url: string): OpenDatabase {
     pool.on("error", () => undefined);
     return { database: pool, close: () => pool.end() };
   }
-  const path = /^(?:sqlite|file):(?:\/\/)?(.+)$/i.exec(url)?.[1];
-  // The URL can contain a password, so it is not repeated.
-  if (path === undefined)
-    throw new CliError("usage", "set --database or DATABASE_URL to postgres://... or sqlite:<path>");
+  const { path } = location;
   const Database = loadDriver("better-sqlite3") as new (
     path: string,
     options: object,

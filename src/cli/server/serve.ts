@@ -12,14 +12,14 @@ import { nodePorts } from "../../platform/node-ports.ts";
 import { bytesOf } from "../../protocol/bytes.ts";
 import { createServer } from "../../server/index.ts";
 import { durationOption, durationText } from "../argument/duration-option.ts";
-import { folderPath, givenText } from "../argument/non-empty-text.ts";
+import { folderPath, givenText, listenHost } from "../argument/non-empty-text.ts";
 import { wholeNumber } from "../argument/whole-number.ts";
 import { CliError } from "../cli-error.ts";
 import type { CommandContext } from "../command-context.ts";
 import { writeJson } from "../connection/server-command.ts";
 import { EXIT } from "../exit-codes.ts";
 import type { Host } from "../host.ts";
-import { readPasswordFile } from "../input/password-file.ts";
+import { readPassword } from "../input/password-file.ts";
 import { hostLogger } from "../terminal/host-logger.ts";
 import { printable } from "../terminal/printable.ts";
 import { untilSignal } from "../terminal/until-signal.ts";
@@ -72,7 +72,7 @@ export function serveCommand(context: CommandContext): Command {
       `port to listen on; 0 picks a free one (default: ${PORT_DEFAULT})`,
       wholeNumber({ min: 0, max: 65_535 }),
     )
-    .option("--host <address>", `address to listen on (default: ${HOST_DEFAULT})`, givenText("an address"))
+    .option("--host <address>", `address to listen on (default: ${HOST_DEFAULT})`, listenHost)
     .option("--socket <path>", "listen on a Unix socket instead of a port", givenText("the path of a socket"))
     .option("--password-file <path>", "file whose first line is the client password", givenText("the path of a file"))
     .option(
@@ -101,7 +101,7 @@ export function serveCommand(context: CommandContext): Command {
 
 async function serve(options: ServeOptions, host: Host): Promise<number> {
   const { file, socket, port, host: address, idleTimeout } = options;
-  const password = await passwordOf(options, host);
+  const password = await readPassword(options.passwordFile, PASSWORD_VARIABLE, host);
   const engine = await openStore(options, host);
   try {
     const server = await createServer({
@@ -138,9 +138,4 @@ async function openStore({ file, fsync, wireVersion }: ServeOptions, host: Host)
 function startText(store: string, url: string): string {
   const end = store === "memory:" ? "; data is lost when this process exits" : "";
   return `serving ${printable(store)} at ${printable(url)}${end}`;
-}
-
-async function passwordOf({ passwordFile }: ServeOptions, host: Host): Promise<string | undefined> {
-  if (passwordFile !== undefined) return await readPasswordFile(passwordFile, host);
-  return host.env[PASSWORD_VARIABLE] || undefined;
 }

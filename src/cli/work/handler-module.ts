@@ -2,9 +2,9 @@
  * Loads the handler module for `echomq work`. It is validated here so that errors occur before any port is opened.
  */
 
-import { existsSync } from "node:fs";
+import { existsSync, statSync } from "node:fs";
 import { resolve } from "node:path";
-import { pathToFileURL } from "node:url";
+import { fileURLToPath, pathToFileURL } from "node:url";
 import { isEchoMQError } from "../../protocol/errors.ts";
 import { defaultExport } from "../../worker/handler/default-export.ts";
 import { HandlerTable } from "../../worker/handler/handler-table.ts";
@@ -24,21 +24,37 @@ export type ModuleHandlers = ModuleHandler | Readonly<Record<string, ModuleHandl
  * nor an object of functions.
  */
 export async function loadHandler(path: string): Promise<ModuleHandlers> {
-  const file = resolve(path);
+  const file = moduleFile(path);
   if (!existsSync(file)) throw badModule(path, "does not exist; specify the path of a file");
   let exported: unknown;
   try {
     exported = defaultExport(await import(pathToFileURL(file).href));
   } catch (cause) {
-    // The stack shows the failing line in the user's module.
-    const why = cause instanceof Error ? (cause.stack ?? cause.message) : String(cause);
-    throw badModule(path, `cannot be loaded: ${why}`, cause);
+    throw badModule(path, `cannot be loaded: ${loadFailure(cause)}`, cause);
   }
   if (typeof exported !== "function" && (typeof exported !== "object" || exported === null)) {
     throw badModule(path, `has no function as its default export: ${FORMS}`);
   }
   tableOf(exported, path);
   return exported as ModuleHandlers;
+}
+
+/** Resolves a path or `file:` URL. Throws CliError `bad_module` for a folder. */
+export function moduleFile(path: string): string {
+  const file = path.startsWith("file://") ? fileURLToPath(path) : resolve(path);
+  if (existsSync(file) && statSync(file).isDirectory())
+    throw badModule(path, "is a folder; specify the path of a file");
+  return file;
+}
+
+function loadFailure(cause: unknown): string {
+  if (!(cause instanceof Error)) return String(cause);
+  if (Reflect.get(cause, "code") === "ERR_UNKNOWN_FILE_EXTENSION") {
+    return `${cause.message}. Compile it, or set a loader, as in NODE_OPTIONS="--import tsx"`;
+  }
+  // The stack shows the failing line in the user's module, except for a syntax error in an ES module.
+  const text = (cause.stack ?? cause.message).replaceAll(/\n +at .*\bnode:internal\/.*/g, "");
+  return cause instanceof SyntaxError ? `${text}\nCheck that the file is UTF-8, and run node --check on it.` : text;
 }
 
 /** Validates the export by building a handler table. Throws CliError `bad_module` if it is invalid. */

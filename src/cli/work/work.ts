@@ -25,7 +25,7 @@ import { EXIT } from "../exit-codes.ts";
 import { type Host, paint } from "../host.ts";
 import { hostLogger } from "../terminal/host-logger.ts";
 import { printable } from "../terminal/printable.ts";
-import { loadHandler } from "./handler-module.ts";
+import { loadHandler, moduleFile } from "./handler-module.ts";
 import { type HealthAddress, HealthServer, healthAddress } from "./health-server.ts";
 import { queueMetrics } from "./queue-metrics.ts";
 import { WorkRun, type WorkSignal, type WorkTally } from "./work-run.ts";
@@ -93,12 +93,19 @@ export function workCommand(context: CommandContext): Command {
     .addOption(
       new Option("--sandbox [mode]", "run handlers in child processes or worker threads")
         .choices(SANDBOX_MODES)
+        .argParser(readMode)
         .preset("process"),
     )
     .addHelpText("after", WORK_HELP)
     .action(async (queue: string, module: string, options: WorkOptions) => {
       await work({ context, spec: WORK, options, queue }, module, options);
     });
+}
+
+/** A bare `--sandbox` before the arguments takes the queue's name as its mode. */
+function readMode(text: string): string {
+  if ((SANDBOX_MODES as readonly string[]).includes(text)) return text;
+  throw new InvalidArgumentError(`Use ${SANDBOX_MODES.join(" or ")}, or put --sandbox after the queue and module.`);
 }
 
 function readAddress(text: string): HealthAddress {
@@ -113,7 +120,8 @@ async function work(call: QueueCall, module: string, options: WorkOptions): Prom
   const { context, queue } = call;
   const { host } = context;
   serverUrl(call);
-  const handler = options.sandbox === undefined ? await loadHandler(module) : new SandboxHost(module, options.sandbox);
+  const handler =
+    options.sandbox === undefined ? await loadHandler(module) : new SandboxHost(moduleFile(module), options.sandbox);
   const logger = hostLogger(host);
   let run: WorkRun | undefined;
   let metrics: PrometheusMetrics | string | undefined;

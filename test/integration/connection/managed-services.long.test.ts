@@ -12,6 +12,7 @@ import { createAuthority } from "../../server/certificates.ts";
 import { type Restriction, restrictingProxy } from "../../server/restricting-proxy.ts";
 import { startCluster } from "../../server/start-cluster.ts";
 import { freePort, type TestServer } from "../../server/start-server.ts";
+import { runJson } from "../../unit/cli/run.ts";
 import { ToolProcess } from "../cli/tool-process.ts";
 import { blockedLines, until } from "../valkey/setup-engine.ts";
 import { closing, everydayUse, ownServer } from "./everyday-use.ts";
@@ -160,6 +161,12 @@ it("connects the CLI to a server with a private certificate", async () => {
   expect(await ping("--tls-insecure")).toBe(0);
   expect(await ping("--tls-ca", `${caPath}.windows`, "--tls-servername", "localhost")).toBe(0);
   expect(await ping("--tls-ca", caPath, "--tls-servername", "other.test")).not.toBe(0);
+  const source = [...login, "--tls-ca", caPath].map((word) => word.replace(/^--/, "--from-"));
+  const migrate = async (flags: string[]) => {
+    return await runJson(["migrate", "bullmq", "--from", url, "--dry-run", ...flags]);
+  };
+  expect((await migrate([])).json).toMatchObject({ error: { message: expect.stringContaining("--from-tls-ca") } });
+  expect((await migrate(source)).json).toMatchObject({ error: { code: "queue_absent" } });
   const demo = ["demo", "--url", url, "--folder", dirname(caPath), "--tls-ca", caPath, ...login];
   expect((await new ToolProcess(demo, {}).ended).code).toBe(0);
 });

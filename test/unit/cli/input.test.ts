@@ -10,7 +10,9 @@ import { gzipSync } from "node:zlib";
 import { afterAll, describe, expect, it } from "vitest";
 import type { Host } from "../../../src/cli/host.ts";
 import { withinHeap } from "../../../src/cli/input/line-limit.ts";
-import { readPasswordFile } from "../../../src/cli/input/password-file.ts";
+import { readPassword, readPasswordFile } from "../../../src/cli/input/password-file.ts";
+import { readPemFile } from "../../../src/cli/input/pem-file.ts";
+import { fakeHost } from "./fake-host.ts";
 import { setupStore } from "./store.ts";
 
 const folder = mkdtempSync(join(tmpdir(), "echomq-input-"));
@@ -55,11 +57,46 @@ it.each([
   ["objects and arrays", `[${"{},".repeat(1e6)}0]`],
   ["one line", "[\n{}\n]"],
   ["trailing comma", "{},\n{}"],
+  ["echomq import", '{"format":"echomq-export","version":1}\n{}'],
+  ["CSV", "to,name\nada@example.com,Ada"],
   ["is empty", "\n"],
   ["compressed", gzipSync("{}")],
   ["\\u001b", "\x1b[31m"],
 ])("adds nothing and reports %s", async (cause, content) => {
   expect(await add(content)).toMatchObject({ count: 0, err: expect.stringContaining(cause) });
+});
+
+it("warns if the whole input is one array", async () => {
+  expect(await add("[{},{}]")).toMatchObject({ count: 1, err: expect.stringContaining("one JSON array") });
+  expect((await add("[1]\n[2]")).err).not.toContain("warning");
+});
+
+it.each([
+  ["secret\r", "whitespace"],
+  ['"secret"', "quotes"],
+])("keeps the password %j from the environment, with a warning", async (password, cause) => {
+  const host = fakeHost({ env: { PASSWORD: password } });
+  expect(await readPassword(undefined, "PASSWORD", host)).toBe(password);
+  expect(host.stderr()).toContain(cause);
+});
+
+describe("a PEM file", () => {
+  const block = (label: string) => `-----BEGIN ${label}-----\nAAAA\n-----END ${label}-----\n`;
+  const certificate = block("CERTIFICATE");
+
+  it.each([JSON.stringify(certificate), certificate.replaceAll(/^/gm, "  ")])("is read from %j", async (text) => {
+    await writeFile(file, text);
+    expect(readPemFile("--tls-ca", file, "CERTIFICATE")).toBe(certificate);
+  });
+
+  it.each([
+    ["has no PRIVATE KEY block, only CERTIFICATE", certificate],
+    ["is encrypted", block("ENCRYPTED PRIVATE KEY")],
+    ["not in PEM format", Buffer.from("308201", "hex")],
+  ])("is rejected as a key with %j", async (cause, content) => {
+    await writeFile(file, content);
+    expect(() => readPemFile("--tls-key", file, "PRIVATE KEY")).toThrow(cause);
+  });
 });
 
 it("does not apply JSON limits inside strings", async () => {

@@ -2,7 +2,8 @@
 
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
-import { join } from "node:path";
+import { dirname, join } from "node:path";
+import { pathToFileURL } from "node:url";
 import { describe, expect, it, onTestFinished } from "vitest";
 import { loadHandler } from "../../../../src/cli/work/handler-module.ts";
 
@@ -42,6 +43,12 @@ describe("loadHandler", () => {
   ])("refuses %s with %j and says why", async (name, text, why) => {
     const failure = { code: "bad_module", kind: "failed", message: expect.stringContaining(why) };
     await expect(loadHandler(moduleOf(name, text))).rejects.toMatchObject(failure);
+  });
+
+  it("accepts a file: URL, and rejects a folder", async () => {
+    const path = moduleOf("a.mjs", "export default () => 7;");
+    expect(await loadHandler(pathToFileURL(path).href)).toBeTypeOf("function");
+    await expect(loadHandler(dirname(path))).rejects.toThrow("is a folder");
   });
 
   it("refuses a path that leads nowhere", async () => {
