@@ -10,6 +10,7 @@ import type { Bytes } from "../protocol/bytes.ts";
 import { EchoMQError } from "../protocol/errors.ts";
 import { Call, commandHead } from "./call.ts";
 import type { Session } from "./client-types.ts";
+import { replyTimeout } from "./reply-timeout.ts";
 
 /**
  * Sends one plain command and resolves to its reply.
@@ -28,7 +29,7 @@ export function ask(
       reject(new EchoMQError("timeout", `The server did not answer ${name} within ${options.timeoutMs} ms.`));
     };
     // The socket keeps the process alive while a reply can still arrive.
-    const timer = options.clock.after(options.timeoutMs, expire, { background: true });
+    const timer = replyTimeout(options.clock, options.timeoutMs, expire, { background: true });
     const lost = (cause: unknown): void => {
       timer.cancel();
       const text = `The connection was lost before the server replied to ${name}.`;

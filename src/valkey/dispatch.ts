@@ -24,6 +24,7 @@ import {
   type PendingContent,
   PendingList,
 } from "./pending-call.ts";
+import { replyTimeout } from "./reply-timeout.ts";
 
 /** Maximum script reloads per call. More than one is needed only if scripts are flushed repeatedly. */
 const REPAIRS_MAX = 5;
@@ -328,7 +329,7 @@ export class Dispatcher implements CallOwner {
     this.#isTimerBackground = this.#sessions.size > 0;
     // Cap the delay in case the clock moved back.
     const leftMs = Math.min(Math.max(0, first.deadlineAt - clock.now()), this.#options.timeoutMs);
-    this.#timer = clock.after(leftMs, () => this.#expire(), { background: this.#isTimerBackground });
+    this.#timer = replyTimeout(clock, leftMs, () => this.#expire(), { background: this.#isTimerBackground });
   }
 
   #watchAnew(): void {

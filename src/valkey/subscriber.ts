@@ -10,6 +10,7 @@ import { textOf } from "../protocol/bytes.ts";
 import { EchoMQError, isEchoMQError } from "../protocol/errors.ts";
 import { ask } from "./ask.ts";
 import type { Session } from "./client-types.ts";
+import { replyTimeout } from "./reply-timeout.ts";
 
 /** Dependencies of {@link Subscriber}. */
 export interface SubscriberOptions {
@@ -99,7 +100,7 @@ export class Subscriber {
   #untilLive(channel: Channel, listener: Listener): Promise<void> {
     const { ports, timeoutMs } = this.#options;
     return new Promise((resolve, reject) => {
-      const timer: Timer = ports.clock.after(timeoutMs, () => {
+      const timer: Timer = replyTimeout(ports.clock, timeoutMs, () => {
         const text = `The subscription to ${textOf(channel.name)} was not confirmed within ${timeoutMs} ms.`;
         listener.settle?.(new EchoMQError("timeout", text));
       });

@@ -17,6 +17,7 @@ import { ask } from "../ask.ts";
 import type { Client, Session } from "../client-types.ts";
 import type { Ask } from "../fence.ts";
 import { BEAT_TIMEOUT_MS, Link } from "../link.ts";
+import { replyTimeout } from "../reply-timeout.ts";
 import { infoField } from "../suitability.ts";
 import { type Durability, repliesAreDurable, shortfallOf, waitCommand } from "./requirement.ts";
 
@@ -87,7 +88,7 @@ export class Confirmer {
   confirm(markerKey: Bytes): Promise<void> {
     const { ports, durability } = this.#options;
     return new Promise((resolve, reject) => {
-      const timer = ports.clock.after(durability.timeoutMs, () => {
+      const timer = replyTimeout(ports.clock, durability.timeoutMs, () => {
         const reason = causeText(this.#link.cause ?? this.#shortfall ?? "the server has not confirmed it");
         this.#settle([waiter], notDurable(`after ${durability.timeoutMs} ms, ${reason}`));
       });

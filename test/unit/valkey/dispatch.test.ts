@@ -81,6 +81,24 @@ describe("the dispatcher", () => {
     expect(ports.clock.timerCount).toBe(0);
   });
 
+  it("waits for replies after a blocked event loop, but only three times", async () => {
+    const { dispatcher, act, session, told, ports } = setup();
+    const blockAcross = async (timerMs: number) => {
+      ports.clock.shift(8000);
+      await ports.clock.advance(timerMs);
+    };
+    dispatcher.onUp(session);
+    act("answered");
+    act("silent");
+    await blockAcross(5000);
+    session.answer(1);
+    await blockAcross(1000);
+    await blockAcross(1000);
+    expect(told).toEqual(["answered: 1"]);
+    await blockAcross(1000);
+    expect(told).toEqual(["answered: 1", "silent: timeout"]);
+  });
+
   it("times out a call even if the system clock is set back", async () => {
     const { dispatcher, act, session, told, ports } = setup();
     dispatcher.onUp(session);
