@@ -12,7 +12,7 @@ import { NAME_DEFAULT } from "../support/defaults.ts";
 import { isName } from "../support/option-check.ts";
 
 /** Maximum names, children or parents listed in an explanation. */
-export const NAMES_TOLD = 20;
+export const LISTED_NAMES_MAX = 20;
 
 /** The parsed reply of `EXPLAIN`. */
 export interface Facts {
@@ -77,10 +77,10 @@ async function readWait({ engine, keys }: ExplainSource, id: string, facts: Fact
   if (facts.state !== "awaiting_children") return undefined;
   const [open, children, until] = await Promise.all([
     openChildren(engine, keys.queue, id),
-    readChildren(engine, keys.queue, id, (seen) => openOf(seen).length >= NAMES_TOLD),
+    readChildren(engine, keys.queue, id, (seen) => openOf(seen).length >= LISTED_NAMES_MAX),
     engine.command(["ZSCORE", keys.schedule, id]),
   ]);
-  const names = openOf(children).slice(0, NAMES_TOLD);
+  const names = openOf(children).slice(0, LISTED_NAMES_MAX);
   return {
     open,
     children: names.map((child) => ({ id: child.standIn ?? child.id, queueName: child.queueName })),

@@ -1,7 +1,7 @@
 /** Diagnoses why a job is not running, from facts that were already read. Pure. */
 
 import type { ParentName } from "../flow/flow-parents.ts";
-import { type Facts, type Holds, type LaneFacts, type LimitFacts, NAMES_TOLD } from "./explain-facts.ts";
+import { type Facts, type Holds, type LaneFacts, LISTED_NAMES_MAX, type LimitFacts } from "./explain-facts.ts";
 import type { WorkerInfo } from "./worker-registry.ts";
 
 /**
@@ -163,7 +163,7 @@ export function hindrancesOf(facts: Facts, workers: readonly WorkerInfo[]): Reas
   if (serving.length === 0) return [{ kind: "workers-paused", workers: living.length }];
   const known = new Set(serving.flatMap(({ names }) => names ?? []));
   if (serving.every(({ names }) => names !== undefined) && !known.has(facts.name)) {
-    return [{ kind: "unknown-name", name: facts.name, known: [...known].sort().slice(0, NAMES_TOLD) }];
+    return [{ kind: "unknown-name", name: facts.name, known: [...known].sort().slice(0, LISTED_NAMES_MAX) }];
   }
   const concurrency = slotsOf(serving);
   const isBusy = facts.state === "pending" && facts.active >= concurrency;

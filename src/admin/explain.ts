@@ -9,7 +9,7 @@ import { bytesReply, listOf } from "../command/command-reply.ts";
 import { type ParentName, readParents } from "../flow/flow-parents.ts";
 import type { StateAnswer } from "../protocol/registry.generated.ts";
 import { PARKED_AT } from "../protocol/score.ts";
-import { type ExplainSource, factsOf, NAMES_TOLD, readHolds } from "./explain-facts.ts";
+import { type ExplainSource, factsOf, LISTED_NAMES_MAX, readHolds } from "./explain-facts.ts";
 import { hindrancesOf, pauseOf, type Reason, reasonsOf } from "./explain-reasons.ts";
 import { parentWords, wordsOf } from "./explain-text.ts";
 import { readWorkers } from "./worker-registry.ts";
@@ -43,5 +43,5 @@ export async function explainJob({ engine, keys }: ExplainSource, id: string): P
     ? [{ kind: "follows", id: bytesReply(leader) }, ...pauseOf(facts), ...hindrancesOf(facts, workers)]
     : reasonsOf(facts, workers, holds);
   const text = [...reasons.map(wordsOf), ...parentWords(parents)].join(" ");
-  return { id, state: facts.state, askedAt: facts.now, reasons, parents: parents.slice(0, NAMES_TOLD), text };
+  return { id, state: facts.state, askedAt: facts.now, reasons, parents: parents.slice(0, LISTED_NAMES_MAX), text };
 }

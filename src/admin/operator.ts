@@ -91,7 +91,7 @@ export class Operator {
   async drain(options: DrainOptions = {}): Promise<number> {
     assertKnownOptions(options, { ...DRAIN_HELP, known: ["lanes", "schedule", "onProgress"] });
     const { lanes = false, schedule = false } = options;
-    const tell = progressHook(options);
+    const onProgress = progressHook(options);
     assertBoolean(lanes, "lanes");
     assertBoolean(schedule, "schedule");
     const counts = await this.#jobs.getCounts(this.#queue, ["pending", "schedule", "lanes"]);
@@ -101,12 +101,12 @@ export class Operator {
     while (drained < most) {
       const removed = await this.#jobs.drain(this.#queue, { lanes, schedule });
       drained += removed;
-      tell(drained);
+      onProgress(drained);
       if (removed < OPERATOR_BUDGET_DEFAULT) break;
     }
     if (!lanes) return drained;
     const before = drained;
-    return before + (await this.#drainHidden(most - before, (hidden) => tell(before + hidden)));
+    return before + (await this.#drainHidden(most - before, (hidden) => onProgress(before + hidden)));
   }
 
   /** Deletes all of the queue's data. See docs/guide/managing-queues.md for the effect on running workers. */
@@ -119,11 +119,11 @@ export class Operator {
     });
     const { force = false } = options;
     assertBoolean(force, "force");
-    const tell = progressHook(options);
+    const onProgress = progressHook(options);
     let done = 0;
     const onSlice = (more: number): void => {
       done += more;
-      tell(done);
+      onProgress(done);
     };
     await this.#takeAll(force, onSlice);
     await this.#engine.command(["SREM", QUEUES_KEY, bytesOf(this.#queue)]);
@@ -141,7 +141,7 @@ export class Operator {
     const { limit = Number.MAX_SAFE_INTEGER, dryRun = false } = options;
     assertWhole(limit, "limit", { min: 1, max: Number.MAX_SAFE_INTEGER });
     assertBoolean(dryRun, "dryRun");
-    const tell = progressHook(options);
+    const onProgress = progressHook(options);
     const olderThanMs = durationMs(options.olderThan ?? 0, "olderThan");
     const bornBefore = (await readServerNow(this.#engine)) - olderThanMs;
     const key = listKey(this.#keys, state, options.lane);
@@ -153,7 +153,7 @@ export class Operator {
       looked += page.ids.length;
       const old = (await this.#olderIn(state, page.ids, bornBefore)).slice(0, limit - removed);
       if (old.length > 0) removed += dryRun ? old.length : await this.#jobs.clean(this.#queue, state, old);
-      tell(removed);
+      onProgress(removed);
       cursor = page.cursor;
     } while (cursor !== undefined && removed < limit);
     return removed;
@@ -166,7 +166,7 @@ export class Operator {
       known: ["onProgress"],
       foreign: { filter: "use retryJobs(filter)", limit: "use retryJobs({}, { limit })" },
     });
-    const tell = progressHook(options);
+    const onProgress = progressHook(options);
     const key = this.#keys.dead;
     // Stop at the initial count, so that jobs that keep dying cannot cause an infinite loop.
     let left = (await this.#jobs.getCounts(this.#queue, ["dead"])).dead;
@@ -179,7 +179,7 @@ export class Operator {
       // Invalid IDs have no job hash. Leave them to the doctor.
       const ids = page.ids.filter((id) => isValidId(id));
       if (ids.length > 0) revived += await this.#jobs.revive(this.#queue, ids);
-      tell(revived);
+      onProgress(revived);
       cursor = page.cursor;
       left = cursor === undefined ? 0 : left - limit;
     }
@@ -189,7 +189,7 @@ export class Operator {
   // Draining.
 
   /** Drains lanes that the script missed because too many empty lanes precede them. */
-  async #drainHidden(most: number, tell: (done: number) => void): Promise<number> {
+  async #drainHidden(most: number, onProgress: (done: number) => void): Promise<number> {
     let drained = 0;
     if (most <= 0) return drained;
     const { base } = this.#keys;
@@ -202,7 +202,7 @@ export class Operator {
           const args = [name, String(OPERATOR_BUDGET_DEFAULT)];
           const removed = numberReply(await this.#engine.act("GDRAIN", keys, args));
           drained += removed;
-          tell(drained);
+          onProgress(drained);
           left = removed < OPERATOR_BUDGET_DEFAULT ? 0 : left - removed;
         }
       }

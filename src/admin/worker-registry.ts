@@ -9,7 +9,7 @@ import type { Engine } from "../engine/engine.ts";
 import { textOf } from "../protocol/bytes.ts";
 
 /** The queue whose registry is read. */
-export interface RosterSource {
+export interface RegistrySource {
   readonly engine: Engine;
   readonly keys: QueueKeys;
 }
@@ -36,7 +36,7 @@ export interface WorkerInfo {
 }
 
 /** Lists registered workers, most recently seen first, including unresponsive ones. */
-export async function readWorkers({ engine, keys }: RosterSource): Promise<WorkerInfo[]> {
+export async function readWorkers({ engine, keys }: RegistrySource): Promise<WorkerInfo[]> {
   const parts = listOf(await engine.command(["HGETALL", keys.workers]));
   const workers: WorkerInfo[] = [];
   for (let at = 0; at + 1 < parts.length; at += 2) {

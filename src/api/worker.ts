@@ -3,7 +3,7 @@
 import type { AddedFlowJob } from "../flow/flow-writer.ts";
 import { SandboxHost } from "../sandbox/sandbox-host.ts";
 import type { HandlerModule, SandboxMode, SandboxOptions } from "../sandbox/sandbox-options.ts";
-import { publishFlow, tellOfWorker } from "../telemetry/node-diagnostics.ts";
+import { publishFlow, publishWorkerEvents } from "../telemetry/node-diagnostics.ts";
 import {
   type BatchHandler,
   BatchWorkerCore,
@@ -50,7 +50,7 @@ export class Worker<Payloads = Record<string, unknown>, Result = unknown> extend
     const { lease, keep } = constructorLease(options);
     super(name, handlers, lease, coreOptions);
     keep();
-    tellOfWorker(this, lease.engine.ports.clock);
+    publishWorkerEvents(this, lease.engine.ports.clock);
   }
 
   protected override tellAdded(jobs: readonly AddedFlowJob[]): void {
@@ -86,6 +86,6 @@ export class BatchWorker<Payloads = Record<string, unknown>, Result = unknown> e
     const { lease, keep } = constructorLease(options);
     super(name, handler, lease, options);
     keep();
-    tellOfWorker(this, lease.engine.ports.clock);
+    publishWorkerEvents(this, lease.engine.ports.clock);
   }
 }

@@ -193,9 +193,9 @@ export class Jobs extends OperatorVerbs {
     const { pending, active, schedule, wake, base } = this.keysOf(queue);
     const fixed = [bytesOf(request.worker), decimal(request.leaseMs, "leaseMs"), decimal(request.want, "want")];
     const { presence, settlements = [], terms } = request;
-    const said = terms === undefined ? [] : termsArguments(new Terms(terms));
+    const retention = terms === undefined ? [] : termsArguments(new Terms(terms));
     const present = presence === undefined ? [] : presenceArguments(presence);
-    const args = [...fixed, ...present, ...said, ...settlementArguments(settlements)];
+    const args = [...fixed, ...present, ...retention, ...settlementArguments(settlements)];
     return turnReply(await this.engine.act("TURN", [pending, active, schedule, wake, base], args));
   }
 

@@ -108,8 +108,8 @@ export function presenceArguments({ beatMs, concurrency, names, details }: Prese
   const text = bytesOf(JSON.stringify(names ?? null));
   const listed = text.length > NAMES_BYTES_MAX ? "null" : text;
   const detailed = details === undefined ? listed : `${listed},${bytesOf(JSON.stringify(details)).slice(1, -1)}`;
-  const told = detailed.length > NAMES_BYTES_MAX ? listed : detailed;
-  return ["w", "1", decimal(beatMs, "beatMs"), decimal(concurrency, "concurrency"), told];
+  const entry = detailed.length > NAMES_BYTES_MAX ? listed : detailed;
+  return ["w", "1", decimal(beatMs, "beatMs"), decimal(concurrency, "concurrency"), entry];
 }
 
 /** Encodes the retention settings for the acknowledgements that follow. */

@@ -7,7 +7,7 @@ import { truePath } from "../platform/canonical-path.ts";
 import { nodePorts } from "../platform/node-ports.ts";
 import { processWide } from "../protocol/package-copies.ts";
 import type { EngineLease } from "../support/engine-lease.ts";
-import { tellOfConnection } from "../telemetry/node-diagnostics.ts";
+import { publishConnectionState } from "../telemetry/node-diagnostics.ts";
 import { type ConnectionInput, type ConnectOptions, EngineRegistry } from "./engine-registry.ts";
 import { warnOfUnprocessedAtExit } from "./unprocessed-warning.ts";
 
@@ -36,6 +36,6 @@ const registry = processWide(
  */
 export function connect(connection?: ConnectionInput, options: ConnectOptions = {}): EngineLease {
   const lease = registry.lease(connection, options);
-  tellOfConnection(lease.engine);
+  publishConnectionState(lease.engine);
   return lease;
 }

@@ -4,7 +4,7 @@ import type { Clock } from "../engine/ports.ts";
 import { truePath } from "../platform/canonical-path.ts";
 import { nodePorts } from "../platform/node-ports.ts";
 import type { EngineLease } from "../support/engine-lease.ts";
-import { tellOfConnection } from "../telemetry/node-diagnostics.ts";
+import { publishConnectionState } from "../telemetry/node-diagnostics.ts";
 import { connect } from "./connect.ts";
 import { type ConnectionInput, EngineRegistry } from "./engine-registry.ts";
 import { isFileConnection } from "./file-connection.ts";
@@ -34,6 +34,6 @@ export function connectWithRealClock(connection: ConnectionInput): EngineLease {
   if (isFileConnection(connection) || (typeof connection === "string" && /^\s*memory:/i.test(connection)))
     return connect(connection);
   const lease = servers.lease(connection);
-  tellOfConnection(lease.engine);
+  publishConnectionState(lease.engine);
   return lease;
 }

@@ -76,7 +76,7 @@ export interface SamenessOptions {
 }
 
 /** The names of {@link SamenessOptions}. */
-export const SAMENESS_OPTIONS = [
+export const UNIQUENESS_OPTIONS = [
   "deduplication",
   "debounce",
   "jobId",
@@ -87,7 +87,7 @@ export const SAMENESS_OPTIONS = [
 ] as const satisfies readonly (keyof SamenessOptions)[];
 
 /** Deduplication options encoded for `ADMIT`. */
-export interface SamenessPlan {
+export interface UniquenessPlan {
   /** Shape letters and their values in order, excluding lane and delay. */
   readonly letters: readonly (readonly [letter: string, value: Bytes])[];
   readonly lane?: string;
@@ -122,16 +122,16 @@ const DEBOUNCE_TABLE = {
   },
 };
 
-const NOTHING: SamenessPlan = Object.freeze({ letters: [] });
+const NOTHING: UniquenessPlan = Object.freeze({ letters: [] });
 
 /**
  * Validates and encodes a job's deduplication options.
  *
  * @throws EchoMQError `invalid_deduplication`, `invalid_job_id`, `invalid_lane`, `invalid_option`, `unknown_option`.
  */
-export function samenessPlan(
+export function uniquenessPlan(
   options: SamenessOptions & { readonly delay?: Duration; readonly lane?: string },
-): SamenessPlan {
+): UniquenessPlan {
   const { deduplication, debounce, jobId, replaceFinished, idempotencyKey, idempotencyKeyTTL, concurrencyKey } =
     options;
   const named = [deduplication, debounce, idempotencyKey].filter((value) => value !== undefined);
@@ -149,7 +149,7 @@ export function samenessPlan(
   return { ...plan, ...(lane === undefined ? {} : { lane }), letters: [...first, ...alias, ...limit] };
 }
 
-function dedupPlan(options: SamenessOptions & { readonly delay?: Duration; readonly lane?: string }): SamenessPlan {
+function dedupPlan(options: SamenessOptions & { readonly delay?: Duration; readonly lane?: string }): UniquenessPlan {
   const { deduplication, debounce, idempotencyKey, idempotencyKeyTTL, delay, lane, concurrencyKey } = options;
   if (idempotencyKey === undefined && idempotencyKeyTTL !== undefined) {
     throw bad("idempotencyKeyTTL", "requires idempotencyKey");
@@ -177,7 +177,7 @@ function aliasLetters({ jobId, replaceFinished }: SamenessOptions): (readonly [s
   return [[replaceFinished === true ? "k" : "j", aliasName(jobId)]];
 }
 
-function debouncePlan(options: DebounceOptions, delay: Duration | undefined): SamenessPlan {
+function debouncePlan(options: DebounceOptions, delay: Duration | undefined): UniquenessPlan {
   assertKnownOptions(options, DEBOUNCE_TABLE);
   const { id, wait, maxWait } = options;
   if (delay !== undefined) throw bad("debounce", "cannot be combined with delay: use debounce.wait");
@@ -187,7 +187,7 @@ function debouncePlan(options: DebounceOptions, delay: Duration | undefined): Sa
   return { letters: dedupLetters(id, "debounce", 0, maxWaitMs), delayMs };
 }
 
-function deduplicationPlan(options: DeduplicationOptions, lane: string | undefined): SamenessPlan {
+function deduplicationPlan(options: DeduplicationOptions, lane: string | undefined): UniquenessPlan {
   assertKnownOptions(options, DEDUP_TABLE);
   const { id, ttl = 0, extend = false, replace = false, maxWait, keepLastIfActive = false, policy } = options;
   const ttlMs = durationMs(ttl, "deduplication.ttl");
@@ -223,7 +223,7 @@ interface PolicyRequest {
   readonly lane: string | undefined;
 }
 
-function policyPlan({ id, ttlMs, extend, policy, lane }: PolicyRequest): SamenessPlan {
+function policyPlan({ id, ttlMs, extend, policy, lane }: PolicyRequest): UniquenessPlan {
   if (!POLICIES.includes(policy)) {
     const nearest = typeof policy === "string" ? nearestName(policy, POLICIES) : undefined;
     const advice = nearest === undefined ? `one of ${POLICIES.join(", ")}` : `did you mean ${nearest}?`;

@@ -75,8 +75,8 @@ export async function setEventKeeping({ engine, queue }: RetentionPlace, keeping
 
 /** Reads the event retention limits; `undefined` if event storage is off. */
 export async function readEventKeeping({ engine, queue }: RetentionPlace): Promise<EventKeeping | undefined> {
-  const said = listOf(await engine.command(["HMGET", new QueueKeys(queue).meta, "events_bytes", "events_ms"]));
-  const [bytes, ms] = said.map((field) => (field === null ? Number.NaN : Number(bytesReply(field))));
+  const fields = listOf(await engine.command(["HMGET", new QueueKeys(queue).meta, "events_bytes", "events_ms"]));
+  const [bytes, ms] = fields.map((field) => (field === null ? Number.NaN : Number(bytesReply(field))));
   if (bytes === undefined || !Number.isSafeInteger(bytes) || bytes < BYTES_MIN) return undefined;
   return { maxBytes: bytes, maxAge: ms !== undefined && Number.isSafeInteger(ms) ? ms : 0 };
 }

@@ -96,7 +96,7 @@ export class QueueEventsCore implements AsyncDisposable {
     this.#listening = new ListenerMarker(engine, name, results);
     this.#ready = this.#begin();
     // Emit `error` for callers that do not await readiness.
-    this.#ready.catch((error: unknown) => this.#tell(error));
+    this.#ready.catch((error: unknown) => this.#report(error));
     this.#stopWatching = engine.onState((state) => {
       if (state === "ready") this.#renew();
     });
@@ -195,7 +195,7 @@ export class QueueEventsCore implements AsyncDisposable {
     if (this.#closing !== undefined) return;
     this.#listening.renew().catch((error: unknown) => {
       // During an outage, the reconnect renews it.
-      if (this.#closing === undefined && !(isEchoMQError(error) && error.code === "disconnected")) this.#tell(error);
+      if (this.#closing === undefined && !(isEchoMQError(error) && error.code === "disconnected")) this.#report(error);
     });
     this.#keepRenewing();
   }
@@ -222,7 +222,7 @@ export class QueueEventsCore implements AsyncDisposable {
     }
   }
 
-  #tell(error: unknown): void {
+  #report(error: unknown): void {
     if (this.#closing !== undefined) return;
     if (!this.#emitter.emit("error", error)) this.#warn("Could not subscribe to events", error);
   }

@@ -78,7 +78,7 @@ export class ChildAdder {
   /** @throws EchoMQError validation errors (before any write), `flow_child_exists`, and other write errors. */
   async add(addition: ChildAddition): Promise<void> {
     const literals = await this.#plan(addition);
-    const known = await this.#heard(addition);
+    const known = await this.#currentChildren(addition);
     const planned = literals.map(({ key, plan }) => ({ key, plan, known: known.get(key) }));
     const open = planned.filter(({ known: one }) => one === undefined || one.state === "open");
     if (open.length === 0) return;
@@ -102,14 +102,14 @@ export class ChildAdder {
   }
 
   /** Reads the children after delivering pending results, so that finished ones are not stored again. */
-  async #heard({ id, queue, children, known }: ChildAddition): Promise<ReadonlyMap<string, Child>> {
+  async #currentChildren({ id, queue, children, known }: ChildAddition): Promise<ReadonlyMap<string, Child>> {
     const { engine } = this.#options;
     const open = [...known.values()].filter(({ key = "", state }) => state === "open" && Object.hasOwn(children, key));
     const places = open.map(({ id: own, standIn, queueName }) => ({ id: standIn ?? own, queueName }));
     const states = await carryEnds(engine, this.#jobs, places);
     if (![...states.values()].includes("absent")) return known;
-    const heard = await readChildren(engine, queue, id);
-    return new Map(heard.flatMap((child) => (child.key === undefined ? [] : [[child.key, child]])));
+    const current = await readChildren(engine, queue, id);
+    return new Map(current.flatMap((child) => (child.key === undefined ? [] : [[child.key, child]])));
   }
 
   /**

@@ -121,7 +121,7 @@ export class JobAdder {
       const draft = this.#drafter.draft(name, data, options);
       const span = this.#telemetry === undefined ? undefined : this.#beginSpan([draft]);
       if (span === undefined) return this.#send(draft);
-      return tracedAdd(span, this.#send(tracedDraft(draft, span.carrier)), isTold);
+      return tracedAdd(span, this.#send(tracedDraft(draft, span.carrier)), isEmitted);
     } catch (error) {
       // Getters in the caller's data can throw anything.
       return Promise.reject(error instanceof Error ? error : new EchoMQError("invalid_payload", causeText(error)));
@@ -154,7 +154,7 @@ export class JobAdder {
     const span = this.#telemetry === undefined ? undefined : this.#beginSpan(ready.drafts);
     if (span === undefined) return await this.#admitAll(ready);
     const drafts = ready.drafts.map((draft) => ({ ...tracedDraft(draft, span.carrier), payload: draft.payload }));
-    return await tracedAdd(span, this.#admitAll({ ...ready, drafts }), isTold);
+    return await tracedAdd(span, this.#admitAll({ ...ready, drafts }), isEmitted);
   }
 
   #beginSpan(drafts: readonly Draft[]): AddSpan | undefined {
@@ -333,7 +333,7 @@ function retryUntilOf({ plan }: Draft, calledAt: number): number {
 }
 
 /** Whether the queue also emits this as an `error` event. */
-function isTold(error: unknown): boolean {
+function isEmitted(error: unknown): boolean {
   return isEchoMQError(error) && ("id" in error.details || "ids" in error.details);
 }
 

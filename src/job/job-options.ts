@@ -7,7 +7,7 @@
 
 import { checkedLifo } from "../command/queue-order.ts";
 import { assertKeptByAll, checkedRetention, type Retention, storedRetention } from "../command/retention-terms.ts";
-import { SAMENESS_OPTIONS, type SamenessOptions, samenessPlan } from "../deduplication/dedup-options.ts";
+import { type SamenessOptions, UNIQUENESS_OPTIONS, uniquenessPlan } from "../deduplication/dedup-options.ts";
 import type { Engine } from "../engine/engine.ts";
 import type { Logger } from "../engine/ports.ts";
 import { warnOfIgnoredOptions } from "../engine/shared-mode-warnings.ts";
@@ -169,7 +169,7 @@ const FOREIGN: Readonly<Record<string, string>> = {
 
 const JOB_TABLE = {
   owner: "add",
-  known: ["id", "retryOnDisconnect", ...SAMENESS_OPTIONS, ...SHARED_OPTIONS],
+  known: ["id", "retryOnDisconnect", ...UNIQUENESS_OPTIONS, ...SHARED_OPTIONS],
   foreign: FOREIGN,
 };
 const DEFAULTS_TABLE = {
@@ -178,7 +178,7 @@ const DEFAULTS_TABLE = {
   foreign: {
     ...FOREIGN,
     id: "it belongs to one job: pass it to add",
-    ...Object.fromEntries(SAMENESS_OPTIONS.map((name) => [name, "it belongs to one job: pass it to add"])),
+    ...Object.fromEntries(UNIQUENESS_OPTIONS.map((name) => [name, "it belongs to one job: pass it to add"])),
     retryOnDisconnect: "set it on the Queue, or pass it to add",
   },
 };
@@ -282,7 +282,7 @@ function planOf(options: JobOptions): JobPlan {
   assertWhole(sizeLimit, "sizeLimit", { min: 1, max: PAYLOAD_BYTES_MAX });
   if (id !== undefined) assertJobId(id);
   if (lane !== undefined) assertLane(lane);
-  const same = samenessPlan(options);
+  const same = uniquenessPlan(options);
   const itsLane = same.lane ?? lane;
   const dueInMs = same.delayMs ?? checkedDelayMs(delay, "delay");
   const overrides = storedOverrides(options, dueInMs);

@@ -147,11 +147,11 @@ export class ResultWaits {
     this.#linger = clock.after(LINGER_MS, () => this.#unsubscribe(), { background: true });
   }
 
-  #end(wait: Wait, tell: (waiter: Waiter) => void): void {
+  #end(wait: Wait, notify: (waiter: Waiter) => void): void {
     const waiters = [...wait.waiters];
     for (const waiter of waiters) this.#remove(wait, waiter);
     this.#forget(wait);
-    for (const waiter of waiters) tell(waiter);
+    for (const waiter of waiters) notify(waiter);
   }
 
   #ask(wait: Wait): void {

@@ -129,12 +129,12 @@ export function tracedDraft(draft: Draft, carrier: TraceCarrier | undefined): Dr
 /**
  * Ends the span when the add finishes, and returns the caller's promise.
  *
- * @param isTold whether an error is also emitted, so that its rejection need not be handled.
+ * @param isEmitted whether an error is also emitted, so that its rejection need not be handled.
  */
 export function tracedAdd<Added extends AddedJob | readonly AddedJob[]>(
   span: AddSpan,
   added: Promise<Added>,
-  isTold: (error: unknown) => boolean,
+  isEmitted: (error: unknown) => boolean,
 ): Promise<Added> {
   const traced = added.then(
     (result) => {
@@ -148,7 +148,7 @@ export function tracedAdd<Added extends AddedJob | readonly AddedJob[]>(
     },
   );
   added.catch((error: unknown) => {
-    if (isTold(error)) traced.catch(() => {});
+    if (isEmitted(error)) traced.catch(() => {});
   });
   return traced;
 }

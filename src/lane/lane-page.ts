@@ -79,8 +79,8 @@ export async function readLanePage(source: LaneSource, options: LanePageOptions 
   for (let at = 0; at < names.length; at += PAGE_LANES_MAX) {
     lanes.push(...(await source.lanes.counts(source.queue, names.slice(at, at + PAGE_LANES_MAX))));
   }
-  const told = place.ring ? lanes : lanes.filter((lane) => partOf(lane) === place.part);
-  return { lanes: told, cursor: next === undefined ? undefined : JSON.stringify(next) };
+  const listed = place.ring ? lanes : lanes.filter((lane) => partOf(lane) === place.part);
+  return { lanes: listed, cursor: next === undefined ? undefined : JSON.stringify(next) };
 }
 
 const FOREIGN: Readonly<Record<string, string>> = {

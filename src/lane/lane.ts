@@ -107,14 +107,14 @@ export class Lane {
   async drain(options: SliceOptions = {}): Promise<number> {
     const { lanes, queue } = this.#open();
     assertKnownOptions(options, { owner: "drain", known: ["onProgress"] });
-    const tell = progressHook(options);
+    const onProgress = progressHook(options);
     let left = await lanes.depth(queue, this.name);
     let drained = 0;
     while (left > 0) {
       const budget = Math.min(left, OPERATOR_BUDGET_DEFAULT);
       const gone = await lanes.drain(queue, this.name, budget);
       drained += gone;
-      tell(drained);
+      onProgress(drained);
       left = gone < budget ? 0 : left - gone;
     }
     return drained;

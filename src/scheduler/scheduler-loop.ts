@@ -159,7 +159,7 @@ export class SchedulerLoop extends PeriodicService {
       await this.#fire(entry, nowMs);
     } catch (error) {
       // One broken scheduler must not block the others.
-      if (isEchoMQError(error) && !error.retryable && OWN_FAULTS.has(error.code)) this.#tellStuck(entry, error);
+      if (isEchoMQError(error) && !error.retryable && OWN_FAULTS.has(error.code)) this.#warnOfStuck(entry, error);
       else round.failure = { error };
     }
   }
@@ -173,7 +173,7 @@ export class SchedulerLoop extends PeriodicService {
     const recurrence = this.#recurrenceOf(entry.rule);
     const policy = policyOf(entry);
     const decision = firingDecision(entry, { recurrence, policy, nowMs });
-    this.#tellMissed(name, decision);
+    this.#logMissed(name, decision);
     if (decision.kind === "skip") {
       const { nextAtMs, skipped } = decision;
       return await this.#repeats.skip(queue, name, { dueAtMs, rev: entry.rev, nextAtMs, skipped }, set);
@@ -208,7 +208,7 @@ export class SchedulerLoop extends PeriodicService {
     }
   }
 
-  #tellMissed(name: string, { skipped }: FiringDecision): void {
+  #logMissed(name: string, { skipped }: FiringDecision): void {
     if (skipped === undefined || skipped.count === 0 || skipped.why !== "missed") return;
     const { queue, logger } = this.#options;
     logger.warn(`queue ${queue}: skipped missed occurrences of scheduler ${quote(name)}`, {
@@ -217,7 +217,7 @@ export class SchedulerLoop extends PeriodicService {
     });
   }
 
-  #tellStuck({ name, set }: DueRepeat, error: unknown): void {
+  #warnOfStuck({ name, set }: DueRepeat, error: unknown): void {
     const { queue, logger, clock } = this.#options;
     const key = `${set} ${name}`;
     if (clock.now() - (this.#loggedAt.get(key) ?? Number.NEGATIVE_INFINITY) < STUCK_MS) return;

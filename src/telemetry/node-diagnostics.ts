@@ -115,19 +115,19 @@ const channels = {
 const connections = processWide("connections", () => ({ count: 0, numbers: new WeakMap<Engine, number>() }));
 
 /** Publishes an engine's connection state changes. Idempotent. */
-export function tellOfConnection(engine: Engine): void {
+export function publishConnectionState(engine: Engine): void {
   if (connections.numbers.has(engine)) return;
   const connection = ++connections.count;
   connections.numbers.set(engine, connection);
   const { kind } = engine;
-  const tell = (state: EngineState) => {
+  const publishState = (state: EngineState) => {
     const { connectionUp: up, connectionDown: down, connectionClose: close } = channels;
     if (state === "ready" && up.hasSubscribers) up.publish({ connection, kind });
     if (state === "down" && down.hasSubscribers) down.publish({ connection, kind, error: engine.whyDown });
     if (state === "closed" && close.hasSubscribers) close.publish({ connection, kind });
   };
-  if (engine.state === "ready") tell("ready");
-  engine.onState(tell);
+  if (engine.state === "ready") publishState("ready");
+  engine.onState(publishState);
 }
 
 /** Queue actions that are published. */
@@ -143,8 +143,8 @@ const QUEUE_CHANNELS = {
 
 /** Publishes a queue action. */
 export function publishQueueAction(queue: string, act: QueueAct): void {
-  const told = QUEUE_CHANNELS[act];
-  if (told.hasSubscribers) told.publish({ queue });
+  const observed = QUEUE_CHANNELS[act];
+  if (observed.hasSubscribers) observed.publish({ queue });
 }
 
 /** Publishes the number of drained jobs. */
@@ -158,17 +158,17 @@ export function publishAdded<Added extends AddedJob<unknown, string> | readonly 
   added: Promise<Added>,
 ): Promise<Added> {
   if (!channels.add.hasSubscribers) return added;
-  const told = added.then((result) => {
+  const observed = added.then((result) => {
     const jobs: readonly AddedJob<unknown, string>[] = Array.isArray(result) ? result : [result];
     for (const { id, name, outcome } of jobs) channels.add.publish({ queue, id, name, outcome });
     return result;
   });
   // Unhandled rejections stay unhandled, unless the `error` event reported them.
   added.catch((error: unknown) => {
-    const isTold = isEchoMQError(error) && ("id" in error.details || "ids" in error.details);
-    if (isTold) told.catch(() => {});
+    const isEmitted = isEchoMQError(error) && ("id" in error.details || "ids" in error.details);
+    if (isEmitted) observed.catch(() => {});
   });
-  return told;
+  return observed;
 }
 
 /** Publishes the jobs of an added flow. */
@@ -178,7 +178,7 @@ export function publishFlow(jobs: readonly DiagnosticsMessages["emq:job:add"][])
 }
 
 /** Publishes the events of a worker and its jobs. */
-export function tellOfWorker<Payloads, Result>(worker: WorkerCore<Payloads, Result>, clock: Clock): void {
+export function publishWorkerEvents<Payloads, Result>(worker: WorkerCore<Payloads, Result>, clock: Clock): void {
   const { name: queue, id } = worker;
   // Weak keys let entries be collected with their jobs.
   const startedAt = new WeakMap<object, number>();

@@ -50,17 +50,17 @@ interface Armed {
 
 export class Faults {
   readonly #clock: Clock;
-  readonly #tell: (state: EngineState) => void;
+  readonly #onState: (state: EngineState) => void;
   readonly #armed: Armed[] = [];
   /** Calls that wait for the end of the outage. */
   readonly #waiting = new Set<() => void>();
   #endTimer: Timer | undefined;
   #isAway = false;
 
-  /** @param tell Called when the engine's state changes. */
-  constructor(clock: Clock, tell: (state: EngineState) => void) {
+  /** @param onState Called when the engine's state changes. */
+  constructor(clock: Clock, onState: (state: EngineState) => void) {
     this.#clock = clock;
-    this.#tell = tell;
+    this.#onState = onState;
   }
 
   /** Whether an outage is in progress. */
@@ -87,7 +87,7 @@ export class Faults {
     const ms = duration === undefined ? undefined : durationMs(duration, "duration");
     if (this.#isAway) throw new Error("An outage is already in progress: end it first");
     this.#isAway = true;
-    this.#tell("down");
+    this.#onState("down");
     if (ms !== undefined) this.#endTimer = this.#clock.after(ms, () => this.end());
     return { end: () => this.end() };
   }
@@ -98,7 +98,7 @@ export class Faults {
     this.#isAway = false;
     this.#endTimer?.cancel();
     this.#endTimer = undefined;
-    this.#tell("ready");
+    this.#onState("ready");
     for (const go of this.#waiting) go();
   }
 

@@ -169,7 +169,7 @@ export class VirtualClock implements Clock {
       await action();
     } finally {
       this.#isMoving = false;
-      for (const tell of this.#onceStill.splice(0)) tell();
+      for (const notify of this.#onceStill.splice(0)) notify();
     }
   }
 

@@ -45,8 +45,8 @@ export class WorldEngine implements Engine {
     this.ports = options.ports;
     this.store = new EmbeddedEngine({ ports: options.ports });
     this.book = new JobBook(this.store);
-    this.faults = new Faults(options.ports.clock, (state) => this.#tell(state));
-    this.store.onState((state) => this.#tell(state));
+    this.faults = new Faults(options.ports.clock, (state) => this.#emitState(state));
+    this.store.onState((state) => this.#emitState(state));
   }
 
   get wireVersion(): string {
@@ -134,7 +134,7 @@ export class WorldEngine implements Engine {
   }
 
   /** A disconnect cancels blocking reads on wake lists and streams, so notify their listeners. */
-  #tell(state: EngineState): void {
+  #emitState(state: EngineState): void {
     for (const listener of this.#listeners) listener(state);
     if (state !== "down") return;
     for (const listener of this.#wakeListeners) listener.onLost();

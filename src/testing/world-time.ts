@@ -39,7 +39,7 @@ export class WorldTime {
   /** Records an engine call. */
   readonly onCall = (): void => {
     this.#calls += 1;
-    if (this.#onceCalled.length > 0) for (const tell of this.#onceCalled.splice(0)) tell();
+    if (this.#onceCalled.length > 0) for (const notify of this.#onceCalled.splice(0)) notify();
   };
 
   /**

@@ -43,7 +43,7 @@ const SCRIPT_HEAD = commandHead("SCRIPT");
 const ASKING_HEAD = commandHead("ASKING");
 
 /** Ignores replies to preparatory commands. The following call reports any failure. */
-const NOBODY: CallOwner = { onReply() {}, onRefusal() {}, onLost() {} };
+const IGNORE_REPLY: CallOwner = { onReply() {}, onRefusal() {}, onLost() {} };
 
 /** Routes calls to servers. */
 export interface Route {
@@ -234,7 +234,7 @@ export class Dispatcher implements CallOwner {
     const call = content === given ? given : this.#renewed(given, content);
     call.place = "sent";
     call.session = session;
-    if (call.askAddress !== undefined) session.send(new Call(NOBODY, { head: ASKING_HEAD, args: [] }));
+    if (call.askAddress !== undefined) session.send(new Call(IGNORE_REPLY, { head: ASKING_HEAD, args: [] }));
     call.sequence = ++this.#sequence;
     if (!session.send(call) && call.place === "sent") this.#unsent(call, undefined);
   }

@@ -111,7 +111,7 @@ export class EntryHub implements CallOwner {
     this.#session = undefined;
     this.#flightOver();
     if (this.#isClosed) return;
-    for (const place of this.#places) this.#tell(() => place.listener.onLost());
+    for (const place of this.#places) this.#notify(() => place.listener.onLost());
   }
 
   /** Stops waiting. Resolves when `XREAD` returns, or after {@link CLOSE_MS_MAX}. */
@@ -236,7 +236,7 @@ export class EntryHub implements CallOwner {
   #deliver(key: Bytes): void {
     const places = this.#armed.get(key);
     this.#armed.delete(key);
-    for (const place of places ?? []) if (!place.isClosed) this.#tell(() => place.listener.onEntry());
+    for (const place of places ?? []) if (!place.isClosed) this.#notify(() => place.listener.onEntry());
   }
 
   #interrupt(): void {
@@ -256,7 +256,7 @@ export class EntryHub implements CallOwner {
     this.#pauseTimer = this.#options.ports.clock.after(this.#options.beatMs, over, { background: true });
   }
 
-  #tell(action: () => void): void {
+  #notify(action: () => void): void {
     try {
       action();
     } catch (error) {

@@ -90,7 +90,7 @@ export class Link {
   #hasBeenUp = false;
   readonly #logThrottle: LogThrottle;
   /** Whether the current outage has been logged. */
-  #isOutageSaid = false;
+  #isOutageLogged = false;
   /** Whether the session was ended to switch servers, which is not an outage. */
   #isMoving = false;
   #onEnded: (() => void) | undefined;
@@ -197,8 +197,8 @@ export class Link {
     const { ports, client, role, onUp } = this.#options;
     this.#state = "up";
     this.#hasBeenUp = true;
-    if (this.#isOutageSaid) ports.logger.info(`Connected to ${client.name} again.`, { socket: role });
-    this.#isOutageSaid = false;
+    if (this.#isOutageLogged) ports.logger.info(`Connected to ${client.name} again.`, { socket: role });
+    this.#isOutageLogged = false;
     this.#attempts = 0;
     this.#cause = undefined;
     this.#beat(session);
@@ -264,7 +264,7 @@ export class Link {
     this.#isMoving = false;
     if (isOutage && this.#isOwnTrouble() && this.#logThrottle.shouldLog(reason)) {
       ports.logger.warn(`No connection to ${client.name}: ${reason}. Trying again.`, { socket: role, pauseMs });
-      this.#isOutageSaid = true;
+      this.#isOutageLogged = true;
     }
     this.#attempts += 1;
     this.#setTimer(ports.clock.after(pauseMs, () => this.#open()));

@@ -245,7 +245,7 @@ export class ValkeyEngine implements Engine {
     const reason = new EchoMQError("closed", "The engine was closed.");
     this.#refusal = reason;
     this.#setState("closed");
-    this.#tellWaiters(reason);
+    this.#notifyWaiters(reason);
     // Ending waits needs the command socket, to unblock them and to return tokens.
     await this.#site.endWaits();
     this.#dispatcher.refuse(reason);
@@ -258,7 +258,7 @@ export class ValkeyEngine implements Engine {
     if (this.#refusal !== undefined) return;
     this.#hasBeenReady = true;
     this.#setState("ready");
-    this.#tellWaiters(undefined);
+    this.#notifyWaiters(undefined);
   }
 
   #fence(ask: Ask): Promise<void> {
@@ -273,12 +273,12 @@ export class ValkeyEngine implements Engine {
     this.#dispatcher.refuse(error);
     this.#subscriber.refuse(error);
     this.#setState("down");
-    this.#tellWaiters(error);
+    this.#notifyWaiters(error);
     void this.#site.close();
     void this.#durableAdds?.close(error);
   }
 
-  #tellWaiters(error: EchoMQError | undefined): void {
+  #notifyWaiters(error: EchoMQError | undefined): void {
     const waiters = this.#waiters;
     this.#waiters = [];
     for (const waiter of waiters) {

@@ -143,7 +143,7 @@ export class WakeHub implements CallOwner {
     this.#flightOver();
     if (this.#isClosed) return;
     for (const places of this.#places.values()) {
-      for (const place of places) if (!place.isClosed) this.#tell(() => place.listener.onLost());
+      for (const place of places) if (!place.isClosed) this.#notify(() => place.listener.onLost());
     }
   }
 
@@ -336,7 +336,7 @@ export class WakeHub implements CallOwner {
       return;
     }
     place.isArmed = false;
-    this.#tell(() => place.listener.onToken());
+    this.#notify(() => place.listener.onToken());
   }
 
   /** Prefers the longest-waiting listener, then an open one, then a closing one. */
@@ -369,7 +369,7 @@ export class WakeHub implements CallOwner {
     this.#pauseTimer = this.#options.ports.clock.after(this.#options.beatMs, over, { background: true });
   }
 
-  #tell(action: () => void): void {
+  #notify(action: () => void): void {
     try {
       action();
     } catch (error) {

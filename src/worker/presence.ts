@@ -26,7 +26,7 @@ export interface PresenceOptions {
 export class Presence {
   readonly #options: PresenceOptions;
   /** Client time of the last update. */
-  #toldAt = Number.NEGATIVE_INFINITY;
+  #updatedAt = Number.NEGATIVE_INFINITY;
   #isListed = false;
   /** The last reported heartbeat interval, which other clients use to decide whether the worker is alive. */
   #listedBeatMs = 0;
@@ -43,12 +43,12 @@ export class Presence {
 
   /** Whether the worker would soon look dead without an update. */
   get isOverdue(): boolean {
-    return this.#options.clock.now() - this.#toldAt >= OVERDUE_BEATS * this.#listedBeatMs;
+    return this.#options.clock.now() - this.#updatedAt >= OVERDUE_BEATS * this.#listedBeatMs;
   }
 
   /** Whether the last update is `beats` heartbeat intervals old. */
   isDue(beats: number): boolean {
-    const sinceMs = this.#options.clock.now() - this.#toldAt;
+    const sinceMs = this.#options.clock.now() - this.#updatedAt;
     return sinceMs < 0 || sinceMs >= beats * this.#options.beatMs;
   }
 
@@ -66,7 +66,7 @@ export class Presence {
     this.#startedAt ??= clock.now();
     const details = { active, startedAt: this.#startedAt, version: PACKAGE_VERSION };
     args.push(...presenceArguments({ beatMs, concurrency, names: names(), details }));
-    this.#toldAt = clock.now();
+    this.#updatedAt = clock.now();
     this.#isListed = !leaves;
     return true;
   }
@@ -79,6 +79,6 @@ export class Presence {
 
   /** Forces an update in the next TURN. */
   forget(): void {
-    this.#toldAt = Number.NEGATIVE_INFINITY;
+    this.#updatedAt = Number.NEGATIVE_INFINITY;
   }
 }

@@ -351,7 +351,7 @@ export class WorkerParts {
       onRequeued: (ids) => void this.stats.recordStalls(ids, "requeued"),
       onDead: (ids) => {
         void this.stats.recordStalls(ids, "dead");
-        this.poison?.tell(ids);
+        this.poison?.report(ids);
       },
       onError: (error) => {
         this.loop.sweepFailed();

@@ -162,7 +162,7 @@ export class DemoRun {
     });
     this.#workers = [walker, reader];
     reader.on("completed", (job, result) => this.tally.addCompleted(dataOf(job).path, result as FileResult));
-    reader.on("failed", (job, error, outcome) => this.#tellFailure(dataOf(job).path, error, outcome));
+    reader.on("failed", (job, error, outcome) => this.#reportFailure(dataOf(job).path, error, outcome));
   }
 
   async #closeWorkers(): Promise<void> {
@@ -177,7 +177,7 @@ export class DemoRun {
     const ids = new FileIds();
     let files = 0;
     let bulk: FileItem[] = [];
-    const tell = (isCounted: boolean) => {
+    const reportScan = (isCounted: boolean) => {
       this.#walk = { files, isCounted, skipped: skips.toRecord() };
       return context.progress(this.#walk);
     };
@@ -186,12 +186,12 @@ export class DemoRun {
       files++;
       if (bulk.length < BULK_JOBS) continue;
       await this.#admit(bulk);
-      await tell(false);
+      await reportScan(false);
       bulk = [];
     }
     this.#assertGoingOn(context);
     await this.#admit(bulk);
-    await tell(true);
+    await reportScan(true);
     // Allow two polls so other processes can read the final count.
     if (!this.#isAlone) await host.wait(2 * POLL_MS, signal);
     while (!(await this.#isEmpty())) {
@@ -240,7 +240,7 @@ export class DemoRun {
     }
   }
 
-  #tellFailure(path: string, error: unknown, outcome: "scheduled" | "dead"): void {
+  #reportFailure(path: string, error: unknown, outcome: "scheduled" | "dead"): void {
     const words = causeText(error);
     if (outcome === "dead") this.tally.addDead({ path, error: words });
     else this.tally.retries++;

@@ -39,7 +39,7 @@ import { printable } from "../terminal/printable.ts";
 import { type Progress, ProgressDisplay } from "../terminal/progress-display.ts";
 import { bulkAdd } from "./bulk-add.ts";
 import { assertStorable, type JsonLine, parseJson, readJsonDocument, readJsonLines } from "./json-lines.ts";
-import { resultReport, tellResult } from "./result.ts";
+import { printResult, resultReport } from "./result.ts";
 
 const ADD: ServerCommandSpec = {
   name: "add",
@@ -154,14 +154,14 @@ async function addAndWait(call: QueueCall, { name, data, options }: AddRequest):
     const id = job.existing?.id ?? job.id;
     return { id, report: await resultReport(core, id, timeoutMs) };
   });
-  tellResult(context, { queue, id, report, isJson: options.json === true });
+  printResult(context, { queue, id, report, isJson: options.json === true });
 }
 
 function addedText({ id, outcome, existing }: AddedJob, { out }: Host): string {
   if (outcome === "added") return `${paint(out, "good", "added")}  ${id}`;
-  const told = paint(out, "note", outcome);
-  if (outcome === "duplicate") return `${told}  ${id} is already ${existing?.state}, so nothing was changed`;
-  return `${told}  ${id}, which is ${existing?.state}, has the same deduplication ID, so nothing was changed`;
+  const label = paint(out, "note", outcome);
+  if (outcome === "duplicate") return `${label}  ${id} is already ${existing?.state}, so nothing was changed`;
+  return `${label}  ${id}, which is ${existing?.state}, has the same deduplication ID, so nothing was changed`;
 }
 
 async function payloadOf(data: string | undefined, host: Host): Promise<unknown> {

@@ -3,7 +3,7 @@
 import type { Command } from "commander";
 import type { CommandContext } from "../command-context.ts";
 import { type ServerCommandSpec, type ServerOptions, serverCommand } from "../connection/server-command.ts";
-import { GONE, tellOutcome } from "./outcome.ts";
+import { GONE, reportOutcome } from "./outcome.ts";
 
 const CANCEL: ServerCommandSpec = {
   name: "cancel",
@@ -22,7 +22,7 @@ export function cancelCommand(context: CommandContext): Command {
     .argument("<id>", "job ID or custom jobId")
     .option("--reason <text>", "cancellation reason passed to the handler", "cancelled by echomq cancel")
     .action(async (queue: string, id: string, options: ServerOptions & { reason: string }) => {
-      await tellOutcome(
+      await reportOutcome(
         { context, spec: CANCEL, options, queue },
         {
           id,

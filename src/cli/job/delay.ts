@@ -6,7 +6,7 @@ import type { Command } from "commander";
 import { durationOption, durationText } from "../argument/duration-option.ts";
 import type { CommandContext } from "../command-context.ts";
 import { type ServerCommandSpec, type ServerOptions, serverCommand } from "../connection/server-command.ts";
-import { GONE, tellOutcome } from "./outcome.ts";
+import { GONE, reportOutcome } from "./outcome.ts";
 
 const DELAY: ServerCommandSpec = {
   name: "delay",
@@ -24,7 +24,7 @@ export function delayCommand(context: CommandContext): Command {
     .argument("<id>", "job ID or custom jobId")
     .argument("<duration>", "how long from now, such as 30s or 5m", durationOption("the duration"))
     .action(async (queue: string, id: string, delayMs: number, options: ServerOptions) => {
-      await tellOutcome(
+      await reportOutcome(
         { context, spec: DELAY, options, queue },
         {
           id,

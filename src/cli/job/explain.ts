@@ -35,14 +35,16 @@ export function explainCommand(context: CommandContext): Command {
     .action(async (queue: string, id: string, options: ServerOptions) => {
       assertIdOrJobId(id);
       const { host } = context;
-      const told = await withQueue({ context, spec: EXPLAIN, options, queue }, (core) => core.explain(id));
+      const explanation = await withQueue({ context, spec: EXPLAIN, options, queue }, (core) => core.explain(id));
       if (options.json === true) {
-        writeJson(host, { queue, ...told });
+        writeJson(host, { queue, ...explanation });
       } else {
-        const lines = told.reasons.map((reason) => `  ${printable(wordsOf(reason))}`);
-        host.out.write(`${paint(host.out, "strong", headOf(id, told.id))}  ${told.state}\n${lines.join("\n")}\n`);
+        const lines = explanation.reasons.map((reason) => `  ${printable(wordsOf(reason))}`);
+        host.out.write(
+          `${paint(host.out, "strong", headOf(id, explanation.id))}  ${explanation.state}\n${lines.join("\n")}\n`,
+        );
       }
-      context.setExitCode(told.state === "absent" ? EXIT.failed : EXIT.ok);
+      context.setExitCode(explanation.state === "absent" ? EXIT.failed : EXIT.ok);
     });
 }
 

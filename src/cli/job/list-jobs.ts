@@ -88,7 +88,7 @@ export function jobsCommand(context: CommandContext): Command {
     .option("--lane <name>", "only pending jobs of this lane")
     .action(async (queue: string, named: ListedState | undefined, options: JobsOptions) => {
       const state = chosenState(named, options.state, LISTED_STATES);
-      await tellPage({ context, spec: JOBS, queue, state, options });
+      await printPage({ context, spec: JOBS, queue, state, options });
     });
 }
 
@@ -96,7 +96,7 @@ export function jobsCommand(context: CommandContext): Command {
 export function deadCommand(context: CommandContext): Command {
   return addPageOptions(serverCommand(DEAD).argument("<queue>", "queue name")).action(
     async (queue: string, options: JobsOptions) => {
-      await tellPage({ context, spec: DEAD, queue, state: "dead", options });
+      await printPage({ context, spec: DEAD, queue, state: "dead", options });
     },
   );
 }
@@ -134,7 +134,7 @@ interface PageCall {
   readonly options: JobsOptions;
 }
 
-async function tellPage(call: PageCall): Promise<void> {
+async function printPage(call: PageCall): Promise<void> {
   const { context, state, options } = call;
   if (options.lane !== undefined && state !== "pending") {
     throw new CliError("usage", `--lane is for pending jobs, not ${state} jobs`);

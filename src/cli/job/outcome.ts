@@ -31,7 +31,7 @@ export interface OutcomeRequest<Outcome extends string> {
 }
 
 /** Runs the operation, prints the outcome and sets the exit code. A malformed ID throws before any call. */
-export async function tellOutcome<Outcome extends string>(
+export async function reportOutcome<Outcome extends string>(
   call: QueueCall,
   request: OutcomeRequest<Outcome>,
 ): Promise<void> {

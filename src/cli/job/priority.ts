@@ -7,7 +7,7 @@ import { PRIORITY_MAX } from "../../support/defaults.ts";
 import { wholeNumber } from "../argument/whole-number.ts";
 import type { CommandContext } from "../command-context.ts";
 import { type ServerCommandSpec, type ServerOptions, serverCommand } from "../connection/server-command.ts";
-import { GONE, tellOutcome } from "./outcome.ts";
+import { GONE, reportOutcome } from "./outcome.ts";
 
 const PRIORITY: ServerCommandSpec = {
   name: "priority",
@@ -26,7 +26,7 @@ export function priorityCommand(context: CommandContext): Command {
     .argument("<id>", "job ID or custom jobId")
     .argument("<priority>", `0 to ${PRIORITY_MAX}; 0 runs first`, wholeNumber({ min: 0, max: PRIORITY_MAX }))
     .action(async (queue: string, id: string, priority: number, options: ServerOptions) => {
-      await tellOutcome(
+      await reportOutcome(
         { context, spec: PRIORITY, options, queue },
         {
           id,

@@ -3,7 +3,7 @@
 import type { Command } from "commander";
 import type { CommandContext } from "../command-context.ts";
 import { type ServerCommandSpec, type ServerOptions, serverCommand } from "../connection/server-command.ts";
-import { GONE, tellOutcome } from "./outcome.ts";
+import { GONE, reportOutcome } from "./outcome.ts";
 
 const PROMOTE: ServerCommandSpec = {
   name: "promote",
@@ -20,7 +20,7 @@ export function promoteCommand(context: CommandContext): Command {
     .argument("<queue>", "queue name")
     .argument("<id>", "job ID or custom jobId")
     .action(async (queue: string, id: string, options: ServerOptions) => {
-      await tellOutcome(
+      await reportOutcome(
         { context, spec: PROMOTE, options, queue },
         {
           id,

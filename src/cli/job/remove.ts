@@ -6,7 +6,7 @@ import type { Command } from "commander";
 import { findId } from "../../command/id-lookup.ts";
 import type { CommandContext } from "../command-context.ts";
 import { type ServerCommandSpec, type ServerOptions, serverCommand } from "../connection/server-command.ts";
-import { GONE, tellOutcome } from "./outcome.ts";
+import { GONE, reportOutcome } from "./outcome.ts";
 
 const REMOVE: ServerCommandSpec = {
   name: "remove",
@@ -24,7 +24,7 @@ export function removeCommand(context: CommandContext): Command {
     .argument("<id>", "job ID or custom jobId")
     .option("--force", "remove a locked job as well")
     .action(async (queue: string, id: string, options: ServerOptions & { force?: boolean }) => {
-      await tellOutcome(
+      await reportOutcome(
         { context, spec: REMOVE, options, queue },
         {
           id,

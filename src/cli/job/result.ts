@@ -52,7 +52,7 @@ export function resultCommand(context: CommandContext): Command {
       const report = await withQueue({ context, spec: RESULT, options, queue }, (core) =>
         resultReport(core, id, timeoutMs),
       );
-      tellResult(context, { queue, id, report, isJson: options.json === true });
+      printResult(context, { queue, id, report, isJson: options.json === true });
     });
 }
 
@@ -85,11 +85,11 @@ const TEXTS = {
 } as const;
 
 /** Writes a report and sets the exit code. */
-export function tellResult(
+export function printResult(
   { host, setExitCode }: CommandContext,
-  told: { readonly queue: string; readonly id: string; readonly report: ResultReport; readonly isJson: boolean },
+  outcome: { readonly queue: string; readonly id: string; readonly report: ResultReport; readonly isJson: boolean },
 ): void {
-  const { queue, id, report, isJson } = told;
+  const { queue, id, report, isJson } = outcome;
   if (isJson) writeJson(host, { queue, id, ...report });
   else writeReport(host, id, report);
   setExitCode(report.outcome === "completed" ? EXIT.ok : EXIT.failed);

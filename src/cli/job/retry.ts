@@ -17,7 +17,7 @@ import { EXIT } from "../exit-codes.ts";
 import { paint } from "../host.ts";
 import { jobCount } from "../terminal/printable.ts";
 import { inSlices } from "../terminal/sliced-work.ts";
-import { GONE, tellOutcome } from "./outcome.ts";
+import { GONE, reportOutcome } from "./outcome.ts";
 
 const RETRY: ServerCommandSpec = {
   name: "retry",
@@ -43,7 +43,7 @@ export function retryCommand(context: CommandContext): Command {
       if (id === undefined && options.all === true) return await retryAll(call);
       if (id === undefined) throw new CliError("usage", "specify the ID of a dead job, or --all");
       if (options.all === true) throw new CliError("usage", "specify an ID or --all, not both");
-      await tellOutcome(call, {
+      await reportOutcome(call, {
         id,
         act: (core) => core.retry(id),
         meanings: {

@@ -158,6 +158,6 @@ async function removeMatches(call: SearchCall): Promise<void> {
       return { total, text: `${jobCount(total, `matching ${state}`)} of ${printable(queue)}` };
     },
     remove: (core, { total }, onProgress) => core.removeJobs(filter, { limit: total, onProgress }),
-    told: (removed) => `removed ${jobCount(removed, state)}`,
+    successText: (removed) => `removed ${jobCount(removed, state)}`,
   });
 }

@@ -73,6 +73,6 @@ function removalOf({ queue, state, options }: CleanWish): Removal {
       return { total, text: `${jobCount(total, state)}${place} of ${printable(queue)}${age}` };
     },
     remove: async (core, _doomed, onProgress) => await core.clean({ ...wish, onProgress }),
-    told: (removed) => `removed ${jobCount(removed, state)}${age}`,
+    successText: (removed) => `removed ${jobCount(removed, state)}${age}`,
   };
 }

@@ -71,7 +71,7 @@ function queueRemoval({ queue }: QueueCall, options: DrainCommandOptions): Remov
       };
     },
     remove: async (core, _doomed, onProgress) => await core.drain({ lanes, schedule, onProgress }),
-    told: (removed) => `removed ${jobCount(removed)}`,
+    successText: (removed) => `removed ${jobCount(removed)}`,
   };
 }
 
@@ -89,6 +89,6 @@ function laneRemoval({ queue }: QueueCall, options: DrainCommandOptions & { read
       return { total, text: `${jobCount(total, "pending")} in lane ${printable(lane)} of ${printable(queue)}` };
     },
     remove: async (core, _doomed, onProgress) => await core.lane(lane).drain({ onProgress }),
-    told: (removed) => `removed ${jobCount(removed)}`,
+    successText: (removed) => `removed ${jobCount(removed)}`,
   };
 }

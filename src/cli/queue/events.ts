@@ -82,8 +82,8 @@ function wantedNames(names: readonly string[]): ReadonlySet<string> {
 /** Formats the time, name, ID and remaining fields. */
 function eventLine(event: AnyQueueEvent, atMs: number): string {
   const { event: name, ...rest } = event;
-  const told = Object.entries(rest).filter(([key, value]) => key !== "id" && value !== undefined);
-  const more = told.map(([key, value]) => `${key}=${typeof value === "string" ? value : JSON.stringify(value)}`);
+  const details = Object.entries(rest).filter(([key, value]) => key !== "id" && value !== undefined);
+  const more = details.map(([key, value]) => `${key}=${typeof value === "string" ? value : JSON.stringify(value)}`);
   const id = "id" in event ? event.id : "";
   const parts = [new Date(atMs).toISOString(), name.padEnd(12), id.padEnd(14), ...more];
   return printable(parts.join("  ").trimEnd());

@@ -53,7 +53,7 @@ function removalOf({ queue }: QueueCall, options: ObliterateCommandOptions): Rem
       await core.obliterate({ force, onProgress });
       return total;
     },
-    told: () => `the queue ${printable(queue)} was deleted`,
+    successText: () => `the queue ${printable(queue)} was deleted`,
     interrupted: "; the queue is paused; rerun the command to continue",
   };
 }

@@ -39,7 +39,7 @@ export interface Removal {
   /** Whether to run even if no jobs match. Default false. */
   readonly isAlwaysDue?: boolean;
   /** Builds the success message from the count. */
-  readonly told: (removed: number) => string;
+  readonly successText: (removed: number) => string;
   /** Appended to the interruption message. */
   readonly interrupted?: string;
 }
@@ -55,14 +55,14 @@ export async function runRemoval(call: QueueCall, removal: Removal): Promise<voi
   await withQueue({ ...call, spec }, async (core, engine) => {
     const doomed = await removal.look(core, engine);
     const isDue = doomed.total > 0 || removal.isAlwaysDue === true;
-    if (dryRun) return tell(call, removal, { outcome: "would-remove", removed: 0, doomed });
-    if (!isDue) return tell(call, removal, { outcome: "nothing", removed: 0, doomed });
+    if (dryRun) return printOutcome(call, removal, { outcome: "would-remove", removed: 0, doomed });
+    if (!isDue) return printOutcome(call, removal, { outcome: "nothing", removed: 0, doomed });
     if (!yes && !(await isConfirmed(call.context.host, `Permanently remove ${doomed.text}?`))) {
-      return tell(call, removal, { outcome: "declined", removed: 0, doomed });
+      return printOutcome(call, removal, { outcome: "declined", removed: 0, doomed });
     }
     const work = (onProgress: (done: number) => void) => removal.remove(core, doomed, onProgress);
     const { done, isInterrupted } = await inSlices(call, { total: doomed.total, work });
-    tell(call, removal, { outcome: isInterrupted ? "interrupted" : "removed", removed: done, doomed });
+    printOutcome(call, removal, { outcome: isInterrupted ? "interrupted" : "removed", removed: done, doomed });
   });
 }
 
@@ -81,7 +81,7 @@ const EXIT_OF: Readonly<Record<Outcome, number>> = {
   interrupted: EXIT.interrupted,
 };
 
-function tell({ context, options, queue }: QueueCall, removal: Removal, end: RemovalEnd): void {
+function printOutcome({ context, options, queue }: QueueCall, removal: Removal, end: RemovalEnd): void {
   const { host } = context;
   const { outcome, removed, doomed } = end;
   if (options.json === true) {
@@ -92,12 +92,12 @@ function tell({ context, options, queue }: QueueCall, removal: Removal, end: Rem
   context.setExitCode(EXIT_OF[outcome]);
 }
 
-function endText({ told, interrupted = "" }: Removal, end: RemovalEnd, good: (text: string) => string): string {
+function endText({ successText, interrupted = "" }: Removal, end: RemovalEnd, good: (text: string) => string): string {
   const { outcome, removed, doomed } = end;
   const stays = doomed.stays === undefined ? "" : `; ${doomed.stays}`;
   switch (outcome) {
     case "removed":
-      return `${good("ok")}  ${told(removed)}${stays}`;
+      return `${good("ok")}  ${successText(removed)}${stays}`;
     case "nothing":
       return `nothing to remove${stays}`;
     case "declined":

@@ -187,11 +187,11 @@ function addCommand(context: CommandContext): Command {
         const name = options.name === undefined ? {} : { name: options.name };
         return await core.upsertJobScheduler(id, repeat, { ...name, data: payload });
       });
-      tellUpsert(host, scheduler, options);
+      printUpsert(host, scheduler, options);
     });
 }
 
-function tellUpsert(host: Host, { facts, outcome }: JobScheduler, options: ServerOptions): void {
+function printUpsert(host: Host, { facts, outcome }: JobScheduler, options: ServerOptions): void {
   if (options.json === true) {
     writeJson(host, { outcome, ...report(facts) });
     return;

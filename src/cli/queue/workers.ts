@@ -13,7 +13,7 @@ import {
   withQueue,
   writeJson,
 } from "../connection/server-command.ts";
-import { GONE, tellOutcome } from "../job/outcome.ts";
+import { GONE, reportOutcome } from "../job/outcome.ts";
 import { printable } from "../terminal/printable.ts";
 
 const WORKERS: ServerCommandSpec = {
@@ -43,12 +43,12 @@ export function workersCommand(context: CommandContext): Command {
     .addOption(new Option("--resume <worker>", "resume this worker"))
     .action(async (queue: string, options: WorkersOptions) => {
       const worker = options.pause ?? options.resume;
-      if (worker === undefined) await tellWorkers(context, queue, options);
-      else await tellPause(context, { queue, worker, isPaused: options.pause !== undefined }, options);
+      if (worker === undefined) await printWorkers(context, queue, options);
+      else await setWorkerPaused(context, { queue, worker, isPaused: options.pause !== undefined }, options);
     });
 }
 
-async function tellWorkers(context: CommandContext, queue: string, options: ServerOptions): Promise<void> {
+async function printWorkers(context: CommandContext, queue: string, options: ServerOptions): Promise<void> {
   const { host } = context;
   const workers = await withQueue({ context, spec: WORKERS, options, queue }, (core) => core.workers());
   if (options.json === true) writeJson(host, { queue, workers });
@@ -62,10 +62,10 @@ interface Pause {
   readonly isPaused: boolean;
 }
 
-async function tellPause(context: CommandContext, pause: Pause, options: ServerOptions): Promise<void> {
+async function setWorkerPaused(context: CommandContext, pause: Pause, options: ServerOptions): Promise<void> {
   const { queue, worker, isPaused } = pause;
   assertWorkerId(worker);
-  await tellOutcome(
+  await reportOutcome(
     { context, spec: PAUSE, options, queue },
     {
       id: worker,

@@ -9,7 +9,7 @@ import type { Engine } from "../../engine/engine.ts";
 import type { Logger } from "../../engine/ports.ts";
 import { causeText } from "../../protocol/cause-text.ts";
 import { borrowed } from "../../support/engine-lease.ts";
-import { tellOfConnection, tellOfWorker } from "../../telemetry/node-diagnostics.ts";
+import { publishConnectionState, publishWorkerEvents } from "../../telemetry/node-diagnostics.ts";
 import { HandlerHost } from "../../worker/handler/handler-host.ts";
 import { WorkerCore } from "../../worker/worker.ts";
 import type { WorkerHealth } from "../../worker/worker-health.ts";
@@ -57,8 +57,8 @@ export class WorkRun {
     const { queue, handler, engine, concurrency, logger } = options;
     this.#options = options;
     this.#worker = new WorkerCore(queue, handler, borrowed(engine), { concurrency, logger, autorun: false });
-    tellOfConnection(engine);
-    tellOfWorker(this.#worker, engine.ports.clock);
+    publishConnectionState(engine);
+    publishWorkerEvents(this.#worker, engine.ports.clock);
     this.#worker.on("completed", () => this.tally.completed++);
     this.#worker.on("lease-lost", () => this.tally.lost++);
     this.#worker.on("failed", (job, error, outcome) => {

@@ -145,8 +145,8 @@ async function work(call: QueueCall, module: string, options: WorkOptions): Prom
       });
       say(`working on ${printable(queue)} with ${printable(module)}, ${options.concurrency} at once`);
       if (health !== undefined) say(`health at ${health.url}`);
-      const stopTelling = tellNumbers(run.tally, host, say);
-      const signal = await run.untilSignal().finally(stopTelling);
+      const stopPrinting = printCounts(run.tally, host, say);
+      const signal = await run.untilSignal().finally(stopPrinting);
       if (isJson) writeJson(host, { queue, signal, ...run.tally });
       else say(`closed  ${tallyText(run.tally)}`);
       context.setExitCode(EXIT_OF[signal]);
@@ -164,12 +164,12 @@ async function work(call: QueueCall, module: string, options: WorkOptions): Prom
 }
 
 /** Prints counts periodically. Returns a function that stops it. */
-function tellNumbers(tally: WorkTally, host: Host, say: (text: string) => void): () => void {
-  let told = tallyText(tally);
+function printCounts(tally: WorkTally, host: Host, say: (text: string) => void): () => void {
+  let printed = tallyText(tally);
   return host.every(NUMBERS_EVERY_MS, () => {
     const text = tallyText(tally);
-    if (text !== told) say(text);
-    told = text;
+    if (text !== printed) say(text);
+    printed = text;
   });
 }
 

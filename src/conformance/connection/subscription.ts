@@ -12,18 +12,18 @@ export const subscriptionScenarios: readonly ScenarioDraft[] = [
       const channel = t.key("chan");
       const connection = await t.port.open();
       try {
-        const heard: string[] = [];
-        const subscription = await connection.engine.subscribe(channel, (payload) => heard.push(payload));
+        const messages: string[] = [];
+        const subscription = await connection.engine.subscribe(channel, (payload) => messages.push(payload));
         same(await t.command("PUBLISH", channel, "before"), 1, "subscribers before the reconnect");
-        await t.until(() => heard.includes("before"), "the message before the reconnect");
+        await t.until(() => messages.includes("before"), "the message before the reconnect");
         await connection.drop();
         await connection.reopen();
         // Until the server has noticed the broken connection, it counts as a receiver too.
-        const said = { count: 0 };
-        const isAlone = async () => (await t.command("PUBLISH", channel, `after ${++said.count}`)) === 1;
+        const published = { count: 0 };
+        const isAlone = async () => (await t.command("PUBLISH", channel, `after ${++published.count}`)) === 1;
         await t.until(isAlone, "exactly one subscriber after the reconnect");
-        await t.until(() => heard.includes(`after ${said.count}`), "the message after the reconnect");
-        same([...new Set(heard)], heard, "messages received");
+        await t.until(() => messages.includes(`after ${published.count}`), "the message after the reconnect");
+        same([...new Set(messages)], messages, "messages received");
         await subscription.close();
         same(await t.command("PUBLISH", channel, "late"), 0, "subscribers after unsubscribing");
       } finally {

@@ -61,7 +61,7 @@ export const expectScenarios: readonly ScenarioDraft[] = [
       same(await t.refusalOf("EXPECT", [dead, "1", ...group]), "EMQSTATE job is not active", "a dead parent");
       same(await t.snapshot(), then, "keys after the calls");
       same(before.has(t.row(parent.id)), true, "the parent's hash");
-      for (let told = 0; told < CHILDREN_MAX; told += GROUPS_MAX) {
+      for (let count = 0; count < CHILDREN_MAX; count += GROUPS_MAX) {
         const ids = t.ids(GROUPS_MAX).map((id) => ({ id, queue: "", policy: "fp", key: "" }));
         same((await world.flows.expect(t.queue, parent.id, ids, 1)).length, GROUPS_MAX, "the reply");
       }
@@ -98,8 +98,8 @@ export const expectScenarios: readonly ScenarioDraft[] = [
       const world = new FlowWorld(t);
       const [parent, child, other] = t.ids(3);
       await world.land({ id: parent, children: [{ id: child }] });
-      const told = [{ id: child, queue: "", policy: "fp", key: "", stands: other }];
-      same(await world.flows.expect(t.queue, parent, told), [child], "the reply");
+      const links = [{ id: child, queue: "", policy: "fp", key: "", stands: other }];
+      same(await world.flows.expect(t.queue, parent, links), [child], "the reply");
       same(await world.said(parent, "children"), { [child]: `fp\0\0${other}` }, "its registered children");
       same(await world.open(parent), "1", "open children");
     },

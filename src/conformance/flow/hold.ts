@@ -87,8 +87,8 @@ export const holdScenarios: readonly ScenarioDraft[] = [
         "the claim after its delay",
       );
       same(await t.act("CHILD", [parent, "", "fp", "", two, "c"]), 1, "the CHILD reply");
-      const told = [{ id: two, queue: "", policy: "fp", key: "" }];
-      same(await world.flows.expect(t.queue, parent, told, 1), [two], "its reported children");
+      const links = [{ id: two, queue: "", policy: "fp", key: "" }];
+      same(await world.flows.expect(t.queue, parent, links, 1), [two], "its reported children");
       same(await world.flows.park(t.queue, parent, 1, 0), "parked", "the wait");
       await world.complete(two, "2");
       same([await world.state(parent), await t.members("schedule")], ["pending", []], "the parent afterwards");

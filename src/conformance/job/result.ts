@@ -46,15 +46,15 @@ export const resultScenarios: readonly ScenarioDraft[] = [
     name: "result_waited",
     contract: "An awaited job publishes its ID and stores its outcome, however it finishes.",
     async run(t) {
-      const heard = await t.messages(t.key("results"));
+      const messages = await t.messages(t.key("results"));
       const ended: string[] = [];
       for (const [name, [outcome, end]] of Object.entries(ENDINGS)) {
         const { id } = await t.active();
         same(await look(t, id, WAIT_MS), ["active", ""], "the reply while it runs");
         await end(t, id);
         ended.push(id);
-        await t.until(() => heard.length >= ended.length, `the message of ${name}`);
-        same(heard, ended, `IDs published after ${name}`);
+        await t.until(() => messages.length >= ended.length, `the message of ${name}`);
+        same(messages, ended, `IDs published after ${name}`);
         same(((await look(t, id)) as readonly Bytes[])[1], outcome, `the outcome after ${name}`);
         // The outcome survives deletion of the job hash.
         await t.command("DEL", t.row(id));
@@ -68,7 +68,7 @@ export const resultScenarios: readonly ScenarioDraft[] = [
     name: "result_unasked",
     contract: "A job with no current waiter publishes nothing and stores no outcome.",
     async run(t) {
-      const heard = await t.messages(t.key("results"));
+      const messages = await t.messages(t.key("results"));
       for (const [name, [, end]] of Object.entries(ENDINGS)) {
         const { id } = await t.active();
         same(await look(t, id, 0), ["active", ""], "a read without waiting");
@@ -83,8 +83,8 @@ export const resultScenarios: readonly ScenarioDraft[] = [
       const marked = await t.active();
       await look(t, marked.id, WAIT_MS);
       await t.jobs.complete(t.queue, marked.id, 1);
-      await t.until(() => heard.length > 0, "the last message");
-      same(heard, [marked.id], "published IDs");
+      await t.until(() => messages.length > 0, "the last message");
+      same(messages, [marked.id], "published IDs");
     },
   },
   {
@@ -148,14 +148,14 @@ export const resultScenarios: readonly ScenarioDraft[] = [
     name: "result_removed",
     contract: "Removing a job notifies its waiters immediately and stores no outcome.",
     async run(t) {
-      const heard = await t.messages(t.key("results"));
+      const messages = await t.messages(t.key("results"));
       const [removed, cancelled] = (await t.enqueuedMany(2)) as [string, string];
       await look(t, removed, WAIT_MS);
       await look(t, cancelled, WAIT_MS);
       await t.jobs.removeJob(t.queue, removed);
       await t.jobs.cancel(t.queue, cancelled, "enough");
-      await t.until(() => heard.length === 2, "both messages");
-      same(heard, [removed, cancelled], "published IDs");
+      await t.until(() => messages.length === 2, "both messages");
+      same(messages, [removed, cancelled], "published IDs");
       same(await look(t, removed, WAIT_MS), ["absent", ""], "the outcome");
       same([...(await t.snapshot()).keys()], [], "remaining keys");
     },

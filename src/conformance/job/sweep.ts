@@ -29,11 +29,11 @@ export const sweepScenarios: readonly ScenarioDraft[] = [
     contract: "By default, the third stall marks a job dead; earlier stalls requeue it and count as crashes.",
     async run(t) {
       const id = await t.enqueued();
-      for (let lapse = 1; lapse <= 3; lapse++) {
-        same((await t.claimed(10)).attempts, lapse, "the token");
+      for (let stall = 1; stall <= 3; stall++) {
+        same((await t.claimed(10)).attempts, stall, "the token");
         await t.advance(20);
-        const expected = lapse < 3 ? { recovered: [id], dead: [] } : { recovered: [], dead: [id] };
-        same(await t.jobs.sweep(t.queue), expected, `the sweep after stall ${lapse}`);
+        const expected = stall < 3 ? { recovered: [id], dead: [] } : { recovered: [], dead: [id] };
+        same(await t.jobs.sweep(t.queue), expected, `the sweep after stall ${stall}`);
       }
       same(await t.members("dead"), [id], "dead jobs");
       const { state, last_error, stalled } = await t.fields(id);
@@ -91,17 +91,17 @@ export const sweepScenarios: readonly ScenarioDraft[] = [
     name: "sweep_repeats",
     contract: "A sweep with retention arguments reports when the next scheduler in either set is due.",
     async run(t) {
-      const told = async () => ((await t.act("SWEEP", ["3", "100", "9"])) as number[])[8] ?? 0;
-      same(await told(), -1, "without repeats");
+      const nextDue = async () => ((await t.act("SWEEP", ["3", "100", "9"])) as number[])[8] ?? 0;
+      same(await nextDue(), -1, "without repeats");
       await t.repeats.register(t.queue, "r", { everyMs: 1000, template: "p", firstInMs: 60_000 });
-      const first = await told();
+      const first = await nextDue();
       holds(first > 0 && first <= 60_000, `the time until the next scheduler is wrong: ${first} ms`);
       const at = (await t.port.serverNow()) - 1;
       await t.repeats.put(t.queue, "s", { everyMs: 1000, template: "p", firstAtMs: at, pairs: [] });
-      same(await told(), 0, "with a scheduler that is due");
+      same(await nextDue(), 0, "with a scheduler that is due");
       await t.repeats.advance(t.queue, "s", Number.MAX_SAFE_INTEGER, "cron");
       await t.repeats.cancel(t.queue, "r");
-      same(await told(), -1, "with a scheduler that has ended");
+      same(await nextDue(), -1, "with a scheduler that has ended");
     },
   },
   {

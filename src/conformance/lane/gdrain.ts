@@ -69,11 +69,11 @@ export const gdrainScenarios: readonly ScenarioDraft[] = [
       await t.command("SET", t.key("de:mine"), id);
       await t.command("HSET", t.row(other), "dedup", "theirs");
       await t.command("SET", t.key("de:theirs"), t.id());
-      const told = await t.messages(t.key("results"));
+      const messages = await t.messages(t.key("results"));
       same(await t.lanes.drain(t.queue, "a", 1000), 2, "the reply");
       same([await t.exists(t.key("de:mine")), await t.exists(t.key("de:theirs"))], [false, true], "the names");
-      await t.until(() => told.length > 0, "the message to result waiters");
-      same(told, [id], "the messages");
+      await t.until(() => messages.length > 0, "the message to result waiters");
+      same(messages, [id], "the messages");
     },
   },
   {

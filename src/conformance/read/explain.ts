@@ -61,10 +61,10 @@ export const explainScenarios: readonly ScenarioDraft[] = [
       await t.act("TURN", ["worker-1", String(LEASE_MS), "1"]);
       await t.jobs.pause(t.queue);
       await t.command("HSET", t.row(id), "last_error", "boom", "stalled", "2", "deferred", "1", "cancel", "stop");
-      const told = await explain(t, id);
-      same(told.slice(4), [1, 1, "1", "mail", "lane-a", "worker-1", "boom", "2", "1", "stop"], "an active job");
+      const reply = await explain(t, id);
+      same(reply.slice(4), [1, 1, "1", "mail", "lane-a", "worker-1", "boom", "2", "1", "stop"], "an active job");
       holds(
-        Number(told[0]) >= before && Number(told[0]) <= (await t.port.serverNow()),
+        Number(reply[0]) >= before && Number(reply[0]) <= (await t.port.serverNow()),
         "the reported time is not the server time",
       );
     },

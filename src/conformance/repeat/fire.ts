@@ -243,16 +243,16 @@ export const fireScenarios: readonly ScenarioDraft[] = [
     contract: "Events report each added job, and skipped occurrences with the reason.",
     async run(t) {
       await t.command("SET", t.key("listeners"), "0");
-      const heard = await t.messages(t.key("events"));
+      const messages = await t.messages(t.key("events"));
       const now = await dueNow(t, 1, "overlap", "skip");
       const { id } = await fire(t, now);
       await t.advance(3);
       const at = (await t.score("cron", "s")) ?? 0;
       same((await fire(t, at, at + 60_000)).outcome, "overlapping", "the second");
-      await t.until(() => heard.length === 2, "both events");
-      same(JSON.parse(heard[0] ?? "{}"), { event: "added", job: id, state: "pending" }, "the first event");
+      await t.until(() => messages.length === 2, "both events");
+      same(JSON.parse(messages[0] ?? "{}"), { event: "added", job: id, state: "pending" }, "the first event");
       same(
-        JSON.parse(heard[1] ?? "{}"),
+        JSON.parse(messages[1] ?? "{}"),
         { event: "skipped", job: "", repeat: "s", slot: String(at), count: "1", why: "overlap" },
         "the second event",
       );

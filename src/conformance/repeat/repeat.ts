@@ -109,14 +109,14 @@ export const repeatScenarios: readonly ScenarioDraft[] = [
     name: "repeat_told",
     contract: "Schedulers are notified only of a new earliest occurrence.",
     async run(t) {
-      const heard = await t.messages(t.key("control"));
+      const messages = await t.messages(t.key("control"));
       const now = await t.port.serverNow();
       await put(t, "a", now + FAR_MS);
-      await t.until(() => heard.length === 1, "the notification for the first scheduler");
+      await t.until(() => messages.length === 1, "the notification for the first scheduler");
       await put(t, "b", now + 2 * FAR_MS);
       await put(t, "c", now + FAR_MS - 1);
-      await t.until(() => heard.length === 2, "the notification for the earlier scheduler");
-      same(heard, ["r", "r"], "published messages");
+      await t.until(() => messages.length === 2, "the notification for the earlier scheduler");
+      same(messages, ["r", "r"], "published messages");
     },
   },
   {

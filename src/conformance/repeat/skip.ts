@@ -9,7 +9,7 @@ export const skipScenarios: readonly ScenarioDraft[] = [
     contract: "The given occurrence is skipped once, due or not; the skip is counted and emits an event.",
     async run(t) {
       await t.command("SET", t.key("listeners"), "0");
-      const heard = await t.messages(t.key("events"));
+      const messages = await t.messages(t.key("events"));
       const at = (await t.port.serverNow()) + 3_600_000;
       await t.repeats.put(t.queue, "s", { everyMs: 1000, template: "p", firstAtMs: at, pairs: [] });
       const rev = Number(await t.command("HGET", t.key("cron:s"), "rev"));
@@ -21,9 +21,9 @@ export const skipScenarios: readonly ScenarioDraft[] = [
       same(await t.score("cron", "s"), at + 1000, "the next occurrence");
       const record = await t.command("HMGET", t.key("cron:s"), "skipped", "skip_slot", "skip_why");
       same(record, ["1", String(at), "hand"], "the record");
-      await t.until(() => heard.length === 1, "the event");
+      await t.until(() => messages.length === 1, "the event");
       const event = { event: "skipped", job: "", repeat: "s", slot: String(at), count: "1", why: "hand" };
-      same(JSON.parse(heard[0] ?? "{}"), event, "the event");
+      same(JSON.parse(messages[0] ?? "{}"), event, "the event");
       const quiet = { dueAtMs: at + 1000, rev: 0, nextAtMs: at + 2000, skipped: { ...skipped, count: 0 } };
       same(await t.repeats.skip(t.queue, "s", quiet), "skipped", "a timestamp that is not an occurrence");
       same(await t.command("HGET", t.key("cron:s"), "skipped"), "1", "the counters");

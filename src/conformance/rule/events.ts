@@ -8,23 +8,23 @@ import type { ScenarioDraft } from "../scenario.ts";
 import { LEASE_MS, type Trial } from "../trial.ts";
 
 /** A parsed event message. */
-type Told = Readonly<Record<string, string>>;
+type EventMessage = Readonly<Record<string, string>>;
 
 /** A timestamp that no scenario reaches. */
 const LAST = "9007199254740991";
 
 /** Subscribes to events. Results are requested until the timestamp `results`, or not at all for `0`. */
-async function heard(t: Trial, results = "0"): Promise<() => Told[]> {
+async function subscribe(t: Trial, results = "0"): Promise<() => EventMessage[]> {
   const messages = await t.messages(t.key("events"));
   await t.command("SET", t.key("listeners"), results, "PX", String(LEASE_MS));
-  return () => messages.map((message) => JSON.parse(textOf(message)) as Told);
+  return () => messages.map((message) => JSON.parse(textOf(message)) as EventMessage);
 }
 
 /** Waits for `count` messages and returns them, omitting `job` where it equals `id`. */
-async function toldOf(t: Trial, told: () => Told[], count: number): Promise<Told[]> {
-  await t.until(() => told().length >= count, `message ${count}, after ${JSON.stringify(told())},`);
-  same(told().length, count, "messages");
-  return told();
+async function waitForEvents(t: Trial, received: () => EventMessage[], count: number): Promise<EventMessage[]> {
+  await t.until(() => received().length >= count, `message ${count}, after ${JSON.stringify(received())},`);
+  same(received().length, count, "messages");
+  return received();
 }
 
 /** Runs every operation that can emit an event, each on its own jobs. */
@@ -53,11 +53,12 @@ export const eventScenarios: readonly ScenarioDraft[] = [
     name: "telemetry",
     contract: "A tracer sees each add with its job ID and its context reaches the worker; without one, none is stored.",
     async run(t) {
-      const told: unknown[] = [];
+      const received: unknown[] = [];
       const telemetry: Telemetry = {
         beginAdd: ({ queue, name }) => ({
           carrier: { traceparent: "00-1" },
-          end: ({ jobs, error }) => void told.push([queue, name, jobs.map(({ id, outcome }) => [id, outcome]), error]),
+          end: ({ jobs, error }) =>
+            void received.push([queue, name, jobs.map(({ id, outcome }) => [id, outcome]), error]),
         }),
         beginRun: () => undefined,
       };
@@ -67,7 +68,7 @@ export const eventScenarios: readonly ScenarioDraft[] = [
       await using silent = new QueueCore<Record<string, number>>(t.queue, lease, { node: 1 });
       await queue.add("work", 1, { id: traced });
       await silent.add("work", 2, { id: plain });
-      same(told, [[t.queue, "work", [[traced, "added"]], undefined]], "published messages");
+      same(received, [[t.queue, "work", [[traced, "added"]], undefined]], "published messages");
       const { jobs } = await t.jobs.turn(t.queue, { worker: "w1", leaseMs: LEASE_MS, want: 2 });
       same(
         jobs.map(({ id, opts }) => [id, opts]),
@@ -108,7 +109,7 @@ export const eventScenarios: readonly ScenarioDraft[] = [
     name: "events_of_a_job",
     contract: "A job emits added, active and completed in order; the queue's last job also emits drained.",
     async run(t) {
-      const told = await heard(t);
+      const received = await subscribe(t);
       const id = t.id();
       await t.jobs.admit(t.queue, [{ id, payload: "p", name: "welcome" }]);
       const turn = { worker: "w1", leaseMs: LEASE_MS, want: 2 };
@@ -116,7 +117,7 @@ export const eventScenarios: readonly ScenarioDraft[] = [
       const settlements = [{ op: "r", id, token: 1, result: "secret" }] as const;
       await t.jobs.turn(t.queue, { ...turn, settlements });
       same(
-        await toldOf(t, told, 4),
+        await waitForEvents(t, received, 4),
         [
           { event: "added", job: id, state: "pending", name: "welcome" },
           { event: "active", job: id, name: "welcome", worker: "w1" },
@@ -131,12 +132,14 @@ export const eventScenarios: readonly ScenarioDraft[] = [
     name: "events_of_failures",
     contract: "A failed attempt emits its error, followed by scheduled or dead.",
     async run(t) {
-      const told = await heard(t);
+      const received = await subscribe(t);
       const first = await t.active();
       await t.jobs.retry(t.queue, first.id, first.attempts, { delayMs: 600_000, maxAttempts: 2, error: "e1" });
       const second = await t.dead("e2");
       const dueAt = String(await t.score("schedule", first.id));
-      const messages = (await toldOf(t, told, 8)).filter(({ event }) => event !== "active" && event !== "drained");
+      const messages = (await waitForEvents(t, received, 8)).filter(
+        ({ event }) => event !== "active" && event !== "drained",
+      );
       same(
         messages,
         [
@@ -154,13 +157,15 @@ export const eventScenarios: readonly ScenarioDraft[] = [
     contract: "An expired lease emits stalled, and also dead at the stall limit.",
     async run(t) {
       const job = await t.active("p", 1);
-      const told = await heard(t);
+      const received = await subscribe(t);
       await t.advance(5);
       same((await t.jobs.sweep(t.queue, { maxStalled: 2 })).recovered, [job.id], "recovered");
       await t.jobs.claim(t.queue, 1);
       await t.advance(5);
       same((await t.jobs.sweep(t.queue, { maxStalled: 2 })).dead, [job.id], "dead");
-      const messages = (await toldOf(t, told, 5)).filter(({ event }) => event !== "active" && event !== "drained");
+      const messages = (await waitForEvents(t, received, 5)).filter(
+        ({ event }) => event !== "active" && event !== "drained",
+      );
       same(
         messages,
         [
@@ -177,7 +182,7 @@ export const eventScenarios: readonly ScenarioDraft[] = [
     contract: "A job past its TTL emits expired and then dead, from either a claim or a sweep.",
     async run(t) {
       const [claimed, swept] = [t.id(), t.id()];
-      const told = await heard(t);
+      const received = await subscribe(t);
       const turn = { worker: "w1", leaseMs: LEASE_MS, want: 1 };
       await t.jobs.admit(t.queue, [{ id: claimed, payload: "p", expireInMs: 5, alias: "order 7" }]);
       await t.advance(20);
@@ -186,7 +191,7 @@ export const eventScenarios: readonly ScenarioDraft[] = [
       await t.advance(20);
       await t.jobs.sweep(t.queue, { keep: { count: Number.MAX_SAFE_INTEGER, ms: 0 } });
       same(
-        (await toldOf(t, told, 6)).filter(({ event }) => event !== "added"),
+        (await waitForEvents(t, received, 6)).filter(({ event }) => event !== "added"),
         [
           { event: "expired", job: claimed, alias: "order 7" },
           { event: "dead", job: claimed, error: "expired", alias: "order 7" },
@@ -203,13 +208,13 @@ export const eventScenarios: readonly ScenarioDraft[] = [
     async run(t) {
       const running = await t.active();
       const [first, second, third] = await t.enqueuedMany(3);
-      const told = await heard(t);
+      const received = await subscribe(t);
       await t.jobs.cancel(t.queue, running.id, "enough");
       await t.jobs.cancel(t.queue, first ?? "", "never mind");
       await t.jobs.removeJob(t.queue, second ?? "");
       await t.act("DRAIN", ["10", "0"]);
       same(
-        await toldOf(t, told, 4),
+        await waitForEvents(t, received, 4),
         [
           { event: "cancelled", job: running.id, state: "active", reason: "enough" },
           { event: "cancelled", job: first, state: "pending", reason: "never mind" },
@@ -224,7 +229,7 @@ export const eventScenarios: readonly ScenarioDraft[] = [
     name: "events_of_names",
     contract: "A deduplicated job is reported with the job that holds its name; an alias is reported with its job.",
     async run(t) {
-      const told = await heard(t);
+      const received = await subscribe(t);
       const [held, refused, aliased] = [t.id(), t.id(), t.id()];
       const dedup = { name: "d" };
       await t.jobs.admit(t.queue, [{ id: held, payload: "p", dedup }]);
@@ -240,7 +245,7 @@ export const eventScenarios: readonly ScenarioDraft[] = [
       ]);
       await t.jobs.updateProgress(t.queue, aliased, "1");
       same(
-        await toldOf(t, told, 7),
+        await waitForEvents(t, received, 7),
         [
           { event: "added", job: held, state: "pending" },
           { event: "added", job: aliased, state: "pending", alias: "order 7" },
@@ -262,12 +267,12 @@ export const eventScenarios: readonly ScenarioDraft[] = [
         const { id, attempts } = await t.active();
         same(await t.jobs.complete(t.queue, id, attempts, result), "ok", "COMPLETE");
       };
-      const told = await heard(t);
+      const received = await subscribe(t);
       await settle("plain");
       await t.command("SET", t.key("listeners"), LAST, "PX", String(LEASE_MS));
       await settle("wanted");
       await settle("x".repeat(20_000));
-      const messages = (await toldOf(t, told, 9)).filter(({ event }) => event === "completed");
+      const messages = (await waitForEvents(t, received, 9)).filter(({ event }) => event === "completed");
       same(
         messages.map(({ result, resultBytes }) => [result, resultBytes]),
         [
@@ -283,7 +288,7 @@ export const eventScenarios: readonly ScenarioDraft[] = [
     name: "c24_event_texts",
     contract: "An event is valid JSON for any text, each text within it is bounded, and bad UTF-8 becomes U+FFFD.",
     async run(t) {
-      const told = await heard(t);
+      const received = await subscribe(t);
       const control = Array.from({ length: 32 }, (_, code) => String.fromCharCode(code)).join("");
       const errors = [control, '"\\/', "\u00ff\u00fe bad", bytesOf("€".repeat(500))];
       for (const error of errors) {
@@ -291,7 +296,7 @@ export const eventScenarios: readonly ScenarioDraft[] = [
         const bytes = Uint8Array.from(error, (character) => character.charCodeAt(0));
         await t.jobs.retry(t.queue, id, attempts, { delayMs: 1, maxAttempts: 1, error: bytes });
       }
-      const messages = (await toldOf(t, told, errors.length * 4)).filter(({ event }) => event === "dead");
+      const messages = (await waitForEvents(t, received, errors.length * 4)).filter(({ event }) => event === "dead");
       same(messages.length, errors.length, "deaths");
       same(messages[0]?.["error"], control, "control characters");
       same(messages[1]?.["error"], '"\\/', "quotes");

@@ -30,7 +30,7 @@ interface Move {
 
 const failure = { delayMs: LEASE_MS, maxAttempts: 9, error: "e" };
 const worker = { worker: "w", leaseMs: LEASE_MS, want: 0 } as const;
-const lapse = async (t: Trial, id: string) => {
+const stall = async (t: Trial, id: string) => {
   await t.jobs.extendLock(t.queue, id, 1, 1);
   await t.advance(2);
 };
@@ -55,7 +55,7 @@ const ENDS: Readonly<Record<string, Move>> = {
     active: -1,
     waiting: 1,
     run: async (t, id) => {
-      await lapse(t, id);
+      await stall(t, id);
       await t.jobs.reap(t.queue);
     },
   },
@@ -63,7 +63,7 @@ const ENDS: Readonly<Record<string, Move>> = {
     active: -1,
     waiting: 1,
     run: async (t, id) => {
-      await lapse(t, id);
+      await stall(t, id);
       await t.jobs.sweep(t.queue);
     },
   },
@@ -71,7 +71,7 @@ const ENDS: Readonly<Record<string, Move>> = {
     active: -1,
     waiting: 0,
     run: async (t, id) => {
-      await lapse(t, id);
+      await stall(t, id);
       await t.jobs.sweep(t.queue, { maxStalled: 1 });
     },
   },

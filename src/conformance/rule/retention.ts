@@ -176,19 +176,19 @@ export const retentionScenarios: readonly ScenarioDraft[] = [
     name: "keep_dead_lapsed",
     contract: "A sweep applies its retention arguments to the jobs it fails; without them, all dead jobs are kept.",
     async run(t) {
-      const lapse = async (keep?: { count: number; ms: number }) => {
+      const stall = async (keep?: { count: number; ms: number }) => {
         const { id } = await t.active("work", 5);
         await t.advance(10);
         const bounds = keep === undefined ? { maxStalled: 1 } : { maxStalled: 1, keep };
         same((await t.jobs.sweep(t.queue, bounds)).dead, [id], "swept");
         return id;
       };
-      const first = await lapse();
-      const second = await lapse();
+      const first = await stall();
+      const second = await stall();
       same(await t.members("dead"), [first, second], "retained without retention arguments");
-      const third = await lapse({ count: 1, ms: 0 });
+      const third = await stall({ count: 1, ms: 0 });
       same([await t.members("dead"), await rows(t)], [[third], [third]], "retained with retention arguments");
-      await lapse({ count: 0, ms: 0 });
+      await stall({ count: 0, ms: 0 });
       same(await rows(t), [third], "job hashes after a failure without retention");
     },
   },

@@ -175,8 +175,8 @@ export const streamScenarios: readonly ScenarioDraft[] = [
       same(await t.command("XPENDING", t.key("stream:bl"), "g").then((reply) => (reply as Reply[])[0]), 4, "pending");
 
       await streams.remove(t.queue, "bl");
-      same(await toldOf(group.readNew(10)), true, "reading a deleted group");
-      same(await toldOf(group.takeOver(0, "0-0", 10)), true, "reclaiming in a deleted group");
+      same(await isGroupMissing(group.readNew(10)), true, "reading a deleted group");
+      same(await isGroupMissing(group.takeOver(0, "0-0", 10)), true, "reclaiming in a deleted group");
     },
   },
   {
@@ -325,8 +325,8 @@ async function shareWithSubscription(t: Trial): Promise<void> {
   const connection = await t.port.open();
   try {
     const { engine } = connection;
-    const heard: Bytes[] = [];
-    const subscription = await engine.subscribe(channel, (payload) => heard.push(payload));
+    const messages: Bytes[] = [];
+    const subscription = await engine.subscribe(channel, (payload) => messages.push(payload));
     const id = await engine.command(["XADD", key, "*", "k", "v"]);
     same(await t.command("PUBLISH", channel, "ping"), 1, "subscribers");
     same(await engine.command(["XRANGE", key, "-", "+"]), [[id, ["k", "v"]]], "the entries");
@@ -334,7 +334,7 @@ async function shareWithSubscription(t: Trial): Promise<void> {
     const given = entriesOf(await engine.command(["XREADGROUP", "GROUP", "g", "c", "STREAMS", key, ">"]));
     same(given.map(entryOf), [id], "delivered records");
     same(await engine.command(["XACK", key, "g", String(id)]), 1, "the acknowledgement");
-    await t.until(() => heard.includes("ping"), "the message");
+    await t.until(() => messages.includes("ping"), "the message");
     await subscription.close();
   } finally {
     await connection.close();
@@ -396,7 +396,7 @@ async function codeOf(promise: Promise<unknown>): Promise<string> {
 }
 
 /** Whether a call is rejected because its group is gone. */
-async function toldOf(promise: Promise<unknown>): Promise<boolean> {
+async function isGroupMissing(promise: Promise<unknown>): Promise<boolean> {
   try {
     await promise;
     return false;

@@ -107,7 +107,7 @@ function rename(keyspace: Keyspace, args: readonly Argument[], onlyNew: boolean)
   if (from === to) return !onlyNew;
   if (onlyNew && keyspace.find(to) !== undefined) return false;
   keyspace.rename(from, to);
-  tell(keyspace, to, value);
+  notifyWaiters(keyspace, to, value);
   return true;
 }
 
@@ -125,7 +125,7 @@ function copy(keyspace: Keyspace, args: readonly Argument[]): number {
   const made = keyspace.create(to, value.copy());
   const at = keyspace.expiryOf(from);
   if (at !== undefined) keyspace.setExpiry(to, at);
-  tell(keyspace, to, made);
+  notifyWaiters(keyspace, to, made);
   return 1;
 }
 
@@ -152,7 +152,7 @@ export function checkDatabaseAt(args: readonly Argument[], at: number): void {
 }
 
 /** Wakes clients blocked on the destination key. */
-function tell(keyspace: Keyspace, key: Bytes, value: Value): void {
+function notifyWaiters(keyspace: Keyspace, key: Bytes, value: Value): void {
   if (value instanceof ListValue) keyspace.pushed(key, value);
   else if (value instanceof StreamValue) keyspace.appended(key);
 }

@@ -79,7 +79,7 @@ async function openLocked(options: StoreOptions, lock: FolderLock, target: Store
   const { layer, ports, folder } = options;
   const reading = await readStore(layer, folder, new Replay(target, ports));
   if (reading.break?.isDamage === true) throw damageOf(folder, reading.break);
-  if (reading.break !== undefined) tellOfCut(ports, folder, reading.break);
+  if (reading.break !== undefined) warnOfTruncation(ports, folder, reading.break);
   const highest = Math.max(0, ...reading.content.journals, ...reading.content.snapshots);
   const end = reading.last;
   const current = await beginWriting(options, { reading, number: highest + 1, isNew: lock.followsSilence });
@@ -164,7 +164,7 @@ async function goOn({ layer, folder }: StoreOptions, reading: StoreReading, last
   }
 }
 
-function tellOfCut(ports: Ports, folder: string, found: Break): void {
+function warnOfTruncation(ports: Ports, folder: string, found: Break): void {
   ports.logger.warn(
     `${folder}/${found.file} was truncated at byte ${found.offset}: the last ${found.bytes} bytes were ` +
       "unsynced records left incomplete by a crash",

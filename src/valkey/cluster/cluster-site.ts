@@ -76,7 +76,7 @@ export class ClusterSite implements Site {
   #isDoubtful = true;
   #hasBeenReady = false;
   #cause: unknown;
-  #isSaid = false;
+  #isOutageLogged = false;
   #isClosed = false;
 
   /** @param loadSource loads the node source. Rejecting with an `EchoMQError` is a permanent failure. */
@@ -257,8 +257,8 @@ export class ClusterSite implements Site {
     if (this.#isClosed) return;
     if (isFinalRefusal(error) && !this.#hasBeenReady) return this.#options.onFinal(error);
     this.#isDoubtful = true;
-    if (this.#isSaid || this.#map.upAddresses.length > 0) return;
-    this.#isSaid = true;
+    if (this.#isOutageLogged || this.#map.upAddresses.length > 0) return;
+    this.#isOutageLogged = true;
     const reason = causeText(error);
     this.#options.ports.logger.warn(`No cluster node is reachable: ${reason}. Trying again.`, { socket: "command" });
   }
@@ -278,7 +278,7 @@ export class ClusterSite implements Site {
     if (this.#isWhole()) {
       this.#lookMs = 0;
       this.#hasBeenReady = true;
-      this.#isSaid = false;
+      this.#isOutageLogged = false;
       onReady();
     } else if (this.#hasBeenReady) {
       onDown();

@@ -201,7 +201,7 @@ export class BatchGatherer {
         lane,
         of: ({ id }) => contextOf(contexts, id),
       });
-      this.#tellAll(members, answer);
+      this.#applyVerdicts(members, answer);
     } catch (error) {
       for (const { reject } of members) reject(error);
     }
@@ -210,7 +210,7 @@ export class BatchGatherer {
     for (const gathering of this.#gatherings.values()) this.#look(gathering);
   }
 
-  #tellAll(members: readonly Member[], answer: unknown): void {
+  #applyVerdicts(members: readonly Member[], answer: unknown): void {
     if (answer === undefined) {
       for (const { resolve } of members) resolve(undefined);
       return;
@@ -221,10 +221,10 @@ export class BatchGatherer {
       return;
     }
     const verdicts = answer as ReadonlyMap<string, unknown>;
-    for (const member of members) this.#tell(member, verdicts.get(member.job.id), verdicts.has(member.job.id));
+    for (const member of members) this.#applyVerdict(member, verdicts.get(member.job.id), verdicts.has(member.job.id));
   }
 
-  #tell({ job, resolve, reject }: Member, verdict: unknown, isThere: boolean): void {
+  #applyVerdict({ job, resolve, reject }: Member, verdict: unknown, isThere: boolean): void {
     if (!isThere) return reject(new Error("missing verdict"));
     if (verdict === "ok") return resolve(undefined);
     if (typeof verdict === "object" && verdict !== null) {

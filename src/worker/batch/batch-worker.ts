@@ -94,7 +94,7 @@ export class BatchWorkerCore<Payloads = Record<string, unknown>, Result = unknow
       byLane: batch.oneLane,
       onReport: (report) => {
         if (batch.onBatch !== undefined)
-          void tellOf(batch.onBatch, report, (error) =>
+          void callOnBatch(batch.onBatch, report, (error) =>
             logger.error(`Batch worker of queue ${name}: onBatch threw`, { error }),
           );
       },
@@ -163,7 +163,7 @@ function isKnown(name: string): boolean {
   return !Object.hasOwn(FOREIGN, name);
 }
 
-async function tellOf(
+async function callOnBatch(
   listener: (report: BatchReport) => unknown,
   report: BatchReport,
   onError: (error: unknown) => void,

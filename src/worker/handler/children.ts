@@ -161,7 +161,7 @@ export class AttemptChildren implements Children {
       (await this.#read()).flatMap((child) => (child.key === undefined ? [] : [[child.key, child]])),
     );
     const { id } = this.#attempt;
-    await adder.add({ id, queue, children, known, expect: (told) => this.#expect(told) });
+    await adder.add({ id, queue, children, known, expect: (links) => this.#expect(links) });
     for (const key of Object.keys(children)) this.#added.add(key);
   }
 

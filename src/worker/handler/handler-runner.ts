@@ -32,8 +32,8 @@ import {
   retryDelayMs,
   settleCancelled,
   settleControlled,
+  settleDelayed,
   settleFailed,
-  settlePutOff,
   settleReturned,
 } from "./settlement.ts";
 import { tracedRun } from "./traced-run.ts";
@@ -111,7 +111,7 @@ export class HandlerRunner {
     } catch (error) {
       if (attempt.phase !== "running") return;
       this.#options.settings.logger.warn(`job ${attempt.id}: could not read the outcome of its batch`, { error });
-      settlePutOff(attempt, BATCH_REREAD_MS);
+      settleDelayed(attempt, BATCH_REREAD_MS);
       this.#end(attempt);
       return;
     }
@@ -127,7 +127,7 @@ export class HandlerRunner {
   #begin(attempt: Attempt, overrides: JobOverrides): void {
     const { claimed } = attempt;
     if (!this.#options.handlers.has(claimed.name)) {
-      this.#putOff(attempt);
+      this.#delayUnknown(attempt);
       return;
     }
     const { codec, resultBytesMax } = this.#options.settings;
@@ -162,10 +162,10 @@ export class HandlerRunner {
   }
 
   /** Delays a job for another worker, without using an attempt. */
-  #putOff(attempt: Attempt): void {
+  #delayUnknown(attempt: Attempt): void {
     const { claimed } = attempt;
     const delayMs = unknownDelayMs(claimed.deferred);
-    settlePutOff(attempt, delayMs);
+    settleDelayed(attempt, delayMs);
     this.#options.onUnknown({ id: claimed.id, name: claimed.name === "" ? NAME_DEFAULT : claimed.name });
     this.#options.onSettled(attempt);
   }
@@ -362,7 +362,7 @@ export class HandlerRunner {
     const delayMs = rerunDelayMs(attempt.claimed.deferred);
     const message = `a server failure interrupted job ${attempt.id}. It will rerun without using an attempt.`;
     this.#options.log.warn("interrupted", message, { error, delayMs });
-    settlePutOff(attempt, delayMs);
+    settleDelayed(attempt, delayMs);
     this.#end(attempt);
   }
 

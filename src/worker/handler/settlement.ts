@@ -51,7 +51,7 @@ export function settleGivenBack(attempt: Attempt): void {
 }
 
 /** Delays a job without using an attempt. */
-export function settlePutOff(attempt: Attempt, delayMs: number): void {
+export function settleDelayed(attempt: Attempt, delayMs: number): void {
   attempt.op = "d";
   attempt.values = [String(delayMs)];
 }
@@ -65,7 +65,7 @@ export function settleControlled(attempt: Attempt, error: unknown, control: Cont
       attempt.values = [errorBytes(error)];
       return;
     case "delay":
-      settlePutOff(attempt, control.ms);
+      settleDelayed(attempt, control.ms);
       return;
     case "limit":
       attempt.op = "l";

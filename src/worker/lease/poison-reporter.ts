@@ -48,15 +48,15 @@ export class PoisonReporter {
   }
 
   /** Queues the jobs that a sweep marked dead, for any reason. */
-  tell(ids: readonly string[]): void {
+  report(ids: readonly string[]): void {
     if (this.#isStopped) {
-      if (ids.length > 0) this.#warnUntold(ids.length);
+      if (ids.length > 0) this.#warnSkipped(ids.length);
       return;
     }
     const room = Math.max(0, POISON_WAITING_MAX - this.#waiting.length);
     this.#waiting.push(...ids.slice(0, room));
     if (ids.length > room) this.#warn(`onPoison is too slow and was skipped for ${ids.length - room} dead jobs`);
-    if (this.#waiting.length > 0) this.#run ??= this.#tellAll();
+    if (this.#waiting.length > 0) this.#run ??= this.#reportAll();
   }
 
   /** Resolves when all jobs are reported or abandoned. */
@@ -70,13 +70,13 @@ export class PoisonReporter {
     const left = this.#waiting.length;
     this.#waiting = [];
     this.#noteAbandoned();
-    if (left > 0) this.#warnUntold(left);
+    if (left > 0) this.#warnSkipped(left);
   }
 
-  async #tellAll(): Promise<void> {
+  async #reportAll(): Promise<void> {
     for (let id = this.#waiting.shift(); id !== undefined; id = this.#waiting.shift()) {
       try {
-        await this.#tellOne(id);
+        await this.#reportOne(id);
       } catch (error) {
         this.#failed(id, error);
       }
@@ -84,7 +84,7 @@ export class PoisonReporter {
     this.#run = undefined;
   }
 
-  async #tellOne(id: string): Promise<void> {
+  async #reportOne(id: string): Promise<void> {
     const { hook, jobs, queue, reader, clock } = this.#options;
     const row = await jobs.getRow(queue, id);
     if (row === undefined || this.#isStopped) return;
@@ -102,7 +102,7 @@ export class PoisonReporter {
     this.#options.logger.error(`${this.#options.subject}: onPoison failed for job ${id}`, { error });
   }
 
-  #warnUntold(count: number): void {
+  #warnSkipped(count: number): void {
     this.#warn(`closed before onPoison was called for ${count} dead jobs`);
   }
 

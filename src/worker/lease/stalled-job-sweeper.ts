@@ -119,17 +119,17 @@ export class StalledJobSweeper extends PeriodicService {
     if (reply[7] === 1) this.#options.onSignals();
     this.#options.onRepeatIn(numberReply(reply[8]));
     const [recovered, dead, dropped] = [listOf(reply[0] ?? null), listOf(reply[1] ?? null), numberReply(reply[3])];
-    this.#tell(recovered, dead, dropped);
-    this.#tellOverdue(listOf(reply[5] ?? null).length);
+    this.#logRecovered(recovered, dead, dropped);
+    this.#logExpired(listOf(reply[5] ?? null).length);
     return recovered.length + dead.length + dropped + numberReply(reply[2]) + numberReply(reply[6]);
   }
 
-  #tellOverdue(count: number): void {
+  #logExpired(count: number): void {
     const { keys, logger } = this.#options;
     if (count > 0) logger.warn(`queue ${keys.queue}: ${count} jobs expired before starting and are now dead`);
   }
 
-  #tell(recovered: readonly Reply[], dead: readonly Reply[], dropped: number): void {
+  #logRecovered(recovered: readonly Reply[], dead: readonly Reply[], dropped: number): void {
     const { keys, crashLimit, logger, onRequeued, onDead } = this.#options;
     if (recovered.length > 0) {
       logger.info(`queue ${keys.queue}: requeued stalled jobs`, { jobs: recovered.length });

@@ -5,7 +5,7 @@ import { expect, it, onTestFinished } from "vitest";
 import type { EngineState } from "../../../src/engine/engine.ts";
 import { connect, FlowProducer, Queue, Worker } from "../../../src/index.ts";
 import { QueueCore } from "../../../src/queue/queue.ts";
-import { tellOfWorker } from "../../../src/telemetry/node-diagnostics.ts";
+import { publishWorkerEvents } from "../../../src/telemetry/node-diagnostics.ts";
 import { away, ScriptedEngine } from "../queue/scripted-engine.ts";
 import { QUEUE, WorkerWorld } from "../worker/worker-world.ts";
 
@@ -164,7 +164,7 @@ it("leaves the delay that was asked for out of what a job waited", async () => {
   };
   subscribe("emq:job:start", listener);
   onTestFinished(() => void unsubscribe("emq:job:start", listener));
-  tellOfWorker(worker, world.ports.clock);
+  publishWorkerEvents(worker, world.ports.clock);
   await queue.pause();
   await queue.add("a", 1, { delay: 5000 });
   await queue.add("a", 2);
