@@ -23,7 +23,7 @@ import { type PriorityOptions, type QueueOrder, readQueueOrder, setQueueOrder } 
 import { COUNT_WORDS, type CountWord, type ListedState } from "../command/state-names.ts";
 import { dedupName } from "../deduplication/dedup-name.ts";
 import { type DoctorReport, inspectQueue } from "../doctor/doctor.ts";
-import type { Logger, Ports } from "../engine/ports.ts";
+import type { Logger } from "../engine/ports.ts";
 import { warnIfShared } from "../engine/shared-mode-warnings.ts";
 import { checkedEventsOption, type EventKeeping, readEventKeeping, setEventKeeping } from "../event/event-storage.ts";
 import { removeWithDescendants } from "../flow/flow-removal.ts";
@@ -47,8 +47,7 @@ import { type LanePage, type LanePageOptions, readLanePage } from "../lane/lane-
 import { encodePayload } from "../payload/json-codec.ts";
 import { PayloadCodec } from "../payload/payload-codec.ts";
 import { arrayOf, bytesFrom, textOf } from "../protocol/bytes.ts";
-import { causeText } from "../protocol/cause-text.ts";
-import { EchoMQError, isEchoMQError } from "../protocol/errors.ts";
+import { EchoMQError } from "../protocol/errors.ts";
 import { assertQueueName } from "../protocol/key.ts";
 import type { StateAnswer } from "../protocol/registry.generated.ts";
 import {
@@ -83,12 +82,13 @@ import {
   RESULT_KEPT_MS_DEFAULT,
 } from "../support/defaults.ts";
 import { checkedDelayMs, type Duration, durationMs } from "../support/duration.ts";
-import { Emitter } from "../support/emitter.ts";
 import type { EngineLease } from "../support/engine-lease.ts";
 import { assertBoolean, assertKnownOptions, assertLane, assertWhole, checkedLogger } from "../support/option-check.ts";
 import type { SliceOptions } from "../support/slice-options.ts";
+import { within } from "../support/with-deadline.ts";
 import { withDefaults } from "../support/with-defaults.ts";
 import { checkQueueOptions, type PayloadMap, type QueueOptions } from "./queue-options.ts";
+import { type LocalQueueEvents, QueueReporter } from "./queue-reporter.ts";
 
 /** One item of {@link QueueCore.addBulk}. */
 export type BulkItem<Payloads extends PayloadMap<Payloads>> = {
@@ -116,16 +116,6 @@ export type StoredJobOf<Payloads> = {
   [Name in keyof Payloads & string]: StoredJob<Payloads[Name], Name>;
 }[keyof Payloads & string];
 
-/** Local events of a queue. */
-export interface LocalQueueEvents {
-  /** A server or connection error occurred. The affected adds have been rejected. */
-  error: [error: unknown];
-  /** The queue has been closed. */
-  closed: [];
-}
-
-const EVENT_NAMES = ["error", "closed"] as const satisfies readonly (keyof LocalQueueEvents)[];
-
 /** Options of {@link QueueCore.addAndWait}. */
 export interface AddAndWaitOptions extends ResultOptions {
   /** The options of the job. */
@@ -138,23 +128,19 @@ const ADD_AND_WAIT_TABLE = {
   foreign: { ttl: "use timeout", attempts: "put job options in opts" },
 };
 
-/** Minimum interval between warnings with the same code. */
-const WARN_EVERY_MS = 10_000;
-
 /** The producer API of a queue. */
 export class QueueCore<Payloads extends PayloadMap<Payloads> = Record<string, unknown>>
   implements JobVerbs, AsyncDisposable
 {
   readonly name: string;
   readonly #lease: EngineLease;
-  readonly #ports: Ports;
   readonly #jobs: Jobs;
   readonly #lanes: Lanes;
   readonly #adder: JobAdder;
   readonly #queries: QueueQueries;
   readonly #operator: Operator;
   readonly #logger: Logger;
-  readonly #events: Emitter<LocalQueueEvents>;
+  readonly #reporter: QueueReporter;
   readonly #codec: PayloadCodec;
   readonly #payloadBytesMax: number;
   readonly #results: ResultWaits;
@@ -162,8 +148,6 @@ export class QueueCore<Payloads extends PayloadMap<Payloads> = Record<string, un
   /** Default job options for `addAndWait`. */
   readonly #waited: JobOptions;
   #closing: Promise<void> | undefined;
-  #warnedCode: string | undefined;
-  #warnedAtMs = 0;
 
   /**
    * @param lease released by `close`. If the constructor throws, the caller must release it.
@@ -175,11 +159,10 @@ export class QueueCore<Payloads extends PayloadMap<Payloads> = Record<string, un
     const { ports } = lease.engine;
     this.name = name;
     this.#lease = lease;
-    this.#ports = ports;
     this.#logger = checkedLogger(options.logger, ports.logger);
     this.#codec = new PayloadCodec(options.codec);
     this.#payloadBytesMax = options.defaultJobOptions?.sizeLimit ?? PAYLOAD_BYTES_MAX_DEFAULT;
-    this.#events = new Emitter(EVENT_NAMES, (error) => this.#warn("A queue listener threw", error));
+    this.#reporter = new QueueReporter(name, ports.clock, this.#logger);
     this.#jobs = new Jobs(lease.engine);
     this.#queries = new QueueQueries(lease.engine, this.#jobs, name);
     this.#operator = new Operator(lease.engine, this.#jobs, name);
@@ -194,7 +177,7 @@ export class QueueCore<Payloads extends PayloadMap<Payloads> = Record<string, un
       logger: this.#logger,
       options,
       codec: this.#codec,
-      onError: (error) => this.#report(error),
+      onError: (error) => this.#reporter.report(error),
     });
     this.#schedulers = new JobSchedulers({
       engine: lease.engine,
@@ -204,7 +187,8 @@ export class QueueCore<Payloads extends PayloadMap<Payloads> = Record<string, un
       payloadBytesMax: this.#payloadBytesMax,
     });
     const keeping = checkedEventsOption(options.events);
-    if (keeping !== undefined) setEventKeeping(this.#limitsPlace, keeping).catch((error) => this.#report(error));
+    if (keeping !== undefined)
+      setEventKeeping(this.#limitsPlace, keeping).catch((error) => this.#reporter.report(error));
   }
 
   /** The low-level commands on the same engine. */
@@ -748,8 +732,7 @@ export class QueueCore<Payloads extends PayloadMap<Payloads> = Record<string, un
    *   `never_occurs`, `invalid_option`, `unknown_option`, `invalid_payload`, `payload_too_large`, `shared_mode`,
    *   `full`, `closed`; nothing is written.
    * @example
-   * await queue.upsertJobScheduler("report", { pattern: "0 6 * * 1-5", tz: "Europe/Berlin" }, { data: { kind: "daily" }
-   * });
+   * await queue.upsertJobScheduler("report", { pattern: "0 6 * * 1-5", tz: "Europe/Berlin" }, { name: "report" });
    */
   async upsertJobScheduler<Name extends keyof Payloads & string>(
     id: string,
@@ -800,7 +783,10 @@ export class QueueCore<Payloads extends PayloadMap<Payloads> = Record<string, un
     return await this.#schedulers.skipJobScheduler(id);
   }
 
-  /** Pauses the queue everywhere: no job starts after this resolves, until it is resumed. */
+  /**
+   * Pauses the queue on all workers until you resume it. Running jobs finish. After this resolves, each worker starts
+   * at most `concurrency` jobs that it had already claimed.
+   */
   async pause(): Promise<void> {
     this.#assertOpen();
     await this.#operator.pause();
@@ -872,19 +858,19 @@ export class QueueCore<Payloads extends PayloadMap<Payloads> = Record<string, un
    * @throws EchoMQError `unknown_option` for an unknown event, `invalid_option` for an invalid listener.
    */
   on<Name extends keyof LocalQueueEvents>(name: Name, listener: (...args: LocalQueueEvents[Name]) => unknown): this {
-    this.#events.on(name, listener);
+    this.#reporter.events.on(name, listener);
     return this;
   }
 
   /** Like {@link QueueCore.on}, but the listener runs only once. */
   once<Name extends keyof LocalQueueEvents>(name: Name, listener: (...args: LocalQueueEvents[Name]) => unknown): this {
-    this.#events.once(name, listener);
+    this.#reporter.events.once(name, listener);
     return this;
   }
 
   /** Removes a listener, if it is registered. */
   off<Name extends keyof LocalQueueEvents>(name: Name, listener: (...args: LocalQueueEvents[Name]) => unknown): this {
-    this.#events.off(name, listener);
+    this.#reporter.events.off(name, listener);
     return this;
   }
 
@@ -908,26 +894,14 @@ export class QueueCore<Payloads extends PayloadMap<Payloads> = Record<string, un
   }
 
   async #close(timeoutMs: number): Promise<void> {
-    await this.#within(this.#adder.drained(), timeoutMs);
+    await within(this.#lease.engine.ports.clock, this.#adder.drained(), timeoutMs);
     this.#results.close();
     await this.#adder.release();
     try {
       await this.#lease.release();
     } finally {
-      this.#events.emit("closed");
+      this.#reporter.events.emit("closed");
     }
-  }
-
-  /** Resolves when the promise settles or after `ms`. */
-  async #within(promise: Promise<void>, ms: number): Promise<void> {
-    await new Promise<void>((resolve) => {
-      const timer = this.#ports.clock.after(ms, resolve);
-      const end = () => {
-        timer.cancel();
-        resolve();
-      };
-      promise.then(end, end);
-    });
   }
 
   #pageSource(): ScanSource {
@@ -962,21 +936,6 @@ export class QueueCore<Payloads extends PayloadMap<Payloads> = Record<string, un
 
   #closedError(): EchoMQError {
     return new EchoMQError("closed", `The queue ${this.name} was closed: create a new one`);
-  }
-
-  #report(error: unknown): void {
-    if (!this.#events.emit("error", error)) this.#warn(`Operation on queue ${this.name} failed`, error);
-  }
-
-  /** Throttled, so that an outage does not flood the log. */
-  #warn(message: string, error: unknown): void {
-    const code = isEchoMQError(error) ? error.code : "none";
-    const nowMs = this.#ports.clock.now();
-    if (code === this.#warnedCode && Math.abs(nowMs - this.#warnedAtMs) < WARN_EVERY_MS) return;
-    this.#warnedCode = code;
-    this.#warnedAtMs = nowMs;
-    const text = causeText(error);
-    this.#logger.warn(`${message}: ${text}`, { queue: this.name, code });
   }
 }
 
