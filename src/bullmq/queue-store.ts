@@ -41,7 +41,7 @@ export type StoredJob = { readonly id: string } & {
     | "parent_info"]?: Bytes;
 };
 
-/** A successful bare add is answered by its reference alone. */
+/** The reply to a successful bare add is only its reference. */
 type Replies = readonly (Outcome | Bytes)[];
 
 interface Call {

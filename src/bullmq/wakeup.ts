@@ -1,4 +1,4 @@
-/** Lets callers wait for a signal with a timeout. A signal that nobody waits for is kept for the next caller. */
+/** Lets callers wait for a signal with a timeout. A signal without a waiter is kept for the next caller. */
 
 import type { Clock } from "../engine/ports.ts";
 

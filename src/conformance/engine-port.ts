@@ -162,7 +162,7 @@ class ServerConnection implements ConformanceConnection {
     }
   }
 
-  /** Ids of subscribers that came after this connection was opened. */
+  /** The IDs of subscribers that connected after this connection opened. */
   async #subscribers(): Promise<string[]> {
     return [...(await subscriberIds(this.#observer))].filter((id) => !this.#before.has(id));
   }

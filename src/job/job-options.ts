@@ -34,7 +34,7 @@ import { keepResultMs } from "./stored-options.ts";
 
 /** Job options that can also be queue defaults. */
 export interface SharedJobOptions {
-  /** 0 runs first and is the default, then 1 to 2097152; within one priority in the queue's order (`setOrder`). */
+  /** 0 (the default) runs first, then 1 to 2097152. Jobs of equal priority follow the queue's order (`setOrder`). */
   readonly priority?: number;
   /** Places the job before all waiting jobs of its priority when it first becomes ready. Default `false`. */
   readonly lifo?: boolean;
@@ -58,7 +58,7 @@ export interface SharedJobOptions {
    * capacity.
    */
   readonly cost?: number;
-  /** The lane in which the job waits; lanes take turns. 1 to 256 bytes without braces and NUL. */
+  /** The job's lane, such as a tenant ID. Lanes take turns. Use 1 to 256 bytes without braces or NUL. */
   readonly lane?: string;
   /** Maximum encoded payload size in bytes. Default 16 MiB. */
   readonly sizeLimit?: number;

@@ -50,7 +50,7 @@ export abstract class Job<Data = unknown, Name extends string = string> {
     this.name = name;
   }
 
-  /** When the ID was generated, by the server's clock; by the producer's if it has the `node` option. */
+  /** When the ID was generated. Uses the server's clock, or the producer's if it sets the `node` option. */
   get createdAt(): Date {
     return idTime(this.id);
   }
@@ -390,7 +390,9 @@ export class StoredJob<Data = unknown, Name extends string = string> extends Job
     return this.lastError === undefined ? undefined : parseJobError(this.lastError);
   }
 
-  /** The last 10 failed or stalled attempts, then the running or completed one. A manual retry keeps the former. */
+  /**
+   * The last 10 failed or stalled attempts, followed by the running or completed one. A manual retry keeps the history.
+   */
   get history(): JobAttempt[] {
     return readHistory(this.#row);
   }

@@ -40,7 +40,7 @@ export class Lane {
     this.#place = place;
   }
 
-  /** Pauses the lane until {@link resume}. No job starts after this resolves; running jobs continue. */
+  /** Pauses the lane until {@link resume}. Jobs that workers have already claimed still run. */
   async pause(): Promise<void> {
     await this.#lanes.pause(this.#queue, this.name);
     await this.#route();

@@ -2,7 +2,7 @@
  * Enqueues a batch once, however many relays send it.
  *
  * Each queue keeps a receipt with the ID of the batch's last enqueued row. `RELAY` compares and advances it atomically
- * with the add, and tells a relay that is behind where to continue.
+ * with the add, and returns the position from which a lagging relay continues.
  */
 
 import { admitArguments } from "../command/admit-rows.ts";

@@ -58,7 +58,7 @@ export interface FlowProducerOptions {
    */
   readonly retryOnDisconnect?: boolean | Duration;
   /**
-   * Traces each flow as one add, and stores its trace context with all its jobs: `openTelemetry()` of
+   * Traces each flow as one add and stores its trace context with all its jobs. Pass `openTelemetry()` from
    * `echomq/opentelemetry`. Default: no tracing.
    */
   readonly telemetry?: Telemetry;

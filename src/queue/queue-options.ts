@@ -53,8 +53,8 @@ export interface QueueOptions<Payloads extends PayloadMap<Payloads> = Record<str
    */
   readonly events?: EventsOption;
   /**
-   * Traces adds, and stores their trace context with the jobs: `openTelemetry()` of `echomq/opentelemetry`. Default: no
-   * tracing, and nothing is stored.
+   * Traces adds and stores their trace context with the jobs. Pass `openTelemetry()` from `echomq/opentelemetry`.
+   * Default: no tracing.
    */
   readonly telemetry?: Telemetry;
   /** Receives warnings when there is no `error` listener. Default: stderr. */

@@ -7,7 +7,7 @@ import type { Delivery } from "./stream-group.ts";
 
 /** The second argument of a stream handler. */
 export interface StreamContext {
-  /** Aborted when the record was taken over by a peer (`lease_lost`) or the consumer closes (`closing`). */
+  /** Aborted when another consumer takes over the record (`lease_lost`) or this consumer closes (`closing`). */
   readonly signal: Signal;
   readonly group: string;
   readonly consumer: string;

@@ -39,7 +39,7 @@ export interface StreamConsumerOptions {
   readonly deadStream?: string;
   /** Approximate maximum length of the dead stream, at least 1. Default 10,000. */
   readonly deadLength?: number;
-  /** How long a handler may run before it is reported as `long-running`; 0 never. Default 5 min. */
+  /** How long a handler may run before it is reported as `long-running`. 0 disables the warning. Default 5 min. */
   readonly warnAfter?: Duration;
   /** Whether to start without a call to `run()`. Default true. */
   readonly autorun?: boolean;

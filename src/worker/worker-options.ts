@@ -68,13 +68,16 @@ export interface WorkerOptions<Payloads = Record<string, unknown>> {
   readonly attempts?: number;
   /** Retry delay. Job and queue settings take precedence. Default 1 s. */
   readonly backoff?: Backoff;
-  /** How long a handler may run, unless the job or its queue says otherwise. 0, the default, is without limit. */
+  /** The handler timeout. Job and queue settings take precedence. Default 0, which means no limit. */
   readonly timeout?: Duration;
   /** Overrides `timeout` for up to 1000 job names: `{ report: "10m", mail: "30s" }`. 0 means no limit. */
   readonly timeouts?: { readonly [Name in keyof Payloads]?: Duration };
   /** How long a timed-out or cancelled handler keeps its slot, 0 ms to 1 hour. Default 5 s. */
   readonly stopGrace?: Duration;
-  /** How long a handler without a timeout may run before it is reported as `long-running`; 0 never. Default 5 min. */
+  /**
+   * How long a handler without a timeout may run before it is reported as `long-running`. 0 disables the warning.
+   * Default 5 min.
+   */
   readonly warnAfter?: Duration;
   /**
    * Maximum prefetched jobs, 0 to 256. Default 256, but slow handlers prefetch far fewer. 0 also disables delayed
@@ -104,8 +107,8 @@ export interface WorkerOptions<Payloads = Record<string, unknown>> {
   /** Called with each job that this worker marks dead for reaching `crashLimit`. It may be async; errors are logged. */
   readonly onPoison?: PoisonHook;
   /**
-   * Whether this worker fires the queue's schedulers. Default true, but false when sharing with protocol 3 clients,
-   * whose pump fires them, unless `pump: true` says that it is off.
+   * Whether this worker runs the queue's schedulers. Default true. In shared mode it defaults to false, because the
+   * protocol 3 pump runs them, unless you set `pump: true`.
    */
   readonly schedulers?: boolean;
   /**
@@ -114,7 +117,8 @@ export interface WorkerOptions<Payloads = Record<string, unknown>> {
    */
   readonly pump?: boolean;
   /**
-   * Traces handlers, and the children that they add: `openTelemetry()` of `echomq/opentelemetry`. Default: no tracing.
+   * Traces handlers and the children that they add. Pass `openTelemetry()` from `echomq/opentelemetry`. Default: no
+   * tracing.
    */
   readonly telemetry?: Telemetry;
   /** Receives warnings, and errors that have no listener. Default: one line each on stderr. */
@@ -131,19 +135,19 @@ export interface WorkerSettings {
   readonly crashLimit: number;
   readonly attempts: number;
   readonly backoff: CheckedBackoff | BackoffFunction;
-  /** 0 is without limit. */
+  /** 0 means no limit. */
   readonly timeoutMs: number;
   /** By name; `undefined` for none. */
   readonly timeoutsMs: ReadonlyMap<string, number> | undefined;
   readonly stopGraceMs: number;
-  /** 0 is never. */
+  /** 0 disables the warning. */
   readonly warnAfterMs: number;
   readonly lookAheadMax: number;
   readonly autorun: boolean;
   readonly schemas: CheckedSchemas | undefined;
   readonly codec: PayloadCodec;
   readonly resultBytesMax: number;
-  /** `undefined` leaves it to the queue's `meta`, else none is kept. */
+  /** If `undefined`, the queue's stored setting applies. Without one, no job is kept. */
   readonly keepCompleted: Keep | undefined;
   readonly keepDead: Keep;
   readonly onPoison: PoisonHook | undefined;

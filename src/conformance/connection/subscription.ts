@@ -18,7 +18,7 @@ export const subscriptionScenarios: readonly ScenarioDraft[] = [
         await t.until(() => messages.includes("before"), "the message before the reconnect");
         await connection.drop();
         await connection.reopen();
-        // Until the server has noticed the broken connection, it counts as a receiver too.
+        // The server counts the broken connection as a subscriber until it detects the failure.
         const published = { count: 0 };
         const isAlone = async () => (await t.command("PUBLISH", channel, `after ${++published.count}`)) === 1;
         await t.until(isAlone, "exactly one subscriber after the reconnect");

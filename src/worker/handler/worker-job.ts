@@ -36,7 +36,7 @@ export class WorkerJob<Data = unknown, Name extends string = string> extends Job
   readonly token: number;
   /** How often this job has stalled. */
   readonly stalled: number;
-  /** How often it was delayed or requeued before. */
+  /** How often this job has been delayed or requeued. */
   readonly deferred: number;
   /** The job's initial `delay` in ms, or 0. */
   readonly delayMs: number;
@@ -84,7 +84,7 @@ export class WorkerJob<Data = unknown, Name extends string = string> extends Job
     return this.attempt - 1;
   }
 
-  /** Earlier runs that ended with an expired lease: the process died, froze, or lost the server for too long. */
+  /** Earlier runs whose lease expired because the process died, froze or was disconnected. */
   get crashes(): number {
     return this.stalled;
   }
