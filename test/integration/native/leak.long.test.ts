@@ -51,10 +51,10 @@ const ROUND: readonly (readonly [string, readonly string[], readonly string[]])[
   ["QRESUME", [`${B}meta`, `${B}wake`], []],
 ];
 
-const why = whyNoNative();
+const why = process.platform === "linux" ? whyNoNative() : "needs /proc, which only Linux has";
 
 it.skipIf(why !== undefined)(
-  `keeps no memory over ten million calls${why === undefined ? "" : ` (${why})`}`,
+  `leaks no memory over ten million calls${why === undefined ? "" : ` (${why})`}`,
   async () => {
     const server = await startServer({ args: ["--loadmodule", nativeModule()] });
     try {
