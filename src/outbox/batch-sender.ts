@@ -10,6 +10,8 @@ import { bytesReply } from "../command/command-reply.ts";
 import { QueueKeys } from "../command/queue-keys.ts";
 import { NamedQueues } from "../command/queue-names.ts";
 import type { Engine } from "../engine/engine.ts";
+import type { Logger } from "../engine/ports.ts";
+import { warnOfIgnoredOptions } from "../engine/shared-mode-warnings.ts";
 import { COLLISIONS_MAX, idCollision } from "../id/id-collision.ts";
 import { type MintSource, mintAll, openMint } from "../id/id-source.ts";
 import { EchoMQError, isEchoMQError } from "../protocol/errors.ts";
@@ -29,6 +31,9 @@ const FINISHED_RECEIPT_MS = 600_000;
 /** A relay that was suspended for longer rereads the batch, whose receipts may have expired. */
 const BATCH_AGE_MS_MAX = FINISHED_RECEIPT_MS / 2;
 
+/** An invalid option, a key of the wrong type, or a payload above the request limit of the server or provider. */
+const ROW_REJECTED = /bad argument|WRONGTYPE|invalid bulk length|max request size/i;
+
 /** One relay's attempt at a batch. */
 interface Attempt extends Batch {
   /** The local time before the batch was read. */
@@ -38,10 +43,12 @@ interface Attempt extends Batch {
 
 export class BatchSender {
   readonly #engine: Engine;
+  readonly #logger: Logger;
   readonly #mint: MintSource;
   readonly #names: NamedQueues;
 
-  constructor(engine: Engine, onError: (error: unknown) => void) {
+  constructor(engine: Engine, logger: Logger, onError: (error: unknown) => void) {
+    this.#logger = logger;
     this.#engine = engine;
     this.#mint = openMint(engine, undefined, onError);
     this.#names = new NamedQueues(engine);
@@ -53,7 +60,9 @@ export class BatchSender {
     for (const row of attempt.rows) {
       try {
         const jobs = queues.get(row.queue) ?? [];
-        jobs.push(decodeRow(row));
+        const job = decodeRow(row);
+        warnOfIgnoredOptions(this.#engine, this.#logger, job);
+        jobs.push(job);
         queues.set(row.queue, jobs);
       } catch (error) {
         await attempt.setAside(Number(row.id), row.queue, error);
@@ -137,7 +146,5 @@ function firstChunk(jobs: readonly OutboxJob[], rowsMax: number): OutboxJob[] {
 /** Whether the server rejected this job or its queue. Anything else, such as full memory, is retried as an outage. */
 function isRowError(error: unknown): boolean {
   if (isEchoMQError(error, "permission")) return /emq:\{/.test(error.message);
-  return (
-    isEchoMQError(error, "full") || (isEchoMQError(error, "refused") && /bad argument|WRONGTYPE/.test(error.message))
-  );
+  return isEchoMQError(error, "full") || (isEchoMQError(error, "refused") && ROW_REJECTED.test(error.message));
 }

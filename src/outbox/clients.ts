@@ -8,6 +8,7 @@ export interface PostgresClient {
 /** A `pg.Pool`. */
 export interface PostgresPool extends PostgresClient {
   readonly options: { readonly max?: number };
+  readonly ending?: boolean;
   connect(): Promise<PooledClient>;
   on(event: "error", listener: (error: unknown) => void): unknown;
   off(event: "error", listener: (error: unknown) => void): unknown;

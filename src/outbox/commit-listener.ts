@@ -51,7 +51,9 @@ export class CommitListener extends PeriodicService {
   }
 
   protected async round(): Promise<void> {
-    if (this.#client === undefined) await this.#connect();
+    // `pool.end()` waits for this connection, so ending the pool before closing the relay would never finish.
+    if (this.#pool.ending === true) this.#drop(this.#client);
+    else if (this.#client === undefined) await this.#connect();
     else if (Math.abs(this.#clock.now() - this.#checkedAt) >= HEARTBEAT_MS) await this.#listen(this.#client);
   }
 

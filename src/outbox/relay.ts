@@ -79,7 +79,8 @@ export class RelayCore implements AsyncDisposable {
   /** @param lease released by `close`. If the constructor throws, the caller must release it. */
   constructor(lease: EngineLease, options: RelayOptions) {
     assertKnownOptions(options, OPTIONS);
-    const { clock, logger } = lease.engine.ports;
+    const { clock } = lease.engine.ports;
+    const logger = checkedLogger(options?.logger, lease.engine.ports.logger);
     this.#store = openStore(options?.database, clock);
     const { database, listen = true, pollInterval = this.#store.pollMs } = options;
     const pollMs = durationMs(pollInterval, "pollInterval");
@@ -87,11 +88,11 @@ export class RelayCore implements AsyncDisposable {
     assertBoolean(listen, "listen");
     this.#lease = lease;
     this.#clock = clock;
-    this.#log = new ThrottledLog(clock, checkedLogger(options.logger, logger), "Outbox relay");
+    this.#log = new ThrottledLog(clock, logger, "Outbox relay");
     this.#events = new Emitter(["relayed", "failed", "error"], (error) =>
       this.#log.warn("listener", `a listener threw: ${causeText(error)}`),
     );
-    this.#sender = new BatchSender(lease.engine, this.#report);
+    this.#sender = new BatchSender(lease.engine, logger, this.#report);
     if (isPool(database)) {
       this.#pool = database;
       // Without a listener, pg ends the process when an idle connection breaks.

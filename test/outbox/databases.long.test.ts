@@ -8,7 +8,7 @@ import { once } from "node:events";
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { afterAll, describe, expect, it, onTestFinished } from "vitest";
+import { afterAll, describe, expect, it, onTestFinished, vi } from "vitest";
 import { z } from "zod";
 import { startPostgres } from "../../scripts/server/start-postgres.mjs";
 import { Queue, Worker } from "../../src/index.ts";
@@ -315,6 +315,26 @@ it("stores nothing without permission to write receipts, and works with the docu
   expect(await waiting()).toEqual([1]);
   const [receipt] = await valkey.command("KEYS", "emq:{mail}:de:*");
   expect(await valkey.command("PTTL", receipt)).toBeLessThanOrEqual(600_000);
+});
+
+it("sets aside a row above the server's request limit", async () => {
+  const { outbox, waiting } = setUp();
+  await valkey.command("CONFIG", "SET", "proto-max-bulk-len", "1mb");
+  onTestFinished(() => valkey.command("CONFIG", "SET", "proto-max-bulk-len", "512mb"));
+  onTestFinished(() => sqlite.exec("DELETE FROM echomq_outbox"));
+  for (const data of [1, "x".repeat(2 ** 20), 2]) await outbox.add(sqlite, "a", data);
+  const relay = startRelay(sqlite);
+  await eventually(() => relay.stats()).toMatchObject({ pending: 0, failed: 1 });
+  expect(await waiting()).toEqual([1, 2]);
+});
+
+it("warns in shared mode about options that protocol 3 ignores", async () => {
+  const shared = await startServer();
+  onTestFinished(() => shared.stop());
+  const logger = { ...console, warn: vi.fn() };
+  for (const data of [1, 2]) await new Outbox("shared").add(sqlite, "a", data, { attempts: 1 });
+  await drained(startRelay(sqlite, { connection: { url: shared.url, wireVersion: "echomq:3.0.0" }, logger }));
+  expect(logger.warn).toHaveBeenCalledExactlyOnceWith(expect.any(String), { feature: "attempts" });
 });
 
 it("rejects clients that would break the guarantee", async () => {

@@ -20,3 +20,17 @@ it("keeps a connection that replies and replaces one that does not", async () =>
   expect(pool.connect).toHaveBeenCalledTimes(2);
   await listener.stop();
 });
+
+it("returns its connection when the pool is ending", async () => {
+  const clock = new VirtualClock();
+  const client = { on: vi.fn(), release: vi.fn(), query: vi.fn().mockResolvedValue({ rows: [] }) };
+  const pool = { ...client, off: vi.fn(), options: {}, ending: false, connect: vi.fn().mockResolvedValue(client) };
+  const listener = new CommitListener(pool, { clock, onCommit: vi.fn(), onError: vi.fn() });
+  listener.start();
+  await clock.advance(1000);
+  pool.ending = true;
+  await clock.advance(5000);
+  expect(client.release).toHaveBeenCalledOnce();
+  expect(pool.connect).toHaveBeenCalledOnce();
+  await listener.stop();
+});
