@@ -22,9 +22,12 @@ export type PackedError =
 const DEPTH_MAX = 5;
 const MEMBERS_MAX = 10;
 
+/** How many levels of a property are searched for parts that can be cloned, such as `response.headers.date`. */
+const FIELD_DEPTH_MAX = 2;
+
 const BUILT_IN = [TypeError, RangeError, SyntaxError, ReferenceError, URIError, EvalError];
 
-/** Never throws. Properties that cannot be cloned become `undefined`. */
+/** Never throws. Values that cannot be cloned become `undefined`. */
 export function packError(error: unknown, depth = 0): PackedError {
   try {
     if (!(error instanceof Error)) return { thrown: structuredClone(error) };
@@ -32,7 +35,7 @@ export function packError(error: unknown, depth = 0): PackedError {
     const nested = (inner: unknown) => packError(inner, depth + 1);
     return {
       ...structuredClone({ name: error.name, message: error.message, stack: error.stack }),
-      fields: Object.fromEntries(Object.keys(error).map((key) => [key, clonedField(error, key)])),
+      fields: clonedFields(error, FIELD_DEPTH_MAX),
       isEchoMQ: isEchoMQError(error),
       control: controlOf(error),
       cause: error.cause === undefined ? undefined : nested(error.cause),
@@ -57,10 +60,16 @@ export function unpackError(packed: PackedError): unknown {
   return error;
 }
 
-function clonedField(error: Error, key: string): unknown {
-  try {
-    return structuredClone<unknown>(Reflect.get(error, key));
-  } catch {
-    return undefined;
-  }
+/** HTTP clients put functions and sockets beside the status, so one such member must not lose the others. */
+function clonedFields(object: object, depth: number): Record<string, unknown> {
+  const cloned = (key: string) => {
+    let value: unknown;
+    try {
+      value = Reflect.get(object, key);
+      return structuredClone(value);
+    } catch {
+      return depth > 0 && typeof value === "object" && value !== null ? clonedFields(value, depth - 1) : undefined;
+    }
+  };
+  return Object.fromEntries(Object.keys(object).map((key) => [key, cloned(key)]));
 }

@@ -150,7 +150,10 @@ export class WorkerLifecycle {
     this.#parts.outage.stop();
     this.#parts.loop.stop();
     // Stop renewing, so that other workers can recover the jobs.
-    void Promise.all(this.#stopServices());
+    // An open connection would keep the process alive. If disconnecting fails, `close` reports it.
+    Promise.all(this.#stopServices())
+      .then(() => this.#lease.release())
+      .catch(() => undefined);
     if (!this.#reporter.events.emit("error", error)) {
       const why = causeText(error);
       this.#reporter.logger.error(`${this.#reporter.subject}: stopped after a fatal error: ${why}`);

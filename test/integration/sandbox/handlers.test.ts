@@ -18,6 +18,7 @@ export default {
   snoozes(job) { if (job.interruptions === 0) throw snooze(1); return job.attempt; },
   hopeless() { throw new UnrecoverableError("no"); },
   throws() { throw Object.assign(new TypeError("bad", { cause: new Error("root") }), { code: 7, retry() {} }); },
+  http() { throw Object.assign(new Error(), { response: { status: 429, headers: { wait: 5, get() {} } } }); },
   model: () => ({ secret: 1, toJSON: () => "public" }),
   unsendable: () => ({ method() {} }),
   aborts: (job, { signal }) => new Promise((resolve) => signal.onabort = () => resolve(globalThis.why = signal.reason)),
@@ -42,6 +43,7 @@ it.each(MODES)("a %s passes on the job, context, results and errors", async (san
   expect(await queue.getJobs("dead")).toHaveLength(1);
   const stack = expect.stringContaining("handler.mjs");
   expect(await fail("throws")).toMatchObject({ name: "TypeError", code: 7, stack, cause: { message: "root" } });
+  expect(await fail("http")).toMatchObject({ response: { status: 429, headers: { wait: 5 } } });
   expect(await run("model")).toBe("public");
   expect(await run("unsendable")).toBeUndefined();
   expect(logs.join()).toContain("completes without a result");

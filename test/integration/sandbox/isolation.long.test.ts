@@ -99,6 +99,8 @@ describe.each(MODES)("a sandbox %s", (mode) => {
   it.each([
     ["does not exist", ""],
     ["Unexpected", "export default ("],
+    ["handler.mjs:2)", "\nexport default (;"],
+    ["handler.mjs:3)", "\n\nJSON.parse('');"],
     ["no default export", "export const handler = () => {};"],
     ["exited with code 2", "process.exit(2);"],
     ["no config", `Promise.reject(new Error("no config")); export default () => {};`],

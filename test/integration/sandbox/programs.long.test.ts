@@ -76,6 +76,12 @@ describe.each(MODES)("a sandbox %s", (mode) => {
   });
 });
 
+it("a program ends if its worker's module is missing", async () => {
+  const options = JSON.stringify({ sandbox: "process", connection: server().url });
+  const main = `new (require("echomq").Worker)("q", "missing.js", ${options}).on("error", (e) => console.log(e.code));`;
+  expect(await node(["--input-type=commonjs", "--eval", main])).toBe("invalid_handler\n");
+});
+
 it("echomq work --sandbox reports a missing module once", async () => {
   const work = node(["dist/cli/main.js", "work", "q", "./missing.js", "--sandbox", "--url", server().url]);
   await expect(work).rejects.toMatchObject({ code: 1, stderr: expect.stringMatching(/^.*does not exist.*\n$/) });
