@@ -21,6 +21,7 @@ import { PENDING_ADDS_MAX_DEFAULT } from "../support/defaults.ts";
 import type { Duration } from "../support/duration.ts";
 import { assertKnownOptions } from "../support/option-check.ts";
 import { AddBatcher, type WaitingAdd } from "./add-batcher.ts";
+import { AddSequence } from "./add-sequence.ts";
 import type { AddedJob, JobVerbs } from "./job.ts";
 import { Bulk, BulkAdd, type Draft, DraftAdd, Drafter, isReady, type OwnPart, type ReadyDraft } from "./job-draft.ts";
 import { type JobOptions, JobPlanner, type SharedJobOptions } from "./job-options.ts";
@@ -77,9 +78,7 @@ export class JobAdder {
   readonly #batcher: AddBatcher;
   readonly #mint: MintSource;
   readonly #names: NamedQueues;
-  /** Adds waiting for an ID, a validator or a codec. */
-  #preparingCount = 0;
-  readonly #preparingEnded: (() => void)[] = [];
+  readonly #sequence: AddSequence;
   /** Whether the queue is open, so that an outage is worth waiting for. */
   #mayRetry = true;
 
@@ -88,6 +87,7 @@ export class JobAdder {
     const { engine, jobs, queue, codec, onError } = options;
     const { defaultJobOptions, retryOnDisconnect, schemas, maxPending, node } = options.options;
     this.#options = options;
+    this.#sequence = new AddSequence(engine.ports);
     this.#drafter = new Drafter(
       new JobPlanner(defaultJobOptions, retryOnDisconnect, { engine, logger: options.logger }),
       codec,
@@ -117,7 +117,7 @@ export class JobAdder {
   /** Adds a job. Rejects instead of throwing. Not `async`, so that this hot path allocates one promise per add. */
   add(name: string, data: unknown, options: JobOptions | undefined): Promise<AddedJob> {
     try {
-      this.#batcher.assertRoom(this.#preparingCount + 1);
+      this.#batcher.assertRoom(this.#sequence.count + 1);
       const draft = this.#drafter.draft(name, data, options);
       const span = this.#telemetry === undefined ? undefined : this.#beginSpan([draft]);
       if (span === undefined) return this.#send(draft);
@@ -136,7 +136,7 @@ export class JobAdder {
       const id = draft.plan.id ?? this.#mint.tryMint("JOB");
       const { payload } = draft;
       const retryUntil = draft.plan.retryMs === 0 ? 0 : retryUntilOf(draft, this.#options.engine.ports.clock.now());
-      if (id === undefined || schema !== undefined || typeof payload !== "string") {
+      if (id === undefined || schema !== undefined || typeof payload !== "string" || !this.#sequence.isEmpty) {
         return this.#addLater(draft, schema, { id, retryUntil });
       }
       return this.#admit(draft, { id, payload, retryUntil });
@@ -148,7 +148,7 @@ export class JobAdder {
   /** Adds jobs. Waits for all, then rejects with the first failure, if any. */
   async addAll(items: readonly UncheckedItem[]): Promise<AddedJob[]> {
     this.#batcher.assertRoom(items.length);
-    const ready = await this.#prepared(this.#prepareAll(items));
+    const ready = await this.#sequence.inTurn(this.#prepareAll(items));
     // Other adds may have used the capacity during validation.
     this.#batcher.assertRoom(items.length);
     const span = this.#telemetry === undefined ? undefined : this.#beginSpan(ready.drafts);
@@ -181,7 +181,7 @@ export class JobAdder {
 
   /** Resolves when no adds are pending. */
   async drained(): Promise<void> {
-    if (this.#preparingCount > 0) await new Promise<void>((resolve) => this.#preparingEnded.push(resolve));
+    await this.#sequence.emptied();
     await this.#batcher.idle();
   }
 
@@ -192,13 +192,13 @@ export class JobAdder {
     await this.#mint.release();
   }
 
-  /** The slow path: waits for the ID, codec and validator. */
+  /** The slow path: waits for the ID, codec, validator and earlier adds. */
   async #addLater(
     draft: Draft,
     schema: StandardSchema | undefined,
     { id, retryUntil }: { readonly id: string | undefined; readonly retryUntil: number },
   ): Promise<AddedJob> {
-    const [payload, itsId] = await this.#prepared(
+    const [payload, itsId] = await this.#sequence.inTurn(
       Promise.all([
         draft.payload,
         id ?? this.#mintLater(retryUntil),
@@ -274,23 +274,6 @@ export class JobAdder {
       add.rename?.(ids[at] ?? "");
     }
     return collided;
-  }
-
-  /** Counts an add as preparing until `parts` settles. */
-  async #prepared<Parts>(parts: Promise<Parts>): Promise<Parts> {
-    this.#preparingCount++;
-    try {
-      return await parts;
-    } finally {
-      this.#preparingCount--;
-      if (this.#preparingCount === 0) this.#options.engine.ports.soon(() => this.#endPreparing());
-    }
-  }
-
-  /** Wakes {@link JobAdder.drained} once all prepared adds have reached the batcher. */
-  #endPreparing(): void {
-    if (this.#preparingCount > 0) return;
-    for (const end of this.#preparingEnded.splice(0)) end();
   }
 
   #admit(draft: Draft, own: OwnPart): Promise<AddedJob> {
