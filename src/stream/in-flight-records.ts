@@ -24,9 +24,13 @@ export const WAITING_MAX = 1000;
 /** The processing stage of a record. */
 type Stage = "ready" | "running" | "resting" | "ended";
 
+/** Why a record was delivered. `recovered`: a consumer left it unacknowledged, possibly by crashing. */
+export type Origin = "new" | "retried" | "recovered";
+
 /** One record in flight. */
 export interface HeldRecord {
   readonly delivery: Delivery;
+  readonly origin: Origin;
   stage: Stage;
   /** Client time of the last delivery or renewal. */
   touchedAt: number;
@@ -80,13 +84,14 @@ export class StreamHand {
   }
 
   /** Adds records, skipping those already held. */
-  take(deliveries: readonly Delivery[], now: number): void {
+  take(deliveries: readonly Delivery[], origin: Origin, now: number): void {
     for (const delivery of deliveries) {
       const present = this.#held.get(delivery.entryId);
       if (present !== undefined && present.stage !== "resting") continue;
       if (present !== undefined) this.#waiting -= 1;
       const held: HeldRecord = {
         delivery,
+        origin,
         stage: "ready",
         touchedAt: now,
         dueAt: 0,
@@ -97,6 +102,11 @@ export class StreamHand {
       this.#held.set(delivery.entryId, held);
       this.#ready.push(held);
     }
+  }
+
+  /** The record that starts next, if any. */
+  peek(): HeldRecord | undefined {
+    return this.#ready[0];
   }
 
   /** Returns the next ready record and marks it running. */

@@ -26,11 +26,7 @@ export class StreamAcknowledger {
     this.#toAcknowledge.add(entryId);
     if (this.#isAcknowledging) return;
     this.#isAcknowledging = true;
-    this.#parts.engine.ports.soon(() => {
-      void this.#acknowledgeAll().finally(() => {
-        this.#isAcknowledging = false;
-      });
-    });
+    this.#parts.engine.ports.soon(() => void this.#acknowledgeAll());
   }
 
   /** Retries until confirmed, including records that finish meanwhile. */
@@ -47,9 +43,11 @@ export class StreamAcknowledger {
         this.#parts.onRoom();
       } catch (error) {
         this.#parts.onError(error);
-        if (isEchoMQError(error, "closed")) return;
+        if (isEchoMQError(error, "closed")) break;
         await new Promise<void>((resolve) => this.#parts.engine.ports.clock.after(restMs, resolve));
       }
     }
+    // Cleared in the same step as the last check, or a record that ends in between would never be acknowledged.
+    this.#isAcknowledging = false;
   }
 }

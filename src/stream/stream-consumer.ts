@@ -96,7 +96,8 @@ export class StreamConsumerCore implements AsyncDisposable {
     this.#hand = new StreamHand(settings.prefetch + settings.concurrency);
     const parts = this.#createParts();
     this.#acknowledger = new StreamAcknowledger(parts);
-    this.#renewer = new StreamRenewer(parts, this.#acknowledger);
+    // Records that wait behind a crash suspect start once it has run for too long.
+    this.#renewer = new StreamRenewer(parts, this.#acknowledger, () => this.#runner.startHandlers());
     this.#runner = new StreamRunner(parts, handler, this.#acknowledger);
     this.#reader = new StreamReader(parts, {
       onReady: () => this.#readyNow(),

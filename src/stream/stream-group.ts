@@ -27,6 +27,12 @@ export interface DeliveryPage {
   readonly next: string | undefined;
 }
 
+/** Options of the calls that deliver pending records again. */
+interface RedeliveryOptions {
+  /** Pass `false` to count each delivery later, with {@link StreamGroup.begin}. Default `true`. */
+  readonly counted?: boolean | undefined;
+}
+
 /** Identifies a consumer. */
 export interface GroupPlace {
   readonly queue: string;
@@ -80,7 +86,8 @@ export class StreamGroup {
 
   /** Reads up to `count` undelivered records. */
   async readNew(count: number): Promise<Delivery[]> {
-    const entries = entriesOf(await this.#read(">", count));
+    const who = ["GROUP", this.#group, this.#consumer, "COUNT", String(count)];
+    const entries = entriesOf(await this.#engine.command(["XREADGROUP", ...who, "STREAMS", this.#key, ">"]));
     return entries
       .map(recordIn)
       .filter(isThere)
@@ -88,37 +95,36 @@ export class StreamGroup {
   }
 
   /** Reads this consumer's pending records after an entry ID (start with `0`). Acknowledges trimmed entries. */
-  async backlog(after: string, count: number): Promise<DeliveryPage> {
-    const entries = entriesOf(await this.#read(after, count));
-    const last = entries.at(-1);
-    const gone = entries.filter((entry) => recordIn(entry) === undefined).map(idOf);
-    if (gone.length > 0) await this.acknowledge(gone);
-    const deliveries = await this.#counted(entries);
-    return { deliveries, next: last === undefined || entries.length < count ? undefined : idOf(last) };
+  async backlog(after: string, count: number, options?: RedeliveryOptions): Promise<DeliveryPage> {
+    const range = [`(${after}`, "+", String(count), this.#consumer];
+    const ids = listOf(await this.#engine.command(["XPENDING", this.#key, this.#group, ...range])).map(idOf);
+    return { deliveries: await this.retake(ids, options), next: ids.length < count ? undefined : ids.at(-1) };
   }
 
   /** Claims records idle for `idleMs` (start with cursor `0-0`). Drops trimmed entries. */
-  async takeOver(idleMs: number, from: string, count: number): Promise<DeliveryPage> {
-    const parts = [this.#key, this.#group, this.#consumer, String(idleMs), from, "COUNT", String(count)];
-    const [cursor, entries] = listOf(await this.#engine.command(["XAUTOCLAIM", ...parts]));
+  async takeOver(idleMs: number, from: string, count: number, options?: RedeliveryOptions): Promise<DeliveryPage> {
+    const parts = [this.#key, this.#group, this.#consumer, String(idleMs), from, "COUNT", String(count), "JUSTID"];
+    const [cursor, claimed] = listOf(await this.#engine.command(["XAUTOCLAIM", ...parts]));
     const next = bytesReply(cursor);
-    return { deliveries: await this.#counted(listOf(entries ?? [])), next: next === "0-0" ? undefined : next };
+    // Redis 6.2 returns null for a claimed entry that was trimmed.
+    const ids = listOf(claimed ?? []).flatMap((id) => (id === null ? [] : [bytesReply(id)]));
+    return { deliveries: await this.retake(ids, options), next: next === "0-0" ? undefined : next };
   }
 
-  /** Reclaims records for a retry, skipping those that this consumer no longer owns. */
-  async retake(entryIds: readonly string[]): Promise<Delivery[]> {
-    const own = await this.#own(entryIds);
-    if (own.length === 0) return [];
-    const parts = [this.#key, this.#group, this.#consumer, "0", ...own];
-    return await this.#counted(listOf(await this.#engine.command(["XCLAIM", ...parts])));
+  /** Reclaims records for a retry, skipping those that this consumer no longer owns. Acknowledges trimmed entries. */
+  async retake(entryIds: readonly string[], { counted = true }: RedeliveryOptions = {}): Promise<Delivery[]> {
+    const deliveries = await Promise.all(entryIds.map((id) => this.#redeliver(id, counted)));
+    return deliveries.filter(isThere);
+  }
+
+  /** Renews a record and stores its delivery count. Returns whether this consumer still owns it. */
+  async begin({ entryId, attempts }: Delivery): Promise<boolean> {
+    return await this.#reset(entryId, 0, attempts);
   }
 
   /** Releases a record by setting its idle time to `idleMs` and its delivery count to `attempts`. */
   async giveBack(entryId: string, idleMs: number, attempts: number): Promise<void> {
-    const own = await this.#own([entryId]);
-    if (own.length === 0) return;
-    const options = ["IDLE", String(idleMs), "RETRYCOUNT", String(attempts), "JUSTID"];
-    await this.#engine.command(["XCLAIM", this.#key, this.#group, this.#consumer, "0", entryId, ...options]);
+    await this.#reset(entryId, idleMs, attempts);
   }
 
   /** Acknowledges records and returns how many were pending. */
@@ -170,20 +176,27 @@ export class StreamGroup {
     return entryIds.filter((_, at) => rows[at]?.consumer === this.#consumer);
   }
 
-  async #read(from: string, count: number): Promise<Reply> {
-    const who = ["GROUP", this.#group, this.#consumer, "COUNT", String(count)];
-    return await this.#engine.command(["XREADGROUP", ...who, "STREAMS", this.#key, from]);
+  async #reset(entryId: string, idleMs: number, attempts: number): Promise<boolean> {
+    if ((await this.#own([entryId])).length === 0) return false;
+    await this.#claim(entryId, ["IDLE", String(idleMs), "RETRYCOUNT", String(attempts), "JUSTID"]);
+    return true;
   }
 
-  /** Adds delivery counts, using one query per entry. */
-  async #counted(entries: readonly Reply[]): Promise<Delivery[]> {
-    // Redis 6.2 returns null for a claimed entry that was trimmed.
-    const records = entries
-      .filter((entry) => entry !== null)
-      .map(recordIn)
-      .filter(isThere);
-    const rows = await Promise.all(records.map(({ entryId }) => this.#pendingRow(entryId)));
-    return records.map((record, at) => ({ ...record, attempts: rows[at]?.deliveries ?? 1 }));
+  async #redeliver(entryId: string, isCounted: boolean): Promise<Delivery | undefined> {
+    const row = await this.#pendingRow(entryId);
+    if (row?.consumer !== this.#consumer) return undefined;
+    const attempts = row.deliveries + 1;
+    const [entry = null] = listOf(
+      await this.#claim(entryId, ["RETRYCOUNT", String(isCounted ? attempts : row.deliveries)]),
+    );
+    const record = entry === null ? undefined : recordIn(entry);
+    if (record !== undefined) return { ...record, attempts };
+    await this.acknowledge([entryId]);
+    return undefined;
+  }
+
+  #claim(entryId: string, options: readonly Bytes[]): Promise<Reply> {
+    return this.#engine.command(["XCLAIM", this.#key, this.#group, this.#consumer, "0", entryId, ...options]);
   }
 
   async #pendingRow(entryId: string): Promise<{ consumer: Bytes; deliveries: number } | undefined> {

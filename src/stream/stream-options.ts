@@ -136,7 +136,8 @@ export function streamSettings(
     from,
     consumer: name,
     concurrency,
-    prefetch,
+    // Reading a record counts as its first delivery, so a crash would use up the only one of each buffered record.
+    prefetch: maxDeliveries === 1 ? 0 : prefetch,
     idleMs,
     backoff: checkedBackoff(options.backoff ?? "1s"),
     maxDeliveries,

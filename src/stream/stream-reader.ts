@@ -8,9 +8,13 @@
 
 import type { EntryHandle } from "../engine/engine.ts";
 import type { Timer } from "../engine/ports.ts";
+import type { Origin } from "./in-flight-records.ts";
 import { streamKey } from "./stream-commands.ts";
 import { type Delivery, isGroupGone } from "./stream-group.ts";
 import { PAGE, REST_MS_MAX, REST_MS_MIN, type StreamParts } from "./stream-parts.ts";
+
+/** A redelivery counts only when its handler starts, so that a crash does not count against buffered records. */
+const UNCOUNTED = { counted: false };
 
 /** Callbacks from the reader to its consumer. */
 interface ReaderHooks {
@@ -77,9 +81,9 @@ export class StreamReader {
       const { after } = walk;
       await this.#withRetries(async () => {
         if (this.#parts.hand.room === 0) return await this.#pause();
-        const page = await this.#parts.group.backlog(after, Math.min(PAGE, this.#parts.hand.room));
+        const page = await this.#parts.group.backlog(after, Math.min(PAGE, this.#parts.hand.room), UNCOUNTED);
         walk.after = page.next;
-        this.#take(page.deliveries);
+        this.#take(page.deliveries, "recovered");
       });
     }
   }
@@ -111,7 +115,7 @@ export class StreamReader {
       throw error;
     }
     if (deliveries.length === wanted) this.#mayHaveNew = true;
-    this.#take(deliveries);
+    this.#take(deliveries, "new");
     if (this.#mayHaveNew) return;
     this.#hooks.onCaughtUp();
     // Block until a record follows the last delivered one.
@@ -123,8 +127,9 @@ export class StreamReader {
   /** Claims one page of idle records. The next round continues the scan. */
   async #takeOver(now: number): Promise<void> {
     const { idleMs } = this.#parts.settings;
-    const page = await this.#parts.group.takeOver(idleMs, this.#takeOverFrom, Math.min(PAGE, this.#parts.hand.room));
-    this.#take(page.deliveries);
+    const count = Math.min(PAGE, this.#parts.hand.room);
+    const page = await this.#parts.group.takeOver(idleMs, this.#takeOverFrom, count, UNCOUNTED);
+    this.#take(page.deliveries, "recovered");
     this.#takeOverFrom = page.next ?? "0-0";
     if (page.next !== undefined) return;
     this.#takeOverAt = now + idleMs / 2;
@@ -139,14 +144,14 @@ export class StreamReader {
       const held = this.#parts.hand.get(id);
       if (held?.isInterrupted === true) await this.#parts.group.giveBack(id, 0, held.delivery.attempts - 1);
     }
-    const again = await this.#parts.group.retake(due);
+    const again = await this.#parts.group.retake(due, UNCOUNTED);
     const found = new Set(again.map(({ entryId }) => entryId));
     for (const id of due) if (!found.has(id)) this.#parts.hand.drop(id);
-    this.#take(again);
+    this.#take(again, "retried");
   }
 
-  #take(deliveries: readonly Delivery[]): void {
-    this.#parts.hand.take(deliveries, this.#parts.now());
+  #take(deliveries: readonly Delivery[], origin: Origin): void {
+    this.#parts.hand.take(deliveries, origin, this.#parts.now());
     this.#hooks.onRecords();
   }
 

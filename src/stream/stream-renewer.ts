@@ -12,10 +12,13 @@ import { PAGE, type StreamParts } from "./stream-parts.ts";
 export class StreamRenewer {
   readonly #parts: StreamParts;
   readonly #acknowledger: StreamAcknowledger;
+  readonly #onTick: () => void;
   #renewTimer: Timer | undefined;
   #isRenewing = false;
 
-  constructor(parts: StreamParts, acknowledger: StreamAcknowledger) {
+  /** @param onTick called once in each renewal interval. */
+  constructor(parts: StreamParts, acknowledger: StreamAcknowledger, onTick: () => void) {
+    this.#onTick = onTick;
     this.#parts = parts;
     this.#acknowledger = acknowledger;
   }
@@ -32,6 +35,7 @@ export class StreamRenewer {
       everyMs,
       () => {
         this.start();
+        this.#onTick();
         // A renewal can hang for longer than a lease lasts.
         if (this.#isRenewing) return this.#abortExpired();
         this.#isRenewing = true;
@@ -49,8 +53,9 @@ export class StreamRenewer {
     for (let at = 0; at < ids.length; at += PAGE) {
       const page = ids.slice(at, at + PAGE);
       try {
+        const sentAt = this.#parts.now();
         const lost = await this.#parts.group.renew(page);
-        this.#parts.hand.touch(page, this.#parts.now());
+        this.#parts.hand.touch(page, sentAt);
         for (const id of lost) this.#lose(id);
       } catch (error) {
         // The next successful renewal reports any other lost records.

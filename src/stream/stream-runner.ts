@@ -1,6 +1,6 @@
 /**
  * Runs a stream consumer's handler, and decides whether each record is acknowledged, retried or moved to the dead
- * stream. One record's failure never affects another.
+ * stream. One record's failure never affects another: after a crash, a record's last delivery runs alone.
  */
 
 import { runInCleanContext } from "../engine/context-ports.ts";
@@ -17,7 +17,10 @@ import type { StreamAcknowledger } from "./stream-acknowledger.ts";
 import { streamKey } from "./stream-commands.ts";
 import type { StreamHandler } from "./stream-events.ts";
 import type { Delivery } from "./stream-group.ts";
-import { REST_MS_MAX, type StreamParts } from "./stream-parts.ts";
+import { REST_MS_MAX, REST_MS_MIN, type StreamParts } from "./stream-parts.ts";
+
+/** How long handlers may run back to back before acknowledgements and renewals get a turn, in ms. */
+const BURST_MS_MAX = 5;
 
 /** Runs the handlers of one consumer. */
 export class StreamRunner {
@@ -27,6 +30,10 @@ export class StreamRunner {
   readonly #deadKey: string;
   readonly #longRuns: LongRunWatch<HeldRecord>;
   #isClosing = false;
+  /** When the first handler of this turn of the event loop started. */
+  #burstAt: number | undefined;
+  /** The latest record that was started alone. */
+  #suspect: HeldRecord | undefined;
 
   constructor(parts: StreamParts, handler: StreamHandler, acknowledger: StreamAcknowledger) {
     const { engine, settings } = parts;
@@ -55,19 +62,72 @@ export class StreamRunner {
 
   /** Starts handlers for ready records, up to the concurrency. */
   startHandlers(): void {
-    const { concurrency, maxDeliveries } = this.#parts.settings;
-    while (!this.#isClosing && this.#parts.hand.runningCount < concurrency) {
-      const held = this.#parts.hand.next();
+    const { hand, engine, settings } = this.#parts;
+    const { concurrency, maxDeliveries } = settings;
+    while (!this.#isClosing && hand.runningCount < concurrency) {
+      const held = hand.peek();
       if (held === undefined) return;
-      held.startedAt = this.#parts.engine.ports.clock.now();
+      const now = engine.ports.clock.now();
+      const isSuspect = held.origin === "recovered" && held.delivery.attempts === maxDeliveries;
+      if (this.#mustWait(isSuspect, now) || this.#mustYield(now)) return;
+      hand.next();
+      if (isSuspect) this.#suspect = held;
+      held.startedAt = now;
       this.#longRuns.noteStart();
-      const isWornOut = maxDeliveries > 0 && held.delivery.attempts > maxDeliveries;
-      const end = isWornOut ? this.#bury(held, tooOften(held.delivery)) : this.#handle(held);
-      void end.then(() => {
+      void this.#start(held).then(() => {
         this.startHandlers();
         this.#parts.onRoom();
       });
     }
+  }
+
+  /** Keeps a crash suspect apart from other records. A handler stops holding up others after the `idle` time. */
+  #mustWait(isSuspect: boolean, now: number): boolean {
+    const blocks = ({ stage, startedAt }: HeldRecord): boolean =>
+      stage === "running" && Math.abs(now - startedAt) < this.#parts.settings.idleMs;
+    return isSuspect ? this.#parts.hand.running().some(blocks) : this.#suspect !== undefined && blocks(this.#suspect);
+  }
+
+  /** Whether handlers have kept the event loop busy for too long. They continue in its next turn. */
+  #mustYield(now: number): boolean {
+    if (this.#burstAt !== undefined) return Math.abs(now - this.#burstAt) >= BURST_MS_MAX;
+    this.#burstAt = now;
+    this.#parts.engine.ports.later(() => {
+      this.#burstAt = undefined;
+      this.startHandlers();
+    });
+    return false;
+  }
+
+  #start(held: HeldRecord): Promise<void> {
+    const { maxDeliveries, idleMs } = this.#parts.settings;
+    if (maxDeliveries > 0 && held.delivery.attempts > maxDeliveries) return this.#bury(held, tooOften(held.delivery));
+    const isLeased = held.touchedAt > this.#parts.now() - idleMs;
+    return held.origin === "new" && isLeased ? this.#handle(held) : this.#confirmAndHandle(held);
+  }
+
+  /** Counts a redelivery, and checks that no peer has taken the record while it was buffered. */
+  async #confirmAndHandle(held: HeldRecord): Promise<void> {
+    const { hand, group, now, onError } = this.#parts;
+    const sentAt = now();
+    let isOwned: boolean;
+    try {
+      isOwned = await group.begin(held.delivery);
+    } catch (error) {
+      this.#postpone(held);
+      return onError(error);
+    }
+    if (held.stage !== "running") return;
+    if (!isOwned) return hand.drop(held.delivery.entryId);
+    if (held.abort.signal.aborted) return this.#postpone(held);
+    held.touchedAt = sentAt;
+    await this.#handle(held);
+  }
+
+  /** Retries a record whose handler did not start, without counting the delivery. */
+  #postpone(held: HeldRecord): void {
+    held.isInterrupted = true;
+    this.#parts.hand.failed(held, this.#parts.now() + REST_MS_MIN);
   }
 
   async #handle(held: HeldRecord): Promise<void> {
