@@ -15,7 +15,9 @@ export const PREFETCH_WINDOW_MS = 250;
 /** Resolves when no job that was prefetched before this call can start any more. */
 export async function recallPrefetched(engine: Engine, keys: QueueKeys): Promise<void> {
   if (numberReply(await engine.command(["ZCARD", keys.active])) === 0) return;
+  // Batch workers requeue their waiting jobs on this message. The pause itself holds even if it cannot be sent.
+  await engine.command(["PUBLISH", keys.control, "p"]).catch(() => undefined);
   // In-process workers receive the message at once, and their clock may be a virtual one that is standing still.
-  if (engine.kind === "embedded") await engine.command(["PUBLISH", keys.control, "p"]);
-  else await new Promise<void>((resolve) => void engine.ports.clock.after(PREFETCH_WINDOW_MS, resolve));
+  if (engine.kind === "embedded") return;
+  await new Promise<void>((resolve) => void engine.ports.clock.after(PREFETCH_WINDOW_MS, resolve));
 }

@@ -2,9 +2,18 @@
  * The job commands of one worker, with its codec and size limit. A write with a stale token throws `lease_lost`.
  */
 
-import type { Jobs } from "../command/job-commands.ts";
+import { Jobs } from "../command/job-commands.ts";
 import type { PriorityOptions } from "../command/queue-order.ts";
+import type { Engine } from "../engine/engine.ts";
+import { removeWithDescendants } from "../flow/flow-removal.ts";
 import type { JobVerbs } from "../job/job.ts";
+import {
+  checkedRetryState,
+  type RemoveOptions,
+  type RetryOutcome,
+  type RetryState,
+  removesChildren,
+} from "../job/job-arguments.ts";
 import { encodePayload } from "../payload/json-codec.ts";
 import type { PayloadCodec } from "../payload/payload-codec.ts";
 import { arrayOf, bytesFrom, textOf } from "../protocol/bytes.ts";
@@ -16,13 +25,19 @@ import { assertWhole } from "../support/option-check.ts";
 
 /** The job commands of one worker. */
 export class WorkerCommands implements JobVerbs {
+  readonly #engine: Engine;
   readonly #jobs: Jobs;
   readonly #queue: string;
   readonly #codec: PayloadCodec;
   readonly #payloadBytesMax: number;
 
-  constructor(jobs: Jobs, queue: string, encoding: { readonly codec: PayloadCodec; readonly payloadBytesMax: number }) {
-    this.#jobs = jobs;
+  constructor(
+    engine: Engine,
+    queue: string,
+    encoding: { readonly codec: PayloadCodec; readonly payloadBytesMax: number },
+  ) {
+    this.#engine = engine;
+    this.#jobs = new Jobs(engine);
     this.#queue = queue;
     this.#codec = encoding.codec;
     this.#payloadBytesMax = encoding.payloadBytesMax;
@@ -37,12 +52,14 @@ export class WorkerCommands implements JobVerbs {
     return lines === "gone" ? lines : lines.map((line) => textOf(bytesFrom(line)));
   }
 
-  remove(id: string): Promise<"ok" | "gone" | "locked"> {
-    return this.#jobs.removeJob(this.#queue, id);
+  async remove(id: string, options?: RemoveOptions): Promise<"ok" | "gone" | "locked"> {
+    if (removesChildren(options)) return await removeWithDescendants(this.#engine, { id, queueName: this.#queue });
+    return await this.#jobs.removeJob(this.#queue, id);
   }
 
-  retry(id: string): Promise<"ok" | "gone" | "not_dead"> {
-    return this.#jobs.reprocessJob(this.#queue, id);
+  async retry(id: string, state?: RetryState): Promise<RetryOutcome> {
+    if (checkedRetryState(state) === "completed") return await this.#jobs.reprocessCompleted(this.#queue, id);
+    return await this.#jobs.reprocessJob(this.#queue, id);
   }
 
   /** Always throws: a handler that awaits its own result would deadlock. */

@@ -54,6 +54,8 @@ interface WorkerPartsOptions {
   readonly handlers: HandlerTable;
   readonly reporter: WorkerReporter;
   readonly isClosing: () => boolean;
+  /** The queue or this worker may have been paused by another client. */
+  readonly onPause: () => void;
   /** Called with the jobs of each child that a handler adds. */
   readonly onAdded: (jobs: readonly AddedFlowJob[]) => void;
 }
@@ -107,7 +109,7 @@ export class WorkerParts {
       },
     });
     const jobs = new Jobs(engine);
-    const verbs = new WorkerCommands(jobs, name, { codec: settings.codec, payloadBytesMax: settings.resultBytesMax });
+    const verbs = new WorkerCommands(engine, name, { codec: settings.codec, payloadBytesMax: settings.resultBytesMax });
     this.poison =
       settings.onPoison === undefined ? undefined : this.#createPoisonReporter(settings.onPoison, jobs, verbs);
     this.adder = this.#createChildAdder();
@@ -327,8 +329,14 @@ export class WorkerParts {
         void this.leases.lookForCancel(id);
       },
       onOtherNames: () => this.pace.alert(),
-      onRecall: () => this.loop.recall(),
-      onPause: () => this.loop.sendPresence(),
+      onRecall: () => {
+        this.loop.recall();
+        this.#options.onPause();
+      },
+      onPause: () => {
+        this.loop.sendPresence();
+        this.#options.onPause();
+      },
       onSignals: () => this.pump?.kick(),
       onRepeat: () => this.repeats?.kick(),
     });

@@ -65,6 +65,7 @@ export class WorkerCore<Payloads = Record<string, unknown>, Result = unknown> im
       handlers,
       reporter,
       isClosing: () => this.#life.isClosing,
+      onPause: () => this.requeueUnstarted(),
       onAdded: (jobs) => this.tellAdded(jobs),
     });
     this.#life = new WorkerLifecycle(lease, this.#parts, reporter);
@@ -120,6 +121,7 @@ export class WorkerCore<Payloads = Record<string, unknown>, Result = unknown> im
     const { waitForActive = true } = options;
     assertBoolean(waitForActive, "waitForActive");
     this.#life.pause();
+    this.requeueUnstarted();
     if (waitForActive) await this.#parts.loop.handlersEnded();
   }
 
@@ -193,6 +195,9 @@ export class WorkerCore<Payloads = Record<string, unknown>, Result = unknown> im
     this.#events.off(name, listener as (...args: WorkerEvents[Name]) => unknown);
     return this;
   }
+
+  /** Called on a pause, for subclasses that hold jobs back before handling them. */
+  protected requeueUnstarted(): void {}
 
   /** Monitoring hook for children that a handler adds. */
   protected tellAdded(_jobs: readonly AddedFlowJob[]): void {}

@@ -130,9 +130,14 @@ export class BatchGatherer {
     if (batch.outcomes.size === batch.ids.length) this.#report(batch);
   }
 
-  /** Requeues waiting jobs. Running batches continue. */
+  /** Requeues waiting jobs, and those that arrive later. */
   close(): void {
     this.#isClosed = true;
+    this.requeueWaiting();
+  }
+
+  /** Requeues waiting jobs. Running batches continue. */
+  requeueWaiting(): void {
     for (const gathering of [...this.#gatherings.values(), ...this.#full]) {
       gathering.timer?.cancel();
       for (const { reject } of gathering.members.splice(0)) reject(new GiveBackError());
@@ -205,6 +210,8 @@ export class BatchGatherer {
     } catch (error) {
       for (const { reject } of members) reject(error);
     }
+    // Batches that block the event loop must not run back to back, or leases expire and pauses go unnoticed.
+    await new Promise<void>((resolve) => this.#options.ports.later(resolve));
     this.#runningCount -= 1;
     this.#runFull();
     for (const gathering of this.#gatherings.values()) this.#look(gathering);
@@ -229,8 +236,10 @@ export class BatchGatherer {
     if (verdict === "ok") return resolve(undefined);
     if (typeof verdict === "object" && verdict !== null) {
       const { result, error, delay } = verdict as { result?: unknown; error?: unknown; delay?: unknown };
-      if ("error" in verdict) return reject(error);
-      if ("result" in verdict) return resolve(result);
+      // An `undefined` member is absent. Alone, `error: undefined` is what `catch` received.
+      if (error !== undefined || ("error" in verdict && !("result" in verdict) && delay === undefined))
+        return reject(error);
+      if (result !== undefined || ("result" in verdict && delay === undefined)) return resolve(result);
       const put = delayOf(delay);
       if (put !== undefined) {
         this.settled(job, "delayed");

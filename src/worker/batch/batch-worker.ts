@@ -118,6 +118,10 @@ export class BatchWorkerCore<Payloads = Record<string, unknown>, Result = unknow
     this.#gatherer.close();
     return closed;
   }
+
+  protected override requeueUnstarted(): void {
+    this.#gatherer.requeueWaiting();
+  }
 }
 
 function split<Payloads>(options: BatchWorkerOptions<Payloads>): {

@@ -3,6 +3,7 @@
 import { describe, expect, it } from "vitest";
 import { callKeys } from "../../../../src/conformance/call-keys.ts";
 import type { EchoMQError } from "../../../../src/protocol/errors.ts";
+import { QueueCore } from "../../../../src/queue/queue.ts";
 import type { BatchReport } from "../../../../src/worker/batch/batch-gatherer.ts";
 import {
   type BatchHandler,
@@ -341,6 +342,39 @@ describe("bad input", () => {
     expect(() => world.batchWorker("no" as never)).toThrow(expect.objectContaining({ code: "invalid_handler" }));
     expect(world.engine.acts).toEqual([]);
   });
+});
+
+describe("a pause", () => {
+  it.each<[string, (queue: QueueCore, worker: BatchWorkerCore) => Promise<unknown>]>([
+    ["the queue", (queue) => queue.pause()],
+    ["the worker", (_, worker) => worker.pause({ waitForActive: false })],
+    ["the worker, from another client,", (queue, worker) => queue.pauseWorker(worker.id)],
+  ])("of %s requeues the jobs that wait for a batch", async (_, pause) => {
+    const world = new BatchWorld();
+    const queue = new QueueCore(QUEUE, { engine: world.otherEngine(), release: async () => {} });
+    const { running, handler } = holding();
+    await world.add({ lane: "a" }, { lane: "b" }, { lane: "c" });
+    const worker = world.batchWorker(handler, { oneLane: true });
+    await world.advance(0);
+    await Promise.all([pause(queue, worker), world.advance(1000)]);
+    running[0]?.end();
+    await world.advance(5000);
+    expect(running).toHaveLength(1);
+    expect(await queue.getJobCounts()).toMatchObject({ active: 0, completed: 1, dead: 0 });
+    await Promise.all([queue.close(), world.end()]);
+  });
+});
+
+it("an undefined member of a verdict is absent", async () => {
+  const world = new BatchWorld();
+  const verdicts = [{ result: 1, error: undefined }, { result: undefined, delay: "1h" }, { result: undefined }];
+  const ids = await world.addMany(verdicts.length);
+  const reports: BatchReport[] = [];
+  const handler = () => new Map(ids.map((id, at) => [id, verdicts[at] as never]));
+  world.batchWorker(handler, { onBatch: (report) => reports.push(report) });
+  await world.advance(0);
+  expect(reports).toMatchObject([{ completed: [ids[0], ids[2]], delayed: [ids[1]], retried: [] }]);
+  await world.end();
 });
 
 /** Keys and arguments of an act that gives a job another priority. */
