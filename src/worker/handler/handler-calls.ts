@@ -40,11 +40,20 @@ export class HandlerCalls {
 
   /**
    * Sends a best-effort write. Resolves to `fallback` if the server cannot store it or it is overdue. An overdue write
-   * continues in the background.
+   * continues in the background. Handlers often do not await these writes, so `lease_lost` never becomes an unhandled
+   * rejection, which would end the process and interrupt its other jobs.
    *
    * @throws EchoMQError `lease_lost`, and input validation errors.
    */
-  async bestEffort<Reply>(attempt: Attempt, write: () => Promise<Reply>, fallback: Reply): Promise<Reply> {
+  bestEffort<Reply>(attempt: Attempt, write: () => Promise<Reply>, fallback: Reply): Promise<Reply> {
+    const reply: Promise<Reply> = this.#write(attempt, write, fallback).catch((error: unknown) => {
+      if (isEchoMQError(error, "lease_lost")) reply.catch(() => {});
+      throw error;
+    });
+    return reply;
+  }
+
+  async #write<Reply>(attempt: Attempt, write: () => Promise<Reply>, fallback: Reply): Promise<Reply> {
     const { engine, log } = this.#options;
     const drop = (error: unknown): Reply => {
       const message = `could not store progress or a log line of job ${attempt.id}. The job continues without it.`;

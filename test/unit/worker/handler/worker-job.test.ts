@@ -39,3 +39,46 @@ test("another library's UnrecoverableError is not retried", async () => {
   const stored = await runJob(() => Promise.reject(Object.assign(new Error("no"), { name: "UnrecoverableError" })));
   expect(stored).toMatchObject({ state: "dead", attempts: 1 });
 });
+
+test('retry("completed") runs it again', async () => {
+  const jobs: Parameters<Handler>[0][] = [];
+  const world = new WorkerWorld();
+  onTestFinished(() => world.closeAll());
+  world.worker((job) => void jobs.push(job), { removeOnComplete: false });
+  await world.add();
+  await world.advance(0);
+  expect(await jobs[0]?.retry("completed")).toBe("ok");
+  await world.advance(0);
+  expect(jobs).toHaveLength(2);
+});
+
+test.each([
+  [true, "absent"],
+  [false, "pending"],
+])("remove with removeChildren: %s leaves its child %s", async (removeChildren, state) => {
+  const world = new WorkerWorld();
+  onTestFinished(() => world.closeAll());
+  let childId = "";
+  world.worker(async (job, { children }) => {
+    await children.add({ a: { name: "child", queueName: "other" } });
+    childId = (await children.pending())[0]?.id ?? "";
+    await job.remove({ removeChildren });
+  });
+  await world.add();
+  await world.advance(0);
+  expect(await world.jobs.getState("other", childId)).toBe(state);
+});
+
+test("a write that the handler does not await causes no unhandled rejection after the lease is lost", async () => {
+  const world = new WorkerWorld();
+  onTestFinished(() => world.closeAll());
+  const jobs: Parameters<Handler>[0][] = [];
+  world.worker((job) => Promise.reject(new Error(`failure ${jobs.push(job)}`)), { attempts: 2, backoff: 0 });
+  await world.add();
+  await world.advance(2000);
+  // Vitest fails the run on an unhandled rejection.
+  void jobs[0]?.updateProgress(1);
+  void jobs[0]?.log("late");
+  await world.advance(0);
+  await expect(jobs[0]?.log("awaited")).rejects.toMatchObject({ code: "lease_lost" });
+});
