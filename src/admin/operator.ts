@@ -4,7 +4,7 @@
  * terminates under load because it uses a cursor or is bounded by the initial job count.
  */
 
-import { numberReply } from "../command/command-reply.ts";
+import { bytesReply, listOf, numberReply } from "../command/command-reply.ts";
 import { readIdPage } from "../command/id-page.ts";
 import type { Jobs } from "../command/job-commands.ts";
 import { keyPages } from "../command/key-pages.ts";
@@ -29,6 +29,9 @@ import { recallPrefetched } from "./prefetch-recall.ts";
 
 /** Maximum key scans before {@link Operator.obliterate} gives up on keys that producers keep writing. */
 const PASSES_MAX = 10;
+
+/** Maximum running handlers that {@link Operator.obliterate} aborts at once. */
+const ABORTS_MAX = 1000;
 
 /** Maximum times {@link Operator.obliterate} pauses a queue that is concurrently resumed or obliterated. */
 const PAUSES_MAX = 10;
@@ -236,7 +239,9 @@ export class Operator {
     for (let pause = 1; ; pause++) {
       if (force) await this.#jobs.pause(this.#queue);
       try {
+        const running = force ? await this.#runningIds() : [];
         await this.#emptySets(force, onSlice);
+        await this.#abortHandlers(running);
         await this.#tellParents();
         await this.#unlinkRest(onSlice);
         return;
@@ -247,6 +252,17 @@ export class Operator {
         if (!force || pause === PAUSES_MAX) throw error;
       }
     }
+  }
+
+  /** Best effort, because `active` may be a key of the wrong type. */
+  async #runningIds(): Promise<string[]> {
+    const ids = await this.#engine.command(["ZRANGE", this.#keys.active, "0", String(ABORTS_MAX - 1)]).catch(() => []);
+    return listOf(ids).map((id) => bytesReply(id));
+  }
+
+  /** Notifies the workers of removed jobs. Without the message, a worker notices at its next lease renewal. */
+  async #abortHandlers(ids: readonly string[]): Promise<void> {
+    await Promise.allSettled(ids.map((id) => this.#engine.command(["PUBLISH", this.#keys.control, `c${id}`])));
   }
 
   async #emptySets(force: boolean, onSlice: (more: number) => void): Promise<void> {

@@ -111,7 +111,7 @@ export function operations(connection: () => string): void {
     expect(await leaf?.getState()).toBe(state);
   });
 
-  it("aborts the handler of a removed job", async () => {
+  it.each(["remove", "obliterate"])("aborts the handler of a job on %s", async (call) => {
     const { queue, work } = setup(connection());
     const signals: { readonly aborted: boolean; readonly reason: unknown }[] = [];
     work((_job, { signal }) => {
@@ -124,7 +124,7 @@ export function operations(connection: () => string): void {
     await until(async () => (await queue.cancel(probe.id)) === "gone", "the probe ends");
     const job = await queue.add("a", {});
     await until(() => signals.length === 2, "the job starts");
-    await job.remove();
+    await (call === "remove" ? job.remove() : queue.obliterate({ force: true }));
     await until(() => signals[1]?.aborted === true, "the signal is aborted");
     expect(signals[1]?.reason).toMatchObject({ code: "lease_lost" });
   });
