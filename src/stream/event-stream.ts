@@ -95,8 +95,8 @@ export class EventStreamCore implements AsyncDisposable {
   }
 
   /**
-   * Appends a record and returns its ID. One writer's records are stored in call order. If another writer's clock is
-   * ahead, it retries with a new ID.
+   * Appends a record and returns its ID. A single writer's records are stored in call order. If another writer is
+   * ahead, it retries with a new ID, and later calls may overtake it.
    *
    * @throws EchoMQError `invalid_record`; `nonmonotonic` if the other writer stays ahead; `closed`; connection errors.
    */

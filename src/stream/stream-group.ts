@@ -80,6 +80,9 @@ export class StreamGroup {
       return true;
     } catch (error) {
       if (isEchoMQError(error) && refusalWord(error.message) === "BUSYGROUP") return false;
+      // A full server rejects the command before it looks for the group, but an existing group can still be read.
+      const position = isEchoMQError(error, "out_of_memory") ? await this.position().catch(() => undefined) : undefined;
+      if (position !== undefined) return false;
       throw error;
     }
   }

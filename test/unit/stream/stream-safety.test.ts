@@ -1,6 +1,7 @@
-/** A stream consumer's buffered records survive crashes and blocked event loops unharmed. */
+/** A stream consumer's records are not harmed by crashes, blocked event loops or a full server. */
 
 import { expect, test } from "vitest";
+import { EchoMQError } from "../../../src/protocol/errors.ts";
 import { KEY, StreamWorld } from "./stream-world.ts";
 
 const IDLE_MS = 30_000;
@@ -96,4 +97,18 @@ test("a buffered record does not start after a peer took it over", async () => {
   );
   await world.advance(0);
   expect(started).toEqual(["slow", "kept"]);
+});
+
+test("a consumer of an existing group starts on a full server", async () => {
+  const world = new StreamWorld();
+  await world.append("a");
+  await world.run("XGROUP", "CREATE", KEY, "g", "0");
+  const { engine } = world;
+  const command = engine.command.bind(engine);
+  engine.command = (parts) =>
+    parts[0] === "XGROUP" ? Promise.reject(new EchoMQError("out_of_memory", "OOM")) : command(parts);
+  const started: unknown[] = [];
+  world.consumer(({ fields }) => void started.push(fields["n"]));
+  await world.advance(0);
+  expect(started).toEqual(["a"]);
 });
