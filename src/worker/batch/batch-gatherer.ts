@@ -173,7 +173,9 @@ export class BatchGatherer {
     const elapsedMs = Math.max(0, Math.floor(ports.clock.now() - gathering.openedAt));
     // A ready batch keeps growing until a slot is free.
     if (this.#runningCount >= this.#options.concurrency) return;
-    if (decide(gathering.members.length, elapsedMs, minSize, timeoutMs) !== "wait") this.#close(gathering);
+    // Crash suspects run one at a time, and each would hold up the whole worker for `timeout`.
+    const sizeNeeded = gathering.members[0]?.job.crashes === 0 ? minSize : 1;
+    if (decide(gathering.members.length, elapsedMs, sizeNeeded, timeoutMs) !== "wait") this.#close(gathering);
   }
 
   /** Seals a batch, which runs once a slot is free. */

@@ -365,6 +365,20 @@ describe("a pause", () => {
   });
 });
 
+it("crash suspects do not wait for their batches to fill", async () => {
+  const world = new BatchWorld();
+  await world.addMany(3);
+  const engine = world.otherEngine();
+  world.batchWorker(holding().handler, { lease: 1000 }, engine);
+  await world.advance(0);
+  engine.goDown();
+  const { sizes, handler } = noting();
+  world.batchWorker(handler, { minSize: 10, timeout: "1m", crashLimit: 2 });
+  await world.advance(10_000);
+  expect(sizes()).toEqual([1, 1, 1]);
+  await world.end();
+});
+
 it("an undefined member of a verdict is absent", async () => {
   const world = new BatchWorld();
   const verdicts = [{ result: 1, error: undefined }, { result: undefined, delay: "1h" }, { result: undefined }];
