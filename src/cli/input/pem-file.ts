@@ -1,14 +1,17 @@
 /** Reads certificates and private keys. It names mistakes that OpenSSL ignores or reports only by a code. */
 
-import { readFileSync } from "node:fs";
+import { closeSync, openSync, readSync } from "node:fs";
 import { causeText } from "../../protocol/cause-text.ts";
 import { CliError } from "../cli-error.ts";
+
+/** Far more than a system's whole bundle of authorities. */
+const PEM_BYTES_MAX = 4 * 2 ** 20;
 
 /** Returns the PEM text. Throws CliError `usage` if the file is unreadable or lacks a block of this kind. */
 export function readPemFile(flag: string, path: string, kind: "CERTIFICATE" | "PRIVATE KEY"): string {
   let text: string;
   try {
-    text = readFileSync(path, "latin1");
+    text = readBounded(path);
   } catch (error) {
     throw new CliError("usage", `cannot read the ${flag} file: ${causeText(error)}`);
   }
@@ -24,4 +27,20 @@ export function readPemFile(flag: string, path: string, kind: "CERTIFICATE" | "P
     throw invalid("is encrypted. Remove its passphrase with openssl pkey");
   }
   return pem;
+}
+
+/** Reads a file or a pipe, one character per byte. */
+function readBounded(path: string): string {
+  const buffer = Buffer.alloc(PEM_BYTES_MAX + 1);
+  const descriptor = openSync(path, "r");
+  try {
+    for (let length = 0; length < buffer.length; ) {
+      const count = readSync(descriptor, buffer, length, buffer.length - length, null);
+      if (count === 0) return buffer.toString("latin1", 0, length);
+      length += count;
+    }
+    throw new RangeError(`it is larger than ${PEM_BYTES_MAX} bytes`);
+  } finally {
+    closeSync(descriptor);
+  }
 }
