@@ -4,7 +4,7 @@ import { isJobId } from "../deduplication/dedup-name.ts";
 import { type Bytes, textOf } from "../protocol/bytes.ts";
 import { dedupNameOf, jobJsonOf } from "./job-record.ts";
 import { childKeyOf } from "./names.ts";
-import { type QueueStore, recordOf, type StoredJob } from "./queue-store.ts";
+import { GROUPS_MAX, type QueueStore, recordOf, type StoredJob } from "./queue-store.ts";
 
 export type ChildStatus = "processed" | "unprocessed" | "ignored" | "failed";
 
@@ -21,37 +21,41 @@ export interface Child {
 /** The placeholder child of a parent that is still being added. */
 const UNSEALED = "JOB00000000000";
 
-/** Returns the children in the order in which they were added. */
-export async function readChildren(store: QueueStore, ref: Bytes): Promise<Child[]> {
+/**
+ * Returns the children in the order in which they were added. Sharing `stores` by queue lets their calls be batched.
+ */
+export async function readChildren(
+  store: QueueStore,
+  ref: Bytes,
+  stores = new Map<string, QueueStore>(),
+): Promise<Child[]> {
   const parent = isJobId(ref) ? ref : (await store.job(ref))?.id;
   if (parent === undefined) return [];
   const read = async (side: string) => recordOf(await store.command<Bytes[]>("HGETALL", `job:${parent}:${side}`));
-  const [entries, processed, ignored, failed] = await Promise.all([
-    read("children"),
-    read("processed"),
-    read("unsuccessful"),
-    read("failed"),
-  ]);
+  const entries = await read("children");
+  const ids = Object.keys(entries).sort();
+  if (ids.length === 0) return [];
+  const [processed, ignored, failed] = await Promise.all([read("processed"), read("unsuccessful"), read("failed")]);
   const ended = { processed, ignored, failed };
-  return Object.keys(entries)
-    .sort()
-    .flatMap((id): Child[] => {
-      const entry = entries[id] ?? "";
-      if (id === UNSEALED || entry.startsWith("-")) return [];
-      const status = (["processed", "ignored", "failed"] as const).find((side) => id in ended[side]);
-      const value = status === undefined ? "" : (ended[status][id] ?? "");
-      const [, queue = "", standIn] = entry.split("\0");
-      // An EchoMQ worker stores the child's ID when the handler returns nothing.
-      return [
-        {
-          id: standIn || id,
-          key: childKeyOf(entry, id, store.name),
-          store: store.other(textOf(queue)),
-          status: status ?? "unprocessed",
-          value: value === id ? "null" : textOf(value),
-        },
-      ];
-    });
+  return ids.flatMap((id): Child[] => {
+    const entry = entries[id] ?? "";
+    if (id === UNSEALED || entry.startsWith("-")) return [];
+    const status = (["processed", "ignored", "failed"] as const).find((side) => id in ended[side]);
+    const value = status === undefined ? "" : (ended[status][id] ?? "");
+    const [, queue = "", standIn] = entry.split("\0");
+    const home = stores.get(textOf(queue) || store.name) ?? store.other(textOf(queue));
+    stores.set(home.name, home);
+    // An EchoMQ worker stores the child's ID when the handler returns nothing.
+    return [
+      {
+        id: standIn || id,
+        key: childKeyOf(entry, id, store.name),
+        store: home,
+        status: status ?? "unprocessed",
+        value: value === id ? "null" : textOf(value),
+      },
+    ];
+  });
 }
 
 export function valuesOf(children: readonly Child[], status: ChildStatus): Record<string, string> {
@@ -64,27 +68,40 @@ export function removeSteps(job: StoredJob, mode: "logged" | "cascade"): Bytes[]
   return [...(deduplicationId ? ["undedup", dedupNameOf(deduplicationId)] : []), "remove", mode];
 }
 
-export async function hasLockedDescendant(store: QueueStore, id: string, seen = new Set<string>()): Promise<boolean> {
-  seen.add(id);
-  const open = (await readChildren(store, id)).filter((child) => child.status === "unprocessed" && !seen.has(child.id));
-  const checks = open.map(
-    async (child) =>
-      (await child.store.edit(child.id, "idle"))[0] === "locked" ||
-      (await hasLockedDescendant(child.store, child.id, seen)),
-  );
-  return (await Promise.all(checks)).includes(true);
+/** Yields pages of children, each with its own children. */
+async function* familyPages(children: readonly Child[]): AsyncGenerator<(Child & { below: Child[] })[]> {
+  const stores = new Map<string, QueueStore>();
+  for (let at = 0; at < children.length; at += GROUPS_MAX) {
+    const page = children.slice(at, at + GROUPS_MAX);
+    yield await Promise.all(
+      page.map(async (child) => ({ ...child, below: await readChildren(child.store, child.id, stores) })),
+    );
+  }
+}
+
+export async function hasLockedDescendant(children: readonly Child[], seen = new Set<string>()): Promise<boolean> {
+  const open = children.filter(({ status, id }) => status === "unprocessed" && !seen.has(id));
+  for (const { id } of open) seen.add(id);
+  for await (const page of familyPages(open)) {
+    const outcomes = await Promise.all(page.map(({ store, id }) => store.edit(id, "idle")));
+    if (outcomes.some(([verdict]) => verdict === "locked")) return true;
+    const next = page.flatMap(({ below }) => below);
+    if (await hasLockedDescendant(next, seen)) return true;
+  }
+  return false;
 }
 
 /** Works from the top down, so that no parent starts because its children are gone. Skips locked jobs. */
 export async function removeChildren(children: readonly Child[], onlyUnprocessed: boolean): Promise<void> {
-  const removals = children.map(async ({ store, id, status }) => {
-    if (onlyUnprocessed && status !== "unprocessed") return;
-    const [job, below] = await Promise.all([store.job(id), readChildren(store, id)]);
-    if (job === undefined || (onlyUnprocessed && (job.state === "dead" || job.state === "completed"))) return;
-    const [verdict] = await store.edit(id, "idle", ...removeSteps(job, "logged"));
-    if (verdict === "ok") await removeChildren(below, onlyUnprocessed);
-  });
-  await Promise.all(removals);
+  for await (const page of familyPages(children.filter(({ status }) => !onlyUnprocessed || status === "unprocessed"))) {
+    const removals = page.map(async ({ store, id, below }) => {
+      const job = await store.job(id);
+      if (job === undefined || (onlyUnprocessed && (job.state === "dead" || job.state === "completed"))) return [];
+      const [verdict] = await store.edit(id, "idle", ...removeSteps(job, "logged"));
+      return verdict === "ok" ? below : [];
+    });
+    await removeChildren((await Promise.all(removals)).flat(), onlyUnprocessed);
+  }
 }
 
 /**

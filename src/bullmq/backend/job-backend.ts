@@ -108,7 +108,7 @@ export class JobBackend extends QueryBackend {
     if (job === undefined) return 1;
     if (await isNextRun(store, job)) throw jobError("scheduler", { command: "removeJob", jobId });
     const children = withChildren ? await readChildren(store, job.id) : [];
-    if (children.length > 0 && (await hasLockedDescendant(store, job.id))) return 0;
+    if (await hasLockedDescendant(children)) return 0;
     const [verdict] = await store.edit(job.id, "idle", ...removeSteps(job, "logged"));
     if (verdict === "locked") return 0;
     await removeChildren(children, false);
