@@ -174,7 +174,7 @@ it("reports a legacy repeatable job", async () => {
   expect(await report()).toMatchObject({
     code: 1,
     outcome: "migrated",
-    problems: [{ kind: "scheduler", id: "legacy" }],
+    problems: [{ kind: "scheduler", id: "legacy", reason: expect.stringContaining('{"name":"old","every":"60000"}') }],
   });
 });
 

@@ -12,7 +12,12 @@ async function readScheduler(source: SourceQueue, [id, score]: Entry) {
   const next = Number(score);
   const [fields, job] = await Promise.all([source.hash(`repeat:${id}`), source.hash(schedulerJobId(id, next))]);
   if (fields["ic"] === undefined) {
-    throw new Unreadable("BullMQ 6 cannot continue a legacy repeatable job. Recreate it with upsertJobScheduler");
+    // The ID is usually a hash, which does not tell the user what to recreate.
+    const { name, pattern, every, tz } = fields;
+    const what = JSON.stringify({ name, pattern, every, tz });
+    throw new Unreadable(
+      `BullMQ 6 cannot continue the legacy repeatable job ${what}. Recreate it with upsertJobScheduler`,
+    );
   }
   jsonField(fields, "data");
   if (fields["opts"]) fields["opts"] = JSON.stringify(optionsOf(fields));
