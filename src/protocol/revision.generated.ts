@@ -3,4 +3,4 @@
  */
 
 /** A digest of all transitions. `EMQ.REVISION` returns the server's. */
-export const REVISION: string = "19a2d3b15749a897";
+export const REVISION: string = "b87a874a430bbfa7";

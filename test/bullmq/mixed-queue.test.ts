@@ -53,6 +53,25 @@ describe.each(["memory", "valkey"])("on %s", (engine) => {
     expect(await job.getState()).toBe("waiting-children");
   });
 
+  it.each(["main", "other"])(
+    "an EchoMQ worker does not run a parent whose child in %s failed it",
+    async (queueName) => {
+      const { app, worker } = open(`doomed-${queueName}`);
+      const { job } = await app.flows.add({
+        name: "root",
+        queueName: "main",
+        children: [{ name: "leaf", queueName, opts: { failParentOnFailure: true } }],
+      });
+      await (await take(app.worker(null, {}, queueName))).moveToFailed(new Error("no"), "token", false);
+      await app.queue.add("next", {});
+      const ran: string[] = [];
+      await new Promise((resolve) => worker(({ name }) => ran.push(name)).on("completed", resolve));
+      expect(ran).toEqual(["next"]);
+      expect(await app.queue.getJob(job.id!)).toMatchObject({ failedReason: "a child job failed" });
+      expect(await job.getState()).toBe("failed");
+    },
+  );
+
   it("an EchoMQ producer gets the result of a job in a lane from a BullMQ worker", async () => {
     const { app, queue } = open("lane");
     app.worker(async ({ name, data }) => ({ name, data }));
@@ -105,6 +124,18 @@ describe.each(["memory", "valkey"])("on %s", (engine) => {
     await expect(app.queue.addBulk(jobs)).rejects.toMatchObject({ code: "invalid_job_id" });
     expect(await app.queue.count()).toBe(0);
   });
+});
+
+it("removes the children in another queue in batches", async () => {
+  const app = new Application(createBackend(), { prefix: "batches", connection: connectionTo(server()) });
+  onTestFinished(() => app.close());
+  const children = Array.from({ length: 200 }, () => ({ name: "leaf", queueName: "other" }));
+  const { job } = await app.flows.add({ name: "root", queueName: "main", children });
+  await server().command("CONFIG", "RESETSTAT");
+  await job.remove();
+  const stats = String(await server().command("INFO", "commandstats"));
+  expect(Number(/cmdstat_evalsha:calls=(\d+)/.exec(stats)?.[1])).toBeLessThan(30);
+  expect(await app.otherQueue("other").count()).toBe(0);
 });
 
 it("translates ioredis options and clients", () => {

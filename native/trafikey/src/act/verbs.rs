@@ -6,7 +6,7 @@ use crate::block::Kind;
 use crate::verb::Verb;
 
 /// A digest of all transitions. Clients with another revision use Lua.
-pub const REVISION: &[u8] = b"19a2d3b15749a897";
+pub const REVISION: &[u8] = b"b87a874a430bbfa7";
 
 pub static VERBS: [Verb; 84] = [
     Verb {

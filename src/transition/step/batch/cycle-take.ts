@@ -89,6 +89,7 @@ function takeAny(s: Server, batch: Batch, taking: Taking, args: Bytes[]): void {
   const claim = startClaim(base, `${base}active`, "-", s.num(args[2]));
   claim.tokens = call("ZCARD", `${base}tokens`);
   claim.timed = call("ZCARD", `${base}ttl`);
+  claim.takesDoomed = true;
   endRests(s, base);
   const gate = readGate(s, base, want);
   claim.gate = gate;

@@ -5,6 +5,7 @@
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
+import { doomJob } from "../claim/ttl.ts";
 import { isForgotten } from "../flow/parent.ts";
 import { queueOf, readKin, signalDone, signalFailed } from "../flow/parent-links.ts";
 import { erase } from "../remove/erase.ts";
@@ -47,9 +48,9 @@ function applyPolicy(s: Server, batch: Batch, parent: Bytes, child: Bytes, entry
   if (policy === "wt") return;
   if (policy === "fp") {
     call("HSET", `${row}:failed`, child, error);
-    if (state !== "dead") call("HSET", row, "doomed", entry);
     if (state === "scheduled") call("HDEL", row, "delay");
     if (state === "scheduled" || state === "awaiting_children") resumeParent(s, batch, parent);
+    if (state !== "dead") doomJob(s, batch.base, parent, entry);
     return;
   }
   if (policy === "rm") call("HSET", `${row}:children`, child, `-${entry.slice(2)}`);

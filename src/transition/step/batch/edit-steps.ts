@@ -4,6 +4,7 @@ import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
 import { dueIn, NUMBER_MAX } from "../bound.ts";
 import { notePresence } from "../claim/presence.ts";
+import { doomJob } from "../claim/ttl.ts";
 import { placeOne, sideOf } from "../claim/waiting.ts";
 import { recordAttempt } from "../retry/history.ts";
 import { countOf, heldDedup, setCount } from "../row.ts";
@@ -141,16 +142,21 @@ function readJob(s: Server, row: Bytes, group: StepGroup, isWhole: boolean): voi
   }
 }
 
+function setField(s: Server, base: Bytes, id: Bytes, field: Bytes, value: Bytes): void {
+  const row = `${base}job:${id}`;
+  s.call("HDEL", row, field);
+  if (value !== "" && field === "doomed") doomJob(s, base, id, value);
+  else if (value !== "" || field === "payload") s.call("HSET", row, field, value);
+}
+
 function changeJob(s: Server, batch: Batch, group: StepGroup, args: Bytes[], at: number): void {
   const call = s.call;
   const op = args[at];
   const base = batch.base;
   const id = group.id;
   const row = `${base}job:${id}`;
-  if (op === "set") {
-    call("HDEL", row, args[at + 1]);
-    if (args[at + 2] !== "" || args[at + 1] === "payload") call("HSET", row, args[at + 1], args[at + 2]);
-  } else if (op === "count") {
+  if (op === "set") setField(s, base, id, args[at + 1], args[at + 2]);
+  else if (op === "count") {
     const count = Math.min(countOf(s, call("HGET", row, args[at + 1])) + s.num(args[at + 2]), NUMBER_MAX);
     if (count > 0) call("HSET", row, args[at + 1], count);
   } else if (op === "move") {

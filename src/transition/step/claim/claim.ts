@@ -66,6 +66,8 @@ export interface Claim {
   sorted: number;
   /** The size of `ttl`. Set by the caller. */
   timed: number;
+  /** Whether the caller fails doomed jobs itself, so that the claim must not expire them. */
+  takesDoomed: boolean;
   /** The number of jobs whose TTL expired. */
   overdue: number;
   /** The event subscription level. Set by the caller. */
@@ -98,6 +100,7 @@ export function startClaim(base: Bytes, active: Bytes, worker: Bytes, leaseMs: n
     short: false,
     sorted: 0,
     timed: 0,
+    takesDoomed: false,
     overdue: 0,
     heard: UNHEARD,
     prefetches: false,
@@ -257,7 +260,7 @@ function setAside(s: Server, lease: Claim, pass: Pass, id: Bytes, fields: (Bytes
   const cost = pays ? s.call("HGET", `${lease.base}job:${id}`, "cost") : false;
   const goes = !pays || suffices(s, lease, cost);
   // An expired job is marked dead after this pass.
-  if (lease.timed > 0 && noteTimed(s, lease.base, pass, id, goes)) return true;
+  if (lease.timed > 0 && noteTimed(s, lease.base, pass, id, goes, lease.takesDoomed)) return true;
   // A job with a limited name is routed to its name lane.
   const isNamed = lane === "" && fields[5] === false && lease.gate.named;
   if (isNamed && noteSorted(s, lease, pass, id, fields[3])) return true;

@@ -29,11 +29,27 @@ import { stopWaiting } from "./waiting.ts";
 /** The error for a job whose TTL expired. */
 export const EXPIRED_ERROR = "expired";
 
+/** The error for a doomed parent. */
+const CHILD_ERROR = "a child job failed";
+
 /** Sets a TTL of `ms` from the job's due time (-1 for now). */
 export function limitTime(s: Server, base: Bytes, id: Bytes, due: number, ms: Bytes): void {
   const until = Math.min(Math.max(due, s.now()) + s.num(ms), NUMBER_MAX);
   s.call("HSET", `${base}job:${id}`, "expires", until);
   s.call("ZADD", `${base}ttl`, until, id);
+}
+
+/**
+ * Marks a job to fail without running. `CYCLE` leaves that to its caller. Other claims do not read `doomed`, so the job
+ * also gets a TTL that has expired.
+ *
+ * @cold
+ */
+export function doomJob(s: Server, base: Bytes, id: Bytes, reason: Bytes): void {
+  const row = `${base}job:${id}`;
+  const state = s.call("HGET", row, "state");
+  s.call("HSET", row, "doomed", reason);
+  if (state === "pending" || state === "scheduled") limitTime(s, base, id, -1, "0");
 }
 
 /** Removes a job's TTL. */
@@ -73,27 +89,36 @@ export interface Overdue {
   readonly told: Told;
   /** When its stored outcome expires; 0 if not requested. */
   readonly until: number;
+  readonly error: Bytes;
+}
+
+/** A `doomed` value with a NUL is the entry of a failed child. */
+function errorOf(doomed: Bytes | false): Bytes {
+  if (doomed === false) return EXPIRED_ERROR;
+  return doomed.indexOf("\0") >= 0 ? CHILD_ERROR : doomed;
 }
 
 /** Reads an expired job and notifies waiting callers. `parent` is the sixth field. */
 function readOverdue(s: Server, base: Bytes, id: Bytes, fields: (Bytes | false)[], terms: Terms, told: Told): Overdue {
   const names = readNames(s, base, id, fields[2], terms.deadCount === 0);
   const until = waitedUntil(s, fields[3], terms.resultMs);
-  const notice = noteEnd(s, base, id, fields[5], "failed", EXPIRED_ERROR, true, told);
+  const error = errorOf(s.call("HGET", `${base}job:${id}`, "doomed"));
+  const notice = noteEnd(s, base, id, fields[5], "failed", error, true, told);
   if (until > 0) tellWaiters(s, base, id);
   if (heardBy(s, base) > 0) {
-    tellOfJob(s, base, "expired", id, fields[2], []);
-    tellOfJob(s, base, "dead", id, fields[2], ["error", EXPIRED_ERROR]);
+    if (error === EXPIRED_ERROR) tellOfJob(s, base, "expired", id, fields[2], []);
+    tellOfJob(s, base, "dead", id, fields[2], ["error", error]);
   }
-  return { id, state: fields[0], group: fields[1], dedup: fields[2], names, notice, told, until };
+  return { id, state: fields[0], group: fields[1], dedup: fields[2], names, notice, told, until, error };
 }
 
 /** Fails an expired job that has left its set, and releases its names. */
 function endOverdue(s: Server, base: Bytes, job: Overdue, names: Names | false, terms: Terms): void {
-  s.call("HDEL", `${base}job:${job.id}`, "expires", "owner");
-  if (job.state === "awaiting_children") s.call("HSET", `${base}job:${job.id}`, "failed_child", "");
-  bury(s, base, job.id, EXPIRED_ERROR, terms, job.until);
-  tellDead(s, base, job.notice, EXPIRED_ERROR);
+  s.call("HDEL", `${base}job:${job.id}`, "expires", "owner", "doomed");
+  if (job.state === "awaiting_children" || job.error === CHILD_ERROR)
+    s.call("HSET", `${base}job:${job.id}`, "failed_child", "");
+  bury(s, base, job.id, job.error, terms, job.until);
+  tellDead(s, base, job.notice, job.error);
   letGo(s, base, names);
 }
 
@@ -106,15 +131,22 @@ export interface Timed {
 
 /**
  * Returns whether a job's TTL expired, and records it after type-checking the affected keys. With `begins`, an
- * unexpired job is recorded as starting.
+ * unexpired job is recorded as starting. With `takesDoomed`, a doomed job counts as unexpired.
  *
  * @cold
  */
-export function noteTimed(s: Server, base: Bytes, timed: Timed, id: Bytes, begins: boolean): boolean {
+export function noteTimed(
+  s: Server,
+  base: Bytes,
+  timed: Timed,
+  id: Bytes,
+  begins: boolean,
+  takesDoomed: boolean,
+): boolean {
   const call = s.call;
-  const fields = call("HMGET", `${base}job:${id}`, "state", "group", "dedup", "wait", "expires", "parent");
+  const fields = call("HMGET", `${base}job:${id}`, "state", "group", "dedup", "wait", "expires", "parent", "doomed");
   if (fields[4] === false) return false;
-  if (!isOver(s, fields[4])) {
+  if (!isOver(s, fields[4]) || (takesDoomed && fields[6] !== false)) {
     if (!begins) return false;
     if (timed.begun.length === 0) timed.begun = [];
     timed.begun[timed.begun.length] = id;

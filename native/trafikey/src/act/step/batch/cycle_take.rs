@@ -105,6 +105,7 @@ pub fn take_any<'a>(s: &Server<'a>, batch: &'a Batch<'a>, taking: &'a Taking<'a>
     let claim: &'a Claim<'a> = start_claim(s, base, s.concat(&[base, text!(b"active")]), text!(b"-"), s.num(args.get(2))?);
     claim.tokens.set(s.zcard(&[Arg::Text(s.concat(&[base, text!(b"tokens")]))])?);
     claim.timed.set(s.zcard(&[Arg::Text(s.concat(&[base, text!(b"ttl")]))])?);
+    claim.takes_doomed.set(true);
     end_rests(s, base)?;
     let gate: &'a Gate<'a> = read_gate(s, base, want)?;
     claim.gate.set(gate);

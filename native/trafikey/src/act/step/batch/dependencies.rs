@@ -6,6 +6,7 @@
 use crate::runtime::*;
 use crate::act::step::batch::batch::{Batch, log_change, or_empty, publish_change, ref_of, whole_or};
 use crate::act::step::batch::move_job::{move_job, start_or_delay};
+use crate::act::step::claim::ttl::{doom_job};
 use crate::act::step::flow::parent::{is_forgotten};
 use crate::act::step::flow::parent_links::{Kin, queue_of, read_kin, signal_done, signal_failed};
 use crate::act::step::remove::erase::{erase};
@@ -56,14 +57,14 @@ pub fn apply_policy<'a>(s: &Server<'a>, batch: &'a Batch<'a>, parent: Text<'a>, 
     }
     if policy == text!(b"fp") {
         s.hset(&[Arg::Text(s.concat(&[row, text!(b":failed")])), Arg::Text(child), Arg::Text(error)])?;
-        if state != Some(text!(b"dead")) {
-            s.hset(&[Arg::Text(row), Arg::Word(text!(b"doomed")), Arg::Text(entry)])?;
-        }
         if state == Some(text!(b"scheduled")) {
             s.hdel(&[Arg::Text(row), Arg::Word(text!(b"delay"))])?;
         }
         if state == Some(text!(b"scheduled")) || state == Some(text!(b"awaiting_children")) {
             resume_parent(s, batch, parent)?;
+        }
+        if state != Some(text!(b"dead")) {
+            doom_job(s, batch.base, parent, entry)?;
         }
         return Ok(());
     }

@@ -8,6 +8,7 @@ use crate::act::step::batch::dependencies::{adopt_child, discard_job, is_open_ch
 use crate::act::step::batch::move_job::{move_job, promote_by_caller};
 use crate::act::step::bound::{NUMBER_MAX, due_in};
 use crate::act::step::claim::presence::{note_presence};
+use crate::act::step::claim::ttl::{doom_job};
 use crate::act::step::claim::waiting::{place_one, side_of};
 use crate::act::step::retry::history::{record_attempt};
 use crate::act::step::row::{count_of, held_dedup, set_count};
@@ -123,16 +124,24 @@ pub fn read_job<'a>(s: &Server<'a>, row: Text<'a>, group: &'a StepGroup<'a>, is_
     Ok(())
 }
 
+pub fn set_field<'a>(s: &Server<'a>, base: Text<'a>, id: Text<'a>, field: Text<'a>, value: Text<'a>) -> Act<()> {
+    let row: Text<'a> = s.concat(&[base, text!(b"job:"), id]);
+    s.hdel(&[Arg::Text(row), Arg::Text(field)])?;
+    if value != text!(b"") && field == text!(b"doomed") {
+        doom_job(s, base, id, value)?;
+    } else if value != text!(b"") || field == text!(b"payload") {
+        s.hset(&[Arg::Text(row), Arg::Text(field), Arg::Text(value)])?;
+    }
+    Ok(())
+}
+
 pub fn change_job<'a>(s: &Server<'a>, batch: &'a Batch<'a>, group: &'a StepGroup<'a>, args: List<'a, Text<'a>>, at: i64) -> Act<()> {
     let op: Text<'a> = args.get(at);
     let base: Text<'a> = batch.base;
     let id: Text<'a> = group.id.get();
     let row: Text<'a> = s.concat(&[base, text!(b"job:"), id]);
     if op == text!(b"set") {
-        s.hdel(&[Arg::Text(row), Arg::Text(args.get(at + 1))])?;
-        if args.get(at + 2) != text!(b"") || args.get(at + 1) == text!(b"payload") {
-            s.hset(&[Arg::Text(row), Arg::Text(args.get(at + 1)), Arg::Text(args.get(at + 2))])?;
-        }
+        set_field(s, base, id, args.get(at + 1), args.get(at + 2))?;
     } else if op == text!(b"count") {
         let count: i64 = i64::min(count_of(s, s.hget(&[Arg::Text(row), Arg::Text(args.get(at + 1))])?)? + s.num(args.get(at + 2))?, NUMBER_MAX);
         if count > 0 {

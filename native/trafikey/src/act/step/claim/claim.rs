@@ -65,6 +65,8 @@ pub struct Claim<'a> {
     pub sorted: Cell<i64>,
     /// The size of `ttl`. Set by the caller.
     pub timed: Cell<i64>,
+    /// Whether the caller fails doomed jobs itself, so that the claim must not expire them.
+    pub takes_doomed: Cell<bool>,
     /// The number of jobs whose TTL expired.
     pub overdue: Cell<i64>,
     /// The event subscription level. Set by the caller.
@@ -80,7 +82,7 @@ pub struct Claim<'a> {
 
 /// Creates an empty claim.
 pub fn start_claim<'a>(s: &Server<'a>, base: Text<'a>, active: Text<'a>, worker: Text<'a>, lease_ms: i64) -> &'a Claim<'a> {
-    return s.make(Claim { base: base, active: active, worker: worker, lease_ms: lease_ms, jobs: s.list::<Value<'a>>(&[]), taken: Cell::new(0), looks: Cell::new(0), payload: Cell::new(0), full: Cell::new(false), tokens: Cell::new(0), held: Cell::new(false), late: s.list::<Text<'a>>(&[]), gate: Cell::new(open_gate(s, 0)), lane_rate: Cell::new(None), short: Cell::new(false), sorted: Cell::new(0), timed: Cell::new(0), overdue: Cell::new(0), heard: Cell::new(UNHEARD), prefetches: Cell::new(false), stamps: Cell::new(false), stalled: s.list::<Text<'a>>(&[]), here: Here::new() });
+    return s.make(Claim { base: base, active: active, worker: worker, lease_ms: lease_ms, jobs: s.list::<Value<'a>>(&[]), taken: Cell::new(0), looks: Cell::new(0), payload: Cell::new(0), full: Cell::new(false), tokens: Cell::new(0), held: Cell::new(false), late: s.list::<Text<'a>>(&[]), gate: Cell::new(open_gate(s, 0)), lane_rate: Cell::new(None), short: Cell::new(false), sorted: Cell::new(0), timed: Cell::new(0), takes_doomed: Cell::new(false), overdue: Cell::new(0), heard: Cell::new(UNHEARD), prefetches: Cell::new(false), stamps: Cell::new(false), stalled: s.list::<Text<'a>>(&[]), here: Here::new() });
 }
 
 /// Writes all leases with one deadline.
@@ -256,7 +258,7 @@ pub fn set_aside<'a>(s: &Server<'a>, lease: &'a Claim<'a>, pass: &'a Pass<'a>, i
     let cost: Option<Text<'a>> = if pays { s.hget(&[Arg::Text(s.concat(&[lease.base, text!(b"job:"), id])), Arg::Word(text!(b"cost"))])? } else { None };
     let goes: bool = !pays || suffices(s, lease, cost)?;
     // An expired job is marked dead after this pass.
-    if lease.timed.get() > 0 && note_timed(s, lease.base, pass.parent, id, goes)? {
+    if lease.timed.get() > 0 && note_timed(s, lease.base, pass.parent, id, goes, lease.takes_doomed.get())? {
         return Ok(true);
     }
     // A job with a limited name is routed to its name lane.

@@ -28,11 +28,27 @@ use crate::act::step::row::{delete_kept};
 /// The error for a job whose TTL expired.
 pub const EXPIRED_ERROR: Text<'static> = text!(b"expired");
 
+/// The error for a doomed parent.
+pub const CHILD_ERROR: Text<'static> = text!(b"a child job failed");
+
 /// Sets a TTL of `ms` from the job's due time (-1 for now).
 pub fn limit_time<'a>(s: &Server<'a>, base: Text<'a>, id: Text<'a>, due: i64, ms: Text<'a>) -> Act<()> {
     let until: i64 = i64::min(i64::max(due, s.now()) + s.num(ms)?, NUMBER_MAX);
     s.hset(&[Arg::Text(s.concat(&[base, text!(b"job:"), id])), Arg::Word(text!(b"expires")), Arg::Int(until)])?;
     s.zadd(&[Arg::Text(s.concat(&[base, text!(b"ttl")])), Arg::Int(until), Arg::Text(id)])?;
+    Ok(())
+}
+
+/// Marks a job to fail without running. `CYCLE` leaves that to its caller. Other claims do not read `doomed`, so the job
+/// also gets a TTL that has expired.
+#[cold]
+pub fn doom_job<'a>(s: &Server<'a>, base: Text<'a>, id: Text<'a>, reason: Text<'a>) -> Act<()> {
+    let row: Text<'a> = s.concat(&[base, text!(b"job:"), id]);
+    let state: Option<Text<'a>> = s.hget(&[Arg::Text(row), Arg::Word(text!(b"state"))])?;
+    s.hset(&[Arg::Text(row), Arg::Word(text!(b"doomed")), Arg::Text(reason)])?;
+    if state == Some(text!(b"pending")) || state == Some(text!(b"scheduled")) {
+        limit_time(s, base, id, -1, text!(b"0"))?;
+    }
     Ok(())
 }
 
@@ -74,32 +90,44 @@ pub struct Overdue<'a> {
     pub told: &'a Told<'a>,
     /// When its stored outcome expires; 0 if not requested.
     pub until: i64,
+    pub error: Text<'a>,
     pub here: Here<'a>,
+}
+
+/// A `doomed` value with a NUL is the entry of a failed child.
+pub fn error_of<'a>(doomed: Option<Text<'a>>) -> Text<'a> {
+    if doomed.is_none() {
+        return EXPIRED_ERROR;
+    }
+    return if doomed.unwrap().index_of(text!(b"\x00")) >= 0 { CHILD_ERROR } else { doomed.unwrap() };
 }
 
 /// Reads an expired job and notifies waiting callers. `parent` is the sixth field.
 pub fn read_overdue<'a>(s: &Server<'a>, base: Text<'a>, id: Text<'a>, fields: List<'a, Option<Text<'a>>>, terms: &'a Terms<'a>, told: &'a Told<'a>) -> Act<&'a Overdue<'a>> {
     let names: Option<&'a Names<'a>> = read_names(s, base, id, fields.pick(2), terms.dead_count.get() == 0)?;
     let until: i64 = waited_until(s, fields.pick(3), terms.result_ms.get())?;
-    let notice: Option<&'a Notice<'a>> = note_end(s, base, id, fields.pick(5), text!(b"failed"), EXPIRED_ERROR, true, Some(told))?;
+    let error: Text<'a> = error_of(s.hget(&[Arg::Text(s.concat(&[base, text!(b"job:"), id])), Arg::Word(text!(b"doomed"))])?);
+    let notice: Option<&'a Notice<'a>> = note_end(s, base, id, fields.pick(5), text!(b"failed"), error, true, Some(told))?;
     if until > 0 {
         tell_waiters(s, base, id)?;
     }
     if heard_by(s, base)? > 0 {
-        tell_of_job(s, base, text!(b"expired"), id, fields.pick(2), s.list::<Text<'a>>(&[]))?;
-        tell_of_job(s, base, text!(b"dead"), id, fields.pick(2), s.list(&[text!(b"error"), EXPIRED_ERROR]))?;
+        if error == EXPIRED_ERROR {
+            tell_of_job(s, base, text!(b"expired"), id, fields.pick(2), s.list::<Text<'a>>(&[]))?;
+        }
+        tell_of_job(s, base, text!(b"dead"), id, fields.pick(2), s.list(&[text!(b"error"), error]))?;
     }
-    return Ok(s.make(Overdue { id: id, state: fields.pick(0), group: fields.pick(1), dedup: fields.pick(2), names: names, notice: notice, told: told, until: until, here: Here::new() }));
+    return Ok(s.make(Overdue { id: id, state: fields.pick(0), group: fields.pick(1), dedup: fields.pick(2), names: names, notice: notice, told: told, until: until, error: error, here: Here::new() }));
 }
 
 /// Fails an expired job that has left its set, and releases its names.
 pub fn end_overdue<'a>(s: &Server<'a>, base: Text<'a>, job: &'a Overdue<'a>, names: Option<&'a Names<'a>>, terms: &'a Terms<'a>) -> Act<()> {
-    s.hdel(&[Arg::Text(s.concat(&[base, text!(b"job:"), job.id])), Arg::Word(text!(b"expires")), Arg::Word(text!(b"owner"))])?;
-    if job.state == Some(text!(b"awaiting_children")) {
+    s.hdel(&[Arg::Text(s.concat(&[base, text!(b"job:"), job.id])), Arg::Word(text!(b"expires")), Arg::Word(text!(b"owner")), Arg::Word(text!(b"doomed"))])?;
+    if job.state == Some(text!(b"awaiting_children")) || job.error == CHILD_ERROR {
         s.hset(&[Arg::Text(s.concat(&[base, text!(b"job:"), job.id])), Arg::Word(text!(b"failed_child")), Arg::Word(text!(b""))])?;
     }
-    bury(s, base, job.id, EXPIRED_ERROR, terms, job.until)?;
-    tell_dead(s, base, job.notice, EXPIRED_ERROR)?;
+    bury(s, base, job.id, job.error, terms, job.until)?;
+    tell_dead(s, base, job.notice, job.error)?;
     let_go(s, base, names)?;
     Ok(())
 }
@@ -113,14 +141,14 @@ pub struct Timed<'a> {
 }
 
 /// Returns whether a job's TTL expired, and records it after type-checking the affected keys. With `begins`, an
-/// unexpired job is recorded as starting.
+/// unexpired job is recorded as starting. With `takesDoomed`, a doomed job counts as unexpired.
 #[cold]
-pub fn note_timed<'a>(s: &Server<'a>, base: Text<'a>, timed: &'a Timed<'a>, id: Text<'a>, begins: bool) -> Act<bool> {
-    let fields: List<'a, Option<Text<'a>>> = s.hmget(&[Arg::Text(s.concat(&[base, text!(b"job:"), id])), Arg::Word(text!(b"state")), Arg::Word(text!(b"group")), Arg::Word(text!(b"dedup")), Arg::Word(text!(b"wait")), Arg::Word(text!(b"expires")), Arg::Word(text!(b"parent"))])?;
+pub fn note_timed<'a>(s: &Server<'a>, base: Text<'a>, timed: &'a Timed<'a>, id: Text<'a>, begins: bool, takes_doomed: bool) -> Act<bool> {
+    let fields: List<'a, Option<Text<'a>>> = s.hmget(&[Arg::Text(s.concat(&[base, text!(b"job:"), id])), Arg::Word(text!(b"state")), Arg::Word(text!(b"group")), Arg::Word(text!(b"dedup")), Arg::Word(text!(b"wait")), Arg::Word(text!(b"expires")), Arg::Word(text!(b"parent")), Arg::Word(text!(b"doomed"))])?;
     if fields.pick(4).is_none() {
         return Ok(false);
     }
-    if !(is_over(s, Some(fields.pick(4).unwrap()))?) {
+    if !(is_over(s, Some(fields.pick(4).unwrap()))?) || (takes_doomed && fields.pick(6).is_some()) {
         if !begins {
             return Ok(false);
         }
