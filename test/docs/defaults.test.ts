@@ -122,7 +122,7 @@ const DOCSTRINGS: Readonly<Record<string, readonly (readonly [member: string, wo
     ["sizeLimit?", `1 to ${mebibytes(PAYLOAD_BYTES_MAX)}. Default ${sizeLimit}.`],
   ],
   "src/job/job-options.ts": [
-    ["priority?", `then 1 to ${PRIORITY_MAX};`],
+    ["priority?", `then 1 to ${PRIORITY_MAX}.`],
     ["attempts?", `Default ${attempts}.`],
     ["backoff?", `Default: ${backoff}.`],
     ["sizeLimit?", `Default ${sizeLimit}.`],

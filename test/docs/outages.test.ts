@@ -11,7 +11,7 @@ const COVERAGE: readonly (readonly [situation: string, file: string, title: stri
   ["Down at startup", "unit/worker/worker", "makes no flood of lines, and no load"],
   ["No error listener", "fault/outage", "ends no program that listens to nothing; a few"],
   ["Unsent call times out", "fault/outage", "rejects adds in their time, however many wait, and"],
-  ["Unsent call times out", "unit/valkey/dispatch", "rejects in two seconds what has two seconds, and"],
+  ["Unsent call times out", "unit/valkey/dispatch", "rejects a call at its two-second timeout"],
   ["Server frozen", "fault/outage", "may freeze and be restarted over and over: every"],
   ["Server frozen", "unit/support/server-trouble", "that freezes for 15 s and goes down five times for"],
   ["`CLIENT PAUSE` or a slow fork", "fault/outage", "may answer nobody for a while: what is pending is"],
