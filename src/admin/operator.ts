@@ -225,7 +225,7 @@ export class Operator {
    * Delivers removed jobs' signals to parents in other queues, which would wait forever if the outbox were deleted
    * first.
    */
-  async #tellParents(): Promise<void> {
+  async #notifyParents(): Promise<void> {
     for (let left = 1; left > 0; ) {
       const pass = await deliverSignals(this.#engine, this.#queue, FLOW_DELIVERY_MAX);
       if (pass.error !== undefined) throw pass.error;
@@ -242,7 +242,7 @@ export class Operator {
         const running = force ? await this.#runningIds() : [];
         await this.#emptySets(force, onSlice);
         await this.#abortHandlers(running);
-        await this.#tellParents();
+        await this.#notifyParents();
         await this.#unlinkRest(onSlice);
         return;
       } catch (error) {

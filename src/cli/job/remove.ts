@@ -11,7 +11,7 @@ import { GONE, reportOutcome } from "./outcome.ts";
 const REMOVE: ServerCommandSpec = {
   name: "remove",
   summary: "remove a job",
-  description: "Remove a job in any state, with its logs. This does not stop a running handler: use cancel for that.",
+  description: "Remove a job in any state, with its logs. If the job is running, its handler's signal is aborted.",
   example: "remove mail JOB0Nb1VTbfnu4",
   memory: "blind",
   isReadonly: false,
