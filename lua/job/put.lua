@@ -11,7 +11,7 @@ function(a,b)local c=b+12 if c>#a or a[b+1]~="job"or a[b+2]~=""or a[b+3]~="add"t
 function(a,b)return a~=false and s[4](a,0,9007199254740991)and tonumber(a)or b end,
 function(a)return string.format("%.0f",a)end,
 function(a)local b=#a local c=1 while c<b and a[c]<a[c+1]do c=c+1 end if c>=b then return true end local d={}for e=0,b-1 do local f="s:"..a[e+1]if d[f]==true then return false end d[f]=true end return true end,
-function(a,b,c)local d=#b local e={c,b[1]}for f=1,d-1 do e[f*2+1]=c e[f*2+2]=b[f+1]end s.call("ZADD",a[2],unpack(e))local g=s.call("ZRANGE",a[2],"("..c..".5",c,"BYSCORE","REV","LIMIT","0",d)local h=0 while h<d and g[h+1]==b[d-1-h+1]do h=h+1 end if h<d then s[56](a[1],b,c)end end,
+function(a,b,c)local d=#b local e={c,b[1]}for f=1,d-1 do e[f*2+1]=c e[f*2+2]=b[f+1]end s.call("ZADD",a[2],unpack(e))if d==1 and c=="0"and s.call("ZRANGE",a[2],"-1","-1")[1]==b[1]then return end local g=s.call("ZRANGE",a[2],"("..c..".5",c,"BYSCORE","REV","LIMIT","0",d)local h=0 while h<d and g[h+1]==b[d-1-h+1]do h=h+1 end if h<d then s[56](a[1],b,c)end end,
 function(a,b,c,d,e,f)local g=s.call local h=(e[f+10]=="back"or e[f+10]=="front")and"pending"or e[f+10]g("HSET",a,"state",h,"attempts","0","payload",e[f+5],"name",e[f+4],"opts",e[f+6],"alias",c,"dedup",d)g("SET",b,e[f+2])if e[f+7]~="0"then g("HSET",a,"priority",e[f+7])end if e[f+9]~="0"then g("HSET",a,"delay",e[f+9])end end,
 function(a,b)local c=s.call local d=a.."wake"if not b or c("EXISTS",d)==1 or c("EXISTS",a.."pending",a.."ring")==0 then return end if c("EXISTS",a.."meta",a.."rest")>0 and s[57](a)then return end s[17](d)end,
 function(a)return string.sub(a,1,3)=="JOB"end,

@@ -131,6 +131,15 @@ export function readMessage(message: Bytes): Texts | undefined {
   }
 }
 
+const NAME_PREFIX = '{"event":"';
+
+/** Returns an event's name without parsing the message, or `undefined` unless the name comes first. */
+export function leadingName(message: Bytes): QueueEventName | undefined {
+  if (!message.startsWith(NAME_PREFIX)) return undefined;
+  const name = message.slice(NAME_PREFIX.length, message.indexOf('"', NAME_PREFIX.length));
+  return isEventName(name) ? name : undefined;
+}
+
 /** Parses an event; `undefined` if it is not recognized. */
 export function eventOf(message: Bytes): AnyQueueEvent | undefined {
   const texts = readMessage(message);

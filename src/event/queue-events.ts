@@ -11,6 +11,7 @@ import { QueueKeys } from "../command/queue-keys.ts";
 import type { Engine, Subscription } from "../engine/engine.ts";
 import type { Logger, Timer } from "../engine/ports.ts";
 import { warnIfShared } from "../engine/shared-mode-warnings.ts";
+import type { Bytes } from "../protocol/bytes.ts";
 import { EchoMQError, isEchoMQError } from "../protocol/errors.ts";
 import { assertQueueName } from "../protocol/key.ts";
 import { quote } from "../protocol/quote.ts";
@@ -18,7 +19,7 @@ import { Emitter } from "../support/emitter.ts";
 import type { EngineLease } from "../support/engine-lease.ts";
 import { FOREIGN_EVENTS } from "../support/foreign-events.ts";
 import { assertBoolean, assertKnownOptions, checkedLogger, nearestName } from "../support/option-check.ts";
-import { type AnyQueueEvent, eventOf, QUEUE_EVENT_NAMES, type QueueEventMap } from "./event-types.ts";
+import { type AnyQueueEvent, eventOf, leadingName, QUEUE_EVENT_NAMES, type QueueEventMap } from "./event-types.ts";
 import { LISTENERS_BEAT_MS, ListenerMarker } from "./listener-marker.ts";
 
 /** Options of {@link QueueEventsCore}. */
@@ -177,7 +178,7 @@ export class QueueEventsCore implements AsyncDisposable {
 
   async #subscribe(): Promise<Subscription> {
     try {
-      return await this.#engine.subscribe(new QueueKeys(this.name).events, (message) => this.#hear(eventOf(message)));
+      return await this.#engine.subscribe(new QueueKeys(this.name).events, (message) => this.#hear(message));
     } catch (error) {
       this.#subscription = undefined;
       throw error;
@@ -200,7 +201,15 @@ export class QueueEventsCore implements AsyncDisposable {
     this.#keepRenewing();
   }
 
-  #hear(event: AnyQueueEvent | undefined): void {
+  /** Most applications listen to one or two of a job's events, so the others are not parsed. */
+  #isWanted(message: Bytes): boolean {
+    if (this.#ofJobs.size > 0 || this.#emitter.has("any")) return true;
+    const name = leadingName(message);
+    return name === undefined || this.#emitter.has(name);
+  }
+
+  #hear(message: Bytes): void {
+    const event = this.#isWanted(message) ? eventOf(message) : undefined;
     if (event === undefined || this.#closing !== undefined) return;
     this.#emitter.emit("any", event);
     if (event.event === "drained") {

@@ -3,4 +3,4 @@
  */
 
 /** A digest of all transitions. `EMQ.REVISION` returns the server's. */
-export const REVISION: string = "b87a874a430bbfa7";
+export const REVISION: string = "82a9abca0e2ba465";

@@ -103,6 +103,30 @@ describe("ordinary traffic", () => {
     expect(take().length / size).toBeLessThanOrEqual(most);
     expect(await engine.command(["ZCARD", "emq:{q}:completed"])).toBe(keep);
   });
+
+  it.each([3, 30])(
+    "completes a job and claims the next in a fixed number of commands: %i ordered lanes",
+    async (count) => {
+      const { engine, jobs, rows, take } = countedEngine();
+      const lanes = Array.from({ length: count }, (_, at) => `lane-${at}`);
+      await engine.command(["HSET", "emq:{q}:glimit", ...lanes.flatMap((lane) => [lane, "1"])]);
+      await jobs.admit(
+        "q",
+        rows(count * 3).map((row, at) => ({ ...row, lane: lanes[at % count] })),
+      );
+      const served: string[] = [];
+      let done: string[] = [];
+      for (let round = 0; round < 5; round++) {
+        take();
+        const reply = await engine.act("TURN", KEYS, ["w", "1000", "1", ...done, "p", "1", "0", "2"]);
+        const [id, , , , , lane] = (reply as string[][])[3];
+        served.push(lane);
+        done = ["c", "1", id, "1"];
+      }
+      expect(served).toEqual([0, 1, 2, 3, 4].map((at) => lanes[at % count]));
+      expect(take().length).toBeLessThanOrEqual(38);
+    },
+  );
 });
 
 describe("a turn that claims", () => {

@@ -37,6 +37,8 @@ function appendNew(s: Server, keys: Bytes[], ids: Bytes[], level: Bytes): void {
     members[i * 2 + 1] = ids[i];
   }
   s.call("ZADD", keys[1], ...members);
+  // Without priorities the jobs end the whole set, and a read by rank is cheaper than one by score.
+  if (stop === 1 && level === "0" && s.call("ZRANGE", keys[1], "-1", "-1")[0] === ids[0]) return;
   const last = s.call("ZRANGE", keys[1], `(${level}.5`, level, "BYSCORE", "REV", "LIMIT", "0", stop);
   let at = 0;
   while (at < stop && last[at] === ids[stop - 1 - at]) at += 1;

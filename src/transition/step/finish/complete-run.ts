@@ -9,7 +9,7 @@ import { readPlace } from "../claim/waiting.ts";
 import { letGo, readNames } from "../deduplication/dedup.ts";
 import { tellCompleted } from "../event/event.ts";
 import { type Completions, noCompletions, noteEnd, noteRun, tellDone, tellRun } from "../flow/notify-parents.ts";
-import { readLanes, releaseLane } from "../lane/lane.ts";
+import { planReleases, releaseLanes } from "../lane/lane-release.ts";
 import { deleteRow, deleteRows } from "../row.ts";
 import { readTally, tally } from "./counters.ts";
 import { evictCompleted, listCompleted, markCompleted } from "./keep-completed.ts";
@@ -154,10 +154,8 @@ function deleteParents(s: Server, base: Bytes, ids: Bytes[]): void {
  */
 function endRun(s: Server, base: Bytes, heard: number, ending: Ending, retention: Terms | false, count: number): void {
   const completed = ending.rows.length;
-  if (completed > 0) {
-    if (ending.groups.length > 0) readLanes(s, base, ending.groups, 1);
-    readTally(s, base, "completed");
-  }
+  const releases = ending.groups.length > 0 ? planReleases(s, base, ending.groups) : false;
+  if (completed > 0) readTally(s, base, "completed");
   let size = retention === false ? 0 : s.call("ZCARD", `${base}completed`);
   const hasExpiry = retention !== false && s.call("ZCARD", `${base}expiry`) + retention.doneMs > 0;
   const children = ending.children;
@@ -168,7 +166,7 @@ function endRun(s: Server, base: Bytes, heard: number, ending: Ending, retention
     if (retention === false) deleteRows(s, ending.rows, true);
     else size += keepAll(s, base, ending.jobs, retention.doneMs);
     if (children !== false) deleteParents(s, base, children.ids);
-    for (const group of ending.groups) releaseLane(s, base, group);
+    if (releases !== false) releaseLanes(s, base, ending.groups, releases);
     tally(s, base, "completed", completed);
     if (children !== false) tellRun(s, base, kins, children.results);
   }

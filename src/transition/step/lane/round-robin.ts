@@ -74,7 +74,7 @@ function serveHead(s: Server, claim: Claim, round: Round, room: number): number 
   const tired = rate !== false && spend(s, base, claim.gate, rate);
   // If only this lane is rate-limited, others can still be served.
   if (rate !== false && rate.lacks > 0) claim.short = false;
-  if (tired || call("ZCARD", key) === 0 || (limit !== false && got + kept >= headroom)) {
+  if (tired || (limit !== false && got + kept >= headroom) || call("ZCARD", key) === 0) {
     call("LPOP", ring);
     round.lanes -= 1;
     round.credit = 0;
@@ -120,10 +120,13 @@ function restoreSkipped(s: Server, ring: Bytes, skipped: Bytes[]): void {
 }
 
 /** Saves the cursor if it changed. */
-function keepPlace(s: Server, base: Bytes, round: Round): void {
+function keepPlace(s: Server, base: Bytes, round: Round, stored: (Bytes | false)[]): void {
   const cursor = `${base}cursor`;
-  if (round.lanes > 0) s.call("HSET", cursor, "passed", round.passed, "credit", round.credit, "share", round.share);
-  else s.call("DEL", cursor);
+  const isSame = stored[2] !== false && s.num(stored[2]) === round.share && countOf(s, stored[0]) === round.passed;
+  if (round.lanes <= 0) s.call("DEL", cursor);
+  else if (!isSame || countOf(s, stored[1]) !== round.credit) {
+    s.call("HSET", cursor, "passed", round.passed, "credit", round.credit, "share", round.share);
+  }
 }
 
 /** Claims up to `want` jobs round-robin, until it has enough, has visited every lane or reaches its budget. */
@@ -171,5 +174,5 @@ export function claimRound(s: Server, claim: Claim, want: number): void {
   if (skips < SKIPS_MAX) restoreSkipped(s, `${base}ring`, skipped);
   // An idle turn sends no signal: workers without a handler would pass it around forever.
   if (skipped.length > 0 && hasMovedJobs) push(s, `${base}wake`);
-  keepPlace(s, base, round);
+  keepPlace(s, base, round, place);
 }

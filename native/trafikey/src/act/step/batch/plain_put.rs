@@ -47,6 +47,10 @@ pub fn append_new<'a>(s: &Server<'a>, keys: List<'a, Text<'a>>, ids: List<'a, Te
         }
     }
     s.zadd(s.spread(&[Arg::Text(keys.get(1))], members))?;
+    // Without priorities the jobs end the whole set, and a read by rank is cheaper than one by score.
+    if stop == 1 && level == text!(b"0") && s.zrange(&[Arg::Text(keys.get(1)), Arg::Word(text!(b"-1")), Arg::Word(text!(b"-1"))])?.get(0) == ids.get(0) {
+        return Ok(());
+    }
     let last: List<'a, Text<'a>> = s.zrange(&[Arg::Text(keys.get(1)), Arg::Text(s.concat(&[text!(b"("), level, text!(b".5")])), Arg::Text(level), Arg::Word(text!(b"BYSCORE")), Arg::Word(text!(b"REV")), Arg::Word(text!(b"LIMIT")), Arg::Word(text!(b"0")), Arg::Int(stop)])?;
     let mut at: i64 = 0;
     while at < stop && last.get(at) == ids.get(stop - 1 - at) {

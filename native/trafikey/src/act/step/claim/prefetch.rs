@@ -32,6 +32,10 @@ pub fn prefetch<'a>(s: &Server<'a>, claim: &'a Claim<'a>, want: i64, ahead: i64)
     if ahead < 0 || claim.heard.get() > 0 {
         return Ok(PREFETCH_DENIED);
     }
+    // A lane job that was just claimed is counted in `gactive`, which rules out prefetch without a read.
+    if claim.taken.get() > 0 && claim.jobs.get(5) != Value::from(text!(b"")) {
+        return Ok(PREFETCH_DENIED);
+    }
     // The claim may just have removed the last entry of `ttl`.
     if claim.timed.get() > 0 || !(is_plain_queue(s, claim.base)?) {
         return Ok(PREFETCH_DENIED);

@@ -15,7 +15,7 @@ use crate::act::step::finish::settle::{end_lease, judge, leave_place, read_holde
 use crate::act::step::finish::settled::{Settled, default_terms, except};
 use crate::act::step::flow::notify_parents::{Completions, Notice, no_completions, note_end, note_run, tell_done, tell_run};
 use crate::act::step::flow::parent_links::{Kin};
-use crate::act::step::lane::lane::{read_lanes, release_lane};
+use crate::act::step::lane::lane_release::{plan_releases, release_lanes};
 use crate::act::step::row::{delete_row, delete_rows};
 
 /// Completes one job and applies retention. `holder` comes from `readHolder`. Returns the verdict, or an empty string on
@@ -148,10 +148,8 @@ pub fn delete_parents<'a>(s: &Server<'a>, base: Text<'a>, ids: List<'a, Text<'a>
 /// `retention` is `false` if completed jobs are deleted.
 pub fn end_run<'a>(s: &Server<'a>, base: Text<'a>, heard: i64, ending: &'a Ending<'a>, retention: Option<&'a Terms<'a>>, count: i64) -> Act<()> {
     let completed: i64 = ending.rows.len();
+    let releases: Option<List<'a, i64>> = if ending.groups.len() > 0 { Some(plan_releases(s, base, ending.groups)?) } else { None };
     if completed > 0 {
-        if ending.groups.len() > 0 {
-            read_lanes(s, base, ending.groups, 1)?;
-        }
         read_tally(s, base, text!(b"completed"))?;
     }
     let mut size: i64 = if retention.is_none() { 0 } else { s.zcard(&[Arg::Text(s.concat(&[base, text!(b"completed")]))])? };
@@ -173,8 +171,8 @@ pub fn end_run<'a>(s: &Server<'a>, base: Text<'a>, heard: i64, ending: &'a Endin
         if children.is_some() {
             delete_parents(s, base, children.unwrap().ids)?;
         }
-        for group in ending.groups.iter() {
-            release_lane(s, base, group)?;
+        if releases.is_some() {
+            release_lanes(s, base, ending.groups, releases.unwrap())?;
         }
         tally(s, base, text!(b"completed"), completed)?;
         if children.is_some() {

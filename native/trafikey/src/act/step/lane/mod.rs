@@ -3,5 +3,6 @@
 pub mod lane;
 pub mod lane_claim;
 pub mod lane_index;
+pub mod lane_release;
 pub mod lane_scan;
 pub mod round_robin;

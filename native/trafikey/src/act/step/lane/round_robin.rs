@@ -77,7 +77,7 @@ pub fn serve_head<'a>(s: &Server<'a>, claim: &'a Claim<'a>, round: &'a Round<'a>
     if rate.is_some() && rate.unwrap().lacks.get() > 0 {
         claim.short.set(false);
     }
-    if tired || s.zcard(&[Arg::Text(key)])? == 0 || (limit.is_some() && got + kept >= headroom) {
+    if tired || (limit.is_some() && got + kept >= headroom) || s.zcard(&[Arg::Text(key)])? == 0 {
         s.lpop(&[Arg::Text(ring)])?;
         round.lanes.set(round.lanes.get() - 1);
         round.credit.set(0);
@@ -135,12 +135,13 @@ pub fn restore_skipped<'a>(s: &Server<'a>, ring: Text<'a>, skipped: List<'a, Tex
 }
 
 /// Saves the cursor if it changed.
-pub fn keep_place<'a>(s: &Server<'a>, base: Text<'a>, round: &'a Round<'a>) -> Act<()> {
+pub fn keep_place<'a>(s: &Server<'a>, base: Text<'a>, round: &'a Round<'a>, stored: List<'a, Option<Text<'a>>>) -> Act<()> {
     let cursor: Text<'a> = s.concat(&[base, text!(b"cursor")]);
-    if round.lanes.get() > 0 {
-        s.hset(&[Arg::Text(cursor), Arg::Word(text!(b"passed")), Arg::Int(round.passed.get()), Arg::Word(text!(b"credit")), Arg::Int(round.credit.get()), Arg::Word(text!(b"share")), Arg::Int(round.share.get())])?;
-    } else {
+    let is_same: bool = stored.pick(2).is_some() && s.num(stored.pick(2).unwrap())? == round.share.get() && count_of(s, stored.pick(0))? == round.passed.get();
+    if round.lanes.get() <= 0 {
         s.del(&[Arg::Text(cursor)])?;
+    } else if !is_same || count_of(s, stored.pick(1))? != round.credit.get() {
+        s.hset(&[Arg::Text(cursor), Arg::Word(text!(b"passed")), Arg::Int(round.passed.get()), Arg::Word(text!(b"credit")), Arg::Int(round.credit.get()), Arg::Word(text!(b"share")), Arg::Int(round.share.get())])?;
     }
     Ok(())
 }
@@ -193,6 +194,6 @@ pub fn claim_round<'a>(s: &Server<'a>, claim: &'a Claim<'a>, want: i64) -> Act<(
     if skipped.len() > 0 && has_moved_jobs {
         push(s, s.concat(&[base, text!(b"wake")]))?;
     }
-    keep_place(s, base, round)?;
+    keep_place(s, base, round, place)?;
     Ok(())
 }
