@@ -19,6 +19,7 @@ const ALLOWED = [
   /^dist\/cjs\/package\.json$/,
   /^dist\/(?:playground\/.+|dashboard\/LICENSES\.txt)$/,
   /^(?:lua|spec|docs\/protocol)\/.+/,
+  /^docs\/(?:reference\/\w+|internals\/glossary)\.md$/,
   /^(?:README|LICENSE|CHANGELOG)/,
 ];
 

@@ -254,6 +254,17 @@ describe("a handler", { ...PATIENT, concurrent: true }, () => {
   });
 });
 
+describe("a scheduler", PATIENT, () => {
+  const server = useServer({ tcp: true });
+
+  it("causes a warning if no process fires it", async (context) => {
+    const { name, queue, work } = setUp(server().url, context);
+    await queue.upsertJobScheduler("nightly", { pattern: "0 3 * * *" });
+    await server().command("ZADD", `emq:{${name}}:cron`, "XX", "1000", "nightly");
+    expect(String(await once(work().stderr, "data"))).toContain("scheduler is overdue");
+  });
+});
+
 describe("the connection", PATIENT, () => {
   const server = useServer({ tcp: true });
 

@@ -1,5 +1,6 @@
 """The worker loop (docs/protocol/build-a-client.md)."""
 
+import math
 import os
 import secrets
 import signal
@@ -21,6 +22,7 @@ from .payload import encode
 
 CLAIM_WIDTH = 8
 NAMES_BYTES_MAX = 1024
+SCHEDULER_CHECK_SECONDS = 10
 UNKNOWN_NAME_DELAY_MS = 1000
 
 
@@ -51,6 +53,7 @@ class Worker:
         self._running: set[Attempt] = set()
         self._slot_freed = threading.Event()
         self._next_heartbeat = 0.0
+        self._next_scheduler_check = 0.0
         self._is_stopping = False
         self._is_failing = False
 
@@ -62,6 +65,7 @@ class Worker:
             while not self._is_stopping:
                 with self._surviving_outages():
                     self._keep_alive()
+                    self._check_schedulers()
                     self._claim_or_wait()
         finally:
             # A second signal has its usual effect.
@@ -109,6 +113,17 @@ class Worker:
             except ResponseError as error:
                 log.warning("Could not notify the parent of a finished job: %s", error)
         return has_delivered
+
+    def _check_schedulers(self) -> None:
+        """Warns once if a scheduler is overdue, which means that no process fires it."""
+        if time.monotonic() < self._next_scheduler_check:
+            return
+        self._next_scheduler_check = time.monotonic() + SCHEDULER_CHECK_SECONDS
+        send, prefix = self._connection.send, self._connection.prefix
+        overdue_ms = (send("TIME")[0] - SCHEDULER_CHECK_SECONDS) * 1000
+        if any(send("ZCOUNT", prefix + key, 1, overdue_ms) for key in ("cron", "repeat")):
+            log.warning("A job scheduler is overdue. Python workers do not fire schedulers: run a Node.js Scheduler")
+            self._next_scheduler_check = math.inf
 
     def _take(self, want: int, concurrency: int) -> Any:
         return self._connection.call("job/take", self.id, self._lease_ms, want, concurrency, self._names)
