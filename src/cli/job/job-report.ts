@@ -117,7 +117,7 @@ export function jobPage(report: JobReport, out: Output, options: { readonly isFu
     ["dedup", report.deduplicationId],
     ["owner", owner],
     ["options", Object.keys(report.options).length === 0 ? undefined : JSON.stringify(report.options)],
-    ["error", lastError],
+    ...errorRows(lastError, options.isFull),
     ["finished", report.finishedAt],
     ["result", report.result === undefined ? undefined : JSON.stringify(report.result)],
     ["progress", progress === undefined ? undefined : JSON.stringify(progress)],
@@ -131,6 +131,11 @@ export function jobPage(report: JobReport, out: Output, options: { readonly isFu
     return [options.isFull ? line : cut(line, out.columns)];
   });
   return `${paint(out, "strong", report.id)}  ${printable(report.name)}\n${lines.join("\n")}\n`;
+}
+
+/** The stack and the causes take many lines, so only full output has them. */
+function errorRows(error: string | undefined, isFull: boolean): [label: string, line: string][] {
+  return (error?.split("\n", isFull ? undefined : 1) ?? []).map((line, at) => [at === 0 ? "error" : "", line]);
 }
 
 function historyReport({ history }: StoredJob): Pick<JobReport, "history"> {

@@ -288,6 +288,15 @@ describe("job", () => {
     expect(full).toContain("x".repeat(500));
   });
 
+  it("shows an error's first line, and with --full its stack on separate lines", async () => {
+    const { run, jobs } = setupStore();
+    await jobs.enqueue("mail", ABSENT, "{}");
+    await jobs.claim("mail", 30_000);
+    await jobs.retry("mail", ABSENT, 1, { delayMs: 0, maxAttempts: 1, error: "Error: no\n    at send (a.js:1:1)" });
+    expect((await run(["job", "mail", ABSENT])).out).toMatch(/ {2}error {5}Error: no\n {2}\w/);
+    expect((await run(["job", "mail", ABSENT, "--full"])).out).toMatch(/Error: no\n {16}at send /);
+  });
+
   it("moves no cursor with what it shows", async () => {
     const { run, jobs } = setupStore();
     await jobs.enqueue("mail", ABSENT, "\u001b[2J\u0007 no JSON");
