@@ -2,7 +2,7 @@
 
 import { once } from "node:events";
 import { createServer } from "node:http";
-import { type AddressInfo, isIPv6 } from "node:net";
+import { type AddressInfo, isIP, isIPv6 } from "node:net";
 import { auth } from "hono/utils/basic-auth";
 import { timingSafeEqual } from "hono/utils/buffer";
 import { causeText } from "../../protocol/cause-text.ts";
@@ -25,6 +25,8 @@ export async function listen({
   const name = isIPv6(host) ? `[${host}]` : host;
   const dashboard = createDashboard({
     ...options,
+    // The address that is printed must open, also when it is a host name.
+    allowedHosts: [...(options.allowedHosts ?? []), ...(isIP(host) === 0 ? [host] : [])],
     authorize: (request) => password === undefined || signIn(request, password),
   });
   const server = createServer({ requestTimeout: 30_000 }, dashboard.node);
