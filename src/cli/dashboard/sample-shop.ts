@@ -5,6 +5,7 @@ import {
   type Engine,
   EventStream,
   FlowProducer,
+  type JobOptions,
   Queue,
   StreamConsumer,
   UnrecoverableError,
@@ -17,9 +18,9 @@ const TENANTS = ["store-berlin", "store-lagos", "store-lima", "store-osaka", "st
 /** Jobs added per second, typical run time, and the share of jobs that fail at least once. */
 const QUEUES = {
   emails: { names: ["order-confirmation", "shipping-update", "password-reset"], rate: 0.8, runMs: 900, failing: 0.02 },
-  webhooks: { names: ["order.created", "order.shipped"], rate: 0.6, runMs: 3500, failing: 0.12 },
+  webhooks: { names: ["order.created", "order.shipped"], rate: 0.6, runMs: 3500, failing: 0.16 },
   payments: { names: ["capture", "refund"], rate: 0.3, runMs: 2200, failing: 0.05 },
-  images: { names: ["thumbnail", "optimize"], rate: 0.2, runMs: 9000, failing: 0 },
+  images: { names: ["thumbnail", "optimize"], rate: 0.2, runMs: 9000, failing: 0.06 },
   reports: { names: [], rate: 0, runMs: 25_000, failing: 0 },
 };
 
@@ -31,6 +32,10 @@ interface Order {
 function errorFor(queue: string, order: number): Error {
   if (queue === "payments") return new UnrecoverableError(`Card declined for order ${order}`);
   if (queue === "emails") return new Error(`SMTP 452: mailbox customer${order}@example.com is full`);
+  if (queue === "images") {
+    const timeout = Object.assign(new Error("eu-west did not respond"), { code: "ETIMEDOUT" });
+    return new AggregateError([timeout, new Error("us-east returned 507")], "No mirror accepted the upload");
+  }
   if (order % 3 > 0) return new Error("The endpoint returned 503 Service Unavailable");
   const cause = Object.assign(new Error("socket hang up"), { code: "ECONNRESET" });
   return new Error(`Could not deliver order ${order}`, { cause });
@@ -71,6 +76,7 @@ export class SampleShop {
     await this.#queue("search-index").addBulk(
       Array.from({ length: 140 }, (_, product) => ({ name: "reindex", data: { product } })),
     );
+    this.#startBursts();
     this.#startFlows();
     this.#startStream();
   }
@@ -82,7 +88,12 @@ export class SampleShop {
     const handle = async (job: WorkerJob, context: Context) => {
       const { order = 0, failures = 0 } = (job.data ?? {}) as Partial<Order>;
       await context.log(`Starting ${job.name}`);
-      await this.#sleep(runMs * (0.4 + 2 * random() ** 3));
+      const steps = runMs > 5000 ? 4 : 1;
+      const stepMs = (runMs * (0.4 + 2 * random() ** 3)) / steps;
+      for (let step = 1; step <= steps && !context.signal.aborted; step++) {
+        await this.#sleep(stepMs);
+        if (steps > 1) await context.progress((100 * step) / steps);
+      }
       context.signal.throwIfAborted();
       if (context.token <= failures) throw errorFor(name, order);
       return { ok: true, reference: `${name}-${order}` };
@@ -123,6 +134,18 @@ export class SampleShop {
         }),
       );
     });
+  }
+
+  /** Bursts cause backlogs and wait times. One store's burst fills its own lane and delays no other store. */
+  #startBursts(): void {
+    const burst = (name: string, everyMs: number, length: number, job: { name: string; opts: JobOptions }) => {
+      const queue = this.#queue(name);
+      const jobs = () => Array.from({ length }, () => ({ ...job, data: { order: this.#order++ } }));
+      this.#every(everyMs, async () => (await queue.count()) < 1000 && (await queue.addBulk(jobs())));
+    };
+    burst("images", 148_000, 36, { name: "optimize", opts: {} });
+    burst("webhooks", 99_500, 24, { name: "order.imported", opts: { lane: "store-osaka" } });
+    burst("emails", 60_000, 4, { name: "review-request", opts: { delay: "10m" } });
   }
 
   #startFlows(): void {
