@@ -21,7 +21,9 @@ const JITTER_MS = 50;
 const INTERVAL_MS_PER_QUEUE = 5;
 const WAIT_MS_MAX = 50;
 const QUEUES_AT_ONCE = 20;
-const LIVE_WINDOW_MS = 180_000;
+
+/** The period of the live chart. */
+export const LIVE_WINDOW_MS = 180_000;
 
 /** The minutes of history in the overview. */
 export const HISTORY_MINUTES = 60;

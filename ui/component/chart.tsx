@@ -17,11 +17,15 @@ interface Props<Point> {
   format: (value: number) => string;
   /** Draws one stacked bar per minute instead of lines. */
   bars?: boolean;
+  /** Replaces a chart that has no value above 0. */
+  empty?: string;
 }
 
 function tickLabel(at: number, stepMs: number): string {
   const date = new Date(at);
-  if (stepMs >= 86_400_000) return date.toLocaleDateString("en", { month: "short", day: "numeric" });
+  // Among ticks that are hours apart, midnight tells which day it is.
+  if (stepMs >= 3_600_000 && date.getHours() === 0)
+    return date.toLocaleDateString("en", { month: "short", day: "numeric" });
   return date.toTimeString().slice(0, stepMs < 60_000 ? 8 : 5);
 }
 
@@ -60,9 +64,10 @@ function options<Point>({ series, format, bars }: Props<Point>, isDark: boolean)
     ],
     series: [
       {},
-      ...series.map(([, tone]) => ({
+      ...series.map(([, tone], index) => ({
         stroke: COLOURS[tone],
-        fill: bars ? COLOURS[tone] : (plot: uPlot) => fade(plot, COLOURS[tone]),
+        // Overlapping fills would blend into a colour that no series has.
+        fill: bars ? COLOURS[tone] : (plot: uPlot) => (index === 0 ? fade(plot, COLOURS[tone]) : "transparent"),
         width: bars ? 0 : 1.75,
         spanGaps: true,
         points: {
@@ -76,7 +81,7 @@ function options<Point>({ series, format, bars }: Props<Point>, isDark: boolean)
 }
 
 export function Chart<Point extends { atMs: number }>(props: Props<Point>) {
-  const { title, points, series, format } = props;
+  const { title, points, series, format, empty = "No jobs finished in this period" } = props;
   const box = useRef<HTMLDivElement>(null);
   const plot = useRef<uPlot>();
   const [hovered, setHovered] = useState(-1);
@@ -114,12 +119,16 @@ export function Chart<Point extends { atMs: number }>(props: Props<Point>) {
       </small>
     );
   });
+  const isEmpty = !points.some((each) => series.some(([, , valueOf]) => (valueOf(each) ?? 0) > 0));
   return (
     <Card title={title} tools={legend}>
       <div
         class="chart"
         ref={box}
-        data-hint={points.length < 2 ? "Collecting data" : undefined}
+        data-hint={isEmpty ? empty : undefined}
+        data-time={
+          point && new Date(point.atMs).toLocaleString(undefined, { dateStyle: "medium", timeStyle: "medium" })
+        }
         role="img"
         aria-label={`Chart: ${title}`}
       />

@@ -4,7 +4,7 @@ import { useEffect, useRef, useState } from "preact/hooks";
 import { Facts, Notice } from "../component/surfaces.tsx";
 import { act, type Input, read } from "./api.ts";
 import { closeDialog, Modal, report } from "./dialog.tsx";
-import { number, plural, STATES } from "./format.ts";
+import { dateTime, number, plural, STATES } from "./format.ts";
 
 export const CHANGES = {
   retry: { verb: "Retry", past: "Retried", effect: "They run again with a fresh set of attempts." },
@@ -72,10 +72,14 @@ export function BulkDialog(props: Props) {
           of={{
             Queue: props.queue,
             State: STATES[props.state],
+            ID: props.id,
             Name: props.name,
             Lane: props.lane,
             Error: props.cause ?? props.error,
             Payload: props.payload,
+            From: props.since && dateTime(props.since),
+            Until: props.until && dateTime(props.until),
+            Only: props.retrying && "Jobs waiting for a retry",
           }}
         />
       </div>

@@ -112,6 +112,7 @@ export function Field({
   type?: "number" | "datetime-local";
   placeholder?: string;
   required?: boolean;
+  onInput?: (event: { currentTarget: HTMLInputElement }) => void;
 }) {
   return (
     <label class="field">

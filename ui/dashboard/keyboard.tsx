@@ -1,4 +1,4 @@
-/** Keyboard shortcuts and the queue switcher. */
+/** Keyboard shortcuts and the dialog that goes to a queue or job. */
 
 import { useState } from "preact/hooks";
 import { read, useRead } from "./api.ts";
@@ -7,23 +7,24 @@ import { number } from "./format.ts";
 import { go, href } from "./route.ts";
 
 function Switcher() {
-  const [search, setSearch] = useState("");
+  const [text, setText] = useState("");
+  const search = text.trim();
   const queues = useRead("overview", { search }, 0).data?.queues;
   async function openFirst(event: Event) {
     event.preventDefault();
     const [first] = (await read("overview", { search }).catch(() => undefined))?.queues ?? [];
-    if (first === undefined) return;
-    go(href("jobs", { queue: first.name }));
+    if (first === undefined && search === "") return;
+    go(first ? href("jobs", { queue: first.name }) : href("job", { id: search }));
     dialog.set(undefined);
   }
   return (
-    <Modal title="Go to a queue">
+    <Modal title="Go to a queue or job">
       <form class="stack" onSubmit={(event) => void openFirst(event)}>
         <input
-          aria-label="Queue name"
-          placeholder="Queue name"
-          value={search}
-          onInput={(event) => setSearch(event.currentTarget.value)}
+          aria-label="Queue name or job ID"
+          placeholder="Queue name or job ID"
+          value={text}
+          onInput={(event) => setText(event.currentTarget.value)}
         />
       </form>
       <div>
@@ -33,11 +34,16 @@ function Switcher() {
             <small>{number(counts.pending)} pending</small>
           </a>
         ))}
-        {queues?.length === 0 && <p class="muted">No queue matches.</p>}
+        {search !== "" && (
+          <a class="nav-link" data-row href={href("job", { id: search })}>
+            <span class="clip">Find the job {search}</span>
+            <small>In all queues</small>
+          </a>
+        )}
       </div>
       <div class="row spread">
         <small>
-          <kbd>g</kbd> go to a queue · <kbd>/</kbd> search · <kbd>j</kbd> <kbd>k</kbd> next and previous row
+          <kbd>g</kbd> go to · <kbd>/</kbd> search · <kbd>j</kbd> <kbd>k</kbd> next and previous row
         </small>
         <button type="button" onClick={() => dialog.set(undefined)}>
           Close

@@ -8,10 +8,11 @@ import { type Output, type Reading, useRead, viewer } from "./api.ts";
 import { closeDialog, Overlays } from "./dialog.tsx";
 import { onKeyDown } from "./keyboard.tsx";
 import { skewMs } from "./parts.tsx";
-import { useView, useViewPath } from "./route.ts";
+import { isJobId, useView, useViewPath } from "./route.ts";
 import { Sidebar } from "./sidebar.tsx";
 import { Activity } from "./view/activity.tsx";
 import { Failures } from "./view/failures.tsx";
+import { FindJob } from "./view/find-job.tsx";
 import { Flows } from "./view/flows.tsx";
 import { JobPage } from "./view/job.tsx";
 import { Overview } from "./view/overview.tsx";
@@ -42,9 +43,9 @@ function View({ overview }: { overview: Reading<Output<"overview">> }) {
     );
   return (
     <Switch>
-      {queue && id && (
+      {id && (
         <Route path="/job">
-          <JobPage key={id} queue={queue} id={id} />
+          {queue && isJobId(id) ? <JobPage key={id} queue={queue} id={id} /> : <FindJob queue={queue} id={id} />}
         </Route>
       )}
       {queue && <Route path="/:tab">{({ tab }) => <QueuePage queue={queue} tab={tab} />}</Route>}

@@ -11,7 +11,8 @@ export type Params = Record<string, string | undefined>;
 
 function parse(fragment: string): { view: string; params: Params } {
   const [, view, query] = /^#?\/([^?]*)(.*)/.exec(fragment) ?? [];
-  return { view: view || "overview", params: Object.fromEntries(new URLSearchParams(query)) };
+  const params = [...new URLSearchParams(query)].filter(([, value]) => value !== "");
+  return { view: view || "overview", params: Object.fromEntries(params) };
 }
 
 /** Replaces wouter's `useSearchParams`, which decodes twice and would change a name such as `a%20b`. */
@@ -36,6 +37,9 @@ export function hrefWith(params: Params): string {
   const current = parse(location.hash);
   return href(current.view, { ...current.params, cursor: undefined, ...params });
 }
+
+/** Whether text has the form of a generated job ID. */
+export const isJobId = (text: string) => /^JOB[\dA-Za-z]{11}$/.test(text);
 
 export function go(link: string): void {
   location.hash = link;

@@ -42,10 +42,10 @@ export function Sidebar({ overview: { data, error } }: { overview: Reading<Outpu
         <a class="brand" href={href("overview")}>
           EchoMQ
         </a>
-        <button type="button" title="Go to a queue" onClick={openSwitcher}>
+        <button type="button" title="Go to a queue or job" onClick={openSwitcher}>
           <Search />
           <span class="desktop grow row spread muted">
-            Go to a queue <kbd>g</kbd>
+            Find queue or job <kbd>g</kbd>
           </span>
         </button>
         <nav class="main-nav" aria-label="Main">

@@ -42,7 +42,7 @@ export const STEPS: Step[] = [
   {
     label: "Retry",
     command: "RETRY with token 1",
-    note: "The handler failed. The job records the error and moves to the schedule set, scored by its due time.",
+    note: "The handler failed. The job records the error and moves to the schedule set, scored by its due time. The wake list alerts an idle worker.",
     run: (jobs) => jobs.retry(QUEUE, SAMPLE_ID, 1, { delayMs: 1000, maxAttempts: 3, error: "Card declined" }),
   },
   {

@@ -2,7 +2,7 @@
 
 import * as v from "valibot";
 import type { Engine } from "../../engine/engine.ts";
-import { EchoMQError } from "../../protocol/errors.ts";
+import { EchoMQError, isEchoMQError } from "../../protocol/errors.ts";
 import type { QueueCore } from "../../queue/queue.ts";
 import type { ActionLog } from "../action-log.ts";
 import type { DashboardOptions } from "../options.ts";
@@ -82,6 +82,12 @@ const CONFLICTS: Readonly<Record<string, string>> = {
 export function assertApplied(outcome: string): void {
   const message = CONFLICTS[outcome];
   if (message !== undefined) throw new EchoMQError("state", message);
+}
+
+/** A rejection handler for reads that an ACL user may be denied. Rethrows other errors. */
+export function ignoreDenied(error: unknown): undefined {
+  if (isEchoMQError(error) && error.code === "permission") return undefined;
+  throw error;
 }
 
 /** @throws EchoMQError `forbidden` under redaction, because the feature would reveal or overwrite hidden values. */

@@ -2,6 +2,7 @@
 
 import { endpoint } from "./endpoint.ts";
 import { failures } from "./failures.ts";
+import { findJob } from "./find-job.ts";
 import { flow, flows } from "./flows.ts";
 import { addJob, changeJob, editJob } from "./job-actions.ts";
 import { content, job } from "./job-details.ts";
@@ -22,6 +23,7 @@ export const READS = {
   jobs,
   count,
   job,
+  findJob,
   // Payloads and results are read once rather than polled, so a cached value would stay on the page.
   content: { ...content, isFresh: true },
   progress: content,

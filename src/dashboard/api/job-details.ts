@@ -5,20 +5,22 @@ import type { Reason } from "../../admin/explain-reasons.ts";
 import { wordsOf } from "../../admin/explain-text.ts";
 import { listOf } from "../../command/command-reply.ts";
 import type { Engine } from "../../engine/engine.ts";
+import type { ParentName } from "../../flow/flow-parents.ts";
 import { StoredJob } from "../../job/job.ts";
 import { PayloadCodec } from "../../payload/payload-codec.ts";
 import { HEADER_MARK } from "../../payload/payload-header.ts";
 import { arrayOf, type Bytes, bytesOf } from "../../protocol/bytes.ts";
-import { EchoMQError, isEchoMQError } from "../../protocol/errors.ts";
+import { EchoMQError } from "../../protocol/errors.ts";
 import { jobKey } from "../../protocol/key.ts";
 import type { QueueCore } from "../../queue/queue.ts";
 import { decodeText, type Preview, previewOf } from "../payload-text.ts";
 import type { TextRedactor } from "../text-redactor.ts";
-import { assertUnredacted, type InputOf, queueEndpoint, type Services, TEXT } from "./endpoint.ts";
+import { assertUnredacted, type InputOf, ignoreDenied, queueEndpoint, type Services, TEXT } from "./endpoint.ts";
 
 /** The server cannot send part of a hash field, and serves no other client while it copies one. */
 const AUTOLOAD_BYTES_MAX = 1024 * 1024;
 
+const BLOCKERS_MAX = 5;
 const LOG_LINES_MAX = 500;
 const LOG_LINE_MAX = 2000;
 const LARGE_FIELDS = ["payload", "result", "progress"] as const;
@@ -58,7 +60,7 @@ export async function readField(
 }
 
 /** A job's details, history, logs and the reasons for its state. */
-export const job = queueEndpoint({ id: TEXT }, async (queue, { id }, { engine, redactor }) => {
+export const job = queueEndpoint({ id: TEXT }, async (queue, { id }, { engine, redactor, directory }) => {
   const [head, explanation, entries, childCount] = await Promise.all([
     readHead(engine, queue, id),
     queue.explain(id),
@@ -70,8 +72,11 @@ export const job = queueEndpoint({ id: TEXT }, async (queue, { id }, { engine, r
     state: explanation.state,
     reasons: explanation.reasons.map((reason) => ({
       kind: reason.kind,
-      text: wordsOf(withoutStack(reason, redactor)),
+      text: wordsOf(abridged(reason, redactor)),
+      blockers: blockersOf(reason, queue.name).filter(({ queueName }) => directory.isShown(queueName)),
     })),
+    dueAt: explanation.reasons.find((reason) => reason.kind === "delayed")?.dueAt,
+    hasChildren: childCount !== 0,
     isInFlow: explanation.parents.length > 0 || head?.parent !== undefined || childCount !== 0,
     logs: logs.slice(-LOG_LINES_MAX).map((entry) => ({
       ...entry,
@@ -115,12 +120,7 @@ export const content = queueEndpoint(
 
 /** Returns 0 for an ACL user without `HSTRLEN`. */
 async function sizeOfField(engine: Engine, queue: string, { id, field }: InputOf<typeof FIELD>): Promise<number> {
-  try {
-    return Number(await engine.command(["HSTRLEN", jobKey(bytesOf(queue), id), field]));
-  } catch (error) {
-    if (isEchoMQError(error) && error.code === "permission") return 0;
-    throw error;
-  }
+  return Number((await engine.command(["HSTRLEN", jobKey(bytesOf(queue), id), field]).catch(ignoreDenied)) ?? 0);
 }
 
 /** The whole of a large field. */
@@ -135,8 +135,15 @@ function shortened(line: string): string {
   return line.length > LOG_LINE_MAX ? `${line.slice(0, LOG_LINE_MAX)}…` : line;
 }
 
-/** The timeline shows errors in full. */
-function withoutStack(reason: Reason, redactor: TextRedactor): Reason {
+/** The jobs that this one waits for. */
+function blockersOf(reason: Reason, queueName: string): readonly ParentName[] {
+  if (reason.kind === "follows") return [{ id: reason.id, queueName }];
+  return reason.kind === "awaiting_children" ? reason.children.slice(0, BLOCKERS_MAX) : [];
+}
+
+/** The timeline shows errors in full, and children become links. */
+function abridged(reason: Reason, redactor: TextRedactor): Reason {
+  if (reason.kind === "awaiting_children") return { ...reason, children: [] };
   const firstLine = (text: string) => redactor.errorText(text).replace(/\.?(?:\n.*|$)/s, "");
   if (reason.kind === "dead") return { ...reason, error: firstLine(reason.error) };
   return reason.kind === "delayed" && reason.lastError ? { ...reason, lastError: firstLine(reason.lastError) } : reason;

@@ -9,6 +9,7 @@ import { readServerNow } from "../../command/server-clock.ts";
 import { LISTED_STATES } from "../../command/state-names.ts";
 import { EchoMQError } from "../../protocol/errors.ts";
 import type { QueueCore } from "../../queue/queue.ts";
+import { hasCause } from "../failure-cause.ts";
 import {
   assertUnredacted,
   type InputOf,
@@ -18,7 +19,6 @@ import {
   TEXT,
   WHOLE,
 } from "./endpoint.ts";
-import { causeOf } from "./failures.ts";
 
 const PAGE_JOBS = 50;
 const BATCH_JOBS = 200;
@@ -51,7 +51,7 @@ async function search(
   const from = filter.state === "dead" || filter.state === "completed" ? "last" : "first";
   const page = await queue.searchJobs(filter, { limit, from, ...(cursor === undefined ? {} : { cursor }) });
   const shown = page.jobs.map((job) => services.redactor.summary(job));
-  return { ...page, jobs: shown.filter((job) => cause === undefined || causeOf(job.error) === cause) };
+  return { ...page, jobs: shown.filter((job) => cause === undefined || hasCause(job.error, cause)) };
 }
 
 /** One page. Finished jobs are listed newest first, others in queue order. */

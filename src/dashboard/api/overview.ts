@@ -2,7 +2,7 @@
 
 import * as v from "valibot";
 import { LISTED_STATES, type ListedState } from "../../command/state-names.ts";
-import { HISTORY_MINUTES, type QueueSample } from "../sampler.ts";
+import { HISTORY_MINUTES, LIVE_WINDOW_MS, type QueueSample, type Sampler } from "../sampler.ts";
 import { endpoint, OPTIONAL_TEXT, type Services, WHOLE } from "./endpoint.ts";
 
 const MINUTE_MS = 60_000;
@@ -19,12 +19,14 @@ const CONCERNS = ["no-workers", "failing", "backlog", "paused", "none"] as const
 export const overview = {
   isFresh: true,
   ...endpoint(
-    { search: OPTIONAL_TEXT, offset: v.exactOptional(WHOLE) },
-    async ({ sampler }, { search = "", offset = 0 }) => {
+    { search: OPTIONAL_TEXT, sort: v.exactOptional(v.picklist(LISTED_STATES)), offset: v.exactOptional(WHOLE) },
+    async ({ sampler }, { search = "", sort, offset = 0 }) => {
       await sampler.refresh("briefly");
       const { now, queueCount, errors } = sampler;
       const samples = [...sampler.samples.values()].sort((a, b) => (a.name < b.name ? -1 : 1));
       const matching = samples.filter(({ name }) => name.toLowerCase().includes(search.toLowerCase()));
+      if (sort !== undefined) matching.sort((a, b) => b.counts[sort] - a.counts[sort]);
+      const history = historyOf(samples, now);
       const alerts = samples.map((sample) => summaryOf(sample, now)).filter(({ concern }) => concern !== "none");
       alerts.sort(
         (a, b) =>
@@ -38,8 +40,8 @@ export const overview = {
         queueCount,
         isPartial: samples.length + errors.size < queueCount,
         totals: Object.fromEntries(totals) as Record<ListedState, number>,
-        live: sampler.live,
-        history: historyOf(samples, now),
+        live: liveOf(sampler, history),
+        history,
         alerts: alerts.slice(0, ALERTS_MAX),
         alertCount: alerts.length,
         errors: [...errors].slice(0, ALERTS_MAX),
@@ -78,11 +80,26 @@ export function summaryOf({ name, counts, isPaused, workers, minutes }: QueueSam
   };
 }
 
+/** The given queue, or all queues that can be read. The overview reports the others. */
+export async function namesOf(services: Services, queue: string | undefined): Promise<string[]> {
+  return queue === undefined ? (await samplesOf(services, queue)).map(({ name }) => name).sort() : [queue];
+}
+
 /** The sample of one queue, or of all queues. */
 export async function samplesOf({ sampler }: Services, queue: string | undefined): Promise<QueueSample[]> {
   if (queue !== undefined) return [await sampler.read(queue)];
   await sampler.refresh("all");
   return [...sampler.samples.values()];
+}
+
+/** Sampling starts with the first viewer, so the averages of whole minutes fill the chart up to then. */
+function liveOf({ live, now }: Sampler, history: ReturnType<typeof historyOf>): Sampler["live"] {
+  const firstAt = live[0]?.atMs ?? now;
+  const averages = history
+    .slice(0, -1)
+    .map(({ atMs, completed, dead }) => ({ atMs: atMs + MINUTE_MS / 2, completed: completed / 60, dead: dead / 60 }))
+    .filter(({ atMs }) => atMs > now - LIVE_WINDOW_MS && atMs < firstAt);
+  return [...averages, ...live];
 }
 
 function historyOf(samples: readonly QueueSample[], now: number) {

@@ -3,16 +3,17 @@
 import * as v from "valibot";
 import type { JobScheduler } from "../../scheduler/job-scheduler.ts";
 import { assertApplied, endpoint, OPTIONAL_TEXT, queueEndpoint, TEXT } from "./endpoint.ts";
+import { namesOf } from "./overview.ts";
 
 const PAGE_SCHEDULERS = 50;
 const QUEUES_AT_ONCE = 20;
 
 /** A page of one queue's schedulers, or the first schedulers of all queues. */
-export const schedulers = endpoint({ queue: OPTIONAL_TEXT, cursor: OPTIONAL_TEXT }, async ({ directory }, input) => {
-  const names = input.queue === undefined ? [...(await directory.discover())] : [input.queue];
+export const schedulers = endpoint({ queue: OPTIONAL_TEXT, cursor: OPTIONAL_TEXT }, async (services, input) => {
+  const names = await namesOf(services, input.queue);
   const readPage = async (queue: string) => ({
     queue,
-    ...(await (await directory.get(queue)).getJobSchedulers({ cursor: input.cursor, limit: PAGE_SCHEDULERS })),
+    ...(await (await services.directory.get(queue)).getJobSchedulers({ cursor: input.cursor, limit: PAGE_SCHEDULERS })),
   });
   const rows = [];
   let cursor: string | undefined;

@@ -4,17 +4,17 @@ import { keyPagesEverywhere } from "../../command/key-pages.ts";
 import { type Bytes, textOf } from "../../protocol/bytes.ts";
 import { splitQueueKey } from "../../protocol/key.ts";
 import { groupStates } from "../../stream/stream-group.ts";
-import { endpoint, type Services } from "./endpoint.ts";
+import { endpoint, ignoreDenied, type Services } from "./endpoint.ts";
 
 const STREAMS_MAX = 200;
 
-/** All streams with their groups. */
+/** All streams with their groups. A scan also finds keys that an ACL user cannot read; those are left out. */
 export const streams = endpoint({}, async (services) => {
   const { engine, directory } = services;
   const found = await directory.scans.get("streams", () => findStreams(services));
   const rows = await Promise.all(
     found.slice(0, STREAMS_MAX).map(async ({ key, queue, name }) => {
-      if ((await engine.command(["TYPE", key])) !== "stream") return [];
+      if ((await engine.command(["TYPE", key]).catch(ignoreDenied)) !== "stream") return [];
       const [length, groups] = await Promise.all([engine.command(["XLEN", key]), groupStates(engine, key)]);
       return [
         {

@@ -104,7 +104,7 @@ describe.skipIf(whyNoChromium() !== undefined).each(["embedded", "Valkey behind 
       await eventually(() => count("pending")).toBe(1);
       await press("Remove");
       await submit("Remove job");
-      await see("This job is not stored");
+      for (const text of ["This job is not stored", "Completed jobs are not kept"]) await see(text);
       await open("job", { id });
       await see(`root ${HOSTILE}`);
       await press("Edit and retry");
@@ -138,6 +138,10 @@ describe.skipIf(whyNoChromium() !== undefined).each(["embedded", "Valkey behind 
       await press("Retry group");
       await submit("Retry 230 jobs");
       expect([await count("dead"), await count("pending")]).toEqual([1, 230]);
+      await page.getByText("timed out").waitFor({ state: "detached" });
+      await press("Remove");
+      await submit("Remove 1 job");
+      await see("No dead jobs");
       const delayed = await queue.addBulk([1, 2, 3].map((data) => ({ name: "later", data, opts: { delay: "1h" } })));
       await open("jobs", { state: "scheduled" });
       await page.getByLabel(`Select ${delayed[1]!.id}`).check();
@@ -160,6 +164,8 @@ describe.skipIf(whyNoChromium() !== undefined).each(["embedded", "Valkey behind 
       await see("5 per 90s");
       await press("Pause lane");
       await eventually(() => queue.lane(HOSTILE).counts()).toMatchObject({ limit: 3, weight: 2, isPaused: true });
+      await press("Resume lane");
+      await eventually(() => queue.lane(HOSTILE).counts()).toMatchObject({ isPaused: false });
       await press("Edit limits");
       await submit("Save", { concurrency: "7" });
       await press("Add a limit");
@@ -189,7 +195,7 @@ describe.skipIf(whyNoChromium() !== undefined).each(["embedded", "Valkey behind 
     });
 
     it("keeps completed jobs, cancels a running job and pauses its worker", async () => {
-      const { open, see, press, submit, queue, connection, own } = await setup();
+      const { page, open, see, press, submit, queue, connection, own } = await setup();
       await open("jobs", { state: "completed" });
       await press("Keep completed jobs");
       await submit("Save");
@@ -215,8 +221,34 @@ describe.skipIf(whyNoChromium() !== undefined).each(["embedded", "Valkey behind 
       await submit("Cancel job");
       await see("cancelled while it ran");
       await open("workers");
-      await press("Pause worker");
-      await eventually(() => queue.workers()).toMatchObject([{ isPaused: true }]);
+      for (const isPaused of [true, false]) {
+        await press(isPaused ? "Pause worker" : "Resume worker");
+        await eventually(() => queue.workers()).toMatchObject([{ isPaused }]);
+      }
+      await queue.addAndWait("quick", {});
+      await open("lanes");
+      await press("Retention");
+      await page.getByLabel("Number of jobs to keep").fill("1");
+      await submit("Save and delete 1 job");
+      expect(await queue.retention()).toMatchObject({ removeOnComplete: 1 });
+    });
+
+    it("sorts queues, finds a job without its queue, and leads from a parent to its child", async () => {
+      const { page, open, see, connection, own } = await setup();
+      const children = [{ name: "child", queueName: "backlog", data: {}, opts: { jobId: "order-7" } }];
+      const parent = { name: "parent", queueName: "a", data: {}, children };
+      const flow = await own(new FlowProducer({ connection })).add(parent);
+      await open("overview", { queue: "" });
+      await page.getByRole("link", { name: "Pending", exact: true }).click();
+      await eventually(() => page.locator("[data-row]").allTextContents()).toEqual(["backlog", "a", NAME]);
+      await page.keyboard.type("gorder-7\n");
+      await see("No worker is registered");
+      await open("job", { queue: "", id: flow.job.id });
+      await see("It waits for 1 child.");
+      await page.locator(".notice a", { hasText: "JOB" }).click();
+      await see("No worker is registered");
+      await open("job", { id: "order-7" });
+      await see("No job has this ID");
     });
 
     it("previews and downloads a 16 MiB payload", async () => {

@@ -45,6 +45,7 @@ export async function tourDashboard(connection: string): Promise<void> {
     jobs: [{ state: "pending" }, { jobs: some({ lane: "l0" }, { lane: "l1000" }) }],
     count: [{ payload: "1099" }, { count: 1 }],
     job: [{ id }, { state: "dead" }],
+    findJob: [{ ...all, id }, [{ queue: "a", id }]],
     content: [{ id, field: "payload" }, { preview: { kind: "json", bytes: 7 } }],
     progress: [{ id, field: "progress" }],
     failures: [{}, { groups: [{ cause: "Error: no" }] }],

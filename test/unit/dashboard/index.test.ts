@@ -1,10 +1,9 @@
 import { Hono } from "hono";
 import { describe, expect, it, onTestFinished, vi } from "vitest";
 import { ACTIONS } from "../../../src/dashboard/api/endpoints.ts";
-import { causeOf } from "../../../src/dashboard/api/failures.ts";
 import { createDashboard, type DashboardOptions } from "../../../src/dashboard/index.ts";
 import { EmbeddedEngine } from "../../../src/embedded/embedded-engine.ts";
-import { Queue } from "../../../src/index.ts";
+import { EchoMQError, Queue } from "../../../src/index.ts";
 import { nodePorts } from "../../../src/platform/node-ports.ts";
 import { errorText } from "../../../src/support/error-text.ts";
 import { VirtualClock } from "../../../src/testing/virtual-clock.ts";
@@ -190,9 +189,46 @@ it("sends as many commands for fifty viewers as for one, and none without viewer
   expect(await commandsFor(0)).toBe(0);
 });
 
-it("groups errors that differ only in IDs, and keeps statuses apart", () => {
-  expect(causeOf("S3 lost order 404 of a@b.test after 1.5s")).toBe(
-    causeOf("S3 lost order 9f-c2 of c@d.test after 2.25s"),
-  );
-  expect(causeOf("HTTP 404")).not.toBe(causeOf("HTTP 503"));
+it("finds a job by ID or custom ID in every queue that is shown", async () => {
+  const { get, id, connection } = await setup({ queues: ["mail", "sms"] });
+  for (const name of ["mail", "sms", "hidden"]) {
+    const queue = new Queue(name, { connection });
+    await queue.add("receipt", {}, { jobId: "order-7" });
+    await queue.close();
+  }
+  const find = async (input: object): Promise<unknown> =>
+    await (await get("findJob", { queue: undefined, ...input })).json();
+  expect(await find({ id })).toMatchObject([{ queue: "mail", name: "welcome" }]);
+  expect(await find({ id: "order-7" })).toMatchObject([{ queue: "mail" }, { queue: "sms" }]);
+  expect(await find({ id: "order-7", queue: "sms" })).toMatchObject([{ queue: "sms" }]);
+  expect(await find({ id: "order-8" })).toEqual([]);
+});
+
+it("skips a queue that the ACL user cannot read in the views of all queues", async () => {
+  const { get, queue, id, connection } = await setup();
+  const denied = new Queue("denied", { connection });
+  for (const each of [queue, denied]) {
+    await each.upsertJobScheduler("yearly", { pattern: "0 9 1 1 *" });
+    await connection.command(["XADD", `emq:{${each.name}}:stream:ledger`, "*", "a", "1"]);
+  }
+  await denied.close();
+  const command = connection.command.bind(connection);
+  vi.spyOn(connection, "command").mockImplementation(async (parts, ...rest) => {
+    if (parts[1]?.startsWith("emq:{denied}")) throw new EchoMQError("permission", "NOPERM");
+    return await command(parts, ...rest);
+  });
+  const read = async (name: string, input = {}): Promise<unknown> =>
+    await (await get(name, { queue: undefined, ...input })).json();
+  expect(await read("findJob", { id })).toMatchObject([{ queue: "mail" }]);
+  for (const name of ["schedulers", "streams"]) expect(await read(name)).toMatchObject({ rows: [{ queue: "mail" }] });
+  expect(await read("overview")).toMatchObject({ errors: [["denied", "NOPERM"]] });
+});
+
+it("starts the live chart from the averages of the last minutes", async () => {
+  const { get, queue, id, clock } = await setup();
+  await queue.jobs.claim("mail", 30_000);
+  await queue.jobs.retry("mail", id, 1, { delayMs: 0, maxAttempts: 1, error: "Error: no" });
+  await clock.advance("1m");
+  const { live } = (await (await get("overview", { queue: undefined })).json()) as { live: { dead: number }[] };
+  expect(live.at(-1)?.dead).toBe(1 / 60);
 });

@@ -11,7 +11,7 @@ import { href } from "../route.ts";
 export function Failures(props: { queue?: string }) {
   return (
     <Loaded of={useRead("failures", { queue: props.queue }, 10_000)}>
-      {({ groups, examined, total }) => (
+      {({ groups, groupCount, examined, total }) => (
         <Card
           title="Dead jobs by cause"
           tools={
@@ -53,6 +53,9 @@ export function Failures(props: { queue?: string }) {
               </div>
             </div>
           ))}
+          {groupCount > groups.length && (
+            <p class="card-foot muted">{plural(groupCount - groups.length, "smaller group")} not shown</p>
+          )}
         </Card>
       )}
     </Loaded>

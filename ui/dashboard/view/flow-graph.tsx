@@ -10,26 +10,46 @@ import { href } from "../route.ts";
 
 type Flow = Output<"flow">;
 
-const NODE = { width: 204, height: 66 };
+/** Larger flows get nodes of one line, so that more of them fit. */
+const ROOMY_NODES_MAX = 12;
 
 function arrange({ nodes, edges }: Flow) {
-  const size = { rankdir: "LR", nodesep: 20, ranksep: 42, marginx: 20, marginy: 28, width: 0, height: 0 };
+  const isCompact = nodes.length > ROOMY_NODES_MAX;
+  const box = isCompact ? { width: 260, height: 32 } : { width: 204, height: 66 };
+  const size = {
+    rankdir: "LR",
+    nodesep: isCompact ? 6 : 20,
+    ranksep: isCompact ? 110 : 42,
+    marginx: 20,
+    marginy: 28,
+    width: 0,
+    height: 0,
+  };
   const graph = new Graph().setGraph(size);
-  // Sorted, so that every job of a flow shows the same layout.
+  // Sorted, so that every job of a flow shows the same layout. Dagre puts the last edge of a parent on top.
   const centres = new Map(
     nodes
       .map(({ key }) => key)
       .toSorted()
-      .map((key) => [key, { ...NODE, x: 0, y: 0 }]),
+      .map((key) => [key, { ...box, x: 0, y: 0 }]),
   );
   for (const [key, centre] of centres) graph.setNode(key, centre);
-  for (const [from, to] of edges.toSorted()) graph.setEdge(from, to, {});
+  for (const [from, to] of edges.toSorted().toReversed()) graph.setEdge(from, to, {});
   layout(graph as Parameters<typeof layout>[0]);
-  return { width: size.width, height: size.height, centreOf: (key: string) => centres.get(key) ?? { x: 0, y: 0 } };
+  return {
+    box,
+    isCompact,
+    width: size.width,
+    height: size.height,
+    centreOf: (key: string) => centres.get(key) ?? { x: 0, y: 0 },
+  };
 }
 
 function Drawing({ flow, id }: { flow: Flow; id: string }) {
-  const { width, height, centreOf } = useMemo(() => arrange(flow), [JSON.stringify([flow.edges, flow.nodes.length])]);
+  const { box, isCompact, width, height, centreOf } = useMemo(
+    () => arrange(flow),
+    [JSON.stringify([flow.edges, flow.nodes.length])],
+  );
   const canvas = useRef<HTMLDivElement>(null);
   // In a large flow, the current job may be out of sight.
   useLayoutEffect(() => {
@@ -39,12 +59,12 @@ function Drawing({ flow, id }: { flow: Flow; id: string }) {
   const paths = flow.edges.map(([from, to]) => {
     const [start, end] = [centreOf(from), centreOf(to)];
     const middle = (start.x + end.x) / 2;
-    const curve = `M${start.x + NODE.width / 2} ${start.y}C${middle} ${start.y} ${middle} ${end.y} ${end.x - NODE.width / 2} ${end.y}`;
+    const curve = `M${start.x + box.width / 2} ${start.y}C${middle} ${start.y} ${middle} ${end.y} ${end.x - box.width / 2} ${end.y}`;
     return <path key={from + to} class={`edge ${flow.nodes.find(({ key }) => key === from)?.state}`} d={curve} />;
   });
   return (
     <div class="canvas scroll" ref={canvas}>
-      <div class="graph" style={{ width, height }}>
+      <div class={isCompact ? "graph compact" : "graph"} style={{ width, height }}>
         <svg width={width} height={height} aria-hidden="true">
           {paths}
         </svg>
@@ -55,9 +75,9 @@ function Drawing({ flow, id }: { flow: Flow; id: string }) {
             aria-current={node.id === id}
             href={href("job", { queue: node.queue, id: node.id })}
             style={{
-              ...NODE,
-              left: centreOf(node.key).x - NODE.width / 2,
-              top: centreOf(node.key).y - NODE.height / 2,
+              ...box,
+              left: centreOf(node.key).x - box.width / 2,
+              top: centreOf(node.key).y - box.height / 2,
             }}
           >
             <strong class="clip">{node.name}</strong>
@@ -74,6 +94,8 @@ function Drawing({ flow, id }: { flow: Flow; id: string }) {
   );
 }
 
+const countOf = ({ nodes }: Flow, state: string) => nodes.filter((node) => node.state === state).length;
+
 export function FlowGraph(place: { queue: string; id: string }) {
   return (
     <Loaded of={useRead("flow", place)}>
@@ -82,7 +104,8 @@ export function FlowGraph(place: { queue: string; id: string }) {
           title="Flow"
           tools={
             <small>
-              {flow.nodes.filter(({ state }) => state === "completed").length} of {flow.isTruncated && "the nearest "}
+              {countOf(flow, "dead") > 0 && <strong class="toned bad">{countOf(flow, "dead")} dead · </strong>}
+              {countOf(flow, "completed")} of {flow.isTruncated && "the nearest "}
               {plural(flow.nodes.length, "job")} completed
             </small>
           }

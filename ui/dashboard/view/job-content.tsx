@@ -38,6 +38,15 @@ export function Content({ state, ...input }: Input<"content"> & { state: string 
   if (preview === undefined) return field === "progress" ? null : <Loaded of={reading}>{() => null}</Loaded>;
   const { kind, bytes } = preview;
   const isEditable = field === "payload" && kind === "json" && state !== "active";
+  const percent = field === "progress" && kind === "json" ? Number(preview.text) : Number.NaN;
+  if (percent >= 0 && percent <= 100)
+    return (
+      <Card title={TITLES.progress} tools={<strong>{preview.text}</strong>}>
+        <div class="pad">
+          <progress aria-label="Progress out of 100" max={100} value={percent} />
+        </div>
+      </Card>
+    );
   const tools = (
     <>
       {kind !== "json" && kind !== "text" && <Badge tone="warn">{kind}</Badge>}

@@ -1,4 +1,4 @@
-/** The forms that add a job, edit its payload and keep completed jobs. */
+/** The forms that add a job and edit its payload. */
 
 import { act } from "../api.ts";
 import { Field, FormDialog } from "../dialog.tsx";
@@ -49,23 +49,6 @@ export function EditJobForm({ text, ...job }: { queue: string; id: string; text:
       run={({ payload = "" }) => act("editJob", { ...job, payload })}
     >
       <PayloadField text={text} />
-    </FormDialog>
-  );
-}
-
-export function RetentionForm({ queue }: { queue: string }) {
-  return (
-    <FormDialog
-      title="Keep completed jobs"
-      submit="Save"
-      done="The retention setting was saved."
-      run={({ count }) => act("keepCompleted", { queue, count: Number(count) })}
-    >
-      <p class="full muted">
-        Keeping jobs uses memory and lowers peak throughput. This replaces the queue's current setting, and older
-        completed jobs beyond the number are deleted.
-      </p>
-      <Field label="Number of jobs to keep" name="count" type="number" initial={1000} required />
     </FormDialog>
   );
 }

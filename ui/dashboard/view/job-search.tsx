@@ -5,7 +5,7 @@ import { useStore } from "../../component/store.ts";
 import { type Input, viewer } from "../api.ts";
 import { Field, submitted } from "../dialog.tsx";
 import { dateTime } from "../format.ts";
-import { go, hrefWith, type Params } from "../route.ts";
+import { go, hrefWith, isJobId, type Params } from "../route.ts";
 
 const TEXT_FIELDS = {
   payload: "Payload contains",
@@ -44,8 +44,7 @@ function onSubmit(event: Event): void {
   const { field = "", text, since, until, retrying } = submitted(event);
   const changes: Params = retrying ? { retrying } : {};
   // A pasted job ID needs neither a field nor a state.
-  if (text && (field === "id" || /^JOB\w{11}$/.test(text.trim())))
-    Object.assign(changes, { id: text.trim(), state: "all" });
+  if (text && (field === "id" || isJobId(text.trim()))) Object.assign(changes, { id: text.trim(), state: "all" });
   else if (text) changes[field] = text;
   for (const [name, time] of Object.entries({ since, until }))
     if (time) changes[name] = String(new Date(time).getTime());

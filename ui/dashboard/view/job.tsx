@@ -9,6 +9,7 @@ import { href } from "../route.ts";
 import { FlowGraph } from "./flow-graph.tsx";
 import { Content } from "./job-content.tsx";
 import { Logs, Timeline } from "./job-history.tsx";
+import { NotKeptNotice } from "./retention.tsx";
 
 type Job = Output<"job">;
 interface Place {
@@ -18,7 +19,6 @@ interface Place {
 
 const HEADLINES: Record<string, string> = {
   active: "This job is running",
-  completed: "This job has finished",
   absent: "This job is not stored",
 };
 
@@ -31,7 +31,7 @@ const REMEDIES: [kinds: RegExp, view: string, label: string][] = [
   [/^dead$/, "failures", "View all failures"],
 ];
 
-function Actions({ state, ...place }: Place & { state: string }) {
+function Actions({ job: { state, hasChildren }, ...place }: Place & { job: Job }) {
   const run = (change: Input<"changeJob">["change"]) => () => act("changeJob", { ...place, change });
   const cancel = (
     <FormDialog danger title="Cancel 1 job?" submit="Cancel job" done="Cancellation was requested." run={run("cancel")}>
@@ -41,6 +41,7 @@ function Actions({ state, ...place }: Place & { state: string }) {
   const remove = (
     <FormDialog danger title="Remove 1 job?" submit="Remove job" done="The job was removed." run={run("remove")}>
       It is deleted permanently, with its payload and logs.
+      {hasChildren && " Its children are not removed and still run."}
     </FormDialog>
   );
   const rerun = (
@@ -76,14 +77,21 @@ function Explanation({ queue, job: { state, reasons } }: { queue: string; job: J
   ));
   return (
     <Notice tone={state} title={HEADLINES[state] ?? "Why this job is not running"} tools={links}>
-      {reasons.map(({ kind, text }) => (
-        <p key={kind}>{text}</p>
+      {reasons.map(({ kind, text, blockers }) => (
+        <p key={kind} class="row">
+          {text}
+          {blockers.map(({ id, queueName }) => (
+            <a key={id + queueName} class="link" href={href("job", { queue: queueName, id })}>
+              <code>{id}</code>
+            </a>
+          ))}
+        </p>
       ))}
     </Notice>
   );
 }
 
-function Details({ queue, id, details }: Place & { details: NonNullable<Job["details"]> }) {
+function Details({ queue, id, dueAt, details }: Place & { dueAt?: number; details: NonNullable<Job["details"]> }) {
   const { lane, startedAt, finishedAt } = details;
   return (
     <Card title="Details">
@@ -101,16 +109,22 @@ function Details({ queue, id, details }: Place & { details: NonNullable<Job["det
           "Attempt limit": details.attemptsMax,
           Timeout: optionalDuration(details.timeoutMs),
           Added: dateTime(details.createdAt),
+          Due: dueAt && dateTime(dueAt),
           Started: startedAt && dateTime(startedAt),
           Finished: finishedAt && dateTime(finishedAt),
           "Run time": optionalDuration(details.durationMs),
-          Worker: details.worker,
+          Worker: details.worker || undefined,
           Scheduler: details.schedulerId,
           "Deduplication ID": details.deduplicationId,
         }}
       />
     </Card>
   );
+}
+
+/** The usual reason for a missing job is that it completed and was deleted. */
+function RetentionHint({ queue }: { queue: string }) {
+  return <NotKeptNotice status={useRead("queue", { queue }).data} />;
 }
 
 export function JobPage(place: Place) {
@@ -126,10 +140,11 @@ export function JobPage(place: Place) {
       <Loaded of={useRead("job", place)}>
         {(job) => (
           <>
-            <Heading title={job.details?.name || id} tools={job.details && <Actions {...place} state={job.state} />}>
+            <Heading title={job.details?.name || id} tools={job.details && <Actions {...place} job={job} />}>
               <StateBadge state={job.state} />
             </Heading>
-            <Explanation queue={queue} job={job} />
+            {job.state !== "completed" && <Explanation queue={queue} job={job} />}
+            {job.state === "absent" && <RetentionHint queue={queue} />}
             {job.isInFlow && <FlowGraph {...place} />}
             {job.details && (
               <div class="split">
@@ -141,7 +156,7 @@ export function JobPage(place: Place) {
                   <Timeline {...job.details} />
                 </div>
                 <div class="stack">
-                  <Details {...place} details={job.details} />
+                  <Details {...place} dueAt={job.dueAt} details={job.details} />
                   <Content {...place} field="progress" state={job.state} />
                   <Logs {...job} />
                 </div>

@@ -2,7 +2,7 @@
 
 import { useEffect, useLayoutEffect, useState } from "preact/hooks";
 import { useStore } from "../../component/store.ts";
-import { Card, Empty, Notice } from "../../component/surfaces.tsx";
+import { Card, Empty } from "../../component/surfaces.tsx";
 import { type Column, Table } from "../../component/table.tsx";
 import { type Input, type Output, revision, useRead, viewer } from "../api.ts";
 import { BulkDialog, CHANGES } from "../bulk-dialog.tsx";
@@ -10,8 +10,8 @@ import { Action } from "../dialog.tsx";
 import { number, optionalDuration, STATES, type State } from "../format.ts";
 import { JobLink, Loaded, Pager, Stat, StateBadge, Time } from "../parts.tsx";
 import { hrefWith, useView } from "../route.ts";
-import { RetentionForm } from "./job-forms.tsx";
 import { filterOf, JobSearch } from "./job-search.tsx";
+import { NotKeptNotice } from "./retention.tsx";
 
 type Job = Output<"jobs">["jobs"][number];
 type Filter = Input<"jobs">;
@@ -28,12 +28,22 @@ const VIEWS: Record<State, { changes: (keyof typeof CHANGES)[]; time: [string, k
   completed: { changes: ["remove"], time: ["Finished", "finishedAt"] },
 };
 
+const MEANINGS: Record<State, string> = {
+  pending: "Pending jobs are ready to run and wait for a worker.",
+  active: "Active jobs are running in a worker.",
+  scheduled: "Scheduled jobs wait for their delay or their next retry.",
+  awaiting_children: "A flow's parents wait here until their children finish.",
+  dead: "Dead jobs have failed and will not be retried automatically.",
+  completed: "Jobs that succeed are listed here if they are kept.",
+};
+
 function columnsOf({ queue, state }: Filter, jobs: readonly Job[]): (Column<Job> | false)[] {
   const [timeLabel, timeField] = VIEWS[state ?? "pending"].time;
+  const hasErrors = jobs.some((job) => job.error);
   return [
     ["Job", (job) => <JobLink queue={queue} id={job.id} name={job.name} />],
     state === undefined && ["State", (job) => <StateBadge state={job.state} />],
-    jobs.some((job) => job.error) && [
+    hasErrors && [
       "Last error",
       ({ error }) =>
         error && (
@@ -41,6 +51,7 @@ function columnsOf({ queue, state }: Filter, jobs: readonly Job[]): (Column<Job>
             {error}
           </span>
         ),
+      "fill",
     ],
     jobs.some((job) => job.lane) && [
       "Lane",
@@ -59,7 +70,7 @@ function columnsOf({ queue, state }: Filter, jobs: readonly Job[]): (Column<Job>
       (job) => optionalDuration(job.durationMs),
       "number desktop",
     ],
-    [timeLabel, (job) => <Time at={job[timeField]} />, "number"],
+    [timeLabel, (job) => <Time at={job[timeField]} />, hasErrors ? "number desktop" : "number"],
   ];
 }
 
@@ -125,7 +136,7 @@ function JobList({ filter, cursor, isFiltered }: { filter: Filter; cursor?: stri
       {reading.data?.cursor ? "Go to the next page to keep searching." : "Try another state or fewer filters."}
     </Empty>
   ) : (
-    <Empty title="No jobs in this state">New jobs appear here automatically.</Empty>
+    <Empty title={state ? "No jobs in this state" : "No jobs"}>{state && MEANINGS[state]}</Empty>
   );
   return (
     <Card title={state ? STATES[state] : "All states"} tools={tools}>
@@ -146,7 +157,8 @@ function JobList({ filter, cursor, isFiltered }: { filter: Filter; cursor?: stri
   );
 }
 
-export function Jobs({ queue, status: { counts, retention } }: { queue: string; status: Output<"queue"> }) {
+export function Jobs({ queue, status }: { queue: string; status: Output<"queue"> }) {
+  const { counts } = status;
   const { params } = useView();
   const states = Object.keys(STATES) as State[];
   const [firstBusy] = useState(states.find((one) => counts[one] > 0) ?? "pending");
@@ -171,15 +183,7 @@ export function Jobs({ queue, status: { counts, retention } }: { queue: string; 
           />
         ))}
       </nav>
-      {state === "completed" && counts.completed === 0 && (retention ?? true) === true && (
-        <Notice
-          tone="active"
-          title="Completed jobs are not kept"
-          tools={<Action opens={<RetentionForm queue={queue} />}>Keep completed jobs</Action>}
-        >
-          This queue deletes each job when it completes, unless the job or its worker sets removeOnComplete.
-        </Notice>
-      )}
+      {state === "completed" && <NotKeptNotice status={status} />}
       <JobSearch params={params} />
       <JobList
         key={JSON.stringify([filter, params["cursor"]])}

@@ -7,8 +7,8 @@ import { Action, PauseAction } from "../dialog.tsx";
 import { duration, exactDuration, number } from "../format.ts";
 import { Loaded, Pager, SearchBox } from "../parts.tsx";
 import { href, useView } from "../route.ts";
-import { RetentionForm } from "./job-forms.tsx";
 import { type Lane, LaneForm, LimitsForm, NameRateForm } from "./limit-forms.tsx";
+import { RetentionForm, retentionText } from "./retention.tsx";
 
 interface Props {
   queue: string;
@@ -17,15 +17,6 @@ interface Props {
 
 const rateText = (rate: Lane["rate"]) => rate && `${number(rate.max)} per ${exactDuration(Number(rate.duration))}`;
 
-function retentionText(retention: Props["status"]["retention"] = true): string {
-  if (typeof retention === "boolean") return retention ? "None" : "All";
-  const { count, age } = typeof retention === "number" ? { count: retention, age: undefined } : retention;
-  return (
-    (count === undefined ? "All" : `The latest ${number(count)}`) +
-    (age ? ` for ${typeof age === "number" ? duration(age) : age}` : "")
-  );
-}
-
 function LaneStatus({ isPaused, restMs, active, limit, depth }: Lane) {
   if (isPaused) return <Badge tone="pending">Paused</Badge>;
   if (restMs > 0) return <Badge tone="warn">Rate-limited for {duration(restMs)}</Badge>;
@@ -33,7 +24,8 @@ function LaneStatus({ isPaused, restMs, active, limit, depth }: Lane) {
   return active > 0 ? <Badge tone="good">Running</Badge> : <Badge>{depth > 0 ? "Waiting" : "Idle"}</Badge>;
 }
 
-function Limits({ queue, status: { limits, retention } }: Props) {
+function Limits({ queue, status }: Props) {
+  const { limits, retention } = status;
   const names = Object.entries(limits.names);
   return (
     <div class="halves">
@@ -41,7 +33,7 @@ function Limits({ queue, status: { limits, retention } }: Props) {
         title="Queue limits"
         tools={
           <>
-            <Action opens={<RetentionForm queue={queue} />}>Retention</Action>
+            <Action opens={<RetentionForm status={status} />}>Retention</Action>
             <Action opens={<LimitsForm queue={queue} limits={limits} />}>Edit limits</Action>
           </>
         }

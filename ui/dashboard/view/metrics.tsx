@@ -45,6 +45,7 @@ function Charts({ total, points: all, stepMs }: Stats) {
             title={kind === "wait" ? "Wait time" : "Run time"}
             points={points}
             format={duration}
+            empty={total[kind] && "Under 1 ms for nearly all jobs"}
             series={[
               ["p99", "warn", (point) => point[kind]?.p99Ms],
               ["p95", "pending", (point) => point[kind]?.p95Ms],

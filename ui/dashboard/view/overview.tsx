@@ -3,10 +3,10 @@
 import { Chart, Sparkline, sinceFirst } from "../../component/chart.tsx";
 import { Badge, Card, Empty, Heading, Notice } from "../../component/surfaces.tsx";
 import { type Column, Table } from "../../component/table.tsx";
-import { type Output, type Reading, useRead } from "../api.ts";
+import { type Input, type Output, type Reading, useRead } from "../api.ts";
 import { compact, number, plural, STATES, type State } from "../format.ts";
 import { Loaded, Pager, SearchBox, Stat } from "../parts.tsx";
-import { href, useView } from "../route.ts";
+import { href, hrefWith, useView } from "../route.ts";
 
 type Data = Output<"overview">;
 type Summary = Data["alerts"][number];
@@ -37,9 +37,24 @@ export function ConcernBadge({ concern }: Pick<Summary, "concern">) {
   return <Badge tone={CONCERNS[concern].tone}>{CONCERNS[concern].label}</Badge>;
 }
 
+/** A second click returns to the order by name. */
+function SortLink({ state }: { state: State }) {
+  const isCurrent = useView().params["sort"] === state;
+  return (
+    <a
+      class="sort"
+      aria-current={isCurrent}
+      title="Sort, largest first"
+      href={hrefWith({ sort: isCurrent ? undefined : state })}
+    >
+      {STATES[state]}
+    </a>
+  );
+}
+
 function countColumn(state: State, classes = ""): Column<Summary> {
   return [
-    STATES[state],
+    <SortLink key={state} state={state} />,
     ({ name, counts }) => (
       <a class={counts[state] === 0 ? "muted" : ""} href={href("jobs", { queue: name, state })}>
         {number(counts[state])}
@@ -81,8 +96,8 @@ function QueueTable({ queues, nextOffset }: Data) {
   );
 }
 
-function FilteredQueues({ search, offset }: { search?: string; offset: number }) {
-  return <Loaded of={useRead("overview", { search, offset })}>{(data) => <QueueTable {...data} />}</Loaded>;
+function FilteredQueues(input: Input<"overview">) {
+  return <Loaded of={useRead("overview", input)}>{(data) => <QueueTable {...data} />}</Loaded>;
 }
 
 function Attention({ alerts, alertCount, errors }: Data) {
@@ -136,7 +151,7 @@ function Totals(data: Data) {
 }
 
 export function Overview({ overview }: { overview: Reading<Data> }) {
-  const { search, cursor } = useView().params;
+  const { search, sort, cursor } = useView().params;
   const known = overview.data;
   return (
     <>
@@ -169,6 +184,7 @@ export function Overview({ overview }: { overview: Reading<Data> }) {
               />
               <Chart
                 title="Jobs per second, live"
+                empty="No jobs are finishing right now"
                 points={data.live}
                 format={compact}
                 series={[
@@ -178,8 +194,8 @@ export function Overview({ overview }: { overview: Reading<Data> }) {
               />
             </div>
             <Card title="Queues" tools={<SearchBox name="search" label="Filter queues" />}>
-              {search || cursor ? (
-                <FilteredQueues search={search} offset={Number(cursor ?? 0)} />
+              {search || sort || cursor ? (
+                <FilteredQueues search={search} sort={sort as State | undefined} offset={Number(cursor ?? 0)} />
               ) : (
                 <QueueTable {...data} />
               )}

@@ -1,0 +1,70 @@
+/** How many completed jobs a queue keeps, and the form that changes it. */
+
+import { useState } from "preact/hooks";
+import { Notice } from "../../component/surfaces.tsx";
+import { act, type Output, useRead } from "../api.ts";
+import { Action, Field, FormDialog } from "../dialog.tsx";
+import { duration, number, plural } from "../format.ts";
+
+type Status = Output<"queue">;
+
+const SUGGESTED_COUNT = 1000;
+
+function limitsOf(retention: Status["retention"]) {
+  if (typeof retention === "number") return { count: retention, age: undefined };
+  return typeof retention === "object" ? retention : { count: undefined, age: undefined };
+}
+
+export function retentionText(retention: Status["retention"] = true): string {
+  if (retention === true) return "None";
+  const { count, age } = limitsOf(retention);
+  return (
+    (count === undefined ? "All" : `The latest ${number(count)}`) +
+    (age ? ` for ${typeof age === "number" ? duration(age) : age}` : "")
+  );
+}
+
+export function RetentionForm({ status }: { status: Status }) {
+  // Jobs keep completing while the dialog is open.
+  const { name, counts, retention } = useRead("queue", { queue: status.name }).data ?? status;
+  const [initial] = useState(limitsOf(retention).count ?? Math.max(SUGGESTED_COUNT, counts.completed));
+  const [kept, setKept] = useState(initial);
+  // With 0, workers delete each job as it completes and leave the stored ones alone.
+  const excess = kept > 0 ? Math.max(0, counts.completed - kept) : 0;
+  return (
+    <FormDialog
+      title="Keep completed jobs"
+      danger={excess > 0}
+      submit={excess > 0 ? `Save and delete ${plural(excess, "job")}` : "Save"}
+      done="The retention setting was saved."
+      run={({ count }) => act("keepCompleted", { queue: name, count: Number(count) })}
+    >
+      <p class="full muted">
+        Keeping jobs uses memory and lowers peak throughput. The oldest jobs beyond this number are deleted as new ones
+        complete. This replaces the current setting: {retentionText(retention).toLowerCase()}.
+      </p>
+      <Field
+        label="Number of jobs to keep"
+        name="count"
+        type="number"
+        initial={initial}
+        required
+        onInput={({ currentTarget: { value } }) => setKept(value === "" ? initial : Number(value))}
+      />
+    </FormDialog>
+  );
+}
+
+/** Shown only for a queue that keeps no completed jobs. */
+export function NotKeptNotice({ status }: { status: Status | undefined }) {
+  if (status?.counts.completed !== 0 || (status.retention ?? true) !== true) return null;
+  return (
+    <Notice
+      tone="active"
+      title="Completed jobs are not kept"
+      tools={<Action opens={<RetentionForm status={status} />}>Keep completed jobs</Action>}
+    >
+      This queue deletes each job when it completes, unless the job or its worker sets removeOnComplete.
+    </Notice>
+  );
+}
