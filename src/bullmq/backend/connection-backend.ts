@@ -63,6 +63,7 @@ export class ConnectionBackend extends EventEmitter {
   #wake: WakeHandle | undefined;
   #reader: EventReader | undefined;
   #isInterrupted = false;
+  #hasStarted = false;
 
   constructor({ name, opts, session, isWorker }: BackendSetup) {
     super();
@@ -113,12 +114,15 @@ export class ConnectionBackend extends EventEmitter {
   async waitUntilReady(): Promise<void> {
     const { engine } = this.store.session;
     if (this.closing !== undefined) return;
+    // A worker asks before it finishes each job.
+    if (this.#hasStarted && this.#reader === undefined && engine.state === "ready") return;
     await engine.ready().catch((error: unknown) => {
       throw translateError(error);
     });
     if (engine.isLegacyServer === true)
       throw new EchoMQError("unsupported", "echomq/bullmq cannot run on echomq serve 0.1.0. Upgrade the server.");
     await Promise.all([this.presence?.ready, this.#reader?.ready]);
+    this.#hasStarted = true;
   }
 
   async close(force = false): Promise<void> {
