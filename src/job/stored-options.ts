@@ -1,6 +1,7 @@
 /** Decodes the `opts` field of a job hash: the options that a job overrides for its worker. */
 
 import { checkedRetention, type Keep, type RetentionOptions } from "../command/retention-terms.ts";
+import { EchoMQError } from "../protocol/errors.ts";
 import { type CheckedBackoff, checkedBackoff, type JobBackoff } from "../retry/backoff.ts";
 import { ATTEMPTS_MAX, KEEP_LOGS_MAX, RESULT_KEPT_MS_MAX } from "../support/defaults.ts";
 import { type Duration, durationMs } from "../support/duration.ts";
@@ -55,17 +56,30 @@ export function keepResultMs(value: Duration): number {
 }
 
 /**
- * Parses `opts`, ignoring invalid values. Never throws: bad data from another client must not lose a job.
+ * Parses `opts`, ignoring invalid values and passing their errors to `onInvalid`. Never throws: bad data from another
+ * client must not lose a job.
  */
-export function readOverrides(opts: string): JobOverrides {
+export function readOverrides(opts: string, onInvalid: (error: unknown) => void = () => {}): JobOverrides {
   if (opts === "") return {};
   let stored: unknown;
   try {
     stored = JSON.parse(opts);
   } catch {
+    stored = undefined;
+  }
+  if (typeof stored !== "object" || stored === null) {
+    onInvalid(new EchoMQError("invalid_option", "opts must be a JSON object"));
     return {};
   }
-  if (typeof stored !== "object" || stored === null) return {};
+  const readable = <Value>(name: string, read: () => Value | undefined): Record<string, Value> => {
+    try {
+      const value = read();
+      return value === undefined ? {} : { [name]: value };
+    } catch (error) {
+      onInvalid(error);
+      return {};
+    }
+  };
   const { attempts, backoff, timeout, keepLogs, removeOnComplete, removeOnFail, keepResult, delay, ...own } =
     stored as StoredOptions & Readonly<Record<"trace" | "repeat" | "slot" | "runsIf", unknown>>;
   const { trace, repeat, slot, runsIf } = own;
@@ -92,14 +106,4 @@ function occurrenceOf(repeat: unknown, slot: unknown): Occurrence | undefined {
 function whole(value: number | undefined, name: string, max: number): number | undefined {
   if (value !== undefined) assertWhole(value, name, { min: 1, max });
   return value;
-}
-
-/** Returns `{ [name]: value }`, or an empty object if the value is missing or invalid. */
-function readable<Value>(name: string, read: () => Value | undefined): Record<string, Value> {
-  try {
-    const value = read();
-    return value === undefined ? {} : { [name]: value };
-  } catch {
-    return {};
-  }
 }

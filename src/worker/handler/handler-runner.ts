@@ -12,6 +12,7 @@ import type { BatchEnd, JobOverrides } from "../../job/stored-options.ts";
 import type { Telemetry, TracedRun } from "../../job/telemetry.ts";
 import { type StandardSchema, validated } from "../../payload/schema.ts";
 import type { Bytes } from "../../protocol/bytes.ts";
+import { causeText } from "../../protocol/cause-text.ts";
 import { EchoMQError } from "../../protocol/errors.ts";
 import { BACKOFF_MS_DEFAULT, NAME_DEFAULT } from "../../support/defaults.ts";
 import { isServerTrouble, rerunDelayMs } from "../../support/server-trouble.ts";
@@ -79,11 +80,14 @@ export interface HandlerRunnerOptions {
 
 /** Runs the handlers of one worker. */
 export class HandlerRunner {
-  readonly #parsed: OptionCache = new OptionCache();
+  readonly #parsed: OptionCache;
   readonly #options: HandlerRunnerOptions;
 
   constructor(options: HandlerRunnerOptions) {
     this.#options = options;
+    this.#parsed = new OptionCache((error) =>
+      options.log.warn("options", `ignored an invalid option of a job: ${causeText(error)}`, { error }),
+    );
   }
 
   /**

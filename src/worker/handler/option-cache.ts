@@ -15,11 +15,17 @@ interface ParsedOptions {
 /** The one-entry cache of a worker. */
 export class OptionCache {
   #last: ParsedOptions = { opts: "", overrides: {}, terms: undefined };
+  readonly #onInvalid: (error: unknown) => void;
+
+  /** @param onInvalid receives the error of each option that is ignored. */
+  constructor(onInvalid: (error: unknown) => void) {
+    this.#onInvalid = onInvalid;
+  }
 
   /** `settings` must be the same in every call. */
   read(opts: string, settings: Pick<WorkerSettings, "keepCompleted" | "keepDead">): ParsedOptions {
     if (opts !== this.#last.opts) {
-      const overrides = readOverrides(opts);
+      const overrides = readOverrides(opts, this.#onInvalid);
       this.#last = { opts, overrides, terms: termsOf(overrides, settings) };
     }
     return this.#last;
