@@ -185,6 +185,7 @@ export class QueueCore<Payloads extends PayloadMap<Payloads> = Record<string, un
       adder: this.#adder,
       codec: this.#codec,
       payloadBytesMax: this.#payloadBytesMax,
+      logger: this.#logger,
     });
     const keeping = checkedEventsOption(options.events);
     if (keeping !== undefined)

@@ -4,8 +4,10 @@
  * `Date.parse` alone would use the system time zone, guess the order of day and month, and read 30 February as March.
  */
 
+import type { Logger } from "../engine/ports.ts";
 import { EchoMQError } from "../protocol/errors.ts";
 import { quote } from "../protocol/quote.ts";
+import { looksLikeSeconds } from "../support/unix-seconds.ts";
 import { CALENDAR_END_MS, civilText } from "./cron/civil-time.ts";
 import { TimeZone } from "./cron/time-zone.ts";
 
@@ -23,6 +25,21 @@ export function scheduleDateMs(value: unknown, name: string, tz: string | undefi
   const ms = typeof value === "string" ? textMs(value, name, tz) : isDate(value) ? value.getTime() : value;
   if (typeof ms === "number" && Number.isSafeInteger(ms) && ms >= 0 && ms <= CALENDAR_END_MS) return ms;
   throw invalid(value, name, 'Use Unix milliseconds, a Date, or a string such as "2026-03-29T06:00:00Z".');
+}
+
+/** Warns about dates in Unix seconds. They are not rejected, because a schedule that starts in 1970 does run. */
+export function warnOfSeconds(
+  dates: { readonly startDate?: unknown; readonly endDate?: unknown },
+  logger: Logger,
+): void {
+  for (const option of ["startDate", "endDate"] as const) {
+    const value = dates[option];
+    if (!looksLikeSeconds(value)) continue;
+    logger.warn(`${option} is ${value}, which is in 1970. If it is in seconds, multiply it by 1000.`, {
+      option,
+      value,
+    });
+  }
 }
 
 /** Whether the text starts with a year, month and day that are not in the calendar. */

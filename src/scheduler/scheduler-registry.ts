@@ -6,6 +6,7 @@
 
 import { readServerNow } from "../command/server-clock.ts";
 import type { Engine } from "../engine/engine.ts";
+import type { Logger } from "../engine/ports.ts";
 import { assertOwnWire } from "../engine/shared-mode.ts";
 import { COLLISIONS_MAX, idCollision } from "../id/id-collision.ts";
 import type { JobAdder } from "../job/job-adder.ts";
@@ -19,7 +20,7 @@ import { assertKnownOptions, assertName, assertWhole } from "../support/option-c
 import { JobScheduler, type JobSchedulerFacts, type RunNowResult, type SchedulerVerbs } from "./job-scheduler.ts";
 import { type Recurrence, recurrenceOf } from "./recurrence.ts";
 import { ENDED_AT, Repeats, type ShownRepeat, wholeOf } from "./repeat-commands.ts";
-import { scheduleDateMs } from "./schedule-date.ts";
+import { scheduleDateMs, warnOfSeconds } from "./schedule-date.ts";
 import { freshFacts, storedFacts } from "./scheduler-facts.ts";
 import {
   type Instant,
@@ -62,6 +63,7 @@ export interface JobSchedulersOptions {
   readonly adder: JobAdder;
   readonly codec: PayloadCodec;
   readonly payloadBytesMax: number;
+  readonly logger: Logger;
 }
 
 const TEMPLATE_TABLE = {
@@ -118,6 +120,7 @@ export class JobSchedulers implements SchedulerVerbs {
     assertOwnWire(engine, "Schedulers");
     assertSchedulerId(id);
     const plan = repeatPlan(repeat);
+    warnOfSeconds(repeat, this.#options.logger);
     assertKnownOptions(template, TEMPLATE_TABLE);
     const { name = id, data = {}, opts } = template;
     const { draft, payload } = await adder.template(name, data, jobOptions(opts));

@@ -3,6 +3,7 @@
 import { badOption } from "../admin/list-key.ts";
 import { assertListedState, LISTED_STATES, type ListedState } from "../command/state-names.ts";
 import { assertBoolean, assertKnownOptions, assertLane } from "../support/option-check.ts";
+import { looksLikeSeconds } from "../support/unix-seconds.ts";
 import type { Candidate } from "./job-summary.ts";
 
 /** Selects the jobs that meet every given condition. */
@@ -51,6 +52,7 @@ export function checkFilter(filter: JobFilter): ListedState[] {
 }
 
 function assertTime(name: string, time: unknown): void {
+  if (looksLikeSeconds(time)) throw badOption(name, time, "must be Unix milliseconds, but looks like seconds");
   if (time === undefined || Number.isFinite(time instanceof Date ? time.getTime() : time)) return;
   throw badOption(name, time, "must be a Date or Unix milliseconds");
 }

@@ -93,6 +93,7 @@ describe.each(["embedded", "Valkey"])("on %s", (engine) => {
       () => queue.removeJobs({ state: "active" }),
       () => queue.retryJobs({ state: "pending" }),
       () => queue.searchJobs({ since: new Date("never") }),
+      () => queue.removeJobs({ since: 1_800_000_000 }),
       () => queue.searchJobs({}, { cursor: "pending{%}" }),
       () => queue.getStats({ last: "9d" }),
     ]) {

@@ -1,8 +1,11 @@
 /** Cron patterns, dates and time zones as people write them. */
 
 import { expect, it } from "vitest";
+import { EmbeddedEngine } from "../../../src/embedded/embedded-engine.ts";
+import { QueueCore } from "../../../src/queue/queue.ts";
 import { type RepeatOptions, repeatPlan } from "../../../src/scheduler/scheduler-options.ts";
 import { scheduleSlots } from "../../../src/scheduler/scheduler-registry.ts";
+import { createTestPorts } from "../../../src/testing/test-ports.ts";
 
 const times = (options: RepeatOptions) => scheduleSlots(options, { from: "2030-01-01", count: 12 });
 const stored = (options: RepeatOptions) => repeatPlan({ pattern: "0 9 * * *", ...options }).recurrence.rule;
@@ -45,4 +48,13 @@ it.each([
   [{ startDate: "2030-02-01 09:00" }, "no time zone"],
 ])("rejects %j and names the cause", (options, cause) => {
   expect(() => stored(options)).toThrow(cause);
+});
+
+it("warns about a date in Unix seconds, and not about one in milliseconds", async () => {
+  const ports = createTestPorts();
+  const queue = new QueueCore("q", { engine: new EmbeddedEngine({ ports }), release: async () => {} }, { node: 1 });
+  await queue.upsertJobScheduler("ms", { every: "1h", startDate: 1_900_000_000_000 });
+  await queue.upsertJobScheduler("seconds", { every: "1h", startDate: 1_900_000_000 });
+  expect(ports.logger.lines).toMatchObject([{ level: "warn", fields: { option: "startDate", value: 1_900_000_000 } }]);
+  await queue.close();
 });
