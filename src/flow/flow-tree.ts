@@ -120,7 +120,8 @@ class Reading {
     return {
       id,
       queueName: place.queueName,
-      key: child?.key,
+      // A batch stores the child's reference as its key (docs/protocol/batches.md), which is not a name to show.
+      key: child?.key?.startsWith(`${place.queueName}:%id:`) ? undefined : child?.key,
       state,
       job,
       policy: child?.policy,

@@ -3,7 +3,7 @@
 import { describe, expect, it, onTestFinished } from "vitest";
 import { connectionOf } from "../../src/bullmq/connection-options.ts";
 import { createBackend } from "../../src/bullmq/index.ts";
-import { Queue, Worker } from "../../src/index.ts";
+import { FlowProducer, Queue, Worker } from "../../src/index.ts";
 import { useServer } from "../server/use-server.ts";
 import { Application, connectionTo, emitted, take } from "./application.ts";
 
@@ -21,7 +21,7 @@ describe.each(["memory", "valkey"])("on %s", (engine) => {
     });
     const worker = (handler: (job: { name: string }) => unknown) =>
       app.own(new Worker(queue.name, handler, { connection }));
-    return { app, queue, worker };
+    return { app, queue, worker, connection };
   }
 
   it("a BullMQ producer gets the result of a flow from an EchoMQ worker", async () => {
@@ -42,7 +42,7 @@ describe.each(["memory", "valkey"])("on %s", (engine) => {
   });
 
   it("an EchoMQ worker runs a BullMQ child once, and its parent keeps waiting", async () => {
-    const { app, worker } = open("failure");
+    const { app, queue, worker, connection } = open("failure");
     const { job } = await app.flows.add({
       name: "root",
       queueName: "main",
@@ -51,6 +51,9 @@ describe.each(["memory", "valkey"])("on %s", (engine) => {
     await new Promise((resolve) => worker(() => Promise.reject(new Error("no"))).on("failed", resolve));
     expect(await app.queue.getFailed()).toMatchObject([{ name: "leaf", attemptsMade: 1 }]);
     expect(await job.getState()).toBe("waiting-children");
+    const flows = app.own(new FlowProducer({ connection }));
+    const tree = await flows.getFlow({ queueName: queue.name, id: (await queue.getJob(job.id!))!.id });
+    expect(tree?.children).toMatchObject([{ key: undefined, job: { name: "leaf" }, state: "dead" }]);
   });
 
   it.each(["main", "other"])(
