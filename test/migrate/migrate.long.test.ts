@@ -1,8 +1,10 @@
 /** Runs `echomq migrate bullmq` on data from BullMQ 5 and 6, then uses the result through the backend. */
 
 import { execFile, execFileSync } from "node:child_process";
+import { once } from "node:events";
 import { existsSync, mkdtempSync, rmSync } from "node:fs";
 import { createRequire } from "node:module";
+import { type AddressInfo, createServer } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import * as bullmq6 from "bullmq";
@@ -175,6 +177,17 @@ it("reports a legacy repeatable job", async () => {
     code: 1,
     outcome: "migrated",
     problems: [{ kind: "scheduler", id: "legacy", reason: expect.stringContaining('{"name":"old","every":"60000"}') }],
+  });
+});
+
+it("fails instead of waiting when it cannot connect to the source", async () => {
+  const hangsUp = createServer((socket) => socket.destroy()).listen(0, "127.0.0.1");
+  onTestFinished(() => void hangsUp.close());
+  await once(hangsUp, "listening");
+  const url = `127.0.0.1:${(hangsUp.address() as AddressInfo).port}`;
+  expect(await cli("migrate", "bullmq", "--from", `redis://${url}`)).toMatchObject({
+    code: 1,
+    error: expect.stringContaining(url),
   });
 });
 

@@ -78,7 +78,9 @@ export function migrateCommand(context: CommandContext): Command {
       const { prefix = [DEFAULT_PREFIX] } = options;
       const from = openSource(context, options);
       try {
-        const sources = await findQueues(from, prefix, names).catch(throwWithSourceFlags);
+        // A scan waits for the connection without a time limit.
+        await firstContact(from).catch(throwWithSourceFlags);
+        const sources = await findQueues(from, prefix, names);
         await runWithProgress({ context, spec: BULLMQ, options, from, sources });
       } finally {
         await from.close();
