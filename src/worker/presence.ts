@@ -57,7 +57,7 @@ export class Presence {
    *
    * @param concurrency 0 unregisters the worker.
    */
-  tell(args: Bytes[], concurrency: number, active: number): boolean {
+  appendTo(args: Bytes[], concurrency: number, active: number): boolean {
     const leaves = concurrency === 0;
     if (leaves ? !this.#isListed : !this.isDue(1)) return false;
     const { clock, pollMs, names } = this.#options;

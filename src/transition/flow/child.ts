@@ -10,9 +10,9 @@ import { checkChild } from "../check/flow/child.generated.ts";
 import type { Server, TransitionReply } from "../server.ts";
 import { dueIn } from "../step/bound.ts";
 import { isOpen, pushIfClaimable, pushIfHead } from "../step/claim/wake.ts";
-import { heardBy } from "../step/event/event.ts";
+import { findAudience } from "../step/event/event.ts";
 import { knownAs } from "../step/flow/flow-args.ts";
-import { readJobPlace, stateOf, tellAdded, valueOf, widthOfJob, writeJob } from "../step/flow/flow-job.ts";
+import { emitAdded, readJobPlace, stateOf, valueOf, widthOfJob, writeJob } from "../step/flow/flow-job.ts";
 import { addParent, isLinked, linkExisting, linkFields } from "../step/flow/link.ts";
 import { isJobId, NO_JOB_ID } from "../step/row.ts";
 
@@ -75,7 +75,7 @@ export function child(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply 
   }
   const open = isOpen(s, base);
   readJobPlace(s, base, args, JOB_AT);
-  if (heardBy(s, base) > 0) tellAdded(s, base, args, JOB_AT, stateOf(s, base, args, JOB_AT));
+  if (findAudience(s, base) > 0) emitAdded(s, base, args, JOB_AT, stateOf(s, base, args, JOB_AT));
   const links = linksOf(args);
   const childId = known === id ? "" : known;
   const state = writeJob(s, base, args, JOB_AT, linkFields(base, args, 0, childId));

@@ -7,7 +7,7 @@ import { checkFdeliver } from "../check/flow/fdeliver.generated.ts";
 import type { Server, TransitionReply } from "../server.ts";
 import { isOpen } from "../step/claim/wake.ts";
 import { childDone, readParent } from "../step/flow/parent.ts";
-import { nothingTold } from "../step/flow/parent-links.ts";
+import { startNotified } from "../step/flow/parent-links.ts";
 
 /** Keys: dependencies, processed, row, base. Arguments: child_id, result, parent_id. Returns 1, or 0 for a no-op. */
 export function fdeliver(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
@@ -15,6 +15,6 @@ export function fdeliver(s: Server, keys: Bytes[], args: Bytes[]): TransitionRep
   if (refusal !== "") return s.error(refusal);
   const base = keys[3];
   const open = isOpen(s, base);
-  readParent(s, base, args[2], args[0], "done", "fp", "", nothingTold());
+  readParent(s, base, args[2], args[0], "done", "fp", "", startNotified());
   return childDone(s, base, args[2], args[0], args[1], open);
 }

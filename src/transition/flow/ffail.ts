@@ -9,7 +9,7 @@ import { checkFfail } from "../check/flow/ffail.generated.ts";
 import type { Server, TransitionReply } from "../server.ts";
 import { isOpen } from "../step/claim/wake.ts";
 import { childFailed, REMOVED_ERROR, readParent } from "../step/flow/parent.ts";
-import { IGNORE, nothingTold } from "../step/flow/parent-links.ts";
+import { IGNORE, startNotified } from "../step/flow/parent-links.ts";
 
 /**
  * Keys: dependencies, failed, unsuccessful, row, base. Arguments: child_id, error, policy, parent_id. Returns 1, 2 if
@@ -24,6 +24,6 @@ export function ffail(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply 
   const parent = args[3];
   const open = isOpen(s, base);
   const isRemoved = policy === IGNORE && error === REMOVED_ERROR;
-  readParent(s, base, parent, args[0], isRemoved ? "removed" : "failed", policy, error, nothingTold());
+  readParent(s, base, parent, args[0], isRemoved ? "removed" : "failed", policy, error, startNotified());
   return childFailed(s, base, parent, args[0], error, policy, isRemoved, open);
 }

@@ -7,9 +7,9 @@ import { checkFlow } from "../check/flow/flow.generated.ts";
 import type { Server, TransitionReply } from "../server.ts";
 import { writePairs } from "../step/bulk.ts";
 import { isOpen, push, pushIfClaimable } from "../step/claim/wake.ts";
-import { heardBy } from "../step/event/event.ts";
+import { findAudience } from "../step/event/event.ts";
 import { childrenAt } from "../step/flow/flow-args.ts";
-import { laneOf, stateOf, tellAdded, widthOfJob, writeJob, writeParent } from "../step/flow/flow-job.ts";
+import { emitAdded, laneOf, stateOf, widthOfJob, writeJob, writeParent } from "../step/flow/flow-job.ts";
 import { linkFields } from "../step/flow/link.ts";
 import { readLanes } from "../step/lane/lane.ts";
 import { isJobId, NO_JOB_ID } from "../step/row.ts";
@@ -79,9 +79,9 @@ function readPlaces(s: Server, base: Bytes, args: Bytes[], jobs: number[]): void
 }
 
 /** Emits events for all jobs in the flow. */
-function tellAll(s: Server, base: Bytes, args: Bytes[], jobs: number[]): void {
-  tellAdded(s, base, args, 0, "awaiting_children");
-  for (const at of jobs) tellAdded(s, base, args, at, stateOf(s, base, args, at));
+function emitAllAdded(s: Server, base: Bytes, args: Bytes[], jobs: number[]): void {
+  emitAdded(s, base, args, 0, "awaiting_children");
+  for (const at of jobs) emitAdded(s, base, args, at, stateOf(s, base, args, at));
 }
 
 /** Keys: row, pending, base, rows of the children. Arguments: parent, n, children. Returns n, or 0 for a duplicate. */
@@ -98,7 +98,7 @@ export function flow(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
   if (taken !== "") return s.error(taken);
   const open = isOpen(s, base);
   readPlaces(s, base, args, jobs);
-  if (heardBy(s, base) > 0) tellAll(s, base, args, jobs);
+  if (findAudience(s, base) > 0) emitAllAdded(s, base, args, jobs);
   writeParent(s, base, args, 0, [], jobs.length);
   const known: Bytes[] = [];
   const later: Record<string, boolean> = {};

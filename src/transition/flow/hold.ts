@@ -9,10 +9,10 @@ import type { Bytes } from "../../protocol/bytes.ts";
 import { checkHold } from "../check/flow/hold.generated.ts";
 import type { Server, TransitionReply } from "../server.ts";
 import { writePairs } from "../step/bulk.ts";
-import { heardBy } from "../step/event/event.ts";
+import { findAudience } from "../step/event/event.ts";
 import { childEntry } from "../step/flow/child-list.ts";
 import { knownAs } from "../step/flow/flow-args.ts";
-import { tellAdded, widthOfJob, writeParent } from "../step/flow/flow-job.ts";
+import { emitAdded, widthOfJob, writeParent } from "../step/flow/flow-job.ts";
 import { addParent, isLinked, linkExisting, linkFields } from "../step/flow/link.ts";
 import { isJobId, NO_JOB_ID } from "../step/row.ts";
 
@@ -56,7 +56,7 @@ export function hold(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
   }
   call("ZCARD", `${base}awaiting`);
   call("ZCARD", `${base}ttl`);
-  if (heardBy(s, base) > 0) tellAdded(s, base, args, 1, "awaiting_children");
+  if (findAudience(s, base) > 0) emitAdded(s, base, args, 1, "awaiting_children");
   const childId = known === id ? "" : known;
   const first: Bytes[] = links.length > 0 ? linkFields(base, args, links[0], childId) : [];
   writeParent(s, base, args, 1, first, s.num(args[0]));

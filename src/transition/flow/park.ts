@@ -8,7 +8,7 @@ import type { Server, TransitionReply } from "../server.ts";
 import { dueIn } from "../step/bound.ts";
 import { readPlace } from "../step/claim/waiting.ts";
 import { isOpen, pushIfClaimable, pushIfHead } from "../step/claim/wake.ts";
-import { heardBy } from "../step/event/event.ts";
+import { findAudience } from "../step/event/event.ts";
 import { deadTerms } from "../step/finish/retention.ts";
 import { endLease, judge, readHolder } from "../step/finish/settle.ts";
 import { openIn } from "../step/flow/parent.ts";
@@ -58,7 +58,7 @@ export function park(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
   const failure = failureOf(s, row);
   if (failure.length > 0) {
     const terms = deadTerms(s, args, 3);
-    terms.heard = heardBy(s, base);
+    terms.audience = findAudience(s, base);
     kill(s, base, id, holder, failure[1], terms);
     if (terms.deadCount > 0) call("HSET", row, "failed_child", failure[0]);
     if (frees) pushIfClaimable(s, base, open);

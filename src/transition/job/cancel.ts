@@ -9,8 +9,8 @@ import type { Bytes } from "../../protocol/bytes.ts";
 import { checkCancel } from "../check/job/cancel.generated.ts";
 import type { Server, TransitionReply } from "../server.ts";
 import { isOpen, pushIfClaimable } from "../step/claim/wake.ts";
-import { tellControl } from "../step/event/control.ts";
-import { heardBy, tellOfJob } from "../step/event/event.ts";
+import { notifyWorkers } from "../step/event/control.ts";
+import { emitJobEvent, findAudience } from "../step/event/event.ts";
 import { erase } from "../step/remove/erase.ts";
 
 /** Keys: row, active, base. Arguments: id, reason. Returns 1 marked, 2 removed, -1 missing or finished. */
@@ -22,11 +22,11 @@ export function cancel(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply
   const state = fields[0];
   const waits = state === "pending" || state === "scheduled" || state === "awaiting_children";
   if (state !== "active" && !waits) return -1;
-  if (heardBy(s, keys[2]) > 0) {
-    tellOfJob(s, keys[2], "cancelled", args[0], fields[2], ["state", state, "reason", args[1]]);
+  if (findAudience(s, keys[2]) > 0) {
+    emitJobEvent(s, keys[2], "cancelled", args[0], fields[2], ["state", state, "reason", args[1]]);
   }
   if (state === "active") {
-    tellControl(s, keys[2], "c", args[0]);
+    notifyWorkers(s, keys[2], "c", args[0]);
     call("HDEL", keys[0], "cancel");
     call("HSET", keys[0], "cancel", args[1]);
     return 1;

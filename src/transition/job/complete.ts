@@ -8,7 +8,7 @@ import type { Bytes } from "../../protocol/bytes.ts";
 import { checkComplete } from "../check/job/complete.generated.ts";
 import type { Server, TransitionReply } from "../server.ts";
 import { isOpen, pushIfClaimable } from "../step/claim/wake.ts";
-import { heardBy } from "../step/event/event.ts";
+import { findAudience } from "../step/event/event.ts";
 import { completeOne } from "../step/finish/complete-run.ts";
 import { askQueue, doneTerms, dropOldest, findOldest, type Terms } from "../step/finish/retention.ts";
 import { readHolder } from "../step/finish/settle.ts";
@@ -21,7 +21,7 @@ import { hasCeiling } from "../step/rate-limit/limit.ts";
  * @cold
  */
 function lookAround(s: Server, base: Bytes, terms: Terms): boolean {
-  terms.heard = heardBy(s, base);
+  terms.audience = findAudience(s, base);
   askQueue(s, base, terms);
   return hasCeiling(s, base);
 }

@@ -7,7 +7,7 @@ import { checkDelay } from "../check/job/delay.generated.ts";
 import type { Server, TransitionReply } from "../server.ts";
 import { dueIn } from "../step/bound.ts";
 import { isOpen, pushIfClaimable, pushIfHead } from "../step/claim/wake.ts";
-import { heardBy } from "../step/event/event.ts";
+import { findAudience } from "../step/event/event.ts";
 import { judge, readHolder } from "../step/finish/settle.ts";
 import { hasCeiling } from "../step/rate-limit/limit.ts";
 import { defer } from "../step/retry/requeue.ts";
@@ -26,7 +26,7 @@ export function delay(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply 
   const open = isOpen(s, base);
   const frees = holder[3] !== false || hasCeiling(s, base);
   const ms = s.num(args[3]);
-  defer(s, base, id, holder, args[2] === "in" ? dueIn(s, ms) : ms, heardBy(s, base));
+  defer(s, base, id, holder, args[2] === "in" ? dueIn(s, ms) : ms, findAudience(s, base));
   if (frees) pushIfClaimable(s, base, open);
   pushIfHead(s, base, id);
   return 1;

@@ -7,7 +7,7 @@ import { checkGiveback } from "../check/job/giveback.generated.ts";
 import type { Server, TransitionReply } from "../server.ts";
 import { isOpen, pushIfClaimable } from "../step/claim/wake.ts";
 import { judge, readHolder } from "../step/finish/settle.ts";
-import { giveUp } from "../step/retry/requeue.ts";
+import { requeueHeld } from "../step/retry/requeue.ts";
 
 /** Keys: active, row, pending, base. Arguments: id, token. Returns 1. */
 export function giveback(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
@@ -17,7 +17,7 @@ export function giveback(s: Server, keys: Bytes[], args: Bytes[]): TransitionRep
   const verdict = judge(holder, args[1], "EMQSTALE job gone", "EMQSTALE giveback token mismatch");
   if (verdict !== "") return s.error(verdict);
   const open = isOpen(s, keys[3]);
-  giveUp(s, keys[3], args[0], holder);
+  requeueHeld(s, keys[3], args[0], holder);
   pushIfClaimable(s, keys[3], open);
   return 1;
 }

@@ -5,7 +5,7 @@
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkRelease } from "../check/job/release.generated.ts";
 import type { Server, TransitionReply } from "../server.ts";
-import { letWaitAgain } from "../step/claim/promote-due.ts";
+import { promoteJob } from "../step/claim/promote-due.ts";
 import { readPlace } from "../step/claim/waiting.ts";
 import { isOpen, pushIfClaimable } from "../step/claim/wake.ts";
 
@@ -22,7 +22,7 @@ export function release(s: Server, keys: Bytes[], args: Bytes[]): TransitionRepl
   const open = isOpen(s, keys[3]);
   readPlace(s, keys[3], fields[1]);
   call("ZREM", keys[1], args[0]);
-  letWaitAgain(s, keys[3], args[0], fields);
+  promoteJob(s, keys[3], args[0], fields);
   pushIfClaimable(s, keys[3], open);
   return 1;
 }

@@ -8,8 +8,8 @@ import type { Bytes } from "../../protocol/bytes.ts";
 import { checkRemove } from "../check/job/remove.generated.ts";
 import type { Server, TransitionReply } from "../server.ts";
 import { isOpen, pushIfClaimable } from "../step/claim/wake.ts";
-import { tellControl } from "../step/event/control.ts";
-import { heardBy, tellOfJob } from "../step/event/event.ts";
+import { notifyWorkers } from "../step/event/control.ts";
+import { emitJobEvent, findAudience } from "../step/event/event.ts";
 import { hasCeiling } from "../step/rate-limit/limit.ts";
 import { erase } from "../step/remove/erase.ts";
 import { heldDedup } from "../step/row.ts";
@@ -29,9 +29,9 @@ export function remove(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply
   const open = isOpen(s, base);
   const frees = fields[1] !== false || hasCeiling(s, base);
   const held = heldDedup(s, base, args[1], args[0]);
-  if (fields[0] === "active") tellControl(s, base, "c", args[0]);
-  if (heardBy(s, base) > 0) {
-    tellOfJob(s, base, "removed", args[0], fields[2], ["state", fields[0] === false ? "" : fields[0]]);
+  if (fields[0] === "active") notifyWorkers(s, base, "c", args[0]);
+  if (findAudience(s, base) > 0) {
+    emitJobEvent(s, base, "removed", args[0], fields[2], ["state", fields[0] === false ? "" : fields[0]]);
   }
   erase(s, base, args[0], fields[1], fields[2]);
   if (held !== "") call("DEL", held);

@@ -6,7 +6,7 @@ import type { Bytes } from "../../protocol/bytes.ts";
 import { checkRetry } from "../check/job/retry.generated.ts";
 import type { Server, TransitionReply } from "../server.ts";
 import { isOpen, pushIfClaimable, pushIfHead } from "../step/claim/wake.ts";
-import { heardBy } from "../step/event/event.ts";
+import { findAudience } from "../step/event/event.ts";
 import { deadTerms } from "../step/finish/retention.ts";
 import { judge, readHolder } from "../step/finish/settle.ts";
 import { keepResultOf, readOptions } from "../step/options/job-terms.ts";
@@ -29,7 +29,7 @@ export function retry(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply 
   const frees = holder[3] !== false || hasCeiling(s, base);
   const terms = deadTerms(s, args, 5);
   if (args.length < 8) terms.resultMs = keepResultOf(s, readOptions(s, keys[3]));
-  terms.heard = heardBy(s, base);
+  terms.audience = findAudience(s, base);
   const word = fail(s, base, id, holder, s.num(args[2]), s.num(args[3]), args[4], terms);
   if (frees) pushIfClaimable(s, base, open);
   if (word === "scheduled") pushIfHead(s, base, id);

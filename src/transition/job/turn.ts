@@ -15,7 +15,7 @@ import { notePresence, PRESENCE_WIDTH } from "../step/claim/presence.ts";
 import { promoteDue } from "../step/claim/promote-due.ts";
 import { reserveSuspects } from "../step/claim/reservation.ts";
 import { isOpen, push, pushIfClaimable } from "../step/claim/wake.ts";
-import { LIVE_ONLY, tellIfDrained, UNHEARD, wantOf } from "../step/event/event.ts";
+import { emitIfDrained, LIVE_ONLY, NO_AUDIENCE, readAudience } from "../step/event/event.ts";
 import type { Settled } from "../step/finish/settled.ts";
 import { settleAll } from "../step/finish/settlements.ts";
 import { claimRound } from "../step/lane/round-robin.ts";
@@ -134,11 +134,11 @@ export function generalTurn(s: Server, keys: Bytes[], args: Bytes[]): Transition
     `${base}listeners`,
     keys[2],
   );
-  const level = found === 0 ? UNHEARD : wantOf(s, base);
-  const isSet = found > (level === UNHEARD ? 0 : 1) && readFeatures(s, base, taken);
+  const level = found === 0 ? NO_AUDIENCE : readAudience(s, base);
+  const isSet = found > (level === NO_AUDIENCE ? 0 : 1) && readFeatures(s, base, taken);
   // The event stream is a setting.
-  const heard = level === UNHEARD || isSet ? level : level + LIVE_ONLY;
-  taken.heard = heard;
+  const audience = level === NO_AUDIENCE || isSet ? level : level + LIVE_ONLY;
+  taken.audience = audience;
   const open = !isSet || isOpen(s, base);
   let from = 3;
   let leaves = false;
@@ -149,13 +149,13 @@ export function generalTurn(s: Server, keys: Bytes[], args: Bytes[]): Transition
     from += PRESENCE_WIDTH;
     leaves = args[6] === "0";
   }
-  const settled = settleAll(s, base, args, from, !isSet, heard);
+  const settled = settleAll(s, base, args, from, !isSet, audience);
   taken.looks = settled.count;
   // Callers without a `p` run keep the job hash of 0.1.0.
   taken.stamps = settled.ahead >= 0;
   if (presence === 1) settled.ahead = Math.min(settled.ahead, 0);
   const reply: TransitionReply[] = goRound(s, keys, settled, taken, want, open, isSet);
-  if (heard !== UNHEARD) tellIfDrained(s, base, taken.taken);
+  if (audience !== NO_AUDIENCE) emitIfDrained(s, base, taken.taken);
   // This worker may have held the schedule timer, so wake another to take over.
   if (leaves && call("EXISTS", keys[2]) === 1) push(s, keys[3]);
   if (presence >= 0) reply[4] = presence;

@@ -6,12 +6,12 @@ import type { Bytes } from "../../protocol/bytes.ts";
 import { checkGdrain } from "../check/lane/gdrain.generated.ts";
 import type { Server, TransitionReply } from "../server.ts";
 import { removeMembers } from "../step/bulk.ts";
-import { letGo, type Names, readNames } from "../step/deduplication/dedup.ts";
-import { heardBy, tellOfJob } from "../step/event/event.ts";
-import { tellWaiters, waitedUntil } from "../step/finish/result.ts";
-import { type Notice, noteEnd, tellGone } from "../step/flow/notify-parents.ts";
+import { type Names, readNames, releaseNames } from "../step/deduplication/dedup.ts";
+import { emitJobEvent, findAudience } from "../step/event/event.ts";
+import { notifyWaiters, waitedUntil } from "../step/finish/result.ts";
+import { type Notice, noteEnd, notifyRemoved } from "../step/flow/notify-parents.ts";
 import { REMOVED_ERROR } from "../step/flow/parent.ts";
-import { nothingTold } from "../step/flow/parent-links.ts";
+import { startNotified } from "../step/flow/parent-links.ts";
 import { isUnderLimit } from "../step/lane/lane.ts";
 import { laneChanged } from "../step/lane/lane-index.ts";
 import { lastToken, rememberTokens } from "../step/remove/tokens.ts";
@@ -29,38 +29,38 @@ export function gdrain(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply
   if (stop === 0) return 0;
   call("LLEN", keys[1]);
   const servable = isUnderLimit(s, base, group);
-  const heard = heardBy(s, base);
+  const audience = findAudience(s, base);
   const doomed: Bytes[] = [];
   const gone: Bytes[] = [];
   const tokens: number[] = [];
   const held: Names[] = [];
   const waited: Bytes[] = [];
   const notices: Notice[] = [];
-  const told = nothingTold();
+  const notified = startNotified();
   for (const id of ids) {
     const fields = call("HMGET", `${base}job:${id}`, "state", "group", "dedup", "wait", "attempts", "parent");
     if (fields[0] === "pending" && fields[1] === group) {
       doomed[doomed.length] = `${base}job:${id}`;
       gone[gone.length] = id;
       tokens[tokens.length] = lastToken(s, base, fields[4]);
-      const notice = noteEnd(s, base, id, fields[5], "removed", REMOVED_ERROR, true, told);
+      const notice = noteEnd(s, base, id, fields[5], "removed", REMOVED_ERROR, true, notified);
       if (notice !== false) notices[notices.length] = notice;
-      if (heard > 0) tellOfJob(s, base, "removed", id, fields[2], ["state", "pending"]);
+      if (audience > 0) emitJobEvent(s, base, "removed", id, fields[2], ["state", "pending"]);
       const names = readNames(s, base, id, fields[2], true);
       if (names !== false) held[held.length] = names;
       if (waitedUntil(s, fields[3], 0) > 0) waited[waited.length] = id;
     }
   }
   const timed = call("ZCARD", `${base}ttl`);
-  for (const id of waited) tellWaiters(s, base, id);
+  for (const id of waited) notifyWaiters(s, base, id);
   // Remove by member: the operator ACL omits removal by rank to prevent claiming.
   removeMembers(s, keys[0], ids);
   laneChanged(s, base, group);
   if (timed > 0) removeMembers(s, `${base}ttl`, ids);
   for (const row of doomed) deleteRow(s, row);
   rememberTokens(s, base, gone, tokens);
-  for (const notice of notices) tellGone(s, base, notice);
-  for (const names of held) letGo(s, base, names);
+  for (const notice of notices) notifyRemoved(s, base, notice);
+  for (const names of held) releaseNames(s, base, names);
   if (servable && call("ZCARD", keys[0]) === 0) call("LREM", keys[1], 1, group);
   return stop;
 }

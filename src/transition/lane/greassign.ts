@@ -5,7 +5,7 @@
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkGreassign } from "../check/lane/greassign.generated.ts";
 import type { Server, TransitionReply } from "../server.ts";
-import { letArrive } from "../step/claim/waiting.ts";
+import { placeReady } from "../step/claim/waiting.ts";
 import { isOpen, pushIfClaimable } from "../step/claim/wake.ts";
 import { laneKey, leaveLane, readLanes } from "../step/lane/lane.ts";
 
@@ -26,7 +26,7 @@ export function greassign(s: Server, keys: Bytes[], args: Bytes[]): TransitionRe
   leaveLane(s, base, source, id);
   call("HDEL", keys[0], "held");
   call("HSET", keys[0], "group", args[1]);
-  letArrive(s, base, id, args[1], fields[1]);
+  placeReady(s, base, id, args[1], fields[1]);
   pushIfClaimable(s, base, open);
   return 1;
 }

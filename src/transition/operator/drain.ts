@@ -10,14 +10,14 @@ import { checkDrain } from "../check/operator/drain.generated.ts";
 import type { Server, TransitionReply } from "../server.ts";
 import { markDrained } from "../step/claim/reservation.ts";
 import { isOpen, pushIfClaimable } from "../step/claim/wake.ts";
-import { heardBy } from "../step/event/event.ts";
+import { findAudience } from "../step/event/event.ts";
 import { laneKey } from "../step/lane/lane.ts";
 import { laneChanged } from "../step/lane/lane-index.ts";
 import { type LaneSettings, scanLanes } from "../step/lane/lane-scan.ts";
 import { drainScheduled, drainWaiting } from "../step/remove/drain.ts";
 
 /** Drains lanes from the head of the ring and drops the emptied ones. Returns the number of jobs removed. */
-function drainRing(s: Server, base: Bytes, budget: number, heard: number): number {
+function drainRing(s: Server, base: Bytes, budget: number, audience: number): number {
   const call = s.call;
   const ring = `${base}ring`;
   let drained = 0;
@@ -26,7 +26,7 @@ function drainRing(s: Server, base: Bytes, budget: number, heard: number): numbe
     const group = call("LINDEX", ring, 0);
     if (group === false) return drained;
     const lane = laneKey(base, group);
-    const removed = drainWaiting(s, base, lane, budget - drained, heard);
+    const removed = drainWaiting(s, base, lane, budget - drained, audience);
     if (removed === 0) empty += 1;
     else laneChanged(s, base, group);
     drained += removed;
@@ -36,7 +36,7 @@ function drainRing(s: Server, base: Bytes, budget: number, heard: number): numbe
 }
 
 /** Drains the lanes in a settings key, which must all be off the ring. Returns the number of jobs removed. */
-function drainNamed(s: Server, base: Bytes, settings: LaneSettings, budget: number, heard: number): number {
+function drainNamed(s: Server, base: Bytes, settings: LaneSettings, budget: number, audience: number): number {
   let drained = 0;
   let looks = 0;
   let cursor = "0";
@@ -44,7 +44,7 @@ function drainNamed(s: Server, base: Bytes, settings: LaneSettings, budget: numb
     const page = scanLanes(s, base, settings, cursor);
     for (const lane of page.lanes) {
       looks += 1;
-      const removed = drainWaiting(s, base, laneKey(base, lane), budget - drained, heard);
+      const removed = drainWaiting(s, base, laneKey(base, lane), budget - drained, audience);
       if (removed > 0) laneChanged(s, base, lane);
       drained += removed;
     }
@@ -61,17 +61,17 @@ export function drain(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply 
   const base = keys[1];
   const budget = s.num(args[0]);
   const open = isOpen(s, base);
-  const heard = heardBy(s, base);
-  let drained = drainWaiting(s, base, keys[0], budget, heard);
-  if (keys.length > 2) drained += drainScheduled(s, base, keys[2], budget - drained, heard);
+  const audience = findAudience(s, base);
+  let drained = drainWaiting(s, base, keys[0], budget, audience);
+  if (keys.length > 2) drained += drainScheduled(s, base, keys[2], budget - drained, audience);
   if (args[1] === "1") {
-    drained += drainRing(s, base, budget - drained, heard);
+    drained += drainRing(s, base, budget - drained, audience);
     // Lanes on the ring must be drained through it, so that their ring entries are removed too.
     if (s.call("LLEN", `${base}ring`) === 0) {
-      drained += drainNamed(s, base, "paused", budget - drained, heard);
-      drained += drainNamed(s, base, "glimit", budget - drained, heard);
+      drained += drainNamed(s, base, "paused", budget - drained, audience);
+      drained += drainNamed(s, base, "glimit", budget - drained, audience);
       // Lanes with a rate limit may be in cooldown.
-      drained += drainNamed(s, base, "rate", budget - drained, heard);
+      drained += drainNamed(s, base, "rate", budget - drained, audience);
     }
   }
   if (s.call("EXISTS", keys[0]) === 0) markDrained(s, base);

@@ -11,8 +11,8 @@ import { checkObliterate } from "../check/operator/obliterate.generated.ts";
 import type { Server, TransitionReply } from "../server.ts";
 import { deleteKeys, removeMembers } from "../step/bulk.ts";
 import { isOpen } from "../step/claim/wake.ts";
-import { type Notice, noteLast, tellGone } from "../step/flow/notify-parents.ts";
-import { nothingTold } from "../step/flow/parent-links.ts";
+import { type Notice, noteLast, notifyRemoved } from "../step/flow/notify-parents.ts";
+import { startNotified } from "../step/flow/parent-links.ts";
 import { laneKey } from "../step/lane/lane.ts";
 import { type LaneSettings, scanLanes } from "../step/lane/lane-scan.ts";
 import { gatherRow } from "../step/row.ts";
@@ -23,7 +23,7 @@ const LANE_SETTINGS: LaneSettings[] = ["paused", "glimit", "gweight", "gactive",
 /** Prepares signals to an unfinished job's parents in other queues. */
 function noteGone(s: Server, base: Bytes, ids: Bytes[]): Notice[] {
   const notices: Notice[] = [];
-  const told = nothingTold();
+  const notified = startNotified();
   for (const id of ids) {
     const row = `${base}job:${id}`;
     const fields: (Bytes | false)[] =
@@ -31,7 +31,7 @@ function noteGone(s: Server, base: Bytes, ids: Bytes[]): Notice[] {
     const state = fields[0];
     const parent = fields[1];
     if (parent !== false && state !== "dead" && state !== "completed") {
-      const notice = noteLast(s, base, id, parent, told);
+      const notice = noteLast(s, base, id, parent, notified);
       if (notice !== false) notices[notices.length] = notice;
     }
   }
@@ -47,7 +47,7 @@ function wipe(s: Server, base: Bytes, set: Bytes, most: number): number {
   for (const id of ids) gatherRow(doomed, `${base}job:${id}`);
   deleteKeys(s, "UNLINK", doomed);
   removeMembers(s, set, ids);
-  for (const notice of notices) tellGone(s, base, notice);
+  for (const notice of notices) notifyRemoved(s, base, notice);
   return ids.length;
 }
 

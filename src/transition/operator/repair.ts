@@ -6,19 +6,19 @@ import type { Bytes } from "../../protocol/bytes.ts";
 import { checkRepair } from "../check/operator/repair.generated.ts";
 import type { Server, TransitionReply } from "../server.ts";
 import { isOpen, pushIfClaimable } from "../step/claim/wake.ts";
-import { LEFT, MENDED, mendJob, RIGHT } from "../step/repair/repair-job.ts";
+import { LEFT, MENDED, RIGHT, repairJob } from "../step/repair/repair-job.ts";
 import {
-  mendCounter,
-  mendCursor,
-  mendDedup,
-  mendLimiter,
-  mendRepeat,
-  mendSetting,
-  mendTokens,
-  mendWake,
-  mendWorkers,
+  repairCounter,
+  repairCursor,
+  repairDedup,
+  repairLimiter,
+  repairRepeat,
+  repairSetting,
+  repairTokens,
+  repairWake,
+  repairWorkers,
 } from "../step/repair/repair-key.ts";
-import { mendLane } from "../step/repair/repair-lane.ts";
+import { repairLane } from "../step/repair/repair-lane.ts";
 
 /** Arguments before the ids or fields. */
 const FIXED = 4;
@@ -34,21 +34,21 @@ function dropKey(s: Server, keys: Bytes[], type: Bytes, mayDestroy: boolean): nu
 }
 
 /** Repairs the subject and returns 0, 1 or 2. */
-function mend(s: Server, base: Bytes, args: Bytes[], more: Bytes[], open: boolean): number {
+function repairSubject(s: Server, base: Bytes, args: Bytes[], more: Bytes[], open: boolean): number {
   const subject = args[0];
   const name = args[1];
   const mayDestroy = args[3] === "destroy";
-  if (subject === "job") return mendJob(s, base, name, args[2], mayDestroy, more);
-  if (subject === "lane") return mendLane(s, base, name, more);
-  if (subject === "wake") return mendWake(s, base, open);
-  if (subject === "dedup") return mendDedup(s, base, name);
-  if (subject === "cursor") return mendCursor(s, base);
-  if (subject === "counter") return mendCounter(s, base, name, mayDestroy);
-  if (subject === "limiter") return mendLimiter(s, base);
-  if (subject === "tokens") return mendTokens(s, base);
-  if (subject === "workers") return mendWorkers(s, base);
-  if (subject === "repeat") return mendRepeat(s, base, args[2], name);
-  return mendSetting(s, base, name, mayDestroy);
+  if (subject === "job") return repairJob(s, base, name, args[2], mayDestroy, more);
+  if (subject === "lane") return repairLane(s, base, name, more);
+  if (subject === "wake") return repairWake(s, base, open);
+  if (subject === "dedup") return repairDedup(s, base, name);
+  if (subject === "cursor") return repairCursor(s, base);
+  if (subject === "counter") return repairCounter(s, base, name, mayDestroy);
+  if (subject === "limiter") return repairLimiter(s, base);
+  if (subject === "tokens") return repairTokens(s, base);
+  if (subject === "workers") return repairWorkers(s, base);
+  if (subject === "repeat") return repairRepeat(s, base, args[2], name);
+  return repairSetting(s, base, name, mayDestroy);
 }
 
 /**
@@ -66,7 +66,7 @@ export function repair(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply
   // Delete an invalid key first, because it may be the one that stores the pause.
   if (args[0] === "key") return dropKey(s, keys, args[1], args[3] === "destroy");
   const open = isOpen(s, base);
-  const outcome = mend(s, base, args, more, open);
+  const outcome = repairSubject(s, base, args, more, open);
   if (outcome === MENDED) pushIfClaimable(s, base, open);
   return outcome;
 }

@@ -8,7 +8,7 @@ import type { Bytes } from "../../protocol/bytes.ts";
 import { checkWpause } from "../check/operator/wpause.generated.ts";
 import type { Server, TransitionReply } from "../server.ts";
 import { isPausedEntry, pausedEntry } from "../step/claim/presence.ts";
-import { tellControl } from "../step/event/control.ts";
+import { notifyWorkers } from "../step/event/control.ts";
 
 /** Keys: workers, base. Arguments: worker, on or off. Returns 1, 0 if unchanged, or -1 for an unknown worker. */
 export function wpause(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
@@ -20,7 +20,7 @@ export function wpause(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply
   if (entry === false || entry.slice(0, 1) !== "{") return -1;
   const isPaused = args[1] === "on";
   if (isPausedEntry(entry) === isPaused) return 0;
-  tellControl(s, keys[1], "w", worker);
+  notifyWorkers(s, keys[1], "w", worker);
   call("HDEL", keys[0], worker);
   call("HSET", keys[0], worker, pausedEntry(entry, isPaused));
   return 1;

@@ -33,8 +33,8 @@ export function explain(s: Server, keys: Bytes[], args: Bytes[]): TransitionRepl
   const call = s.call;
   const id = args[0];
   const base = keys[5];
-  const told = ["attempts", "name", "group", "owner", "last_error", "stalled", "deferred", "cancel", "state"];
-  const fields = call("HMGET", keys[4], ...told);
+  const fieldNames = ["attempts", "name", "group", "owner", "last_error", "stalled", "deferred", "cancel", "state"];
+  const fields = call("HMGET", keys[4], ...fieldNames);
   const group = fields[2];
   const place: Place = { state: fields[8] === false ? "absent" : "unknown", score: false, rank: -1 };
   look(s, place, keys[0], id, "pending");

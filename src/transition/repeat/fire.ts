@@ -8,7 +8,7 @@
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkFire } from "../check/repeat/fire.generated.ts";
 import type { Server, TransitionReply } from "../server.ts";
-import { heardBy, UNHEARD } from "../step/event/event.ts";
+import { findAudience, NO_AUDIENCE } from "../step/event/event.ts";
 import { isJobId, NO_JOB_ID } from "../step/row.ts";
 import {
   admitOccurrence,
@@ -21,6 +21,7 @@ import {
 import {
   ENDED_AT,
   EVERY_FIELD,
+  emitSkipped,
   FIRED_FIELD,
   isNextAt,
   isOfRevision,
@@ -29,7 +30,6 @@ import {
   readRecord,
   SKIPPED_FIELD,
   TEMPLATE_FIELD,
-  tellSkipped,
   withinEnd,
 } from "../step/scheduler/repeat-record.ts";
 
@@ -74,11 +74,11 @@ export function fire(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
   const after = nextOccurrence(s, fields, due, args[3]);
   const slot = numberAt(s, args, 5, slotCarried(s, fields, due, after, args[3]));
   const skipped = args.length > 9 ? s.num(args[7]) : 0;
-  const heard = heardBy(s, base);
-  if (skipped > 0 && heard > UNHEARD) tellSkipped(s, base, name, skipped, args[8], args[9]);
+  const audience = findAudience(s, base);
+  if (skipped > 0 && audience > NO_AUDIENCE) emitSkipped(s, base, name, skipped, args[8], args[9]);
   let outcome: number | Bytes = LEFT_OUT;
   if (isOverlapping(s, base, fields)) {
-    if (heard > UNHEARD) tellSkipped(s, base, name, 1, s.text(slot), "overlap");
+    if (audience > NO_AUDIENCE) emitSkipped(s, base, name, 1, s.text(slot), "overlap");
   } else outcome = admitOccurrence(s, base, keys[1], fields, name, args[1], slot, numberAt(s, args, 6, 0));
   if (outcome === ID_TAKEN) return 0;
   if (outcome !== MADE_JOB && outcome !== LEFT_OUT && outcome !== MADE_NONE) return s.error(outcome as Bytes);

@@ -115,14 +115,14 @@ function writeContent(
   for (let i = 2; i < CONTENT; i += 1) {
     if (before[i] !== false && pairOf(args, fields[i]) === false) gone[gone.length] = fields[i];
   }
-  const said: Bytes[] = ["every_ms", args[2], "template", args[3]];
+  const pairsToWrite: Bytes[] = ["every_ms", args[2], "template", args[3]];
   const stop = args.length;
-  for (let i = FIXED; i < stop; i += 1) said[said.length] = args[i];
+  for (let i = FIXED; i < stop; i += 1) pairsToWrite[pairsToWrite.length] = args[i];
   if (rev > 0) {
-    said[said.length] = "rev";
-    said[said.length] = s.text(rev);
+    pairsToWrite[pairsToWrite.length] = "rev";
+    pairsToWrite[pairsToWrite.length] = s.text(rev);
   }
-  s.call("HSET", record, ...said);
+  s.call("HSET", record, ...pairsToWrite);
   if (gone.length > 0) s.call("HDEL", record, ...gone);
 }
 

@@ -7,8 +7,9 @@
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkSkip } from "../check/repeat/skip.generated.ts";
 import type { Server, TransitionReply } from "../server.ts";
-import { heardBy, UNHEARD } from "../step/event/event.ts";
+import { findAudience, NO_AUDIENCE } from "../step/event/event.ts";
 import {
+  emitSkipped,
   FIRED_FIELD,
   isNextAt,
   isOfRevision,
@@ -17,7 +18,6 @@ import {
   readRecord,
   SKIPPED_FIELD,
   TEMPLATE_FIELD,
-  tellSkipped,
   withinEnd,
 } from "../step/scheduler/repeat-record.ts";
 
@@ -36,7 +36,7 @@ export function skip(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
   if (!isNextAt(s, score, args[1]) || !isOfRevision(s, fields, args[2])) return 0;
   const next = withinEnd(s, fields, s.num(args[3]), numberOf(s, fields[FIRED_FIELD]));
   const count = s.num(args[4]);
-  if (count > 0 && heardBy(s, keys[2]) > UNHEARD) tellSkipped(s, keys[2], name, count, args[5], args[6]);
+  if (count > 0 && findAudience(s, keys[2]) > NO_AUDIENCE) emitSkipped(s, keys[2], name, count, args[5], args[6]);
   call("ZREM", keys[0], name);
   call("ZADD", keys[0], next, name);
   if (count > 0) noteSkipped(s, keys[1], fields[SKIPPED_FIELD], count, args[5], args[6]);

@@ -38,7 +38,7 @@ export class SettlementQueue {
   take(args: Bytes[]): Attempt[] {
     const attempts: Attempt[] = [];
     let op: SettlementOp | undefined;
-    let said: Terms | undefined;
+    let sent: Terms | undefined;
     let countAt = 0;
     let count = 0;
     let bytes = 0;
@@ -47,12 +47,12 @@ export class SettlementQueue {
       if (attempts.length === SETTLEMENTS_PER_TURN_MAX) break;
       if (bytes > SETTLEMENT_BYTES_MAX && attempts.length > 0) break;
       this.#waiting.shift();
-      const terms = this.#termsToSay(next, said);
+      const terms = this.#termsToSend(next, sent);
       if (next.op !== op || terms !== undefined) {
         if (op !== undefined) args[countAt] = String(count);
         if (terms !== undefined) {
           args.push(...termsArguments(terms));
-          said = terms;
+          sent = terms;
         }
         op = next.op;
         count = 0;
@@ -67,10 +67,10 @@ export class SettlementQueue {
     return attempts;
   }
 
-  /** The retention to send before a settlement; `undefined` if `said` still applies. */
-  #termsToSay({ op, terms = this.#terms }: Attempt, said: Terms | undefined): Terms | undefined {
+  /** The retention to send before a settlement; `undefined` if `sent` still applies. */
+  #termsToSend({ op, terms = this.#terms }: Attempt, sent: Terms | undefined): Terms | undefined {
     if (op === "d" || op === "a" || op === "b" || op === "l" || op === "u") return undefined;
-    if (said === undefined) return terms.isPlain && (op === "c" || op === "r") ? undefined : terms;
-    return said === terms || said.key === terms.key ? undefined : terms;
+    if (sent === undefined) return terms.isPlain && (op === "c" || op === "r") ? undefined : terms;
+    return sent === terms || sent.key === terms.key ? undefined : terms;
   }
 }

@@ -247,7 +247,7 @@ export class TurnLoop {
     const { wake } = this.#options;
     if (!this.#isDry || this.#takesNothing() || this.#held.size > 0 || this.#inFlight > 0) return false;
     if (wake.owes || wake.lacksToken || this.#recovery.isNeeded || !this.#mayAsk()) return false;
-    wake.foretell();
+    wake.expectToken();
     this.#sendTurn(this.#want());
     this.#isTokenEarly = true;
     return true;
@@ -526,7 +526,7 @@ export class TurnLoop {
     const want = Math.min(claims, this.#freeSlots());
     const ahead = claims - want;
     const args: Bytes[] = [this.#workerBytes, this.#leaseText, String(want)];
-    const isPresence = this.#presence.tell(args, this.#isHolding ? 0 : this.#concurrency, this.running);
+    const isPresence = this.#presence.appendTo(args, this.#isHolding ? 0 : this.#concurrency, this.running);
     this.#ackDelay.cancel();
     const attempts = this.#settled.take(args);
     const starts = this.#starts.take(args);

@@ -61,7 +61,7 @@ export class WakeKeeper {
   #keepsTime = false;
   #owesToken = false;
   #owesAsk = false;
-  #isForetold = false;
+  #isTokenExpected = false;
   #firedTimer = 0;
   #isStopped = false;
 
@@ -70,7 +70,7 @@ export class WakeKeeper {
     this.#clock = options.engine.ports.clock;
     this.#handle = options.engine.listenForWake(options.key, {
       onToken: () => {
-        this.#isForetold = false;
+        this.#isTokenExpected = false;
         if (passToken(options.engine, options.key)) options.onDebt();
         else this.owe();
       },
@@ -105,12 +105,12 @@ export class WakeKeeper {
 
   /** Whether an expected token is missing. Another worker may have taken it. */
   get lacksToken(): boolean {
-    return this.#isForetold;
+    return this.#isTokenExpected;
   }
 
   /** Expects a wake token from a command that was just sent. */
-  foretell(): void {
-    this.#isForetold = true;
+  expectToken(): void {
+    this.#isTokenExpected = true;
   }
 
   /** Requires a TURN for a token that was taken or possibly lost. */

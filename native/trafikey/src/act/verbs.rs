@@ -6,7 +6,7 @@ use crate::block::Kind;
 use crate::verb::Verb;
 
 /// A digest of all transitions. Clients with another revision use Lua.
-pub const REVISION: &[u8] = b"82a9abca0e2ba465";
+pub const REVISION: &[u8] = b"9ea59f2bf9b0d632";
 
 pub static VERBS: [Verb; 84] = [
     Verb {

@@ -96,7 +96,7 @@ impl<'a> Server<'a> {
     }
 
     /// Emits a deletion event if the key's last member was removed.
-    pub(super) fn tell_if_gone(&self, open: Open) {
+    pub(super) fn notify_if_deleted(&self, open: Open) {
         if kind_of(open.handle) == EMPTY {
             self.notify(open, raw::REDISMODULE_NOTIFY_GENERIC, c"del");
         }

@@ -142,7 +142,7 @@ impl<'a> Server<'a> {
         }
         if deleted > 0 {
             self.tell(open, raw::REDISMODULE_NOTIFY_HASH, c"hdel", c"HDEL", &strings);
-            self.tell_if_gone(open);
+            self.notify_if_deleted(open);
         }
         Ok(deleted)
     }

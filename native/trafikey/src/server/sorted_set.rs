@@ -73,7 +73,7 @@ impl<'a> Server<'a> {
         }
         if removed > 0 {
             self.tell(open, raw::REDISMODULE_NOTIFY_ZSET, c"zrem", c"ZREM", &strings);
-            self.tell_if_gone(open);
+            self.notify_if_deleted(open);
         }
         Ok(removed)
     }
@@ -99,7 +99,7 @@ impl<'a> Server<'a> {
         };
         remove(open, first.0);
         self.tell(open, raw::REDISMODULE_NOTIFY_ZSET, c"zremrangebyrank", c"ZREMRANGEBYRANK", &strings);
-        self.tell_if_gone(open);
+        self.notify_if_deleted(open);
         Ok(1)
     }
 

@@ -3,7 +3,7 @@
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
 import { NUMBER_MAX } from "../bound.ts";
-import { eventField, heardBy, publishEvent, tellOfJob } from "../event/event.ts";
+import { emitJobEvent, eventField, findAudience, publishEvent } from "../event/event.ts";
 
 const CHANGES_DEFAULT = 10000;
 const CHANGES_MIN = 100;
@@ -15,7 +15,7 @@ export interface Batch {
   readonly base: Bytes;
   /** The caller's clock. It decides due times and timestamps; leases follow the server's clock. */
   readonly now: number;
-  readonly heard: number;
+  readonly audience: number;
   /** Whether published events are also stored in the event stream. */
   readonly mirrored: boolean;
   /** Log entries, which are written last. Consecutive changes with the same event and previous state share one. */
@@ -29,12 +29,12 @@ export interface Batch {
 }
 
 export function startBatch(s: Server, base: Bytes, now: Bytes): Batch {
-  const heard = heardBy(s, base);
+  const audience = findAudience(s, base);
   return {
     base,
     now: s.num(now),
-    heard,
-    mirrored: heard > 0 && s.call("HEXISTS", `${base}meta`, "events_bytes") === 1,
+    audience,
+    mirrored: audience > 0 && s.call("HEXISTS", `${base}meta`, "events_bytes") === 1,
     entries: [],
     logged: 0,
     signalled: 0,
@@ -111,10 +111,10 @@ export function endBatch(s: Server, batch: Batch): void {
 
 /** Publishes an ordinary event. `logged` lets a reader of the change log skip it. @cold */
 export function publishChange(s: Server, batch: Batch, event: Bytes, id: Bytes, more: Bytes[]): void {
-  if (batch.heard === 0) return;
+  if (batch.audience === 0) return;
   more[more.length] = "logged";
   more[more.length] = "1";
-  tellOfJob(s, batch.base, event, id, "", more);
+  emitJobEvent(s, batch.base, event, id, "", more);
 }
 
 /**

@@ -88,7 +88,7 @@ function publishCompleted(s: Server, batch: Batch, id: Bytes, ref: Bytes, result
     "attempts",
     attempts,
     isLarge ? "resultBytes" : "result",
-    batch.heard > 1 ? shown : "",
+    batch.audience > 1 ? shown : "",
   ]);
 }
 
@@ -126,7 +126,7 @@ function finishAnyDone(s: Server, batch: Batch, run: Finishing, args: Bytes[], a
   const ref = fields[2] === false ? id : fields[2];
   allowWrites(s, batch.base);
   logChange(batch, "completed", ref, "active", args[at + 3]);
-  if (batch.heard > 0) publishCompleted(s, batch, id, ref, args[at + 3]);
+  if (batch.audience > 0) publishCompleted(s, batch, id, ref, args[at + 3]);
   run.completed += 1;
   finishLinked(s, batch, run, id, true, args[at + 3]);
   return "ok";
@@ -153,7 +153,7 @@ export function finishDone(
   if (ref === false || !isPlain || fields[0] !== "active" || fields[1] !== args[at + 2])
     return finishAnyDone(s, batch, run, args, at);
   logChange(batch, "completed", ref, "active", result);
-  if (batch.heard > 0) publishCompleted(s, batch, id, ref, result);
+  if (batch.audience > 0) publishCompleted(s, batch, id, ref, result);
   run.completed += 1;
   run.plain[run.plain.length] = id;
   if (run.count === 0) call("DEL", row, `${row}:logs`, `${base}de:${ref}`);

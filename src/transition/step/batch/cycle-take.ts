@@ -62,7 +62,7 @@ function assignTokens(s: Server, batch: Batch, taking: Taking, claim: Claim, arg
     if (fields[1] === false) charged += 1;
     call("HSET", row, "owner", taking.tokens[i], "started_at", args[0], "worker", args[1]);
     logChange(batch, "active", ref, "pending", "");
-    if (batch.heard > 0)
+    if (batch.audience > 0)
       publishByRef(s, batch, "active", id, ref, ["name", claim.jobs[i * 8 + 3] as Bytes, "worker", args[1]]);
     jobs[i * 6] = id;
     jobs[i * 6 + 1] = ref;
@@ -178,7 +178,7 @@ function takeFresh(s: Server, batch: Batch, taking: Taking, args: Bytes[]): bool
         args[1],
       );
     logChange(batch, "active", ref, "pending", "");
-    if (batch.heard > 0)
+    if (batch.audience > 0)
       publishByRef(s, batch, "active", ids[i], ref, ["name", jobs[i * 6 + 3] as Bytes, "worker", args[1]]);
   }
   taking.jobs = jobs;

@@ -7,7 +7,7 @@ import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
 import { doomJob } from "../claim/ttl.ts";
 import { isForgotten } from "../flow/parent.ts";
-import { queueOf, readKin, signalDone, signalFailed } from "../flow/parent-links.ts";
+import { queueOf, readParentLinks, signalDone, signalFailed } from "../flow/parent-links.ts";
 import { erase } from "../remove/erase.ts";
 import { type Batch, logChange, orEmpty, publishChange, refOf, wholeOr } from "./batch.ts";
 import { moveJob, startOrDelay } from "./move-job.ts";
@@ -124,13 +124,13 @@ export function reportToParents(s: Server, batch: Batch, id: Bytes, how: Bytes, 
   const base = batch.base;
   const parent = s.call("HGET", `${base}job:${id}`, "parent");
   if (parent === false) return "";
-  const kin = readKin(s, base, id, parent, true);
-  if (kin.far.length > 0 && how !== "reopened") {
-    if (how === "done") signalDone(s, base, kin, value);
-    else signalFailed(s, base, kin, how === "removed" ? "removed" : value, how === "removed");
+  const links = readParentLinks(s, base, id, parent, true);
+  if (links.far.length > 0 && how !== "reopened") {
+    if (how === "done") signalDone(s, base, links, value);
+    else signalFailed(s, base, links, how === "removed" ? "removed" : value, how === "removed");
     batch.signalled = 1;
   }
-  return kin.parent !== "" && recordChild(s, batch, kin.parent, kin.child, how, value) ? kin.parent : "";
+  return links.parent !== "" && recordChild(s, batch, links.parent, links.child, how, value) ? links.parent : "";
 }
 
 export function reportAndResume(s: Server, batch: Batch, id: Bytes, how: Bytes, value: Bytes): void {

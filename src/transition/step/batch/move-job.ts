@@ -3,7 +3,7 @@
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
 import { NUMBER_MAX } from "../bound.ts";
-import { letWaitAgain } from "../claim/promote-due.ts";
+import { promoteJob } from "../claim/promote-due.ts";
 import { placeOne, readPlace, sideOf, stopWaiting } from "../claim/waiting.ts";
 import { pushIfHead } from "../claim/wake.ts";
 import { endLease, readHolder } from "../finish/settle.ts";
@@ -85,7 +85,7 @@ export function promoteByCaller(s: Server, batch: Batch): void {
     if (fields[0] === "awaiting_children") s.call("ZREM", `${base}awaiting`, id);
     s.call("ZREM", `${base}schedule`, id);
     if (fields[0] === "scheduled" || fields[0] === "awaiting_children") {
-      letWaitAgain(s, base, id, fields);
+      promoteJob(s, base, id, fields);
       s.call("HDEL", `${base}job:${id}`, "delay");
       logChange(batch, "pending", refOf(s, base, id), "scheduled", "");
     }

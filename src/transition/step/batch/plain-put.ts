@@ -73,8 +73,8 @@ export function plainPut(s: Server, keys: Bytes[], args: Bytes[], from: number, 
   }
   const left = wholeOr(s, settings[1], 0) - count;
   if (left <= 0 || settings[2] === false || !areDistinct(hasAliases ? free : ids)) return from;
-  const isHeard = call("EXISTS", `${base}listeners`, ...free) > 0;
-  if (isHeard && call("EXISTS", ...free) > 0) return from;
+  const hasAudience = call("EXISTS", `${base}listeners`, ...free) > 0;
+  if (hasAudience && call("EXISTS", ...free) > 0) return from;
   appendNew(s, keys, ids, level);
   for (let i = 0; i < count; i += 1) {
     storeNew(s, free[i * 2], free[i * 2 + 1], changes[i * 2], "", args, from + i * BARE_ADD_WIDTH + 2);
@@ -83,6 +83,6 @@ export function plainPut(s: Server, keys: Bytes[], args: Bytes[], from: number, 
   call("HSET", `${base}meta`, "serial", serial + count, "changes_left", left);
   call("XADD", `${base}stream:changes`, "*", "event", "enqueued", "from", "", ...changes);
   pushIfClaimable(s, base, settings[3] === false);
-  if (isHeard) publishAdded(s, base, args[0], ids, changes);
+  if (hasAudience) publishAdded(s, base, args[0], ids, changes);
   return at;
 }

@@ -61,7 +61,7 @@ function placeElsewhere(s: Server, batch: Batch, putting: Putting, ref: Bytes, a
     return;
   }
   logChange(batch, "added", ref, "", args[at + 3]);
-  if (batch.heard > 0) publishByRef(s, batch, "added", id, ref, ["state", state, "name", args[at + 3]]);
+  if (batch.audience > 0) publishByRef(s, batch, "added", id, ref, ["state", state, "name", args[at + 3]]);
   let due = "";
   if (state === "pending") {
     flushTail(s, base, putting);
@@ -84,7 +84,8 @@ function placeNew(s: Server, batch: Batch, putting: Putting, ref: Bytes, args: B
     return;
   }
   logChange(batch, "enqueued", ref, "", args[at + 3]);
-  if (batch.heard > 0) publishByRef(s, batch, "added", args[at + 1], ref, ["state", "pending", "name", args[at + 3]]);
+  if (batch.audience > 0)
+    publishByRef(s, batch, "added", args[at + 1], ref, ["state", "pending", "name", args[at + 3]]);
   if (args[at + 6] !== putting.level) flushTail(s, batch.base, putting);
   putting.level = args[at + 6];
   putting.tail[putting.tail.length] = args[at + 1];

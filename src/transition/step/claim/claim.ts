@@ -13,7 +13,7 @@ import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
 import { NUMBER_MAX } from "../bound.ts";
 import { addAtScore } from "../bulk.ts";
-import { eventField, LIVE_ONLY, publishEvent, tell, UNHEARD } from "../event/event.ts";
+import { emitEvent, eventField, LIVE_ONLY, NO_AUDIENCE, publishEvent } from "../event/event.ts";
 import { isOrdered, occupyLane, readLanes } from "../lane/lane.ts";
 import { affords, charge, type Gate, openGate, type Rate } from "../rate-limit/limit.ts";
 import { bookTokens, recallTokens } from "../remove/tokens.ts";
@@ -71,7 +71,7 @@ export interface Claim {
   /** The number of jobs whose TTL expired. */
   overdue: number;
   /** The event subscription level. Set by the caller. */
-  heard: number;
+  audience: number;
   /** Whether further claims are prefetched. They are reserved, and a job that needs a free slot sets `short`. */
   prefetches: boolean;
   /** Whether claims write `started_at`, which turns on the job's history. */
@@ -102,7 +102,7 @@ export function startClaim(base: Bytes, active: Bytes, worker: Bytes, leaseMs: n
     timed: 0,
     takesDoomed: false,
     overdue: 0,
-    heard: UNHEARD,
+    audience: NO_AUDIENCE,
     prefetches: false,
     stamps: false,
     stalled: [],
@@ -537,7 +537,7 @@ function readPass(s: Server, claim: Claim, pass: Pass, waiting: Bytes[], lane: B
 }
 
 /** Emits claim events before the jobs leave their set. Their reply entries start at `from`. */
-function tellActive(s: Server, lease: Claim, pass: Pass, from: number): void {
+function emitActive(s: Server, lease: Claim, pass: Pass, from: number): void {
   const worker = eventField(s, "worker", lease.worker);
   const stop = pass.ids.length;
   for (let i = 0; i < stop; i += 1) {
@@ -545,11 +545,11 @@ function tellActive(s: Server, lease: Claim, pass: Pass, from: number): void {
     const alias = stored === false ? "" : stored;
     const name = lease.jobs[from + i * 8 + 3] as Bytes;
     const group = lease.jobs[from + i * 8 + 5] as Bytes;
-    if (lease.heard > LIVE_ONLY && group === "" && alias === "") {
+    if (lease.audience > LIVE_ONLY && group === "" && alias === "") {
       publishEvent(s, lease.base, "active", pass.ids[i], `${eventField(s, "name", name)}${worker}`);
     } else {
       const more = ["name", name, "lane", group, "worker", lease.worker, "alias", alias];
-      tell(s, lease.base, "active", pass.ids[i], more);
+      emitEvent(s, lease.base, "active", pass.ids[i], more);
     }
   }
 }
@@ -588,7 +588,7 @@ export function claimFrom(s: Server, claim: Claim, key: Bytes, lane: Bytes, want
     const from = claim.jobs.length;
     const looked = readPass(s, claim, pass, waiting, lane);
     if (looked > 0) {
-      if (claim.heard > 0) tellActive(s, claim, pass, from);
+      if (claim.audience > 0) emitActive(s, claim, pass, from);
       call("ZREMRANGEBYRANK", key, 0, looked - 1);
       leaseAll(s, claim, pass, lane, from);
       if (pass.ids.length < looked || pass.begun.length > 0) placeAside(s, claim, pass, lane);

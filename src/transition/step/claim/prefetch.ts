@@ -31,7 +31,7 @@ function isPlainQueue(s: Server, base: Bytes): boolean {
  * one of the states above.
  */
 export function prefetch(s: Server, claim: Claim, want: number, ahead: number): number {
-  if (ahead < 0 || claim.heard > 0) return PREFETCH_DENIED;
+  if (ahead < 0 || claim.audience > 0) return PREFETCH_DENIED;
   // A lane job that was just claimed is counted in `gactive`, which rules out prefetch without a read.
   if (claim.taken > 0 && claim.jobs[5] !== "") return PREFETCH_DENIED;
   // The claim may just have removed the last entry of `ttl`.

@@ -9,7 +9,7 @@ import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
 import { removeMembers } from "../bulk.ts";
 import { readLanes, releaseLane } from "../lane/lane.ts";
-import { letArriveDue, letWaitFirst } from "./waiting.ts";
+import { placeAtLaneFront, placeDue } from "./waiting.ts";
 
 /** A promotion's result and the budget it used. */
 export interface Promoted {
@@ -49,20 +49,20 @@ function enterAgain(s: Server, base: Bytes, id: Bytes, group: Bytes, priority: B
   const order = call("HMGET", row, "held", "due");
   if (order[1] !== false) call("HDEL", row, "due");
   if (order[0] === false) {
-    letArriveDue(s, base, id, group, priority);
+    placeDue(s, base, id, group, priority);
     return;
   }
-  letWaitFirst(s, base, id, group);
+  placeAtLaneFront(s, base, id, group);
   releaseLane(s, base, group);
 }
 
 /** Promotes a job. Clears any `owner` left by another implementation, which would validate an old token. */
-export function letWaitAgain(s: Server, base: Bytes, id: Bytes, fields: (Bytes | false)[]): void {
+export function promoteJob(s: Server, base: Bytes, id: Bytes, fields: (Bytes | false)[]): void {
   const row = `${base}job:${id}`;
   s.call("HSET", row, "state", "pending");
   if (fields[3] !== false) s.call("HDEL", row, "owner");
   const group = fields[1];
-  if (group === false) letArriveDue(s, base, id, group, fields[2]);
+  if (group === false) placeDue(s, base, id, group, fields[2]);
   else enterAgain(s, base, id, group, fields[2]);
 }
 
@@ -81,7 +81,7 @@ export function promoteDue(s: Server, schedule: Bytes, base: Bytes, batch: numbe
       const isParent = rows[i][0] === "awaiting_children";
       if (isParent) endWait(s, base, due[i]);
       if (isParent || rows[i][0] === "scheduled") {
-        letWaitAgain(s, base, due[i], rows[i]);
+        promoteJob(s, base, due[i], rows[i]);
         promoted.moved += 1;
       }
     }

@@ -8,7 +8,7 @@
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
 import { erase } from "../remove/erase.ts";
-import { giveUp } from "../retry/requeue.ts";
+import { requeueHeld } from "../retry/requeue.ts";
 import { countOf, setCount } from "../row.ts";
 
 /** The most active jobs that one drain checks for reservations. */
@@ -55,7 +55,7 @@ export function unclaim(s: Server, base: Bytes, id: Bytes, holder: (Bytes | fals
     erase(s, base, id, holder[3], holder[8]);
     return "";
   }
-  giveUp(s, base, id, holder);
+  requeueHeld(s, base, id, holder);
   s.call("HDEL", row, "started_at");
   s.call("HSET", row, "attempts", countOf(s, token) - 1);
   setCount(s, row, "deferred", countOf(s, holder[6]));

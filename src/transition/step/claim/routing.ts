@@ -7,9 +7,9 @@
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
-import { tellControl } from "../event/control.ts";
+import { notifyWorkers } from "../event/control.ts";
 import { laneKey } from "../lane/lane.ts";
-import { giveUp } from "../retry/requeue.ts";
+import { requeueHeld } from "../retry/requeue.ts";
 import { scoreOf } from "../row.ts";
 import { isPausedEntry, isSilent } from "./presence.ts";
 import { moveToLanes, readPlace, stopWaiting } from "./waiting.ts";
@@ -61,7 +61,7 @@ function isForOthers(s: Server, routing: Routing, name: Bytes): boolean {
   for (const names of listed) if (!isHandled && (names === "" || listsName(names, quoted))) isHandled = true;
   routing.handled[quoted] = isHandled;
   // No wake-up signal can be addressed to the right worker, so idle workers must poll.
-  if (isHandled) tellControl(s, routing.base, "n", "");
+  if (isHandled) notifyWorkers(s, routing.base, "n", "");
   return isHandled;
 }
 
@@ -92,7 +92,7 @@ export function handOver(s: Server, routing: Routing, id: Bytes, holder: (Bytes 
   const needsLane = holder[3] === false;
   if (!isForOthers(s, routing, name) || (needsLane && !s.name(lane))) return false;
   if (needsLane) readPlace(s, base, lane);
-  giveUp(s, base, id, holder);
+  requeueHeld(s, base, id, holder);
   if (needsLane) {
     stopWaiting(s, base, id, false);
     moveToLanes(s, base, [id], [lane], [scoreOf(s, holder[4])]);

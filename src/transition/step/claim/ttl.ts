@@ -13,13 +13,13 @@ import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
 import { dueIn, NUMBER_MAX } from "../bound.ts";
 import { removeMembers } from "../bulk.ts";
-import { aliasesOf, letGo, type Names, readNames } from "../deduplication/dedup.ts";
-import { heardBy, tellOfJob } from "../event/event.ts";
+import { aliasesOf, type Names, readNames, releaseNames } from "../deduplication/dedup.ts";
+import { emitJobEvent, findAudience } from "../event/event.ts";
 import { readTally } from "../finish/counters.ts";
-import { tellWaiters, waitedUntil } from "../finish/result.ts";
+import { notifyWaiters, waitedUntil } from "../finish/result.ts";
 import { dropOldest, type Leavers, plainTerms, type Terms } from "../finish/retention.ts";
-import { type Notice, noteEnd, tellDead } from "../flow/notify-parents.ts";
-import { nothingTold, type Told } from "../flow/parent-links.ts";
+import { type Notice, noteEnd, notifyDead } from "../flow/notify-parents.ts";
+import { type Notified, startNotified } from "../flow/parent-links.ts";
 import { readLanes } from "../lane/lane.ts";
 import { lastToken, rememberTokens } from "../remove/tokens.ts";
 import { bury, readDeaths } from "../retry/dead-letter.ts";
@@ -86,7 +86,7 @@ export interface Overdue {
   readonly names: Names | false;
   /** Its pending parent notification. */
   readonly notice: Notice | false;
-  readonly told: Told;
+  readonly notified: Notified;
   /** When its stored outcome expires; 0 if not requested. */
   readonly until: number;
   readonly error: Bytes;
@@ -99,17 +99,24 @@ function errorOf(doomed: Bytes | false): Bytes {
 }
 
 /** Reads an expired job and notifies waiting callers. `parent` is the sixth field. */
-function readOverdue(s: Server, base: Bytes, id: Bytes, fields: (Bytes | false)[], terms: Terms, told: Told): Overdue {
+function readOverdue(
+  s: Server,
+  base: Bytes,
+  id: Bytes,
+  fields: (Bytes | false)[],
+  terms: Terms,
+  notified: Notified,
+): Overdue {
   const names = readNames(s, base, id, fields[2], terms.deadCount === 0);
   const until = waitedUntil(s, fields[3], terms.resultMs);
   const error = errorOf(s.call("HGET", `${base}job:${id}`, "doomed"));
-  const notice = noteEnd(s, base, id, fields[5], "failed", error, true, told);
-  if (until > 0) tellWaiters(s, base, id);
-  if (heardBy(s, base) > 0) {
-    if (error === EXPIRED_ERROR) tellOfJob(s, base, "expired", id, fields[2], []);
-    tellOfJob(s, base, "dead", id, fields[2], ["error", error]);
+  const notice = noteEnd(s, base, id, fields[5], "failed", error, true, notified);
+  if (until > 0) notifyWaiters(s, base, id);
+  if (findAudience(s, base) > 0) {
+    if (error === EXPIRED_ERROR) emitJobEvent(s, base, "expired", id, fields[2], []);
+    emitJobEvent(s, base, "dead", id, fields[2], ["error", error]);
   }
-  return { id, state: fields[0], group: fields[1], dedup: fields[2], names, notice, told, until, error };
+  return { id, state: fields[0], group: fields[1], dedup: fields[2], names, notice, notified, until, error };
 }
 
 /** Fails an expired job that has left its set, and releases its names. */
@@ -118,8 +125,8 @@ function endOverdue(s: Server, base: Bytes, job: Overdue, names: Names | false, 
   if (job.state === "awaiting_children" || job.error === CHILD_ERROR)
     s.call("HSET", `${base}job:${job.id}`, "failed_child", "");
   bury(s, base, job.id, job.error, terms, job.until);
-  tellDead(s, base, job.notice, job.error);
-  letGo(s, base, names);
+  notifyDead(s, base, job.notice, job.error);
+  releaseNames(s, base, names);
 }
 
 /** The jobs with a TTL that a claim encountered. */
@@ -157,8 +164,8 @@ export function noteTimed(
     call("ZCARD", `${base}dead`);
     timed.overdue = [];
   }
-  const told = timed.overdue.length > 0 ? timed.overdue[0].told : nothingTold();
-  timed.overdue[timed.overdue.length] = readOverdue(s, base, id, fields, plainTerms(), told);
+  const notified = timed.overdue.length > 0 ? timed.overdue[0].notified : startNotified();
+  timed.overdue[timed.overdue.length] = readOverdue(s, base, id, fields, plainTerms(), notified);
   return true;
 }
 
@@ -232,11 +239,11 @@ export function findUntimely(s: Server, base: Bytes, limit: number, terms: Terms
   call("ZCARD", `${base}pending`);
   call("ZCARD", `${base}schedule`);
   call("ZCARD", `${base}awaiting`);
-  const told = nothingTold();
+  const notified = startNotified();
   const oldest = readDeaths(s, base, terms, waiting.length);
   const aliases = terms.deadCount === 0 ? aliasesOf(s, base, ended) : [];
   const stop = waiting.length;
-  for (let i = 0; i < stop; i += 1) overdue[i] = readOverdue(s, base, waiting[i], rows[i], terms, told);
+  for (let i = 0; i < stop; i += 1) overdue[i] = readOverdue(s, base, waiting[i], rows[i], terms, notified);
   return { ids, overdue, ended, aliases, later, untils, oldest };
 }
 

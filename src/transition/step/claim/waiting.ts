@@ -83,14 +83,14 @@ export function placeOne(
 }
 
 /** Places a stored job that becomes ready: it is due, retried, moved, or its children have finished. */
-export function letArrive(s: Server, base: Bytes, id: Bytes, group: Bytes | false, priority: Bytes | false): void {
+export function placeReady(s: Server, base: Bytes, id: Bytes, group: Bytes | false, priority: Bytes | false): void {
   const fields = s.call("HMGET", `${base}job:${id}`, "attempts", "lifo");
   const side = sideOf(orderOf(s, base, group), fields[0] === "0", fields[1] !== false);
   placeOne(s, base, id, group, scoreOf(s, priority), side);
 }
 
 /** Places a job that leaves the schedule. In ID order, one that keeps snoozing yields to the jobs that wait. */
-export function letArriveDue(s: Server, base: Bytes, id: Bytes, group: Bytes | false, priority: Bytes | false): void {
+export function placeDue(s: Server, base: Bytes, id: Bytes, group: Bytes | false, priority: Bytes | false): void {
   const fields = s.call("HMGET", `${base}job:${id}`, "attempts", "lifo", "deferred");
   const side = sideOf(orderOf(s, base, group), fields[0] === "0", fields[1] !== false);
   const keepsSnoozing = fields[2] !== false && fields[2] !== "1";
@@ -98,12 +98,12 @@ export function letArriveDue(s: Server, base: Bytes, id: Bytes, group: Bytes | f
 }
 
 /** Returns a claimed job to its place: by ID, or to the front from which it was taken. The caller sets its state. */
-export function letWait(s: Server, base: Bytes, id: Bytes, group: Bytes | false, priority: Bytes | false): void {
+export function placeReturned(s: Server, base: Bytes, id: Bytes, group: Bytes | false, priority: Bytes | false): void {
   const isById = orderOf(s, base, group) === "" && s.call("HEXISTS", `${base}job:${id}`, "lifo") === 0;
   placeOne(s, base, id, group, scoreOf(s, priority), isById ? BY_ID : FRONT);
 }
 
-/** Restores the order of jobs that `letWait` has just returned one by one, which reverses them at the front. */
+/** Restores the order of jobs that `placeReturned` has just returned one by one, which reverses them at the front. */
 export function restoreOrder(s: Server, base: Bytes, ids: Bytes[]): void {
   const isById = orderOf(s, base, false) === "";
   for (let i = ids.length - 2; i >= 0; i -= 1) {
@@ -146,7 +146,7 @@ export function takeTurns(s: Server, base: Bytes, lane: Bytes, tokens: number[])
 }
 
 /** Places a started job at the front of its ordered lane. */
-export function letWaitFirst(s: Server, base: Bytes, id: Bytes, group: Bytes): void {
+export function placeAtLaneFront(s: Server, base: Bytes, id: Bytes, group: Bytes): void {
   s.call("HSET", `${base}job:${id}`, "held", "1");
   enterLane(s, base, group, id, BEGUN_SCORE);
 }

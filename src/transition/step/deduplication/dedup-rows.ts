@@ -462,7 +462,7 @@ function leaveOldPlace(s: Server, base: Bytes, entry: Entry, args: Bytes[]): voi
 }
 
 /** Links a predecessor to its new successor, whichever job ends up holding the name. */
-function tellLeader(s: Server, base: Bytes, entry: Entry): void {
+function linkPredecessor(s: Server, base: Bytes, entry: Entry): void {
   const call = s.call;
   const leader = `${base}job:${entry.follows}`;
   // A job added under a window has no name, but successors are looked up only if this field exists.
@@ -508,7 +508,7 @@ function writeEntry(s: Server, admission: Admission, entry: Entry, args: Bytes[]
   if (entry.follows !== "") {
     s.call("HSET", entry.row, "follows", entry.follows);
     if (entry.due >= 0) s.call("HSET", entry.row, "follow_at", entry.due);
-    if (stored.length === 0) tellLeader(s, admission.base, entry);
+    if (stored.length === 0) linkPredecessor(s, admission.base, entry);
   }
   const expire = entry.run.expire;
   if (expire > 0) limitTime(s, admission.base, entry.id, entry.due, args[at + expire]);

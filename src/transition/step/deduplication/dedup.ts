@@ -90,7 +90,7 @@ function startNext(s: Server, base: Bytes, names: Names): void {
 }
 
 /** Releases a finished job's names and its successor. */
-export function letGo(s: Server, base: Bytes, names: Names | false): void {
+export function releaseNames(s: Server, base: Bytes, names: Names | false): void {
   if (names === false) return;
   if (names.keys.length > 0) s.call("DEL", ...names.keys);
   if (names.next !== "") startNext(s, base, names);

@@ -126,7 +126,7 @@ export interface Admission {
   /** The deduplication state; `false` until the first named row. */
   named: Named | false;
   /** The event subscription level, read with the first rows. */
-  heard: number;
+  audience: number;
 }
 
 /** The state of a job that this operation enqueues. */

@@ -4,7 +4,7 @@
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
-import { eventField, LIVE_ONLY, publishEvent, tell } from "../event/event.ts";
+import { emitEvent, eventField, LIVE_ONLY, publishEvent } from "../event/event.ts";
 import type { Named } from "./admission.ts";
 import { type Admission, offsetOf, type Run, stateOf } from "./admission.ts";
 
@@ -19,11 +19,11 @@ function valueOf(run: Run, args: Bytes[], at: number, letter: Bytes): Bytes {
  *
  * @cold
  */
-function tellAdded(s: Server, base: Bytes, run: Run, args: Bytes[], at: number, id: Bytes, state: Bytes): void {
+function emitAdded(s: Server, base: Bytes, run: Run, args: Bytes[], at: number, id: Bytes, state: Bytes): void {
   const name = valueOf(run, args, at, "n");
   const alias = `${valueOf(run, args, at, "j")}${valueOf(run, args, at, "k")}`;
   const more = ["state", state, "name", name, "lane", valueOf(run, args, at, "g"), "alias", alias];
-  tell(s, base, "added", id, more);
+  emitEvent(s, base, "added", id, more);
 }
 
 /** The event name for a row that added no job; empty for a duplicate ID, which emits nothing. */
@@ -46,7 +46,7 @@ function holderAlias(s: Server, base: Bytes, known: Record<string, Bytes>, id: B
  *
  * @cold
  */
-function tellHeldBack(s: Server, admission: Admission, named: Named, args: Bytes[]): void {
+function emitDeduplicated(s: Server, admission: Admission, named: Named, args: Bytes[]): void {
   const known: Record<string, Bytes> = {};
   for (const entry of named.entries) known[`s:${entry.id}`] = entry.alias;
   const exceptions = admission.exceptions;
@@ -67,7 +67,7 @@ function tellHeldBack(s: Server, admission: Admission, named: Named, args: Bytes
         const holder = verdict[1] as Bytes;
         const alias = holderAlias(s, admission.base, known, holder);
         const more = ["how", how, "refused", args[row], "dedup", dedup, "alias", alias];
-        tell(s, admission.base, "deduplicated", holder, more);
+        emitEvent(s, admission.base, "deduplicated", holder, more);
       }
       next += 2;
     }
@@ -77,22 +77,22 @@ function tellHeldBack(s: Server, admission: Admission, named: Named, args: Bytes
 }
 
 /** Emits all events of one add. */
-export function tellAdmitted(s: Server, admission: Admission, args: Bytes[]): void {
+export function emitAddEvents(s: Server, admission: Admission, args: Bytes[]): void {
   const base = admission.base;
   for (const run of admission.runs) {
-    const isPlain = admission.heard > LIVE_ONLY && run.lane === 0 && !run.isNamed;
+    const isPlain = admission.audience > LIVE_ONLY && run.lane === 0 && !run.isNamed;
     for (const at of run.fresh) {
       const state = stateOf(admission, args[at]);
       if (isPlain) {
         const name = run.name > 0 ? eventField(s, "name", args[at + run.name]) : "";
         publishEvent(s, base, "added", args[at], `,"state":"${state}"${name}`);
-      } else tellAdded(s, base, run, args, at, args[at], state);
+      } else emitAdded(s, base, run, args, at, args[at], state);
     }
   }
   const named = admission.named;
   if (named === false) return;
   for (const entry of named.entries) {
-    if (entry.stored.length === 0) tellAdded(s, base, entry.run, args, entry.at, entry.id, entry.state);
+    if (entry.stored.length === 0) emitAdded(s, base, entry.run, args, entry.at, entry.id, entry.state);
   }
-  tellHeldBack(s, admission, named, args);
+  emitDeduplicated(s, admission, named, args);
 }

@@ -11,7 +11,7 @@ import { limitTime } from "../claim/ttl.ts";
 import { orderOf } from "../claim/waiting.ts";
 import { isOpen, push, pushIfClaimable } from "../claim/wake.ts";
 import { judgeNamed, placeNamed, writeNamed } from "../deduplication/dedup-rows.ts";
-import { LIVE_ONLY, UNHEARD } from "../event/event.ts";
+import { LIVE_ONLY, NO_AUDIENCE } from "../event/event.ts";
 import { isServable, laneKey, readLanes } from "../lane/lane.ts";
 import { hasLaneIndex, indexLane } from "../lane/lane-index.ts";
 import { isJobId, NO_JOB_ID } from "../row.ts";
@@ -26,7 +26,7 @@ import {
   type Run,
   stateOf,
 } from "./admission.ts";
-import { tellAdmitted } from "./admit-event.ts";
+import { emitAddEvents } from "./admit-event.ts";
 import { placeArrivals } from "./admit-order.ts";
 import { isNamedShape } from "./admit-rows.ts";
 
@@ -254,7 +254,7 @@ function readFeatures(s: Server, admission: Admission): boolean {
   const listeners = `${base}listeners`;
   const found = s.call("EXISTS", `${base}meta`, `${base}rest`, listeners, listeners, listeners);
   const hasSettings = found !== 0 && found !== 3;
-  if (found >= 3) admission.heard = hasSettings ? 1 : 1 + LIVE_ONLY;
+  if (found >= 3) admission.audience = hasSettings ? 1 : 1 + LIVE_ONLY;
   if (hasSettings) readOrder(s, admission);
   return hasSettings;
 }
@@ -277,7 +277,7 @@ export function startAdmission(base: Bytes): Admission {
     isLastOrdered: false,
     dues: {},
     named: false,
-    heard: UNHEARD,
+    audience: NO_AUDIENCE,
   };
 }
 
@@ -304,7 +304,7 @@ export function admitRuns(s: Server, admission: Admission, pending: Bytes, args:
   const open = !hasSettings || isOpen(s, base);
   for (const run of admission.runs) if (run.expire > 0) s.call("ZCARD", `${base}ttl`);
   if (admission.later.length + admission.lanes.length > 0) readTargets(s, admission, pending);
-  if (admission.heard > 0) tellAdmitted(s, admission, args);
+  if (admission.audience > 0) emitAddEvents(s, admission, args);
   addMembers(s, pending, admission.flat);
   if (admission.later.length > 0) addMembers(s, `${base}schedule`, admission.later);
   for (const run of admission.runs) writeRun(s, admission, run, args);

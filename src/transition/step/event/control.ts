@@ -10,6 +10,6 @@ import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
 
 /** Notifies workers of a change to `name`. */
-export function tellControl(s: Server, base: Bytes, letter: Bytes, name: Bytes): void {
+export function notifyWorkers(s: Server, base: Bytes, letter: Bytes, name: Bytes): void {
   s.call("PUBLISH", `${base}control`, `${letter}${name}`);
 }

@@ -50,11 +50,11 @@ function cutHead(s: Server, key: Bytes, sum: number, most: number): void {
  * @cold
  */
 export function mirror(s: Server, base: Bytes, event: Bytes, id: Bytes, more: Bytes[], bytes: number): void {
-  const said = s.call("HMGET", `${base}meta`, "events_bytes", "events_ms");
-  const most = said[0];
+  const settings = s.call("HMGET", `${base}meta`, "events_bytes", "events_ms");
+  const most = settings[0];
   if (most === false || !s.int(most, MIRROR_BYTES_MIN, NUMBER_MAX)) return;
   const key = `${base}stream:events`;
-  const age = said[1];
+  const age = settings[1];
   const now = s.now();
   const from = age !== false && s.int(age, 1, now) ? now - s.num(age) : 0;
   const oldest = `${s.text(from)}-0`;

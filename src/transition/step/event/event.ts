@@ -15,7 +15,7 @@ import { NUMBER_MAX } from "../bound.ts";
 import { mirror } from "./event-stream.ts";
 
 /** No subscribers. */
-export const UNHEARD = 0;
+export const NO_AUDIENCE = 0;
 
 /** Subscribers also want job results. */
 const WITH_RESULTS = 2;
@@ -33,15 +33,15 @@ export const EVENT_RESULT_BYTES_MAX = 16384;
  * The level of subscribers: 0 for none, 1 for events, 2 with results. `listeners` holds the server time until which
  * results are wanted.
  */
-export function wantOf(s: Server, base: Bytes): number {
+export function readAudience(s: Server, base: Bytes): number {
   const until = s.call("GET", `${base}listeners`);
-  if (until === false) return UNHEARD;
+  if (until === false) return NO_AUDIENCE;
   return s.int(until, 1, NUMBER_MAX) && s.num(until) > s.now() ? WITH_RESULTS : 1;
 }
 
-/** Like {@link wantOf}, but needs no `GET` permission without subscribers. Call before the first write. */
-export function heardBy(s: Server, base: Bytes): number {
-  return s.call("EXISTS", `${base}listeners`) === 0 ? UNHEARD : wantOf(s, base);
+/** Like {@link readAudience}, but needs no `GET` permission without subscribers. Call before the first write. */
+export function findAudience(s: Server, base: Bytes): number {
+  return s.call("EXISTS", `${base}listeners`) === 0 ? NO_AUDIENCE : readAudience(s, base);
 }
 
 /** Formats one member of an event, with its leading comma. An empty value is omitted. */
@@ -61,7 +61,7 @@ export function publishEvent(s: Server, base: Bytes, event: Bytes, id: Bytes, fi
  *
  * @cold
  */
-export function tell(s: Server, base: Bytes, event: Bytes, id: Bytes, more: Bytes[]): void {
+export function emitEvent(s: Server, base: Bytes, event: Bytes, id: Bytes, more: Bytes[]): void {
   let text = `{"event":"${event}","job":${s.json(id)}`;
   const stop = more.length;
   for (let i = 0; i < stop; i += 2) text = `${text}${eventField(s, more[i], more[i + 1])}`;
@@ -82,29 +82,36 @@ function aliasOfRow(s: Server, base: Bytes, id: Bytes, dedup: Bytes | false): By
  *
  * @cold
  */
-export function tellOfJob(s: Server, base: Bytes, event: Bytes, id: Bytes, dedup: Bytes | false, more: Bytes[]): void {
+export function emitJobEvent(
+  s: Server,
+  base: Bytes,
+  event: Bytes,
+  id: Bytes,
+  dedup: Bytes | false,
+  more: Bytes[],
+): void {
   more[more.length] = "alias";
   more[more.length] = aliasOfRow(s, base, id, dedup);
-  tell(s, base, event, id, more);
+  emitEvent(s, base, event, id, more);
 }
 
 /** Reports that a job is completed. */
-export function tellCompleted(
+export function emitCompleted(
   s: Server,
   base: Bytes,
-  heard: number,
+  audience: number,
   id: Bytes,
   token: Bytes,
   dedup: Bytes | false,
   result: Bytes | false,
 ): void {
-  const wanted = result !== false && (heard === WITH_RESULTS || heard === WITH_RESULTS + LIVE_ONLY) ? result : "";
+  const wanted = result !== false && (audience === WITH_RESULTS || audience === WITH_RESULTS + LIVE_ONLY) ? result : "";
   const isLarge = wanted.length > EVENT_RESULT_BYTES_MAX;
   const name = isLarge ? "resultBytes" : "result";
   const value = isLarge ? s.text(wanted.length) : wanted;
-  if (heard > LIVE_ONLY && dedup === false) {
+  if (audience > LIVE_ONLY && dedup === false) {
     publishEvent(s, base, "completed", id, `,"attempts":"${token}"${eventField(s, name, value)}`);
-  } else tellOfJob(s, base, "completed", id, dedup, ["attempts", token, name, value]);
+  } else emitJobEvent(s, base, "completed", id, dedup, ["attempts", token, name, value]);
 }
 
 /**
@@ -112,7 +119,7 @@ export function tellCompleted(
  *
  * @cold
  */
-export function tellIfDrained(s: Server, base: Bytes, taken: number): void {
+export function emitIfDrained(s: Server, base: Bytes, taken: number): void {
   if (taken === 0) return;
-  if (s.call("EXISTS", `${base}pending`, `${base}ring`) === 0) tell(s, base, "drained", "", []);
+  if (s.call("EXISTS", `${base}pending`, `${base}ring`) === 0) emitEvent(s, base, "drained", "", []);
 }

@@ -6,14 +6,21 @@ import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
 import { removeMembers } from "../bulk.ts";
 import { readPlace } from "../claim/waiting.ts";
-import { letGo, readNames } from "../deduplication/dedup.ts";
-import { tellCompleted } from "../event/event.ts";
-import { type Completions, noCompletions, noteEnd, noteRun, tellDone, tellRun } from "../flow/notify-parents.ts";
+import { readNames, releaseNames } from "../deduplication/dedup.ts";
+import { emitCompleted } from "../event/event.ts";
+import {
+  type Completions,
+  noCompletions,
+  noteEnd,
+  noteRun,
+  notifyCompleted,
+  notifyRunCompleted,
+} from "../flow/notify-parents.ts";
 import { planReleases, releaseLanes } from "../lane/lane-release.ts";
 import { deleteRow, deleteRows } from "../row.ts";
 import { readTally, tally } from "./counters.ts";
 import { evictCompleted, listCompleted, markCompleted } from "./keep-completed.ts";
-import { doneOutcome, leaveOutcome, tellWaiters, waitedUntil } from "./result.ts";
+import { doneOutcome, leaveOutcome, notifyWaiters, waitedUntil } from "./result.ts";
 import { keep, type Terms } from "./retention.ts";
 import { endLease, judge, leavePlace, readHolder } from "./settle.ts";
 import { defaultTerms, except, type Settled } from "./settled.ts";
@@ -46,9 +53,9 @@ export function completeOne(
     call("ZCARD", `${base}expiry`);
   }
   const until = waitedUntil(s, holder[9], terms.resultMs);
-  if (until > 0) tellWaiters(s, base, id);
+  if (until > 0) notifyWaiters(s, base, id);
   const notice = noteEnd(s, base, id, holder[10], "done", "", terms.wakes, false);
-  if (terms.heard > 0) tellCompleted(s, base, terms.heard, id, token, holder[8], result);
+  if (terms.audience > 0) emitCompleted(s, base, terms.audience, id, token, holder[8], result);
   if (isKept) {
     endLease(s, base, id, holder);
     const owner = holder[2];
@@ -62,8 +69,8 @@ export function completeOne(
     deleteRow(s, row);
   }
   tally(s, base, "completed", 1);
-  tellDone(s, base, notice, result);
-  letGo(s, base, names);
+  notifyCompleted(s, base, notice, result);
+  releaseNames(s, base, names);
   if (until > 0) leaveOutcome(s, base, id, doneOutcome(result), until);
   return "";
 }
@@ -152,15 +159,23 @@ function deleteParents(s: Server, base: Bytes, ids: Bytes[]): void {
  * Completes the gathered jobs of a run of `count` acknowledgements: leases, hashes, counters, then eviction.
  * `retention` is `false` if completed jobs are deleted.
  */
-function endRun(s: Server, base: Bytes, heard: number, ending: Ending, retention: Terms | false, count: number): void {
+function endRun(
+  s: Server,
+  base: Bytes,
+  audience: number,
+  ending: Ending,
+  retention: Terms | false,
+  count: number,
+): void {
   const completed = ending.rows.length;
   const releases = ending.groups.length > 0 ? planReleases(s, base, ending.groups) : false;
   if (completed > 0) readTally(s, base, "completed");
   let size = retention === false ? 0 : s.call("ZCARD", `${base}completed`);
   const hasExpiry = retention !== false && s.call("ZCARD", `${base}expiry`) + retention.doneMs > 0;
   const children = ending.children;
-  const kins = children === false ? [] : noteRun(s, base, children);
-  if (heard > 0) for (const job of ending.jobs) tellCompleted(s, base, heard, job.id, job.token, false, job.result);
+  const allLinks = children === false ? [] : noteRun(s, base, children);
+  if (audience > 0)
+    for (const job of ending.jobs) emitCompleted(s, base, audience, job.id, job.token, false, job.result);
   removeMembers(s, `${base}active`, ending.members);
   if (completed > 0) {
     if (retention === false) deleteRows(s, ending.rows, true);
@@ -168,7 +183,7 @@ function endRun(s: Server, base: Bytes, heard: number, ending: Ending, retention
     if (children !== false) deleteParents(s, base, children.ids);
     if (releases !== false) releaseLanes(s, base, ending.groups, releases);
     tally(s, base, "completed", completed);
-    if (children !== false) tellRun(s, base, kins, children.results);
+    if (children !== false) notifyRunCompleted(s, base, allLinks, children.results);
   }
   if (retention !== false) evictCompleted(s, base, size - retention.doneCount, count, hasExpiry);
 }
@@ -241,7 +256,7 @@ export function completeRun(
   let last = "";
   const terms = settled.terms;
   const keeps = terms !== false && terms.doneCount > 0;
-  const heard = settled.heard;
+  const audience = settled.audience;
   let place = position;
   let leaving = 0;
   let completed = 0;
@@ -263,7 +278,7 @@ export function completeRun(
       rows[completed] = row;
       leaving += 1;
       completed += 1;
-      if (keeps || heard > 0) ending.jobs[completed - 1] = detailsOf(row, holder, args, at, width);
+      if (keeps || audience > 0) ending.jobs[completed - 1] = detailsOf(row, holder, args, at, width);
       gatherLinks(ending, holder, args, at, width);
     } else if (completeOther(s, base, settled, args, at, width, place) === "0") {
       // A missing job may have left a member in `active`, so remove that too.
@@ -272,5 +287,5 @@ export function completeRun(
     }
     place += 1;
   }
-  endRun(s, base, heard, ending, keeps ? terms : false, place - position);
+  endRun(s, base, audience, ending, keeps ? terms : false, place - position);
 }

@@ -26,7 +26,7 @@ export function waitedUntil(s: Server, wait: Bytes | false, resultMs: number): n
 }
 
 /** Notifies waiting callers that a job finished. */
-export function tellWaiters(s: Server, base: Bytes, id: Bytes): void {
+export function notifyWaiters(s: Server, base: Bytes, id: Bytes): void {
   s.call("PUBLISH", `${base}results`, id);
 }
 

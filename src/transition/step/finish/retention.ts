@@ -33,15 +33,15 @@ export interface Terms {
   deadMs: number;
   /** How long to store outcomes, in ms; 0 stores them only for waiting callers. */
   resultMs: number;
-  /** The subscription level from `heardBy`; 0 until the caller sets it. */
-  heard: number;
+  /** The subscription level from `findAudience`; 0 until the caller sets it. */
+  audience: number;
   /** Whether releasing a parent wakes a worker. False in `TURN`, which sends its own signal. */
   wakes: boolean;
 }
 
 /** The default policy. */
 export function plainTerms(): Terms {
-  return { doneCount: -1, doneMs: 0, deadCount: ALL, deadMs: 0, resultMs: 0, heard: 0, wakes: true };
+  return { doneCount: -1, doneMs: 0, deadCount: ALL, deadMs: 0, resultMs: 0, audience: 0, wakes: true };
 }
 
 /** Parses a numeric argument. Returns `absent` if it is missing or empty. */
@@ -70,9 +70,9 @@ export function deadTerms(s: Server, args: Bytes[], at: number): Terms {
 /** Fills unspecified retention of completed jobs from the queue's settings. */
 export function askQueue(s: Server, base: Bytes, terms: Terms): void {
   if (terms.doneCount >= 0) return;
-  const said = s.call("HMGET", `${base}meta`, "keep_n", "keep_ms");
-  const count = said[0];
-  const ms = said[1];
+  const settings = s.call("HMGET", `${base}meta`, "keep_n", "keep_ms");
+  const count = settings[0];
+  const ms = settings[1];
   if (ms !== false && s.int(ms, 0, ALL)) {
     terms.doneMs = s.num(ms);
     if (terms.doneMs > 0) terms.doneCount = ALL;

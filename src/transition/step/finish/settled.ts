@@ -18,7 +18,7 @@ export interface Settled {
   /** The retention policy; `false` for the default, which deletes completed jobs and keeps dead ones. */
   terms: Terms | false;
   /** Whether there are event subscribers. */
-  readonly heard: number;
+  readonly audience: number;
   /** How many jobs the worker asks to prefetch; -1 without a `p` run. */
   ahead: number;
   /** The number of stalls from which a claim is reserved; 0 for never. */
@@ -39,7 +39,7 @@ export function except(settled: Settled, position: number, verdict: Bytes): void
  */
 export function defaultTerms(settled: Settled): Terms {
   const terms = plainTerms();
-  terms.heard = settled.heard;
+  terms.audience = settled.audience;
   terms.wakes = false;
   return terms;
 }

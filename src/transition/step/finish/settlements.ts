@@ -17,8 +17,8 @@ import { dueIn } from "../bound.ts";
 import { confirmStarts, unclaim } from "../claim/reservation.ts";
 import { handOver, type Routing, startRouting } from "../claim/routing.ts";
 import { restoreOrder } from "../claim/waiting.ts";
-import { letRest } from "../rate-limit/limit.ts";
-import { defer, fail, giveUp, kill } from "../retry/requeue.ts";
+import { startCooldown } from "../rate-limit/limit.ts";
+import { defer, fail, kill, requeueHeld } from "../retry/requeue.ts";
 import { isJobId, NO_JOB_ID } from "../row.ts";
 import { completeRun } from "./complete-run.ts";
 import { askQueue, type Terms } from "./retention.ts";
@@ -55,15 +55,15 @@ function settleOne(s: Server, base: Bytes, settled: Settled, run: Requeue, args:
     return verdict;
   }
   if (op === "b") {
-    giveUp(s, base, id, holder);
+    requeueHeld(s, base, id, holder);
     run.returned[run.returned.length] = id;
     return "";
   }
   if (op === "l") {
     s.call("ZCARD", `${base}rest`);
-    giveUp(s, base, id, holder);
+    requeueHeld(s, base, id, holder);
     run.returned[run.returned.length] = id;
-    letRest(s, base, "", dueIn(s, s.num(args[at + 2])));
+    startCooldown(s, base, "", dueIn(s, s.num(args[at + 2])));
     settled.rested = true;
     return "";
   }
@@ -82,7 +82,7 @@ function settleOne(s: Server, base: Bytes, settled: Settled, run: Requeue, args:
     if (word === "dead") return word;
   } else {
     const ms = s.num(args[at + 2]);
-    defer(s, base, id, holder, op === "d" ? dueIn(s, ms) : ms, settled.heard);
+    defer(s, base, id, holder, op === "d" ? dueIn(s, ms) : ms, settled.audience);
   }
   settled.scheduled[settled.scheduled.length] = id;
   return "";
@@ -122,7 +122,7 @@ function takeTerms(s: Server, base: Bytes, settled: Settled, args: Bytes[], at: 
     deadCount: s.num(args[at + 2]),
     deadMs: s.num(args[at + 3]),
     resultMs: s.num(args[at + 4]),
-    heard: settled.heard,
+    audience: settled.audience,
     wakes: false,
   };
   if (!isBare) askQueue(s, base, terms);
@@ -141,8 +141,8 @@ function takeQueueTerms(s: Server, base: Bytes, settled: Settled): void {
 }
 
 /**
- * Applies every run from position `from`. `isBare` means the queue has no `meta`, and so no retention settings. `heard`
- * comes from `heardBy`.
+ * Applies every run from position `from`. `isBare` means the queue has no `meta`, and so no retention settings.
+ * `audience` comes from `findAudience`.
  */
 export function settleAll(
   s: Server,
@@ -150,7 +150,7 @@ export function settleAll(
   args: Bytes[],
   from: number,
   isBare: boolean,
-  heard: number,
+  audience: number,
 ): Settled {
   const settled: Settled = {
     exceptions: [],
@@ -158,7 +158,7 @@ export function settleAll(
     count: 0,
     rested: false,
     terms: false,
-    heard,
+    audience,
     ahead: -1,
     suspectAt: 0,
   };

@@ -11,7 +11,7 @@ import { dueIn } from "../bound.ts";
 import { limitTime } from "../claim/ttl.ts";
 import { orderOf, placeOne, readPlace, sideOf } from "../claim/waiting.ts";
 import { badValue, lettersOf } from "../enqueue/admit-rows.ts";
-import { tell } from "../event/event.ts";
+import { emitEvent } from "../event/event.ts";
 import { isOrdered } from "../lane/lane.ts";
 import { scoreOf } from "../row.ts";
 
@@ -87,11 +87,11 @@ export function readJobPlace(s: Server, base: Bytes, args: Bytes[], at: number):
 }
 
 /** Reports that the job at `at` is added. */
-export function tellAdded(s: Server, base: Bytes, args: Bytes[], at: number, state: Bytes): void {
+export function emitAdded(s: Server, base: Bytes, args: Bytes[], at: number, state: Bytes): void {
   const more = ["state", state, "name", valueOf(args, at, "n"), "lane", valueOf(args, at, "g")];
   more[6] = "alias";
   more[7] = valueOf(args, at, "j");
-  tell(s, base, "added", args[at + 1], more);
+  emitEvent(s, base, "added", args[at + 1], more);
 }
 
 /** Appends a field unless its value is empty or the default. */

@@ -12,13 +12,13 @@ import {
   callDeliverer,
   FORGET,
   IGNORE,
-  type Kin,
-  nothingTold,
   PARENTS_FULL,
   PARENTS_MAX,
+  type ParentLinks,
   queueOf,
   signalDone,
   signalFailed,
+  startNotified,
 } from "./parent-links.ts";
 
 /** Whether a string is a valid failure policy. */
@@ -106,10 +106,10 @@ function answerFor(
     far[next + 2] = childId;
     far[next + 3] = storedPolicy(args[at + 2]);
   }
-  const kin: Kin = { parent: "", child: childId, policy: IGNORE, far };
-  callDeliverer(s, base, nothingTold());
-  if (fields[0] === "completed") signalDone(s, base, kin, fields[1]);
-  else signalFailed(s, base, kin, fields[2] === false ? "" : fields[2], false);
+  const related: ParentLinks = { parent: "", child: childId, policy: IGNORE, far };
+  callDeliverer(s, base, startNotified());
+  if (fields[0] === "completed") signalDone(s, base, related, fields[1]);
+  else signalFailed(s, base, related, fields[2] === false ? "" : fields[2], false);
 }
 
 /**

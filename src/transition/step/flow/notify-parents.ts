@@ -10,18 +10,18 @@ import { isOpen } from "../claim/wake.ts";
 import { childDone, childFailed, childrenDone, REMOVED_ERROR, readParent } from "./parent.ts";
 import {
   callDeliverer,
-  type Kin,
-  nothingTold,
+  type Notified,
+  type ParentLinks,
   queueOf,
-  readKin,
+  readParentLinks,
   signalDone,
   signalFailed,
-  type Told,
+  startNotified,
 } from "./parent-links.ts";
 
 /** The parents to notify, and whether releasing one wakes a worker. */
 export interface Notice {
-  readonly kin: Kin;
+  readonly links: ParentLinks;
   readonly open: boolean;
 }
 
@@ -30,7 +30,7 @@ export interface Notice {
  *
  * @cold
  */
-function noteKin(
+function noteParentLinks(
   s: Server,
   base: Bytes,
   id: Bytes,
@@ -38,22 +38,22 @@ function noteKin(
   how: Bytes,
   error: Bytes,
   wakes: boolean,
-  before: Told | false,
+  before: Notified | false,
 ): Notice {
-  const told = before === false ? nothingTold() : before;
-  const kin = readKin(s, base, id, parent, true);
+  const notified = before === false ? startNotified() : before;
+  const links = readParentLinks(s, base, id, parent, true);
   let open = false;
-  if (kin.parent !== "") {
+  if (links.parent !== "") {
     open = wakes && isOpen(s, base);
-    readParent(s, base, kin.parent, kin.child, how, kin.policy, error, told);
+    readParent(s, base, links.parent, links.child, how, links.policy, error, notified);
   }
-  if (kin.far.length > 0) callDeliverer(s, base, told);
-  return { kin, open };
+  if (links.far.length > 0) callDeliverer(s, base, notified);
+  return { links, open };
 }
 
 /**
  * Prepares a notification before the first write; `false` without parents. `how` is `done`, `failed` or `removed`.
- * `wakes` is false in `TURN`, which sends its own signal. `told` is the state shared by a batch, or `false`.
+ * `wakes` is false in `TURN`, which sends its own signal. `notified` is the state shared by a batch, or `false`.
  */
 export function noteEnd(
   s: Server,
@@ -63,9 +63,9 @@ export function noteEnd(
   how: Bytes,
   error: Bytes,
   wakes: boolean,
-  told: Told | false,
+  notified: Notified | false,
 ): Notice | false {
-  return parent === false ? false : noteKin(s, base, id, parent, how, error, wakes, told);
+  return parent === false ? false : noteParentLinks(s, base, id, parent, how, error, wakes, notified);
 }
 
 /**
@@ -73,18 +73,18 @@ export function noteEnd(
  *
  * @cold
  */
-export function noteLast(s: Server, base: Bytes, id: Bytes, parent: Bytes, told: Told): Notice | false {
-  const kin = readKin(s, base, id, parent, true);
+export function noteLast(s: Server, base: Bytes, id: Bytes, parent: Bytes, notified: Notified): Notice | false {
+  const links = readParentLinks(s, base, id, parent, true);
   const own = queueOf(base);
   const others: Bytes[] = [];
-  const stop = kin.far.length;
+  const stop = links.far.length;
   for (let i = 0; i < stop; i += 4) {
     const at = others.length;
-    if (kin.far[i] !== own) for (let part = 0; part < 4; part += 1) others[at + part] = kin.far[i + part];
+    if (links.far[i] !== own) for (let part = 0; part < 4; part += 1) others[at + part] = links.far[i + part];
   }
   if (others.length === 0) return false;
-  callDeliverer(s, base, told);
-  return { kin: { parent: "", child: kin.child, policy: kin.policy, far: others }, open: false };
+  callDeliverer(s, base, notified);
+  return { links: { parent: "", child: links.child, policy: links.policy, far: others }, open: false };
 }
 
 /** Parallel lists of completed children: IDs, parents and results. */
@@ -104,17 +104,17 @@ export function noCompletions(): Completions {
  *
  * @cold
  */
-export function noteRun(s: Server, base: Bytes, done: Completions): Kin[] {
-  const kins: Kin[] = [];
-  const told = nothingTold();
+export function noteRun(s: Server, base: Bytes, done: Completions): ParentLinks[] {
+  const allLinks: ParentLinks[] = [];
+  const notified = startNotified();
   const stop = done.ids.length;
   for (let i = 0; i < stop; i += 1) {
-    const kin = readKin(s, base, done.ids[i], done.parents[i], true);
-    if (kin.parent !== "") readParent(s, base, kin.parent, kin.child, "done", kin.policy, "", told);
-    if (kin.far.length > 0) callDeliverer(s, base, told);
-    kins[i] = kin;
+    const links = readParentLinks(s, base, done.ids[i], done.parents[i], true);
+    if (links.parent !== "") readParent(s, base, links.parent, links.child, "done", links.policy, "", notified);
+    if (links.far.length > 0) callDeliverer(s, base, notified);
+    allLinks[i] = links;
   }
-  return kins;
+  return allLinks;
 }
 
 /** The completions of one parent's children. */
@@ -129,48 +129,50 @@ interface Fold {
  *
  * @cold
  */
-export function tellRun(s: Server, base: Bytes, kins: Kin[], results: (Bytes | false)[]): void {
+export function notifyRunCompleted(s: Server, base: Bytes, allLinks: ParentLinks[], results: (Bytes | false)[]): void {
   const folds: Fold[] = [];
   const places: Record<string, Fold> = {};
-  const stop = kins.length;
+  const stop = allLinks.length;
   for (let i = 0; i < stop; i += 1) {
-    const kin = kins[i];
+    const links = allLinks[i];
     const result = results[i];
-    if (kin.parent !== "") {
-      let fold = places[`p:${kin.parent}`];
+    if (links.parent !== "") {
+      let fold = places[`p:${links.parent}`];
       if (fold === undefined) {
-        fold = { parent: kin.parent, children: [], results: [] };
-        places[`p:${kin.parent}`] = fold;
+        fold = { parent: links.parent, children: [], results: [] };
+        places[`p:${links.parent}`] = fold;
         folds[folds.length] = fold;
       }
-      fold.children[fold.children.length] = kin.child;
-      fold.results[fold.results.length] = result === false ? kin.child : result;
+      fold.children[fold.children.length] = links.child;
+      fold.results[fold.results.length] = result === false ? links.child : result;
     }
-    signalDone(s, base, kin, result);
+    signalDone(s, base, links, result);
   }
   for (const fold of folds) childrenDone(s, base, fold.parent, fold.children, fold.results, false);
 }
 
 /** Notifies parents of a completion. Without a `result`, the job ID is sent. */
-export function tellDone(s: Server, base: Bytes, ending: Notice | false, result: Bytes | false): void {
+export function notifyCompleted(s: Server, base: Bytes, ending: Notice | false, result: Bytes | false): void {
   if (ending === false) return;
-  const kin = ending.kin;
-  if (kin.parent !== "") childDone(s, base, kin.parent, kin.child, result === false ? kin.child : result, ending.open);
-  signalDone(s, base, kin, result);
+  const links = ending.links;
+  if (links.parent !== "")
+    childDone(s, base, links.parent, links.child, result === false ? links.child : result, ending.open);
+  signalDone(s, base, links, result);
 }
 
 /** Notifies parents that a job is dead. */
-export function tellDead(s: Server, base: Bytes, ending: Notice | false, error: Bytes): void {
+export function notifyDead(s: Server, base: Bytes, ending: Notice | false, error: Bytes): void {
   if (ending === false) return;
-  const kin = ending.kin;
-  if (kin.parent !== "") childFailed(s, base, kin.parent, kin.child, error, kin.policy, false, ending.open);
-  signalFailed(s, base, kin, error, false);
+  const links = ending.links;
+  if (links.parent !== "") childFailed(s, base, links.parent, links.child, error, links.policy, false, ending.open);
+  signalFailed(s, base, links, error, false);
 }
 
 /** Notifies parents that an unfinished job was removed. */
-export function tellGone(s: Server, base: Bytes, ending: Notice | false): void {
+export function notifyRemoved(s: Server, base: Bytes, ending: Notice | false): void {
   if (ending === false) return;
-  const kin = ending.kin;
-  if (kin.parent !== "") childFailed(s, base, kin.parent, kin.child, REMOVED_ERROR, kin.policy, true, ending.open);
-  signalFailed(s, base, kin, REMOVED_ERROR, true);
+  const links = ending.links;
+  if (links.parent !== "")
+    childFailed(s, base, links.parent, links.child, REMOVED_ERROR, links.policy, true, ending.open);
+  signalFailed(s, base, links, REMOVED_ERROR, true);
 }

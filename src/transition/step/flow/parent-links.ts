@@ -26,7 +26,7 @@ export const PARENTS_MAX = 1000;
 export const PARENTS_FULL = "EMQFULL parents of a job";
 
 /** The parents to notify when a job finishes. */
-export interface Kin {
+export interface ParentLinks {
   /** The same-queue parent that is updated directly; empty for none. */
   readonly parent: Bytes;
   /** The child ID registered with that parent, and the failure policy: `fp` or `id`. */
@@ -51,7 +51,7 @@ export function policyOf(word: Bytes | false): Bytes {
  *
  * @cold
  */
-export function readKin(s: Server, base: Bytes, id: Bytes, parent: Bytes, near: boolean): Kin {
+export function readParentLinks(s: Server, base: Bytes, id: Bytes, parent: Bytes, near: boolean): ParentLinks {
   const call = s.call;
   const row = `${base}job:${id}`;
   const own = queueOf(base);
@@ -82,7 +82,7 @@ export function readKin(s: Server, base: Bytes, id: Bytes, parent: Bytes, near: 
 }
 
 /** Tracks a call's notifications to avoid duplicates. */
-export interface Told {
+export interface Notified {
   /** Whether the outbox relay was notified. */
   outbox: boolean;
   /** By `p:<id>`: whether this call already decided the parent's outcome, which later children cannot change. */
@@ -92,7 +92,7 @@ export interface Told {
 }
 
 /** Creates an empty tracker. */
-export function nothingTold(): Told {
+export function startNotified(): Notified {
   return { outbox: false, decided: {}, read: {} };
 }
 
@@ -101,9 +101,9 @@ export function nothingTold(): Told {
  *
  * @cold
  */
-export function callDeliverer(s: Server, base: Bytes, told: Told): void {
-  if (told.outbox) return;
-  told.outbox = true;
+export function callDeliverer(s: Server, base: Bytes, notified: Notified): void {
+  if (notified.outbox) return;
+  notified.outbox = true;
   if (s.call("LLEN", `${base}flow:outbox`) === 0) s.call("PUBLISH", `${base}control`, "f");
 }
 
@@ -112,12 +112,12 @@ export function callDeliverer(s: Server, base: Bytes, told: Told): void {
  *
  * @cold
  */
-export function signalDone(s: Server, base: Bytes, kin: Kin, result: Bytes | false): void {
-  const far = kin.far;
+export function signalDone(s: Server, base: Bytes, links: ParentLinks, result: Bytes | false): void {
+  const far = links.far;
   const stop = far.length;
   for (let i = 0; i < stop; i += 4) {
-    const said = result === false ? far[i + 2] : result;
-    s.call("RPUSH", `${base}flow:outbox`, `${far[i]}\0${far[i + 1]}\0${far[i + 2]}\0${said}`);
+    const signalled = result === false ? far[i + 2] : result;
+    s.call("RPUSH", `${base}flow:outbox`, `${far[i]}\0${far[i + 1]}\0${far[i + 2]}\0${signalled}`);
   }
 }
 
@@ -126,8 +126,8 @@ export function signalDone(s: Server, base: Bytes, kin: Kin, result: Bytes | fal
  *
  * @cold
  */
-export function signalFailed(s: Server, base: Bytes, kin: Kin, error: Bytes, isRemoved: boolean): void {
-  const far = kin.far;
+export function signalFailed(s: Server, base: Bytes, links: ParentLinks, error: Bytes, isRemoved: boolean): void {
+  const far = links.far;
   const stop = far.length;
   for (let i = 0; i < stop; i += 4) {
     const policy = isRemoved ? IGNORE : far[i + 3];

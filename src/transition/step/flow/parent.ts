@@ -12,12 +12,12 @@
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
 import { dueIn, NUMBER_MAX } from "../bound.ts";
-import { letArrive, readPlace } from "../claim/waiting.ts";
+import { placeReady, readPlace } from "../claim/waiting.ts";
 import { pushIfClaimable, pushIfHead } from "../claim/wake.ts";
-import { letGo, readNames } from "../deduplication/dedup.ts";
-import { heardBy, tellOfJob } from "../event/event.ts";
+import { readNames, releaseNames } from "../deduplication/dedup.ts";
+import { emitJobEvent, findAudience } from "../event/event.ts";
 import { readTally } from "../finish/counters.ts";
-import { tellWaiters, waitedUntil } from "../finish/result.ts";
+import { notifyWaiters, waitedUntil } from "../finish/result.ts";
 import { plainTerms } from "../finish/retention.ts";
 import { bury } from "../retry/dead-letter.ts";
 import {
@@ -26,9 +26,9 @@ import {
   FAIL_PARENT,
   FORGET,
   IGNORE,
-  readKin,
+  type Notified,
+  readParentLinks,
   signalFailed,
-  type Told,
 } from "./parent-links.ts";
 
 /** Replaces the policy of a detached child in `:children`. */
@@ -48,13 +48,20 @@ export function openIn(s: Server, count: Bytes | false): number {
 }
 
 /** A failed child's registered policy, or else the signal's. */
-function policyFor(known: Bytes | false, told: Bytes, isRemoved: boolean): Bytes {
-  const word = known === false ? told : known.slice(0, 2);
+function policyFor(known: Bytes | false, notified: Bytes, isRemoved: boolean): Bytes {
+  const word = known === false ? notified : known.slice(0, 2);
   return isRemoved && word !== FORGET ? IGNORE : word;
 }
 
 /** Publishes a parent's failure and type-checks the affected keys. */
-function readKill(s: Server, base: Bytes, parent: Bytes, fields: (Bytes | false)[], error: Bytes, told: Told): void {
+function readKill(
+  s: Server,
+  base: Bytes,
+  parent: Bytes,
+  fields: (Bytes | false)[],
+  error: Bytes,
+  notified: Notified,
+): void {
   const call = s.call;
   call("ZCARD", `${base}dead`);
   call("ZCARD", `${base}ttl`);
@@ -62,10 +69,10 @@ function readKill(s: Server, base: Bytes, parent: Bytes, fields: (Bytes | false)
   readNames(s, base, parent, fields[2], false);
   if (fields[4] !== false) {
     call("HLEN", `${base}job:${parent}:parents`);
-    callDeliverer(s, base, told);
+    callDeliverer(s, base, notified);
   }
-  if (waitedUntil(s, fields[3], 0) > 0) tellWaiters(s, base, parent);
-  if (heardBy(s, base) > 0) tellOfJob(s, base, "dead", parent, fields[2], ["error", error]);
+  if (waitedUntil(s, fields[3], 0) > 0) notifyWaiters(s, base, parent);
+  if (findAudience(s, base) > 0) emitJobEvent(s, base, "dead", parent, fields[2], ["error", error]);
 }
 
 /**
@@ -82,13 +89,13 @@ export function readParent(
   how: Bytes,
   policy: Bytes,
   error: Bytes,
-  told: Told,
+  notified: Notified,
 ): void {
   const call = s.call;
   const row = `${base}job:${parent}`;
   // Only a failure can decide the parent's outcome, so other outcomes need just one check.
-  if (how !== "failed" && told.read[`p:${parent}`] === true) return;
-  told.read[`p:${parent}`] = true;
+  if (how !== "failed" && notified.read[`p:${parent}`] === true) return;
+  notified.read[`p:${parent}`] = true;
   const fields = call("HMGET", row, "state", "group", "dedup", "wait", "parent");
   if (fields[0] === false) return;
   const known = call("HGET", `${row}:children`, child);
@@ -103,10 +110,10 @@ export function readParent(
   if (how === "done" || isDone || isIgnored || isForgotten(s, known)) return;
   const word = policyFor(known, policy, how === "removed");
   if (word !== FAIL_PARENT && word !== CONTINUE) return;
-  if (word === FAIL_PARENT && !isFailed && told.decided[`p:${parent}`] !== true) {
-    readKill(s, base, parent, fields, error, told);
+  if (word === FAIL_PARENT && !isFailed && notified.decided[`p:${parent}`] !== true) {
+    readKill(s, base, parent, fields, error, notified);
   }
-  told.decided[`p:${parent}`] = true;
+  notified.decided[`p:${parent}`] = true;
 }
 
 /** Removes a parent from the sets where it waits for children. */
@@ -119,7 +126,7 @@ function stopAwaiting(s: Server, base: Bytes, parent: Bytes): void {
 const RELEASE_FIELDS = ["state", "group", "priority", "wait_until", "attempts", "delay"];
 
 /** Schedules a parent's own delay, which starts now that its children have finished. */
-function letParentRest(s: Server, base: Bytes, parent: Bytes, delay: Bytes): void {
+function delayParent(s: Server, base: Bytes, parent: Bytes, delay: Bytes): void {
   s.call("HSET", `${base}job:${parent}`, "state", "scheduled");
   s.call("ZADD", `${base}schedule`, dueIn(s, s.num(delay)), parent);
   pushIfHead(s, base, parent);
@@ -133,12 +140,12 @@ function releaseParent(s: Server, base: Bytes, parent: Bytes, fields: (Bytes | f
   stopAwaiting(s, base, parent);
   const delay = fields[5];
   if (delay !== false && fields[4] === "0" && s.int(delay, 1, NUMBER_MAX)) {
-    letParentRest(s, base, parent, delay);
+    delayParent(s, base, parent, delay);
     return;
   }
   if (fields[3] !== false) s.call("HDEL", `${base}job:${parent}`, "wait_until");
   s.call("HSET", `${base}job:${parent}`, "state", "pending");
-  letArrive(s, base, parent, fields[1], fields[2]);
+  placeReady(s, base, parent, fields[1], fields[2]);
   if (open) pushIfClaimable(s, base, true);
 }
 
@@ -159,8 +166,8 @@ function killParent(s: Server, base: Bytes, parent: Bytes, child: Bytes, error: 
   call("ZADD", `${base}ttl`, s.now(), parent);
   bury(s, base, parent, error, plainTerms(), waitedUntil(s, fields[1], 0));
   const own = fields[2];
-  if (own !== false) signalFailed(s, base, readKin(s, base, parent, own, false), error, false);
-  letGo(s, base, names);
+  if (own !== false) signalFailed(s, base, readParentLinks(s, base, parent, own, false), error, false);
+  releaseNames(s, base, names);
   return own !== false;
 }
 
@@ -230,13 +237,13 @@ export function childrenDone(
   let news = 0;
   let counted = 0;
   let part: Bytes[] = [];
-  let said: Bytes[] = [];
+  let partResults: Bytes[] = [];
   const stop = children.length;
   for (let i = 0; i < stop; i += 1) {
     part[part.length] = children[i];
-    said[said.length] = results[i];
+    partResults[partResults.length] = results[i];
     if (part.length >= CHILDREN_AT_ONCE || i === stop - 1) {
-      const gathered = gatherNews(s, row, part, said);
+      const gathered = gatherNews(s, row, part, partResults);
       if (gathered.pairs.length > 0) {
         call("HDEL", `${row}:failed`, ...part);
         call("HSET", `${row}:processed`, ...gathered.pairs);
@@ -245,7 +252,7 @@ export function childrenDone(
         counted += gathered.counted;
       }
       part = [];
-      said = [];
+      partResults = [];
     }
   }
   if (news === 0) return 0;

@@ -9,7 +9,7 @@ import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
 import { type Claim, claimFrom } from "../claim/claim.ts";
 import { pushIfHead } from "../claim/wake.ts";
-import { heardBy, tellIfDrained, UNHEARD } from "../event/event.ts";
+import { emitIfDrained, findAudience, NO_AUDIENCE } from "../event/event.ts";
 import { endRests, restAfter } from "../rate-limit/lane-cooldown.ts";
 import { type Gate, openGate, readGate, readLaneRate, spend } from "../rate-limit/limit.ts";
 import { countOf } from "../row.ts";
@@ -85,7 +85,7 @@ export function endLimited(s: Server, lease: Claim): void {
 function lookAround(s: Server, lease: Claim, want: number): Gate {
   const call = s.call;
   const base = lease.base;
-  lease.heard = heardBy(s, base);
+  lease.audience = findAudience(s, base);
   lease.tokens = call("ZCARD", `${base}tokens`);
   lease.timed = call("ZCARD", `${base}ttl`);
   if (call("EXISTS", `${base}meta`, `${base}rest`, `${base}rate`) === 0) return openGate(want);
@@ -95,7 +95,7 @@ function lookAround(s: Server, lease: Claim, want: number): Gate {
 /** How much a plain claim may take. One read detects a queue without settings. */
 export function gateOf(s: Server, claim: Claim, want: number): Gate {
   const base = claim.base;
-  claim.heard = UNHEARD;
+  claim.audience = NO_AUDIENCE;
   const found = s.call(
     "EXISTS",
     `${base}meta`,
@@ -114,7 +114,7 @@ export function claimFlat(s: Server, claim: Claim, gate: Gate, pending: Bytes): 
   claim.gate = gate;
   if (gate.room > 0) claimFrom(s, claim, pending, "", gate.room);
   if (gate.limited) endLimited(s, claim);
-  if (claim.heard !== UNHEARD) tellIfDrained(s, claim.base, claim.taken);
+  if (claim.audience !== NO_AUDIENCE) emitIfDrained(s, claim.base, claim.taken);
 }
 
 /** Claims from the first lane on the ring that has a claimable job, within the queue's limits. */
@@ -130,7 +130,7 @@ export function claimLane(s: Server, claim: Claim, gate: Gate, most: number): vo
   }
   if (gate.limited) endLimited(s, claim);
   if (claim.late.length > 0) pushIfLate(s, claim);
-  if (claim.heard !== UNHEARD) tellIfDrained(s, claim.base, claim.taken);
+  if (claim.audience !== NO_AUDIENCE) emitIfDrained(s, claim.base, claim.taken);
 }
 
 /** The claimed jobs as (id, payload, token, lane). */

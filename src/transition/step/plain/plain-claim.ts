@@ -54,14 +54,14 @@ export function leasePlain(
   args: Bytes[],
   jobs: (Bytes | number)[],
   want: number,
-  isHeard: boolean,
+  hasAudience: boolean,
   remains: boolean,
 ): void {
   const call = s.call;
   const base = keys[4];
   const worker = args[0];
   const count = jobs.length / 8;
-  if (isHeard) {
+  if (hasAudience) {
     const by = eventField(s, "worker", worker);
     for (let i = 0; i < count; i += 1) {
       publishEvent(s, base, "active", jobs[i * 8] as Bytes, `${eventField(s, "name", jobs[i * 8 + 3] as Bytes)}${by}`);

@@ -5,7 +5,7 @@
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
 import { areDistinct } from "../bulk.ts";
-import { tellCompleted, UNHEARD } from "../event/event.ts";
+import { emitCompleted, NO_AUDIENCE } from "../event/event.ts";
 import { readTally, tally } from "../finish/counters.ts";
 import { evictCompleted, listCompleted, markCompleted } from "../finish/keep-completed.ts";
 import { deleteRows } from "../row.ts";
@@ -44,7 +44,7 @@ export function completePlain(
   args: Bytes[],
   first: number,
   past: number,
-  heard: number,
+  audience: number,
 ): boolean {
   const call = s.call;
   const base = keys[4];
@@ -64,9 +64,9 @@ export function completePlain(
   const size = keeps ? call("ZCARD", `${base}completed`) : 0;
   const keepMs = keeps && args[6] !== "0" ? s.num(args[6]) : 0;
   const hasExpiry = keeps && call("ZCARD", `${base}expiry`) + keepMs > 0;
-  if (heard !== UNHEARD) {
+  if (audience !== NO_AUDIENCE) {
     for (let at = first; at < past; at += width) {
-      tellCompleted(s, base, heard, args[at], args[at + 1], false, width > 2 ? args[at + 2] : false);
+      emitCompleted(s, base, audience, args[at], args[at + 1], false, width > 2 ? args[at + 2] : false);
     }
   }
   call("ZREM", keys[1], ...ids);

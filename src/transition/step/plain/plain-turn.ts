@@ -12,7 +12,7 @@ import { NUMBER_MAX } from "../bound.ts";
 import { unpackLeases } from "../claim/lease-encoding.ts";
 import { PREFETCH_DENIED, PREFETCH_GRANTED } from "../claim/prefetch.ts";
 import { push } from "../claim/wake.ts";
-import { LIVE_ONLY, UNHEARD, wantOf } from "../event/event.ts";
+import { LIVE_ONLY, NO_AUDIENCE, readAudience } from "../event/event.ts";
 import { leasePlain, readPlain } from "./plain-claim.ts";
 import { completePlain } from "./plain-complete.ts";
 
@@ -66,24 +66,25 @@ export function plainTurn(s: Server, keys: Bytes[], args: Bytes[]): TransitionRe
     `${base}listeners`,
     keys[2],
   );
-  const level = found === 0 ? UNHEARD : wantOf(s, base);
-  const isHeard = level !== UNHEARD;
-  const others = isHeard ? found - 1 : found;
+  const level = found === 0 ? NO_AUDIENCE : readAudience(s, base);
+  const hasAudience = level !== NO_AUDIENCE;
+  const others = hasAudience ? found - 1 : found;
   const due = others === 1 ? untilDue(s, keys[2]) : -1;
   const want = s.num(args[2]);
-  const room = isHeard || args[past + 2] === "0" ? want : want + s.num(args[past + 2]);
+  const room = hasAudience || args[past + 2] === "0" ? want : want + s.num(args[past + 2]);
   if (others > 1 || due === 0 || room > JOBS_MAX) return false;
   // One ID more than needed shows whether work remains.
   const waiting = call("ZRANGE", keys[0], 0, room);
   const jobs = waiting.length === 0 || room === 0 ? [] : readPlain(s, keys, waiting, want, room);
   if (jobs === false) return false;
   const active = call("ZCARD", keys[1]);
-  if (first < past && !completePlain(s, keys, args, first, past, isHeard ? level + LIVE_ONLY : UNHEARD)) return false;
+  if (first < past && !completePlain(s, keys, args, first, past, hasAudience ? level + LIVE_ONLY : NO_AUDIENCE))
+    return false;
   const remains = waiting.length > room;
-  if (jobs.length > 0) leasePlain(s, keys, args, jobs, want, isHeard, remains);
+  if (jobs.length > 0) leasePlain(s, keys, args, jobs, want, hasAudience, remains);
   if (jobs.length > 0 && active >= UNPACK_MIN && Math.floor(s.now() / UNPACK_MS) * UNPACK_MS === s.now()) {
     unpackLeases(s, keys[1]);
   }
   if (remains) push(s, keys[3]);
-  return [[], due, 0, jobs, -1, isHeard ? PREFETCH_DENIED : PREFETCH_GRANTED];
+  return [[], due, 0, jobs, -1, hasAudience ? PREFETCH_DENIED : PREFETCH_GRANTED];
 }

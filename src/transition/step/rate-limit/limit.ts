@@ -122,7 +122,7 @@ export function isResting(s: Server, base: Bytes, lane: Bytes): boolean {
 }
 
 /** Starts or extends a lane or queue cooldown. Deletes before writing, so that it works at `maxmemory`. */
-export function letRest(s: Server, base: Bytes, subject: Bytes, until: number): void {
+export function startCooldown(s: Server, base: Bytes, subject: Bytes, until: number): void {
   if (restsUntil(s, base, subject) >= until) return;
   s.call("ZREM", `${base}rest`, subject);
   s.call("ZADD", `${base}rest`, until, subject);
@@ -195,7 +195,7 @@ export interface Gate {
 /** Starts a cooldown until the limit allows the next job's known cost. */
 function sendToRest(s: Server, base: Bytes, gate: Gate, rate: Rate): void {
   const until = freeAt(s, rate, Math.max(1, rate.lacks));
-  letRest(s, base, rate.subject, until);
+  startCooldown(s, base, rate.subject, until);
   gate.rested[gate.rested.length] = rate.subject;
   if (rate.subject === "") {
     // Protocol 3 clients see an exhausted counter that expires when claims resume.

@@ -5,9 +5,9 @@
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
-import { letGo, readNames } from "../deduplication/dedup.ts";
-import { tellWaiters, waitedUntil } from "../finish/result.ts";
-import { noteEnd, tellGone } from "../flow/notify-parents.ts";
+import { readNames, releaseNames } from "../deduplication/dedup.ts";
+import { notifyWaiters, waitedUntil } from "../finish/result.ts";
+import { noteEnd, notifyRemoved } from "../flow/notify-parents.ts";
 import { REMOVED_ERROR } from "../flow/parent.ts";
 import { leaveLane, readLanes, releaseLane } from "../lane/lane.ts";
 import { deleteRow } from "../row.ts";
@@ -32,7 +32,7 @@ export function erase(s: Server, base: Bytes, id: Bytes, group: Bytes | false, d
   if (isAwaiting) call("ZCARD", `${base}awaiting`);
   if (state === "dead" || state === "completed") fields[3] = false;
   const notice = noteEnd(s, base, id, fields[3], "removed", REMOVED_ERROR, true, false);
-  if (waitedUntil(s, fields[0], 0) > 0) tellWaiters(s, base, id);
+  if (waitedUntil(s, fields[0], 0) > 0) notifyWaiters(s, base, id);
   call("ZREM", `${base}pending`, id);
   const wasActive = call("ZREM", `${base}active`, id);
   const wasScheduled = call("ZREM", `${base}schedule`, id);
@@ -47,6 +47,6 @@ export function erase(s: Server, base: Bytes, id: Bytes, group: Bytes | false, d
   }
   deleteRow(s, `${base}job:${id}`);
   rememberTokens(s, base, [id], [token]);
-  tellGone(s, base, notice);
-  letGo(s, base, names);
+  notifyRemoved(s, base, notice);
+  releaseNames(s, base, names);
 }

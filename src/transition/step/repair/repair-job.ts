@@ -9,7 +9,7 @@ import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
 import { NUMBER_MAX, PRIORITY_MAX } from "../bound.ts";
 import { isScoreOf } from "../claim/position.ts";
-import { letGo, readStray } from "../deduplication/dedup.ts";
+import { readStray, releaseNames } from "../deduplication/dedup.ts";
 import { countOpen } from "../flow/open-children.ts";
 import { openIn } from "../flow/parent.ts";
 import { BEGUN_SCORE, enterLane, laneKey, leaveLane, readLanes } from "../lane/lane.ts";
@@ -189,7 +189,7 @@ function find(s: Server, base: Bytes, id: Bytes, lane: Bytes, group: Bytes): Fou
  *
  * @cold
  */
-function mendCount(s: Server, row: Bytes, count: Bytes): number {
+function repairCount(s: Server, row: Bytes, count: Bytes): number {
   if (s.call("EXISTS", `${row}:children`) === 0) return 0;
   const open = countOpen(s, row);
   if (s.int(count, 0, NUMBER_MAX) && s.num(count) === open) return 0;
@@ -215,12 +215,12 @@ function listTime(s: Server, found: Found, state: Bytes): number {
 }
 
 /** Repairs a runnable job's hash and membership. Returns {@link MENDED} if anything changed. */
-function mendRow(s: Server, found: Found, fields: (Bytes | false)[], more: Bytes[]): number {
+function repairRow(s: Server, found: Found, fields: (Bytes | false)[], more: Bytes[]): number {
   const call = s.call;
   const word = fields[0];
   let state: Bytes = word !== false && isState(word) ? word : stateByPlace(found.scores);
   const count = call("GET", `${found.row}:dependencies`);
-  let changes = count === false ? 0 : mendCount(s, found.row, count);
+  let changes = count === false ? 0 : repairCount(s, found.row, count);
   if (state === "awaiting_children" && waitsForNobody(s, found.row)) state = "pending";
   changes += leavePlaces(s, found, state);
   changes += dropFields(s, found, state, fields, more);
@@ -238,7 +238,7 @@ function mendRow(s: Server, found: Found, fields: (Bytes | false)[], more: Bytes
 }
 
 /** Repairs one job. `lane` is another lane it was found in, and `more` lists fields to delete. */
-export function mendJob(s: Server, base: Bytes, id: Bytes, lane: Bytes, mayDestroy: boolean, more: Bytes[]): number {
+export function repairJob(s: Server, base: Bytes, id: Bytes, lane: Bytes, mayDestroy: boolean, more: Bytes[]): number {
   const call = s.call;
   const row = `${base}job:${id}`;
   if (!s.branded(id) || call("EXISTS", row) === 0) return dropGhost(s, find(s, base, id, lane, ""), mayDestroy);
@@ -248,8 +248,8 @@ export function mendJob(s: Server, base: Bytes, id: Bytes, lane: Bytes, mayDestr
   const found = find(s, base, id, lane, group);
   if (call("HEXISTS", row, "payload") === 1) {
     const stray = readStray(s, base, id);
-    const outcome = mendRow(s, found, fields, mayDestroy ? more : []);
-    letGo(s, base, stray);
+    const outcome = repairRow(s, found, fields, mayDestroy ? more : []);
+    releaseNames(s, base, stray);
     return stray === false ? outcome : MENDED;
   }
   // The job lacks the data needed to run.

@@ -16,12 +16,12 @@ const WAKE_TOKENS_MAX = 64;
 const WORKERS_MAX = 1001;
 
 /** Enforces the size limit and expiry of saved fencing tokens. */
-export function mendTokens(s: Server, base: Bytes): number {
+export function repairTokens(s: Server, base: Bytes): number {
   return boundTokens(s, base) ? MENDED : RIGHT;
 }
 
 /** Clears an oversized registry. Live workers register again at their next heartbeat. */
-export function mendWorkers(s: Server, base: Bytes): number {
+export function repairWorkers(s: Server, base: Bytes): number {
   if (s.call("HLEN", `${base}workers`) <= WORKERS_MAX) return RIGHT;
   s.call("DEL", `${base}workers`);
   return MENDED;
@@ -31,7 +31,7 @@ export function mendWorkers(s: Server, base: Bytes): number {
  * Clears an oversized or malformed wake list. The caller then signals any waiting work, even if the list was already
  * empty. `open` means the queue is not paused.
  */
-export function mendWake(s: Server, base: Bytes, open: boolean): number {
+export function repairWake(s: Server, base: Bytes, open: boolean): number {
   const call = s.call;
   const wake = `${base}wake`;
   if (call("LLEN", wake) === 0) {
@@ -45,7 +45,7 @@ export function mendWake(s: Server, base: Bytes, open: boolean): number {
 }
 
 /** Deletes a deduplication key that has no expiry and points to a missing job. */
-export function mendDedup(s: Server, base: Bytes, dedup: Bytes): number {
+export function repairDedup(s: Server, base: Bytes, dedup: Bytes): number {
   const call = s.call;
   if (!s.name(dedup)) return RIGHT;
   const key = `${base}de:${dedup}`;
@@ -68,7 +68,7 @@ function isSigned(s: Server, text: Bytes | false): boolean {
 }
 
 /** Resets a malformed round-robin cursor. */
-export function mendCursor(s: Server, base: Bytes): number {
+export function repairCursor(s: Server, base: Bytes): number {
   const fields = s.call("HMGET", `${base}cursor`, "passed", "credit", "share");
   if (isCount(s, fields[0]) && isSigned(s, fields[1]) && isCount(s, fields[2])) return RIGHT;
   s.call("DEL", `${base}cursor`);
@@ -76,7 +76,7 @@ export function mendCursor(s: Server, base: Bytes): number {
 }
 
 /** Resets a counter that cannot be incremented. */
-export function mendCounter(s: Server, base: Bytes, which: Bytes, mayDestroy: boolean): number {
+export function repairCounter(s: Server, base: Bytes, which: Bytes, mayDestroy: boolean): number {
   if (which !== "completed" && which !== "failed") return RIGHT;
   const key = `${base}metrics:${which}`;
   const count = s.call("HGET", key, "count");
@@ -87,7 +87,7 @@ export function mendCounter(s: Server, base: Bytes, which: Bytes, mayDestroy: bo
 }
 
 /** Deletes a rate limit counter that is non-numeric or has no expiry. */
-export function mendLimiter(s: Server, base: Bytes): number {
+export function repairLimiter(s: Server, base: Bytes): number {
   const limiter = `${base}limiter`;
   const count = s.call("GET", limiter);
   if (count === false || (s.int(count, 0, NUMBER_MAX) && s.call("PTTL", limiter) !== -1)) return RIGHT;
@@ -96,7 +96,7 @@ export function mendLimiter(s: Server, base: Bytes): number {
 }
 
 /** Deletes a malformed queue setting. */
-export function mendSetting(s: Server, base: Bytes, field: Bytes, mayDestroy: boolean): number {
+export function repairSetting(s: Server, base: Bytes, field: Bytes, mayDestroy: boolean): number {
   const isOne = field === "concurrency" || field === "max" || field === "duration" || field === "burst";
   if (!isOne && field !== "keep_n" && field !== "keep_ms") return RIGHT;
   const text = s.call("HGET", `${base}meta`, field);
@@ -107,7 +107,7 @@ export function mendSetting(s: Server, base: Bytes, field: Bytes, mayDestroy: bo
 }
 
 /** Marks a scheduler without a next occurrence for recomputation, or removes one without a record. */
-export function mendRepeat(s: Server, base: Bytes, set: Bytes, name: Bytes): number {
+export function repairRepeat(s: Server, base: Bytes, set: Bytes, name: Bytes): number {
   if (set !== "repeat" && set !== "cron") return RIGHT;
   const call = s.call;
   const key = `${base}${set}`;

@@ -59,18 +59,18 @@ function dropSettings(s: Server, base: Bytes, lane: Bytes, limit: Bytes | false,
 }
 
 /** Repairs one lane. `holders` are scheduled jobs that may block it. */
-export function mendLane(s: Server, base: Bytes, lane: Bytes, holders: Bytes[]): number {
+export function repairLane(s: Server, base: Bytes, lane: Bytes, holders: Bytes[]): number {
   const call = s.call;
   if (!s.name(lane)) return dropName(s, base, lane);
   const ring = `${base}ring`;
   const limit = call("HGET", `${base}glimit`, lane);
   const weight = call("HGET", `${base}gweight`, lane);
-  const says = call("HGET", `${base}gactive`, lane);
+  const stored = call("HGET", `${base}gactive`, lane);
   const waits = call("ZCARD", laneKey(base, lane)) > 0 && call("SISMEMBER", `${base}paused`, lane) === 0;
   const places = ringPlaces(s, base, lane);
   const leased = countLeased(s, base, lane);
-  const said = says !== false && s.int(says, 1, NUMBER_MAX) ? s.num(says) : 0;
-  const active = leased < 0 ? said : leased + countHolding(s, base, lane, holders);
+  const recorded = stored !== false && s.int(stored, 1, NUMBER_MAX) ? s.num(stored) : 0;
+  const active = leased < 0 ? recorded : leased + countHolding(s, base, lane, holders);
   const ordered = isOrdered(s, base, lane);
   const ceiling: Bytes | false = ordered ? "1" : limit;
   const isFull = ceiling !== false && s.int(ceiling, 1, NUMBER_MAX) && active >= s.num(ceiling);
@@ -82,8 +82,8 @@ export function mendLane(s: Server, base: Bytes, lane: Bytes, holders: Bytes[]):
   changes += keepOrder(s, base, lane, ordered, limit);
   // Remove first, which works at `maxmemory`. The lane then rejoins at the tail.
   if (places !== wanted) changes += 1 + call("LREM", ring, 0, lane);
-  if (says !== false && active === 0) changes += call("HDEL", `${base}gactive`, lane);
-  if (active > 0 && active !== said) {
+  if (stored !== false && active === 0) changes += call("HDEL", `${base}gactive`, lane);
+  if (active > 0 && active !== recorded) {
     call("HSET", `${base}gactive`, lane, active);
     changes += 1;
   }

@@ -8,13 +8,13 @@
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
 import { dueIn } from "../bound.ts";
-import { letWait, letWaitFirst, readPlace } from "../claim/waiting.ts";
-import { letGo, readNames } from "../deduplication/dedup.ts";
-import { tellOfJob } from "../event/event.ts";
-import { tellWaiters, waitedUntil } from "../finish/result.ts";
+import { placeAtLaneFront, placeReturned, readPlace } from "../claim/waiting.ts";
+import { readNames, releaseNames } from "../deduplication/dedup.ts";
+import { emitJobEvent } from "../event/event.ts";
+import { notifyWaiters, waitedUntil } from "../finish/result.ts";
 import { dropOldest, type Terms } from "../finish/retention.ts";
 import { endLease, keepLane } from "../finish/settle.ts";
-import { noteEnd, tellDead } from "../flow/notify-parents.ts";
+import { noteEnd, notifyDead } from "../flow/notify-parents.ts";
 import { isOrdered, readLanes } from "../lane/lane.ts";
 import { countOf } from "../row.ts";
 import { bury, readDeaths } from "./dead-letter.ts";
@@ -33,32 +33,39 @@ function leaveForSchedule(s: Server, base: Bytes, id: Bytes, holder: (Bytes | fa
 }
 
 /** Returns a field's value, or an empty string. */
-function said(field: Bytes | false): Bytes {
+function textOrEmpty(field: Bytes | false): Bytes {
   return field === false ? "" : field;
 }
 
 /** Emits the event for a job scheduled until `due`. */
-function tellScheduled(s: Server, base: Bytes, id: Bytes, holder: (Bytes | false)[], due: number): void {
-  tellOfJob(s, base, "scheduled", id, holder[8], ["dueAt", s.text(due)]);
+function emitScheduled(s: Server, base: Bytes, id: Bytes, holder: (Bytes | false)[], due: number): void {
+  emitJobEvent(s, base, "scheduled", id, holder[8], ["dueAt", s.text(due)]);
 }
 
 /** Reports that an attempt failed. */
-function tellFailed(s: Server, base: Bytes, id: Bytes, holder: (Bytes | false)[], error: Bytes): void {
-  tellOfJob(s, base, "failed", id, holder[8], ["attempts", said(holder[0]), "error", error]);
+function emitFailed(s: Server, base: Bytes, id: Bytes, holder: (Bytes | false)[], error: Bytes): void {
+  emitJobEvent(s, base, "failed", id, holder[8], ["attempts", textOrEmpty(holder[0]), "error", error]);
 }
 
-/** Schedules an acknowledged job and counts the interruption. `heard` comes from `heardBy`. */
-export function defer(s: Server, base: Bytes, id: Bytes, holder: (Bytes | false)[], due: number, heard: number): void {
+/** Schedules an acknowledged job and counts the interruption. `audience` comes from `findAudience`. */
+export function defer(
+  s: Server,
+  base: Bytes,
+  id: Bytes,
+  holder: (Bytes | false)[],
+  due: number,
+  audience: number,
+): void {
   const call = s.call;
   const row = `${base}job:${id}`;
-  if (heard > 0) tellScheduled(s, base, id, holder, due);
+  if (audience > 0) emitScheduled(s, base, id, holder, due);
   leaveForSchedule(s, base, id, holder);
   call("HSET", row, "state", "scheduled", "deferred", countOf(s, holder[6]) + 1);
   call("ZADD", `${base}schedule`, due, id);
 }
 
 /** Requeues an acknowledged job at its position and counts the interruption. */
-export function giveUp(s: Server, base: Bytes, id: Bytes, holder: (Bytes | false)[]): void {
+export function requeueHeld(s: Server, base: Bytes, id: Bytes, holder: (Bytes | false)[]): void {
   const call = s.call;
   const row = `${base}job:${id}`;
   const group = holder[3];
@@ -66,8 +73,8 @@ export function giveUp(s: Server, base: Bytes, id: Bytes, holder: (Bytes | false
   const ordered = isOrdered(s, base, group);
   endLease(s, base, id, holder);
   call("HSET", row, "state", "pending", "deferred", countOf(s, holder[6]) + 1);
-  if (ordered && group !== false) letWaitFirst(s, base, id, group);
-  else letWait(s, base, id, group, holder[4]);
+  if (ordered && group !== false) placeAtLaneFront(s, base, id, group);
+  else placeReturned(s, base, id, group, holder[4]);
 }
 
 /** Marks an acknowledged job dead. */
@@ -77,17 +84,17 @@ export function kill(s: Server, base: Bytes, id: Bytes, holder: (Bytes | false)[
   const names = readNames(s, base, id, holder[8], terms.deadCount === 0);
   const until = waitedUntil(s, holder[9], terms.resultMs);
   const notice = noteEnd(s, base, id, holder[10], "failed", error, terms.wakes, false);
-  if (until > 0) tellWaiters(s, base, id);
-  if (terms.heard > 0) {
-    tellFailed(s, base, id, holder, error);
-    tellOfJob(s, base, "dead", id, holder[8], ["error", error]);
+  if (until > 0) notifyWaiters(s, base, id);
+  if (terms.audience > 0) {
+    emitFailed(s, base, id, holder, error);
+    emitJobEvent(s, base, "dead", id, holder[8], ["error", error]);
   }
   endLease(s, base, id, holder);
   if (terms.deadCount !== 0) recordAttempt(s, `${base}job:${id}`, holder[2], error);
   bury(s, base, id, error, terms, until);
-  tellDead(s, base, notice, error);
+  notifyDead(s, base, notice, error);
   dropOldest(s, base, "dead", oldest);
-  letGo(s, base, names);
+  releaseNames(s, base, names);
 }
 
 /** Which failure the current attempt would be, counted from 1. */
@@ -118,9 +125,9 @@ export function fail(
     return "dead";
   }
   const due = dueIn(s, delay);
-  if (terms.heard > 0) {
-    tellFailed(s, base, id, holder, error);
-    tellScheduled(s, base, id, holder, due);
+  if (terms.audience > 0) {
+    emitFailed(s, base, id, holder, error);
+    emitScheduled(s, base, id, holder, due);
   }
   leaveForSchedule(s, base, id, holder);
   call("HSET", row, "state", "scheduled", "last_error", error);

@@ -9,7 +9,7 @@
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
 import { writePairs } from "../bulk.ts";
-import { letArrive, readPlace } from "../claim/waiting.ts";
+import { placeReady, readPlace } from "../claim/waiting.ts";
 import { countOpen } from "../flow/open-children.ts";
 import { openIn } from "../flow/parent.ts";
 import { queueOf } from "../flow/parent-links.ts";
@@ -96,5 +96,5 @@ export function reviveDead(s: Server, base: Bytes, id: Bytes, fields: (Bytes | f
   if (attempts !== false && call("HDEL", row, "started_at") === 1) call("HSET", row, "retried_after", attempts);
   if (attempts === "0") call("HDEL", row, "deferred");
   if (parent !== false) reopenChild(s, base, id, parent);
-  if (!isParent || !awaitAgain(s, base, id)) letArrive(s, base, id, fields[1], fields[2]);
+  if (!isParent || !awaitAgain(s, base, id)) placeReady(s, base, id, fields[1], fields[2]);
 }

@@ -9,13 +9,13 @@
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
 import { removeMembers } from "../bulk.ts";
-import { letWait, letWaitFirst, restoreOrder } from "../claim/waiting.ts";
-import { letGo, type Names, readNames } from "../deduplication/dedup.ts";
-import { heardBy, tellOfJob } from "../event/event.ts";
-import { tellWaiters, waitedUntil } from "../finish/result.ts";
+import { placeAtLaneFront, placeReturned, restoreOrder } from "../claim/waiting.ts";
+import { type Names, readNames, releaseNames } from "../deduplication/dedup.ts";
+import { emitJobEvent, findAudience } from "../event/event.ts";
+import { notifyWaiters, waitedUntil } from "../finish/result.ts";
 import { dropOldest, type Terms } from "../finish/retention.ts";
-import { type Notice, noteEnd, tellDead } from "../flow/notify-parents.ts";
-import { nothingTold } from "../flow/parent-links.ts";
+import { type Notice, noteEnd, notifyDead } from "../flow/notify-parents.ts";
+import { startNotified } from "../flow/parent-links.ts";
 import { isOrdered, readLanes, releaseLane } from "../lane/lane.ts";
 import { countOf } from "../row.ts";
 import { bury, readDeaths } from "./dead-letter.ts";
@@ -87,8 +87,8 @@ function recover(s: Server, base: Bytes, id: Bytes, fields: (Bytes | false)[], s
     recordAttempt(s, row, s.call("HGET", row, "owner"), false);
     s.call("HSET", row, "state", "pending", "stalled", stalled, "owner", "");
   }
-  if (fields[11] !== false && group !== false) letWaitFirst(s, base, id, group);
-  else letWait(s, base, id, group, fields[2]);
+  if (fields[11] !== false && group !== false) placeAtLaneFront(s, base, id, group);
+  else placeReturned(s, base, id, group, fields[2]);
 }
 
 /** Reads stalled jobs and type-checks the keys needed to recover them. */
@@ -142,7 +142,7 @@ function readNamesOfDead(
 }
 
 /** Returns each outcome's expiry (0 if requeued or not awaited) and notifies waiting callers. */
-function tellOfDeaths(
+function notifyOfDeaths(
   s: Server,
   base: Bytes,
   ids: Bytes[],
@@ -155,7 +155,7 @@ function tellOfDeaths(
   for (let i = 0; i < stop; i += 1) {
     const fields = rows[i];
     const until = isDoomed(s, fields, maxStalled) ? waitedUntil(s, fields[6], terms.resultMs) : 0;
-    if (until > 0) tellWaiters(s, base, ids[i]);
+    if (until > 0) notifyWaiters(s, base, ids[i]);
     untils[i] = until;
   }
   return untils;
@@ -175,12 +175,12 @@ function noteDeaths(
   maxStalled: number,
 ): (Notice | false)[] {
   const notices: (Notice | false)[] = [];
-  const told = nothingTold();
+  const notified = startNotified();
   const stop = ids.length;
   for (let i = 0; i < stop; i += 1) {
     const fields = rows[i];
     const parent = isDoomed(s, fields, maxStalled) ? fields[7] : false;
-    notices[i] = noteEnd(s, base, ids[i], parent, "failed", lastError(fields), true, told);
+    notices[i] = noteEnd(s, base, ids[i], parent, "failed", lastError(fields), true, notified);
   }
   return notices;
 }
@@ -190,15 +190,15 @@ function noteDeaths(
  *
  * @cold
  */
-function tellLapsed(s: Server, base: Bytes, ids: Bytes[], rows: (Bytes | false)[][], maxStalled: number): void {
+function emitStalled(s: Server, base: Bytes, ids: Bytes[], rows: (Bytes | false)[][], maxStalled: number): void {
   const stop = ids.length;
   for (let i = 0; i < stop; i += 1) {
     const fields = rows[i];
     if (fields[0] === "active") {
       const stalled = countOf(s, fields[3]) + (isReserved(fields) ? 0 : 1);
-      tellOfJob(s, base, "stalled", ids[i], fields[5], ["stalled", s.text(stalled)]);
+      emitJobEvent(s, base, "stalled", ids[i], fields[5], ["stalled", s.text(stalled)]);
       if (isDoomed(s, fields, maxStalled)) {
-        tellOfJob(s, base, "dead", ids[i], fields[5], ["error", lastError(fields)]);
+        emitJobEvent(s, base, "dead", ids[i], fields[5], ["error", lastError(fields)]);
       }
     }
   }
@@ -224,11 +224,11 @@ export function takeBack(
   if (stop === 0) return lapsed;
   const rows = readLapsed(s, base, ids);
   const names = readNamesOfDead(s, base, ids, rows, maxStalled, terms);
-  const untils = tellOfDeaths(s, base, ids, rows, maxStalled, terms);
+  const untils = notifyOfDeaths(s, base, ids, rows, maxStalled, terms);
   const notices = noteDeaths(s, base, ids, rows, maxStalled);
-  const heard = heardBy(s, base);
+  const audience = findAudience(s, base);
   const oldest = maxStalled >= 0 ? readDeaths(s, base, terms, countDoomed(s, rows, maxStalled)) : false;
-  if (heard > 0) tellLapsed(s, base, ids, rows, maxStalled);
+  if (audience > 0) emitStalled(s, base, ids, rows, maxStalled);
   removeMembers(s, active, ids);
   for (let i = 0; i < stop; i += 1) {
     const id = ids[i];
@@ -239,8 +239,8 @@ export function takeBack(
       if (group !== false) releaseLane(s, base, group);
       if (isDoomed(s, fields, maxStalled)) {
         killLapsed(s, base, id, stalled, lastError(fields), terms, untils[i]);
-        tellDead(s, base, notices[i], lastError(fields));
-        letGo(s, base, names[i]);
+        notifyDead(s, base, notices[i], lastError(fields));
+        releaseNames(s, base, names[i]);
         lapsed.dead[lapsed.dead.length] = id;
       } else {
         recover(s, base, id, fields, stalled);
@@ -269,7 +269,7 @@ export function takeBackLane(s: Server, active: Bytes, base: Bytes, lane: Bytes,
   }
   if (ids.length === 0) return 0;
   const rows = readLapsed(s, base, ids);
-  if (heardBy(s, base) > 0) tellLapsed(s, base, ids, rows, -1);
+  if (findAudience(s, base) > 0) emitStalled(s, base, ids, rows, -1);
   removeMembers(s, active, ids);
   const stop = ids.length;
   const taken: Bytes[] = [];

@@ -6,7 +6,7 @@
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
-import { tell } from "../event/event.ts";
+import { emitEvent } from "../event/event.ts";
 
 /** The score of an ended scheduler, which is never due. */
 export const ENDED_AT = 9007199254740991;
@@ -66,8 +66,8 @@ export function withinEnd(s: Server, fields: (Bytes | false)[], at: number, fire
 }
 
 /** Emits the event for skipped occurrences. Call before the first write. */
-export function tellSkipped(s: Server, base: Bytes, name: Bytes, count: number, slot: Bytes, why: Bytes): void {
-  tell(s, base, "skipped", "", ["repeat", name, "slot", slot, "count", s.text(count), "why", why]);
+export function emitSkipped(s: Server, base: Bytes, name: Bytes, count: number, slot: Bytes, why: Bytes): void {
+  emitEvent(s, base, "skipped", "", ["repeat", name, "slot", slot, "count", s.text(count), "why", why]);
 }
 
 /** Records skipped occurrences. */

@@ -9,9 +9,9 @@ use crate::runtime::*;
 use crate::act::check::flow::child::{check_child};
 use crate::act::step::bound::{due_in};
 use crate::act::step::claim::wake::{is_open, push_if_claimable, push_if_head};
-use crate::act::step::event::event::{heard_by};
+use crate::act::step::event::event::{find_audience};
 use crate::act::step::flow::flow_args::{known_as};
-use crate::act::step::flow::flow_job::{read_job_place, state_of, tell_added, value_of, width_of_job, write_job};
+use crate::act::step::flow::flow_job::{emit_added, read_job_place, state_of, value_of, width_of_job, write_job};
 use crate::act::step::flow::link::{add_parent, is_linked, link_existing, link_fields};
 use crate::act::step::row::{NO_JOB_ID, is_job_id};
 
@@ -100,8 +100,8 @@ pub fn child<'a>(s: &Server<'a>, keys: List<'a, Text<'a>>, args: List<'a, Text<'
     }
     let open: bool = is_open(s, base)?;
     read_job_place(s, base, args, JOB_AT)?;
-    if heard_by(s, base)? > 0 {
-        tell_added(s, base, args, JOB_AT, state_of(s, base, args, JOB_AT)?)?;
+    if find_audience(s, base)? > 0 {
+        emit_added(s, base, args, JOB_AT, state_of(s, base, args, JOB_AT)?)?;
     }
     let links: List<'a, i64> = links_of(s, args);
     let child_id: Text<'a> = if known == id { text!(b"") } else { known };

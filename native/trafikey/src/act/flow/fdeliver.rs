@@ -6,7 +6,7 @@ use crate::runtime::*;
 use crate::act::check::flow::fdeliver::{check_fdeliver};
 use crate::act::step::claim::wake::{is_open};
 use crate::act::step::flow::parent::{child_done, read_parent};
-use crate::act::step::flow::parent_links::{nothing_told};
+use crate::act::step::flow::parent_links::{start_notified};
 
 /// Keys: dependencies, processed, row, base. Arguments: child_id, result, parent_id. Returns 1, or 0 for a no-op.
 pub fn fdeliver<'a>(s: &Server<'a>, keys: List<'a, Text<'a>>, args: List<'a, Text<'a>>) -> Act<Value<'a>> {
@@ -16,6 +16,6 @@ pub fn fdeliver<'a>(s: &Server<'a>, keys: List<'a, Text<'a>>, args: List<'a, Tex
     }
     let base: Text<'a> = keys.get(3);
     let open: bool = is_open(s, base)?;
-    read_parent(s, base, args.get(2), args.get(0), text!(b"done"), text!(b"fp"), text!(b""), nothing_told(s))?;
+    read_parent(s, base, args.get(2), args.get(0), text!(b"done"), text!(b"fp"), text!(b""), start_notified(s))?;
     return Ok(Value::from(child_done(s, base, args.get(2), args.get(0), args.get(1), open)?));
 }

@@ -6,9 +6,9 @@ use crate::runtime::*;
 use crate::act::check::flow::flow::{check_flow};
 use crate::act::step::bulk::{write_pairs};
 use crate::act::step::claim::wake::{is_open, push, push_if_claimable};
-use crate::act::step::event::event::{heard_by};
+use crate::act::step::event::event::{find_audience};
 use crate::act::step::flow::flow_args::{children_at};
-use crate::act::step::flow::flow_job::{lane_of, state_of, tell_added, width_of_job, write_job, write_parent};
+use crate::act::step::flow::flow_job::{emit_added, lane_of, state_of, width_of_job, write_job, write_parent};
 use crate::act::step::flow::link::{link_fields};
 use crate::act::step::lane::lane::{read_lanes};
 use crate::act::step::row::{NO_JOB_ID, is_job_id};
@@ -104,10 +104,10 @@ pub fn read_places<'a>(s: &Server<'a>, base: Text<'a>, args: List<'a, Text<'a>>,
 }
 
 /// Emits events for all jobs in the flow.
-pub fn tell_all<'a>(s: &Server<'a>, base: Text<'a>, args: List<'a, Text<'a>>, jobs: List<'a, i64>) -> Act<()> {
-    tell_added(s, base, args, 0, text!(b"awaiting_children"))?;
+pub fn emit_all_added<'a>(s: &Server<'a>, base: Text<'a>, args: List<'a, Text<'a>>, jobs: List<'a, i64>) -> Act<()> {
+    emit_added(s, base, args, 0, text!(b"awaiting_children"))?;
     for at in jobs.iter() {
-        tell_added(s, base, args, at, state_of(s, base, args, at)?)?;
+        emit_added(s, base, args, at, state_of(s, base, args, at)?)?;
     }
     Ok(())
 }
@@ -140,8 +140,8 @@ pub fn flow<'a>(s: &Server<'a>, keys: List<'a, Text<'a>>, args: List<'a, Text<'a
     }
     let open: bool = is_open(s, base)?;
     read_places(s, base, args, jobs)?;
-    if heard_by(s, base)? > 0 {
-        tell_all(s, base, args, jobs)?;
+    if find_audience(s, base)? > 0 {
+        emit_all_added(s, base, args, jobs)?;
     }
     write_parent(s, base, args, 0, s.list::<Text<'a>>(&[]), jobs.len())?;
     let known: List<'a, Text<'a>> = s.list::<Text<'a>>(&[]);

@@ -8,10 +8,10 @@
 use crate::runtime::*;
 use crate::act::check::flow::hold::{check_hold};
 use crate::act::step::bulk::{write_pairs};
-use crate::act::step::event::event::{heard_by};
+use crate::act::step::event::event::{find_audience};
 use crate::act::step::flow::child_list::{child_entry};
 use crate::act::step::flow::flow_args::{known_as};
-use crate::act::step::flow::flow_job::{tell_added, width_of_job, write_parent};
+use crate::act::step::flow::flow_job::{emit_added, width_of_job, write_parent};
 use crate::act::step::flow::link::{add_parent, is_linked, link_existing, link_fields};
 use crate::act::step::row::{NO_JOB_ID, is_job_id};
 
@@ -74,8 +74,8 @@ pub fn hold<'a>(s: &Server<'a>, keys: List<'a, Text<'a>>, args: List<'a, Text<'a
     }
     s.zcard(&[Arg::Text(s.concat(&[base, text!(b"awaiting")]))])?;
     s.zcard(&[Arg::Text(s.concat(&[base, text!(b"ttl")]))])?;
-    if heard_by(s, base)? > 0 {
-        tell_added(s, base, args, 1, text!(b"awaiting_children"))?;
+    if find_audience(s, base)? > 0 {
+        emit_added(s, base, args, 1, text!(b"awaiting_children"))?;
     }
     let child_id: Text<'a> = if known == id { text!(b"") } else { known };
     let first: List<'a, Text<'a>> = if links.len() > 0 { link_fields(s, base, args, links.get(0), child_id) } else { s.list::<Text<'a>>(&[]) };

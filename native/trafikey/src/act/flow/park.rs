@@ -7,7 +7,7 @@ use crate::act::check::flow::park::{check_park};
 use crate::act::step::bound::{due_in};
 use crate::act::step::claim::waiting::{read_place};
 use crate::act::step::claim::wake::{is_open, push_if_claimable, push_if_head};
-use crate::act::step::event::event::{heard_by};
+use crate::act::step::event::event::{find_audience};
 use crate::act::step::finish::retention::{Terms, dead_terms};
 use crate::act::step::finish::settle::{end_lease, judge, read_holder};
 use crate::act::step::flow::parent::{open_in};
@@ -58,7 +58,7 @@ pub fn park<'a>(s: &Server<'a>, keys: List<'a, Text<'a>>, args: List<'a, Text<'a
     let failure: List<'a, Text<'a>> = failure_of(s, row)?;
     if failure.len() > 0 {
         let terms: &'a Terms<'a> = dead_terms(s, args, 3)?;
-        terms.heard.set(heard_by(s, base)?);
+        terms.audience.set(find_audience(s, base)?);
         kill(s, base, id, holder, failure.get(1), terms)?;
         if terms.dead_count.get() > 0 {
             s.hset(&[Arg::Text(row), Arg::Word(text!(b"failed_child")), Arg::Text(failure.get(0))])?;

@@ -8,8 +8,8 @@
 use crate::runtime::*;
 use crate::act::check::job::cancel::{check_cancel};
 use crate::act::step::claim::wake::{is_open, push_if_claimable};
-use crate::act::step::event::control::{tell_control};
-use crate::act::step::event::event::{heard_by, tell_of_job};
+use crate::act::step::event::control::{notify_workers};
+use crate::act::step::event::event::{emit_job_event, find_audience};
 use crate::act::step::remove::erase::{erase};
 
 /// Keys: row, active, base. Arguments: id, reason. Returns 1 marked, 2 removed, -1 missing or finished.
@@ -24,11 +24,11 @@ pub fn cancel<'a>(s: &Server<'a>, keys: List<'a, Text<'a>>, args: List<'a, Text<
     if state != Some(text!(b"active")) && !waits {
         return Ok(Value::from(-1));
     }
-    if heard_by(s, keys.get(2))? > 0 {
-        tell_of_job(s, keys.get(2), text!(b"cancelled"), args.get(0), fields.pick(2), s.list(&[text!(b"state"), state.unwrap(), text!(b"reason"), args.get(1)]))?;
+    if find_audience(s, keys.get(2))? > 0 {
+        emit_job_event(s, keys.get(2), text!(b"cancelled"), args.get(0), fields.pick(2), s.list(&[text!(b"state"), state.unwrap(), text!(b"reason"), args.get(1)]))?;
     }
     if state == Some(text!(b"active")) {
-        tell_control(s, keys.get(2), text!(b"c"), args.get(0))?;
+        notify_workers(s, keys.get(2), text!(b"c"), args.get(0))?;
         s.hdel(&[Arg::Text(keys.get(0)), Arg::Word(text!(b"cancel"))])?;
         s.hset(&[Arg::Text(keys.get(0)), Arg::Word(text!(b"cancel")), Arg::Text(args.get(1))])?;
         return Ok(Value::from(1));

@@ -7,7 +7,7 @@
 use crate::runtime::*;
 use crate::act::check::job::complete::{check_complete};
 use crate::act::step::claim::wake::{is_open, push_if_claimable};
-use crate::act::step::event::event::{heard_by};
+use crate::act::step::event::event::{find_audience};
 use crate::act::step::finish::complete_run::{complete_one};
 use crate::act::step::finish::retention::{Leavers, Terms, ask_queue, done_terms, drop_oldest, find_oldest};
 use crate::act::step::finish::settle::{read_holder};
@@ -17,7 +17,7 @@ use crate::act::step::rate_limit::limit::{has_ceiling};
 /// Reads queue settings and subscribers for a completion. Returns whether finishing any job can unblock another.
 #[cold]
 pub fn look_around<'a>(s: &Server<'a>, base: Text<'a>, terms: &'a Terms<'a>) -> Act<bool> {
-    terms.heard.set(heard_by(s, base)?);
+    terms.audience.set(find_audience(s, base)?);
     ask_queue(s, base, terms)?;
     return Ok(has_ceiling(s, base)?);
 }

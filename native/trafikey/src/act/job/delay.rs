@@ -6,7 +6,7 @@ use crate::runtime::*;
 use crate::act::check::job::delay::{check_delay};
 use crate::act::step::bound::{due_in};
 use crate::act::step::claim::wake::{is_open, push_if_claimable, push_if_head};
-use crate::act::step::event::event::{heard_by};
+use crate::act::step::event::event::{find_audience};
 use crate::act::step::finish::settle::{judge, read_holder};
 use crate::act::step::rate_limit::limit::{has_ceiling};
 use crate::act::step::retry::requeue::{defer};
@@ -31,7 +31,7 @@ pub fn delay<'a>(s: &Server<'a>, keys: List<'a, Text<'a>>, args: List<'a, Text<'
     let open: bool = is_open(s, base)?;
     let frees: bool = holder.pick(3).is_some() || has_ceiling(s, base)?;
     let ms: i64 = s.num(args.get(3))?;
-    defer(s, base, id, holder, if args.get(2) == text!(b"in") { due_in(s, ms) } else { ms }, heard_by(s, base)?)?;
+    defer(s, base, id, holder, if args.get(2) == text!(b"in") { due_in(s, ms) } else { ms }, find_audience(s, base)?)?;
     if frees {
         push_if_claimable(s, base, open)?;
     }

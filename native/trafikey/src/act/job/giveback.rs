@@ -6,7 +6,7 @@ use crate::runtime::*;
 use crate::act::check::job::giveback::{check_giveback};
 use crate::act::step::claim::wake::{is_open, push_if_claimable};
 use crate::act::step::finish::settle::{judge, read_holder};
-use crate::act::step::retry::requeue::{give_up};
+use crate::act::step::retry::requeue::{requeue_held};
 
 /// Keys: active, row, pending, base. Arguments: id, token. Returns 1.
 pub fn giveback<'a>(s: &Server<'a>, keys: List<'a, Text<'a>>, args: List<'a, Text<'a>>) -> Act<Value<'a>> {
@@ -20,7 +20,7 @@ pub fn giveback<'a>(s: &Server<'a>, keys: List<'a, Text<'a>>, args: List<'a, Tex
         return Ok(Value::Error(verdict));
     }
     let open: bool = is_open(s, keys.get(3))?;
-    give_up(s, keys.get(3), args.get(0), holder)?;
+    requeue_held(s, keys.get(3), args.get(0), holder)?;
     push_if_claimable(s, keys.get(3), open)?;
     return Ok(Value::from(1));
 }

@@ -4,7 +4,7 @@
 
 use crate::runtime::*;
 use crate::act::check::job::release::{check_release};
-use crate::act::step::claim::promote_due::{let_wait_again};
+use crate::act::step::claim::promote_due::{promote_job};
 use crate::act::step::claim::waiting::{read_place};
 use crate::act::step::claim::wake::{is_open, push_if_claimable};
 
@@ -28,7 +28,7 @@ pub fn release<'a>(s: &Server<'a>, keys: List<'a, Text<'a>>, args: List<'a, Text
     let open: bool = is_open(s, keys.get(3))?;
     read_place(s, keys.get(3), fields.pick(1))?;
     s.zrem(&[Arg::Text(keys.get(1)), Arg::Text(args.get(0))])?;
-    let_wait_again(s, keys.get(3), args.get(0), fields)?;
+    promote_job(s, keys.get(3), args.get(0), fields)?;
     push_if_claimable(s, keys.get(3), open)?;
     return Ok(Value::from(1));
 }

@@ -7,8 +7,8 @@
 use crate::runtime::*;
 use crate::act::check::job::remove::{check_remove};
 use crate::act::step::claim::wake::{is_open, push_if_claimable};
-use crate::act::step::event::control::{tell_control};
-use crate::act::step::event::event::{heard_by, tell_of_job};
+use crate::act::step::event::control::{notify_workers};
+use crate::act::step::event::event::{emit_job_event, find_audience};
 use crate::act::step::rate_limit::limit::{has_ceiling};
 use crate::act::step::remove::erase::{erase};
 use crate::act::step::row::{held_dedup};
@@ -32,10 +32,10 @@ pub fn remove<'a>(s: &Server<'a>, keys: List<'a, Text<'a>>, args: List<'a, Text<
     let frees: bool = fields.pick(1).is_some() || has_ceiling(s, base)?;
     let held: Text<'a> = held_dedup(s, base, Some(args.get(1)), args.get(0))?;
     if fields.pick(0) == Some(text!(b"active")) {
-        tell_control(s, base, text!(b"c"), args.get(0))?;
+        notify_workers(s, base, text!(b"c"), args.get(0))?;
     }
-    if heard_by(s, base)? > 0 {
-        tell_of_job(s, base, text!(b"removed"), args.get(0), fields.pick(2), s.list(&[text!(b"state"), if fields.pick(0).is_none() { text!(b"") } else { fields.pick(0).unwrap() }]))?;
+    if find_audience(s, base)? > 0 {
+        emit_job_event(s, base, text!(b"removed"), args.get(0), fields.pick(2), s.list(&[text!(b"state"), if fields.pick(0).is_none() { text!(b"") } else { fields.pick(0).unwrap() }]))?;
     }
     erase(s, base, args.get(0), fields.pick(1), fields.pick(2))?;
     if held != text!(b"") {

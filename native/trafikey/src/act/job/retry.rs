@@ -5,7 +5,7 @@
 use crate::runtime::*;
 use crate::act::check::job::retry::{check_retry};
 use crate::act::step::claim::wake::{is_open, push_if_claimable, push_if_head};
-use crate::act::step::event::event::{heard_by};
+use crate::act::step::event::event::{find_audience};
 use crate::act::step::finish::retention::{Terms, dead_terms};
 use crate::act::step::finish::settle::{judge, read_holder};
 use crate::act::step::options::job_terms::{keep_result_of, read_options};
@@ -32,7 +32,7 @@ pub fn retry<'a>(s: &Server<'a>, keys: List<'a, Text<'a>>, args: List<'a, Text<'
     if args.len() < 8 {
         terms.result_ms.set(keep_result_of(s, read_options(s, keys.get(3))?)?);
     }
-    terms.heard.set(heard_by(s, base)?);
+    terms.audience.set(find_audience(s, base)?);
     let word: Text<'a> = fail(s, base, id, holder, s.num(args.get(2))?, s.num(args.get(3))?, args.get(4), terms)?;
     if frees {
         push_if_claimable(s, base, open)?;

@@ -14,7 +14,7 @@ use crate::act::step::claim::presence::{PRESENCE_WIDTH, note_presence};
 use crate::act::step::claim::promote_due::{Promoted, promote_due};
 use crate::act::step::claim::reservation::{reserve_suspects};
 use crate::act::step::claim::wake::{is_open, push, push_if_claimable};
-use crate::act::step::event::event::{LIVE_ONLY, UNHEARD, tell_if_drained, want_of};
+use crate::act::step::event::event::{LIVE_ONLY, NO_AUDIENCE, emit_if_drained, read_audience};
 use crate::act::step::finish::settled::{Settled};
 use crate::act::step::finish::settlements::{settle_all};
 use crate::act::step::lane::round_robin::{claim_round};
@@ -121,11 +121,11 @@ pub fn general_turn<'a>(s: &Server<'a>, keys: List<'a, Text<'a>>, args: List<'a,
     s.zcard(&[Arg::Text(keys.get(0))])?;
     s.zcard(&[Arg::Text(keys.get(1))])?;
     let found: i64 = s.exists(&[Arg::Text(s.concat(&[base, text!(b"meta")])), Arg::Text(s.concat(&[base, text!(b"rest")])), Arg::Text(s.concat(&[base, text!(b"rate")])), Arg::Text(s.concat(&[base, text!(b"tokens")])), Arg::Text(s.concat(&[base, text!(b"ttl")])), Arg::Text(s.concat(&[base, text!(b"listeners")])), Arg::Text(keys.get(2))])?;
-    let level: i64 = if found == 0 { UNHEARD } else { want_of(s, base)? };
-    let is_set: bool = found > (if level == UNHEARD { 0 } else { 1 }) && read_features(s, base, taken)?;
+    let level: i64 = if found == 0 { NO_AUDIENCE } else { read_audience(s, base)? };
+    let is_set: bool = found > (if level == NO_AUDIENCE { 0 } else { 1 }) && read_features(s, base, taken)?;
     // The event stream is a setting.
-    let heard: i64 = if level == UNHEARD || is_set { level } else { level + LIVE_ONLY };
-    taken.heard.set(heard);
+    let audience: i64 = if level == NO_AUDIENCE || is_set { level } else { level + LIVE_ONLY };
+    taken.audience.set(audience);
     let open: bool = !is_set || is_open(s, base)?;
     let mut from: i64 = 3;
     let mut leaves: bool = false;
@@ -138,7 +138,7 @@ pub fn general_turn<'a>(s: &Server<'a>, keys: List<'a, Text<'a>>, args: List<'a,
         from += PRESENCE_WIDTH;
         leaves = args.get(6) == text!(b"0");
     }
-    let settled: &'a Settled<'a> = settle_all(s, base, args, from, !is_set, heard)?;
+    let settled: &'a Settled<'a> = settle_all(s, base, args, from, !is_set, audience)?;
     taken.looks.set(settled.count.get());
     // Callers without a `p` run keep the job hash of 0.1.0.
     taken.stamps.set(settled.ahead.get() >= 0);
@@ -146,8 +146,8 @@ pub fn general_turn<'a>(s: &Server<'a>, keys: List<'a, Text<'a>>, args: List<'a,
         settled.ahead.set(i64::min(settled.ahead.get(), 0));
     }
     let reply: List<'a, Value<'a>> = go_round(s, keys, settled, taken, want, open, is_set)?;
-    if heard != UNHEARD {
-        tell_if_drained(s, base, taken.taken.get())?;
+    if audience != NO_AUDIENCE {
+        emit_if_drained(s, base, taken.taken.get())?;
     }
     // This worker may have held the schedule timer, so wake another to take over.
     if leaves && s.exists(&[Arg::Text(keys.get(2))])? == 1 {

@@ -5,12 +5,12 @@
 use crate::runtime::*;
 use crate::act::check::lane::gdrain::{check_gdrain};
 use crate::act::step::bulk::{remove_members};
-use crate::act::step::deduplication::dedup::{Names, let_go, read_names};
-use crate::act::step::event::event::{heard_by, tell_of_job};
-use crate::act::step::finish::result::{tell_waiters, waited_until};
-use crate::act::step::flow::notify_parents::{Notice, note_end, tell_gone};
+use crate::act::step::deduplication::dedup::{Names, read_names, release_names};
+use crate::act::step::event::event::{emit_job_event, find_audience};
+use crate::act::step::finish::result::{notify_waiters, waited_until};
+use crate::act::step::flow::notify_parents::{Notice, note_end, notify_removed};
 use crate::act::step::flow::parent::{REMOVED_ERROR};
-use crate::act::step::flow::parent_links::{Told, nothing_told};
+use crate::act::step::flow::parent_links::{Notified, start_notified};
 use crate::act::step::lane::lane::{is_under_limit};
 use crate::act::step::lane::lane_index::{lane_changed};
 use crate::act::step::remove::tokens::{last_token, remember_tokens};
@@ -31,26 +31,26 @@ pub fn gdrain<'a>(s: &Server<'a>, keys: List<'a, Text<'a>>, args: List<'a, Text<
     }
     s.llen(&[Arg::Text(keys.get(1))])?;
     let servable: bool = is_under_limit(s, base, group)?;
-    let heard: i64 = heard_by(s, base)?;
+    let audience: i64 = find_audience(s, base)?;
     let doomed: List<'a, Text<'a>> = s.list::<Text<'a>>(&[]);
     let gone: List<'a, Text<'a>> = s.list::<Text<'a>>(&[]);
     let tokens: List<'a, i64> = s.list::<i64>(&[]);
     let held: List<'a, &'a Names<'a>> = s.list::<&'a Names<'a>>(&[]);
     let waited: List<'a, Text<'a>> = s.list::<Text<'a>>(&[]);
     let notices: List<'a, &'a Notice<'a>> = s.list::<&'a Notice<'a>>(&[]);
-    let told: &'a Told<'a> = nothing_told(s);
+    let notified: &'a Notified<'a> = start_notified(s);
     for id in ids.iter() {
         let fields: List<'a, Option<Text<'a>>> = s.hmget(&[Arg::Text(s.concat(&[base, text!(b"job:"), id])), Arg::Word(text!(b"state")), Arg::Word(text!(b"group")), Arg::Word(text!(b"dedup")), Arg::Word(text!(b"wait")), Arg::Word(text!(b"attempts")), Arg::Word(text!(b"parent"))])?;
         if fields.pick(0) == Some(text!(b"pending")) && fields.pick(1) == Some(group) {
             doomed.push(s.concat(&[base, text!(b"job:"), id]));
             gone.push(id);
             tokens.push(last_token(s, base, fields.pick(4))?);
-            let notice: Option<&'a Notice<'a>> = note_end(s, base, id, fields.pick(5), text!(b"removed"), REMOVED_ERROR, true, Some(told))?;
+            let notice: Option<&'a Notice<'a>> = note_end(s, base, id, fields.pick(5), text!(b"removed"), REMOVED_ERROR, true, Some(notified))?;
             if notice.is_some() {
                 notices.push(notice.unwrap());
             }
-            if heard > 0 {
-                tell_of_job(s, base, text!(b"removed"), id, fields.pick(2), s.list(&[text!(b"state"), text!(b"pending")]))?;
+            if audience > 0 {
+                emit_job_event(s, base, text!(b"removed"), id, fields.pick(2), s.list(&[text!(b"state"), text!(b"pending")]))?;
             }
             let names: Option<&'a Names<'a>> = read_names(s, base, id, fields.pick(2), true)?;
             if names.is_some() {
@@ -63,7 +63,7 @@ pub fn gdrain<'a>(s: &Server<'a>, keys: List<'a, Text<'a>>, args: List<'a, Text<
     }
     let timed: i64 = s.zcard(&[Arg::Text(s.concat(&[base, text!(b"ttl")]))])?;
     for id in waited.iter() {
-        tell_waiters(s, base, id)?;
+        notify_waiters(s, base, id)?;
     }
     // Remove by member: the operator ACL omits removal by rank to prevent claiming.
     remove_members(s, keys.get(0), ids)?;
@@ -76,10 +76,10 @@ pub fn gdrain<'a>(s: &Server<'a>, keys: List<'a, Text<'a>>, args: List<'a, Text<
     }
     remember_tokens(s, base, gone, tokens)?;
     for notice in notices.iter() {
-        tell_gone(s, base, Some(notice))?;
+        notify_removed(s, base, Some(notice))?;
     }
     for names in held.iter() {
-        let_go(s, base, Some(names))?;
+        release_names(s, base, Some(names))?;
     }
     if servable && s.zcard(&[Arg::Text(keys.get(0))])? == 0 {
         s.lrem(&[Arg::Text(keys.get(1)), Arg::Int(1), Arg::Text(group)])?;

@@ -4,7 +4,7 @@
 
 use crate::runtime::*;
 use crate::act::check::lane::greassign::{check_greassign};
-use crate::act::step::claim::waiting::{let_arrive};
+use crate::act::step::claim::waiting::{place_ready};
 use crate::act::step::claim::wake::{is_open, push_if_claimable};
 use crate::act::step::lane::lane::{lane_key, leave_lane, read_lanes};
 
@@ -32,7 +32,7 @@ pub fn greassign<'a>(s: &Server<'a>, keys: List<'a, Text<'a>>, args: List<'a, Te
     leave_lane(s, base, source.unwrap(), id)?;
     s.hdel(&[Arg::Text(keys.get(0)), Arg::Word(text!(b"held"))])?;
     s.hset(&[Arg::Text(keys.get(0)), Arg::Word(text!(b"group")), Arg::Text(args.get(1))])?;
-    let_arrive(s, base, id, Some(args.get(1)), fields.pick(1))?;
+    place_ready(s, base, id, Some(args.get(1)), fields.pick(1))?;
     push_if_claimable(s, base, open)?;
     return Ok(Value::from(1));
 }

@@ -8,7 +8,7 @@
 use crate::runtime::*;
 use crate::act::check::operator::clean::{check_clean};
 use crate::act::step::claim::wake::{is_open, push_if_claimable};
-use crate::act::step::event::event::{heard_by, tell_of_job};
+use crate::act::step::event::event::{emit_job_event, find_audience};
 use crate::act::step::lane::lane::{lane_key};
 use crate::act::step::remove::erase::{erase};
 
@@ -35,7 +35,7 @@ pub fn clean<'a>(s: &Server<'a>, keys: List<'a, Text<'a>>, args: List<'a, Text<'
     let base: Text<'a> = keys.get(3);
     let state: Text<'a> = args.get(0);
     let open: bool = is_open(s, base)?;
-    let heard: i64 = heard_by(s, base)?;
+    let audience: i64 = find_audience(s, base)?;
     let stop: i64 = args.len();
     let mut removed: i64 = 0;
     {
@@ -46,8 +46,8 @@ pub fn clean<'a>(s: &Server<'a>, keys: List<'a, Text<'a>>, args: List<'a, Text<'
             let fields: List<'a, Option<Text<'a>>> = s.hmget(&[Arg::Text(row), Arg::Word(text!(b"state")), Arg::Word(text!(b"group")), Arg::Word(text!(b"dedup")), Arg::Word(text!(b"lock"))])?;
             if fields.pick(0) == Some(state) && fields.pick(3).is_none() && s.exists(&[Arg::Text(s.concat(&[row, text!(b":lock")]))])? == 0 {
                 if s.zscore(&[Arg::Text(place_of(s, base, state, fields.pick(1))), Arg::Text(id)])?.is_some() {
-                    if heard > 0 {
-                        tell_of_job(s, base, text!(b"removed"), id, fields.pick(2), s.list(&[text!(b"state"), state]))?;
+                    if audience > 0 {
+                        emit_job_event(s, base, text!(b"removed"), id, fields.pick(2), s.list(&[text!(b"state"), state]))?;
                     }
                     erase(s, base, id, fields.pick(1), fields.pick(2))?;
                     removed += 1;

@@ -9,14 +9,14 @@ use crate::runtime::*;
 use crate::act::check::operator::drain::{check_drain};
 use crate::act::step::claim::reservation::{mark_drained};
 use crate::act::step::claim::wake::{is_open, push_if_claimable};
-use crate::act::step::event::event::{heard_by};
+use crate::act::step::event::event::{find_audience};
 use crate::act::step::lane::lane::{lane_key};
 use crate::act::step::lane::lane_index::{lane_changed};
 use crate::act::step::lane::lane_scan::{LanePage, scan_lanes};
 use crate::act::step::remove::drain::{drain_scheduled, drain_waiting};
 
 /// Drains lanes from the head of the ring and drops the emptied ones. Returns the number of jobs removed.
-pub fn drain_ring<'a>(s: &Server<'a>, base: Text<'a>, budget: i64, heard: i64) -> Act<i64> {
+pub fn drain_ring<'a>(s: &Server<'a>, base: Text<'a>, budget: i64, audience: i64) -> Act<i64> {
     let ring: Text<'a> = s.concat(&[base, text!(b"ring")]);
     let mut drained: i64 = 0;
     let mut empty: i64 = 0;
@@ -26,7 +26,7 @@ pub fn drain_ring<'a>(s: &Server<'a>, base: Text<'a>, budget: i64, heard: i64) -
             return Ok(drained);
         }
         let lane: Text<'a> = lane_key(s, base, group.unwrap());
-        let removed: i64 = drain_waiting(s, base, lane, budget - drained, heard)?;
+        let removed: i64 = drain_waiting(s, base, lane, budget - drained, audience)?;
         if removed == 0 {
             empty += 1;
         } else {
@@ -41,7 +41,7 @@ pub fn drain_ring<'a>(s: &Server<'a>, base: Text<'a>, budget: i64, heard: i64) -
 }
 
 /// Drains the lanes in a settings key, which must all be off the ring. Returns the number of jobs removed.
-pub fn drain_named<'a>(s: &Server<'a>, base: Text<'a>, settings: Text<'a>, budget: i64, heard: i64) -> Act<i64> {
+pub fn drain_named<'a>(s: &Server<'a>, base: Text<'a>, settings: Text<'a>, budget: i64, audience: i64) -> Act<i64> {
     let mut drained: i64 = 0;
     let mut looks: i64 = 0;
     let mut cursor: Text<'a> = text!(b"0");
@@ -49,7 +49,7 @@ pub fn drain_named<'a>(s: &Server<'a>, base: Text<'a>, settings: Text<'a>, budge
         let page: &'a LanePage<'a> = scan_lanes(s, base, settings, cursor)?;
         for lane in page.lanes.iter() {
             looks += 1;
-            let removed: i64 = drain_waiting(s, base, lane_key(s, base, lane), budget - drained, heard)?;
+            let removed: i64 = drain_waiting(s, base, lane_key(s, base, lane), budget - drained, audience)?;
             if removed > 0 {
                 lane_changed(s, base, lane)?;
             }
@@ -72,19 +72,19 @@ pub fn drain<'a>(s: &Server<'a>, keys: List<'a, Text<'a>>, args: List<'a, Text<'
     let base: Text<'a> = keys.get(1);
     let budget: i64 = s.num(args.get(0))?;
     let open: bool = is_open(s, base)?;
-    let heard: i64 = heard_by(s, base)?;
-    let mut drained: i64 = drain_waiting(s, base, keys.get(0), budget, heard)?;
+    let audience: i64 = find_audience(s, base)?;
+    let mut drained: i64 = drain_waiting(s, base, keys.get(0), budget, audience)?;
     if keys.len() > 2 {
-        drained += drain_scheduled(s, base, keys.get(2), budget - drained, heard)?;
+        drained += drain_scheduled(s, base, keys.get(2), budget - drained, audience)?;
     }
     if args.get(1) == text!(b"1") {
-        drained += drain_ring(s, base, budget - drained, heard)?;
+        drained += drain_ring(s, base, budget - drained, audience)?;
         // Lanes on the ring must be drained through it, so that their ring entries are removed too.
         if s.llen(&[Arg::Text(s.concat(&[base, text!(b"ring")]))])? == 0 {
-            drained += drain_named(s, base, text!(b"paused"), budget - drained, heard)?;
-            drained += drain_named(s, base, text!(b"glimit"), budget - drained, heard)?;
+            drained += drain_named(s, base, text!(b"paused"), budget - drained, audience)?;
+            drained += drain_named(s, base, text!(b"glimit"), budget - drained, audience)?;
             // Lanes with a rate limit may be in cooldown.
-            drained += drain_named(s, base, text!(b"rate"), budget - drained, heard)?;
+            drained += drain_named(s, base, text!(b"rate"), budget - drained, audience)?;
         }
     }
     if s.exists(&[Arg::Text(keys.get(0))])? == 0 {

@@ -10,8 +10,8 @@ use crate::runtime::*;
 use crate::act::check::operator::obliterate::{check_obliterate};
 use crate::act::step::bulk::{delete_keys, remove_members};
 use crate::act::step::claim::wake::{is_open};
-use crate::act::step::flow::notify_parents::{Notice, note_last, tell_gone};
-use crate::act::step::flow::parent_links::{Told, nothing_told};
+use crate::act::step::flow::notify_parents::{Notice, note_last, notify_removed};
+use crate::act::step::flow::parent_links::{Notified, start_notified};
 use crate::act::step::lane::lane::{lane_key};
 use crate::act::step::lane::lane_scan::{LanePage, scan_lanes};
 use crate::act::step::row::{gather_row};
@@ -24,14 +24,14 @@ pub fn lane_settings<'a>(s: &Server<'a>) -> List<'a, Text<'a>> {
 /// Prepares signals to an unfinished job's parents in other queues.
 pub fn note_gone<'a>(s: &Server<'a>, base: Text<'a>, ids: List<'a, Text<'a>>) -> Act<List<'a, &'a Notice<'a>>> {
     let notices: List<'a, &'a Notice<'a>> = s.list::<&'a Notice<'a>>(&[]);
-    let told: &'a Told<'a> = nothing_told(s);
+    let notified: &'a Notified<'a> = start_notified(s);
     for id in ids.iter() {
         let row: Text<'a> = s.concat(&[base, text!(b"job:"), id]);
         let fields: List<'a, Option<Text<'a>>> = if s.holds(row)? == text!(b"hash") { s.hmget(&[Arg::Text(row), Arg::Word(text!(b"state")), Arg::Word(text!(b"parent"))])? } else { s.list(&[None, None]) };
         let state: Option<Text<'a>> = fields.pick(0);
         let parent: Option<Text<'a>> = fields.pick(1);
         if parent.is_some() && state != Some(text!(b"dead")) && state != Some(text!(b"completed")) {
-            let notice: Option<&'a Notice<'a>> = note_last(s, base, id, parent.unwrap(), told)?;
+            let notice: Option<&'a Notice<'a>> = note_last(s, base, id, parent.unwrap(), notified)?;
             if notice.is_some() {
                 notices.push(notice.unwrap());
             }
@@ -54,7 +54,7 @@ pub fn wipe<'a>(s: &Server<'a>, base: Text<'a>, set: Text<'a>, most: i64) -> Act
     delete_keys(s, text!(b"UNLINK"), doomed)?;
     remove_members(s, set, ids)?;
     for notice in notices.iter() {
-        tell_gone(s, base, Some(notice))?;
+        notify_removed(s, base, Some(notice))?;
     }
     return Ok(ids.len());
 }

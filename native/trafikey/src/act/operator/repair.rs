@@ -5,9 +5,9 @@
 use crate::runtime::*;
 use crate::act::check::operator::repair::{check_repair};
 use crate::act::step::claim::wake::{is_open, push_if_claimable};
-use crate::act::step::repair::repair_job::{LEFT, MENDED, RIGHT, mend_job};
-use crate::act::step::repair::repair_key::{mend_counter, mend_cursor, mend_dedup, mend_limiter, mend_repeat, mend_setting, mend_tokens, mend_wake, mend_workers};
-use crate::act::step::repair::repair_lane::{mend_lane};
+use crate::act::step::repair::repair_job::{LEFT, MENDED, RIGHT, repair_job};
+use crate::act::step::repair::repair_key::{repair_counter, repair_cursor, repair_dedup, repair_limiter, repair_repeat, repair_setting, repair_tokens, repair_wake, repair_workers};
+use crate::act::step::repair::repair_lane::{repair_lane};
 
 /// Arguments before the ids or fields.
 pub const FIXED: i64 = 4;
@@ -27,41 +27,41 @@ pub fn drop_key<'a>(s: &Server<'a>, keys: List<'a, Text<'a>>, type_: Text<'a>, m
 }
 
 /// Repairs the subject and returns 0, 1 or 2.
-pub fn mend<'a>(s: &Server<'a>, base: Text<'a>, args: List<'a, Text<'a>>, more: List<'a, Text<'a>>, open: bool) -> Act<i64> {
+pub fn repair_subject<'a>(s: &Server<'a>, base: Text<'a>, args: List<'a, Text<'a>>, more: List<'a, Text<'a>>, open: bool) -> Act<i64> {
     let subject: Text<'a> = args.get(0);
     let name: Text<'a> = args.get(1);
     let may_destroy: bool = args.get(3) == text!(b"destroy");
     if subject == text!(b"job") {
-        return Ok(mend_job(s, base, name, args.get(2), may_destroy, more)?);
+        return Ok(repair_job(s, base, name, args.get(2), may_destroy, more)?);
     }
     if subject == text!(b"lane") {
-        return Ok(mend_lane(s, base, name, more)?);
+        return Ok(repair_lane(s, base, name, more)?);
     }
     if subject == text!(b"wake") {
-        return Ok(mend_wake(s, base, open)?);
+        return Ok(repair_wake(s, base, open)?);
     }
     if subject == text!(b"dedup") {
-        return Ok(mend_dedup(s, base, name)?);
+        return Ok(repair_dedup(s, base, name)?);
     }
     if subject == text!(b"cursor") {
-        return Ok(mend_cursor(s, base)?);
+        return Ok(repair_cursor(s, base)?);
     }
     if subject == text!(b"counter") {
-        return Ok(mend_counter(s, base, name, may_destroy)?);
+        return Ok(repair_counter(s, base, name, may_destroy)?);
     }
     if subject == text!(b"limiter") {
-        return Ok(mend_limiter(s, base)?);
+        return Ok(repair_limiter(s, base)?);
     }
     if subject == text!(b"tokens") {
-        return Ok(mend_tokens(s, base)?);
+        return Ok(repair_tokens(s, base)?);
     }
     if subject == text!(b"workers") {
-        return Ok(mend_workers(s, base)?);
+        return Ok(repair_workers(s, base)?);
     }
     if subject == text!(b"repeat") {
-        return Ok(mend_repeat(s, base, args.get(2), name)?);
+        return Ok(repair_repeat(s, base, args.get(2), name)?);
     }
-    return Ok(mend_setting(s, base, name, may_destroy)?);
+    return Ok(repair_setting(s, base, name, may_destroy)?);
 }
 
 /// Keys: pending, base, optionally one to unlink. Arguments: subject, name, lane or empty, mode, ids or fields. Returns
@@ -89,7 +89,7 @@ pub fn repair<'a>(s: &Server<'a>, keys: List<'a, Text<'a>>, args: List<'a, Text<
         return Ok(Value::from(drop_key(s, keys, args.get(1), args.get(3) == text!(b"destroy"))?));
     }
     let open: bool = is_open(s, base)?;
-    let outcome: i64 = mend(s, base, args, more, open)?;
+    let outcome: i64 = repair_subject(s, base, args, more, open)?;
     if outcome == MENDED {
         push_if_claimable(s, base, open)?;
     }

@@ -7,7 +7,7 @@
 use crate::runtime::*;
 use crate::act::check::operator::wpause::{check_wpause};
 use crate::act::step::claim::presence::{is_paused_entry, paused_entry};
-use crate::act::step::event::control::{tell_control};
+use crate::act::step::event::control::{notify_workers};
 
 /// Keys: workers, base. Arguments: worker, on or off. Returns 1, 0 if unchanged, or -1 for an unknown worker.
 pub fn wpause<'a>(s: &Server<'a>, keys: List<'a, Text<'a>>, args: List<'a, Text<'a>>) -> Act<Value<'a>> {
@@ -24,7 +24,7 @@ pub fn wpause<'a>(s: &Server<'a>, keys: List<'a, Text<'a>>, args: List<'a, Text<
     if is_paused_entry(Some(entry.unwrap())) == is_paused {
         return Ok(Value::from(0));
     }
-    tell_control(s, keys.get(1), text!(b"w"), worker)?;
+    notify_workers(s, keys.get(1), text!(b"w"), worker)?;
     s.hdel(&[Arg::Text(keys.get(0)), Arg::Text(worker)])?;
     s.hset(&[Arg::Text(keys.get(0)), Arg::Text(worker), Arg::Text(paused_entry(s, entry.unwrap(), is_paused))])?;
     return Ok(Value::from(1));

@@ -43,8 +43,8 @@ pub fn explain<'a>(s: &Server<'a>, keys: List<'a, Text<'a>>, args: List<'a, Text
     }
     let id: Text<'a> = args.get(0);
     let base: Text<'a> = keys.get(5);
-    let told: List<'a, Text<'a>> = s.list(&[text!(b"attempts"), text!(b"name"), text!(b"group"), text!(b"owner"), text!(b"last_error"), text!(b"stalled"), text!(b"deferred"), text!(b"cancel"), text!(b"state")]);
-    let fields: List<'a, Option<Text<'a>>> = s.hmget(s.spread(&[Arg::Text(keys.get(4))], told))?;
+    let field_names: List<'a, Text<'a>> = s.list(&[text!(b"attempts"), text!(b"name"), text!(b"group"), text!(b"owner"), text!(b"last_error"), text!(b"stalled"), text!(b"deferred"), text!(b"cancel"), text!(b"state")]);
+    let fields: List<'a, Option<Text<'a>>> = s.hmget(s.spread(&[Arg::Text(keys.get(4))], field_names))?;
     let group: Option<Text<'a>> = fields.pick(2);
     let place: &'a Place<'a> = s.make(Place { state: Cell::new(if fields.pick(8).is_none() { text!(b"absent") } else { text!(b"unknown") }), score: Cell::new(None), rank: Cell::new(-1), here: Here::new() });
     look(s, place, keys.get(0), id, text!(b"pending"))?;

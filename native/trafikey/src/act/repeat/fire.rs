@@ -7,10 +7,10 @@
 
 use crate::runtime::*;
 use crate::act::check::repeat::fire::{check_fire};
-use crate::act::step::event::event::{UNHEARD, heard_by};
+use crate::act::step::event::event::{NO_AUDIENCE, find_audience};
 use crate::act::step::row::{NO_JOB_ID, is_job_id};
 use crate::act::step::scheduler::occurrence::{ID_TAKEN, LEFT_OUT, MADE_JOB, MADE_NONE, admit_occurrence, is_overlapping};
-use crate::act::step::scheduler::repeat_record::{ENDED_AT, EVERY_FIELD, FIRED_FIELD, SKIPPED_FIELD, TEMPLATE_FIELD, is_next_at, is_of_revision, note_skipped, number_of, read_record, tell_skipped, within_end};
+use crate::act::step::scheduler::repeat_record::{ENDED_AT, EVERY_FIELD, FIRED_FIELD, SKIPPED_FIELD, TEMPLATE_FIELD, emit_skipped, is_next_at, is_of_revision, note_skipped, number_of, read_record, within_end};
 
 /// Parses an optional numeric argument, defaulting to `otherwise`.
 pub fn number_at<'a>(s: &Server<'a>, args: List<'a, Text<'a>>, at: i64, otherwise: i64) -> Act<i64> {
@@ -62,14 +62,14 @@ pub fn fire<'a>(s: &Server<'a>, keys: List<'a, Text<'a>>, args: List<'a, Text<'a
     let after: i64 = next_occurrence(s, fields, due, args.get(3))?;
     let slot: i64 = number_at(s, args, 5, slot_carried(s, fields, due, after, args.get(3))?)?;
     let skipped: i64 = if args.len() > 9 { s.num(args.get(7))? } else { 0 };
-    let heard: i64 = heard_by(s, base)?;
-    if skipped > 0 && heard > UNHEARD {
-        tell_skipped(s, base, name, skipped, args.get(8), args.get(9))?;
+    let audience: i64 = find_audience(s, base)?;
+    if skipped > 0 && audience > NO_AUDIENCE {
+        emit_skipped(s, base, name, skipped, args.get(8), args.get(9))?;
     }
     let mut outcome: Value<'a> = Value::from(LEFT_OUT);
     if is_overlapping(s, base, fields)? {
-        if heard > UNHEARD {
-            tell_skipped(s, base, name, 1, s.text(slot), text!(b"overlap"))?;
+        if audience > NO_AUDIENCE {
+            emit_skipped(s, base, name, 1, s.text(slot), text!(b"overlap"))?;
         }
     } else {
         outcome = admit_occurrence(s, base, keys.get(1), fields, name, args.get(1), slot, number_at(s, args, 6, 0)?)?;

@@ -109,20 +109,20 @@ pub fn write_content<'a>(s: &Server<'a>, record: Text<'a>, fields: List<'a, Text
             i += 1;
         }
     }
-    let said: List<'a, Text<'a>> = s.list(&[text!(b"every_ms"), args.get(2), text!(b"template"), args.get(3)]);
+    let pairs_to_write: List<'a, Text<'a>> = s.list(&[text!(b"every_ms"), args.get(2), text!(b"template"), args.get(3)]);
     let stop: i64 = args.len();
     {
         let mut i: i64 = FIXED;
         while i < stop {
-            said.push(args.get(i));
+            pairs_to_write.push(args.get(i));
             i += 1;
         }
     }
     if rev > 0 {
-        said.push(text!(b"rev"));
-        said.push(s.text(rev));
+        pairs_to_write.push(text!(b"rev"));
+        pairs_to_write.push(s.text(rev));
     }
-    s.hset(s.spread(&[Arg::Text(record)], said))?;
+    s.hset(s.spread(&[Arg::Text(record)], pairs_to_write))?;
     if gone.len() > 0 {
         s.hdel(s.spread(&[Arg::Text(record)], gone))?;
     }

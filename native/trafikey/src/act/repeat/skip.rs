@@ -6,8 +6,8 @@
 
 use crate::runtime::*;
 use crate::act::check::repeat::skip::{check_skip};
-use crate::act::step::event::event::{UNHEARD, heard_by};
-use crate::act::step::scheduler::repeat_record::{FIRED_FIELD, SKIPPED_FIELD, TEMPLATE_FIELD, is_next_at, is_of_revision, note_skipped, number_of, read_record, tell_skipped, within_end};
+use crate::act::step::event::event::{NO_AUDIENCE, find_audience};
+use crate::act::step::scheduler::repeat_record::{FIRED_FIELD, SKIPPED_FIELD, TEMPLATE_FIELD, emit_skipped, is_next_at, is_of_revision, note_skipped, number_of, read_record, within_end};
 
 /// Keys: set, record, base. Arguments: name, due_at, rev, next_at, skipped, skip_slot, why. Returns 1, 0 or -1.
 pub fn skip<'a>(s: &Server<'a>, keys: List<'a, Text<'a>>, args: List<'a, Text<'a>>) -> Act<Value<'a>> {
@@ -27,8 +27,8 @@ pub fn skip<'a>(s: &Server<'a>, keys: List<'a, Text<'a>>, args: List<'a, Text<'a
     }
     let next: i64 = within_end(s, fields, s.num(args.get(3))?, number_of(s, fields.pick(FIRED_FIELD))?)?;
     let count: i64 = s.num(args.get(4))?;
-    if count > 0 && heard_by(s, keys.get(2))? > UNHEARD {
-        tell_skipped(s, keys.get(2), name, count, args.get(5), args.get(6))?;
+    if count > 0 && find_audience(s, keys.get(2))? > NO_AUDIENCE {
+        emit_skipped(s, keys.get(2), name, count, args.get(5), args.get(6))?;
     }
     s.zrem(&[Arg::Text(keys.get(0)), Arg::Text(name)])?;
     s.zadd(&[Arg::Text(keys.get(0)), Arg::Int(next), Arg::Text(name)])?;

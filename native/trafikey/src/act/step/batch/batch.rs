@@ -4,7 +4,7 @@
 
 use crate::runtime::*;
 use crate::act::step::bound::{NUMBER_MAX};
-use crate::act::step::event::event::{event_field, heard_by, publish_event, tell_of_job};
+use crate::act::step::event::event::{emit_job_event, event_field, find_audience, publish_event};
 
 pub const CHANGES_DEFAULT: i64 = 10000;
 
@@ -17,7 +17,7 @@ pub struct Batch<'a> {
     pub base: Text<'a>,
     /// The caller's clock. It decides due times and timestamps; leases follow the server's clock.
     pub now: i64,
-    pub heard: i64,
+    pub audience: i64,
     /// Whether published events are also stored in the event stream.
     pub mirrored: bool,
     /// Log entries, which are written last. Consecutive changes with the same event and previous state share one.
@@ -32,8 +32,8 @@ pub struct Batch<'a> {
 }
 
 pub fn start_batch<'a>(s: &Server<'a>, base: Text<'a>, now: Text<'a>) -> Act<&'a Batch<'a>> {
-    let heard: i64 = heard_by(s, base)?;
-    return Ok(s.make(Batch { base: base, now: s.num(now)?, heard: heard, mirrored: heard > 0 && s.hexists(&[Arg::Text(s.concat(&[base, text!(b"meta")])), Arg::Word(text!(b"events_bytes"))])? == 1, entries: s.list::<List<'a, Text<'a>>>(&[]), logged: Cell::new(0), signalled: Cell::new(0), incomplete: s.dict(), here: Here::new() }));
+    let audience: i64 = find_audience(s, base)?;
+    return Ok(s.make(Batch { base: base, now: s.num(now)?, audience: audience, mirrored: audience > 0 && s.hexists(&[Arg::Text(s.concat(&[base, text!(b"meta")])), Arg::Word(text!(b"events_bytes"))])? == 1, entries: s.list::<List<'a, Text<'a>>>(&[]), logged: Cell::new(0), signalled: Cell::new(0), incomplete: s.dict(), here: Here::new() }));
 }
 
 pub fn or_empty<'a>(field: Option<Text<'a>>) -> Text<'a> {
@@ -111,12 +111,12 @@ pub fn end_batch<'a>(s: &Server<'a>, batch: &'a Batch<'a>) -> Act<()> {
 
 /// Publishes an ordinary event. `logged` lets a reader of the change log skip it. @cold
 pub fn publish_change<'a>(s: &Server<'a>, batch: &'a Batch<'a>, event: Text<'a>, id: Text<'a>, more: List<'a, Text<'a>>) -> Act<()> {
-    if batch.heard == 0 {
+    if batch.audience == 0 {
         return Ok(());
     }
     more.push(text!(b"logged"));
     more.push(text!(b"1"));
-    tell_of_job(s, batch.base, event, id, Some(text!(b"")), more)?;
+    emit_job_event(s, batch.base, event, id, Some(text!(b"")), more)?;
     Ok(())
 }
 

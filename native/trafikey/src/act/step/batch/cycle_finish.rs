@@ -88,7 +88,7 @@ pub fn publish_completed<'a>(s: &Server<'a>, batch: &'a Batch<'a>, id: Text<'a>,
     let attempts: Text<'a> = or_empty(s.hget(&[Arg::Text(s.concat(&[batch.base, text!(b"job:"), id])), Arg::Word(text!(b"attempts"))])?);
     let is_large: bool = result.len() > EVENT_RESULT_BYTES_MAX;
     let shown: Text<'a> = if is_large { s.text(result.len()) } else { result };
-    publish_by_ref(s, batch, text!(b"completed"), id, ref_, s.list(&[text!(b"attempts"), attempts, if is_large { text!(b"resultBytes") } else { text!(b"result") }, if batch.heard > 1 { shown } else { text!(b"") }]))?;
+    publish_by_ref(s, batch, text!(b"completed"), id, ref_, s.list(&[text!(b"attempts"), attempts, if is_large { text!(b"resultBytes") } else { text!(b"result") }, if batch.audience > 1 { shown } else { text!(b"") }]))?;
     Ok(())
 }
 
@@ -132,7 +132,7 @@ pub fn finish_any_done<'a>(s: &Server<'a>, batch: &'a Batch<'a>, run: &'a Finish
     let ref_: Text<'a> = if fields.pick(2).is_none() { id } else { fields.pick(2).unwrap() };
     allow_writes(s, batch.base)?;
     log_change(s, batch, text!(b"completed"), ref_, text!(b"active"), args.get(at + 3));
-    if batch.heard > 0 {
+    if batch.audience > 0 {
         publish_completed(s, batch, id, ref_, args.get(at + 3))?;
     }
     run.completed.set(run.completed.get() + 1);
@@ -156,7 +156,7 @@ pub fn finish_done<'a>(s: &Server<'a>, batch: &'a Batch<'a>, run: &'a Finishing<
         return Ok(finish_any_done(s, batch, run, args, at)?);
     }
     log_change(s, batch, text!(b"completed"), ref_.unwrap(), text!(b"active"), result);
-    if batch.heard > 0 {
+    if batch.audience > 0 {
         publish_completed(s, batch, id, ref_.unwrap(), result)?;
     }
     run.completed.set(run.completed.get() + 1);

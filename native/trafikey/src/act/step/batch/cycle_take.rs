@@ -73,7 +73,7 @@ pub fn assign_tokens<'a>(s: &Server<'a>, batch: &'a Batch<'a>, taking: &'a Takin
             }
             s.hset(&[Arg::Text(row), Arg::Word(text!(b"owner")), Arg::Text(taking.tokens.get(i)), Arg::Word(text!(b"started_at")), Arg::Text(args.get(0)), Arg::Word(text!(b"worker")), Arg::Text(args.get(1))])?;
             log_change(s, batch, text!(b"active"), ref_, text!(b"pending"), text!(b""));
-            if batch.heard > 0 {
+            if batch.audience > 0 {
                 publish_by_ref(s, batch, text!(b"active"), id, ref_, s.list(&[text!(b"name"), claim.jobs.get(i * 8 + 3).text(), text!(b"worker"), args.get(1)]))?;
             }
             jobs.set(i * 6, Value::from(id));
@@ -203,7 +203,7 @@ pub fn take_fresh<'a>(s: &Server<'a>, batch: &'a Batch<'a>, taking: &'a Taking<'
                 s.hset(&[Arg::Text(rows.get(i)), Arg::Word(text!(b"state")), Arg::Word(text!(b"active")), Arg::Word(text!(b"attempts")), Arg::Word(text!(b"1")), Arg::Word(text!(b"owner")), Arg::Text(token), Arg::Word(text!(b"started_at")), Arg::Text(args.get(0)), Arg::Word(text!(b"worker")), Arg::Text(args.get(1))])?;
             }
             log_change(s, batch, text!(b"active"), ref_, text!(b"pending"), text!(b""));
-            if batch.heard > 0 {
+            if batch.audience > 0 {
                 publish_by_ref(s, batch, text!(b"active"), ids.get(i), ref_, s.list(&[text!(b"name"), jobs.get(i * 6 + 3).text(), text!(b"worker"), args.get(1)]))?;
             }
             i += 1;

@@ -8,7 +8,7 @@ use crate::act::step::batch::batch::{Batch, log_change, or_empty, publish_change
 use crate::act::step::batch::move_job::{move_job, start_or_delay};
 use crate::act::step::claim::ttl::{doom_job};
 use crate::act::step::flow::parent::{is_forgotten};
-use crate::act::step::flow::parent_links::{Kin, queue_of, read_kin, signal_done, signal_failed};
+use crate::act::step::flow::parent_links::{ParentLinks, queue_of, read_parent_links, signal_done, signal_failed};
 use crate::act::step::remove::erase::{erase};
 
 /// A placeholder child. It keeps a new parent waiting until `seal` says that all its children were added.
@@ -159,16 +159,16 @@ pub fn report_to_parents<'a>(s: &Server<'a>, batch: &'a Batch<'a>, id: Text<'a>,
     if parent.is_none() {
         return Ok(text!(b""));
     }
-    let kin: &'a Kin<'a> = read_kin(s, base, id, parent.unwrap(), true)?;
-    if kin.far.len() > 0 && how != text!(b"reopened") {
+    let links: &'a ParentLinks<'a> = read_parent_links(s, base, id, parent.unwrap(), true)?;
+    if links.far.len() > 0 && how != text!(b"reopened") {
         if how == text!(b"done") {
-            signal_done(s, base, kin, Some(value))?;
+            signal_done(s, base, links, Some(value))?;
         } else {
-            signal_failed(s, base, kin, if how == text!(b"removed") { text!(b"removed") } else { value }, how == text!(b"removed"))?;
+            signal_failed(s, base, links, if how == text!(b"removed") { text!(b"removed") } else { value }, how == text!(b"removed"))?;
         }
         batch.signalled.set(1);
     }
-    return Ok(if kin.parent != text!(b"") && record_child(s, batch, kin.parent, kin.child, how, value)? { kin.parent } else { text!(b"") });
+    return Ok(if links.parent != text!(b"") && record_child(s, batch, links.parent, links.child, how, value)? { links.parent } else { text!(b"") });
 }
 
 pub fn report_and_resume<'a>(s: &Server<'a>, batch: &'a Batch<'a>, id: Text<'a>, how: Text<'a>, value: Text<'a>) -> Act<()> {

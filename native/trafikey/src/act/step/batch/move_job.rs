@@ -5,7 +5,7 @@
 use crate::runtime::*;
 use crate::act::step::batch::batch::{Batch, log_change, or_empty, publish_change, read_state, ref_of, whole_or};
 use crate::act::step::bound::{NUMBER_MAX};
-use crate::act::step::claim::promote_due::{let_wait_again};
+use crate::act::step::claim::promote_due::{promote_job};
 use crate::act::step::claim::waiting::{place_one, read_place, side_of, stop_waiting};
 use crate::act::step::claim::wake::{push_if_head};
 use crate::act::step::finish::settle::{end_lease, read_holder};
@@ -93,7 +93,7 @@ pub fn promote_by_caller<'a>(s: &Server<'a>, batch: &'a Batch<'a>) -> Act<()> {
         }
         s.zrem(&[Arg::Text(s.concat(&[base, text!(b"schedule")])), Arg::Text(id)])?;
         if fields.pick(0) == Some(text!(b"scheduled")) || fields.pick(0) == Some(text!(b"awaiting_children")) {
-            let_wait_again(s, base, id, fields)?;
+            promote_job(s, base, id, fields)?;
             s.hdel(&[Arg::Text(s.concat(&[base, text!(b"job:"), id])), Arg::Word(text!(b"delay"))])?;
             log_change(s, batch, text!(b"pending"), ref_of(s, base, id)?, text!(b"scheduled"), text!(b""));
         }

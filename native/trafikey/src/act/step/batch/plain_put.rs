@@ -96,8 +96,8 @@ pub fn plain_put<'a>(s: &Server<'a>, keys: List<'a, Text<'a>>, args: List<'a, Te
     if left <= 0 || settings.pick(2).is_none() || !(are_distinct(s, if has_aliases { free } else { ids })) {
         return Ok(from);
     }
-    let is_heard: bool = s.exists(s.spread(&[Arg::Text(s.concat(&[base, text!(b"listeners")]))], free))? > 0;
-    if is_heard && s.exists(s.spread(&[], free))? > 0 {
+    let has_audience: bool = s.exists(s.spread(&[Arg::Text(s.concat(&[base, text!(b"listeners")]))], free))? > 0;
+    if has_audience && s.exists(s.spread(&[], free))? > 0 {
         return Ok(from);
     }
     append_new(s, keys, ids, level)?;
@@ -112,7 +112,7 @@ pub fn plain_put<'a>(s: &Server<'a>, keys: List<'a, Text<'a>>, args: List<'a, Te
     s.hset(&[Arg::Text(s.concat(&[base, text!(b"meta")])), Arg::Word(text!(b"serial")), Arg::Int(serial + count), Arg::Word(text!(b"changes_left")), Arg::Int(left)])?;
     s.xadd(s.spread(&[Arg::Text(s.concat(&[base, text!(b"stream:changes")])), Arg::Word(text!(b"*")), Arg::Word(text!(b"event")), Arg::Word(text!(b"enqueued")), Arg::Word(text!(b"from")), Arg::Word(text!(b""))], changes))?;
     push_if_claimable(s, base, settings.pick(3).is_none())?;
-    if is_heard {
+    if has_audience {
         publish_added(s, base, args.get(0), ids, changes)?;
     }
     return Ok(at);

@@ -72,7 +72,7 @@ pub fn place_elsewhere<'a>(s: &Server<'a>, batch: &'a Batch<'a>, putting: &'a Pu
         return Ok(());
     }
     log_change(s, batch, text!(b"added"), ref_, text!(b""), args.get(at + 3));
-    if batch.heard > 0 {
+    if batch.audience > 0 {
         publish_by_ref(s, batch, text!(b"added"), id, ref_, s.list(&[text!(b"state"), state, text!(b"name"), args.get(at + 3)]))?;
     }
     let mut due: Text<'a> = text!(b"");
@@ -98,7 +98,7 @@ pub fn place_new<'a>(s: &Server<'a>, batch: &'a Batch<'a>, putting: &'a Putting<
         return Ok(());
     }
     log_change(s, batch, text!(b"enqueued"), ref_, text!(b""), args.get(at + 3));
-    if batch.heard > 0 {
+    if batch.audience > 0 {
         publish_by_ref(s, batch, text!(b"added"), args.get(at + 1), ref_, s.list(&[text!(b"state"), text!(b"pending"), text!(b"name"), args.get(at + 3)]))?;
     }
     if args.get(at + 6) != putting.level.get() {

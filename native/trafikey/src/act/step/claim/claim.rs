@@ -14,7 +14,7 @@ use crate::act::step::bound::{NUMBER_MAX};
 use crate::act::step::bulk::{add_at_score};
 use crate::act::step::claim::ttl::{Timed, end_timed, note_timed};
 use crate::act::step::claim::waiting::{move_to_lanes, take_turns};
-use crate::act::step::event::event::{LIVE_ONLY, UNHEARD, event_field, publish_event, tell};
+use crate::act::step::event::event::{LIVE_ONLY, NO_AUDIENCE, emit_event, event_field, publish_event};
 use crate::act::step::lane::lane::{is_ordered, occupy_lane, read_lanes};
 use crate::act::step::rate_limit::limit::{Gate, Rate, affords, charge, open_gate};
 use crate::act::step::remove::tokens::{book_tokens, recall_tokens};
@@ -70,7 +70,7 @@ pub struct Claim<'a> {
     /// The number of jobs whose TTL expired.
     pub overdue: Cell<i64>,
     /// The event subscription level. Set by the caller.
-    pub heard: Cell<i64>,
+    pub audience: Cell<i64>,
     /// Whether further claims are prefetched. They are reserved, and a job that needs a free slot sets `short`.
     pub prefetches: Cell<bool>,
     /// Whether claims write `started_at`, which turns on the job's history.
@@ -82,7 +82,7 @@ pub struct Claim<'a> {
 
 /// Creates an empty claim.
 pub fn start_claim<'a>(s: &Server<'a>, base: Text<'a>, active: Text<'a>, worker: Text<'a>, lease_ms: i64) -> &'a Claim<'a> {
-    return s.make(Claim { base: base, active: active, worker: worker, lease_ms: lease_ms, jobs: s.list::<Value<'a>>(&[]), taken: Cell::new(0), looks: Cell::new(0), payload: Cell::new(0), full: Cell::new(false), tokens: Cell::new(0), held: Cell::new(false), late: s.list::<Text<'a>>(&[]), gate: Cell::new(open_gate(s, 0)), lane_rate: Cell::new(None), short: Cell::new(false), sorted: Cell::new(0), timed: Cell::new(0), takes_doomed: Cell::new(false), overdue: Cell::new(0), heard: Cell::new(UNHEARD), prefetches: Cell::new(false), stamps: Cell::new(false), stalled: s.list::<Text<'a>>(&[]), here: Here::new() });
+    return s.make(Claim { base: base, active: active, worker: worker, lease_ms: lease_ms, jobs: s.list::<Value<'a>>(&[]), taken: Cell::new(0), looks: Cell::new(0), payload: Cell::new(0), full: Cell::new(false), tokens: Cell::new(0), held: Cell::new(false), late: s.list::<Text<'a>>(&[]), gate: Cell::new(open_gate(s, 0)), lane_rate: Cell::new(None), short: Cell::new(false), sorted: Cell::new(0), timed: Cell::new(0), takes_doomed: Cell::new(false), overdue: Cell::new(0), audience: Cell::new(NO_AUDIENCE), prefetches: Cell::new(false), stamps: Cell::new(false), stalled: s.list::<Text<'a>>(&[]), here: Here::new() });
 }
 
 /// Writes all leases with one deadline.
@@ -527,7 +527,7 @@ pub fn read_pass<'a>(s: &Server<'a>, claim: &'a Claim<'a>, pass: &'a Pass<'a>, w
 }
 
 /// Emits claim events before the jobs leave their set. Their reply entries start at `from`.
-pub fn tell_active<'a>(s: &Server<'a>, lease: &'a Claim<'a>, pass: &'a Pass<'a>, from: i64) -> Act<()> {
+pub fn emit_active<'a>(s: &Server<'a>, lease: &'a Claim<'a>, pass: &'a Pass<'a>, from: i64) -> Act<()> {
     let worker: Text<'a> = event_field(s, text!(b"worker"), lease.worker);
     let stop: i64 = pass.ids.len();
     {
@@ -537,11 +537,11 @@ pub fn tell_active<'a>(s: &Server<'a>, lease: &'a Claim<'a>, pass: &'a Pass<'a>,
             let alias: Text<'a> = if stored.is_none() { text!(b"") } else { stored.unwrap() };
             let name: Text<'a> = lease.jobs.get(from + i * 8 + 3).text();
             let group: Text<'a> = lease.jobs.get(from + i * 8 + 5).text();
-            if lease.heard.get() > LIVE_ONLY && group == text!(b"") && alias == text!(b"") {
+            if lease.audience.get() > LIVE_ONLY && group == text!(b"") && alias == text!(b"") {
                 publish_event(s, lease.base, text!(b"active"), pass.ids.get(i), s.concat(&[event_field(s, text!(b"name"), name), worker]))?;
             } else {
                 let more: List<'a, Text<'a>> = s.list(&[text!(b"name"), name, text!(b"lane"), group, text!(b"worker"), lease.worker, text!(b"alias"), alias]);
-                tell(s, lease.base, text!(b"active"), pass.ids.get(i), more)?;
+                emit_event(s, lease.base, text!(b"active"), pass.ids.get(i), more)?;
             }
             i += 1;
         }
@@ -568,8 +568,8 @@ pub fn claim_from<'a>(s: &Server<'a>, claim: &'a Claim<'a>, key: Text<'a>, lane:
         let from: i64 = claim.jobs.len();
         let looked: i64 = read_pass(s, claim, pass, waiting, lane)?;
         if looked > 0 {
-            if claim.heard.get() > 0 {
-                tell_active(s, claim, pass, from)?;
+            if claim.audience.get() > 0 {
+                emit_active(s, claim, pass, from)?;
             }
             s.zremrangebyrank(&[Arg::Text(key), Arg::Int(0), Arg::Int(looked - 1)])?;
             lease_all(s, claim, pass, lane, from)?;

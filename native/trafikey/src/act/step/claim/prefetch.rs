@@ -29,7 +29,7 @@ pub fn is_plain_queue<'a>(s: &Server<'a>, base: Text<'a>) -> Act<bool> {
 /// Prefetches up to `ahead` jobs (-1 if the caller did not ask) after `want` jobs were claimed for free slots. Returns
 /// one of the states above.
 pub fn prefetch<'a>(s: &Server<'a>, claim: &'a Claim<'a>, want: i64, ahead: i64) -> Act<i64> {
-    if ahead < 0 || claim.heard.get() > 0 {
+    if ahead < 0 || claim.audience.get() > 0 {
         return Ok(PREFETCH_DENIED);
     }
     // A lane job that was just claimed is counted in `gactive`, which rules out prefetch without a read.

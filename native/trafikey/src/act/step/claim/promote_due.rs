@@ -7,7 +7,7 @@
 
 use crate::runtime::*;
 use crate::act::step::bulk::{remove_members};
-use crate::act::step::claim::waiting::{let_arrive_due, let_wait_first};
+use crate::act::step::claim::waiting::{place_at_lane_front, place_due};
 use crate::act::step::lane::lane::{read_lanes, release_lane};
 
 /// A promotion's result and the budget it used.
@@ -52,16 +52,16 @@ pub fn enter_again<'a>(s: &Server<'a>, base: Text<'a>, id: Text<'a>, group: Text
         s.hdel(&[Arg::Text(row), Arg::Word(text!(b"due"))])?;
     }
     if order.pick(0).is_none() {
-        let_arrive_due(s, base, id, Some(group), priority)?;
+        place_due(s, base, id, Some(group), priority)?;
         return Ok(());
     }
-    let_wait_first(s, base, id, group)?;
+    place_at_lane_front(s, base, id, group)?;
     release_lane(s, base, group)?;
     Ok(())
 }
 
 /// Promotes a job. Clears any `owner` left by another implementation, which would validate an old token.
-pub fn let_wait_again<'a>(s: &Server<'a>, base: Text<'a>, id: Text<'a>, fields: List<'a, Option<Text<'a>>>) -> Act<()> {
+pub fn promote_job<'a>(s: &Server<'a>, base: Text<'a>, id: Text<'a>, fields: List<'a, Option<Text<'a>>>) -> Act<()> {
     let row: Text<'a> = s.concat(&[base, text!(b"job:"), id]);
     s.hset(&[Arg::Text(row), Arg::Word(text!(b"state")), Arg::Word(text!(b"pending"))])?;
     if fields.pick(3).is_some() {
@@ -69,7 +69,7 @@ pub fn let_wait_again<'a>(s: &Server<'a>, base: Text<'a>, id: Text<'a>, fields: 
     }
     let group: Option<Text<'a>> = fields.pick(1);
     if group.is_none() {
-        let_arrive_due(s, base, id, group, fields.pick(2))?;
+        place_due(s, base, id, group, fields.pick(2))?;
     } else {
         enter_again(s, base, id, group.unwrap(), fields.pick(2))?;
     }
@@ -97,7 +97,7 @@ pub fn promote_due<'a>(s: &Server<'a>, schedule: Text<'a>, base: Text<'a>, batch
                     end_wait(s, base, due.get(i))?;
                 }
                 if is_parent || rows.get(i).pick(0) == Some(text!(b"scheduled")) {
-                    let_wait_again(s, base, due.get(i), rows.get(i))?;
+                    promote_job(s, base, due.get(i), rows.get(i))?;
                     promoted.moved.set(promoted.moved.get() + 1);
                 }
                 i += 1;

@@ -7,7 +7,7 @@
 
 use crate::runtime::*;
 use crate::act::step::remove::erase::{erase};
-use crate::act::step::retry::requeue::{give_up};
+use crate::act::step::retry::requeue::{requeue_held};
 use crate::act::step::row::{count_of, set_count};
 
 /// The most active jobs that one drain checks for reservations.
@@ -58,7 +58,7 @@ pub fn unclaim<'a>(s: &Server<'a>, base: Text<'a>, id: Text<'a>, holder: List<'a
         erase(s, base, id, holder.pick(3), holder.pick(8))?;
         return Ok(text!(b""));
     }
-    give_up(s, base, id, holder)?;
+    requeue_held(s, base, id, holder)?;
     s.hdel(&[Arg::Text(row), Arg::Word(text!(b"started_at"))])?;
     s.hset(&[Arg::Text(row), Arg::Word(text!(b"attempts")), Arg::Int(count_of(s, token)? - 1)])?;
     set_count(s, row, text!(b"deferred"), count_of(s, holder.pick(6))?)?;

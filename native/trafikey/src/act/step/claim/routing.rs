@@ -8,9 +8,9 @@
 use crate::runtime::*;
 use crate::act::step::claim::presence::{is_paused_entry, is_silent};
 use crate::act::step::claim::waiting::{move_to_lanes, read_place, stop_waiting};
-use crate::act::step::event::control::{tell_control};
+use crate::act::step::event::control::{notify_workers};
 use crate::act::step::lane::lane::{lane_key};
-use crate::act::step::retry::requeue::{give_up};
+use crate::act::step::retry::requeue::{requeue_held};
 use crate::act::step::row::{score_of};
 
 /// One operation's cache of the worker registry.
@@ -78,7 +78,7 @@ pub fn is_for_others<'a>(s: &Server<'a>, routing: &'a Routing<'a>, name: Text<'a
     routing.handled.set(quoted, is_handled);
     // No wake-up signal can be addressed to the right worker, so idle workers must poll.
     if is_handled {
-        tell_control(s, routing.base, text!(b"n"), text!(b""))?;
+        notify_workers(s, routing.base, text!(b"n"), text!(b""))?;
     }
     return Ok(is_handled);
 }
@@ -108,7 +108,7 @@ pub fn hand_over<'a>(s: &Server<'a>, routing: &'a Routing<'a>, id: Text<'a>, hol
     if needs_lane {
         read_place(s, base, Some(lane))?;
     }
-    give_up(s, base, id, holder)?;
+    requeue_held(s, base, id, holder)?;
     if needs_lane {
         stop_waiting(s, base, id, None)?;
         move_to_lanes(s, base, s.list(&[id]), s.list(&[lane]), s.list(&[score_of(s, holder.pick(4))?]))?;

@@ -13,13 +13,13 @@ use crate::runtime::*;
 use crate::act::step::bound::{NUMBER_MAX, due_in};
 use crate::act::step::bulk::{remove_members};
 use crate::act::step::claim::waiting::{stop_waiting};
-use crate::act::step::deduplication::dedup::{Names, aliases_of, let_go, read_names};
-use crate::act::step::event::event::{heard_by, tell_of_job};
+use crate::act::step::deduplication::dedup::{Names, aliases_of, read_names, release_names};
+use crate::act::step::event::event::{emit_job_event, find_audience};
 use crate::act::step::finish::counters::{read_tally};
-use crate::act::step::finish::result::{tell_waiters, waited_until};
+use crate::act::step::finish::result::{notify_waiters, waited_until};
 use crate::act::step::finish::retention::{Leavers, Terms, drop_oldest, plain_terms};
-use crate::act::step::flow::notify_parents::{Notice, note_end, tell_dead};
-use crate::act::step::flow::parent_links::{Told, nothing_told};
+use crate::act::step::flow::notify_parents::{Notice, note_end, notify_dead};
+use crate::act::step::flow::parent_links::{Notified, start_notified};
 use crate::act::step::lane::lane::{read_lanes};
 use crate::act::step::remove::tokens::{last_token, remember_tokens};
 use crate::act::step::retry::dead_letter::{bury, read_deaths};
@@ -87,7 +87,7 @@ pub struct Overdue<'a> {
     pub names: Option<&'a Names<'a>>,
     /// Its pending parent notification.
     pub notice: Option<&'a Notice<'a>>,
-    pub told: &'a Told<'a>,
+    pub notified: &'a Notified<'a>,
     /// When its stored outcome expires; 0 if not requested.
     pub until: i64,
     pub error: Text<'a>,
@@ -103,21 +103,21 @@ pub fn error_of<'a>(doomed: Option<Text<'a>>) -> Text<'a> {
 }
 
 /// Reads an expired job and notifies waiting callers. `parent` is the sixth field.
-pub fn read_overdue<'a>(s: &Server<'a>, base: Text<'a>, id: Text<'a>, fields: List<'a, Option<Text<'a>>>, terms: &'a Terms<'a>, told: &'a Told<'a>) -> Act<&'a Overdue<'a>> {
+pub fn read_overdue<'a>(s: &Server<'a>, base: Text<'a>, id: Text<'a>, fields: List<'a, Option<Text<'a>>>, terms: &'a Terms<'a>, notified: &'a Notified<'a>) -> Act<&'a Overdue<'a>> {
     let names: Option<&'a Names<'a>> = read_names(s, base, id, fields.pick(2), terms.dead_count.get() == 0)?;
     let until: i64 = waited_until(s, fields.pick(3), terms.result_ms.get())?;
     let error: Text<'a> = error_of(s.hget(&[Arg::Text(s.concat(&[base, text!(b"job:"), id])), Arg::Word(text!(b"doomed"))])?);
-    let notice: Option<&'a Notice<'a>> = note_end(s, base, id, fields.pick(5), text!(b"failed"), error, true, Some(told))?;
+    let notice: Option<&'a Notice<'a>> = note_end(s, base, id, fields.pick(5), text!(b"failed"), error, true, Some(notified))?;
     if until > 0 {
-        tell_waiters(s, base, id)?;
+        notify_waiters(s, base, id)?;
     }
-    if heard_by(s, base)? > 0 {
+    if find_audience(s, base)? > 0 {
         if error == EXPIRED_ERROR {
-            tell_of_job(s, base, text!(b"expired"), id, fields.pick(2), s.list::<Text<'a>>(&[]))?;
+            emit_job_event(s, base, text!(b"expired"), id, fields.pick(2), s.list::<Text<'a>>(&[]))?;
         }
-        tell_of_job(s, base, text!(b"dead"), id, fields.pick(2), s.list(&[text!(b"error"), error]))?;
+        emit_job_event(s, base, text!(b"dead"), id, fields.pick(2), s.list(&[text!(b"error"), error]))?;
     }
-    return Ok(s.make(Overdue { id: id, state: fields.pick(0), group: fields.pick(1), dedup: fields.pick(2), names: names, notice: notice, told: told, until: until, error: error, here: Here::new() }));
+    return Ok(s.make(Overdue { id: id, state: fields.pick(0), group: fields.pick(1), dedup: fields.pick(2), names: names, notice: notice, notified: notified, until: until, error: error, here: Here::new() }));
 }
 
 /// Fails an expired job that has left its set, and releases its names.
@@ -127,8 +127,8 @@ pub fn end_overdue<'a>(s: &Server<'a>, base: Text<'a>, job: &'a Overdue<'a>, nam
         s.hset(&[Arg::Text(s.concat(&[base, text!(b"job:"), job.id])), Arg::Word(text!(b"failed_child")), Arg::Word(text!(b""))])?;
     }
     bury(s, base, job.id, job.error, terms, job.until)?;
-    tell_dead(s, base, job.notice, job.error)?;
-    let_go(s, base, names)?;
+    notify_dead(s, base, job.notice, job.error)?;
+    release_names(s, base, names)?;
     Ok(())
 }
 
@@ -163,8 +163,8 @@ pub fn note_timed<'a>(s: &Server<'a>, base: Text<'a>, timed: &'a Timed<'a>, id: 
         s.zcard(&[Arg::Text(s.concat(&[base, text!(b"dead")]))])?;
         timed.overdue.set(s.list::<&'a Overdue<'a>>(&[]));
     }
-    let told: &'a Told<'a> = if timed.overdue.get().len() > 0 { timed.overdue.get().get(0).told } else { nothing_told(s) };
-    timed.overdue.get().push(read_overdue(s, base, id, fields, plain_terms(s), told)?);
+    let notified: &'a Notified<'a> = if timed.overdue.get().len() > 0 { timed.overdue.get().get(0).notified } else { start_notified(s) };
+    timed.overdue.get().push(read_overdue(s, base, id, fields, plain_terms(s), notified)?);
     return Ok(true);
 }
 
@@ -233,14 +233,14 @@ pub fn find_untimely<'a>(s: &Server<'a>, base: Text<'a>, limit: i64, terms: &'a 
     s.zcard(&[Arg::Text(s.concat(&[base, text!(b"pending")]))])?;
     s.zcard(&[Arg::Text(s.concat(&[base, text!(b"schedule")]))])?;
     s.zcard(&[Arg::Text(s.concat(&[base, text!(b"awaiting")]))])?;
-    let told: &'a Told<'a> = nothing_told(s);
+    let notified: &'a Notified<'a> = start_notified(s);
     let oldest: &'a Leavers<'a> = read_deaths(s, base, terms, waiting.len())?;
     let aliases: List<'a, Text<'a>> = if terms.dead_count.get() == 0 { aliases_of(s, base, ended)? } else { s.list::<Text<'a>>(&[]) };
     let stop: i64 = waiting.len();
     {
         let mut i: i64 = 0;
         while i < stop {
-            overdue.set(i, read_overdue(s, base, waiting.get(i), rows.get(i), terms, told)?);
+            overdue.set(i, read_overdue(s, base, waiting.get(i), rows.get(i), terms, notified)?);
             i += 1;
         }
     }

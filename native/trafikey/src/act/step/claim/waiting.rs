@@ -89,7 +89,7 @@ pub fn place_one<'a>(s: &Server<'a>, base: Text<'a>, id: Text<'a>, group: Option
 }
 
 /// Places a stored job that becomes ready: it is due, retried, moved, or its children have finished.
-pub fn let_arrive<'a>(s: &Server<'a>, base: Text<'a>, id: Text<'a>, group: Option<Text<'a>>, priority: Option<Text<'a>>) -> Act<()> {
+pub fn place_ready<'a>(s: &Server<'a>, base: Text<'a>, id: Text<'a>, group: Option<Text<'a>>, priority: Option<Text<'a>>) -> Act<()> {
     let fields: List<'a, Option<Text<'a>>> = s.hmget(&[Arg::Text(s.concat(&[base, text!(b"job:"), id])), Arg::Word(text!(b"attempts")), Arg::Word(text!(b"lifo"))])?;
     let side: i64 = side_of(order_of(s, base, group)?, fields.pick(0) == Some(text!(b"0")), fields.pick(1).is_some());
     place_one(s, base, id, group, score_of(s, priority)?, side)?;
@@ -97,7 +97,7 @@ pub fn let_arrive<'a>(s: &Server<'a>, base: Text<'a>, id: Text<'a>, group: Optio
 }
 
 /// Places a job that leaves the schedule. In ID order, one that keeps snoozing yields to the jobs that wait.
-pub fn let_arrive_due<'a>(s: &Server<'a>, base: Text<'a>, id: Text<'a>, group: Option<Text<'a>>, priority: Option<Text<'a>>) -> Act<()> {
+pub fn place_due<'a>(s: &Server<'a>, base: Text<'a>, id: Text<'a>, group: Option<Text<'a>>, priority: Option<Text<'a>>) -> Act<()> {
     let fields: List<'a, Option<Text<'a>>> = s.hmget(&[Arg::Text(s.concat(&[base, text!(b"job:"), id])), Arg::Word(text!(b"attempts")), Arg::Word(text!(b"lifo")), Arg::Word(text!(b"deferred"))])?;
     let side: i64 = side_of(order_of(s, base, group)?, fields.pick(0) == Some(text!(b"0")), fields.pick(1).is_some());
     let keeps_snoozing: bool = fields.pick(2).is_some() && fields.pick(2) != Some(text!(b"1"));
@@ -106,13 +106,13 @@ pub fn let_arrive_due<'a>(s: &Server<'a>, base: Text<'a>, id: Text<'a>, group: O
 }
 
 /// Returns a claimed job to its place: by ID, or to the front from which it was taken. The caller sets its state.
-pub fn let_wait<'a>(s: &Server<'a>, base: Text<'a>, id: Text<'a>, group: Option<Text<'a>>, priority: Option<Text<'a>>) -> Act<()> {
+pub fn place_returned<'a>(s: &Server<'a>, base: Text<'a>, id: Text<'a>, group: Option<Text<'a>>, priority: Option<Text<'a>>) -> Act<()> {
     let is_by_id: bool = order_of(s, base, group)? == text!(b"") && s.hexists(&[Arg::Text(s.concat(&[base, text!(b"job:"), id])), Arg::Word(text!(b"lifo"))])? == 0;
     place_one(s, base, id, group, score_of(s, priority)?, if is_by_id { BY_ID } else { FRONT })?;
     Ok(())
 }
 
-/// Restores the order of jobs that `letWait` has just returned one by one, which reverses them at the front.
+/// Restores the order of jobs that `placeReturned` has just returned one by one, which reverses them at the front.
 pub fn restore_order<'a>(s: &Server<'a>, base: Text<'a>, ids: List<'a, Text<'a>>) -> Act<()> {
     let is_by_id: bool = order_of(s, base, None)? == text!(b"");
     {
@@ -179,7 +179,7 @@ pub fn take_turns<'a>(s: &Server<'a>, base: Text<'a>, lane: Text<'a>, tokens: Li
 }
 
 /// Places a started job at the front of its ordered lane.
-pub fn let_wait_first<'a>(s: &Server<'a>, base: Text<'a>, id: Text<'a>, group: Text<'a>) -> Act<()> {
+pub fn place_at_lane_front<'a>(s: &Server<'a>, base: Text<'a>, id: Text<'a>, group: Text<'a>) -> Act<()> {
     s.hset(&[Arg::Text(s.concat(&[base, text!(b"job:"), id])), Arg::Word(text!(b"held")), Arg::Word(text!(b"1"))])?;
     enter_lane(s, base, group, id, BEGUN_SCORE)?;
     Ok(())

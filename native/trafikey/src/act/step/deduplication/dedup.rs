@@ -97,7 +97,7 @@ pub fn start_next<'a>(s: &Server<'a>, base: Text<'a>, names: &'a Names<'a>) -> A
 }
 
 /// Releases a finished job's names and its successor.
-pub fn let_go<'a>(s: &Server<'a>, base: Text<'a>, names: Option<&'a Names<'a>>) -> Act<()> {
+pub fn release_names<'a>(s: &Server<'a>, base: Text<'a>, names: Option<&'a Names<'a>>) -> Act<()> {
     if names.is_none() {
         return Ok(());
     }

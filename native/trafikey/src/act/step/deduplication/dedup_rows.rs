@@ -447,7 +447,7 @@ pub fn leave_old_place<'a>(s: &Server<'a>, base: Text<'a>, entry: &'a Entry<'a>,
 }
 
 /// Links a predecessor to its new successor, whichever job ends up holding the name.
-pub fn tell_leader<'a>(s: &Server<'a>, base: Text<'a>, entry: &'a Entry<'a>) -> Act<()> {
+pub fn link_predecessor<'a>(s: &Server<'a>, base: Text<'a>, entry: &'a Entry<'a>) -> Act<()> {
     let leader: Text<'a> = s.concat(&[base, text!(b"job:"), entry.follows]);
     // A job added under a window has no name, but successors are looked up only if this field exists.
     if s.hexists(&[Arg::Text(leader), Arg::Word(text!(b"dedup"))])? == 0 {
@@ -502,7 +502,7 @@ pub fn write_entry<'a>(s: &Server<'a>, admission: &'a Admission<'a>, entry: &'a 
             s.hset(&[Arg::Text(entry.row), Arg::Word(text!(b"follow_at")), Arg::Int(entry.due.get())])?;
         }
         if stored.len() == 0 {
-            tell_leader(s, admission.base, entry)?;
+            link_predecessor(s, admission.base, entry)?;
         }
     }
     let expire: i64 = entry.run.get().expire;

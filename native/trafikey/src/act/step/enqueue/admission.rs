@@ -131,7 +131,7 @@ pub struct Admission<'a> {
     /// The deduplication state; `false` until the first named row.
     pub named: Cell<Option<&'a Named<'a>>>,
     /// The event subscription level, read with the first rows.
-    pub heard: Cell<i64>,
+    pub audience: Cell<i64>,
     pub here: Here<'a>,
 }
 

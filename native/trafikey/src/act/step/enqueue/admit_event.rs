@@ -4,7 +4,7 @@
 
 use crate::runtime::*;
 use crate::act::step::enqueue::admission::{Admission, Named, Run, offset_of, state_of};
-use crate::act::step::event::event::{LIVE_ONLY, event_field, publish_event, tell};
+use crate::act::step::event::event::{LIVE_ONLY, emit_event, event_field, publish_event};
 
 /// The value of a letter in the row at `at`, empty where the shape has no such letter.
 pub fn value_of<'a>(run: &'a Run<'a>, args: List<'a, Text<'a>>, at: i64, letter: Text<'a>) -> Text<'a> {
@@ -14,11 +14,11 @@ pub fn value_of<'a>(run: &'a Run<'a>, args: List<'a, Text<'a>>, at: i64, letter:
 
 /// Emits the event for adding the row at `at`.
 #[cold]
-pub fn tell_added<'a>(s: &Server<'a>, base: Text<'a>, run: &'a Run<'a>, args: List<'a, Text<'a>>, at: i64, id: Text<'a>, state: Text<'a>) -> Act<()> {
+pub fn emit_added<'a>(s: &Server<'a>, base: Text<'a>, run: &'a Run<'a>, args: List<'a, Text<'a>>, at: i64, id: Text<'a>, state: Text<'a>) -> Act<()> {
     let name: Text<'a> = value_of(run, args, at, text!(b"n"));
     let alias: Text<'a> = s.concat(&[value_of(run, args, at, text!(b"j")), value_of(run, args, at, text!(b"k"))]);
     let more: List<'a, Text<'a>> = s.list(&[text!(b"state"), state, text!(b"name"), name, text!(b"lane"), value_of(run, args, at, text!(b"g")), text!(b"alias"), alias]);
-    tell(s, base, text!(b"added"), id, more)?;
+    emit_event(s, base, text!(b"added"), id, more)?;
     Ok(())
 }
 
@@ -45,7 +45,7 @@ pub fn holder_alias<'a>(s: &Server<'a>, base: Text<'a>, known: Dict<'a, Text<'a>
 
 /// Emits events for deduplicated and replacing rows. Exceptions are sorted by position.
 #[cold]
-pub fn tell_held_back<'a>(s: &Server<'a>, admission: &'a Admission<'a>, named: &'a Named<'a>, args: List<'a, Text<'a>>) -> Act<()> {
+pub fn emit_deduplicated<'a>(s: &Server<'a>, admission: &'a Admission<'a>, named: &'a Named<'a>, args: List<'a, Text<'a>>) -> Act<()> {
     let known: Dict<'a, Text<'a>> = s.dict();
     for entry in named.entries.iter() {
         known.set(s.concat(&[text!(b"s:"), entry.id]), entry.alias.get());
@@ -68,7 +68,7 @@ pub fn tell_held_back<'a>(s: &Server<'a>, admission: &'a Admission<'a>, named: &
                 let holder: Text<'a> = verdict.get(1).text();
                 let alias: Text<'a> = holder_alias(s, admission.base, known, holder)?;
                 let more: List<'a, Text<'a>> = s.list(&[text!(b"how"), how, text!(b"refused"), args.get(row), text!(b"dedup"), dedup, text!(b"alias"), alias]);
-                tell(s, admission.base, text!(b"deduplicated"), holder, more)?;
+                emit_event(s, admission.base, text!(b"deduplicated"), holder, more)?;
             }
             next += 2;
         }
@@ -79,17 +79,17 @@ pub fn tell_held_back<'a>(s: &Server<'a>, admission: &'a Admission<'a>, named: &
 }
 
 /// Emits all events of one add.
-pub fn tell_admitted<'a>(s: &Server<'a>, admission: &'a Admission<'a>, args: List<'a, Text<'a>>) -> Act<()> {
+pub fn emit_add_events<'a>(s: &Server<'a>, admission: &'a Admission<'a>, args: List<'a, Text<'a>>) -> Act<()> {
     let base: Text<'a> = admission.base;
     for run in admission.runs.iter() {
-        let is_plain: bool = admission.heard.get() > LIVE_ONLY && run.lane == 0 && !run.is_named;
+        let is_plain: bool = admission.audience.get() > LIVE_ONLY && run.lane == 0 && !run.is_named;
         for at in run.fresh.iter() {
             let state: Text<'a> = state_of(admission, args.get(at));
             if is_plain {
                 let name: Text<'a> = if run.name > 0 { event_field(s, text!(b"name"), args.get(at + run.name)) } else { text!(b"") };
                 publish_event(s, base, text!(b"added"), args.get(at), s.concat(&[text!(b",\"state\":\""), state, text!(b"\""), name]))?;
             } else {
-                tell_added(s, base, run, args, at, args.get(at), state)?;
+                emit_added(s, base, run, args, at, args.get(at), state)?;
             }
         }
     }
@@ -99,9 +99,9 @@ pub fn tell_admitted<'a>(s: &Server<'a>, admission: &'a Admission<'a>, args: Lis
     }
     for entry in named.unwrap().entries.iter() {
         if entry.stored.len() == 0 {
-            tell_added(s, base, entry.run.get(), args, entry.at.get(), entry.id, entry.state.get())?;
+            emit_added(s, base, entry.run.get(), args, entry.at.get(), entry.id, entry.state.get())?;
         }
     }
-    tell_held_back(s, admission, named.unwrap(), args)?;
+    emit_deduplicated(s, admission, named.unwrap(), args)?;
     Ok(())
 }

@@ -11,10 +11,10 @@ use crate::act::step::claim::waiting::{order_of};
 use crate::act::step::claim::wake::{is_open, push, push_if_claimable};
 use crate::act::step::deduplication::dedup_rows::{judge_named, place_named, write_named};
 use crate::act::step::enqueue::admission::{Admission, Arrival, Run, add_letters, due_of, except, offset_of, place, state_of};
-use crate::act::step::enqueue::admit_event::{tell_admitted};
+use crate::act::step::enqueue::admit_event::{emit_add_events};
 use crate::act::step::enqueue::admit_order::{place_arrivals};
 use crate::act::step::enqueue::admit_rows::{is_named_shape};
-use crate::act::step::event::event::{LIVE_ONLY, UNHEARD};
+use crate::act::step::event::event::{LIVE_ONLY, NO_AUDIENCE};
 use crate::act::step::lane::lane::{is_servable, lane_key, read_lanes};
 use crate::act::step::lane::lane_index::{has_lane_index, index_lane};
 use crate::act::step::row::{NO_JOB_ID, is_job_id};
@@ -264,7 +264,7 @@ pub fn read_features<'a>(s: &Server<'a>, admission: &'a Admission<'a>) -> Act<bo
     let found: i64 = s.exists(&[Arg::Text(s.concat(&[base, text!(b"meta")])), Arg::Text(s.concat(&[base, text!(b"rest")])), Arg::Text(listeners), Arg::Text(listeners), Arg::Text(listeners)])?;
     let has_settings: bool = found != 0 && found != 3;
     if found >= 3 {
-        admission.heard.set(if has_settings { 1 } else { 1 + LIVE_ONLY });
+        admission.audience.set(if has_settings { 1 } else { 1 + LIVE_ONLY });
     }
     if has_settings {
         read_order(s, admission)?;
@@ -275,7 +275,7 @@ pub fn read_features<'a>(s: &Server<'a>, admission: &'a Admission<'a>) -> Act<bo
 /// Creates an empty plan.
 pub fn start_admission<'a>(s: &Server<'a>, base: Text<'a>) -> &'a Admission<'a> {
     let arrivals: List<'a, &'a Arrival<'a>> = s.list::<&'a Arrival<'a>>(&[]);
-    return s.make(Admission { base: base, runs: s.list::<&'a Run<'a>>(&[]), exceptions: s.list::<Value<'a>>(&[]), admitted: s.dict(), flat: s.list::<Value<'a>>(&[]), later: s.list::<Value<'a>>(&[]), dues: s.dict(), lanes: s.list::<Text<'a>>(&[]), lane_scores: s.list::<i64>(&[]), arrivals: arrivals, order: Cell::new(text!(b"")), last_lane: Cell::new(text!(b"")), is_last_ordered: Cell::new(false), named: Cell::new(None), heard: Cell::new(UNHEARD), here: Here::new() });
+    return s.make(Admission { base: base, runs: s.list::<&'a Run<'a>>(&[]), exceptions: s.list::<Value<'a>>(&[]), admitted: s.dict(), flat: s.list::<Value<'a>>(&[]), later: s.list::<Value<'a>>(&[]), dues: s.dict(), lanes: s.list::<Text<'a>>(&[]), lane_scores: s.list::<i64>(&[]), arrivals: arrivals, order: Cell::new(text!(b"")), last_lane: Cell::new(text!(b"")), is_last_ordered: Cell::new(false), named: Cell::new(None), audience: Cell::new(NO_AUDIENCE), here: Here::new() });
 }
 
 /// Plans and writes all runs in the validated `args`. Returns an error, or an empty string with per-row outcomes in
@@ -311,8 +311,8 @@ pub fn admit_runs<'a>(s: &Server<'a>, admission: &'a Admission<'a>, pending: Tex
     if admission.later.len() + admission.lanes.len() > 0 {
         read_targets(s, admission, pending)?;
     }
-    if admission.heard.get() > 0 {
-        tell_admitted(s, admission, args)?;
+    if admission.audience.get() > 0 {
+        emit_add_events(s, admission, args)?;
     }
     add_members(s, pending, admission.flat)?;
     if admission.later.len() > 0 {

@@ -9,7 +9,7 @@
 use crate::runtime::*;
 
 /// Notifies workers of a change to `name`.
-pub fn tell_control<'a>(s: &Server<'a>, base: Text<'a>, letter: Text<'a>, name: Text<'a>) -> Act<()> {
+pub fn notify_workers<'a>(s: &Server<'a>, base: Text<'a>, letter: Text<'a>, name: Text<'a>) -> Act<()> {
     s.publish(&[Arg::Text(s.concat(&[base, text!(b"control")])), Arg::Text(s.concat(&[letter, name]))])?;
     Ok(())
 }

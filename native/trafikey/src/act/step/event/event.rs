@@ -14,7 +14,7 @@ use crate::act::step::bound::{NUMBER_MAX};
 use crate::act::step::event::event_stream::{mirror};
 
 /// No subscribers.
-pub const UNHEARD: i64 = 0;
+pub const NO_AUDIENCE: i64 = 0;
 
 /// Subscribers also want job results.
 pub const WITH_RESULTS: i64 = 2;
@@ -30,17 +30,17 @@ pub const EVENT_RESULT_BYTES_MAX: i64 = 16384;
 
 /// The level of subscribers: 0 for none, 1 for events, 2 with results. `listeners` holds the server time until which
 /// results are wanted.
-pub fn want_of<'a>(s: &Server<'a>, base: Text<'a>) -> Act<i64> {
+pub fn read_audience<'a>(s: &Server<'a>, base: Text<'a>) -> Act<i64> {
     let until: Option<Text<'a>> = s.get(&[Arg::Text(s.concat(&[base, text!(b"listeners")]))])?;
     if until.is_none() {
-        return Ok(UNHEARD);
+        return Ok(NO_AUDIENCE);
     }
     return Ok(if s.int(until.unwrap(), 1, NUMBER_MAX) && s.num(until.unwrap())? > s.now() { WITH_RESULTS } else { 1 });
 }
 
-/// Like `wantOf`, but needs no `GET` permission without subscribers. Call before the first write.
-pub fn heard_by<'a>(s: &Server<'a>, base: Text<'a>) -> Act<i64> {
-    return Ok(if s.exists(&[Arg::Text(s.concat(&[base, text!(b"listeners")]))])? == 0 { UNHEARD } else { want_of(s, base)? });
+/// Like `readAudience`, but needs no `GET` permission without subscribers. Call before the first write.
+pub fn find_audience<'a>(s: &Server<'a>, base: Text<'a>) -> Act<i64> {
+    return Ok(if s.exists(&[Arg::Text(s.concat(&[base, text!(b"listeners")]))])? == 0 { NO_AUDIENCE } else { read_audience(s, base)? });
 }
 
 /// Formats one member of an event, with its leading comma. An empty value is omitted.
@@ -60,7 +60,7 @@ pub fn publish_event<'a>(s: &Server<'a>, base: Text<'a>, event: Text<'a>, id: Te
 
 /// Emits a job event. `more` alternates names and values; empty values are omitted.
 #[cold]
-pub fn tell<'a>(s: &Server<'a>, base: Text<'a>, event: Text<'a>, id: Text<'a>, more: List<'a, Text<'a>>) -> Act<()> {
+pub fn emit_event<'a>(s: &Server<'a>, base: Text<'a>, event: Text<'a>, id: Text<'a>, more: List<'a, Text<'a>>) -> Act<()> {
     let mut text: Text<'a> = s.concat(&[text!(b"{\"event\":\""), event, text!(b"\",\"job\":"), s.json(id)]);
     let stop: i64 = more.len();
     {
@@ -87,35 +87,35 @@ pub fn alias_of_row<'a>(s: &Server<'a>, base: Text<'a>, id: Text<'a>, dedup: Opt
 
 /// Emits an event for an existing job, including its alias.
 #[cold]
-pub fn tell_of_job<'a>(s: &Server<'a>, base: Text<'a>, event: Text<'a>, id: Text<'a>, dedup: Option<Text<'a>>, more: List<'a, Text<'a>>) -> Act<()> {
+pub fn emit_job_event<'a>(s: &Server<'a>, base: Text<'a>, event: Text<'a>, id: Text<'a>, dedup: Option<Text<'a>>, more: List<'a, Text<'a>>) -> Act<()> {
     more.push(text!(b"alias"));
     more.push(alias_of_row(s, base, id, dedup)?);
-    tell(s, base, event, id, more)?;
+    emit_event(s, base, event, id, more)?;
     Ok(())
 }
 
 /// Reports that a job is completed.
-pub fn tell_completed<'a>(s: &Server<'a>, base: Text<'a>, heard: i64, id: Text<'a>, token: Text<'a>, dedup: Option<Text<'a>>, result: Option<Text<'a>>) -> Act<()> {
-    let wanted: Text<'a> = if result.is_some() && (heard == WITH_RESULTS || heard == WITH_RESULTS + LIVE_ONLY) { result.unwrap() } else { text!(b"") };
+pub fn emit_completed<'a>(s: &Server<'a>, base: Text<'a>, audience: i64, id: Text<'a>, token: Text<'a>, dedup: Option<Text<'a>>, result: Option<Text<'a>>) -> Act<()> {
+    let wanted: Text<'a> = if result.is_some() && (audience == WITH_RESULTS || audience == WITH_RESULTS + LIVE_ONLY) { result.unwrap() } else { text!(b"") };
     let is_large: bool = wanted.len() > EVENT_RESULT_BYTES_MAX;
     let name: Text<'a> = if is_large { text!(b"resultBytes") } else { text!(b"result") };
     let value: Text<'a> = if is_large { s.text(wanted.len()) } else { wanted };
-    if heard > LIVE_ONLY && dedup.is_none() {
+    if audience > LIVE_ONLY && dedup.is_none() {
         publish_event(s, base, text!(b"completed"), id, s.concat(&[text!(b",\"attempts\":\""), token, text!(b"\""), event_field(s, name, value)]))?;
     } else {
-        tell_of_job(s, base, text!(b"completed"), id, dedup, s.list(&[text!(b"attempts"), token, name, value]))?;
+        emit_job_event(s, base, text!(b"completed"), id, dedup, s.list(&[text!(b"attempts"), token, name, value]))?;
     }
     Ok(())
 }
 
 /// Notifies subscribers if this call, which claimed `taken` jobs, took the last claimable one.
 #[cold]
-pub fn tell_if_drained<'a>(s: &Server<'a>, base: Text<'a>, taken: i64) -> Act<()> {
+pub fn emit_if_drained<'a>(s: &Server<'a>, base: Text<'a>, taken: i64) -> Act<()> {
     if taken == 0 {
         return Ok(());
     }
     if s.exists(&[Arg::Text(s.concat(&[base, text!(b"pending")])), Arg::Text(s.concat(&[base, text!(b"ring")]))])? == 0 {
-        tell(s, base, text!(b"drained"), text!(b""), s.list::<Text<'a>>(&[]))?;
+        emit_event(s, base, text!(b"drained"), text!(b""), s.list::<Text<'a>>(&[]))?;
     }
     Ok(())
 }

@@ -55,13 +55,13 @@ pub fn cut_head<'a>(s: &Server<'a>, key: Text<'a>, sum: i64, most: i64) -> Act<(
 /// are omitted, and long ones truncated, except results.
 #[cold]
 pub fn mirror<'a>(s: &Server<'a>, base: Text<'a>, event: Text<'a>, id: Text<'a>, more: List<'a, Text<'a>>, bytes: i64) -> Act<()> {
-    let said: List<'a, Option<Text<'a>>> = s.hmget(&[Arg::Text(s.concat(&[base, text!(b"meta")])), Arg::Word(text!(b"events_bytes")), Arg::Word(text!(b"events_ms"))])?;
-    let most: Option<Text<'a>> = said.pick(0);
+    let settings: List<'a, Option<Text<'a>>> = s.hmget(&[Arg::Text(s.concat(&[base, text!(b"meta")])), Arg::Word(text!(b"events_bytes")), Arg::Word(text!(b"events_ms"))])?;
+    let most: Option<Text<'a>> = settings.pick(0);
     if most.is_none() || !s.int(most.unwrap(), MIRROR_BYTES_MIN, NUMBER_MAX) {
         return Ok(());
     }
     let key: Text<'a> = s.concat(&[base, text!(b"stream:events")]);
-    let age: Option<Text<'a>> = said.pick(1);
+    let age: Option<Text<'a>> = settings.pick(1);
     let now: i64 = s.now();
     let from: i64 = if age.is_some() && s.int(age.unwrap(), 1, now) { now - s.num(age.unwrap())? } else { 0 };
     let oldest: Text<'a> = s.concat(&[s.text(from), text!(b"-0")]);

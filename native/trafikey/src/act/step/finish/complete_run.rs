@@ -5,16 +5,16 @@
 use crate::runtime::*;
 use crate::act::step::bulk::{remove_members};
 use crate::act::step::claim::waiting::{read_place};
-use crate::act::step::deduplication::dedup::{Names, let_go, read_names};
-use crate::act::step::event::event::{tell_completed};
+use crate::act::step::deduplication::dedup::{Names, read_names, release_names};
+use crate::act::step::event::event::{emit_completed};
 use crate::act::step::finish::counters::{read_tally, tally};
 use crate::act::step::finish::keep_completed::{evict_completed, list_completed, mark_completed};
-use crate::act::step::finish::result::{done_outcome, leave_outcome, tell_waiters, waited_until};
+use crate::act::step::finish::result::{done_outcome, leave_outcome, notify_waiters, waited_until};
 use crate::act::step::finish::retention::{Terms, keep};
 use crate::act::step::finish::settle::{end_lease, judge, leave_place, read_holder};
 use crate::act::step::finish::settled::{Settled, default_terms, except};
-use crate::act::step::flow::notify_parents::{Completions, Notice, no_completions, note_end, note_run, tell_done, tell_run};
-use crate::act::step::flow::parent_links::{Kin};
+use crate::act::step::flow::notify_parents::{Completions, Notice, no_completions, note_end, note_run, notify_completed, notify_run_completed};
+use crate::act::step::flow::parent_links::{ParentLinks};
 use crate::act::step::lane::lane_release::{plan_releases, release_lanes};
 use crate::act::step::row::{delete_row, delete_rows};
 
@@ -37,11 +37,11 @@ pub fn complete_one<'a>(s: &Server<'a>, base: Text<'a>, id: Text<'a>, token: Tex
     }
     let until: i64 = waited_until(s, holder.pick(9), terms.result_ms.get())?;
     if until > 0 {
-        tell_waiters(s, base, id)?;
+        notify_waiters(s, base, id)?;
     }
     let notice: Option<&'a Notice<'a>> = note_end(s, base, id, holder.pick(10), text!(b"done"), text!(b""), terms.wakes.get(), None)?;
-    if terms.heard.get() > 0 {
-        tell_completed(s, base, terms.heard.get(), id, token, holder.pick(8), result)?;
+    if terms.audience.get() > 0 {
+        emit_completed(s, base, terms.audience.get(), id, token, holder.pick(8), result)?;
     }
     if is_kept {
         end_lease(s, base, id, holder)?;
@@ -60,8 +60,8 @@ pub fn complete_one<'a>(s: &Server<'a>, base: Text<'a>, id: Text<'a>, token: Tex
         delete_row(s, row)?;
     }
     tally(s, base, text!(b"completed"), 1)?;
-    tell_done(s, base, notice, result)?;
-    let_go(s, base, names)?;
+    notify_completed(s, base, notice, result)?;
+    release_names(s, base, names)?;
     if until > 0 {
         leave_outcome(s, base, id, done_outcome(s, result), until)?;
     }
@@ -146,7 +146,7 @@ pub fn delete_parents<'a>(s: &Server<'a>, base: Text<'a>, ids: List<'a, Text<'a>
 
 /// Completes the gathered jobs of a run of `count` acknowledgements: leases, hashes, counters, then eviction.
 /// `retention` is `false` if completed jobs are deleted.
-pub fn end_run<'a>(s: &Server<'a>, base: Text<'a>, heard: i64, ending: &'a Ending<'a>, retention: Option<&'a Terms<'a>>, count: i64) -> Act<()> {
+pub fn end_run<'a>(s: &Server<'a>, base: Text<'a>, audience: i64, ending: &'a Ending<'a>, retention: Option<&'a Terms<'a>>, count: i64) -> Act<()> {
     let completed: i64 = ending.rows.len();
     let releases: Option<List<'a, i64>> = if ending.groups.len() > 0 { Some(plan_releases(s, base, ending.groups)?) } else { None };
     if completed > 0 {
@@ -155,10 +155,10 @@ pub fn end_run<'a>(s: &Server<'a>, base: Text<'a>, heard: i64, ending: &'a Endin
     let mut size: i64 = if retention.is_none() { 0 } else { s.zcard(&[Arg::Text(s.concat(&[base, text!(b"completed")]))])? };
     let has_expiry: bool = retention.is_some() && s.zcard(&[Arg::Text(s.concat(&[base, text!(b"expiry")]))])? + retention.unwrap().done_ms.get() > 0;
     let children: Option<&'a Completions<'a>> = ending.children.get();
-    let kins: List<'a, &'a Kin<'a>> = if children.is_none() { s.list::<&'a Kin<'a>>(&[]) } else { note_run(s, base, children.unwrap())? };
-    if heard > 0 {
+    let all_links: List<'a, &'a ParentLinks<'a>> = if children.is_none() { s.list::<&'a ParentLinks<'a>>(&[]) } else { note_run(s, base, children.unwrap())? };
+    if audience > 0 {
         for job in ending.jobs.iter() {
-            tell_completed(s, base, heard, job.id, job.token, None, job.result)?;
+            emit_completed(s, base, audience, job.id, job.token, None, job.result)?;
         }
     }
     remove_members(s, s.concat(&[base, text!(b"active")]), ending.members)?;
@@ -176,7 +176,7 @@ pub fn end_run<'a>(s: &Server<'a>, base: Text<'a>, heard: i64, ending: &'a Endin
         }
         tally(s, base, text!(b"completed"), completed)?;
         if children.is_some() {
-            tell_run(s, base, kins, children.unwrap().results)?;
+            notify_run_completed(s, base, all_links, children.unwrap().results)?;
         }
     }
     if retention.is_some() {
@@ -240,7 +240,7 @@ pub fn complete_run<'a>(s: &Server<'a>, base: Text<'a>, settled: &'a Settled<'a>
     let mut last: Text<'a> = text!(b"");
     let terms: Option<&'a Terms<'a>> = settled.terms.get();
     let keeps: bool = terms.is_some() && terms.unwrap().done_count.get() > 0;
-    let heard: i64 = settled.heard;
+    let audience: i64 = settled.audience;
     let mut place: i64 = position;
     let mut leaving: i64 = 0;
     let mut completed: i64 = 0;
@@ -266,7 +266,7 @@ pub fn complete_run<'a>(s: &Server<'a>, base: Text<'a>, settled: &'a Settled<'a>
                 rows.set(completed, row);
                 leaving += 1;
                 completed += 1;
-                if keeps || heard > 0 {
+                if keeps || audience > 0 {
                     ending.jobs.set(completed - 1, details_of(s, row, holder, args, at, width));
                 }
                 gather_links(s, ending, holder, args, at, width);
@@ -279,6 +279,6 @@ pub fn complete_run<'a>(s: &Server<'a>, base: Text<'a>, settled: &'a Settled<'a>
             at += width;
         }
     }
-    end_run(s, base, heard, ending, if keeps { Some(terms.unwrap()) } else { None }, place - position)?;
+    end_run(s, base, audience, ending, if keeps { Some(terms.unwrap()) } else { None }, place - position)?;
     Ok(())
 }

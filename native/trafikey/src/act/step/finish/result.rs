@@ -25,7 +25,7 @@ pub fn waited_until<'a>(s: &Server<'a>, wait: Option<Text<'a>>, result_ms: i64) 
 }
 
 /// Notifies waiting callers that a job finished.
-pub fn tell_waiters<'a>(s: &Server<'a>, base: Text<'a>, id: Text<'a>) -> Act<()> {
+pub fn notify_waiters<'a>(s: &Server<'a>, base: Text<'a>, id: Text<'a>) -> Act<()> {
     s.publish(&[Arg::Text(s.concat(&[base, text!(b"results")])), Arg::Text(id)])?;
     Ok(())
 }

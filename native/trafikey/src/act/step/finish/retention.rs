@@ -32,8 +32,8 @@ pub struct Terms<'a> {
     pub dead_ms: Cell<i64>,
     /// How long to store outcomes, in ms; 0 stores them only for waiting callers.
     pub result_ms: Cell<i64>,
-    /// The subscription level from `heardBy`; 0 until the caller sets it.
-    pub heard: Cell<i64>,
+    /// The subscription level from `findAudience`; 0 until the caller sets it.
+    pub audience: Cell<i64>,
     /// Whether releasing a parent wakes a worker. False in `TURN`, which sends its own signal.
     pub wakes: Cell<bool>,
     pub here: Here<'a>,
@@ -41,7 +41,7 @@ pub struct Terms<'a> {
 
 /// The default policy.
 pub fn plain_terms<'a>(s: &Server<'a>) -> &'a Terms<'a> {
-    return s.make(Terms { done_count: Cell::new(-1), done_ms: Cell::new(0), dead_count: Cell::new(ALL), dead_ms: Cell::new(0), result_ms: Cell::new(0), heard: Cell::new(0), wakes: Cell::new(true), here: Here::new() });
+    return s.make(Terms { done_count: Cell::new(-1), done_ms: Cell::new(0), dead_count: Cell::new(ALL), dead_ms: Cell::new(0), result_ms: Cell::new(0), audience: Cell::new(0), wakes: Cell::new(true), here: Here::new() });
 }
 
 /// Parses a numeric argument. Returns `absent` if it is missing or empty.
@@ -72,9 +72,9 @@ pub fn ask_queue<'a>(s: &Server<'a>, base: Text<'a>, terms: &'a Terms<'a>) -> Ac
     if terms.done_count.get() >= 0 {
         return Ok(());
     }
-    let said: List<'a, Option<Text<'a>>> = s.hmget(&[Arg::Text(s.concat(&[base, text!(b"meta")])), Arg::Word(text!(b"keep_n")), Arg::Word(text!(b"keep_ms"))])?;
-    let count: Option<Text<'a>> = said.pick(0);
-    let ms: Option<Text<'a>> = said.pick(1);
+    let settings: List<'a, Option<Text<'a>>> = s.hmget(&[Arg::Text(s.concat(&[base, text!(b"meta")])), Arg::Word(text!(b"keep_n")), Arg::Word(text!(b"keep_ms"))])?;
+    let count: Option<Text<'a>> = settings.pick(0);
+    let ms: Option<Text<'a>> = settings.pick(1);
     if ms.is_some() && s.int(ms.unwrap(), 0, ALL) {
         terms.done_ms.set(s.num(ms.unwrap())?);
         if terms.done_ms.get() > 0 {

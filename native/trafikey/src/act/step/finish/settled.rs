@@ -18,7 +18,7 @@ pub struct Settled<'a> {
     /// The retention policy; `false` for the default, which deletes completed jobs and keeps dead ones.
     pub terms: Cell<Option<&'a Terms<'a>>>,
     /// Whether there are event subscribers.
-    pub heard: i64,
+    pub audience: i64,
     /// How many jobs the worker asks to prefetch; -1 without a `p` run.
     pub ahead: Cell<i64>,
     /// The number of stalls from which a claim is reserved; 0 for never.
@@ -37,7 +37,7 @@ pub fn except<'a>(settled: &'a Settled<'a>, position: i64, verdict: Text<'a>) {
 #[cold]
 pub fn default_terms<'a>(s: &Server<'a>, settled: &'a Settled<'a>) -> &'a Terms<'a> {
     let terms: &'a Terms<'a> = plain_terms(s);
-    terms.heard.set(settled.heard);
+    terms.audience.set(settled.audience);
     terms.wakes.set(false);
     return terms;
 }

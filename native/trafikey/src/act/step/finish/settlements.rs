@@ -21,8 +21,8 @@ use crate::act::step::finish::retention::{Terms, ask_queue};
 use crate::act::step::finish::settle::{judge, read_holder};
 use crate::act::step::finish::settled::{Settled, default_terms, except};
 use crate::act::step::finish::settlement_syntax::{width_of};
-use crate::act::step::rate_limit::limit::{let_rest};
-use crate::act::step::retry::requeue::{defer, fail, give_up, kill};
+use crate::act::step::rate_limit::limit::{start_cooldown};
+use crate::act::step::retry::requeue::{defer, fail, kill, requeue_held};
 use crate::act::step::row::{NO_JOB_ID, is_job_id};
 
 /// The token mismatch error of an op's standalone command.
@@ -63,15 +63,15 @@ pub fn settle_one<'a>(s: &Server<'a>, base: Text<'a>, settled: &'a Settled<'a>, 
         return Ok(verdict);
     }
     if op == text!(b"b") {
-        give_up(s, base, id, holder)?;
+        requeue_held(s, base, id, holder)?;
         run.returned.push(id);
         return Ok(text!(b""));
     }
     if op == text!(b"l") {
         s.zcard(&[Arg::Text(s.concat(&[base, text!(b"rest")]))])?;
-        give_up(s, base, id, holder)?;
+        requeue_held(s, base, id, holder)?;
         run.returned.push(id);
-        let_rest(s, base, text!(b""), due_in(s, s.num(args.get(at + 2))?))?;
+        start_cooldown(s, base, text!(b""), due_in(s, s.num(args.get(at + 2))?))?;
         settled.rested.set(true);
         return Ok(text!(b""));
     }
@@ -94,7 +94,7 @@ pub fn settle_one<'a>(s: &Server<'a>, base: Text<'a>, settled: &'a Settled<'a>, 
         }
     } else {
         let ms: i64 = s.num(args.get(at + 2))?;
-        defer(s, base, id, holder, if op == text!(b"d") { due_in(s, ms) } else { ms }, settled.heard)?;
+        defer(s, base, id, holder, if op == text!(b"d") { due_in(s, ms) } else { ms }, settled.audience)?;
     }
     settled.scheduled.push(id);
     return Ok(text!(b""));
@@ -126,7 +126,7 @@ pub fn settle_run<'a>(s: &Server<'a>, base: Text<'a>, settled: &'a Settled<'a>, 
 
 /// Applies the retention policy at position `at` to later runs.
 pub fn take_terms<'a>(s: &Server<'a>, base: Text<'a>, settled: &'a Settled<'a>, args: List<'a, Text<'a>>, at: i64, is_bare: bool) -> Act<()> {
-    let terms: &'a Terms<'a> = s.make(Terms { done_count: Cell::new(if args.get(at) == text!(b"") { -1 } else { s.num(args.get(at))? }), done_ms: Cell::new(s.num(args.get(at + 1))?), dead_count: Cell::new(s.num(args.get(at + 2))?), dead_ms: Cell::new(s.num(args.get(at + 3))?), result_ms: Cell::new(s.num(args.get(at + 4))?), heard: Cell::new(settled.heard), wakes: Cell::new(false), here: Here::new() });
+    let terms: &'a Terms<'a> = s.make(Terms { done_count: Cell::new(if args.get(at) == text!(b"") { -1 } else { s.num(args.get(at))? }), done_ms: Cell::new(s.num(args.get(at + 1))?), dead_count: Cell::new(s.num(args.get(at + 2))?), dead_ms: Cell::new(s.num(args.get(at + 3))?), result_ms: Cell::new(s.num(args.get(at + 4))?), audience: Cell::new(settled.audience), wakes: Cell::new(false), here: Here::new() });
     if !is_bare {
         ask_queue(s, base, terms)?;
     }
@@ -143,10 +143,10 @@ pub fn take_queue_terms<'a>(s: &Server<'a>, base: Text<'a>, settled: &'a Settled
     Ok(())
 }
 
-/// Applies every run from position `from`. `isBare` means the queue has no `meta`, and so no retention settings. `heard`
-/// comes from `heardBy`.
-pub fn settle_all<'a>(s: &Server<'a>, base: Text<'a>, args: List<'a, Text<'a>>, from: i64, is_bare: bool, heard: i64) -> Act<&'a Settled<'a>> {
-    let settled: &'a Settled<'a> = s.make(Settled { exceptions: s.list::<Value<'a>>(&[]), scheduled: s.list::<Text<'a>>(&[]), count: Cell::new(0), rested: Cell::new(false), terms: Cell::new(None), heard: heard, ahead: Cell::new(-1), suspect_at: Cell::new(0), here: Here::new() });
+/// Applies every run from position `from`. `isBare` means the queue has no `meta`, and so no retention settings.
+/// `audience` comes from `findAudience`.
+pub fn settle_all<'a>(s: &Server<'a>, base: Text<'a>, args: List<'a, Text<'a>>, from: i64, is_bare: bool, audience: i64) -> Act<&'a Settled<'a>> {
+    let settled: &'a Settled<'a> = s.make(Settled { exceptions: s.list::<Value<'a>>(&[]), scheduled: s.list::<Text<'a>>(&[]), count: Cell::new(0), rested: Cell::new(false), terms: Cell::new(None), audience: audience, ahead: Cell::new(-1), suspect_at: Cell::new(0), here: Here::new() });
     if !is_bare && from < args.len() {
         take_queue_terms(s, base, settled)?;
     }

@@ -10,7 +10,7 @@ use crate::act::step::bound::{due_in};
 use crate::act::step::claim::ttl::{limit_time};
 use crate::act::step::claim::waiting::{order_of, place_one, read_place, side_of};
 use crate::act::step::enqueue::admit_rows::{bad_value, letters_of};
-use crate::act::step::event::event::{tell};
+use crate::act::step::event::event::{emit_event};
 use crate::act::step::lane::lane::{is_ordered};
 use crate::act::step::row::{score_of};
 
@@ -103,11 +103,11 @@ pub fn read_job_place<'a>(s: &Server<'a>, base: Text<'a>, args: List<'a, Text<'a
 }
 
 /// Reports that the job at `at` is added.
-pub fn tell_added<'a>(s: &Server<'a>, base: Text<'a>, args: List<'a, Text<'a>>, at: i64, state: Text<'a>) -> Act<()> {
+pub fn emit_added<'a>(s: &Server<'a>, base: Text<'a>, args: List<'a, Text<'a>>, at: i64, state: Text<'a>) -> Act<()> {
     let more: List<'a, Text<'a>> = s.list(&[text!(b"state"), state, text!(b"name"), value_of(args, at, text!(b"n")), text!(b"lane"), value_of(args, at, text!(b"g"))]);
     more.set(6, text!(b"alias"));
     more.set(7, value_of(args, at, text!(b"j")));
-    tell(s, base, text!(b"added"), args.get(at + 1), more)?;
+    emit_event(s, base, text!(b"added"), args.get(at + 1), more)?;
     Ok(())
 }
 

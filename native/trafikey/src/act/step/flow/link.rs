@@ -7,7 +7,7 @@
 //! signals its outcome immediately.
 
 use crate::runtime::*;
-use crate::act::step::flow::parent_links::{FORGET, IGNORE, Kin, PARENTS_FULL, PARENTS_MAX, call_deliverer, nothing_told, queue_of, signal_done, signal_failed};
+use crate::act::step::flow::parent_links::{FORGET, IGNORE, PARENTS_FULL, PARENTS_MAX, ParentLinks, call_deliverer, queue_of, signal_done, signal_failed, start_notified};
 
 /// Whether a string is a valid failure policy.
 pub fn is_policy<'a>(word: Text<'a>) -> bool {
@@ -98,12 +98,12 @@ pub fn answer_for<'a>(s: &Server<'a>, base: Text<'a>, fields: List<'a, Option<Te
         far.set(next + 2, child_id);
         far.set(next + 3, stored_policy(args.get(at + 2)));
     }
-    let kin: &'a Kin<'a> = s.make(Kin { parent: text!(b""), child: child_id, policy: IGNORE, far: far, here: Here::new() });
-    call_deliverer(s, base, nothing_told(s))?;
+    let related: &'a ParentLinks<'a> = s.make(ParentLinks { parent: text!(b""), child: child_id, policy: IGNORE, far: far, here: Here::new() });
+    call_deliverer(s, base, start_notified(s))?;
     if fields.pick(0) == Some(text!(b"completed")) {
-        signal_done(s, base, kin, fields.pick(1))?;
+        signal_done(s, base, related, fields.pick(1))?;
     } else {
-        signal_failed(s, base, kin, if fields.pick(2).is_none() { text!(b"") } else { fields.pick(2).unwrap() }, false)?;
+        signal_failed(s, base, related, if fields.pick(2).is_none() { text!(b"") } else { fields.pick(2).unwrap() }, false)?;
     }
     Ok(())
 }

@@ -11,14 +11,14 @@
 
 use crate::runtime::*;
 use crate::act::step::bound::{NUMBER_MAX, due_in};
-use crate::act::step::claim::waiting::{let_arrive, read_place};
+use crate::act::step::claim::waiting::{place_ready, read_place};
 use crate::act::step::claim::wake::{push_if_claimable, push_if_head};
-use crate::act::step::deduplication::dedup::{Names, let_go, read_names};
-use crate::act::step::event::event::{heard_by, tell_of_job};
+use crate::act::step::deduplication::dedup::{Names, read_names, release_names};
+use crate::act::step::event::event::{emit_job_event, find_audience};
 use crate::act::step::finish::counters::{read_tally};
-use crate::act::step::finish::result::{tell_waiters, waited_until};
+use crate::act::step::finish::result::{notify_waiters, waited_until};
 use crate::act::step::finish::retention::{plain_terms};
-use crate::act::step::flow::parent_links::{CONTINUE, FAIL_PARENT, FORGET, IGNORE, Told, call_deliverer, read_kin, signal_failed};
+use crate::act::step::flow::parent_links::{CONTINUE, FAIL_PARENT, FORGET, IGNORE, Notified, call_deliverer, read_parent_links, signal_failed};
 use crate::act::step::retry::dead_letter::{bury};
 
 /// Replaces the policy of a detached child in `:children`.
@@ -38,26 +38,26 @@ pub fn open_in<'a>(s: &Server<'a>, count: Option<Text<'a>>) -> Act<i64> {
 }
 
 /// A failed child's registered policy, or else the signal's.
-pub fn policy_for<'a>(known: Option<Text<'a>>, told: Text<'a>, is_removed: bool) -> Text<'a> {
-    let word: Text<'a> = if known.is_none() { told } else { known.unwrap().slice(0, 2) };
+pub fn policy_for<'a>(known: Option<Text<'a>>, notified: Text<'a>, is_removed: bool) -> Text<'a> {
+    let word: Text<'a> = if known.is_none() { notified } else { known.unwrap().slice(0, 2) };
     return if is_removed && word != FORGET { IGNORE } else { word };
 }
 
 /// Publishes a parent's failure and type-checks the affected keys.
-pub fn read_kill<'a>(s: &Server<'a>, base: Text<'a>, parent: Text<'a>, fields: List<'a, Option<Text<'a>>>, error: Text<'a>, told: &'a Told<'a>) -> Act<()> {
+pub fn read_kill<'a>(s: &Server<'a>, base: Text<'a>, parent: Text<'a>, fields: List<'a, Option<Text<'a>>>, error: Text<'a>, notified: &'a Notified<'a>) -> Act<()> {
     s.zcard(&[Arg::Text(s.concat(&[base, text!(b"dead")]))])?;
     s.zcard(&[Arg::Text(s.concat(&[base, text!(b"ttl")]))])?;
     read_tally(s, base, text!(b"failed"))?;
     read_names(s, base, parent, fields.pick(2), false)?;
     if fields.pick(4).is_some() {
         s.hlen(&[Arg::Text(s.concat(&[base, text!(b"job:"), parent, text!(b":parents")]))])?;
-        call_deliverer(s, base, told)?;
+        call_deliverer(s, base, notified)?;
     }
     if waited_until(s, fields.pick(3), 0)? > 0 {
-        tell_waiters(s, base, parent)?;
+        notify_waiters(s, base, parent)?;
     }
-    if heard_by(s, base)? > 0 {
-        tell_of_job(s, base, text!(b"dead"), parent, fields.pick(2), s.list(&[text!(b"error"), error]))?;
+    if find_audience(s, base)? > 0 {
+        emit_job_event(s, base, text!(b"dead"), parent, fields.pick(2), s.list(&[text!(b"error"), error]))?;
     }
     Ok(())
 }
@@ -65,13 +65,13 @@ pub fn read_kill<'a>(s: &Server<'a>, base: Text<'a>, parent: Text<'a>, fields: L
 /// Type-checks the parent's keys and publishes notifications before the first write. `how` is `done`, `failed` or
 /// `removed`.
 #[cold]
-pub fn read_parent<'a>(s: &Server<'a>, base: Text<'a>, parent: Text<'a>, child: Text<'a>, how: Text<'a>, policy: Text<'a>, error: Text<'a>, told: &'a Told<'a>) -> Act<()> {
+pub fn read_parent<'a>(s: &Server<'a>, base: Text<'a>, parent: Text<'a>, child: Text<'a>, how: Text<'a>, policy: Text<'a>, error: Text<'a>, notified: &'a Notified<'a>) -> Act<()> {
     let row: Text<'a> = s.concat(&[base, text!(b"job:"), parent]);
     // Only a failure can decide the parent's outcome, so other outcomes need just one check.
-    if how != text!(b"failed") && told.read.get(s.concat(&[text!(b"p:"), parent])) == Some(true) {
+    if how != text!(b"failed") && notified.read.get(s.concat(&[text!(b"p:"), parent])) == Some(true) {
         return Ok(());
     }
-    told.read.set(s.concat(&[text!(b"p:"), parent]), true);
+    notified.read.set(s.concat(&[text!(b"p:"), parent]), true);
     let fields: List<'a, Option<Text<'a>>> = s.hmget(&[Arg::Text(row), Arg::Word(text!(b"state")), Arg::Word(text!(b"group")), Arg::Word(text!(b"dedup")), Arg::Word(text!(b"wait")), Arg::Word(text!(b"parent"))])?;
     if fields.pick(0).is_none() {
         return Ok(());
@@ -94,10 +94,10 @@ pub fn read_parent<'a>(s: &Server<'a>, base: Text<'a>, parent: Text<'a>, child: 
     if word != FAIL_PARENT && word != CONTINUE {
         return Ok(());
     }
-    if word == FAIL_PARENT && !is_failed && told.decided.get(s.concat(&[text!(b"p:"), parent])) != Some(true) {
-        read_kill(s, base, parent, fields, error, told)?;
+    if word == FAIL_PARENT && !is_failed && notified.decided.get(s.concat(&[text!(b"p:"), parent])) != Some(true) {
+        read_kill(s, base, parent, fields, error, notified)?;
     }
-    told.decided.set(s.concat(&[text!(b"p:"), parent]), true);
+    notified.decided.set(s.concat(&[text!(b"p:"), parent]), true);
     Ok(())
 }
 
@@ -114,7 +114,7 @@ pub fn release_fields<'a>(s: &Server<'a>) -> List<'a, Text<'a>> {
 }
 
 /// Schedules a parent's own delay, which starts now that its children have finished.
-pub fn let_parent_rest<'a>(s: &Server<'a>, base: Text<'a>, parent: Text<'a>, delay: Text<'a>) -> Act<()> {
+pub fn delay_parent<'a>(s: &Server<'a>, base: Text<'a>, parent: Text<'a>, delay: Text<'a>) -> Act<()> {
     s.hset(&[Arg::Text(s.concat(&[base, text!(b"job:"), parent])), Arg::Word(text!(b"state")), Arg::Word(text!(b"scheduled"))])?;
     s.zadd(&[Arg::Text(s.concat(&[base, text!(b"schedule")])), Arg::Int(due_in(s, s.num(delay)?)), Arg::Text(parent)])?;
     push_if_head(s, base, parent)?;
@@ -127,14 +127,14 @@ pub fn release_parent<'a>(s: &Server<'a>, base: Text<'a>, parent: Text<'a>, fiel
     stop_awaiting(s, base, parent)?;
     let delay: Option<Text<'a>> = fields.pick(5);
     if delay.is_some() && fields.pick(4) == Some(text!(b"0")) && s.int(delay.unwrap(), 1, NUMBER_MAX) {
-        let_parent_rest(s, base, parent, delay.unwrap())?;
+        delay_parent(s, base, parent, delay.unwrap())?;
         return Ok(());
     }
     if fields.pick(3).is_some() {
         s.hdel(&[Arg::Text(s.concat(&[base, text!(b"job:"), parent])), Arg::Word(text!(b"wait_until"))])?;
     }
     s.hset(&[Arg::Text(s.concat(&[base, text!(b"job:"), parent])), Arg::Word(text!(b"state")), Arg::Word(text!(b"pending"))])?;
-    let_arrive(s, base, parent, fields.pick(1), fields.pick(2))?;
+    place_ready(s, base, parent, fields.pick(1), fields.pick(2))?;
     if open {
         push_if_claimable(s, base, true)?;
     }
@@ -155,9 +155,9 @@ pub fn kill_parent<'a>(s: &Server<'a>, base: Text<'a>, parent: Text<'a>, child: 
     bury(s, base, parent, error, plain_terms(s), waited_until(s, fields.pick(1), 0)?)?;
     let own: Option<Text<'a>> = fields.pick(2);
     if own.is_some() {
-        signal_failed(s, base, read_kin(s, base, parent, own.unwrap(), false)?, error, false)?;
+        signal_failed(s, base, read_parent_links(s, base, parent, own.unwrap(), false)?, error, false)?;
     }
-    let_go(s, base, names)?;
+    release_names(s, base, names)?;
     return Ok(own.is_some());
 }
 
@@ -234,15 +234,15 @@ pub fn children_done<'a>(s: &Server<'a>, base: Text<'a>, parent: Text<'a>, child
     let mut news: i64 = 0;
     let mut counted: i64 = 0;
     let mut part: List<'a, Text<'a>> = s.list::<Text<'a>>(&[]);
-    let mut said: List<'a, Text<'a>> = s.list::<Text<'a>>(&[]);
+    let mut part_results: List<'a, Text<'a>> = s.list::<Text<'a>>(&[]);
     let stop: i64 = children.len();
     {
         let mut i: i64 = 0;
         while i < stop {
             part.push(children.get(i));
-            said.push(results.get(i));
+            part_results.push(results.get(i));
             if part.len() >= CHILDREN_AT_ONCE || i == stop - 1 {
-                let gathered: &'a Gathered<'a> = gather_news(s, row, part, said)?;
+                let gathered: &'a Gathered<'a> = gather_news(s, row, part, part_results)?;
                 if gathered.pairs.len() > 0 {
                     s.hdel(s.spread(&[Arg::Text(s.concat(&[row, text!(b":failed")]))], part))?;
                     s.hset(s.spread(&[Arg::Text(s.concat(&[row, text!(b":processed")]))], gathered.pairs))?;
@@ -253,7 +253,7 @@ pub fn children_done<'a>(s: &Server<'a>, base: Text<'a>, parent: Text<'a>, child
                     counted += gathered.counted.get();
                 }
                 part = s.list::<Text<'a>>(&[]);
-                said = s.list::<Text<'a>>(&[]);
+                part_results = s.list::<Text<'a>>(&[]);
             }
             i += 1;
         }

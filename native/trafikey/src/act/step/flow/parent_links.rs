@@ -28,7 +28,7 @@ pub const PARENTS_MAX: i64 = 1000;
 pub const PARENTS_FULL: Text<'static> = text!(b"EMQFULL parents of a job");
 
 /// The parents to notify when a job finishes.
-pub struct Kin<'a> {
+pub struct ParentLinks<'a> {
     /// The same-queue parent that is updated directly; empty for none.
     pub parent: Text<'a>,
     /// The child ID registered with that parent, and the failure policy: `fp` or `id`.
@@ -51,7 +51,7 @@ pub fn policy_of<'a>(word: Option<Text<'a>>) -> Text<'a> {
 
 /// Reads a job's parents. With `near`, a first parent in the same queue is updated directly.
 #[cold]
-pub fn read_kin<'a>(s: &Server<'a>, base: Text<'a>, id: Text<'a>, parent: Text<'a>, near: bool) -> Act<&'a Kin<'a>> {
+pub fn read_parent_links<'a>(s: &Server<'a>, base: Text<'a>, id: Text<'a>, parent: Text<'a>, near: bool) -> Act<&'a ParentLinks<'a>> {
     let row: Text<'a> = s.concat(&[base, text!(b"job:"), id]);
     let own: Text<'a> = queue_of(base);
     let fields: List<'a, Option<Text<'a>>> = s.hmget(&[Arg::Text(row), Arg::Word(text!(b"parent_queue")), Arg::Word(text!(b"parent_policy")), Arg::Word(text!(b"parent_as"))])?;
@@ -81,11 +81,11 @@ pub fn read_kin<'a>(s: &Server<'a>, base: Text<'a>, id: Text<'a>, parent: Text<'
             i += 2;
         }
     }
-    return Ok(s.make(Kin { parent: if is_near && s.branded(parent) && parent != id { parent } else { text!(b"") }, child: child, policy: policy, far: far, here: Here::new() }));
+    return Ok(s.make(ParentLinks { parent: if is_near && s.branded(parent) && parent != id { parent } else { text!(b"") }, child: child, policy: policy, far: far, here: Here::new() }));
 }
 
 /// Tracks a call's notifications to avoid duplicates.
-pub struct Told<'a> {
+pub struct Notified<'a> {
     /// Whether the outbox relay was notified.
     pub outbox: Cell<bool>,
     /// By `p:<id>`: whether this call already decided the parent's outcome, which later children cannot change.
@@ -96,17 +96,17 @@ pub struct Told<'a> {
 }
 
 /// Creates an empty tracker.
-pub fn nothing_told<'a>(s: &Server<'a>) -> &'a Told<'a> {
-    return s.make(Told { outbox: Cell::new(false), decided: s.dict(), read: s.dict(), here: Here::new() });
+pub fn start_notified<'a>(s: &Server<'a>) -> &'a Notified<'a> {
+    return s.make(Notified { outbox: Cell::new(false), decided: s.dict(), read: s.dict(), here: Here::new() });
 }
 
 /// Announces, once, that an empty outbox is about to be filled. Call before the first write.
 #[cold]
-pub fn call_deliverer<'a>(s: &Server<'a>, base: Text<'a>, told: &'a Told<'a>) -> Act<()> {
-    if told.outbox.get() {
+pub fn call_deliverer<'a>(s: &Server<'a>, base: Text<'a>, notified: &'a Notified<'a>) -> Act<()> {
+    if notified.outbox.get() {
         return Ok(());
     }
-    told.outbox.set(true);
+    notified.outbox.set(true);
     if s.llen(&[Arg::Text(s.concat(&[base, text!(b"flow:outbox")]))])? == 0 {
         s.publish(&[Arg::Text(s.concat(&[base, text!(b"control")])), Arg::Word(text!(b"f"))])?;
     }
@@ -115,14 +115,14 @@ pub fn call_deliverer<'a>(s: &Server<'a>, base: Text<'a>, told: &'a Told<'a>) ->
 
 /// Writes completion signals to the outbox. `result` is `false` for none.
 #[cold]
-pub fn signal_done<'a>(s: &Server<'a>, base: Text<'a>, kin: &'a Kin<'a>, result: Option<Text<'a>>) -> Act<()> {
-    let far: List<'a, Text<'a>> = kin.far;
+pub fn signal_done<'a>(s: &Server<'a>, base: Text<'a>, links: &'a ParentLinks<'a>, result: Option<Text<'a>>) -> Act<()> {
+    let far: List<'a, Text<'a>> = links.far;
     let stop: i64 = far.len();
     {
         let mut i: i64 = 0;
         while i < stop {
-            let said: Text<'a> = if result.is_none() { far.get(i + 2) } else { result.unwrap() };
-            s.rpush(&[Arg::Text(s.concat(&[base, text!(b"flow:outbox")])), Arg::Text(s.concat(&[far.get(i), text!(b"\x00"), far.get(i + 1), text!(b"\x00"), far.get(i + 2), text!(b"\x00"), said]))])?;
+            let signalled: Text<'a> = if result.is_none() { far.get(i + 2) } else { result.unwrap() };
+            s.rpush(&[Arg::Text(s.concat(&[base, text!(b"flow:outbox")])), Arg::Text(s.concat(&[far.get(i), text!(b"\x00"), far.get(i + 1), text!(b"\x00"), far.get(i + 2), text!(b"\x00"), signalled]))])?;
             i += 4;
         }
     }
@@ -131,8 +131,8 @@ pub fn signal_done<'a>(s: &Server<'a>, base: Text<'a>, kin: &'a Kin<'a>, result:
 
 /// Writes failure signals to the outbox. A removal is ignored under any policy.
 #[cold]
-pub fn signal_failed<'a>(s: &Server<'a>, base: Text<'a>, kin: &'a Kin<'a>, error: Text<'a>, is_removed: bool) -> Act<()> {
-    let far: List<'a, Text<'a>> = kin.far;
+pub fn signal_failed<'a>(s: &Server<'a>, base: Text<'a>, links: &'a ParentLinks<'a>, error: Text<'a>, is_removed: bool) -> Act<()> {
+    let far: List<'a, Text<'a>> = links.far;
     let stop: i64 = far.len();
     {
         let mut i: i64 = 0;

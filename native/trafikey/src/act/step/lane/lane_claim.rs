@@ -8,7 +8,7 @@
 use crate::runtime::*;
 use crate::act::step::claim::claim::{Claim, claim_from};
 use crate::act::step::claim::wake::{push_if_head};
-use crate::act::step::event::event::{UNHEARD, heard_by, tell_if_drained};
+use crate::act::step::event::event::{NO_AUDIENCE, emit_if_drained, find_audience};
 use crate::act::step::lane::lane::{lane_key};
 use crate::act::step::lane::lane_index::{lane_changed};
 use crate::act::step::rate_limit::lane_cooldown::{end_rests, rest_after};
@@ -86,7 +86,7 @@ pub fn end_limited<'a>(s: &Server<'a>, lease: &'a Claim<'a>) -> Act<()> {
 #[cold]
 pub fn look_around<'a>(s: &Server<'a>, lease: &'a Claim<'a>, want: i64) -> Act<&'a Gate<'a>> {
     let base: Text<'a> = lease.base;
-    lease.heard.set(heard_by(s, base)?);
+    lease.audience.set(find_audience(s, base)?);
     lease.tokens.set(s.zcard(&[Arg::Text(s.concat(&[base, text!(b"tokens")]))])?);
     lease.timed.set(s.zcard(&[Arg::Text(s.concat(&[base, text!(b"ttl")]))])?);
     if s.exists(&[Arg::Text(s.concat(&[base, text!(b"meta")])), Arg::Text(s.concat(&[base, text!(b"rest")])), Arg::Text(s.concat(&[base, text!(b"rate")]))])? == 0 {
@@ -98,7 +98,7 @@ pub fn look_around<'a>(s: &Server<'a>, lease: &'a Claim<'a>, want: i64) -> Act<&
 /// How much a plain claim may take. One read detects a queue without settings.
 pub fn gate_of<'a>(s: &Server<'a>, claim: &'a Claim<'a>, want: i64) -> Act<&'a Gate<'a>> {
     let base: Text<'a> = claim.base;
-    claim.heard.set(UNHEARD);
+    claim.audience.set(NO_AUDIENCE);
     let found: i64 = s.exists(&[Arg::Text(s.concat(&[base, text!(b"meta")])), Arg::Text(s.concat(&[base, text!(b"rest")])), Arg::Text(s.concat(&[base, text!(b"rate")])), Arg::Text(s.concat(&[base, text!(b"tokens")])), Arg::Text(s.concat(&[base, text!(b"ttl")])), Arg::Text(s.concat(&[base, text!(b"listeners")]))])?;
     return Ok(if found == 0 { open_gate(s, want) } else { look_around(s, claim, want)? });
 }
@@ -113,8 +113,8 @@ pub fn claim_flat<'a>(s: &Server<'a>, claim: &'a Claim<'a>, gate: &'a Gate<'a>, 
     if gate.limited.get() {
         end_limited(s, claim)?;
     }
-    if claim.heard.get() != UNHEARD {
-        tell_if_drained(s, claim.base, claim.taken.get())?;
+    if claim.audience.get() != NO_AUDIENCE {
+        emit_if_drained(s, claim.base, claim.taken.get())?;
     }
     Ok(())
 }
@@ -137,8 +137,8 @@ pub fn claim_lane<'a>(s: &Server<'a>, claim: &'a Claim<'a>, gate: &'a Gate<'a>, 
     if claim.late.len() > 0 {
         push_if_late(s, claim)?;
     }
-    if claim.heard.get() != UNHEARD {
-        tell_if_drained(s, claim.base, claim.taken.get())?;
+    if claim.audience.get() != NO_AUDIENCE {
+        emit_if_drained(s, claim.base, claim.taken.get())?;
     }
     Ok(())
 }

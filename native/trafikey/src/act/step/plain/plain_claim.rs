@@ -48,11 +48,11 @@ pub fn read_plain<'a>(s: &Server<'a>, keys: List<'a, Text<'a>>, waiting: List<'a
 }
 
 /// Leases the jobs from `readPlain`. Those after the first `want` are prefetched, and so reserved.
-pub fn lease_plain<'a>(s: &Server<'a>, keys: List<'a, Text<'a>>, args: List<'a, Text<'a>>, jobs: List<'a, Value<'a>>, want: i64, is_heard: bool, remains: bool) -> Act<()> {
+pub fn lease_plain<'a>(s: &Server<'a>, keys: List<'a, Text<'a>>, args: List<'a, Text<'a>>, jobs: List<'a, Value<'a>>, want: i64, has_audience: bool, remains: bool) -> Act<()> {
     let base: Text<'a> = keys.get(4);
     let worker: Text<'a> = args.get(0);
     let count: i64 = jobs.len() / 8;
-    if is_heard {
+    if has_audience {
         let by: Text<'a> = event_field(s, text!(b"worker"), worker);
         {
             let mut i: i64 = 0;

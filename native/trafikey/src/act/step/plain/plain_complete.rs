@@ -4,7 +4,7 @@
 
 use crate::runtime::*;
 use crate::act::step::bulk::{are_distinct};
-use crate::act::step::event::event::{UNHEARD, tell_completed};
+use crate::act::step::event::event::{NO_AUDIENCE, emit_completed};
 use crate::act::step::finish::counters::{read_tally, tally};
 use crate::act::step::finish::keep_completed::{evict_completed, list_completed, mark_completed};
 use crate::act::step::row::{delete_rows};
@@ -35,7 +35,7 @@ pub fn read_workers<'a>(s: &Server<'a>, rows: List<'a, Text<'a>>, args: List<'a,
 }
 
 /// Completes the run from position `first` to `past`. Returns `false` without any effect unless all jobs are plain.
-pub fn complete_plain<'a>(s: &Server<'a>, keys: List<'a, Text<'a>>, args: List<'a, Text<'a>>, first: i64, past: i64, heard: i64) -> Act<bool> {
+pub fn complete_plain<'a>(s: &Server<'a>, keys: List<'a, Text<'a>>, args: List<'a, Text<'a>>, first: i64, past: i64, audience: i64) -> Act<bool> {
     let base: Text<'a> = keys.get(4);
     let width: i64 = if args.get(first - 2) == text!(b"r") { 3 } else { 2 };
     let count: i64 = (past - first) / width;
@@ -59,11 +59,11 @@ pub fn complete_plain<'a>(s: &Server<'a>, keys: List<'a, Text<'a>>, args: List<'
     let size: i64 = if keeps { s.zcard(&[Arg::Text(s.concat(&[base, text!(b"completed")]))])? } else { 0 };
     let keep_ms: i64 = if keeps && args.get(6) != text!(b"0") { s.num(args.get(6))? } else { 0 };
     let has_expiry: bool = keeps && s.zcard(&[Arg::Text(s.concat(&[base, text!(b"expiry")]))])? + keep_ms > 0;
-    if heard != UNHEARD {
+    if audience != NO_AUDIENCE {
         {
             let mut at: i64 = first;
             while at < past {
-                tell_completed(s, base, heard, args.get(at), args.get(at + 1), None, if width > 2 { Some(args.get(at + 2)) } else { None })?;
+                emit_completed(s, base, audience, args.get(at), args.get(at + 1), None, if width > 2 { Some(args.get(at + 2)) } else { None })?;
                 at += width;
             }
         }

@@ -11,7 +11,7 @@ use crate::act::step::bound::{NUMBER_MAX};
 use crate::act::step::claim::lease_encoding::{unpack_leases};
 use crate::act::step::claim::prefetch::{PREFETCH_DENIED, PREFETCH_GRANTED};
 use crate::act::step::claim::wake::{push};
-use crate::act::step::event::event::{LIVE_ONLY, UNHEARD, want_of};
+use crate::act::step::event::event::{LIVE_ONLY, NO_AUDIENCE, read_audience};
 use crate::act::step::plain::plain_claim::{lease_plain, read_plain};
 use crate::act::step::plain::plain_complete::{complete_plain};
 
@@ -59,12 +59,12 @@ pub fn plain_turn<'a>(s: &Server<'a>, keys: List<'a, Text<'a>>, args: List<'a, T
     }
     let base: Text<'a> = keys.get(4);
     let found: i64 = s.exists(&[Arg::Text(s.concat(&[base, text!(b"meta")])), Arg::Text(s.concat(&[base, text!(b"ring")])), Arg::Text(s.concat(&[base, text!(b"tokens")])), Arg::Text(s.concat(&[base, text!(b"rest")])), Arg::Text(s.concat(&[base, text!(b"rate")])), Arg::Text(s.concat(&[base, text!(b"ttl")])), Arg::Text(s.concat(&[base, text!(b"gactive")])), Arg::Text(s.concat(&[base, text!(b"listeners")])), Arg::Text(keys.get(2))])?;
-    let level: i64 = if found == 0 { UNHEARD } else { want_of(s, base)? };
-    let is_heard: bool = level != UNHEARD;
-    let others: i64 = if is_heard { found - 1 } else { found };
+    let level: i64 = if found == 0 { NO_AUDIENCE } else { read_audience(s, base)? };
+    let has_audience: bool = level != NO_AUDIENCE;
+    let others: i64 = if has_audience { found - 1 } else { found };
     let due: i64 = if others == 1 { until_due(s, keys.get(2))? } else { -1 };
     let want: i64 = s.num(args.get(2))?;
-    let room: i64 = if is_heard || args.get(past + 2) == text!(b"0") { want } else { want + s.num(args.get(past + 2))? };
+    let room: i64 = if has_audience || args.get(past + 2) == text!(b"0") { want } else { want + s.num(args.get(past + 2))? };
     if others > 1 || due == 0 || room > JOBS_MAX {
         return Ok(None);
     }
@@ -75,12 +75,12 @@ pub fn plain_turn<'a>(s: &Server<'a>, keys: List<'a, Text<'a>>, args: List<'a, T
         return Ok(None);
     }
     let active: i64 = s.zcard(&[Arg::Text(keys.get(1))])?;
-    if first < past && !(complete_plain(s, keys, args, first, past, if is_heard { level + LIVE_ONLY } else { UNHEARD })?) {
+    if first < past && !(complete_plain(s, keys, args, first, past, if has_audience { level + LIVE_ONLY } else { NO_AUDIENCE })?) {
         return Ok(None);
     }
     let remains: bool = waiting.len() > room;
     if jobs.unwrap().len() > 0 {
-        lease_plain(s, keys, args, jobs.unwrap(), want, is_heard, remains)?;
+        lease_plain(s, keys, args, jobs.unwrap(), want, has_audience, remains)?;
     }
     if jobs.unwrap().len() > 0 && active >= UNPACK_MIN && floor_div(s.now(), UNPACK_MS) * UNPACK_MS == s.now() {
         unpack_leases(s, keys.get(1))?;
@@ -88,5 +88,5 @@ pub fn plain_turn<'a>(s: &Server<'a>, keys: List<'a, Text<'a>>, args: List<'a, T
     if remains {
         push(s, keys.get(3))?;
     }
-    return Ok(Some(s.list(&[Value::from(s.list::<Value<'a>>(&[])), Value::from(due), Value::from(0), Value::from(jobs.unwrap()), Value::from(-1), Value::from(if is_heard { PREFETCH_DENIED } else { PREFETCH_GRANTED })])));
+    return Ok(Some(s.list(&[Value::from(s.list::<Value<'a>>(&[])), Value::from(due), Value::from(0), Value::from(jobs.unwrap()), Value::from(-1), Value::from(if has_audience { PREFETCH_DENIED } else { PREFETCH_GRANTED })])));
 }

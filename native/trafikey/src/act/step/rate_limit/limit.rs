@@ -133,7 +133,7 @@ pub fn is_resting<'a>(s: &Server<'a>, base: Text<'a>, lane: Text<'a>) -> Act<boo
 }
 
 /// Starts or extends a lane or queue cooldown. Deletes before writing, so that it works at `maxmemory`.
-pub fn let_rest<'a>(s: &Server<'a>, base: Text<'a>, subject: Text<'a>, until: i64) -> Act<()> {
+pub fn start_cooldown<'a>(s: &Server<'a>, base: Text<'a>, subject: Text<'a>, until: i64) -> Act<()> {
     if rests_until(s, base, subject)? >= until {
         return Ok(());
     }
@@ -206,7 +206,7 @@ pub struct Gate<'a> {
 /// Starts a cooldown until the limit allows the next job's known cost.
 pub fn send_to_rest<'a>(s: &Server<'a>, base: Text<'a>, gate: &'a Gate<'a>, rate: &'a Rate<'a>) -> Act<()> {
     let until: i64 = free_at(s, rate, i64::max(1, rate.lacks.get()));
-    let_rest(s, base, rate.subject, until)?;
+    start_cooldown(s, base, rate.subject, until)?;
     gate.rested.push(rate.subject);
     if rate.subject == text!(b"") {
         // Protocol 3 clients see an exhausted counter that expires when claims resume.

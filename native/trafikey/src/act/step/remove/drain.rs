@@ -7,24 +7,24 @@
 
 use crate::runtime::*;
 use crate::act::step::bulk::{delete_keys, remove_members};
-use crate::act::step::deduplication::dedup::{Names, let_go, read_names};
-use crate::act::step::event::event::{tell_of_job};
-use crate::act::step::finish::result::{tell_waiters, waited_until};
-use crate::act::step::flow::notify_parents::{Notice, note_end, tell_gone};
+use crate::act::step::deduplication::dedup::{Names, read_names, release_names};
+use crate::act::step::event::event::{emit_job_event};
+use crate::act::step::finish::result::{notify_waiters, waited_until};
+use crate::act::step::flow::notify_parents::{Notice, note_end, notify_removed};
 use crate::act::step::flow::parent::{REMOVED_ERROR};
-use crate::act::step::flow::parent_links::{Told, nothing_told};
+use crate::act::step::flow::parent_links::{Notified, start_notified};
 use crate::act::step::remove::erase::{erase};
 use crate::act::step::remove::tokens::{last_token, remember_tokens};
 use crate::act::step::row::{gather_row};
 
 /// Emits the removal of a waiting job.
-pub fn tell_removed<'a>(s: &Server<'a>, base: Text<'a>, id: Text<'a>, dedup: Option<Text<'a>>, state: Text<'a>) -> Act<()> {
-    tell_of_job(s, base, text!(b"removed"), id, dedup, s.list(&[text!(b"state"), state]))?;
+pub fn emit_removed<'a>(s: &Server<'a>, base: Text<'a>, id: Text<'a>, dedup: Option<Text<'a>>, state: Text<'a>) -> Act<()> {
+    emit_job_event(s, base, text!(b"removed"), id, dedup, s.list(&[text!(b"state"), state]))?;
     Ok(())
 }
 
 /// Removes up to `most` jobs from `pending` or a lane and returns the count.
-pub fn drain_waiting<'a>(s: &Server<'a>, base: Text<'a>, set: Text<'a>, most: i64, heard: i64) -> Act<i64> {
+pub fn drain_waiting<'a>(s: &Server<'a>, base: Text<'a>, set: Text<'a>, most: i64, audience: i64) -> Act<i64> {
     if most <= 0 {
         return Ok(0);
     }
@@ -34,7 +34,7 @@ pub fn drain_waiting<'a>(s: &Server<'a>, base: Text<'a>, set: Text<'a>, most: i6
     let waited: List<'a, Text<'a>> = s.list::<Text<'a>>(&[]);
     let tokens: List<'a, i64> = s.list::<i64>(&[]);
     let notices: List<'a, &'a Notice<'a>> = s.list::<&'a Notice<'a>>(&[]);
-    let told: &'a Told<'a> = nothing_told(s);
+    let notified: &'a Notified<'a> = start_notified(s);
     for id in ids.iter() {
         let row: Text<'a> = s.concat(&[base, text!(b"job:"), id]);
         let fields: List<'a, Option<Text<'a>>> = s.hmget(&[Arg::Text(row), Arg::Word(text!(b"dedup")), Arg::Word(text!(b"wait")), Arg::Word(text!(b"attempts")), Arg::Word(text!(b"parent"))])?;
@@ -43,12 +43,12 @@ pub fn drain_waiting<'a>(s: &Server<'a>, base: Text<'a>, set: Text<'a>, most: i6
         if waited_until(s, fields.pick(1), 0)? > 0 {
             waited.push(id);
         }
-        let notice: Option<&'a Notice<'a>> = note_end(s, base, id, fields.pick(3), text!(b"removed"), REMOVED_ERROR, true, Some(told))?;
+        let notice: Option<&'a Notice<'a>> = note_end(s, base, id, fields.pick(3), text!(b"removed"), REMOVED_ERROR, true, Some(notified))?;
         if notice.is_some() {
             notices.push(notice.unwrap());
         }
-        if heard > 0 {
-            tell_removed(s, base, id, fields.pick(0), text!(b"pending"))?;
+        if audience > 0 {
+            emit_removed(s, base, id, fields.pick(0), text!(b"pending"))?;
         }
         gather_row(s, doomed, row);
         if names.is_some() {
@@ -57,7 +57,7 @@ pub fn drain_waiting<'a>(s: &Server<'a>, base: Text<'a>, set: Text<'a>, most: i6
     }
     let timed: i64 = s.zcard(&[Arg::Text(s.concat(&[base, text!(b"ttl")]))])?;
     for id in waited.iter() {
-        tell_waiters(s, base, id)?;
+        notify_waiters(s, base, id)?;
     }
     remove_members(s, set, ids)?;
     if timed > 0 {
@@ -66,24 +66,24 @@ pub fn drain_waiting<'a>(s: &Server<'a>, base: Text<'a>, set: Text<'a>, most: i6
     delete_keys(s, text!(b"DEL"), doomed)?;
     remember_tokens(s, base, ids, tokens)?;
     for notice in notices.iter() {
-        tell_gone(s, base, Some(notice))?;
+        notify_removed(s, base, Some(notice))?;
     }
     for names in held.iter() {
-        let_go(s, base, Some(names))?;
+        release_names(s, base, Some(names))?;
     }
     return Ok(ids.len());
 }
 
 /// Removes up to `most` jobs from the schedule, the next due first; returns the count.
-pub fn drain_scheduled<'a>(s: &Server<'a>, base: Text<'a>, schedule: Text<'a>, most: i64, heard: i64) -> Act<i64> {
+pub fn drain_scheduled<'a>(s: &Server<'a>, base: Text<'a>, schedule: Text<'a>, most: i64, audience: i64) -> Act<i64> {
     if most <= 0 {
         return Ok(0);
     }
     let ids: List<'a, Text<'a>> = s.zrange(&[Arg::Text(schedule), Arg::Int(0), Arg::Int(most - 1)])?;
     for id in ids.iter() {
         let fields: List<'a, Option<Text<'a>>> = s.hmget(&[Arg::Text(s.concat(&[base, text!(b"job:"), id])), Arg::Word(text!(b"group")), Arg::Word(text!(b"dedup"))])?;
-        if heard > 0 {
-            tell_removed(s, base, id, fields.pick(1), text!(b"scheduled"))?;
+        if audience > 0 {
+            emit_removed(s, base, id, fields.pick(1), text!(b"scheduled"))?;
         }
         erase(s, base, id, fields.pick(0), fields.pick(1))?;
     }

@@ -4,9 +4,9 @@
 //! if it was unfinished.
 
 use crate::runtime::*;
-use crate::act::step::deduplication::dedup::{Names, let_go, read_names};
-use crate::act::step::finish::result::{tell_waiters, waited_until};
-use crate::act::step::flow::notify_parents::{Notice, note_end, tell_gone};
+use crate::act::step::deduplication::dedup::{Names, read_names, release_names};
+use crate::act::step::finish::result::{notify_waiters, waited_until};
+use crate::act::step::flow::notify_parents::{Notice, note_end, notify_removed};
 use crate::act::step::flow::parent::{REMOVED_ERROR};
 use crate::act::step::lane::lane::{leave_lane, read_lanes, release_lane};
 use crate::act::step::remove::tokens::{last_token, remember_tokens};
@@ -37,7 +37,7 @@ pub fn erase<'a>(s: &Server<'a>, base: Text<'a>, id: Text<'a>, group: Option<Tex
     }
     let notice: Option<&'a Notice<'a>> = note_end(s, base, id, fields.pick(3), text!(b"removed"), REMOVED_ERROR, true, None)?;
     if waited_until(s, fields.pick(0), 0)? > 0 {
-        tell_waiters(s, base, id)?;
+        notify_waiters(s, base, id)?;
     }
     s.zrem(&[Arg::Text(s.concat(&[base, text!(b"pending")])), Arg::Text(id)])?;
     let was_active: i64 = s.zrem(&[Arg::Text(s.concat(&[base, text!(b"active")])), Arg::Text(id)])?;
@@ -57,7 +57,7 @@ pub fn erase<'a>(s: &Server<'a>, base: Text<'a>, id: Text<'a>, group: Option<Tex
     }
     delete_row(s, s.concat(&[base, text!(b"job:"), id]))?;
     remember_tokens(s, base, s.list(&[id]), s.list(&[token]))?;
-    tell_gone(s, base, notice)?;
-    let_go(s, base, names)?;
+    notify_removed(s, base, notice)?;
+    release_names(s, base, names)?;
     Ok(())
 }

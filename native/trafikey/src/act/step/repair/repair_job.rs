@@ -8,7 +8,7 @@
 use crate::runtime::*;
 use crate::act::step::bound::{NUMBER_MAX, PRIORITY_MAX};
 use crate::act::step::claim::position::{is_score_of};
-use crate::act::step::deduplication::dedup::{Names, let_go, read_stray};
+use crate::act::step::deduplication::dedup::{Names, read_stray, release_names};
 use crate::act::step::flow::open_children::{count_open};
 use crate::act::step::flow::parent::{open_in};
 use crate::act::step::lane::lane::{BEGUN_SCORE, enter_lane, lane_key, leave_lane, read_lanes};
@@ -261,7 +261,7 @@ pub fn find<'a>(s: &Server<'a>, base: Text<'a>, id: Text<'a>, lane: Text<'a>, gr
 
 /// Corrects a parent's unfinished child count. Returns the number of changes.
 #[cold]
-pub fn mend_count<'a>(s: &Server<'a>, row: Text<'a>, count: Text<'a>) -> Act<i64> {
+pub fn repair_count<'a>(s: &Server<'a>, row: Text<'a>, count: Text<'a>) -> Act<i64> {
     if s.exists(&[Arg::Text(s.concat(&[row, text!(b":children")]))])? == 0 {
         return Ok(0);
     }
@@ -295,11 +295,11 @@ pub fn list_time<'a>(s: &Server<'a>, found: &'a Found<'a>, state: Text<'a>) -> A
 }
 
 /// Repairs a runnable job's hash and membership. Returns `MENDED` if anything changed.
-pub fn mend_row<'a>(s: &Server<'a>, found: &'a Found<'a>, fields: List<'a, Option<Text<'a>>>, more: List<'a, Text<'a>>) -> Act<i64> {
+pub fn repair_row<'a>(s: &Server<'a>, found: &'a Found<'a>, fields: List<'a, Option<Text<'a>>>, more: List<'a, Text<'a>>) -> Act<i64> {
     let word: Option<Text<'a>> = fields.pick(0);
     let mut state: Text<'a> = if word.is_some() && is_state(Some(word.unwrap())) { word.unwrap() } else { state_by_place(found.scores) };
     let count: Option<Text<'a>> = s.get(&[Arg::Text(s.concat(&[found.row, text!(b":dependencies")]))])?;
-    let mut changes: i64 = if count.is_none() { 0 } else { mend_count(s, found.row, count.unwrap())? };
+    let mut changes: i64 = if count.is_none() { 0 } else { repair_count(s, found.row, count.unwrap())? };
     if state == text!(b"awaiting_children") && waits_for_nobody(s, found.row)? {
         state = text!(b"pending");
     }
@@ -319,7 +319,7 @@ pub fn mend_row<'a>(s: &Server<'a>, found: &'a Found<'a>, fields: List<'a, Optio
 }
 
 /// Repairs one job. `lane` is another lane it was found in, and `more` lists fields to delete.
-pub fn mend_job<'a>(s: &Server<'a>, base: Text<'a>, id: Text<'a>, lane: Text<'a>, may_destroy: bool, more: List<'a, Text<'a>>) -> Act<i64> {
+pub fn repair_job<'a>(s: &Server<'a>, base: Text<'a>, id: Text<'a>, lane: Text<'a>, may_destroy: bool, more: List<'a, Text<'a>>) -> Act<i64> {
     let row: Text<'a> = s.concat(&[base, text!(b"job:"), id]);
     if !s.branded(id) || s.exists(&[Arg::Text(row)])? == 0 {
         return Ok(drop_ghost(s, find(s, base, id, lane, text!(b""))?, may_destroy)?);
@@ -330,8 +330,8 @@ pub fn mend_job<'a>(s: &Server<'a>, base: Text<'a>, id: Text<'a>, lane: Text<'a>
     let found: &'a Found<'a> = find(s, base, id, lane, group)?;
     if s.hexists(&[Arg::Text(row), Arg::Word(text!(b"payload"))])? == 1 {
         let stray: Option<&'a Names<'a>> = read_stray(s, base, id)?;
-        let outcome: i64 = mend_row(s, found, fields, if may_destroy { more } else { s.list::<Text<'a>>(&[]) })?;
-        let_go(s, base, stray)?;
+        let outcome: i64 = repair_row(s, found, fields, if may_destroy { more } else { s.list::<Text<'a>>(&[]) })?;
+        release_names(s, base, stray)?;
         return Ok(if stray.is_none() { outcome } else { MENDED });
     }
     // The job lacks the data needed to run.

@@ -15,12 +15,12 @@ pub const WAKE_TOKENS_MAX: i64 = 64;
 pub const WORKERS_MAX: i64 = 1001;
 
 /// Enforces the size limit and expiry of saved fencing tokens.
-pub fn mend_tokens<'a>(s: &Server<'a>, base: Text<'a>) -> Act<i64> {
+pub fn repair_tokens<'a>(s: &Server<'a>, base: Text<'a>) -> Act<i64> {
     return Ok(if bound_tokens(s, base)? { MENDED } else { RIGHT });
 }
 
 /// Clears an oversized registry. Live workers register again at their next heartbeat.
-pub fn mend_workers<'a>(s: &Server<'a>, base: Text<'a>) -> Act<i64> {
+pub fn repair_workers<'a>(s: &Server<'a>, base: Text<'a>) -> Act<i64> {
     if s.hlen(&[Arg::Text(s.concat(&[base, text!(b"workers")]))])? <= WORKERS_MAX {
         return Ok(RIGHT);
     }
@@ -30,7 +30,7 @@ pub fn mend_workers<'a>(s: &Server<'a>, base: Text<'a>) -> Act<i64> {
 
 /// Clears an oversized or malformed wake list. The caller then signals any waiting work, even if the list was already
 /// empty. `open` means the queue is not paused.
-pub fn mend_wake<'a>(s: &Server<'a>, base: Text<'a>, open: bool) -> Act<i64> {
+pub fn repair_wake<'a>(s: &Server<'a>, base: Text<'a>, open: bool) -> Act<i64> {
     let wake: Text<'a> = s.concat(&[base, text!(b"wake")]);
     if s.llen(&[Arg::Text(wake)])? == 0 {
         return Ok(if open && s.exists(&[Arg::Text(s.concat(&[base, text!(b"pending")])), Arg::Text(s.concat(&[base, text!(b"ring")]))])? > 0 && !(is_limited(s, base)?) { MENDED } else { RIGHT });
@@ -49,7 +49,7 @@ pub fn mend_wake<'a>(s: &Server<'a>, base: Text<'a>, open: bool) -> Act<i64> {
 }
 
 /// Deletes a deduplication key that has no expiry and points to a missing job.
-pub fn mend_dedup<'a>(s: &Server<'a>, base: Text<'a>, dedup: Text<'a>) -> Act<i64> {
+pub fn repair_dedup<'a>(s: &Server<'a>, base: Text<'a>, dedup: Text<'a>) -> Act<i64> {
     if !s.name(dedup) {
         return Ok(RIGHT);
     }
@@ -79,7 +79,7 @@ pub fn is_signed<'a>(s: &Server<'a>, text: Option<Text<'a>>) -> bool {
 }
 
 /// Resets a malformed round-robin cursor.
-pub fn mend_cursor<'a>(s: &Server<'a>, base: Text<'a>) -> Act<i64> {
+pub fn repair_cursor<'a>(s: &Server<'a>, base: Text<'a>) -> Act<i64> {
     let fields: List<'a, Option<Text<'a>>> = s.hmget(&[Arg::Text(s.concat(&[base, text!(b"cursor")])), Arg::Word(text!(b"passed")), Arg::Word(text!(b"credit")), Arg::Word(text!(b"share"))])?;
     if is_count(s, fields.pick(0)) && is_signed(s, fields.pick(1)) && is_count(s, fields.pick(2)) {
         return Ok(RIGHT);
@@ -89,7 +89,7 @@ pub fn mend_cursor<'a>(s: &Server<'a>, base: Text<'a>) -> Act<i64> {
 }
 
 /// Resets a counter that cannot be incremented.
-pub fn mend_counter<'a>(s: &Server<'a>, base: Text<'a>, which: Text<'a>, may_destroy: bool) -> Act<i64> {
+pub fn repair_counter<'a>(s: &Server<'a>, base: Text<'a>, which: Text<'a>, may_destroy: bool) -> Act<i64> {
     if which != text!(b"completed") && which != text!(b"failed") {
         return Ok(RIGHT);
     }
@@ -106,7 +106,7 @@ pub fn mend_counter<'a>(s: &Server<'a>, base: Text<'a>, which: Text<'a>, may_des
 }
 
 /// Deletes a rate limit counter that is non-numeric or has no expiry.
-pub fn mend_limiter<'a>(s: &Server<'a>, base: Text<'a>) -> Act<i64> {
+pub fn repair_limiter<'a>(s: &Server<'a>, base: Text<'a>) -> Act<i64> {
     let limiter: Text<'a> = s.concat(&[base, text!(b"limiter")]);
     let count: Option<Text<'a>> = s.get(&[Arg::Text(limiter)])?;
     if count.is_none() || (s.int(count.unwrap(), 0, NUMBER_MAX) && s.pttl(&[Arg::Text(limiter)])? != -1) {
@@ -117,7 +117,7 @@ pub fn mend_limiter<'a>(s: &Server<'a>, base: Text<'a>) -> Act<i64> {
 }
 
 /// Deletes a malformed queue setting.
-pub fn mend_setting<'a>(s: &Server<'a>, base: Text<'a>, field: Text<'a>, may_destroy: bool) -> Act<i64> {
+pub fn repair_setting<'a>(s: &Server<'a>, base: Text<'a>, field: Text<'a>, may_destroy: bool) -> Act<i64> {
     let is_one: bool = field == text!(b"concurrency") || field == text!(b"max") || field == text!(b"duration") || field == text!(b"burst");
     if !is_one && field != text!(b"keep_n") && field != text!(b"keep_ms") {
         return Ok(RIGHT);
@@ -134,7 +134,7 @@ pub fn mend_setting<'a>(s: &Server<'a>, base: Text<'a>, field: Text<'a>, may_des
 }
 
 /// Marks a scheduler without a next occurrence for recomputation, or removes one without a record.
-pub fn mend_repeat<'a>(s: &Server<'a>, base: Text<'a>, set: Text<'a>, name: Text<'a>) -> Act<i64> {
+pub fn repair_repeat<'a>(s: &Server<'a>, base: Text<'a>, set: Text<'a>, name: Text<'a>) -> Act<i64> {
     if set != text!(b"repeat") && set != text!(b"cron") {
         return Ok(RIGHT);
     }

@@ -75,19 +75,19 @@ pub fn drop_settings<'a>(s: &Server<'a>, base: Text<'a>, lane: Text<'a>, limit: 
 }
 
 /// Repairs one lane. `holders` are scheduled jobs that may block it.
-pub fn mend_lane<'a>(s: &Server<'a>, base: Text<'a>, lane: Text<'a>, holders: List<'a, Text<'a>>) -> Act<i64> {
+pub fn repair_lane<'a>(s: &Server<'a>, base: Text<'a>, lane: Text<'a>, holders: List<'a, Text<'a>>) -> Act<i64> {
     if !s.name(lane) {
         return Ok(drop_name(s, base, lane)?);
     }
     let ring: Text<'a> = s.concat(&[base, text!(b"ring")]);
     let limit: Option<Text<'a>> = s.hget(&[Arg::Text(s.concat(&[base, text!(b"glimit")])), Arg::Text(lane)])?;
     let weight: Option<Text<'a>> = s.hget(&[Arg::Text(s.concat(&[base, text!(b"gweight")])), Arg::Text(lane)])?;
-    let says: Option<Text<'a>> = s.hget(&[Arg::Text(s.concat(&[base, text!(b"gactive")])), Arg::Text(lane)])?;
+    let stored: Option<Text<'a>> = s.hget(&[Arg::Text(s.concat(&[base, text!(b"gactive")])), Arg::Text(lane)])?;
     let waits: bool = s.zcard(&[Arg::Text(lane_key(s, base, lane))])? > 0 && s.sismember(&[Arg::Text(s.concat(&[base, text!(b"paused")])), Arg::Text(lane)])? == 0;
     let places: i64 = ring_places(s, base, lane)?;
     let leased: i64 = count_leased(s, base, lane)?;
-    let said: i64 = if says.is_some() && s.int(says.unwrap(), 1, NUMBER_MAX) { s.num(says.unwrap())? } else { 0 };
-    let active: i64 = if leased < 0 { said } else { leased + count_holding(s, base, lane, holders)? };
+    let recorded: i64 = if stored.is_some() && s.int(stored.unwrap(), 1, NUMBER_MAX) { s.num(stored.unwrap())? } else { 0 };
+    let active: i64 = if leased < 0 { recorded } else { leased + count_holding(s, base, lane, holders)? };
     let ordered: bool = is_ordered(s, base, Some(lane))?;
     let ceiling: Option<Text<'a>> = if ordered { Some(text!(b"1")) } else { limit };
     let is_full: bool = ceiling.is_some() && s.int(ceiling.unwrap(), 1, NUMBER_MAX) && active >= s.num(ceiling.unwrap())?;
@@ -103,10 +103,10 @@ pub fn mend_lane<'a>(s: &Server<'a>, base: Text<'a>, lane: Text<'a>, holders: Li
     if places != wanted {
         changes += 1 + s.lrem(&[Arg::Text(ring), Arg::Int(0), Arg::Text(lane)])?;
     }
-    if says.is_some() && active == 0 {
+    if stored.is_some() && active == 0 {
         changes += s.hdel(&[Arg::Text(s.concat(&[base, text!(b"gactive")])), Arg::Text(lane)])?;
     }
-    if active > 0 && active != said {
+    if active > 0 && active != recorded {
         s.hset(&[Arg::Text(s.concat(&[base, text!(b"gactive")])), Arg::Text(lane), Arg::Int(active)])?;
         changes += 1;
     }

@@ -7,13 +7,13 @@
 
 use crate::runtime::*;
 use crate::act::step::bound::{due_in};
-use crate::act::step::claim::waiting::{let_wait, let_wait_first, read_place};
-use crate::act::step::deduplication::dedup::{Names, let_go, read_names};
-use crate::act::step::event::event::{tell_of_job};
-use crate::act::step::finish::result::{tell_waiters, waited_until};
+use crate::act::step::claim::waiting::{place_at_lane_front, place_returned, read_place};
+use crate::act::step::deduplication::dedup::{Names, read_names, release_names};
+use crate::act::step::event::event::{emit_job_event};
+use crate::act::step::finish::result::{notify_waiters, waited_until};
 use crate::act::step::finish::retention::{Leavers, Terms, drop_oldest};
 use crate::act::step::finish::settle::{end_lease, keep_lane};
-use crate::act::step::flow::notify_parents::{Notice, note_end, tell_dead};
+use crate::act::step::flow::notify_parents::{Notice, note_end, notify_dead};
 use crate::act::step::lane::lane::{is_ordered, read_lanes};
 use crate::act::step::retry::dead_letter::{bury, read_deaths};
 use crate::act::step::retry::history::{record_attempt};
@@ -36,27 +36,27 @@ pub fn leave_for_schedule<'a>(s: &Server<'a>, base: Text<'a>, id: Text<'a>, hold
 }
 
 /// Returns a field's value, or an empty string.
-pub fn said<'a>(field: Option<Text<'a>>) -> Text<'a> {
+pub fn text_or_empty<'a>(field: Option<Text<'a>>) -> Text<'a> {
     return if field.is_none() { text!(b"") } else { field.unwrap() };
 }
 
 /// Emits the event for a job scheduled until `due`.
-pub fn tell_scheduled<'a>(s: &Server<'a>, base: Text<'a>, id: Text<'a>, holder: List<'a, Option<Text<'a>>>, due: i64) -> Act<()> {
-    tell_of_job(s, base, text!(b"scheduled"), id, holder.pick(8), s.list(&[text!(b"dueAt"), s.text(due)]))?;
+pub fn emit_scheduled<'a>(s: &Server<'a>, base: Text<'a>, id: Text<'a>, holder: List<'a, Option<Text<'a>>>, due: i64) -> Act<()> {
+    emit_job_event(s, base, text!(b"scheduled"), id, holder.pick(8), s.list(&[text!(b"dueAt"), s.text(due)]))?;
     Ok(())
 }
 
 /// Reports that an attempt failed.
-pub fn tell_failed<'a>(s: &Server<'a>, base: Text<'a>, id: Text<'a>, holder: List<'a, Option<Text<'a>>>, error: Text<'a>) -> Act<()> {
-    tell_of_job(s, base, text!(b"failed"), id, holder.pick(8), s.list(&[text!(b"attempts"), said(holder.pick(0)), text!(b"error"), error]))?;
+pub fn emit_failed<'a>(s: &Server<'a>, base: Text<'a>, id: Text<'a>, holder: List<'a, Option<Text<'a>>>, error: Text<'a>) -> Act<()> {
+    emit_job_event(s, base, text!(b"failed"), id, holder.pick(8), s.list(&[text!(b"attempts"), text_or_empty(holder.pick(0)), text!(b"error"), error]))?;
     Ok(())
 }
 
-/// Schedules an acknowledged job and counts the interruption. `heard` comes from `heardBy`.
-pub fn defer<'a>(s: &Server<'a>, base: Text<'a>, id: Text<'a>, holder: List<'a, Option<Text<'a>>>, due: i64, heard: i64) -> Act<()> {
+/// Schedules an acknowledged job and counts the interruption. `audience` comes from `findAudience`.
+pub fn defer<'a>(s: &Server<'a>, base: Text<'a>, id: Text<'a>, holder: List<'a, Option<Text<'a>>>, due: i64, audience: i64) -> Act<()> {
     let row: Text<'a> = s.concat(&[base, text!(b"job:"), id]);
-    if heard > 0 {
-        tell_scheduled(s, base, id, holder, due)?;
+    if audience > 0 {
+        emit_scheduled(s, base, id, holder, due)?;
     }
     leave_for_schedule(s, base, id, holder)?;
     s.hset(&[Arg::Text(row), Arg::Word(text!(b"state")), Arg::Word(text!(b"scheduled")), Arg::Word(text!(b"deferred")), Arg::Int(count_of(s, holder.pick(6))? + 1)])?;
@@ -65,7 +65,7 @@ pub fn defer<'a>(s: &Server<'a>, base: Text<'a>, id: Text<'a>, holder: List<'a, 
 }
 
 /// Requeues an acknowledged job at its position and counts the interruption.
-pub fn give_up<'a>(s: &Server<'a>, base: Text<'a>, id: Text<'a>, holder: List<'a, Option<Text<'a>>>) -> Act<()> {
+pub fn requeue_held<'a>(s: &Server<'a>, base: Text<'a>, id: Text<'a>, holder: List<'a, Option<Text<'a>>>) -> Act<()> {
     let row: Text<'a> = s.concat(&[base, text!(b"job:"), id]);
     let group: Option<Text<'a>> = holder.pick(3);
     read_place(s, base, group)?;
@@ -73,9 +73,9 @@ pub fn give_up<'a>(s: &Server<'a>, base: Text<'a>, id: Text<'a>, holder: List<'a
     end_lease(s, base, id, holder)?;
     s.hset(&[Arg::Text(row), Arg::Word(text!(b"state")), Arg::Word(text!(b"pending")), Arg::Word(text!(b"deferred")), Arg::Int(count_of(s, holder.pick(6))? + 1)])?;
     if ordered && group.is_some() {
-        let_wait_first(s, base, id, group.unwrap())?;
+        place_at_lane_front(s, base, id, group.unwrap())?;
     } else {
-        let_wait(s, base, id, group, holder.pick(4))?;
+        place_returned(s, base, id, group, holder.pick(4))?;
     }
     Ok(())
 }
@@ -90,20 +90,20 @@ pub fn kill<'a>(s: &Server<'a>, base: Text<'a>, id: Text<'a>, holder: List<'a, O
     let until: i64 = waited_until(s, holder.pick(9), terms.result_ms.get())?;
     let notice: Option<&'a Notice<'a>> = note_end(s, base, id, holder.pick(10), text!(b"failed"), error, terms.wakes.get(), None)?;
     if until > 0 {
-        tell_waiters(s, base, id)?;
+        notify_waiters(s, base, id)?;
     }
-    if terms.heard.get() > 0 {
-        tell_failed(s, base, id, holder, error)?;
-        tell_of_job(s, base, text!(b"dead"), id, holder.pick(8), s.list(&[text!(b"error"), error]))?;
+    if terms.audience.get() > 0 {
+        emit_failed(s, base, id, holder, error)?;
+        emit_job_event(s, base, text!(b"dead"), id, holder.pick(8), s.list(&[text!(b"error"), error]))?;
     }
     end_lease(s, base, id, holder)?;
     if terms.dead_count.get() != 0 {
         record_attempt(s, s.concat(&[base, text!(b"job:"), id]), holder.pick(2), Some(error))?;
     }
     bury(s, base, id, error, terms, until)?;
-    tell_dead(s, base, notice, error)?;
+    notify_dead(s, base, notice, error)?;
     drop_oldest(s, base, text!(b"dead"), oldest)?;
-    let_go(s, base, names)?;
+    release_names(s, base, names)?;
     Ok(())
 }
 
@@ -123,9 +123,9 @@ pub fn fail<'a>(s: &Server<'a>, base: Text<'a>, id: Text<'a>, holder: List<'a, O
         return Ok(text!(b"dead"));
     }
     let due: i64 = due_in(s, delay);
-    if terms.heard.get() > 0 {
-        tell_failed(s, base, id, holder, error)?;
-        tell_scheduled(s, base, id, holder, due)?;
+    if terms.audience.get() > 0 {
+        emit_failed(s, base, id, holder, error)?;
+        emit_scheduled(s, base, id, holder, due)?;
     }
     leave_for_schedule(s, base, id, holder)?;
     s.hset(&[Arg::Text(row), Arg::Word(text!(b"state")), Arg::Word(text!(b"scheduled")), Arg::Word(text!(b"last_error")), Arg::Text(error)])?;

@@ -8,7 +8,7 @@
 
 use crate::runtime::*;
 use crate::act::step::bulk::{write_pairs};
-use crate::act::step::claim::waiting::{let_arrive, read_place};
+use crate::act::step::claim::waiting::{place_ready, read_place};
 use crate::act::step::flow::open_children::{count_open};
 use crate::act::step::flow::parent::{open_in};
 use crate::act::step::flow::parent_links::{queue_of};
@@ -105,7 +105,7 @@ pub fn revive_dead<'a>(s: &Server<'a>, base: Text<'a>, id: Text<'a>, fields: Lis
         reopen_child(s, base, id, parent.unwrap())?;
     }
     if !is_parent || !(await_again(s, base, id)?) {
-        let_arrive(s, base, id, fields.pick(1), fields.pick(2))?;
+        place_ready(s, base, id, fields.pick(1), fields.pick(2))?;
     }
     Ok(())
 }

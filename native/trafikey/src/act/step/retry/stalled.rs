@@ -8,13 +8,13 @@
 
 use crate::runtime::*;
 use crate::act::step::bulk::{remove_members};
-use crate::act::step::claim::waiting::{let_wait, let_wait_first, restore_order};
-use crate::act::step::deduplication::dedup::{Names, let_go, read_names};
-use crate::act::step::event::event::{heard_by, tell_of_job};
-use crate::act::step::finish::result::{tell_waiters, waited_until};
+use crate::act::step::claim::waiting::{place_at_lane_front, place_returned, restore_order};
+use crate::act::step::deduplication::dedup::{Names, read_names, release_names};
+use crate::act::step::event::event::{emit_job_event, find_audience};
+use crate::act::step::finish::result::{notify_waiters, waited_until};
 use crate::act::step::finish::retention::{Leavers, Terms, drop_oldest};
-use crate::act::step::flow::notify_parents::{Notice, note_end, tell_dead};
-use crate::act::step::flow::parent_links::{Told, nothing_told};
+use crate::act::step::flow::notify_parents::{Notice, note_end, notify_dead};
+use crate::act::step::flow::parent_links::{Notified, start_notified};
 use crate::act::step::lane::lane::{is_ordered, read_lanes, release_lane};
 use crate::act::step::retry::dead_letter::{bury, read_deaths};
 use crate::act::step::retry::history::{record_attempt};
@@ -75,9 +75,9 @@ pub fn recover<'a>(s: &Server<'a>, base: Text<'a>, id: Text<'a>, fields: List<'a
         s.hset(&[Arg::Text(row), Arg::Word(text!(b"state")), Arg::Word(text!(b"pending")), Arg::Word(text!(b"stalled")), Arg::Int(stalled), Arg::Word(text!(b"owner")), Arg::Word(text!(b""))])?;
     }
     if fields.pick(11).is_some() && group.is_some() {
-        let_wait_first(s, base, id, group.unwrap())?;
+        place_at_lane_front(s, base, id, group.unwrap())?;
     } else {
-        let_wait(s, base, id, group, fields.pick(2))?;
+        place_returned(s, base, id, group, fields.pick(2))?;
     }
     Ok(())
 }
@@ -117,7 +117,7 @@ pub fn read_names_of_dead<'a>(s: &Server<'a>, base: Text<'a>, ids: List<'a, Text
 }
 
 /// Returns each outcome's expiry (0 if requeued or not awaited) and notifies waiting callers.
-pub fn tell_of_deaths<'a>(s: &Server<'a>, base: Text<'a>, ids: List<'a, Text<'a>>, rows: List<'a, List<'a, Option<Text<'a>>>>, max_stalled: i64, terms: &'a Terms<'a>) -> Act<List<'a, i64>> {
+pub fn notify_of_deaths<'a>(s: &Server<'a>, base: Text<'a>, ids: List<'a, Text<'a>>, rows: List<'a, List<'a, Option<Text<'a>>>>, max_stalled: i64, terms: &'a Terms<'a>) -> Act<List<'a, i64>> {
     let untils: List<'a, i64> = s.list::<i64>(&[]);
     let stop: i64 = ids.len();
     {
@@ -126,7 +126,7 @@ pub fn tell_of_deaths<'a>(s: &Server<'a>, base: Text<'a>, ids: List<'a, Text<'a>
             let fields: List<'a, Option<Text<'a>>> = rows.get(i);
             let until: i64 = if is_doomed(s, fields, max_stalled)? { waited_until(s, fields.pick(6), terms.result_ms.get())? } else { 0 };
             if until > 0 {
-                tell_waiters(s, base, ids.get(i))?;
+                notify_waiters(s, base, ids.get(i))?;
             }
             untils.set(i, until);
             i += 1;
@@ -143,14 +143,14 @@ pub fn last_error<'a>(fields: List<'a, Option<Text<'a>>>) -> Text<'a> {
 /// Prepares parent notifications for failing jobs; `false` for the others.
 pub fn note_deaths<'a>(s: &Server<'a>, base: Text<'a>, ids: List<'a, Text<'a>>, rows: List<'a, List<'a, Option<Text<'a>>>>, max_stalled: i64) -> Act<List<'a, Option<&'a Notice<'a>>>> {
     let notices: List<'a, Option<&'a Notice<'a>>> = s.list::<Option<&'a Notice<'a>>>(&[]);
-    let told: &'a Told<'a> = nothing_told(s);
+    let notified: &'a Notified<'a> = start_notified(s);
     let stop: i64 = ids.len();
     {
         let mut i: i64 = 0;
         while i < stop {
             let fields: List<'a, Option<Text<'a>>> = rows.get(i);
             let parent: Option<Text<'a>> = if is_doomed(s, fields, max_stalled)? { fields.pick(7) } else { None };
-            notices.set(i, note_end(s, base, ids.get(i), parent, text!(b"failed"), last_error(fields), true, Some(told))?);
+            notices.set(i, note_end(s, base, ids.get(i), parent, text!(b"failed"), last_error(fields), true, Some(notified))?);
             i += 1;
         }
     }
@@ -159,7 +159,7 @@ pub fn note_deaths<'a>(s: &Server<'a>, base: Text<'a>, ids: List<'a, Text<'a>>, 
 
 /// Emits stall events before the first write. A `maxStalled` of -1 fails no job.
 #[cold]
-pub fn tell_lapsed<'a>(s: &Server<'a>, base: Text<'a>, ids: List<'a, Text<'a>>, rows: List<'a, List<'a, Option<Text<'a>>>>, max_stalled: i64) -> Act<()> {
+pub fn emit_stalled<'a>(s: &Server<'a>, base: Text<'a>, ids: List<'a, Text<'a>>, rows: List<'a, List<'a, Option<Text<'a>>>>, max_stalled: i64) -> Act<()> {
     let stop: i64 = ids.len();
     {
         let mut i: i64 = 0;
@@ -167,9 +167,9 @@ pub fn tell_lapsed<'a>(s: &Server<'a>, base: Text<'a>, ids: List<'a, Text<'a>>, 
             let fields: List<'a, Option<Text<'a>>> = rows.get(i);
             if fields.pick(0) == Some(text!(b"active")) {
                 let stalled: i64 = count_of(s, fields.pick(3))? + (if is_reserved(fields) { 0 } else { 1 });
-                tell_of_job(s, base, text!(b"stalled"), ids.get(i), fields.pick(5), s.list(&[text!(b"stalled"), s.text(stalled)]))?;
+                emit_job_event(s, base, text!(b"stalled"), ids.get(i), fields.pick(5), s.list(&[text!(b"stalled"), s.text(stalled)]))?;
                 if is_doomed(s, fields, max_stalled)? {
-                    tell_of_job(s, base, text!(b"dead"), ids.get(i), fields.pick(5), s.list(&[text!(b"error"), last_error(fields)]))?;
+                    emit_job_event(s, base, text!(b"dead"), ids.get(i), fields.pick(5), s.list(&[text!(b"error"), last_error(fields)]))?;
                 }
             }
             i += 1;
@@ -192,12 +192,12 @@ pub fn take_back<'a>(s: &Server<'a>, active: Text<'a>, base: Text<'a>, max_stall
     }
     let rows: List<'a, List<'a, Option<Text<'a>>>> = read_lapsed(s, base, ids)?;
     let names: List<'a, Option<&'a Names<'a>>> = read_names_of_dead(s, base, ids, rows, max_stalled, terms)?;
-    let untils: List<'a, i64> = tell_of_deaths(s, base, ids, rows, max_stalled, terms)?;
+    let untils: List<'a, i64> = notify_of_deaths(s, base, ids, rows, max_stalled, terms)?;
     let notices: List<'a, Option<&'a Notice<'a>>> = note_deaths(s, base, ids, rows, max_stalled)?;
-    let heard: i64 = heard_by(s, base)?;
+    let audience: i64 = find_audience(s, base)?;
     let oldest: Option<&'a Leavers<'a>> = if max_stalled >= 0 { Some(read_deaths(s, base, terms, count_doomed(s, rows, max_stalled)?)?) } else { None };
-    if heard > 0 {
-        tell_lapsed(s, base, ids, rows, max_stalled)?;
+    if audience > 0 {
+        emit_stalled(s, base, ids, rows, max_stalled)?;
     }
     remove_members(s, active, ids)?;
     {
@@ -213,8 +213,8 @@ pub fn take_back<'a>(s: &Server<'a>, active: Text<'a>, base: Text<'a>, max_stall
                 }
                 if is_doomed(s, fields, max_stalled)? {
                     kill_lapsed(s, base, id, stalled, last_error(fields), terms, untils.get(i))?;
-                    tell_dead(s, base, notices.pick(i), last_error(fields))?;
-                    let_go(s, base, names.pick(i))?;
+                    notify_dead(s, base, notices.pick(i), last_error(fields))?;
+                    release_names(s, base, names.pick(i))?;
                     lapsed.dead.push(id);
                 } else {
                     recover(s, base, id, fields, stalled)?;
@@ -252,8 +252,8 @@ pub fn take_back_lane<'a>(s: &Server<'a>, active: Text<'a>, base: Text<'a>, lane
         return Ok(0);
     }
     let rows: List<'a, List<'a, Option<Text<'a>>>> = read_lapsed(s, base, ids)?;
-    if heard_by(s, base)? > 0 {
-        tell_lapsed(s, base, ids, rows, -1)?;
+    if find_audience(s, base)? > 0 {
+        emit_stalled(s, base, ids, rows, -1)?;
     }
     remove_members(s, active, ids)?;
     let stop: i64 = ids.len();

@@ -5,7 +5,7 @@
 //! The score is the next occurrence in server ms. An ended scheduler keeps both, with a score that is never due.
 
 use crate::runtime::*;
-use crate::act::step::event::event::{tell};
+use crate::act::step::event::event::{emit_event};
 
 /// The score of an ended scheduler, which is never due.
 pub const ENDED_AT: i64 = 9007199254740991;
@@ -65,8 +65,8 @@ pub fn within_end<'a>(s: &Server<'a>, fields: List<'a, Option<Text<'a>>>, at: i6
 }
 
 /// Emits the event for skipped occurrences. Call before the first write.
-pub fn tell_skipped<'a>(s: &Server<'a>, base: Text<'a>, name: Text<'a>, count: i64, slot: Text<'a>, why: Text<'a>) -> Act<()> {
-    tell(s, base, text!(b"skipped"), text!(b""), s.list(&[text!(b"repeat"), name, text!(b"slot"), slot, text!(b"count"), s.text(count), text!(b"why"), why]))?;
+pub fn emit_skipped<'a>(s: &Server<'a>, base: Text<'a>, name: Text<'a>, count: i64, slot: Text<'a>, why: Text<'a>) -> Act<()> {
+    emit_event(s, base, text!(b"skipped"), text!(b""), s.list(&[text!(b"repeat"), name, text!(b"slot"), slot, text!(b"count"), s.text(count), text!(b"why"), why]))?;
     Ok(())
 }
 
