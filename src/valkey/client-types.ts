@@ -3,7 +3,7 @@
  */
 
 import type { Bytes } from "../protocol/bytes.ts";
-import type { Call } from "./call.ts";
+import type { Call } from "./call/call.ts";
 
 /**
  * A socket's purpose. An engine has one socket per role and server, however many queues and workers share it. Blocking

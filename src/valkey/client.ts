@@ -11,13 +11,13 @@ import type { Client } from "./client-types.ts";
 import { type Address, addressText, parseAddress } from "./cluster/address.ts";
 import type { NodeSource } from "./cluster/node-source.ts";
 import { type Connection, type SentinelPlace, tlsFor } from "./connection.ts";
-import { DeferredSession } from "./deferred-session.ts";
-import { FailoverClient } from "./failover-client.ts";
-import { fetchCredentials } from "./fetch-credentials.ts";
 import { importLibrary, type LibraryClass } from "./import-library.ts";
-import { OwnedSession } from "./owned-session.ts";
-import { type OpenSession, SentinelSession, type SentinelSessionOptions } from "./sentinel-session.ts";
-import { SentinelWatch } from "./sentinel-watch.ts";
+import { FailoverClient } from "./sentinel/failover-client.ts";
+import { type OpenSession, SentinelSession, type SentinelSessionOptions } from "./sentinel/sentinel-session.ts";
+import { SentinelWatch } from "./sentinel/sentinel-watch.ts";
+import { DeferredSession } from "./session/deferred-session.ts";
+import { fetchCredentials } from "./session/fetch-credentials.ts";
+import { OwnedSession } from "./session/owned-session.ts";
 
 /** How long a closing socket may linger, in ms. */
 const FAREWELL_MS = 10;

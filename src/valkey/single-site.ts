@@ -9,13 +9,13 @@ import type { EntryHandle, EntryListener, WakeHandle, WakeListener } from "../en
 import type { Bytes } from "../protocol/bytes.ts";
 import type { EchoMQError } from "../protocol/errors.ts";
 import { LogThrottle } from "../support/log-throttle.ts";
+import { EntryHub } from "./blocking/entry-hub.ts";
+import { type GroupSocket, WakeGroups } from "./blocking/wake-groups.ts";
+import { WakeHub } from "./blocking/wake-hub.ts";
 import type { Client, SocketRole } from "./client-types.ts";
-import { EntryHub } from "./entry-hub.ts";
 import type { Ask } from "./fence.ts";
-import { Link } from "./link.ts";
+import { Link } from "./session/link.ts";
 import type { Site, SiteOptions } from "./site.ts";
-import { type GroupSocket, WakeGroups } from "./wake-groups.ts";
-import { WakeHub } from "./wake-hub.ts";
 
 /** Roles that need only one socket. */
 type SingleRole = Exclude<SocketRole, "blocking" | "stream">;

@@ -7,7 +7,7 @@ import type { EntryHandle, EntryListener, WakeHandle, WakeListener } from "../en
 import type { Ports } from "../engine/ports.ts";
 import type { Bytes } from "../protocol/bytes.ts";
 import type { EchoMQError } from "../protocol/errors.ts";
-import type { Dispatcher } from "./dispatch.ts";
+import type { Dispatcher } from "./call/dispatch.ts";
 import type { DurableAdds } from "./durability/durable-adds.ts";
 import type { Ask } from "./fence.ts";
 import type { Subscriber } from "./subscriber.ts";

@@ -8,9 +8,9 @@ import type { Ports, Timer } from "../engine/ports.ts";
 import type { Bytes } from "../protocol/bytes.ts";
 import { textOf } from "../protocol/bytes.ts";
 import { EchoMQError, isEchoMQError } from "../protocol/errors.ts";
-import { ask } from "./ask.ts";
+import { ask } from "./call/ask.ts";
+import { replyTimeout } from "./call/reply-timeout.ts";
 import type { Session } from "./client-types.ts";
-import { replyTimeout } from "./reply-timeout.ts";
 
 /** Dependencies of {@link Subscriber}. */
 export interface SubscriberOptions {

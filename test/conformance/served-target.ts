@@ -7,7 +7,7 @@
 import { EnginePort } from "../../src/conformance/engine-port.ts";
 import { nodePorts } from "../../src/platform/node-ports.ts";
 import { createTestPorts } from "../../src/testing/test-ports.ts";
-import type { NativeMode } from "../../src/valkey/native-form.ts";
+import type { NativeMode } from "../../src/valkey/call/native-form.ts";
 import { ValkeyEngine } from "../../src/valkey/valkey-engine.ts";
 import { startServed } from "../server/start-served.ts";
 import type { SuiteTarget } from "./describe-suite.ts";

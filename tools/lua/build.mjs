@@ -70,7 +70,7 @@ function describe(diagnostic) {
 
 /** Loads the client's linker, which has no imports, without needing a build. */
 async function loadLinker() {
-  const text = readFileSync(join(source, "valkey/link-script.ts"), "utf8");
+  const text = readFileSync(join(source, "valkey/call/link-script.ts"), "utf8");
   const code = ts.transpile(text, { target: ts.ScriptTarget.ES2022, module: ts.ModuleKind.ESNext });
   return await import(`data:text/javascript,${encodeURIComponent(code)}`);
 }
@@ -88,7 +88,7 @@ function scriptsModule(scripts, definitions) {
  */
 
 import type { Verb } from "../protocol/verbs.generated.ts";
-import { type Definitions, linkScript } from "./link-script.ts";
+import { type Definitions, linkScript } from "./call/link-script.ts";
 
 /** A Lua script. Its text is ASCII, equals the file in \`lua/\`, and is linked when it is read. */
 export interface Script {

@@ -1,5 +1,5 @@
 /**
- * Turns compiled Lua modules into the minified definitions that src/valkey/link-script.ts links.
+ * Turns compiled Lua modules into the minified definitions that src/valkey/call/link-script.ts links.
  *
  * Constants are replaced by their values. The `s` parameter is dropped, because a script has it as an upvalue.
  */

@@ -5,8 +5,8 @@
 
 import { arrayOf, type Bytes } from "../../protocol/bytes.ts";
 import { slot } from "../../protocol/slot.ts";
-import type { CallHead } from "../call.ts";
-import { STREAM_READS, streamReadOf } from "../stream-read.ts";
+import { STREAM_READS, streamReadOf } from "../blocking/stream-read.ts";
+import type { CallHead } from "../call/call.ts";
 
 /** Marks a call that can run on any node. */
 export const ANY_SLOT = -1;

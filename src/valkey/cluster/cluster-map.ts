@@ -7,9 +7,9 @@
 
 import { refusalWord } from "../../engine/refusal.ts";
 import type { Bytes } from "../../protocol/bytes.ts";
+import type { Route } from "../call/dispatch.ts";
+import type { PendingCall } from "../call/pending-call.ts";
 import type { Session } from "../client-types.ts";
-import type { Route } from "../dispatch.ts";
-import type { PendingCall } from "../pending-call.ts";
 import { addressText, parseAddress } from "./address.ts";
 import { ANY_SLOT, callSlot } from "./call-slot.ts";
 import type { SlotRange } from "./slot-ranges.ts";

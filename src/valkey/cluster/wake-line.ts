@@ -6,11 +6,11 @@
 import type { Ports } from "../../engine/ports.ts";
 import type { Bytes } from "../../protocol/bytes.ts";
 import type { EchoMQError } from "../../protocol/errors.ts";
+import type { EntryHub, EntryHubOptions } from "../blocking/entry-hub.ts";
+import type { WakeHub, WakeHubOptions } from "../blocking/wake-hub.ts";
 import type { Client, Session } from "../client-types.ts";
-import type { EntryHub, EntryHubOptions } from "../entry-hub.ts";
 import type { Ask } from "../fence.ts";
-import { Link } from "../link.ts";
-import type { WakeHub, WakeHubOptions } from "../wake-hub.ts";
+import { Link } from "../session/link.ts";
 import { keySlot } from "./call-slot.ts";
 
 /** Dependencies of {@link WakeLine}. */

@@ -13,11 +13,11 @@ import type { Ports, Timer } from "../../engine/ports.ts";
 import type { Bytes } from "../../protocol/bytes.ts";
 import { causeText } from "../../protocol/cause-text.ts";
 import { EchoMQError, isEchoMQError } from "../../protocol/errors.ts";
-import { ask } from "../ask.ts";
+import { ask } from "../call/ask.ts";
+import { replyTimeout } from "../call/reply-timeout.ts";
 import type { Client, Session } from "../client-types.ts";
 import type { Ask } from "../fence.ts";
-import { BEAT_TIMEOUT_MS, Link } from "../link.ts";
-import { replyTimeout } from "../reply-timeout.ts";
+import { BEAT_TIMEOUT_MS, Link } from "../session/link.ts";
 import { infoField } from "../suitability.ts";
 import { type Durability, repliesAreDurable, shortfallOf, waitCommand } from "./requirement.ts";
 

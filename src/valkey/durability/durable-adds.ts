@@ -8,8 +8,8 @@ import type { Ports } from "../../engine/ports.ts";
 import type { Bytes } from "../../protocol/bytes.ts";
 import type { EchoMQError } from "../../protocol/errors.ts";
 import type { Verb } from "../../protocol/verbs.generated.ts";
+import type { CallEnd } from "../call/pending-call.ts";
 import type { Client, Session } from "../client-types.ts";
-import type { CallEnd } from "../pending-call.ts";
 import { Confirmer, lostBeforeConfirmation } from "./confirmer.ts";
 import type { Durability } from "./requirement.ts";
 

@@ -7,7 +7,7 @@ import { Cluster } from "iovalkey";
 import { expect, it, onTestFinished } from "vitest";
 import { FlowProducer, Queue, Worker } from "../../../src/index.ts";
 import { RecordingLogger } from "../../../src/testing/test-ports.ts";
-import { linkScript } from "../../../src/valkey/link-script.ts";
+import { linkScript } from "../../../src/valkey/call/link-script.ts";
 import { createAuthority } from "../../server/certificates.ts";
 import { type Restriction, restrictingProxy } from "../../server/restricting-proxy.ts";
 import { startCluster } from "../../server/start-cluster.ts";

@@ -3,7 +3,7 @@
 import { describe, expect, it, onTestFinished } from "vitest";
 import { Queue, Worker } from "../../../src/index.ts";
 import { nodePorts } from "../../../src/platform/node-ports.ts";
-import type { NativeMode } from "../../../src/valkey/native-form.ts";
+import type { NativeMode } from "../../../src/valkey/call/native-form.ts";
 import { ValkeyEngine } from "../../../src/valkey/valkey-engine.ts";
 import { nativeModule, whyNoNative } from "../../server/native-module.ts";
 import { startCluster } from "../../server/start-cluster.ts";

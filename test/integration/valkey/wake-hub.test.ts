@@ -2,8 +2,8 @@
 
 import { describe, expect, it } from "vitest";
 import type { WakeListener } from "../../../src/engine/engine.ts";
+import { QUEUES_PER_GROUP } from "../../../src/valkey/blocking/wake-groups.ts";
 import type { ValkeyEngineOptions } from "../../../src/valkey/valkey-engine.ts";
-import { QUEUES_PER_GROUP } from "../../../src/valkey/wake-groups.ts";
 import { useServer } from "../../server/use-server.ts";
 import { blockedLines, openEngine, openOnEmpty, recordingPorts, until, WAYS } from "./setup-engine.ts";
 

@@ -2,7 +2,7 @@
  * A session without a socket: what is sent lies in a list until the test answers it.
  */
 
-import type { Call } from "../../../src/valkey/call.ts";
+import type { Call } from "../../../src/valkey/call/call.ts";
 import type { Session } from "../../../src/valkey/client-types.ts";
 
 export class FakeSession implements Session {

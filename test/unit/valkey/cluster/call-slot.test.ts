@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { commandHead } from "../../../../src/valkey/call.ts";
+import { commandHead } from "../../../../src/valkey/call/call.ts";
 import { ANY_SLOT, callSlot, keySlot } from "../../../../src/valkey/cluster/call-slot.ts";
 
 const slotOf = (name: string, ...args: string[]) => callSlot({ head: commandHead(name), keys: [], args });

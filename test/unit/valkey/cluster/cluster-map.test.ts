@@ -2,12 +2,12 @@ import { describe, expect, it } from "vitest";
 import { bytesOf } from "../../../../src/protocol/bytes.ts";
 import { slot } from "../../../../src/protocol/slot.ts";
 import { createTestPorts } from "../../../../src/testing/test-ports.ts";
-import { commandHead, scriptHead } from "../../../../src/valkey/call.ts";
+import { commandHead, scriptHead } from "../../../../src/valkey/call/call.ts";
+import { Dispatcher } from "../../../../src/valkey/call/dispatch.ts";
 import { parseAddress } from "../../../../src/valkey/cluster/address.ts";
 import { ANY_SLOT, callSlot } from "../../../../src/valkey/cluster/call-slot.ts";
 import { ClusterMap } from "../../../../src/valkey/cluster/cluster-map.ts";
 import { slotRanges } from "../../../../src/valkey/cluster/slot-ranges.ts";
-import { Dispatcher } from "../../../../src/valkey/dispatch.ts";
 import { FakeSession } from "../fake-session.ts";
 
 const KEY = "emq:{q}:pending";
