@@ -6,7 +6,9 @@
 
 import type { StoredJob } from "../../job/job.ts";
 import type { JobAttempt } from "../../job/job-history.ts";
-import { type Bytes, textOf } from "../../protocol/bytes.ts";
+import { HEADER_MARK } from "../../payload/payload-header.ts";
+import { arrayOf, type Bytes, textOf } from "../../protocol/bytes.ts";
+import { exceededJsonLimit } from "../../support/json-limits.ts";
 import { type Output, paint } from "../host.ts";
 import { cut, printable } from "../terminal/printable.ts";
 
@@ -35,11 +37,15 @@ export interface JobReport {
   /** Finish time (ISO 8601) of a completed or dead job, and the result of a completed one. */
   readonly finishedAt?: string;
   readonly result?: unknown;
+  /** The stored JSON, if parsing it rounds a number. */
+  readonly resultText?: string;
   /** The recorded attempts, with their times, workers and errors. */
   readonly history?: readonly JobAttempt[];
   readonly progress?: unknown;
   /** The payload, when it is JSON. */
   readonly data?: unknown;
+  /** The stored JSON, if parsing it rounds a number. */
+  readonly dataText?: string;
   /** The base64 payload, if it is not JSON. */
   readonly payloadBase64?: string;
   /** Other job hash fields, such as `parent` or `follows`. */
@@ -85,17 +91,21 @@ export function jobReport(job: StoredJob, state: string, row?: ReadonlyMap<strin
 }
 
 /** A result that the CLI cannot decode is shown as a raw field. */
-function resultReport(job: StoredJob, row?: ReadonlyMap<string, Bytes>): { result?: unknown } {
+function resultReport(job: StoredJob, row?: ReadonlyMap<string, Bytes>): Pick<JobReport, "result" | "resultText"> {
+  const stored = row?.get("result") ?? "";
   try {
-    return job.returnValue === undefined ? {} : { result: job.returnValue };
+    if (job.returnValue === undefined) return {};
+    const isInexact = !stored.startsWith(HEADER_MARK) && exceededJsonLimit(arrayOf(stored)) !== undefined;
+    return { result: job.returnValue, ...(isInexact ? { resultText: textOf(stored) } : {}) };
   } catch {
-    return { result: textOf(row?.get("result") ?? "") };
+    return { result: textOf(stored) };
   }
 }
 
-function payloadReport(payload: Uint8Array): { data: unknown } | { payloadBase64: string } {
+function payloadReport(payload: Uint8Array): Pick<JobReport, "data" | "dataText" | "payloadBase64"> {
   try {
-    return { data: JSON.parse(new TextDecoder("utf-8", { fatal: true }).decode(payload)) };
+    const text = new TextDecoder("utf-8", { fatal: true }).decode(payload);
+    return { data: JSON.parse(text), ...(exceededJsonLimit(payload) === undefined ? {} : { dataText: text }) };
   } catch {
     return { payloadBase64: Buffer.from(payload).toString("base64") };
   }
@@ -119,7 +129,7 @@ export function jobPage(report: JobReport, out: Output, options: { readonly isFu
     ["options", Object.keys(report.options).length === 0 ? undefined : JSON.stringify(report.options)],
     ...errorRows(lastError, options.isFull),
     ["finished", report.finishedAt],
-    ["result", report.result === undefined ? undefined : JSON.stringify(report.result)],
+    ["result", report.result === undefined ? undefined : (report.resultText ?? JSON.stringify(report.result))],
     ["progress", progress === undefined ? undefined : JSON.stringify(progress)],
     ...(report.history ?? []).map((run) => [`run ${run.attempt}`, runText(run)] as const),
     ...Object.entries(report.fields ?? {}),
@@ -153,7 +163,7 @@ function parentText({ parent }: JobReport): string | undefined {
 }
 
 function dataText(report: JobReport): string {
-  if (report.payloadBase64 === undefined) return JSON.stringify(report.data);
+  if (report.payloadBase64 === undefined) return report.dataText ?? JSON.stringify(report.data);
   const payload = Buffer.from(report.payloadBase64, "base64");
   try {
     return new TextDecoder("utf-8", { fatal: true }).decode(payload);

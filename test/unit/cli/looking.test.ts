@@ -312,6 +312,16 @@ describe("job", () => {
     expect((await run(["job", "mail", ABSENT])).out).toContain("3 bytes of binary data");
   });
 
+  it("keeps the digits of 64-bit integers that another language stored", async () => {
+    const { run, runJson, jobs, engine } = setupStore();
+    const [data, result] = ['{"id":9007199254740993}', "[18446744073709551615]"];
+    await jobs.enqueue("mail", ABSENT, data);
+    expect((await run(["jobs", "mail", "pending", "--full"])).out).toContain(data);
+    await engine.command(["HSET", `emq:{mail}:job:${ABSENT}`, "state", "completed", "result", result]);
+    expect((await runJson(["job", "mail", ABSENT])).json).toMatchObject({ dataText: data, resultText: result });
+    expect((await run(["job", "mail", ABSENT])).out).toContain(result);
+  });
+
   it("shows fields that other programs use", async () => {
     const { run, jobs, engine } = setupStore();
     await jobs.enqueue("mail", ABSENT, "1");
