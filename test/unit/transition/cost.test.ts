@@ -119,9 +119,9 @@ describe("ordinary traffic", () => {
       for (let round = 0; round < 5; round++) {
         take();
         const reply = await engine.act("TURN", KEYS, ["w", "1000", "1", ...done, "p", "1", "0", "2"]);
-        const [id, , , , , lane] = (reply as string[][])[3];
-        served.push(lane);
-        done = ["c", "1", id, "1"];
+        const job: string[] = (reply as string[][])[3];
+        served.push(job[5]);
+        done = ["c", "1", job[0], "1"];
       }
       expect(served).toEqual([0, 1, 2, 3, 4].map((at) => lanes[at % count]));
       expect(take().length).toBeLessThanOrEqual(38);
