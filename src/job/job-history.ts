@@ -33,7 +33,12 @@ export function lastRun(row: Row): Run {
 export function readHistory(row: Row): JobAttempt[] {
   const oldest = Number(row.get("history_next"));
   const fields = Array.from({ length: HISTORY_MAX }, (_, at) => `history:${(oldest + at) % HISTORY_MAX}`);
-  const attempts = fields.flatMap((field) => parseAttempt(textOf(row.get(field) ?? "")));
+  const traces = readTraces(row);
+  // Newest first, because the oldest traces may have been dropped.
+  const attempts = fields
+    .toReversed()
+    .flatMap((field) => parseAttempt(textOf(row.get(field) ?? ""), traces))
+    .toReversed();
   const outcome = row.get("state");
   if (outcome === "active" || outcome === "completed") {
     attempts.push({ attempt: Number(row.get("attempts")), outcome, ...lastRun(row), error: undefined });
@@ -42,12 +47,37 @@ export function readHistory(row: Row): JobAttempt[] {
   return attempts.filter(({ attempt }, at) => attempt !== attempts[at + 1]?.attempt);
 }
 
-function parseAttempt(line: string): JobAttempt[] {
+/** Parses the job's last error. */
+export function readLastError(row: Row): JobError | undefined {
+  const text = row.get("last_error");
+  return text === undefined ? undefined : parseTracedError(textOf(text), readTraces(row));
+}
+
+/** Returns the stack traces that a worker stored apart from its error messages, oldest first. */
+function readTraces(row: Row): unknown[] {
+  try {
+    const traces: unknown = JSON.parse(textOf(row.get("stacktrace") ?? "[]"));
+    return Array.isArray(traces) ? traces : [];
+  } catch {
+    return [];
+  }
+}
+
+/** Parses an error. If it is only the message of the newest trace, that trace is removed and parsed instead. */
+function parseTracedError(text: string, traces: unknown[]): JobError {
+  const newest = traces.at(-1);
+  const traced = typeof newest === "string" ? parseJobError(newest) : undefined;
+  if (traced?.message !== text) return parseJobError(text);
+  traces.pop();
+  return traced;
+}
+
+function parseAttempt(line: string, traces: unknown[]): JobAttempt[] {
   if (line === "") return [];
   try {
     const { attempt, worker, startedAt, finishedAt, error: text } = JSON.parse(line) as Record<string, unknown>;
     if (typeof attempt !== "number") return [];
-    const error = typeof text === "string" ? parseJobError(text) : undefined;
+    const error = typeof text === "string" ? parseTracedError(text, traces) : undefined;
     return [{ attempt, outcome: error ? "failed" : "stalled", ...runOf(worker, startedAt, finishedAt), error }];
   } catch {
     return [];

@@ -16,8 +16,8 @@ import type { StateAnswer } from "../protocol/registry.generated.ts";
 import { KEEP_LOGS_DEFAULT, NAME_DEFAULT, PAYLOAD_BYTES_MAX } from "../support/defaults.ts";
 import type { Duration } from "../support/duration.ts";
 import type { RemoveOptions, RetryOutcome, RetryState } from "./job-arguments.ts";
-import { type JobError, parseJobError } from "./job-error.ts";
-import { type JobAttempt, lastRun, readHistory } from "./job-history.ts";
+import type { JobError } from "./job-error.ts";
+import { type JobAttempt, lastRun, readHistory, readLastError } from "./job-history.ts";
 import type { ResultOptions } from "./result-value.ts";
 import { type JobOverrides, type Occurrence, readOverrides } from "./stored-options.ts";
 
@@ -387,7 +387,7 @@ export class StoredJob<Data = unknown, Name extends string = string> extends Job
 
   /** {@link StoredJob.lastError} split into message, code, stack, cause and members. */
   get error(): JobError | undefined {
-    return this.lastError === undefined ? undefined : parseJobError(this.lastError);
+    return readLastError(this.#row);
   }
 
   /**

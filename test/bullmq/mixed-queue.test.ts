@@ -41,6 +41,27 @@ describe.each(["memory", "valkey"])("on %s", (engine) => {
     expect(await job.getState()).toBe("completed");
   });
 
+  it("EchoMQ reads the stack of each attempt that failed on a BullMQ worker", async () => {
+    const { app, queue } = open("stack");
+    const { id } = await app.queue.add("job", {}, { attempts: 3, stackTraceLimit: 2 });
+    const worker = app.worker(async function sendMail(job) {
+      throw new TypeError(`try ${job.attemptsMade}`);
+    });
+    await new Promise<void>((resolve) => worker.on("failed", (job) => job?.attemptsMade === 3 && resolve()));
+    const job = await queue.getJob(id!);
+    const traced = (message: string) => ({
+      name: "TypeError",
+      message,
+      stack: expect.arrayContaining([expect.stringContaining("sendMail")]),
+    });
+    expect(job?.error).toMatchObject(traced("try 2"));
+    expect(job?.history.map(({ error }) => error)).toMatchObject([
+      { message: "try 0", stack: [] },
+      traced("try 1"),
+      traced("try 2"),
+    ]);
+  });
+
   it("an EchoMQ worker runs a BullMQ child once, and its parent keeps waiting", async () => {
     const { app, queue, worker, connection } = open("failure");
     const { job } = await app.flows.add({

@@ -39,12 +39,15 @@ export function Workers({ queue }: { queue?: string }) {
               ["Status", (row) => <Status {...row} />],
               [
                 "Load",
-                ({ active, concurrency }) => (
-                  <label class="field">
-                    {active ?? "?"} of {concurrency}
-                    <progress max={concurrency} value={active ?? 0} />
-                  </label>
-                ),
+                ({ active, concurrency }) =>
+                  active === undefined ? (
+                    `up to ${concurrency}`
+                  ) : (
+                    <label class="field">
+                      {active} of {concurrency}
+                      <progress max={concurrency} value={active} />
+                    </label>
+                  ),
               ],
               ["Version", (row) => row.version, "desktop"],
               ["Started", (row) => <Time at={row.startedAt} />, "desktop"],
