@@ -39,8 +39,8 @@ export default defineConfig({
     pool: "threads",
     isolate: false,
     sequence: { sequencer: SlowFirst },
-    // CI has two cores. Many long tests spend their time waiting for outages and leases.
-    maxWorkers: long ? 3 : 2,
+    // One more than the two cores of CI, because many tests wait for servers, processes and leases.
+    maxWorkers: 3,
     // These timeouts only catch hangs. On a busy machine a test can take ten times as long as usual.
     testTimeout: long ? 1_200_000 : 180_000,
     hookTimeout: 180_000,

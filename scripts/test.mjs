@@ -55,7 +55,13 @@ async function main(args) {
   // The long suite leaves the static checks to `npm test`, but its tests need the build.
   const steps = STEPS.filter(([name]) => only?.includes(name) ?? (!isLong || name === "build" || name === "server"));
   const native = runNativeSteps({ isWanted: (name) => only?.includes(name) ?? isLong, runStep });
-  for (const step of steps) add(total, await runStep(step));
+  const runInOrder = async (...names) => {
+    for (const step of steps) if (names.includes(step[0])) add(total, await runStep(step));
+  };
+  // A server may have to be downloaded, and most checks use one core, so independent steps overlap.
+  const server = runInOrder("server");
+  await runInOrder("build");
+  await Promise.all([server, runInOrder("lint", "format"), runInOrder("unused", "generated", "api", "package")]);
   for (const result of await native) add(total, result);
   if (seed !== undefined) add(total, await explore(seed));
   else if (only === undefined || only.includes("vitest")) add(total, await runVitest({ root, isLong }));

@@ -52,7 +52,7 @@ describe("findServer", () => {
     expect(find({})).toMatchObject({ status: 0, stdout: expect.stringContaining(`valkey 9.0.0 ${path}`) });
   });
 
-  it("refuses a named server that is too old, of another product, or not there", () => {
+  it("rejects a named server that is too old, another product, or missing", () => {
     const { program, find } = setup();
     const old = find({ ECHOMQ_TEST_SERVER: program("old", "Valkey server v=7.2.8") });
     expect(old).toMatchObject({
@@ -60,7 +60,7 @@ describe("findServer", () => {
       stderr: expect.stringContaining("is version 7.2.8; 8.0 or later is needed"),
     });
     const redis = find({ ECHOMQ_TEST_SERVER: program("redis", "Redis server v=7.0.15") });
-    expect(redis).toMatchObject({ status: 1, stderr: expect.stringContaining("is no Valkey server") });
+    expect(redis).toMatchObject({ status: 1, stderr: expect.stringContaining("is not a Valkey server") });
     const nothing = find({ ECHOMQ_TEST_SERVER: "/nowhere/valkey-server" });
     expect(nothing).toMatchObject({ status: 1, stderr: expect.stringContaining("is not a program") });
   });
