@@ -24,8 +24,15 @@ import { useCluster } from "../server/use-server.ts";
 
 const NAMES = Array.from({ length: 20 }, (_, at) => `queue-${at}`);
 
-/** Members that no caller sees: the constructor, and what is protected. */
-const HIDDEN: ReadonlySet<PropertyKey> = new Set(["constructor", "keepLogs", "keysOf", "occurrence", "tellAdded"]);
+/** The constructor and protected members, which users cannot call. */
+const HIDDEN: ReadonlySet<PropertyKey> = new Set([
+  "constructor",
+  "keepLogs",
+  "keysOf",
+  "occurrence",
+  "requeueUnstarted",
+  "tellAdded",
+]);
 
 /** Which members of which classes were used, and which they have. */
 class Usage {
