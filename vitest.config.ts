@@ -10,17 +10,23 @@ import { BaseSequencer, type TestSpecification } from "vitest/node";
 const all = process.env["ECHOMQ_EXPLORE"] === "1";
 const long = all || process.env["ECHOMQ_LONG"] === "1";
 
-/** The long suite: stress runs, the native module, and every server but a standalone Valkey. */
+/**
+ * The long suite: stress runs, the native module, every server but a standalone Valkey, and tests that start many
+ * processes.
+ */
 const LONG = [
   "test/**/*.long.test.ts",
   "test/{browser,cluster,crash,fault}/**/*.test.ts",
   "test/integration/native/**/*.test.ts",
-  "test/integration/worker/{idle,scale}.test.ts",
-  "test/integration/connection/{bad-connection,sentinel,tls}.test.ts",
-  "test/integration/cli/connection.test.ts",
-  "test/{conformance,differential}/{driver,file,native,redis,serve}.test.ts",
+  "test/integration/worker/{idle,process-end,scale}.test.ts",
+  "test/integration/connection/{bad-connection,replica,sentinel,tls}.test.ts",
+  "test/integration/cli/{connection,output,server,work}.test.ts",
+  "test/integration/{doctor/under-load,serve/bounds}.test.ts",
+  "test/{conformance,differential}/{driver,file,native,redis,serve,served}.test.ts",
+  "test/{docs/pages,examples/examples,server/start-server}.test.ts",
+  "test/unit/{admin/operator-races,embedded/journal/fault,embedded/journal/power-cut}.test.ts",
   "test/simulation/*.test.ts",
-  "test/package/{entry-point,installed}.test.ts",
+  "test/package/{entry-point,installed,surface}.test.ts",
   "test/unit/cli/server/conformance.test.ts",
 ];
 
