@@ -38,6 +38,9 @@ const STEPS = [
   ["package", "the package is well formed", "scripts/test/package.mjs"],
 ];
 
+/** The steps of a group run in order. A step that is not listed here runs in the group `other`. */
+const GROUPS = { server: "server", build: "build", lint: "style", format: "style" };
+
 async function main(args) {
   const lack = lackOfInstall(root);
   if (lack !== undefined) {
@@ -55,13 +58,13 @@ async function main(args) {
   // The long suite leaves the static checks to `npm test`, but its tests need the build.
   const steps = STEPS.filter(([name]) => only?.includes(name) ?? (!isLong || name === "build" || name === "server"));
   const native = runNativeSteps({ isWanted: (name) => only?.includes(name) ?? isLong, runStep });
-  const runInOrder = async (...names) => {
-    for (const step of steps) if (names.includes(step[0])) add(total, await runStep(step));
+  const runGroup = async (group) => {
+    for (const step of steps) if ((GROUPS[step[0]] ?? "other") === group) add(total, await runStep(step));
   };
-  // A server may have to be downloaded, and most checks use one core, so independent steps overlap.
-  const server = runInOrder("server");
-  await runInOrder("build");
-  await Promise.all([server, runInOrder("lint", "format"), runInOrder("unused", "generated", "api", "package")]);
+  // A server may have to be downloaded, and most checks use one core, so independent groups overlap.
+  const server = runGroup("server");
+  await runGroup("build");
+  await Promise.all([server, runGroup("style"), runGroup("other")]);
   for (const result of await native) add(total, result);
   if (seed !== undefined) add(total, await explore(seed));
   else if (only === undefined || only.includes("vitest")) add(total, await runVitest({ root, isLong }));
