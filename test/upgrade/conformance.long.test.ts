@@ -9,7 +9,7 @@ import { inspectQueue } from "../../src/doctor/doctor.ts";
 import { EmbeddedEngine } from "../../src/embedded/embedded-engine.ts";
 import { createTestPorts } from "../../src/testing/test-ports.ts";
 import { isNewData } from "./doctor.ts";
-import { releasedBuild } from "./release.ts";
+import { RELEASES, releasedBuild } from "./release.ts";
 import { closing } from "./resources.ts";
 
 /**
@@ -35,8 +35,8 @@ function expectingNewData(scenario: Scenario, engine: EmbeddedEngine, oldInspect
   return { ...scenario, expectFindings, run };
 }
 
-it("the current transitions pass the conformance suite of 0.1.0", async () => {
-  const old = await releasedBuild();
+it.each(RELEASES)("the current transitions pass the conformance suite of %s", async (release) => {
+  const old = await releasedBuild(release);
   const { EnginePort } = old.load("./dist/conformance/engine-port.js") as typeof Port;
   const { neverExercised, runScenario } = old.load("./dist/conformance/runner.js") as typeof Runner;
   const { nothingExercised } = old.load("./dist/conformance/checked-engine.js") as typeof Checked;

@@ -4,85 +4,15 @@ import { beforeAll, describe, expect, it } from "vitest";
 import { nativeModule, whyNoNative } from "../server/native-module.ts";
 import { expectJobsManageable } from "./management-workload.ts";
 import { expectFleetWorks } from "./mixed-workload.ts";
-import { type Build, currentBuild, releasedBuild, releasedModule, run } from "./release.ts";
+import { type Build, currentBuild, RELEASES, releasedBuild, releasedModule, run } from "./release.ts";
 import { closing, PATIENCE, startServe, startValkey, tempFolder } from "./resources.ts";
 import { expectReadable, expectRunnable, writeSample } from "./sample-data.ts";
 
 const BUILD_MS_MAX = 600_000;
 const hasNoModule = whyNoNative() !== undefined;
 const current = currentBuild();
-let old: Build;
 
-beforeAll(async () => {
-  old = await releasedBuild();
-}, BUILD_MS_MAX);
-
-const withModule = (path: string) => startValkey({ args: ["--loadmodule", path] });
-
-const SERVERS = {
-  Lua: () => startValkey(),
-  "the old module": async () => await withModule(await releasedModule()),
-  "the new module": () => withModule(nativeModule()),
-  "the old serve": () => startServe(old),
-  "the new serve": () => startServe(current),
-};
-
-describe("old and new clients share a queue", () => {
-  it.for([
-    ["Lua", "auto"],
-    ["the old module", "auto"],
-    ["the new module", "auto"],
-    ["the old serve", "auto"],
-    ["the old serve", "off"],
-    ["the new serve", "auto"],
-    ["the new serve", "off"],
-  ] as const)("on %s with native: %s", async ([server, native], { skip }) => {
-    skip(hasNoModule && server.endsWith("module"), whyNoNative());
-    const connection = { url: (await SERVERS[server]()).url, native };
-    await Promise.all([
-      expectFleetWorks({ name: "old-to-new", connection, producers: [old], workers: [current] }),
-      expectFleetWorks({ name: "new-to-old", connection, producers: [current], workers: [old] }),
-      expectFleetWorks({ name: "both", connection, producers: [old, current], workers: [old, current] }),
-    ]);
-  });
-});
-
-describe.skipIf(hasNoModule)("the native module", () => {
-  it.each([
-    { client: "new", server: "the old module", native: "auto", command: "evalsha" },
-    { client: "new", server: "the old module", native: "require", command: "evalsha" },
-    { client: "new", server: "the new module", native: "auto", command: "emq.admit" },
-    { client: "old", server: "the new module", native: "require", command: "emq.admit" },
-  ] as const)(
-    "$client client, $server, native: $native sends $command",
-    async ({ client, server, native, command }) => {
-      const valkey = await SERVERS[server]();
-      const { Queue } = (client === "old" ? old : current).api;
-      await closing(new Queue("mail", { connection: { url: valkey.url, native } })).add("welcome", 1);
-      const stats = String(await valkey.command("INFO", "commandstats"));
-      expect(stats.match(/(?<=cmdstat_)(?:evalsha|emq\.admit)(?=:)/g)).toEqual([command]);
-    },
-  );
-});
-
-it.each([
-  ["new", "the old serve"],
-  ["old", "the new serve"],
-] as const)("%s clients can use the released features on %s", async (client, server) => {
-  const build = client === "old" ? old : current;
-  const { url } = await SERVERS[server]();
-  await writeSample(build, url);
-  await expectReadable(build, url);
-  await expectRunnable(build, url);
-  await expectJobsManageable(build, url);
-});
-
-it("old clients read and run what new clients stored with released features", async () => {
-  const { url } = await startValkey();
-  await writeSample(current, url);
-  await expectReadable(old, url);
-  await expectRunnable(old, url);
-});
+const SCRIPT_COUNTS = { "0.1.0": 73, "0.2.0": 84 };
 
 /** Prints each job that it finishes, and dies in the 200th, when it also holds prefetched jobs. */
 const CRASHING_WORKER = `
@@ -93,77 +23,152 @@ const CRASHING_WORKER = `
   }, { connection: process.argv[1], concurrency: 4, lease: "2s" });
 `;
 
-it.each(["old", "new"])("the other release finishes the jobs of a crashed %s worker", async (crashed) => {
-  const [first, second] = crashed === "old" ? [old, current] : [current, old];
-  const { url: connection } = await startValkey();
-  const queue = closing(new current.api.Queue("mail", { connection }));
-  await queue.addBulk(Array.from({ length: 400 }, (_, data) => ({ name: "send", data })));
-  const exit = await run(process.execPath, ["-e", CRASHING_WORKER, connection], { cwd: first.folder }).catch(
-    (error: { stdout: string }) => error,
-  );
-  expect(exit).toMatchObject({ signal: "SIGKILL" });
-  const finished = new Set<unknown>(exit.stdout.trim().split(" ").map(Number));
-  closing(new second.api.Worker("mail", ({ data }) => void finished.add(data), { connection, concurrency: 4 }));
-  const counts = () => queue.getJobCounts("pending", "active", "schedule", "dead");
-  await expect.poll(counts, PATIENCE).toEqual({ pending: 0, active: 0, schedule: 0, dead: 0 });
-  expect(finished.size).toBe(400);
-  expect((await queue.doctor()).findings).toEqual([]);
-});
+const withModule = (path: string) => startValkey({ args: ["--loadmodule", path] });
 
-it("the new serve accepts every script of 0.1.0", async () => {
-  const { url } = await startServe(current);
-  const lease = old.api.connect(url);
-  closing({ close: () => lease.release() });
-  const folder = join(old.folder, "lua");
-  const paths = readdirSync(folder, { recursive: true, encoding: "utf8" }).filter((path) => path.endsWith(".lua"));
-  const loads = paths.map((path) =>
-    lease.engine.command(["SCRIPT", "LOAD", readFileSync(join(folder, path), "latin1")]),
-  );
-  expect(new Set(await Promise.all(loads)).size).toBe(73);
-});
+describe.each(RELEASES)("beside release %s", (release) => {
+  let old: Build;
 
-it("connected clients keep working when serve is upgraded on its folder", async () => {
-  const folder = tempFolder();
-  const before = await startServe(old, folder);
-  const connection = before.url;
-  const queues = [old, current].map(({ api }) => closing(new api.Queue("mail", { connection })));
-  const ran: unknown[] = [];
-  await queues[0]?.pause();
-  for (const { api } of [old, current])
-    closing(new api.Worker("mail", (job) => void ran.push(job.data), { connection }));
-  for (const [at, queue] of queues.entries()) await queue.add("before", at);
-  await before.stop();
-  await startServe(current, folder);
-  for (const [at, queue] of queues.entries()) {
-    await queue.waitUntilReady();
-    await queue.add("after", at + 2);
-  }
-  await queues[1]?.resume();
-  await expect.poll(() => ran.map(String).toSorted(), PATIENCE).toEqual(["0", "1", "2", "3"]);
-});
+  beforeAll(async () => {
+    old = await releasedBuild(release);
+  }, BUILD_MS_MAX);
 
-it("new clients work with the ACL users that 0.1.0 documented", async () => {
-  const server = await startValkey({ tcp: true });
-  const page = readFileSync(join(old.folder, "docs/operate/access.md"), "utf8");
-  for (const line of page.match(/^ACL SETUSER .*/gm) ?? []) {
-    await server.command(...[...line.matchAll(/"([^"]*)"|\S+/g)].map(([word, quoted]) => quoted ?? word));
-  }
-  const as = (user: string) => ({ connection: server.url.replace("//", `//${user}:PASSWORD@`) });
-  const { Queue, Worker } = current.api;
-  const operator = closing(new Queue("mail", as("operator")));
-  await operator.lane("ordered").ordered(true);
-  const producer = closing(new Queue("mail", as("producer")));
-  const kinds = [{}, { delay: 5 }, { priority: 3 }, { lane: "ordered" }, { lane: "ordered" }];
-  for (const options of kinds) await producer.add("ok", 1, options);
-  await producer.add("fail", 1, { attempts: 2, backoff: { type: "fixed", delay: 5 } });
-  const errors: unknown[] = [];
-  const worker = closing(
-    new Worker("mail", { ok: () => 1, fail: () => Promise.reject(new Error("no")) }, as("worker")),
-  );
-  worker.on("error", (error) => errors.push(error));
-  const reader = closing(new Queue("mail", as("reader")));
-  const counts = () => reader.getJobCounts("pending", "active", "schedule", "dead");
-  await expect.poll(counts, PATIENCE).toEqual({ pending: 0, active: 0, schedule: 0, dead: 1 });
-  await worker.close();
-  expect([await operator.retryDead(), errors]).toEqual([1, []]);
+  const SERVERS = {
+    Lua: () => startValkey(),
+    "the old module": async () => await withModule(await releasedModule(release)),
+    "the new module": () => withModule(nativeModule()),
+    "the old serve": () => startServe(old),
+    "the new serve": () => startServe(current),
+  };
+
+  describe("old and new clients share a queue", () => {
+    it.for([
+      ["Lua", "auto"],
+      ["the old module", "auto"],
+      ["the new module", "auto"],
+      ["the old serve", "auto"],
+      ["the old serve", "off"],
+      ["the new serve", "auto"],
+      ["the new serve", "off"],
+    ] as const)("on %s with native: %s", async ([server, native], { skip }) => {
+      skip(hasNoModule && server.endsWith("module"), whyNoNative());
+      const connection = { url: (await SERVERS[server]()).url, native };
+      await Promise.all([
+        expectFleetWorks({ name: "old-to-new", connection, producers: [old], workers: [current] }),
+        expectFleetWorks({ name: "new-to-old", connection, producers: [current], workers: [old] }),
+        expectFleetWorks({ name: "both", connection, producers: [old, current], workers: [old, current] }),
+      ]);
+    });
+  });
+
+  describe.skipIf(hasNoModule)("the native module", () => {
+    it.each([
+      { client: "new", server: "the old module", native: "auto", command: "evalsha" },
+      { client: "new", server: "the old module", native: "require", command: "evalsha" },
+      { client: "new", server: "the new module", native: "auto", command: "emq.admit" },
+      { client: "old", server: "the new module", native: "require", command: "emq.admit" },
+    ] as const)(
+      "$client client, $server, native: $native sends $command",
+      async ({ client, server, native, command }) => {
+        const valkey = await SERVERS[server]();
+        const { Queue } = (client === "old" ? old : current).api;
+        await closing(new Queue("mail", { connection: { url: valkey.url, native } })).add("welcome", 1);
+        const stats = String(await valkey.command("INFO", "commandstats"));
+        expect(stats.match(/(?<=cmdstat_)(?:evalsha|emq\.admit)(?=:)/g)).toEqual([command]);
+      },
+    );
+  });
+
+  it.each([
+    ["new", "the old serve"],
+    ["old", "the new serve"],
+  ] as const)("%s clients can use the released features on %s", async (client, server) => {
+    const build = client === "old" ? old : current;
+    const { url } = await SERVERS[server]();
+    await writeSample(build, url);
+    await expectReadable(build, url);
+    await expectRunnable(build, url);
+    await expectJobsManageable(build, url);
+  });
+
+  it("old clients read and run what new clients stored with released features", async () => {
+    const { url } = await startValkey();
+    await writeSample(current, url);
+    await expectReadable(old, url);
+    await expectRunnable(old, url);
+  });
+
+  it.each(["old", "new"])("the other release finishes the jobs of a crashed %s worker", async (crashed) => {
+    const [first, second] = crashed === "old" ? [old, current] : [current, old];
+    const { url: connection } = await startValkey();
+    const queue = closing(new current.api.Queue("mail", { connection }));
+    await queue.addBulk(Array.from({ length: 400 }, (_, data) => ({ name: "send", data })));
+    const exit = await run(process.execPath, ["-e", CRASHING_WORKER, connection], { cwd: first.folder }).catch(
+      (error: { stdout: string }) => error,
+    );
+    expect(exit).toMatchObject({ signal: "SIGKILL" });
+    const finished = new Set<unknown>(exit.stdout.trim().split(" ").map(Number));
+    closing(new second.api.Worker("mail", ({ data }) => void finished.add(data), { connection, concurrency: 4 }));
+    const counts = () => queue.getJobCounts("pending", "active", "schedule", "dead");
+    await expect.poll(counts, PATIENCE).toEqual({ pending: 0, active: 0, schedule: 0, dead: 0 });
+    expect(finished.size).toBe(400);
+    expect((await queue.doctor()).findings).toEqual([]);
+  });
+
+  it("the new serve accepts every script of the release", async () => {
+    const { url } = await startServe(current);
+    const lease = old.api.connect(url);
+    closing({ close: () => lease.release() });
+    const folder = join(old.folder, "lua");
+    const paths = readdirSync(folder, { recursive: true, encoding: "utf8" }).filter((path) => path.endsWith(".lua"));
+    const loads = paths.map((path) =>
+      lease.engine.command(["SCRIPT", "LOAD", readFileSync(join(folder, path), "latin1")]),
+    );
+    expect(new Set(await Promise.all(loads)).size).toBe(SCRIPT_COUNTS[release]);
+  });
+
+  it("connected clients keep working when serve is upgraded on its folder", async () => {
+    const folder = tempFolder();
+    const before = await startServe(old, folder);
+    const connection = before.url;
+    const queues = [old, current].map(({ api }) => closing(new api.Queue("mail", { connection })));
+    const ran: unknown[] = [];
+    await queues[0]?.pause();
+    for (const { api } of [old, current])
+      closing(new api.Worker("mail", (job) => void ran.push(job.data), { connection }));
+    for (const [at, queue] of queues.entries()) await queue.add("before", at);
+    await before.stop();
+    await startServe(current, folder);
+    for (const [at, queue] of queues.entries()) {
+      await queue.waitUntilReady();
+      await queue.add("after", at + 2);
+    }
+    await queues[1]?.resume();
+    await expect.poll(() => ran.map(String).toSorted(), PATIENCE).toEqual(["0", "1", "2", "3"]);
+  });
+
+  it("new clients work with the ACL users that the release documented", async () => {
+    const server = await startValkey({ tcp: true });
+    const page = readFileSync(join(old.folder, "docs/operate/access.md"), "utf8");
+    for (const line of page.match(/^ACL SETUSER .*/gm) ?? []) {
+      await server.command(...[...line.matchAll(/"([^"]*)"|\S+/g)].map(([word, quoted]) => quoted ?? word));
+    }
+    const as = (user: string) => ({ connection: server.url.replace("//", `//${user}:PASSWORD@`) });
+    const { Queue, Worker } = current.api;
+    const operator = closing(new Queue("mail", as("operator")));
+    await operator.lane("ordered").ordered(true);
+    const producer = closing(new Queue("mail", as("producer")));
+    const kinds = [{}, { delay: 5 }, { priority: 3 }, { lane: "ordered" }, { lane: "ordered" }];
+    for (const options of kinds) await producer.add("ok", 1, options);
+    await producer.add("fail", 1, { attempts: 2, backoff: { type: "fixed", delay: 5 } });
+    const errors: unknown[] = [];
+    const worker = closing(
+      new Worker("mail", { ok: () => 1, fail: () => Promise.reject(new Error("no")) }, as("worker")),
+    );
+    worker.on("error", (error) => errors.push(error));
+    const reader = closing(new Queue("mail", as("reader")));
+    const counts = () => reader.getJobCounts("pending", "active", "schedule", "dead");
+    await expect.poll(counts, PATIENCE).toEqual({ pending: 0, active: 0, schedule: 0, dead: 1 });
+    await worker.close();
+    expect([await operator.retryDead(), errors]).toEqual([1, []]);
+  });
 });

@@ -1,5 +1,5 @@
 /**
- * The two builds that upgrade tests compare: this checkout, and release 0.1.0 built from git history.
+ * The builds that upgrade tests compare: this checkout, and each release built from git history.
  *
  * Node loads each through the entry points of its own package.json, as an application does.
  */
@@ -16,6 +16,7 @@ import {
   writeFileSync,
 } from "node:fs";
 import { createRequire } from "node:module";
+import { tmpdir } from "node:os";
 import { basename, dirname, join } from "node:path";
 import { promisify } from "node:util";
 import { MODULE_PATH, TARGET_FOLDER } from "../../scripts/native/module-path.mjs";
@@ -24,11 +25,19 @@ import type * as Api from "../../src/index.ts";
 import type * as Testing from "../../src/testing/index.ts";
 import { root } from "../tidy/repository.ts";
 
-const COMMIT = "ba0de7836163fb7f0ceac9b7b8adf4bc27d0aaf6";
-const CACHE = join(root, "node_modules/.cache/echomq/release-0.1.0");
+const COMMITS = {
+  "0.1.0": "ba0de7836163fb7f0ceac9b7b8adf4bc27d0aaf6",
+  "0.2.0": "775779a4c60ba5389f609ddba0667ef2d71d522f",
+};
 
-/** Data that release 0.1.0 wrote. See README.md in the parent folder. */
-export const FIXTURES = join(root, "test/upgrade/fixtures/0.1.0");
+export type Release = keyof typeof COMMITS;
+
+export const RELEASES = Object.keys(COMMITS) as Release[];
+
+/** The folder with data that a release wrote. See README.md in the parent folder. */
+export function fixturesOf(release: Release): string {
+  return join(root, "test/upgrade/fixtures", release);
+}
 
 export const run = promisify(execFile);
 
@@ -47,43 +56,49 @@ export function currentBuild(): Build {
 }
 
 /** Builds the release with its own locked dependencies, unless it is cached. */
-export async function releasedBuild(): Promise<Build> {
-  if (existsSync(CACHE)) return buildIn(CACHE);
-  mkdirSync(dirname(CACHE), { recursive: true });
-  const cwd = mkdtempSync(`${CACHE}-`);
+export async function releasedBuild(release: Release): Promise<Build> {
+  const commit = COMMITS[release];
+  const cache = join(root, `node_modules/.cache/echomq/release-${release}`);
+  if (existsSync(cache)) return buildIn(cache);
+  mkdirSync(dirname(cache), { recursive: true });
+  // Vite ignores tsconfig.json below node_modules, so the build runs elsewhere.
+  const cwd = mkdtempSync(join(tmpdir(), "echomq-release-"));
+  const staged = join(dirname(cache), basename(cwd));
   try {
-    await run("git", ["archive", "--output", join(cwd, "source.tar"), COMMIT], { cwd: root }).catch(
+    await run("git", ["archive", "--output", join(cwd, "source.tar"), commit], { cwd: root }).catch(
       (cause: unknown) => {
-        throw new Error(`Cannot read commit ${COMMIT}. In a shallow clone, run git fetch --unshallow.`, { cause });
+        throw new Error(`Cannot read commit ${commit}. In a shallow clone, run git fetch --unshallow.`, { cause });
       },
     );
     await run("tar", ["-xf", "source.tar"], { cwd });
     await run("npm", ["ci", "--include=dev", "--ignore-scripts", "--prefer-offline", "--no-audit", "--no-fund"], {
       cwd,
     });
-    await run(process.execPath, ["node_modules/typescript/bin/tsc", "-b"], { cwd });
-    renameSync(cwd, CACHE);
+    await run("npm", ["run", "build"], { cwd });
+    await run("mv", [cwd, staged]);
+    renameSync(staged, cache);
   } catch (error) {
     // Another test file may have finished the same build first.
-    if (!existsSync(CACHE)) throw error;
+    if (!existsSync(cache)) throw error;
   } finally {
-    rmSync(cwd, { recursive: true, force: true });
+    for (const folder of [cwd, staged]) rmSync(folder, { recursive: true, force: true });
   }
-  return buildIn(CACHE);
+  return buildIn(cache);
 }
 
 /** Builds the release's native module without optimisation, unless it is cached, and returns its path. */
-export async function releasedModule(): Promise<string> {
-  const { folder } = await releasedBuild();
+export async function releasedModule(release: Release): Promise<string> {
+  const { folder } = await releasedBuild(release);
   const cached = join(folder, basename(MODULE_PATH));
   if (existsSync(cached)) return cached;
   // Sharing the target folder reuses compiled dependencies. Another library name keeps the current module intact.
   const cwd = join(folder, "native/trafikey");
   const manifest = join(cwd, "Cargo.toml");
-  writeFileSync(manifest, readFileSync(manifest, "utf8").replace("[lib]\ncrate", '[lib]\nname = "released"\ncrate'));
+  const name = `released_${release.replaceAll(".", "_")}`;
+  writeFileSync(manifest, readFileSync(manifest, "utf8").replace("[lib]\ncrate", `[lib]\nname = "${name}"\ncrate`));
   const profile = "profile.release.package.trafikey.opt-level=0";
   await run("cargo", ["build", "--release", "--locked", "--target-dir", TARGET_FOLDER, "--config", profile], { cwd });
-  copyFileSync(join(dirname(MODULE_PATH), basename(MODULE_PATH).replace("trafikey", "released")), `${cached}.new`);
+  copyFileSync(join(dirname(MODULE_PATH), basename(MODULE_PATH).replace("trafikey", name)), `${cached}.new`);
   renameSync(`${cached}.new`, cached);
   return cached;
 }

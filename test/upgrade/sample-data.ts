@@ -77,7 +77,7 @@ async function writeHistory({ api }: Build, connection: string): Promise<void> {
 export async function listKeys({ api, testing }: Build, connection: string): Promise<string> {
   const lease = api.connect(connection);
   const lines = [];
-  for (const queue of ["files", "mail", "secrets"]) {
+  for (const queue of ["bull", "files", "history", "mail", "secrets"]) {
     for (const { key, suffix, ...content } of await testing.dumpQueue(lease.engine, queue)) {
       // Exports leave out wake-up signals.
       if (suffix === "wake" || (await lease.engine.command(["PTTL", key])) !== -1) continue;

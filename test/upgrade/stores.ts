@@ -4,9 +4,10 @@ import { createReadStream, createWriteStream, readdirSync, readFileSync, rmSync,
 import { basename, join } from "node:path";
 import { pipeline } from "node:stream/promises";
 import { expect } from "vitest";
-import type { Build } from "./release.ts";
+import type { Build, Release } from "./release.ts";
 import { PATIENCE, startValkey, tempFolder } from "./resources.ts";
 import { expectReadable, expectRunnable, listKeys, writeSample } from "./sample-data.ts";
+import { expectRecordsUsable, writeRecords } from "./sample-records.ts";
 
 /** Each function takes a writable copy of the fixtures and returns a connection. */
 const OPENERS = {
@@ -18,18 +19,26 @@ const OPENERS = {
 
 export const STORES = Object.keys(OPENERS) as (keyof typeof OPENERS)[];
 
-export async function expectOpensWhole(build: Build, fixtures: string, store: keyof typeof OPENERS): Promise<void> {
-  const connection = await OPENERS[store](build, tempFolder(fixtures));
+type Store = keyof typeof OPENERS;
+
+export function openStore(build: Build, fixtures: string, store: Store): Promise<string> {
+  return OPENERS[store](build, tempFolder(fixtures));
+}
+
+export async function expectOpensWhole(build: Build, fixtures: string, store: Store, release: Release): Promise<void> {
+  const connection = await openStore(build, fixtures, store);
   const keys = readFileSync(join(fixtures, store === "folder" ? "folder-keys.txt" : "valkey-keys.txt"), "utf8");
   expect(await listKeys(build, connection)).toBe(keys);
   await expectReadable(build, connection);
   await expectRunnable(build, connection);
+  if (release !== "0.1.0") await expectRecordsUsable(build, connection);
 }
 
 /** Writes all fixtures into the empty folder `target`. */
-export async function recordStores(build: Build, target: string): Promise<void> {
+export async function recordStores(build: Build, target: string, release: Release): Promise<void> {
   const server = await startValkey({ args: ["--dir", target] });
   await writeSample(build, server.url);
+  if (release !== "0.1.0") await writeRecords(build, server.url);
   writeFileSync(join(target, "valkey-keys.txt"), await listKeys(build, server.url));
   await pipeline(build.api.exportQueues({ connection: server.url }), createWriteStream(join(target, "export.ndjson")));
   await server.command("SAVE");
@@ -37,6 +46,7 @@ export async function recordStores(build: Build, target: string): Promise<void> 
 
   const folder = join(target, "folder");
   await writeSample(build, `file:${folder}`, () => forceSnapshot(build, folder));
+  if (release !== "0.1.0") await writeRecords(build, `file:${folder}`);
   writeFileSync(join(target, "folder-keys.txt"), await listKeys(build, `file:${folder}`));
   // Lock files name this machine.
   for (const name of readdirSync(folder)) if (name.startsWith("lock-")) rmSync(join(folder, name));
