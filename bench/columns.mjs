@@ -1,7 +1,7 @@
 /** The columns of the benchmark: EchoMQ on each of its engines and stores, and other queues. */
 
 import { existsSync } from "node:fs";
-import { MODULE_PATH } from "../scripts/native/module-path.mjs";
+import { MODULE_PATH } from "../tools/rust/module-path.mjs";
 import { hasSqlite } from "./runner/peers.mjs";
 
 const LUA = { driver: "echomq", server: "valkey", settings: { native: "off" } };

@@ -28,12 +28,12 @@ const bin = (name) => join(root, "node_modules", ...name.split("/"));
 const STEPS = [
   ["server", "a Valkey server is available", "scripts/server/find-server.mjs"],
   ["build", "the package compiles", bin("typescript/bin/tsc"), "-b"],
-  ["build", "the dashboard bundles", "scripts/build-ui.mjs"],
-  ["build", "the package bundles", "scripts/package/build.mjs"],
+  ["build", "the dashboard bundles", "tools/package/build-ui.mjs"],
+  ["build", "the package bundles", "tools/package/build.mjs"],
   ["lint", "lint passes", bin("oxlint/bin/oxlint"), "--type-aware", "--deny-warnings"],
   ["format", "files are formatted", bin("@biomejs/biome/bin/biome"), "ci", "--colors=off", "--error-on-warnings", "."],
   ["unused", "no unused file, export or dependency", bin("knip/bin/knip.js"), "--no-progress"],
-  ["generated", "generated files are up to date", "scripts/generate.mjs", "--check"],
+  ["generated", "generated files are up to date", "tools/generate.mjs", "--check"],
   ["api", "the API reference is up to date", "tools/api/build.mjs", "--check"],
   ["package", "the package is well formed", "scripts/test/package.mjs"],
 ];

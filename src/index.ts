@@ -1,14 +1,5 @@
 /** The public exports of `echomq`. */
 
-export type { DoctorOptions } from "./admin/doctor-options.ts";
-export type { Explanation } from "./admin/explain.ts";
-export type { Reason } from "./admin/explain-reasons.ts";
-export type { CleanOptions, DrainOptions, ObliterateOptions } from "./admin/operator.ts";
-export type { MinuteCount, PageOptions } from "./admin/queue-queries.ts";
-export type { ExportedQueue, ExportReport } from "./admin/transfer/export-queues.ts";
-export type { ExportChunks } from "./admin/transfer/export-reader.ts";
-export type { ImportedQueue, ImportReport } from "./admin/transfer/import-queues.ts";
-export type { WorkerInfo } from "./admin/worker-registry.ts";
 export type { Connected } from "./api/connected.ts";
 export { FlowProducer, type FlowProducerOptions, FlowPump, type FlowPumpOptions } from "./api/flow.ts";
 export { type ListQueuesOptions, listQueues } from "./api/list-queues.ts";
@@ -18,8 +9,23 @@ export { Scheduler, type SchedulerOptions } from "./api/scheduler.ts";
 export { EventStream, type EventStreamOptions, StreamConsumer, type StreamConsumerOptions } from "./api/stream.ts";
 export { copyQueues, type ExportOptions, exportQueues, type ImportOptions, importQueues } from "./api/transfer.ts";
 export { BatchWorker, type BatchWorkerOptions, Worker, type WorkerOptions } from "./api/worker.ts";
-export type { AdmitOutcome } from "./command/admit-rows.ts";
-export type { IdPage } from "./command/id-page.ts";
+export type { Engine, EngineState } from "./core/engine/engine.ts";
+export type { Clock, Logger, Ports, Timer } from "./core/engine/ports.ts";
+export type { Duration } from "./core/support/duration.ts";
+export type { EngineLease } from "./core/support/engine-lease.ts";
+export type { Rate, RateWay } from "./core/support/rate.ts";
+export type { SliceOptions } from "./core/support/slice-options.ts";
+export type { DoctorOptions } from "./features/admin/doctor-options.ts";
+export type { Explanation } from "./features/admin/explain.ts";
+export type { Reason } from "./features/admin/explain-reasons.ts";
+export type { CleanOptions, DrainOptions, ObliterateOptions } from "./features/admin/operator.ts";
+export type { MinuteCount, PageOptions } from "./features/admin/queue-queries.ts";
+export type { ExportedQueue, ExportReport } from "./features/admin/transfer/export-queues.ts";
+export type { ExportChunks } from "./features/admin/transfer/export-reader.ts";
+export type { ImportedQueue, ImportReport } from "./features/admin/transfer/import-queues.ts";
+export type { WorkerInfo } from "./features/admin/worker-registry.ts";
+export type { AdmitOutcome } from "./features/command/admit-rows.ts";
+export type { IdPage } from "./features/command/id-page.ts";
 export {
   type AdmitRow,
   type ClaimedJob,
@@ -28,43 +34,31 @@ export {
   Jobs,
   type KeepRequest,
   type TurnRequest,
-} from "./command/job-commands.ts";
-export { type LaneClaimedJob, type LaneCounts, Lanes, type RingPart } from "./command/lane-commands.ts";
-export type { CleanedState } from "./command/operator-commands.ts";
-export type { QueueNamesOptions } from "./command/queue-names.ts";
-export type { PriorityOptions, QueueOrder } from "./command/queue-order.ts";
-export type { Keep, Retention, TermsSource } from "./command/retention-terms.ts";
-export type { CountWord, ListedState } from "./command/state-names.ts";
-export type { Presence, Settlement, TurnJob, TurnReply } from "./command/turn-call.ts";
-export { connect } from "./connection/connect.ts";
-export type { DurabilityOptions } from "./connection/durability-option.ts";
-export type {
-  ConnectionInput,
-  ConnectionOptions,
-  ConnectOptions,
-  Durable,
-  EngineOptions,
-} from "./connection/engine-registry.ts";
-export type { FileConnectionOptions } from "./connection/file-connection.ts";
+} from "./features/command/job-commands.ts";
+export { type LaneClaimedJob, type LaneCounts, Lanes, type RingPart } from "./features/command/lane-commands.ts";
+export type { CleanedState } from "./features/command/operator-commands.ts";
+export type { QueueNamesOptions } from "./features/command/queue-names.ts";
+export type { PriorityOptions, QueueOrder } from "./features/command/queue-order.ts";
+export type { Keep, Retention, TermsSource } from "./features/command/retention-terms.ts";
+export type { CountWord, ListedState } from "./features/command/state-names.ts";
+export type { Presence, Settlement, TurnJob, TurnReply } from "./features/command/turn-call.ts";
 export type {
   DebounceOptions,
   DeduplicationOptions,
   DedupPolicy,
   SamenessOptions,
-} from "./deduplication/dedup-options.ts";
-export { type DoctorReport, type InspectOptions, inspectQueue } from "./doctor/doctor.ts";
+} from "./features/deduplication/dedup-options.ts";
+export { type DoctorReport, type InspectOptions, inspectQueue } from "./features/doctor/doctor.ts";
 export {
   FINDINGS,
   type Finding,
   type FindingCode,
   type FindingMeaning,
   type FindingOutcome,
-} from "./doctor/finding.ts";
-export type { Engine, EngineState } from "./engine/engine.ts";
-export type { Clock, Logger, Ports, Timer } from "./engine/ports.ts";
-export type { EventKeeping, EventsOption } from "./event/event-storage.ts";
-export type { AnyQueueEvent, JobEvent, QueueEventMap, QueueEventName } from "./event/event-types.ts";
-export type { QueueEventListener, QueueEventsMap } from "./event/queue-events.ts";
+} from "./features/doctor/finding.ts";
+export type { EventKeeping, EventsOption } from "./features/event/event-storage.ts";
+export type { AnyQueueEvent, JobEvent, QueueEventMap, QueueEventName } from "./features/event/event-types.ts";
+export type { QueueEventListener, QueueEventsMap } from "./features/event/queue-events.ts";
 export {
   type ChildOutcome,
   type Delivered,
@@ -73,7 +67,7 @@ export {
   type KnownChild,
   type ParentLink,
   type Parked,
-} from "./flow/flow-commands.ts";
+} from "./features/flow/flow-commands.ts";
 export type {
   AnyQueues,
   BatchCallback,
@@ -84,49 +78,43 @@ export type {
   FlowJob,
   FlowJobOptions,
   FlowNodeLiteral,
-} from "./flow/flow-literal.ts";
-export type { FlowProgress } from "./flow/flow-progress.ts";
-export type { FlowRemoval } from "./flow/flow-removal.ts";
-export type { FlowTree, FlowTreeOptions } from "./flow/flow-tree.ts";
-export { AddedJob, type AddOutcome, type ExistingJob, Job, StoredJob } from "./job/job.ts";
-export type { RemoveOptions, RetryOutcome, RetryState } from "./job/job-arguments.ts";
-export type { JobError } from "./job/job-error.ts";
-export type { JobAttempt } from "./job/job-history.ts";
-export type { JobOptions, SharedJobOptions } from "./job/job-options.ts";
-export type { LogEntry } from "./job/log-entries.ts";
-export type { ResultOptions } from "./job/result-value.ts";
-export type { Telemetry } from "./job/telemetry.ts";
-export type { Lane } from "./lane/lane.ts";
-export type { LanePage, LanePageOptions } from "./lane/lane-page.ts";
-export type { Codec, CodecOption, Layer, LayerContext, LayeredBytes } from "./payload/payload-codec.ts";
-export type { SchemaIssue, SchemaResult, StandardSchema } from "./payload/schema.ts";
-export { type Closable, type CloseOnSignalOptions, closeOnSignal } from "./platform/close-on-signal.ts";
-export type { ErrorCode } from "./protocol/error-codes.generated.ts";
-export { EchoMQError, isEchoMQError } from "./protocol/errors.ts";
-export { createMinter, type Minter } from "./protocol/mint.ts";
-export type { StateAnswer } from "./protocol/registry.generated.ts";
-export type { AddedBatch, AddedFlow, AddedGraph, FlowPlace, FlowQueueOptions } from "./queue/flow-producer.ts";
-export type { AddAndWaitOptions, AddedJobOf, BulkItem, StoredJobOf } from "./queue/queue.ts";
-export type { LocalQueueEvents } from "./queue/queue-reporter.ts";
-export type { LimitsChange, QueueLimits } from "./rate-limit/limits.ts";
-export type { QueueRetention, RetentionChange } from "./retention/queue-retention.ts";
-export type { Backoff, BackoffFunction, BackoffPolicy, JobBackoff } from "./retry/backoff.ts";
+} from "./features/flow/flow-literal.ts";
+export type { FlowProgress } from "./features/flow/flow-progress.ts";
+export type { FlowRemoval } from "./features/flow/flow-removal.ts";
+export type { FlowTree, FlowTreeOptions } from "./features/flow/flow-tree.ts";
+export { AddedJob, type AddOutcome, type ExistingJob, Job, StoredJob } from "./features/job/job.ts";
+export type { RemoveOptions, RetryOutcome, RetryState } from "./features/job/job-arguments.ts";
+export type { JobError } from "./features/job/job-error.ts";
+export type { JobAttempt } from "./features/job/job-history.ts";
+export type { JobOptions, SharedJobOptions } from "./features/job/job-options.ts";
+export type { LogEntry } from "./features/job/log-entries.ts";
+export type { ResultOptions } from "./features/job/result-value.ts";
+export type { Telemetry } from "./features/job/telemetry.ts";
+export type { Lane } from "./features/lane/lane.ts";
+export type { LanePage, LanePageOptions } from "./features/lane/lane-page.ts";
+export type { Codec, CodecOption, Layer, LayerContext, LayeredBytes } from "./features/payload/payload-codec.ts";
+export type { SchemaIssue, SchemaResult, StandardSchema } from "./features/payload/schema.ts";
+export type { AddedBatch, AddedFlow, AddedGraph, FlowPlace, FlowQueueOptions } from "./features/queue/flow-producer.ts";
+export type { AddAndWaitOptions, AddedJobOf, BulkItem, StoredJobOf } from "./features/queue/queue.ts";
+export type { LocalQueueEvents } from "./features/queue/queue-reporter.ts";
+export type { LimitsChange, QueueLimits } from "./features/rate-limit/limits.ts";
+export type { QueueRetention, RetentionChange } from "./features/retention/queue-retention.ts";
+export type { Backoff, BackoffFunction, BackoffPolicy, JobBackoff } from "./features/retry/backoff.ts";
 export {
   DelayedError,
   GiveBackError,
   RateLimitError,
   snooze,
   UnrecoverableError,
-} from "./retry/control-error.ts";
-export type { HandlerModule, SandboxMode, SandboxOptions } from "./sandbox/sandbox-options.ts";
+} from "./features/retry/control-error.ts";
 export {
   JobScheduler,
   type JobSchedulerFacts,
   type RunNowResult,
   type SkippedSlots,
   type UpsertOutcome,
-} from "./scheduler/job-scheduler.ts";
-export type { DstRule } from "./scheduler/recurrence.ts";
+} from "./features/scheduler/job-scheduler.ts";
+export type { DstRule } from "./features/scheduler/recurrence.ts";
 export {
   type DueRepeat,
   type DueRepeats,
@@ -137,7 +125,7 @@ export {
   type RepeatSet,
   Repeats,
   type Skipped,
-} from "./scheduler/repeat-commands.ts";
+} from "./features/scheduler/repeat-commands.ts";
 export type {
   Instant,
   MissedPolicy,
@@ -145,51 +133,73 @@ export type {
   RepeatOptions,
   SchedulerJobOptions,
   SchedulerTemplate,
-} from "./scheduler/scheduler-options.ts";
-export { type SchedulerPage, type SchedulerPageOptions, scheduleSlots } from "./scheduler/scheduler-registry.ts";
-export type { BulkOptions } from "./search/bulk-actions.ts";
-export type { JobFilter } from "./search/job-filter.ts";
-export type { JobSummary } from "./search/job-summary.ts";
-export type { SearchOptions, SearchPage } from "./search/search-jobs.ts";
-export type { Timing } from "./stats/histogram.ts";
-export type { JobStats } from "./stats/job-counters.ts";
-export type { QueueOverview } from "./stats/queue-overview.ts";
-export type { QueueStats, StatsOptions } from "./stats/queue-stats.ts";
-export type { AppendVerdict } from "./stream/event-stream.ts";
+} from "./features/scheduler/scheduler-options.ts";
+export {
+  type SchedulerPage,
+  type SchedulerPageOptions,
+  scheduleSlots,
+} from "./features/scheduler/scheduler-registry.ts";
+export type { BulkOptions } from "./features/search/bulk-actions.ts";
+export type { JobFilter } from "./features/search/job-filter.ts";
+export type { JobSummary } from "./features/search/job-summary.ts";
+export type { SearchOptions, SearchPage } from "./features/search/search-jobs.ts";
+export type { Timing } from "./features/stats/histogram.ts";
+export type { JobStats } from "./features/stats/job-counters.ts";
+export type { QueueOverview } from "./features/stats/queue-overview.ts";
+export type { QueueStats, StatsOptions } from "./features/stats/queue-stats.ts";
+export type { AppendVerdict } from "./features/stream/event-stream.ts";
 export {
   type AppendOutcome,
   type ReadRange,
   type RecordDraft,
   Streams,
   type TrimWindow,
-} from "./stream/stream-commands.ts";
+} from "./features/stream/stream-commands.ts";
 export type {
   FailedRecord,
   StreamConsumerEvents,
   StreamContext,
   StreamHandler,
-} from "./stream/stream-events.ts";
+} from "./features/stream/stream-events.ts";
 export {
   type Delivery,
   type DeliveryPage,
   type GroupPlace,
   type GroupState,
   StreamGroup,
-} from "./stream/stream-group.ts";
-export type { RecordFields, StreamRecord } from "./stream/stream-record.ts";
-export type { TailOptions, TailSignal } from "./stream/stream-tail.ts";
-export type { Duration } from "./support/duration.ts";
-export type { EngineLease } from "./support/engine-lease.ts";
-export type { Rate, RateWay } from "./support/rate.ts";
-export type { SliceOptions } from "./support/slice-options.ts";
-export type { DiagnosticsMessages } from "./telemetry/node-diagnostics.ts";
-export type { Credentials, CredentialsProvider } from "./valkey/connection.ts";
-export type { BatchContext, BatchReport, BatchVerdict, BatchVerdicts } from "./worker/batch/batch-gatherer.ts";
-export type { BatchHandler } from "./worker/batch/batch-worker.ts";
-export type { ChildFailure, ChildName, ChildResult, Children, WaitOptions } from "./worker/handler/children.ts";
-export type { Context } from "./worker/handler/context.ts";
-export { WorkerJob } from "./worker/handler/worker-job.ts";
-export type { PoisonHook } from "./worker/lease/poison-reporter.ts";
-export type { Handler, Handlers, JobOf, WorkerEvents, WorkerListener } from "./worker/worker-events.ts";
-export type { NotConsuming, WorkerHealth } from "./worker/worker-health.ts";
-export type { WorkerState } from "./worker/worker-state.ts";
+} from "./features/stream/stream-group.ts";
+export type { RecordFields, StreamRecord } from "./features/stream/stream-record.ts";
+export type { TailOptions, TailSignal } from "./features/stream/stream-tail.ts";
+export type { BatchContext, BatchReport, BatchVerdict, BatchVerdicts } from "./features/worker/batch/batch-gatherer.ts";
+export type { BatchHandler } from "./features/worker/batch/batch-worker.ts";
+export type {
+  ChildFailure,
+  ChildName,
+  ChildResult,
+  Children,
+  WaitOptions,
+} from "./features/worker/handler/children.ts";
+export type { Context } from "./features/worker/handler/context.ts";
+export { WorkerJob } from "./features/worker/handler/worker-job.ts";
+export type { PoisonHook } from "./features/worker/lease/poison-reporter.ts";
+export type { Handler, Handlers, JobOf, WorkerEvents, WorkerListener } from "./features/worker/worker-events.ts";
+export type { NotConsuming, WorkerHealth } from "./features/worker/worker-health.ts";
+export type { WorkerState } from "./features/worker/worker-state.ts";
+export type { ErrorCode } from "./protocol/error-codes.generated.ts";
+export { EchoMQError, isEchoMQError } from "./protocol/errors.ts";
+export { createMinter, type Minter } from "./protocol/mint.ts";
+export type { StateAnswer } from "./protocol/registry.generated.ts";
+export { connect } from "./runtime/connection/connect.ts";
+export type { DurabilityOptions } from "./runtime/connection/durability-option.ts";
+export type {
+  ConnectionInput,
+  ConnectionOptions,
+  ConnectOptions,
+  Durable,
+  EngineOptions,
+} from "./runtime/connection/engine-registry.ts";
+export type { FileConnectionOptions } from "./runtime/connection/file-connection.ts";
+export { type Closable, type CloseOnSignalOptions, closeOnSignal } from "./runtime/platform/close-on-signal.ts";
+export type { HandlerModule, SandboxMode, SandboxOptions } from "./runtime/sandbox/sandbox-options.ts";
+export type { DiagnosticsMessages } from "./runtime/telemetry/node-diagnostics.ts";
+export type { Credentials, CredentialsProvider } from "./storage/valkey/connection.ts";

@@ -6,7 +6,7 @@
 
 import { readFileSync } from "node:fs";
 import { createRedisBackend, Queue, Worker } from "bullmq";
-import { createBackend } from "../../dist/bullmq/index.js";
+import { createBackend } from "../../dist/integrations/bullmq/index.js";
 import { startBenchServer } from "../bench-server.mjs";
 import { spread } from "../report.mjs";
 

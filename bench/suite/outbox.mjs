@@ -13,7 +13,7 @@ import graphile from "graphile-worker";
 import pg from "pg";
 import PgBoss from "pg-boss";
 import { Worker } from "../../dist/index.js";
-import { Outbox, OutboxRelay, outboxMigration } from "../../dist/outbox/index.js";
+import { Outbox, OutboxRelay, outboxMigration } from "../../dist/integrations/outbox/index.js";
 import { startPostgres } from "../../scripts/server/start-postgres.mjs";
 import { startBenchServer } from "../bench-server.mjs";
 

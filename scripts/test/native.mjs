@@ -5,18 +5,18 @@
  * fail instead.
  */
 
-/** The exit code for a missing tool; see `scripts/native/cargo.mjs`. */
+/** The exit code for a missing tool; see `tools/rust/cargo.mjs`. */
 const LACKING = 3;
 
 /** The time limit for one step, in ms. It allows for a first build on a busy machine. */
 const STEP_MS = 900_000;
 
-const BUILD = ["native", "the native module builds", "scripts/native/build.mjs", "--as-committed"];
+const BUILD = ["native", "the native module builds", "tools/rust/build.mjs"];
 
 const CHECKS = [
-  ["native-form", "the Rust code is formatted", "scripts/native/check.mjs", "form"],
-  ["native-lint", "clippy finds nothing", "scripts/native/check.mjs", "lint"],
-  ["native-units", "the unit tests of the native module pass", "scripts/native/check.mjs", "units"],
+  ["native-form", "the Rust code is formatted", "tools/rust/check.mjs", "form"],
+  ["native-lint", "clippy finds nothing", "tools/rust/check.mjs", "lint"],
+  ["native-units", "the unit tests of the native module pass", "tools/rust/check.mjs", "units"],
 ];
 
 /** Runs the steps that `isWanted` accepts, in order, and returns their results. */

@@ -17,7 +17,7 @@ const root = join(dirname(fileURLToPath(import.meta.url)), "..", "..");
 const ALLOWED = [
   /^dist\/.+\.(?:c?js|d\.c?ts)$/,
   /^dist\/cjs\/package\.json$/,
-  /^dist\/(?:playground\/.+|dashboard\/LICENSES\.txt)$/,
+  /^dist\/(?:playground\/.+|integrations\/dashboard\/LICENSES\.txt)$/,
   /^(?:lua|spec|docs\/protocol)\/.+/,
   /^docs\/(?:reference\/\w+|internals\/glossary)\.md$/,
   /^(?:README|LICENSE|CHANGELOG)/,

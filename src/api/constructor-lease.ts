@@ -1,8 +1,8 @@
 /** Connects a public class without leaking the connection if its constructor throws. */
 
-import { connect } from "../connection/connect.ts";
-import type { ConnectOptions } from "../connection/engine-registry.ts";
-import type { EngineLease } from "../support/engine-lease.ts";
+import type { EngineLease } from "../core/support/engine-lease.ts";
+import { connect } from "../runtime/connection/connect.ts";
+import type { ConnectOptions } from "../runtime/connection/engine-registry.ts";
 import type { Connected } from "./connected.ts";
 
 /**

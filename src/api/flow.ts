@@ -1,11 +1,14 @@
 /** The public flow classes, bound to a connection. */
 
-import type { Durable } from "../connection/engine-registry.ts";
-import type { AnyQueues } from "../flow/flow-literal.ts";
-import { FlowPumpCore, type FlowPumpOptions as FlowPumpCoreOptions } from "../flow/flow-pump.ts";
-import type { AddedFlowJob } from "../flow/flow-writer.ts";
-import { FlowProducerCore, type FlowProducerOptions as FlowProducerCoreOptions } from "../queue/flow-producer.ts";
-import { publishFlow } from "../telemetry/node-diagnostics.ts";
+import type { AnyQueues } from "../features/flow/flow-literal.ts";
+import { FlowPumpCore, type FlowPumpOptions as FlowPumpCoreOptions } from "../features/flow/flow-pump.ts";
+import type { AddedFlowJob } from "../features/flow/flow-writer.ts";
+import {
+  FlowProducerCore,
+  type FlowProducerOptions as FlowProducerCoreOptions,
+} from "../features/queue/flow-producer.ts";
+import type { Durable } from "../runtime/connection/engine-registry.ts";
+import { publishFlow } from "../runtime/telemetry/node-diagnostics.ts";
 import type { Connected } from "./connected.ts";
 import { constructorLease } from "./constructor-lease.ts";
 

@@ -1,7 +1,7 @@
 /** The public function that discovers queues. */
 
-import { type QueueNamesOptions, readQueueNames } from "../command/queue-names.ts";
-import { connect } from "../connection/connect.ts";
+import { type QueueNamesOptions, readQueueNames } from "../features/command/queue-names.ts";
+import { connect } from "../runtime/connection/connect.ts";
 import type { Connected } from "./connected.ts";
 
 /**

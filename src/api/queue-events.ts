@@ -1,6 +1,6 @@
 /** The public `QueueEvents` class, bound to a connection. */
 
-import { QueueEventsCore, type QueueEventsOptions as QueueEventsCoreOptions } from "../event/queue-events.ts";
+import { QueueEventsCore, type QueueEventsOptions as QueueEventsCoreOptions } from "../features/event/queue-events.ts";
 import type { Connected } from "./connected.ts";
 import { constructorLease } from "./constructor-lease.ts";
 

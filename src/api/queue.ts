@@ -1,12 +1,12 @@
 /** The public `Queue` class, bound to a connection and to the diagnostics channels. */
 
-import type { DrainOptions, ObliterateOptions } from "../admin/operator.ts";
-import type { Durable } from "../connection/engine-registry.ts";
-import type { AddedJob } from "../job/job.ts";
-import type { JobOptions } from "../job/job-options.ts";
-import { type AddedJobOf, type BulkItem, type NameWithOptionalData, QueueCore } from "../queue/queue.ts";
-import type { PayloadMap, QueueOptions as QueueCoreOptions } from "../queue/queue-options.ts";
-import { publishAdded, publishDrain, publishQueueAction } from "../telemetry/node-diagnostics.ts";
+import type { DrainOptions, ObliterateOptions } from "../features/admin/operator.ts";
+import type { AddedJob } from "../features/job/job.ts";
+import type { JobOptions } from "../features/job/job-options.ts";
+import { type AddedJobOf, type BulkItem, type NameWithOptionalData, QueueCore } from "../features/queue/queue.ts";
+import type { PayloadMap, QueueOptions as QueueCoreOptions } from "../features/queue/queue-options.ts";
+import type { Durable } from "../runtime/connection/engine-registry.ts";
+import { publishAdded, publishDrain, publishQueueAction } from "../runtime/telemetry/node-diagnostics.ts";
 import type { Connected } from "./connected.ts";
 import { constructorLease } from "./constructor-lease.ts";
 

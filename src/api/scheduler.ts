@@ -1,6 +1,6 @@
 /** The public `Scheduler` class, bound to a connection. */
 
-import { SchedulerCore, type SchedulerOptions as SchedulerCoreOptions } from "../scheduler/scheduler.ts";
+import { SchedulerCore, type SchedulerOptions as SchedulerCoreOptions } from "../features/scheduler/scheduler.ts";
 import type { Connected } from "./connected.ts";
 import { constructorLease } from "./constructor-lease.ts";
 

@@ -1,9 +1,9 @@
 /** The public stream classes, bound to a connection. */
 
-import { EventStreamCore, type EventStreamOptions as EventStreamCoreOptions } from "../stream/event-stream.ts";
-import { StreamConsumerCore } from "../stream/stream-consumer.ts";
-import type { StreamHandler } from "../stream/stream-events.ts";
-import type { StreamConsumerOptions as StreamConsumerCoreOptions } from "../stream/stream-options.ts";
+import { EventStreamCore, type EventStreamOptions as EventStreamCoreOptions } from "../features/stream/event-stream.ts";
+import { StreamConsumerCore } from "../features/stream/stream-consumer.ts";
+import type { StreamHandler } from "../features/stream/stream-events.ts";
+import type { StreamConsumerOptions as StreamConsumerCoreOptions } from "../features/stream/stream-options.ts";
 import type { Connected } from "./connected.ts";
 import { constructorLease } from "./constructor-lease.ts";
 

@@ -4,15 +4,15 @@ import {
   type ExportOptions as ExportCoreOptions,
   type ExportReport,
   exportChunks,
-} from "../admin/transfer/export-queues.ts";
-import type { ExportChunks } from "../admin/transfer/export-reader.ts";
+} from "../features/admin/transfer/export-queues.ts";
+import type { ExportChunks } from "../features/admin/transfer/export-reader.ts";
 import {
   type ImportOptions as ImportCoreOptions,
   type ImportReport,
   importChunks,
-} from "../admin/transfer/import-queues.ts";
-import { connect } from "../connection/connect.ts";
-import type { ConnectionInput } from "../connection/engine-registry.ts";
+} from "../features/admin/transfer/import-queues.ts";
+import { connect } from "../runtime/connection/connect.ts";
+import type { ConnectionInput } from "../runtime/connection/engine-registry.ts";
 import type { Connected } from "./connected.ts";
 
 /**

@@ -1,17 +1,17 @@
 /** The public worker classes, bound to a connection and to the diagnostics channels. */
 
-import type { AddedFlowJob } from "../flow/flow-writer.ts";
-import { SandboxHost } from "../sandbox/sandbox-host.ts";
-import type { HandlerModule, SandboxMode, SandboxOptions } from "../sandbox/sandbox-options.ts";
-import { publishFlow, publishWorkerEvents } from "../telemetry/node-diagnostics.ts";
+import type { AddedFlowJob } from "../features/flow/flow-writer.ts";
 import {
   type BatchHandler,
   BatchWorkerCore,
   type BatchWorkerOptions as BatchWorkerCoreOptions,
-} from "../worker/batch/batch-worker.ts";
-import { WorkerCore } from "../worker/worker.ts";
-import type { Handler, Handlers } from "../worker/worker-events.ts";
-import type { WorkerOptions as WorkerCoreOptions } from "../worker/worker-options.ts";
+} from "../features/worker/batch/batch-worker.ts";
+import { WorkerCore } from "../features/worker/worker.ts";
+import type { Handler, Handlers } from "../features/worker/worker-events.ts";
+import type { WorkerOptions as WorkerCoreOptions } from "../features/worker/worker-options.ts";
+import { SandboxHost } from "../runtime/sandbox/sandbox-host.ts";
+import type { HandlerModule, SandboxMode, SandboxOptions } from "../runtime/sandbox/sandbox-options.ts";
+import { publishFlow, publishWorkerEvents } from "../runtime/telemetry/node-diagnostics.ts";
 import type { Connected } from "./connected.ts";
 import { constructorLease } from "./constructor-lease.ts";
 

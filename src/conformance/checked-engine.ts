@@ -12,8 +12,8 @@ import type {
   Subscription,
   WakeHandle,
   WakeListener,
-} from "../engine/engine.ts";
-import type { Ports } from "../engine/ports.ts";
+} from "../core/engine/engine.ts";
+import type { Ports } from "../core/engine/ports.ts";
 import type { Bytes } from "../protocol/bytes.ts";
 import { type EchoMQError, isEchoMQError } from "../protocol/errors.ts";
 import { isValidId } from "../protocol/id.ts";

@@ -3,9 +3,9 @@
  * in process. Waits recheck the server's clock after each timer, because client and server clocks may differ.
  */
 
-import { readServerNow } from "../command/server-clock.ts";
-import type { Engine, Reply } from "../engine/engine.ts";
-import { isUnknownCommand } from "../engine/refusal.ts";
+import type { Engine, Reply } from "../core/engine/engine.ts";
+import { isUnknownCommand } from "../core/engine/refusal.ts";
+import { readServerNow } from "../features/command/server-clock.ts";
 import { createMinter, type Minter } from "../protocol/mint.ts";
 import { WIRE_VERSION } from "../protocol/wire-version.ts";
 import type { ConformanceConnection, ConformancePort } from "./port.ts";

@@ -1,7 +1,7 @@
 /** Helpers for flow scenarios: add job trees and inspect parents. */
 
-import { Flows } from "../flow/flow-commands.ts";
-import { deliverSignals } from "../flow/flow-delivery.ts";
+import { Flows } from "../features/flow/flow-commands.ts";
+import { deliverSignals } from "../features/flow/flow-delivery.ts";
 import type { Bytes } from "../protocol/bytes.ts";
 import { bytesOf } from "../protocol/bytes.ts";
 import { baseKey } from "../protocol/key.ts";

@@ -3,7 +3,7 @@
  * checked to exclude other queues.
  */
 
-import type { Engine, Reply } from "../engine/engine.ts";
+import type { Engine, Reply } from "../core/engine/engine.ts";
 import type { Bytes } from "../protocol/bytes.ts";
 import { escapeGlob } from "../protocol/escape-glob.ts";
 

@@ -3,7 +3,7 @@
  * so every scenario runs on every engine.
  */
 
-import type { Engine } from "../engine/engine.ts";
+import type { Engine } from "../core/engine/engine.ts";
 
 /** An additional connection to the server under test. An in-process engine reuses itself. */
 export interface ConformanceConnection {

@@ -3,7 +3,7 @@
  * compile error in the generated table. Unlike the standard, `prefixItems` forbids additional items.
  */
 
-import type { Reply } from "../engine/engine.ts";
+import type { Reply } from "../core/engine/engine.ts";
 
 /** Reply value types. Nil is `null`. */
 export type ReplyType = "array" | "integer" | "string" | "null";

@@ -3,9 +3,9 @@
  * run also fails if a specified command or error was never exercised.
  */
 
-import { QUEUES_KEY } from "../command/queue-names.ts";
-import { inspectQueue } from "../doctor/doctor.ts";
-import type { FindingCode } from "../doctor/finding.ts";
+import { QUEUES_KEY } from "../features/command/queue-names.ts";
+import { inspectQueue } from "../features/doctor/doctor.ts";
+import type { FindingCode } from "../features/doctor/finding.ts";
 import { bytesOf } from "../protocol/bytes.ts";
 import { causeText } from "../protocol/cause-text.ts";
 import { VERBS, type Verb } from "../protocol/verbs.generated.ts";

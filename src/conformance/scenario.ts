@@ -3,7 +3,7 @@
  * Scenarios use only commands and keys, so they work with any implementation.
  */
 
-import type { FindingCode } from "../doctor/finding.ts";
+import type { FindingCode } from "../features/doctor/finding.ts";
 import type { Trial } from "./trial.ts";
 
 /** A scenario definition. {@link Scenario} adds the command group. */

@@ -3,15 +3,15 @@
  * would see it.
  */
 
-import { type ClaimedJob, Jobs } from "../command/job-commands.ts";
-import { Lanes } from "../command/lane-commands.ts";
-import type { Reply, Subscription } from "../engine/engine.ts";
+import type { Reply, Subscription } from "../core/engine/engine.ts";
+import { type ClaimedJob, Jobs } from "../features/command/job-commands.ts";
+import { Lanes } from "../features/command/lane-commands.ts";
+import { Repeats } from "../features/scheduler/repeat-commands.ts";
 import type { Bytes } from "../protocol/bytes.ts";
 import { bytesFrom, bytesOf } from "../protocol/bytes.ts";
 import { isEchoMQError } from "../protocol/errors.ts";
 import { baseKey } from "../protocol/key.ts";
 import type { Verb } from "../protocol/verbs.generated.ts";
-import { Repeats } from "../scheduler/repeat-commands.ts";
 import { type CallPlace, callKeys } from "./call-keys.ts";
 import type { CheckedEngine } from "./checked-engine.ts";
 import { fail, holds } from "./expectation.ts";

@@ -1,3 +1,3 @@
 /** The `echomq/bullmq` entry point for Node.js. */
 
-export * from "../bullmq/index.ts";
+export * from "../integrations/bullmq/index.ts";

@@ -1,3 +1,3 @@
 /** The `echomq/codec` entry point for Node.js. */
 
-export * from "../codec/index.ts";
+export * from "../integrations/codec/index.ts";

@@ -1,3 +1,3 @@
 /** The `echomq/dashboard` entry point for Node.js. */
 
-export * from "../dashboard/index.ts";
+export * from "../integrations/dashboard/index.ts";

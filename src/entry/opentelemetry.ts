@@ -1,3 +1,3 @@
 /** The `echomq/opentelemetry` entry point for Node.js. */
 
-export * from "../telemetry/opentelemetry.ts";
+export * from "../runtime/telemetry/opentelemetry.ts";

@@ -1,3 +1,3 @@
 /** The `echomq/outbox` entry point for Node.js. */
 
-export * from "../outbox/index.ts";
+export * from "../integrations/outbox/index.ts";

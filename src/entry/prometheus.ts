@@ -1,3 +1,3 @@
 /** The `echomq/prometheus` entry point for Node.js. */
 
-export * from "../telemetry/prometheus.ts";
+export * from "../runtime/telemetry/prometheus.ts";

@@ -1,3 +1,3 @@
 /** The `echomq/server` entry point for Node.js. */
 
-export * from "../server/index.ts";
+export * from "../integrations/server/index.ts";

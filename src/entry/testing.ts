@@ -1,3 +1,3 @@
 /** The `echomq/testing` entry point for Node.js. */
 
-export * from "../testing/index.ts";
+export * from "../integrations/testing/index.ts";

@@ -2,7 +2,7 @@
  * The server interface for transitions: a few primitives, and Valkey commands with their Lua reply types.
  *
  * Transitions run in process and are also compiled to Lua, so this is the boundary of the TypeScript subset in
- * `docs/internals/transitions.md`. Each primitive is implemented in `src/embedded/server.ts` and
+ * `docs/internals/transitions.md`. Each primitive is implemented in `src/storage/embedded/server.ts` and
  * `tools/lua/prelude/<name>.lua`. In both, `false` means absent, strings are byte strings and numbers are integers.
  */
 

@@ -2,7 +2,7 @@
 
 import { Queue } from "bullmq";
 import { afterEach, expect, it, onTestFinished, vi } from "vitest";
-import { createBackend } from "../../src/bullmq/index.ts";
+import { createBackend } from "../../src/integrations/bullmq/index.ts";
 
 function open(name: string) {
   const options = { connection: {}, streams: { events: { maxLen: 100 } } };

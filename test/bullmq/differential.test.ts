@@ -2,8 +2,8 @@
 
 import { type BackendFactory, createRedisBackend } from "bullmq";
 import { expect, it } from "vitest";
-import { createBackend } from "../../src/bullmq/index.ts";
 import { Queue } from "../../src/index.ts";
+import { createBackend } from "../../src/integrations/bullmq/index.ts";
 import { useServer } from "../server/use-server.ts";
 import { Application, connectionTo } from "./application.ts";
 import { CASES, observe } from "./scenarios.ts";

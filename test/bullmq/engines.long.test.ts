@@ -5,7 +5,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { type BackendFactory, createRedisBackend } from "bullmq";
 import { afterAll, describe, expect, it } from "vitest";
-import { createBackend } from "../../src/bullmq/index.ts";
+import { createBackend } from "../../src/integrations/bullmq/index.ts";
 import { nativeModule, whyNoNative } from "../server/native-module.ts";
 import { useCluster, useServer, whyNoRedis } from "../server/use-server.ts";
 import { Application, connectionTo } from "./application.ts";

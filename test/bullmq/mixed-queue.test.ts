@@ -1,9 +1,9 @@
 /** BullMQ's classes and EchoMQ's own on one queue. */
 
 import { describe, expect, it, onTestFinished } from "vitest";
-import { connectionOf } from "../../src/bullmq/connection-options.ts";
-import { createBackend } from "../../src/bullmq/index.ts";
 import { FlowProducer, Queue, Worker } from "../../src/index.ts";
+import { connectionOf } from "../../src/integrations/bullmq/connection-options.ts";
+import { createBackend } from "../../src/integrations/bullmq/index.ts";
 import { useServer } from "../server/use-server.ts";
 import { Application, connectionTo, emitted, take } from "./application.ts";
 

@@ -1,8 +1,8 @@
 /** The backend through lost replies, a server restart and a full server. */
 
 import { expect, it, onTestFinished, vi } from "vitest";
-import { createBackend } from "../../src/bullmq/index.ts";
 import { Queue } from "../../src/index.ts";
+import { createBackend } from "../../src/integrations/bullmq/index.ts";
 import { startFaultProxy } from "../server/fault-proxy.ts";
 import { useServer } from "../server/use-server.ts";
 import { Application, connectionTo, emitted, take } from "./application.ts";

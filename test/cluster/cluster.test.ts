@@ -3,12 +3,12 @@
 import { Cluster as IoRedisCluster } from "ioredis";
 import { Cluster as IoValkeyCluster } from "iovalkey";
 import { describe, expect, it, onTestFinished } from "vitest";
-import { Jobs } from "../../src/command/job-commands.ts";
+import { Jobs } from "../../src/features/command/job-commands.ts";
 import { EventStream, Queue, StreamConsumer, Worker } from "../../src/index.ts";
+import { checkInvariants } from "../../src/integrations/testing/invariants.ts";
 import { slot } from "../../src/protocol/slot.ts";
-import { checkInvariants } from "../../src/testing/invariants.ts";
-import type { LibraryClient } from "../../src/valkey/client-types.ts";
-import { WAKE_LINES_MAX } from "../../src/valkey/cluster/cluster-site.ts";
+import type { LibraryClient } from "../../src/storage/valkey/client-types.ts";
+import { WAKE_LINES_MAX } from "../../src/storage/valkey/cluster/cluster-site.ts";
 import { accessCommands, PASSWORD } from "../integration/connection/access-lines.ts";
 import { newIds, operate, produce, read, runClasses, work } from "../integration/connection/whole-api.ts";
 import { errorOf, openEngine, recordingPorts, until } from "../integration/valkey/setup-engine.ts";

@@ -1,10 +1,10 @@
 /** A primary that dies and is followed by its replica: its queues rest meanwhile, the others do not. */
 
 import { describe, expect, it, onTestFinished } from "vitest";
-import { Jobs } from "../../src/command/job-commands.ts";
+import { Jobs } from "../../src/features/command/job-commands.ts";
 import { Queue, Worker } from "../../src/index.ts";
+import { checkInvariants } from "../../src/integrations/testing/invariants.ts";
 import { slot } from "../../src/protocol/slot.ts";
-import { checkInvariants } from "../../src/testing/invariants.ts";
 import { newIds } from "../integration/connection/whole-api.ts";
 import { errorOf, openEngine, recordingPorts, until } from "../integration/valkey/setup-engine.ts";
 import { startCluster } from "../server/start-cluster.ts";

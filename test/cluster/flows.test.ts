@@ -5,9 +5,9 @@
 
 import { describe, expect, it, onTestFinished } from "vitest";
 import { type Context, FlowProducer, Queue, Worker, type WorkerJob } from "../../src/index.ts";
-import { dumpQueue } from "../../src/testing/dump.ts";
-import { checkInvariants } from "../../src/testing/invariants.ts";
-import { createRandom } from "../../src/testing/test-ports.ts";
+import { dumpQueue } from "../../src/integrations/testing/dump.ts";
+import { checkInvariants } from "../../src/integrations/testing/invariants.ts";
+import { createRandom } from "../../src/integrations/testing/test-ports.ts";
 import { openEngine, until } from "../integration/valkey/setup-engine.ts";
 import { useCluster } from "../server/use-server.ts";
 import { KilledFlows } from "./killed-flows.ts";

@@ -6,11 +6,11 @@
  */
 
 import { onTestFinished } from "vitest";
-import type { CleanedState } from "../../src/command/operator-commands.ts";
-import type { Engine } from "../../src/engine/engine.ts";
+import type { Engine } from "../../src/core/engine/engine.ts";
+import type { CleanedState } from "../../src/features/command/operator-commands.ts";
 import { FlowProducer, Queue } from "../../src/index.ts";
-import { dumpQueue, type KeyDump } from "../../src/testing/dump.ts";
-import { createRandom } from "../../src/testing/test-ports.ts";
+import { dumpQueue, type KeyDump } from "../../src/integrations/testing/dump.ts";
+import { createRandom } from "../../src/integrations/testing/test-ports.ts";
 import { until } from "../crash/setup-crash.ts";
 import { openEngine } from "../integration/valkey/setup-engine.ts";
 import { abandonedJobs } from "../simulation/abandoned-jobs.ts";

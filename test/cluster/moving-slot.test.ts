@@ -1,10 +1,10 @@
 /** A slot that moves from one primary to another while its queue is worked on: nothing is lost or runs twice. */
 
 import { describe, expect, it, onTestFinished } from "vitest";
-import { Jobs } from "../../src/command/job-commands.ts";
+import { Jobs } from "../../src/features/command/job-commands.ts";
 import { Queue, Worker } from "../../src/index.ts";
+import { checkInvariants } from "../../src/integrations/testing/invariants.ts";
 import { slot } from "../../src/protocol/slot.ts";
-import { checkInvariants } from "../../src/testing/invariants.ts";
 import { newIds } from "../integration/connection/whole-api.ts";
 import { openEngine, recordingPorts, until } from "../integration/valkey/setup-engine.ts";
 import type { TestCluster } from "../server/start-cluster.ts";

@@ -1,8 +1,8 @@
 /** The watch over declared keys must itself be able to see what no act does. */
 
 import { describe, expect, it } from "vitest";
-import { EmbeddedEngine } from "../../src/embedded/embedded-engine.ts";
-import { createTestPorts } from "../../src/testing/test-ports.ts";
+import { createTestPorts } from "../../src/integrations/testing/test-ports.ts";
+import { EmbeddedEngine } from "../../src/storage/embedded/embedded-engine.ts";
 import type { Server, Transition } from "../../src/transition/server.ts";
 import { TRANSITIONS } from "../../src/transition/transitions.generated.ts";
 import { watchedTransitions } from "./declared-keys.ts";

@@ -1,8 +1,8 @@
 /** The embedded engine under the suite, on a virtual clock, with every act under the watch over declared keys. */
 
 import { EnginePort } from "../../src/conformance/engine-port.ts";
-import { EmbeddedEngine } from "../../src/embedded/embedded-engine.ts";
-import { createTestPorts } from "../../src/testing/test-ports.ts";
+import { createTestPorts } from "../../src/integrations/testing/test-ports.ts";
+import { EmbeddedEngine } from "../../src/storage/embedded/embedded-engine.ts";
 import { watchedTransitions } from "./declared-keys.ts";
 import { describeSuite } from "./describe-suite.ts";
 

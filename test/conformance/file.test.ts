@@ -8,10 +8,10 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, expect } from "vitest";
 import { EnginePort } from "../../src/conformance/engine-port.ts";
-import { EmbeddedEngine } from "../../src/embedded/embedded-engine.ts";
-import { nodeFileLayer } from "../../src/platform/node-file-layer.ts";
-import { createTestPorts } from "../../src/testing/test-ports.ts";
-import { everything } from "../unit/embedded/journal/open-store.ts";
+import { createTestPorts } from "../../src/integrations/testing/test-ports.ts";
+import { nodeFileLayer } from "../../src/runtime/platform/node-file-layer.ts";
+import { EmbeddedEngine } from "../../src/storage/embedded/embedded-engine.ts";
+import { everything } from "../unit/storage/embedded/journal/open-store.ts";
 import { describeSuite } from "./describe-suite.ts";
 
 const folder = mkdtempSync(join(tmpdir(), "echomq-conformance-"));

@@ -2,7 +2,7 @@
 
 import { describe, expect, it } from "vitest";
 import { type ReplySchema, replyFault } from "../../src/conformance/reply-schema.ts";
-import type { Reply } from "../../src/engine/engine.ts";
+import type { Reply } from "../../src/core/engine/engine.ts";
 
 const pair: ReplySchema = { type: "array", prefixItems: [{ type: "string" }, { type: "integer", minimum: 1 }] };
 

@@ -7,8 +7,8 @@ import { same } from "../../src/conformance/expectation.ts";
 import { neverExercised, runConformance, runScenario } from "../../src/conformance/runner.ts";
 import type { Scenario } from "../../src/conformance/scenario.ts";
 import { SCENARIOS } from "../../src/conformance/scenarios.ts";
-import { EmbeddedEngine } from "../../src/embedded/embedded-engine.ts";
-import { createTestPorts } from "../../src/testing/test-ports.ts";
+import { createTestPorts } from "../../src/integrations/testing/test-ports.ts";
+import { EmbeddedEngine } from "../../src/storage/embedded/embedded-engine.ts";
 import type { Transition } from "../../src/transition/server.ts";
 import { TRANSITIONS } from "../../src/transition/transitions.generated.ts";
 

@@ -5,10 +5,10 @@
  */
 
 import { EnginePort } from "../../src/conformance/engine-port.ts";
-import { nodePorts } from "../../src/platform/node-ports.ts";
-import { createTestPorts } from "../../src/testing/test-ports.ts";
-import type { NativeMode } from "../../src/valkey/call/native-form.ts";
-import { ValkeyEngine } from "../../src/valkey/valkey-engine.ts";
+import { createTestPorts } from "../../src/integrations/testing/test-ports.ts";
+import { nodePorts } from "../../src/runtime/platform/node-ports.ts";
+import type { NativeMode } from "../../src/storage/valkey/call/native-form.ts";
+import { ValkeyEngine } from "../../src/storage/valkey/valkey-engine.ts";
 import { startServed } from "../server/start-served.ts";
 import type { SuiteTarget } from "./describe-suite.ts";
 

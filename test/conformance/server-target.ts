@@ -3,9 +3,9 @@
  */
 
 import { EnginePort } from "../../src/conformance/engine-port.ts";
-import { nodePorts } from "../../src/platform/node-ports.ts";
-import type { NativeMode } from "../../src/valkey/call/native-form.ts";
-import { ValkeyEngine } from "../../src/valkey/valkey-engine.ts";
+import { nodePorts } from "../../src/runtime/platform/node-ports.ts";
+import type { NativeMode } from "../../src/storage/valkey/call/native-form.ts";
+import { ValkeyEngine } from "../../src/storage/valkey/valkey-engine.ts";
 import { type ServerOptions, startServer } from "../server/start-server.ts";
 import type { SuiteTarget } from "./describe-suite.ts";
 

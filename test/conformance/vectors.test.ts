@@ -4,15 +4,15 @@ import { expect, it } from "vitest";
 import ids from "../../spec/ids.json" with { type: "json" };
 import errors from "../../spec/job-errors.json" with { type: "json" };
 import options from "../../spec/options.json" with { type: "json" };
-import { DEAD_KEEP_DEFAULT } from "../../src/command/retention-terms.ts";
-import { parseJobError } from "../../src/job/job-error.ts";
-import { readOverrides } from "../../src/job/stored-options.ts";
+import { ATTEMPTS_DEFAULT } from "../../src/core/support/defaults.ts";
+import { DEAD_KEEP_DEFAULT } from "../../src/features/command/retention-terms.ts";
+import { parseJobError } from "../../src/features/job/job-error.ts";
+import { readOverrides } from "../../src/features/job/stored-options.ts";
+import { BACKOFF_DEFAULT, backoffDelayMs } from "../../src/features/retry/backoff.ts";
 import { encodeId, hash32, idParts, idTime, parseId } from "../../src/protocol/id.ts";
-import { BACKOFF_DEFAULT, backoffDelayMs } from "../../src/retry/backoff.ts";
-import { ATTEMPTS_DEFAULT } from "../../src/support/defaults.ts";
+import { jobTerms } from "../../src/transition/logic/options/job-terms.ts";
+import { attemptLimit, retryDelay } from "../../src/transition/logic/options/retry-policy.ts";
 import type { Server } from "../../src/transition/server.ts";
-import { jobTerms } from "../../src/transition/step/options/job-terms.ts";
-import { attemptLimit, retryDelay } from "../../src/transition/step/options/retry-policy.ts";
 
 /** The only primitives that reading options needs. */
 const server = {

@@ -15,12 +15,12 @@
 
 import { readFileSync, writeSync } from "node:fs";
 import { startupSnapshot } from "node:v8";
-import { Jobs } from "../../dist/command/job-commands.js";
-import { EmbeddedEngine } from "../../dist/embedded/embedded-engine.js";
-import { nodeFileLayer } from "../../dist/platform/node-file-layer.js";
-import { nodePorts } from "../../dist/platform/node-ports.js";
+import { Jobs } from "../../dist/features/command/job-commands.js";
+import { checkInvariants } from "../../dist/integrations/testing/invariants.js";
 import { createMinter } from "../../dist/protocol/mint.js";
-import { checkInvariants } from "../../dist/testing/invariants.js";
+import { nodeFileLayer } from "../../dist/runtime/platform/node-file-layer.js";
+import { nodePorts } from "../../dist/runtime/platform/node-ports.js";
+import { EmbeddedEngine } from "../../dist/storage/embedded/embedded-engine.js";
 
 const QUEUE = "q";
 const LEASE_MS = 600_000;

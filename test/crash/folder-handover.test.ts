@@ -24,7 +24,7 @@ function tempFolder(): string {
 function program(folder: string, after: string, before = ""): string {
   return `(async () => {
     const { Queue } = await import("${DIST}index.js");
-    await import("${DIST}platform/node-file-engine.js");
+    await import("${DIST}runtime/platform/node-file-engine.js");
     ${before}
     const queue = new Queue("q", { connection: ${JSON.stringify(`file:${folder}`)} });
     await queue.add("a", {});

@@ -10,7 +10,7 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
 import { expect } from "vitest";
-import { createRandom } from "../../src/testing/test-ports.ts";
+import { createRandom } from "../../src/integrations/testing/test-ports.ts";
 import { type BuiltChild, MEMORY } from "./build-child.ts";
 
 /** Lines after which a process is killed, at most. */

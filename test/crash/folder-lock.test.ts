@@ -16,13 +16,13 @@ import {
 import { join } from "node:path";
 import { crc32 } from "node:zlib";
 import { describe, expect, it } from "vitest";
-import { EmbeddedEngine } from "../../src/embedded/embedded-engine.ts";
-import { NAMING_MS, SILENCE_MS } from "../../src/embedded/journal/folder-lock.ts";
-import type { Clock } from "../../src/engine/ports.ts";
-import { nodeFileLayer } from "../../src/platform/node-file-layer.ts";
-import { nodePorts } from "../../src/platform/node-ports.ts";
-import { createTestPorts, type TestPorts } from "../../src/testing/test-ports.ts";
-import { everything } from "../unit/embedded/journal/open-store.ts";
+import type { Clock } from "../../src/core/engine/ports.ts";
+import { createTestPorts, type TestPorts } from "../../src/integrations/testing/test-ports.ts";
+import { nodeFileLayer } from "../../src/runtime/platform/node-file-layer.ts";
+import { nodePorts } from "../../src/runtime/platform/node-ports.ts";
+import { EmbeddedEngine } from "../../src/storage/embedded/embedded-engine.ts";
+import { NAMING_MS, SILENCE_MS } from "../../src/storage/embedded/journal/folder-lock.ts";
+import { everything } from "../unit/storage/embedded/journal/open-store.ts";
 import { raceForFolder } from "./folder-races.ts";
 import { ELSEWHERE, LockProcess, temporaryFolder } from "./lock-process.ts";
 

@@ -8,15 +8,15 @@ import { cpSync, mkdtempSync, rmSync, statfsSync, writeFileSync } from "node:fs"
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { describe, expect, it, onTestFinished } from "vitest";
-import { openFileEngine } from "../../src/platform/node-file-engine.ts";
-import { openFolderCopy } from "../../src/platform/node-folder-copy.ts";
-import { nodePorts } from "../../src/platform/node-ports.ts";
+import { borrowed } from "../../src/core/support/engine-lease.ts";
+import { QueueCore } from "../../src/features/queue/queue.ts";
+import { dumpQueue } from "../../src/integrations/testing/dump.ts";
+import { checkInvariants } from "../../src/integrations/testing/invariants.ts";
+import { RecordingLogger } from "../../src/integrations/testing/test-ports.ts";
 import { isEchoMQError } from "../../src/protocol/errors.ts";
-import { QueueCore } from "../../src/queue/queue.ts";
-import { borrowed } from "../../src/support/engine-lease.ts";
-import { dumpQueue } from "../../src/testing/dump.ts";
-import { checkInvariants } from "../../src/testing/invariants.ts";
-import { RecordingLogger } from "../../src/testing/test-ports.ts";
+import { openFileEngine } from "../../src/runtime/platform/node-file-engine.ts";
+import { openFolderCopy } from "../../src/runtime/platform/node-folder-copy.ts";
+import { nodePorts } from "../../src/runtime/platform/node-ports.ts";
 
 /** Bytes of the device. */
 const ROOM = 2 << 20;

@@ -14,9 +14,9 @@
 
 import { readFileSync, writeSync } from "node:fs";
 import { createInterface } from "node:readline";
-import { EmbeddedEngine } from "../../dist/embedded/embedded-engine.js";
-import { nodeFileLayer } from "../../dist/platform/node-file-layer.js";
-import { nodePorts } from "../../dist/platform/node-ports.js";
+import { nodeFileLayer } from "../../dist/runtime/platform/node-file-layer.js";
+import { nodePorts } from "../../dist/runtime/platform/node-ports.js";
+import { EmbeddedEngine } from "../../dist/storage/embedded/embedded-engine.js";
 
 const { folder, lateFile, space, fsync, at } = JSON.parse(process.argv[2]);
 const say = (...words) => writeSync(1, `${words.join(" ")}\n`);

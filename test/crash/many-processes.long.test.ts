@@ -3,9 +3,9 @@
  */
 
 import { describe, expect, it, onTestFinished } from "vitest";
-import { connect } from "../../src/connection/connect.ts";
 import { Queue } from "../../src/index.ts";
-import { checkInvariants } from "../../src/testing/invariants.ts";
+import { checkInvariants } from "../../src/integrations/testing/invariants.ts";
+import { connect } from "../../src/runtime/connection/connect.ts";
 import { useServer } from "../server/use-server.ts";
 import { type ChildLine, WorkerProcess } from "./worker-process.ts";
 

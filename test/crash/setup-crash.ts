@@ -4,8 +4,8 @@
 
 import { setTimeout as pause } from "node:timers/promises";
 import { onTestFinished } from "vitest";
-import { connect } from "../../src/connection/connect.ts";
 import { Queue } from "../../src/index.ts";
+import { connect } from "../../src/runtime/connection/connect.ts";
 import { type ChildLine, type ChildOptions, WorkerProcess } from "./worker-process.ts";
 
 /** What the data of a child's job say, see `worker-child.mjs`. */

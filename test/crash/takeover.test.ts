@@ -3,7 +3,7 @@
  */
 
 import { describe, expect, it } from "vitest";
-import { checkInvariants } from "../../src/testing/invariants.ts";
+import { checkInvariants } from "../../src/integrations/testing/invariants.ts";
 import { useServer } from "../server/use-server.ts";
 import { CrashSetup, until } from "./setup-crash.ts";
 

@@ -6,7 +6,7 @@ import { type ChildProcess, spawn } from "node:child_process";
 import { existsSync } from "node:fs";
 import { createInterface } from "node:readline";
 import { fileURLToPath } from "node:url";
-import type { WorkerOptions } from "../../src/worker/worker-options.ts";
+import type { WorkerOptions } from "../../src/features/worker/worker-options.ts";
 
 /** One line of a child. */
 export interface ChildLine {

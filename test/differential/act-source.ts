@@ -7,7 +7,7 @@
  */
 
 import { callKeys } from "../../src/conformance/call-keys.ts";
-import type { Reply } from "../../src/engine/engine.ts";
+import type { Reply } from "../../src/core/engine/engine.ts";
 import { createMinter } from "../../src/protocol/mint.ts";
 import type { Verb } from "../../src/protocol/verbs.generated.ts";
 

@@ -1,6 +1,6 @@
 /** Mixes random `PUT`, `EDIT` and `CYCLE` calls into the steps of an {@link ActSource}, on the same jobs. */
 
-import type { Reply } from "../../src/engine/engine.ts";
+import type { Reply } from "../../src/core/engine/engine.ts";
 import { ActSource, type ActSourceOptions, type Step } from "./act-source.ts";
 
 const TEXTS = ["", "p", '{"a":1}', "\u00ff\u0000", "job", "x".repeat(80)];

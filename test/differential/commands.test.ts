@@ -5,10 +5,10 @@
 
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
-import { EmbeddedEngine } from "../../src/embedded/embedded-engine.ts";
-import { createTestPorts } from "../../src/testing/test-ports.ts";
+import { createTestPorts } from "../../src/integrations/testing/test-ports.ts";
+import { EmbeddedEngine } from "../../src/storage/embedded/embedded-engine.ts";
 import { useServer } from "../server/use-server.ts";
-import { anyCommand, readCommand, UNORDERED } from "../unit/embedded/command-cases.ts";
+import { anyCommand, readCommand, UNORDERED } from "../unit/storage/embedded/command-cases.ts";
 
 type Answer = unknown;
 type Ask = (parts: readonly string[]) => Promise<Answer>;

@@ -1,7 +1,7 @@
 /** Ten thousand random steps on the embedded engine and on Valkey by Lua, every reply and every key compared. */
 
 import { describe, expect, it } from "vitest";
-import { refusalError } from "../../src/engine/refusal.ts";
+import { refusalError } from "../../src/core/engine/refusal.ts";
 import { BATCH_RUNS, play, type RunOptions, type ServerSide } from "./driver.ts";
 import { useServerSide } from "./use-server-side.ts";
 

@@ -9,14 +9,14 @@
 
 import { setTimeout as pause } from "node:timers/promises";
 import { isDeepStrictEqual } from "node:util";
-import { EmbeddedEngine } from "../../src/embedded/embedded-engine.ts";
-import type { Engine, Reply, Subscription } from "../../src/engine/engine.ts";
-import { refusalWord } from "../../src/engine/refusal.ts";
+import type { Engine, Reply, Subscription } from "../../src/core/engine/engine.ts";
+import { refusalWord } from "../../src/core/engine/refusal.ts";
+import { dumpQueue, type KeyDump } from "../../src/integrations/testing/dump.ts";
+import { checkInvariants, violationText } from "../../src/integrations/testing/invariants.ts";
+import { createRandom, createTestPorts, type TestPorts } from "../../src/integrations/testing/test-ports.ts";
 import { isEchoMQError } from "../../src/protocol/errors.ts";
 import type { Verb } from "../../src/protocol/verbs.generated.ts";
-import { dumpQueue, type KeyDump } from "../../src/testing/dump.ts";
-import { checkInvariants, violationText } from "../../src/testing/invariants.ts";
-import { createRandom, createTestPorts, type TestPorts } from "../../src/testing/test-ports.ts";
+import { EmbeddedEngine } from "../../src/storage/embedded/embedded-engine.ts";
 import { watchedTransitions } from "../conformance/declared-keys.ts";
 import { ActSource, type Step } from "./act-source.ts";
 import { BatchSource } from "./batch-source.ts";

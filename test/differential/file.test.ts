@@ -5,11 +5,11 @@
 
 import { isDeepStrictEqual } from "node:util";
 import { describe, expect, it } from "vitest";
-import { EmbeddedEngine } from "../../src/embedded/embedded-engine.ts";
-import type { Engine, Reply } from "../../src/engine/engine.ts";
-import { createRandom, createTestPorts } from "../../src/testing/test-ports.ts";
-import { MemoryFiles } from "../unit/embedded/journal/memory-files.ts";
-import { everything, openStore } from "../unit/embedded/journal/open-store.ts";
+import type { Engine, Reply } from "../../src/core/engine/engine.ts";
+import { createRandom, createTestPorts } from "../../src/integrations/testing/test-ports.ts";
+import { EmbeddedEngine } from "../../src/storage/embedded/embedded-engine.ts";
+import { MemoryFiles } from "../unit/storage/embedded/journal/memory-files.ts";
+import { everything, openStore } from "../unit/storage/embedded/journal/open-store.ts";
 import { ActSource, type Step } from "./act-source.ts";
 
 const START_AT = 2_840_140_800_000;

@@ -5,8 +5,8 @@
  */
 
 import { describe, expect, it } from "vitest";
-import { CommandTable } from "../../src/embedded/command/command-table.ts";
-import { Keyspace } from "../../src/embedded/store/keyspace.ts";
+import { CommandTable } from "../../src/storage/embedded/command/command-table.ts";
+import { Keyspace } from "../../src/storage/embedded/store/keyspace.ts";
 import { FrameClient, framesIn } from "../server/frame-client.ts";
 import { useServer } from "../server/use-server.ts";
 import { PLAIN_FINDINGS } from "./past-findings.ts";

@@ -9,10 +9,10 @@
 
 import fc from "fast-check";
 import { expect } from "vitest";
-import { CommandTable } from "../../src/embedded/command/command-table.ts";
-import { encodeError, encodeReply } from "../../src/embedded/command/encode-reply.ts";
-import { CommandError } from "../../src/embedded/store/command-error.ts";
-import { Keyspace } from "../../src/embedded/store/keyspace.ts";
+import { CommandTable } from "../../src/storage/embedded/command/command-table.ts";
+import { encodeError, encodeReply } from "../../src/storage/embedded/command/encode-reply.ts";
+import { CommandError } from "../../src/storage/embedded/store/command-error.ts";
+import { Keyspace } from "../../src/storage/embedded/store/keyspace.ts";
 import { FrameClient, framesIn } from "../server/frame-client.ts";
 import { assertRandomly } from "./assert-randomly.ts";
 import { anyCall, READS, UNEVEN_KEY } from "./plain-command-cases.ts";

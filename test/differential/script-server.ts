@@ -7,13 +7,13 @@
  * the conformance suite.
  */
 
-import type { Engine, EntryHandle, Reply, Subscription, WakeHandle } from "../../src/engine/engine.ts";
-import type { Ports } from "../../src/engine/ports.ts";
-import { refusalError } from "../../src/engine/refusal.ts";
+import type { Engine, EntryHandle, Reply, Subscription, WakeHandle } from "../../src/core/engine/engine.ts";
+import type { Ports } from "../../src/core/engine/ports.ts";
+import { refusalError } from "../../src/core/engine/refusal.ts";
 import { bytesOf } from "../../src/protocol/bytes.ts";
 import type { Verb } from "../../src/protocol/verbs.generated.ts";
 import { WIRE_VERSION } from "../../src/protocol/wire-version.ts";
-import { SCRIPTS } from "../../src/valkey/scripts.generated.ts";
+import { SCRIPTS } from "../../src/storage/valkey/scripts.generated.ts";
 import type { TestServer } from "../server/start-server.ts";
 import type { WireClient } from "../server/wire-client.ts";
 

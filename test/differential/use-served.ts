@@ -3,8 +3,8 @@
  */
 
 import { afterAll, beforeAll } from "vitest";
-import { nodePorts } from "../../src/platform/node-ports.ts";
-import { createTestPorts, type TestPorts } from "../../src/testing/test-ports.ts";
+import { createTestPorts, type TestPorts } from "../../src/integrations/testing/test-ports.ts";
+import { nodePorts } from "../../src/runtime/platform/node-ports.ts";
 import { type Served, startServed } from "../server/start-served.ts";
 
 export interface ClockedServed extends Served {

@@ -1,8 +1,8 @@
 /** The server side of differential runs, with the life of a test file. */
 
 import { afterAll, beforeAll } from "vitest";
-import { nodePorts } from "../../src/platform/node-ports.ts";
-import { ValkeyEngine } from "../../src/valkey/valkey-engine.ts";
+import { nodePorts } from "../../src/runtime/platform/node-ports.ts";
+import { ValkeyEngine } from "../../src/storage/valkey/valkey-engine.ts";
 import { nativeModule } from "../server/native-module.ts";
 import { useServer } from "../server/use-server.ts";
 import type { ServerSide } from "./driver.ts";

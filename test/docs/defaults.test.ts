@@ -1,5 +1,5 @@
 /**
- * What pages and docstrings say of defaults and bounds is what `src/support/defaults.ts` says.
+ * What pages and docstrings say of defaults and bounds is what `src/core/support/defaults.ts` says.
  *
  * Numbers that are typed twice drift apart, and a reader sees only the copy.
  */
@@ -34,7 +34,7 @@ import {
   PRIORITY_MAX,
   SWEEP_LIMIT_DEFAULT,
   WORKER_CLOSE_MS_DEFAULT,
-} from "../../src/support/defaults.ts";
+} from "../../src/core/support/defaults.ts";
 import { readJson, readText } from "../tidy/repository.ts";
 
 /** As the pages write them: a comma from five digits on. */
@@ -111,7 +111,7 @@ describe("what an act takes", () => {
 
 /** By file, the members with a docstring, and what it must say. */
 const DOCSTRINGS: Readonly<Record<string, readonly (readonly [member: string, words: string])[]>> = {
-  "src/worker/worker-options.ts": [
+  "src/features/worker/worker-options.ts": [
     ["concurrency?", `1 to ${count(CONCURRENCY_MAX)}. Default ${concurrency}.`],
     ["lease?", `${LEASE_MS_MIN} ms to 2^31 ms. Default ${seconds(LEASE_MS_DEFAULT)}.`],
     ["beat?", `${BEAT_MS_MIN} ms to ${seconds(BEAT_MS_MAX)}. Default ${seconds(BEAT_MS_DEFAULT)}.`],
@@ -121,26 +121,26 @@ const DOCSTRINGS: Readonly<Record<string, readonly (readonly [member: string, wo
     ["lookAhead?", `0 to ${LOOK_AHEAD_MAX}. Default ${LOOK_AHEAD_MAX},`],
     ["sizeLimit?", `1 to ${mebibytes(PAYLOAD_BYTES_MAX)}. Default ${sizeLimit}.`],
   ],
-  "src/job/job-options.ts": [
+  "src/features/job/job-options.ts": [
     ["priority?", `then 1 to ${PRIORITY_MAX}.`],
     ["attempts?", `Default ${attempts}.`],
     ["backoff?", `Default: ${backoff}.`],
     ["sizeLimit?", `Default ${sizeLimit}.`],
     ["keepLogs?", `Default ${count(KEEP_LOGS_DEFAULT)}.`],
   ],
-  "src/queue/queue-options.ts": [["maxPending?", `Default ${maxPending}.`]],
-  "src/queue/queue.ts": [
+  "src/features/queue/queue-options.ts": [["maxPending?", `Default ${maxPending}.`]],
+  "src/features/queue/queue.ts": [
     ["getJobs(", `at most ${count(PAGE_JOBS_MAX)}`],
     ["log(", `(1 to ${count(KEEP_LOGS_MAX)})`],
     ["log(", `else ${count(KEEP_LOGS_DEFAULT)}.`],
     ["close(", `default ${seconds(CLOSE_TIMEOUT_MS_DEFAULT)}`],
   ],
-  "src/command/job-commands.ts": [
+  "src/features/command/job-commands.ts": [
     ["reap(", `default ${count(SWEEP_LIMIT_DEFAULT)})`],
     ["sweep(", `default ${count(SWEEP_LIMIT_DEFAULT)})`],
     ["sweep(", `default ${count(CRASH_LIMIT_DEFAULT)})`],
   ],
-  "src/worker/worker.ts": [["close(", `default ${seconds(WORKER_CLOSE_MS_DEFAULT)}`]],
+  "src/features/worker/worker.ts": [["close(", `default ${seconds(WORKER_CLOSE_MS_DEFAULT)}`]],
 };
 
 describe.each(Object.entries(DOCSTRINGS))("%s", (file, members) => {

@@ -1,7 +1,7 @@
 /** The doctor page explains every finding that the doctor can report. */
 
 import { expect, it } from "vitest";
-import { FINDINGS } from "../../src/doctor/finding.ts";
+import { FINDINGS } from "../../src/features/doctor/finding.ts";
 import { readText } from "../tidy/repository.ts";
 
 it("docs/operate/doctor.md lists a problem and a repair for every finding code", () => {

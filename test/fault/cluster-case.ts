@@ -1,9 +1,9 @@
 /** How a client is cut from a whole cluster: for a moment in `npm test`, for half a minute in `npm run test:long`. */
 
 import { expect, onTestFinished } from "vitest";
-import { QueueCore } from "../../src/queue/queue.ts";
-import { checkInvariants } from "../../src/testing/invariants.ts";
-import { WorkerCore } from "../../src/worker/worker.ts";
+import { QueueCore } from "../../src/features/queue/queue.ts";
+import { WorkerCore } from "../../src/features/worker/worker.ts";
+import { checkInvariants } from "../../src/integrations/testing/invariants.ts";
 import { openEngine, recordingPorts } from "../integration/valkey/setup-engine.ts";
 import { type FaultProxy, type LinkKind, startFaultProxy } from "../server/fault-proxy.ts";
 import type { TestCluster } from "../server/start-cluster.ts";

@@ -8,21 +8,21 @@
  */
 
 import { expect, onTestFinished } from "vitest";
-import { Jobs } from "../../src/command/job-commands.ts";
-import type { Ports } from "../../src/engine/ports.ts";
+import type { Ports } from "../../src/core/engine/ports.ts";
+import { Jobs } from "../../src/features/command/job-commands.ts";
+import { QueueCore } from "../../src/features/queue/queue.ts";
+import type { QueueOptions } from "../../src/features/queue/queue-options.ts";
+import { WorkerCore } from "../../src/features/worker/worker.ts";
+import type { Handler } from "../../src/features/worker/worker-events.ts";
+import type { WorkerOptions } from "../../src/features/worker/worker-options.ts";
+import { checkInvariants } from "../../src/integrations/testing/invariants.ts";
+import type { RecordingLogger } from "../../src/integrations/testing/test-ports.ts";
 import { bytesOf } from "../../src/protocol/bytes.ts";
 import type { EchoMQError } from "../../src/protocol/errors.ts";
 import { createMinter } from "../../src/protocol/mint.ts";
-import { QueueCore } from "../../src/queue/queue.ts";
-import type { QueueOptions } from "../../src/queue/queue-options.ts";
-import { checkInvariants } from "../../src/testing/invariants.ts";
-import type { RecordingLogger } from "../../src/testing/test-ports.ts";
-import type { ValkeyConnectionOptions } from "../../src/valkey/connection.ts";
-import { SCRIPTS } from "../../src/valkey/scripts.generated.ts";
-import type { ValkeyEngine } from "../../src/valkey/valkey-engine.ts";
-import { WorkerCore } from "../../src/worker/worker.ts";
-import type { Handler } from "../../src/worker/worker-events.ts";
-import type { WorkerOptions } from "../../src/worker/worker-options.ts";
+import type { ValkeyConnectionOptions } from "../../src/storage/valkey/connection.ts";
+import { SCRIPTS } from "../../src/storage/valkey/scripts.generated.ts";
+import type { ValkeyEngine } from "../../src/storage/valkey/valkey-engine.ts";
 import { openEngine, recordingPorts } from "../integration/valkey/setup-engine.ts";
 import { type FaultProxy, startFaultProxy } from "../server/fault-proxy.ts";
 import type { TestServer } from "../server/start-server.ts";

@@ -1,7 +1,7 @@
 /** The way to a server that breaks in part: one connection, one direction, one reply, one kind of news. */
 
 import { describe, expect, it } from "vitest";
-import { BEAT_MS_DEFAULT } from "../../src/support/defaults.ts";
+import { BEAT_MS_DEFAULT } from "../../src/core/support/defaults.ts";
 import { hastyPorts, WAYS } from "../integration/valkey/setup-engine.ts";
 import { useServer } from "../server/use-server.ts";
 import { last, openWorld, PATIENCE, report } from "./fault-world.ts";

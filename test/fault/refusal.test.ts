@@ -1,7 +1,7 @@
 /** A server that is there and does not work: it is read-only, loading, full, short of replicas or busy. */
 
 import { describe, expect, it, onTestFinished } from "vitest";
-import { refusalWord } from "../../src/engine/refusal.ts";
+import { refusalWord } from "../../src/core/engine/refusal.ts";
 import type { EchoMQError } from "../../src/protocol/errors.ts";
 import { WAYS } from "../integration/valkey/setup-engine.ts";
 import { startReplica, startServer } from "../server/start-server.ts";

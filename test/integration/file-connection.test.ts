@@ -6,7 +6,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, describe, expect, it } from "vitest";
 import { Queue, Worker } from "../../src/index.ts";
-import { errorOf } from "../unit/queue/scripted-engine.ts";
+import { errorOf } from "../unit/features/queue/scripted-engine.ts";
 
 const folders: string[] = [];
 

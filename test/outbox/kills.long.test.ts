@@ -9,7 +9,7 @@ import { join } from "node:path";
 import { expect, it, onTestFinished } from "vitest";
 import { startPostgres } from "../../scripts/server/start-postgres.mjs";
 import { Queue, Worker } from "../../src/index.ts";
-import { OutboxRelay, outboxMigration } from "../../src/outbox/index.ts";
+import { OutboxRelay, outboxMigration } from "../../src/integrations/outbox/index.ts";
 import { buildChild } from "../crash/build-child.ts";
 import { startServer } from "../server/start-server.ts";
 import { loadLibraries } from "./libraries.ts";

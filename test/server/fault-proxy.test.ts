@@ -1,7 +1,7 @@
 /** The proxy of the fault tests does what a test tells it and nothing else. */
 
 import { describe, expect, it, onTestFinished } from "vitest";
-import { SCRIPTS } from "../../src/valkey/scripts.generated.ts";
+import { SCRIPTS } from "../../src/storage/valkey/scripts.generated.ts";
 import { DELAYED_BYTES_MAX, startFaultProxy } from "./fault-proxy.ts";
 import { useServer } from "./use-server.ts";
 import { type ReplyValue, WireClient } from "./wire-client.ts";

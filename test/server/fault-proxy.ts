@@ -13,7 +13,7 @@
 
 import { type AddressInfo, connect, createServer, type Server, type Socket } from "node:net";
 import type { Verb } from "../../src/protocol/verbs.generated.ts";
-import { SCRIPTS } from "../../src/valkey/scripts.generated.ts";
+import { SCRIPTS } from "../../src/storage/valkey/scripts.generated.ts";
 import { frameEnd, isCommand, isMessage, isPair, isRefusal, partsOf, redirected, renumbered } from "./wire-frame.ts";
 
 /** Bytes of one command or reply, at most. */

@@ -1,7 +1,7 @@
 /** Where the native half lies that `npm run build:native` has built, and why there is none. */
 
 import { existsSync } from "node:fs";
-import { MODULE_PATH } from "../../scripts/native/module-path.mjs";
+import { MODULE_PATH } from "../../tools/rust/module-path.mjs";
 
 /** The path of the module. */
 export function nativeModule(): string {

@@ -6,10 +6,10 @@
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { EmbeddedEngine, type EmbeddedEngineOptions } from "../../src/embedded/embedded-engine.ts";
-import type { Logger } from "../../src/engine/ports.ts";
-import { nodePorts } from "../../src/platform/node-ports.ts";
-import { createServer, type RunningServer, type ServerOptions } from "../../src/server/index.ts";
+import type { Logger } from "../../src/core/engine/ports.ts";
+import { createServer, type RunningServer, type ServerOptions } from "../../src/integrations/server/index.ts";
+import { nodePorts } from "../../src/runtime/platform/node-ports.ts";
+import { EmbeddedEngine, type EmbeddedEngineOptions } from "../../src/storage/embedded/embedded-engine.ts";
 
 /** What a test gives beside where to listen. */
 export interface ServedOptions extends Partial<Omit<ServerOptions, "engine">> {

@@ -2,8 +2,8 @@
  * Finds the jobs that a broken adder has left for ever, so that a storm can tell them from those that it has lost.
  */
 
-import type { Engine } from "../../src/engine/engine.ts";
-import { readChildren } from "../../src/flow/flow-children.ts";
+import type { Engine } from "../../src/core/engine/engine.ts";
+import { readChildren } from "../../src/features/flow/flow-children.ts";
 
 /** What is known of the jobs of a storm. */
 export interface StormJobs {

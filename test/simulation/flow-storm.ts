@@ -8,17 +8,17 @@
  * none may have run again after its end, and no key of a flow may be left.
  */
 
-import { FlowPumpCore } from "../../src/flow/flow-pump.ts";
+import { FlowPumpCore } from "../../src/features/flow/flow-pump.ts";
+import { FlowProducerCore } from "../../src/features/queue/flow-producer.ts";
+import { ParkedError, UnrecoverableError } from "../../src/features/retry/control-error.ts";
+import type { Context } from "../../src/features/worker/handler/context.ts";
+import type { WorkerJob } from "../../src/features/worker/handler/worker-job.ts";
+import { WorkerCore } from "../../src/features/worker/worker.ts";
+import { dumpQueue } from "../../src/integrations/testing/dump.ts";
+import { checkInvariants } from "../../src/integrations/testing/invariants.ts";
+import { createRandom, createTestPorts } from "../../src/integrations/testing/test-ports.ts";
 import { EchoMQError } from "../../src/protocol/errors.ts";
-import { FlowProducerCore } from "../../src/queue/flow-producer.ts";
-import { ParkedError, UnrecoverableError } from "../../src/retry/control-error.ts";
-import { dumpQueue } from "../../src/testing/dump.ts";
-import { checkInvariants } from "../../src/testing/invariants.ts";
-import { createRandom, createTestPorts } from "../../src/testing/test-ports.ts";
-import type { Context } from "../../src/worker/handler/context.ts";
-import type { WorkerJob } from "../../src/worker/handler/worker-job.ts";
-import { WorkerCore } from "../../src/worker/worker.ts";
-import { RemoteEngine, type SentAct } from "../unit/worker/remote-engine.ts";
+import { RemoteEngine, type SentAct } from "../unit/features/worker/remote-engine.ts";
 import { abandonedJobs } from "./abandoned-jobs.ts";
 import {
   allOf,

@@ -5,17 +5,17 @@
  * weather clears, and what the queue promises must hold.
  */
 
-import { Jobs } from "../../src/command/job-commands.ts";
-import { Lanes } from "../../src/command/lane-commands.ts";
-import { QueueKeys } from "../../src/command/queue-keys.ts";
-import { askBehind } from "../../src/job/local-workers.ts";
+import { Jobs } from "../../src/features/command/job-commands.ts";
+import { Lanes } from "../../src/features/command/lane-commands.ts";
+import { QueueKeys } from "../../src/features/command/queue-keys.ts";
+import { askBehind } from "../../src/features/job/local-workers.ts";
+import { snooze, UnrecoverableError } from "../../src/features/retry/control-error.ts";
+import { WorkerCore } from "../../src/features/worker/worker.ts";
+import { checkInvariants } from "../../src/integrations/testing/invariants.ts";
+import { createRandom, createTestPorts } from "../../src/integrations/testing/test-ports.ts";
 import { EchoMQError } from "../../src/protocol/errors.ts";
 import { createMinter } from "../../src/protocol/mint.ts";
-import { snooze, UnrecoverableError } from "../../src/retry/control-error.ts";
-import { checkInvariants } from "../../src/testing/invariants.ts";
-import { createRandom, createTestPorts } from "../../src/testing/test-ports.ts";
-import { WorkerCore } from "../../src/worker/worker.ts";
-import { RemoteEngine } from "../unit/worker/remote-engine.ts";
+import { RemoteEngine } from "../unit/features/worker/remote-engine.ts";
 
 const QUEUE = "storm";
 const WAKE_KEY = new QueueKeys(QUEUE).wake;

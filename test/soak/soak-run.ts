@@ -7,10 +7,10 @@
  */
 
 import { setTimeout as pause } from "node:timers/promises";
-import { Jobs } from "../../src/command/job-commands.ts";
-import { connect } from "../../src/connection/connect.ts";
-import { checkInvariants } from "../../src/testing/invariants.ts";
-import { createRandom } from "../../src/testing/test-ports.ts";
+import { Jobs } from "../../src/features/command/job-commands.ts";
+import { checkInvariants } from "../../src/integrations/testing/invariants.ts";
+import { createRandom } from "../../src/integrations/testing/test-ports.ts";
+import { connect } from "../../src/runtime/connection/connect.ts";
 import { type FaultProxy, startFaultProxy } from "../server/fault-proxy.ts";
 import { startServer, type TestServer } from "../server/start-server.ts";
 import { type FaultSubjects, SOAK_FAULTS } from "./soak-fault.ts";

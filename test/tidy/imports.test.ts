@@ -9,26 +9,34 @@ import { readSource } from "./source.ts";
 const LAYERS = [
   ["protocol"],
   ["transition"],
-  ["engine"],
-  ["support"],
-  ["embedded", "valkey", "doctor"],
-  ["payload", "retry", "deduplication"],
-  ["command"],
-  ["id", "retention", "rate-limit"],
-  ["job"],
-  ["event", "lane", "stream", "scheduler", "flow"],
-  ["admin"],
-  ["search", "stats"],
-  ["queue", "worker"],
-  ["platform"],
-  ["telemetry", "sandbox"],
-  ["connection"],
+  ["core"],
+  ["storage", "features"],
+  ["runtime"],
   ["api"],
   ["index.ts"],
-  ["bullmq", "codec", "dashboard", "outbox", "server", "conformance", "testing"],
+  ["integrations", "conformance"],
   ["cli"],
   ["entry"],
 ];
+
+/** The same rule for the folders inside a group. */
+const GROUPS: Readonly<Record<string, readonly (readonly string[])[]>> = {
+  core: [["engine"], ["support"]],
+  storage: [["embedded", "valkey"]],
+  features: [
+    ["doctor"],
+    ["payload", "retry", "deduplication"],
+    ["command"],
+    ["id", "retention", "rate-limit"],
+    ["job"],
+    ["event", "lane", "stream", "scheduler", "flow"],
+    ["admin"],
+    ["search", "stats"],
+    ["queue", "worker"],
+  ],
+  runtime: [["platform"], ["telemetry", "sandbox"], ["connection"]],
+  integrations: [["bullmq", "codec", "dashboard", "outbox", "server", "testing"]],
+};
 
 /** Everything else uses the interface in `engine/`, so that it runs on every engine. */
 const ENGINE_USERS: Readonly<Record<string, readonly string[]>> = {
@@ -52,8 +60,20 @@ const PACKAGES: Readonly<Record<string, RegExp>> = {
   cli: /^(?:bullmq|commander|node:.+)$/,
 };
 
-const folderOf = (path: string) => path.split("/")[1] ?? "";
-const layerOf = (folder: string) => LAYERS.findIndex((row) => row.includes(folder));
+const groupOf = (folder: string) => Object.keys(GROUPS).find((name) => GROUPS[name]?.flat().includes(folder)) ?? folder;
+
+/** The top-level folder of a path, or the next one inside a group. */
+function folderOf(path: string): string {
+  const [, top = "", next = ""] = path.split("/");
+  return GROUPS[top]?.flat().includes(next) === true ? next : top;
+}
+
+function mayImport(from: string, to: string): boolean {
+  const rank = (rows: readonly (readonly string[])[], name: string) => rows.findIndex((row) => row.includes(name));
+  if (groupOf(from) !== groupOf(to)) return rank(LAYERS, groupOf(to)) < rank(LAYERS, groupOf(from));
+  const rows = GROUPS[groupOf(from)] ?? [];
+  return from === to || rank(rows, to) < rank(rows, from);
+}
 
 const sources = trackedFiles().filter((path) => /^src\/.+\.tsx?$/.test(path));
 const imports = sources.flatMap((path) =>
@@ -70,11 +90,13 @@ function importsWhere(isWrong: (entry: (typeof imports)[number]) => boolean): st
 }
 
 it("every folder of src belongs to a layer", () => {
-  expect(new Set(sources.map(folderOf))).toEqual(new Set(LAYERS.flat()));
+  expect(new Set(sources.map(folderOf))).toEqual(
+    new Set(LAYERS.flat().flatMap((name) => GROUPS[name]?.flat() ?? name)),
+  );
 });
 
 it("a folder imports only from earlier layers", () => {
-  expect(importsWhere(({ from, to = from }) => to !== from && layerOf(to) >= layerOf(from))).toEqual([]);
+  expect(importsWhere(({ from, to = from }) => !mayImport(from, to))).toEqual([]);
 });
 
 it("features do not import an engine implementation", () => {

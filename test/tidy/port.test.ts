@@ -20,7 +20,7 @@ const RULES: readonly Rule[] = [
   { uses: ["Date.now", "new Date", "performance"], instead: "ports.clock.now()", allowed: PORT },
   { uses: ["Math.random"], instead: "ports.random()", allowed: PORT },
   // A nonce needs the platform's own source of chance, which no test may replace.
-  { uses: ["crypto"], instead: "ports.random()", allowed: /ports\.ts$|^src\/codec\/encryption\.ts$/ },
+  { uses: ["crypto"], instead: "ports.random()", allowed: /ports\.ts$|^src\/integrations\/codec\/encryption\.ts$/ },
   { uses: ["setTimeout", "setInterval"], instead: "ports.clock.after()", allowed: PORT },
   { uses: ["setImmediate"], instead: "ports.later()", allowed: PORT },
   { uses: ["process.nextTick", "queueMicrotask"], instead: "ports.soon()", allowed: PORT },
@@ -29,12 +29,13 @@ const RULES: readonly Rule[] = [
     uses: ["process"],
     instead: "a port or an option",
     // Like the CLI, a sandbox's script is a program of its own.
-    allowed: /ports\.ts$|^src\/cli\/|^src\/valkey\/|^src\/(?:platform|connection|telemetry|sandbox\/child)\//,
+    allowed:
+      /ports\.ts$|^src\/cli\/|^src\/storage\/valkey\/|^src\/runtime\/(?:platform|connection|telemetry|sandbox\/child)\//,
   },
   {
     uses: ["Buffer"],
     instead: "Bytes and Uint8Array",
-    allowed: /^src\/(?:(?:valkey|server|cli)\/|platform\/node-file-layer\.ts$)/,
+    allowed: /^src\/(?:(?:storage\/valkey|integrations\/server|cli)\/|runtime\/platform\/node-file-layer\.ts$)/,
   },
   { uses: ["fetch", "WebSocket"], instead: "an engine", allowed: /^$/ },
 ];

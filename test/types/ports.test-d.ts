@@ -3,10 +3,10 @@
  */
 
 import { describe, expectTypeOf, it } from "vitest";
-import type { Clock, Logger, Ports, Timer } from "../../src/engine/ports.ts";
-import { Signal } from "../../src/testing/signal.ts";
-import { createTestPorts, type TestPorts } from "../../src/testing/test-ports.ts";
-import type { VirtualClock } from "../../src/testing/virtual-clock.ts";
+import type { Clock, Logger, Ports, Timer } from "../../src/core/engine/ports.ts";
+import { Signal } from "../../src/integrations/testing/signal.ts";
+import { createTestPorts, type TestPorts } from "../../src/integrations/testing/test-ports.ts";
+import type { VirtualClock } from "../../src/integrations/testing/virtual-clock.ts";
 
 describe("ports of a test", () => {
   it("are ports", () => {

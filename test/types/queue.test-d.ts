@@ -3,13 +3,13 @@
  */
 
 import { assertType, describe, expectTypeOf, it } from "vitest";
-import type { AddedJob, StoredJob } from "../../src/job/job.ts";
-import type { JobOptions } from "../../src/job/job-options.ts";
-import type { StandardSchema } from "../../src/payload/schema.ts";
-import type { QueueCore } from "../../src/queue/queue.ts";
-import type { QueueOptions } from "../../src/queue/queue-options.ts";
-import type { Backoff, JobBackoff } from "../../src/retry/backoff.ts";
-import type { Duration } from "../../src/support/duration.ts";
+import type { Duration } from "../../src/core/support/duration.ts";
+import type { AddedJob, StoredJob } from "../../src/features/job/job.ts";
+import type { JobOptions } from "../../src/features/job/job-options.ts";
+import type { StandardSchema } from "../../src/features/payload/schema.ts";
+import type { QueueCore } from "../../src/features/queue/queue.ts";
+import type { QueueOptions } from "../../src/features/queue/queue-options.ts";
+import type { Backoff, JobBackoff } from "../../src/features/retry/backoff.ts";
 
 interface Mails {
   welcome: { to: string };

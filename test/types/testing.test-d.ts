@@ -3,7 +3,7 @@
  */
 
 import { expectTypeOf, it } from "vitest";
-import { createTestWorld, type FailedRun } from "../../src/testing/index.ts";
+import { createTestWorld, type FailedRun } from "../../src/integrations/testing/index.ts";
 
 interface Mail {
   welcome: { to: string; tags: string[] };

@@ -19,10 +19,10 @@ import { createRequire } from "node:module";
 import { tmpdir } from "node:os";
 import { basename, dirname, join } from "node:path";
 import { promisify } from "node:util";
-import { MODULE_PATH, TARGET_FOLDER } from "../../scripts/native/module-path.mjs";
-import type * as Codec from "../../src/codec/index.ts";
 import type * as Api from "../../src/index.ts";
-import type * as Testing from "../../src/testing/index.ts";
+import type * as Codec from "../../src/integrations/codec/index.ts";
+import type * as Testing from "../../src/integrations/testing/index.ts";
+import { MODULE_PATH, TARGET_FOLDER } from "../../tools/rust/module-path.mjs";
 import { root } from "../tidy/repository.ts";
 
 const COMMITS = {

@@ -2,8 +2,8 @@
 
 import type * as BullMq from "bullmq";
 import { expect } from "vitest";
-import type * as Backend from "../../src/bullmq/index.ts";
 import type { Connected } from "../../src/index.ts";
+import type * as Backend from "../../src/integrations/bullmq/index.ts";
 import type { Build } from "./release.ts";
 import { closing, PATIENCE } from "./resources.ts";
 

@@ -1,5 +1,5 @@
 /**
- * Builds `lua/` and `src/valkey/scripts.generated.ts` from `src/transition/`.
+ * Builds `lua/` and `src/storage/valkey/scripts.generated.ts` from `src/transition/`.
  *
  * Transitions are compiled to Lua, split into minified definitions, and linked into one script per command. The client
  * ships each definition once and links a script when a server first needs it.
@@ -13,9 +13,9 @@ import { basename, dirname, join, relative } from "node:path";
 import { fileURLToPath } from "node:url";
 import ts from "typescript";
 import { transpileFiles } from "typescript-to-lua";
-import { formatted } from "../../scripts/generate/format.mjs";
-import { revisionModule, revisionOf } from "../../scripts/generate/revision.mjs";
-import { functionName } from "../../scripts/generate/tables.mjs";
+import { formatted } from "../spec/format.mjs";
+import { revisionModule, revisionOf } from "../spec/revision.mjs";
+import { functionName } from "../spec/tables.mjs";
 import { DefinitionTable } from "./definitions.mjs";
 import { tightened } from "./tighten.mjs";
 
@@ -34,7 +34,7 @@ function readSpecs() {
     .sort((a, b) => (a.plane + a.verb < b.plane + b.verb ? -1 : 1));
 }
 
-/** Compiles all transitions; module path (`step/lane`) to Lua text. */
+/** Compiles all transitions; module path (`logic/lane`) to Lua text. */
 function compile(entries) {
   const modules = new Map();
   const options = {
@@ -70,7 +70,7 @@ function describe(diagnostic) {
 
 /** Loads the client's linker, which has no imports, without needing a build. */
 async function loadLinker() {
-  const text = readFileSync(join(source, "valkey/call/link-script.ts"), "utf8");
+  const text = readFileSync(join(source, "storage/valkey/call/link-script.ts"), "utf8");
   const code = ts.transpile(text, { target: ts.ScriptTarget.ES2022, module: ts.ModuleKind.ESNext });
   return await import(`data:text/javascript,${encodeURIComponent(code)}`);
 }
@@ -153,8 +153,8 @@ async function main(check) {
   const { scripts, definitions } = await buildScripts();
   const texts = new Map(scripts.map(({ spec, text }) => [`lua/${pathOf(spec)}.lua`, text]));
   texts.set("src/protocol/revision.generated.ts", revisionModule(revisionOf([...texts.values()])));
-  texts.set("src/valkey/scripts.generated.ts", scriptsModule(scripts, definitions));
-  texts.set("src/server/scripts.generated.ts", digestsModule(scripts));
+  texts.set("src/storage/valkey/scripts.generated.ts", scriptsModule(scripts, definitions));
+  texts.set("src/integrations/server/scripts.generated.ts", digestsModule(scripts));
   const files = formatted(texts);
   let stale = 0;
   for (const [path, text] of files) {

@@ -1,5 +1,5 @@
 /**
- * Turns compiled Lua modules into the minified definitions that src/valkey/call/link-script.ts links.
+ * Turns compiled Lua modules into the minified definitions that src/storage/valkey/call/link-script.ts links.
  *
  * Constants are replaced by their values. The `s` parameter is dropped, because a script has it as an upvalue.
  */
@@ -75,7 +75,7 @@ export class DefinitionTable {
   #scopes;
   #keys = new Map();
 
-  /** `modules` maps a path (`step/row`, `prelude/int`) to Lua text. */
+  /** `modules` maps a path (`logic/row`, `prelude/int`) to Lua text. */
   constructor(modules) {
     this.#scopes = new Map([...modules].map(([path, text]) => [path, parse(text)]));
   }

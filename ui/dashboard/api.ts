@@ -1,8 +1,8 @@
 /** The typed client of the dashboard's API, and the state that all views share. */
 
 import { useEffect, useState } from "preact/hooks";
-import type { ACTIONS, READS } from "../../src/dashboard/api/endpoints.ts";
-import type { Viewer } from "../../src/dashboard/http/guard.ts";
+import type { ACTIONS, READS } from "../../src/integrations/dashboard/api/endpoints.ts";
+import type { Viewer } from "../../src/integrations/dashboard/http/guard.ts";
 import { Store, useStore } from "../component/store.ts";
 
 type Reads = typeof READS & { viewer: { parse(): object; run(): Viewer } };

@@ -1,10 +1,10 @@
 /** An embedded engine, and the steps that take one job through it. */
 
-import { Jobs } from "../../src/command/job-commands.ts";
-import { EmbeddedEngine } from "../../src/embedded/embedded-engine.ts";
-import { nodePorts } from "../../src/platform/node-ports.ts";
+import { Jobs } from "../../src/features/command/job-commands.ts";
 import { bytesOf, textOf } from "../../src/protocol/bytes.ts";
 import { jobKey, queueKey } from "../../src/protocol/key.ts";
+import { nodePorts } from "../../src/runtime/platform/node-ports.ts";
+import { EmbeddedEngine } from "../../src/storage/embedded/embedded-engine.ts";
 
 const QUEUE = "orders";
 const LEASE_MS = 3_600_000;

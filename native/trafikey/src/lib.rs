@@ -1,13 +1,13 @@
 //! `trafikey`: EchoMQ's native Valkey module, which exposes each operation as an `EMQ.<VERB>` command.
 //!
-//! The operations (`act/`) are generated from the same source as the Lua scripts. The rest of the crate provides server
+//! The operations (`generated/`) are generated from the same source as the Lua scripts. The rest of the crate provides server
 //! access (`server/`), runtime types (`runtime/`), and argument parsing and replies (`verb.rs`).
 
 #![deny(unsafe_op_in_unsafe_fn)]
 
 #[allow(clippy::all, dead_code, unused_mut, unused_variables, unused_imports, unused_parens)]
 #[rustfmt::skip]
-mod act;
+mod generated;
 mod block;
 mod clock;
 mod fence;

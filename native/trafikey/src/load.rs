@@ -4,7 +4,7 @@ use std::ffi::{CStr, c_int};
 
 use valkey_module::raw;
 
-use crate::act::verbs::VERBS;
+use crate::generated::verbs::VERBS;
 use crate::register::Command;
 use crate::server::argument;
 use crate::verb::{handle_fence, handle_revision};

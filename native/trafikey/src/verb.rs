@@ -7,7 +7,7 @@ use std::panic::{AssertUnwindSafe, catch_unwind};
 use bumpalo::Bump;
 use valkey_module::raw;
 
-use crate::act::verbs::{REVISION, VERBS};
+use crate::generated::verbs::{REVISION, VERBS};
 use crate::block::{self, Kind, Wait};
 use crate::fence;
 use crate::register;

@@ -2,8 +2,8 @@
  * Parses and formats command-line durations.
  */
 
+import { type Duration, durationMs, lacksUnit } from "../../core/support/duration.ts";
 import { EchoMQError } from "../../protocol/errors.ts";
-import { type Duration, durationMs, lacksUnit } from "../../support/duration.ts";
 
 /** Largest first, for the shortest output. */
 const UNITS = [

@@ -3,7 +3,7 @@
  */
 
 import { Argument, type Command, Option } from "commander";
-import { assertListedState, type ListedState } from "../../command/state-names.ts";
+import { assertListedState, type ListedState } from "../../features/command/state-names.ts";
 import { CliError } from "../cli-error.ts";
 
 /** Adds the argument and the option, with choices for help and completion. */

@@ -2,7 +2,7 @@
  * Bounds the initial connection wait. The library keeps retrying, but a mistyped CLI address should fail quickly.
  */
 
-import { readConnectionText } from "../../connection/connection-text.ts";
+import { readConnectionText } from "../../runtime/connection/connection-text.ts";
 import { CliError } from "../cli-error.ts";
 import type { Host } from "../host.ts";
 

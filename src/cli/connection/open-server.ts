@@ -5,20 +5,20 @@
  * error.
  */
 
-import { DeferredEngine } from "../../connection/deferred-engine.ts";
-import { splitConnection } from "../../connection/engine-registry.ts";
-import { parseFileConnection } from "../../connection/file-connection.ts";
-import { hasStore } from "../../embedded/journal/store-repair.ts";
-import type { Engine } from "../../engine/engine.ts";
-import type { Logger } from "../../engine/ports.ts";
-import { truePath } from "../../platform/canonical-path.ts";
-import { openFileEngine } from "../../platform/node-file-engine.ts";
-import { nodeFileLayer } from "../../platform/node-file-layer.ts";
-import { openFolderCopy } from "../../platform/node-folder-copy.ts";
-import { nodePorts } from "../../platform/node-ports.ts";
+import type { Engine } from "../../core/engine/engine.ts";
+import type { Logger } from "../../core/engine/ports.ts";
 import { EchoMQError } from "../../protocol/errors.ts";
 import { WIRE_VERSION } from "../../protocol/wire-version.ts";
-import { ValkeyEngine } from "../../valkey/valkey-engine.ts";
+import { DeferredEngine } from "../../runtime/connection/deferred-engine.ts";
+import { splitConnection } from "../../runtime/connection/engine-registry.ts";
+import { parseFileConnection } from "../../runtime/connection/file-connection.ts";
+import { truePath } from "../../runtime/platform/canonical-path.ts";
+import { openFileEngine } from "../../runtime/platform/node-file-engine.ts";
+import { nodeFileLayer } from "../../runtime/platform/node-file-layer.ts";
+import { openFolderCopy } from "../../runtime/platform/node-folder-copy.ts";
+import { nodePorts } from "../../runtime/platform/node-ports.ts";
+import { hasStore } from "../../storage/embedded/journal/store-repair.ts";
+import { ValkeyEngine } from "../../storage/valkey/valkey-engine.ts";
 import { connectionOf, type TlsFlags, type TlsPrefix } from "./tls-options.ts";
 
 /** Options for opening an engine. */

@@ -5,13 +5,13 @@
  */
 
 import { Command } from "commander";
-import { assertQueueExists } from "../../command/queue-names.ts";
-import { readConnectionText } from "../../connection/connection-text.ts";
-import type { Engine } from "../../engine/engine.ts";
-import type { Logger } from "../../engine/ports.ts";
+import type { Engine } from "../../core/engine/engine.ts";
+import type { Logger } from "../../core/engine/ports.ts";
+import { borrowed } from "../../core/support/engine-lease.ts";
+import { assertQueueExists } from "../../features/command/queue-names.ts";
+import { QueueCore } from "../../features/queue/queue.ts";
 import { reserveKey } from "../../protocol/key.ts";
-import { QueueCore } from "../../queue/queue.ts";
-import { borrowed } from "../../support/engine-lease.ts";
+import { readConnectionText } from "../../runtime/connection/connection-text.ts";
 import { CliError } from "../cli-error.ts";
 import type { CommandContext } from "../command-context.ts";
 import type { Host } from "../host.ts";

@@ -1,8 +1,8 @@
 /** The `--tls-*` options of commands that connect to a server. */
 
 import type { Command } from "commander";
-import { normalizeConnection } from "../../connection/connection-forms.ts";
-import type { ConnectionOptions } from "../../connection/engine-registry.ts";
+import { normalizeConnection } from "../../runtime/connection/connection-forms.ts";
+import type { ConnectionOptions } from "../../runtime/connection/engine-registry.ts";
 import { CliError } from "../cli-error.ts";
 import { readPemFile } from "../input/pem-file.ts";
 

@@ -1,7 +1,7 @@
 /** `echomq dashboard`: serves the web dashboard. The server loads lazily to keep other commands fast. */
 
 import { type Command, Option } from "commander";
-import { isLoopback } from "../../server/loopback.ts";
+import { isLoopback } from "../../integrations/server/loopback.ts";
 import { givenText, listenHost } from "../argument/non-empty-text.ts";
 import { wholeNumber } from "../argument/whole-number.ts";
 import { CliError } from "../cli-error.ts";
@@ -68,7 +68,7 @@ async function run(options: Options, context: CommandContext): Promise<number> {
       `--host ${options.host} is reachable from other machines: set ${PASSWORD_VARIABLE} or pass --password-file`,
     );
   }
-  const { listen } = await import("../../dashboard/http/standalone.ts");
+  const { listen } = await import("../../integrations/dashboard/http/standalone.ts");
   const logger = hostLogger(host);
   if (options.demo && !options.json) host.out.write("Running sample jobs to fill the charts...\n");
   const demo = options.demo ? await (await import("./demo.ts")).startDemo() : undefined;

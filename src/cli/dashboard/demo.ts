@@ -4,10 +4,10 @@
  * The clock starts in the past and fast-forwards to the present, so the charts open with the history of real runs.
  */
 
-import { EmbeddedEngine } from "../../embedded/embedded-engine.ts";
-import type { Engine } from "../../engine/engine.ts";
-import { nodePorts } from "../../platform/node-ports.ts";
-import { VirtualClock } from "../../testing/virtual-clock.ts";
+import type { Engine } from "../../core/engine/engine.ts";
+import { VirtualClock } from "../../integrations/testing/virtual-clock.ts";
+import { nodePorts } from "../../runtime/platform/node-ports.ts";
+import { EmbeddedEngine } from "../../storage/embedded/embedded-engine.ts";
 import { SILENT_LOGGER } from "../terminal/host-logger.ts";
 import { SampleShop } from "./sample-shop.ts";
 

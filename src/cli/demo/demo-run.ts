@@ -5,10 +5,10 @@
  * scanning process, and as a late joiner.
  */
 
-import type { ConnectionOptions } from "../../connection/engine-registry.ts";
 import { type Context, GiveBackError, Queue, UnrecoverableError, Worker, type WorkerJob } from "../../index.ts";
 import { causeText } from "../../protocol/cause-text.ts";
 import { isEchoMQError } from "../../protocol/errors.ts";
+import type { ConnectionOptions } from "../../runtime/connection/engine-registry.ts";
 import { CliError } from "../cli-error.ts";
 import { firstAnswer } from "../connection/connect-timeout.ts";
 import type { Host } from "../host.ts";

@@ -1,8 +1,8 @@
 /** Reads a password from a file or the environment. Spaces are part of it; a byte order mark is not. */
 
 import { isUtf8 } from "node:buffer";
-import { unquoted } from "../../connection/env-value.ts";
 import { causeText } from "../../protocol/cause-text.ts";
+import { unquoted } from "../../runtime/connection/env-value.ts";
 import { CliError } from "../cli-error.ts";
 import type { Host } from "../host.ts";
 import { textChunks } from "./text-input.ts";

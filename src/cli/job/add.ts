@@ -6,16 +6,16 @@
  */
 
 import { Argument, type Command } from "commander";
-import { EXPORT_FORMAT } from "../../admin/transfer/export-line.ts";
-import type { AddedJob } from "../../job/job.ts";
-import type { JobOptions } from "../../job/job-options.ts";
 import {
   ATTEMPTS_MAX,
   PRIORITY_MAX,
   RESULT_KEPT_MS_DEFAULT,
   RESULT_TIMEOUT_MS_DEFAULT,
-} from "../../support/defaults.ts";
-import { RATE_CLAIMS_MAX } from "../../support/rate.ts";
+} from "../../core/support/defaults.ts";
+import { RATE_CLAIMS_MAX } from "../../core/support/rate.ts";
+import { EXPORT_FORMAT } from "../../features/admin/transfer/export-line.ts";
+import type { AddedJob } from "../../features/job/job.ts";
+import type { JobOptions } from "../../features/job/job-options.ts";
 import { durationOption } from "../argument/duration-option.ts";
 import { wholeNumber } from "../argument/whole-number.ts";
 import { withoutAbsent } from "../argument/without-absent.ts";

@@ -5,9 +5,9 @@
  * final failure, the error names the line to resume from.
  */
 
-import type { JobOptions } from "../../job/job-options.ts";
+import type { JobOptions } from "../../features/job/job-options.ts";
+import type { QueueCore } from "../../features/queue/queue.ts";
 import { isEchoMQError } from "../../protocol/errors.ts";
-import type { QueueCore } from "../../queue/queue.ts";
 import { CliError } from "../cli-error.ts";
 import type { Host } from "../host.ts";
 import type { JsonLine } from "./json-lines.ts";

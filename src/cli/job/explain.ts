@@ -1,8 +1,8 @@
 /** `echomq explain`: explains why a job is not running. */
 
 import type { Command } from "commander";
-import { wordsOf } from "../../admin/explain-text.ts";
-import { assertIdOrJobId, NO_JOB_ID } from "../../command/id-lookup.ts";
+import { wordsOf } from "../../features/admin/explain-text.ts";
+import { assertIdOrJobId, NO_JOB_ID } from "../../features/command/id-lookup.ts";
 import type { CommandContext } from "../command-context.ts";
 import {
   type ServerCommandSpec,

@@ -1,18 +1,18 @@
 /** `echomq flow`: prints a job and its descendants as a tree. */
 
 import type { Command } from "commander";
-import { assertIdOrJobId } from "../../command/id-lookup.ts";
-import type { Engine } from "../../engine/engine.ts";
-import { type FlowReader, type FlowTree, readFlow } from "../../flow/flow-tree.ts";
-import { PayloadCodec } from "../../payload/payload-codec.ts";
-import { QueueCore } from "../../queue/queue.ts";
+import type { Engine } from "../../core/engine/engine.ts";
 import {
   FLOW_CHILDREN_READ_DEFAULT,
   FLOW_DEPTH_DEFAULT,
   FLOW_DEPTH_MAX,
   FLOW_JOBS_MAX,
-} from "../../support/defaults.ts";
-import { borrowed } from "../../support/engine-lease.ts";
+} from "../../core/support/defaults.ts";
+import { borrowed } from "../../core/support/engine-lease.ts";
+import { assertIdOrJobId } from "../../features/command/id-lookup.ts";
+import { type FlowReader, type FlowTree, readFlow } from "../../features/flow/flow-tree.ts";
+import { PayloadCodec } from "../../features/payload/payload-codec.ts";
+import { QueueCore } from "../../features/queue/queue.ts";
 import { wholeNumber } from "../argument/whole-number.ts";
 import type { CommandContext } from "../command-context.ts";
 import {

@@ -5,9 +5,9 @@
  * resumes after the last job examined.
  */
 
-import { readServerNow } from "../../command/server-clock.ts";
-import type { Engine } from "../../engine/engine.ts";
-import type { StoredJob } from "../../job/job.ts";
+import type { Engine } from "../../core/engine/engine.ts";
+import { readServerNow } from "../../features/command/server-clock.ts";
+import type { StoredJob } from "../../features/job/job.ts";
 
 /** Maximum jobs examined per page. */
 const LOOKED_MAX = 10_000;

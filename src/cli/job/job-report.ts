@@ -4,11 +4,11 @@
  * Payloads may be any bytes. Binary ones are shown by length, and as base64 in JSON, so they cannot corrupt output.
  */
 
-import type { StoredJob } from "../../job/job.ts";
-import type { JobAttempt } from "../../job/job-history.ts";
-import { HEADER_MARK } from "../../payload/payload-header.ts";
+import { exceededJsonLimit } from "../../core/support/json-limits.ts";
+import type { StoredJob } from "../../features/job/job.ts";
+import type { JobAttempt } from "../../features/job/job-history.ts";
+import { HEADER_MARK } from "../../features/payload/payload-header.ts";
 import { arrayOf, type Bytes, textOf } from "../../protocol/bytes.ts";
-import { exceededJsonLimit } from "../../support/json-limits.ts";
 import { type Output, paint } from "../host.ts";
 import { cut, printable } from "../terminal/printable.ts";
 

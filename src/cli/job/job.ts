@@ -3,7 +3,7 @@
  */
 
 import type { Command } from "commander";
-import { assertIdOrJobId } from "../../command/id-lookup.ts";
+import { assertIdOrJobId } from "../../features/command/id-lookup.ts";
 import type { CommandContext } from "../command-context.ts";
 import {
   type ServerCommandSpec,

@@ -5,9 +5,9 @@
  * are rejected while reading, which bounds memory.
  */
 
+import { PAYLOAD_BYTES_MAX_DEFAULT } from "../../core/support/defaults.ts";
+import { exceededJsonLimit } from "../../core/support/json-limits.ts";
 import { causeText } from "../../protocol/cause-text.ts";
-import { PAYLOAD_BYTES_MAX_DEFAULT } from "../../support/defaults.ts";
-import { exceededJsonLimit } from "../../support/json-limits.ts";
 import { CliError } from "../cli-error.ts";
 import { printable } from "../terminal/printable.ts";
 

@@ -6,10 +6,10 @@
  */
 
 import { type Command, Option } from "commander";
-import { LISTED_STATES, type ListedState } from "../../command/state-names.ts";
-import type { Engine } from "../../engine/engine.ts";
-import type { QueueCore } from "../../queue/queue.ts";
-import { PAGE_JOBS_DEFAULT, PAGE_JOBS_MAX } from "../../support/defaults.ts";
+import type { Engine } from "../../core/engine/engine.ts";
+import { PAGE_JOBS_DEFAULT, PAGE_JOBS_MAX } from "../../core/support/defaults.ts";
+import { LISTED_STATES, type ListedState } from "../../features/command/state-names.ts";
+import type { QueueCore } from "../../features/queue/queue.ts";
 import { durationOption, durationText } from "../argument/duration-option.ts";
 import { addStateChoice, chosenState } from "../argument/state-choice.ts";
 import { wholeNumber } from "../argument/whole-number.ts";

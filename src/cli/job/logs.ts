@@ -1,8 +1,8 @@
 /** `echomq logs`: the log lines of a job, oldest first. */
 
 import type { Command } from "commander";
-import { assertIdOrJobId } from "../../command/id-lookup.ts";
-import type { LogEntry } from "../../job/log-entries.ts";
+import { assertIdOrJobId } from "../../features/command/id-lookup.ts";
+import type { LogEntry } from "../../features/job/log-entries.ts";
 import type { CommandContext } from "../command-context.ts";
 import {
   type ServerCommandSpec,

@@ -2,8 +2,8 @@
  * Runs single-job operations and reports the outcome. A missing job exits with 1 so that scripts notice.
  */
 
-import { assertIdOrJobId } from "../../command/id-lookup.ts";
-import type { QueueCore } from "../../queue/queue.ts";
+import { assertIdOrJobId } from "../../features/command/id-lookup.ts";
+import type { QueueCore } from "../../features/queue/queue.ts";
 import { type QueueCall, withQueue, writeJson } from "../connection/server-command.ts";
 import { EXIT } from "../exit-codes.ts";
 import { paint } from "../host.ts";

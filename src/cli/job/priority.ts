@@ -3,7 +3,7 @@
  */
 
 import type { Command } from "commander";
-import { PRIORITY_MAX } from "../../support/defaults.ts";
+import { PRIORITY_MAX } from "../../core/support/defaults.ts";
 import { wholeNumber } from "../argument/whole-number.ts";
 import type { CommandContext } from "../command-context.ts";
 import { type ServerCommandSpec, type ServerOptions, serverCommand } from "../connection/server-command.ts";

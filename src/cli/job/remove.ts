@@ -3,7 +3,7 @@
  */
 
 import type { Command } from "commander";
-import { findId } from "../../command/id-lookup.ts";
+import { findId } from "../../features/command/id-lookup.ts";
 import type { CommandContext } from "../command-context.ts";
 import { type ServerCommandSpec, type ServerOptions, serverCommand } from "../connection/server-command.ts";
 import { GONE, reportOutcome } from "./outcome.ts";

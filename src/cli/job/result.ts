@@ -3,10 +3,10 @@
  */
 
 import type { Command } from "commander";
-import { assertIdOrJobId } from "../../command/id-lookup.ts";
+import { RESULT_TIMEOUT_MS_DEFAULT } from "../../core/support/defaults.ts";
+import { assertIdOrJobId } from "../../features/command/id-lookup.ts";
+import type { QueueCore } from "../../features/queue/queue.ts";
 import { isEchoMQError } from "../../protocol/errors.ts";
-import type { QueueCore } from "../../queue/queue.ts";
-import { RESULT_TIMEOUT_MS_DEFAULT } from "../../support/defaults.ts";
 import { durationOption } from "../argument/duration-option.ts";
 import { CliError } from "../cli-error.ts";
 import type { CommandContext } from "../command-context.ts";

@@ -1,12 +1,12 @@
 /** `echomq search`: finds jobs by a filter, and optionally retries, promotes or removes them. */
 
 import { type Command, InvalidArgumentError, Option } from "commander";
-import { readServerNow } from "../../command/server-clock.ts";
-import { LISTED_STATES, type ListedState } from "../../command/state-names.ts";
-import type { Engine } from "../../engine/engine.ts";
-import type { JobFilter } from "../../search/job-filter.ts";
-import type { JobSummary } from "../../search/job-summary.ts";
-import { SEARCH_BUDGET_MAX, type SearchOptions } from "../../search/search-jobs.ts";
+import type { Engine } from "../../core/engine/engine.ts";
+import { readServerNow } from "../../features/command/server-clock.ts";
+import { LISTED_STATES, type ListedState } from "../../features/command/state-names.ts";
+import type { JobFilter } from "../../features/search/job-filter.ts";
+import type { JobSummary } from "../../features/search/job-summary.ts";
+import { SEARCH_BUDGET_MAX, type SearchOptions } from "../../features/search/search-jobs.ts";
 import { durationOption } from "../argument/duration-option.ts";
 import { givenText } from "../argument/non-empty-text.ts";
 import { addStateChoice, chosenState } from "../argument/state-choice.ts";

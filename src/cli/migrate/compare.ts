@@ -1,7 +1,7 @@
 /** Reads both sides again and reports where they differ. */
 
 import { isDeepStrictEqual } from "node:util";
-import { jobJsonOf } from "../../bullmq/job-record.ts";
+import { jobJsonOf } from "../../integrations/bullmq/job-record.ts";
 import type { Bytes } from "../../protocol/bytes.ts";
 import { textOf } from "../../protocol/bytes.ts";
 import type { QueuePair } from "./copy-jobs.ts";

@@ -1,7 +1,7 @@
 /** Writes jobs and their logs. A job whose BullMQ ID exists already is left alone, so a rerun adds no duplicates. */
 
-import { addStep } from "../../bullmq/job-record.ts";
-import type { QueueStore, Steps } from "../../bullmq/queue-store.ts";
+import { addStep } from "../../integrations/bullmq/job-record.ts";
+import type { QueueStore, Steps } from "../../integrations/bullmq/queue-store.ts";
 import { type Bytes, bytesOf } from "../../protocol/bytes.ts";
 import { EchoMQError } from "../../protocol/errors.ts";
 import { quote } from "../../protocol/quote.ts";

@@ -2,11 +2,11 @@
  * Copies deduplication keys with their remaining lifetime. BullMQ has no index of them, so one scan serves all queues.
  */
 
-import { dedupNameOf } from "../../bullmq/job-record.ts";
-import { refOf } from "../../bullmq/names.ts";
-import type { QueueStore } from "../../bullmq/queue-store.ts";
-import { keyPagesEverywhere } from "../../command/key-pages.ts";
-import type { Engine } from "../../engine/engine.ts";
+import type { Engine } from "../../core/engine/engine.ts";
+import { keyPagesEverywhere } from "../../features/command/key-pages.ts";
+import { dedupNameOf } from "../../integrations/bullmq/job-record.ts";
+import { refOf } from "../../integrations/bullmq/names.ts";
+import type { QueueStore } from "../../integrations/bullmq/queue-store.ts";
 import { type Bytes, bytesOf, textOf } from "../../protocol/bytes.ts";
 import { type OnProblem, orSkip, Unreadable } from "./problems.ts";
 import type { SourceQueue } from "./source-queue.ts";

@@ -3,9 +3,9 @@
  * apply failure policies a second time and move parents.
  */
 
-import { jobJsonOf, policyOf } from "../../bullmq/job-record.ts";
-import { queueNameOf, refOf, splitJobKey } from "../../bullmq/names.ts";
-import type { QueueStore } from "../../bullmq/queue-store.ts";
+import { jobJsonOf, policyOf } from "../../integrations/bullmq/job-record.ts";
+import { queueNameOf, refOf, splitJobKey } from "../../integrations/bullmq/names.ts";
+import type { QueueStore } from "../../integrations/bullmq/queue-store.ts";
 import { type Bytes, bytesOf, textOf } from "../../protocol/bytes.ts";
 import type { QueuePair } from "./copy-jobs.ts";
 import { CHILD_SETS, type SourceJob } from "./source-jobs.ts";

@@ -1,12 +1,12 @@
 /** `echomq migrate bullmq`: copies BullMQ's queues (docs/start/from-bullmq.md). */
 
 import { Command } from "commander";
-import { DEFAULT_PREFIX } from "../../bullmq/names.ts";
-import { Session } from "../../bullmq/session.ts";
-import { readConnectionText } from "../../connection/connection-text.ts";
-import type { Engine } from "../../engine/engine.ts";
+import type { Engine } from "../../core/engine/engine.ts";
+import { borrowed } from "../../core/support/engine-lease.ts";
+import { DEFAULT_PREFIX } from "../../integrations/bullmq/names.ts";
+import { Session } from "../../integrations/bullmq/session.ts";
 import { isEchoMQError } from "../../protocol/errors.ts";
-import { borrowed } from "../../support/engine-lease.ts";
+import { readConnectionText } from "../../runtime/connection/connection-text.ts";
 import { withoutAbsent } from "../argument/without-absent.ts";
 import { CliError } from "../cli-error.ts";
 import type { CommandContext } from "../command-context.ts";

@@ -5,15 +5,15 @@
  * because workers may have finished and removed jobs.
  */
 
-import { QueueStore } from "../../bullmq/queue-store.ts";
-import type { Session } from "../../bullmq/session.ts";
-import { Jobs } from "../../command/job-commands.ts";
-import type { Engine } from "../../engine/engine.ts";
+import type { Engine } from "../../core/engine/engine.ts";
+import { borrowed } from "../../core/support/engine-lease.ts";
+import { Jobs } from "../../features/command/job-commands.ts";
+import { QueueCore } from "../../features/queue/queue.ts";
+import { QueueStore } from "../../integrations/bullmq/queue-store.ts";
+import type { Session } from "../../integrations/bullmq/session.ts";
 import type { Bytes } from "../../protocol/bytes.ts";
 import { EchoMQError } from "../../protocol/errors.ts";
 import { quote } from "../../protocol/quote.ts";
-import { QueueCore } from "../../queue/queue.ts";
-import { borrowed } from "../../support/engine-lease.ts";
 import { shellWord } from "../terminal/printable.ts";
 import { compareQueue } from "./compare.ts";
 import { copyJobs, type QueuePair } from "./copy-jobs.ts";

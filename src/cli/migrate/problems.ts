@@ -1,6 +1,6 @@
 /** Separates bad source data, which is reported and skipped, from failures that stop the migration. */
 
-import { refusalWord } from "../../engine/refusal.ts";
+import { refusalWord } from "../../core/engine/refusal.ts";
 import { isEchoMQError } from "../../protocol/errors.ts";
 
 export interface Problem {

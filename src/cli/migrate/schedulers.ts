@@ -1,7 +1,7 @@
 /** Copies job schedulers. Their next runs are ordinary jobs, which are copied with the rest. */
 
-import { whole } from "../../bullmq/queue-store.ts";
-import { type SchedulerRecord, schedulerJobId } from "../../bullmq/schedulers.ts";
+import { whole } from "../../integrations/bullmq/queue-store.ts";
+import { type SchedulerRecord, schedulerJobId } from "../../integrations/bullmq/schedulers.ts";
 import { bytesOf, textOf } from "../../protocol/bytes.ts";
 import type { QueuePair } from "./copy-jobs.ts";
 import { type OnProblem, orSkip, Unreadable } from "./problems.ts";

@@ -1,6 +1,6 @@
 /** Copies a queue's limits, ID counter, current rate window and metrics. */
 
-import { whole } from "../../bullmq/queue-store.ts";
+import { whole } from "../../integrations/bullmq/queue-store.ts";
 import type { Bytes } from "../../protocol/bytes.ts";
 import { quote } from "../../protocol/quote.ts";
 import { copyList, type QueuePair } from "./copy-jobs.ts";

@@ -1,10 +1,10 @@
 /** Reads and validates the jobs that BullMQ 5 and 6 store in Redis. */
 
 import type { JobsOptions } from "bullmq";
-import { whole } from "../../bullmq/queue-store.ts";
-import { aliasName } from "../../deduplication/dedup-name.ts";
+import { PRIORITY_MAX } from "../../core/support/defaults.ts";
+import { aliasName } from "../../features/deduplication/dedup-name.ts";
+import { whole } from "../../integrations/bullmq/queue-store.ts";
 import { type Bytes, textOf } from "../../protocol/bytes.ts";
-import { PRIORITY_MAX } from "../../support/defaults.ts";
 import { type OnProblem, orSkip, Unreadable } from "./problems.ts";
 import type { Entry, SourceQueue } from "./source-queue.ts";
 

@@ -1,9 +1,9 @@
 /** Finds BullMQ's queues and reads their keys. Every command that reaches the source is a read. */
 
-import { queueNameOf } from "../../bullmq/names.ts";
-import { recordOf } from "../../bullmq/queue-store.ts";
-import { keyPagesEverywhere } from "../../command/key-pages.ts";
-import type { Engine, Reply } from "../../engine/engine.ts";
+import type { Engine, Reply } from "../../core/engine/engine.ts";
+import { keyPagesEverywhere } from "../../features/command/key-pages.ts";
+import { queueNameOf } from "../../integrations/bullmq/names.ts";
+import { recordOf } from "../../integrations/bullmq/queue-store.ts";
 import { type Bytes, bytesOf, textOf } from "../../protocol/bytes.ts";
 import { EchoMQError } from "../../protocol/errors.ts";
 import { escapeGlob } from "../../protocol/escape-glob.ts";

@@ -1,7 +1,7 @@
 /** Reads the whole source before anything is written. A dry run does only this. */
 
 import { createHash } from "node:crypto";
-import type { Engine } from "../../engine/engine.ts";
+import type { Engine } from "../../core/engine/engine.ts";
 import { bytesOf } from "../../protocol/bytes.ts";
 import { quote } from "../../protocol/quote.ts";
 import { CliError } from "../cli-error.ts";

@@ -1,7 +1,7 @@
 /** `echomq clean`: removes the jobs of one state by age. */
 
 import type { Command } from "commander";
-import { CLEANED_STATES, type CleanedState } from "../../command/operator-commands.ts";
+import { CLEANED_STATES, type CleanedState } from "../../features/command/operator-commands.ts";
 import { durationOption, durationText } from "../argument/duration-option.ts";
 import { addStateChoice, chosenState } from "../argument/state-choice.ts";
 import { wholeNumber } from "../argument/whole-number.ts";

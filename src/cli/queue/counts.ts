@@ -5,10 +5,10 @@
  */
 
 import { type Command, Option } from "commander";
-import type { MinuteCount } from "../../admin/queue-queries.ts";
-import { COUNT_WORDS } from "../../command/state-names.ts";
-import type { QueueCore } from "../../queue/queue.ts";
-import { THROUGHPUT_MINUTES_MAX } from "../../support/defaults.ts";
+import { THROUGHPUT_MINUTES_MAX } from "../../core/support/defaults.ts";
+import type { MinuteCount } from "../../features/admin/queue-queries.ts";
+import { COUNT_WORDS } from "../../features/command/state-names.ts";
+import type { QueueCore } from "../../features/queue/queue.ts";
 import { spanText } from "../argument/duration-option.ts";
 import { wholeNumber } from "../argument/whole-number.ts";
 import type { CommandContext } from "../command-context.ts";

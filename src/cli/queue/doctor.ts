@@ -5,9 +5,9 @@
  */
 
 import type { Command } from "commander";
-import type { DoctorOptions } from "../../admin/doctor-options.ts";
-import { type DoctorReport, FINDINGS_MAX, FINDINGS_MAX_DEFAULT } from "../../doctor/doctor.ts";
-import type { Finding } from "../../doctor/finding.ts";
+import type { DoctorOptions } from "../../features/admin/doctor-options.ts";
+import { type DoctorReport, FINDINGS_MAX, FINDINGS_MAX_DEFAULT } from "../../features/doctor/doctor.ts";
+import type { Finding } from "../../features/doctor/finding.ts";
 import { wholeNumber } from "../argument/whole-number.ts";
 import { CliError } from "../cli-error.ts";
 import type { CommandContext } from "../command-context.ts";

@@ -3,7 +3,7 @@
  */
 
 import type { Command } from "commander";
-import type { QueueCore } from "../../queue/queue.ts";
+import type { QueueCore } from "../../features/queue/queue.ts";
 import { CliError } from "../cli-error.ts";
 import type { CommandContext } from "../command-context.ts";
 import { type QueueCall, type ServerCommandSpec, serverCommand } from "../connection/server-command.ts";

@@ -3,10 +3,10 @@
  */
 
 import type { Command } from "commander";
-import type { AnyQueueEvent } from "../../event/event-types.ts";
-import { isEventName, QUEUE_EVENT_NAMES } from "../../event/event-types.ts";
-import { QueueEventsCore } from "../../event/queue-events.ts";
-import { borrowed } from "../../support/engine-lease.ts";
+import { borrowed } from "../../core/support/engine-lease.ts";
+import type { AnyQueueEvent } from "../../features/event/event-types.ts";
+import { isEventName, QUEUE_EVENT_NAMES } from "../../features/event/event-types.ts";
+import { QueueEventsCore } from "../../features/event/queue-events.ts";
 import { CliError } from "../cli-error.ts";
 import type { CommandContext } from "../command-context.ts";
 import {

@@ -1,8 +1,8 @@
 /** `echomq limit`, `echomq weight` and `echomq order`: the settings of one lane. */
 
 import { Argument, type Command, InvalidArgumentError } from "commander";
-import type { Lane } from "../../lane/lane.ts";
-import { LANE_LIMIT_MAX, LANE_WEIGHT_MAX } from "../../support/defaults.ts";
+import { LANE_LIMIT_MAX, LANE_WEIGHT_MAX } from "../../core/support/defaults.ts";
+import type { Lane } from "../../features/lane/lane.ts";
 import { wholeNumber } from "../argument/whole-number.ts";
 import type { CommandContext } from "../command-context.ts";
 import {

@@ -1,10 +1,10 @@
 /** `echomq lanes`: lists a queue's lanes with their job counts and settings. */
 
 import type { Command } from "commander";
-import type { LaneCounts } from "../../command/lane-commands.ts";
-import type { LanePage } from "../../lane/lane-page.ts";
-import type { QueueCore } from "../../queue/queue.ts";
-import { PAGE_LANES_DEFAULT, PAGE_LANES_MAX } from "../../support/defaults.ts";
+import { PAGE_LANES_DEFAULT, PAGE_LANES_MAX } from "../../core/support/defaults.ts";
+import type { LaneCounts } from "../../features/command/lane-commands.ts";
+import type { LanePage } from "../../features/lane/lane-page.ts";
+import type { QueueCore } from "../../features/queue/queue.ts";
 import { wholeNumber } from "../argument/whole-number.ts";
 import type { CommandContext } from "../command-context.ts";
 import {

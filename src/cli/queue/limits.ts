@@ -1,9 +1,9 @@
 /** `echomq limits`: shows the limits of a queue, or sets those of the queue, a lane or a job name. */
 
 import { type Command, InvalidArgumentError, Option } from "commander";
-import type { QueueLimits } from "../../rate-limit/limits.ts";
-import { LANE_LIMIT_MAX } from "../../support/defaults.ts";
-import { RATE_CLAIMS_MAX, RATE_WAYS, type Rate, type RateWay } from "../../support/rate.ts";
+import { LANE_LIMIT_MAX } from "../../core/support/defaults.ts";
+import { RATE_CLAIMS_MAX, RATE_WAYS, type Rate, type RateWay } from "../../core/support/rate.ts";
+import type { QueueLimits } from "../../features/rate-limit/limits.ts";
 import { durationOption } from "../argument/duration-option.ts";
 import { wholeNumber } from "../argument/whole-number.ts";
 import { CliError } from "../cli-error.ts";

@@ -3,8 +3,8 @@
  */
 
 import type { Command } from "commander";
-import { COUNT_WORDS } from "../../command/state-names.ts";
-import type { QueueCore } from "../../queue/queue.ts";
+import { COUNT_WORDS } from "../../features/command/state-names.ts";
+import type { QueueCore } from "../../features/queue/queue.ts";
 import { CliError } from "../cli-error.ts";
 import type { CommandContext } from "../command-context.ts";
 import { type QueueCall, type ServerCommandSpec, serverCommand } from "../connection/server-command.ts";

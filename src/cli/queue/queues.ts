@@ -1,10 +1,10 @@
 /** `echomq queues`: lists a server's queues. */
 
 import type { Command } from "commander";
-import { Jobs } from "../../command/job-commands.ts";
-import { readQueueNames } from "../../command/queue-names.ts";
-import { COUNT_WORDS, type CountWord } from "../../command/state-names.ts";
-import type { Engine } from "../../engine/engine.ts";
+import type { Engine } from "../../core/engine/engine.ts";
+import { Jobs } from "../../features/command/job-commands.ts";
+import { readQueueNames } from "../../features/command/queue-names.ts";
+import { COUNT_WORDS, type CountWord } from "../../features/command/state-names.ts";
 import type { CommandContext } from "../command-context.ts";
 import {
   type ServerCommandSpec,

@@ -2,8 +2,8 @@
  * Shared steps of bulk removals: count, confirm, delete in batches, report. `--dry-run` only counts and is read-only.
  */
 
-import type { Engine } from "../../engine/engine.ts";
-import type { QueueCore } from "../../queue/queue.ts";
+import type { Engine } from "../../core/engine/engine.ts";
+import type { QueueCore } from "../../features/queue/queue.ts";
 import { type QueueCall, type ServerOptions, withQueue, writeJson } from "../connection/server-command.ts";
 import { EXIT } from "../exit-codes.ts";
 import { paint } from "../host.ts";

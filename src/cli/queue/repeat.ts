@@ -3,16 +3,16 @@
  */
 
 import { Argument, Command } from "commander";
-import type { QueueCore } from "../../queue/queue.ts";
-import type { JobScheduler, JobSchedulerFacts, RunNowResult } from "../../scheduler/job-scheduler.ts";
-import type { MissedPolicy, OverlapPolicy, RepeatOptions } from "../../scheduler/scheduler-options.ts";
+import type { QueueCore } from "../../features/queue/queue.ts";
+import type { JobScheduler, JobSchedulerFacts, RunNowResult } from "../../features/scheduler/job-scheduler.ts";
+import type { MissedPolicy, OverlapPolicy, RepeatOptions } from "../../features/scheduler/scheduler-options.ts";
 import {
   PAGE_SCHEDULERS_DEFAULT,
   PAGE_SCHEDULERS_MAX,
   PREVIEW_DEFAULT,
   PREVIEW_MAX,
   scheduleSlots,
-} from "../../scheduler/scheduler-registry.ts";
+} from "../../features/scheduler/scheduler-registry.ts";
 import { durationOption } from "../argument/duration-option.ts";
 import { wholeNumber } from "../argument/whole-number.ts";
 import { withoutAbsent } from "../argument/without-absent.ts";

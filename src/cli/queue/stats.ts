@@ -1,9 +1,9 @@
 /** `echomq stats`: prints throughput, failures and timings by job name. */
 
 import type { Command } from "commander";
-import type { Timing } from "../../stats/histogram.ts";
-import type { JobStats } from "../../stats/job-counters.ts";
-import type { StatsOptions } from "../../stats/queue-stats.ts";
+import type { Timing } from "../../features/stats/histogram.ts";
+import type { JobStats } from "../../features/stats/job-counters.ts";
+import type { StatsOptions } from "../../features/stats/queue-stats.ts";
 import { durationOption } from "../argument/duration-option.ts";
 import type { CommandContext } from "../command-context.ts";
 import {

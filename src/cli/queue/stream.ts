@@ -5,13 +5,13 @@
  */
 
 import { Command } from "commander";
+import { borrowed } from "../../core/support/engine-lease.ts";
+import { hasImpossibleDay } from "../../features/scheduler/schedule-date.ts";
+import { EventStreamCore } from "../../features/stream/event-stream.ts";
+import type { TrimWindow } from "../../features/stream/stream-commands.ts";
+import type { StreamRecord } from "../../features/stream/stream-record.ts";
+import type { TailOptions } from "../../features/stream/stream-tail.ts";
 import { entryIdOf } from "../../protocol/record-id.ts";
-import { hasImpossibleDay } from "../../scheduler/schedule-date.ts";
-import { EventStreamCore } from "../../stream/event-stream.ts";
-import type { TrimWindow } from "../../stream/stream-commands.ts";
-import type { StreamRecord } from "../../stream/stream-record.ts";
-import type { TailOptions } from "../../stream/stream-tail.ts";
-import { borrowed } from "../../support/engine-lease.ts";
 import { durationOption } from "../argument/duration-option.ts";
 import { wholeNumber } from "../argument/whole-number.ts";
 import { CliError } from "../cli-error.ts";

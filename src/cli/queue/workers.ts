@@ -3,8 +3,8 @@
  */
 
 import { type Command, Option } from "commander";
-import { assertWorkerId } from "../../admin/control-arguments.ts";
-import type { WorkerInfo } from "../../admin/worker-registry.ts";
+import { assertWorkerId } from "../../features/admin/control-arguments.ts";
+import type { WorkerInfo } from "../../features/admin/worker-registry.ts";
 import type { CommandContext } from "../command-context.ts";
 import {
   type ServerCommandSpec,

@@ -1,6 +1,6 @@
 /** Reads the database URL of `echomq relay`, as `.env` files and ORMs write it. */
 
-import { envValue, unquoted } from "../../connection/env-value.ts";
+import { envValue, unquoted } from "../../runtime/connection/env-value.ts";
 import { CliError } from "../cli-error.ts";
 
 /** A PostgreSQL connection string or the path of a SQLite file. */

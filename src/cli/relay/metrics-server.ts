@@ -2,7 +2,7 @@
 
 import { once } from "node:events";
 import { createServer, type Server } from "node:http";
-import type { RelayStats } from "../../outbox/relay.ts";
+import type { RelayStats } from "../../integrations/outbox/relay.ts";
 import { causeText } from "../../protocol/cause-text.ts";
 import { CliError } from "../cli-error.ts";
 import type { HealthAddress } from "../work/health-server.ts";

@@ -2,7 +2,7 @@
 
 import { createRequire } from "node:module";
 import { resolve } from "node:path";
-import type { PostgresPool, SqliteDatabase } from "../../outbox/clients.ts";
+import type { PostgresPool, SqliteDatabase } from "../../integrations/outbox/clients.ts";
 import { EchoMQError } from "../../protocol/errors.ts";
 import { readDatabaseUrl } from "./database-url.ts";
 

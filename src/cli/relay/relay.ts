@@ -2,11 +2,11 @@
 
 import type { AddressInfo } from "node:net";
 import { type Command, InvalidArgumentError, Option } from "commander";
-import { outboxMigration } from "../../outbox/migration.ts";
-import { RelayCore, type RelayOptions } from "../../outbox/relay.ts";
+import { borrowed } from "../../core/support/engine-lease.ts";
+import { outboxMigration } from "../../integrations/outbox/migration.ts";
+import { RelayCore, type RelayOptions } from "../../integrations/outbox/relay.ts";
 import { causeText } from "../../protocol/cause-text.ts";
 import { EchoMQError } from "../../protocol/errors.ts";
-import { borrowed } from "../../support/engine-lease.ts";
 import { durationOption } from "../argument/duration-option.ts";
 import type { CommandContext } from "../command-context.ts";
 import {

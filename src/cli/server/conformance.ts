@@ -7,8 +7,8 @@
 import { Command } from "commander";
 import { EnginePort } from "../../conformance/engine-port.ts";
 import { runConformance } from "../../conformance/runner.ts";
-import { connect } from "../../connection/connect.ts";
-import type { Engine } from "../../engine/engine.ts";
+import type { Engine } from "../../core/engine/engine.ts";
+import { connect } from "../../runtime/connection/connect.ts";
 import type { CommandContext } from "../command-context.ts";
 import { firstAnswer, safeUrl } from "../connection/connect-timeout.ts";
 import { openServer } from "../connection/open-server.ts";

@@ -5,7 +5,7 @@
  * writes the version key.
  */
 
-import type { Engine } from "../../engine/engine.ts";
+import type { Engine } from "../../core/engine/engine.ts";
 import { textOf } from "../../protocol/bytes.ts";
 import { isEchoMQError } from "../../protocol/errors.ts";
 import { reserveKey } from "../../protocol/key.ts";

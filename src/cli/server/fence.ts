@@ -5,7 +5,7 @@
  */
 
 import { type Command, InvalidArgumentError } from "commander";
-import type { Engine } from "../../engine/engine.ts";
+import type { Engine } from "../../core/engine/engine.ts";
 import { bytesOf, textOf } from "../../protocol/bytes.ts";
 import type { CommandContext } from "../command-context.ts";
 import {

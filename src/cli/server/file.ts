@@ -7,16 +7,16 @@
 
 import { realpathSync } from "node:fs";
 import { Command } from "commander";
-import type { Break } from "../../embedded/journal/store-reading.ts";
+import { nodeFileLayer } from "../../runtime/platform/node-file-layer.ts";
+import { nodePorts } from "../../runtime/platform/node-ports.ts";
+import type { Break } from "../../storage/embedded/journal/store-reading.ts";
 import {
   type ClosedStore,
   checkStore,
   hasStore,
   repairStore,
   type StoreReport,
-} from "../../embedded/journal/store-repair.ts";
-import { nodeFileLayer } from "../../platform/node-file-layer.ts";
-import { nodePorts } from "../../platform/node-ports.ts";
+} from "../../storage/embedded/journal/store-repair.ts";
 import { folderPath } from "../argument/non-empty-text.ts";
 import { CliError } from "../cli-error.ts";
 import type { CommandContext } from "../command-context.ts";

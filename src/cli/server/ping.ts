@@ -5,7 +5,7 @@
  */
 
 import type { Command } from "commander";
-import type { Engine } from "../../engine/engine.ts";
+import type { Engine } from "../../core/engine/engine.ts";
 import { textOf } from "../../protocol/bytes.ts";
 import { isEchoMQError } from "../../protocol/errors.ts";
 import type { CommandContext } from "../command-context.ts";

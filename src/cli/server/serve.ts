@@ -5,12 +5,12 @@
  */
 
 import { Command, Option } from "commander";
-import { EmbeddedEngine } from "../../embedded/embedded-engine.ts";
-import type { FsyncMode } from "../../embedded/journal/journal-start.ts";
-import { openFileEngine } from "../../platform/node-file-engine.ts";
-import { nodePorts } from "../../platform/node-ports.ts";
+import { createServer } from "../../integrations/server/index.ts";
 import { bytesOf } from "../../protocol/bytes.ts";
-import { createServer } from "../../server/index.ts";
+import { openFileEngine } from "../../runtime/platform/node-file-engine.ts";
+import { nodePorts } from "../../runtime/platform/node-ports.ts";
+import { EmbeddedEngine } from "../../storage/embedded/embedded-engine.ts";
+import type { FsyncMode } from "../../storage/embedded/journal/journal-start.ts";
 import { durationOption, durationText } from "../argument/duration-option.ts";
 import { folderPath, givenText, listenHost } from "../argument/non-empty-text.ts";
 import { wholeNumber } from "../argument/whole-number.ts";

@@ -2,7 +2,7 @@
  * Library loggers for the CLI. Short commands report only their final error; workers also log connection changes.
  */
 
-import type { Logger } from "../../engine/ports.ts";
+import type { Logger } from "../../core/engine/ports.ts";
 import { type Host, paint } from "../host.ts";
 import { printable } from "./printable.ts";
 

@@ -7,7 +7,7 @@
 
 import { open, realpath, rename, rm, stat } from "node:fs/promises";
 import type { Command } from "commander";
-import { type ExportReport, exportChunks } from "../../admin/transfer/export-queues.ts";
+import { type ExportReport, exportChunks } from "../../features/admin/transfer/export-queues.ts";
 import { causeText } from "../../protocol/cause-text.ts";
 import { givenText } from "../argument/non-empty-text.ts";
 import { CliError } from "../cli-error.ts";

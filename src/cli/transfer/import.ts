@@ -6,7 +6,7 @@
  */
 
 import type { Command } from "commander";
-import { type ImportReport, importChunks, verifyExport } from "../../admin/transfer/import-queues.ts";
+import { type ImportReport, importChunks, verifyExport } from "../../features/admin/transfer/import-queues.ts";
 import { WIRE_VERSION } from "../../protocol/wire-version.ts";
 import type { CommandContext } from "../command-context.ts";
 import {

@@ -5,9 +5,9 @@
 import { existsSync, statSync } from "node:fs";
 import { resolve } from "node:path";
 import { fileURLToPath, pathToFileURL } from "node:url";
+import { defaultExport } from "../../features/worker/handler/default-export.ts";
+import { HandlerTable } from "../../features/worker/handler/handler-table.ts";
 import { isEchoMQError } from "../../protocol/errors.ts";
-import { defaultExport } from "../../worker/handler/default-export.ts";
-import { HandlerTable } from "../../worker/handler/handler-table.ts";
 import { CliError } from "../cli-error.ts";
 import { printable } from "../terminal/printable.ts";
 

@@ -2,14 +2,14 @@
  * Prometheus metrics for `echomq work --health`. `prom-client` is optional: only `/metrics` needs it.
  */
 
-import { QueueQueries } from "../../admin/queue-queries.ts";
-import { readWorkers } from "../../admin/worker-registry.ts";
-import { Jobs } from "../../command/job-commands.ts";
-import { QueueKeys } from "../../command/queue-keys.ts";
-import type { CountWord } from "../../command/state-names.ts";
-import type { Engine } from "../../engine/engine.ts";
+import type { Engine } from "../../core/engine/engine.ts";
+import { QueueQueries } from "../../features/admin/queue-queries.ts";
+import { readWorkers } from "../../features/admin/worker-registry.ts";
+import { Jobs } from "../../features/command/job-commands.ts";
+import { QueueKeys } from "../../features/command/queue-keys.ts";
+import type { CountWord } from "../../features/command/state-names.ts";
 import { isEchoMQError } from "../../protocol/errors.ts";
-import { type PrometheusMetrics, prometheusMetrics } from "../../telemetry/prometheus.ts";
+import { type PrometheusMetrics, prometheusMetrics } from "../../runtime/telemetry/prometheus.ts";
 
 /** Returns the metrics, or a message naming the missing dependency. */
 export function queueMetrics(engine: Engine, queue: string): PrometheusMetrics | string {

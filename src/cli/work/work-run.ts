@@ -5,14 +5,14 @@
  * (wrong password or protocol version) stops it immediately. An unreachable server is retried.
  */
 
-import type { Engine } from "../../engine/engine.ts";
-import type { Logger } from "../../engine/ports.ts";
+import type { Engine } from "../../core/engine/engine.ts";
+import type { Logger } from "../../core/engine/ports.ts";
+import { borrowed } from "../../core/support/engine-lease.ts";
+import { HandlerHost } from "../../features/worker/handler/handler-host.ts";
+import { WorkerCore } from "../../features/worker/worker.ts";
+import type { WorkerHealth } from "../../features/worker/worker-health.ts";
 import { causeText } from "../../protocol/cause-text.ts";
-import { borrowed } from "../../support/engine-lease.ts";
-import { publishConnectionState, publishWorkerEvents } from "../../telemetry/node-diagnostics.ts";
-import { HandlerHost } from "../../worker/handler/handler-host.ts";
-import { WorkerCore } from "../../worker/worker.ts";
-import type { WorkerHealth } from "../../worker/worker-health.ts";
+import { publishConnectionState, publishWorkerEvents } from "../../runtime/telemetry/node-diagnostics.ts";
 import { CliError } from "../cli-error.ts";
 import { EXIT } from "../exit-codes.ts";
 import type { Host, InterruptSignal } from "../host.ts";

@@ -1,6 +1,6 @@
 /** Scenarios for multiple connections that share a queue. */
 
-import { Jobs } from "../../command/job-commands.ts";
+import { Jobs } from "../../features/command/job-commands.ts";
 import { same } from "../expectation.ts";
 import type { ConformanceConnection } from "../port.ts";
 import type { ScenarioDraft } from "../scenario.ts";

@@ -2,7 +2,7 @@
  * `BCLAIM` scenarios: claims the oldest jobs with one deadline. Batches may be partial and are acknowledged per job.
  */
 
-import { decide, partition, type ResolvedMember } from "../../worker/batch/batch-policy.ts";
+import { decide, partition, type ResolvedMember } from "../../features/worker/batch/batch-policy.ts";
 import { fail, same } from "../expectation.ts";
 import type { ScenarioDraft } from "../scenario.ts";
 import { LEASE_MS, type Trial } from "../trial.ts";

@@ -1,7 +1,7 @@
 /** `MEASURE` scenarios: statistics add up, expire and stay bounded. */
 
-import { pairsOf } from "../../command/command-reply.ts";
-import { periodsAt, sendMeasure } from "../../stats/measure-call.ts";
+import { pairsOf } from "../../features/command/command-reply.ts";
+import { periodsAt, sendMeasure } from "../../features/stats/measure-call.ts";
 import { holds, same } from "../expectation.ts";
 import type { ScenarioDraft } from "../scenario.ts";
 import type { Trial } from "../trial.ts";

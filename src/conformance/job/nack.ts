@@ -1,6 +1,6 @@
 /** `NACK` scenarios: the server applies the job's own attempts and backoff. */
 
-import { readServerNow } from "../../command/server-clock.ts";
+import { readServerNow } from "../../features/command/server-clock.ts";
 import { holds, same } from "../expectation.ts";
 import type { ScenarioDraft } from "../scenario.ts";
 

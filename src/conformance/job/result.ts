@@ -1,6 +1,6 @@
 /** `RESULT` scenarios: waiters are notified and can read the outcome after the job is deleted. */
 
-import type { Settlement } from "../../command/turn-call.ts";
+import type { Settlement } from "../../features/command/turn-call.ts";
 import type { Bytes } from "../../protocol/bytes.ts";
 import { same } from "../expectation.ts";
 import type { ScenarioDraft } from "../scenario.ts";

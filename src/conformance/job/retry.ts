@@ -1,6 +1,6 @@
 /** `RETRY` scenarios: retries after a delay, or marks the job dead when no attempts remain. */
 
-import { backoffDelayMs, checkedBackoff } from "../../retry/backoff.ts";
+import { backoffDelayMs, checkedBackoff } from "../../features/retry/backoff.ts";
 import { same } from "../expectation.ts";
 import type { ScenarioDraft } from "../scenario.ts";
 import { LEASE_MS } from "../trial.ts";

@@ -1,6 +1,6 @@
 /** `TAKE` scenarios: one call serves lanes and delayed jobs. */
 
-import { listOf } from "../../command/command-reply.ts";
+import { listOf } from "../../features/command/command-reply.ts";
 import { holds, same } from "../expectation.ts";
 import type { ScenarioDraft } from "../scenario.ts";
 

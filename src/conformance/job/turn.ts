@@ -1,6 +1,6 @@
 /** `TURN` scenarios: acknowledges jobs independently, promotes and claims fairly, all in one call. */
 
-import type { Settlement, TurnReply } from "../../command/turn-call.ts";
+import type { Settlement, TurnReply } from "../../features/command/turn-call.ts";
 import { holds, same } from "../expectation.ts";
 import { ORDERS } from "../orders.ts";
 import type { ScenarioDraft } from "../scenario.ts";

@@ -1,6 +1,6 @@
 /** `EXAMINE` scenarios: an atomic snapshot of jobs, a lane and a deduplication key. */
 
-import type { Reply } from "../../engine/engine.ts";
+import type { Reply } from "../../core/engine/engine.ts";
 import { holds, same } from "../expectation.ts";
 import { FlowWorld } from "../flow-world.ts";
 import type { ScenarioDraft } from "../scenario.ts";

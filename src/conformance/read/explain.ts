@@ -1,6 +1,6 @@
 /** `EXPLAIN` scenarios: an atomic snapshot of a job's position and what is ahead of it. */
 
-import type { Reply } from "../../engine/engine.ts";
+import type { Reply } from "../../core/engine/engine.ts";
 import { holds, same } from "../expectation.ts";
 import type { ScenarioDraft } from "../scenario.ts";
 import { LEASE_MS, type Trial } from "../trial.ts";

@@ -3,7 +3,7 @@
  * long as the job hash.
  */
 
-import type { Reply } from "../../engine/engine.ts";
+import type { Reply } from "../../core/engine/engine.ts";
 import { bytesFrom } from "../../protocol/bytes.ts";
 import { isEchoMQError } from "../../protocol/errors.ts";
 import type { Verb } from "../../protocol/verbs.generated.ts";

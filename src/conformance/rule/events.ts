@@ -1,8 +1,8 @@
 /** Event scenarios: operations publish on `events` only while the `listeners` key exists. */
 
-import type { Telemetry } from "../../job/telemetry.ts";
+import type { Telemetry } from "../../features/job/telemetry.ts";
+import { QueueCore } from "../../features/queue/queue.ts";
 import { bytesOf, textOf } from "../../protocol/bytes.ts";
-import { QueueCore } from "../../queue/queue.ts";
 import { holds, same } from "../expectation.ts";
 import type { ScenarioDraft } from "../scenario.ts";
 import { LEASE_MS, type Trial } from "../trial.ts";

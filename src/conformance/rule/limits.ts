@@ -3,7 +3,7 @@
  * change. Windows are long so that slow servers pass; scenarios end them by reconfiguring or use a separate short one.
  */
 
-import type { Rate } from "../../support/rate.ts";
+import type { Rate } from "../../core/support/rate.ts";
 import { holds, same } from "../expectation.ts";
 import type { ScenarioDraft } from "../scenario.ts";
 import { LEASE_MS, type Trial } from "../trial.ts";

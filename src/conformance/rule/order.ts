@@ -1,7 +1,7 @@
 /** The order within one priority: arrival, LIFO, and jobs that keep snoozing (docs/protocol/order.md). */
 
-import type { AdmitRow } from "../../command/job-commands.ts";
-import type { Settlement } from "../../command/turn-call.ts";
+import type { AdmitRow } from "../../features/command/job-commands.ts";
+import type { Settlement } from "../../features/command/turn-call.ts";
 import { same } from "../expectation.ts";
 import type { ScenarioDraft } from "../scenario.ts";
 import { LEASE_MS, type Trial } from "../trial.ts";

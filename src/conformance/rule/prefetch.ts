@@ -1,6 +1,6 @@
 /** The rules of prefetch and reserved claims (docs/protocol/prefetch.md). */
 
-import { type TurnReply, turnReply } from "../../command/turn-call.ts";
+import { type TurnReply, turnReply } from "../../features/command/turn-call.ts";
 import { same } from "../expectation.ts";
 import type { ScenarioDraft } from "../scenario.ts";
 import { LEASE_MS, type Trial } from "../trial.ts";

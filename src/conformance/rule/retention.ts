@@ -1,6 +1,6 @@
 /** Retention scenarios: count limits, age limits and reading retained jobs. */
 
-import type { Settlement } from "../../command/turn-call.ts";
+import type { Settlement } from "../../features/command/turn-call.ts";
 import type { Bytes } from "../../protocol/bytes.ts";
 import { holds, same } from "../expectation.ts";
 import type { ScenarioDraft } from "../scenario.ts";

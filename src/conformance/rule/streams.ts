@@ -1,13 +1,13 @@
 /** Stream scenarios: ordering, errors, time windows, and readers that neither lose records nor hang. */
 
-import type { Reply } from "../../engine/engine.ts";
+import type { Reply } from "../../core/engine/engine.ts";
+import { type RecordDraft, Streams, windowCeiling, windowFloor } from "../../features/stream/stream-commands.ts";
+import { isGroupGone, StreamGroup } from "../../features/stream/stream-group.ts";
+import { entriesOf, type StreamRecord } from "../../features/stream/stream-record.ts";
 import type { Bytes } from "../../protocol/bytes.ts";
 import { isEchoMQError } from "../../protocol/errors.ts";
 import { idParts } from "../../protocol/id.ts";
 import { entryIdOf, firstRecordIdAt } from "../../protocol/record-id.ts";
-import { type RecordDraft, Streams, windowCeiling, windowFloor } from "../../stream/stream-commands.ts";
-import { isGroupGone, StreamGroup } from "../../stream/stream-group.ts";
-import { entriesOf, type StreamRecord } from "../../stream/stream-record.ts";
 import { fail, holds, same } from "../expectation.ts";
 import type { ScenarioDraft } from "../scenario.ts";
 import type { Trial } from "../trial.ts";

@@ -1,6 +1,6 @@
 /** Fencing tokens only increase, even if an ID is removed and reused, so a stale owner is never accepted. */
 
-import type { ClaimedJob } from "../../command/job-commands.ts";
+import type { ClaimedJob } from "../../features/command/job-commands.ts";
 import { holds, same } from "../expectation.ts";
 import type { ScenarioDraft } from "../scenario.ts";
 import { LEASE_MS, type Trial } from "../trial.ts";

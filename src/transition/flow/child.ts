@@ -7,14 +7,14 @@
 
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkChild } from "../check/flow/child.generated.ts";
+import { dueIn } from "../logic/bound.ts";
+import { isOpen, pushIfClaimable, pushIfHead } from "../logic/claim/wake.ts";
+import { findAudience } from "../logic/event/event.ts";
+import { knownAs } from "../logic/flow/flow-args.ts";
+import { emitAdded, readJobPlace, stateOf, valueOf, widthOfJob, writeJob } from "../logic/flow/flow-job.ts";
+import { addParent, isLinked, linkExisting, linkFields } from "../logic/flow/link.ts";
+import { isJobId, NO_JOB_ID } from "../logic/row.ts";
 import type { Server, TransitionReply } from "../server.ts";
-import { dueIn } from "../step/bound.ts";
-import { isOpen, pushIfClaimable, pushIfHead } from "../step/claim/wake.ts";
-import { findAudience } from "../step/event/event.ts";
-import { knownAs } from "../step/flow/flow-args.ts";
-import { emitAdded, readJobPlace, stateOf, valueOf, widthOfJob, writeJob } from "../step/flow/flow-job.ts";
-import { addParent, isLinked, linkExisting, linkFields } from "../step/flow/link.ts";
-import { isJobId, NO_JOB_ID } from "../step/row.ts";
 
 /** The job's position in the arguments. */
 const JOB_AT = 3;

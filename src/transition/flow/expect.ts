@@ -6,11 +6,11 @@
 
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkExpect } from "../check/flow/expect.generated.ts";
+import { isCurrent } from "../logic/finish/settle.ts";
+import { CHILDREN_MAX, childEntry } from "../logic/flow/child-list.ts";
+import { FORGOTTEN, isForgotten, openIn } from "../logic/flow/parent.ts";
+import { CONTINUE, FORGET } from "../logic/flow/parent-links.ts";
 import type { Server, TransitionReply } from "../server.ts";
-import { isCurrent } from "../step/finish/settle.ts";
-import { CHILDREN_MAX, childEntry } from "../step/flow/child-list.ts";
-import { FORGOTTEN, isForgotten, openIn } from "../step/flow/parent.ts";
-import { CONTINUE, FORGET } from "../step/flow/parent-links.ts";
 
 /** Registers the child at `at`. Returns 0 if finished, 1 if unfinished, or 2 if unfinished and new. */
 function expectOne(s: Server, base: Bytes, row: Bytes, args: Bytes[], at: number): number {

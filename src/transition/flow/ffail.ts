@@ -6,10 +6,10 @@
 
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkFfail } from "../check/flow/ffail.generated.ts";
+import { isOpen } from "../logic/claim/wake.ts";
+import { childFailed, REMOVED_ERROR, readParent } from "../logic/flow/parent.ts";
+import { IGNORE, startNotified } from "../logic/flow/parent-links.ts";
 import type { Server, TransitionReply } from "../server.ts";
-import { isOpen } from "../step/claim/wake.ts";
-import { childFailed, REMOVED_ERROR, readParent } from "../step/flow/parent.ts";
-import { IGNORE, startNotified } from "../step/flow/parent-links.ts";
 
 /**
  * Keys: dependencies, failed, unsuccessful, row, base. Arguments: child_id, error, policy, parent_id. Returns 1, 2 if

@@ -4,15 +4,15 @@
 
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkFlow } from "../check/flow/flow.generated.ts";
+import { writePairs } from "../logic/bulk.ts";
+import { isOpen, push, pushIfClaimable } from "../logic/claim/wake.ts";
+import { findAudience } from "../logic/event/event.ts";
+import { childrenAt } from "../logic/flow/flow-args.ts";
+import { emitAdded, laneOf, stateOf, widthOfJob, writeJob, writeParent } from "../logic/flow/flow-job.ts";
+import { linkFields } from "../logic/flow/link.ts";
+import { readLanes } from "../logic/lane/lane.ts";
+import { isJobId, NO_JOB_ID } from "../logic/row.ts";
 import type { Server, TransitionReply } from "../server.ts";
-import { writePairs } from "../step/bulk.ts";
-import { isOpen, push, pushIfClaimable } from "../step/claim/wake.ts";
-import { findAudience } from "../step/event/event.ts";
-import { childrenAt } from "../step/flow/flow-args.ts";
-import { emitAdded, laneOf, stateOf, widthOfJob, writeJob, writeParent } from "../step/flow/flow-job.ts";
-import { linkFields } from "../step/flow/link.ts";
-import { readLanes } from "../step/lane/lane.ts";
-import { isJobId, NO_JOB_ID } from "../step/row.ts";
 
 /** The children's keys follow this one. */
 const ROWS_AT = 3;

@@ -7,14 +7,14 @@
 
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkHold } from "../check/flow/hold.generated.ts";
+import { writePairs } from "../logic/bulk.ts";
+import { findAudience } from "../logic/event/event.ts";
+import { childEntry } from "../logic/flow/child-list.ts";
+import { knownAs } from "../logic/flow/flow-args.ts";
+import { emitAdded, widthOfJob, writeParent } from "../logic/flow/flow-job.ts";
+import { addParent, isLinked, linkExisting, linkFields } from "../logic/flow/link.ts";
+import { isJobId, NO_JOB_ID } from "../logic/row.ts";
 import type { Server, TransitionReply } from "../server.ts";
-import { writePairs } from "../step/bulk.ts";
-import { findAudience } from "../step/event/event.ts";
-import { childEntry } from "../step/flow/child-list.ts";
-import { knownAs } from "../step/flow/flow-args.ts";
-import { emitAdded, widthOfJob, writeParent } from "../step/flow/flow-job.ts";
-import { addParent, isLinked, linkExisting, linkFields } from "../step/flow/link.ts";
-import { isJobId, NO_JOB_ID } from "../step/row.ts";
 
 /** The positions of parent links, starting at `from`. */
 function linksOf(args: Bytes[], from: number): number[] {

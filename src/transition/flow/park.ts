@@ -4,17 +4,17 @@
 
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkPark } from "../check/flow/park.generated.ts";
+import { dueIn } from "../logic/bound.ts";
+import { readPlace } from "../logic/claim/waiting.ts";
+import { isOpen, pushIfClaimable, pushIfHead } from "../logic/claim/wake.ts";
+import { findAudience } from "../logic/event/event.ts";
+import { deadTerms } from "../logic/finish/retention.ts";
+import { endLease, judge, readHolder } from "../logic/finish/settle.ts";
+import { openIn } from "../logic/flow/parent.ts";
+import { hasCeiling } from "../logic/rate-limit/limit.ts";
+import { kill } from "../logic/retry/requeue.ts";
+import { countOf } from "../logic/row.ts";
 import type { Server, TransitionReply } from "../server.ts";
-import { dueIn } from "../step/bound.ts";
-import { readPlace } from "../step/claim/waiting.ts";
-import { isOpen, pushIfClaimable, pushIfHead } from "../step/claim/wake.ts";
-import { findAudience } from "../step/event/event.ts";
-import { deadTerms } from "../step/finish/retention.ts";
-import { endLease, judge, readHolder } from "../step/finish/settle.ts";
-import { openIn } from "../step/flow/parent.ts";
-import { hasCeiling } from "../step/rate-limit/limit.ts";
-import { kill } from "../step/retry/requeue.ts";
-import { countOf } from "../step/row.ts";
 
 /** Returns the child error that fails the parent, or an empty list. */
 function failureOf(s: Server, row: Bytes): Bytes[] {

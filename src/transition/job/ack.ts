@@ -2,8 +2,8 @@
 
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkAck } from "../check/job/ack.generated.ts";
+import { jobTerms, readOptions } from "../logic/options/job-terms.ts";
 import type { Server, TransitionReply } from "../server.ts";
-import { jobTerms, readOptions } from "../step/options/job-terms.ts";
 import { completeWith } from "./complete.ts";
 
 /** Keys: base, pending. Arguments: id, token, optionally a result. Returns 1, or 0 when the job is gone. */

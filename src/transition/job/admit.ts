@@ -4,9 +4,9 @@
 
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkAdmit } from "../check/job/admit.generated.ts";
+import { admitRuns, startAdmission } from "../logic/enqueue/admit-jobs.ts";
+import { plainAdmit } from "../logic/plain/plain-admit.ts";
 import type { Server, TransitionReply } from "../server.ts";
-import { admitRuns, startAdmission } from "../step/enqueue/admit-jobs.ts";
-import { plainAdmit } from "../step/plain/plain-admit.ts";
 
 /**
  * Runs any validated `ADMIT`.

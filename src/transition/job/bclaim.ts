@@ -4,9 +4,9 @@
 
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkBclaim } from "../check/job/bclaim.generated.ts";
+import { plainJobs, startClaim } from "../logic/claim/claim.ts";
+import { claimFlat, gateOf } from "../logic/lane/lane-claim.ts";
 import type { Server, TransitionReply } from "../server.ts";
-import { plainJobs, startClaim } from "../step/claim/claim.ts";
-import { claimFlat, gateOf } from "../step/lane/lane-claim.ts";
 
 /** Keys: pending, active, base. Arguments: lease_ms, size. Returns a list of id, payload, attempts. */
 export function bclaim(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {

@@ -7,11 +7,11 @@
 
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkCancel } from "../check/job/cancel.generated.ts";
+import { isOpen, pushIfClaimable } from "../logic/claim/wake.ts";
+import { notifyWorkers } from "../logic/event/control.ts";
+import { emitJobEvent, findAudience } from "../logic/event/event.ts";
+import { erase } from "../logic/remove/erase.ts";
 import type { Server, TransitionReply } from "../server.ts";
-import { isOpen, pushIfClaimable } from "../step/claim/wake.ts";
-import { notifyWorkers } from "../step/event/control.ts";
-import { emitJobEvent, findAudience } from "../step/event/event.ts";
-import { erase } from "../step/remove/erase.ts";
 
 /** Keys: row, active, base. Arguments: id, reason. Returns 1 marked, 2 removed, -1 missing or finished. */
 export function cancel(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {

@@ -6,9 +6,9 @@
 
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkClaim } from "../check/job/claim.generated.ts";
+import { plainJobs, startClaim } from "../logic/claim/claim.ts";
+import { claimFlat, gateOf } from "../logic/lane/lane-claim.ts";
 import type { Server, TransitionReply } from "../server.ts";
-import { plainJobs, startClaim } from "../step/claim/claim.ts";
-import { claimFlat, gateOf } from "../step/lane/lane-claim.ts";
 
 /** Keys: pending, active, base. Arguments: lease_ms. Returns id, payload, attempts, or an empty list. */
 export function claim(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {

@@ -6,14 +6,14 @@
 
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkComplete } from "../check/job/complete.generated.ts";
+import { isOpen, pushIfClaimable } from "../logic/claim/wake.ts";
+import { findAudience } from "../logic/event/event.ts";
+import { completeOne } from "../logic/finish/complete-run.ts";
+import { askQueue, doneTerms, dropOldest, findOldest, type Terms } from "../logic/finish/retention.ts";
+import { readHolder } from "../logic/finish/settle.ts";
+import { keepResultOf, readOptions } from "../logic/options/job-terms.ts";
+import { hasCeiling } from "../logic/rate-limit/limit.ts";
 import type { Server, TransitionReply } from "../server.ts";
-import { isOpen, pushIfClaimable } from "../step/claim/wake.ts";
-import { findAudience } from "../step/event/event.ts";
-import { completeOne } from "../step/finish/complete-run.ts";
-import { askQueue, doneTerms, dropOldest, findOldest, type Terms } from "../step/finish/retention.ts";
-import { readHolder } from "../step/finish/settle.ts";
-import { keepResultOf, readOptions } from "../step/options/job-terms.ts";
-import { hasCeiling } from "../step/rate-limit/limit.ts";
 
 /**
  * Reads queue settings and subscribers for a completion. Returns whether finishing any job can unblock another.

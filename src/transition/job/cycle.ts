@@ -2,13 +2,13 @@
 
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkCycle } from "../check/job/cycle.generated.ts";
+import { endBatch, logChange, startBatch } from "../logic/batch/batch.ts";
+import { areChildless, endFinishing, finishDone, finishFailed, startFinishing } from "../logic/batch/cycle-finish.ts";
+import { type Taking, takeJobs } from "../logic/batch/cycle-take.ts";
+import { cycleWidth } from "../logic/batch/step-syntax.ts";
+import { isOpen, pushIfClaimable } from "../logic/claim/wake.ts";
+import { ALL } from "../logic/finish/retention.ts";
 import type { Server, TransitionReply } from "../server.ts";
-import { endBatch, logChange, startBatch } from "../step/batch/batch.ts";
-import { areChildless, endFinishing, finishDone, finishFailed, startFinishing } from "../step/batch/cycle-finish.ts";
-import { type Taking, takeJobs } from "../step/batch/cycle-take.ts";
-import { cycleWidth } from "../step/batch/step-syntax.ts";
-import { isOpen, pushIfClaimable } from "../step/claim/wake.ts";
-import { ALL } from "../step/finish/retention.ts";
 
 /**
  * Keys: base, pending. Arguments: the caller's time, worker, lease, rate limit and its window, data points, then steps.

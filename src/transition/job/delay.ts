@@ -4,14 +4,14 @@
 
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkDelay } from "../check/job/delay.generated.ts";
+import { dueIn } from "../logic/bound.ts";
+import { isOpen, pushIfClaimable, pushIfHead } from "../logic/claim/wake.ts";
+import { findAudience } from "../logic/event/event.ts";
+import { judge, readHolder } from "../logic/finish/settle.ts";
+import { hasCeiling } from "../logic/rate-limit/limit.ts";
+import { defer } from "../logic/retry/requeue.ts";
+import { isJobId, NO_JOB_ID } from "../logic/row.ts";
 import type { Server, TransitionReply } from "../server.ts";
-import { dueIn } from "../step/bound.ts";
-import { isOpen, pushIfClaimable, pushIfHead } from "../step/claim/wake.ts";
-import { findAudience } from "../step/event/event.ts";
-import { judge, readHolder } from "../step/finish/settle.ts";
-import { hasCeiling } from "../step/rate-limit/limit.ts";
-import { defer } from "../step/retry/requeue.ts";
-import { isJobId, NO_JOB_ID } from "../step/row.ts";
 
 /** Keys: row, active, schedule, base. Arguments: id, token, in or at, ms. Returns 1. */
 export function delay(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {

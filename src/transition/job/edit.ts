@@ -2,11 +2,11 @@
 
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkEdit } from "../check/job/edit.generated.ts";
+import { endBatch, startBatch } from "../logic/batch/batch.ts";
+import { runStep, startGroup } from "../logic/batch/edit-steps.ts";
+import { putSignature } from "../logic/batch/step-syntax.ts";
+import { isOpen, pushIfClaimable } from "../logic/claim/wake.ts";
 import type { Server, TransitionReply } from "../server.ts";
-import { endBatch, startBatch } from "../step/batch/batch.ts";
-import { runStep, startGroup } from "../step/batch/edit-steps.ts";
-import { putSignature } from "../step/batch/step-syntax.ts";
-import { isOpen, pushIfClaimable } from "../step/claim/wake.ts";
 
 /** Keys: base, pending. Arguments: the caller's time, then steps. */
 export function edit(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {

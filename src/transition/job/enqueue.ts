@@ -7,8 +7,8 @@
 
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkEnqueue } from "../check/job/enqueue.generated.ts";
+import { isJobId, NO_JOB_ID } from "../logic/row.ts";
 import type { Server, TransitionReply } from "../server.ts";
-import { isJobId, NO_JOB_ID } from "../step/row.ts";
 
 /** Keys: row, pending. Arguments: id, payload. Returns 1, or 0 for a duplicate. */
 export function enqueue(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {

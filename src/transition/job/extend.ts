@@ -6,8 +6,8 @@
 
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkExtend } from "../check/job/extend.generated.ts";
+import { isCurrent } from "../logic/finish/settle.ts";
 import type { Server, TransitionReply } from "../server.ts";
-import { isCurrent } from "../step/finish/settle.ts";
 
 /** Keys: active, row. Arguments: id, token, lease_ms. Returns 1, 2 when a cancel was requested, -1 when gone. */
 export function extend(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {

@@ -6,10 +6,10 @@
 
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkExtendm } from "../check/job/extendm.generated.ts";
+import { removeMembers } from "../logic/bulk.ts";
+import { writeLeases } from "../logic/claim/claim.ts";
+import { isCurrent } from "../logic/finish/settle.ts";
 import type { Server, TransitionReply } from "../server.ts";
-import { removeMembers } from "../step/bulk.ts";
-import { writeLeases } from "../step/claim/claim.ts";
-import { isCurrent } from "../step/finish/settle.ts";
 
 /** Keys: active, base. Arguments: lease_ms, then pairs of id and token. Returns ids not renewed, ids to cancel. */
 export function extendm(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {

@@ -4,10 +4,10 @@
 
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkGiveback } from "../check/job/giveback.generated.ts";
+import { isOpen, pushIfClaimable } from "../logic/claim/wake.ts";
+import { judge, readHolder } from "../logic/finish/settle.ts";
+import { requeueHeld } from "../logic/retry/requeue.ts";
 import type { Server, TransitionReply } from "../server.ts";
-import { isOpen, pushIfClaimable } from "../step/claim/wake.ts";
-import { judge, readHolder } from "../step/finish/settle.ts";
-import { requeueHeld } from "../step/retry/requeue.ts";
 
 /** Keys: active, row, pending, base. Arguments: id, token. Returns 1. */
 export function giveback(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {

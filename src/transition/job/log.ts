@@ -4,8 +4,8 @@
 
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkLog } from "../check/job/log.generated.ts";
+import { isCurrent } from "../logic/finish/settle.ts";
 import type { Server, TransitionReply } from "../server.ts";
-import { isCurrent } from "../step/finish/settle.ts";
 
 const LOG_STAMPS_MAX = 1000;
 

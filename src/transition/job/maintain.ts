@@ -2,8 +2,8 @@
 
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkMaintain } from "../check/job/maintain.generated.ts";
+import { DEAD_KEPT } from "../logic/options/job-terms.ts";
 import type { Server, TransitionReply } from "../server.ts";
-import { DEAD_KEPT } from "../step/options/job-terms.ts";
 import { sweep } from "./sweep.ts";
 
 const DEFAULT_STALL_LIMIT = "3";

@@ -2,11 +2,11 @@
 
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkNack } from "../check/job/nack.generated.ts";
+import { readHolder } from "../logic/finish/settle.ts";
+import { jobTerms, readOptions } from "../logic/options/job-terms.ts";
+import { attemptLimit, retryDelay } from "../logic/options/retry-policy.ts";
+import { failureNumber } from "../logic/retry/requeue.ts";
 import type { Server, TransitionReply } from "../server.ts";
-import { readHolder } from "../step/finish/settle.ts";
-import { jobTerms, readOptions } from "../step/options/job-terms.ts";
-import { attemptLimit, retryDelay } from "../step/options/retry-policy.ts";
-import { failureNumber } from "../step/retry/requeue.ts";
 import { retry } from "./retry.ts";
 
 /** Keys: base, pending. Arguments: id, token, error, optionally a mode. Returns `scheduled` or `dead`. */

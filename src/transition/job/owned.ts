@@ -7,9 +7,9 @@
 
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkOwned } from "../check/job/owned.generated.ts";
+import { removeMembers } from "../logic/bulk.ts";
+import { writeLeases } from "../logic/claim/claim.ts";
 import type { Server, TransitionReply } from "../server.ts";
-import { removeMembers } from "../step/bulk.ts";
-import { writeLeases } from "../step/claim/claim.ts";
 
 /** Maximum leases examined from either end. */
 const FROM_EITHER_END = 500;

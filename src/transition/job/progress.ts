@@ -6,8 +6,8 @@
 
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkProgress } from "../check/job/progress.generated.ts";
+import { isCurrent } from "../logic/finish/settle.ts";
 import type { Server, TransitionReply } from "../server.ts";
-import { isCurrent } from "../step/finish/settle.ts";
 
 /** Keys: row, base. Arguments: progress, id and optionally a token. Returns 1, or -1 when the job is gone. */
 export function progress(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {

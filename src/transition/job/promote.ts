@@ -4,9 +4,9 @@
 
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkPromote } from "../check/job/promote.generated.ts";
+import { promoteDue } from "../logic/claim/promote-due.ts";
+import { isOpen, pushIfClaimable } from "../logic/claim/wake.ts";
 import type { Server, TransitionReply } from "../server.ts";
-import { promoteDue } from "../step/claim/promote-due.ts";
-import { isOpen, pushIfClaimable } from "../step/claim/wake.ts";
 
 /** Maximum members examined per call. */
 const LOOKS_MAX = 1000;

@@ -2,13 +2,13 @@
 
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkPut } from "../check/job/put.generated.ts";
+import { type Batch, endBatch, startBatch, wholeOr } from "../logic/batch/batch.ts";
+import { runStep, type StepGroup, startGroup } from "../logic/batch/edit-steps.ts";
+import { plainPut } from "../logic/batch/plain-put.ts";
+import { flushTail, type Putting, putJob } from "../logic/batch/put-job.ts";
+import { isBareAdd, putSignature } from "../logic/batch/step-syntax.ts";
+import { pushIfClaimable } from "../logic/claim/wake.ts";
 import type { Server, TransitionReply } from "../server.ts";
-import { type Batch, endBatch, startBatch, wholeOr } from "../step/batch/batch.ts";
-import { runStep, type StepGroup, startGroup } from "../step/batch/edit-steps.ts";
-import { plainPut } from "../step/batch/plain-put.ts";
-import { flushTail, type Putting, putJob } from "../step/batch/put-job.ts";
-import { isBareAdd, putSignature } from "../step/batch/step-syntax.ts";
-import { pushIfClaimable } from "../step/claim/wake.ts";
 
 /** @cold */
 function runOtherStep(s: Server, batch: Batch, group: StepGroup, args: Bytes[], at: number): Bytes {

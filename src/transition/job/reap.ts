@@ -5,10 +5,10 @@
 
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkReap } from "../check/job/reap.generated.ts";
+import { isOpen, pushIfClaimable } from "../logic/claim/wake.ts";
+import { plainTerms } from "../logic/finish/retention.ts";
+import { takeBack } from "../logic/retry/stalled.ts";
 import type { Server, TransitionReply } from "../server.ts";
-import { isOpen, pushIfClaimable } from "../step/claim/wake.ts";
-import { plainTerms } from "../step/finish/retention.ts";
-import { takeBack } from "../step/retry/stalled.ts";
 
 /** Keys: active, pending, base. Arguments: limit. Returns the number of jobs requeued. */
 export function reap(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {

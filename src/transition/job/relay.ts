@@ -6,8 +6,8 @@
 
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkRelay } from "../check/job/relay.generated.ts";
+import { admitRuns, startAdmission } from "../logic/enqueue/admit-jobs.ts";
 import type { Server, TransitionReply } from "../server.ts";
-import { admitRuns, startAdmission } from "../step/enqueue/admit-jobs.ts";
 
 /** Whether a job exists with one of the IDs in `runs`. */
 function hasTakenId(s: Server, base: Bytes, runs: Bytes[]): boolean {

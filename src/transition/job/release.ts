@@ -4,10 +4,10 @@
 
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkRelease } from "../check/job/release.generated.ts";
+import { promoteJob } from "../logic/claim/promote-due.ts";
+import { readPlace } from "../logic/claim/waiting.ts";
+import { isOpen, pushIfClaimable } from "../logic/claim/wake.ts";
 import type { Server, TransitionReply } from "../server.ts";
-import { promoteJob } from "../step/claim/promote-due.ts";
-import { readPlace } from "../step/claim/waiting.ts";
-import { isOpen, pushIfClaimable } from "../step/claim/wake.ts";
 
 /** Keys: row, schedule, pending, base. Arguments: id. Returns 1, or -1 when the job is gone. */
 export function release(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {

@@ -6,13 +6,13 @@
 
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkRemove } from "../check/job/remove.generated.ts";
+import { isOpen, pushIfClaimable } from "../logic/claim/wake.ts";
+import { notifyWorkers } from "../logic/event/control.ts";
+import { emitJobEvent, findAudience } from "../logic/event/event.ts";
+import { hasCeiling } from "../logic/rate-limit/limit.ts";
+import { erase } from "../logic/remove/erase.ts";
+import { heldDedup } from "../logic/row.ts";
 import type { Server, TransitionReply } from "../server.ts";
-import { isOpen, pushIfClaimable } from "../step/claim/wake.ts";
-import { notifyWorkers } from "../step/event/control.ts";
-import { emitJobEvent, findAudience } from "../step/event/event.ts";
-import { hasCeiling } from "../step/rate-limit/limit.ts";
-import { erase } from "../step/remove/erase.ts";
-import { heldDedup } from "../step/row.ts";
 
 /**
  * Keys: row, pending, active, schedule, dead, base. Arguments: id, dedup or empty, optionally force. Returns 1 or -1.

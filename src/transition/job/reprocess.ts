@@ -4,9 +4,9 @@
 
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkReprocess } from "../check/job/reprocess.generated.ts";
+import { isOpen, pushIfClaimable } from "../logic/claim/wake.ts";
+import { reviveDead } from "../logic/retry/revive.ts";
 import type { Server, TransitionReply } from "../server.ts";
-import { isOpen, pushIfClaimable } from "../step/claim/wake.ts";
-import { reviveDead } from "../step/retry/revive.ts";
 
 /** Keys: row, dead, pending, base. Arguments: id, optionally `completed`. Returns 1, or -1 when the job is gone. */
 export function reprocess(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {

@@ -7,8 +7,8 @@
 
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkResult } from "../check/job/result.generated.ts";
+import { waitedUntil } from "../logic/finish/result.ts";
 import type { Server, TransitionReply } from "../server.ts";
-import { waitedUntil } from "../step/finish/result.ts";
 
 /** Keys: row, base. Arguments: id, wait_ms. Returns the state and the outcome, empty where there is none. */
 export function result(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {

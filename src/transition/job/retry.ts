@@ -4,14 +4,14 @@
 
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkRetry } from "../check/job/retry.generated.ts";
+import { isOpen, pushIfClaimable, pushIfHead } from "../logic/claim/wake.ts";
+import { findAudience } from "../logic/event/event.ts";
+import { deadTerms } from "../logic/finish/retention.ts";
+import { judge, readHolder } from "../logic/finish/settle.ts";
+import { keepResultOf, readOptions } from "../logic/options/job-terms.ts";
+import { hasCeiling } from "../logic/rate-limit/limit.ts";
+import { fail } from "../logic/retry/requeue.ts";
 import type { Server, TransitionReply } from "../server.ts";
-import { isOpen, pushIfClaimable, pushIfHead } from "../step/claim/wake.ts";
-import { findAudience } from "../step/event/event.ts";
-import { deadTerms } from "../step/finish/retention.ts";
-import { judge, readHolder } from "../step/finish/settle.ts";
-import { keepResultOf, readOptions } from "../step/options/job-terms.ts";
-import { hasCeiling } from "../step/rate-limit/limit.ts";
-import { fail } from "../step/retry/requeue.ts";
 
 /**
  * Keys: active, schedule, dead, row, base. Arguments: id, token, delay_ms, max_attempts, error, optionally dead_n,

@@ -7,9 +7,9 @@
 
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkSchedule } from "../check/job/schedule.generated.ts";
+import { dueIn } from "../logic/bound.ts";
+import { isJobId, NO_JOB_ID } from "../logic/row.ts";
 import type { Server, TransitionReply } from "../server.ts";
-import { dueIn } from "../step/bound.ts";
-import { isJobId, NO_JOB_ID } from "../step/row.ts";
 
 /** Keys: row, schedule. Arguments: id, payload, at or in, ms. Returns 1, or 0 for a duplicate. */
 export function schedule(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {

@@ -8,13 +8,13 @@
 
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkSweep } from "../check/job/sweep.generated.ts";
+import { NUMBER_MAX } from "../logic/bound.ts";
+import { endUntimely, findUntimely } from "../logic/claim/ttl.ts";
+import { isOpen, push, pushIfClaimable } from "../logic/claim/wake.ts";
+import { deadTerms, dropExpired, findExpired } from "../logic/finish/retention.ts";
+import { takeBack } from "../logic/retry/stalled.ts";
+import { repeatIn } from "../logic/scheduler/repeat-record.ts";
 import type { Server, TransitionReply } from "../server.ts";
-import { NUMBER_MAX } from "../step/bound.ts";
-import { endUntimely, findUntimely } from "../step/claim/ttl.ts";
-import { isOpen, push, pushIfClaimable } from "../step/claim/wake.ts";
-import { deadTerms, dropExpired, findExpired } from "../step/finish/retention.ts";
-import { takeBack } from "../step/retry/stalled.ts";
-import { repeatIn } from "../step/scheduler/repeat-record.ts";
 
 /** Whether a scheduled job or the end of a cooldown is due. */
 function isDue(s: Server, base: Bytes): boolean {

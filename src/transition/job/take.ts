@@ -2,8 +2,8 @@
 
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkTake } from "../check/job/take.generated.ts";
+import { badPresence } from "../logic/claim/presence.ts";
 import type { Server, TransitionReply } from "../server.ts";
-import { badPresence } from "../step/claim/presence.ts";
 import { turn } from "./turn.ts";
 
 /** Keys: base, pending. Arguments: worker, lease_ms, want, optionally concurrency and names. */

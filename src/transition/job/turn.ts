@@ -7,21 +7,21 @@
 
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkTurn } from "../check/job/turn.generated.ts";
+import { NUMBER_MAX } from "../logic/bound.ts";
+import { type Claim, startClaim } from "../logic/claim/claim.ts";
+import { prefetch } from "../logic/claim/prefetch.ts";
+import { notePresence, PRESENCE_WIDTH } from "../logic/claim/presence.ts";
+import { promoteDue } from "../logic/claim/promote-due.ts";
+import { reserveSuspects } from "../logic/claim/reservation.ts";
+import { isOpen, push, pushIfClaimable } from "../logic/claim/wake.ts";
+import { emitIfDrained, LIVE_ONLY, NO_AUDIENCE, readAudience } from "../logic/event/event.ts";
+import type { Settled } from "../logic/finish/settled.ts";
+import { settleAll } from "../logic/finish/settlements.ts";
+import { claimRound } from "../logic/lane/round-robin.ts";
+import { plainTurn } from "../logic/plain/plain-turn.ts";
+import { endRests, restAfter } from "../logic/rate-limit/lane-cooldown.ts";
+import { openGate, readGate, spend } from "../logic/rate-limit/limit.ts";
 import type { Server, TransitionReply } from "../server.ts";
-import { NUMBER_MAX } from "../step/bound.ts";
-import { type Claim, startClaim } from "../step/claim/claim.ts";
-import { prefetch } from "../step/claim/prefetch.ts";
-import { notePresence, PRESENCE_WIDTH } from "../step/claim/presence.ts";
-import { promoteDue } from "../step/claim/promote-due.ts";
-import { reserveSuspects } from "../step/claim/reservation.ts";
-import { isOpen, push, pushIfClaimable } from "../step/claim/wake.ts";
-import { emitIfDrained, LIVE_ONLY, NO_AUDIENCE, readAudience } from "../step/event/event.ts";
-import type { Settled } from "../step/finish/settled.ts";
-import { settleAll } from "../step/finish/settlements.ts";
-import { claimRound } from "../step/lane/round-robin.ts";
-import { plainTurn } from "../step/plain/plain-turn.ts";
-import { endRests, restAfter } from "../step/rate-limit/lane-cooldown.ts";
-import { openGate, readGate, spend } from "../step/rate-limit/limit.ts";
 
 /** Maximum due jobs promoted per call. */
 const PROMOTE_MAX = 100;

@@ -4,8 +4,8 @@
 
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkUpdate } from "../check/job/update.generated.ts";
+import { isCurrent } from "../logic/finish/settle.ts";
 import type { Server, TransitionReply } from "../server.ts";
-import { isCurrent } from "../step/finish/settle.ts";
 
 /** Keys: row. Arguments: payload and optionally a token. Returns 1, or -1 when the job is gone. */
 export function update(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {

@@ -4,9 +4,9 @@
 
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkGbclaim } from "../check/lane/gbclaim.generated.ts";
+import { startClaim } from "../logic/claim/claim.ts";
+import { claimLane, gateOf, LANE_JOBS_MAX, laneJobs } from "../logic/lane/lane-claim.ts";
 import type { Server, TransitionReply } from "../server.ts";
-import { startClaim } from "../step/claim/claim.ts";
-import { claimLane, gateOf, LANE_JOBS_MAX, laneJobs } from "../step/lane/lane-claim.ts";
 
 /** Keys: ring, active, base. Arguments: lease_ms, size or 0. Returns a list of id, payload, attempts, group. */
 export function gbclaim(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {

@@ -4,9 +4,9 @@
 
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkGclaim } from "../check/lane/gclaim.generated.ts";
+import { startClaim } from "../logic/claim/claim.ts";
+import { claimLane, gateOf, LANE_JOBS_MAX, laneJobs, ONE_JOB } from "../logic/lane/lane-claim.ts";
 import type { Server, TransitionReply } from "../server.ts";
-import { startClaim } from "../step/claim/claim.ts";
-import { claimLane, gateOf, LANE_JOBS_MAX, laneJobs, ONE_JOB } from "../step/lane/lane-claim.ts";
 
 /** Keys: ring, active, base. Arguments: lease_ms. Returns id, payload, attempts, group, or an empty list. */
 export function gclaim(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {

@@ -4,18 +4,18 @@
 
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkGdrain } from "../check/lane/gdrain.generated.ts";
+import { removeMembers } from "../logic/bulk.ts";
+import { type Names, readNames, releaseNames } from "../logic/deduplication/dedup.ts";
+import { emitJobEvent, findAudience } from "../logic/event/event.ts";
+import { notifyWaiters, waitedUntil } from "../logic/finish/result.ts";
+import { type Notice, noteEnd, notifyRemoved } from "../logic/flow/notify-parents.ts";
+import { REMOVED_ERROR } from "../logic/flow/parent.ts";
+import { startNotified } from "../logic/flow/parent-links.ts";
+import { isUnderLimit } from "../logic/lane/lane.ts";
+import { laneChanged } from "../logic/lane/lane-index.ts";
+import { lastToken, rememberTokens } from "../logic/remove/tokens.ts";
+import { deleteRow } from "../logic/row.ts";
 import type { Server, TransitionReply } from "../server.ts";
-import { removeMembers } from "../step/bulk.ts";
-import { type Names, readNames, releaseNames } from "../step/deduplication/dedup.ts";
-import { emitJobEvent, findAudience } from "../step/event/event.ts";
-import { notifyWaiters, waitedUntil } from "../step/finish/result.ts";
-import { type Notice, noteEnd, notifyRemoved } from "../step/flow/notify-parents.ts";
-import { REMOVED_ERROR } from "../step/flow/parent.ts";
-import { startNotified } from "../step/flow/parent-links.ts";
-import { isUnderLimit } from "../step/lane/lane.ts";
-import { laneChanged } from "../step/lane/lane-index.ts";
-import { lastToken, rememberTokens } from "../step/remove/tokens.ts";
-import { deleteRow } from "../step/row.ts";
 
 /** Keys: lane, ring, base. Arguments: group, budget. Returns the number removed; at the budget, more may remain. */
 export function gdrain(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {

@@ -8,10 +8,10 @@
 
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkGenqueue } from "../check/lane/genqueue.generated.ts";
+import { pushOfLane } from "../logic/claim/wake.ts";
+import { isUnderLimit } from "../logic/lane/lane.ts";
+import { isJobId, NO_JOB_ID } from "../logic/row.ts";
 import type { Server, TransitionReply } from "../server.ts";
-import { pushOfLane } from "../step/claim/wake.ts";
-import { isUnderLimit } from "../step/lane/lane.ts";
-import { isJobId, NO_JOB_ID } from "../step/row.ts";
 
 /**
  * Keys: row, lane, ring, paused, glimit, gactive, wake. Arguments: id, payload, group. Returns 1, or 0 for a duplicate.

@@ -7,9 +7,9 @@
 
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkGindex } from "../check/lane/gindex.generated.ts";
+import { hasLaneIndex, indexLane, indexValue } from "../logic/lane/lane-index.ts";
+import { type LanePage, scanLanes } from "../logic/lane/lane-scan.ts";
 import type { Server, TransitionReply } from "../server.ts";
-import { hasLaneIndex, indexLane, indexValue } from "../step/lane/lane-index.ts";
-import { type LanePage, scanLanes } from "../step/lane/lane-scan.ts";
 
 /** Lanes per page of the ring or the index. */
 const INDEX_PAGE = 100;

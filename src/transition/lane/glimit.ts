@@ -4,9 +4,9 @@
 
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkGlimit } from "../check/lane/glimit.generated.ts";
+import { isOpen, pushIfClaimable } from "../logic/claim/wake.ts";
+import { isOrdered, LANE_SETTINGS_MAX, SETTINGS_FULL, setLimit } from "../logic/lane/lane.ts";
 import type { Server, TransitionReply } from "../server.ts";
-import { isOpen, pushIfClaimable } from "../step/claim/wake.ts";
-import { isOrdered, LANE_SETTINGS_MAX, SETTINGS_FULL, setLimit } from "../step/lane/lane.ts";
 
 /** Keys: glimit, gactive, ring, paused, wake, base. Arguments: group, limit or 0. Returns 1. */
 export function glimit(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {

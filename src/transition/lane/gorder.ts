@@ -6,9 +6,9 @@
 
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkGorder } from "../check/lane/gorder.generated.ts";
+import { isOpen, pushIfClaimable } from "../logic/claim/wake.ts";
+import { isOrdered, LANE_SETTINGS_MAX, SETTINGS_FULL, setLimit } from "../logic/lane/lane.ts";
 import type { Server, TransitionReply } from "../server.ts";
-import { isOpen, pushIfClaimable } from "../step/claim/wake.ts";
-import { isOrdered, LANE_SETTINGS_MAX, SETTINGS_FULL, setLimit } from "../step/lane/lane.ts";
 
 /** Keys: gordered, glimit, gactive, ring, paused, wake, base. Arguments: group, on or off. Returns 1. */
 export function gorder(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {

@@ -6,8 +6,8 @@
 
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkGpause } from "../check/lane/gpause.generated.ts";
+import { LANE_SETTINGS_MAX, SETTINGS_FULL } from "../logic/lane/lane.ts";
 import type { Server, TransitionReply } from "../server.ts";
-import { LANE_SETTINGS_MAX, SETTINGS_FULL } from "../step/lane/lane.ts";
 
 /** Keys: paused, ring. Arguments: group. Returns 1. */
 export function gpause(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {

@@ -7,11 +7,11 @@
 
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkGrate } from "../check/lane/grate.generated.ts";
+import { isOpen, pushIfClaimable } from "../logic/claim/wake.ts";
+import { isServable, LANE_SETTINGS_MAX, laneKey, readLanes, SETTINGS_FULL } from "../logic/lane/lane.ts";
+import { offerLane } from "../logic/rate-limit/lane-cooldown.ts";
+import { burstOf, changesCounting, forgetSpent } from "../logic/rate-limit/limit.ts";
 import type { Server, TransitionReply } from "../server.ts";
-import { isOpen, pushIfClaimable } from "../step/claim/wake.ts";
-import { isServable, LANE_SETTINGS_MAX, laneKey, readLanes, SETTINGS_FULL } from "../step/lane/lane.ts";
-import { offerLane } from "../step/rate-limit/lane-cooldown.ts";
-import { burstOf, changesCounting, forgetSpent } from "../step/rate-limit/limit.ts";
 
 /** Maximum fields in `rate`. A lane needs three before any usage, and six in a sliding window. */
 const FIELDS_MAX = 3 * LANE_SETTINGS_MAX;

@@ -4,9 +4,9 @@
 
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkGreap } from "../check/lane/greap.generated.ts";
+import { isOpen, pushIfClaimable } from "../logic/claim/wake.ts";
+import { takeBackLane } from "../logic/retry/stalled.ts";
 import type { Server, TransitionReply } from "../server.ts";
-import { isOpen, pushIfClaimable } from "../step/claim/wake.ts";
-import { takeBackLane } from "../step/retry/stalled.ts";
 
 /** Keys: active, base. Arguments: group, limit. Returns the number of jobs requeued. */
 export function greap(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {

@@ -4,10 +4,10 @@
 
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkGreassign } from "../check/lane/greassign.generated.ts";
+import { placeReady } from "../logic/claim/waiting.ts";
+import { isOpen, pushIfClaimable } from "../logic/claim/wake.ts";
+import { laneKey, leaveLane, readLanes } from "../logic/lane/lane.ts";
 import type { Server, TransitionReply } from "../server.ts";
-import { placeReady } from "../step/claim/waiting.ts";
-import { isOpen, pushIfClaimable } from "../step/claim/wake.ts";
-import { laneKey, leaveLane, readLanes } from "../step/lane/lane.ts";
 
 /** Keys: row, lane, ring, paused, glimit, gactive, wake, base. Arguments: id, dst. Returns 1, 0, -1 or -2. */
 export function greassign(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {

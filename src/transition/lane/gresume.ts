@@ -2,9 +2,9 @@
 
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkGresume } from "../check/lane/gresume.generated.ts";
+import { isOpen, pushIfClaimable } from "../logic/claim/wake.ts";
+import { isServable, laneKey } from "../logic/lane/lane.ts";
 import type { Server, TransitionReply } from "../server.ts";
-import { isOpen, pushIfClaimable } from "../step/claim/wake.ts";
-import { isServable, laneKey } from "../step/lane/lane.ts";
 
 /** Keys: paused, ring, glimit, gactive, wake, base. Arguments: group. Returns 1. */
 export function gresume(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {

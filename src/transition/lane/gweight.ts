@@ -6,8 +6,8 @@
 
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkGweight } from "../check/lane/gweight.generated.ts";
+import { LANE_SETTINGS_MAX, SETTINGS_FULL } from "../logic/lane/lane.ts";
 import type { Server, TransitionReply } from "../server.ts";
-import { LANE_SETTINGS_MAX, SETTINGS_FULL } from "../step/lane/lane.ts";
 
 /** Keys: gweight. Arguments: group, weight or 0. Returns 1. */
 export function gweight(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {

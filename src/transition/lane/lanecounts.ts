@@ -4,10 +4,10 @@
 
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkLanecounts } from "../check/lane/lanecounts.generated.ts";
+import { isOrdered, laneKey } from "../logic/lane/lane.ts";
+import { restsUntil } from "../logic/rate-limit/limit.ts";
+import { countOf } from "../logic/row.ts";
 import type { Server, TransitionReply } from "../server.ts";
-import { isOrdered, laneKey } from "../step/lane/lane.ts";
-import { restsUntil } from "../step/rate-limit/limit.ts";
-import { countOf } from "../step/row.ts";
 
 /** Keys: ring, base. Arguments: lanes. Returns seven numbers for each. */
 export function lanecounts(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {

@@ -7,11 +7,11 @@
 
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkClean } from "../check/operator/clean.generated.ts";
+import { isOpen, pushIfClaimable } from "../logic/claim/wake.ts";
+import { emitJobEvent, findAudience } from "../logic/event/event.ts";
+import { laneKey } from "../logic/lane/lane.ts";
+import { erase } from "../logic/remove/erase.ts";
 import type { Server, TransitionReply } from "../server.ts";
-import { isOpen, pushIfClaimable } from "../step/claim/wake.ts";
-import { emitJobEvent, findAudience } from "../step/event/event.ts";
-import { laneKey } from "../step/lane/lane.ts";
-import { erase } from "../step/remove/erase.ts";
 
 /** Returns the set that holds jobs with this state and lane. */
 function placeOf(base: Bytes, state: Bytes, group: Bytes | false): Bytes {

@@ -7,14 +7,14 @@
 
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkDrain } from "../check/operator/drain.generated.ts";
+import { markDrained } from "../logic/claim/reservation.ts";
+import { isOpen, pushIfClaimable } from "../logic/claim/wake.ts";
+import { findAudience } from "../logic/event/event.ts";
+import { laneKey } from "../logic/lane/lane.ts";
+import { laneChanged } from "../logic/lane/lane-index.ts";
+import { type LaneSettings, scanLanes } from "../logic/lane/lane-scan.ts";
+import { drainScheduled, drainWaiting } from "../logic/remove/drain.ts";
 import type { Server, TransitionReply } from "../server.ts";
-import { markDrained } from "../step/claim/reservation.ts";
-import { isOpen, pushIfClaimable } from "../step/claim/wake.ts";
-import { findAudience } from "../step/event/event.ts";
-import { laneKey } from "../step/lane/lane.ts";
-import { laneChanged } from "../step/lane/lane-index.ts";
-import { type LaneSettings, scanLanes } from "../step/lane/lane-scan.ts";
-import { drainScheduled, drainWaiting } from "../step/remove/drain.ts";
 
 /** Drains lanes from the head of the ring and drops the emptied ones. Returns the number of jobs removed. */
 function drainRing(s: Server, base: Bytes, budget: number, audience: number): number {

@@ -7,9 +7,9 @@
 
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkLimits } from "../check/operator/limits.generated.ts";
+import { isOpen, pushIfClaimable } from "../logic/claim/wake.ts";
+import { burstOf, changesCounting, forgetSpent } from "../logic/rate-limit/limit.ts";
 import type { Server, TransitionReply } from "../server.ts";
-import { isOpen, pushIfClaimable } from "../step/claim/wake.ts";
-import { burstOf, changesCounting, forgetSpent } from "../step/rate-limit/limit.ts";
 
 /** Sets or removes the rate limit. */
 function setRate(s: Server, keys: Bytes[], args: Bytes[]): void {

@@ -8,14 +8,14 @@
 
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkObliterate } from "../check/operator/obliterate.generated.ts";
+import { deleteKeys, removeMembers } from "../logic/bulk.ts";
+import { isOpen } from "../logic/claim/wake.ts";
+import { type Notice, noteLast, notifyRemoved } from "../logic/flow/notify-parents.ts";
+import { startNotified } from "../logic/flow/parent-links.ts";
+import { laneKey } from "../logic/lane/lane.ts";
+import { type LaneSettings, scanLanes } from "../logic/lane/lane-scan.ts";
+import { gatherRow } from "../logic/row.ts";
 import type { Server, TransitionReply } from "../server.ts";
-import { deleteKeys, removeMembers } from "../step/bulk.ts";
-import { isOpen } from "../step/claim/wake.ts";
-import { type Notice, noteLast, notifyRemoved } from "../step/flow/notify-parents.ts";
-import { startNotified } from "../step/flow/parent-links.ts";
-import { laneKey } from "../step/lane/lane.ts";
-import { type LaneSettings, scanLanes } from "../step/lane/lane-scan.ts";
-import { gatherRow } from "../step/row.ts";
 
 /** Keys that name lanes which may not be on the ring. */
 const LANE_SETTINGS: LaneSettings[] = ["paused", "glimit", "gweight", "gactive", "rate"];

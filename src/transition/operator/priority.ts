@@ -6,9 +6,9 @@
 
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkPriority } from "../check/operator/priority.generated.ts";
+import { FRONT, orderOf, placeOne, sideOf } from "../logic/claim/waiting.ts";
+import { laneKey } from "../logic/lane/lane.ts";
 import type { Server, TransitionReply } from "../server.ts";
-import { FRONT, orderOf, placeOne, sideOf } from "../step/claim/waiting.ts";
-import { laneKey } from "../step/lane/lane.ts";
 
 /** Keys: row, pending, schedule, base. Arguments: id, priority, optionally lifo. Returns 1, or -1 if it is gone. */
 export function priority(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {

@@ -4,8 +4,8 @@
 
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkQresume } from "../check/operator/qresume.generated.ts";
+import { push } from "../logic/claim/wake.ts";
 import type { Server, TransitionReply } from "../server.ts";
-import { push } from "../step/claim/wake.ts";
 
 /** Keys: meta, wake. No arguments. Returns 1. */
 export function qresume(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {

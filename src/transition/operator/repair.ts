@@ -4,9 +4,8 @@
 
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkRepair } from "../check/operator/repair.generated.ts";
-import type { Server, TransitionReply } from "../server.ts";
-import { isOpen, pushIfClaimable } from "../step/claim/wake.ts";
-import { LEFT, MENDED, RIGHT, repairJob } from "../step/repair/repair-job.ts";
+import { isOpen, pushIfClaimable } from "../logic/claim/wake.ts";
+import { LEFT, MENDED, RIGHT, repairJob } from "../logic/repair/repair-job.ts";
 import {
   repairCounter,
   repairCursor,
@@ -17,8 +16,9 @@ import {
   repairTokens,
   repairWake,
   repairWorkers,
-} from "../step/repair/repair-key.ts";
-import { repairLane } from "../step/repair/repair-lane.ts";
+} from "../logic/repair/repair-key.ts";
+import { repairLane } from "../logic/repair/repair-lane.ts";
+import type { Server, TransitionReply } from "../server.ts";
 
 /** Arguments before the ids or fields. */
 const FIXED = 4;

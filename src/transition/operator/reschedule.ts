@@ -7,10 +7,10 @@
 
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkReschedule } from "../check/operator/reschedule.generated.ts";
+import { dueIn } from "../logic/bound.ts";
+import { moveTime } from "../logic/claim/ttl.ts";
+import { pushIfHead } from "../logic/claim/wake.ts";
 import type { Server, TransitionReply } from "../server.ts";
-import { dueIn } from "../step/bound.ts";
-import { moveTime } from "../step/claim/ttl.ts";
-import { pushIfHead } from "../step/claim/wake.ts";
 
 /** Keys: row, schedule, base. Arguments: id, mode, ms. Returns 1, or -1 when the job is gone. */
 export function reschedule(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {

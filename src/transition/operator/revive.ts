@@ -7,9 +7,9 @@
 
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkRevive } from "../check/operator/revive.generated.ts";
+import { isOpen, pushIfClaimable } from "../logic/claim/wake.ts";
+import { reviveDead } from "../logic/retry/revive.ts";
 import type { Server, TransitionReply } from "../server.ts";
-import { isOpen, pushIfClaimable } from "../step/claim/wake.ts";
-import { reviveDead } from "../step/retry/revive.ts";
 
 /** Keys: dead, pending, base. Arguments: ids. Returns the number of jobs requeued. */
 export function revive(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {

@@ -6,9 +6,9 @@
 
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkWpause } from "../check/operator/wpause.generated.ts";
+import { isPausedEntry, pausedEntry } from "../logic/claim/presence.ts";
+import { notifyWorkers } from "../logic/event/control.ts";
 import type { Server, TransitionReply } from "../server.ts";
-import { isPausedEntry, pausedEntry } from "../step/claim/presence.ts";
-import { notifyWorkers } from "../step/event/control.ts";
 
 /** Keys: workers, base. Arguments: worker, on or off. Returns 1, 0 if unchanged, or -1 for an unknown worker. */
 export function wpause(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {

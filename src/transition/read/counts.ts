@@ -4,9 +4,9 @@
 
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkCounts } from "../check/read/counts.generated.ts";
+import { laneKey } from "../logic/lane/lane.ts";
+import { countOf } from "../logic/row.ts";
 import type { Server, TransitionReply } from "../server.ts";
-import { laneKey } from "../step/lane/lane.ts";
-import { countOf } from "../step/row.ts";
 
 /** Maximum lane names examined per call. */
 const LANES_MAX = 1000;

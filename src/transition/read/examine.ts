@@ -1,12 +1,12 @@
 /**
- * `EXAMINE`: returns an atomic snapshot of a lane, a deduplication key and jobs for consistency checks. `src/doctor/`
- * interprets it.
+ * `EXAMINE`: returns an atomic snapshot of a lane, a deduplication key and jobs for consistency checks.
+ * `src/features/doctor/` interprets it.
  */
 
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkExamine } from "../check/read/examine.generated.ts";
+import { type ChildBudget, examineDedup, examineJob, examineLane } from "../logic/repair/evidence.ts";
 import type { Server, TransitionReply } from "../server.ts";
-import { type ChildBudget, examineDedup, examineJob, examineLane } from "../step/repair/evidence.ts";
 
 /** Arguments before the ids. */
 const FIXED = 3;

@@ -4,8 +4,8 @@
 
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkExplain } from "../check/read/explain.generated.ts";
+import { laneKey } from "../logic/lane/lane.ts";
 import type { Server, TransitionReply } from "../server.ts";
-import { laneKey } from "../step/lane/lane.ts";
 
 /** Where a job is. */
 interface Place {

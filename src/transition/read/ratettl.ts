@@ -4,8 +4,8 @@
 
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkRatettl } from "../check/read/ratettl.generated.ts";
+import { NUMBER_MAX } from "../logic/bound.ts";
 import type { Server, TransitionReply } from "../server.ts";
-import { NUMBER_MAX } from "../step/bound.ts";
 
 /** Keys: limiter, meta. Arguments: max, or 0 for the queue's. Returns the delay in ms, or 0 if not rate-limited. */
 export function ratettl(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {

@@ -4,8 +4,8 @@
 
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkState } from "../check/read/state.generated.ts";
+import { laneKey } from "../logic/lane/lane.ts";
 import type { Server, TransitionReply } from "../server.ts";
-import { laneKey } from "../step/lane/lane.ts";
 
 /** Keys: pending, active, schedule, dead, row, base. Arguments: id. Returns the state name. */
 export function state(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {

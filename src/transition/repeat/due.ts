@@ -4,8 +4,8 @@
 
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkDue } from "../check/repeat/due.generated.ts";
+import { ENDED_AT } from "../logic/scheduler/repeat-record.ts";
 import type { Server, TransitionReply } from "../server.ts";
-import { ENDED_AT } from "../step/scheduler/repeat-record.ts";
 
 /** Appends entries for up to `limit` due schedulers in a set, skipping the first `offset`. */
 function addDue(s: Server, entries: Bytes[], base: Bytes, type: Bytes, offset: number, limit: number): void {

@@ -7,9 +7,8 @@
 
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkFire } from "../check/repeat/fire.generated.ts";
-import type { Server, TransitionReply } from "../server.ts";
-import { findAudience, NO_AUDIENCE } from "../step/event/event.ts";
-import { isJobId, NO_JOB_ID } from "../step/row.ts";
+import { findAudience, NO_AUDIENCE } from "../logic/event/event.ts";
+import { isJobId, NO_JOB_ID } from "../logic/row.ts";
 import {
   admitOccurrence,
   ID_TAKEN,
@@ -17,7 +16,7 @@ import {
   LEFT_OUT,
   MADE_JOB,
   MADE_NONE,
-} from "../step/scheduler/occurrence.ts";
+} from "../logic/scheduler/occurrence.ts";
 import {
   ENDED_AT,
   EVERY_FIELD,
@@ -31,7 +30,8 @@ import {
   SKIPPED_FIELD,
   TEMPLATE_FIELD,
   withinEnd,
-} from "../step/scheduler/repeat-record.ts";
+} from "../logic/scheduler/repeat-record.ts";
+import type { Server, TransitionReply } from "../server.ts";
 
 /** Parses an optional numeric argument, defaulting to `otherwise`. */
 function numberAt(s: Server, args: Bytes[], at: number, otherwise: number): number {

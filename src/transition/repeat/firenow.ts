@@ -4,8 +4,7 @@
 
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkFirenow } from "../check/repeat/firenow.generated.ts";
-import type { Server, TransitionReply } from "../server.ts";
-import { isJobId, NO_JOB_ID } from "../step/row.ts";
+import { isJobId, NO_JOB_ID } from "../logic/row.ts";
 import {
   admitOccurrence,
   ID_TAKEN,
@@ -13,8 +12,9 @@ import {
   LEFT_OUT,
   MADE_JOB,
   MADE_NONE,
-} from "../step/scheduler/occurrence.ts";
-import { readRecord, TEMPLATE_FIELD } from "../step/scheduler/repeat-record.ts";
+} from "../logic/scheduler/occurrence.ts";
+import { readRecord, TEMPLATE_FIELD } from "../logic/scheduler/repeat-record.ts";
+import type { Server, TransitionReply } from "../server.ts";
 
 /** Keys: set, record, row, base. Arguments: name, id. Returns 1, 2, 3, 0 or -1. */
 export function firenow(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {

@@ -7,10 +7,10 @@
 
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkRepeat } from "../check/repeat/repeat.generated.ts";
+import { freeLane, mayFreeLane } from "../logic/scheduler/repeat-lane.ts";
+import { pairOf } from "../logic/scheduler/repeat-pairs.ts";
+import { ENDED_AT, numberOf } from "../logic/scheduler/repeat-record.ts";
 import type { Server, TransitionReply } from "../server.ts";
-import { freeLane, mayFreeLane } from "../step/scheduler/repeat-lane.ts";
-import { pairOf } from "../step/scheduler/repeat-pairs.ts";
-import { ENDED_AT, numberOf } from "../step/scheduler/repeat-record.ts";
 
 /** Maximum schedulers per set, so that abandoned ones cannot fill the server. */
 const REPEATS_MAX = 100000;

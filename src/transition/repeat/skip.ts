@@ -6,8 +6,7 @@
 
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkSkip } from "../check/repeat/skip.generated.ts";
-import type { Server, TransitionReply } from "../server.ts";
-import { findAudience, NO_AUDIENCE } from "../step/event/event.ts";
+import { findAudience, NO_AUDIENCE } from "../logic/event/event.ts";
 import {
   emitSkipped,
   FIRED_FIELD,
@@ -19,7 +18,8 @@ import {
   SKIPPED_FIELD,
   TEMPLATE_FIELD,
   withinEnd,
-} from "../step/scheduler/repeat-record.ts";
+} from "../logic/scheduler/repeat-record.ts";
+import type { Server, TransitionReply } from "../server.ts";
 
 /** Keys: set, record, base. Arguments: name, due_at, rev, next_at, skipped, skip_slot, why. Returns 1, 0 or -1. */
 export function skip(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {

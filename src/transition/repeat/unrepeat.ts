@@ -4,9 +4,9 @@
 
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkUnrepeat } from "../check/repeat/unrepeat.generated.ts";
+import { freeLane, mayFreeLane } from "../logic/scheduler/repeat-lane.ts";
+import { GROUP_FIELD, OVERLAP_FIELD, readRecord } from "../logic/scheduler/repeat-record.ts";
 import type { Server, TransitionReply } from "../server.ts";
-import { freeLane, mayFreeLane } from "../step/scheduler/repeat-lane.ts";
-import { GROUP_FIELD, OVERLAP_FIELD, readRecord } from "../step/scheduler/repeat-record.ts";
 
 /** Keys: set, record, base. Argument: name. Returns 1, or 0 if it was not in the set. */
 export function unrepeat(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {

@@ -2,7 +2,7 @@
 
 import { closeSync, existsSync, openSync, writeFileSync } from "node:fs";
 import { describe, expect, it, onTestFinished } from "vitest";
-import { QueueCore } from "../../../src/queue/queue.ts";
+import { QueueCore } from "../../../src/features/queue/queue.ts";
 import { useServer } from "../../server/use-server.ts";
 import { openEngine } from "../valkey/setup-engine.ts";
 import { handlerModule, ToolProcess } from "./tool-process.ts";

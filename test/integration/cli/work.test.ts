@@ -2,8 +2,8 @@
 
 import { createServer } from "node:http";
 import { describe, expect, it, onTestFinished } from "vitest";
-import { Jobs } from "../../../src/command/job-commands.ts";
-import { QueueCore } from "../../../src/queue/queue.ts";
+import { Jobs } from "../../../src/features/command/job-commands.ts";
+import { QueueCore } from "../../../src/features/queue/queue.ts";
 import { startServer } from "../../server/start-server.ts";
 import { useServer } from "../../server/use-server.ts";
 import { openEngine, until } from "../valkey/setup-engine.ts";

@@ -1,8 +1,8 @@
 /** The users of docs/operate/access.md: each can do all that it is for, and nothing of what it is not for. */
 
 import { describe, expect, it, onTestFinished } from "vitest";
-import { Jobs } from "../../../src/command/job-commands.ts";
-import { inspectQueue } from "../../../src/doctor/doctor.ts";
+import { Jobs } from "../../../src/features/command/job-commands.ts";
+import { inspectQueue } from "../../../src/features/doctor/doctor.ts";
 import {
   EventStream,
   FlowProducer,
@@ -14,10 +14,10 @@ import {
   Streams,
   Worker,
 } from "../../../src/index.ts";
-import { dumpQueue } from "../../../src/testing/dump.ts";
-import { RecordingLogger } from "../../../src/testing/test-ports.ts";
+import { dumpQueue } from "../../../src/integrations/testing/dump.ts";
+import { RecordingLogger } from "../../../src/integrations/testing/test-ports.ts";
 import { startServer } from "../../server/start-server.ts";
-import { DAMAGE, Patient } from "../../unit/doctor/damage.ts";
+import { DAMAGE, Patient } from "../../unit/features/doctor/damage.ts";
 import { errorOf, openEngine, recordingPorts, until } from "../valkey/setup-engine.ts";
 import { accessCommands, PASSWORD } from "./access-lines.ts";
 import { lookFromAbove, newIds, operate, produce, read, work } from "./whole-api.ts";

@@ -5,9 +5,9 @@
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { beforeAll, describe, expect, it, onTestFinished } from "vitest";
-import { Jobs } from "../../../src/command/job-commands.ts";
-import type { ConnectionOptions } from "../../../src/connection/engine-registry.ts";
+import { Jobs } from "../../../src/features/command/job-commands.ts";
 import { EchoMQError, isEchoMQError } from "../../../src/protocol/errors.ts";
+import type { ConnectionOptions } from "../../../src/runtime/connection/engine-registry.ts";
 import { freePort, startReplica, startServer } from "../../server/start-server.ts";
 import { useServer } from "../../server/use-server.ts";
 import { hastyPorts, openEngine, recordingPorts, until } from "../valkey/setup-engine.ts";

@@ -2,7 +2,7 @@
 
 import { expect, onTestFinished } from "vitest";
 import { type ConnectionInput, EventStream, Queue, QueueEvents, StreamConsumer, Worker } from "../../../src/index.ts";
-import { RecordingLogger } from "../../../src/testing/test-ports.ts";
+import { RecordingLogger } from "../../../src/integrations/testing/test-ports.ts";
 import { type ServerOptions, startServer, type TestServer } from "../../server/start-server.ts";
 import { until } from "../valkey/setup-engine.ts";
 

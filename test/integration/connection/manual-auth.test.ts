@@ -3,7 +3,7 @@
 import { Redis } from "ioredis";
 import { expect, it, onTestFinished } from "vitest";
 import { Queue } from "../../../src/index.ts";
-import { RecordingLogger } from "../../../src/testing/test-ports.ts";
+import { RecordingLogger } from "../../../src/integrations/testing/test-ports.ts";
 import { startServer } from "../../server/start-server.ts";
 
 async function setup(password: string | undefined) {

@@ -1,7 +1,7 @@
 /** Reading from a replica: counts, states and jobs come from it, and nothing is ever written there. */
 
 import { describe, expect, it, onTestFinished } from "vitest";
-import { Jobs } from "../../../src/command/job-commands.ts";
+import { Jobs } from "../../../src/features/command/job-commands.ts";
 import { Queue } from "../../../src/index.ts";
 import { startReplica, startServer } from "../../server/start-server.ts";
 import { errorOf, openEngine, until } from "../valkey/setup-engine.ts";

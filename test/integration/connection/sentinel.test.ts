@@ -2,7 +2,7 @@
 
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from "vitest";
 import { Queue, Worker } from "../../../src/index.ts";
-import { checkInvariants } from "../../../src/testing/invariants.ts";
+import { checkInvariants } from "../../../src/integrations/testing/invariants.ts";
 import { type SentinelSet, startSentinel } from "../../server/start-sentinel.ts";
 import { freePort, type TestServer } from "../../server/start-server.ts";
 import { errorOf, openEngine, recordingPorts, until } from "../valkey/setup-engine.ts";

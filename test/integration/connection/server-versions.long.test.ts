@@ -1,8 +1,8 @@
 /** Client features that the conformance suite does not cover, on the oldest and newest supported servers. */
 
 import { describe, expect, it, onTestFinished } from "vitest";
+import { groupStates } from "../../../src/features/stream/stream-group.ts";
 import { EventStream, exportQueues, importQueues, Queue, Worker } from "../../../src/index.ts";
-import { groupStates } from "../../../src/stream/stream-group.ts";
 import { CONDA_SERVERS, condaServer } from "../../server/conda-server.ts";
 import { nativeModule, whyNoNative } from "../../server/native-module.ts";
 import { startCluster } from "../../server/start-cluster.ts";

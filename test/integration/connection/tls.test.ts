@@ -2,7 +2,7 @@
 
 import { type AddressInfo, connect, createServer } from "node:net";
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from "vitest";
-import type { ValkeyConnectionOptions } from "../../../src/valkey/connection.ts";
+import type { ValkeyConnectionOptions } from "../../../src/storage/valkey/connection.ts";
 import { type Authority, createAuthority } from "../../server/certificates.ts";
 import { startServer } from "../../server/start-server.ts";
 import { useServer } from "../../server/use-server.ts";

@@ -5,14 +5,14 @@
  */
 
 import { expect, onTestFinished } from "vitest";
-import { explainJob } from "../../../src/admin/explain.ts";
-import { QueueQueries } from "../../../src/admin/queue-queries.ts";
-import { Jobs } from "../../../src/command/job-commands.ts";
-import { QueueKeys } from "../../../src/command/queue-keys.ts";
-import type { ConnectionInput } from "../../../src/connection/engine-registry.ts";
-import type { Engine } from "../../../src/engine/engine.ts";
+import type { Engine } from "../../../src/core/engine/engine.ts";
+import { explainJob } from "../../../src/features/admin/explain.ts";
+import { QueueQueries } from "../../../src/features/admin/queue-queries.ts";
+import { Jobs } from "../../../src/features/command/job-commands.ts";
+import { QueueKeys } from "../../../src/features/command/queue-keys.ts";
 import { Queue, Worker } from "../../../src/index.ts";
 import { createMinter } from "../../../src/protocol/mint.ts";
+import type { ConnectionInput } from "../../../src/runtime/connection/engine-registry.ts";
 
 const LEASE_MS = 30_000;
 

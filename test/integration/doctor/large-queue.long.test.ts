@@ -4,12 +4,12 @@
  */
 
 import { expect, it } from "vitest";
-import { Jobs } from "../../../src/command/job-commands.ts";
-import { inspectQueue } from "../../../src/doctor/doctor.ts";
-import { nodePorts } from "../../../src/platform/node-ports.ts";
+import { Jobs } from "../../../src/features/command/job-commands.ts";
+import { inspectQueue } from "../../../src/features/doctor/doctor.ts";
+import { WorkerCore } from "../../../src/features/worker/worker.ts";
 import { createMinter } from "../../../src/protocol/mint.ts";
-import { ValkeyEngine } from "../../../src/valkey/valkey-engine.ts";
-import { WorkerCore } from "../../../src/worker/worker.ts";
+import { nodePorts } from "../../../src/runtime/platform/node-ports.ts";
+import { ValkeyEngine } from "../../../src/storage/valkey/valkey-engine.ts";
 import { useServer } from "../../server/use-server.ts";
 import { HEAP_BYTES_MAX, heldBytes, MEMBERS_MAX, measured } from "./measured-engine.ts";
 

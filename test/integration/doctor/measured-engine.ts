@@ -2,7 +2,7 @@
 
 import { setFlagsFromString } from "node:v8";
 import { runInNewContext } from "node:vm";
-import type { Engine, Reply } from "../../../src/engine/engine.ts";
+import type { Engine, Reply } from "../../../src/core/engine/engine.ts";
 
 /** Heap that a pass may hold beyond what it began with: far below the size of the ids alone. */
 export const HEAP_BYTES_MAX = 64 * 1024 * 1024;

@@ -1,12 +1,12 @@
 /** Every kind of damage is found and mended on a real server as it is in process, over both client libraries. */
 
 import { describe, expect, it } from "vitest";
-import { inspectQueue } from "../../../src/doctor/doctor.ts";
-import { nodePorts } from "../../../src/platform/node-ports.ts";
-import { ValkeyEngine } from "../../../src/valkey/valkey-engine.ts";
+import { inspectQueue } from "../../../src/features/doctor/doctor.ts";
+import { nodePorts } from "../../../src/runtime/platform/node-ports.ts";
+import { ValkeyEngine } from "../../../src/storage/valkey/valkey-engine.ts";
 import { useServer } from "../../server/use-server.ts";
-import { DAMAGE, Patient } from "../../unit/doctor/damage.ts";
-import { expectRecovery } from "../../unit/doctor/recovery.ts";
+import { DAMAGE, Patient } from "../../unit/features/doctor/damage.ts";
+import { expectRecovery } from "../../unit/features/doctor/recovery.ts";
 
 const server = useServer();
 

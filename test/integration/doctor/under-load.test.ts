@@ -4,13 +4,13 @@
  */
 
 import { expect, it } from "vitest";
-import { inspectQueue } from "../../../src/doctor/doctor.ts";
-import type { Finding } from "../../../src/doctor/finding.ts";
-import { nodePorts } from "../../../src/platform/node-ports.ts";
-import { QueueCore } from "../../../src/queue/queue.ts";
-import { snooze } from "../../../src/retry/control-error.ts";
-import { ValkeyEngine } from "../../../src/valkey/valkey-engine.ts";
-import { WorkerCore } from "../../../src/worker/worker.ts";
+import { inspectQueue } from "../../../src/features/doctor/doctor.ts";
+import type { Finding } from "../../../src/features/doctor/finding.ts";
+import { QueueCore } from "../../../src/features/queue/queue.ts";
+import { snooze } from "../../../src/features/retry/control-error.ts";
+import { WorkerCore } from "../../../src/features/worker/worker.ts";
+import { nodePorts } from "../../../src/runtime/platform/node-ports.ts";
+import { ValkeyEngine } from "../../../src/storage/valkey/valkey-engine.ts";
 import { useServer } from "../../server/use-server.ts";
 
 const server = useServer();

@@ -7,7 +7,7 @@
  */
 
 import { describe, expect, it } from "vitest";
-import { createRandom } from "../../../src/testing/test-ports.ts";
+import { createRandom } from "../../../src/integrations/testing/test-ports.ts";
 import { ActSource, type Step } from "../../differential/act-source.ts";
 import { nativeModule, whyNoNative } from "../../server/native-module.ts";
 import { startServer } from "../../server/start-server.ts";

@@ -2,7 +2,7 @@
 
 import { bytesOf } from "../../../src/protocol/bytes.ts";
 import type { Verb } from "../../../src/protocol/verbs.generated.ts";
-import { SCRIPTS } from "../../../src/valkey/scripts.generated.ts";
+import { SCRIPTS } from "../../../src/storage/valkey/scripts.generated.ts";
 import type { TestServer } from "../../server/start-server.ts";
 import type { ReplyValue, WireClient } from "../../server/wire-client.ts";
 import { until } from "../valkey/setup-engine.ts";

@@ -2,8 +2,8 @@
 
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from "vitest";
 import { Queue, Worker } from "../../../src/index.ts";
+import { checkInvariants } from "../../../src/integrations/testing/invariants.ts";
 import { slot } from "../../../src/protocol/slot.ts";
-import { checkInvariants } from "../../../src/testing/invariants.ts";
 import { nativeModule, whyNoNative } from "../../server/native-module.ts";
 import { startCluster, type TestCluster } from "../../server/start-cluster.ts";
 import type { TestServer } from "../../server/start-server.ts";

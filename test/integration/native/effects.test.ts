@@ -2,9 +2,9 @@
 
 import { setTimeout as pause } from "node:timers/promises";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import { nodePorts } from "../../../src/platform/node-ports.ts";
 import type { Verb } from "../../../src/protocol/verbs.generated.ts";
-import { ValkeyEngine } from "../../../src/valkey/valkey-engine.ts";
+import { nodePorts } from "../../../src/runtime/platform/node-ports.ts";
+import { ValkeyEngine } from "../../../src/storage/valkey/valkey-engine.ts";
 import { nativeModule, whyNoNative } from "../../server/native-module.ts";
 import { startReplica, startServer, type TestServer } from "../../server/start-server.ts";
 import type { WireClient } from "../../server/wire-client.ts";

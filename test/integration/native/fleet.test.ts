@@ -2,9 +2,9 @@
 
 import { describe, expect, it, onTestFinished } from "vitest";
 import { Queue, Worker } from "../../../src/index.ts";
-import { nodePorts } from "../../../src/platform/node-ports.ts";
-import type { NativeMode } from "../../../src/valkey/call/native-form.ts";
-import { ValkeyEngine } from "../../../src/valkey/valkey-engine.ts";
+import { nodePorts } from "../../../src/runtime/platform/node-ports.ts";
+import type { NativeMode } from "../../../src/storage/valkey/call/native-form.ts";
+import { ValkeyEngine } from "../../../src/storage/valkey/valkey-engine.ts";
 import { nativeModule, whyNoNative } from "../../server/native-module.ts";
 import { startCluster } from "../../server/start-cluster.ts";
 import { startServer, type TestServer } from "../../server/start-server.ts";

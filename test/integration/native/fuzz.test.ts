@@ -2,8 +2,8 @@
 
 import fc from "fast-check";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import { createRandom } from "../../../src/integrations/testing/test-ports.ts";
 import { VERBS, type Verb } from "../../../src/protocol/verbs.generated.ts";
-import { createRandom } from "../../../src/testing/test-ports.ts";
 import { nativeModule, whyNoNative } from "../../server/native-module.ts";
 import { startServer, type TestServer } from "../../server/start-server.ts";
 import type { WireClient } from "../../server/wire-client.ts";

@@ -1,9 +1,9 @@
 /** What the tests of the native half share: calls as they stand on the wire, keys as bytes, and random acts. */
 
+import { createRandom } from "../../../src/integrations/testing/test-ports.ts";
 import { bytesOf } from "../../../src/protocol/bytes.ts";
 import type { Verb } from "../../../src/protocol/verbs.generated.ts";
-import { createRandom } from "../../../src/testing/test-ports.ts";
-import { SCRIPTS } from "../../../src/valkey/scripts.generated.ts";
+import { SCRIPTS } from "../../../src/storage/valkey/scripts.generated.ts";
 import { ActSource } from "../../differential/act-source.ts";
 import type { ReplyValue, WireClient } from "../../server/wire-client.ts";
 

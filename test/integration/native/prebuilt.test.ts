@@ -18,7 +18,7 @@ describe.skipIf(why !== undefined)(`the prebuilt module${why === undefined ? "" 
   it("is found where its tarball was installed, and a server loads it", async () => {
     const folder = mkdtempSync(join(tmpdir(), "echomq-prebuilt-"));
     onTestFinished(() => rmSync(folder, { recursive: true, force: true }));
-    const packed = execFileSync(process.execPath, [join(root, "scripts/native/pack.mjs"), "--as-built"], {
+    const packed = execFileSync(process.execPath, [join(root, "tools/rust/pack.mjs"), "--as-built"], {
       cwd: folder,
       encoding: "utf8",
     });

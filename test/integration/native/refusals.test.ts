@@ -4,7 +4,7 @@ import { mkdirSync, rmdirSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { VERBS, type Verb } from "../../../src/protocol/verbs.generated.ts";
-import { SCRIPTS } from "../../../src/valkey/scripts.generated.ts";
+import { SCRIPTS } from "../../../src/storage/valkey/scripts.generated.ts";
 import { nativeModule, whyNoNative } from "../../server/native-module.ts";
 import { startReplica, startServer, type TestServer } from "../../server/start-server.ts";
 import type { ReplyValue, WireClient } from "../../server/wire-client.ts";

@@ -1,9 +1,9 @@
 /** Calls every endpoint of the dashboard's API, for the engines that the browser tests do not use. */
 
 import { expect, onTestFinished } from "vitest";
-import { ACTIONS, READS } from "../../../src/dashboard/api/endpoints.ts";
-import { createDashboard } from "../../../src/dashboard/index.ts";
 import { EventStream, FlowProducer, Queue, Worker } from "../../../src/index.ts";
+import { ACTIONS, READS } from "../../../src/integrations/dashboard/api/endpoints.ts";
+import { createDashboard } from "../../../src/integrations/dashboard/index.ts";
 
 /** In a cluster of three, each of these queues is on another primary. */
 const NAMES = ["a", "b", "c"];

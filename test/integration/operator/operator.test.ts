@@ -3,9 +3,9 @@
  */
 
 import { describe, expect, it, onTestFinished } from "vitest";
-import { bytes } from "../../../src/codec/index.ts";
 import { Queue, Worker } from "../../../src/index.ts";
-import { RecordingLogger } from "../../../src/testing/test-ports.ts";
+import { bytes } from "../../../src/integrations/codec/index.ts";
+import { RecordingLogger } from "../../../src/integrations/testing/test-ports.ts";
 import { useServer } from "../../server/use-server.ts";
 import { until } from "../valkey/setup-engine.ts";
 

@@ -4,7 +4,7 @@ import { expect, it } from "vitest";
 import { echomq, MODES, sandboxed, writeModule } from "./sandboxed.ts";
 
 const HANDLERS = `
-import { snooze, UnrecoverableError } from "../../dist/retry/control-error.js";
+import { snooze, UnrecoverableError } from "../../dist/features/retry/control-error.js";
 export default {
   async members(job, { log, progress, token }) {
     await log("hello");

@@ -4,8 +4,8 @@ import { expect, it, onTestFinished } from "vitest";
 import { EnginePort } from "../../../src/conformance/engine-port.ts";
 import type { ConformancePort } from "../../../src/conformance/port.ts";
 import { runConformance } from "../../../src/conformance/runner.ts";
-import { EmbeddedEngine } from "../../../src/embedded/embedded-engine.ts";
-import { createTestPorts } from "../../../src/testing/test-ports.ts";
+import { createTestPorts } from "../../../src/integrations/testing/test-ports.ts";
+import { EmbeddedEngine } from "../../../src/storage/embedded/embedded-engine.ts";
 import { servedTarget } from "../../conformance/served-target.ts";
 
 /** What `echomq conformance` prints. */

@@ -6,8 +6,8 @@
 
 import { connect } from "node:net";
 import { expect } from "vitest";
+import { createRandom } from "../../../src/integrations/testing/test-ports.ts";
 import { VERBS } from "../../../src/protocol/verbs.generated.ts";
-import { createRandom } from "../../../src/testing/test-ports.ts";
 import type { Served } from "../../server/start-served.ts";
 import { WireClient } from "../../server/wire-client.ts";
 import { commandFrame, frameEnd } from "../../server/wire-frame.ts";

@@ -1,13 +1,13 @@
 /** A server over a folder: nobody is told of what the folder does not have. */
 
 import { expect, it, onTestFinished } from "vitest";
-import { EmbeddedEngine } from "../../../src/embedded/embedded-engine.ts";
-import type { FsyncMode } from "../../../src/embedded/journal/journal-start.ts";
-import { nodePorts } from "../../../src/platform/node-ports.ts";
-import { createServer } from "../../../src/server/index.ts";
-import { createTestPorts } from "../../../src/testing/test-ports.ts";
+import { createServer } from "../../../src/integrations/server/index.ts";
+import { createTestPorts } from "../../../src/integrations/testing/test-ports.ts";
+import { nodePorts } from "../../../src/runtime/platform/node-ports.ts";
+import { EmbeddedEngine } from "../../../src/storage/embedded/embedded-engine.ts";
+import type { FsyncMode } from "../../../src/storage/embedded/journal/journal-start.ts";
 import { WireClient } from "../../server/wire-client.ts";
-import { MemoryFiles, systemError } from "../../unit/embedded/journal/memory-files.ts";
+import { MemoryFiles, systemError } from "../../unit/storage/embedded/journal/memory-files.ts";
 
 async function setup(fsync: FsyncMode) {
   const files = new MemoryFiles();

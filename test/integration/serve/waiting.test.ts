@@ -1,8 +1,8 @@
 /** Clients that wait on the project's own server: in which order they are served, by what, and how a wait ends. */
 
 import { describe, expect, it, onTestFinished } from "vitest";
-import { nodePorts } from "../../../src/platform/node-ports.ts";
-import { createTestPorts } from "../../../src/testing/test-ports.ts";
+import { createTestPorts } from "../../../src/integrations/testing/test-ports.ts";
+import { nodePorts } from "../../../src/runtime/platform/node-ports.ts";
 import { startServed } from "../../server/start-served.ts";
 import { WireClient } from "../../server/wire-client.ts";
 

@@ -4,15 +4,15 @@
  */
 
 import { describe, expect, it, onTestFinished } from "vitest";
-import { exportChunks } from "../../../src/admin/transfer/export-queues.ts";
-import { importChunks } from "../../../src/admin/transfer/import-queues.ts";
-import { inspectQueue } from "../../../src/doctor/doctor.ts";
-import { EmbeddedEngine } from "../../../src/embedded/embedded-engine.ts";
-import type { Engine } from "../../../src/engine/engine.ts";
+import type { Engine } from "../../../src/core/engine/engine.ts";
+import { exportChunks } from "../../../src/features/admin/transfer/export-queues.ts";
+import { importChunks } from "../../../src/features/admin/transfer/import-queues.ts";
+import { inspectQueue } from "../../../src/features/doctor/doctor.ts";
 import { copyQueues, exportQueues, importQueues, Queue, Worker } from "../../../src/index.ts";
-import { nodePorts } from "../../../src/platform/node-ports.ts";
+import { nodePorts } from "../../../src/runtime/platform/node-ports.ts";
+import { EmbeddedEngine } from "../../../src/storage/embedded/embedded-engine.ts";
 import { useServer } from "../../server/use-server.ts";
-import { contentOf, FURNISHED, furnish } from "../../unit/admin/transfer/furnished.ts";
+import { contentOf, FURNISHED, furnish } from "../../unit/features/admin/transfer/furnished.ts";
 import { accessCommands, PASSWORD } from "../connection/access-lines.ts";
 import { openEngine, until } from "../valkey/setup-engine.ts";
 

@@ -3,7 +3,7 @@
 import { Redis as IoRedis } from "ioredis";
 import { Redis as IoValkey } from "iovalkey";
 import { describe, expect, it, onTestFinished } from "vitest";
-import type { LibraryClient } from "../../../src/valkey/client-types.ts";
+import type { LibraryClient } from "../../../src/storage/valkey/client-types.ts";
 import { useServer } from "../../server/use-server.ts";
 import { everydayUse } from "../connection/everyday-use.ts";
 import { errorOf, openEngine, until, untilState } from "./setup-engine.ts";

@@ -1,8 +1,8 @@
 /** The socket that waits at streams: whoever waits is told, nobody's command is held up, and nothing polls. */
 
 import { describe, expect, it } from "vitest";
-import type { EntryListener } from "../../../src/engine/engine.ts";
-import type { ValkeyEngineOptions } from "../../../src/valkey/valkey-engine.ts";
+import type { EntryListener } from "../../../src/core/engine/engine.ts";
+import type { ValkeyEngineOptions } from "../../../src/storage/valkey/valkey-engine.ts";
 import { useServer } from "../../server/use-server.ts";
 import { blockedLines, openOnEmpty, until, WAYS } from "./setup-engine.ts";
 

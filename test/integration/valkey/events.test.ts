@@ -1,10 +1,10 @@
 /** Events on a real server: by several connections, all of them, in order, and again after a connection was lost. */
 
 import { describe, expect, it, onTestFinished } from "vitest";
-import { Jobs } from "../../../src/command/job-commands.ts";
-import { QueueEventsCore, type QueueEventsOptions } from "../../../src/event/queue-events.ts";
-import { QueueCore } from "../../../src/queue/queue.ts";
-import { WorkerCore } from "../../../src/worker/worker.ts";
+import { Jobs } from "../../../src/features/command/job-commands.ts";
+import { QueueEventsCore, type QueueEventsOptions } from "../../../src/features/event/queue-events.ts";
+import { QueueCore } from "../../../src/features/queue/queue.ts";
+import { WorkerCore } from "../../../src/features/worker/worker.ts";
 import { useServer } from "../../server/use-server.ts";
 import { openEngine, until, WAYS } from "./setup-engine.ts";
 

@@ -1,7 +1,7 @@
 /** The fence on a real server: who may pass, who is refused for good, and with what. */
 
 import { describe, expect, it } from "vitest";
-import type { ValkeyEngineOptions } from "../../../src/valkey/valkey-engine.ts";
+import type { ValkeyEngineOptions } from "../../../src/storage/valkey/valkey-engine.ts";
 import { useServer } from "../../server/use-server.ts";
 import { errorOf, openEngine, recordingPorts, until, WAYS } from "./setup-engine.ts";
 

@@ -4,11 +4,11 @@
  */
 
 import { describe, expect, it } from "vitest";
-import { Jobs } from "../../../src/command/job-commands.ts";
-import { Flows } from "../../../src/flow/flow-commands.ts";
-import { deliverSignals } from "../../../src/flow/flow-delivery.ts";
+import { Jobs } from "../../../src/features/command/job-commands.ts";
+import { Flows } from "../../../src/features/flow/flow-commands.ts";
+import { deliverSignals } from "../../../src/features/flow/flow-delivery.ts";
+import { checkInvariants, violationText } from "../../../src/integrations/testing/invariants.ts";
 import { createMinter } from "../../../src/protocol/mint.ts";
-import { checkInvariants, violationText } from "../../../src/testing/invariants.ts";
 import { useServer } from "../../server/use-server.ts";
 import { errorOf, openOnEmpty } from "./setup-engine.ts";
 

@@ -1,13 +1,16 @@
-/** Lanes on a real server: order and counts. What is a matter of time is held on virtual time (test/unit/worker). */
+/**
+ * Lanes on a real server: order and counts. What is a matter of time is held on virtual time
+ * (test/unit/features/worker).
+ */
 
 import { describe, expect, it, onTestFinished } from "vitest";
-import { Lanes } from "../../../src/command/lane-commands.ts";
-import { QueueCore } from "../../../src/queue/queue.ts";
-import { checkInvariants } from "../../../src/testing/invariants.ts";
-import { createRandom } from "../../../src/testing/test-ports.ts";
-import { WorkerCore } from "../../../src/worker/worker.ts";
-import type { Handler } from "../../../src/worker/worker-events.ts";
-import type { WorkerOptions } from "../../../src/worker/worker-options.ts";
+import { Lanes } from "../../../src/features/command/lane-commands.ts";
+import { QueueCore } from "../../../src/features/queue/queue.ts";
+import { WorkerCore } from "../../../src/features/worker/worker.ts";
+import type { Handler } from "../../../src/features/worker/worker-events.ts";
+import type { WorkerOptions } from "../../../src/features/worker/worker-options.ts";
+import { checkInvariants } from "../../../src/integrations/testing/invariants.ts";
+import { createRandom } from "../../../src/integrations/testing/test-ports.ts";
 import { useServer } from "../../server/use-server.ts";
 import { errorOf, openOnEmpty, until } from "./setup-engine.ts";
 

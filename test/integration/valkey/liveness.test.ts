@@ -4,9 +4,9 @@
  */
 
 import { describe, expect, it, onTestFinished } from "vitest";
-import { QueueCore } from "../../../src/queue/queue.ts";
-import { WorkerCore } from "../../../src/worker/worker.ts";
-import type { WorkerOptions } from "../../../src/worker/worker-options.ts";
+import { QueueCore } from "../../../src/features/queue/queue.ts";
+import { WorkerCore } from "../../../src/features/worker/worker.ts";
+import type { WorkerOptions } from "../../../src/features/worker/worker-options.ts";
 import { WorkerProcess } from "../../crash/worker-process.ts";
 import { startServer } from "../../server/start-server.ts";
 import { openEngine, until } from "./setup-engine.ts";

@@ -6,8 +6,8 @@
  */
 
 import { once } from "node:events";
-import { nodePorts } from "../../../dist/platform/node-ports.js";
-import { ValkeyEngine } from "../../../dist/valkey/valkey-engine.js";
+import { nodePorts } from "../../../dist/runtime/platform/node-ports.js";
+import { ValkeyEngine } from "../../../dist/storage/valkey/valkey-engine.js";
 
 const engine = new ValkeyEngine({ connection: process.argv[2], ports: nodePorts() });
 await engine.ready();

@@ -1,10 +1,10 @@
 /** Results on a real server: by several connections, for jobs whose rows go, and when connections or waiters go too. */
 
 import { describe, expect, it, onTestFinished } from "vitest";
-import { QueueCore } from "../../../src/queue/queue.ts";
-import { WorkerCore } from "../../../src/worker/worker.ts";
-import type { Handler } from "../../../src/worker/worker-events.ts";
-import type { WorkerOptions } from "../../../src/worker/worker-options.ts";
+import { QueueCore } from "../../../src/features/queue/queue.ts";
+import { WorkerCore } from "../../../src/features/worker/worker.ts";
+import type { Handler } from "../../../src/features/worker/worker-events.ts";
+import type { WorkerOptions } from "../../../src/features/worker/worker-options.ts";
 import { useServer } from "../../server/use-server.ts";
 import { openEngine, until, WAYS } from "./setup-engine.ts";
 

@@ -3,12 +3,12 @@
  */
 
 import { onTestFinished } from "vitest";
-import type { Engine, EngineState } from "../../../src/engine/engine.ts";
-import type { Ports } from "../../../src/engine/ports.ts";
-import { nodePorts } from "../../../src/platform/node-ports.ts";
-import { RecordingLogger } from "../../../src/testing/test-ports.ts";
-import type { ValkeyConnectionOptions } from "../../../src/valkey/connection.ts";
-import { ValkeyEngine, type ValkeyEngineOptions } from "../../../src/valkey/valkey-engine.ts";
+import type { Engine, EngineState } from "../../../src/core/engine/engine.ts";
+import type { Ports } from "../../../src/core/engine/ports.ts";
+import { RecordingLogger } from "../../../src/integrations/testing/test-ports.ts";
+import { nodePorts } from "../../../src/runtime/platform/node-ports.ts";
+import type { ValkeyConnectionOptions } from "../../../src/storage/valkey/connection.ts";
+import { ValkeyEngine, type ValkeyEngineOptions } from "../../../src/storage/valkey/valkey-engine.ts";
 import type { TestServer } from "../../server/start-server.ts";
 
 /** Every way to speak to a server: a name for the title, and what selects it. */

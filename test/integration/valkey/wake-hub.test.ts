@@ -1,9 +1,9 @@
 /** The blocking socket: tokens reach who waits, none is lost, and nobody is left behind. */
 
 import { describe, expect, it } from "vitest";
-import type { WakeListener } from "../../../src/engine/engine.ts";
-import { QUEUES_PER_GROUP } from "../../../src/valkey/blocking/wake-groups.ts";
-import type { ValkeyEngineOptions } from "../../../src/valkey/valkey-engine.ts";
+import type { WakeListener } from "../../../src/core/engine/engine.ts";
+import { QUEUES_PER_GROUP } from "../../../src/storage/valkey/blocking/wake-groups.ts";
+import type { ValkeyEngineOptions } from "../../../src/storage/valkey/valkey-engine.ts";
 import { useServer } from "../../server/use-server.ts";
 import { blockedLines, openEngine, openOnEmpty, recordingPorts, until, WAYS } from "./setup-engine.ts";
 

@@ -1,9 +1,9 @@
 /** Kept events on a real server: they must never keep an act from passing that shrinks a full one. */
 
 import { describe, expect, it, onTestFinished } from "vitest";
-import { Jobs } from "../../../src/command/job-commands.ts";
+import { Jobs } from "../../../src/features/command/job-commands.ts";
+import { Streams } from "../../../src/features/stream/stream-commands.ts";
 import { Queue } from "../../../src/index.ts";
-import { Streams } from "../../../src/stream/stream-commands.ts";
 import { useServer } from "../../server/use-server.ts";
 import { errorOf, openEngine } from "../valkey/setup-engine.ts";
 

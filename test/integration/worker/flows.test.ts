@@ -2,8 +2,8 @@
 
 import { describe, expect, it, onTestFinished } from "vitest";
 import { type Context, FlowProducer, Worker, type WorkerJob } from "../../../src/index.ts";
-import { dumpQueue } from "../../../src/testing/dump.ts";
-import { checkInvariants } from "../../../src/testing/invariants.ts";
+import { dumpQueue } from "../../../src/integrations/testing/dump.ts";
+import { checkInvariants } from "../../../src/integrations/testing/invariants.ts";
 import { useServer } from "../../server/use-server.ts";
 import { openEngine, until } from "../valkey/setup-engine.ts";
 

@@ -1,9 +1,9 @@
 /** Job operations and their optional arguments take effect, on every engine. */
 
 import { expect, it, onTestFinished } from "vitest";
+import type { Lane } from "../../../src/features/lane/lane.ts";
 import { FlowProducer, type Handler, Queue, Worker } from "../../../src/index.ts";
-import type { Lane } from "../../../src/lane/lane.ts";
-import { RecordingLogger } from "../../../src/testing/test-ports.ts";
+import { RecordingLogger } from "../../../src/integrations/testing/test-ports.ts";
 import { until } from "./setup-worker.ts";
 
 let queueCount = 0;

@@ -1,9 +1,9 @@
 /** Leases on a real server: who may settle, and what becomes of those that lapse. */
 
 import { describe, expect, it } from "vitest";
+import { SWEEP_LIMIT_DEFAULT } from "../../../src/core/support/defaults.ts";
+import { checkInvariants } from "../../../src/integrations/testing/invariants.ts";
 import { bytesOf } from "../../../src/protocol/bytes.ts";
-import { SWEEP_LIMIT_DEFAULT } from "../../../src/support/defaults.ts";
-import { checkInvariants } from "../../../src/testing/invariants.ts";
 import { useServer } from "../../server/use-server.ts";
 import { pause, until, WorkerSetup } from "./setup-worker.ts";
 

@@ -5,8 +5,8 @@
 
 import { expect, it, onTestFinished } from "vitest";
 import { inspectQueue, Queue, Worker } from "../../../src/index.ts";
-import { nodePorts } from "../../../src/platform/node-ports.ts";
-import { ValkeyEngine } from "../../../src/valkey/valkey-engine.ts";
+import { nodePorts } from "../../../src/runtime/platform/node-ports.ts";
+import { ValkeyEngine } from "../../../src/storage/valkey/valkey-engine.ts";
 import { useServer } from "../../server/use-server.ts";
 import { HEAP_BYTES_MAX, heldBytes, MEMBERS_MAX, measured } from "../doctor/measured-engine.ts";
 import { DEADLINE_MS } from "./setup-worker.ts";

@@ -4,7 +4,7 @@ import { spawn } from "node:child_process";
 import { fileURLToPath } from "node:url";
 import { describe, expect, it, onTestFinished } from "vitest";
 import { Queue, Worker } from "../../../src/index.ts";
-import { QUEUES_PER_GROUP } from "../../../src/valkey/blocking/wake-groups.ts";
+import { QUEUES_PER_GROUP } from "../../../src/storage/valkey/blocking/wake-groups.ts";
 import { useServer } from "../../server/use-server.ts";
 import { pause, until, WorkerSetup } from "./setup-worker.ts";
 

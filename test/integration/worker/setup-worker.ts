@@ -4,11 +4,11 @@
 
 import { setTimeout as pause } from "node:timers/promises";
 import { onTestFinished } from "vitest";
-import type { Ports } from "../../../src/engine/ports.ts";
+import type { Ports } from "../../../src/core/engine/ports.ts";
 import { type Handler, type Handlers, Jobs, Queue, Worker, type WorkerOptions } from "../../../src/index.ts";
-import { nodePorts } from "../../../src/platform/node-ports.ts";
-import { RecordingLogger } from "../../../src/testing/test-ports.ts";
-import { ValkeyEngine } from "../../../src/valkey/valkey-engine.ts";
+import { RecordingLogger } from "../../../src/integrations/testing/test-ports.ts";
+import { nodePorts } from "../../../src/runtime/platform/node-ports.ts";
+import { ValkeyEngine } from "../../../src/storage/valkey/valkey-engine.ts";
 import type { TestServer } from "../../server/start-server.ts";
 
 export { pause };

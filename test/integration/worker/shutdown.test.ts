@@ -3,8 +3,8 @@
  */
 
 import { describe, expect, it, onTestFinished } from "vitest";
+import { CLOSE_FLUSH_MS_MAX } from "../../../src/features/worker/shutdown/worker-lifecycle.ts";
 import { Worker } from "../../../src/index.ts";
-import { CLOSE_FLUSH_MS_MAX } from "../../../src/worker/shutdown/worker-lifecycle.ts";
 import { freePort, startServer } from "../../server/start-server.ts";
 import { useServer } from "../../server/use-server.ts";
 import { pause, until, WorkerSetup } from "./setup-worker.ts";
@@ -133,7 +133,7 @@ describe("a worker that is closed", () => {
 
   it("while a handler defers its job lets go of it, once", async () => {
     const test = setup("defers");
-    const { DelayedError } = await import("../../../src/retry/control-error.ts");
+    const { DelayedError } = await import("../../../src/features/retry/control-error.ts");
     let runs = 0;
     const worker = test.worker(async (_job, { signal }) => {
       runs++;

@@ -1,8 +1,8 @@
 /** Streams on real servers, by each client and protocol: nothing is lost when connections are, and nobody polls. */
 
 import { describe, expect, it, onTestFinished } from "vitest";
-import { EventStreamCore } from "../../../src/stream/event-stream.ts";
-import { StreamConsumerCore } from "../../../src/stream/stream-consumer.ts";
+import { EventStreamCore } from "../../../src/features/stream/event-stream.ts";
+import { StreamConsumerCore } from "../../../src/features/stream/stream-consumer.ts";
 import { useServer } from "../../server/use-server.ts";
 import { openEngine, until, WAYS } from "../valkey/setup-engine.ts";
 

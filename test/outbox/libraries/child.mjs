@@ -2,7 +2,7 @@
 
 import { writeSync } from "node:fs";
 import pg from "pg";
-import { Outbox, OutboxRelay } from "../../../dist/outbox/index.js";
+import { Outbox, OutboxRelay } from "../../../dist/integrations/outbox/index.js";
 
 async function produce(pool, lane) {
   const outbox = new Outbox("orders");

@@ -8,7 +8,7 @@ import { sql as drizzleSql } from "drizzle-orm";
 import type { NodePgDatabase } from "drizzle-orm/node-postgres";
 import { type Kysely, sql } from "kysely";
 import type { Pool } from "pg";
-import { Outbox, OutboxRelay } from "../../../dist/outbox/index.js";
+import { Outbox, OutboxRelay } from "../../../dist/integrations/outbox/index.js";
 
 declare const pool: Pool;
 declare const sqlite: Database;

@@ -4,8 +4,8 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, it, onTestFinished } from "vitest";
-import { connect } from "../../../src/connection/connect.ts";
 import { Queue } from "../../../src/index.ts";
+import { connect } from "../../../src/runtime/connection/connect.ts";
 
 it("closes the engine with its last queue, although another constructor threw", async () => {
   const folder = mkdtempSync(join(tmpdir(), "echomq-lease-"));

@@ -1,8 +1,8 @@
 /** The commands that show history and statistics, and search for jobs. */
 
 import { expect, it } from "vitest";
-import { borrowed } from "../../../src/support/engine-lease.ts";
-import { WorkerCore } from "../../../src/worker/worker.ts";
+import { borrowed } from "../../../src/core/support/engine-lease.ts";
+import { WorkerCore } from "../../../src/features/worker/worker.ts";
 import { setupStore } from "./store.ts";
 
 it("search lists, retries, promotes and removes matching jobs", async () => {

@@ -1,7 +1,7 @@
 /** The commands that only look: counts, queues, jobs, dead, job, logs, explain, workers. */
 
 import { describe, expect, it } from "vitest";
-import { QueueCore } from "../../../src/queue/queue.ts";
+import { QueueCore } from "../../../src/features/queue/queue.ts";
 import { setupStore } from "./store.ts";
 
 const ABSENT = "JOB0Nb1VTbfnu4";

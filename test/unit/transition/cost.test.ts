@@ -1,7 +1,7 @@
 /** What acts cost a server, as numbers of commands and of their arguments: a bound that no busy machine moves. */
 
 import { describe, expect, it } from "vitest";
-import type { Settlement } from "../../../src/command/turn-call.ts";
+import type { Settlement } from "../../../src/features/command/turn-call.ts";
 import { type Call, countedEngine } from "./counted-engine.ts";
 
 const TURN = { worker: "w", leaseMs: 60_000, want: 128 };

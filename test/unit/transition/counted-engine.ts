@@ -1,11 +1,11 @@
 /** An embedded engine that notes every command of its acts: what an act costs a server, whatever machine runs it. */
 
-import { Jobs } from "../../../src/command/job-commands.ts";
-import { Lanes } from "../../../src/command/lane-commands.ts";
-import { EmbeddedEngine } from "../../../src/embedded/embedded-engine.ts";
+import { Jobs } from "../../../src/features/command/job-commands.ts";
+import { Lanes } from "../../../src/features/command/lane-commands.ts";
+import { createTestPorts } from "../../../src/integrations/testing/test-ports.ts";
 import { createMinter } from "../../../src/protocol/mint.ts";
 import type { Verb } from "../../../src/protocol/verbs.generated.ts";
-import { createTestPorts } from "../../../src/testing/test-ports.ts";
+import { EmbeddedEngine } from "../../../src/storage/embedded/embedded-engine.ts";
 import type { Argument, Command, Server, Transition } from "../../../src/transition/server.ts";
 import { TRANSITIONS } from "../../../src/transition/transitions.generated.ts";
 

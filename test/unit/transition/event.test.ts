@@ -1,7 +1,7 @@
 /** What events cost an act: nothing while nobody listens, and a bounded number of bounded messages otherwise. */
 
 import { describe, expect, it } from "vitest";
-import type { Settlement } from "../../../src/command/turn-call.ts";
+import type { Settlement } from "../../../src/features/command/turn-call.ts";
 import { type Call, countedEngine } from "./counted-engine.ts";
 
 const LISTENERS = "emq:{q}:listeners";

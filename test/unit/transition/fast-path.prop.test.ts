@@ -1,14 +1,14 @@
 /** The fast paths of `ADMIT` and `TURN` give the same replies, events and keys as the general paths. */
 
 import { expect, it } from "vitest";
-import { EmbeddedEngine } from "../../../src/embedded/embedded-engine.ts";
+import { dumpQueue } from "../../../src/integrations/testing/dump.ts";
+import { createRandom, createTestPorts } from "../../../src/integrations/testing/test-ports.ts";
 import { createMinter } from "../../../src/protocol/mint.ts";
-import { dumpQueue } from "../../../src/testing/dump.ts";
-import { createRandom, createTestPorts } from "../../../src/testing/test-ports.ts";
+import { EmbeddedEngine } from "../../../src/storage/embedded/embedded-engine.ts";
 import { generalAdmit } from "../../../src/transition/job/admit.ts";
 import { generalTurn } from "../../../src/transition/job/turn.ts";
-import { plainAdmit } from "../../../src/transition/step/plain/plain-admit.ts";
-import { plainTurn } from "../../../src/transition/step/plain/plain-turn.ts";
+import { plainAdmit } from "../../../src/transition/logic/plain/plain-admit.ts";
+import { plainTurn } from "../../../src/transition/logic/plain/plain-turn.ts";
 import { TRANSITIONS } from "../../../src/transition/transitions.generated.ts";
 
 const BASE = "emq:{q}:";

@@ -6,13 +6,13 @@
  */
 
 import { describe, expect, it } from "vitest";
-import { Jobs } from "../../../src/command/job-commands.ts";
-import { EmbeddedEngine } from "../../../src/embedded/embedded-engine.ts";
-import { Flows } from "../../../src/flow/flow-commands.ts";
-import { deliverSignals } from "../../../src/flow/flow-delivery.ts";
+import { Jobs } from "../../../src/features/command/job-commands.ts";
+import { Flows } from "../../../src/features/flow/flow-commands.ts";
+import { deliverSignals } from "../../../src/features/flow/flow-delivery.ts";
+import { checkInvariants, violationText } from "../../../src/integrations/testing/invariants.ts";
+import { createRandom, createTestPorts } from "../../../src/integrations/testing/test-ports.ts";
 import { createMinter } from "../../../src/protocol/mint.ts";
-import { checkInvariants, violationText } from "../../../src/testing/invariants.ts";
-import { createRandom, createTestPorts } from "../../../src/testing/test-ports.ts";
+import { EmbeddedEngine } from "../../../src/storage/embedded/embedded-engine.ts";
 
 const QUEUES = ["north", "south", "west"] as const;
 const POLICIES = ["fp", "fp", "id", "co", "rm"] as const;

@@ -1,12 +1,12 @@
 /** What flows cost an act that finds none: no call, since what it must know comes with what it reads anyway. */
 
 import { describe, expect, it } from "vitest";
-import { Jobs } from "../../../src/command/job-commands.ts";
-import { EmbeddedEngine } from "../../../src/embedded/embedded-engine.ts";
-import { Flows } from "../../../src/flow/flow-commands.ts";
+import { Jobs } from "../../../src/features/command/job-commands.ts";
+import { Flows } from "../../../src/features/flow/flow-commands.ts";
+import { createTestPorts } from "../../../src/integrations/testing/test-ports.ts";
 import { createMinter } from "../../../src/protocol/mint.ts";
 import type { Verb } from "../../../src/protocol/verbs.generated.ts";
-import { createTestPorts } from "../../../src/testing/test-ports.ts";
+import { EmbeddedEngine } from "../../../src/storage/embedded/embedded-engine.ts";
 import type { Argument, Command, Server, Transition } from "../../../src/transition/server.ts";
 import { TRANSITIONS } from "../../../src/transition/transitions.generated.ts";
 

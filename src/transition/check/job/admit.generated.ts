@@ -4,7 +4,7 @@
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
-import { badAdmitRow } from "../../step/enqueue/admit-rows.ts";
+import { badAdmitRow } from "../../logic/enqueue/admit-rows.ts";
 
 /** Validates the arguments and keys of `EMQ.ADMIT`. Returns the error, or an empty string. */
 export function checkAdmit(s: Server, keys: Bytes[], args: Bytes[]): Bytes {

@@ -4,7 +4,7 @@
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
-import { badPair } from "../../step/pairs.ts";
+import { badPair } from "../../logic/pairs.ts";
 
 /** Validates the arguments and keys of `EMQ.MEASURE`. Returns the error, or an empty string. */
 export function checkMeasure(s: Server, keys: Bytes[], args: Bytes[]): Bytes {

@@ -4,7 +4,7 @@
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
-import { badRepeat } from "../../step/scheduler/repeat-pairs.ts";
+import { badRepeat } from "../../logic/scheduler/repeat-pairs.ts";
 
 /** Validates the arguments and keys of `EMQ.REPEAT`. Returns the error, or an empty string. */
 export function checkRepeat(s: Server, keys: Bytes[], args: Bytes[]): Bytes {

@@ -2,8 +2,8 @@
 
 import { describe, expect, it } from "vitest";
 import type { EngineRequest, OpenEngine } from "../../../../src/cli/connection/open-server.ts";
+import { QueueCore } from "../../../../src/features/queue/queue.ts";
 import { EchoMQError } from "../../../../src/protocol/errors.ts";
-import { QueueCore } from "../../../../src/queue/queue.ts";
 import { run, runJson } from "../run.ts";
 import { setupStore } from "../store.ts";
 

@@ -3,9 +3,9 @@
 import { describe, expect, it } from "vitest";
 import { bulkAdd } from "../../../../src/cli/job/bulk-add.ts";
 import type { JsonLine } from "../../../../src/cli/job/json-lines.ts";
+import type { QueueCore } from "../../../../src/features/queue/queue.ts";
 import type { ErrorCode } from "../../../../src/protocol/error-codes.generated.ts";
 import { EchoMQError } from "../../../../src/protocol/errors.ts";
-import type { QueueCore } from "../../../../src/queue/queue.ts";
 import { fakeHost } from "../fake-host.ts";
 
 interface Item {

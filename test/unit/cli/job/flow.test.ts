@@ -1,8 +1,8 @@
 /** `echomq flow`: a tree of jobs, drawn and as JSON. */
 
 import { describe, expect, it } from "vitest";
-import { deliverSignals } from "../../../../src/flow/flow-delivery.ts";
-import { FlowProducerCore } from "../../../../src/queue/flow-producer.ts";
+import { deliverSignals } from "../../../../src/features/flow/flow-delivery.ts";
+import { FlowProducerCore } from "../../../../src/features/queue/flow-producer.ts";
 import { setupStore } from "../store.ts";
 
 async function setupFlow() {

@@ -3,7 +3,7 @@
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { readJsonLines } from "../../../../src/cli/job/json-lines.ts";
-import { PAYLOAD_BYTES_MAX_DEFAULT } from "../../../../src/support/defaults.ts";
+import { PAYLOAD_BYTES_MAX_DEFAULT } from "../../../../src/core/support/defaults.ts";
 
 async function* inChunks(bytes: Uint8Array, sizes: readonly number[]): AsyncGenerator<Uint8Array> {
   let from = 0;

@@ -2,8 +2,8 @@
 
 import { describe, expect, it } from "vitest";
 import { runCli } from "../../../../src/cli/cli.ts";
+import { Streams } from "../../../../src/features/stream/stream-commands.ts";
 import { firstRecordIdAt } from "../../../../src/protocol/record-id.ts";
-import { Streams } from "../../../../src/stream/stream-commands.ts";
 import { fakeHost } from "../fake-host.ts";
 import { setupStore } from "../store.ts";
 

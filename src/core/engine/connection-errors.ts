@@ -1,0 +1,26 @@
+/**
+ * Classifies the errors of engine calls: whether a retry can help, and whether the server may have run the call.
+ */
+
+import { type EchoMQError, isEchoMQError } from "../../protocol/errors.ts";
+
+/** Whether the server is unreachable or busy, so that a later retry may succeed. */
+export function isOutage(error: unknown): boolean {
+  return isSilence(error) || isEchoMQError(error, "server_busy");
+}
+
+/** Whether a call got no reply in time. */
+export function isSilence(error: unknown): error is EchoMQError {
+  return isEchoMQError(error, "disconnected") || isEchoMQError(error, "timeout");
+}
+
+/** Whether the connection broke during a call. Calls queued behind it may still succeed on the next connection. */
+export function isCut(error: EchoMQError): boolean {
+  return error.code === "disconnected" && error.details["sent"] !== false;
+}
+
+/** Whether the server may have run a failed call: it was sent, and its reply was lost, unreadable or unconfirmed. */
+export function isUncertain(error: unknown): boolean {
+  if (!isEchoMQError(error) || error.code === "internal" || error.code === "not_durable") return true;
+  return isSilence(error) && error.details["sent"] !== false;
+}

@@ -1,0 +1,127 @@
+/**
+ * The storage interface used by queues and workers. It is internal and may change in any release.
+ *
+ * In both implementations (`src/storage/embedded/`, `src/storage/valkey/`), operations are atomic, replies follow
+ * `spec/`, and errors carry the server's text. Keys, arguments and replies are byte strings, so an engine never
+ * interprets a payload.
+ */
+
+import type { Bytes } from "../../protocol/bytes.ts";
+import type { Verb } from "../../protocol/verbs.generated.ts";
+import type { Ports } from "./ports.ts";
+
+/** A server reply: an integer, bytes, null, or a list of these. Doubles arrive as strings. */
+export type Reply = number | Bytes | null | readonly Reply[];
+
+/** The connection state. `closed` is final. */
+export type EngineState = "connecting" | "ready" | "down" | "closed";
+
+/** Receives wake tokens for one queue (docs/protocol/wake.md). */
+export interface WakeListener {
+  /** A wake token arrived. Send a new `TURN`, even with `want` 0, or available work may be missed. */
+  onToken(): void;
+  /** The blocking connection was lost, possibly with a token. Send a `TURN` once the engine is ready again. */
+  onLost(): void;
+}
+
+/** A listener's registration on a wake list. */
+export interface WakeHandle {
+  /** True while a server connection can deliver tokens, which lets an idle worker poll less often. */
+  readonly isConnected?: boolean | undefined;
+  /** Waits for one token. Idempotent. */
+  arm(): void;
+  /** Stops waiting. A token in flight is still delivered. */
+  disarm(): void;
+  /** Resolves once no more tokens can arrive. Idempotent. */
+  close(): Promise<void>;
+}
+
+/** Receives notifications of new stream entries. */
+export interface EntryListener {
+  /** There may be an entry after the armed ID. Read to find out. */
+  onEntry(): void;
+  /** The blocking connection was lost. Read and rearm once the engine is ready again. */
+  onLost(): void;
+}
+
+/** A reader's registration on a stream. */
+export interface EntryHandle {
+  /**
+   * Notifies once when an entry with an ID above `after` exists, immediately if there already is one. Does not consume
+   * entries. Arming again replaces the ID.
+   */
+  arm(after: Bytes): void;
+  /** Stops waiting. A notification in flight is still delivered. */
+  disarm(): void;
+  /** Resolves once no more notifications can arrive. Idempotent. */
+  close(): Promise<void>;
+}
+
+/** A subscription to a channel. */
+export interface Subscription {
+  /** Resolves when no further message will be delivered. */
+  close(): Promise<void>;
+}
+
+export interface Engine {
+  /** The engine type, for messages and capability checks. */
+  readonly kind: "embedded" | "valkey";
+  /** The protocol version, as stored in `{emq}:version` (docs/protocol/fence.md). */
+  readonly wireVersion: string;
+  /** The clock, randomness and logger for all users of this engine. */
+  readonly ports: Ports;
+  readonly state: EngineState;
+  /** The last connection error. `undefined` before any failure, while ready, after close, and for embedded engines. */
+  readonly whyDown?: unknown;
+  /** Whether the server is `echomq serve` 0.1.0, which runs only that release's transitions. Known once connected. */
+  readonly isLegacyServer?: boolean;
+  /** The configured host and port, or socket path, for telemetry. For a cluster or Sentinel, the first one listed. */
+  readonly server?: { readonly address: string; readonly port?: number | undefined } | undefined;
+
+  /**
+   * Resolves once connected and version-checked. Keeps waiting while the server is unreachable. Rejects with an
+   * `EchoMQError` on close or permanent failure (wrong version or password).
+   */
+  ready(): Promise<void>;
+
+  /**
+   * Runs one atomic operation.
+   *
+   * @throws EchoMQError `kind`, `stale`, `locked`, `state`, `rate` or `refused` with the server's error text, or a
+   * connection error such as `disconnected`, `timeout` or `closed`. Only `retryable` errors may be retried as is.
+   */
+  act(verb: Verb, keys: readonly Bytes[], args: readonly Bytes[]): Promise<Reply>;
+
+  /**
+   * Runs one plain command, given as name and arguments. Every engine supports the commands in
+   * `src/storage/embedded/command/`. The Valkey engine supports those of its server.
+   */
+  command(parts: readonly Bytes[]): Promise<Reply>;
+
+  /**
+   * Returns one command runner per primary, for node-local commands such as `SCAN` without a hash tag. Absent for a
+   * single server.
+   */
+  primaries?(): Promise<readonly ((parts: readonly Bytes[]) => Promise<Reply>)[]>;
+
+  /**
+   * Waits until `key` meets the connection's `durability`, if it has one. Adds do that themselves; this is for a caller
+   * that skips an add because it has read that the job exists.
+   */
+  confirmDurable?(key: Bytes): Promise<void>;
+
+  /** Registers on the wake list `key`. Waiting starts when the handle is armed. */
+  listenForWake(key: Bytes, listener: WakeListener): WakeHandle;
+
+  /** Registers on the stream `key`. Waiting starts when the handle is armed. */
+  listenForEntries(key: Bytes, listener: EntryListener): EntryHandle;
+
+  /** Subscribes to a channel. Delivery starts when this resolves and continues across reconnects. */
+  subscribe(channel: Bytes, onMessage: (payload: Bytes) => void): Promise<Subscription>;
+
+  /** Calls `listener` on every change of `state`; returns a function that stops it. */
+  onState(listener: (state: EngineState) => void): () => void;
+
+  /** Closes the engine and rejects pending calls with `closed`. Idempotent. */
+  close(): Promise<void>;
+}

@@ -1,0 +1,84 @@
+/**
+ * Maps server error replies to errors, identically for both engines.
+ *
+ * The message starts with the exact server text, followed by advice where needed. The first word determines the code,
+ * except for ACL errors inside scripts, which have no distinct prefix.
+ */
+
+import { type Bytes, textOf } from "../../protocol/bytes.ts";
+import { type ErrorCode, WIRE_ERRORS } from "../../protocol/error-codes.generated.ts";
+import { EchoMQError } from "../../protocol/errors.ts";
+
+/** Error prefixes that mean the call did not run and can be retried (docs/protocol/calls.md). */
+const BUSY_WORDS: ReadonlySet<string> = new Set([
+  "TRYAGAIN",
+  "ASK",
+  "MOVED",
+  "CLUSTERDOWN",
+  "LOADING",
+  "BUSY",
+  "READONLY",
+  "MASTERDOWN",
+  "NOREPLICAS",
+  "MISCONF",
+]);
+
+/** Error codes by prefix. Other prefixes map to `refused`. */
+const CODES: ReadonlyMap<string, ErrorCode> = new Map<string, ErrorCode>([
+  ...Object.entries(WIRE_ERRORS),
+  ["NOPERM", "permission"],
+  ["NOAUTH", "auth"],
+  ["WRONGPASS", "auth"],
+  ["OOM", "out_of_memory"],
+  ...[...BUSY_WORDS].map((word): [string, ErrorCode] => [word, "server_busy"]),
+]);
+
+/** Advice appended to server errors. */
+const ADVICE: ReadonlyMap<string, string> = new Map([
+  ["NOAUTH", "Set a username and password on the connection."],
+  ["WRONGPASS", "Check the connection's username and password."],
+  ["MOVED", "The server is a cluster node, which needs a redis-cluster:// or rediss-cluster:// URL."],
+  ["OOM", "Raise maxmemory or let workers drain the queue."],
+]);
+
+/** Returns the first word of an error reply. */
+export function refusalWord(text: Bytes): string {
+  const end = text.indexOf(" ");
+  return end < 0 ? text : text.slice(0, end);
+}
+
+/** Whether this error prefix means that the call did not run and can be resent. */
+export function isBusyWord(word: string): boolean {
+  return BUSY_WORDS.has(word);
+}
+
+const UNKNOWN_COMMAND =
+  /(?:unknown|unsupported|disabled) command|^ERR command (?:\S+ )?(?:is )?not (?:available|allowed|supported)/i;
+
+/** Whether a server rejected a command as unknown or blocked. Managed services word this in their own ways. */
+export function isUnknownCommand(text: Bytes): boolean {
+  return UNKNOWN_COMMAND.test(text);
+}
+
+/** Removes the prefix that Redis 6.2 puts before the error of a command inside a script. */
+export function withoutScriptPrefix(text: Bytes): Bytes {
+  const inner = /^ERR Error running script \(call to f_\w+\): (?:@user_script: ?\d+: )+-?(.*)/s.exec(text)?.[1];
+  if (inner === undefined) return text;
+  return /^[A-Z]+ /.test(inner) ? inner : `ERR ${inner}`;
+}
+
+/** Matches an ACL error raised inside a script. */
+const SCRIPT_PERMISSION = /^ERR (?:ACL failure in script|The user executing the script can't)/;
+
+/** Builds an error from the server's text, with advice where needed. */
+export function refusalError(text: Bytes): EchoMQError {
+  const word = refusalWord(text);
+  const code = SCRIPT_PERMISSION.test(text) ? "permission" : CODES.get(word);
+  return new EchoMQError(code ?? "refused", advised(textOf(text), ADVICE.get(word)));
+}
+
+/** Appends a sentence, adding a full stop before it if needed. */
+function advised(text: string, advice: string | undefined): string {
+  if (advice === undefined) return text;
+  return `${text}${/[.!?]$/.test(text) ? "" : "."} ${advice}`;
+}

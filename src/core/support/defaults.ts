@@ -1,0 +1,203 @@
+/**
+ * Defaults and limits for job, queue and worker options.
+ *
+ * Precedence: the job, `defaultJobOptions`, the worker, then these. `test/docs/defaults.test.ts` checks the docs
+ * against this file.
+ */
+
+/** Failures after which a job is dead. */
+export const ATTEMPTS_DEFAULT = 3;
+
+/** The protocol's limit (spec/job/retry.json). */
+export const ATTEMPTS_MAX = 2 ** 31;
+
+/** Default retry delay, in ms. */
+export const BACKOFF_MS_DEFAULT = 1000;
+
+/** How long a claim lasts unless it is renewed, in ms. */
+export const LEASE_MS_DEFAULT = 30_000;
+
+/** Minimum lease, in ms. Shorter leases could not be renewed in time, so jobs would run twice. */
+export const LEASE_MS_MIN = 100;
+
+/** The protocol's limit (spec/job/turn.json). */
+export const LEASE_MS_MAX = 2 ** 31;
+
+/** How long an idle worker waits for a wake-up signal before polling (docs/protocol/wake.md, rule 4). */
+export const BEAT_MS_DEFAULT = 1000;
+
+/** With a shorter heartbeat interval, idle workers would load the server. */
+export const BEAT_MS_MIN = 10;
+
+/** Bounds how long expired leases and jobs added without a wake-up signal go unnoticed. */
+export const BEAT_MS_MAX = 60_000;
+
+/** Default concurrent handlers per worker. */
+export const CONCURRENCY_DEFAULT = 1;
+
+/** Maximum concurrent handlers per worker. */
+export const CONCURRENCY_MAX = 10_000;
+
+/** Maximum and default prefetch. Actual use depends on handler speed. */
+export const LOOK_AHEAD_MAX = 256;
+
+/** Expired leases after which a job is dead. */
+export const CRASH_LIMIT_DEFAULT = 3;
+
+/** Default `removeOnFail`: the number of recent dead jobs to keep. */
+export const DEAD_KEPT_DEFAULT = 10_000;
+
+/** Default `keepResult` of `addAndWait`, in ms. */
+export const RESULT_KEPT_MS_DEFAULT = 60_000;
+
+/** Maximum `keepResult`: one day, because outcomes use server memory. */
+export const RESULT_KEPT_MS_MAX = 86_400_000;
+
+/** How long `result` and `addAndWait` wait, in ms, unless `timeout` is set. */
+export const RESULT_TIMEOUT_MS_DEFAULT = 60_000;
+
+/** About 24 days, the protocol's limit (spec/job/result.json). */
+export const RESULT_TIMEOUT_MS_MAX = 2 ** 31 - 60_000;
+
+/** Maximum concurrent result waits per queue. */
+export const RESULT_WAITS_MAX = 10_000;
+
+/** Expired leases recovered per command (docs/protocol/calls.md). */
+export const SWEEP_LIMIT_DEFAULT = 100;
+
+/** Default `sizeLimit` for encoded payloads: 16 MiB. */
+export const PAYLOAD_BYTES_MAX_DEFAULT = 16 * 2 ** 20;
+
+/** Maximum `sizeLimit`: Valkey's string limit of 512 MiB. */
+export const PAYLOAD_BYTES_MAX = 512 * 2 ** 20;
+
+/** Default `keepLogs`. */
+export const KEEP_LOGS_DEFAULT = 1000;
+
+/** Maximum `keepLogs`. */
+export const KEEP_LOGS_MAX = 1_000_000;
+
+export { PRIORITY_MAX } from "../../protocol/score.ts";
+
+/** Maximum delay, timeout or backoff in ms: the largest integer that a score represents exactly. */
+export const MS_MAX = Number.MAX_SAFE_INTEGER;
+
+/** Maximum size of a job or lane name. */
+export const NAME_BYTES_MAX = 256;
+
+/** Maximum lane weight (spec/lane/gweight.json). */
+export const LANE_WEIGHT_MAX = 1_000_000;
+
+/** Maximum lane concurrency limit (spec/lane/glimit.json). */
+export const LANE_LIMIT_MAX = 2 ** 31;
+
+/** Maximum page size of `lanes`. */
+export const PAGE_LANES_MAX = 1000;
+
+/** Default page size of `lanes`. */
+export const PAGE_LANES_DEFAULT = 100;
+
+/** Maximum encoded `jobId` size, excluding its prefix. */
+export const JOB_ID_BYTES_MAX = NAME_BYTES_MAX - 4;
+
+/** Default `idempotencyKeyTTL`: 30 days. */
+export const IDEMPOTENCY_MS_DEFAULT = 30 * 86_400_000;
+
+/** The name reported for unnamed jobs. */
+export const NAME_DEFAULT = "default";
+
+/** Default `maxPending`. */
+export const PENDING_ADDS_MAX_DEFAULT = 100_000;
+
+/** The retry window of `retryOnDisconnect: true`. */
+export const ADD_RETRY_MS_DEFAULT = 30_000;
+
+/** Maximum add batches in flight per queue. */
+export const ADMIT_ACTS_MAX = 4;
+
+/** Maximum jobs per batch. Larger batches gain little. */
+export const ADMIT_ROWS_MAX = 200;
+
+/** A batch is sent early at this size, so that the server works while the next is built. */
+export const ADMIT_ROWS_ENOUGH = 100;
+
+/** Maximum payload bytes per batch, unless a single job is larger (docs/protocol/calls.md). */
+export const ADMIT_BYTES_MAX = 2 ** 20;
+
+/** Default window of `throughput`. */
+export const THROUGHPUT_MINUTES_DEFAULT = 60;
+
+/** Per-minute counters cover four hours (src/transition/logic/finish/counters.ts). */
+export const THROUGHPUT_MINUTES_MAX = 240;
+
+/** Maximum page size of `getJobs`. */
+export const PAGE_JOBS_MAX = 1000;
+
+/** Default page size of `getJobs`. */
+export const PAGE_JOBS_DEFAULT = 100;
+
+/** Jobs read at a time, so that other calls can share the connection. */
+export const PAGE_ROWS_AT_ONCE = 100;
+
+/** How long `queue.close` waits for adds in flight by default. */
+export const CLOSE_TIMEOUT_MS_DEFAULT = 5000;
+
+/**
+ * Default and maximum `stopGrace`: how long an aborted handler keeps its concurrency slot.
+ */
+export const STOP_GRACE_MS_DEFAULT = 5000;
+export const STOP_GRACE_MS_MAX = 3_600_000;
+
+/** Maximum sizes of a cancellation reason and a worker ID. */
+export const REASON_BYTES_MAX = 4096;
+export const WORKER_ID_BYTES_MAX = 1024;
+
+/** Maximum job names in a worker's `timeouts` option. */
+export const TIMEOUT_NAMES_MAX = 1000;
+
+/** How long `worker.close` waits for handlers by default. */
+export const WORKER_CLOSE_MS_DEFAULT = 30_000;
+
+/** Default and maximum `maxDepth` of a flow. */
+export const FLOW_DEPTH_DEFAULT = 8;
+export const FLOW_DEPTH_MAX = 1000;
+
+/** Maximum jobs per flow. The whole flow is validated in memory before it is sent. */
+export const FLOW_JOBS_MAX = 10_000;
+
+/** Maximum children, and total payload bytes, stored atomically with a parent. */
+export const FLOW_ACT_CHILDREN_MAX = 999;
+export const FLOW_ACT_BYTES_MAX = 2 ** 20;
+
+/** Maximum parents and children per command (docs/protocol/flows.md). */
+export const FLOW_GROUPS_MAX = 1000;
+
+/** How long a completed batch callback is kept, unless it sets `removeOnComplete`. */
+export const CALLBACK_KEPT_MS_DEFAULT = 3_600_000;
+
+/** Maximum child signals delivered per pass. */
+export const FLOW_DELIVERY_MAX = 100;
+
+/** Maximum commands in flight per flow. */
+export const FLOW_ACTS_AT_ONCE = 64;
+
+/** Child outcomes read per command. */
+export const FLOW_CHILDREN_AT_ONCE = 100;
+
+/** Default `maxChildren` of `getFlow`. */
+export const FLOW_CHILDREN_READ_DEFAULT = 100;
+
+/** Maximum fields per stream record, excluding its ID. */
+export const RECORD_FIELDS_MAX = 1000;
+
+/** Maximum total size of a record's field names and values. */
+export const RECORD_BYTES_MAX = 2 ** 24;
+
+/** Maximum queues per `FlowPump`. */
+export const FLOW_PUMP_QUEUES_MAX = 1000;
+
+/** Default polling interval of a standalone scheduler. */
+export const SCHEDULER_BEAT_MS_DEFAULT = 10_000;
+
+/** Maximum queues per `Scheduler`. */
+export const SCHEDULER_QUEUES_MAX = 1000;

@@ -1,0 +1,105 @@
+/**
+ * Parses durations such as `"5m"`. All other code uses integer milliseconds.
+ *
+ * The whole string must match, so a typo is an error rather than a shorter duration.
+ */
+
+import { EchoMQError } from "../../protocol/errors.ts";
+import { quote } from "../../protocol/quote.ts";
+import { MS_MAX } from "./defaults.ts";
+
+/** Milliseconds, or a string such as `"250ms"`, `"5 min"`, `"1h30m"`, `"2 days"` or `"PT5M"`. */
+export type Duration = number | DurationText;
+
+/** A duration as text. */
+export type DurationText =
+  | `${number}`
+  | `${number}${DurationUnit}`
+  | `${number}${string}${DurationUnit}`
+  | `P${string}${"W" | "D" | "H" | "M" | "S"}`;
+
+/** The units of {@link DurationText}. */
+export type DurationUnit = (typeof UNITS)[number][1][number];
+
+const UNITS = [
+  [1, ["ms", "msec", "msecs", "millisecond", "milliseconds"]],
+  [1000, ["s", "sec", "secs", "second", "seconds"]],
+  [60_000, ["m", "min", "mins", "minute", "minutes"]],
+  [3_600_000, ["h", "hr", "hrs", "hour", "hours"]],
+  [86_400_000, ["d", "day", "days"]],
+  [604_800_000, ["w", "wk", "wks", "week", "weeks"]],
+] as const;
+
+const UNIT_MS = new Map<string, number>(UNITS.flatMap(([ms, names]) => names.map((name) => [name, ms] as const)));
+
+const TEXT_LENGTH_MAX = 100;
+
+/** One number and unit, with the separator before the next term. */
+const TERM = /(\d+(?:\.\d+)?|\.\d+)\s*([a-z]+)(?:,?\s*(?:and\s+)?(?=\d)|$)/gy;
+
+/** ISO 8601 without years and months. */
+const ISO = /^P(?:[\d.]+W)?(?:[\d.]+D)?(?:T(?=.)(?:[\d.]+H)?(?:[\d.]+M)?(?:[\d.]+S)?)?$/i;
+
+/** Forms with more than one reading, and the advice for each. */
+const AMBIGUOUS: readonly (readonly [RegExp, string])[] = [
+  [/^[^Pp]*\d\s*M(?![A-Za-z])/, '"M" could mean minutes or months. Use "m" for minutes.'],
+  [/\d\s*(?:mos?|months?|y|yrs?|years?)(?![a-z])|^P[^T]*M/i, 'Months and years vary in length. Use days, as in "30d".'],
+  [/\d,\d/, 'A comma could mark decimals or thousands. Write "1.5s" or "1500ms".'],
+  [/\d:\d/, 'A colon could follow hours or minutes. Use units, as in "1h30m".'],
+];
+
+/**
+ * Converts a duration to the nearest millisecond. A positive duration is at least 1, because 0 often means "off".
+ *
+ * @param name the option name, for the error message.
+ * @throws EchoMQError `invalid_option` unless the result is from 0 to 2^53 - 1.
+ */
+export function durationMs(value: Duration, name: string): number {
+  const ms = typeof value === "string" ? textMs(value, name) : value;
+  if (typeof ms !== "number" || Number.isNaN(ms)) {
+    // The CLI passes strings, and accepts no bare milliseconds.
+    const form = typeof value === "string" ? "a number and a unit," : "milliseconds or a string";
+    throw invalid(value, name, `Use ${form} such as "30s", "5 min" or "1h30m".`);
+  }
+  if (ms < 0 || ms > MS_MAX) throw invalid(value, name, `It must be from 0 to ${MS_MAX} ms.`);
+  return ms === 0 ? 0 : Math.max(1, Math.round(ms));
+}
+
+/** Converts a delay. A negative number, such as `date - Date.now()` for a past date, means now. */
+export function checkedDelayMs(value: Duration, name: string): number {
+  return typeof value === "number" && value < 0 && Number.isFinite(value) ? 0 : durationMs(value, name);
+}
+
+/** Whether a duration is a number without a unit, or a string that contains only such a number. */
+export function lacksUnit(value: unknown): boolean {
+  return typeof value === "number" || (typeof value === "string" && /^\d+(?:\.\d+)?$/.test(value.trim()));
+}
+
+/** Returns NaN for invalid text, and throws for ambiguous text. */
+function textMs(value: string, name: string): number {
+  if (value.length > TEXT_LENGTH_MAX) return Number.NaN;
+  const text = value.trim();
+  if (lacksUnit(text)) return Number(text);
+  for (const [form, advice] of AMBIGUOUS) if (form.test(text)) throw invalid(value, name, advice);
+  return sumOfTerms((ISO.test(text) ? text.replace(/[PT]/gi, "") : text).toLowerCase());
+}
+
+/** Units must decrease, so that a typo such as `1m30m` is not added up. */
+function sumOfTerms(text: string): number {
+  let ms = 0;
+  let previousUnitMs = Number.POSITIVE_INFINITY;
+  for (const { 0: term, 1: count, 2: unit = "", index } of text.matchAll(TERM)) {
+    const unitMs = UNIT_MS.get(unit);
+    if (unitMs === undefined || unitMs >= previousUnitMs) break;
+    ms += Number(count) * unitMs;
+    if (index + term.length === text.length) return ms;
+    previousUnitMs = unitMs;
+  }
+  return Number.NaN;
+}
+
+function invalid(value: unknown, name: string, advice: string): EchoMQError {
+  return new EchoMQError("invalid_option", `${name} must be a duration, not ${quote(value)}. ${advice}`, {
+    details: { option: name, value },
+  });
+}

@@ -1,0 +1,150 @@
+/**
+ * Formats a thrown value for `last_error`. The output is bounded, and formatting never throws.
+ *
+ * Handlers can throw anything: `null`, strings, cyclic objects, throwing getters or huge messages. The first line is a
+ * summary, followed by the stack, code, aggregated errors and causes.
+ */
+
+import { type Bytes, bytesOf } from "../../protocol/bytes.ts";
+
+/** Maximum size of the error text in UTF-8: 4 KiB. */
+export const ERROR_BYTES_MAX = 4096;
+
+/** Maximum message length, which leaves room for the stack. */
+const MESSAGE_CHARACTERS_MAX = 3000;
+
+/** Frames per stack, tried in turn. `Error.stackTraceLimit` decides how many an error has. */
+const FRAME_LIMITS = [50, 20, 10, 5, 2, 0];
+const OWN_FRAMES_MIN = 5;
+const STACK_LINE_CHARACTERS_MAX = 200;
+
+/** Limits on nesting, on the members of one error, and on all errors together. */
+const DEPTH_MAX = 5;
+const MEMBERS_MAX = 10;
+const ERRORS_MAX = 20;
+
+/** The prefix of each part. `indent` continues an aggregated error. */
+export const ERROR_MARKS = {
+  code: "\n    code: ",
+  member: "\n    includes ",
+  indent: "\n    | ",
+  cause: "\ncaused by ",
+} as const;
+
+/** Encodes a thrown value in at most {@link ERROR_BYTES_MAX} bytes. */
+export function errorBytes(thrown: unknown): Bytes {
+  return cutBytes(bytesOf(errorText(thrown)), ERROR_BYTES_MAX);
+}
+
+/** The text of a thrown value. Stacks are shortened first, so that codes, causes and members still fit. */
+export function errorText(thrown: unknown): string {
+  let text = "";
+  for (const frames of FRAME_LIMITS) {
+    text = describe(thrown, { frames, seen: new Set() }, 0);
+    if (bytesOf(text).length <= ERROR_BYTES_MAX) break;
+  }
+  return text;
+}
+
+function describe(
+  thrown: unknown,
+  walk: { readonly frames: number; readonly seen: Set<unknown> },
+  depth: number,
+): string {
+  const { frames, seen } = walk;
+  seen.add(typeof thrown === "object" ? thrown : Symbol());
+  const fits = (inner: unknown) => depth < DEPTH_MAX && seen.size < ERRORS_MAX && !seen.has(inner);
+  const stack = stackLines(thrown, depth === 0 ? Math.max(frames, OWN_FRAMES_MIN) : frames);
+  let text = `${headline(thrown)}${stack === "" ? "" : "\n"}${stack}${codeLine(thrown)}`;
+  for (const member of aggregated(thrown)) {
+    if (fits(member))
+      text += ERROR_MARKS.member + describe(member, walk, depth + 1).replaceAll("\n", ERROR_MARKS.indent);
+  }
+  const cause = memberOf(thrown, "cause") ?? undefined;
+  return cause !== undefined && fits(cause) ? text + ERROR_MARKS.cause + describe(cause, walk, depth + 1) : text;
+}
+
+function codeLine(thrown: unknown): string {
+  // An object without a message is printed whole.
+  const code = typeof memberOf(thrown, "message") === "string" ? memberOf(thrown, "code") : undefined;
+  if (typeof code === "string") return ERROR_MARKS.code + JSON.stringify(code.slice(0, STACK_LINE_CHARACTERS_MAX));
+  return Number.isFinite(code) ? ERROR_MARKS.code + String(code) : "";
+}
+
+/** The first members of an `AggregateError`. */
+function aggregated(thrown: unknown): unknown[] {
+  try {
+    const errors = memberOf(thrown, "errors");
+    return Array.isArray(errors) ? errors.slice(0, MEMBERS_MAX) : [];
+  } catch {
+    return [];
+  }
+}
+
+/** Name and message, or the closest thing to them. */
+function headline(thrown: unknown): string {
+  if (typeof thrown === "string") return cut(thrown === "" ? "(an empty text was thrown)" : thrown);
+  if (typeof thrown !== "object" || thrown === null) return cut(plainText(thrown));
+  const message = memberOf(thrown, "message");
+  const name = memberOf(thrown, "name");
+  if (typeof message === "string") {
+    const title = typeof name === "string" && name !== "" ? name : "Error";
+    return cut(message === "" ? title : `${title}: ${message}`);
+  }
+  return cut(objectText(thrown));
+}
+
+function plainText(value: unknown): string {
+  if (typeof value === "function") return "a function was thrown";
+  return String(value);
+}
+
+function objectText(thrown: object): string {
+  try {
+    const text = JSON.stringify(thrown);
+    if (text !== undefined) return text;
+  } catch {
+    // A cycle, BigInt or throwing getter: fall back to the property names.
+  }
+  try {
+    return `an object with ${Object.keys(thrown).slice(0, 20).join(", ") || "no members"}`;
+  } catch {
+    return "an object that cannot be read";
+  }
+}
+
+/** Returns the top stack frames, without the leading message. */
+function stackLines(thrown: unknown, frames: number): string {
+  const stack = memberOf(thrown, "stack");
+  if (typeof stack !== "string") return "";
+  const lines: string[] = [];
+  // Messages can span lines, so identify frames by their "at" prefix.
+  for (const line of stack.slice(0, 64 * 1024).split("\n")) {
+    if (lines.length === frames) break;
+    if (/^\s+at /.test(line)) lines.push(line.slice(0, STACK_LINE_CHARACTERS_MAX));
+  }
+  return lines.join("\n");
+}
+
+function memberOf(value: unknown, name: string): unknown {
+  if (typeof value !== "object" || value === null) return undefined;
+  try {
+    return (value as Record<string, unknown>)[name];
+  } catch {
+    return undefined;
+  }
+}
+
+function cut(text: string): string {
+  if (text.length <= MESSAGE_CHARACTERS_MAX) return text;
+  return `${text.slice(0, MESSAGE_CHARACTERS_MAX)}… (${text.length} characters)`;
+}
+
+/** Truncates UTF-8 at a character boundary. */
+function cutBytes(bytes: Bytes, max: number): Bytes {
+  if (bytes.length <= max) return bytes;
+  let end = max;
+  // Step back over continuation bytes (0x80 to 0xbf) to the start of the character.
+  while (end > 0 && (bytes.charCodeAt(end) & 0xc0) === 0x80) end--;
+  return bytes.slice(0, end);
+}

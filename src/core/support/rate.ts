@@ -1,0 +1,82 @@
+/**
+ * Validates and encodes rate limits. Validation is strict, because a misread limit would fail silently.
+ */
+
+import type { Bytes } from "../../protocol/bytes.ts";
+import { EchoMQError } from "../../protocol/errors.ts";
+import { quote } from "../../protocol/quote.ts";
+import { type Duration, durationMs } from "./duration.ts";
+import { assertKnownOptions } from "./option-check.ts";
+
+/** The rate limit algorithms. */
+export const RATE_WAYS = ["window", "sliding", "bucket"] as const;
+
+/** A rate limit algorithm. */
+export type RateWay = (typeof RATE_WAYS)[number];
+
+/**
+ * A rate limit on job starts across all workers.
+ *
+ * @example
+ * await queue.setLimits({ rate: { max: 100, duration: "1s" } });
+ */
+export interface Rate {
+  /** Jobs that may start in one `duration`: 1 to 1,048,576. */
+  readonly max: number;
+  /** From 1 ms to 24 days. */
+  readonly duration: Duration;
+  /**
+   * The algorithm. `window` (default): a fixed window from the first job. `sliding`: about `max` in any `duration`.
+   * `bucket`: a token bucket of size `burst`, refilled at `max` per `duration`.
+   */
+  readonly way?: RateWay;
+  /** The bucket size, 1 to 1,048,576, default `max`. 1 spaces jobs evenly. For `bucket` only. */
+  readonly burst?: number;
+}
+
+/** Maximum claims per rate limit period (spec/operator/limits.json). */
+export const RATE_CLAIMS_MAX = 1_048_576;
+
+/** Maximum rate limit period, in ms. */
+export const RATE_DURATION_MS_MAX = 2_147_483_648;
+
+/**
+ * Encodes a rate limit as command arguments. `null` removes the limit.
+ *
+ * @throws EchoMQError `invalid_rate`, `unknown_option`, `invalid_option`.
+ */
+export function rateArguments(rate: Rate | null): [max: Bytes, duration: Bytes, way: Bytes, burst: Bytes] {
+  if (rate === null) return ["0", "1", "window", "0"];
+  if (typeof rate !== "object") throw invalid("A rate limit must be { max, duration } or null", rate);
+  assertKnownOptions(rate, { owner: "rate", known: ["max", "duration", "way", "burst"] });
+  const { max, duration, way = "window", burst } = rate;
+  assertClaims(max, "max");
+  if (duration === undefined) throw invalid('rate.duration must be a duration such as "1s"', duration);
+  const ms = durationMs(duration, "duration");
+  if (ms < 1 || ms > RATE_DURATION_MS_MAX) throw invalid("rate.duration must be from 1 ms to 24 days", duration);
+  if (!RATE_WAYS.includes(way)) throw invalid(`rate.way must be one of ${RATE_WAYS.join(", ")}`, way);
+  if (burst !== undefined && way !== "bucket") throw invalid('rate.burst requires way "bucket"', way);
+  if (burst !== undefined) assertClaims(burst, "burst");
+  return [String(max), String(ms), way, String(burst ?? 0)];
+}
+
+/** Parses a stored rate limit. Returns `undefined` if it is missing or invalid. */
+export function rateOf(max: Bytes | null, duration: Bytes | null, burst: Bytes | null): Rate | undefined {
+  const claims = Number(max ?? 0);
+  const ms = Number(duration ?? 0);
+  if (!Number.isSafeInteger(claims) || claims < 1 || !Number.isSafeInteger(ms) || ms < 1) return undefined;
+  const size = burst === null ? Number.NaN : Number(burst);
+  if (!Number.isSafeInteger(size)) return { max: claims, duration: ms, way: "window" };
+  return size === 0
+    ? { max: claims, duration: ms, way: "sliding" }
+    : { max: claims, duration: ms, way: "bucket", burst: size };
+}
+
+function assertClaims(value: unknown, name: string): void {
+  if (Number.isInteger(value) && Number(value) >= 1 && Number(value) <= RATE_CLAIMS_MAX) return;
+  throw invalid(`rate.${name} must be an integer from 1 to ${RATE_CLAIMS_MAX}`, value);
+}
+
+function invalid(what: string, value: unknown): EchoMQError {
+  return new EchoMQError("invalid_rate", `${what}, not ${quote(value)}`, { details: { value } });
+}

@@ -1,0 +1,36 @@
+/**
+ * Separates a queue server that is full, read-only or unreachable from a failure of the job.
+ */
+
+import { isEchoMQError } from "../../protocol/errors.ts";
+import { isOutage } from "../engine/connection-errors.ts";
+
+/** How many levels of `cause` are searched, which also ends a cycle. */
+const CAUSE_DEPTH_MAX = 5;
+
+const RERUN_DELAY_MS_MIN = 1000;
+const RERUN_DELAY_MS_MAX = 60_000;
+
+/** Whether the server rejected a write for lack of memory or disk space. */
+export function isServerFull(error: unknown): boolean {
+  return isEchoMQError(error, "out_of_memory") || isEchoMQError(error, "not_stored");
+}
+
+/** Whether a thrown value is, or wraps, an EchoMQ error about the server's condition. Never throws. */
+export function isServerTrouble(thrown: unknown): boolean {
+  let error = thrown;
+  try {
+    for (let depth = 0; depth < CAUSE_DEPTH_MAX && error instanceof Error; depth++) {
+      if (isOutage(error) || isServerFull(error)) return true;
+      error = error.cause;
+    }
+  } catch {
+    // A handler may throw an object whose getters throw. That is an ordinary failure.
+  }
+  return false;
+}
+
+/** The delay before a job that server trouble interrupted runs again. It doubles with each earlier interruption. */
+export function rerunDelayMs(interruptions: number): number {
+  return Math.min(RERUN_DELAY_MS_MIN * 2 ** interruptions, RERUN_DELAY_MS_MAX);
+}

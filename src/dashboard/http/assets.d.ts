@@ -1,4 +1,0 @@
-/** The types of the module that scripts/build-ui.mjs writes. */
-
-/** File contents by name, gzipped and then base64-encoded. */
-export declare const ASSETS: ReadonlyMap<string, string>;

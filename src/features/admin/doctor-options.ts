@@ -1,0 +1,44 @@
+/** Validates the options of `queue.doctor()` up front, so that a typo cannot turn an inspection into a repair. */
+
+import { type Duration, durationMs } from "../../core/support/duration.ts";
+import { assertBoolean, assertKnownOptions, assertWhole } from "../../core/support/option-check.ts";
+import { EchoMQError } from "../../protocol/errors.ts";
+import { FINDINGS_MAX, type InspectOptions } from "../doctor/doctor.ts";
+
+/** Options of `queue.doctor()`. */
+export interface DoctorOptions {
+  /** Applies repairs that delete no user data. Default false: nothing is written. */
+  readonly repair?: boolean;
+  /**
+   * With `repair`, also deletes unusable data: unknown keys, keys of the wrong type, jobs without a payload and
+   * orphaned keys. Default false.
+   */
+  readonly destroy?: boolean;
+  /** Maximum findings to list, 1 to 10,000; default 1000. The rest are still counted and repaired. */
+  readonly limit?: number;
+  /** Reports leases that expired longer ago than this; default `"5m"`. */
+  readonly overdue?: Duration;
+}
+
+/**
+ * Validates and normalizes the options.
+ * @throws EchoMQError `unknown_option` or `invalid_option`, including for `destroy` without `repair`.
+ */
+export function inspectOptions(options: DoctorOptions = {}): InspectOptions {
+  assertKnownOptions(options, { owner: "doctor", known: ["repair", "destroy", "limit", "overdue"] });
+  const { repair = false, destroy = false, limit, overdue } = options;
+  assertBoolean(repair, "repair");
+  assertBoolean(destroy, "destroy");
+  if (destroy && !repair) {
+    throw new EchoMQError("invalid_option", "The destroy option requires repair: true", {
+      details: { option: "destroy", value: destroy },
+    });
+  }
+  if (limit !== undefined) assertWhole(limit, "limit", { min: 1, max: FINDINGS_MAX });
+  return {
+    repair,
+    destroy,
+    ...(limit === undefined ? {} : { findingsMax: limit }),
+    ...(overdue === undefined ? {} : { overdueMs: durationMs(overdue, "overdue") }),
+  };
+}

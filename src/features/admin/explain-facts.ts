@@ -1,0 +1,164 @@
+/** Reads the state that determines whether a job can run: its hash, lane, limits and children. Never writes. */
+
+import type { Engine, Reply } from "../../core/engine/engine.ts";
+import { NAME_DEFAULT } from "../../core/support/defaults.ts";
+import { isName } from "../../core/support/option-check.ts";
+import { type Bytes, textOf } from "../../protocol/bytes.ts";
+import type { StateAnswer } from "../../protocol/registry.generated.ts";
+import { bytesReply, numberReply } from "../command/command-reply.ts";
+import { type LaneCounts, Lanes } from "../command/lane-commands.ts";
+import type { QueueKeys } from "../command/queue-keys.ts";
+import { type Child, openChildren, readChildren } from "../flow/flow-children.ts";
+import type { ParentName } from "../flow/flow-parents.ts";
+
+/** Maximum names, children or parents listed in an explanation. */
+export const LISTED_NAMES_MAX = 20;
+
+/** The parsed reply of `EXPLAIN`. */
+export interface Facts {
+  readonly now: number;
+  readonly state: StateAnswer;
+  readonly score: number;
+  readonly rank: number;
+  readonly isPaused: boolean;
+  readonly active: number;
+  readonly attempts: number;
+  readonly name: string;
+  readonly lane: string | undefined;
+  readonly owner: string | undefined;
+  readonly lastError: string | undefined;
+  readonly isCancelled: boolean;
+  /** How many times the job's lease expired. */
+  readonly crashes: number;
+}
+
+/** The state of the queue's limits. */
+export interface LimitFacts {
+  /** Maximum active jobs; 0 for no limit. */
+  readonly concurrency: number;
+  /** When the queue may start jobs again, in server ms; 0 if it is not throttled. */
+  readonly restsUntil: number;
+  /** The job's rate limit cost. */
+  readonly cost: number;
+}
+
+/** The state of the job's lane. */
+export interface LaneFacts {
+  readonly counts: LaneCounts;
+  /** The number of lanes ahead of this one. */
+  readonly turns: number;
+  /** The time until which the job blocks its ordered lane without running, or 0. */
+  readonly due: number;
+}
+
+/** The children that a parent is waiting for. */
+interface WaitFacts {
+  readonly open: number;
+  readonly children: readonly ParentName[];
+  /** The deadline in server ms, if any. */
+  readonly until: number | undefined;
+}
+
+/** Conditions that may block a waiting job. */
+export interface Holds {
+  readonly wait: WaitFacts | undefined;
+  readonly lane: LaneFacts | undefined;
+  readonly limits: LimitFacts | undefined;
+}
+
+/** The queue to read from. */
+export interface ExplainSource {
+  readonly engine: Engine;
+  readonly keys: QueueKeys;
+}
+
+/** Reads a parent's open children. Skips other jobs. */
+async function readWait({ engine, keys }: ExplainSource, id: string, facts: Facts): Promise<WaitFacts | undefined> {
+  if (facts.state !== "awaiting_children") return undefined;
+  const [open, children, until] = await Promise.all([
+    openChildren(engine, keys.queue, id),
+    readChildren(engine, keys.queue, id, (seen) => openOf(seen).length >= LISTED_NAMES_MAX),
+    engine.command(["ZSCORE", keys.schedule, id]),
+  ]);
+  const names = openOf(children).slice(0, LISTED_NAMES_MAX);
+  return {
+    open,
+    children: names.map((child) => ({ id: child.standIn ?? child.id, queueName: child.queueName })),
+    until: until === null ? undefined : numberReply(until),
+  };
+}
+
+function openOf(children: readonly Child[]): Child[] {
+  return children.filter(({ state }) => state === "open");
+}
+
+/** Reads the queue and lane conditions that may block a waiting job. */
+export async function readHolds(source: ExplainSource, id: string, facts: Facts): Promise<Holds> {
+  const [lane, limits, wait] = await Promise.all([
+    readLane(source, id, facts),
+    readLimits(source, id, facts),
+    readWait(source, id, facts),
+  ]);
+  return { lane, limits, wait };
+}
+
+/** Reads the queue's limits, only for a waiting job. */
+async function readLimits(
+  { engine, keys }: ExplainSource,
+  id: string,
+  { state }: Facts,
+): Promise<LimitFacts | undefined> {
+  if (state !== "pending") return undefined;
+  const [ceiling, rest, stored] = await Promise.all([
+    engine.command(["HGET", keys.meta, "concurrency"]),
+    engine.command(["ZSCORE", `${keys.base}rest`, ""]),
+    engine.command(["HGET", keys.row(id), "cost"]),
+  ]);
+  const concurrency = Number(ceiling === null ? 0 : bytesReply(ceiling));
+  const cost = Number(stored === null ? 1 : bytesReply(stored));
+  return {
+    concurrency: Number.isSafeInteger(concurrency) ? concurrency : 0,
+    restsUntil: rest === null ? 0 : numberReply(rest),
+    cost: Number.isSafeInteger(cost) && cost > 0 ? cost : 1,
+  };
+}
+
+/** Reads the state of a waiting job's lane, if it has one. */
+async function readLane({ engine, keys }: ExplainSource, id: string, facts: Facts): Promise<LaneFacts | undefined> {
+  const { lane, state } = facts;
+  // Another client may have written an invalid lane name. No lane blocks the job in that case.
+  if (lane === undefined || state !== "pending" || !isName(lane)) return undefined;
+  const lanes = new Lanes(engine);
+  const [[counts], turns, due] = await Promise.all([
+    lanes.counts(keys.queue, [lane]),
+    lanes.turnsAway(keys.queue, lane),
+    engine.command(["HGET", keys.row(id), "due"]),
+  ]);
+  return counts === undefined ? undefined : { counts, turns: turns ?? 0, due: due === null ? 0 : numberReply(due) };
+}
+
+/** Parses the reply of `EXPLAIN`. */
+export function factsOf(parts: readonly Reply[]): Facts {
+  const [now, state, score, rank, paused, active, attempts, name, group, owner, error, stalled, , cancel] = parts;
+  return {
+    now: numberReply(now),
+    state: bytesReply(state) as StateAnswer,
+    score: score === "" ? 0 : numberReply(score),
+    rank: numberReply(rank),
+    isPaused: numberReply(paused) === 1,
+    active: numberReply(active),
+    attempts: attempts === "" ? 0 : numberReply(attempts),
+    name: textReply(name) ?? NAME_DEFAULT,
+    lane: textReply(group),
+    owner: textReply(owner),
+    lastError: textReply(error),
+    isCancelled: cancel !== "",
+    crashes: stalled === "" ? 0 : numberReply(stalled),
+  };
+}
+
+/** Decodes a field. The script returns a missing field as empty, which maps to `undefined`. */
+function textReply(reply: Reply | undefined): string | undefined {
+  const bytes: Bytes = bytesReply(reply);
+  return bytes === "" ? undefined : textOf(bytes);
+}

@@ -1,0 +1,139 @@
+/** Describes in English why a job is not running. The compiler requires a text for every kind of reason. */
+
+import { quote } from "../../protocol/quote.ts";
+import type { ParentName } from "../flow/flow-parents.ts";
+import type { Reason } from "./explain-reasons.ts";
+
+/** Describes the job's parents. */
+export function parentWords(parents: readonly ParentName[]): string[] {
+  const [first] = parents;
+  if (first === undefined) return [];
+  const name = `Job ${first.id} of the queue ${quote(first.queueName)}`;
+  return [parents.length === 1 ? `${name} waits for it.` : `${name} and ${parents.length - 1} more wait for it.`];
+}
+
+/** Describes a reason in one or two sentences. */
+export function wordsOf(reason: Reason): string {
+  switch (reason.kind) {
+    case "absent":
+      return "No job has this ID: it has completed, was removed, or was never added.";
+    case "completed":
+      return "It is completed.";
+    case "awaiting_children":
+      return childrenWords(reason);
+    case "paused":
+      return "The queue is paused: resume it.";
+    case "next":
+      return "Nothing is blocking it: it runs when a worker next claims jobs.";
+    case "dead":
+      return deathWords(reason);
+    case "active":
+      return activeWords(reason);
+    case "delayed":
+      return delayWords(reason);
+    case "follows":
+      return `It runs after job ${reason.id}, which has the same deduplication ID.`;
+    case "lane-paused":
+      return `Its lane ${quote(reason.lane)} is paused: resume it.`;
+    case "lane-full":
+      return fullWords(reason);
+    case "lane-rate":
+      return `Its lane ${quote(reason.lane)} is rate-limited: the next job starts in ${rateEnd(reason)}`;
+    case "queue-full":
+      return `The queue is at its limit: ${countOf(reason.active, "job")} active, limit ${reason.limit}.`;
+    case "rate":
+      return `The queue is rate-limited, or a handler requested a pause: it resumes in ${rateEnd(reason)}`;
+    case "turns":
+      return `${countOf(reason.turns, "other lane")} before its lane ${quote(reason.lane)} in the round.`;
+    case "behind":
+      return behindWords(reason);
+    case "no-worker":
+      return reason.silentMs === undefined
+        ? "No worker is registered for this queue."
+        : `No worker has polled this queue for ${spanOf(reason.silentMs)}.`;
+    case "unknown-name":
+      return unknownWords(reason);
+    case "workers-paused":
+      return `All known workers are paused (${reason.workers}): resume one by its id.`;
+    case "busy":
+      return `All workers are busy: ${countOf(reason.active, "job")} active, total concurrency ${reason.concurrency}.`;
+    case "stray":
+      return "Its hash exists but is not in any state set, so it will never run: use echomq doctor --repair.";
+  }
+}
+
+/** Describes the remaining rate limit delay, and the job's cost unless it is 1. */
+function rateEnd({ inMs, cost }: { readonly inMs: number; readonly cost: number }): string {
+  return cost === 1 ? `${spanOf(inMs)}.` : `${spanOf(inMs)}. This job has a cost of ${cost}.`;
+}
+
+function deathWords({ cause, error }: Extract<Reason, { kind: "dead" }>): string {
+  const why = {
+    failed: error === "" ? "no error was recorded" : error,
+    crashed: "it stalled too many times, so it may be crashing its workers",
+    cancelled: "it was cancelled while it ran",
+    expired: "its time to live expired before it started",
+  }[cause];
+  return `It is dead: ${why}. Retry it manually to run it again.`;
+}
+
+function activeWords({ worker, token, leaseLeftMs, isCancelled }: Extract<Reason, { kind: "active" }>): string {
+  const holder = worker === undefined ? "an unnamed worker" : `worker ${quote(worker)}`;
+  const asked = isCancelled ? " It was asked to stop." : "";
+  const held = `It is active: ${holder} holds it with token ${token}`;
+  if (leaseLeftMs > 0) return `${held}, with ${leaseLeftMs} ms of its lease left.${asked}`;
+  return `${held}, but the lease expired ${-leaseLeftMs} ms ago: a running worker will recover it.${asked}`;
+}
+
+function delayWords({ dueAt, inMs, lastError }: Extract<Reason, { kind: "delayed" }>): string {
+  const because = lastError === undefined ? "" : ` after it failed: ${lastError}`;
+  const at = isoOf(dueAt);
+  if (inMs <= 0) return `It was due at ${at}${because}: it is promoted when a worker next polls.`;
+  return `It is delayed until ${at}, ${spanOf(inMs)} from now${because}.`;
+}
+
+function fullWords({ lane, active, limit, isOrdered }: Extract<Reason, { kind: "lane-full" }>): string {
+  if (!isOrdered) return `Its lane ${quote(lane)} is at its limit: ${countOf(active, "job")} active, limit ${limit}.`;
+  return `Its lane ${quote(lane)} is ordered, and an earlier job has not finished yet.`;
+}
+
+function behindWords({ jobs, lane }: Extract<Reason, { kind: "behind" }>): string {
+  return `${countOf(jobs, "job")} before it${lane === undefined ? "" : ` in the lane ${quote(lane)}`}.`;
+}
+
+function unknownWords({ name, known }: Extract<Reason, { kind: "unknown-name" }>): string {
+  const names = known.map((one) => quote(one)).join(", ");
+  return `No worker handles the name ${quote(name)}; handled names: ${names === "" ? "none" : names}.`;
+}
+
+/** Formats a timestamp as a date, or as a number if it is out of range. */
+function isoOf(ms: number): string {
+  const date = new Date(ms);
+  return Number.isNaN(date.getTime()) ? `${ms}` : date.toISOString();
+}
+
+/** Formats a duration in the largest unit that gives at least 10, so rounding error stays within 5%. */
+function spanOf(ms: number): string {
+  const [, unitMs, unit] = SPANS.find(([from]) => ms >= from) ?? [0, 1, "ms"];
+  return `${Math.round(ms / unitMs)} ${unit}`;
+}
+
+/** Threshold in ms, unit size in ms and unit name, largest first. */
+const SPANS: readonly (readonly [fromMs: number, unitMs: number, unit: string])[] = [
+  [864_000_000, 86_400_000, "days"],
+  [36_000_000, 3_600_000, "hours"],
+  [600_000, 60_000, "minutes"],
+  [10_000, 1000, "s"],
+];
+
+function countOf(count: number, what: string): string {
+  return count === 1 ? `1 ${what} is` : `${count} ${what}s are`;
+}
+
+function childrenWords(reason: Reason & { readonly kind: "awaiting_children" }): string {
+  const { open, children, inMs } = reason;
+  const names = children.map(({ id, queueName }) => `${id} of ${quote(queueName)}`).join(", ");
+  const listed = names === "" ? "" : `: ${names}${open > children.length ? " and others" : ""}`;
+  const time = inMs === undefined ? "" : ` The wait times out in ${spanOf(Math.max(0, inMs))}.`;
+  return `It waits for ${open === 1 ? "1 child" : `${open} children`}${listed}.${time}`;
+}

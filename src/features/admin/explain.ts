@@ -1,0 +1,47 @@
+/**
+ * Explains why a job is not running, as data and as text.
+ *
+ * One atomic call reads the job and its queue; workers and limits are read separately. Nothing is written and every
+ * read is bounded, so it is safe on a queue of any size.
+ */
+
+import type { StateAnswer } from "../../protocol/registry.generated.ts";
+import { PARKED_AT } from "../../protocol/score.ts";
+import { bytesReply, listOf } from "../command/command-reply.ts";
+import { type ParentName, readParents } from "../flow/flow-parents.ts";
+import { type ExplainSource, factsOf, LISTED_NAMES_MAX, readHolds } from "./explain-facts.ts";
+import { hindrancesOf, pauseOf, type Reason, reasonsOf } from "./explain-reasons.ts";
+import { parentWords, wordsOf } from "./explain-text.ts";
+import { readWorkers } from "./worker-registry.ts";
+
+/** Explains a job's state and what is blocking it. */
+export interface Explanation {
+  readonly id: string;
+  readonly state: StateAnswer;
+  /** The server time of the query. */
+  readonly askedAt: number;
+  /** The reasons, most immediate first. Never empty. */
+  readonly reasons: readonly Reason[];
+  /** Up to 20 parents of the job. */
+  readonly parents: readonly ParentName[];
+  /** A human-readable version of the reasons. */
+  readonly text: string;
+}
+
+/** Explains why a job is not running. Throws `invalid_id` for a malformed ID without contacting the server. */
+export async function explainJob({ engine, keys }: ExplainSource, id: string): Promise<Explanation> {
+  const places = [keys.pending, keys.active, keys.schedule, keys.dead, keys.row(id), keys.base];
+  const [reply, workers] = await Promise.all([engine.act("EXPLAIN", places, [id]), readWorkers({ engine, keys })]);
+  const facts = factsOf(listOf(reply));
+  const leader = facts.score >= PARKED_AT ? await engine.command(["HGET", keys.row(id), "follows"]) : null;
+  const isParked = facts.state === "scheduled" && leader !== null;
+  const [holds, parents] = await Promise.all([
+    readHolds({ engine, keys }, id, facts),
+    facts.state === "absent" ? [] : readParents(engine, keys.queue, id),
+  ]);
+  const reasons: Reason[] = isParked
+    ? [{ kind: "follows", id: bytesReply(leader) }, ...pauseOf(facts), ...hindrancesOf(facts, workers)]
+    : reasonsOf(facts, workers, holds);
+  const text = [...reasons.map(wordsOf), ...parentWords(parents)].join(" ");
+  return { id, state: facts.state, askedAt: facts.now, reasons, parents: parents.slice(0, LISTED_NAMES_MAX), text };
+}

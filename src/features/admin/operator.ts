@@ -1,0 +1,357 @@
+/**
+ * Operations on a whole queue: pause, drain, obliterate, clean, and retry all dead jobs. They run in bounded batches,
+ * so other calls can interleave. A failure keeps completed batches, and a rerun continues from there. Every loop
+ * terminates under load because it uses a cursor or is bounded by the initial job count.
+ */
+
+import type { Engine } from "../../core/engine/engine.ts";
+import { FLOW_DELIVERY_MAX } from "../../core/support/defaults.ts";
+import { type Duration, durationMs } from "../../core/support/duration.ts";
+import { assertBoolean, assertKnownOptions, assertWhole } from "../../core/support/option-check.ts";
+import { progressHook, type SliceOptions } from "../../core/support/slice-options.ts";
+import { type Bytes, bytesOf } from "../../protocol/bytes.ts";
+import { EchoMQError, isEchoMQError } from "../../protocol/errors.ts";
+import { idTime, isValidId } from "../../protocol/id.ts";
+import { quote } from "../../protocol/quote.ts";
+import { bytesReply, listOf, numberReply } from "../command/command-reply.ts";
+import { readIdPage } from "../command/id-page.ts";
+import type { Jobs } from "../command/job-commands.ts";
+import { keyPages } from "../command/key-pages.ts";
+import { laneNamePages } from "../command/lane-names.ts";
+import { CLEANED_STATES, type CleanedState, OPERATOR_BUDGET_DEFAULT } from "../command/operator-commands.ts";
+import { QueueKeys } from "../command/queue-keys.ts";
+import { QUEUES_KEY } from "../command/queue-names.ts";
+import { readServerNow } from "../command/server-clock.ts";
+import { listedWordFor } from "../command/state-names.ts";
+import { deliverSignals } from "../flow/flow-delivery.ts";
+import { laneKey, listKey } from "./list-key.ts";
+import { recallPrefetched } from "./prefetch-recall.ts";
+
+/** Maximum key scans before {@link Operator.obliterate} gives up on keys that producers keep writing. */
+const PASSES_MAX = 10;
+
+/** Maximum running handlers that {@link Operator.obliterate} aborts at once. */
+const ABORTS_MAX = 1000;
+
+/** Maximum times {@link Operator.obliterate} pauses a queue that is concurrently resumed or obliterated. */
+const PAUSES_MAX = 10;
+
+/** Keys per `PURGE`. */
+const PURGE_KEYS = 500;
+
+/** Known `drain` options, with hints for names from other libraries. */
+const DRAIN_HELP = {
+  owner: "drain",
+  example: "drain({ schedule: true })",
+  foreign: { delayed: "use schedule: true to remove delayed jobs" },
+} as const;
+
+/** Which jobs to remove in addition to pending jobs without a lane. */
+export interface DrainOptions extends SliceOptions {
+  /** Also removes jobs waiting in lanes. Default false. */
+  readonly lanes?: boolean;
+  /** Also removes delayed jobs and scheduled retries. Default false. */
+  readonly schedule?: boolean;
+}
+
+/** Options for obliterating a queue. `onProgress` is approximate: it counts jobs (in whole batches), lanes and keys. */
+export interface ObliterateOptions extends SliceOptions {
+  /** Pauses the queue and removes active jobs too. Default false: the queue must already be paused and idle. */
+  readonly force?: boolean;
+}
+
+/** Selects the jobs to clean. */
+export interface CleanOptions extends SliceOptions {
+  readonly state: CleanedState;
+  /**
+   * Minimum age, measured from the finish time for dead and completed jobs, otherwise from when they were added.
+   * Default 0, which selects all.
+   */
+  readonly olderThan?: Duration;
+  /** Maximum jobs to remove. Default: all. */
+  readonly limit?: number;
+  /** Selects this lane's pending jobs. If omitted, `pending` means jobs without a lane. */
+  readonly lane?: string;
+  /** Counts matching jobs, including locked ones, without removing them. Default false. */
+  readonly dryRun?: boolean;
+}
+
+/** The operations of one queue. */
+export class Operator {
+  readonly #jobs: Jobs;
+  readonly #engine: Engine;
+  readonly #queue: string;
+  readonly #keys: QueueKeys;
+
+  constructor(engine: Engine, jobs: Jobs, queue: string) {
+    this.#engine = engine;
+    this.#jobs = jobs;
+    this.#queue = queue;
+    this.#keys = new QueueKeys(queue);
+  }
+
+  /** Removes pending jobs without a lane, plus those the options select. Returns the number removed. */
+  async drain(options: DrainOptions = {}): Promise<number> {
+    assertKnownOptions(options, { ...DRAIN_HELP, known: ["lanes", "schedule", "onProgress"] });
+    const { lanes = false, schedule = false } = options;
+    const onProgress = progressHook(options);
+    assertBoolean(lanes, "lanes");
+    assertBoolean(schedule, "schedule");
+    const counts = await this.#jobs.getCounts(this.#queue, ["pending", "schedule", "lanes"]);
+    // One call is needed even if nothing waits, to mark the jobs that workers have prefetched.
+    const most = Math.max(1, counts.pending + (schedule ? counts.schedule : 0) + (lanes ? counts.lanes : 0));
+    let drained = 0;
+    while (drained < most) {
+      const removed = await this.#jobs.drain(this.#queue, { lanes, schedule });
+      drained += removed;
+      onProgress(drained);
+      if (removed < OPERATOR_BUDGET_DEFAULT) break;
+    }
+    if (!lanes) return drained;
+    const before = drained;
+    return before + (await this.#drainHidden(most - before, (hidden) => onProgress(before + hidden)));
+  }
+
+  /** Deletes all of the queue's data. See docs/guide/managing-queues.md for the effect on running workers. */
+  async obliterate(options: ObliterateOptions = {}): Promise<void> {
+    assertKnownOptions(options, {
+      owner: "obliterate",
+      known: ["force", "onProgress"],
+      example: "obliterate({ force: true })",
+      foreign: { count: "the batch size is fixed", budget: "the batch size is fixed" },
+    });
+    const { force = false } = options;
+    assertBoolean(force, "force");
+    const onProgress = progressHook(options);
+    let done = 0;
+    const onSlice = (more: number): void => {
+      done += more;
+      onProgress(done);
+    };
+    await this.#takeAll(force, onSlice);
+    await this.#engine.command(["SREM", QUEUES_KEY, bytesOf(this.#queue)]);
+  }
+
+  /** Removes jobs in a state by age and returns the count. */
+  async clean(options: CleanOptions): Promise<number> {
+    assertKnownOptions(options, {
+      owner: "clean",
+      known: ["state", "olderThan", "limit", "lane", "dryRun", "onProgress"],
+      example: 'clean({ state: "dead", olderThan: "1d" })',
+      foreign: { grace: "use olderThan", age: "use olderThan", type: "use state", count: "use limit" },
+    });
+    const state = checkedCleanState(options);
+    const { limit = Number.MAX_SAFE_INTEGER, dryRun = false } = options;
+    assertWhole(limit, "limit", { min: 1, max: Number.MAX_SAFE_INTEGER });
+    assertBoolean(dryRun, "dryRun");
+    const onProgress = progressHook(options);
+    const olderThanMs = durationMs(options.olderThan ?? 0, "olderThan");
+    const bornBefore = (await readServerNow(this.#engine)) - olderThanMs;
+    const key = listKey(this.#keys, state, options.lane);
+    const slice = { key, limit: OPERATOR_BUDGET_DEFAULT, ascending: true };
+    let [looked, removed] = [0, 0];
+    let cursor: string | undefined;
+    do {
+      const page = await readIdPage(this.#engine, { ...slice, cursor, rank: dryRun ? looked : looked - removed });
+      looked += page.ids.length;
+      const old = (await this.#olderIn(state, page.ids, bornBefore)).slice(0, limit - removed);
+      if (old.length > 0) removed += dryRun ? old.length : await this.#jobs.clean(this.#queue, state, old);
+      onProgress(removed);
+      cursor = page.cursor;
+    } while (cursor !== undefined && removed < limit);
+    return removed;
+  }
+
+  /** Requeues all dead jobs and returns the count. */
+  async retryDead(options: SliceOptions = {}): Promise<number> {
+    assertKnownOptions(options, {
+      owner: "retryDead",
+      known: ["onProgress"],
+      foreign: { filter: "use retryJobs(filter)", limit: "use retryJobs({}, { limit })" },
+    });
+    const onProgress = progressHook(options);
+    const key = this.#keys.dead;
+    // Stop at the initial count, so that jobs that keep dying cannot cause an infinite loop.
+    let left = (await this.#jobs.getCounts(this.#queue, ["dead"])).dead;
+    let [looked, revived] = [0, 0];
+    let cursor: string | undefined;
+    while (left > 0) {
+      const limit = Math.min(left, OPERATOR_BUDGET_DEFAULT);
+      const page = await readIdPage(this.#engine, { key, cursor, limit, rank: looked - revived, ascending: true });
+      looked += page.ids.length;
+      // Invalid IDs have no job hash. Leave them to the doctor.
+      const ids = page.ids.filter((id) => isValidId(id));
+      if (ids.length > 0) revived += await this.#jobs.revive(this.#queue, ids);
+      onProgress(revived);
+      cursor = page.cursor;
+      left = cursor === undefined ? 0 : left - limit;
+    }
+    return revived;
+  }
+
+  // Draining.
+
+  /** Drains lanes that the script missed because too many empty lanes precede them. */
+  async #drainHidden(most: number, onProgress: (done: number) => void): Promise<number> {
+    let drained = 0;
+    if (most <= 0) return drained;
+    const { base } = this.#keys;
+    for await (const names of laneNamePages(this.#engine, this.#keys)) {
+      const sizes = await Promise.all(names.map((name) => this.#engine.command(["ZCARD", laneKey(this.#keys, name)])));
+      for (const [at, name] of names.entries()) {
+        let left = numberReply(sizes[at]);
+        while (left > 0 && drained < most) {
+          const keys = [laneKey(this.#keys, name), `${base}ring`, base];
+          const args = [name, String(OPERATOR_BUDGET_DEFAULT)];
+          const removed = numberReply(await this.#engine.act("GDRAIN", keys, args));
+          drained += removed;
+          onProgress(drained);
+          left = removed < OPERATOR_BUDGET_DEFAULT ? 0 : left - removed;
+        }
+      }
+    }
+    return drained;
+  }
+
+  /** Pauses the queue and resolves once no prefetched job can start any more. */
+  async pause(): Promise<void> {
+    await this.#jobs.pause(this.#queue);
+    await recallPrefetched(this.#engine, this.#keys);
+  }
+
+  // Obliterating.
+
+  /**
+   * Delivers removed jobs' signals to parents in other queues, which would wait forever if the outbox were deleted
+   * first.
+   */
+  async #notifyParents(): Promise<void> {
+    for (let left = 1; left > 0; ) {
+      const pass = await deliverSignals(this.#engine, this.#queue, FLOW_DELIVERY_MAX);
+      if (pass.error !== undefined) throw pass.error;
+      left = pass.left;
+    }
+  }
+
+  /** Empties the queue, retrying if it is unpaused concurrently. */
+  async #takeAll(force: boolean, onSlice: (more: number) => void): Promise<void> {
+    const wasPaused = force || (await this.#jobs.isPaused(this.#queue));
+    for (let pause = 1; ; pause++) {
+      if (force) await this.#jobs.pause(this.#queue);
+      try {
+        const running = force ? await this.#runningIds() : [];
+        await this.#emptySets(force, onSlice);
+        await this.#abortHandlers(running);
+        await this.#notifyParents();
+        await this.#unlinkRest(onSlice);
+        return;
+      } catch (error) {
+        if (!wasPaused || !isEchoMQError(error) || error.code !== "not_paused") throw error;
+        // A concurrent obliterate finished and deleted the pause flag, and possibly everything else.
+        if (await this.#isGone()) return;
+        if (!force || pause === PAUSES_MAX) throw error;
+      }
+    }
+  }
+
+  /** Best effort, because `active` may be a key of the wrong type. */
+  async #runningIds(): Promise<string[]> {
+    const ids = await this.#engine.command(["ZRANGE", this.#keys.active, "0", String(ABORTS_MAX - 1)]).catch(() => []);
+    return listOf(ids).map((id) => bytesReply(id));
+  }
+
+  /** Notifies the workers of removed jobs. Without the message, a worker notices at its next lease renewal. */
+  async #abortHandlers(ids: readonly string[]): Promise<void> {
+    await Promise.allSettled(ids.map((id) => this.#engine.command(["PUBLISH", this.#keys.control, `c${id}`])));
+  }
+
+  async #emptySets(force: boolean, onSlice: (more: number) => void): Promise<void> {
+    for (;;) {
+      const outcome = await this.#obliterateSlice(force);
+      if (outcome === "ok") return;
+      if (outcome === "more") onSlice(OPERATOR_BUDGET_DEFAULT);
+      if (outcome === "not_paused") {
+        throw new EchoMQError("not_paused", `The queue ${this.#queue} is not paused: pause it first, or use force`);
+      }
+      if (outcome === "active") {
+        throw new EchoMQError(
+          "jobs_active",
+          `The queue ${this.#queue} has active jobs: wait for them, or use force to remove them too`,
+        );
+      }
+    }
+  }
+
+  async #obliterateSlice(force: boolean): Promise<"ok" | "more" | "not_paused" | "active"> {
+    try {
+      return await this.#jobs.obliterate(this.#queue, { force });
+    } catch (error) {
+      // Keys of the wrong type are handled by unlinking, which ignores types.
+      if (force && isEchoMQError(error) && error.message.startsWith("WRONGTYPE ")) return "ok";
+      throw error;
+    }
+  }
+
+  /** Unlinks all of the queue's keys, `meta` last. */
+  async #unlinkRest(onSlice: (more: number) => void): Promise<void> {
+    const { base, meta } = this.#keys;
+    for (let pass = 0; pass < PASSES_MAX; pass++) {
+      let found = 0;
+      for await (const page of keyPages(this.#engine, base)) {
+        const keys = page.filter((key) => key !== meta);
+        found += keys.length;
+        for (let at = 0; at < keys.length; at += PURGE_KEYS) {
+          const some = keys.slice(at, at + PURGE_KEYS);
+          await this.#purge(some);
+          onSlice(some.length);
+        }
+      }
+      if (found === 0) break;
+    }
+    await this.#purge([meta]);
+  }
+
+  /** Whether only worker registrations remain. */
+  async #isGone(): Promise<boolean> {
+    const { base } = this.#keys;
+    for await (const page of keyPages(this.#engine, base)) {
+      if (page.some((key) => key !== `${base}workers`)) return false;
+    }
+    return true;
+  }
+
+  async #purge(keys: readonly Bytes[]): Promise<void> {
+    if ((await this.#jobs.purge(this.#queue, keys)) !== "not_paused") return;
+    throw new EchoMQError("not_paused", `The queue ${this.#queue} was resumed while being obliterated: pause it again`);
+  }
+
+  // Age filtering.
+
+  /** Returns the jobs in a page that entered their state before the cutoff. */
+  async #olderIn(state: CleanedState, ids: readonly string[], before: number): Promise<string[]> {
+    const valid = ids.filter((id) => isValidId(id));
+    const hasEnd = state === "dead" || state === "completed";
+    const ends = hasEnd
+      ? await Promise.all(valid.map((id) => this.#engine.command(["HGET", this.#keys.row(id), "finished_at"])))
+      : [];
+    return valid.filter((id, at) => {
+      const end = ends[at] ?? null;
+      return (end === null ? idTime(id).getTime() : numberReply(end)) <= before;
+    });
+  }
+}
+
+function checkedCleanState(options: CleanOptions | undefined): CleanedState {
+  const state: unknown = options?.state;
+  const cleaned = CLEANED_STATES.find((each) => each === state);
+  if (cleaned !== undefined) return cleaned;
+  const better = listedWordFor(state);
+  const advice = better === undefined ? "" : `: use ${better}`;
+  throw new EchoMQError(
+    "unknown_state",
+    `clean takes the state ${CLEANED_STATES.join(", ")}, not ${quote(state)}${advice}`,
+    {
+      details: { word: state, ...(better === undefined ? {} : { use: better }) },
+    },
+  );
+}

@@ -1,0 +1,150 @@
+/** Read-only queries over a whole queue: pages of IDs, the oldest job, throughput and queue names. */
+
+import type { Engine } from "../../core/engine/engine.ts";
+import { THROUGHPUT_MINUTES_DEFAULT, THROUGHPUT_MINUTES_MAX } from "../../core/support/defaults.ts";
+import { assertKnownOptions, assertWhole } from "../../core/support/option-check.ts";
+import type { Bytes } from "../../protocol/bytes.ts";
+import { idTime, isValidId } from "../../protocol/id.ts";
+import { listOf, numberReply } from "../command/command-reply.ts";
+import { type IdPage, readIdPage } from "../command/id-page.ts";
+import type { Jobs } from "../command/job-commands.ts";
+import { laneNamePages } from "../command/lane-names.ts";
+import { QueueKeys } from "../command/queue-keys.ts";
+import { type QueueNamesOptions, readQueueNames } from "../command/queue-names.ts";
+import { readServerNow } from "../command/server-clock.ts";
+import { assertListedState, type ListedState } from "../command/state-names.ts";
+import { badOption, laneKey, listKey } from "./list-key.ts";
+
+/** Default and maximum page size of {@link QueueQueries.listIds}. */
+const PAGE_DEFAULT = 100;
+const PAGE_MAX = 1000;
+
+/** Maximum priorities per set to search for the oldest job. */
+const PRIORITIES_MAX = 64;
+
+/** Lanes read concurrently. */
+const LANES_AT_ONCE = 200;
+
+/** Pagination options. */
+export interface PageOptions {
+  /** The cursor from the previous page. Omit it for the first page. */
+  readonly cursor?: string | undefined;
+  /** Page size, 1 to 1000; default 100. */
+  readonly limit?: number | undefined;
+  /** `first` lists in queue order and `last` in reverse. Default `first`. */
+  readonly from?: "first" | "last" | undefined;
+  /** For `pending` only: lists this lane instead of the jobs without a lane. */
+  readonly lane?: string | undefined;
+}
+
+/** Counts of jobs that finished in one minute. */
+export interface MinuteCount {
+  /** The beginning of the minute, in server ms. */
+  readonly atMs: number;
+  readonly completed: number;
+  readonly failed: number;
+}
+
+const MINUTE_MS = 60_000;
+
+function earlier(a: number | undefined, b: number | undefined): number | undefined {
+  if (a === undefined || b === undefined) return a ?? b;
+  return Math.min(a, b);
+}
+
+/** The read-only queries of one queue. */
+export class QueueQueries {
+  readonly #jobs: Jobs;
+  readonly #engine: Engine;
+  readonly #queue: string;
+  readonly #keys: QueueKeys;
+
+  constructor(engine: Engine, jobs: Jobs, queue: string) {
+    this.#engine = engine;
+    this.#jobs = jobs;
+    this.#queue = queue;
+    this.#keys = new QueueKeys(queue);
+  }
+
+  /** Returns a page of job IDs in a state. */
+  async listIds(state: ListedState, options: PageOptions = {}): Promise<IdPage> {
+    assertListedState(state);
+    assertKnownOptions(options, { owner: "a page", known: ["cursor", "limit", "from", "lane"] });
+    const { limit = PAGE_DEFAULT, from = "first", cursor } = options;
+    assertWhole(limit, "limit", { min: 1, max: PAGE_MAX });
+    if (from !== "first" && from !== "last") throw badOption("from", from, "must be first or last");
+    const key = listKey(this.#keys, state, options.lane);
+    return await readIdPage(this.#engine, { key, cursor, limit, ascending: from === "first" });
+  }
+
+  /** Returns the ms since the oldest waiting job was added, or `undefined` if none is waiting. */
+  async oldestPendingAge(options: { readonly lane?: string } = {}): Promise<number | undefined> {
+    assertKnownOptions(options, { owner: "oldestPendingAge", known: ["lane"] });
+    let oldest = await this.#oldestIn(listKey(this.#keys, "pending", options.lane));
+    if (options.lane === undefined) {
+      for await (const names of laneNamePages(this.#engine, this.#keys)) {
+        for (let at = 0; at < names.length; at += LANES_AT_ONCE) {
+          const some = names.slice(at, at + LANES_AT_ONCE).map((name) => this.#oldestIn(laneKey(this.#keys, name)));
+          for (const age of await Promise.all(some)) oldest = earlier(oldest, age);
+        }
+      }
+    }
+    return oldest === undefined ? undefined : Math.max(0, (await readServerNow(this.#engine)) - oldest);
+  }
+
+  /** Returns finished-job counts per minute, oldest first, including the current minute. */
+  async throughput(options: { readonly minutes?: number } = {}): Promise<MinuteCount[]> {
+    assertKnownOptions(options, { owner: "throughput", example: "throughput({ minutes: 60 })", known: ["minutes"] });
+    const { minutes = THROUGHPUT_MINUTES_DEFAULT } = options;
+    assertWhole(minutes, "minutes", { min: 1, max: THROUGHPUT_MINUTES_MAX });
+    const [nowMs, completed, failed] = await Promise.all([
+      readServerNow(this.#engine),
+      this.#jobs.getMinutes(this.#queue, "completed"),
+      this.#jobs.getMinutes(this.#queue, "failed"),
+    ]);
+    const last = Math.floor(nowMs / MINUTE_MS);
+    return Array.from({ length: minutes }, (_, at) => {
+      const minute = last - minutes + 1 + at;
+      return {
+        atMs: minute * MINUTE_MS,
+        completed: completed.get(minute) ?? 0,
+        failed: failed.get(minute) ?? 0,
+      };
+    });
+  }
+
+  /** Returns all queue names in byte order. */
+  async queues(options: QueueNamesOptions = {}): Promise<string[]> {
+    return await readQueueNames(this.#engine, options);
+  }
+
+  /**
+   * Returns when a waiting set's oldest job was added. Checks only the first priorities. Within each, it samples both
+   * ends of the jobs placed at the front, the first job in ID order, and the first job placed at the back.
+   */
+  async #oldestIn(key: Bytes): Promise<number | undefined> {
+    let oldest: number | undefined;
+    const look = async (...range: string[]) => {
+      const parts = ["ZRANGE", key, ...range, "BYSCORE", "LIMIT", "0", "1", "WITHSCORES"];
+      const [id, score] = listOf(await this.#engine.command(parts)).flat() as unknown[];
+      if (typeof id !== "string") return undefined;
+      if (isValidId(id)) oldest = earlier(oldest, idTime(id).getTime());
+      return Number(score);
+    };
+    let above = "-inf";
+    for (let seen = 0; seen < PRIORITIES_MAX; seen++) {
+      const score = await look(above, "+inf");
+      if (score === undefined || !Number.isFinite(score)) return oldest;
+      // Skip further reads if the set has only one priority.
+      if (seen === 0 && (await this.#isOneScore(key, String(score)))) return oldest;
+      const priority = Math.round(score);
+      if (score < priority) await look(`(${priority}`, "-inf", "REV");
+      above = score === priority ? `(${priority}` : String(score < priority ? priority : priority + 0.5);
+    }
+    return oldest;
+  }
+
+  async #isOneScore(key: Bytes, score: string): Promise<boolean> {
+    return numberReply(await this.#engine.command(["ZCOUNT", key, `(${score}`, "+inf"])) === 0;
+  }
+}

@@ -1,0 +1,261 @@
+/**
+ * Parses an export line by line, rejecting truncated, modified or incompatible input. Memory is bounded by the longest
+ * line. The checksum comes last, so a one-shot stream is consumed before corruption is detected; files are therefore
+ * read twice.
+ */
+
+import { exceededJsonLimit } from "../../../core/support/json-limits.ts";
+import { type Bytes, bytesFrom, textOf } from "../../../protocol/bytes.ts";
+import { EchoMQError } from "../../../protocol/errors.ts";
+import { isValidQueue } from "../../../protocol/key.ts";
+import { quote } from "../../../protocol/quote.ts";
+import { chunkOf, joinChunks } from "./chunk.ts";
+import {
+  bytesIn,
+  EXPORT_FORMAT,
+  EXPORT_VERSION,
+  type ExportLine,
+  type KeyRecord,
+  parseExportLine,
+} from "./export-line.ts";
+import { crc32, crcText } from "./text-hash.ts";
+
+/** Import input: byte or string chunks with arbitrary boundaries. */
+export type ExportChunks = AsyncIterable<Uint8Array | string> | Iterable<Uint8Array | string>;
+
+/** Maximum line length in bytes. A line contains at most one value above 256 KiB. */
+const LINE_BYTES_MAX = 256 * 1024 * 1024;
+
+/** The header only lists queues, so a file of another kind is rejected long before {@link LINE_BYTES_MAX}. */
+const FIRST_LINE_BYTES_MAX = 16 * 1024 * 1024;
+
+const LINE_FEED = 0x0a;
+const CARRIAGE_RETURN = 0x0d;
+const OPEN_BRACE = 0x7b;
+const BYTE_ORDER_MARK = [0xef, 0xbb, 0xbf];
+const WHITESPACE = [0x09, LINE_FEED, CARRIAGE_RETURN, 0x20];
+
+/** Length of the trailer's checksum property, which the checksum does not cover. */
+const CRC_PART_BYTES = ',"crc32":"00000000"}\n'.length;
+
+/** The parsed header. */
+export interface ExportHeader {
+  readonly wire: string;
+  readonly id: string;
+  readonly exportedAt: number;
+  readonly queues: readonly { readonly queue: string; readonly jobs: number }[];
+  readonly nodes: ReadonlyMap<number, number>;
+}
+
+/** The parsed trailer, after its checksum and line count were verified. */
+export interface ExportTrailer {
+  readonly queues: readonly { readonly queue: string; readonly keys: number; readonly jobs: number }[];
+  readonly isExact: boolean;
+}
+
+/** The parts that the reader yields, in file order. */
+export type ExportPart =
+  | { readonly kind: "header"; readonly header: ExportHeader }
+  | { readonly kind: "queue"; readonly queue: string }
+  | { readonly kind: "key"; readonly record: KeyRecord }
+  | { readonly kind: "trailer"; readonly trailer: ExportTrailer };
+
+/**
+ * Yields an export's header, then its queues and keys, then its trailer.
+ *
+ * @throws EchoMQError `bad_export` with `details.line` and `details.reason`: `format`, `version`, `cut` or `checksum`.
+ */
+export async function* readExport(chunks: ExportChunks): AsyncGenerator<ExportPart> {
+  const judge = new Judge();
+  for await (const line of linesOf(chunks)) {
+    const part = judge.take(line);
+    if (part !== undefined) yield part;
+  }
+  judge.end();
+}
+
+/** Validates line order and the trailer's totals. */
+class Judge {
+  #line = 0;
+  #blankLines = 0;
+  #crc = 0;
+  #header: ExportHeader | undefined;
+  #queue: string | undefined;
+  #suffix: Bytes | undefined;
+  #isOver = false;
+
+  /** Reads one line, with its line ending. Returns `undefined` for a blank line. */
+  take(saved: Uint8Array): ExportPart | undefined {
+    this.#line += 1;
+    const bytes = asExported(saved);
+    if (bytes.length === 1) {
+      this.#blankLines += 1;
+      return undefined;
+    }
+    const crc = this.#crc;
+    this.#crc = crc32(bytes, crc);
+    if (this.#isOver) throw this.#bad("format", "comes after the end of the export");
+    const line = this.#parse(bytes, saved);
+    if (line.kind === "header") return { kind: "header", header: this.#readHeader(line.header) };
+    const header = this.#header;
+    if (header === undefined) throw this.#bad("format", "is not the first line of an export");
+    if (line.kind === "trailer") {
+      const sealed = bytes.subarray(0, Math.max(0, bytes.length - CRC_PART_BYTES));
+      return { kind: "trailer", trailer: this.#readTrailer(line.trailer, crc32(sealed, crc)) };
+    }
+    if (line.kind === "queue") {
+      const queue = textOf(line.queue);
+      if (!header.queues.some((known) => known.queue === queue)) throw this.#bad("format", "names an unknown queue");
+      this.#queue = queue;
+      this.#suffix = undefined;
+      return { kind: "queue", queue };
+    }
+    const { record } = line;
+    if (this.#queue === undefined) throw this.#bad("format", "has a key before the name of its queue");
+    const isMore = record.suffix === this.#suffix;
+    if (!record.isFirst && !isMore) throw this.#bad("format", "continues a key whose first line is missing");
+    this.#suffix = record.suffix;
+    return { kind: "key", record };
+  }
+
+  /** Checks that the input was complete. */
+  end(): void {
+    if (this.#isOver) return;
+    if (this.#line > 0) throw this.#bad("cut", "is the last, and the end of the export is missing");
+    const message = "There is nothing to import: the file is empty, or the export before the pipe has failed";
+    throw new EchoMQError("bad_export", message, { details: { line: 0, reason: "cut" } });
+  }
+
+  #parse(bytes: Uint8Array, saved: Uint8Array): ExportLine {
+    const exceeded = exceededJsonLimit(bytes);
+    if (exceeded !== undefined) throw this.#bad("format", exceeded);
+    const line = bytes[0] === OPEN_BRACE ? parseExportLine(textOf(bytesFrom(bytes))) : undefined;
+    if (line !== undefined) return line;
+    if (bytes.includes(CARRIAGE_RETURN)) throw this.#bad("format", "has CR line endings instead of LF or CRLF");
+    if (saved.at(-1) !== LINE_FEED) throw this.#bad("cut", "is cut off");
+    throw this.#bad("format", "is not a valid export line");
+  }
+
+  #readHeader(line: Record<string, unknown>): ExportHeader {
+    const { format, version, wire, id, exportedAt, queues, nodes } = line;
+    if (this.#header !== undefined || format !== EXPORT_FORMAT) {
+      throw this.#bad("format", "is not the first line of an export");
+    }
+    if (version !== EXPORT_VERSION) {
+      const message = `has format version ${quote(version)}, but this package reads ${EXPORT_VERSION}`;
+      throw this.#bad("version", message);
+    }
+    const named = namedQueues(queues, ["jobs"]);
+    const isRight = typeof wire === "string" && typeof id === "string" && /^[0-9a-f]{1,64}$/.test(id);
+    if (!isRight || !isCount(exportedAt) || named === undefined || typeof nodes !== "object" || nodes === null) {
+      throw this.#bad("format", "has an incomplete header");
+    }
+    const marks = new Map(Object.entries(nodes).map(([node, mark]) => [Number(node), Number(mark)]));
+    this.#header = {
+      wire,
+      id,
+      exportedAt,
+      queues: named.map(({ queue, jobs }) => ({ queue, jobs: jobs ?? 0 })),
+      nodes: marks,
+    };
+    return this.#header;
+  }
+
+  #readTrailer(line: Record<string, unknown>, crc: number): ExportTrailer {
+    const { end, queues, lines, crc32: sum, isExact } = line;
+    const totals = namedQueues(queues, ["keys", "jobs"]);
+    if (end !== true || totals === undefined || typeof isExact !== "boolean") {
+      throw this.#bad("format", "has an incomplete trailer");
+    }
+    if (lines !== this.#line - this.#blankLines - 1) throw this.#bad("cut", `expects ${quote(lines)} preceding lines`);
+    if (sum !== crcText(crc)) {
+      throw this.#bad(
+        "checksum",
+        `records the checksum ${quote(sum)}, but the actual checksum is ${crcText(crc)}, so the file was edited, reformatted or re-encoded`,
+      );
+    }
+    this.#isOver = true;
+    return {
+      queues: totals.map(({ queue, keys = 0, jobs = 0 }) => ({ queue, keys, jobs })),
+      isExact,
+    };
+  }
+
+  #bad(reason: string, text: string): EchoMQError {
+    return new EchoMQError("bad_export", `Line ${this.#line} ${text}: export again, or fetch the file again`, {
+      details: { line: this.#line, reason },
+    });
+  }
+}
+
+/** Parses a list of queues with counts. Returns `undefined` if it is malformed. */
+function namedQueues(
+  value: unknown,
+  names: readonly ("keys" | "jobs")[],
+): { queue: string; keys?: number; jobs?: number }[] | undefined {
+  if (!Array.isArray(value)) return undefined;
+  const queues: { queue: string; keys?: number; jobs?: number }[] = [];
+  for (const entry of value as readonly unknown[]) {
+    if (typeof entry !== "object" || entry === null || !("queue" in entry)) return undefined;
+    const queue = bytesIn(entry.queue);
+    if (queue === undefined || queue === "" || !isValidQueue(queue)) return undefined;
+    const counts = names.map((name): [string, unknown] => [name, (entry as Record<string, unknown>)[name]]);
+    if (!counts.every(([, count]) => isCount(count))) return undefined;
+    queues.push({ queue: textOf(queue), ...Object.fromEntries(counts) });
+  }
+  return queues;
+}
+
+function isCount(value: unknown): value is number {
+  return typeof value === "number" && Number.isSafeInteger(value) && value >= 0;
+}
+
+/** Restores the bytes that the checksum covers: no byte order mark, no surrounding whitespace, and one line feed. */
+function asExported(line: Uint8Array): Uint8Array {
+  let start = BYTE_ORDER_MARK.every((byte, at) => line[at] === byte) ? BYTE_ORDER_MARK.length : 0;
+  let end = line.length;
+  while (end > start && WHITESPACE.includes(line[end - 1] ?? 0)) end--;
+  while (start < end && WHITESPACE.includes(line[start] ?? 0)) start++;
+  if (line[end] === LINE_FEED) return line.subarray(start, end + 1);
+  return joinChunks([line.subarray(start, end), Uint8Array.of(LINE_FEED)]);
+}
+
+/** Yields lines with their newlines, including an unterminated last line. */
+async function* linesOf(chunks: ExportChunks): AsyncGenerator<Uint8Array> {
+  let parts: Uint8Array[] = [];
+  let length = 0;
+  let lengthMax = FIRST_LINE_BYTES_MAX;
+  for await (const given of chunks) {
+    const chunk = typeof given === "string" ? chunkOf(given) : given;
+    let from = 0;
+    for (let end = chunk.indexOf(LINE_FEED); end >= 0; end = chunk.indexOf(LINE_FEED, from)) {
+      parts.push(chunk.subarray(from, end + 1));
+      yield joinChunks(parts);
+      parts = [];
+      length = 0;
+      lengthMax = LINE_BYTES_MAX;
+      from = end + 1;
+    }
+    if (from === chunk.length) continue;
+    length += chunk.length - from;
+    if (length > lengthMax) {
+      throw new EchoMQError("bad_export", `A line has more than ${lengthMax} bytes: this is not an export file`, {
+        details: { reason: "format" },
+      });
+    }
+    // Copy, because the caller may reuse its buffer.
+    parts.push(new Uint8Array(chunk.subarray(from)));
+  }
+  if (length > 0) yield joinChunks(parts);
+}
+
+/** Checks that this engine can import the protocol version. */
+export function assertSameWire({ wire }: ExportHeader, wireVersion: string): void {
+  if (wire === wireVersion) return;
+  throw new EchoMQError(
+    "bad_export",
+    `The export uses protocol ${quote(wire)}, but the target uses ${quote(wireVersion)}: migrate the source ` +
+      "to that version first (docs/operate/shared-mode.md)",
+    { details: { reason: "wire", wire, wireVersion, line: 1 } },
+  );
+}

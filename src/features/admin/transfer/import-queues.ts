@@ -1,0 +1,347 @@
+/**
+ * Imports queues from an export. The target queue must be empty, and a marker in `meta` keeps it paused throughout
+ * (transfer-keys.ts). Writes are idempotent, so an interrupted import can be rerun with the same export. The queue's
+ * settings are restored only after the doctor has verified it.
+ */
+
+import type { Engine } from "../../../core/engine/engine.ts";
+import { assertKnownOptions } from "../../../core/support/option-check.ts";
+import { progressHook, type SliceOptions } from "../../../core/support/slice-options.ts";
+import { type Bytes, bytesOf } from "../../../protocol/bytes.ts";
+import { EchoMQError } from "../../../protocol/errors.ts";
+import { quote } from "../../../protocol/quote.ts";
+import { numberReply, pairsOf } from "../../command/command-reply.ts";
+import { keyPages } from "../../command/key-pages.ts";
+import { QueueKeys } from "../../command/queue-keys.ts";
+import { QUEUES_KEY } from "../../command/queue-names.ts";
+import { inspectQueue } from "../../doctor/doctor.ts";
+import type { Item, KeyRecord } from "./export-line.ts";
+import {
+  assertSameWire,
+  type ExportChunks,
+  type ExportHeader,
+  type ExportTrailer,
+  readExport,
+} from "./export-reader.ts";
+import { isTransient } from "./queue-reader.ts";
+import { IMPORT_FIELD, importMark, NODES_KEY } from "./transfer-keys.ts";
+
+/** Limits on in-flight commands and bytes. */
+const COMMANDS_AT_ONCE = 500;
+const BYTES_AT_ONCE = 1024 * 1024;
+
+/** Options for importing queues. */
+export interface ImportOptions extends SliceOptions {
+  /** The queues to import. Default: all. */
+  readonly queues?: readonly string[];
+}
+
+/** One imported queue. */
+export interface ImportedQueue {
+  readonly queue: string;
+  readonly keys: number;
+  readonly jobs: number;
+  /** Repairs made by the doctor. None after an uninterrupted import of an exact export. */
+  readonly mended: number;
+  /** Whether the queue is paused. The exported pause state is preserved. */
+  readonly isPaused: boolean;
+}
+
+/** The result of an import. */
+export interface ImportReport {
+  readonly queues: readonly ImportedQueue[];
+  readonly jobs: number;
+  /** Whether the export was a consistent snapshot. */
+  readonly isExact: boolean;
+  /** When the export started, in Unix ms on the source server. */
+  readonly exportedAt: number;
+}
+
+const TABLE = { owner: "an import", known: ["connection", "queues", "onProgress"] } as const;
+
+/**
+ * Imports queues from an export. If `source` is a function, it is called twice so that the whole export is validated
+ * before any write. `onProgress` counts jobs. After a partial failure the queue stays paused; rerun the import to
+ * resume.
+ * @throws EchoMQError `bad_export` for truncated, modified or incompatible input, `queue_not_empty`, or `queue_unsound`
+ * if the imported data fails the doctor's checks.
+ */
+export async function importChunks(
+  engine: Engine,
+  source: ExportChunks | (() => ExportChunks),
+  options: ImportOptions = {},
+): Promise<ImportReport> {
+  assertKnownOptions(options, TABLE);
+  const onProgress = progressHook(options);
+  if (typeof source === "function") await verifyExport(source(), engine);
+  let taking: Import | undefined;
+  let trailer: ExportTrailer | undefined;
+  for await (const part of readExport(typeof source === "function" ? source() : source)) {
+    if (part.kind === "header") {
+      assertSameWire(part.header, engine.wireVersion);
+      taking = new Import(engine, part.header, options.queues);
+      await taking.begin();
+    } else if (taking !== undefined) {
+      if (part.kind === "queue") taking.turnTo(part.queue);
+      else if (part.kind === "key") await taking.write(part.record, onProgress);
+      else trailer = part.trailer;
+    }
+  }
+  if (taking === undefined || trailer === undefined) throw new EchoMQError("internal", "The export has no trailer");
+  return await taking.finish(trailer);
+}
+
+/** Validates a whole export and returns its summary. */
+export async function verifyExport(
+  chunks: ExportChunks,
+  engine: Pick<Engine, "wireVersion">,
+): Promise<{ readonly header: ExportHeader; readonly trailer: ExportTrailer }> {
+  let header: ExportHeader | undefined;
+  let trailer: ExportTrailer | undefined;
+  for await (const part of readExport(chunks)) {
+    if (part.kind === "header") {
+      header = part.header;
+      assertSameWire(header, engine.wireVersion);
+    } else if (part.kind === "trailer") trailer = part.trailer;
+  }
+  if (header === undefined || trailer === undefined) throw new EchoMQError("internal", "The export has no trailer");
+  return { header, trailer };
+}
+
+/** A queue being imported. */
+interface Arrival {
+  readonly queue: string;
+  readonly keys: QueueKeys;
+  /** `again`: resuming an earlier import. `done`: only finalization remains. */
+  readonly stage: "new" | "again" | "done";
+  /** The queue's settings, which are restored last. */
+  readonly settings: Map<Bytes, Bytes>;
+}
+
+class Import {
+  readonly #engine: Engine;
+  readonly #header: ExportHeader;
+  readonly #wanted: readonly string[];
+  readonly #arrivals = new Map<string, Arrival>();
+  readonly #onWay: Promise<unknown>[] = [];
+  #bytesOnWay = 0;
+  #current: Arrival | undefined;
+  #jobs = 0;
+
+  constructor(engine: Engine, header: ExportHeader, wanted: readonly string[] | undefined) {
+    this.#engine = engine;
+    this.#header = header;
+    const names = header.queues.map(({ queue }) => queue);
+    this.#wanted = wanted === undefined ? names : [...new Set(wanted)];
+    const missing = this.#wanted.find((queue) => !names.includes(queue));
+    if (missing === undefined) return;
+    const text = `The export has no queue ${quote(missing)}, it has ${names.map(quote).join(", ") || "none"}`;
+    throw new EchoMQError("invalid_queue", text, { details: { queue: missing } });
+  }
+
+  /** Checks all target queues, then sets their import markers. */
+  async begin(): Promise<void> {
+    for (const queue of this.#wanted) {
+      const keys = new QueueKeys(queue);
+      this.#arrivals.set(queue, { queue, keys, stage: await this.#stageOf(keys), settings: new Map() });
+    }
+    for (const { keys, stage } of this.#arrivals.values()) {
+      if (stage === "new") await this.#ask(["HSET", keys.meta, "paused", "1", IMPORT_FIELD, this.#header.id]);
+    }
+  }
+
+  /** Selects the queue for the following keys. */
+  turnTo(queue: string): void {
+    this.#current = this.#arrivals.get(queue);
+  }
+
+  /** Writes a key or slice, unless its queue is excluded. */
+  async write(record: KeyRecord, onProgress: (jobs: number) => void): Promise<void> {
+    const arrival = this.#current;
+    if (arrival === undefined || isTransient(record.suffix)) return;
+    if (record.suffix === "meta") {
+      const { items } = record;
+      for (let at = 0; at < items.length; at += 2) arrival.settings.set(String(items[at]), String(items[at + 1]));
+      return;
+    }
+    if (arrival.stage === "done") return;
+    for (const command of commandsFor(arrival.keys.base + record.suffix, record)) await this.#send(command);
+    if (!record.isFirst || !/^job:[^:]+$/.test(record.suffix)) return;
+    this.#jobs += 1;
+    if (this.#jobs % PROGRESS_JOBS === 0) onProgress(this.#jobs);
+  }
+
+  /** Finishes the import after the whole export has been read and verified. */
+  async finish(trailer: ExportTrailer): Promise<ImportReport> {
+    await this.#settle();
+    await this.#raiseNodes();
+    const queues: ImportedQueue[] = [];
+    const mended = new Map<string, number>();
+    for (const arrival of this.#arrivals.values()) {
+      mended.set(arrival.queue, await this.#judge(arrival, trailer));
+      await this.#ask(["HSET", arrival.keys.meta, IMPORT_FIELD, `${this.#header.id} done`]);
+    }
+    // Jobs can signal parents in other queues, so no queue starts until all are imported.
+    for (const arrival of this.#arrivals.values()) {
+      await this.#open(arrival);
+      const total = trailer.queues.find(({ queue }) => queue === arrival.queue);
+      queues.push({
+        queue: arrival.queue,
+        keys: total?.keys ?? 0,
+        jobs: total?.jobs ?? 0,
+        mended: mended.get(arrival.queue) ?? 0,
+        isPaused: arrival.settings.has("paused"),
+      });
+    }
+    const { isExact } = trailer;
+    const jobs = queues.reduce((sum, queue) => sum + queue.jobs, 0);
+    return { queues, jobs, isExact, exportedAt: this.#header.exportedAt };
+  }
+
+  async #stageOf(keys: QueueKeys): Promise<Arrival["stage"]> {
+    const { queue } = keys;
+    const mark = await importMark(this.#engine, queue);
+    if (mark === this.#header.id) return "again";
+    if (mark === `${this.#header.id} done`) return "done";
+    if (mark !== undefined) {
+      const text = `An import of another export into the queue ${quote(queue)} is incomplete`;
+      throw notEmpty(queue, `${text}: finish it with that export, or obliterate the queue`);
+    }
+    for await (const page of keyPages(this.#engine, keys.base)) {
+      if (page.every((key) => isTransient(key.slice(keys.base.length)))) continue;
+      const text = `The queue ${quote(queue)} is not empty, and queues cannot be merged`;
+      throw notEmpty(queue, `${text}: obliterate it first, or import into another server`);
+    }
+    return "new";
+  }
+
+  /** Runs the doctor. An exact export must pass without repairs. */
+  async #judge({ queue, stage }: Arrival, { isExact }: ExportTrailer): Promise<number> {
+    const repair = !isExact || stage !== "new";
+    const report = await inspectQueue(this.#engine, queue, { repair, overdueMs: Number.MAX_SAFE_INTEGER });
+    if (!report.isClean || report.unchecked.length > 0) {
+      const codes = Object.entries(report.counts).map(([code, count]) => `${code} ${count}`);
+      throw new EchoMQError(
+        "queue_unsound",
+        `The doctor found problems in the imported queue ${quote(queue)}, which stays paused ` +
+          `(${[...codes, ...report.unchecked].join(", ")}): run echomq doctor --repair and import again`,
+        { details: { queue, counts: report.counts } },
+      );
+    }
+    return Object.values(report.counts).reduce((sum, count) => sum + count, 0);
+  }
+
+  /** Restores the queue's settings and removes the marker, which lets workers claim jobs. */
+  async #open({ queue, keys, settings }: Arrival): Promise<void> {
+    const fields = [...settings].filter(([name]) => name !== "paused" && name !== IMPORT_FIELD).flat();
+    if (fields.length > 0) await this.#ask(["HSET", keys.meta, ...fields]);
+    await this.#ask(["SADD", QUEUES_KEY, bytesOf(queue)]);
+    if (!settings.has("paused")) await this.#engine.act("QRESUME", [keys.meta, keys.wake], []);
+    await this.#ask(["HDEL", keys.meta, IMPORT_FIELD]);
+  }
+
+  /** Raises the ID high-water marks so that the target never generates an ID that the source used. */
+  async #raiseNodes(): Promise<void> {
+    if (this.#header.nodes.size === 0) return;
+    const marks = pairsOf(await this.#engine.command(["HGETALL", NODES_KEY]));
+    for (const [node, mark] of this.#header.nodes) {
+      const missing = mark - Number(marks.get(String(node)) ?? 0);
+      // Increment instead of setting, to preserve ranges reserved concurrently.
+      if (missing > 0) await this.#send(["HINCRBY", NODES_KEY, String(node), String(missing)]);
+    }
+    await this.#settle();
+  }
+
+  async #ask(parts: readonly Bytes[]): Promise<number> {
+    return numberReply(await this.#engine.command(parts));
+  }
+
+  /** Pipelines a command, waiting only at the in-flight limit. */
+  async #send(parts: readonly Bytes[]): Promise<void> {
+    const sent = this.#engine.command(parts);
+    // Avoid an unhandled rejection. The error surfaces when the batch is awaited.
+    sent.catch(() => undefined);
+    this.#onWay.push(sent);
+    for (const part of parts) this.#bytesOnWay += part.length;
+    if (this.#onWay.length >= COMMANDS_AT_ONCE || this.#bytesOnWay >= BYTES_AT_ONCE) await this.#settle();
+  }
+
+  async #settle(): Promise<void> {
+    this.#bytesOnWay = 0;
+    await Promise.all(this.#onWay.splice(0));
+  }
+}
+
+/** Jobs between two calls of `onProgress`. */
+const PROGRESS_JOBS = 100;
+
+/**
+ * Builds idempotent commands for a slice. Members are merged because clients may have added some concurrently; other
+ * values are replaced.
+ */
+function commandsFor(key: Bytes, { type, items, isFirst, expiresAt }: KeyRecord): Bytes[][] {
+  const flat = items as readonly Bytes[];
+  const commands: Bytes[][] = [];
+  if (isFirst && type !== "zset" && type !== "set" && type !== "string") commands.push(["UNLINK", key]);
+  switch (type) {
+    case "string":
+      commands.push(["SET", key, flat[0] ?? ""]);
+      break;
+    case "hash":
+      commands.push(["HSET", key, ...flat]);
+      break;
+    case "list":
+      commands.push(["RPUSH", key, ...flat]);
+      break;
+    case "set":
+      commands.push(["SADD", key, ...flat]);
+      break;
+    case "zset":
+      commands.push(["ZADD", key, ...swapped(flat)]);
+      break;
+    default:
+      commands.push(...streamCommands(key, type, items));
+  }
+  if (expiresAt !== undefined) commands.push(["PEXPIREAT", key, String(expiresAt)]);
+  return commands;
+}
+
+/** Reorders (member, score) pairs into the (score, member) order of `ZADD`. */
+function swapped(members: readonly Bytes[]): Bytes[] {
+  const parts: Bytes[] = [];
+  for (let at = 0; at < members.length; at += 2) parts.push(members[at + 1] ?? "", members[at] ?? "");
+  return parts;
+}
+
+/** A placeholder group, used to create an empty stream. */
+const STAND_IN = "\0";
+
+function streamCommands(key: Bytes, type: KeyRecord["type"], items: readonly Item[]): Bytes[][] {
+  const lists = items.filter((item): item is readonly Bytes[] => typeof item !== "string");
+  switch (type) {
+    case "stream":
+      return lists.map(([id = "", ...fields]) => ["XADD", key, id, ...fields]);
+    case "stream-end":
+      return lists.flatMap(([lastId = "0-0", added = "", deleted = ""]) => [
+        ["XGROUP", "CREATE", key, STAND_IN, "0", "MKSTREAM"],
+        ["XSETID", key, lastId, ...(added === "" ? [] : ["ENTRIESADDED", added, "MAXDELETEDID", deleted])],
+        ["XGROUP", "DESTROY", key, STAND_IN],
+      ]);
+    case "stream-group":
+      return lists.map(([group = "", lastId = "", read = ""]) => {
+        const command = ["XGROUP", "CREATE", key, group, lastId];
+        return read === "" ? command : [...command, "ENTRIESREAD", read];
+      });
+    case "stream-given":
+      return lists.map(([group = "", consumer = "", id = "", givenAt = "", count = ""]) => {
+        const command = ["XCLAIM", key, group, consumer, "0", id];
+        return command.concat("TIME", givenAt, "RETRYCOUNT", count, "FORCE", "JUSTID");
+      });
+    default:
+      throw new EchoMQError("internal", `Records of the type ${type} cannot be imported`);
+  }
+}
+
+function notEmpty(queue: string, message: string): EchoMQError {
+  return new EchoMQError("queue_not_empty", message, { details: { queue } });
+}

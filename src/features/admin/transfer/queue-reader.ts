@@ -1,0 +1,258 @@
+/**
+ * Reads all of a queue's keys in bounded slices using read-only commands. Results do not depend on the server's
+ * internal order. Presence keys (workers, event readers, wake-up tokens) are skipped: they describe the source and are
+ * recreated automatically. Job data comes first, then indexes and flow signals. Writing in this order never exposes an
+ * index entry without its job or a signal without its parent.
+ */
+
+import type { Engine, Reply } from "../../../core/engine/engine.ts";
+import { isUnknownCommand } from "../../../core/engine/refusal.ts";
+import { type Bytes, textOf } from "../../../protocol/bytes.ts";
+import { EchoMQError } from "../../../protocol/errors.ts";
+import { quote } from "../../../protocol/quote.ts";
+import { bytesReply, listOf, numberReply } from "../../command/command-reply.ts";
+import { keyPages, namePages } from "../../command/key-pages.ts";
+import { readServerNow } from "../../command/server-clock.ts";
+import { type KeyKind, keyKind } from "../../doctor/key-kind.ts";
+import type { Item, KeyRecord, RecordType } from "./export-line.ts";
+
+/** The two parts of a queue's keys, in the order in which they are read and written. */
+export const QUEUE_PARTS = ["records", "places"] as const;
+
+/** One of {@link QUEUE_PARTS}. */
+export type QueuePart = (typeof QUEUE_PARTS)[number];
+
+/** Keys read per batch. */
+const KEYS_AT_ONCE = 100;
+
+/** Items per slice, by type. Members are short, but values may be large. */
+const MEMBERS_OF_SLICE = 1000;
+const VALUES_OF_SLICE = 100;
+
+/** Keys that describe connected clients, and caches. */
+const TRANSIENT: ReadonlySet<string> = new Set(["workers", "wake", "listeners", "gindex:depths", "gindex:names"]);
+
+/** Transient keys are not exported and do not make a queue non-empty. */
+export function isTransient(suffix: Bytes): boolean {
+  return TRANSIENT.has(suffix);
+}
+
+/** Reads the keys of one queue. */
+export class QueueReader {
+  readonly #engine: Engine;
+  readonly #base: Bytes;
+
+  constructor(engine: Engine, base: Bytes) {
+    this.#engine = engine;
+    this.#base = base;
+  }
+
+  /**
+   * Yields the keys of one part in slices. A key may repeat if the server rehashes during the scan.
+   * @throws EchoMQError `queue_unsound` for a key that the protocol does not define.
+   */
+  async *read(part: QueuePart): AsyncGenerator<KeyRecord> {
+    for await (const page of keyPages(this.#engine, this.#base)) {
+      const rows: Bytes[] = [];
+      const others: [Bytes, KeyKind][] = [];
+      for (const key of page) {
+        const suffix = key.slice(this.#base.length);
+        const kind = this.#kindOf(suffix);
+        if (isTransient(suffix) || partOf(kind) !== part) continue;
+        if (kind.type === "job:<id>") rows.push(suffix);
+        else others.push([suffix, kind]);
+      }
+      for (let at = 0; at < rows.length; at += KEYS_AT_ONCE) {
+        yield* await this.#readRows(rows.slice(at, at + KEYS_AT_ONCE));
+      }
+      for (let at = 0; at < others.length; at += KEYS_AT_ONCE)
+        yield* this.#readKeys(others.slice(at, at + KEYS_AT_ONCE));
+    }
+  }
+
+  #kindOf(suffix: Bytes): KeyKind {
+    const kind = keyKind(suffix);
+    if (kind !== undefined) return kind;
+    const key = textOf(this.#base + suffix);
+    throw new EchoMQError(
+      "queue_unsound",
+      `The key ${quote(key)} is not an EchoMQ key and cannot be exported: move or delete it`,
+      { details: { key } },
+    );
+  }
+
+  async #readRows(suffixes: readonly Bytes[]): Promise<KeyRecord[]> {
+    const rows = await Promise.all(suffixes.map((suffix) => this.#ask("HGETALL", suffix)));
+    return suffixes.flatMap((suffix, at): KeyRecord[] => {
+      const items = flatBytes(rows[at] ?? []);
+      return items.length === 0 ? [] : [{ suffix, type: "hash", items, isFirst: true, expiresAt: undefined }];
+    });
+  }
+
+  /** Reads sizes and expiry times in one batch, then batches the reads of small keys. */
+  async *#readKeys(keys: readonly (readonly [Bytes, KeyKind])[]): AsyncGenerator<KeyRecord> {
+    const asked = keys.map(async ([suffix, { valkey }]) => {
+      const [end, small] = await Promise.all([this.#expiryOf(suffix), this.#readSmall(suffix, valkey)]);
+      return { end, small };
+    });
+    const found = await Promise.all(asked);
+    for (const [at, [suffix, { valkey }]] of keys.entries()) {
+      const { end = -2, small } = found[at] ?? {};
+      if (end === -2) continue;
+      const expiresAt = end < 0 ? undefined : end;
+      if (small !== undefined) {
+        if (small.length > 0) yield { suffix, type: valkey as RecordType, items: small, isFirst: true, expiresAt };
+        continue;
+      }
+      let isFirst = true;
+      for await (const [type, items] of this.#slices(suffix, valkey)) {
+        yield { suffix, type, items, isFirst, expiresAt };
+        isFirst = false;
+      }
+    }
+  }
+
+  /** `PEXPIRETIME`, computed from the TTL on Redis 6.2. */
+  async #expiryOf(suffix: Bytes): Promise<number> {
+    try {
+      return numberReply(await this.#ask("PEXPIRETIME", suffix));
+    } catch (error) {
+      if (!(error instanceof Error && isUnknownCommand(error.message))) throw error;
+      const [now, ttl] = await Promise.all([readServerNow(this.#engine), this.#ask("PTTL", suffix).then(numberReply)]);
+      return ttl < 0 ? ttl : now + ttl;
+    }
+  }
+
+  /** Reads a key that fits in one slice. Returns `undefined` for larger keys and streams. */
+  async #readSmall(suffix: Bytes, valkey: string): Promise<readonly Item[] | undefined> {
+    if (valkey === "string") {
+      const value = await this.#ask("GET", suffix);
+      return value === null ? [] : [bytesReply(value)];
+    }
+    if (valkey === "stream") return undefined;
+    const { count, slice, all } = WHOLE[valkey] ?? unknownType(valkey);
+    if (numberReply(await this.#ask(count, suffix)) > slice) return undefined;
+    const [name, ...rest] = all;
+    return flatBytes(await this.#ask(name, suffix, ...rest));
+  }
+
+  #slices(suffix: Bytes, valkey: string): AsyncGenerator<[RecordType, readonly Item[]]> {
+    switch (valkey) {
+      case "hash":
+        return this.#hashSlices(suffix);
+      case "list":
+        return this.#rankSlices(suffix, "list");
+      case "set":
+        return this.#setSlices(suffix);
+      case "zset":
+        return this.#rankSlices(suffix, "zset");
+      case "stream":
+        return this.#streamSlices(suffix);
+      default:
+        return unknownType(valkey);
+    }
+  }
+
+  async *#hashSlices(suffix: Bytes): AsyncGenerator<[RecordType, readonly Item[]]> {
+    let cursor = "0";
+    do {
+      const [next, pairs] = listOf(await this.#ask("HSCAN", suffix, cursor, "COUNT", String(VALUES_OF_SLICE)));
+      cursor = bytesReply(next);
+      yield ["hash", flatBytes(pairs ?? [])];
+    } while (cursor !== "0");
+  }
+
+  async *#setSlices(suffix: Bytes): AsyncGenerator<[RecordType, readonly Item[]]> {
+    for await (const page of namePages(this.#engine, this.#base + suffix, "set")) yield ["set", page];
+  }
+
+  async *#rankSlices(suffix: Bytes, type: "list" | "zset"): AsyncGenerator<[RecordType, readonly Item[]]> {
+    const size = type === "list" ? VALUES_OF_SLICE : MEMBERS_OF_SLICE;
+    for (let from = 0; ; from += size) {
+      const range = [String(from), String(from + size - 1)];
+      const asked = type === "list" ? ["LRANGE", ...range] : ["ZRANGE", ...range, "WITHSCORES"];
+      const items = flatBytes(await this.#ask(asked[0] ?? "", suffix, ...asked.slice(1)));
+      if (items.length > 0) yield [type, items];
+      if (items.length < (type === "list" ? size : 2 * size)) return;
+    }
+  }
+
+  async *#streamSlices(suffix: Bytes): AsyncGenerator<[RecordType, readonly Item[]]> {
+    for (let start = "-"; ; ) {
+      const page = listOf(await this.#ask("XRANGE", suffix, start, "+", "COUNT", String(VALUES_OF_SLICE)));
+      const entries = page.map((entry) => flatBytes(entry));
+      if (entries.length > 0) yield ["stream", entries];
+      if (entries.length < VALUES_OF_SLICE) break;
+      start = `(${entries.at(-1)?.[0] ?? ""}`;
+    }
+    // Save the last ID, which cannot be derived from the entries if the newest were deleted.
+    const facts = factsOf(await this.#ask("XINFO", suffix, "STREAM"));
+    const end = ["last-generated-id", "entries-added", "max-deleted-entry-id"].map((name) => facts.get(name) ?? "");
+    yield ["stream-end", [end]];
+    const groups = listOf(await this.#ask("XINFO", suffix, "GROUPS")).map((group) => factsOf(group));
+    for (const facts of groups) {
+      const name = facts.get("name") ?? "";
+      yield ["stream-group", [[name, facts.get("last-delivered-id") ?? "", facts.get("entries-read") ?? ""]]];
+      yield* this.#givenSlices(suffix, name);
+    }
+  }
+
+  /** Reads a consumer group's unacknowledged entries. */
+  async *#givenSlices(suffix: Bytes, group: Bytes): AsyncGenerator<[RecordType, readonly Item[]]> {
+    for (let start = "-"; ; ) {
+      const [time, reply] = await Promise.all([
+        this.#engine.command(["TIME"]),
+        this.#ask("XPENDING", suffix, group, start, "+", String(VALUES_OF_SLICE)),
+      ]);
+      const nowMs = Math.floor(numberReply(listOf(time)[0]) * 1000 + numberReply(listOf(time)[1]) / 1000);
+      const given = listOf(reply).map((entry) => {
+        const [id = "", consumer = "", idleMs = "0", count = "1"] = flatBytes(entry);
+        return [group, consumer, id, String(nowMs - Number(idleMs)), count];
+      });
+      if (given.length > 0) yield ["stream-given", given];
+      if (given.length < VALUES_OF_SLICE) return;
+      start = `(${given.at(-1)?.[2] ?? ""}`;
+    }
+  }
+
+  /** Runs a command on a queue key. `XINFO` takes the key last. */
+  async #ask(name: string, suffix: Bytes, ...rest: readonly Bytes[]): Promise<Reply> {
+    const key = this.#base + suffix;
+    return await this.#engine.command(name === "XINFO" ? [name, ...rest, key] : [name, key, ...rest]);
+  }
+}
+
+/** Per type: the size command, the slice limit and the command that reads the whole value. */
+const WHOLE: Readonly<
+  Record<string, { readonly count: string; readonly slice: number; readonly all: readonly [string, ...string[]] }>
+> = {
+  hash: { count: "HLEN", slice: VALUES_OF_SLICE, all: ["HGETALL"] },
+  list: { count: "LLEN", slice: VALUES_OF_SLICE, all: ["LRANGE", "0", "-1"] },
+  set: { count: "SCARD", slice: MEMBERS_OF_SLICE, all: ["SMEMBERS"] },
+  zset: { count: "ZCARD", slice: MEMBERS_OF_SLICE, all: ["ZRANGE", "0", "-1", "WITHSCORES"] },
+};
+
+/** Job indexes, lane rotation and cross-queue signals. */
+function partOf({ type, valkey }: KeyKind): QueuePart {
+  return valkey === "zset" || type === "ring" || type === "flow:outbox" ? "places" : "records";
+}
+
+/** Flattens a reply into byte strings, since clients may return nested pairs. */
+function flatBytes(reply: Reply): Bytes[] {
+  return listOf(reply).flatMap((item) => (Array.isArray(item) ? flatBytes(item as Reply) : [bytesReply(item)]));
+}
+
+/** Converts a field-value reply to a map, skipping nil and list values. */
+function factsOf(reply: Reply): Map<string, Bytes> {
+  const parts = listOf(reply);
+  const facts = new Map<string, Bytes>();
+  for (let at = 0; at + 1 < parts.length; at += 2) {
+    const value = parts[at + 1];
+    if (typeof value === "string" || typeof value === "number") facts.set(bytesReply(parts[at]), String(value));
+  }
+  return facts;
+}
+
+function unknownType(valkey: string): never {
+  throw new EchoMQError("internal", `Keys of the type ${valkey} cannot be exported`);
+}

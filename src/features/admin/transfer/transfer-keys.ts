@@ -1,0 +1,22 @@
+/**
+ * The import marker: the `importing` field of `meta`. It holds the export ID while keys are written, and the ID plus "
+ * done" after verification. `paused` is set with it, so no client can claim jobs. Importing the same export resumes;
+ * any other export is rejected.
+ */
+
+import type { Engine } from "../../../core/engine/engine.ts";
+import type { Bytes } from "../../../protocol/bytes.ts";
+import { bytesReply } from "../../command/command-reply.ts";
+import { QueueKeys } from "../../command/queue-keys.ts";
+
+/** The hash that maps node numbers to their ID high-water timestamps. */
+export const NODES_KEY = "{emq}:nodes";
+
+/** The field of `meta` that an import writes. */
+export const IMPORT_FIELD = "importing";
+
+/** Returns the marker of an unfinished import, if any. */
+export async function importMark(engine: Engine, queue: string): Promise<Bytes | undefined> {
+  const mark = await engine.command(["HGET", new QueueKeys(queue).meta, IMPORT_FIELD]);
+  return mark === null ? undefined : bytesReply(mark);
+}

@@ -1,0 +1,72 @@
+/**
+ * Reads the worker registry from the `workers` hash, which holds up to 1000 workers. Each updates its entry about once
+ * per heartbeat. A killed worker stays listed until it has missed ten heartbeats.
+ */
+
+import type { Engine } from "../../core/engine/engine.ts";
+import { textOf } from "../../protocol/bytes.ts";
+import { bytesReply, listOf } from "../command/command-reply.ts";
+import type { QueueKeys } from "../command/queue-keys.ts";
+
+/** The queue whose registry is read. */
+export interface RegistrySource {
+  readonly engine: Engine;
+  readonly keys: QueueKeys;
+}
+
+/** A worker that has polled the queue and has not deregistered. */
+export interface WorkerInfo {
+  /** Host name, process ID, boot and a random suffix. Matches `owner` on the worker's active jobs. */
+  readonly id: string;
+  /** The server time of the worker's last report. */
+  readonly askedAt: number;
+  /** The heartbeat interval in ms. A fully busy worker reports every five heartbeats. */
+  readonly beatMs: number;
+  readonly concurrency: number;
+  /** The job names that it handles; `undefined` for all. */
+  readonly names: readonly string[] | undefined;
+  /** Whether the worker was paused with `queue.pauseWorker`. */
+  readonly isPaused: boolean;
+  /** Handlers running at the last report. Workers of version 0.1.0 omit this and the next two fields. */
+  readonly active?: number | undefined;
+  /** When the worker started, in ms by its own clock. */
+  readonly startedAt?: number | undefined;
+  /** Its EchoMQ version. */
+  readonly version?: string | undefined;
+}
+
+/** Lists registered workers, most recently seen first, including unresponsive ones. */
+export async function readWorkers({ engine, keys }: RegistrySource): Promise<WorkerInfo[]> {
+  const parts = listOf(await engine.command(["HGETALL", keys.workers]));
+  const workers: WorkerInfo[] = [];
+  for (let at = 0; at + 1 < parts.length; at += 2) {
+    const worker = workerOf(textOf(bytesReply(parts[at])), textOf(bytesReply(parts[at + 1])));
+    if (worker !== undefined) workers.push(worker);
+  }
+  return workers.sort((left, right) => right.askedAt - left.askedAt);
+}
+
+/** Parses an entry. Returns `undefined` for other values, such as the last-pruned timestamp. */
+function workerOf(id: string, text: string): WorkerInfo | undefined {
+  let entry: unknown;
+  try {
+    entry = JSON.parse(text);
+  } catch {
+    return undefined;
+  }
+  if (typeof entry !== "object" || entry === null) return undefined;
+  const { askedAt, beatMs, concurrency, names, paused, active, startedAt, version } = entry as Record<string, unknown>;
+  if (typeof askedAt !== "number" || typeof beatMs !== "number" || typeof concurrency !== "number") return undefined;
+  const known = Array.isArray(names) ? names.filter((name): name is string => typeof name === "string") : undefined;
+  return {
+    id,
+    askedAt,
+    beatMs,
+    concurrency,
+    names: known,
+    isPaused: paused === true,
+    active: typeof active === "number" ? active : undefined,
+    startedAt: typeof startedAt === "number" ? startedAt : undefined,
+    version: typeof version === "string" ? version : undefined,
+  };
+}

@@ -1,0 +1,27 @@
+/** Validates values and encodes them as command arguments. */
+
+import { type Bytes, bytesFrom, bytesOf } from "../../protocol/bytes.ts";
+import { EchoMQError } from "../../protocol/errors.ts";
+import { quote } from "../../protocol/quote.ts";
+
+/** A payload, result, error or log line. Strings are written as UTF-8 and bytes unchanged. */
+export type Data = string | Uint8Array;
+
+/** Converts caller data to a byte string. */
+export function dataBytes(data: Data): Bytes {
+  if (typeof data === "string") return bytesOf(data);
+  if (data instanceof Uint8Array) return bytesFrom(data);
+  throw new EchoMQError("invalid_payload", `${quote(data)} is neither text nor bytes: encode it first`);
+}
+
+/**
+ * Encodes a safe integer, or throws `invalid_option`. The server checks the range.
+ */
+export function decimal(value: number, name: string): Bytes {
+  if (!Number.isSafeInteger(value)) {
+    throw new EchoMQError("invalid_option", `${name} must be a whole number, not ${quote(value)}`, {
+      details: { option: name, value },
+    });
+  }
+  return String(value);
+}

@@ -1,0 +1,39 @@
+/** Parses command replies. A reply of an unexpected shape throws `internal`. */
+
+import type { Reply } from "../../core/engine/engine.ts";
+import type { Bytes } from "../../protocol/bytes.ts";
+import { EchoMQError } from "../../protocol/errors.ts";
+import { quote } from "../../protocol/quote.ts";
+
+/** Narrows a reply to a list. */
+export function listOf(reply: Reply): readonly Reply[] {
+  if (typeof reply === "object" && reply !== null) return reply;
+  throw unexpected(reply);
+}
+
+/** A hash as a map, from a flat list of fields and values. */
+export function pairsOf(reply: Reply): Map<string, Bytes> {
+  const parts = listOf(reply);
+  const fields = new Map<string, Bytes>();
+  for (let at = 0; at + 1 < parts.length; at += 2) fields.set(bytesReply(parts[at]), bytesReply(parts[at + 1]));
+  return fields;
+}
+
+/** Reads a reply as a byte string, converting numbers. */
+export function bytesReply(reply: Reply | undefined): Bytes {
+  if (typeof reply === "string") return reply;
+  if (typeof reply === "number") return String(reply);
+  throw unexpected(reply);
+}
+
+/** Reads a reply as a number. Accepts decimal strings, because doubles arrive as strings. */
+export function numberReply(reply: Reply | undefined): number {
+  if (typeof reply === "number") return reply;
+  if (typeof reply === "string" && reply !== "" && Number.isFinite(Number(reply))) return Number(reply);
+  throw unexpected(reply);
+}
+
+/** The error for a reply that violates the protocol. */
+export function unexpected(reply: unknown): EchoMQError {
+  return new EchoMQError("internal", `Unexpected reply from the server: ${quote(reply)}`);
+}

@@ -1,0 +1,513 @@
+/**
+ * The low-level job commands that `Queue` and `Worker` are built on (docs/protocol/jobs.md).
+ *
+ * Each method sends one command, without queue options, retries or payload encoding. Queue names may be empty but
+ * cannot contain braces or NUL. Malformed IDs throw `invalid_id` before sending. Strings are written as UTF-8.
+ */
+
+import { CRASH_LIMIT_DEFAULT, SWEEP_LIMIT_DEFAULT } from "../../core/support/defaults.ts";
+import { arrayOf, type Bytes, bytesOf } from "../../protocol/bytes.ts";
+import { EchoMQError } from "../../protocol/errors.ts";
+import { assertValidId } from "../../protocol/id.ts";
+import { type AdmitBytesRow, type AdmitOutcome, admitArguments, admitOutcomes } from "./admit-rows.ts";
+import { type Data, dataBytes, decimal } from "./command-arguments.ts";
+import { actOrRefusal } from "./command-call.ts";
+import { bytesReply, listOf, numberReply, unexpected } from "./command-reply.ts";
+import { OperatorVerbs } from "./operator-commands.ts";
+import { checkedLifo } from "./queue-order.ts";
+import { type Outcome, outcomeOf } from "./result-outcome.ts";
+import { type Keep, Terms, type TermsSource } from "./retention-terms.ts";
+import {
+  type Presence,
+  presenceArguments,
+  type Settlement,
+  settlementArguments,
+  type TurnJob,
+  type TurnReply,
+  termsArguments,
+  turnJobs,
+  turnReply,
+} from "./turn-call.ts";
+
+/** Maximum commands in flight in {@link Jobs.enqueueMany}. */
+const PIPELINE_MAX = 1000;
+
+/** A claimed job. `attempts` is its fencing token. */
+export interface ClaimedJob {
+  readonly id: string;
+  readonly payload: Uint8Array;
+  readonly attempts: number;
+}
+
+/** One job of an {@link Jobs.admit}. */
+export interface AdmitRow {
+  readonly id: string;
+  readonly payload: Data;
+  /** Absent, empty and `default` store no name. */
+  readonly name?: string;
+  /** 0 (first, the default) to 2097152. */
+  readonly priority?: number;
+  readonly lane?: string;
+  /** The job's option overrides as compact JSON. */
+  readonly opts?: string;
+  /** The due time in server ms. Cannot be combined with `dueInMs`. */
+  readonly dueAtMs?: number;
+  /** The delay in ms. Cannot be combined with `dueAtMs`. */
+  readonly dueInMs?: number;
+  /** Deduplication (docs/protocol/jobs.md). At most 250 jobs per call may use this or the next three options. */
+  readonly dedup?: DedupRequest;
+  /** The encoded alias, as in the key `de:<name>`. */
+  readonly alias?: string;
+  /** Replaces a dead or completed job with the same custom ID. Default `false`. */
+  readonly replaceFinished?: boolean;
+  /** Sets the lane's concurrency limit if it has none. */
+  readonly laneLimit?: number;
+  /** Maximum ms from the due time to the first claim. After that, the job is dead with the error `expired`. */
+  readonly expireInMs?: number;
+  /** Rate limit units per claim: 1 (default) to 1048576. */
+  readonly cost?: number;
+  /** Places the job before all waiting jobs of its priority when it first becomes ready. */
+  readonly lifo?: boolean;
+}
+
+/** Deduplication settings in protocol form. */
+export interface DedupRequest {
+  readonly name: string;
+  /** Default `keep`. `extend`, `throttle` and `slide` need `ms`. */
+  readonly mode?: DedupMode;
+  /** Maximum time to hold the deduplication ID. Default: no limit. */
+  readonly ms?: number;
+  /** The maximum total delay from replacements, counted from the first add. Default: no limit. */
+  readonly maxWaitMs?: number;
+}
+
+/** Controls what happens when another job holds the same deduplication ID. */
+export type DedupMode =
+  | "keep"
+  | "extend"
+  | "replace"
+  | "throttle"
+  | "slide"
+  | "debounce"
+  | "short"
+  | "follow"
+  | "latest";
+
+/** The arguments of {@link Jobs.turn}. */
+export interface TurnRequest {
+  /** The worker's id, written to `owner`. */
+  readonly worker: string;
+  readonly leaseMs: number;
+  /** Maximum jobs to claim. May be 0. */
+  readonly want: number;
+  /** Registers the worker in the `workers` hash. Pass it once per heartbeat. */
+  readonly presence?: Presence;
+  readonly settlements?: readonly Settlement[];
+  /** Retention of the acknowledged jobs. By default, completed jobs are deleted and dead jobs kept. */
+  readonly terms?: TermsSource;
+}
+
+/** Retention settings for finished jobs. */
+export interface KeepRequest extends Keep {
+  /** How long to keep the outcome, in ms. Default 0: only for callers already waiting. */
+  readonly resultMs?: number;
+}
+
+/** The low-level job commands. Owns no connection and needs no closing. */
+export class Jobs extends OperatorVerbs {
+  /** Enqueues a job without a lane. */
+  async enqueue(queue: string, id: string, payload: Data): Promise<"enqueued" | "duplicate" | "kind"> {
+    const keys = this.keysOf(queue);
+    const call = { verb: "ENQUEUE", keys: [keys.row(id), keys.pending], args: [id, dataBytes(payload)] } as const;
+    const reply = await actOrRefusal(this.engine, call, ["kind"]);
+    return reply === "kind" ? reply : wordOf(reply, { 1: "enqueued", 0: "duplicate" });
+  }
+
+  /** Schedules a job for server time `runAtMs`. A past time is due immediately. */
+  async enqueueAt(
+    queue: string,
+    id: string,
+    payload: Data,
+    runAtMs: number,
+  ): Promise<"scheduled" | "duplicate" | "kind"> {
+    return await this.#schedule(queue, id, [dataBytes(payload), "at", decimal(runAtMs, "runAtMs")]);
+  }
+
+  /** Schedules a job `delayMs` from now, by server time. */
+  async enqueueIn(
+    queue: string,
+    id: string,
+    payload: Data,
+    delayMs: number,
+  ): Promise<"scheduled" | "duplicate" | "kind"> {
+    return await this.#schedule(queue, id, [dataBytes(payload), "in", decimal(delayMs, "delayMs")]);
+  }
+
+  /** Pipelines one enqueue per job and returns the outcomes in order. Validates all IDs first. */
+  async enqueueMany(
+    queue: string,
+    items: readonly { readonly id: string; readonly payload: Data }[],
+  ): Promise<("enqueued" | "duplicate" | "kind")[]> {
+    for (const item of items) assertValidId(item.id);
+    const outcomes: ("enqueued" | "duplicate" | "kind")[] = [];
+    for (let at = 0; at < items.length; at += PIPELINE_MAX) {
+      const part = items.slice(at, at + PIPELINE_MAX).map((item) => this.enqueue(queue, item.id, item.payload));
+      outcomes.push(...(await Promise.all(part)));
+    }
+    return outcomes;
+  }
+
+  /**
+   * Atomically enqueues 1 to 1000 jobs and wakes workers. Multiple jobs may total 1 MiB of payload.
+   *
+   * @throws EchoMQError `kind` for an ID outside `JOB`, `refused` for an invalid value. Nothing is stored.
+   */
+  async admit(queue: string, rows: readonly AdmitRow[]): Promise<AdmitOutcome[]> {
+    return await this.admitBytes(queue, rows.map(bytesRow));
+  }
+
+  /** Like {@link Jobs.admit}, for encoded jobs with validated IDs. */
+  async admitBytes(queue: string, rows: readonly AdmitBytesRow[]): Promise<AdmitOutcome[]> {
+    const keys = this.keysOf(queue);
+    return admitOutcomes(await this.engine.act("ADMIT", [keys.base, keys.pending], admitArguments(rows)), rows.length);
+  }
+
+  /**
+   * Leases the next job without a lane for `leaseMs` (1 to 2^31); `undefined` if there is none or the queue is paused.
+   */
+  async claim(queue: string, leaseMs: number): Promise<ClaimedJob | undefined> {
+    const { pending, active, base } = this.keysOf(queue);
+    const reply = listOf(await this.engine.act("CLAIM", [pending, active, base], [decimal(leaseMs, "leaseMs")]));
+    return reply.length === 0 ? undefined : claimedJob(reply);
+  }
+
+  /** Leases up to `size` (0 to 1000) jobs without a lane, with one deadline. */
+  async claimBatch(queue: string, size: number, leaseMs: number): Promise<ClaimedJob[]> {
+    const { pending, active, base } = this.keysOf(queue);
+    const args = [decimal(leaseMs, "leaseMs"), decimal(size, "size")];
+    return listOf(await this.engine.act("BCLAIM", [pending, active, base], args)).map((job) => claimedJob(listOf(job)));
+  }
+
+  /** Atomically acknowledges, promotes and claims jobs. `settlements` and `want` may total 1000. */
+  async turn(queue: string, request: TurnRequest): Promise<TurnReply> {
+    const { pending, active, schedule, wake, base } = this.keysOf(queue);
+    const fixed = [bytesOf(request.worker), decimal(request.leaseMs, "leaseMs"), decimal(request.want, "want")];
+    const { presence, settlements = [], terms } = request;
+    const retention = terms === undefined ? [] : termsArguments(new Terms(terms));
+    const present = presence === undefined ? [] : presenceArguments(presence);
+    const args = [...fixed, ...present, ...retention, ...settlementArguments(settlements)];
+    return turnReply(await this.engine.act("TURN", [pending, active, schedule, wake, base], args));
+  }
+
+  /** Renews and returns a worker's leases that are not in `known`, to recover from a lost `TURN` reply. */
+  async owned(
+    queue: string,
+    request: { readonly worker: string; readonly leaseMs: number; readonly known: readonly string[] },
+  ): Promise<TurnJob[]> {
+    const { active, base } = this.keysOf(queue);
+    const args = [bytesOf(request.worker), decimal(request.leaseMs, "leaseMs"), ...request.known.map(assertValidId)];
+    return turnJobs(await this.engine.act("OWNED", [active, base], args));
+  }
+
+  /**
+   * Completes a job. The result defaults to the job ID, or to an empty string with `keep`. Without `keep`, the queue's
+   * retention setting applies.
+   */
+  async complete(
+    queue: string,
+    id: string,
+    token: number,
+    result?: Data,
+    keep?: KeepRequest,
+  ): Promise<"ok" | "gone" | "stale" | "state"> {
+    const keys = this.keysOf(queue);
+    const args = [id, decimal(token, "token")];
+    if (result !== undefined || keep !== undefined) args.push(dataBytes(result ?? ""));
+    if (keep !== undefined) args.push(...keepRequestArguments(keep));
+    const call = { verb: "COMPLETE", keys: [keys.active, keys.row(id), keys.base], args } as const;
+    const reply = await actOrRefusal(this.engine, call, ["stale", "state"]);
+    return reply === "stale" || reply === "state" ? reply : wordOf(reply, { 1: "ok", 0: "gone" });
+  }
+
+  /** Fails an attempt. The job is retried after `delayMs`, or is dead after `maxAttempts` failures. */
+  async retry(
+    queue: string,
+    id: string,
+    token: number,
+    failure: {
+      readonly delayMs: number;
+      readonly maxAttempts: number;
+      readonly error: Data;
+      /** Dead job retention. Default: keep all. */
+      readonly keep?: KeepRequest;
+    },
+  ): Promise<"scheduled" | "dead" | "gone" | "stale" | "state"> {
+    const { active, schedule, dead, base, row } = this.#rowKeys(queue, id);
+    const numbers = [decimal(failure.delayMs, "delayMs"), decimal(failure.maxAttempts, "maxAttempts")];
+    const args = [id, decimal(token, "token"), ...numbers, dataBytes(failure.error)];
+    if (failure.keep !== undefined) args.push(...keepRequestArguments(failure.keep));
+    const call = { verb: "RETRY", keys: [active, schedule, dead, row, base], args } as const;
+    const reply = await actOrRefusal(this.engine, call, ["gone", "stale", "state"]);
+    switch (reply) {
+      case "scheduled":
+      case "dead":
+      case "gone":
+      case "stale":
+      case "state":
+        return reply;
+      default:
+        throw unexpected(reply);
+    }
+  }
+
+  /** Delays an active job by `ms`, or until server time `ms` in mode `at`, without using an attempt. */
+  async delay(
+    queue: string,
+    id: string,
+    token: number,
+    ms: number,
+    mode: "in" | "at" = "in",
+  ): Promise<"ok" | "gone" | "stale" | "kind" | "state"> {
+    const { active, schedule, base, row } = this.#rowKeys(queue, id);
+    const args = [id, decimal(token, "token"), mode, decimal(ms, "ms")];
+    const call = { verb: "DELAY", keys: [row, active, schedule, base], args } as const;
+    return okOr(await actOrRefusal(this.engine, call, ["gone", "stale", "kind", "state"]));
+  }
+
+  /** Requeues the job at its original position, without using an attempt. */
+  async giveBack(queue: string, id: string, token: number): Promise<"ok" | "gone" | "stale" | "state"> {
+    const { active, pending, base, row } = this.#rowKeys(queue, id);
+    const call = { verb: "GIVEBACK", keys: [active, row, pending, base], args: [id, decimal(token, "token")] } as const;
+    return okOr(await actOrRefusal(this.engine, call, ["gone", "stale", "state"]));
+  }
+
+  /** Promotes up to `batch` (0 to 1000) due jobs and returns the count. */
+  async promote(queue: string, batch: number): Promise<number> {
+    const { schedule, pending, base } = this.keysOf(queue);
+    return numberReply(await this.engine.act("PROMOTE", [schedule, pending, base], [decimal(batch, "batch")]));
+  }
+
+  /** Makes a scheduled job ready to run now. */
+  async release(queue: string, id: string): Promise<"ok" | "gone" | "not_scheduled"> {
+    const { schedule, pending, base, row } = this.#rowKeys(queue, id);
+    const call = { verb: "RELEASE", keys: [row, schedule, pending, base], args: [id] } as const;
+    const reply = await actOrRefusal(this.engine, call, ["state"]);
+    return reply === "state" ? "not_scheduled" : wordOf(reply, { 1: "ok", [-1]: "gone" });
+  }
+
+  /** Recovers up to `limit` expired leases (0 to 1000, default 100) and returns the count. Never marks jobs dead. */
+  async reap(queue: string, limit = SWEEP_LIMIT_DEFAULT): Promise<number> {
+    const { active, pending, base } = this.keysOf(queue);
+    return numberReply(await this.engine.act("REAP", [active, pending, base], [decimal(limit, "limit")]));
+  }
+
+  /**
+   * Recovers up to `limit` expired leases (0 to 1000, default 100).
+   * A job is dead after `maxStalled` stalls (0 or more, default 3).
+   *
+   * With `keep` (dead job retention), also deletes retained jobs past their age within the same limit (`expired`), and
+   * marks jobs dead that did not start in time (`overdue`).
+   */
+  async sweep(
+    queue: string,
+    bounds: { readonly maxStalled?: number; readonly limit?: number; readonly keep?: KeepRequest } = {},
+  ): Promise<{ recovered: string[]; dead: string[]; expired?: number; overdue?: string[] }> {
+    const { active, pending, dead, base } = this.keysOf(queue);
+    const { maxStalled = CRASH_LIMIT_DEFAULT, limit = SWEEP_LIMIT_DEFAULT, keep } = bounds;
+    const args = [decimal(maxStalled, "maxStalled"), decimal(limit, "limit")];
+    if (keep !== undefined) args.push(...keepRequestArguments(keep));
+    const reply = listOf(await this.engine.act("SWEEP", [active, pending, dead, base], args));
+    const swept = { recovered: idsOf(reply[0]), dead: idsOf(reply[1]) };
+    return keep === undefined ? swept : { ...swept, expired: numberReply(reply[2]), overdue: idsOf(reply[5]) };
+  }
+
+  /**
+   * Returns a job's outcome, or `undefined` if unfinished. A positive `waitMs` (up to 2^31) marks it, so that its
+   * outcome is kept that long and its ID is published on `results`.
+   */
+  async outcome(queue: string, id: string, waitMs = 0): Promise<Outcome | undefined> {
+    const { base, row } = this.#rowKeys(queue, id);
+    return outcomeOf(await this.engine.act("RESULT", [row, base], [id, decimal(waitMs, "waitMs")]));
+  }
+
+  /** Renews a lease. `cancel`: renewed, but the job was asked to stop. */
+  async extendLock(
+    queue: string,
+    id: string,
+    token: number,
+    leaseMs: number,
+  ): Promise<"ok" | "cancel" | "gone" | "stale"> {
+    const { active, row } = this.#rowKeys(queue, id);
+    const args = [id, decimal(token, "token"), decimal(leaseMs, "leaseMs")];
+    const reply = await actOrRefusal(this.engine, { verb: "EXTEND", keys: [active, row], args }, ["gone", "stale"]);
+    return reply === "gone" || reply === "stale" ? reply : wordOf(reply, { 1: "ok", 2: "cancel", [-1]: "gone" });
+  }
+
+  /** Renews up to 1000 leases with one deadline. Returns the failed and the cancelled IDs. */
+  async extendLocks(
+    queue: string,
+    held: readonly { readonly id: string; readonly token: number }[],
+    leaseMs: number,
+  ): Promise<{ failed: string[]; cancelled: string[] }> {
+    const { active, base } = this.keysOf(queue);
+    const args = [decimal(leaseMs, "leaseMs")];
+    for (const { id, token } of held) args.push(assertValidId(id), decimal(token, "token"));
+    const reply = listOf(await this.engine.act("EXTENDM", [active, base], args));
+    return { failed: idsOf(reply[0]), cancelled: idsOf(reply[1]) };
+  }
+
+  /** Removes a waiting job, or marks an active one so that its worker stops it. */
+  async cancel(queue: string, id: string, reason: string): Promise<"marked" | "removed" | "gone"> {
+    const { active, base, row } = this.#rowKeys(queue, id);
+    const reply = await this.engine.act("CANCEL", [row, active, base], [id, bytesOf(reason)]);
+    return wordOf(reply, { 1: "marked", 2: "removed", [-1]: "gone" });
+  }
+
+  /**
+   * Publishes a custom event with `more` as extra fields. Do not repeat events that commands already emit
+   * (docs/protocol/events.md).
+   */
+  async publish(queue: string, event: string, id: string, more: Readonly<Record<string, string>> = {}): Promise<void> {
+    const { events } = this.keysOf(queue);
+    const text = JSON.stringify({ event, job: assertValidId(id), ...more });
+    await this.engine.command(["PUBLISH", events, bytesOf(text)]);
+  }
+
+  /** Replaces the payload in any state. A token, if passed, must match the current claim. */
+  async updateData(queue: string, id: string, payload: Data, token?: number): Promise<"ok" | "gone" | "stale"> {
+    const args = [dataBytes(payload), ...tokenArgument(token)];
+    return await this.#change("UPDATE", [this.keysOf(queue).row(id)], args);
+  }
+
+  /** Stores and publishes progress. A token, if passed, must match the current claim. */
+  async updateProgress(queue: string, id: string, progress: Data, token?: number): Promise<"ok" | "gone" | "stale"> {
+    const { base, row } = this.#rowKeys(queue, id);
+    return await this.#change("PROGRESS", [row, base], [dataBytes(progress), id, ...tokenArgument(token)]);
+  }
+
+  /** Appends a log line, keeps the newest `keep` (0 keeps all) and returns the line count. */
+  async addLog(queue: string, id: string, line: Data, keep = 0, token?: number): Promise<number | "gone" | "stale"> {
+    const row = this.keysOf(queue).row(id);
+    const args = [dataBytes(line), decimal(keep, "keep"), ...tokenArgument(token)];
+    const reply = await actOrRefusal(this.engine, { verb: "LOG", keys: [row, `${row}:logs`], args }, ["gone", "stale"]);
+    if (reply === "gone" || reply === "stale") return reply;
+    const lines = numberReply(reply);
+    return lines < 0 ? "gone" : lines;
+  }
+
+  /** Removes a job in any state and releases its deduplication key. Locked jobs are removed only if forced. */
+  async removeJob(
+    queue: string,
+    id: string,
+    dedupId = "",
+    options: { readonly force?: boolean } = {},
+  ): Promise<"ok" | "gone" | "locked"> {
+    const { pending, active, schedule, dead, base, row } = this.#rowKeys(queue, id);
+    const args = [id, bytesOf(dedupId)];
+    if (options.force === true) args.push("force");
+    const call = { verb: "REMOVE", keys: [row, pending, active, schedule, dead, base], args } as const;
+    const reply = await actOrRefusal(this.engine, call, ["locked"]);
+    return reply === "locked" ? reply : wordOf(reply, { 1: "ok", [-1]: "gone" });
+  }
+
+  /** Requeues a dead job and resets its retry count. */
+  async reprocessJob(queue: string, id: string): Promise<"ok" | "gone" | "not_dead"> {
+    const { dead, pending, base, row } = this.#rowKeys(queue, id);
+    const call = { verb: "REPROCESS", keys: [row, dead, pending, base], args: [id] } as const;
+    const reply = await actOrRefusal(this.engine, call, ["state"]);
+    return reply === "state" ? "not_dead" : wordOf(reply, { 1: "ok", [-1]: "gone" });
+  }
+
+  /** Requeues a retained completed job, discards its result and resets its retry count. */
+  async reprocessCompleted(queue: string, id: string): Promise<"ok" | "gone" | "not_completed"> {
+    const { dead, pending, base, row } = this.#rowKeys(queue, id);
+    const call = { verb: "REPROCESS", keys: [row, dead, pending, base], args: [id, "completed"] } as const;
+    const reply = await actOrRefusal(this.engine, call, ["state"]);
+    return reply === "state" ? "not_completed" : wordOf(reply, { 1: "ok", [-1]: "gone" });
+  }
+
+  async #schedule(queue: string, id: string, tail: Bytes[]): Promise<"scheduled" | "duplicate" | "kind"> {
+    const { schedule, row } = this.#rowKeys(queue, id);
+    const call = { verb: "SCHEDULE", keys: [row, schedule], args: [id, ...tail] } as const;
+    const reply = await actOrRefusal(this.engine, call, ["kind"]);
+    return reply === "kind" ? reply : wordOf(reply, { 1: "scheduled", 0: "duplicate" });
+  }
+
+  async #change(verb: "UPDATE" | "PROGRESS", keys: Bytes[], args: Bytes[]): Promise<"ok" | "gone" | "stale"> {
+    const reply = await actOrRefusal(this.engine, { verb, keys, args }, ["gone", "stale"]);
+    return reply === "gone" || reply === "stale" ? reply : wordOf(reply, { 1: "ok", [-1]: "gone" });
+  }
+
+  #rowKeys(queue: string, id: string) {
+    const keys = this.keysOf(queue);
+    const { base, pending, active, schedule, dead } = keys;
+    return { base, pending, active, schedule, dead, row: keys.row(id) };
+  }
+}
+
+/** Maps an integer reply to its outcome. */
+function wordOf<const W extends string>(reply: unknown, words: Readonly<Record<number, W>>): W {
+  const word = typeof reply === "number" ? words[reply] : undefined;
+  if (word === undefined) throw unexpected(reply);
+  return word;
+}
+
+/** Maps 1 to `ok` and passes rejections through. */
+function okOr<R extends string>(reply: unknown): "ok" | R {
+  return typeof reply === "string" ? (reply as R) : wordOf(reply, { 1: "ok" });
+}
+
+function claimedJob(parts: readonly unknown[]): ClaimedJob {
+  const [id, payload, attempts] = parts as Parameters<typeof bytesReply>[0][];
+  return { id: bytesReply(id), payload: arrayOf(bytesReply(payload)), attempts: numberReply(attempts) };
+}
+
+function idsOf(reply: Parameters<typeof listOf>[0] | undefined): string[] {
+  return listOf(reply ?? null).map((id) => bytesReply(id));
+}
+
+function keepRequestArguments({ count, ms, resultMs = 0 }: KeepRequest): Bytes[] {
+  return [decimal(count, "count"), decimal(ms, "ms"), decimal(resultMs, "resultMs")];
+}
+
+function tokenArgument(token: number | undefined): Bytes[] {
+  return token === undefined ? [] : [decimal(token, "token")];
+}
+
+/** Encodes a job as byte strings. Throws `invalid_id`, or `invalid_option` if both due times are set. */
+function bytesRow(row: AdmitRow): AdmitBytesRow {
+  let shape = "";
+  const values: Bytes[] = [];
+  const add: AddLetter = (letter, value) => {
+    shape += letter;
+    values.push(value);
+  };
+  if (row.name !== undefined && row.name !== "" && row.name !== "default") add("n", bytesOf(row.name));
+  if (row.priority !== undefined && row.priority !== 0) add("p", decimal(row.priority, "priority"));
+  if (row.lane !== undefined) add("g", bytesOf(row.lane));
+  if (row.opts !== undefined && row.opts !== "") add("o", bytesOf(row.opts));
+  if (row.dueAtMs !== undefined && row.dueInMs !== undefined) {
+    throw new EchoMQError("invalid_option", "dueAtMs and dueInMs cannot be combined: pass only one");
+  }
+  if (row.dueAtMs !== undefined) add("a", decimal(row.dueAtMs, "dueAtMs"));
+  if (row.dueInMs !== undefined) add("i", decimal(row.dueInMs, "dueInMs"));
+  addNames(row, add);
+  const { expireInMs, cost } = row;
+  if (expireInMs !== undefined) add("x", decimal(expireInMs, "expireInMs"));
+  if (cost !== undefined && cost !== 1) add("c", decimal(cost, "cost"));
+  if (checkedLifo(row.lifo)) add("f", "1");
+  return { id: assertValidId(row.id), payload: dataBytes(row.payload), shape, values };
+}
+
+type AddLetter = (letter: string, value: Bytes) => void;
+
+function addNames({ dedup, alias, laneLimit, replaceFinished }: AdmitRow, add: AddLetter): void {
+  if (dedup !== undefined) {
+    add("d", bytesOf(dedup.name));
+    if (dedup.mode !== undefined && dedup.mode !== "keep") add("m", dedup.mode);
+    if (dedup.ms !== undefined) add("t", decimal(dedup.ms, "dedup.ms"));
+    if (dedup.maxWaitMs !== undefined) add("w", decimal(dedup.maxWaitMs, "dedup.maxWaitMs"));
+  }
+  if (alias !== undefined) add(replaceFinished === true ? "k" : "j", bytesOf(alias));
+  if (laneLimit !== undefined) add("l", decimal(laneLimit, "laneLimit"));
+}

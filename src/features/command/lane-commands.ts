@@ -1,0 +1,287 @@
+/**
+ * The low-level lane commands that `queue.lane(name)` is built on. Each method sends one command.
+ *
+ * Invalid names throw `invalid_lane` before sending. Each setting (weight, limit, pause, order) is limited to 100,000
+ * lanes per queue; more throws `full`.
+ */
+
+import type { Engine, Reply } from "../../core/engine/engine.ts";
+import { LANE_LIMIT_MAX, LANE_WEIGHT_MAX, SWEEP_LIMIT_DEFAULT } from "../../core/support/defaults.ts";
+import { assertLane } from "../../core/support/option-check.ts";
+import { type Rate, rateArguments } from "../../core/support/rate.ts";
+import { arrayOf, type Bytes, bytesOf, textOf } from "../../protocol/bytes.ts";
+import type { ErrorCode } from "../../protocol/error-codes.generated.ts";
+import { EchoMQError } from "../../protocol/errors.ts";
+import { assertValidId } from "../../protocol/id.ts";
+import { quote } from "../../protocol/quote.ts";
+import { type Data, dataBytes, decimal } from "./command-arguments.ts";
+import { actOrRefusal } from "./command-call.ts";
+import { bytesReply, listOf, numberReply, unexpected } from "./command-reply.ts";
+import type { ClaimedJob } from "./job-commands.ts";
+import { QueueKeys } from "./queue-keys.ts";
+
+/** A job that was claimed from a lane. */
+export interface LaneClaimedJob extends ClaimedJob {
+  readonly lane: string;
+}
+
+/** Depth and settings of one lane. */
+export interface LaneCounts {
+  readonly lane: string;
+  /** The number of waiting jobs. */
+  readonly depth: number;
+  /** The number of leased jobs. An ordered lane also counts a job that is waiting for a retry. */
+  readonly active: number;
+  /** The concurrency limit, if any. */
+  readonly limit: number | undefined;
+  /** Jobs served per round-robin turn. Default 1. */
+  readonly weight: number;
+  readonly isPaused: boolean;
+  readonly isOrdered: boolean;
+  /** Milliseconds until the rate limit allows another job; 0 if not limited. */
+  readonly restMs: number;
+}
+
+/** A page of the lane ring. */
+export interface RingPart {
+  /** The number of lanes on the ring. */
+  readonly size: number;
+  /** Lanes in serving order. */
+  readonly lanes: string[];
+}
+
+/** Values per lane in a `LANECOUNTS` reply. */
+const COUNTS = 7;
+
+/** The low-level lane commands. Owns no connection and needs no closing. */
+export class Lanes {
+  readonly #engine: Engine;
+  /** Caches the last queue's keys, because most callers use one queue. */
+  #keys: LaneKeys | undefined;
+
+  constructor(engine: Engine) {
+    this.#engine = engine;
+  }
+
+  #keysOf(queue: string): LaneKeys {
+    if (this.#keys?.queue !== queue) this.#keys = new LaneKeys(queue);
+    return this.#keys;
+  }
+
+  /** Enqueues a job in a lane. An existing ID is a duplicate in any lane. */
+  async enqueue(
+    queue: string,
+    lane: string,
+    job: { readonly id: string; readonly payload: Data },
+  ): Promise<"enqueued" | "duplicate" | "kind"> {
+    const keys = this.#keysOf(queue);
+    const group = laneBytes(lane);
+    const row = keys.row(job.id);
+    const declared = [row, waitingKey(keys, group), keys.ring, keys.paused, keys.glimit, keys.gactive, keys.wake];
+    const call = { verb: "GENQUEUE", keys: declared, args: [job.id, dataBytes(job.payload), group] } as const;
+    const reply = await actOrRefusal(this.#engine, call, ["kind"]);
+    if (reply === "kind") return reply;
+    return numberReply(reply) === 1 ? "enqueued" : "duplicate";
+  }
+
+  /** Leases one job from the next lane. Returns `undefined` if no lane is runnable or the queue is paused. */
+  async claim(queue: string, leaseMs: number): Promise<LaneClaimedJob | undefined> {
+    const { ring, active, base } = this.#keysOf(queue);
+    const reply = listOf(await this.#engine.act("GCLAIM", [ring, active, base], [decimal(leaseMs, "leaseMs")]));
+    return reply.length === 0 ? undefined : claimedJob(reply);
+  }
+
+  /** Leases jobs from the next lane, up to its weight. */
+  async claimWeighted(queue: string, leaseMs: number): Promise<LaneClaimedJob[]> {
+    const { ring, active, base } = this.#keysOf(queue);
+    return claimedJobs(await this.#engine.act("GWCLAIM", [ring, active, base], [decimal(leaseMs, "leaseMs")]));
+  }
+
+  /** Leases up to `size` jobs (1 to 1000; 0 means 1000), all from the next lane. */
+  async claimBatch(queue: string, size: number, leaseMs: number): Promise<LaneClaimedJob[]> {
+    const { ring, active, base } = this.#keysOf(queue);
+    const args = [decimal(leaseMs, "leaseMs"), decimal(size, "size")];
+    return claimedJobs(await this.#engine.act("GBCLAIM", [ring, active, base], args));
+  }
+
+  /**
+   * Sets the weight of a lane, 1 to 1,000,000, or removes it (`null`).
+   *
+   * @throws EchoMQError `invalid_weight`, `full`.
+   */
+  async weight(queue: string, lane: string, weight: number | null): Promise<void> {
+    const text = setting(weight, { what: "weight", code: "invalid_weight", max: LANE_WEIGHT_MAX });
+    await this.#engine.act("GWEIGHT", [this.#keysOf(queue).gweight], [laneBytes(lane), text]);
+  }
+
+  /**
+   * Sets a lane's concurrency limit (1 to 2^31), or removes it with `null`. Existing leases are unaffected.
+   *
+   * @throws EchoMQError `invalid_limit`, `full`, and `state` for an ordered lane, whose limit is 1.
+   */
+  async limit(queue: string, lane: string, limit: number | null): Promise<void> {
+    const text = setting(limit, { what: "limit", code: "invalid_limit", max: LANE_LIMIT_MAX });
+    const { glimit, gactive, ring, paused, wake, base } = this.#keysOf(queue);
+    await this.#engine.act("GLIMIT", [glimit, gactive, ring, paused, wake, base], [laneBytes(lane), text]);
+  }
+
+  /**
+   * Sets a lane's rate limit, or removes it with `null`. Usage carries over unless `duration` or `way` changes.
+   *
+   * @throws EchoMQError `invalid_rate`, `invalid_option`, `unknown_option`, `full`.
+   */
+  async rate(queue: string, lane: string, rate: Rate | null): Promise<void> {
+    const args = [laneBytes(lane), ...rateArguments(rate)];
+    const { rate: rates, rest, ring, wake, base } = this.#keysOf(queue);
+    await this.#engine.act("GRATE", [rates, rest, ring, wake, base], args);
+  }
+
+  /** Turns strict ordering on or off. Turning it off also removes the concurrency limit. */
+  async order(queue: string, lane: string, isOrdered: boolean): Promise<void> {
+    const { gordered, glimit, gactive, ring, paused, wake, base } = this.#keysOf(queue);
+    const args = [laneBytes(lane), isOrdered ? "on" : "off"];
+    await this.#engine.act("GORDER", [gordered, glimit, gactive, ring, paused, wake, base], args);
+  }
+
+  /** Pauses a lane. Running jobs continue. */
+  async pause(queue: string, lane: string): Promise<void> {
+    const { paused, ring } = this.#keysOf(queue);
+    await this.#engine.act("GPAUSE", [paused, ring], [laneBytes(lane)]);
+  }
+
+  /** Resumes a lane. */
+  async resume(queue: string, lane: string): Promise<void> {
+    const { paused, ring, glimit, gactive, wake, base } = this.#keysOf(queue);
+    await this.#engine.act("GRESUME", [paused, ring, glimit, gactive, wake, base], [laneBytes(lane)]);
+  }
+
+  /** Routes jobs called `name` to the lane `@name` if it has a limit, order, weight or pause. Call after a change. */
+  async route(queue: string, lane: string): Promise<void> {
+    const { rate, glimit, gweight, paused } = this.#keysOf(queue);
+    await this.#engine.act("GROUTE", [rate, glimit, gweight, paused], [laneBytes(lane)]);
+  }
+
+  /**
+   * Moves a waiting job to a lane. Returns `not_found` if it is missing or has no lane, and `not_pending` if it is not
+   * waiting.
+   */
+  async reassign(
+    queue: string,
+    id: string,
+    lane: string,
+  ): Promise<"reassigned" | "noop" | "not_found" | "not_pending"> {
+    const keys = this.#keysOf(queue);
+    const group = laneBytes(lane);
+    const places = [keys.row(assertValidId(id)), waitingKey(keys, group), keys.ring, keys.paused];
+    const counters = [keys.glimit, keys.gactive, keys.wake, keys.base];
+    const reply = numberReply(await this.#engine.act("GREASSIGN", [...places, ...counters], [id, group]));
+    if (reply === 1) return "reassigned";
+    if (reply === 0) return "noop";
+    return reply === -1 ? "not_found" : "not_pending";
+  }
+
+  /** Deletes up to `budget` (1 to 1000) waiting jobs and returns the count. If it equals `budget`, more may remain. */
+  async drain(queue: string, lane: string, budget: number): Promise<number> {
+    const keys = this.#keysOf(queue);
+    const group = laneBytes(lane);
+    const args = [group, decimal(budget, "budget")];
+    return numberReply(await this.#engine.act("GDRAIN", [waitingKey(keys, group), keys.ring, keys.base], args));
+  }
+
+  /** Recovers up to `limit` expired leases (0 to 1000, default 100) and returns the count. Never marks jobs dead. */
+  async reap(queue: string, lane: string, limit = SWEEP_LIMIT_DEFAULT): Promise<number> {
+    const { active, base } = this.#keysOf(queue);
+    return numberReply(await this.#engine.act("GREAP", [active, base], [laneBytes(lane), decimal(limit, "limit")]));
+  }
+
+  /** Counts a lane's waiting jobs. */
+  async depth(queue: string, lane: string): Promise<number> {
+    return numberReply(await this.#engine.command(["ZCARD", waitingKey(this.#keysOf(queue), laneBytes(lane))]));
+  }
+
+  /** Atomically reads the depth and settings of up to 1000 lanes, in input order. */
+  async counts(queue: string, lanes: readonly string[]): Promise<LaneCounts[]> {
+    const { ring, base } = this.#keysOf(queue);
+    const reply = listOf(await this.#engine.act("LANECOUNTS", [ring, base], lanes.map(laneBytes)));
+    if (reply.length !== lanes.length * COUNTS) throw unexpected(reply);
+    return lanes.map((lane, at) => countsAt(lane, reply, at * COUNTS));
+  }
+
+  /**
+   * Returns up to `n` (1 to 1000) distinct lanes in serving order, starting with the next lane or following `after`.
+   * Returns `gone` if `after` is not on the ring.
+   */
+  async ring(queue: string, n: number, after?: string): Promise<RingPart | "gone"> {
+    const { ring, base } = this.#keysOf(queue);
+    const args = [after === undefined ? "" : laneBytes(after), decimal(n, "n")];
+    const reply = listOf(await this.#engine.act("LANES", [ring, base], args));
+    if (reply.length === 0) return "gone";
+    return { size: numberReply(reply[0]), lanes: reply.slice(1).map((lane) => textOf(bytesReply(lane))) };
+  }
+
+  /** Counts the lanes ahead of this one. Returns `undefined` if it is not on the ring. */
+  async turnsAway(queue: string, lane: string): Promise<number | undefined> {
+    const reply = await this.#engine.command(["LPOS", this.#keysOf(queue).ring, laneBytes(lane)]);
+    return reply === null ? undefined : numberReply(reply);
+  }
+}
+
+/** The keys of a queue's lanes. */
+class LaneKeys extends QueueKeys {
+  readonly ring: Bytes = `${this.base}ring`;
+  readonly paused: Bytes = `${this.base}paused`;
+  readonly glimit: Bytes = `${this.base}glimit`;
+  readonly gactive: Bytes = `${this.base}gactive`;
+  readonly gweight: Bytes = `${this.base}gweight`;
+  readonly gordered: Bytes = `${this.base}gordered`;
+  readonly rate: Bytes = `${this.base}rate`;
+  readonly rest: Bytes = `${this.base}rest`;
+}
+
+/** The sorted set of a lane's waiting jobs. */
+function waitingKey({ base }: QueueKeys, group: Bytes): Bytes {
+  return `${base}g:${group}:pending`;
+}
+
+function laneBytes(lane: string): Bytes {
+  assertLane(lane);
+  return bytesOf(lane);
+}
+
+/** Encodes a setting. `0` removes it. */
+function setting(
+  value: number | null,
+  { what, code, max }: { readonly what: string; readonly code: ErrorCode; readonly max: number },
+): Bytes {
+  if (value === null) return "0";
+  if (Number.isInteger(value) && value >= 1 && value <= max) return String(value);
+  const rule = `The ${what} of a lane must be a whole number from 1 to ${max}, or null for none`;
+  throw new EchoMQError(code, `${rule}, not ${quote(value)}`, { details: { value } });
+}
+
+function claimedJobs(reply: Reply): LaneClaimedJob[] {
+  return listOf(reply).map((job) => claimedJob(listOf(job)));
+}
+
+function claimedJob(parts: readonly Reply[]): LaneClaimedJob {
+  return {
+    id: bytesReply(parts[0]),
+    payload: arrayOf(bytesReply(parts[1])),
+    attempts: numberReply(parts[2]),
+    lane: textOf(bytesReply(parts[3])),
+  };
+}
+
+function countsAt(lane: string, reply: readonly Reply[], at: number): LaneCounts {
+  const limit = numberReply(reply[at + 2]);
+  return {
+    lane,
+    depth: numberReply(reply[at]),
+    active: numberReply(reply[at + 1]),
+    limit: limit === 0 ? undefined : limit,
+    weight: numberReply(reply[at + 3]),
+    isPaused: numberReply(reply[at + 4]) === 1,
+    isOrdered: numberReply(reply[at + 5]) === 1,
+    restMs: numberReply(reply[at + 6]),
+  };
+}

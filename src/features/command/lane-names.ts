@@ -1,0 +1,41 @@
+/**
+ * Lists lanes that may have waiting jobs.
+ *
+ * Such a lane is on the ring or has a pause, limit or rate (ordered lanes have a limit), so no index is needed.
+ * Deduplicating the names takes memory per lane.
+ */
+
+import type { Engine } from "../../core/engine/engine.ts";
+import type { Bytes } from "../../protocol/bytes.ts";
+import { bytesReply, listOf } from "./command-reply.ts";
+import { namePages } from "./key-pages.ts";
+import type { QueueKeys } from "./queue-keys.ts";
+
+/** Ring entries per page. */
+const RING_PAGE = 1000;
+
+/** Pages through the lanes with a rate limit. Each appears at least once. */
+export async function* ratedLanePages(engine: Engine, keys: QueueKeys): AsyncGenerator<Bytes[]> {
+  for await (const fields of namePages(engine, `${keys.base}rate`, "hash")) {
+    yield fields.filter((field) => field.startsWith("m") && field.length > 1).map((field) => field.slice(1));
+  }
+}
+
+/** Yields distinct lane names in pages of up to about 1000. A lane that moves on the ring may be missed. */
+export async function* laneNamePages(engine: Engine, keys: QueueKeys): AsyncGenerator<Bytes[]> {
+  const seen = new Set<Bytes>();
+  const fresh = (names: readonly Bytes[]): Bytes[] => {
+    const news = [...new Set(names)].filter((name) => !seen.has(name));
+    for (const name of news) seen.add(name);
+    return news;
+  };
+  for (let at = 0; ; at += RING_PAGE) {
+    const range = [`${keys.base}ring`, String(at), String(at + RING_PAGE - 1)];
+    const entries = listOf(await engine.command(["LRANGE", ...range])).map((entry) => bytesReply(entry));
+    yield fresh(entries);
+    if (entries.length < RING_PAGE) break;
+  }
+  for await (const names of namePages(engine, `${keys.base}paused`, "set")) yield fresh(names);
+  for await (const names of namePages(engine, `${keys.base}glimit`, "hash")) yield fresh(names);
+  for await (const names of ratedLanePages(engine, keys)) yield fresh(names);
+}

@@ -1,0 +1,181 @@
+/**
+ * The low-level operator commands (docs/protocol/operator.md).
+ *
+ * Each call is atomic and bounded. Methods with a budget report whether the caller should repeat them.
+ */
+
+import { LANE_LIMIT_MAX } from "../../core/support/defaults.ts";
+import { assertKnownOptions } from "../../core/support/option-check.ts";
+import { type Rate, rateArguments } from "../../core/support/rate.ts";
+import { type Bytes, bytesOf } from "../../protocol/bytes.ts";
+import { EchoMQError, isEchoMQError } from "../../protocol/errors.ts";
+import { assertValidId } from "../../protocol/id.ts";
+import { quote } from "../../protocol/quote.ts";
+import { decimal } from "./command-arguments.ts";
+import { actOrRefusal } from "./command-call.ts";
+import { numberReply, unexpected } from "./command-reply.ts";
+import { checkedLifo, type PriorityOptions } from "./queue-order.ts";
+import { ReadVerbs } from "./read-commands.ts";
+import { LISTED_STATES } from "./state-names.ts";
+
+/** Default jobs per command: at most 3 ms on a slow server. */
+export const OPERATOR_BUDGET_DEFAULT = 100;
+
+/** The states whose jobs {@link OperatorVerbs.clean} removes. */
+export type CleanedState = "pending" | "scheduled" | "awaiting_children" | "dead" | "completed";
+
+/** The same states as an array. */
+export const CLEANED_STATES: readonly CleanedState[] = LISTED_STATES.filter((state) => state !== "active");
+
+/** The operator commands. */
+export class OperatorVerbs extends ReadVerbs {
+  /** Pauses the queue. Idempotent. */
+  async pause(queue: string): Promise<void> {
+    await this.engine.act("QPAUSE", [this.keysOf(queue).meta], []);
+  }
+
+  /** Deletes `de:<name>` and returns whether it existed. */
+  async freeName(queue: string, name: Bytes): Promise<boolean> {
+    return (await this.engine.command(["DEL", `${this.keysOf(queue).base}de:${name}`])) === 1;
+  }
+
+  /** Resumes the queue and wakes workers. */
+  async resume(queue: string): Promise<void> {
+    const { meta, wake } = this.keysOf(queue);
+    await this.engine.act("QRESUME", [meta, wake], []);
+  }
+
+  /**
+   * Pauses or resumes a worker by ID. Returns `unchanged` if it is already in that state, or `gone` if it is not
+   * registered.
+   */
+  async pauseWorker(queue: string, worker: string, isPaused: boolean): Promise<"ok" | "unchanged" | "gone"> {
+    const { workers, base } = this.keysOf(queue);
+    const reply = await this.engine.act("WPAUSE", [workers, base], [bytesOf(worker), isPaused ? "on" : "off"]);
+    if (reply === 1) return "ok";
+    if (reply === 0) return "unchanged";
+    if (reply === -1) return "gone";
+    throw unexpected(reply);
+  }
+
+  /**
+   * Sets global `concurrency` (1 to 2^31) and `rate`, and wakes workers if needed. Omitted limits are unchanged; `null`
+   * removes one.
+   *
+   * @throws EchoMQError `invalid_limit`, `invalid_rate`, `invalid_option`, `unknown_option`.
+   */
+  async setLimits(
+    queue: string,
+    { concurrency, rate }: { readonly concurrency?: number | null; readonly rate?: Rate | null },
+  ): Promise<void> {
+    if (concurrency === undefined && rate === undefined) return;
+    const { meta, wake, base } = this.keysOf(queue);
+    const ceiling = concurrency === undefined ? "0" : ceilingText(concurrency);
+    const part = concurrency === undefined ? "rate" : rate === undefined ? "concurrency" : "both";
+    const args = [ceiling, ...rateArguments(rate ?? null), part];
+    await this.engine.act("LIMITS", [meta, `${base}limiter`, wake, base], args);
+  }
+
+  /**
+   * Removes up to `budget` (0 to 1000, default 100) pending jobs, optionally including `schedule` and `lanes`. Returns
+   * the count. If it equals `budget`, more may remain.
+   */
+  async drain(
+    queue: string,
+    options: { readonly lanes?: boolean; readonly schedule?: boolean; readonly budget?: number } = {},
+  ): Promise<number> {
+    const { pending, base, schedule } = this.keysOf(queue);
+    const { lanes = false, budget = OPERATOR_BUDGET_DEFAULT } = options;
+    const keys = options.schedule === true ? [pending, base, schedule] : [pending, base];
+    return numberReply(await this.engine.act("DRAIN", keys, [decimal(budget, "budget"), lanes ? "1" : "0"]));
+  }
+
+  /**
+   * Deletes up to `budget` (1 to 1000, default 100) jobs and lanes of a paused queue; active jobs need `force`. Repeat
+   * on `more`. After `ok`, call {@link OperatorVerbs.purge} for the remaining keys.
+   */
+  async obliterate(
+    queue: string,
+    options: { readonly force?: boolean; readonly budget?: number } = {},
+  ): Promise<"ok" | "more" | "not_paused" | "active"> {
+    const { meta, base } = this.keysOf(queue);
+    const args = [options.force === true ? "force" : "", decimal(options.budget ?? OPERATOR_BUDGET_DEFAULT, "budget")];
+    try {
+      const reply = await this.engine.act("OBLITERATE", [meta, base], args);
+      if (reply === 0) return "ok";
+      if (reply === 1) return "more";
+      throw unexpected(reply);
+    } catch (error) {
+      if (!isEchoMQError(error) || error.code !== "state") throw error;
+      return error.message.startsWith("EMQSTATE active") ? "active" : "not_paused";
+    }
+  }
+
+  /**
+   * Unlinks up to 1000 full keys of a paused queue and returns how many existed.
+   *
+   * @throws EchoMQError `refused` for a key of another queue; nothing is unlinked then.
+   */
+  async purge(queue: string, keys: readonly Bytes[]): Promise<number | "not_paused"> {
+    const { meta, base } = this.keysOf(queue);
+    const reply = await actOrRefusal(this.engine, { verb: "PURGE", keys: [meta, base, ...keys], args: [] }, ["state"]);
+    return reply === "state" ? "not_paused" : numberReply(reply);
+  }
+
+  /** Removes the given jobs (up to 1000) that are unlocked and in `state`. Returns the count. */
+  async clean(queue: string, state: CleanedState, ids: readonly string[]): Promise<number> {
+    const { pending, schedule, dead, base } = this.keysOf(queue);
+    const args = [bytesOf(state), ...ids.map(assertValidId)];
+    return numberReply(await this.engine.act("CLEAN", [pending, schedule, dead, base], args));
+  }
+
+  /** Requeues the given dead jobs (up to 1000) and resets their retry counts. Returns the count. */
+  async revive(queue: string, ids: readonly string[]): Promise<number> {
+    const { dead, pending, base } = this.keysOf(queue);
+    return numberReply(await this.engine.act("REVIVE", [dead, pending, base], ids.map(assertValidId)));
+  }
+
+  /** Reschedules a job to `ms` from now, or to server time `ms` in mode `at`. */
+  async changeDelay(
+    queue: string,
+    id: string,
+    ms: number,
+    mode: "in" | "at" = "in",
+  ): Promise<"ok" | "gone" | "not_scheduled"> {
+    const keys = this.keysOf(queue);
+    const args = [id, mode, decimal(ms, "ms")];
+    const call = { verb: "RESCHEDULE", keys: [keys.row(id), keys.schedule, keys.base], args } as const;
+    return changed(await actOrRefusal(this.engine, call, ["state"]), "not_scheduled");
+  }
+
+  /** Changes the priority of a waiting or scheduled job: 0 (highest) to 2097152. */
+  async changePriority(
+    queue: string,
+    id: string,
+    priority: number,
+    options: PriorityOptions = {},
+  ): Promise<"ok" | "gone" | "not_waiting"> {
+    const keys = this.keysOf(queue);
+    const args = [id, decimal(priority, "priority")];
+    assertKnownOptions(options, { owner: "changePriority", known: ["lifo"] });
+    if (checkedLifo(options.lifo)) args.push("lifo");
+    const call = { verb: "PRIORITY", keys: [keys.row(id), keys.pending, keys.schedule, keys.base], args } as const;
+    return changed(await actOrRefusal(this.engine, call, ["state"]), "not_waiting");
+  }
+}
+
+/** Encodes a concurrency limit. `0` removes it. */
+function ceilingText(concurrency: number | null): Bytes {
+  if (concurrency === null) return "0";
+  if (Number.isInteger(concurrency) && concurrency >= 1 && concurrency <= LANE_LIMIT_MAX) return String(concurrency);
+  const rule = `The concurrency of a queue must be a whole number from 1 to ${LANE_LIMIT_MAX}, or null for none`;
+  throw new EchoMQError("invalid_limit", `${rule}, not ${quote(concurrency)}`, { details: { value: concurrency } });
+}
+
+/** Parses the outcome of a job update. Returns the value of `refused` for a job in the wrong state. */
+function changed<Word extends string>(reply: unknown, refused: Word): "ok" | "gone" | Word {
+  if (reply === "state") return refused;
+  if (reply === 1) return "ok";
+  if (reply === -1) return "gone";
+  throw unexpected(reply);
+}

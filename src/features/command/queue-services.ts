@@ -1,0 +1,153 @@
+/**
+ * Runs one background service per queue, for the standalone flow pump and scheduler.
+ *
+ * A service runs on each heartbeat, on its `control` channel message and after a reconnect.
+ */
+
+import type { Engine, Subscription } from "../../core/engine/engine.ts";
+import type { Logger } from "../../core/engine/ports.ts";
+import { BEAT_MS_MAX, BEAT_MS_MIN } from "../../core/support/defaults.ts";
+import { type Duration, durationMs } from "../../core/support/duration.ts";
+import type { EngineLease } from "../../core/support/engine-lease.ts";
+import { assertKnownOptions, assertWhole, checkedLogger } from "../../core/support/option-check.ts";
+import type { PeriodicOptions, PeriodicService } from "../../core/support/service.ts";
+import { causeText } from "../../protocol/cause-text.ts";
+import { EchoMQError } from "../../protocol/errors.ts";
+import { assertQueueName } from "../../protocol/key.ts";
+import { quote } from "../../protocol/quote.ts";
+import { QueueKeys } from "./queue-keys.ts";
+
+/** Minimum interval between warnings per queue. */
+const LINE_EVERY_MS = 60_000;
+
+/** Dependencies of one queue's service. */
+export interface QueueServiceOptions extends PeriodicOptions {
+  readonly engine: Engine;
+  readonly queue: string;
+  readonly logger: Logger;
+  /** The polling interval. */
+  readonly idleMs: number;
+}
+
+/** Describes a kind of service. */
+export interface QueueServiceKind<S extends PeriodicService> {
+  /** The public class, for messages. */
+  readonly owner: string;
+  /** An example constructor call, for messages. */
+  readonly example: string;
+  readonly queuesMax: number;
+  readonly beatMsDefault: number;
+  /** Creates a queue's service. */
+  readonly make: (options: QueueServiceOptions) => S;
+  /** The `control` message that triggers a round. */
+  readonly cue: string;
+  /** Logged if subscribing fails. */
+  readonly deafText: string;
+  /** The log message prefix for a failed round. */
+  readonly failureText: string;
+  /** Runs before a service stops. */
+  readonly beforeStop?: (service: S) => Promise<void>;
+}
+
+interface Choices {
+  readonly beat?: Duration;
+  readonly logger?: Logger;
+}
+
+/** Runs one service per queue on a shared engine. */
+export class QueueServices<S extends PeriodicService> {
+  readonly queueNames: readonly string[];
+  readonly #kind: QueueServiceKind<S>;
+  readonly #lease: EngineLease;
+  readonly #logger: Logger;
+  readonly #services: readonly S[];
+  readonly #subscriptions: Promise<Subscription | undefined>[] = [];
+  readonly #stopWatching: () => void;
+  readonly #loggedAt = new Map<string, number>();
+  #closing: Promise<void> | undefined;
+
+  /**
+   * Starts the services immediately.
+   *
+   * @param lease released by {@link QueueServices.close}. If the constructor throws, the caller must release it.
+   * @throws EchoMQError `invalid_queue`, `unknown_option`, `invalid_option`.
+   */
+  constructor(queueNames: readonly string[], lease: EngineLease, options: Choices, kind: QueueServiceKind<S>) {
+    const { owner, example } = kind;
+    assertKnownOptions(options, { owner, known: ["connection", "beat", "logger"], example });
+    this.queueNames = checkedNames(queueNames, kind);
+    const beatMs = durationMs(options.beat ?? kind.beatMsDefault, "beat");
+    assertWhole(beatMs, "beat", { min: BEAT_MS_MIN, max: BEAT_MS_MAX });
+    const { engine } = lease;
+    this.#kind = kind;
+    this.#lease = lease;
+    this.#logger = checkedLogger(options.logger, engine.ports.logger);
+    this.#services = this.queueNames.map((queue) => this.#start(engine, queue, beatMs));
+    this.#stopWatching = engine.onState((state) => {
+      if (state === "ready") for (const service of this.#services) service.kick();
+    });
+  }
+
+  /** Resolves when the connection is ready. Rejects if it fails permanently. */
+  waitUntilReady(): Promise<void> {
+    return this.#lease.engine.ready();
+  }
+
+  /** Stops all services and releases the engine. Idempotent. */
+  close(): Promise<void> {
+    this.#closing ??= this.#close();
+    return this.#closing;
+  }
+
+  #start(engine: Engine, queue: string, idleMs: number): S {
+    const service = this.#kind.make({
+      engine,
+      clock: engine.ports.clock,
+      queue,
+      logger: this.#logger,
+      idleMs,
+      onError: (error) => this.#logFailure(queue, error),
+    });
+    const hears = engine.subscribe(new QueueKeys(queue).control, (message) => {
+      if (message === this.#kind.cue) service.kick();
+    });
+    this.#subscriptions.push(
+      hears.catch((error: unknown) => {
+        this.#logger.debug(this.#kind.deafText, { queue, error });
+        return undefined;
+      }),
+    );
+    service.start();
+    return service;
+  }
+
+  async #close(): Promise<void> {
+    this.#stopWatching();
+    const { beforeStop } = this.#kind;
+    if (beforeStop !== undefined) await Promise.allSettled(this.#services.map(beforeStop));
+    await Promise.all(this.#services.map((service) => service.stop()));
+    const { engine } = this.#lease;
+    // Do not wait out an outage: a pending subscription ends with the engine.
+    if (engine.state === "ready") for (const made of this.#subscriptions) await (await made)?.close();
+    await this.#lease.release();
+  }
+
+  /** Throttled, so that an outage does not flood the log. */
+  #logFailure(queue: string, error: unknown): void {
+    const { clock } = this.#lease.engine.ports;
+    if (clock.now() - (this.#loggedAt.get(queue) ?? Number.NEGATIVE_INFINITY) < LINE_EVERY_MS) return;
+    this.#loggedAt.set(queue, clock.now());
+    this.#logger.warn(`queue ${quote(queue)}: ${this.#kind.failureText}: ${causeText(error)}`, { queue });
+  }
+}
+
+function checkedNames(
+  queueNames: unknown,
+  { owner, queuesMax }: { readonly owner: string; readonly queuesMax: number },
+): readonly string[] {
+  if (!Array.isArray(queueNames) || queueNames.length === 0 || queueNames.length > queuesMax) {
+    throw new EchoMQError("invalid_option", `${owner} takes the names of 1 to ${queuesMax} queues`);
+  }
+  for (const name of queueNames as readonly unknown[]) assertQueueName(name);
+  return [...new Set(queueNames as readonly string[])];
+}

@@ -1,0 +1,126 @@
+/**
+ * Validates retention options and encodes them as command arguments (docs/protocol/retention.md).
+ *
+ * `TURN` does not read job options, so the worker sends them. Precedence: the job, `defaultJobOptions`, the worker,
+ * then the queue's `meta` (completed jobs only).
+ */
+
+import type { Engine } from "../../core/engine/engine.ts";
+import { assertOwnWire } from "../../core/engine/shared-mode.ts";
+import { DEAD_KEPT_DEFAULT, MS_MAX } from "../../core/support/defaults.ts";
+import { type Duration, durationMs } from "../../core/support/duration.ts";
+import { assertKnownOptions, assertWhole } from "../../core/support/option-check.ts";
+import type { Bytes } from "../../protocol/bytes.ts";
+import { EchoMQError } from "../../protocol/errors.ts";
+import { quote } from "../../protocol/quote.ts";
+
+/**
+ * Which finished jobs to keep: none (`true`), all (`false`), the newest N, or `{ count, age }`. The count applies to
+ * the whole queue, the age to each job.
+ */
+export type Retention = boolean | number | { readonly count?: number; readonly age?: Duration };
+
+/** A checked {@link Retention}. */
+export interface Keep {
+  /** The number of jobs to keep, from 0 to {@link KEEP_ALL}. */
+  readonly count: number;
+  /** The maximum age in ms; 0 for no limit. */
+  readonly ms: number;
+}
+
+/** The number that keeps all jobs. */
+export const KEEP_ALL: number = Number.MAX_SAFE_INTEGER;
+
+/** The default dead job retention. */
+export const DEAD_KEEP_DEFAULT: Keep = { count: DEAD_KEPT_DEFAULT, ms: 0 };
+
+const TABLE_KNOWN = ["count", "age"];
+const TABLE_FOREIGN = { limit: "remove it: each finished job deletes at most ten excess jobs" };
+
+/**
+ * Validates a retention option, passing `undefined` through.
+ *
+ * @param option the option name, for the message.
+ * @throws EchoMQError `invalid_option`, `unknown_option`.
+ */
+export function checkedRetention(value: Retention | undefined, option: string): Keep | undefined {
+  if (value === undefined) return undefined;
+  if (typeof value === "boolean") return { count: value ? 0 : KEEP_ALL, ms: 0 };
+  if (typeof value === "number") {
+    assertWhole(value, option, { min: 0, max: KEEP_ALL });
+    return { count: value, ms: 0 };
+  }
+  if (typeof value !== "object" || value === null) {
+    const message = `${option} must be true, false, a number of jobs or { count, age }, not ${quote(value)}`;
+    throw new EchoMQError("invalid_option", message, { details: { option, value } });
+  }
+  assertKnownOptions(value, { owner: option, known: TABLE_KNOWN, foreign: TABLE_FOREIGN });
+  if (value.count === undefined && value.age === undefined) {
+    const message = `${option} needs count or age: set one, or use false to keep all jobs`;
+    throw new EchoMQError("invalid_option", message, { details: { option, value } });
+  }
+  const { count = KEEP_ALL, age } = value;
+  assertWhole(count, `${option}.count`, { min: 0, max: KEEP_ALL });
+  if (age === undefined) return { count, ms: 0 };
+  const ms = durationMs(age, `${option}.age`);
+  assertWhole(ms, `${option}.age`, { min: 1, max: MS_MAX });
+  return { count, ms };
+}
+
+/** The retention options. */
+export interface RetentionOptions {
+  readonly removeOnComplete?: Retention;
+  readonly removeOnFail?: Retention;
+}
+
+/**
+ * In shared mode, allows only `removeOnComplete: true` and `removeOnFail: false`, because protocol 3 clients have no
+ * retention.
+ *
+ * @throws EchoMQError `shared_mode`.
+ */
+export function assertKeptByAll(
+  engine: Pick<Engine, "wireVersion">,
+  { removeOnComplete = true, removeOnFail = false }: RetentionOptions,
+): void {
+  if (removeOnComplete !== true || removeOnFail !== false) assertOwnWire(engine, "removeOnComplete and removeOnFail");
+}
+
+/** Returns the shortest equivalent {@link Retention}, for storage. */
+export function storedRetention({ count, ms }: Keep): Retention {
+  if (ms > 0) return count === KEEP_ALL ? { age: ms } : { count, age: ms };
+  if (count === 0) return true;
+  return count === KEEP_ALL ? false : count;
+}
+
+/** Retention settings for finished jobs. */
+export interface TermsSource {
+  /** Completed job retention. Default: the setting in `meta`, otherwise keep none. */
+  readonly completed?: Keep | undefined;
+  /** Dead job retention. Default: keep all. */
+  readonly dead?: Keep | undefined;
+  /** How long to keep the outcome, in ms. Default 0: only for callers already waiting. */
+  readonly resultMs?: number | undefined;
+}
+
+/** A {@link TermsSource} pre-encoded as `TURN` arguments, for cheap comparison. */
+export class Terms {
+  /** keep_n, keep_ms, dead_n, dead_ms, result_ms. */
+  readonly args: readonly Bytes[];
+  /** The joined arguments, for equality checks. */
+  readonly key: string;
+  /** Whether completed jobs get the default treatment. */
+  readonly isPlain: boolean;
+
+  constructor({ completed, dead, resultMs = 0 }: TermsSource) {
+    const done = completed === undefined ? ["", "0"] : keepArguments(completed);
+    this.args = [...done, ...keepArguments(dead ?? { count: KEEP_ALL, ms: 0 }), String(resultMs)];
+    this.key = this.args.join();
+    this.isPlain = completed === undefined && resultMs === 0;
+  }
+}
+
+/** Encodes the retention count and age. */
+export function keepArguments({ count, ms }: Keep): Bytes[] {
+  return [String(count), String(ms)];
+}

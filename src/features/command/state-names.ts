@@ -1,0 +1,93 @@
+/** The state names that counts and lists accept, with suggestions for other queues' names. */
+
+import { EchoMQError } from "../../protocol/errors.ts";
+import { quote } from "../../protocol/quote.ts";
+
+/**
+ * The names that `getCounts` accepts: set sizes, jobs waiting in `lanes`, and the `completed` and `failed` counters.
+ * `awaiting` counts jobs waiting for children.
+ */
+export const COUNT_WORDS = [
+  "pending",
+  "lanes",
+  "active",
+  "schedule",
+  "awaiting",
+  "dead",
+  "completed",
+  "failed",
+] as const;
+
+/** One of {@link COUNT_WORDS}. */
+export type CountWord = (typeof COUNT_WORDS)[number];
+
+/** Suggested replacements for unsupported names. */
+const COUNT_WORD_FOR: Readonly<Record<string, CountWord>> = {
+  wait: "pending",
+  waiting: "pending",
+  prioritized: "pending",
+  // Jobs stay pending while their queue is paused.
+  paused: "pending",
+  delayed: "schedule",
+  scheduled: "schedule",
+  awaiting_children: "awaiting",
+};
+
+/** Maps each listable state to its set. */
+export const LISTED = {
+  pending: "pending",
+  active: "active",
+  scheduled: "schedule",
+  awaiting_children: "awaiting",
+  dead: "dead",
+  completed: "completed",
+} as const;
+
+/** A state whose jobs can be listed. */
+export type ListedState = keyof typeof LISTED;
+
+/** The same states as an array. */
+export const LISTED_STATES = Object.keys(LISTED) as readonly ListedState[];
+
+/** Suggested replacements for unsupported names. */
+const LISTED_WORD_FOR: Readonly<Record<string, ListedState>> = {
+  wait: "pending",
+  waiting: "pending",
+  prioritized: "pending",
+  paused: "pending",
+  delayed: "scheduled",
+  schedule: "scheduled",
+  awaiting: "awaiting_children",
+  failed: "dead",
+};
+
+/** Throws `unknown_state`, with a suggestion, for an invalid count name. */
+export function assertCountWord(word: unknown): asserts word is CountWord {
+  if ((COUNT_WORDS as readonly unknown[]).includes(word)) return;
+  const better = betterWord(word, COUNT_WORD_FOR);
+  const advice = better === undefined ? `use ${COUNT_WORDS.join(", ")}` : `use ${better}`;
+  throw new EchoMQError("unknown_state", `There is no count ${quote(word)}: ${advice}`, {
+    details: { word, ...(better === undefined ? {} : { use: better }) },
+  });
+}
+
+/** Translates another library's state name; otherwise returns `undefined`. */
+export function listedWordFor(word: unknown): ListedState | undefined {
+  return betterWord(word, LISTED_WORD_FOR);
+}
+
+/** Throws `unknown_state`, with a suggestion, for a state that cannot be listed. */
+export function assertListedState(word: unknown): asserts word is ListedState {
+  if (typeof word === "string" && Object.hasOwn(LISTED, word)) return;
+  const better = listedWordFor(word);
+  const known = `use ${LISTED_STATES.join(", ")}`;
+  const advice = better === undefined ? known : `use ${better}`;
+  throw new EchoMQError("unknown_state", `There is no list of ${quote(word)} jobs: ${advice}`, {
+    details: { word, ...(better === undefined ? {} : { use: better }) },
+  });
+}
+
+/** Looks up a suggestion, ignoring inherited properties such as `toString`. */
+function betterWord<Word extends string>(word: unknown, words: Readonly<Record<string, Word>>): Word | undefined {
+  return typeof word === "string" && Object.hasOwn(words, word) ? words[word] : undefined;
+}

@@ -1,0 +1,108 @@
+/**
+ * Encodes deduplication IDs and aliases (`jobId`) as `de:<name>` keys (docs/protocol/jobs.md).
+ *
+ * Names have 1 to 256 bytes without braces or NUL, and must not collide. A plain deduplication ID is used as is, as
+ * other clients do. One that is not a valid name or starts with `%` is escaped after `%de:`. Aliases are always escaped
+ * after `%id:`.
+ */
+
+import { JOB_ID_BYTES_MAX, NAME_BYTES_MAX } from "../../core/support/defaults.ts";
+import { type Bytes, bytesOf, textOf } from "../../protocol/bytes.ts";
+import { EchoMQError } from "../../protocol/errors.ts";
+import { isValidId } from "../../protocol/id.ts";
+import { quote } from "../../protocol/quote.ts";
+
+const DEDUP_PREFIX = "%de:";
+const ALIAS_PREFIX = "%id:";
+
+// biome-ignore lint/suspicious/noControlCharactersInRegex: NUL is one of the characters that no name may hold.
+const ESCAPED = /[%{}\u0000]/g;
+
+/** UTF-8 cannot encode lone surrogates, so different strings would collide. */
+const LONE_SURROGATE = /\p{Surrogate}/u;
+
+function escaped(text: string): string {
+  return text.replace(ESCAPED, (char) => `%${char.charCodeAt(0).toString(16).toUpperCase().padStart(2, "0")}`);
+}
+
+/** Returns the prefixed, escaped name, or `undefined` if it is empty, too long or malformed. */
+function nameOf(prefix: string, text: string): Bytes | undefined {
+  // The string length is a lower bound on the byte count, so check it before encoding.
+  if (text === "" || text.length > NAME_BYTES_MAX || LONE_SURROGATE.test(text)) return undefined;
+  const name = prefix + bytesOf(escaped(text));
+  return name.length <= NAME_BYTES_MAX ? name : undefined;
+}
+
+/**
+ * Encodes a deduplication ID.
+ *
+ * @throws EchoMQError `invalid_deduplication` unless it has 1 to 256 UTF-8 bytes. If escaping is needed, braces, NUL
+ *   and `%` take 3 bytes each and the prefix takes 4.
+ */
+export function dedupName(id: unknown): Bytes {
+  if (typeof id === "string") {
+    const isPlain = !id.startsWith("%") && id.search(/[{}\0]/) < 0;
+    // Only a leading `%` is special.
+    const name = isPlain ? plainName(id) : nameOf(DEDUP_PREFIX, id);
+    if (name !== undefined) return name;
+  }
+  throw new EchoMQError(
+    "invalid_deduplication",
+    `A deduplication ID must be a string of 1 to ${NAME_BYTES_MAX} bytes of UTF-8, not ${quote(id)}`,
+    { details: { value: id } },
+  );
+}
+
+function plainName(id: string): Bytes | undefined {
+  if (id === "" || id.length > NAME_BYTES_MAX || LONE_SURROGATE.test(id)) return undefined;
+  const name = bytesOf(id);
+  return name.length <= NAME_BYTES_MAX ? name : undefined;
+}
+
+/**
+ * Encodes a custom `jobId`. An integer is the same ID as its decimal string.
+ *
+ * @throws EchoMQError `invalid_job_id` if it looks like a generated ID or does not have 1 to 252 UTF-8 bytes (braces,
+ *   NUL and `%` take 3 each).
+ */
+export function aliasName(jobId: unknown): Bytes {
+  if (isJobId(jobId)) {
+    throw new EchoMQError(
+      "invalid_job_id",
+      `${quote(jobId)} looks like a generated ID: pass it as id, or choose another jobId`,
+      { details: { value: jobId } },
+    );
+  }
+  const name =
+    typeof jobId === "string" || Number.isSafeInteger(jobId) ? nameOf(ALIAS_PREFIX, String(jobId)) : undefined;
+  if (name !== undefined) return name;
+  throw new EchoMQError(
+    "invalid_job_id",
+    `jobId must be a safe integer or a string of 1 to ${JOB_ID_BYTES_MAX} bytes of UTF-8, where braces, NUL and % count three times, ` +
+      `not ${quote(jobId)}`,
+    { details: { value: jobId } },
+  );
+}
+
+/** Decodes an alias. Returns `undefined` for other names. */
+export function aliasText(name: Bytes): string | undefined {
+  if (!name.startsWith(ALIAS_PREFIX)) return undefined;
+  const raw = name.slice(ALIAS_PREFIX.length);
+  return textOf(
+    raw.replace(/%([0-9A-F]{2})/g, (_, digits: string) => String.fromCharCode(Number.parseInt(digits, 16))),
+  );
+}
+
+/** Decodes a deduplication ID. Other names are returned unchanged. */
+export function dedupText(name: Bytes): string {
+  if (!name.startsWith(DEDUP_PREFIX)) return textOf(name);
+  const raw = name.slice(DEDUP_PREFIX.length);
+  return textOf(
+    raw.replace(/%([0-9A-F]{2})/g, (_, digits: string) => String.fromCharCode(Number.parseInt(digits, 16))),
+  );
+}
+
+/** Whether a value is a job ID rather than an alias. */
+export function isJobId(text: unknown): text is string {
+  return typeof text === "string" && text.startsWith("JOB") && isValidId(text);
+}

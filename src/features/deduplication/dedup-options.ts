@@ -1,0 +1,268 @@
+/**
+ * Validates deduplication options and encodes them for `ADMIT` (docs/protocol/jobs.md).
+ *
+ * BullMQ's `deduplication`, pg-boss policies, `debounce` and Trigger.dev keys map to a few protocol modes. Invalid
+ * combinations are rejected here, where the error can name the option.
+ */
+
+import { IDEMPOTENCY_MS_DEFAULT } from "../../core/support/defaults.ts";
+import { type Duration, durationMs } from "../../core/support/duration.ts";
+import { assertBoolean, assertKnownOptions, assertLane, nearestName } from "../../core/support/option-check.ts";
+import type { Bytes } from "../../protocol/bytes.ts";
+import { EchoMQError } from "../../protocol/errors.ts";
+import { quote } from "../../protocol/quote.ts";
+import { aliasName, dedupName } from "./dedup-name.ts";
+
+/** A pg-boss policy: how many jobs with one deduplication ID may wait or run. */
+export type DedupPolicy = (typeof POLICIES)[number];
+
+/** Controls what happens when another job holds the same deduplication ID. */
+export interface DeduplicationOptions {
+  /** The deduplication ID: 1 to 256 bytes. */
+  readonly id: string;
+  /**
+   * How long the ID is held after the add, even if the job finishes. If omitted or 0, it is held until the job is
+   * completed, dead or removed. With `policy`, `replace` or `keepLastIfActive`, whichever comes first.
+   */
+  readonly ttl?: Duration;
+  /** Restarts `ttl` on each deduplicated add. Default `false`. */
+  readonly extend?: boolean;
+  /**
+   * Replaces a waiting job's data, options and delay, keeping its ID. A running job is never changed; with `extend`,
+   * the new job is then added separately. Default `false`.
+   */
+  readonly replace?: boolean;
+  /** The maximum total delay from replacements, counted from the first add. Default: no limit. */
+  readonly maxWait?: Duration;
+  /** Keeps the last job added while another is running, and runs it afterwards. Default `false`. */
+  readonly keepLastIfActive?: boolean;
+  /**
+   * `exclusive` (default): one job, waiting or running. `short`: one waits, any number run. `singleton`: any number
+   * wait and one runs, in ID order, using a lane named after the ID with a default limit of 1. `stately`: one waits,
+   * one runs.
+   */
+  readonly policy?: DedupPolicy;
+}
+
+/** Runs only the last job with an ID, once no more have been added for a while. */
+export interface DebounceOptions {
+  /** The deduplication ID: 1 to 256 bytes. */
+  readonly id: string;
+  /** The delay after the last add, at least 1 ms. */
+  readonly wait: Duration;
+  /** The maximum total delay from replacements, counted from the first add. Default: no limit. */
+  readonly maxWait?: Duration;
+}
+
+/** The deduplication options of `add`. */
+export interface SamenessOptions {
+  /** Controls what happens when another job holds the same deduplication ID. */
+  readonly deduplication?: DeduplicationOptions;
+  /** Runs the last job of a burst. Cannot be combined with `deduplication` or `delay`. */
+  readonly debounce?: DebounceOptions;
+  /**
+   * A custom ID of up to 252 bytes, accepted by every method that takes an ID. Adding it again is a duplicate while the
+   * job exists in any state.
+   */
+  readonly jobId?: string | number;
+  /** Replaces a dead or completed job with the same custom ID. Default `false`. */
+  readonly replaceFinished?: boolean;
+  /** Trigger.dev's name for `deduplication: { id, ttl }`. */
+  readonly idempotencyKey?: string;
+  /** How long `idempotencyKey` deduplicates after the add, even if the job finishes. Default 30 days. */
+  readonly idempotencyKeyTTL?: Duration;
+  /** Trigger.dev's name for `lane`. */
+  readonly concurrencyKey?: string;
+}
+
+/** The names of {@link SamenessOptions}. */
+export const UNIQUENESS_OPTIONS = [
+  "deduplication",
+  "debounce",
+  "jobId",
+  "replaceFinished",
+  "idempotencyKey",
+  "idempotencyKeyTTL",
+  "concurrencyKey",
+] as const satisfies readonly (keyof SamenessOptions)[];
+
+/** Deduplication options encoded for `ADMIT`. */
+export interface UniquenessPlan {
+  /** Shape letters and their values in order, excluding lane and delay. */
+  readonly letters: readonly (readonly [letter: string, value: Bytes])[];
+  readonly lane?: string;
+  /** Overrides the `delay` option. */
+  readonly delayMs?: number;
+}
+
+const POLICIES = ["exclusive", "short", "singleton", "stately"] as const;
+
+const DEDUP_TABLE = {
+  owner: "deduplication",
+  example: "deduplication: { id }",
+  known: ["id", "ttl", "extend", "replace", "maxWait", "keepLastIfActive", "policy"],
+  foreign: {
+    key: "use id",
+    singletonKey: "use id",
+    window: "use ttl",
+    wait: "use debounce: { id, wait, maxWait }",
+    delay: "it is an option of add itself",
+    mode: "use extend, replace, keepLastIfActive or policy",
+  },
+};
+
+const DEBOUNCE_TABLE = {
+  owner: "debounce",
+  example: "debounce: { id, wait }",
+  known: ["id", "wait", "maxWait"],
+  foreign: {
+    ttl: "use wait; to drop duplicates for a period, use deduplication: { id, ttl }",
+    delay: "use wait",
+    key: "use id",
+  },
+};
+
+const NOTHING: UniquenessPlan = Object.freeze({ letters: [] });
+
+/**
+ * Validates and encodes a job's deduplication options.
+ *
+ * @throws EchoMQError `invalid_deduplication`, `invalid_job_id`, `invalid_lane`, `invalid_option`, `unknown_option`.
+ */
+export function uniquenessPlan(
+  options: SamenessOptions & { readonly delay?: Duration; readonly lane?: string },
+): UniquenessPlan {
+  const { deduplication, debounce, jobId, replaceFinished, idempotencyKey, idempotencyKeyTTL, concurrencyKey } =
+    options;
+  const named = [deduplication, debounce, idempotencyKey].filter((value) => value !== undefined);
+  if (named.length === 0 && jobId === undefined && concurrencyKey === undefined) {
+    if (replaceFinished !== undefined) throw bad("replaceFinished", "requires jobId");
+    if (idempotencyKeyTTL !== undefined) throw bad("idempotencyKeyTTL", "requires idempotencyKey");
+    return NOTHING;
+  }
+  if (named.length > 1) throw bad("deduplication", "debounce and idempotencyKey are mutually exclusive");
+  const lane = concurrencyLane(options);
+  const plan = dedupPlan(options);
+  const alias = aliasLetters(options);
+  const limit = plan.letters.filter(([letter]) => letter === "l");
+  const first = plan.letters.filter(([letter]) => letter !== "l");
+  return { ...plan, ...(lane === undefined ? {} : { lane }), letters: [...first, ...alias, ...limit] };
+}
+
+function dedupPlan(options: SamenessOptions & { readonly delay?: Duration; readonly lane?: string }): UniquenessPlan {
+  const { deduplication, debounce, idempotencyKey, idempotencyKeyTTL, delay, lane, concurrencyKey } = options;
+  if (idempotencyKey === undefined && idempotencyKeyTTL !== undefined) {
+    throw bad("idempotencyKeyTTL", "requires idempotencyKey");
+  }
+  if (debounce !== undefined) return debouncePlan(debounce, delay);
+  if (deduplication !== undefined) return deduplicationPlan(deduplication, lane ?? concurrencyKey);
+  if (idempotencyKey === undefined) return NOTHING;
+  const ttlMs = positiveMs(idempotencyKeyTTL ?? IDEMPOTENCY_MS_DEFAULT, "idempotencyKeyTTL");
+  return { letters: dedupLetters(idempotencyKey, "throttle", ttlMs, undefined) };
+}
+
+function concurrencyLane({ concurrencyKey, lane }: SamenessOptions & { readonly lane?: string }): string | undefined {
+  if (concurrencyKey === undefined) return undefined;
+  if (lane !== undefined) throw bad("concurrencyKey", "and lane are aliases: pass only one");
+  assertLane(concurrencyKey);
+  return concurrencyKey;
+}
+
+function aliasLetters({ jobId, replaceFinished }: SamenessOptions): (readonly [string, Bytes])[] {
+  if (replaceFinished !== undefined) assertBoolean(replaceFinished, "replaceFinished");
+  if (jobId === undefined) {
+    if (replaceFinished !== undefined) throw bad("replaceFinished", "requires jobId");
+    return [];
+  }
+  return [[replaceFinished === true ? "k" : "j", aliasName(jobId)]];
+}
+
+function debouncePlan(options: DebounceOptions, delay: Duration | undefined): UniquenessPlan {
+  assertKnownOptions(options, DEBOUNCE_TABLE);
+  const { id, wait, maxWait } = options;
+  if (delay !== undefined) throw bad("debounce", "cannot be combined with delay: use debounce.wait");
+  const delayMs = positiveMs(wait, "debounce.wait");
+  const maxWaitMs = maxWait === undefined ? undefined : positiveMs(maxWait, "debounce.maxWait");
+  if (maxWaitMs !== undefined && maxWaitMs < delayMs) throw bad("debounce.maxWait", "must not be shorter than wait");
+  return { letters: dedupLetters(id, "debounce", 0, maxWaitMs), delayMs };
+}
+
+function deduplicationPlan(options: DeduplicationOptions, lane: string | undefined): UniquenessPlan {
+  assertKnownOptions(options, DEDUP_TABLE);
+  const { id, ttl = 0, extend = false, replace = false, maxWait, keepLastIfActive = false, policy } = options;
+  const ttlMs = durationMs(ttl, "deduplication.ttl");
+  const maxWaitMs = maxWait === undefined ? undefined : positiveMs(maxWait, "deduplication.maxWait");
+  assertBoolean(extend, "deduplication.extend");
+  assertBoolean(replace, "deduplication.replace");
+  assertBoolean(keepLastIfActive, "deduplication.keepLastIfActive");
+  if (extend && ttlMs === 0) throw bad("deduplication.extend", "requires ttl: there is no time to extend");
+  if (extend && keepLastIfActive) throw bad("deduplication.keepLastIfActive", "cannot be combined with extend");
+  if (maxWaitMs !== undefined && !replace) throw bad("deduplication.maxWait", "requires replace");
+  if (policy !== undefined) {
+    if (replace || keepLastIfActive)
+      throw bad("deduplication.policy", "cannot be combined with replace or keepLastIfActive");
+    return policyPlan({ id, ttlMs, extend, policy, lane });
+  }
+  return { letters: dedupLetters(id, modeOf({ ttlMs, extend, replace, keepLastIfActive }), ttlMs, maxWaitMs) };
+}
+
+/** Returns the protocol's deduplication mode. */
+function modeOf(given: { ttlMs: number; extend: boolean; replace: boolean; keepLastIfActive: boolean }): string {
+  const { ttlMs, extend, replace, keepLastIfActive } = given;
+  if (keepLastIfActive) return replace ? "latest" : "follow";
+  if (replace) return extend ? "debounce" : "replace";
+  if (ttlMs === 0) return "keep";
+  return extend ? "slide" : "throttle";
+}
+
+interface PolicyRequest {
+  readonly id: string;
+  readonly ttlMs: number;
+  readonly extend: boolean;
+  readonly policy: DedupPolicy;
+  readonly lane: string | undefined;
+}
+
+function policyPlan({ id, ttlMs, extend, policy, lane }: PolicyRequest): UniquenessPlan {
+  if (!POLICIES.includes(policy)) {
+    const nearest = typeof policy === "string" ? nearestName(policy, POLICIES) : undefined;
+    const advice = nearest === undefined ? `one of ${POLICIES.join(", ")}` : `did you mean ${nearest}?`;
+    throw bad("deduplication.policy", `cannot be ${quote(policy)}: ${advice}`);
+  }
+  if (policy === "exclusive") return { letters: dedupLetters(id, extend ? "extend" : "keep", ttlMs, undefined) };
+  if (extend) throw bad("deduplication.extend", `cannot be used with the policy ${policy}`);
+  if (policy === "short") return { letters: dedupLetters(id, "short", ttlMs, undefined) };
+  if (lane !== undefined) throw bad("deduplication.policy", `${policy} uses the ID as the lane: remove lane`);
+  assertLane(id);
+  if (policy === "singleton") {
+    if (ttlMs > 0) throw bad("deduplication.ttl", "cannot be used with the policy singleton, which drops no jobs");
+    return { letters: [["l", "1"]], lane: id };
+  }
+  return { letters: [...dedupLetters(id, "short", ttlMs, undefined), ["l", "1"]], lane: id };
+}
+
+/** Encodes deduplication settings as shape letters, omitting durations of 0. */
+function dedupLetters(
+  id: string,
+  mode: string,
+  ttlMs: number,
+  maxWaitMs: number | undefined,
+): (readonly [string, Bytes])[] {
+  const letters: (readonly [string, Bytes])[] = [["d", dedupName(id)]];
+  if (mode !== "keep") letters.push(["m", mode]);
+  if (ttlMs > 0) letters.push(["t", String(ttlMs)]);
+  if (maxWaitMs !== undefined) letters.push(["w", String(maxWaitMs)]);
+  return letters;
+}
+
+function positiveMs(value: Duration, name: string): number {
+  const ms = durationMs(value, name);
+  if (ms > 0) return ms;
+  throw new EchoMQError("invalid_option", `${name} must be 1 ms or longer, not ${quote(value)}`, {
+    details: { option: name, value },
+  });
+}
+
+function bad(option: string, why: string): EchoMQError {
+  return new EchoMQError("invalid_deduplication", `${option} ${why}`, { details: { option } });
+}

@@ -1,0 +1,127 @@
+/**
+ * Finds and repairs inconsistencies in a queue's keyspace while workers run. Each finding comes from an atomic read,
+ * and each repair rechecks it atomically. A repair can expose more problems (deleting a set orphans its jobs), so
+ * passes repeat until nothing new is found.
+ */
+
+import type { Engine } from "../../core/engine/engine.ts";
+import { bytesOf } from "../../protocol/bytes.ts";
+import { assertValidQueue, baseKey } from "../../protocol/key.ts";
+import { Examination } from "./examination.ts";
+import type { Finding, FindingCode } from "./finding.ts";
+import type { RepairMode } from "./inspector.ts";
+
+/** Maximum repair passes: keys, jobs, lanes and a final verification. */
+const PASSES_MAX = 5;
+
+/** Default number of findings to list. The rest are only counted. */
+export const FINDINGS_MAX_DEFAULT = 1000;
+
+/** The upper limit of `findingsMax`. */
+export const FINDINGS_MAX = 10_000;
+
+/** Default time after which an expired lease is reported, in ms. */
+export const OVERDUE_MS_DEFAULT = 300_000;
+
+/** Options for {@link inspectQueue}. */
+export interface InspectOptions {
+  /** Applies repairs that delete no user data. Default false: nothing is written. */
+  readonly repair?: boolean;
+  /** Also deletes orphans, unknown or mistyped keys, and jobs without a payload. Requires `repair`. */
+  readonly destroy?: boolean;
+  /** Findings to list, 1 to 10,000; default 1000. The rest is counted in `omitted`. */
+  readonly findingsMax?: number;
+  /** Reports leases that expired more than this many ms ago; default five minutes. */
+  readonly overdueMs?: number;
+  /** Assumes that workers are idle and reports claimable jobs without a wake-up token. Default false. */
+  readonly idle?: boolean;
+  /** Reports multiple wake-up tokens in a queue without lanes, although other clients may push them. Default false. */
+  readonly strict?: boolean;
+}
+
+/** The result of an inspection. */
+export interface DoctorReport {
+  readonly queue: string;
+  /** Whether no problems remain. */
+  readonly isClean: boolean;
+  /** Repaired and remaining findings, in discovery order. */
+  readonly findings: readonly Finding[];
+  /** Findings per code, including omitted ones. */
+  readonly counts: Readonly<Partial<Record<FindingCode, number>>>;
+  /** Findings that are not listed because there were too many. */
+  readonly omitted: number;
+  /** Descriptions of anything that could not be checked. */
+  readonly unchecked: readonly string[];
+  /** Items checked in the last pass. A job is checked both as a hash and as a set member. */
+  readonly looked: { readonly keys: number; readonly jobs: number; readonly lanes: number };
+  /** The number of passes. */
+  readonly passes: number;
+}
+
+/**
+ * Inspects all keys of the named queue using read commands, `EXAMINE` and optionally `REPAIR`. Safe while workers run.
+ * @throws EchoMQError `invalid_queue` or a connection error.
+ */
+export async function inspectQueue(engine: Engine, queue: string, options: InspectOptions = {}): Promise<DoctorReport> {
+  assertValidQueue(queue);
+  const mode: RepairMode = options.repair !== true ? "none" : options.destroy === true ? "destroy" : "keep";
+  const { findingsMax = FINDINGS_MAX_DEFAULT, overdueMs = OVERDUE_MS_DEFAULT } = options;
+  const how = { mode, findingsMax, overdueMs, isIdle: options.idle === true, isStrict: options.strict === true };
+  const summary = new Summary(queue, findingsMax);
+  for (let pass = 1; pass <= PASSES_MAX; pass++) {
+    const examination = new Examination(engine, baseKey(bytesOf(queue)), how);
+    await examination.run();
+    summary.add(examination);
+    if (mode === "none" || examination.faults.mended.size === 0) break;
+  }
+  return summary.report();
+}
+
+/** Combines the repairs of all passes with the remaining findings of the last. */
+class Summary {
+  readonly #queue: string;
+  readonly #findingsMax: number;
+  readonly #mended: Finding[] = [];
+  readonly #mendedCounts: Map<FindingCode, number> = new Map();
+  #last: Examination | undefined;
+  #passes = 0;
+
+  constructor(queue: string, findingsMax: number) {
+    this.#queue = queue;
+    this.#findingsMax = findingsMax;
+  }
+
+  add(examination: Examination): void {
+    const { findings, mended } = examination.faults;
+    this.#last = examination;
+    this.#passes += 1;
+    for (const finding of findings) {
+      if (finding.outcome !== "left" && this.#mended.length < this.#findingsMax) this.#mended.push(finding);
+    }
+    addCounts(this.#mendedCounts, mended);
+  }
+
+  report(): DoctorReport {
+    const left = this.#last?.faults.left ?? new Map<FindingCode, number>();
+    const leftFindings = this.#last?.faults.findings.filter(({ outcome }) => outcome === "left") ?? [];
+    const findings = [...this.#mended, ...leftFindings].slice(0, this.#findingsMax);
+    const counts = new Map(this.#mendedCounts);
+    addCounts(counts, left);
+    const total = [...counts.values()].reduce((sum, count) => sum + count, 0);
+    const { keys = 0, inspector } = this.#last ?? {};
+    return {
+      queue: this.#queue,
+      isClean: left.size === 0,
+      findings,
+      counts: Object.fromEntries(counts),
+      omitted: total - findings.length,
+      unchecked: [...(inspector?.unchecked ?? [])],
+      looked: { keys, jobs: inspector?.looked.jobs ?? 0, lanes: inspector?.looked.lanes ?? 0 },
+      passes: this.#passes,
+    };
+  }
+}
+
+function addCounts(to: Map<FindingCode, number>, from: ReadonlyMap<FindingCode, number>): void {
+  for (const [code, count] of from) to.set(code, (to.get(code) ?? 0) + count);
+}

@@ -1,0 +1,378 @@
+/**
+ * One pass over every key, job, set member and lane of a queue. Memory is bounded: it holds one page, some lane names
+ * and the findings. Checks and repairs are atomic, so workers may keep running.
+ */
+
+import type { Engine } from "../../core/engine/engine.ts";
+import type { Bytes } from "../../protocol/bytes.ts";
+import { isValidId } from "../../protocol/id.ts";
+import { isLaneName, judgeJob } from "./check-job.ts";
+import {
+  judgeCounter,
+  judgeCursor,
+  judgeDedup,
+  judgeKeyKind,
+  judgeLimiter,
+  judgeRepeat,
+  judgeSetting,
+  judgeSize,
+  judgeWake,
+  NUMBER_SETTINGS,
+  TOKENS_MAX,
+} from "./check-key.ts";
+import { judgeLane, judgeLaneName } from "./check-lane.ts";
+import { holdsLane, type JobEvidence, type LaneEvidence, laneSuffix, listOf, textIn } from "./evidence.ts";
+import { FaultList } from "./fault-list.ts";
+import type { Fault } from "./finding.ts";
+import { Inspector, isForeignType, type RepairMode } from "./inspector.ts";
+import { type KeyKind, keyKind, SINGLE_KEYS } from "./key-kind.ts";
+import { fieldPages, keyPages, listPages, memberPages, PAGE, setPages } from "./pages.ts";
+
+/** Maximum lanes tracked as checked, leased or blocked. Beyond this, some are checked twice. */
+const LANES_KEPT_MAX = 20_000;
+
+/** Rechecks of a lane whose counter is too high, each after a new search for a blocking job. */
+const HOLDER_SEARCHES = 3;
+
+/** Maximum suspect lanes to recheck. The rest are reported as unchecked. */
+const SUSPECTS_MAX = 100;
+
+/** Lanes or deduplication keys checked concurrently, to hide network latency. */
+const AT_ONCE = 20;
+
+/** The repeat sets and the batch size for reading them. */
+const REPEAT_SETS = ["repeat", "cron"] as const;
+const SHOWN_AT_ONCE = 100;
+
+/** The job sets, excluding lanes. */
+const JOB_SETS = ["pending", "active", "schedule", "dead", "completed", "expiry", "awaiting"] as const;
+
+/** Options of {@link Examination}. */
+export interface ExaminationOptions {
+  readonly mode: RepairMode;
+  readonly findingsMax: number;
+  /** Leases that expired longer ago than this are reported. */
+  readonly overdueMs: number;
+  /** Workers are idle, so claimable jobs must have a wake-up token. */
+  readonly isIdle: boolean;
+  /** Allows only one wake-up token if there are no lanes. */
+  readonly isStrict: boolean;
+}
+
+/** One pass over a queue. Single use. */
+export class Examination {
+  readonly faults: FaultList;
+  readonly inspector: Inspector;
+  keys = 0;
+  readonly #engine: Engine;
+  readonly #base: Bytes;
+  readonly #options: ExaminationOptions;
+  /** Lanes that have leased jobs; their counters are compared. */
+  readonly #leasedLanes: Set<Bytes> = new Set();
+  /** Lanes already checked. */
+  readonly #lanesSeen: Set<Bytes> = new Set();
+  /** Scheduled jobs that block a lane, by lane. */
+  readonly #holders: Map<Bytes, Set<Bytes>> = new Map();
+  /** Lanes whose counter seems too high, possibly because a blocking job was missed. */
+  readonly #suspects: Set<Bytes> = new Set();
+
+  constructor(engine: Engine, base: Bytes, options: ExaminationOptions) {
+    this.#engine = engine;
+    this.#base = base;
+    this.#options = options;
+    this.faults = new FaultList(base, options.findingsMax);
+    this.inspector = new Inspector(engine, base, options.mode);
+  }
+
+  async run(): Promise<void> {
+    if (!(await this.#examineSingleKeys())) {
+      this.inspector.noteUnchecked("jobs and lanes: a key that every operation reads has the wrong type");
+      return;
+    }
+    for await (const page of keyPages(this.#engine, this.#base)) await this.#examineKeys(page);
+    for (const set of JOB_SETS) {
+      for await (const page of memberPages(this.#engine, this.#base + set)) await this.#examineMembers(page, "");
+    }
+    await this.#examineLanes();
+    for (const set of REPEAT_SETS) {
+      for await (const page of memberPages(this.#engine, this.#base + set)) await this.#examineRepeats(set, page);
+    }
+    await this.#examineSettings();
+  }
+
+  // Keys.
+
+  /** Checks singleton keys and returns whether scripts can use them. */
+  async #examineSingleKeys(): Promise<boolean> {
+    const types = await this.#typesOf(SINGLE_KEYS);
+    let isSound = true;
+    for (const [at, suffix] of SINGLE_KEYS.entries()) {
+      const faults = judgeKeyKind(suffix, types[at] ?? "none", keyKind(suffix)?.valkey);
+      for (const fault of faults) if ((await this.#take(fault)) === "left") isSound = false;
+    }
+    return isSound;
+  }
+
+  async #examineKeys(keys: readonly Bytes[]): Promise<void> {
+    this.keys += keys.length;
+    const suffixes = keys.map((key) => key.slice(this.#base.length));
+    const types = await this.#typesOf(suffixes);
+    const ids: Bytes[] = [];
+    const dedups: Bytes[] = [];
+    const repeats: Record<"repeat" | "cron", Bytes[]> = { repeat: [], cron: [] };
+    for (const [at, suffix] of suffixes.entries()) {
+      const kind = keyKind(suffix);
+      const faults = judgeKeyKind(suffix, types[at] ?? "none", kind?.valkey);
+      for (const fault of faults) await this.#take(fault);
+      if (faults.length > 0 || kind === undefined) continue;
+      const id = rowOf(kind);
+      if (id !== undefined) ids.push(id);
+      else if (kind.type === "repeat:<name>") repeats.repeat.push(kind.name);
+      else if (kind.type === "cron:<name>") repeats.cron.push(kind.name);
+      else if (kind.type === "de:<dedup>") dedups.push(kind.name);
+    }
+    await eachAtOnce(dedups, (dedup) => this.#examineDedup(dedup));
+    for (const set of REPEAT_SETS) await this.#examineRepeats(set, repeats[set]);
+    await this.#examineMembers([...new Set(ids)], "");
+  }
+
+  /** Checks the repeats of one set, found by member or by record. */
+  async #examineRepeats(set: "repeat" | "cron", names: readonly Bytes[]): Promise<void> {
+    for (let at = 0; at < names.length; at += SHOWN_AT_ONCE) {
+      const some = names.slice(at, at + SHOWN_AT_ONCE);
+      const shown = await this.inspector.showRepeats(set, some);
+      for (const [index, name] of some.entries()) {
+        await this.#takeAll(judgeRepeat(set, name, listOf(shown[index] ?? null).map(String)));
+      }
+    }
+  }
+
+  async #typesOf(suffixes: readonly Bytes[]): Promise<Bytes[]> {
+    const replies = suffixes.map((suffix) => this.#engine.command(["TYPE", this.#base + suffix]));
+    return (await Promise.all(replies)).map(String);
+  }
+
+  async #examineDedup(dedup: Bytes): Promise<void> {
+    if (!isLaneName(dedup)) return;
+    const seen = await this.inspector.examineDedup(dedup);
+    if (seen !== undefined) await this.#takeAll(judgeDedup(seen));
+  }
+
+  // Jobs.
+
+  /** Checks jobs by ID. `lane` is the lane in which they were found. */
+  async #examineMembers(ids: readonly Bytes[], lane: Bytes): Promise<void> {
+    for (const job of await this.inspector.examineJobs(ids, lane)) {
+      this.#noteLane(job);
+      const faults = judgeJob(job);
+      if (faults.length > 0) await this.#takeAll(faults);
+      else if (job.places.has("active")) await this.#checkLease(job);
+    }
+  }
+
+  #noteLane(job: JobEvidence): void {
+    const lane = job.fields.get("group");
+    if (lane === undefined || !isLaneName(lane)) return;
+    if (job.fields.get("state") === "active") keepBounded(this.#leasedLanes, lane);
+    if (!holdsLane(job)) return;
+    const holders = this.#holders.get(lane) ?? new Set();
+    if (holders.size < PAGE) holders.add(job.id);
+    if (this.#holders.size < LANES_KEPT_MAX) this.#holders.set(lane, holders);
+  }
+
+  async #checkLease(job: JobEvidence): Promise<void> {
+    const lateMs = this.inspector.nowMs - (job.places.get("active") ?? this.inspector.nowMs);
+    if (lateMs <= this.#options.overdueMs) return;
+    const fault = { code: "lease-overdue", suffix: "active", member: job.id, destroys: false } as const;
+    await this.#take({ ...fault, detail: `expired ${lateMs} ms ago`, subject: { kind: "lease", name: job.id } });
+  }
+
+  // Lanes.
+
+  async #examineLanes(): Promise<void> {
+    const base = this.#base;
+    for await (const page of keyPages(this.#engine, base, "g:*:pending")) {
+      const lanes = page.flatMap((key) => {
+        const kind = keyKind(key.slice(base.length));
+        return kind?.type === "g:<group>:pending" ? [kind.name] : [];
+      });
+      await eachAtOnce(lanes, (lane) => this.#examineLaneMembers(lane));
+    }
+    for await (const page of listPages(this.#engine, `${base}ring`)) await this.#examineNames(page, "ring");
+    for (const hash of ["glimit", "gweight", "gactive"]) {
+      for await (const page of fieldPages(this.#engine, base + hash)) await this.#examineNames(page, hash);
+    }
+    for (const set of ["paused", "gordered"]) {
+      for await (const page of setPages(this.#engine, base + set)) await this.#examineNames(page, set);
+    }
+    await eachAtOnce([...this.#leasedLanes], (lane) => this.#examineLane(lane, { isCounted: true }));
+    await this.#examineSuspects();
+  }
+
+  async #examineLaneMembers(lane: Bytes): Promise<void> {
+    await this.#examineLane(lane);
+    try {
+      const key = this.#base + laneSuffix(lane);
+      for await (const page of memberPages(this.#engine, key)) await this.#examineMembers(page, lane);
+    } catch (error) {
+      // The key check already reported the wrong type.
+      if (!isForeignType(error)) throw error;
+    }
+  }
+
+  /** Checks the named lanes. */
+  async #examineNames(names: readonly Bytes[], suffix: Bytes): Promise<void> {
+    const isCounted = suffix === "gactive";
+    await eachAtOnce(names, async (name) => {
+      if (!isLaneName(name)) await this.#take(judgeLaneName(name, suffix));
+      else if (isCounted && keepBounded(this.#leasedLanes, name)) return;
+      else if (isCounted || !this.#lanesSeen.has(name)) await this.#examineLane(name, { isCounted });
+    });
+  }
+
+  async #examineLane(lane: Bytes, { isCounted = false }: { readonly isCounted?: boolean } = {}): Promise<void> {
+    keepBounded(this.#lanesSeen, lane);
+    const evidence = await this.inspector.examineLane(lane, { isCounted, holders: this.#holdersOf(lane) });
+    if (evidence === undefined) return;
+    if (isCounted && evidence.leased === undefined) {
+      this.inspector.noteUnchecked(`gactive: more than ${PAGE} jobs are active, too many to count atomically`);
+    }
+    if (mayHideHolder(evidence)) this.#suspect(evidence);
+    else await this.#takeAll(judgeLane(evidence));
+  }
+
+  #holdersOf(lane: Bytes): Bytes[] {
+    return [...(this.#holders.get(lane) ?? [])].slice(0, PAGE);
+  }
+
+  #suspect({ lane }: LaneEvidence): void {
+    if (this.#suspects.size < SUSPECTS_MAX) this.#suspects.add(lane);
+    else
+      this.inspector.noteUnchecked(
+        `gactive: more than ${SUSPECTS_MAX} lanes may be blocked by a job that was not found`,
+      );
+  }
+
+  /**
+   * Rechecks lanes whose counter seems too high. A job in an ordered lane may have been scheduled during the pass, so a
+   * mismatch is reported only after three searches of the schedule.
+   */
+  async #examineSuspects(): Promise<void> {
+    for (let search = 1; search <= HOLDER_SEARCHES && this.#suspects.size > 0; search++) {
+      for await (const page of memberPages(this.#engine, `${this.#base}schedule`)) {
+        for (const job of await this.inspector.examineJobs(page)) this.#noteLane(job);
+      }
+      for (const lane of this.#suspects) {
+        const evidence = await this.inspector.examineLane(lane, { isCounted: true, holders: this.#holdersOf(lane) });
+        const isOpen = evidence !== undefined && mayHideHolder(evidence);
+        if (isOpen && search < HOLDER_SEARCHES) continue;
+        this.#suspects.delete(lane);
+        if (evidence !== undefined) await this.#takeAll(judgeLane(evidence));
+      }
+    }
+  }
+
+  // Singleton keys.
+
+  async #examineSettings(): Promise<void> {
+    const read = async (...parts: readonly Bytes[]): Promise<ReturnType<typeof listOf>> => {
+      const [name = "", suffix = "", ...rest] = parts;
+      return listOf(await this.#engine.command([name, this.#base + suffix, ...rest]));
+    };
+    await this.#examineWake();
+    const [passed, credit, share] = await read("HMGET", "cursor", "passed", "credit", "share");
+    await this.#takeAll(judgeCursor(textIn(passed), textIn(credit), textIn(share)));
+    for (const which of ["completed", "failed"]) {
+      const [count] = await read("HMGET", `metrics:${which}`, "count");
+      await this.#takeAll(judgeCounter(which, textIn(count)));
+    }
+    const settings = await read("HMGET", "meta", ...NUMBER_SETTINGS);
+    for (const [at, field] of NUMBER_SETTINGS.entries()) await this.#takeAll(judgeSetting(field, textIn(settings[at])));
+    const count = textIn(await this.#engine.command(["GET", `${this.#base}limiter`]));
+    const lifeMs = Number(await this.#engine.command(["PTTL", `${this.#base}limiter`]));
+    await this.#takeAll(judgeLimiter(count, lifeMs));
+    const tokens = Number(await this.#engine.command(["ZCARD", `${this.#base}tokens`]));
+    const tokensMs = Number(await this.#engine.command(["PTTL", `${this.#base}tokens`]));
+    await this.#takeAll(judgeSize("tokens", tokens, tokensMs));
+    const workers = Number(await this.#engine.command(["HLEN", `${this.#base}workers`]));
+    await this.#takeAll(judgeSize("workers", workers, -1));
+  }
+
+  async #examineWake(): Promise<void> {
+    const key = `${this.#base}wake`;
+    const length = Number(await this.#engine.command(["LLEN", key]));
+    const tokens = listOf(await this.#engine.command(["LRANGE", key, "0", String(TOKENS_MAX)])).map(String);
+    const { isStrict, isIdle } = this.#options;
+    const most = isStrict && !(await this.#hasLanes()) ? 1 : TOKENS_MAX;
+    await this.#takeAll(judgeWake(length, tokens, most));
+    if (!isIdle || length > 0 || !(await this.#isClaimable())) return;
+    const fault = {
+      code: "wake-idle",
+      suffix: "wake",
+      member: "",
+      detail: "jobs are waiting but there is no wake-up signal",
+    } as const;
+    await this.#take({ ...fault, destroys: false, subject: { kind: "wake", name: "" } });
+  }
+
+  async #hasLanes(): Promise<boolean> {
+    if (this.#lanesSeen.size > 0) return true;
+    const keys = ["ring", "paused", "gactive"].map((suffix) => this.#base + suffix);
+    return Number(await this.#engine.command(["EXISTS", ...keys])) > 0;
+  }
+
+  /** Whether work is waiting and no pause, concurrency limit or rate limit blocks it. */
+  async #isClaimable(): Promise<boolean> {
+    const base = this.#base;
+    const meta = listOf(await this.#engine.command(["HMGET", `${base}meta`, "paused", "concurrency", "max"]));
+    const [paused, concurrency, max] = meta.map(textIn);
+    const active = Number(await this.#engine.command(["ZCARD", `${base}active`]));
+    const claims = textIn(await this.#engine.command(["GET", `${base}limiter`]));
+    if (paused !== undefined) return false;
+    if (concurrency !== undefined && active >= Number(concurrency)) return false;
+    if (claims !== undefined && max !== undefined && Number(claims) >= Number(max)) return false;
+    const restsUntil = textIn(await this.#engine.command(["ZSCORE", `${base}rest`, ""]));
+    if (restsUntil !== undefined && Number(restsUntil) > (await this.inspector.askClock())) return false;
+    return Number(await this.#engine.command(["EXISTS", `${base}pending`, `${base}ring`])) > 0;
+  }
+
+  // Findings.
+
+  /** Records a subject's faults. One repair fixes the whole subject, so later repairs are no-ops. */
+  async #takeAll(faults: readonly Fault[]): Promise<void> {
+    let isMended = false;
+    for (const fault of faults) {
+      const outcome = await this.inspector.repair(fault);
+      this.faults.add(fault, isMended && outcome === "gone" ? "mended" : outcome);
+      isMended ||= outcome === "mended";
+    }
+  }
+
+  async #take(fault: Fault): Promise<"left" | "mended" | "gone"> {
+    const outcome = await this.inspector.repair(fault);
+    this.faults.add(fault, outcome);
+    return outcome;
+  }
+}
+
+/** Returns the job ID of a job hash or side key, otherwise `undefined`. */
+function rowOf({ type, name }: KeyKind): Bytes | undefined {
+  return type.startsWith("job:") && isValidId(name) ? name : undefined;
+}
+
+/** Whether an undiscovered scheduled job could explain a lane counter that is too high. */
+function mayHideHolder({ active, leased, holders, isOrdered }: LaneEvidence): boolean {
+  if (leased === undefined || active === undefined || (!isOrdered && holders.length === 0)) return false;
+  return Number(active) > leased + holders.length;
+}
+
+/** Adds a name if there is room, and returns whether it is tracked. */
+function keepBounded(names: Set<Bytes>, name: Bytes): boolean {
+  if (names.size < LANES_KEPT_MAX) names.add(name);
+  return names.has(name);
+}
+
+/** Processes items with bounded concurrency. */
+async function eachAtOnce<T>(items: readonly T[], act: (item: T) => Promise<void>): Promise<void> {
+  for (let at = 0; at < items.length; at += AT_ONCE) await Promise.all(items.slice(at, at + AT_ONCE).map(act));
+}

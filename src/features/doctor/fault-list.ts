@@ -1,0 +1,54 @@
+/** A bounded, deduplicated list of findings. Findings over the limit are counted and repaired but not stored. */
+
+import { type Bytes, textOf } from "../../protocol/bytes.ts";
+import { type Fault, FINDINGS, type Finding, type FindingCode, type FindingOutcome } from "./finding.ts";
+
+/** Maximum findings tracked for deduplication. Later ones may be counted twice. */
+const SEEN_MAX = 50_000;
+
+/** The findings of one pass and their outcomes. */
+export class FaultList {
+  readonly #base: Bytes;
+  readonly #most: number;
+  readonly #seen: Set<string> = new Set();
+  readonly #findings: Finding[] = [];
+  /** Unresolved findings per code. */
+  readonly left: Map<FindingCode, number> = new Map();
+  /** Repaired or vanished findings per code. */
+  readonly mended: Map<FindingCode, number> = new Map();
+  /** The number of findings over the limit. */
+  omitted = 0;
+
+  /** Keeps at most `most` findings about the queue with this base key. */
+  constructor(base: Bytes, most: number) {
+    this.#base = base;
+    this.#most = most;
+  }
+
+  get findings(): readonly Finding[] {
+    return this.#findings;
+  }
+
+  /** Records a fault and its outcome, ignoring duplicates. */
+  add(fault: Fault, outcome: FindingOutcome): void {
+    const { code, suffix, member, detail, destroys } = fault;
+    const name = `${code} ${suffix} ${member}`;
+    if (this.#seen.has(name)) return;
+    if (this.#seen.size < SEEN_MAX) this.#seen.add(name);
+    const counts = outcome === "left" ? this.left : this.mended;
+    counts.set(code, (counts.get(code) ?? 0) + 1);
+    if (this.#findings.length >= this.#most) {
+      this.omitted += 1;
+      return;
+    }
+    this.#findings.push({
+      code,
+      key: textOf(this.#base + suffix),
+      member: textOf(member),
+      detail: textOf(detail),
+      mend: FINDINGS[code].mend,
+      destroys,
+      outcome,
+    });
+  }
+}

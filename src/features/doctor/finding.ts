@@ -1,0 +1,182 @@
+/**
+ * The doctor's finding codes, each with the violated keyspace rule and its repair. The codes are a public contract,
+ * documented in docs/operate/doctor.md.
+ */
+
+import type { Bytes } from "../../protocol/bytes.ts";
+
+/** Describes a finding code. */
+export interface FindingMeaning {
+  /** The violated rule. */
+  readonly rule: string;
+  /** A description of the repair. */
+  readonly mend: string;
+}
+
+/** Every code with its rule and repair. */
+export const FINDINGS = {
+  "key-known": {
+    rule: "every key of the queue has a type that the protocol defines",
+    mend: "delete the key",
+  },
+  "key-type": {
+    rule: "every key has the expected data type",
+    mend: "delete the key; rebuild its contents from the job hashes",
+  },
+  "row-empty": {
+    rule: "every job hash has a payload",
+    mend: "delete the job hash and its set entries, because it cannot run",
+  },
+  "row-fields": {
+    rule: "every job hash has state and attempts, and no unknown fields",
+    mend: "derive state from the job's set, reset attempts to 0 and remove unknown fields",
+  },
+  "row-numbers": {
+    rule: "numeric job fields are integers within range",
+    mend: "remove the field; attempts resets to 0",
+  },
+  "row-owner": {
+    rule: "only an active job has an owner",
+    mend: "remove the owner",
+  },
+  "row-place": {
+    rule: "a job is only in the set that matches its state",
+    mend: "move the job to the set for its state",
+  },
+  "row-follows": {
+    rule: "a job that runs after another is the successor of an unfinished job",
+    mend: "make it due under the shared deduplication ID",
+  },
+  "row-expires": {
+    rule: "a waiting job with a time to live is in the expiry index",
+    mend: "add the job to the expiry index",
+  },
+  "flow-count": {
+    rule: "a parent's count matches its unfinished children, and a waiting parent has at least one",
+    mend: "correct the count; release the parent if all its children have finished",
+  },
+  "member-row": {
+    rule: "every set member has a job hash",
+    mend: "remove the member",
+  },
+  "member-score": {
+    rule: "a member's score is its priority, its timestamp, or 0",
+    mend: "correct the score",
+  },
+  "lane-active": {
+    rule: "a lane's active count equals its active jobs plus the scheduled jobs that block it",
+    mend: "correct the count",
+  },
+  "lane-ring": {
+    rule: "a lane is in the rotation exactly once if it can be served, and otherwise not at all",
+    mend: "add the lane to the rotation or remove it",
+  },
+  "lane-rest": {
+    rule: "only a lane with a rate limit is throttled",
+    mend: "clear the throttle, and return the lane to the rotation if it can be served",
+  },
+  "lane-settings": {
+    rule: "lane names are valid, limits and weights are positive integers, and an ordered lane's limit is 1",
+    mend: "delete the setting, or set an ordered lane's limit to 1",
+  },
+  "side-key": {
+    rule: "logs, lock, flow counts and results belong to an existing job",
+    mend: "delete the key",
+  },
+  "dedup-holder": {
+    rule: "a deduplication key that does not expire belongs to an existing job",
+    mend: "release the key",
+  },
+  "wake-tokens": {
+    rule: "the wake-up list has at most 64 signals, each with the value 1",
+    mend: "clear the list, and send one signal if jobs are waiting",
+  },
+  "wake-idle": {
+    rule: "claimable work has a wake-up signal while no worker is busy",
+    mend: "send a wake-up signal",
+  },
+  "lease-overdue": {
+    rule: "an expired lease is recovered by a worker's sweep",
+    mend: "requeue the jobs",
+  },
+  "cursor-value": {
+    rule: "the round-robin cursor consists of three integers",
+    mend: "reset the cursor",
+  },
+  "counter-value": {
+    rule: "the completed and failed counters are integers",
+    mend: "reset the counter",
+  },
+  "limiter-stuck": {
+    rule: "the rate limit window has an integer count and an expiry",
+    mend: "reset the window",
+  },
+  "repeat-place": {
+    rule: "every scheduler has a record and one next occurrence, either a timestamp or an end marker",
+    mend: "have the scheduler recompute the next occurrence; delete entries without a record",
+  },
+  "size-bound": {
+    rule: "at most 10,000 fencing tokens of removed jobs are kept, with an expiry, and at most 1,000 workers",
+    mend: "delete the oldest tokens, or clear the registry; workers register again at their next heartbeat",
+  },
+  "setting-value": {
+    rule: "numeric queue settings are integers",
+    mend: "delete the setting",
+  },
+} as const satisfies Readonly<Record<string, FindingMeaning>>;
+
+/** A code of {@link FINDINGS}. */
+export type FindingCode = keyof typeof FINDINGS;
+
+/** The outcome of a finding: not repaired, repaired, or resolved before the repair ran. */
+export type FindingOutcome = "left" | "mended" | "gone";
+
+/** A problem found in a queue. Invalid UTF-8 is shown as U+FFFD. */
+export interface Finding {
+  readonly code: FindingCode;
+  /** The full key name. */
+  readonly key: string;
+  /** The affected member, field or lane. Empty if the finding concerns the whole key. */
+  readonly member: string;
+  /** A description of the problem. */
+  readonly detail: string;
+  /** A description of the repair. */
+  readonly mend: string;
+  /** Whether the repair may delete user data. */
+  readonly destroys: boolean;
+  readonly outcome: FindingOutcome;
+}
+
+/** The target of a `REPAIR` command. */
+export interface RepairSubject {
+  readonly kind:
+    | "job"
+    | "lane"
+    | "wake"
+    | "dedup"
+    | "cursor"
+    | "counter"
+    | "limiter"
+    | "repeat"
+    | "setting"
+    | "tokens"
+    | "workers"
+    | "key"
+    | "lease";
+  readonly name: Bytes;
+  /** For a job: another lane in which it was found, or empty. */
+  readonly lane?: Bytes;
+  /** For a job: foreign fields. For a lane: jobs that may hold it. */
+  readonly more?: readonly Bytes[];
+}
+
+/** An internal finding, with raw bytes and a repair target. */
+export interface Fault {
+  readonly code: FindingCode;
+  /** The part of the key after `emq:{q}:`. */
+  readonly suffix: Bytes;
+  readonly member: Bytes;
+  readonly detail: string;
+  readonly destroys: boolean;
+  readonly subject: RepairSubject;
+}

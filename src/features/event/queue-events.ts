@@ -1,0 +1,265 @@
+/// <reference lib="esnext.disposable" preserve="true" />
+/**
+ * Subscribes to a queue's events from any process.
+ *
+ * Events are only emitted while there is a listener (listener-marker.ts). They use pub/sub and are lost during a
+ * disconnect, so use `job.result()` when you depend on an outcome. Listeners are called in order, and never after
+ * `close` resolves.
+ */
+
+import type { Engine, Subscription } from "../../core/engine/engine.ts";
+import type { Logger, Timer } from "../../core/engine/ports.ts";
+import { warnIfShared } from "../../core/engine/shared-mode-warnings.ts";
+import { Emitter } from "../../core/support/emitter.ts";
+import type { EngineLease } from "../../core/support/engine-lease.ts";
+import { FOREIGN_EVENTS } from "../../core/support/foreign-events.ts";
+import { assertBoolean, assertKnownOptions, checkedLogger, nearestName } from "../../core/support/option-check.ts";
+import type { Bytes } from "../../protocol/bytes.ts";
+import { EchoMQError, isEchoMQError } from "../../protocol/errors.ts";
+import { assertQueueName } from "../../protocol/key.ts";
+import { quote } from "../../protocol/quote.ts";
+import { QueueKeys } from "../command/queue-keys.ts";
+import { type AnyQueueEvent, eventOf, leadingName, QUEUE_EVENT_NAMES, type QueueEventMap } from "./event-types.ts";
+import { LISTENERS_BEAT_MS, ListenerMarker } from "./listener-marker.ts";
+
+/** Options of {@link QueueEventsCore}. */
+export interface QueueEventsOptions {
+  /**
+   * Whether `completed` includes results up to 16 KiB. Default `false`, because results add load on the server and all
+   * other subscribers.
+   */
+  readonly results?: boolean;
+  /** Receives warnings, and errors that have no listener. Default: one line each on stderr. */
+  readonly logger?: Logger;
+}
+
+/** Queue events, plus this subscriber's own. */
+export interface QueueEventsMap extends QueueEventMap {
+  /** Every queue event, with its name in `event.event`. Emitted before the named event. */
+  any: [event: AnyQueueEvent];
+  /** Subscribing or renewing the listener marker failed. Temporary failures are retried. */
+  error: [error: unknown];
+  /** The subscriber has closed. This is the last event. */
+  closed: [];
+}
+
+const NAMES = [...QUEUE_EVENT_NAMES, "any", "error", "closed"] as const satisfies readonly (keyof QueueEventsMap)[];
+
+const TABLE = {
+  owner: "QueueEvents",
+  known: ["connection", "results", "logger"],
+  example: "new QueueEvents(name, { connection })",
+  foreign: {
+    prefix: "the key prefix is always emq:; use another database or queue name",
+    autorun: "omit it: QueueEvents subscribes immediately; await waitUntilReady()",
+    lastEventId: "QueueEvents does not replay past events",
+    blockingTimeout: "omit it: events do not use blocking reads",
+    skipVersionCheck: "the protocol version check cannot be disabled",
+  },
+} as const;
+
+/** A queue event listener. */
+export type QueueEventListener<Name extends keyof QueueEventsMap> = (...args: QueueEventsMap[Name]) => unknown;
+
+/** Subscribes to one queue's events. */
+export class QueueEventsCore implements AsyncDisposable {
+  readonly name: string;
+  readonly #lease: EngineLease;
+  readonly #engine: Engine;
+  readonly #logger: Logger;
+  readonly #emitter: Emitter<QueueEventsMap>;
+  readonly #listening: ListenerMarker;
+  readonly #ofJobs: Map<string, Set<(event: AnyQueueEvent) => unknown>> = new Map();
+  readonly #ready: Promise<void>;
+  readonly #stopWatching: () => void;
+  #subscription: Promise<Subscription> | undefined;
+  #timer: Timer | undefined;
+  #closing: Promise<void> | undefined;
+
+  /**
+   * Starts subscribing. Await {@link QueueEventsCore.waitUntilReady} before relying on events.
+   *
+   * @param lease the engine reference. `close` releases it; the caller must if this throws.
+   * @throws EchoMQError `invalid_queue`, `unknown_option`, `invalid_option`.
+   */
+  constructor(name: string, lease: EngineLease, options: QueueEventsOptions = {}) {
+    assertQueueName(name);
+    assertKnownOptions(options, TABLE);
+    const { results = false } = options;
+    assertBoolean(results, "results");
+    const { engine } = lease;
+    this.name = name;
+    this.#lease = lease;
+    this.#engine = engine;
+    this.#logger = checkedLogger(options.logger, engine.ports.logger);
+    warnIfShared(engine, this.#logger, "QueueEvents");
+    this.#emitter = new Emitter<QueueEventsMap>(NAMES, (error) => this.#warn("An event listener threw", error));
+    this.#listening = new ListenerMarker(engine, name, results);
+    this.#ready = this.#begin();
+    // Emit `error` for callers that do not await readiness.
+    this.#ready.catch((error: unknown) => this.#report(error));
+    this.#stopWatching = engine.onState((state) => {
+      if (state === "ready") this.#renew();
+    });
+  }
+
+  /**
+   * Resolves once the subscription is active.
+   *
+   * @throws EchoMQError `permission` without access to the `listeners` key or the channel; other permanent server
+   *   errors.
+   */
+  async waitUntilReady(): Promise<void> {
+    await this.#ready;
+  }
+
+  /**
+   * Adds a listener. A function added twice is called twice.
+   *
+   * @throws EchoMQError `unknown_event`; `invalid_option` if the listener is not a function.
+   */
+  on<Name extends keyof QueueEventsMap>(name: Name, listener: QueueEventListener<Name>): this {
+    this.#emitter.on(checkedName(name), listener);
+    return this;
+  }
+
+  /** Adds a one-time listener. Throws the same errors as `on`. */
+  once<Name extends keyof QueueEventsMap>(name: Name, listener: QueueEventListener<Name>): this {
+    this.#emitter.once(checkedName(name), listener);
+    return this;
+  }
+
+  /** Removes the earliest registration of a listener, if any. */
+  off<Name extends keyof QueueEventsMap>(name: Name, listener: QueueEventListener<Name>): this {
+    this.#emitter.off(name, listener);
+    return this;
+  }
+
+  /** Listens to one job's events, by ID or `jobId`. Returns an unsubscribe function. */
+  onJob(idOrJobId: string, listener: (event: AnyQueueEvent) => unknown): () => void {
+    if (typeof listener !== "function") {
+      throw new EchoMQError("invalid_option", `A listener must be a function, not ${quote(listener)}`);
+    }
+    const listeners = this.#ofJobs.get(idOrJobId) ?? new Set();
+    this.#ofJobs.set(idOrJobId, listeners.add(listener));
+    return () => {
+      listeners.delete(listener);
+      if (listeners.size === 0 && this.#ofJobs.get(idOrJobId) === listeners) this.#ofJobs.delete(idOrJobId);
+    };
+  }
+
+  /** Unsubscribes. The marker is left to expire, because others may share it. Idempotent. */
+  close(): Promise<void> {
+    this.#closing ??= this.#close();
+    return this.#closing;
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    await this.close();
+  }
+
+  async #begin(): Promise<void> {
+    for (;;) {
+      try {
+        // A long outage times out the subscription, and nothing else retries it.
+        this.#subscription ??= this.#subscribe();
+        await this.#subscription;
+        await this.#listening.renew();
+        break;
+      } catch (error) {
+        if (this.#closing !== undefined || !isEchoMQError(error) || !error.retryable) throw error;
+        await new Promise<void>((resolve) => this.#engine.ports.clock.after(RETRY_MS, resolve, { background: true }));
+        // A shared engine would otherwise keep the subscription.
+        if (this.#closing !== undefined) throw new EchoMQError("closed", "This QueueEvents instance is closed");
+      }
+    }
+    this.#keepRenewing();
+  }
+
+  async #subscribe(): Promise<Subscription> {
+    try {
+      return await this.#engine.subscribe(new QueueKeys(this.name).events, (message) => this.#hear(message));
+    } catch (error) {
+      this.#subscription = undefined;
+      throw error;
+    }
+  }
+
+  #keepRenewing(): void {
+    this.#timer?.cancel();
+    if (this.#closing !== undefined) return;
+    const { clock } = this.#engine.ports;
+    this.#timer = clock.after(LISTENERS_BEAT_MS, () => this.#renew(), { background: true });
+  }
+
+  #renew(): void {
+    if (this.#closing !== undefined) return;
+    this.#listening.renew().catch((error: unknown) => {
+      // During an outage, the reconnect renews it.
+      if (this.#closing === undefined && !(isEchoMQError(error) && error.code === "disconnected")) this.#report(error);
+    });
+    this.#keepRenewing();
+  }
+
+  /** Most applications listen to one or two of a job's events, so the others are not parsed. */
+  #isWanted(message: Bytes): boolean {
+    if (this.#ofJobs.size > 0 || this.#emitter.has("any")) return true;
+    const name = leadingName(message);
+    return name === undefined || this.#emitter.has(name);
+  }
+
+  #hear(message: Bytes): void {
+    const event = this.#isWanted(message) ? eventOf(message) : undefined;
+    if (event === undefined || this.#closing !== undefined) return;
+    this.#emitter.emit("any", event);
+    if (event.event === "drained") {
+      this.#emitter.emit("drained");
+      return;
+    }
+    const { event: name, ...rest } = event;
+    this.#emitter.emit(name, ...([rest] as unknown as never));
+    if (this.#ofJobs.size === 0 || event.event === "skipped") return;
+    const names = event.jobId === undefined ? [event.id] : [event.id, event.jobId];
+    for (const listener of names.flatMap((id) => [...(this.#ofJobs.get(id) ?? [])])) this.#call(listener, event);
+  }
+
+  #call(listener: (event: AnyQueueEvent) => unknown, event: AnyQueueEvent): void {
+    try {
+      void Promise.resolve(listener(event)).catch((error: unknown) => this.#warn("An event listener threw", error));
+    } catch (error) {
+      this.#warn("An event listener threw", error);
+    }
+  }
+
+  #report(error: unknown): void {
+    if (this.#closing !== undefined) return;
+    if (!this.#emitter.emit("error", error)) this.#warn("Could not subscribe to events", error);
+  }
+
+  #warn(text: string, error: unknown): void {
+    this.#logger.warn(text, { queue: this.name, error });
+  }
+
+  async #close(): Promise<void> {
+    this.#timer?.cancel();
+    this.#stopWatching();
+    // Not awaited: during an outage, a pending subscription ends with the engine.
+    void this.#subscription?.then(
+      (subscription) => subscription.close(),
+      () => undefined,
+    );
+    await this.#lease.release();
+    this.#emitter.emit("closed");
+  }
+}
+
+/** Retry delay for the first marker write while the server is unreachable or busy, in ms. */
+const RETRY_MS = 500;
+
+function checkedName<Name extends keyof QueueEventsMap>(name: Name): Name {
+  if ((NAMES as readonly unknown[]).includes(name)) return name;
+  const foreign = typeof name === "string" && Object.hasOwn(FOREIGN_EVENTS, name) ? FOREIGN_EVENTS[name] : undefined;
+  const nearest = typeof name === "string" ? nearestName(name, NAMES) : undefined;
+  const advice = foreign ?? (nearest === undefined ? `use one of ${NAMES.join(", ")}` : `did you mean ${nearest}?`);
+  throw new EchoMQError("unknown_event", `Unknown event ${quote(name)}: ${advice}`, { details: { event: name } });
+}

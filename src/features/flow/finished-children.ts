@@ -1,0 +1,45 @@
+/**
+ * Distinguishes finished children from children that were never stored.
+ *
+ * Both can lack a job hash while the parent lists them as pending, and storing a finished one would rerun it. Deleting
+ * the hash and writing the outbox entry are atomic, so delivering the outbox and rereading the parent resolves this.
+ */
+
+import { isOutage } from "../../core/engine/connection-errors.ts";
+import type { Engine } from "../../core/engine/engine.ts";
+import type { Jobs } from "../command/job-commands.ts";
+import { deliverSignals } from "./flow-delivery.ts";
+
+/** Identifies a job that may have finished. */
+export interface JobPlace {
+  readonly id: string;
+  readonly queueName: string;
+}
+
+/**
+ * Delivers the outbox of each queue in which one of these jobs is missing, and returns the jobs' prior states. Entries
+ * that the caller may not deliver are left in place.
+ *
+ * @throws EchoMQError `disconnected`, `timeout`, `server_busy`, even for one entry, since the outcome is then unknown.
+ */
+export async function carryEnds(
+  engine: Engine,
+  jobs: Jobs,
+  places: readonly JobPlace[],
+): Promise<ReadonlyMap<string, string>> {
+  const found = new Map<string, string>();
+  for (const queue of new Set(places.map(({ queueName }) => queueName))) {
+    const ids = places.filter(({ queueName }) => queueName === queue).map(({ id }) => id);
+    const states = await jobs.getStates(queue, ids);
+    for (const id of ids) found.set(id, states.get(id) ?? "absent");
+    if (ids.every((id) => found.get(id) !== "absent")) continue;
+    try {
+      // Deliver everything: the relevant entry may be the last.
+      const { error } = await deliverSignals(engine, queue, Number.MAX_SAFE_INTEGER);
+      if (error !== undefined) throw error;
+    } catch (error) {
+      if (isOutage(error)) throw error;
+    }
+  }
+  return found;
+}

@@ -1,0 +1,204 @@
+/**
+ * Adds children to a running job.
+ *
+ * They are recorded in the parent first, then stored. After a crash in between, the rerun adds the same keys and stores
+ * the missing children.
+ */
+
+import type { Engine } from "../../core/engine/engine.ts";
+import type { Logger } from "../../core/engine/ports.ts";
+import { FLOW_JOBS_MAX } from "../../core/support/defaults.ts";
+import { assertName } from "../../core/support/option-check.ts";
+import { bytesOf } from "../../protocol/bytes.ts";
+import { EchoMQError } from "../../protocol/errors.ts";
+import { quote } from "../../protocol/quote.ts";
+import { Jobs } from "../command/job-commands.ts";
+import { NamedQueues } from "../command/queue-names.ts";
+import { type MintSource, mintAll, openMint } from "../id/id-source.ts";
+import type { Telemetry } from "../job/telemetry.ts";
+import { carryEnds } from "./finished-children.ts";
+import { type Child, readChildren } from "./flow-children.ts";
+import { Flows, type KnownChild, POLICY_WORDS } from "./flow-commands.ts";
+import { FlowIds } from "./flow-ids.ts";
+import { type FlowItem, type FlowPlan, FlowPlanner, type FlowQueue } from "./flow-plan.ts";
+import { warnOfIgnoredFlowOptions } from "./flow-shared-mode.ts";
+import { type AddedFlowJob, childExists, FlowLanding } from "./flow-writer.ts";
+
+/** Dependencies of {@link ChildAdder}. */
+export interface ChildAdderOptions {
+  readonly engine: Engine;
+  readonly queueOf: (name: string) => FlowQueue;
+  /** Defaults to the engine's logger. */
+  readonly logger?: Logger;
+  readonly maxDepth: number;
+  readonly telemetry: Telemetry | undefined;
+  /** Called with the jobs of each stored child. */
+  readonly onAdded: (jobs: readonly AddedFlowJob[]) => void;
+  /** Called when reserving IDs fails. */
+  readonly onError: (error: unknown) => void;
+}
+
+/** A request to add children to a job. */
+export interface ChildAddition {
+  readonly id: string;
+  readonly queue: string;
+  /** Child definitions by key. */
+  readonly children: Readonly<Record<string, unknown>>;
+  /** The job's existing children by key. */
+  readonly known: ReadonlyMap<string, Child>;
+  /** Records new children in the parent, under its fencing token. */
+  readonly expect: (children: readonly KnownChild[]) => Promise<void>;
+}
+
+/** A child to store, with the ID recorded in its parent. */
+interface Planned {
+  readonly key: string;
+  readonly plan: FlowPlan;
+  readonly known: Child | undefined;
+}
+
+/** Adds children to the jobs that one worker runs. */
+export class ChildAdder {
+  readonly #options: ChildAdderOptions;
+  readonly #planner: FlowPlanner;
+  readonly #jobs: Jobs;
+  readonly #flows: Flows;
+  readonly #names: NamedQueues;
+  /** Opened lazily, because most workers never add children. */
+  #mint: MintSource | undefined;
+
+  constructor(options: ChildAdderOptions) {
+    this.#options = options;
+    this.#planner = new FlowPlanner(options);
+    this.#jobs = new Jobs(options.engine);
+    this.#flows = new Flows(options.engine);
+    this.#names = new NamedQueues(options.engine);
+  }
+
+  /** @throws EchoMQError validation errors (before any write), `flow_child_exists`, and other write errors. */
+  async add(addition: ChildAddition): Promise<void> {
+    const literals = await this.#plan(addition);
+    const known = await this.#currentChildren(addition);
+    const planned = literals.map(({ key, plan }) => ({ key, plan, known: known.get(key) }));
+    const open = planned.filter(({ known: one }) => one === undefined || one.state === "open");
+    if (open.length === 0) return;
+    const ids = await this.#idsOf(open);
+    const isNew = open.filter(({ known: one }) => one === undefined);
+    for (const { plan } of isNew) await this.#refuseExisting(plan.root);
+    if (isNew.length > 0) await addition.expect(isNew.map(({ key, plan }) => knownOf(addition, key, plan.root, ids)));
+    for (const { key, plan, known: one } of open) {
+      const lacks = one === undefined ? "all" : await this.#lacks(addition, key, plan);
+      if (lacks === "nothing") continue;
+      for (const { queue } of plan.items) this.#names.note(queue);
+      const { engine, telemetry, onAdded, logger = engine.ports.logger } = this.#options;
+      warnOfIgnoredFlowOptions(engine, logger, plan);
+      const onMoved = () =>
+        addition.expect([{ ...knownOf(addition, key, plan.root, ids), stands: ids.jobId(plan.root) }]);
+      const anchor = { id: addition.id, queue: addition.queue, onMoved };
+      const place = { ids, anchor, isRootStored: lacks === "below", retryUntil: 0 };
+      const means = { engine, jobs: this.#jobs, flows: this.#flows, telemetry, onAdded };
+      await new FlowLanding({ ...means, ...place }).land(plan);
+    }
+  }
+
+  /** Reads the children after delivering pending results, so that finished ones are not stored again. */
+  async #currentChildren({ id, queue, children, known }: ChildAddition): Promise<ReadonlyMap<string, Child>> {
+    const { engine } = this.#options;
+    const open = [...known.values()].filter(({ key = "", state }) => state === "open" && Object.hasOwn(children, key));
+    const places = open.map(({ id: own, standIn, queueName }) => ({ id: standIn ?? own, queueName }));
+    const states = await carryEnds(engine, this.#jobs, places);
+    if (![...states.values()].includes("absent")) return known;
+    const current = await readChildren(engine, queue, id);
+    return new Map(current.flatMap((child) => (child.key === undefined ? [] : [[child.key, child]])));
+  }
+
+  /**
+   * What is missing of a previously recorded child: `all`, possibly jobs `below` it, or `nothing`. Checked right before
+   * each write, because a child that finishes meanwhile must not run again.
+   */
+  async #lacks(addition: ChildAddition, key: string, plan: FlowPlan): Promise<"all" | "below" | "nothing"> {
+    const { engine } = this.#options;
+    const find = async () => (await readChildren(engine, addition.queue, addition.id)).find((one) => one.key === key);
+    const child = await find();
+    if (child?.state !== "open") return "nothing";
+    const { id, standIn, queueName } = child;
+    const states = await carryEnds(engine, this.#jobs, [{ id: standIn ?? id, queueName }]);
+    if (![...states.values()].includes("absent")) return plan.root.children.length > 0 ? "below" : "nothing";
+    return (await find())?.state === "open" ? "all" : "nothing";
+  }
+
+  /** Closes the ID source. */
+  async release(): Promise<void> {
+    await this.#mint?.release();
+  }
+
+  async #plan({ children }: ChildAddition): Promise<Omit<Planned, "known">[]> {
+    if (typeof children !== "object" || children === null || Array.isArray(children)) {
+      const message = `Each child needs a key: pass { key: { name, queueName } }, not ${quote(children)}`;
+      throw new EchoMQError("invalid_option", message);
+    }
+    const planned: Omit<Planned, "known">[] = [];
+    let count = 0;
+    for (const [key, literal] of Object.entries(children)) {
+      assertName(key, "child key", { mayBeEmpty: false });
+      const plan = await this.#planner.tree(literal, key);
+      planned.push({ key, plan });
+      count += plan.items.length;
+      if (count > FLOW_JOBS_MAX) {
+        throw new EchoMQError(
+          "flow_too_large",
+          `Cannot add more than ${FLOW_JOBS_MAX} jobs at once: split them into several calls`,
+        );
+      }
+    }
+    return planned;
+  }
+
+  async #idsOf(open: readonly Planned[]): Promise<FlowIds> {
+    const { engine, onError } = this.#options;
+    this.#mint ??= openMint(engine, undefined, onError);
+    const mint = this.#mint;
+    const ids = new FlowIds(mint);
+    for (const { plan, known } of open) {
+      if (known !== undefined) {
+        ids.restore(plan.root, known);
+        await this.#recognize(plan.root, ids);
+      }
+      await ids.assign(plan.items, (count) => mintAll(mint, count));
+    }
+    return ids;
+  }
+
+  /**
+   * Restores the IDs that an earlier run gave to descendants. They have no keys, so they are matched by queue and
+   * position; IDs are generated in job order.
+   */
+  async #recognize(item: FlowItem, ids: FlowIds): Promise<void> {
+    const id = ids.jobId(item);
+    if (id === "" || item.children.length === 0) return;
+    const children = await readChildren(this.#options.engine, item.queue, id);
+    const given = new Set(item.children.map((child) => ids.knownId(child)));
+    const known = new Map<string, Child[]>();
+    for (const child of children) {
+      const ofQueue = known.get(child.queueName);
+      if (given.has(child.id)) continue;
+      if (ofQueue === undefined) known.set(child.queueName, [child]);
+      else ofQueue.push(child);
+    }
+    for (const child of item.children) {
+      const earlier = ids.knownId(child) === "" ? known.get(child.queue)?.shift() : undefined;
+      if (earlier !== undefined) ids.restore(child, earlier);
+      await this.#recognize(child, ids);
+    }
+  }
+
+  async #refuseExisting({ queue, draft, at }: FlowItem): Promise<void> {
+    const { id } = draft.plan;
+    if (id !== undefined && (await this.#jobs.getState(queue, id)) !== "absent") throw childExists(id, at);
+  }
+}
+
+function knownOf({ queue }: ChildAddition, key: string, item: FlowItem, ids: FlowIds): KnownChild {
+  const policy = POLICY_WORDS[item.policy ?? "fail-parent"];
+  return { id: ids.knownId(item), queue: item.queue === queue ? "" : bytesOf(item.queue), policy, key: bytesOf(key) };
+}

@@ -1,0 +1,122 @@
+/**
+ * Reads a parent's record of its children.
+ *
+ * Reads are paged and not atomic, but each child appears once. Parents written by other clients have no child list, so
+ * only their finished children appear.
+ */
+
+import type { Engine, Reply } from "../../core/engine/engine.ts";
+import { FLOW_CHILDREN_AT_ONCE, PAYLOAD_BYTES_MAX_DEFAULT } from "../../core/support/defaults.ts";
+import { type Bytes, textOf } from "../../protocol/bytes.ts";
+import { bytesReply, listOf, numberReply, pairsOf } from "../command/command-reply.ts";
+import { QueueKeys } from "../command/queue-keys.ts";
+import type { PayloadCodec } from "../payload/payload-codec.ts";
+import { POLICY_WORDS } from "./flow-commands.ts";
+import type { ChildPolicy } from "./flow-literal.ts";
+
+/** One child of a parent. */
+export interface Child {
+  /** The child ID recorded in the parent. */
+  readonly id: string;
+  readonly queueName: string;
+  /** Its graph node name or the key passed to `add`, if any. */
+  readonly key: string | undefined;
+  /** The existing job that replaced it through deduplication or `jobId`, if any. */
+  readonly standIn: string | undefined;
+  readonly policy: ChildPolicy;
+  /**
+   * `open`: unfinished. `done`: completed. `failed`: it failed its parent. `ignored`: it failed and the parent
+   * continued. `forgotten`: like `ignored`, with no details kept.
+   */
+  readonly state: "open" | "done" | "failed" | "ignored" | "forgotten";
+  /** A completed child's encoded result, or its ID if it had none. */
+  readonly result: Bytes | undefined;
+  /** The error of a failed or ignored child. */
+  readonly error: string | undefined;
+}
+
+const POLICY_OF_WORD = new Map(
+  Object.entries(POLICY_WORDS).map(([policy, word]): [Bytes, ChildPolicy] => [word, policy as ChildPolicy]),
+);
+
+/** Replaces the policy of a child that failed under `remove`. */
+const FORGOTTEN = "-";
+
+/**
+ * Reads a job's children in ID order; empty if the job does not exist.
+ *
+ * @param hasEnough called after every 100 children; return true to stop. Default: read all, up to 10,000.
+ */
+export async function readChildren(
+  engine: Engine,
+  queue: string,
+  id: string,
+  hasEnough: (children: readonly Child[]) => boolean = () => false,
+): Promise<Child[]> {
+  const row = new QueueKeys(queue).row(id);
+  const entries = await knownChildren(engine, row);
+  const ids = [...entries.keys()].sort();
+  const children: Child[] = [];
+  for (let at = 0; at < ids.length && !hasEnough(children); at += FLOW_CHILDREN_AT_ONCE) {
+    const slice = ids.slice(at, at + FLOW_CHILDREN_AT_ONCE);
+    const [done, failed, ignored] = await Promise.all(
+      ENDS.map(async (end) => listOf(await engine.command(["HMGET", `${row}:${end}`, ...slice]))),
+    );
+    for (const [place, child] of slice.entries()) {
+      const ends = { done: done?.[place], failed: failed?.[place], ignored: ignored?.[place] };
+      children.push(childOf(queue, child, entries.get(child) ?? "", ends));
+    }
+  }
+  return children;
+}
+
+/** Counts a job's pending children; 0 if it has none. */
+export async function openChildren(engine: Engine, queue: string, id: string): Promise<number> {
+  const count = await engine.command(["GET", `${new QueueKeys(queue).row(id)}:dependencies`]);
+  return count === null ? 0 : Math.max(0, numberReply(count));
+}
+
+/** Suffixes of the keys that store child outcomes. */
+const ENDS = ["processed", "failed", "unsuccessful"] as const;
+
+/** The parent's child records, by ID. */
+async function knownChildren(engine: Engine, row: Bytes): Promise<Map<string, Bytes>> {
+  const known = pairsOf(await engine.command(["HGETALL", `${row}:children`]));
+  if (known.size > 0) return known;
+  const ended = await Promise.all(ENDS.map(async (end) => listOf(await engine.command(["HKEYS", `${row}:${end}`]))));
+  for (const child of ended.flat()) known.set(bytesReply(child), "");
+  return known;
+}
+
+function childOf(
+  queue: string,
+  id: string,
+  entry: Bytes,
+  ends: Readonly<Record<"done" | "failed" | "ignored", Reply | undefined>>,
+): Child {
+  const [word = "", queueName = "", standIn = "", key = ""] = entry.split("\0");
+  const own = {
+    id,
+    queueName: queueName === "" ? queue : textOf(queueName),
+    key: key === "" ? undefined : textOf(key),
+    standIn: standIn === "" ? undefined : standIn,
+    policy: POLICY_OF_WORD.get(word) ?? "fail-parent",
+  };
+  if (word === FORGOTTEN) return { ...own, policy: "remove", state: "forgotten", result: undefined, error: undefined };
+  for (const state of ["failed", "ignored", "done"] as const) {
+    const end = ends[state];
+    if (end === null || end === undefined) continue;
+    const bytes = bytesReply(end);
+    if (state === "done") return { ...own, state, result: bytes, error: undefined };
+    return { ...own, state, result: undefined, error: textOf(bytes) };
+  }
+  return { ...own, state: "open", result: undefined, error: undefined };
+}
+
+/** Decodes a child's result; `undefined` if it has not completed or returned nothing. */
+export async function childResult(child: Child, codec: PayloadCodec, bytesMax?: number): Promise<unknown> {
+  const { result, id, standIn } = child;
+  // A child without a result stores its ID, which is not JSON.
+  if (result === undefined || result === id || result === standIn) return undefined;
+  return await codec.decodeResult(result, bytesMax ?? PAYLOAD_BYTES_MAX_DEFAULT);
+}

@@ -1,0 +1,236 @@
+/**
+ * Low-level flow commands (docs/protocol/flows.md).
+ *
+ * Each method sends one atomic command; callers handle ordering and delivery. An empty queue name in an argument means
+ * the call's own queue.
+ */
+
+import type { Engine, Reply } from "../../core/engine/engine.ts";
+import type { Bytes } from "../../protocol/bytes.ts";
+import { assertValidId } from "../../protocol/id.ts";
+import type { AdmitBytesRow } from "../command/admit-rows.ts";
+import { decimal } from "../command/command-arguments.ts";
+import { actOrRefusal, type Refusal } from "../command/command-call.ts";
+import { bytesReply, listOf, numberReply, unexpected } from "../command/command-reply.ts";
+import { QueueKeys } from "../command/queue-keys.ts";
+import type { Terms } from "../command/retention-terms.ts";
+import type { ChildPolicy } from "./flow-literal.ts";
+
+/** A waiting job's child and parent links. */
+interface HeldLinks {
+  readonly children: readonly KnownChild[];
+  readonly parents: readonly ParentLink[];
+}
+
+/** The most arguments that ElastiCache Serverless accepts in one request. */
+export const PORTABLE_ARGUMENTS_MAX = 3999;
+
+/** Links per command. Each takes five arguments, which stays below {@link PORTABLE_ARGUMENTS_MAX}. */
+export const LINKS_PER_CALL = 750;
+
+/** Protocol codes for child failure policies. */
+export const POLICY_WORDS = {
+  "fail-parent": "fp",
+  ignore: "id",
+  continue: "co",
+  remove: "rm",
+} as const satisfies Record<ChildPolicy, Bytes>;
+
+/** A child's link to a parent. */
+export interface ParentLink {
+  readonly id: string;
+  /** Empty for the child's own queue. */
+  readonly queue: Bytes;
+  /** A code from {@link POLICY_WORDS}. */
+  readonly policy: Bytes;
+}
+
+/** A parent's record of a child. */
+export interface KnownChild extends ParentLink {
+  /** The child's key in its parent; empty if it has none. */
+  readonly key: Bytes;
+  /** The ID of its substitute job, if any. */
+  readonly stands?: string;
+}
+
+/** Whether a child was stored or matched an existing job, whose ID is given if it differs. */
+export interface ChildOutcome {
+  readonly outcome: "added" | "duplicate" | "deduplicated";
+  readonly id?: string;
+  readonly state?: string;
+}
+
+/** The unfinished child IDs, or why the parent rejected the children. */
+export type Expected = readonly string[] | "over" | "gone" | "stale" | "state";
+
+/** The result of suspending a job: suspended, no pending children, failed by a child, or claim lost. */
+export type Parked = "parked" | "open" | "dead" | "gone" | "stale" | "state";
+
+/** The outcome of {@link Flows.deliver} or {@link Flows.fail}. */
+export type Delivered = (typeof DELIVERIES)[number];
+
+/** Flow commands. Owns no connection and needs no closing. */
+export class Flows {
+  readonly #engine: Engine;
+
+  constructor(engine: Engine) {
+    this.#engine = engine;
+  }
+
+  /**
+   * Atomically stores a parent and 1 to 999 children in one queue. Returns the child count, or 0 if the parent exists.
+   *
+   * @throws EchoMQError `kind`, `refused`, or `state` if a child's ID is already in use.
+   */
+  async flow(
+    queue: string,
+    parent: AdmitBytesRow,
+    children: readonly { readonly policy: Bytes; readonly row: AdmitBytesRow }[],
+  ): Promise<number> {
+    const keys = new QueueKeys(queue);
+    const rows = children.map(({ row }) => keys.row(row.id));
+    const args = [...jobArguments(parent), String(children.length)];
+    for (const { policy, row } of children) args.push(policy, ...jobArguments(row));
+    return numberReply(await this.#engine.act("FLOW", [keys.row(parent.id), keys.pending, keys.base, ...rows], args));
+  }
+
+  /**
+   * Stores a waiting parent with its links, and returns whether it was new. An existing job only gains missing parent
+   * links.
+   *
+   * @throws EchoMQError `kind`, `refused`, `full`.
+   */
+  async hold(queue: string, row: AdmitBytesRow, kin: HeldLinks): Promise<boolean>;
+  /** With `knownAs`, as in {@link Flows.child}. */
+  async hold(queue: string, row: AdmitBytesRow, kin: HeldLinks, knownAs?: string): Promise<boolean | "taken">;
+  async hold(queue: string, row: AdmitBytesRow, kin: HeldLinks, knownAs?: string): Promise<boolean | "taken"> {
+    const keys = new QueueKeys(queue);
+    const [first, ...further] = kin.parents;
+    const args = [String(kin.children.length), ...jobArguments(row)];
+    args.push(first?.id ?? "", first?.queue ?? "", first?.policy ?? "");
+    for (const { id, queue: of, policy } of further) args.push("p", id, of, policy, "");
+    for (const { id, queue: of, policy, key } of kin.children) args.push("c", id, of, policy, key);
+    if (knownAs !== undefined) args.push("new", knownAs, "", "", "");
+    const reply = await this.#engine.act("HOLD", [keys.row(row.id), keys.pending, keys.base], args);
+    return reply === -1 ? "taken" : numberReply(reply) === 1;
+  }
+
+  /**
+   * Stores a child that its parents have already recorded. An existing job with the same ID, deduplication ID or alias
+   * substitutes for it.
+   *
+   * @throws EchoMQError `kind`, `refused`, `full`.
+   */
+  async child(queue: string, row: AdmitBytesRow, parents: readonly ParentLink[]): Promise<ChildOutcome>;
+  /** For a generated ID. `knownAs` is the ID that the parents know. Returns `taken` if an unrelated job has the ID. */
+  async child(
+    queue: string,
+    row: AdmitBytesRow,
+    parents: readonly ParentLink[],
+    knownAs?: string,
+  ): Promise<ChildOutcome | "taken">;
+  async child(
+    queue: string,
+    row: AdmitBytesRow,
+    parents: readonly ParentLink[],
+    knownAs?: string,
+  ): Promise<ChildOutcome | "taken"> {
+    const keys = new QueueKeys(queue);
+    const [first, ...further] = parents;
+    if (first === undefined) throw new TypeError("A child job needs at least one parent");
+    const args = [first.id, first.queue, first.policy, ...jobArguments(row)];
+    for (const { id, queue: of, policy } of further) args.push("p", id, of, policy, "");
+    if (knownAs !== undefined) args.push("new", knownAs, "", "", "");
+    const reply = await this.#engine.act("CHILD", [keys.row(row.id), keys.pending, keys.base], args);
+    if (reply === -1) return "taken";
+    if (reply === 1) return { outcome: "added" };
+    if (reply === 0) return { outcome: "duplicate" };
+    const [kind, id, state] = listOf(reply);
+    if (numberReply(kind) === 2) return { outcome: "deduplicated", id: bytesReply(id) };
+    return { outcome: "duplicate", id: bytesReply(id), state: bytesReply(state) };
+  }
+
+  /**
+   * Records 1 to 1000 children in a parent, idempotently. Pass a token for an active parent, and none for a waiting
+   * one.
+   */
+  async expect(queue: string, id: string, children: readonly KnownChild[], token?: number): Promise<Expected> {
+    const keys = new QueueKeys(queue);
+    const args = [assertValidId(id), token === undefined ? "" : decimal(token, "token")];
+    for (const { id: child, queue: of, policy, stands, key } of children) {
+      args.push(child, of, policy, stands ?? "", key);
+    }
+    const call = { verb: "EXPECT", keys: [keys.row(id), keys.base], args } as const;
+    const reply = await actOrRefusal(this.#engine, call, ["gone", "stale", "state"]);
+    if (reply === "gone" || reply === "stale" || reply === "state") return reply;
+    if (reply === 0) return "over";
+    if (reply === -1) return "gone";
+    return listOf(reply).map((each) => bytesReply(each));
+  }
+
+  /**
+   * Ends a parent's claim and suspends it until its children finish or `timeoutMs` passes (0: no limit). `terms` is its
+   * retention if a child has failed it.
+   */
+  async park(queue: string, id: string, token: number, timeoutMs: number, terms?: Terms): Promise<Parked> {
+    const keys = new QueueKeys(queue);
+    const args = [assertValidId(id), decimal(token, "token"), decimal(timeoutMs, "timeoutMs")];
+    // The first two values only apply to completed jobs.
+    if (terms !== undefined) args.push(...terms.args.slice(2));
+    const call = { verb: "PARK", keys: [keys.active, keys.row(id), keys.base], args } as const;
+    const reply = await actOrRefusal(this.#engine, call, PARK_REFUSALS);
+    if (reply === 1) return "parked";
+    if (reply === 0) return "open";
+    if (reply === "dead" || reply === "gone" || reply === "stale" || reply === "state") return reply;
+    throw unexpected(reply);
+  }
+
+  /** Reports a completed child. Returns `counted`, or `idle` for a duplicate or a missing parent. */
+  async deliver(
+    queue: string,
+    signal: { readonly parent: string; readonly child: string; readonly result: Bytes },
+  ): Promise<Delivered> {
+    const { parent, child, result } = signal;
+    const keys = new QueueKeys(queue);
+    const row = keys.row(parent);
+    const places = [`${row}:dependencies`, `${row}:processed`, row, keys.base];
+    return deliveryOf(await this.#engine.act("FDELIVER", places, [child, result, parent]));
+  }
+
+  /**
+   * Reports a failed child with its policy (`fp` or `id`). `further` means that the parent died and wrote its own
+   * outbox entry.
+   */
+  async fail(
+    queue: string,
+    signal: { readonly parent: string; readonly child: string; readonly policy: Bytes; readonly error: Bytes },
+  ): Promise<Delivered> {
+    const { parent, child, policy, error } = signal;
+    const keys = new QueueKeys(queue);
+    const row = keys.row(parent);
+    const places = [`${row}:dependencies`, `${row}:failed`, `${row}:unsuccessful`, row, keys.base];
+    return deliveryOf(await this.#engine.act("FFAIL", places, [child, error, policy, parent]));
+  }
+
+  /** Removes 1 to 1000 outbox entries by value and returns the count. Bad entries are kept in a separate list. */
+  async clear(queue: string, kind: "done" | "bad", entries: readonly Bytes[]): Promise<number> {
+    const { base } = new QueueKeys(queue);
+    return numberReply(await this.#engine.act("FCLEAR", [`${base}flow:outbox`, base], [kind, ...entries]));
+  }
+}
+
+/** Delivery outcomes. */
+const DELIVERIES = ["idle", "counted", "further"] as const;
+
+const PARK_REFUSALS: readonly Refusal[] = ["gone", "stale", "state"];
+
+/** Encodes a job as flow command arguments: shape, ID, payload, values. */
+function jobArguments({ shape, id, payload, values }: AdmitBytesRow): Bytes[] {
+  return [shape, id, payload, ...values];
+}
+
+function deliveryOf(reply: Reply): Delivered {
+  const word = DELIVERIES[numberReply(reply)];
+  if (word === undefined) throw unexpected(reply);
+  return word;
+}

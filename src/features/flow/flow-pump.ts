@@ -1,0 +1,67 @@
+/// <reference lib="esnext.disposable" preserve="true" />
+/**
+ * A standalone outbox relay. The public `FlowPump` adds connection handling.
+ *
+ * Workers relay their own queue's outbox, so you only need this when low-level commands or other clients finish
+ * children.
+ */
+
+import type { Logger } from "../../core/engine/ports.ts";
+import { BEAT_MS_DEFAULT, FLOW_PUMP_QUEUES_MAX } from "../../core/support/defaults.ts";
+import type { Duration } from "../../core/support/duration.ts";
+import type { EngineLease } from "../../core/support/engine-lease.ts";
+import { type QueueServiceKind, QueueServices } from "../command/queue-services.ts";
+import { OutboxPump } from "./outbox-pump.ts";
+
+/** Options of a flow pump. */
+export interface FlowPumpOptions {
+  /** Outbox polling interval, 10 ms to 60 s. Default 1 s. */
+  readonly beat?: Duration;
+  /** Receives warnings. Default: one line each on stderr. */
+  readonly logger?: Logger;
+}
+
+const KIND: QueueServiceKind<OutboxPump> = {
+  owner: "FlowPump",
+  example: 'new FlowPump(["files"], { connection })',
+  queuesMax: FLOW_PUMP_QUEUES_MAX,
+  beatMsDefault: BEAT_MS_DEFAULT,
+  make: (options) => new OutboxPump(options),
+  cue: "f",
+  deafText: "Could not subscribe to child results; polling instead",
+  failureText: "could not deliver child results",
+  beforeStop: (pump) => pump.drained(),
+};
+
+/** Delivers child outcomes to parents in other queues. */
+export class FlowPumpCore implements AsyncDisposable {
+  readonly queueNames: readonly string[];
+  readonly #pumps: QueueServices<OutboxPump>;
+
+  /**
+   * Starts delivering.
+   *
+   * @param queueNames the children's queues, 1 to 1000.
+   * @param lease the engine reference. `close` releases it; the caller must if this throws.
+   * @throws EchoMQError `invalid_queue`, `unknown_option`, `invalid_option`.
+   */
+  constructor(queueNames: readonly string[], lease: EngineLease, options: FlowPumpOptions = {}) {
+    this.#pumps = new QueueServices(queueNames, lease, options, KIND);
+    this.queueNames = this.#pumps.queueNames;
+  }
+
+  /** Resolves when the connection is ready. Rejects on a permanent connection error. */
+  waitUntilReady(): Promise<void> {
+    return this.#pumps.waitUntilReady();
+  }
+
+  /** Delivers the remaining entries where possible, then stops. Idempotent. */
+  close(): Promise<void> {
+    return this.#pumps.close();
+  }
+
+  /** Calls {@link FlowPumpCore.close} when an `await using` scope ends. */
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.close();
+  }
+}

@@ -1,0 +1,488 @@
+/**
+ * Stores a flow, parents first, so that an interruption never leaves orphans.
+ *
+ * A parent records all its children before any is stored. For an existing parent only pending children are sent, so
+ * adding a flow again resumes it or reports a duplicate. A one-level flow in one queue is stored atomically.
+ */
+
+import { isOutage, isUncertain } from "../../core/engine/connection-errors.ts";
+import type { Engine } from "../../core/engine/engine.ts";
+import { FLOW_ACT_BYTES_MAX, FLOW_ACT_CHILDREN_MAX, FLOW_ACTS_AT_ONCE } from "../../core/support/defaults.ts";
+import type { Bytes } from "../../protocol/bytes.ts";
+import { bytesOf } from "../../protocol/bytes.ts";
+import { EchoMQError, isEchoMQError } from "../../protocol/errors.ts";
+import type { AdmitBytesRow, AdmitOutcome } from "../command/admit-rows.ts";
+import type { Jobs } from "../command/job-commands.ts";
+import { QueueKeys } from "../command/queue-keys.ts";
+import { isOtherJob } from "../id/id-collision.ts";
+import { rowOf } from "../job/job-draft.ts";
+import { beginAdd, type Telemetry, tracedDraft, unlessThrown } from "../job/telemetry.ts";
+import type { TraceCarrier } from "../job/trace-carrier.ts";
+import { carryEnds } from "./finished-children.ts";
+import { readChildren } from "./flow-children.ts";
+import {
+  type ChildOutcome,
+  type Flows,
+  type KnownChild,
+  LINKS_PER_CALL,
+  type ParentLink,
+  POLICY_WORDS,
+  PORTABLE_ARGUMENTS_MAX,
+} from "./flow-commands.ts";
+import type { FlowIds } from "./flow-ids.ts";
+import type { ChildPolicy } from "./flow-literal.ts";
+import type { FlowItem, FlowLink, FlowPlan } from "./flow-plan.ts";
+
+/** Dependencies and options for writing a flow. */
+export interface FlowLandingOptions {
+  readonly engine: Engine;
+  readonly jobs: Jobs;
+  readonly flows: Flows;
+  readonly ids: FlowIds;
+  /** An existing parent for the plan's roots. */
+  readonly anchor?: {
+    readonly id: string;
+    readonly queue: string;
+    /** Records in that parent that the root of the plan has moved to a new ID. */
+    readonly onMoved: () => Promise<void>;
+  };
+  /** An earlier run stored the root, so only descendants can be missing. */
+  readonly isRootStored?: boolean;
+  /** Client time until which to retry during an outage; 0 disables retries. */
+  readonly retryUntil: number;
+  /** Traces the flow as one add and stores the trace context with each job. */
+  readonly telemetry: Telemetry | undefined;
+  /** Called once all jobs are stored. */
+  readonly onAdded: (jobs: readonly AddedFlowJob[]) => void;
+}
+
+/** An added flow job, as reported to monitoring. */
+export interface AddedFlowJob {
+  readonly queue: string;
+  readonly id: string;
+  readonly name: string;
+  readonly outcome: AdmitOutcome["outcome"];
+}
+
+/** The outcome of storing one flow job. */
+export interface Landed {
+  readonly outcome: AdmitOutcome["outcome"];
+  /** The existing job, unless the outcome is `added`. */
+  readonly existing: { readonly id: string; readonly state: string | undefined } | undefined;
+}
+
+/** The initial retry delay. It doubles up to the maximum. */
+const REST_MS_MIN = 50;
+const REST_MS_MAX = 1000;
+
+const ADDED: Landed = Object.freeze({ outcome: "added", existing: undefined });
+
+/** Shape letters of jobs that can be stored atomically with their parent (docs/protocol/flows.md). */
+const FLAT_LETTERS = /^[npgoaixcf]*$/;
+
+/** Writes one flow. */
+export class FlowLanding {
+  readonly #options: FlowLandingOptions;
+  readonly #landed = new Map<FlowItem, Landed>();
+  /** The parents still waiting for each job. Jobs without an entry are not sent. */
+  readonly #wanted = new Map<FlowItem, FlowLink[]>();
+  /** Jobs stored by an earlier try. Resending one could rerun it if it has just finished. */
+  readonly #stored = new Set<FlowItem>();
+  #carrier: TraceCarrier | undefined;
+  /** A reply was lost, so existing jobs may be our own. */
+  #mayHaveLanded = false;
+
+  constructor(options: FlowLandingOptions) {
+    this.#options = options;
+  }
+
+  /**
+   * Stores a plan and returns each job's outcome.
+   *
+   * @throws EchoMQError `flow_child_exists` before any write; server and connection errors.
+   */
+  async land(plan: FlowPlan): Promise<ReadonlyMap<FlowItem, Landed>> {
+    const { telemetry, onAdded } = this.#options;
+    const drafts = plan.items.map(({ draft }) => draft);
+    const span = beginAdd(telemetry, plan.root.queue, drafts);
+    this.#carrier = span?.carrier;
+    try {
+      await this.#landAll(plan);
+      await this.#confirmFound(plan);
+    } catch (error) {
+      unlessThrown(() => span?.end({ jobs: [], error }));
+      throw error;
+    }
+    const jobs = plan.items.map((item) => this.#addedOf(item));
+    unlessThrown(() => span?.end({ jobs, error: undefined }));
+    onAdded(jobs);
+    return this.#landed;
+  }
+
+  /** A repeated flow skips the jobs that it finds stored, so no add has confirmed their durability. */
+  async #confirmFound({ items }: FlowPlan): Promise<void> {
+    if (!this.#mayHaveLanded && items.every((item) => this.#landed.get(item) === ADDED)) return;
+    for (const queue of new Set(items.map((item) => item.queue))) {
+      await this.#options.engine.confirmDurable?.(new QueueKeys(queue).pending);
+    }
+  }
+
+  #addedOf(item: FlowItem): AddedFlowJob {
+    const { outcome, existing } = this.#landed.get(item) ?? ADDED;
+    const { queue, draft } = item;
+    return { queue, id: existing?.id ?? this.#options.ids.jobId(item), name: draft.name, outcome };
+  }
+
+  async #landAll(plan: FlowPlan): Promise<void> {
+    if (this.#options.anchor === undefined) {
+      const isOneAct = isFlat(plan);
+      if (!isOneAct) await this.#refuseExisting(plan);
+      else if (await this.#landFlat(plan)) return;
+    }
+    if (this.#options.isRootStored === true) this.#markStored(plan.root);
+    await this.#landLevels(plan.items);
+  }
+
+  /** Stores one level at a time, parents first. Order within a level does not matter. */
+  async #landLevels(items: readonly FlowItem[]): Promise<void> {
+    for (const item of items) if (item.parents.length === 0) this.#wanted.set(item, []);
+    for (const level of levelsOf(items)) {
+      for (let at = 0; at < level.length; at += FLOW_ACTS_AT_ONCE) {
+        await Promise.all(level.slice(at, at + FLOW_ACTS_AT_ONCE).map((item) => this.#landItem(item)));
+      }
+    }
+  }
+
+  /** Throws if a job with an explicit ID exists but none of its parents does. */
+  async #refuseExisting({ items }: FlowPlan): Promise<void> {
+    const named = items.filter(({ draft, parents }) => draft.plan.id !== undefined && parents.length > 0);
+    if (named.length === 0) return;
+    for (const root of items.filter(({ parents }) => parents.length === 0)) if (await this.#exists(root)) return;
+    for (let at = 0; at < named.length; at += FLOW_ACTS_AT_ONCE) {
+      const slice = named.slice(at, at + FLOW_ACTS_AT_ONCE);
+      const found = await Promise.all(slice.map((item) => this.#exists(item)));
+      const item = slice[found.indexOf(true)];
+      if (item !== undefined) throw childExists(this.#options.ids.jobId(item), item.at);
+    }
+  }
+
+  async #exists(item: FlowItem): Promise<boolean> {
+    return (await this.#stateOf(item.queue, this.#options.ids.jobId(item))) !== "absent";
+  }
+
+  /**
+   * Stores a parent and its children atomically. Returns false if the parent exists, a generated ID is taken, or the
+   * server rejects a request of this size.
+   */
+  async #landFlat(plan: FlowPlan): Promise<boolean> {
+    const { root } = plan;
+    const children = root.children.map((child) => ({
+      policy: policyOf(child, root),
+      row: this.#rowOf(child),
+    }));
+    let isNew: boolean;
+    try {
+      isNew = (await this.#withRetries(() => this.#options.flows.flow(root.queue, this.#rowOf(root), children))) > 0;
+    } catch (error) {
+      if (isTooLarge(error, [this.#rowOf(root), ...children.map(({ row }) => row)])) {
+        await this.#refuseExisting(plan);
+        return false;
+      }
+      const id = /^EMQSTATE child exists (.+)$/.exec(isEchoMQError(error, "state") ? error.message : "")?.[1];
+      if (id === undefined) throw error;
+      const child = root.children.find((one) => this.#options.ids.jobId(one) === id);
+      if (child === undefined || !isMinted(child)) throw childExists(id, child?.at ?? "");
+      // After a lost reply, the flow may have run already and left this child behind.
+      if (!(await this.#isTaken(child))) throw childExists(id, child.at);
+      return false;
+    }
+    if (isNew) for (const item of [root, ...root.children]) this.#landed.set(item, ADDED);
+    return isNew;
+  }
+
+  async #landItem(item: FlowItem): Promise<void> {
+    const links = this.#wanted.get(item);
+    if (links === undefined) {
+      // It finished after an earlier try.
+      this.#landed.set(item, await this.#found(item));
+    } else if (this.#stored.has(item)) await this.#resume(item);
+    else if (item.children.length > 0) await this.#hold(item, links);
+    else if (this.#linksOf(item, links).length > 0) await this.#landChild(item, links);
+    else await this.#admit(item);
+  }
+
+  /** Stores a parent and determines its pending children. */
+  async #hold(item: FlowItem, links: readonly FlowLink[]): Promise<void> {
+    const { flows } = this.#options;
+    const known = item.children.map((child) => this.#knownOf(child, item));
+    const parents = this.#linksOf(item, links);
+    const first = known.slice(0, Math.max(1, LINKS_PER_CALL - parents.length));
+    // Safe to retry: the parent cannot run before its children are stored.
+    const kin = { children: first, parents };
+    const isNew = await this.#withRetries(() => flows.hold(item.queue, this.#rowOf(item), kin, this.#knownAs(item)));
+    if (isNew === "taken" || (!isNew && parents.length === 0 && (await this.#isTaken(item)))) {
+      await this.#move(item, links);
+      return;
+    }
+    if (!isNew) {
+      await this.#resume(item);
+      return;
+    }
+    this.#landed.set(item, ADDED);
+    const wanted = new Set(first.map(({ id }) => id));
+    for (let at = first.length; at < known.length; at += LINKS_PER_CALL) {
+      for (const id of await this.#expected(item, known.slice(at, at + LINKS_PER_CALL))) wanted.add(id);
+    }
+    this.#want(item, wanted);
+  }
+
+  /** Whether the existing job with an item's generated ID is an unrelated one. */
+  async #isTaken(item: FlowItem): Promise<boolean> {
+    if (!isMinted(item)) return false;
+    if (!this.#mayHaveLanded) return true;
+    return await this.#withRetries(() => isOtherJob(this.#options.engine, item.queue, this.#rowOf(item)));
+  }
+
+  /** Stores a job under a new ID, after recording that ID in its parents. */
+  async #move(item: FlowItem, links: readonly FlowLink[]): Promise<void> {
+    const { ids, anchor } = this.#options;
+    await ids.move(item);
+    const stands = ids.jobId(item);
+    for (const { parent } of links) await this.#expected(parent, [{ ...this.#knownOf(item, parent), stands }]);
+    if (item.parents.length === 0) await anchor?.onMoved();
+    await this.#landItem(item);
+  }
+
+  #knownAs(item: FlowItem): string | undefined {
+    return isMinted(item) ? this.#options.ids.knownId(item) : undefined;
+  }
+
+  /** Continues with the children of a previously stored parent. */
+  async #resume(item: FlowItem): Promise<void> {
+    this.#landed.set(item, await this.#found(item));
+    if (item.children.length === 0) return;
+    const known = item.children.map((child) => this.#knownOf(child, item));
+    const wanted = new Set<string>();
+    for (let at = 0; at < known.length; at += LINKS_PER_CALL) {
+      for (const id of await this.#awaited(item, known.slice(at, at + LINKS_PER_CALL))) wanted.add(id);
+    }
+    this.#want(item, wanted);
+  }
+
+  /** Marks these children for processing. */
+  #want(item: FlowItem, ids: ReadonlySet<string>): void {
+    for (const child of item.children) {
+      if (!ids.has(this.#options.ids.knownId(child))) continue;
+      const link = child.parents.find(({ parent }) => parent === item);
+      if (link !== undefined) this.#wanted.set(child, [...(this.#wanted.get(child) ?? []), link]);
+    }
+  }
+
+  /** Prevents resending a job, unless another producer may have stored its ID without the parent links. */
+  #markStored(item: FlowItem): void {
+    if (item.draft.plan.id === undefined) this.#stored.add(item);
+  }
+
+  /**
+   * Finds an existing parent's pending children, and children whose own descendants may be missing. Order matters: a
+   * child was never stored only if it had no hash before the outbox was delivered and is still pending afterwards.
+   */
+  async #awaited(item: FlowItem, children: readonly KnownChild[]): Promise<readonly string[]> {
+    const { engine, jobs, ids } = this.#options;
+    const open = new Set(await this.#expected(item, children));
+    const asked = new Set(children.map(({ id }) => id));
+    const items = item.children.filter((child) => {
+      const id = ids.knownId(child);
+      return asked.has(id) && (open.has(id) || child.children.length > 0);
+    });
+    const places = items.map((child) => ({ id: ids.jobId(child), queueName: child.queue }));
+    const states = await this.#withRetries(() => carryEnds(engine, jobs, places));
+    const wanted: string[] = [];
+    const absent = new Set<string>();
+    for (const child of items) {
+      const [id, state] = [ids.knownId(child), states.get(ids.jobId(child))];
+      if (state === "absent") {
+        absent.add(id);
+        continue;
+      }
+      this.#markStored(child);
+      if (open.has(id) || state === "awaiting_children") wanted.push(id);
+    }
+    const lacking = children.filter(({ id }) => open.has(id) && absent.has(id));
+    return lacking.length === 0 ? wanted : [...wanted, ...(await this.#expected(item, lacking))];
+  }
+
+  /** The children that a parent still awaits; none if it is finished or missing. */
+  async #expected(item: FlowItem, children: readonly KnownChild[]): Promise<readonly string[]> {
+    const { flows, ids } = this.#options;
+    const answer = await this.#withRetries(() => flows.expect(item.queue, ids.jobId(item), children));
+    return typeof answer === "string" ? [] : answer;
+  }
+
+  async #landChild(item: FlowItem, links: readonly FlowLink[]): Promise<void> {
+    const { flows } = this.#options;
+    const parents = this.#linksOf(item, links);
+    const outcome = await this.#withRetries(
+      () => flows.child(item.queue, this.#rowOf(item), parents, this.#knownAs(item)),
+      // After a lost reply it may have finished already, and storing it would rerun it.
+      async () => await this.#isNeeded(item, links),
+    );
+    if (outcome === "taken") {
+      await this.#move(item, links);
+      return;
+    }
+    if (outcome === undefined) {
+      this.#landed.set(item, ADDED);
+      return;
+    }
+    this.#landed.set(item, outcome.outcome === "added" ? ADDED : await this.#found(item, outcome));
+    if (outcome.id === undefined) return;
+    // Record the substitute job, so that tree readers can find it.
+    const stands = outcome.id;
+    for (const { parent } of links) await this.#expected(parent, [{ ...this.#knownOf(item, parent), stands }]);
+  }
+
+  /**
+   * Whether to resend a job after a lost reply: it has no hash, and a parent still lists it as pending after outbox
+   * delivery. If the parent is gone too, the job is assumed to have finished.
+   */
+  async #isNeeded(item: FlowItem, links: readonly FlowLink[]): Promise<boolean> {
+    const { engine, jobs, ids } = this.#options;
+    if (links.length === 0) return true;
+    const id = ids.jobId(item);
+    const states = await this.#withRetries(() => carryEnds(engine, jobs, [{ id, queueName: item.queue }]));
+    // Another producer may have stored this ID without the parent links.
+    if (states.get(id) !== "absent") return item.draft.plan.id !== undefined;
+    for (const { parent } of links) {
+      const children = await this.#withRetries(() => readChildren(engine, parent.queue, ids.jobId(parent)));
+      if (children.some((child) => child.id === ids.knownId(item) && child.state === "open")) return true;
+    }
+    return false;
+  }
+
+  /** Enqueues a job without parents or children. */
+  async #admit(item: FlowItem): Promise<void> {
+    const [outcome] = await this.#withRetries(() => this.#options.jobs.admitBytes(item.queue, [this.#rowOf(item)]));
+    if (outcome?.outcome === "duplicate" && outcome.id === undefined && (await this.#isTaken(item))) {
+      await this.#move(item, []);
+      return;
+    }
+    const isNew = outcome === undefined || outcome.outcome === "added";
+    this.#landed.set(item, isNew ? ADDED : await this.#found(item, outcome));
+  }
+
+  /** The outcome for a job that matched an existing one. */
+  async #found(item: FlowItem, met?: AdmitOutcome | ChildOutcome): Promise<Landed> {
+    const own = this.#options.ids.jobId(item);
+    const id = met?.id ?? own;
+    // A collision has been ruled out, so an earlier try stored the job under this generated ID.
+    if (this.#mayHaveLanded && item.draft.plan.id === undefined && id === own) return ADDED;
+    const state = met?.state ?? (await this.#stateOf(item.queue, id));
+    return { outcome: met?.outcome ?? "duplicate", existing: { id, state } };
+  }
+
+  /** Reads a job's state, or `absent`, using only producer ACL permissions. */
+  async #stateOf(queue: string, id: string): Promise<string> {
+    const states = await this.#withRetries(() => this.#options.jobs.getStates(queue, [id]));
+    return states.get(id) ?? "absent";
+  }
+
+  /** Retries a command until the deadline. After a lost reply, returns `undefined` once `isNeeded` is false. */
+  async #withRetries<Answer>(act: () => Promise<Answer>): Promise<Answer>;
+  async #withRetries<Answer>(act: () => Promise<Answer>, isNeeded: () => Promise<boolean>): Promise<Answer | undefined>;
+  async #withRetries<Answer>(
+    act: () => Promise<Answer>,
+    isNeeded?: () => Promise<boolean>,
+  ): Promise<Answer | undefined> {
+    const { clock } = this.#options.engine.ports;
+    let mayBeDone = false;
+    for (let restMs = REST_MS_MIN; ; restMs = Math.min(restMs * 2, REST_MS_MAX)) {
+      try {
+        return await act();
+      } catch (error) {
+        this.#mayHaveLanded ||= isOutage(error);
+        mayBeDone ||= isUncertain(error);
+        if (!isOutage(error) || clock.now() >= this.#options.retryUntil) throw error;
+      }
+      await new Promise<void>((resolve) => clock.after(restMs, resolve));
+      if (mayBeDone && isNeeded !== undefined && !(await isNeeded())) return undefined;
+    }
+  }
+
+  #rowOf(item: FlowItem): AdmitBytesRow {
+    return rowOf(tracedDraft(item.draft, this.#carrier), this.#options.ids.jobId(item), item.payload);
+  }
+
+  /** A parent's record of a child. */
+  #knownOf(child: FlowItem, parent: FlowItem): KnownChild {
+    return {
+      id: this.#options.ids.knownId(child),
+      queue: queueBytes(child.queue, parent.queue),
+      policy: policyOf(child, parent),
+      key: bytesOf(child.key),
+    };
+  }
+
+  /** Links to the parents that still await a job. */
+  #linksOf(child: FlowItem, links: readonly FlowLink[]): ParentLink[] {
+    const { anchor, ids } = this.#options;
+    const parents = links.map(({ parent, policy }) => ({
+      id: ids.jobId(parent),
+      queue: queueBytes(parent.queue, child.queue),
+      policy: POLICY_WORDS[policy],
+    }));
+    if (anchor === undefined || child.parents.length > 0) return parents;
+    const policy = POLICY_WORDS[child.policy ?? "fail-parent"];
+    return [{ id: anchor.id, queue: queueBytes(anchor.queue, child.queue), policy }];
+  }
+}
+
+function isMinted(item: FlowItem): boolean {
+  return item.draft.plan.id === undefined;
+}
+
+/** Encodes a queue reference; empty for the job's own queue. */
+function queueBytes(queue: string, own: string): Bytes {
+  return queue === own ? "" : bytesOf(queue);
+}
+
+function policyOf(child: FlowItem, parent: FlowItem): Bytes {
+  const policy: ChildPolicy = child.parents.find((link) => link.parent === parent)?.policy ?? "fail-parent";
+  return POLICY_WORDS[policy];
+}
+
+/** Whether one command can store the flow: one parent, with children in its queue that have no aliases or keys. */
+function isFlat({ items, root }: FlowPlan): boolean {
+  if (root.children.length === 0 || root.children.length > FLOW_ACT_CHILDREN_MAX) return false;
+  if (items.length !== root.children.length + 1) return false;
+  const isPlain = ({ queue, draft }: FlowItem) => queue === root.queue && FLAT_LETTERS.test(draft.plan.shape);
+  if (!items.every(isPlain) || root.children.some(({ key }) => key !== "")) return false;
+  return items.reduce((bytes, { payload }) => bytes + payload.length, 0) <= FLOW_ACT_BYTES_MAX;
+}
+
+/** Whether an argument limit may have caused the error of a `FLOW` call. Servers word that error differently. */
+function isTooLarge(error: unknown, rows: readonly AdmitBytesRow[]): boolean {
+  // The call itself and each job have five fixed arguments.
+  const count = rows.reduce((sum, { values }) => sum + 5 + values.length, 5);
+  return count > PORTABLE_ARGUMENTS_MAX && isEchoMQError(error, "refused") && error.message.startsWith("ERR ");
+}
+
+/** Groups jobs by their longest path from a root. */
+function levelsOf(items: readonly FlowItem[]): FlowItem[][] {
+  const depths = new Map<FlowItem, number>();
+  const levels: FlowItem[][] = [];
+  for (const item of items) {
+    const depth = item.parents.reduce((deepest, { parent }) => Math.max(deepest, (depths.get(parent) ?? 0) + 1), 0);
+    depths.set(item, depth);
+    const level = levels[depth] ?? [];
+    level.push(item);
+    levels[depth] = level;
+  }
+  return levels;
+}
+
+/** The error for a new flow whose child already exists. */
+export function childExists(id: string, at: string): EchoMQError {
+  const message = `${at === "" ? "A child" : `The job ${at}`} already exists as job ${id}, so nothing was stored`;
+  return new EchoMQError("flow_child_exists", message, { details: { id, at } });
+}

@@ -1,0 +1,111 @@
+/**
+ * The outbox relay: delivers child outcomes to parents in other queues.
+ *
+ * A message wakes it when the outbox becomes non-empty; sweeps or polling cover lost messages. It drains the outbox and
+ * backs off during outages. Any number may share a queue.
+ */
+
+import type { Engine } from "../../core/engine/engine.ts";
+import type { Logger } from "../../core/engine/ports.ts";
+import { FLOW_DELIVERY_MAX } from "../../core/support/defaults.ts";
+import { type PeriodicOptions, PeriodicService } from "../../core/support/service.ts";
+import { deliverSignals } from "./flow-delivery.ts";
+
+/** Work beyond this limit continues in the next round. */
+export const PASSES_PER_ROUND_MAX = 100;
+
+/** The initial retry delay. It doubles up to the maximum. */
+export const PUMP_REST_MS_MIN = 50;
+export const PUMP_REST_MS_MAX = 5000;
+
+/** Maximum parent outboxes to drain per round. */
+const FURTHER_MAX = 1000;
+
+/** Dependencies of {@link OutboxPump}. */
+export interface OutboxPumpOptions extends PeriodicOptions {
+  readonly engine: Engine;
+  readonly queue: string;
+  readonly logger: Logger;
+  /** The polling interval; `undefined` to rely on sweeps. */
+  readonly idleMs?: number;
+}
+
+/** The outbox relay of one queue. */
+export class OutboxPump extends PeriodicService {
+  readonly #options: OutboxPumpOptions;
+  #restMs = 0;
+  #isEnded = false;
+  /** The last round ended before the outbox was empty. */
+  #isBehind = false;
+
+  constructor(options: OutboxPumpOptions) {
+    super(options);
+    this.#options = options;
+  }
+
+  /** For shutdown: resolves when the outbox is empty or blocked, and starts nothing afterwards. */
+  async drained(): Promise<void> {
+    if (!this.isRunning || this.#options.engine.state !== "ready") return;
+    await super.stop();
+    await this.#pumpAll();
+  }
+
+  /** Stops after the current pass. */
+  override async stop(): Promise<void> {
+    this.#isEnded = true;
+    await super.stop();
+  }
+
+  protected override firstDelayMs(): number {
+    return 0;
+  }
+
+  protected override nextDelayMs(): number {
+    if (this.#restMs > 0) return this.#restMs;
+    return this.#isBehind ? 0 : (this.#options.idleMs ?? Number.POSITIVE_INFINITY);
+  }
+
+  protected override async round(): Promise<void> {
+    if (this.#options.engine.state !== "ready") return;
+    this.#isBehind = false;
+    // Assume failure until the round succeeds.
+    this.#restMs = Math.min(Math.max(this.#restMs * 2, PUMP_REST_MS_MIN), PUMP_REST_MS_MAX);
+    const failure = await this.#pumpAll();
+    if (failure !== undefined) throw failure.error;
+    this.#restMs = 0;
+  }
+
+  /** Drains this outbox, then those of ancestors that failed as a result. Returns the first error. */
+  async #pumpAll(): Promise<{ readonly error: unknown } | undefined> {
+    const queues = [this.#options.queue];
+    const seen = new Set(queues);
+    let failure: { readonly error: unknown } | undefined;
+    for (let queue = queues.shift(); queue !== undefined; queue = queues.shift()) {
+      const done = await this.#pump(queue);
+      failure ??= done.failure;
+      for (const further of done.further) {
+        if (seen.size < FURTHER_MAX && !seen.has(further)) queues.push(further);
+        seen.add(further);
+      }
+    }
+    return failure;
+  }
+
+  /** Delivers from one outbox until it is empty or a pass makes no progress. */
+  async #pump(queue: string): Promise<{ further: Set<string>; failure: { readonly error: unknown } | undefined }> {
+    const { engine, logger } = this.#options;
+    const further = new Set<string>();
+    for (let passes = 0; passes < PASSES_PER_ROUND_MAX && !this.#isEnded; passes++) {
+      const pass = await deliverSignals(engine, queue, FLOW_DELIVERY_MAX);
+      if (pass.bad > 0) {
+        const message = `queue ${queue}: moved malformed or rejected child results to flow:outbox:bad`;
+        logger.warn(message, { signals: pass.bad, key: `emq:{${queue}}:flow:outbox:bad` });
+      }
+      for (const name of pass.further) further.add(name);
+      if (pass.error !== undefined) return { further, failure: { error: pass.error } };
+      if (pass.left === 0) return { further, failure: undefined };
+    }
+    this.#isBehind = true;
+    return { further, failure: undefined };
+  }
+}

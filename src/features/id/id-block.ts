@@ -1,0 +1,83 @@
+/**
+ * Reserves a block of ID suffixes on the server (docs/protocol/ids.md, Reserving a block).
+ *
+ * A suffix is the node and sequence of an ID. One counter hands out suffixes in a ring, so a producer holds nothing
+ * that it must renew or return, and a reservation never waits for another producer. The ring covers only the upper half
+ * of each node's sequences: clients that use a whole node number count from 0 and rarely get that far in a millisecond.
+ */
+
+import type { Engine } from "../../core/engine/engine.ts";
+import { NODE_MAX, SEQUENCES, type SuffixRange } from "../../protocol/mint.ts";
+import { numberReply } from "../command/command-reply.ts";
+import { readServerNow } from "../command/server-clock.ts";
+
+/** Suffixes in a normal block, and in the block of a producer that generates IDs in bursts. */
+export const BLOCK_NARROW = 64;
+export const BLOCK_WIDE = 1024;
+
+/** How long a block may be used, in ms. */
+export const BLOCK_MS = 60_000;
+
+const PER_NODE = SEQUENCES / 2;
+const RING = (NODE_MAX + 1) * PER_NODE;
+
+/** How many leased node numbers a reservation skips before it shares one. */
+const SKIPS_MAX = 4;
+
+/** The value of `{emq}:node:<n>` that keeps clients from leasing a node number whose blocks are in use. */
+const IN_BLOCKS = "blocks 0";
+
+/** A reserved range, and the server's time relative to the local clock. */
+export interface IdBlock extends SuffixRange {
+  /** The local time of the reservation. */
+  readonly reservedAt: number;
+  /** Server time minus local time, in ms. */
+  readonly offsetMs: number;
+}
+
+/** Reserves between half of `size` and `size` suffixes. Throws the engine's errors. */
+export async function reserveBlock(engine: Engine, size: number): Promise<IdBlock> {
+  let end = await advance(engine, size);
+  // A new counter jumps to a random position, because producers may still use blocks of a counter that was lost.
+  if (end === size) end = await advance(engine, size + Math.floor(engine.ports.random() * (NODE_MAX + 1)) * PER_NODE);
+  for (let skips = 0; ; skips++) {
+    const range = rangeBefore(end, size);
+    const [time, isFree] = await Promise.all([compareClocks(engine), guardNode(engine, range.node)]);
+    if (isFree || skips === SKIPS_MAX) return { ...range, ...time };
+    end = await advance(engine, PER_NODE);
+  }
+}
+
+async function advance(engine: Engine, count: number): Promise<number> {
+  return numberReply(await engine.command(["HINCRBY", "{emq}:ids", "next", String(count)]));
+}
+
+/** The `size` ring positions before `end`. If they span two nodes, returns the larger part. */
+function rangeBefore(end: number, size: number): SuffixRange {
+  const nodeStart = Math.floor((end - size / 2) / PER_NODE) * PER_NODE;
+  return {
+    node: (nodeStart % RING) / PER_NODE,
+    first: PER_NODE + Math.max(end - size - nodeStart, 0),
+    last: PER_NODE + Math.min(end - nodeStart, PER_NODE) - 1,
+  };
+}
+
+/** Keeps leasing clients off a node number. Returns `false` if one of them already holds it. */
+async function guardNode(engine: Engine, node: number): Promise<boolean> {
+  const key = `{emq}:node:${node}`;
+  const set = ["SET", key, IN_BLOCKS, "PX", String(BLOCK_MS)];
+  const [created, holder] = await Promise.all([engine.command([...set, "NX"]), engine.command(["GET", key])]);
+  if (created !== null) return true;
+  if (holder !== IN_BLOCKS) return false;
+  await engine.command(set);
+  return true;
+}
+
+/** Finds the smallest correction that fits the server's time, so that latency never shifts an accurate clock. */
+async function compareClocks(engine: Engine): Promise<Pick<IdBlock, "reservedAt" | "offsetMs">> {
+  const { clock } = engine.ports;
+  const sentAt = clock.now();
+  const serverMs = await readServerNow(engine);
+  const reservedAt = clock.now();
+  return { reservedAt, offsetMs: serverMs - Math.min(Math.max(serverMs, sentAt), reservedAt) };
+}

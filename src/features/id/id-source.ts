@@ -1,0 +1,150 @@
+/**
+ * Provides ID generators for an engine's queues.
+ *
+ * The queues of an engine share one source. On a server it reserves blocks of IDs (reserved-mint.ts). The embedded
+ * engine belongs to one process, so it uses a random node number. The `node` option sets a fixed one.
+ */
+
+import { isOutage } from "../../core/engine/connection-errors.ts";
+import type { Engine } from "../../core/engine/engine.ts";
+import type { Ports } from "../../core/engine/ports.ts";
+import { EchoMQError } from "../../protocol/errors.ts";
+import { encodableMs, IdCounter, NODE_MAX, SEQUENCES } from "../../protocol/mint.ts";
+import { processWide } from "../../protocol/package-copies.ts";
+import { ReservedMint } from "./reserved-mint.ts";
+
+/** Generates IDs. */
+export interface MintSource {
+  /** Returns the next ID, or `undefined` if the caller must first wait for {@link MintSource.whenReady}. */
+  tryMint(namespace: string): string | undefined;
+  /** Resolves when IDs are available. During an outage, rejects with a retryable error after a bounded wait. */
+  whenReady(): Promise<void>;
+  /** The current Unix time by the clock that dates the IDs, in ms. */
+  now(): number;
+  /** Moves away from IDs that another producer uses. `count` is how often the same job has collided, from 1. */
+  noteCollision(count: number): void;
+  /** Closes the source. Idempotent. */
+  release(): Promise<void>;
+}
+
+/** An ID source with a fixed node number and the local clock. */
+class FixedNode implements MintSource {
+  readonly #ports: Ports;
+  readonly #counter: IdCounter;
+  #floorMs = 0;
+
+  constructor(engine: Engine, node: number) {
+    this.#ports = engine.ports;
+    this.#counter = new IdCounter({ node, first: 0, last: SEQUENCES - 1 });
+  }
+
+  now(): number {
+    return this.#ports.clock.now();
+  }
+
+  tryMint(namespace: string): string {
+    return this.#counter.next(namespace, Math.max(encodableMs(this.now()), this.#floorMs));
+  }
+
+  /** Skips ahead by a random, growing time, so that producers with the same number and clock drift apart. */
+  noteCollision(count: number): void {
+    this.#floorMs = this.#counter.lastMs + 1 + Math.floor(this.#ports.random() * 2 ** count);
+  }
+
+  whenReady(): Promise<void> {
+    return Promise.resolve();
+  }
+
+  release(): Promise<void> {
+    return Promise.resolve();
+  }
+}
+
+/** An engine's reference-counted ID sources, by node number. */
+type Shared = Map<number | "default", { readonly source: MintSource; users: number }>;
+
+/** Copies of the package share these with their engines, or two sources for one node would repeat IDs. */
+const SHARED = processWide("id-sources", () => new WeakMap<Engine, Shared>());
+
+/**
+ * Opens an engine's ID source. Release it after use.
+ *
+ * @param node a number from 0 to 1023 that no other producer should use.
+ */
+export function openMint(engine: Engine, node: number | undefined, onError: (error: unknown) => void): MintSource {
+  const shared: Shared = SHARED.get(engine) ?? new Map();
+  SHARED.set(engine, shared);
+  const key = node ?? "default";
+  const entry = shared.get(key) ?? { source: newSource(engine, node, onError), users: 0 };
+  entry.users++;
+  shared.set(key, entry);
+  const { source } = entry;
+  let isReleased = false;
+  return {
+    tryMint: (namespace) => source.tryMint(namespace),
+    whenReady: () => source.whenReady(),
+    now: () => source.now(),
+    noteCollision: (count) => source.noteCollision(count),
+    release: async () => {
+      if (isReleased) return;
+      isReleased = true;
+      entry.users--;
+      // Keep fixed-node sources: a new one could repeat the last millisecond's IDs.
+      if (entry.users > 0 || !(source instanceof ReservedMint)) return;
+      shared.delete(key);
+      await source.release();
+    },
+  };
+}
+
+/** Retries after the source has reported that it is ready. */
+const TRIES_MAX = 3;
+
+/** The retry delay during an outage. */
+const REST_MS = 500;
+
+/**
+ * Generates `count` ascending job IDs.
+ *
+ * @throws EchoMQError `timeout` if the clock keeps jumping, and reservation errors.
+ */
+export async function mintAll(source: MintSource, count: number): Promise<string[]> {
+  const ids: string[] = [];
+  for (let tries = 0; tries <= TRIES_MAX; tries++) {
+    if (tries > 0) await source.whenReady();
+    while (ids.length < count) {
+      const id = source.tryMint("JOB");
+      if (id === undefined) break;
+      ids.push(id);
+    }
+    if (ids.length === count) return ids;
+  }
+  throw new EchoMQError(
+    "timeout",
+    "Could not generate an ID because the system clock keeps jumping: check it and try again",
+  );
+}
+
+/**
+ * Like {@link mintAll}, but retries during an outage while `mayWait` returns true.
+ */
+export async function mintThroughOutage(
+  source: MintSource,
+  count: number,
+  { clock, mayWait }: { readonly clock: Ports["clock"]; readonly mayWait: () => boolean },
+): Promise<string[]> {
+  for (;;) {
+    try {
+      return await mintAll(source, count);
+    } catch (error) {
+      if (!isOutage(error) || !mayWait()) throw error;
+    }
+    await new Promise<void>((resolve) => clock.after(REST_MS, resolve));
+  }
+}
+
+function newSource(engine: Engine, node: number | undefined, onError: (error: unknown) => void): MintSource {
+  if (node !== undefined) return new FixedNode(engine, node);
+  if (engine.kind === "embedded") return new FixedNode(engine, Math.floor(engine.ports.random() * (NODE_MAX + 1)));
+  return new ReservedMint(engine, onError);
+}

@@ -1,0 +1,317 @@
+/**
+ * Batches the adds of one queue, which is far cheaper than one command per job.
+ *
+ * A batch is sent at the end of the tick, or at 100 jobs so that the server can start early. Beyond that it takes at
+ * most half of the pending jobs, which keeps the pipeline full.
+ *
+ * Invariants:
+ * - At most four batches are in flight, each up to 200 jobs and 1 MiB (unless one job is larger).
+ * - At most `pendingMax` adds are pending, including retries.
+ * - A rejected batch is bisected until only the offending job fails.
+ * - When a batch times out, adds that were queued for as long fail with it.
+ * - Retries reuse the ID, so a lost reply does not store a job twice.
+ */
+
+import { isCut, isOutage, isSilence, isUncertain } from "../../core/engine/connection-errors.ts";
+import type { Ports, Timer } from "../../core/engine/ports.ts";
+import { ADMIT_ACTS_MAX, ADMIT_BYTES_MAX, ADMIT_ROWS_ENOUGH, ADMIT_ROWS_MAX } from "../../core/support/defaults.ts";
+import { EchoMQError, isEchoMQError } from "../../protocol/errors.ts";
+import type { AdmitBytesRow, AdmitOutcome } from "../command/admit-rows.ts";
+import type { Jobs } from "../command/job-commands.ts";
+
+/** A queued add and its callbacks. */
+export interface WaitingAdd extends AdmitBytesRow {
+  /** The retry deadline in local time; 0 or absent disables retries. */
+  readonly retryUntil?: number;
+  /** Whether an unacknowledged attempt may have stored it. Set by the batcher. */
+  wasSent?: boolean;
+  /** The local time it was queued. Set by the batcher. */
+  waitsSince?: number;
+  /** Whether its ID was generated, so that a job with the same ID may be an unrelated one. */
+  readonly isMinted?: boolean;
+  /** The number of ID collisions so far. */
+  collisions?: number;
+  /** Replaces a generated ID that was taken. */
+  rename?(id: string): void;
+  /** Either this or `fail` is called, once. `state` is that of the conflicting job. */
+  settle(outcome: AdmitOutcome, state?: string): void;
+  fail(error: unknown): void;
+}
+
+/** Options of an {@link AddBatcher}. */
+export interface AddBatcherOptions {
+  readonly jobs: Jobs;
+  readonly queue: string;
+  readonly ports: Ports;
+  /** Maximum pending adds, including those in flight. */
+  readonly pendingMax: number;
+  /** Receives errors that fail adds. */
+  readonly onError: (error: unknown) => void;
+  /** Checks adds whose generated IDs exist. Assigns new IDs to those that collided, and returns them. */
+  readonly renameCollided?: (adds: readonly WaitingAdd[]) => Promise<readonly WaitingAdd[]>;
+  readonly onGather?: () => void;
+  /** Called with each batch directly after it is sent. */
+  readonly onBatch?: (adds: readonly WaitingAdd[]) => void;
+  /** Called after sending a batch that contains an undelayed job. */
+  readonly onSent?: () => void;
+}
+
+/** Matches the shape of a delayed job (docs/protocol/jobs.md). */
+const DELAYED_SHAPE = /[ia]/;
+
+/** Bounds of the exponential retry delay. */
+const REST_MS_MIN = 50;
+const REST_MS_MAX = 1000;
+
+/** When a batch times out, adds queued for this fraction of its duration fail too. */
+const WAIT_SHARE_MIN = 0.9;
+
+/** Queues adds and sends them in batches. */
+export class AddBatcher {
+  readonly #options: AddBatcherOptions;
+  /** Entries before `#head` have been sent. */
+  #waiting: WaitingAdd[] = [];
+  #head = 0;
+  #batchesInFlight = 0;
+  #rowsInFlight = 0;
+  /** Adds awaiting a retry, with their last errors. */
+  #retrying: { readonly add: WaitingAdd; readonly error: unknown }[] = [];
+  #restTimer: Timer | undefined;
+  #restMs = 0;
+  #mayRetry = true;
+  #isPlanned = false;
+  /** The local time of this tick's first add. */
+  #gatheredSince = 0;
+  #idleWaiters: (() => void)[] = [];
+
+  constructor(options: AddBatcherOptions) {
+    this.#options = options;
+  }
+
+  get pendingCount(): number {
+    return this.#waiting.length - this.#head + this.#rowsInFlight + this.#retrying.length;
+  }
+
+  /** Throws `overloaded` when `count` more adds would exceed the bound. */
+  assertRoom(count: number): void {
+    const { pendingMax } = this.#options;
+    if (this.pendingCount + count <= pendingMax) return;
+    throw new EchoMQError(
+      "overloaded",
+      `${this.pendingCount} adds are pending and ${count} more would exceed maxPending (${pendingMax}): ` +
+        "wait for earlier ones, or raise it",
+      { details: { pending: this.pendingCount, maxPending: pendingMax } },
+    );
+  }
+
+  /** Queues an add. Call `assertRoom` first. */
+  push(add: WaitingAdd): void {
+    if (!this.#isPlanned || this.#waiting.length === this.#head) this.#begin();
+    add.waitsSince = this.#gatheredSince;
+    this.#waiting.push(add);
+    if (this.#waiting.length - this.#head >= this.#actRowsMax()) this.#send();
+    else this.#plan();
+  }
+
+  /** Runs once per tick, because this work is too costly to do per add. */
+  #begin(): void {
+    this.#gatheredSince = this.#options.ports.clock.now();
+    this.#options.onGather?.();
+  }
+
+  /** Resolves when no adds are pending. */
+  idle(): Promise<void> {
+    if (this.pendingCount === 0) return Promise.resolve();
+    return new Promise((resolve) => this.#idleWaiters.push(resolve));
+  }
+
+  /** Disables retries. Adds awaiting one fail with their last error. */
+  stopRetrying(): void {
+    this.#mayRetry = false;
+    this.#restTimer?.cancel();
+    this.#restTimer = undefined;
+    const resting = this.#retrying.splice(0);
+    if (resting[0] !== undefined) this.#options.onError(resting[0].error);
+    for (const { add, error } of resting) add.fail(withId(error, add.id));
+    this.#answerIdle();
+  }
+
+  /** Schedules a send at the end of the tick. */
+  #plan(): void {
+    if (this.#isPlanned) return;
+    this.#isPlanned = true;
+    this.#options.ports.soon(this.#sendPlanned);
+  }
+
+  readonly #sendPlanned = (): void => {
+    this.#isPlanned = false;
+    this.#send();
+  };
+
+  #send(): void {
+    while (this.#batchesInFlight < ADMIT_ACTS_MAX && this.#head < this.#waiting.length) {
+      const adds = this.#takeBatch();
+      this.#batchesInFlight++;
+      this.#rowsInFlight += adds.length;
+      void this.#run(adds);
+    }
+  }
+
+  #actRowsMax(): number {
+    const unanswered = this.#waiting.length - this.#head + this.#rowsInFlight;
+    return Math.min(Math.max(ADMIT_ROWS_ENOUGH, Math.ceil(unanswered / 2)), ADMIT_ROWS_MAX);
+  }
+
+  #takeBatch(): WaitingAdd[] {
+    const stop = Math.min(this.#head + this.#actRowsMax(), this.#waiting.length);
+    let end = this.#head;
+    let bytes = 0;
+    while (end < stop) {
+      bytes += this.#waiting[end]?.payload.length ?? 0;
+      if (bytes > ADMIT_BYTES_MAX && end > this.#head) break;
+      end++;
+    }
+    return this.#take(end);
+  }
+
+  #take(end: number): WaitingAdd[] {
+    const adds = this.#waiting.slice(this.#head, end);
+    this.#head = end;
+    this.#cut();
+    return adds;
+  }
+
+  /** Drops sent entries once they fill half the array, which amortizes copying and bounds retained payloads. */
+  #cut(): void {
+    if (this.#head === this.#waiting.length) this.#waiting = [];
+    else if (this.#head * 2 >= this.#waiting.length) this.#waiting = this.#waiting.slice(this.#head);
+    else return;
+    this.#head = 0;
+  }
+
+  /** Sends one batch. Never rejects. */
+  async #run(adds: readonly WaitingAdd[]): Promise<void> {
+    const sentAt = this.#options.ports.clock.now();
+    const silence = await this.#admit(adds);
+    this.#batchesInFlight--;
+    this.#rowsInFlight -= adds.length;
+    if (silence !== undefined) this.#endBehind(sentAt, silence);
+    if (this.pendingCount > 0) {
+      // Callers that were just resolved may add again in this tick, so wait for them.
+      this.#plan();
+      return;
+    }
+    this.#answerIdle();
+  }
+
+  #answerIdle(): void {
+    if (this.pendingCount > 0) return;
+    for (const resolve of this.#idleWaiters.splice(0)) resolve();
+  }
+
+  /** Returns the error if the batch timed out. */
+  async #admit(adds: readonly WaitingAdd[]): Promise<EchoMQError | undefined> {
+    let outcomes: AdmitOutcome[];
+    try {
+      const { jobs, queue, onSent } = this.#options;
+      const answer = jobs.admitBytes(queue, adds);
+      this.#options.onBatch?.(adds);
+      if (onSent !== undefined && adds.some(({ shape }) => !DELAYED_SHAPE.test(shape))) onSent();
+      outcomes = await answer;
+    } catch (error) {
+      return await this.#fail(adds, error);
+    }
+    this.#restMs = 0;
+    const asked = this.#statesOf(outcomes);
+    const states = asked === undefined ? undefined : await asked;
+    let suspects: Map<WaitingAdd, AdmitOutcome> | undefined;
+    for (let at = 0; at < adds.length; at++) {
+      const add = adds[at];
+      const outcome = outcomes[at];
+      if (add === undefined || outcome === undefined) continue;
+      if (outcome.id !== undefined) add.settle(outcome, outcome.state ?? states?.get(outcome.id));
+      else if (outcome.outcome === "added" || add.isMinted !== true) add.settle(outcome, outcome.state);
+      else suspects = (suspects ?? new Map<WaitingAdd, AdmitOutcome>()).set(add, outcome);
+    }
+    return suspects === undefined ? undefined : await this.#resolveSuspects(suspects);
+  }
+
+  /** Finishes adds whose generated IDs exist: each was stored by an earlier send, or gets a new ID. */
+  async #resolveSuspects(suspects: Map<WaitingAdd, AdmitOutcome>): Promise<EchoMQError | undefined> {
+    let renamed: readonly WaitingAdd[];
+    try {
+      renamed = (await this.#options.renameCollided?.([...suspects.keys()])) ?? [];
+    } catch (error) {
+      this.#failOrRetry([...suspects.keys()], error);
+      return undefined;
+    }
+    for (const add of renamed) suspects.delete(add);
+    for (const [add, outcome] of suspects) add.settle(outcome, outcome.state);
+    return renamed.length === 0 ? undefined : await this.#admit(renamed);
+  }
+
+  /** Fetches the states of conflicting jobs for which the reply has only an ID. */
+  #statesOf(outcomes: readonly AdmitOutcome[]): Promise<ReadonlyMap<string, string>> | undefined {
+    const ids = new Set<string>();
+    for (const { id, state } of outcomes) if (id !== undefined && state === undefined) ids.add(id);
+    if (ids.size === 0) return undefined;
+    const { jobs, queue } = this.#options;
+    // The outcomes are already known, so a failed lookup must not fail the adds.
+    return jobs.getStates(queue, ids).catch(() => new Map<string, string>());
+  }
+
+  /** A rejected batch stored nothing, so each half is retried. Other errors apply to every add. */
+  async #fail(adds: readonly WaitingAdd[], error: unknown): Promise<EchoMQError | undefined> {
+    const isRefused = isEchoMQError(error, "refused") || isEchoMQError(error, "kind");
+    if (isRefused && adds.length > 1) {
+      const half = adds.length >> 1;
+      const silence = await this.#admit(adds.slice(0, half));
+      return (await this.#admit(adds.slice(half))) ?? silence;
+    }
+    this.#failOrRetry(adds, error);
+    return isSilence(error) && !isCut(error) ? error : undefined;
+  }
+
+  /** Fails unsent adds that have waited about as long as the batch that timed out. */
+  #endBehind(sentAt: number, silence: EchoMQError): void {
+    const now = this.#options.ports.clock.now();
+    const until = now - (now - sentAt) * WAIT_SHARE_MIN;
+    let end = this.#head;
+    while (end < this.#waiting.length && (this.#waiting[end]?.waitsSince ?? now) <= until) end++;
+    if (end === this.#head) return;
+    const { code, message, details } = silence;
+    const error = new EchoMQError(code, message, { cause: silence, details: { ...details, sent: false } });
+    this.#failOrRetry(this.#take(end), error);
+  }
+
+  #failOrRetry(adds: readonly WaitingAdd[], error: unknown): void {
+    const now = this.#options.ports.clock.now();
+    const ended: WaitingAdd[] = [];
+    for (const add of adds) {
+      if (isUncertain(error)) add.wasSent = true;
+      if (this.#mayRetry && isOutage(error) && now < (add.retryUntil ?? 0)) this.#retrying.push({ add, error });
+      else ended.push(add);
+    }
+    if (this.#retrying.length > 0) this.#rest();
+    if (ended.length === 0) return;
+    this.#options.onError(error);
+    for (const add of ended) add.fail(withId(error, add.id));
+  }
+
+  /** Schedules a retry. The timer keeps the process alive because a caller is waiting. */
+  #rest(): void {
+    if (this.#restTimer !== undefined) return;
+    this.#restMs = Math.min(Math.max(this.#restMs * 2, REST_MS_MIN), REST_MS_MAX);
+    this.#restTimer = this.#options.ports.clock.after(this.#restMs, () => {
+      this.#restTimer = undefined;
+      for (const { add } of this.#retrying.splice(0)) this.push(add);
+      this.#send();
+    });
+  }
+}
+
+/** Attaches the job ID, so that the caller can retry the same add. */
+function withId(error: unknown, id: string): unknown {
+  if (!isEchoMQError(error) || error.code === "id_collision") return error;
+  return new EchoMQError(error.code, error.message, { cause: error, details: { ...error.details, id } });
+}

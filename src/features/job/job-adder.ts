@@ -1,0 +1,340 @@
+/**
+ * Validates jobs, assigns IDs and passes them to the batcher.
+ *
+ * A bulk is fully validated before it is sent. IDs are assigned first, so an add can be retried after a lost reply. The
+ * `retryOnDisconnect` deadline counts from the call.
+ */
+
+import type { Engine } from "../../core/engine/engine.ts";
+import type { Logger } from "../../core/engine/ports.ts";
+import { PENDING_ADDS_MAX_DEFAULT } from "../../core/support/defaults.ts";
+import type { Duration } from "../../core/support/duration.ts";
+import { assertKnownOptions } from "../../core/support/option-check.ts";
+import type { Bytes } from "../../protocol/bytes.ts";
+import { causeText } from "../../protocol/cause-text.ts";
+import { EchoMQError, isEchoMQError } from "../../protocol/errors.ts";
+import type { Jobs } from "../command/job-commands.ts";
+import { QueueKeys } from "../command/queue-keys.ts";
+import { NamedQueues } from "../command/queue-names.ts";
+import { COLLISIONS_MAX, idCollision, isOtherJob } from "../id/id-collision.ts";
+import { type MintSource, mintAll, mintThroughOutage, openMint } from "../id/id-source.ts";
+import type { PayloadCodec } from "../payload/payload-codec.ts";
+import { type CheckedSchemas, checkedSchemas, type StandardSchema, validated } from "../payload/schema.ts";
+import { AddBatcher, type WaitingAdd } from "./add-batcher.ts";
+import { AddSequence } from "./add-sequence.ts";
+import type { AddedJob, JobVerbs } from "./job.ts";
+import { Bulk, BulkAdd, type Draft, DraftAdd, Drafter, isReady, type OwnPart, type ReadyDraft } from "./job-draft.ts";
+import { type JobOptions, JobPlanner, type SharedJobOptions } from "./job-options.ts";
+import { askBehind } from "./local-workers.ts";
+import { ResultMarks } from "./result-marks.ts";
+import { type AddSpan, beginAdd, checkedTelemetry, type Telemetry, tracedAdd, tracedDraft } from "./telemetry.ts";
+
+/** The queue options that apply to adds. `QueueOptions` documents them. */
+interface AddSettings {
+  readonly defaultJobOptions?: SharedJobOptions | undefined;
+  readonly retryOnDisconnect?: boolean | Duration | undefined;
+  readonly schemas?: Parameters<typeof checkedSchemas>[0];
+  readonly maxPending?: number | undefined;
+  readonly node?: number | undefined;
+  readonly telemetry?: Telemetry | undefined;
+}
+
+/** Options of a {@link JobAdder}. */
+export interface JobAdderOptions {
+  readonly queue: string;
+  readonly engine: Engine;
+  readonly jobs: Jobs;
+  readonly verbs: JobVerbs;
+  readonly options: AddSettings;
+  readonly codec: PayloadCodec;
+  readonly logger: Logger;
+  /** Receives errors of batches and ID reservations. */
+  readonly onError: (error: unknown) => void;
+}
+
+/** A bulk item before validation. */
+export interface UncheckedItem {
+  readonly name: string;
+  readonly data: unknown;
+  readonly opts?: JobOptions;
+}
+
+/** A validated bulk. `calledAt` is local time. */
+interface ReadyBulk {
+  readonly drafts: readonly ReadyDraft[];
+  readonly ids: readonly string[];
+  readonly calledAt: number;
+}
+
+const BULK_TABLE = { owner: "an item of addBulk", known: ["name", "data", "opts"], foreign: { options: "use opts" } };
+
+/** Adds jobs to one queue. */
+export class JobAdder {
+  readonly resultMarks: ResultMarks;
+  readonly #options: JobAdderOptions;
+  readonly #drafter: Drafter;
+  readonly #schemas: CheckedSchemas | undefined;
+  readonly #telemetry: Telemetry | undefined;
+  readonly #batcher: AddBatcher;
+  readonly #mint: MintSource;
+  readonly #names: NamedQueues;
+  readonly #sequence: AddSequence;
+  /** Whether the queue is open, so that an outage is worth waiting for. */
+  #mayRetry = true;
+
+  /** @throws EchoMQError if the default job options are invalid. */
+  constructor(options: JobAdderOptions) {
+    const { engine, jobs, queue, codec, onError } = options;
+    const { defaultJobOptions, retryOnDisconnect, schemas, maxPending, node } = options.options;
+    this.#options = options;
+    this.#sequence = new AddSequence(engine.ports);
+    this.#drafter = new Drafter(
+      new JobPlanner(defaultJobOptions, retryOnDisconnect, { engine, logger: options.logger }),
+      codec,
+    );
+    this.#schemas = checkedSchemas(schemas);
+    this.#telemetry = checkedTelemetry(options.options.telemetry, engine);
+    const pendingMax = maxPending ?? PENDING_ADDS_MAX_DEFAULT;
+    const onGather = (): void => this.#names.note(queue);
+    const { wake } = new QueueKeys(queue);
+    const onSent = (): void => askBehind(engine, wake);
+    this.resultMarks = new ResultMarks(jobs, queue);
+    this.#batcher = new AddBatcher({
+      renameCollided: (adds) => this.#renameCollided(adds),
+      jobs,
+      queue,
+      ports: engine.ports,
+      pendingMax,
+      onError,
+      onGather,
+      onSent,
+      onBatch: (adds) => this.resultMarks.mark(adds),
+    });
+    this.#mint = openMint(engine, node, onError);
+    this.#names = new NamedQueues(engine);
+  }
+
+  /** Adds a job. Rejects instead of throwing. Not `async`, so that this hot path allocates one promise per add. */
+  add(name: string, data: unknown, options: JobOptions | undefined): Promise<AddedJob> {
+    try {
+      this.#batcher.assertRoom(this.#sequence.count + 1);
+      const draft = this.#drafter.draft(name, data, options);
+      const span = this.#telemetry === undefined ? undefined : this.#beginSpan([draft]);
+      if (span === undefined) return this.#send(draft);
+      return tracedAdd(span, this.#send(tracedDraft(draft, span.carrier)), isEmitted);
+    } catch (error) {
+      // Getters in the caller's data can throw anything.
+      return Promise.reject(error instanceof Error ? error : new EchoMQError("invalid_payload", causeText(error)));
+    }
+  }
+
+  /** Sends a validated job. Rejects instead of throwing. */
+  #send(draft: Draft): Promise<AddedJob> {
+    try {
+      const schema = this.#schemas?.[draft.name];
+      // Generate the ID now, so that async codecs and validators do not reorder jobs.
+      const id = draft.plan.id ?? this.#mint.tryMint("JOB");
+      const { payload } = draft;
+      const retryUntil = draft.plan.retryMs === 0 ? 0 : retryUntilOf(draft, this.#options.engine.ports.clock.now());
+      if (id === undefined || schema !== undefined || typeof payload !== "string" || !this.#sequence.isEmpty) {
+        return this.#addLater(draft, schema, { id, retryUntil });
+      }
+      return this.#admit(draft, { id, payload, retryUntil });
+    } catch (error) {
+      return Promise.reject(error instanceof Error ? error : new EchoMQError("internal", causeText(error)));
+    }
+  }
+
+  /** Adds jobs. Waits for all, then rejects with the first failure, if any. */
+  async addAll(items: readonly UncheckedItem[]): Promise<AddedJob[]> {
+    this.#batcher.assertRoom(items.length);
+    const ready = await this.#sequence.inTurn(this.#prepareAll(items));
+    // Other adds may have used the capacity during validation.
+    this.#batcher.assertRoom(items.length);
+    const span = this.#telemetry === undefined ? undefined : this.#beginSpan(ready.drafts);
+    if (span === undefined) return await this.#admitAll(ready);
+    const drafts = ready.drafts.map((draft) => ({ ...tracedDraft(draft, span.carrier), payload: draft.payload }));
+    return await tracedAdd(span, this.#admitAll({ ...ready, drafts }), isEmitted);
+  }
+
+  #beginSpan(drafts: readonly Draft[]): AddSpan | undefined {
+    return beginAdd(this.#telemetry, this.#options.queue, drafts);
+  }
+
+  /** Queues all jobs. The first batches are sent while the loop is still running. */
+  async #admitAll({ drafts, ids, calledAt }: ReadyBulk): Promise<AddedJob[]> {
+    if (drafts.length === 0) return [];
+    const { verbs } = this.#options;
+    const bulk = new Bulk(ids);
+    let index = 0;
+    for (const draft of drafts) {
+      const { payload } = draft;
+      const own = { id: ids[index] ?? "", payload, retryUntil: retryUntilOf(draft, calledAt), bulk, index };
+      this.#batcher.push(new BulkAdd(verbs, draft, own));
+      index += 1;
+    }
+    const { jobs, failures } = await bulk.ended;
+    if (failures.size === 0) return jobs;
+    const failed = [...failures.keys()].sort((a, b) => a - b);
+    throw bulkFailure(failures.get(failed[0] ?? 0), { ids: bulk.ids, failed });
+  }
+
+  /** Resolves when no adds are pending. */
+  async drained(): Promise<void> {
+    await this.#sequence.emptied();
+    await this.#batcher.idle();
+  }
+
+  /** Stops retries and closes the ID source. */
+  async release(): Promise<void> {
+    this.#mayRetry = false;
+    this.#batcher.stopRetrying();
+    await this.#mint.release();
+  }
+
+  /** The slow path: waits for the ID, codec, validator and earlier adds. */
+  async #addLater(
+    draft: Draft,
+    schema: StandardSchema | undefined,
+    { id, retryUntil }: { readonly id: string | undefined; readonly retryUntil: number },
+  ): Promise<AddedJob> {
+    const [payload, itsId] = await this.#sequence.inTurn(
+      Promise.all([
+        draft.payload,
+        id ?? this.#mintLater(retryUntil),
+        schema === undefined ? undefined : validated(schema, draft.data),
+      ]),
+    );
+    this.#batcher.assertRoom(1);
+    return await this.#admit(draft, { id: itsId, payload, retryUntil });
+  }
+
+  /** Validates and encodes all items, then generates IDs. Synchronous steps allocate no promise. */
+  async #prepareAll(items: readonly UncheckedItem[]): Promise<ReadyBulk> {
+    const calledAt = this.#options.engine.ports.clock.now();
+    const drafts: ReadyDraft[] = [];
+    for (let index = 0; index < items.length; index++) {
+      const draft = this.#bulkDraft(items[index], index);
+      const schema = this.#schemas?.[draft.name];
+      drafts.push(schema === undefined && isReady(draft) ? draft : await this.#draftLater(draft, schema, index));
+    }
+    const ids: string[] = [];
+    for (const draft of drafts) {
+      const id = draft.plan.id ?? this.#mint.tryMint("JOB");
+      ids.push(id ?? (await this.#mintLater(retryUntilOf(draft, calledAt))));
+    }
+    return { drafts, ids, calledAt };
+  }
+
+  #bulkDraft(item: UncheckedItem | undefined, index: number): Draft {
+    try {
+      if (item === undefined) throw new EchoMQError("invalid_option", "Each addBulk item must be an object");
+      assertKnownOptions(item, BULK_TABLE);
+      return this.#drafter.draft(item.name, item.data, item.opts);
+    } catch (cause) {
+      throw badItem(cause, index);
+    }
+  }
+
+  async #draftLater(draft: Draft, schema: StandardSchema | undefined, index: number): Promise<ReadyDraft> {
+    try {
+      const [payload] = await Promise.all([
+        draft.payload,
+        schema === undefined ? undefined : validated(schema, draft.data),
+      ]);
+      return { ...draft, payload };
+    } catch (cause) {
+      throw badItem(cause, index);
+    }
+  }
+
+  /** Generates IDs, waiting out an outage until `retryUntil`. */
+  async #mintLater(retryUntil: number): Promise<string> {
+    const { clock } = this.#options.engine.ports;
+    const mayWait = () => this.#mayRetry && clock.now() < retryUntil;
+    const [id = ""] = await mintThroughOutage(this.#mint, 1, { clock, mayWait });
+    return id;
+  }
+
+  /** See `AddBatcherOptions.renameCollided`. */
+  async #renameCollided(adds: readonly WaitingAdd[]): Promise<WaitingAdd[]> {
+    const { engine, queue } = this.#options;
+    const verdicts = await Promise.all(
+      adds.map(async (add) => add.wasSent !== true || (await isOtherJob(engine, queue, add))),
+    );
+    const collided = adds.filter((_, at) => verdicts[at]);
+    const [first] = collided;
+    if (first === undefined) return [];
+    const count = (first.collisions ?? 0) + 1;
+    if (count > COLLISIONS_MAX) throw idCollision(first.id);
+    this.#mint.noteCollision(count);
+    const ids = await mintAll(this.#mint, collided.length);
+    for (const [at, add] of collided.entries()) {
+      add.collisions = count;
+      add.rename?.(ids[at] ?? "");
+    }
+    return collided;
+  }
+
+  #admit(draft: Draft, own: OwnPart): Promise<AddedJob> {
+    const add = new DraftAdd(this.#options.verbs, draft, own);
+    this.#batcher.push(add);
+    return add.promise;
+  }
+
+  /** Validates and encodes a scheduler's job template. Throws the validation errors of `add`. */
+  async template(
+    name: string,
+    data: unknown,
+    options: JobOptions | undefined,
+  ): Promise<{ readonly draft: Draft; readonly payload: Bytes }> {
+    const draft = this.#drafter.draft(name, data, options);
+    const schema = this.#schemas?.[draft.name];
+    const [payload] = await Promise.all([
+      draft.payload,
+      schema === undefined ? undefined : validated(schema, draft.data),
+    ]);
+    this.#names.note(this.#options.queue);
+    return { draft, payload };
+  }
+
+  /** Generates an ID for a job that a scheduler creates. `collisions` is how many IDs for it were already taken. */
+  async mintId(collisions: number): Promise<string> {
+    if (collisions > 0) this.#mint.noteCollision(collisions);
+    return this.#mint.tryMint("JOB") ?? (await this.#mintLater(0));
+  }
+
+  /** Makes the next add register the queue name again. */
+  forgetName(): void {
+    this.#names.forget(this.#options.queue);
+  }
+}
+
+/** Returns the retry deadline, or 0 if retries are disabled. */
+function retryUntilOf({ plan }: Draft, calledAt: number): number {
+  return plan.retryMs === 0 ? 0 : calledAt + plan.retryMs;
+}
+
+/** Whether the queue also emits this as an `error` event. */
+function isEmitted(error: unknown): boolean {
+  return isEchoMQError(error) && ("id" in error.details || "ids" in error.details);
+}
+
+function badItem(cause: unknown, index: number): EchoMQError {
+  const why = causeText(cause);
+  const message = `Item ${index} is invalid, so nothing was stored: ${why}`;
+  return new EchoMQError("invalid_bulk", message, { cause, details: { index } });
+}
+
+/** Builds a bulk's error from its first failure. */
+function bulkFailure(
+  reason: unknown,
+  { ids, failed }: { readonly ids: readonly string[]; readonly failed: readonly number[] },
+): unknown {
+  if (!isEchoMQError(reason)) return reason;
+  const [index = 0] = failed;
+  return new EchoMQError(reason.code, `Item ${index} of addBulk failed: ${reason.message}`, {
+    cause: reason,
+    details: { ...reason.details, index, ids, failed },
+  });
+}

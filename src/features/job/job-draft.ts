@@ -1,0 +1,241 @@
+/**
+ * Drafts (jobs that are encoded and have passed all client-side validation) and the pending adds made from them.
+ */
+
+import { NAME_DEFAULT } from "../../core/support/defaults.ts";
+import { assertName } from "../../core/support/option-check.ts";
+import { type Bytes, bytesOf } from "../../protocol/bytes.ts";
+import type { AdmitBytesRow, AdmitOutcome } from "../command/admit-rows.ts";
+import type { PayloadCodec } from "../payload/payload-codec.ts";
+import type { WaitingAdd } from "./add-batcher.ts";
+import { AddedJob, type JobVerbs } from "./job.ts";
+import type { JobOptions, JobPlan, JobPlanner } from "./job-options.ts";
+
+/** A validated job without an ID. */
+export interface Draft {
+  readonly name: string;
+  /** Empty for a job that stores no name. */
+  readonly nameBytes: Bytes;
+  /** `[nameBytes]`, shared by jobs that have no other values. */
+  readonly nameValues: readonly Bytes[];
+  readonly data: unknown;
+  readonly plan: JobPlan;
+  /** A promise only if the codec is asynchronous. */
+  readonly payload: Bytes | Promise<Bytes>;
+}
+
+/** Checks and encodes the jobs of one queue. Writes nothing. */
+export class Drafter {
+  readonly #planner: JobPlanner;
+  readonly #codec: PayloadCodec;
+  /** Caches the last validated name, because most queues use few names. */
+  #name = NAME_DEFAULT;
+  #nameBytes: Bytes = "";
+  #nameValues: readonly Bytes[] = [];
+
+  /** @throws EchoMQError if the default job options are invalid. */
+  constructor(planner: JobPlanner, codec: PayloadCodec) {
+    this.#planner = planner;
+    this.#codec = codec;
+  }
+
+  /**
+   * @throws EchoMQError `invalid_name`, `invalid_payload`, `payload_too_large`, and what the planner throws.
+   */
+  draft(name: string, given: unknown, options: JobOptions | undefined): Draft {
+    if (name !== this.#name) {
+      assertName(name, "job name", { mayBeEmpty: true });
+      this.#name = name === "" ? NAME_DEFAULT : name;
+      this.#nameBytes = this.#name === NAME_DEFAULT ? "" : bytesOf(name);
+      this.#nameValues = [this.#nameBytes];
+    }
+    const plan = this.#planner.plan(options);
+    const data = given === undefined ? this.#codec.defaultData() : given;
+    const payload = this.#codec.encode(data, plan.payloadBytesMax);
+    return { name: this.#name, nameBytes: this.#nameBytes, nameValues: this.#nameValues, data, plan, payload };
+  }
+}
+
+/** A draft with an encoded payload. */
+export interface ReadyDraft extends Draft {
+  readonly payload: Bytes;
+}
+
+/** Whether a draft is ready to send. */
+export function isReady(draft: Draft): draft is ReadyDraft {
+  return typeof draft.payload === "string";
+}
+
+/** Converts a draft to an `ADMIT` entry. */
+export function rowOf(draft: Draft, id: string, payload: Bytes): AdmitBytesRow {
+  return { id, payload, shape: shapeOf(draft), values: valuesOf(draft) };
+}
+
+function shapeOf({ nameBytes, plan }: Draft): Bytes {
+  return nameBytes === "" ? plan.shape : plan.namedShape;
+}
+
+function valuesOf({ nameBytes, nameValues, plan }: Draft): readonly Bytes[] {
+  if (nameBytes === "") return plan.values;
+  return plan.values.length === 0 ? nameValues : [nameBytes, ...plan.values];
+}
+
+/** The fields that an add has besides its draft. */
+export interface OwnPart {
+  readonly id: string;
+  readonly payload: Bytes;
+  /** See `WaitingAdd.retryUntil`. */
+  readonly retryUntil: number;
+}
+
+/** A pending add. It doubles as its `ADMIT` entry, to allocate one object per job. */
+abstract class DraftedAdd implements WaitingAdd {
+  id: Bytes;
+  readonly payload: Bytes;
+  readonly shape: Bytes;
+  readonly values: readonly Bytes[];
+  readonly retryUntil: number;
+  wasSent = false;
+  waitsSince = 0;
+  readonly #verbs: JobVerbs;
+  readonly #name: string;
+  readonly #data: unknown;
+  /** Whether the ID was generated rather than supplied. */
+  readonly isMinted: boolean;
+
+  constructor(verbs: JobVerbs, draft: Draft, own: OwnPart) {
+    this.id = own.id;
+    this.payload = own.payload;
+    this.shape = shapeOf(draft);
+    this.values = valuesOf(draft);
+    this.retryUntil = own.retryUntil;
+    this.#verbs = verbs;
+    this.#name = draft.name;
+    this.#data = draft.data;
+    this.isMinted = draft.plan.id === undefined;
+  }
+
+  rename(id: string): void {
+    this.id = id;
+    this.wasSent = false;
+  }
+
+  abstract settle(outcome: AdmitOutcome, state?: string): void;
+  abstract fail(error: unknown): void;
+
+  /** Builds the caller's result. `state` is that of the conflicting job. */
+  protected jobOf(outcome: AdmitOutcome, state: string): AddedJob {
+    const { id } = this;
+    const name = this.#name;
+    const data = this.#data;
+    const other = outcome.id ?? id;
+    // The batcher has ruled out a collision, so an earlier send stored the job under this ID.
+    const isOurs = this.wasSent && this.isMinted && other === id;
+    if (isOurs || outcome.outcome === "added") {
+      return new AddedJob(this.#verbs, { id, name, data, outcome: "added", existing: undefined });
+    }
+    // Refer to the existing job, unless it was a finished job that has been replaced.
+    const isNew = outcome.outcome === "replaced" && outcome.state !== undefined;
+    const existing = { id: other, state };
+    return new AddedJob(this.#verbs, { id: isNew ? id : other, name, data, outcome: outcome.outcome, existing });
+  }
+}
+
+/** A single add and its promise. */
+export class DraftAdd extends DraftedAdd {
+  readonly promise: Promise<AddedJob>;
+  #resolve: (job: AddedJob) => void = ignore;
+  #reject: (error: unknown) => void = ignore;
+
+  constructor(verbs: JobVerbs, draft: Draft, own: OwnPart) {
+    super(verbs, draft, own);
+    this.promise = new Promise((resolve, reject) => {
+      this.#resolve = resolve;
+      this.#reject = reject;
+    });
+  }
+
+  settle(outcome: AdmitOutcome, state = "unknown"): void {
+    this.#resolve(this.jobOf(outcome, state));
+  }
+
+  fail(error: unknown): void {
+    // An outage must not cause an unhandled rejection. The queue emits `error` too.
+    this.promise.catch(ignore);
+    this.#reject(error);
+  }
+}
+
+/** A bulk's jobs and errors, by index. */
+export interface BulkEnd {
+  readonly jobs: AddedJob[];
+  readonly failures: ReadonlyMap<number, unknown>;
+}
+
+/**
+ * Tracks a bulk with a single promise, because one per job would dominate the cost.
+ */
+export class Bulk {
+  /** Resolves when every add has finished. Never rejects. */
+  readonly ended: Promise<BulkEnd>;
+  readonly #jobs: AddedJob[];
+  readonly #failures = new Map<number, unknown>();
+  #left: number;
+  #end: (end: BulkEnd) => void = ignore;
+
+  /** The current ID of each add. */
+  readonly ids: string[];
+
+  /** @param ids the IDs of its adds; at least one. */
+  constructor(ids: readonly string[]) {
+    const count = ids.length;
+    this.ids = [...ids];
+    this.#jobs = new Array<AddedJob>(count);
+    this.#left = count;
+    this.ended = new Promise((resolve) => {
+      this.#end = resolve;
+    });
+  }
+
+  succeeded(index: number, job: AddedJob): void {
+    this.#jobs[index] = job;
+    this.#count();
+  }
+
+  failed(index: number, error: unknown): void {
+    this.#failures.set(index, error);
+    this.#count();
+  }
+
+  #count(): void {
+    this.#left -= 1;
+    if (this.#left === 0) this.#end({ jobs: this.#jobs, failures: this.#failures });
+  }
+}
+
+/** One add of a bulk. */
+export class BulkAdd extends DraftedAdd {
+  readonly #bulk: Bulk;
+  readonly #index: number;
+
+  constructor(verbs: JobVerbs, draft: Draft, own: OwnPart & { readonly bulk: Bulk; readonly index: number }) {
+    super(verbs, draft, own);
+    this.#bulk = own.bulk;
+    this.#index = own.index;
+  }
+
+  override rename(id: string): void {
+    super.rename(id);
+    this.#bulk.ids[this.#index] = id;
+  }
+
+  settle(outcome: AdmitOutcome, state = "unknown"): void {
+    this.#bulk.succeeded(this.#index, this.jobOf(outcome, state));
+  }
+
+  fail(error: unknown): void {
+    this.#bulk.failed(this.#index, error);
+  }
+}
+
+function ignore(): void {}

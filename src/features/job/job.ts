@@ -1,0 +1,486 @@
+/**
+ * Producer-side jobs: {@link AddedJob} is the result of `add`, and {@link StoredJob} is a snapshot of a job hash.
+ *
+ * Methods operate on the server's current state. A successful `updateData`, `updateProgress` or `changePriority` also
+ * updates the object it was called on.
+ */
+
+import { KEEP_LOGS_DEFAULT, NAME_DEFAULT, PAYLOAD_BYTES_MAX } from "../../core/support/defaults.ts";
+import type { Duration } from "../../core/support/duration.ts";
+import { arrayOf, type Bytes, textOf } from "../../protocol/bytes.ts";
+import { causeText } from "../../protocol/cause-text.ts";
+import { idTime } from "../../protocol/id.ts";
+import type { StateAnswer } from "../../protocol/registry.generated.ts";
+import type { PriorityOptions } from "../command/queue-order.ts";
+import { aliasText, dedupText } from "../deduplication/dedup-name.ts";
+import { decodePayload, encodePayload } from "../payload/json-codec.ts";
+import type { PayloadCodec } from "../payload/payload-codec.ts";
+import type { RemoveOptions, RetryOutcome, RetryState } from "./job-arguments.ts";
+import type { JobError } from "./job-error.ts";
+import { type JobAttempt, lastRun, readHistory, readLastError } from "./job-history.ts";
+import type { ResultOptions } from "./result-value.ts";
+import { type JobOverrides, type Occurrence, readOverrides } from "./stored-options.ts";
+
+/** The queue methods that a job delegates to. */
+export interface JobVerbs {
+  getState(id: string): Promise<StateAnswer>;
+  updateData(id: string, data: unknown): Promise<"ok" | "gone">;
+  updateProgress(id: string, progress: unknown): Promise<"ok" | "gone">;
+  log(id: string, line: string, keep?: number): Promise<number | "gone">;
+  getLogs(id: string): Promise<string[] | "gone">;
+  remove(id: string, options?: RemoveOptions): Promise<"ok" | "gone" | "locked">;
+  retry(id: string, state?: RetryState): Promise<RetryOutcome>;
+  promote(id: string): Promise<"ok" | "gone" | "not_scheduled">;
+  changeDelay(id: string, delay: Duration): Promise<"ok" | "gone" | "not_scheduled">;
+  changePriority(id: string, priority: number, options?: PriorityOptions): Promise<"ok" | "gone" | "not_waiting">;
+  result(id: string, options?: ResultOptions): Promise<unknown>;
+}
+
+/** The base class of added and stored jobs. */
+export abstract class Job<Data = unknown, Name extends string = string> {
+  readonly id: string;
+  /** `default` for a job that was added without a name. */
+  readonly name: Name;
+  abstract readonly data: Data;
+  readonly #verbs: JobVerbs;
+
+  constructor(verbs: JobVerbs, id: string, name: Name) {
+    this.#verbs = verbs;
+    this.id = id;
+    this.name = name;
+  }
+
+  /** When the ID was generated. Uses the server's clock, or the producer's if it sets the `node` option. */
+  get createdAt(): Date {
+    return idTime(this.id);
+  }
+
+  /** Returns the job's current state, or `absent` if it no longer exists. */
+  getState(): Promise<StateAnswer> {
+    return this.#verbs.getState(this.id);
+  }
+
+  /** Replaces the job's data in any state, and updates this object's `data`. */
+  updateData(data: Data): Promise<"ok" | "gone"> {
+    return this.#verbs.updateData(this.id, data);
+  }
+
+  /** Stores and publishes the job's progress, which can be any JSON value. */
+  updateProgress(progress: unknown): Promise<"ok" | "gone"> {
+    return this.#verbs.updateProgress(this.id, progress);
+  }
+
+  /** Appends a log line and returns the number of lines kept. */
+  log(line: string): Promise<number | "gone"> {
+    return this.#verbs.log(this.id, line, this.keepLogs);
+  }
+
+  /** Returns the job's log lines, oldest first. */
+  getLogs(): Promise<string[] | "gone"> {
+    return this.#verbs.getLogs(this.id);
+  }
+
+  /** Removes the job in any state. If it is running, its handler's signal is aborted. */
+  remove(options?: RemoveOptions): Promise<"ok" | "gone" | "locked"> {
+    return this.#verbs.remove(this.id, options);
+  }
+
+  /** Requeues the job and resets its retry count, if it is in `state`. Pass `completed` to rerun a retained job. */
+  retry(state: RetryState | undefined): Promise<RetryOutcome>;
+  /** Requeues the job and resets its retry count, if it is dead. */
+  retry(): Promise<"ok" | "gone" | "not_dead">;
+  retry(state?: RetryState): Promise<RetryOutcome> {
+    return this.#verbs.retry(this.id, state);
+  }
+
+  /** Makes a scheduled job ready to run now. */
+  promote(): Promise<"ok" | "gone" | "not_scheduled"> {
+    return this.#verbs.promote(this.id);
+  }
+
+  /** Reschedules a scheduled job to `delay` from now. */
+  changeDelay(delay: Duration): Promise<"ok" | "gone" | "not_scheduled"> {
+    return this.#verbs.changeDelay(this.id, delay);
+  }
+
+  /** Changes the priority of a waiting or scheduled job. 0 is the highest. */
+  changePriority(priority: number, options?: PriorityOptions): Promise<"ok" | "gone" | "not_waiting"> {
+    return this.#verbs.changePriority(this.id, priority, options);
+  }
+
+  /**
+   * Waits for the job to complete and returns the handler's result. Any number of processes may wait. After the job
+   * finishes, the result is available only with `keepResult` or if the job is retained (`removeOnComplete`).
+   *
+   * @throws EchoMQError `job_failed` when it is dead, `job_removed`, `result_timeout`, `result_too_large`.
+   */
+  result<Result = unknown>(options?: ResultOptions): Promise<Result> {
+    return this.#verbs.result(this.id, options) as Promise<Result>;
+  }
+
+  /** The ID of the scheduler that created the job, if any. */
+  get schedulerId(): string | undefined {
+    return this.occurrence?.schedulerId;
+  }
+
+  /** The scheduled occurrence time, even if the job runs late; `undefined` unless a scheduler created the job. */
+  get slotAt(): Date | undefined {
+    return this.occurrence === undefined ? undefined : new Date(this.occurrence.slotMs);
+  }
+
+  protected get occurrence(): Occurrence | undefined {
+    return undefined;
+  }
+
+  /** The job's own `keepLogs` option, if set. */
+  protected get keepLogs(): number | undefined {
+    return undefined;
+  }
+}
+
+/** The result of `add`. */
+export class AddedJob<Data = unknown, Name extends string = string> extends Job<Data, Name> {
+  /** The data passed to `add`. It is not stored for a duplicate or deduplicated job. */
+  readonly data: Data;
+  readonly outcome: AddOutcome;
+  /**
+   * The conflicting job; `undefined` for `added`. {@link Job.id} refers to it, unless it was a finished job that this
+   * one replaced.
+   */
+  readonly existing: ExistingJob | undefined;
+
+  constructor(
+    verbs: JobVerbs,
+    job: {
+      readonly id: string;
+      readonly name: Name;
+      readonly data: Data;
+      readonly outcome: AddOutcome;
+      readonly existing: ExistingJob | undefined;
+    },
+  ) {
+    super(verbs, job.id, job.name);
+    this.data = job.data;
+    this.outcome = job.outcome;
+    this.existing = job.existing;
+  }
+
+  override async updateData(data: Data): Promise<"ok" | "gone"> {
+    const outcome = await super.updateData(data);
+    if (outcome === "ok") Object.assign(this, { data });
+    return outcome;
+  }
+}
+
+/**
+ * The outcome of an add.
+ *
+ * - `added`: a new job was stored.
+ * - `duplicate`: the `id` or `jobId` exists; nothing changed.
+ * - `deduplicated`: another job holds the deduplication ID; nothing changed.
+ * - `replaced`: a waiting job received the data, or `replaceFinished` replaced a finished job.
+ */
+export type AddOutcome = "added" | "duplicate" | "deduplicated" | "replaced";
+
+/** The job that an add conflicted with. `state` is `absent` if it has since been deleted. */
+export interface ExistingJob {
+  readonly id: string;
+  readonly state: string;
+}
+
+/** The decoding settings of a queue. */
+export interface JobReader {
+  readonly verbs: JobVerbs;
+  readonly codec: PayloadCodec;
+  /** Maximum decoded size in bytes. */
+  readonly payloadBytesMax: number;
+}
+
+/**
+ * A decoding error is thrown on access, so that the rest of the job stays readable.
+ */
+type Decoded<Value> = { readonly value: Value } | { readonly error: unknown };
+
+/** A decoded value or a lazy decoder. */
+type Content<Value> = Decoded<Value> | (() => unknown);
+
+interface Contents<Data> {
+  readonly data: Content<Data>;
+  readonly result: Content<unknown>;
+  /** Encodes new data with the codec of the queue. Default: JSON. */
+  readonly encode?: (data: unknown) => Bytes | PromiseLike<Bytes>;
+}
+
+/**
+ * Builds a job from its hash. Decoding errors never cause a rejection.
+ */
+export async function storedJob(reader: JobReader, id: string, row: ReadonlyMap<string, Bytes>): Promise<StoredJob> {
+  const { verbs, codec, payloadBytesMax } = reader;
+  const result = row.get("result");
+  const readers = {
+    encode: (data: unknown) => codec.encode(data, payloadBytesMax),
+    data: () => codec.decode(row.get("payload") ?? "", payloadBytesMax),
+    result: () => (result === undefined ? undefined : codec.decodeResult(result, payloadBytesMax)),
+  };
+  // Plain JSON is synchronous, so it can be decoded lazily.
+  if (codec.isPlain) return new StoredJob(verbs, id, row, readers);
+  const [data, value] = await Promise.all([decoded(readers.data), decoded(readers.result)]);
+  return new StoredJob(verbs, id, row, { ...readers, data, result: value });
+}
+
+async function decoded(read: () => unknown): Promise<Decoded<unknown>> {
+  try {
+    return { value: await read() };
+  } catch (error) {
+    return { error };
+  }
+}
+
+/** The getters that {@link StoredJob.toJSON} includes. */
+const JSON_GETTERS = [
+  "data",
+  "progress",
+  "returnValue",
+  "createdAt",
+  "startedAt",
+  "finishedAt",
+  "durationMs",
+  "worker",
+  "error",
+  "history",
+  "failures",
+  "crashes",
+  "interruptions",
+  "schedulerId",
+  "slotAt",
+] as const;
+
+/** A snapshot of a stored job. */
+export class StoredJob<Data = unknown, Name extends string = string> extends Job<Data, Name> {
+  /** The state when the job was read. */
+  readonly state: string;
+  /** The number of claims, which is also the current fencing token. */
+  readonly attempts: number;
+  /** 0 is the highest priority and the default. */
+  readonly priority: number;
+  /** Rate limit units per claim: 1 (default) to 1048576. */
+  readonly cost: number;
+  /** The job's lane, if any. */
+  readonly lane: string | undefined;
+  /** The first parent, if any. `queueName` is `undefined` for the same queue. */
+  readonly parent: { readonly id: string; readonly queueName: string | undefined } | undefined;
+  /** The custom `jobId` passed to `add`, if any. */
+  readonly jobId: string | undefined;
+  /** The job's deduplication ID, if any. */
+  readonly deduplicationId: string | undefined;
+  /** The error of the last failure, if any. */
+  readonly lastError: string | undefined;
+  /** The protocol's name for {@link StoredJob.crashes}. */
+  readonly stalled: number;
+  /** {@link StoredJob.interruptions} plus the claims before the last manual retry. */
+  readonly deferred: number;
+  /**
+   * Why the job is dead, if it is. `failed`: out of attempts, or unrecoverable. `crashed`: too many expired leases.
+   * `cancelled`: cancelled while running. `expired`: not started within `expireIn`.
+   */
+  readonly deathReason: "failed" | "crashed" | "cancelled" | "expired" | undefined;
+  /** The cancellation reason, if the job was cancelled while running. */
+  readonly cancelReason: string | undefined;
+  /** The worker that holds or held it. */
+  readonly owner: string | undefined;
+  /** The worker options that the job overrides. */
+  readonly options: JobOverrides;
+  readonly #row: ReadonlyMap<string, Bytes>;
+  readonly #encode: Contents<Data>["encode"];
+  #payload: Bytes;
+  #progress: Bytes | undefined;
+  #data: Content<Data>;
+  #result: Content<unknown>;
+
+  constructor(verbs: JobVerbs, id: string, row: ReadonlyMap<string, Bytes>, contents: Contents<Data>) {
+    super(verbs, id, (text(row, "name") ?? NAME_DEFAULT) as Name);
+    this.state = row.get("state") ?? "unknown";
+    this.attempts = count(row, "attempts");
+    this.priority = count(row, "priority");
+    this.cost = row.has("cost") ? count(row, "cost") : 1;
+    this.lane = text(row, "group");
+    const parent = text(row, "parent");
+    this.parent = parent === undefined ? undefined : { id: parent, queueName: text(row, "parent_queue") };
+    this.jobId = aliasText(row.get("alias") ?? "");
+    const dedup = row.get("dedup") ?? "";
+    this.deduplicationId = dedup === "" ? undefined : dedupText(dedup);
+    this.lastError = text(row, "last_error");
+    this.stalled = count(row, "stalled");
+    this.deferred = count(row, "deferred");
+    this.deathReason = deathReason(row);
+    this.cancelReason = text(row, "cancel");
+    this.owner = text(row, "owner");
+    this.options = readOverrides(text(row, "opts") ?? "");
+    this.#row = row;
+    this.#payload = row.get("payload") ?? "";
+    this.#progress = row.get("progress");
+    this.#data = contents.data;
+    this.#result = contents.result;
+    this.#encode = contents.encode;
+  }
+
+  override async updateData(data: Data): Promise<"ok" | "gone"> {
+    const outcome = await super.updateData(data);
+    if (outcome !== "ok") return outcome;
+    this.#data = { value: data };
+    this.#payload = await (this.#encode?.(data) ?? encodePayload(data, PAYLOAD_BYTES_MAX));
+    return outcome;
+  }
+
+  override async updateProgress(progress: unknown): Promise<"ok" | "gone"> {
+    const bytes = encodePayload(progress, PAYLOAD_BYTES_MAX);
+    const outcome = await super.updateProgress(progress);
+    if (outcome === "ok") this.#progress = bytes;
+    return outcome;
+  }
+
+  override async changePriority(priority: number, options?: PriorityOptions): Promise<"ok" | "gone" | "not_waiting"> {
+    const outcome = await super.changePriority(priority, options);
+    if (outcome === "ok") Object.assign(this, { priority });
+    return outcome;
+  }
+
+  /**
+   * Returns every property but the raw `payload`, for `JSON.stringify`. Data or a return value that cannot be decoded
+   * is reported as `dataError` or `returnValueError`, so that one bad job does not break a list.
+   */
+  toJSON(): Record<string, unknown> {
+    const json: Record<string, unknown> = Object.fromEntries(Object.entries(this));
+    for (const name of JSON_GETTERS) {
+      try {
+        json[name] = this[name];
+      } catch (error) {
+        json[`${name}Error`] = causeText(error);
+      }
+    }
+    return json;
+  }
+
+  protected override get occurrence(): Occurrence | undefined {
+    return this.options.occurrence;
+  }
+
+  /** When the job completed or died, by server time; otherwise `undefined`. */
+  get finishedAt(): Date | undefined {
+    return date(this.#row, "finished_at");
+  }
+
+  /** When a worker last claimed the job, by server time. */
+  get startedAt(): Date | undefined {
+    return date(this.#row, "started_at");
+  }
+
+  /** The time from the last claim until the job completed or died. */
+  get durationMs(): number | undefined {
+    return lastRun(this.#row).durationMs;
+  }
+
+  /** The ID of the worker that runs the job or ran it last. */
+  get worker(): string | undefined {
+    return lastRun(this.#row).worker;
+  }
+
+  /** {@link StoredJob.lastError} split into message, code, stack, cause and members. */
+  get error(): JobError | undefined {
+    return readLastError(this.#row);
+  }
+
+  /**
+   * The last 10 failed or stalled attempts, followed by the running or completed one. A manual retry keeps the history.
+   */
+  get history(): JobAttempt[] {
+    return readHistory(this.#row);
+  }
+
+  /**
+   * The result of a retained completed job; otherwise `undefined`. Use {@link Job.result} to wait for it.
+   *
+   * @throws EchoMQError as {@link StoredJob.data} does.
+   */
+  get returnValue(): unknown {
+    if (typeof this.#result === "function") this.#result = { value: this.#result() };
+    if ("value" in this.#result) return this.#result.value;
+    throw this.#result.error;
+  }
+
+  /** Runs whose handler failed. */
+  get failures(): number {
+    // The last claim is not a failure if it is still running or has succeeded.
+    const last = this.state === "active" || this.state === "completed" ? 1 : 0;
+    return Math.max(0, this.attempts - last - this.stalled - this.deferred);
+  }
+
+  /** Runs whose lease expired because the process died, froze or was disconnected. */
+  get crashes(): number {
+    return this.stalled;
+  }
+
+  /** Runs that were delayed or requeued without using an attempt. */
+  get interruptions(): number {
+    return Math.max(0, this.deferred - count(this.#row, "retried_after"));
+  }
+
+  /**
+   * The decoded data. Use {@link StoredJob.payload} for the raw bytes.
+   *
+   * @throws EchoMQError `invalid_payload` if another producer wrote invalid JSON. `unknown_codec`, `unknown_key` or
+   * `decryption_failed` if the queue lacks the right codec or key.
+   */
+  get data(): Data {
+    if (typeof this.#data === "function") this.#data = { value: this.#data() as Data };
+    if ("value" in this.#data) return this.#data.value;
+    throw this.#data.error;
+  }
+
+  /** The raw payload. Each access returns a new copy. */
+  get payload(): Uint8Array {
+    return arrayOf(this.#payload);
+  }
+
+  /** The latest progress, if any: parsed JSON, or the raw string if it is not JSON. */
+  get progress(): unknown {
+    if (this.#progress === undefined) return undefined;
+    try {
+      return decodePayload(this.#progress);
+    } catch {
+      return textOf(this.#progress);
+    }
+  }
+
+  protected override get keepLogs(): number | undefined {
+    return this.options.keepLogs ?? KEEP_LOGS_DEFAULT;
+  }
+}
+
+function text(row: ReadonlyMap<string, Bytes>, field: string): string | undefined {
+  const bytes = row.get(field);
+  return bytes === undefined ? undefined : textOf(bytes);
+}
+
+function date(row: ReadonlyMap<string, Bytes>, field: string): Date | undefined {
+  return row.has(field) ? new Date(count(row, field)) : undefined;
+}
+
+/** The `last_error` of a job that stalled too often. */
+const LAPSED = "stalled";
+
+/** The `last_error` of a job that did not start in time. */
+const EXPIRED = "expired";
+
+function deathReason(row: ReadonlyMap<string, Bytes>): StoredJob["deathReason"] {
+  if (row.get("state") !== "dead") return undefined;
+  if (row.has("cancel")) return "cancelled";
+  const error = row.get("last_error");
+  if (error === LAPSED && row.has("stalled")) return "crashed";
+  return error === EXPIRED && row.get("attempts") === "0" ? "expired" : "failed";
+}
+
+/** A decimal field; 0 when it is absent. */
+function count(row: ReadonlyMap<string, Bytes>, field: string): number {
+  return Number(row.get(field) ?? 0);
+}

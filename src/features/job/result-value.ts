@@ -1,0 +1,77 @@
+/**
+ * Converts a job's outcome to its return value or an error.
+ */
+
+import { RESULT_TIMEOUT_MS_DEFAULT, RESULT_TIMEOUT_MS_MAX } from "../../core/support/defaults.ts";
+import { type Duration, durationMs } from "../../core/support/duration.ts";
+import { assertKnownOptions, assertWhole } from "../../core/support/option-check.ts";
+import { textOf } from "../../protocol/bytes.ts";
+import { EchoMQError } from "../../protocol/errors.ts";
+import type { Outcome } from "../command/result-outcome.ts";
+import type { PayloadCodec } from "../payload/payload-codec.ts";
+
+/** Options of `result`. */
+export interface ResultOptions {
+  /** How long to wait: up to 24 days, default one minute. 0 checks without waiting. */
+  readonly timeout?: Duration;
+}
+
+const RESULT_TABLE = { owner: "result", known: ["timeout"], foreign: { ttl: "use timeout" } };
+
+/**
+ * Validates the options and returns the timeout in ms.
+ *
+ * @throws EchoMQError `unknown_option`, `invalid_option`.
+ */
+export function resultTimeoutMs(options: ResultOptions | undefined): number {
+  assertKnownOptions(options, RESULT_TABLE);
+  return checkedTimeoutMs(options?.timeout);
+}
+
+/** Converts a result timeout to ms. Throws `invalid_option`. */
+export function checkedTimeoutMs(timeout: Duration = RESULT_TIMEOUT_MS_DEFAULT): number {
+  const ms = durationMs(timeout, "timeout");
+  assertWhole(ms, "timeout", { min: 0, max: RESULT_TIMEOUT_MS_MAX });
+  return ms;
+}
+
+/** The decoding settings of a queue. */
+export interface ValueReader {
+  readonly codec: PayloadCodec;
+  /** Maximum decoded size in bytes. */
+  readonly payloadBytesMax: number;
+}
+
+/**
+ * Decodes the handler's return value, which may be `undefined`.
+ *
+ * @throws EchoMQError `job_failed` with `details.error`, `job_removed`, `result_too_large`, `result_timeout` for no
+ *   outcome, and what decoding throws.
+ */
+export async function resultValue(id: string, outcome: Outcome | undefined, reader: ValueReader): Promise<unknown> {
+  const details = { id };
+  switch (outcome?.kind) {
+    case "completed":
+      if (outcome.result === undefined) return undefined;
+      return await reader.codec.decodeResult(outcome.result, reader.payloadBytesMax);
+    case "dead": {
+      const error = textOf(outcome.error);
+      throw new EchoMQError("job_failed", `Job ${id} is dead: ${error}`, { details: { ...details, error } });
+    }
+    case "too-large":
+      throw new EchoMQError(
+        "result_too_large",
+        `Job ${id} is completed, but its result is above 1 MiB and was deleted with the job: keep completed jobs to read it`,
+        { details },
+      );
+    case "absent":
+      throw new EchoMQError(
+        "job_removed",
+        `Job ${id} was removed, or it finished before result() reached the server and its result was not kept. ` +
+          "Use addAndWait(), or add the job with keepResult",
+        { details },
+      );
+    case undefined:
+      throw new EchoMQError("result_timeout", `Job ${id} has not finished yet`, { details });
+  }
+}

@@ -1,0 +1,109 @@
+/** Decodes the `opts` field of a job hash: the options that a job overrides for its worker. */
+
+import { ATTEMPTS_MAX, KEEP_LOGS_MAX, RESULT_KEPT_MS_MAX } from "../../core/support/defaults.ts";
+import { type Duration, durationMs } from "../../core/support/duration.ts";
+import { assertWhole } from "../../core/support/option-check.ts";
+import { EchoMQError } from "../../protocol/errors.ts";
+import { checkedRetention, type Keep, type RetentionOptions } from "../command/retention-terms.ts";
+import { type CheckedBackoff, checkedBackoff, type JobBackoff } from "../retry/backoff.ts";
+import { boundedCarrier, type TraceCarrier } from "./trace-carrier.ts";
+
+/** The worker options that the job overrides. */
+export interface JobOverrides {
+  readonly attempts?: number;
+  readonly backoff?: CheckedBackoff;
+  /** 0 disables the timeout. */
+  readonly timeoutMs?: number;
+  readonly keepLogs?: number;
+  readonly keepCompleted?: Keep;
+  readonly keepDead?: Keep;
+  readonly keepResultMs?: number;
+  /** The requested delay, used to measure waiting time. */
+  readonly delayMs?: number;
+  /** The producer's trace context, if any. */
+  readonly trace?: TraceCarrier;
+  /** The scheduler occurrence that created the job. */
+  readonly occurrence?: Occurrence;
+  /** The batch outcome that this callback requires. Otherwise it is removed without running. */
+  readonly runsIf?: BatchEnd;
+}
+
+/** A batch's outcome. `success` requires every job to succeed. */
+export type BatchEnd = "success" | "failure";
+
+/** The scheduler occurrence that created the job. */
+export interface Occurrence {
+  readonly schedulerId: string;
+  /** The scheduled time in Unix ms. */
+  readonly slotMs: number;
+}
+
+/** The expected shape of `opts`. Each value is validated when it is read. */
+interface StoredOptions extends RetentionOptions {
+  readonly attempts?: number;
+  readonly backoff?: JobBackoff;
+  readonly timeout?: Duration;
+  readonly keepLogs?: number;
+  readonly keepResult?: Duration;
+  readonly delay?: Duration;
+}
+
+/** Validates `keepResult` and returns it in ms. Throws `invalid_option`. */
+export function keepResultMs(value: Duration): number {
+  const ms = durationMs(value, "keepResult");
+  assertWhole(ms, "keepResult", { min: 0, max: RESULT_KEPT_MS_MAX });
+  return ms;
+}
+
+/**
+ * Parses `opts`, ignoring invalid values and passing their errors to `onInvalid`. Never throws: bad data from another
+ * client must not lose a job.
+ */
+export function readOverrides(opts: string, onInvalid: (error: unknown) => void = () => {}): JobOverrides {
+  if (opts === "") return {};
+  let stored: unknown;
+  try {
+    stored = JSON.parse(opts);
+  } catch {
+    stored = undefined;
+  }
+  if (typeof stored !== "object" || stored === null) {
+    onInvalid(new EchoMQError("invalid_option", "opts must be a JSON object"));
+    return {};
+  }
+  const readable = <Value>(name: string, read: () => Value | undefined): Record<string, Value> => {
+    try {
+      const value = read();
+      return value === undefined ? {} : { [name]: value };
+    } catch (error) {
+      onInvalid(error);
+      return {};
+    }
+  };
+  const { attempts, backoff, timeout, keepLogs, removeOnComplete, removeOnFail, keepResult, delay, ...own } =
+    stored as StoredOptions & Readonly<Record<"trace" | "repeat" | "slot" | "runsIf", unknown>>;
+  const { trace, repeat, slot, runsIf } = own;
+  return {
+    ...readable("attempts", () => whole(attempts, "attempts", ATTEMPTS_MAX)),
+    ...readable("backoff", () => (backoff === undefined ? undefined : checkedBackoff(backoff))),
+    ...readable("timeoutMs", () => (timeout === undefined ? undefined : durationMs(timeout, "timeout"))),
+    ...readable("keepLogs", () => whole(keepLogs, "keepLogs", KEEP_LOGS_MAX)),
+    ...readable("keepCompleted", () => checkedRetention(removeOnComplete, "removeOnComplete")),
+    ...readable("keepDead", () => checkedRetention(removeOnFail, "removeOnFail")),
+    ...readable("keepResultMs", () => (keepResult === undefined ? undefined : keepResultMs(keepResult))),
+    ...readable("delayMs", () => (delay === undefined ? undefined : durationMs(delay, "delay"))),
+    ...readable("trace", () => boundedCarrier(trace)),
+    ...readable("occurrence", () => occurrenceOf(repeat, slot)),
+    ...readable("runsIf", () => (runsIf === "success" || runsIf === "failure" ? runsIf : undefined)),
+  };
+}
+
+function occurrenceOf(repeat: unknown, slot: unknown): Occurrence | undefined {
+  if (typeof repeat !== "string" || typeof slot !== "number" || !Number.isSafeInteger(slot)) return undefined;
+  return { schedulerId: repeat, slotMs: slot };
+}
+
+function whole(value: number | undefined, name: string, max: number): number | undefined {
+  if (value !== undefined) assertWhole(value, name, { min: 1, max });
+  return value;
+}

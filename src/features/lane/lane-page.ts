@@ -1,0 +1,183 @@
+/**
+ * Lists lanes by page: the round-robin ring first, then lanes with settings or active jobs.
+ *
+ * A lane is reported for the first key that contains it. The ring is read circularly from the last reported lane, so
+ * rotation does not affect paging. A lane that changes state between pages may appear twice or be missed.
+ *
+ * The opaque cursor holds a position and a few lane names.
+ */
+
+import type { Engine } from "../../core/engine/engine.ts";
+import { PAGE_LANES_DEFAULT, PAGE_LANES_MAX } from "../../core/support/defaults.ts";
+import { assertKnownOptions, assertWhole } from "../../core/support/option-check.ts";
+import { type Bytes, bytesOf, textOf } from "../../protocol/bytes.ts";
+import { EchoMQError } from "../../protocol/errors.ts";
+import { baseKey } from "../../protocol/key.ts";
+import { bytesReply, listOf, unexpected } from "../command/command-reply.ts";
+import type { LaneCounts, Lanes } from "../command/lane-commands.ts";
+
+/** Pagination options for lanes. */
+export interface LanePageOptions {
+  /** The previous page's cursor; absent for the first page. */
+  readonly cursor?: string | undefined;
+  /** Approximate page size, 1 to 1000; default 100. A page may be empty or slightly larger. */
+  readonly limit?: number;
+}
+
+/** A page of lanes. */
+export interface LanePage {
+  readonly lanes: LaneCounts[];
+  /** The next page's cursor; `undefined` on the last page. */
+  readonly cursor: string | undefined;
+}
+
+/** Dependencies for listing lanes. */
+export interface LaneSource {
+  readonly engine: Engine;
+  readonly lanes: Lanes;
+  readonly queue: string;
+}
+
+/** Ring names kept in a cursor, as fallbacks in case the last one leaves the ring. */
+const ANCHORS = 4;
+
+/** The keys scanned after the ring, with their commands. */
+const PARKED = [
+  ["paused", "SSCAN"],
+  ["gactive", "HSCAN"],
+  ["gordered", "SSCAN"],
+  ["glimit", "HSCAN"],
+  ["gweight", "HSCAN"],
+  ["rate", "HSCAN"],
+  ["rest", "ZRANGE"],
+] as const;
+
+/** A scan position. */
+type Place =
+  | { readonly ring: true; readonly left: number | undefined; readonly anchors: readonly string[] }
+  | { readonly ring: false; readonly part: number; readonly scan: string };
+
+/** Lane names and the next position, if any. */
+interface Step {
+  readonly names: string[];
+  readonly next: Place | undefined;
+}
+
+/**
+ * Reads one page.
+ *
+ * @throws EchoMQError `invalid_option` for an invalid cursor or a limit out of range, `unknown_option`.
+ */
+export async function readLanePage(source: LaneSource, options: LanePageOptions = {}): Promise<LanePage> {
+  assertKnownOptions(options, { owner: "lanes", known: ["cursor", "limit"], foreign: FOREIGN });
+  const { cursor, limit = PAGE_LANES_DEFAULT } = options;
+  assertWhole(limit, "limit", { min: 1, max: PAGE_LANES_MAX });
+  const place: Place = cursor === undefined ? { ring: true, left: undefined, anchors: [] } : placeOf(cursor);
+  const { names, next } = place.ring ? await stepRing(source, place, limit) : await stepParked(source, place, limit);
+  const lanes: LaneCounts[] = [];
+  // A scan may return more than requested.
+  for (let at = 0; at < names.length; at += PAGE_LANES_MAX) {
+    lanes.push(...(await source.lanes.counts(source.queue, names.slice(at, at + PAGE_LANES_MAX))));
+  }
+  const listed = place.ring ? lanes : lanes.filter((lane) => partOf(lane) === place.part);
+  return { lanes: listed, cursor: next === undefined ? undefined : JSON.stringify(next) };
+}
+
+const FOREIGN: Readonly<Record<string, string>> = {
+  start: "lanes are read by cursor: pass the previous page's cursor",
+  end: "lanes are read by cursor: use limit",
+};
+
+/** The index of rate-limited lanes in {@link PARKED}. */
+const RESTING = PARKED.length - 1;
+
+/** The index of lanes known only by their rate setting. */
+const RATED = RESTING - 1;
+
+/** The {@link PARKED} index that reports a lane; -1 for the ring. */
+function partOf({ depth, active, limit, weight, isPaused, isOrdered, restMs }: LaneCounts): number {
+  if (isPaused) return 0;
+  if (restMs > 0) return RESTING;
+  if (depth > 0 && (limit === undefined || active < limit)) return -1;
+  if (active > 0) return 1;
+  if (isOrdered) return 2;
+  if (limit !== undefined) return 3;
+  return weight === 1 ? RATED : 4;
+}
+
+async function stepRing(source: LaneSource, place: Place & { ring: true }, limit: number): Promise<Step> {
+  const { lanes, queue } = source;
+  const most = Math.min(limit, place.left ?? limit);
+  const tries = [...place.anchors, undefined];
+  for (const after of tries) {
+    const part = await lanes.ring(queue, most, after);
+    if (part === "gone") continue;
+    const left = (place.left ?? part.size) - part.lanes.length;
+    const anchors = [...part.lanes].reverse().concat(place.anchors).slice(0, ANCHORS);
+    const isOver = left <= 0 || part.lanes.length < most;
+    return { names: part.lanes, next: isOver ? { ring: false, part: 0, scan: "0" } : { ring: true, left, anchors } };
+  }
+  throw unexpected("gone");
+}
+
+async function stepParked(source: LaneSource, place: Place & { ring: false }, limit: number): Promise<Step> {
+  const [suffix, command] = PARKED[place.part] ?? PARKED[0];
+  const key = `${baseKey(bytesOf(source.queue))}${suffix}`;
+  if (command === "ZRANGE") return await stepResting(source, key, { from: Number(place.scan), limit });
+  const reply = listOf(await source.engine.command([command, key, place.scan, "COUNT", String(limit)]));
+  const parts = listOf(reply[1] ?? null);
+  const width = command === "HSCAN" ? 2 : 1;
+  const names: string[] = [];
+  for (let at = 0; at < parts.length; at += width) {
+    const name = bytesReply(parts[at]);
+    if (suffix !== "rate") names.push(textOf(name));
+    // Each rate has several fields. Match the one that is always present.
+    else if (name.startsWith("m") && name.length > 1) names.push(textOf(name.slice(1)));
+  }
+  const scan = bytesReply(reply[0]);
+  if (scan !== "0") return { names, next: { ...place, scan } };
+  const part = place.part + 1;
+  return { names, next: part < PARKED.length ? { ring: false, part, scan: "0" } : undefined };
+}
+
+/** Reads rate-limited lanes by resume time. Offsets shift if one resumes meanwhile. */
+async function stepResting(
+  source: LaneSource,
+  key: Bytes,
+  { from, limit }: { readonly from: number; readonly limit: number },
+): Promise<Step> {
+  const to = from + limit;
+  const members = listOf(await source.engine.command(["ZRANGE", key, String(from), String(to - 1)]));
+  // The empty name is the queue's own rate limit.
+  const names = members.map((name) => textOf(bytesReply(name))).filter((name) => name !== "");
+  const isOver = members.length < limit;
+  return { names, next: isOver ? undefined : { ring: false, part: RESTING, scan: String(to) } };
+}
+
+/** Parses and validates a cursor. */
+function placeOf(cursor: unknown): Place {
+  try {
+    const place: unknown = JSON.parse(String(cursor));
+    if (isPlace(place)) return place;
+  } catch {
+    // Reported below.
+  }
+  throw new EchoMQError("invalid_option", "cursor must be the value returned with the previous page", {
+    details: { option: "cursor", value: cursor },
+  });
+}
+
+function isPlace(place: unknown): place is Place {
+  if (typeof place !== "object" || place === null) return false;
+  const { ring, left, anchors, part, scan } = place as Record<string, unknown>;
+  if (ring === true) {
+    const hasAnchors = Array.isArray(anchors) && anchors.length <= ANCHORS && anchors.every(isText);
+    return hasAnchors && typeof left === "number" && Number.isSafeInteger(left) && left > 0;
+  }
+  const isPart = typeof part === "number" && Number.isInteger(part) && part >= 0 && part < PARKED.length;
+  return ring === false && isPart && typeof scan === "string" && /^[0-9]{1,20}$/.test(scan);
+}
+
+function isText(value: unknown): value is string {
+  return typeof value === "string" && value !== "";
+}

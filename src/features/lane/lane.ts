@@ -1,0 +1,169 @@
+/**
+ * The public API of a lane.
+ *
+ * A lane exists while it has jobs or settings. Settings persist while it is empty, so that limits apply between jobs.
+ *
+ * While the lane `@name` has any setting, it receives the jobs called `name` that have no lane of their own.
+ */
+
+import type { Engine } from "../../core/engine/engine.ts";
+import type { Logger } from "../../core/engine/ports.ts";
+import { assertOwnWire, isSharedMode } from "../../core/engine/shared-mode.ts";
+import { warnIfShared } from "../../core/engine/shared-mode-warnings.ts";
+import { assertBoolean, assertKnownOptions } from "../../core/support/option-check.ts";
+import type { Rate } from "../../core/support/rate.ts";
+import { progressHook, type SliceOptions } from "../../core/support/slice-options.ts";
+import { isEchoMQError } from "../../protocol/errors.ts";
+import type { LaneCounts, Lanes } from "../command/lane-commands.ts";
+import { OPERATOR_BUDGET_DEFAULT } from "../command/operator-commands.ts";
+import { NAME_LANE } from "../rate-limit/limits.ts";
+
+/** Dependencies of a {@link Lane}. */
+export interface LanePlace {
+  readonly engine: Engine;
+  readonly lanes: Lanes;
+  /** Defaults to the engine's logger. */
+  readonly logger?: Logger;
+  readonly queue: string;
+  /** Throws `closed` once the queue is closed. */
+  readonly assertOpen: () => void;
+}
+
+/** A stateless handle to a lane. */
+export class Lane {
+  readonly name: string;
+  readonly #place: LanePlace;
+
+  /** The caller must validate the name. */
+  constructor(name: string, place: LanePlace) {
+    this.name = name;
+    this.#place = place;
+  }
+
+  /** Pauses the lane until {@link resume}. Jobs that workers have already claimed still run. */
+  async pause(): Promise<void> {
+    await this.#lanes.pause(this.#queue, this.name);
+    await this.#route();
+  }
+
+  /** Resumes the lane. */
+  async resume(): Promise<void> {
+    await this.#lanes.resume(this.#queue, this.name);
+    await this.#route();
+  }
+
+  /**
+   * Sets the lane's concurrency limit across all workers, 1 to 2^31; `null` removes it. Running jobs are unaffected.
+   *
+   * @throws EchoMQError `invalid_limit`; `full` when 100,000 lanes have a limit; `state` while the lane is ordered.
+   */
+  async limit(limit: number | null): Promise<void> {
+    await this.#lanes.limit(this.#queue, this.name, limit);
+    await this.#route();
+  }
+
+  /**
+   * Sets the lane's rate limit across all workers; `null` removes it. A rate-limited lane does not block others.
+   *
+   * @throws EchoMQError `invalid_rate`, `invalid_option`, `unknown_option`, `shared_mode`; `full` when about 50,000
+   *   lanes have a rate.
+   */
+  async rate(rate: Rate | null): Promise<void> {
+    assertOwnWire(this.#place.engine, "Rates");
+    await this.#lanes.rate(this.#queue, this.name, rate);
+  }
+
+  /**
+   * Sets the lane's relative share of jobs, 1 to 1,000,000; `null` restores the default of 1.
+   *
+   * @throws EchoMQError `invalid_weight`; `full` when 100,000 lanes have a weight.
+   */
+  async weight(weight: number | null): Promise<void> {
+    await this.#lanes.weight(this.#queue, this.name, weight);
+    await this.#route();
+  }
+
+  /**
+   * Turns strict ordering on or off. An ordered lane runs one job at a time. Unlike with `limit(1)`, a retrying,
+   * delayed or stalled job blocks later jobs until it is completed or dead.
+   *
+   * Turning it on replaces the lane's limit with 1, and turning it off removes the limit. Jobs delayed before it was
+   * turned on do not block the lane.
+   *
+   * @throws EchoMQError `invalid_option` for a non-boolean; `full` when 100,000 lanes are ordered or have a limit.
+   */
+  async ordered(isOrdered: boolean): Promise<void> {
+    assertBoolean(isOrdered, "ordered");
+    const { engine, logger = engine.ports.logger } = this.#place;
+    if (isOrdered) warnIfShared(engine, logger, "ordered lanes");
+    await this.#lanes.order(this.#queue, this.name, isOrdered);
+    await this.#route();
+  }
+
+  /**
+   * Deletes waiting jobs, 100 at a time, and returns the count. Other jobs and settings remain. It deletes no more jobs
+   * than were waiting at the start.
+   */
+  async drain(options: SliceOptions = {}): Promise<number> {
+    const { lanes, queue } = this.#open();
+    assertKnownOptions(options, { owner: "drain", known: ["onProgress"] });
+    const onProgress = progressHook(options);
+    let left = await lanes.depth(queue, this.name);
+    let drained = 0;
+    while (left > 0) {
+      const budget = Math.min(left, OPERATOR_BUDGET_DEFAULT);
+      const gone = await lanes.drain(queue, this.name, budget);
+      drained += gone;
+      onProgress(drained);
+      left = gone < budget ? 0 : left - gone;
+    }
+    return drained;
+  }
+
+  /** Returns the number of waiting jobs in the lane. */
+  async depth(): Promise<number> {
+    return await this.#lanes.depth(this.#queue, this.name);
+  }
+
+  /** Reads the lane's depth, active count and settings atomically. */
+  async counts(): Promise<LaneCounts> {
+    const [counts] = await this.#lanes.counts(this.#queue, [this.name]);
+    return counts as LaneCounts;
+  }
+
+  /**
+   * Moves a waiting job here from another lane, keeping its priority and age. Returns `not_found` if it is missing or
+   * has no lane, and `not_pending` if it is active, scheduled or dead.
+   */
+  async reassign(id: string): Promise<"reassigned" | "noop" | "not_found" | "not_pending"> {
+    return await this.#lanes.reassign(this.#queue, id, this.name);
+  }
+
+  /** Starts or stops routing jobs to the lane of a job name, after one of its settings has changed. */
+  async #route(): Promise<void> {
+    const { engine, lanes, queue } = this.#place;
+    if (!this.name.startsWith(NAME_LANE) || isSharedMode(engine)) return;
+    try {
+      await lanes.route(queue, this.name);
+    } catch (error) {
+      if (!isEchoMQError(error, "unsupported")) throw error;
+      // The setting is stored, and it does apply to jobs that reach the lane in another way.
+      const message =
+        "This server routes jobs to the lane of their name only while it has a rate. Upgrade echomq serve.";
+      (this.#place.logger ?? engine.ports.logger).warn(message, { queue, lane: this.name });
+    }
+  }
+
+  get #lanes(): Lanes {
+    return this.#open().lanes;
+  }
+
+  get #queue(): string {
+    return this.#place.queue;
+  }
+
+  #open(): LanePlace {
+    this.#place.assertOpen();
+    return this.#place;
+  }
+}

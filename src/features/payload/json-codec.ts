@@ -1,0 +1,143 @@
+/**
+ * Encodes payloads as JSON and rejects values that JSON would silently lose.
+ *
+ * Functions, symbols, `Map`, `Set`, errors, regular expressions, promises, binary data, non-finite numbers and a
+ * top-level `undefined` would otherwise surface only in the handler. Results may contain errors, regular expressions
+ * and promises, because rerunning finished work would be worse. Nested `undefined` and `toJSON` behave as in JSON.
+ */
+
+import { type Bytes, bytesOf, textOf } from "../../protocol/bytes.ts";
+import { EchoMQError, isEchoMQError } from "../../protocol/errors.ts";
+import { quote } from "../../protocol/quote.ts";
+
+/**
+ * Encodes `data` as a JSON byte string.
+ *
+ * @param bytesMax the maximum encoded size.
+ * @param isResult whether this is a handler result, which may contain errors, regular expressions and promises.
+ * @throws EchoMQError `invalid_payload` for BigInt, cycles, a top-level `undefined`, throwing getters, and (with their
+ * path) values that JSON would lose: functions, symbols, `Map`, `Set`, errors, promises, bytes, `NaN` and `Infinity`.
+ * `payload_too_large` with the size and the limit.
+ */
+export function encodePayload(data: unknown, bytesMax: number, isResult = false): Bytes {
+  const text = jsonOf(data, isResult ? LOST : LOST_OR_EMPTIED);
+  // The string length is a lower bound on the byte count, so check it before encoding.
+  assertPayloadSize(text.length, bytesMax);
+  const payload = bytesOf(text);
+  assertPayloadSize(payload.length, bytesMax);
+  return payload;
+}
+
+/** Throws `payload_too_large` with the size and the limit. */
+export function assertPayloadSize(bytes: number, bytesMax: number): void {
+  if (bytes <= bytesMax) return;
+  throw new EchoMQError(
+    "payload_too_large",
+    `The payload has at least ${bytes} bytes and the limit is ${bytesMax}: store the data elsewhere and add a ` +
+      "reference, or raise sizeLimit",
+    { details: { bytes, limit: bytesMax } },
+  );
+}
+
+/**
+ * Parses a JSON payload.
+ *
+ * @throws EchoMQError `invalid_payload` for invalid JSON, which other producers may write.
+ */
+export function decodePayload(payload: Bytes): unknown {
+  try {
+    return JSON.parse(textOf(payload));
+  } catch (cause) {
+    throw new EchoMQError("invalid_payload", "The payload of this job is not valid JSON: read its bytes instead", {
+      cause,
+    });
+  }
+}
+
+function jsonOf(data: unknown, refused: readonly ObjectType[]): string {
+  let text: string | undefined;
+  try {
+    text = JSON.stringify(data);
+    // Serialization succeeded, so there are no cycles.
+    if (text !== undefined) refuseChanged(data, "data", refused);
+  } catch (cause) {
+    if (isEchoMQError(cause, "invalid_payload")) throw cause;
+    // User getters and `toJSON` can throw anything, even on the second read.
+    const why = cause instanceof Error ? cause.message.split("\n")[0] : quote(cause);
+    throw new EchoMQError("invalid_payload", `The payload cannot be serialized as JSON: ${why}`, { cause });
+  }
+  if (text === undefined) {
+    const advice = data === undefined ? "; use null or {} for an empty payload" : "";
+    throw new EchoMQError("invalid_payload", `${quote(data)} cannot be a payload: JSON cannot represent it${advice}`);
+  }
+  return text;
+}
+
+/** A value that JSON would drop or change, and its path. */
+interface Changed {
+  readonly value: unknown;
+  path: string;
+}
+
+/** Throws `invalid_payload` for the first value, at any depth, that would not survive a JSON round trip. */
+function refuseChanged(value: unknown, path: string, refused: readonly ObjectType[]): void {
+  const changed = firstChanged(value, refused);
+  if (changed === undefined) return;
+  const at = `${path}${changed.path}`;
+  const bad = changed.value;
+  const what = typeof bad === "object" ? Object.prototype.toString.call(bad).slice(8, -1) : quote(bad);
+  throw new EchoMQError(
+    "invalid_payload",
+    `${at} is ${what}, which JSON would drop or change: write it as plain data, or set a codec on the queue`,
+    { details: { path: at } },
+  );
+}
+
+/** Builds the path while unwinding, because nearly all payloads are valid. */
+function firstChanged(value: unknown, refused: readonly ObjectType[]): Changed | undefined {
+  if (typeof value === "object" && value !== null) {
+    if (typeof (value as { toJSON?: unknown }).toJSON === "function") return undefined;
+    if (isOneOf(value, refused)) return { value, path: "" };
+    if (Array.isArray(value)) return firstChangedItem(value, refused);
+    // Avoids the array that `Object.keys` would allocate.
+    for (const key in value) {
+      if (!Object.hasOwn(value, key)) continue;
+      const changed = firstChanged((value as Record<string, unknown>)[key], refused);
+      if (changed === undefined) continue;
+      changed.path = `.${key}${changed.path}`;
+      return changed;
+    }
+    return undefined;
+  }
+  const comesBack = typeof value !== "function" && typeof value !== "symbol" && !isNoNumber(value);
+  return comesBack ? undefined : { value, path: "" };
+}
+
+/** Uses indexes, because `for...in` allocates a string per item and a long array would exhaust a small heap. */
+function firstChangedItem(items: readonly unknown[], refused: readonly ObjectType[]): Changed | undefined {
+  for (let at = 0; at < items.length; at++) {
+    const changed = firstChanged(items[at], refused);
+    if (changed !== undefined) return { value: changed.value, path: `.${at}${changed.path}` };
+  }
+  return undefined;
+}
+
+/** A constructor for `instanceof`. */
+type ObjectType = abstract new (...args: never[]) => unknown;
+
+/** Collection and binary types whose contents JSON loses. */
+const LOST: readonly ObjectType[] = [Map, Set, WeakMap, WeakSet, ArrayBuffer];
+
+/** Those types, plus others that serialize to `{}`. */
+const LOST_OR_EMPTIED: readonly ObjectType[] = [...LOST, Promise, Error, RegExp];
+
+function isOneOf(value: object, types: readonly ObjectType[]): boolean {
+  const prototype: unknown = Object.getPrototypeOf(value);
+  // Fast path for plain objects and arrays.
+  if (prototype === Object.prototype || prototype === Array.prototype) return false;
+  return ArrayBuffer.isView(value) || types.some((type) => value instanceof type);
+}
+
+function isNoNumber(value: unknown): boolean {
+  return typeof value === "number" && !Number.isFinite(value);
+}

@@ -1,0 +1,291 @@
+/**
+ * Encodes and decodes payloads with the configured codecs.
+ *
+ * The default JSON path is synchronous. JSON and raw bytes are stored as is. Other encodings get a header
+ * (payload-header.ts), so plain and encoded payloads can share a queue.
+ */
+
+import { PAYLOAD_BYTES_MAX, PAYLOAD_BYTES_MAX_DEFAULT } from "../../core/support/defaults.ts";
+import { isThenable } from "../../core/support/thenable.ts";
+import { arrayOf, type Bytes, bytesFrom, bytesOf } from "../../protocol/bytes.ts";
+import { EchoMQError, isEchoMQError } from "../../protocol/errors.ts";
+import { quote } from "../../protocol/quote.ts";
+import { assertPayloadSize, decodePayload, encodePayload } from "./json-codec.ts";
+import { HEADER_FIRST, HEADER_MARK, headerOf, readHeader } from "./payload-header.ts";
+
+/** Converts job data to and from bytes. */
+export interface Codec<Data = unknown> {
+  /**
+   * Stored with every payload: lower-case letters, digits, `.`, `_` and `-`, at most 32. Change it when the encoding
+   * changes.
+   */
+  readonly name: string;
+  /** Encodes data. A string result is stored as UTF-8. */
+  encode(data: Data): Uint8Array | string | Promise<Uint8Array | string>;
+  /** Decodes the output of {@link Codec.encode}. */
+  decode(bytes: Uint8Array): Data | Promise<Data>;
+  /** Transformations applied in order after encoding. Default: none. */
+  readonly layers?: readonly Layer[];
+}
+
+/** A byte transformation applied after a codec, such as compression. */
+export interface Layer {
+  /** The header names that this layer can decode. {@link Layer.apply} returns the one it used. */
+  readonly words: readonly string[];
+  /** Rejects payloads without this layer. Default `false`. */
+  readonly isRequired?: boolean;
+  /** Transforms the bytes, or returns `undefined` to skip this layer. */
+  apply(bytes: Uint8Array, context: LayerContext): Promise<LayeredBytes | undefined>;
+  /** Reverses the layer. Must return at most `bytesMax` bytes. */
+  undo(bytes: Uint8Array, context: LayerContext & Omit<LayeredBytes, "bytes">): Promise<Uint8Array>;
+}
+
+/** Payload information passed to a layer. */
+export interface LayerContext {
+  /** The header text of the inner layers and codec. */
+  readonly inner: string;
+  /** Maximum decoded size in bytes. */
+  readonly bytesMax: number;
+}
+
+/** A layer's output. */
+export interface LayeredBytes {
+  readonly bytes: Uint8Array;
+  readonly word: string;
+  /** Letters, digits, `.`, `_` and `-`; empty for none. */
+  readonly parameter: string;
+}
+
+/** One or more codecs. The first encodes and all decode. */
+export type CodecOption = Codec | readonly Codec[];
+
+const NAME = /^[a-z0-9][a-z0-9._-]{0,31}$/;
+
+/** The default codec, which stores data as JSON. */
+export const json: Codec = {
+  name: "json",
+  encode: (data) => arrayOf(encodePayload(data, PAYLOAD_BYTES_MAX)),
+  decode: (bytes) => decodePayload(bytesFrom(bytes)),
+};
+
+/** Stores bytes unchanged. Compatible with every client. */
+export const bytes: Codec<Uint8Array> = {
+  name: "bytes",
+  encode(data) {
+    if (data instanceof Uint8Array) return data;
+    throw new EchoMQError("invalid_payload", `The bytes codec requires a Uint8Array, not ${quote(data)}`);
+  },
+  decode: (array) => array,
+};
+
+/** The codecs of one queue or worker. */
+export class PayloadCodec {
+  /** Whether only the synchronous built-in codecs are used, with JSON for encoding. */
+  readonly isPlain: boolean;
+  readonly #writer: Codec;
+  /** Decodes payloads without a header: `bytes` if that is the encoding codec, otherwise JSON. */
+  readonly #plain: Codec;
+  readonly #codecs: ReadonlyMap<string, Codec>;
+  readonly #layers: ReadonlyMap<string, Layer>;
+
+  /** @throws EchoMQError `invalid_option` for an invalid codec or a duplicate name. */
+  constructor(option?: CodecOption) {
+    const list =
+      option === undefined ? [json] : Array.isArray(option) ? (option as readonly Codec[]) : [option as Codec];
+    for (const codec of list) assertCodec(codec);
+    this.#writer = list[0] ?? json;
+    this.#plain = this.#writer.name === bytes.name ? bytes : json;
+    this.#codecs = codecsByName(list);
+    this.#layers = new Map(
+      list.flatMap((codec) => layersOf(codec).flatMap((layer) => layer.words.map((w) => [w, layer]))),
+    );
+    this.isPlain = this.#writer === json && list.every((codec) => codec === json || codec === (bytes as Codec));
+  }
+
+  /**
+   * Encodes job data.
+   *
+   * @param bytesMax the maximum size, including the header.
+   * @throws EchoMQError `invalid_payload`, `payload_too_large`. Async codecs reject instead.
+   */
+  encode(data: unknown, bytesMax: number): Bytes | Promise<Bytes> {
+    return this.isPlain ? encodePayload(data, bytesMax) : this.#encodeBy(this.#writer, data, bytesMax);
+  }
+
+  /** The data of a job that was added without any: `{}` for JSON. Other codecs decide what `undefined` means. */
+  defaultData(): unknown {
+    return this.#writer.name === json.name ? {} : undefined;
+  }
+
+  /** Encodes a handler's result like a payload, except that the `bytes` codec falls back to JSON for other values. */
+  encodeResult(result: unknown, bytesMax: number): Bytes | Promise<Bytes> {
+    if (this.isPlain) return encodePayload(result, bytesMax, true);
+    const isForeign = this.#writer.name === bytes.name && !(result instanceof Uint8Array);
+    return this.#encodeBy(isForeign ? { ...json, layers: layersOf(this.#writer) } : this.#writer, result, bytesMax);
+  }
+
+  /**
+   * Decodes a payload.
+   *
+   * @param bytesMax the maximum size after its layers are reversed.
+   * @throws EchoMQError `invalid_payload`, `unknown_codec`, `unknown_key`, `decryption_failed`, `payload_too_large`;
+   * async codecs reject instead.
+   */
+  decode(payload: Bytes, bytesMax: number): unknown {
+    if (payload.charCodeAt(0) !== HEADER_FIRST || !payload.startsWith(HEADER_MARK)) {
+      this.#assertLayered([]);
+      return this.#plain === bytes ? arrayOf(payload) : decodePayload(payload);
+    }
+    const header = readHeader(payload);
+    const codec = this.#codecs.get(header.codec);
+    if (codec === undefined) throw unknownCodec(header.codec);
+    this.#assertLayered(header.layers.map(({ word }) => word));
+    const body = arrayOf(header.body);
+    if (header.layers.length === 0) return decodeBy(codec, body);
+    return this.#unwrap(body, header.layers, bytesMax).then((array) => decodeBy(codec, array));
+  }
+
+  /** Decodes a result. An empty one is not JSON and means none: `COMPLETE` needs it before its retention arguments. */
+  decodeResult(result: Bytes, bytesMax: number): unknown {
+    return result === "" && this.#plain !== bytes ? undefined : this.decode(result, bytesMax);
+  }
+
+  #encodeBy(codec: Codec, data: unknown, bytesMax: number): Bytes | Promise<Bytes> {
+    let encoded: unknown;
+    try {
+      encoded = codec.encode(data);
+    } catch (cause) {
+      throw codecFault(codec, "encode", cause);
+    }
+    if (!isThenable(encoded)) return this.#wrap(codec, encoded, bytesMax);
+    return Promise.resolve(encoded).then(
+      (value) => this.#wrap(codec, value, bytesMax),
+      (cause: unknown) => {
+        throw codecFault(codec, "encode", cause);
+      },
+    );
+  }
+
+  #wrap(codec: Codec, encoded: unknown, bytesMax: number): Bytes | Promise<Bytes> {
+    if (typeof encoded !== "string" && !(encoded instanceof Uint8Array)) {
+      const message = `The codec ${codec.name} must encode to bytes or text, not to ${quote(encoded)}`;
+      throw new EchoMQError("invalid_payload", message, { details: { codec: codec.name } });
+    }
+    const layers = layersOf(codec);
+    const body = typeof encoded === "string" ? bytesOf(encoded) : bytesFrom(encoded);
+    if (layers.length > 0) return this.#wrapLayers(codec, layers, body, bytesMax);
+    return this.#plainPayload(codec, body, bytesMax);
+  }
+
+  /** Omits the header if the payload decodes correctly without it. */
+  #plainPayload(codec: Codec, body: Bytes, bytesMax: number): Bytes {
+    const needsHeader = codec.name !== this.#plain.name || body.startsWith(HEADER_MARK);
+    const payload = needsHeader ? headerOf(codec.name) + body : body;
+    assertPayloadSize(payload.length, bytesMax);
+    return payload;
+  }
+
+  async #wrapLayers(codec: Codec, layers: readonly Layer[], body: Bytes, bytesMax: number): Promise<Bytes> {
+    // The limit applies to stored bytes. The raw payload may be as large as readers accept by default.
+    const rawBytesMax = Math.max(bytesMax, PAYLOAD_BYTES_MAX_DEFAULT);
+    assertPayloadSize(body.length, rawBytesMax);
+    let inner = codec.name;
+    let array: Uint8Array = arrayOf(body);
+    for (const layer of layers) {
+      const made = await layer.apply(array, { inner, bytesMax: rawBytesMax });
+      if (made === undefined) continue;
+      array = made.bytes;
+      inner = `${made.parameter === "" ? made.word : `${made.word}:${made.parameter}`} ${inner}`;
+    }
+    if (inner === codec.name) return this.#plainPayload(codec, body, bytesMax);
+    const payload = headerOf(inner) + bytesFrom(array);
+    assertPayloadSize(payload.length, bytesMax);
+    return payload;
+  }
+
+  async #unwrap(
+    body: Uint8Array,
+    layers: readonly { readonly word: string; readonly parameter: string; readonly inner: string }[],
+    bytesMax: number,
+  ): Promise<Uint8Array> {
+    let array = body;
+    for (const { word, parameter, inner } of layers) {
+      const layer = this.#layers.get(word);
+      if (layer === undefined) throw unknownCodec(word);
+      array = await layer.undo(array, { word, parameter, inner, bytesMax });
+    }
+    return array;
+  }
+
+  /** Rejects a payload that lacks a required layer. */
+  #assertLayered(words: readonly string[]): void {
+    if (this.isPlain) return;
+    for (const { words: own, isRequired } of layersOf(this.#writer)) {
+      if (isRequired !== true || own.some((word) => words.includes(word))) continue;
+      const layer = own.join(" or ");
+      throw new EchoMQError("invalid_payload", `The payload lacks ${layer}, which the configured codec requires`, {
+        details: { layer },
+      });
+    }
+  }
+}
+
+/** Indexes codecs by name, always including the two built-in ones. */
+function codecsByName(list: readonly Codec[]): Map<string, Codec> {
+  const codecs = new Map<string, Codec>();
+  for (const codec of list) {
+    if (codecs.has(codec.name)) throw invalidCodec(`duplicate codec name ${quote(codec.name)}`);
+    codecs.set(codec.name, codec);
+  }
+  for (const codec of [json, bytes as Codec]) if (!codecs.has(codec.name)) codecs.set(codec.name, codec);
+  return codecs;
+}
+
+function assertCodec(codec: Codec): void {
+  if (typeof codec !== "object" || codec === null) throw invalidCodec(`${quote(codec)} is not a codec`);
+  const { name, encode, decode } = codec;
+  if (typeof name !== "string" || !NAME.test(name)) {
+    throw invalidCodec(`${quote(name)} is not a valid codec name: use at most 32 of a-z 0-9 . _ -`);
+  }
+  if (typeof encode !== "function" || typeof decode !== "function") {
+    throw invalidCodec(`${quote(name)} lacks encode or decode`);
+  }
+  const isOwn = (plain: Codec) => plain.encode === encode && plain.decode === decode;
+  if ((name === json.name && !isOwn(json)) || (name === bytes.name && !isOwn(bytes))) {
+    throw invalidCodec(`${quote(name)} is reserved for a built-in codec: choose another name`);
+  }
+}
+
+function invalidCodec(why: string): EchoMQError {
+  const message = `codec must be an object with name, encode and decode, or an array of them; ${why}`;
+  return new EchoMQError("invalid_option", message, { details: { option: "codec" } });
+}
+
+function layersOf(codec: Codec): readonly Layer[] {
+  return codec.layers ?? [];
+}
+
+function decodeBy(codec: Codec, array: Uint8Array): unknown {
+  let data: unknown;
+  try {
+    data = codec.decode(array);
+  } catch (cause) {
+    throw codecFault(codec, "decode", cause);
+  }
+  if (!isThenable(data)) return data;
+  return Promise.resolve(data).catch((cause: unknown) => {
+    throw codecFault(codec, "decode", cause);
+  });
+}
+
+function unknownCodec(name: string): EchoMQError {
+  const message = `The payload was encoded by ${quote(name)}, which is not configured here: add it to the codec option`;
+  return new EchoMQError("unknown_codec", message, { details: { codec: name } });
+}
+
+function codecFault(codec: Codec, verb: "encode" | "decode", cause: unknown): EchoMQError {
+  if (isEchoMQError(cause)) return cause;
+  const why = cause instanceof Error ? cause.message : quote(cause);
+  const message = `The codec ${codec.name} could not ${verb} the payload: ${why}`;
+  return new EchoMQError("invalid_payload", message, { cause, details: { codec: codec.name } });
+}

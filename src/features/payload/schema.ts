@@ -1,0 +1,98 @@
+/**
+ * Payload validation with Standard Schema.
+ *
+ * Producers store the original data. Workers validate again and use the output, so transformations apply only once.
+ */
+
+import { EchoMQError } from "../../protocol/errors.ts";
+import { quote } from "../../protocol/quote.ts";
+
+/** The part of the Standard Schema interface (version 1) that is used. */
+export interface StandardSchema<Input = unknown, Output = Input> {
+  readonly "~standard": {
+    readonly version: 1;
+    readonly vendor: string;
+    readonly validate: (value: unknown) => SchemaResult<Output> | Promise<SchemaResult<Output>>;
+    readonly types?: { readonly input: Input; readonly output: Output } | undefined;
+  };
+}
+
+/** A validation result. */
+export type SchemaResult<Output> =
+  | { readonly value: Output; readonly issues?: undefined }
+  | { readonly issues: readonly SchemaIssue[] };
+
+/** A validation issue. */
+export interface SchemaIssue {
+  readonly message: string;
+  readonly path?: readonly (PropertyKey | { readonly key: PropertyKey })[] | undefined;
+}
+
+/** Issues listed in the message. `details` has all of them. */
+const ISSUES_SHOWN = 3;
+
+/**
+ * Returns the validator's output.
+ *
+ * @throws EchoMQError `invalid_payload` with `details.issues` and the first issue's `details.path` (empty for the
+ *   root).
+ */
+export async function validated<Output>(schema: StandardSchema<unknown, Output>, value: unknown): Promise<Output> {
+  return outputOf(await schema["~standard"].validate(value));
+}
+
+/** Like {@link validated}, but synchronous if the validator is. */
+export function validatedEagerly(schema: StandardSchema, value: unknown): unknown {
+  const result = schema["~standard"].validate(value);
+  return "then" in result ? result.then(outputOf) : outputOf(result);
+}
+
+function outputOf<Output>(result: SchemaResult<Output>): Output {
+  if (result.issues === undefined) return result.value;
+  const shown = result.issues.slice(0, ISSUES_SHOWN).map(issueText).join("; ");
+  throw new EchoMQError("invalid_payload", `The payload does not match its schema: ${shown}`, {
+    details: { path: pathText(result.issues[0]), issues: result.issues },
+  });
+}
+
+/** Validators by job name. It has no prototype, so a job named `constructor` cannot match an inherited property. */
+export type CheckedSchemas = Readonly<Record<string, StandardSchema | undefined>>;
+
+/**
+ * Validates the `schemas` option. Throws `invalid_option`.
+ */
+export function checkedSchemas(schemas: unknown): CheckedSchemas | undefined {
+  if (schemas === undefined) return undefined;
+  if (typeof schemas !== "object" || schemas === null || Array.isArray(schemas)) {
+    throw invalid("schemas", "an object of validators by job name", schemas);
+  }
+  for (const [name, schema] of Object.entries(schemas)) {
+    if (schema !== undefined && !isStandardSchema(schema)) {
+      throw invalid(`schemas.${name}`, "a validator that implements Standard Schema", schema);
+    }
+  }
+  return Object.assign(Object.create(null) as Record<string, StandardSchema | undefined>, schemas);
+}
+
+/** Whether a value has the shape of a Standard Schema. */
+export function isStandardSchema(value: unknown): value is StandardSchema {
+  if ((typeof value !== "object" && typeof value !== "function") || value === null) return false;
+  const standard: unknown = (value as Record<string, unknown>)["~standard"];
+  return typeof standard === "object" && standard !== null && "validate" in standard;
+}
+
+function invalid(option: string, what: string, value: unknown): EchoMQError {
+  return new EchoMQError("invalid_option", `${option} must be ${what}, not ${quote(value)}`, {
+    details: { option, value },
+  });
+}
+
+function issueText(issue: SchemaIssue): string {
+  const path = pathText(issue);
+  return path === "" ? issue.message : `${path}: ${issue.message}`;
+}
+
+/** Formats an issue's path with dots, as in `to.0.address`. */
+function pathText(issue: SchemaIssue | undefined): string {
+  return (issue?.path ?? []).map((part) => String(typeof part === "object" ? part.key : part)).join(".");
+}

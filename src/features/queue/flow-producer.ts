@@ -1,0 +1,469 @@
+/// <reference lib="esnext.disposable" preserve="true" />
+/**
+ * Adds flows: jobs that wait for other jobs, in one or more queues. `FlowProducer` adds a connection to this class.
+ *
+ * A flow is validated before the first write and stored parents first, so a partly stored flow never runs a job too
+ * early. Adding it again with the same IDs resumes it.
+ */
+
+import type { Logger } from "../../core/engine/ports.ts";
+import { assertOwnWire } from "../../core/engine/shared-mode.ts";
+import { ADD_RETRY_MS_DEFAULT, FLOW_DEPTH_DEFAULT, FLOW_DEPTH_MAX } from "../../core/support/defaults.ts";
+import { type Duration, durationMs } from "../../core/support/duration.ts";
+import { borrowed, type EngineLease } from "../../core/support/engine-lease.ts";
+import { assertKnownOptions, assertWhole, checkedLogger } from "../../core/support/option-check.ts";
+import { EchoMQError, isEchoMQError } from "../../protocol/errors.ts";
+import { assertValidId } from "../../protocol/id.ts";
+import { assertQueueName } from "../../protocol/key.ts";
+import { NODE_MAX } from "../../protocol/mint.ts";
+import { quote } from "../../protocol/quote.ts";
+import { Jobs } from "../command/job-commands.ts";
+import { NamedQueues } from "../command/queue-names.ts";
+import { Flows } from "../flow/flow-commands.ts";
+import { FlowIds } from "../flow/flow-ids.ts";
+import type { AnyQueues, BatchCallback, FlowBatch, FlowGraph, FlowJob, FlowNodeLiteral } from "../flow/flow-literal.ts";
+import { type FlowItem, type FlowPlan, FlowPlanner, type FlowQueue, withIds } from "../flow/flow-plan.ts";
+import { type FlowProgress, readProgress } from "../flow/flow-progress.ts";
+import { type FlowRemoval, removeFlow } from "../flow/flow-removal.ts";
+import { warnOfIgnoredFlowOptions } from "../flow/flow-shared-mode.ts";
+import { type FlowReader, type FlowSource, type FlowTree, type FlowTreeOptions, readFlow } from "../flow/flow-tree.ts";
+import { type AddedFlowJob, FlowLanding, type Landed } from "../flow/flow-writer.ts";
+import { type MintSource, mintThroughOutage, openMint } from "../id/id-source.ts";
+import { AddedJob } from "../job/job.ts";
+import { Drafter } from "../job/job-draft.ts";
+import { JobPlanner, type SharedJobOptions } from "../job/job-options.ts";
+import { checkedTelemetry, type Telemetry } from "../job/telemetry.ts";
+import { type CodecOption, PayloadCodec } from "../payload/payload-codec.ts";
+import { checkedSchemas, type StandardSchema } from "../payload/schema.ts";
+import { QueueCore } from "./queue.ts";
+
+/** The `Queue` options that apply to jobs added by a flow. */
+export interface FlowQueueOptions {
+  readonly defaultJobOptions?: SharedJobOptions;
+  readonly schemas?: Readonly<Record<string, StandardSchema>>;
+  readonly codec?: CodecOption;
+}
+
+/** Options of a flow producer. */
+export interface FlowProducerOptions {
+  /** Job options by queue name. Default: the `Queue` defaults. */
+  readonly queues?: Readonly<Record<string, FlowQueueOptions>>;
+  /** Maximum flow depth, 1 to 1000. Default 8. */
+  readonly maxDepth?: number;
+  /** A fixed node number for generated IDs, 0 to 1023. Default: IDs are reserved on the server. */
+  readonly node?: number;
+  /**
+   * Retries with the same IDs if a reply is lost or the server is unreachable or busy: for 30 s (`true`) or the given
+   * duration. Default `false`: the call rejects, and you can resume by adding `details.flow`.
+   */
+  readonly retryOnDisconnect?: boolean | Duration;
+  /**
+   * Traces each flow as one add and stores its trace context with all its jobs. Pass `openTelemetry()` from
+   * `echomq/opentelemetry`. Default: no tracing.
+   */
+  readonly telemetry?: Telemetry;
+  /** Receives warnings. Default: stderr. */
+  readonly logger?: Logger;
+}
+
+/** An added flow job and its children. */
+export interface AddedFlow {
+  readonly job: AddedJob;
+  readonly children: readonly AddedFlow[];
+}
+
+/** A graph's added jobs, by node name. */
+export type AddedGraph<Key extends string = string> = { readonly [Name in Key]: AddedJob };
+
+/** An added batch: its callbacks, and its jobs in input order. */
+export interface AddedBatch extends Readonly<Partial<Record<BatchCallback, AddedJob>>> {
+  readonly jobs: readonly AddedJob[];
+  /** Returns the progress of `onComplete`, else `onSuccess`, else `onDeath`; `undefined` once that job is deleted. */
+  progress(): Promise<FlowProgress | undefined>;
+}
+
+/** Identifies a job. */
+export interface FlowPlace {
+  readonly id: string;
+  readonly queueName: string;
+}
+
+const PRODUCER_TABLE = {
+  owner: "FlowProducer",
+  known: ["connection", "queues", "maxDepth", "node", "retryOnDisconnect", "durability", "telemetry", "logger"],
+  example: "new FlowProducer({ connection })",
+  foreign: {
+    prefix: "the key prefix is always emq:; use another database or queue name",
+    defaultJobOptions: "use queues: { name: { defaultJobOptions } }",
+    queuesOptions: "use queues",
+    schemas: "use queues: { name: { schemas } }",
+    codec: "use queues: { name: { codec } }",
+    depth: "use maxDepth",
+  },
+};
+
+const QUEUE_TABLE = { owner: "a queue of FlowProducer", known: ["defaultJobOptions", "schemas", "codec"] };
+
+/** Maximum flows in flight per `addBulk`. */
+const FLOWS_AT_ONCE = 16;
+
+interface OpenQueue extends FlowQueue, FlowReader<QueueCore> {}
+
+/** Adds flows through an engine. */
+export class FlowProducerCore<Queues = AnyQueues> implements AsyncDisposable {
+  readonly #lease: EngineLease;
+  readonly #options: FlowProducerOptions;
+  readonly #retryMs: number;
+  readonly #logger: Logger;
+  readonly #jobs: Jobs;
+  readonly #flows: Flows;
+  readonly #planner: FlowPlanner;
+  readonly #mint: MintSource;
+  readonly #telemetry: Telemetry | undefined;
+  readonly #names: NamedQueues;
+  /** One entry per queue used, so bounded by the application's queue count. */
+  readonly #queues = new Map<string, OpenQueue>();
+  /** Flows in flight, which `close` waits for. */
+  readonly #running = new Set<Promise<unknown>>();
+  #closing: Promise<void> | undefined;
+
+  /**
+   * @param lease released by `close`. If the constructor throws, the caller must release it.
+   * @throws EchoMQError `invalid_queue`, `unknown_option`, `invalid_option`.
+   */
+  constructor(lease: EngineLease, options: FlowProducerOptions = {}) {
+    assertKnownOptions(options, PRODUCER_TABLE);
+    const { maxDepth = FLOW_DEPTH_DEFAULT, node, queues = {}, retryOnDisconnect = false } = options;
+    assertWhole(maxDepth, "maxDepth", { min: 1, max: FLOW_DEPTH_MAX });
+    if (node !== undefined) assertWhole(node, "node", { min: 0, max: NODE_MAX });
+    const { engine } = lease;
+    this.#lease = lease;
+    this.#options = options;
+    this.#retryMs = retryMsOf(retryOnDisconnect);
+    this.#telemetry = checkedTelemetry(options.telemetry, engine);
+    this.#logger = checkedLogger(options.logger, engine.ports.logger);
+    this.#jobs = new Jobs(engine);
+    this.#flows = new Flows(engine);
+    this.#names = new NamedQueues(engine);
+    this.#planner = new FlowPlanner({ queueOf: (name) => this.#queueOf(name), maxDepth });
+    assertKnownOptions(queues, { owner: "queues of FlowProducer", known: Object.keys(queues) });
+    for (const name of Object.keys(queues)) this.#queueOf(name);
+    this.#mint = openMint(engine, node, (error) => this.#logger.warn("Could not reserve new IDs", { error }));
+  }
+
+  /**
+   * Adds a tree of jobs. Each waits for its children and receives their results in `context.children`.
+   *
+   * Nothing is stored unless the whole tree is valid. If you give the root an `id`, repeating the call adds only the
+   * missing jobs.
+   *
+   * @throws EchoMQError `flow_cycle`, `flow_parent_as_child`, `flow_duplicate_id`, `flow_too_deep`, `flow_too_large`,
+   *   `flow_child_exists`, `invalid_queue` and the errors of `Queue.add`. After a server or connection error, add
+   *   `details.flow` to resume.
+   * @example
+   * const { job } = await flows.add({
+   *   name: "report",
+   *   queueName: "reports",
+   *   data: { month: "May" },
+   *   children: [{ name: "fetch", queueName: "files", data: { path: "may.csv" }, opts: { onFailure: "ignore" } }],
+   * });
+   */
+  async add(flow: FlowJob<Queues>): Promise<AddedFlow> {
+    return await this.#track(async (retryUntil) => {
+      const plan = await this.#planner.tree(flow);
+      return this.#addedFlow(plan.root, await this.#land(plan, flow, retryUntil));
+    });
+  }
+
+  /**
+   * Validates all trees, adds them and returns them in order. Not atomic: trees are sent in groups of 16, and a failure
+   * stops later groups.
+   *
+   * @throws EchoMQError `invalid_bulk` with `details.index` and `cause`, and what
+   *   {@link FlowProducerCore.add} throws, with `details.index`.
+   */
+  async addBulk(flows: readonly FlowJob<Queues>[]): Promise<AddedFlow[]> {
+    if (!Array.isArray(flows)) throw new EchoMQError("invalid_option", "addBulk takes an array of flows");
+    return await this.#track(async (retryUntil) => {
+      const plans: FlowPlan[] = [];
+      for (const [index, flow] of (flows as readonly unknown[]).entries()) {
+        plans.push(await this.#planOf(flow, index));
+      }
+      const added: AddedFlow[] = [];
+      for (let at = 0; at < plans.length; at += FLOWS_AT_ONCE) {
+        const slice = plans.slice(at, at + FLOWS_AT_ONCE);
+        const landings = await Promise.allSettled(
+          slice.map((plan, of) => this.#land(plan, flows[at + of], retryUntil)),
+        );
+        for (const [of, landing] of landings.entries()) {
+          if (landing.status === "rejected") throw atIndex(landing.reason, at + of);
+          const plan = slice[of];
+          if (plan !== undefined) added.push(this.#addedFlow(plan.root, landing.value));
+        }
+      }
+      return added;
+    });
+  }
+
+  /**
+   * Adds a directed acyclic graph. `deps` lists each node's dependencies, which nodes may share. Handlers receive
+   * dependency results by node name.
+   *
+   * @throws EchoMQError `flow_unknown_node`, `shared_mode`, and what {@link FlowProducerCore.add} throws.
+   * @example
+   * const { publish } = await flows.addDAG({
+   *   nodes: {
+   *     fetch: { name: "fetch", queueName: "files" },
+   *     resize: { name: "resize", queueName: "images" },
+   *     index: { name: "index", queueName: "search" },
+   *     publish: { name: "publish", queueName: "site" },
+   *   },
+   *   deps: { publish: ["resize", "index"], resize: ["fetch"], index: ["fetch"] },
+   * });
+   */
+  async addDAG<const Key extends string>(graph: FlowGraph<Queues, Key>): Promise<AddedGraph<Key>> {
+    return await this.#track(async (retryUntil) => {
+      const plan = await this.#planner.graph(graph);
+      const landed = await this.#land(plan, graph, retryUntil);
+      const jobs = plan.items.map((item) => [item.at, this.#jobOf(item, landed)]);
+      return Object.fromEntries(jobs) as AddedGraph<Key>;
+    });
+  }
+
+  /**
+   * Adds jobs that run in sequence and returns them in order. Each receives the previous result in `context.children`.
+   * By default, a failed step fails the later ones.
+   *
+   * @throws EchoMQError what {@link FlowProducerCore.add} throws; a chain has as many levels as steps.
+   */
+  async chain(steps: readonly FlowNodeLiteral<Queues>[]): Promise<AddedJob[]> {
+    if (!Array.isArray(steps) || steps.length === 0) {
+      throw new EchoMQError("invalid_option", "chain takes an array with at least one { name, queueName, data, opts }");
+    }
+    let flow: unknown;
+    for (const step of steps as readonly ({ readonly children?: unknown } | undefined)[]) {
+      flow = flow === undefined ? step : { ...step, children: [flow, step?.children ?? []].flat() };
+    }
+    const jobs: AddedJob[] = [];
+    let node: AddedFlow | undefined = await this.add(flow as FlowJob<Queues>);
+    for (; node !== undefined && jobs.length < steps.length; node = node.children[0]) jobs.unshift(node.job);
+    return jobs;
+  }
+
+  /**
+   * Adds jobs with callbacks that each run once: `onComplete` when all jobs have finished, `onSuccess` when all have
+   * succeeded, and `onDeath` at the first dead job. Callbacks receive the outcomes in `context.children`. Unused
+   * callbacks are removed when the batch ends. An empty batch completes immediately.
+   *
+   * The batch is validated first, and adding it again resumes a partial add. A completed callback is kept for an hour
+   * (or per its `removeOnComplete`) and does not rerun in that time.
+   *
+   * @throws EchoMQError `invalid_option` for a batch without callbacks, `shared_mode`, and what
+   *   {@link FlowProducerCore.add} throws.
+   * @example
+   * const batch = await flows.addBatch({
+   *   jobs: addresses.map((to) => ({ name: "mail", queueName: "mails", data: { to } })),
+   *   onSuccess: { name: "all-sent", queueName: "reports" },
+   *   onDeath: { name: "alarm", queueName: "reports" },
+   * });
+   * await batch.progress(); // { total: 500, done: 20, failed: 0, pending: 480 }
+   */
+  async addBatch(batch: FlowBatch<Queues>): Promise<AddedBatch> {
+    return await this.#track(async (retryUntil) => {
+      const plan = await this.#planner.batch(batch);
+      // Protocol 3 clients would run a callback regardless of the batch's outcome.
+      assertOwnWire(this.#lease.engine, "Batches with callbacks");
+      const landing = await this.#land(plan, batch, retryUntil);
+      const isCallback = ({ at }: FlowItem) => Object.hasOwn(batch, at);
+      const callbacks = Object.fromEntries(
+        plan.items.filter(isCallback).map((item) => [item.at, this.#jobOf(item, landing)]),
+      ) as Partial<Record<BatchCallback, AddedJob>>;
+      const jobs = plan.items.filter((item) => !isCallback(item)).map((item) => this.#jobOf(item, landing));
+      const place = { id: landing.ids.jobId(plan.root), queueName: plan.root.queue };
+      return { ...callbacks, jobs, progress: () => this.getProgress(place) };
+    });
+  }
+
+  /**
+   * Returns progress counts for a job's children or a callback's batch, or `undefined` if the job does not exist.
+   *
+   * @throws EchoMQError `invalid_id`, `invalid_queue`, `unknown_option`.
+   */
+  async getProgress(place: FlowPlace): Promise<FlowProgress | undefined> {
+    this.#assertOpen();
+    assertKnownOptions(place, { owner: "getProgress", known: ["id", "queueName"] });
+    const { id, queueName } = place;
+    assertQueueName(queueName);
+    return await readProgress(this.#lease.engine, queueName, assertValidId(id));
+  }
+
+  /**
+   * Returns the flow below a job, or `undefined` if the job is unknown. Deleted jobs appear with the outcome that their
+   * parents recorded.
+   *
+   * @throws EchoMQError `invalid_id`, `invalid_queue`, `unknown_option`, `invalid_option`.
+   */
+  async getFlow(place: FlowPlace & FlowTreeOptions): Promise<FlowTree | undefined> {
+    this.#assertOpen();
+    return await readFlow(this.#source, place);
+  }
+
+  /**
+   * Removes a job and the descendants that no other job waits for. It works top down, so that none are missed. Running
+   * handlers are aborted and locked jobs are kept. Returns the removed and the locked jobs.
+   *
+   * @throws EchoMQError `invalid_id`, `invalid_queue`, `unknown_option`.
+   */
+  async removeFlow(place: FlowPlace): Promise<FlowRemoval> {
+    this.#assertOpen();
+    return await removeFlow(this.#lease.engine, place);
+  }
+
+  /** Resolves when the connection is ready. Rejects if it fails permanently. */
+  waitUntilReady(): Promise<void> {
+    return this.#lease.engine.ready();
+  }
+
+  /** Rejects new calls, waits for flows in flight and releases the connection. */
+  close(): Promise<void> {
+    this.#closing ??= this.#close();
+    return this.#closing;
+  }
+
+  /** Calls `close` at the end of an `await using` scope. */
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.close();
+  }
+
+  /** Monitoring hook, called with the jobs of each added flow. */
+  protected tellAdded(_jobs: readonly AddedFlowJob[]): void {}
+
+  async #close(): Promise<void> {
+    await Promise.allSettled(this.#running);
+    await Promise.all([...this.#queues.values()].map(({ core }) => core.close()));
+    await this.#mint.release();
+    await this.#lease.release();
+  }
+
+  async #track<Answer>(call: (retryUntil: number) => Promise<Answer>): Promise<Answer> {
+    this.#assertOpen();
+    const now = this.#lease.engine.ports.clock.now();
+    const running = call(this.#retryMs === 0 ? 0 : now + this.#retryMs);
+    this.#running.add(running);
+    try {
+      return await running;
+    } finally {
+      this.#running.delete(running);
+    }
+  }
+
+  /** Generates IDs, waiting out an outage until `retryUntil`. */
+  async #mintAll(count: number, retryUntil: number): Promise<string[]> {
+    const { clock } = this.#lease.engine.ports;
+    return await mintThroughOutage(this.#mint, count, { clock, mayWait: () => clock.now() < retryUntil });
+  }
+
+  async #planOf(flow: unknown, index: number): Promise<FlowPlan> {
+    try {
+      return await this.#planner.tree(flow);
+    } catch (cause) {
+      throw badItem(cause, index);
+    }
+  }
+
+  async #land(plan: FlowPlan, literal: unknown, retryUntil: number): Promise<Landing> {
+    if (plan.items.some(({ parents }) => parents.length > 1)) {
+      assertOwnWire(this.#lease.engine, "Jobs with multiple parents");
+    }
+    warnOfIgnoredFlowOptions(this.#lease.engine, this.#logger, plan);
+    const ids = new FlowIds(this.#mint);
+    await ids.assign(plan.items, (count) => this.#mintAll(count, retryUntil));
+    const idOf = (item: FlowItem) => (item.parents.length === 0 ? ids.jobId(item) : ids.knownId(item));
+    for (const { queue } of plan.items) this.#names.note(queue);
+    const { engine } = this.#lease;
+    try {
+      const onAdded = (jobs: readonly AddedFlowJob[]) => this.tellAdded(jobs);
+      const means = { engine, jobs: this.#jobs, flows: this.#flows, telemetry: this.#telemetry, onAdded };
+      return { ids, landed: await new FlowLanding({ ...means, ids, retryUntil }).land(plan) };
+    } catch (error) {
+      throw isEchoMQError(error) ? resumable(error, withIds(literal, plan, idOf)) : error;
+    }
+  }
+
+  #addedFlow(item: FlowItem, landing: Landing): AddedFlow {
+    return { job: this.#jobOf(item, landing), children: item.children.map((child) => this.#addedFlow(child, landing)) };
+  }
+
+  #jobOf(item: FlowItem, { ids, landed }: Landing): AddedJob {
+    const own = ids.jobId(item);
+    const { name, data } = item.draft;
+    const { outcome = "added", existing } = landed.get(item) ?? {};
+    const met = existing === undefined ? undefined : { id: existing.id, state: existing.state ?? "unknown" };
+    const job = { id: met?.id ?? own, name, data, outcome, existing: met };
+    return new AddedJob(this.#queueOf(item.queue).core, job);
+  }
+
+  #queueOf(name: string): OpenQueue {
+    const known = this.#queues.get(name);
+    if (known !== undefined) return known;
+    const { queues = {}, node, logger } = this.#options;
+    const options = Object.hasOwn(queues, name) ? queues[name] : undefined;
+    assertKnownOptions(options, QUEUE_TABLE);
+    const { defaultJobOptions, schemas, codec } = options ?? {};
+    const core = new QueueCore(name, borrowed(this.#lease.engine), {
+      ...(defaultJobOptions === undefined ? {} : { defaultJobOptions }),
+      ...(schemas === undefined ? {} : { schemas }),
+      ...(codec === undefined ? {} : { codec }),
+      ...(node === undefined ? {} : { node }),
+      ...(logger === undefined ? {} : { logger }),
+    });
+    const payloads = new PayloadCodec(codec);
+    const drafter = new Drafter(new JobPlanner(defaultJobOptions, false, { logger: this.#logger }), payloads);
+    const open = { core, codec: payloads, drafter, schemas: checkedSchemas(schemas) };
+    this.#queues.set(name, open);
+    return open;
+  }
+
+  get #source(): FlowSource {
+    return { engine: this.#lease.engine, queueOf: (name) => this.#queueOf(name) };
+  }
+
+  #assertOpen(): void {
+    if (this.#closing === undefined) return;
+    throw new EchoMQError("closed", "The flow producer was closed: create a new one");
+  }
+}
+
+interface Landing {
+  readonly ids: FlowIds;
+  readonly landed: ReadonlyMap<FlowItem, Landed>;
+}
+
+function retryMsOf(option: boolean | Duration): number {
+  if (typeof option !== "boolean") return durationMs(option, "retryOnDisconnect");
+  return option ? ADD_RETRY_MS_DEFAULT : 0;
+}
+
+/** Attaches the flow that the caller can add to resume. */
+function resumable(error: EchoMQError, flow: unknown): EchoMQError {
+  if (error.code.startsWith("flow_")) return error;
+  const { code, message, details } = error;
+  return new EchoMQError(code, `${message}; the flow may be partly stored: add details.flow again to resume it`, {
+    cause: error,
+    details: { ...details, flow },
+  });
+}
+
+function badItem(cause: unknown, index: number): EchoMQError {
+  const why = cause instanceof Error ? cause.message : quote(cause);
+  return new EchoMQError("invalid_bulk", `Flow ${index} is invalid, so nothing was stored: ${why}`, {
+    cause,
+    details: { index },
+  });
+}
+
+function atIndex(error: unknown, index: number): unknown {
+  if (!isEchoMQError(error)) return error;
+  const { code, message, details } = error;
+  return new EchoMQError(code, `Flow ${index}: ${message}`, { cause: error, details: { ...details, index } });
+}

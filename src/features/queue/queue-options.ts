@@ -1,0 +1,106 @@
+/**
+ * Queue options and their validation.
+ */
+
+import type { Logger } from "../../core/engine/ports.ts";
+import { PAYLOAD_BYTES_MAX } from "../../core/support/defaults.ts";
+import type { Duration } from "../../core/support/duration.ts";
+import { assertKnownOptions, assertWhole } from "../../core/support/option-check.ts";
+import { NODE_MAX } from "../../protocol/mint.ts";
+import { checkedEventsOption, type EventsOption } from "../event/event-storage.ts";
+import type { SharedJobOptions } from "../job/job-options.ts";
+import type { Telemetry } from "../job/telemetry.ts";
+import type { CodecOption } from "../payload/payload-codec.ts";
+import type { StandardSchema } from "../payload/schema.ts";
+
+/** Maps job names to payload types. Shared by a queue and its workers. */
+export type PayloadMap<Payloads> = { [Name in keyof Payloads]: unknown };
+
+/**
+ * A validator whose input determines the payload type. Wider validators, such as coercing ones, also work.
+ */
+export type JudgingSchema<Payload> = StandardSchema<Payload, unknown> | StandardSchema;
+
+/** Options of a queue. */
+export interface QueueOptions<Payloads extends PayloadMap<Payloads> = Record<string, unknown>> {
+  /** Default options for every job. Options passed to `add` override them. */
+  readonly defaultJobOptions?: SharedJobOptions;
+  /**
+   * Standard Schema validators by job name. They do not transform the stored data. Payload types are inferred from them
+   * unless you pass a payload map.
+   */
+  readonly schemas?: { readonly [Name in keyof Payloads]?: JudgingSchema<Payloads[Name]> };
+  /**
+   * The payload codec, from `echomq/codec` or your own. In an array, the first encodes and all decode. Default JSON.
+   * Workers need the same codec.
+   */
+  readonly codec?: CodecOption;
+  /**
+   * A fixed node number for generated IDs, 0 to 1023. Give each process its own. IDs then use the local clock.
+   * Default: IDs are reserved on the server.
+   */
+  readonly node?: number;
+  /** Maximum pending adds. Further adds reject with `overloaded`. Default 100,000. */
+  readonly maxPending?: number;
+  /**
+   * Retries adds with the same ID if a reply is lost or the server is unreachable or busy: for 30 s (`true`) or the
+   * given duration. Default `false`.
+   */
+  readonly retryOnDisconnect?: boolean | Duration;
+  /**
+   * Stores events in the queue's `events` stream: `{ stream: true, maxBytes, maxAge }`. Applies to all clients until
+   * `keepEvents(null)`. Default: events are not stored.
+   */
+  readonly events?: EventsOption;
+  /**
+   * Traces adds and stores their trace context with the jobs. Pass `openTelemetry()` from `echomq/opentelemetry`.
+   * Default: no tracing.
+   */
+  readonly telemetry?: Telemetry;
+  /** Receives warnings when there is no `error` listener. Default: stderr. */
+  readonly logger?: Logger;
+}
+
+const QUEUE_TABLE = {
+  owner: "Queue",
+  known: [
+    "connection",
+    "defaultJobOptions",
+    "schemas",
+    "codec",
+    "node",
+    "maxPending",
+    "retryOnDisconnect",
+    "durability",
+    "telemetry",
+    "events",
+    "logger",
+  ],
+  example: "new Queue(name, { connection })",
+  foreign: {
+    prefix: "the key prefix is always emq:; use another database or queue name",
+    streams: "events: { stream: true, maxBytes, maxAge } keeps them in a stream",
+    skipVersionCheck: "the protocol version check cannot be disabled",
+    limiter: "await queue.setLimits({ rate: { max, duration } })",
+    settings: "set attempts and backoff in defaultJobOptions, and lease and beat on the Worker",
+    redis: "use connection",
+    blockingConnection: "remove it: blocking connections are opened automatically",
+    forceDisconnectOnShutdown: "remove it: close times out even if the server is unresponsive",
+    skipMetasUpdate: "remove it: creating a queue writes no settings",
+  },
+} as const;
+
+/**
+ * Validates queue options. Default job options, schemas and the logger are validated where they are used.
+ *
+ * @throws EchoMQError `unknown_option` or `invalid_option`.
+ */
+export function checkQueueOptions<Payloads extends PayloadMap<Payloads>>(options: QueueOptions<Payloads>): void {
+  assertKnownOptions(options, QUEUE_TABLE);
+  const { node, maxPending, defaultJobOptions } = options;
+  if (node !== undefined) assertWhole(node, "node", { min: 0, max: NODE_MAX });
+  if (maxPending !== undefined) assertWhole(maxPending, "maxPending", { min: 1, max: Number.MAX_SAFE_INTEGER });
+  checkedEventsOption(options.events);
+  const sizeLimit = defaultJobOptions?.sizeLimit;
+  if (sizeLimit !== undefined) assertWhole(sizeLimit, "sizeLimit", { min: 1, max: PAYLOAD_BYTES_MAX });
+}

@@ -1,0 +1,141 @@
+/**
+ * Global concurrency and rate limits, enforced by the server on each claim.
+ *
+ * A job name's limit is the rate limit of the lane `@name`, so limited jobs block no others and need no search.
+ */
+
+import type { Engine } from "../../core/engine/engine.ts";
+import { assertOwnWire } from "../../core/engine/shared-mode.ts";
+import { NAME_DEFAULT } from "../../core/support/defaults.ts";
+import { assertKnownOptions, isName } from "../../core/support/option-check.ts";
+import { type Rate, rateArguments, rateOf } from "../../core/support/rate.ts";
+import { bytesOf, textOf } from "../../protocol/bytes.ts";
+import { EchoMQError } from "../../protocol/errors.ts";
+import { quote } from "../../protocol/quote.ts";
+import { bytesReply, listOf } from "../command/command-reply.ts";
+import type { Jobs } from "../command/job-commands.ts";
+import type { Lanes } from "../command/lane-commands.ts";
+import { ratedLanePages } from "../command/lane-names.ts";
+import { QueueKeys } from "../command/queue-keys.ts";
+
+/** The prefix of per-name lanes. */
+export const NAME_LANE = "@";
+
+/** Maximum names set or returned per call. */
+const NAMES_MAX = 1000;
+
+/** Limits to change. Omitted limits are unchanged; `null` removes one. */
+export interface LimitsChange {
+  /** Maximum active jobs across all workers: 1 to 2^31. */
+  readonly concurrency?: number | null;
+  /** A rate limit on job starts across all workers. */
+  readonly rate?: Rate | null;
+  /** Rate limits for up to 1000 job names. Jobs with an explicit lane are not counted. */
+  readonly names?: Readonly<Record<string, Rate | null>>;
+}
+
+/** The limits of a queue. */
+export interface QueueLimits {
+  /** The concurrency limit, if any. */
+  readonly concurrency: number | undefined;
+  /** `undefined` for no limit. */
+  readonly rate: Rate | undefined;
+  /** Rate limits for up to 1000 job names. */
+  readonly names: Readonly<Record<string, Rate>>;
+  /** The server time in ms until which the queue is rate-limited, or 0. */
+  readonly restsUntil: number;
+}
+
+/** Identifies a queue on an engine. */
+export interface LimitsPlace {
+  readonly engine: Engine;
+  readonly jobs: Jobs;
+  readonly lanes: Lanes;
+  readonly queue: string;
+}
+
+/**
+ * Validates all changes, then applies them one at a time.
+ *
+ * @throws EchoMQError `invalid_limit`, `invalid_rate`, `invalid_lane` for an invalid name,
+ *   `unknown_option`, `invalid_option`, `shared_mode`, `full`.
+ */
+export async function setQueueLimits({ engine, jobs, lanes, queue }: LimitsPlace, change: LimitsChange): Promise<void> {
+  assertKnownOptions(change, {
+    owner: "setLimits",
+    known: ["concurrency", "rate", "names"],
+    foreign: {
+      limiter: "use rate",
+      max: "use rate: { max, duration }",
+      duration: "use rate: { max, duration }",
+      lanes: "set queue.lane(name).rate({ max, duration })",
+    },
+  });
+  const { concurrency, rate, names = {} } = change;
+  const rates = Object.entries(checkedNames(names)).filter(([, named]) => named !== undefined);
+  if (rate !== undefined) rateArguments(rate);
+  for (const [, named] of rates) rateArguments(named);
+  assertOwnWire(engine, "Limits");
+  const queueWide = { ...(concurrency === undefined ? {} : { concurrency }), ...(rate === undefined ? {} : { rate }) };
+  await jobs.setLimits(queue, queueWide);
+  for (const [name, named] of rates) await lanes.rate(queue, NAME_LANE + name, named);
+}
+
+/** Reads the queue's current limits. */
+export async function readQueueLimits({ engine, queue }: LimitsPlace): Promise<QueueLimits> {
+  const keys = new QueueKeys(queue);
+  const [settings, rest] = await Promise.all([
+    engine.command(["HMGET", keys.meta, "concurrency", "max", "duration", "burst"]),
+    engine.command(["ZSCORE", `${keys.base}rest`, ""]),
+  ]);
+  const [concurrency, max, duration, burst] = listOf(settings).map((part) => (part === null ? null : bytesReply(part)));
+  const ceiling = Number(concurrency ?? 0);
+  return {
+    concurrency: Number.isSafeInteger(ceiling) && ceiling > 0 ? ceiling : undefined,
+    rate: rateOf(max ?? null, duration ?? null, burst ?? null),
+    names: await readNameRates(engine, keys),
+    restsUntil: rest === null ? 0 : Number(bytesReply(rest)),
+  };
+}
+
+/** Reads a lane's rate limit, if any. */
+export async function readLaneRate(engine: Engine, queue: string, lane: string): Promise<Rate | undefined> {
+  const name = bytesOf(lane);
+  const fields = ["m", "d", "b"].map((letter) => letter + name);
+  const reply = listOf(await engine.command(["HMGET", `${new QueueKeys(queue).base}rate`, ...fields]));
+  const [max, duration, burst] = reply.map((part) => (part === null ? null : bytesReply(part)));
+  return rateOf(max ?? null, duration ?? null, burst ?? null);
+}
+
+async function readNameRates(engine: Engine, keys: QueueKeys): Promise<Record<string, Rate>> {
+  const rates: [string, Rate][] = [];
+  if ((await engine.command(["HEXISTS", `${keys.base}rate`, "n"])) !== 1) return {};
+  for await (const lanes of ratedLanePages(engine, keys)) {
+    for (const lane of lanes) {
+      if (!lane.startsWith(NAME_LANE) || rates.length >= NAMES_MAX) continue;
+      const rate = await readLaneRate(engine, keys.queue, textOf(lane));
+      if (rate !== undefined) rates.push([textOf(lane.slice(NAME_LANE.length)), rate]);
+    }
+  }
+  return Object.fromEntries(rates.sort(([left], [right]) => (left < right ? -1 : 1)));
+}
+
+function checkedNames(names: unknown): Readonly<Record<string, Rate | null>> {
+  if (typeof names !== "object" || names === null || Array.isArray(names)) {
+    throw new EchoMQError("invalid_option", `names must be an object of job names and rates, not ${quote(names)}`, {
+      details: { option: "names", value: names },
+    });
+  }
+  const known = Object.keys(names);
+  if (known.length > NAMES_MAX) {
+    throw new EchoMQError("invalid_option", `names may limit ${NAMES_MAX} names at once, not ${known.length}`, {
+      details: { option: "names" },
+    });
+  }
+  for (const name of known) {
+    if (name !== "" && isName(NAME_LANE + name)) continue;
+    const rule = `A rate-limited job name must form a valid lane name with the prefix "${NAME_LANE}"`;
+    throw new EchoMQError("invalid_lane", `${rule}; ${quote(name)} does not (the default name is "${NAME_DEFAULT}")`);
+  }
+  return names as Readonly<Record<string, Rate | null>>;
+}

@@ -1,0 +1,79 @@
+/**
+ * Queue-wide retention of completed jobs (docs/protocol/retention.md).
+ *
+ * It is stored in `meta`, so changes apply to all running workers that have no setting of their own.
+ */
+
+import type { Engine, Reply } from "../../core/engine/engine.ts";
+import { assertOwnWire } from "../../core/engine/shared-mode.ts";
+import { MS_MAX } from "../../core/support/defaults.ts";
+import { assertKnownOptions } from "../../core/support/option-check.ts";
+import { bytesReply, listOf } from "../command/command-reply.ts";
+import { QueueKeys } from "../command/queue-keys.ts";
+import {
+  checkedRetention,
+  KEEP_ALL,
+  keepArguments,
+  type Retention,
+  storedRetention,
+} from "../command/retention-terms.ts";
+
+/** The settings passed to {@link setQueueRetention}. */
+export interface RetentionChange {
+  /** Like the job option; `null` clears the setting. */
+  readonly removeOnComplete?: Retention | null;
+}
+
+/** A queue's retention setting. */
+export interface QueueRetention {
+  /** `undefined` if not set. */
+  readonly removeOnComplete: Retention | undefined;
+}
+
+/** Identifies a queue on an engine. */
+export interface RetentionPlace {
+  readonly engine: Engine;
+  readonly queue: string;
+}
+
+/**
+ * Stores the queue's retention setting.
+ *
+ * @throws EchoMQError `invalid_option`, `unknown_option`, `shared_mode`.
+ */
+export async function setQueueRetention({ engine, queue }: RetentionPlace, change: RetentionChange): Promise<void> {
+  assertKnownOptions(change, {
+    owner: "setRetention",
+    known: ["removeOnComplete"],
+    foreign: {
+      removeOnFail: "set it on the Worker or in defaultJobOptions",
+      count: "use removeOnComplete: { count, age }",
+      age: "use removeOnComplete: { count, age }",
+    },
+  });
+  const { removeOnComplete } = change;
+  if (removeOnComplete === undefined) return;
+  const { meta } = new QueueKeys(queue);
+  if (removeOnComplete === null) {
+    await engine.command(["HDEL", meta, "keep_n", "keep_ms"]);
+    return;
+  }
+  const keep = checkedRetention(removeOnComplete, "removeOnComplete") ?? { count: 0, ms: 0 };
+  assertOwnWire(engine, "Retention settings");
+  const [count = "", ms = ""] = keepArguments(keep);
+  await engine.command(["HSET", meta, "keep_n", count, "keep_ms", ms]);
+}
+
+/** Reads the setting. Non-integers count as absent, as they do on the server. */
+export async function readQueueRetention({ engine, queue }: RetentionPlace): Promise<QueueRetention> {
+  const { meta } = new QueueKeys(queue);
+  const [count, ms = 0] = listOf(await engine.command(["HMGET", meta, "keep_n", "keep_ms"])).map(whole);
+  if (count === undefined && ms === 0) return { removeOnComplete: undefined };
+  return { removeOnComplete: storedRetention({ count: count ?? KEEP_ALL, ms }) };
+}
+
+function whole(field: Reply): number | undefined {
+  const text = field === null ? "" : bytesReply(field);
+  const number = /^(?:0|[1-9][0-9]{0,15})$/.test(text) ? Number(text) : MS_MAX + 1;
+  return number <= MS_MAX ? number : undefined;
+}

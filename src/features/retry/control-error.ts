@@ -1,0 +1,170 @@
+/**
+ * Errors that a handler throws to control its job. Any other thrown value is a failed attempt.
+ *
+ * They are recognised by a registered symbol rather than `instanceof`, to work across copies of the package.
+ */
+
+import { checkedDelayMs, type Duration } from "../../core/support/duration.ts";
+import { EchoMQError } from "../../protocol/errors.ts";
+import { shareClass } from "../../protocol/package-copies.ts";
+
+const BRAND = Symbol.for("echomq.control");
+
+/** The action that a control error requests. */
+export type Control =
+  | { readonly kind: "unrecoverable" }
+  /** Rerun after `ms`, without using an attempt. */
+  | { readonly kind: "delay"; readonly ms: number }
+  /** Rerun at server time `atMs`, without using an attempt. */
+  | { readonly kind: "delayUntil"; readonly atMs: number }
+  /** Requeue and rate-limit the queue for `ms`, without using an attempt. */
+  | { readonly kind: "limit"; readonly ms: number }
+  /** Requeues the job at its original position, without using an attempt. */
+  | { readonly kind: "giveBack" };
+
+/**
+ * Returns the requested action, or `undefined` for an ordinary failure. Never throws.
+ *
+ * The value may come from another version, so it is validated: a rejected acknowledgement would be resent forever.
+ */
+export function controlOf(error: unknown): Control | undefined {
+  if (typeof error !== "object" || error === null) return undefined;
+  try {
+    const control = readControl((error as { [BRAND]?: unknown })[BRAND]);
+    // Libraries written for BullMQ throw its class, which BullMQ itself also recognises by name.
+    return control ?? ((error as Error).name === "UnrecoverableError" ? { kind: "unrecoverable" } : undefined);
+  } catch {
+    return undefined;
+  }
+}
+
+/** Restores the action and class of a control error received from another thread or process. */
+export function restoreControl(error: Error, control: Control): void {
+  const types = { UnrecoverableError, DelayedError, RateLimitError, GiveBackError, ParkedError };
+  if (Object.hasOwn(types, error.name)) Object.setPrototypeOf(error, types[error.name as keyof typeof types].prototype);
+  Object.defineProperty(error, BRAND, { value: control });
+}
+
+function readControl(control: unknown): Control | undefined {
+  if (typeof control !== "object" || control === null) return undefined;
+  const { kind, ms, atMs } = control as { readonly kind?: unknown; readonly ms?: unknown; readonly atMs?: unknown };
+  switch (kind) {
+    case "unrecoverable":
+    case "giveBack":
+      return { kind };
+    case "delay":
+    case "limit":
+      return isTime(ms) ? { kind, ms } : undefined;
+    case "delayUntil":
+      return isTime(atMs) ? { kind, atMs } : undefined;
+    default:
+      return undefined;
+  }
+}
+
+function isTime(value: unknown): value is number {
+  return Number.isSafeInteger(value) && (value as number) >= 0;
+}
+
+abstract class ControlError extends Error {
+  constructor(message: string, control: Control) {
+    super(message);
+    Object.defineProperty(this, BRAND, { value: control });
+  }
+}
+
+/** Marks the job dead, regardless of remaining attempts. */
+export class UnrecoverableError extends ControlError {
+  static {
+    shareClass(UnrecoverableError, "UnrecoverableError");
+  }
+
+  override readonly name = "UnrecoverableError";
+
+  constructor(message = "the job cannot be recovered") {
+    super(message, { kind: "unrecoverable" });
+  }
+}
+
+/** Delays the job without using an attempt. */
+export class DelayedError extends ControlError {
+  static {
+    shareClass(DelayedError, "DelayedError");
+  }
+
+  override readonly name = "DelayedError";
+
+  /**
+   * @param delay how long from now, or a `Date` by the server's clock.
+   * @throws EchoMQError `invalid_option`.
+   */
+  constructor(delay: Duration | { getTime(): number }) {
+    if (typeof delay === "object") {
+      const atMs = delay.getTime();
+      if (!Number.isSafeInteger(atMs) || atMs < 0) {
+        throw new EchoMQError("invalid_option", "A DelayedError needs a valid date or a duration");
+      }
+      super(`delayed until ${atMs}`, { kind: "delayUntil", atMs });
+      return;
+    }
+    const ms = checkedDelayMs(delay, "delay");
+    super(`delayed for ${ms} ms`, { kind: "delay", ms });
+  }
+}
+
+/**
+ * Stops all workers from starting jobs of the queue for the given time. The job is requeued at its original position
+ * without using an attempt.
+ */
+export class RateLimitError extends ControlError {
+  static {
+    shareClass(RateLimitError, "RateLimitError");
+  }
+
+  override readonly name = "RateLimitError";
+
+  /** @throws EchoMQError `invalid_option` for an invalid duration. */
+  constructor(retryAfter: Duration) {
+    const ms = checkedDelayMs(retryAfter, "retryAfter");
+    super(`rate limited for ${ms} ms`, { kind: "limit", ms });
+  }
+}
+
+/** Requeues the job at its original position, without using an attempt. */
+export class GiveBackError extends ControlError {
+  static {
+    shareClass(GiveBackError, "GiveBackError");
+  }
+
+  override readonly name = "GiveBackError";
+
+  constructor(message = "requeued by the handler") {
+    super(message, { kind: "giveBack" });
+  }
+}
+
+/**
+ * Exits a handler whose job is already waiting for children. It is a control error only so that tracing does not record
+ * a failure.
+ */
+export class ParkedError extends ControlError {
+  static {
+    shareClass(ParkedError, "ParkedError");
+  }
+
+  override readonly name = "ParkedError";
+
+  constructor() {
+    super("the job is waiting for its children; its handler runs again when they finish", { kind: "giveBack" });
+  }
+}
+
+/**
+ * Returns an error that you throw to rerun the job later without using an attempt.
+ *
+ * @example
+ * if (!(await isReady(job.data.file))) throw snooze("30s");
+ */
+export function snooze(delay: Duration): DelayedError {
+  return new DelayedError(delay);
+}

@@ -1,0 +1,303 @@
+/**
+ * Low-level scheduler commands (docs/protocol/repeats.md).
+ *
+ * There are two independent sets. `repeat` holds protocol 3 entries: a name, interval and payload. `cron` holds `Queue`
+ * schedulers, which have job options and whose next occurrence the client computes.
+ */
+
+import type { Engine } from "../../core/engine/engine.ts";
+import { assertName } from "../../core/support/option-check.ts";
+import { type Bytes, bytesOf } from "../../protocol/bytes.ts";
+import type { Verb } from "../../protocol/verbs.generated.ts";
+import { type Data, dataBytes, decimal } from "../command/command-arguments.ts";
+import { actOrRefusal } from "../command/command-call.ts";
+import { bytesReply, listOf, numberReply, unexpected } from "../command/command-reply.ts";
+import { QueueKeys } from "../command/queue-keys.ts";
+import { readServerNow } from "../command/server-clock.ts";
+
+/** The sorted set that stores a repeat. */
+export type RepeatSet = "repeat" | "cron";
+
+/** The score of an ended schedule: a timestamp that is never reached. */
+export const ENDED_AT = Number.MAX_SAFE_INTEGER;
+
+/** Fields per entry in a `DUE` reply. */
+const ENTRY_PARTS = 10;
+
+/** Why occurrences were skipped. */
+export type SkipReason = "missed" | "dst" | "hand";
+
+/** The encoded content of a `cron` entry. */
+export interface RepeatContent {
+  /** The interval; 0 if the client computes the next occurrence. */
+  readonly everyMs: number;
+  /** The payload of each job. */
+  readonly template: Bytes;
+  /** The server timestamp of the first occurrence, in ms; {@link ENDED_AT} for none. */
+  readonly firstAtMs: number;
+  /** Alternating keywords and values, ordered as in spec/repeat/repeat.json. */
+  readonly pairs: readonly Bytes[];
+}
+
+/** A repeat that is due. */
+export interface DueRepeat {
+  readonly set: RepeatSet;
+  readonly name: Bytes;
+  readonly dueAtMs: number;
+  /** `undefined` if the set member has no record. */
+  readonly everyMs: number | undefined;
+  /** The record's revision, or 0 if unset. */
+  readonly rev: number;
+  /** Empty if the record has no rule. */
+  readonly rule: Bytes;
+  readonly policy: Bytes;
+  readonly limit: number | undefined;
+  readonly untilMs: number | undefined;
+  readonly fired: number;
+}
+
+/** A queue's due repeats. */
+export interface DueRepeats {
+  /** The server's clock. */
+  readonly nowMs: number;
+  /** The first occurrence after `nowMs`, if any. */
+  readonly nextAtMs: number | undefined;
+  readonly entries: readonly DueRepeat[];
+}
+
+/** A stored repeat. */
+export interface ShownRepeat {
+  /** Its next occurrence in server ms, {@link ENDED_AT} for none. */
+  readonly nextAtMs: number;
+  /** The fields of its record. */
+  readonly record: ReadonlyMap<string, Bytes>;
+}
+
+/** An occurrence to fire. */
+export interface Firing {
+  readonly id: string;
+  /** The repeat's due time when it was read. */
+  readonly dueAtMs: number;
+  /** The following occurrence. Computed from the interval if omitted. */
+  readonly nextAtMs?: number;
+  /** Details that the client computed from one revision of the record. */
+  readonly plan?: FiringPlan;
+}
+
+/** The optional arguments of a firing. */
+export interface FiringPlan {
+  readonly rev: number;
+  /** The occurrence timestamp stored on the job. */
+  readonly slotAtMs: number;
+  /** The job's delay relative to `slotAtMs`. */
+  readonly delayMs: number;
+  readonly skipped?: Skipped;
+}
+
+/** Skipped occurrences. */
+export interface Skipped {
+  readonly count: number;
+  /** The last skipped occurrence. */
+  readonly slotAtMs: number;
+  readonly why: SkipReason;
+}
+
+/**
+ * `overlapping`: earlier jobs are unfinished. `held`: deduplicated. `not_due`: too early, already fired or changed.
+ * `gone`: no such repeat.
+ */
+export type FiringOutcome = "fired" | "overlapping" | "held" | "not_due" | "gone";
+
+/** Scheduler commands. Owns no connection and needs no closing. */
+export class Repeats {
+  readonly #engine: Engine;
+
+  constructor(engine: Engine) {
+    this.#engine = engine;
+  }
+
+  /**
+   * Registers a fixed-interval repeat in the `repeat` set. An existing one with the same name is left unchanged.
+   *
+   * @param options.everyMs the interval, at least 1.
+   * @param options.firstInMs the delay before the first occurrence. Default 0.
+   */
+  async register(
+    queue: string,
+    name: string,
+    options: { readonly everyMs: number; readonly template: Data; readonly firstInMs?: number },
+  ): Promise<"registered" | "exists"> {
+    const firstAt = (await readServerNow(this.#engine)) + (options.firstInMs ?? 0);
+    const [every, template] = [decimal(options.everyMs, "everyMs"), dataBytes(options.template)];
+    const args = ["create", every, template, decimal(firstAt, "firstInMs")];
+    return wordOf(await this.#act("REPEAT", this.#place(queue, name, "repeat"), args), {
+      1: "registered",
+      0: "exists",
+    });
+  }
+
+  /** Creates or updates a `cron` entry. */
+  async put(queue: string, name: string, content: RepeatContent): Promise<"added" | "replaced" | "unchanged"> {
+    const { everyMs, template, firstAtMs, pairs } = content;
+    const args = ["replace", String(everyMs), template, String(firstAtMs), ...pairs];
+    const reply = await this.#act("REPEAT", this.#place(queue, name, "cron"), args);
+    return wordOf(reply, { 1: "added", 2: "replaced", 0: "unchanged" });
+  }
+
+  /** Removes a repeat but not its jobs. */
+  async cancel(queue: string, name: string, set: RepeatSet = "repeat"): Promise<"cancelled" | "absent"> {
+    const reply = await this.#act("UNREPEAT", this.#place(queue, name, set), []);
+    return wordOf(reply, { 1: "cancelled", 0: "absent" });
+  }
+
+  /** Unconditionally sets a repeat's next occurrence to the server timestamp `nextAtMs`. */
+  async advance(
+    queue: string,
+    name: string,
+    nextAtMs: number,
+    set: RepeatSet = "repeat",
+  ): Promise<"advanced" | "absent"> {
+    const { keys, name: bytes } = this.#place(queue, name, set);
+    const args = [bytes, decimal(nextAtMs, "nextAtMs")];
+    const reply = await this.#engine.act("ADVANCE", keys.slice(0, 2), args);
+    return wordOf(reply, { 1: "advanced", 0: "absent" });
+  }
+
+  /** Adds the due occurrence's job and advances the schedule. */
+  async fire(queue: string, name: string, firing: Firing, set: RepeatSet = "repeat"): Promise<FiringOutcome | "kind"> {
+    const { id, dueAtMs, nextAtMs, plan } = firing;
+    const args = [id, decimal(dueAtMs, "dueAtMs"), nextAtMs === undefined ? "" : decimal(nextAtMs, "nextAtMs")];
+    if (plan !== undefined) {
+      args.push(decimal(plan.rev, "rev"), decimal(plan.slotAtMs, "slotAtMs"), decimal(plan.delayMs, "delayMs"));
+      if (plan.skipped !== undefined) args.push(...skippedArguments(plan.skipped));
+    }
+    return await this.#fired("FIRE", this.#place(queue, name, set), args);
+  }
+
+  /** Adds a job now without advancing the schedule. */
+  async fireNow(queue: string, name: string, id: string, set: RepeatSet = "cron"): Promise<FiringOutcome | "kind"> {
+    return await this.#fired("FIRENOW", this.#place(queue, name, set), [id]);
+  }
+
+  /** Skips the occurrence at `dueAtMs`, even if it is not due yet, and advances to `nextAtMs`. */
+  async skip(
+    queue: string,
+    name: string,
+    options: {
+      readonly dueAtMs: number;
+      readonly rev: number;
+      readonly nextAtMs: number;
+      readonly skipped: Skipped;
+    },
+    set: RepeatSet = "cron",
+  ): Promise<"skipped" | "changed" | "gone"> {
+    const { dueAtMs, rev, nextAtMs, skipped } = options;
+    const args = [dueAtMs, rev, nextAtMs].map((number) => decimal(number, "nextAtMs"));
+    const reply = await this.#act("SKIP", this.#place(queue, name, set), [...args, ...skippedArguments(skipped)]);
+    return wordOf(reply, { 1: "skipped", 0: "changed", "-1": "gone" });
+  }
+
+  /**
+   * Reads up to `limit` due repeats from each set (1 to 1000, default 100).
+   *
+   * @param options.offsets the number of entries to skip in each set, because this process cannot fire them.
+   */
+  async due(
+    queue: string,
+    options: { readonly limit?: number; readonly offsets?: Readonly<Record<RepeatSet, number>> } = {},
+  ): Promise<DueRepeats> {
+    const { base } = new QueueKeys(queue);
+    const { limit = 100, offsets = { repeat: 0, cron: 0 } } = options;
+    const args = [String(offsets.cron), String(offsets.repeat), decimal(limit, "limit")];
+    const reply = listOf(await this.#engine.act("DUE", [`${base}repeat`, `${base}cron`, base], args));
+    const next = numberReply(reply[1]);
+    const parts = listOf(reply[2] ?? null).map(bytesReply);
+    const entries: DueRepeat[] = [];
+    for (let at = 0; at + ENTRY_PARTS <= parts.length; at += ENTRY_PARTS) {
+      entries.push(dueRepeat(parts.slice(at, at + ENTRY_PARTS)));
+    }
+    return { nowMs: numberReply(reply[0]), nextAtMs: next < 0 ? undefined : next, entries };
+  }
+
+  /** Reads up to 100 repeats atomically. Incomplete entries are `undefined`. */
+  async show(queue: string, names: readonly Bytes[], set: RepeatSet = "cron"): Promise<(ShownRepeat | undefined)[]> {
+    const { base } = new QueueKeys(queue);
+    const reply = listOf(await this.#engine.act("SHOW", [`${base}${set}`, base], names));
+    return reply.map((shown) => shownRepeat(listOf(shown).map(bytesReply)));
+  }
+
+  /** Counts the repeats in a set. */
+  async count(queue: string, set: RepeatSet = "repeat"): Promise<number> {
+    return numberReply(await this.#engine.command(["ZCARD", `${new QueueKeys(queue).base}${set}`]));
+  }
+
+  async #fired(verb: "FIRE" | "FIRENOW", place: RepeatPlace, args: readonly Bytes[]): Promise<FiringOutcome | "kind"> {
+    const { base, keys, name } = place;
+    const [set = "", record = ""] = keys;
+    const call = { verb, keys: [set, record, `${base}job:${args[0] ?? ""}`, base], args: [name, ...args] };
+    const reply = await actOrRefusal(this.#engine, call, ["kind"]);
+    if (reply === "kind") return reply;
+    return wordOf(reply, { 1: "fired", 2: "overlapping", 3: "held", 0: "not_due", "-1": "gone" });
+  }
+
+  async #act(verb: Verb, place: RepeatPlace, args: readonly Bytes[]): Promise<unknown> {
+    return await this.#engine.act(verb, place.keys, [place.name, ...args]);
+  }
+
+  #place(queue: string, name: string, set: RepeatSet): RepeatPlace {
+    assertName(name, "repeat", { mayBeEmpty: false });
+    const { base } = new QueueKeys(queue);
+    const bytes = bytesOf(name);
+    return { base, name: bytes, keys: [`${base}${set}`, `${base}${set}:${bytes}`, base] };
+  }
+}
+
+/** The keys of one repeat. */
+interface RepeatPlace {
+  readonly base: Bytes;
+  readonly name: Bytes;
+  /** The sorted set, record and base keys. */
+  readonly keys: readonly Bytes[];
+}
+
+function skippedArguments({ count, slotAtMs, why }: Skipped): Bytes[] {
+  return [String(count), String(slotAtMs), why];
+}
+
+/** Parses a due entry, treating malformed numbers as absent. */
+function dueRepeat(parts: readonly Bytes[]): DueRepeat {
+  const [set, name = "", dueAt, every, rev, rule = "", policy = "", limit, until, fired] = parts;
+  return {
+    set: set === "repeat" ? "repeat" : "cron",
+    name,
+    dueAtMs: wholeOf(dueAt) ?? 0,
+    everyMs: wholeOf(every),
+    rev: wholeOf(rev) ?? 0,
+    rule,
+    policy,
+    limit: wholeOf(limit),
+    untilMs: wholeOf(until),
+    fired: wholeOf(fired) ?? 0,
+  };
+}
+
+function shownRepeat([score = "", ...parts]: readonly Bytes[]): ShownRepeat | undefined {
+  const record = new Map<string, Bytes>();
+  for (let at = 0; at + 1 < parts.length; at += 2) record.set(parts[at] ?? "", parts[at + 1] ?? "");
+  return score === "" || !record.has("template") ? undefined : { nextAtMs: wholeOf(score) ?? 0, record };
+}
+
+/** Parses an integer; `undefined` if invalid. */
+export function wholeOf(text: Bytes | undefined): number | undefined {
+  const number = text === undefined || !/^\d+$/.test(text) ? Number.NaN : Number(text);
+  return Number.isSafeInteger(number) ? number : undefined;
+}
+
+function wordOf<const Words extends Readonly<Record<string, string>>>(
+  reply: unknown,
+  words: Words,
+): Words[keyof Words] {
+  const word = typeof reply === "number" ? words[String(reply) as keyof Words] : undefined;
+  if (word === undefined) throw unexpected(reply);
+  return word;
+}

@@ -1,0 +1,87 @@
+/**
+ * Parses a schedule's start and end dates.
+ *
+ * `Date.parse` alone would use the system time zone, guess the order of day and month, and read 30 February as March.
+ */
+
+import type { Logger } from "../../core/engine/ports.ts";
+import { looksLikeSeconds } from "../../core/support/unix-seconds.ts";
+import { EchoMQError } from "../../protocol/errors.ts";
+import { quote } from "../../protocol/quote.ts";
+import { CALENDAR_END_MS, civilText } from "./cron/civil-time.ts";
+import { TimeZone } from "./cron/time-zone.ts";
+
+const DAY_MS = 86_400_000;
+
+/** ISO 8601, also as databases print it: the date, the time and the offset. */
+const DATE = /^(\d{4}-\d\d-\d\d)(?:[T ](\d\d:\d\d(?::\d\d(?:\.\d{1,9})?)?) ?(Z|UTC|GMT|[+-]\d\d(?::?\d\d)?)?)?$/i;
+
+/**
+ * Converts a date to Unix ms. A string without an offset is in `tz`. Without `tz`, a date alone is in UTC.
+ *
+ * @throws EchoMQError `invalid_option`, `invalid_time_zone`.
+ */
+export function scheduleDateMs(value: unknown, name: string, tz: string | undefined): number {
+  const ms = typeof value === "string" ? textMs(value, name, tz) : isDate(value) ? value.getTime() : value;
+  if (typeof ms === "number" && Number.isSafeInteger(ms) && ms >= 0 && ms <= CALENDAR_END_MS) return ms;
+  throw invalid(value, name, 'Use Unix milliseconds, a Date, or a string such as "2026-03-29T06:00:00Z".');
+}
+
+/** Warns about dates in Unix seconds. They are not rejected, because a schedule that starts in 1970 does run. */
+export function warnOfSeconds(
+  dates: { readonly startDate?: unknown; readonly endDate?: unknown },
+  logger: Logger,
+): void {
+  for (const option of ["startDate", "endDate"] as const) {
+    const value = dates[option];
+    if (!looksLikeSeconds(value)) continue;
+    logger.warn(`${option} is ${value}, which is in 1970. If it is in seconds, multiply it by 1000.`, {
+      option,
+      value,
+    });
+  }
+}
+
+/** Whether the text starts with a year, month and day that are not in the calendar. */
+export function hasImpossibleDay(text: string): boolean {
+  const [day] = /^\d{4}-\d\d-\d\d/.exec(text) ?? [];
+  return day !== undefined && !civilText(Date.parse(day)).startsWith(day);
+}
+
+function textMs(text: string, name: string, tz: string | undefined): number {
+  if (/^\d\d?[./-]\d\d?[./-]\d/.test(text)) {
+    throw invalid(text, name, "The order of day and month is ambiguous. Use YYYY-MM-DD.");
+  }
+  const [, day, time, offset] = DATE.exec(text.trim()) ?? [];
+  if (day === undefined) return Number.NaN;
+  if (hasImpossibleDay(day)) throw invalid(text, name, "That day does not exist.");
+  if (time !== undefined && offset === undefined && tz === undefined) {
+    throw invalid(text, name, 'It has no time zone. Add "Z" or an offset such as "+01:00".');
+  }
+  const ms = Date.parse(`${day}T${time ?? "00:00"}${isoOffset(offset)}`);
+  if (offset !== undefined || tz === undefined || !(ms >= 0)) return ms;
+  // Midnight on 1 January 1970 is before the epoch in zones east of UTC.
+  return Math.max(0, fromLocalMs(ms, new TimeZone(tz)));
+}
+
+function isoOffset(offset = ""): string {
+  const [, hours, minutes = "00"] = /^([+-]\d\d):?(\d\d)?$/.exec(offset) ?? [];
+  return hours === undefined ? "Z" : `${hours}:${minutes}`;
+}
+
+/** A repeated local time means its first occurrence, and a skipped one moves forward with the clock. */
+function fromLocalMs(localMs: number, zone: TimeZone): number {
+  const before = localMs - zone.offsetAt(localMs - DAY_MS);
+  const after = localMs - zone.offsetAt(localMs + DAY_MS);
+  return [before, after].find((ms) => ms + zone.offsetAt(ms) === localMs) ?? before;
+}
+
+function isDate(value: unknown): value is { getTime(): unknown } {
+  return typeof value === "object" && value !== null && "getTime" in value && typeof value.getTime === "function";
+}
+
+function invalid(value: unknown, name: string, advice: string): EchoMQError {
+  return new EchoMQError("invalid_option", `${name} must be a date, not ${quote(value)}. ${advice}`, {
+    details: { option: name, value },
+  });
+}

@@ -1,0 +1,106 @@
+/**
+ * Converts a stored scheduler to its public form. Malformed fields are ignored, so that a damaged scheduler can still
+ * be listed and removed.
+ */
+
+import { NAME_DEFAULT } from "../../core/support/defaults.ts";
+import { type Bytes, textOf } from "../../protocol/bytes.ts";
+import type { Draft } from "../job/job-draft.ts";
+import type { FiringPolicy } from "./firing-plan.ts";
+import type { JobSchedulerFacts } from "./job-scheduler.ts";
+import { Recurrence, type RecurrenceRule } from "./recurrence.ts";
+import { ENDED_AT, wholeOf } from "./repeat-commands.ts";
+import type { OverlapPolicy, RepeatPlan } from "./scheduler-options.ts";
+
+/** The fields derived from the rule and policy. */
+type ScheduleFacts = Pick<
+  JobSchedulerFacts,
+  "every" | "pattern" | "tz" | "dst" | "offset" | "startDate" | "missed" | "jitter"
+>;
+
+/** Converts a rule and policy to public fields. */
+function scheduleFacts(rule: RecurrenceRule, policy: FiringPolicy): ScheduleFacts {
+  const { every, pattern, tz = "UTC", missing = "shift", repeated = defaultRepeated(rule), offset = 0, start } = rule;
+  return {
+    every,
+    pattern,
+    tz: pattern === undefined ? undefined : tz,
+    dst: { missing, repeated },
+    offset,
+    startDate: dateOf(start),
+    missed: policy.missed ?? "last",
+    jitter: policy.jitter ?? 0,
+  };
+}
+
+/** Converts a stored record and its payload to public fields. */
+export function storedFacts(
+  id: string,
+  stored: { readonly record: ReadonlyMap<string, Bytes>; readonly nextAtMs: number; readonly data: unknown },
+): JobSchedulerFacts {
+  const { record, nextAtMs, data } = stored;
+  const text = (field: string) => {
+    const bytes = record.get(field);
+    return bytes === undefined ? undefined : textOf(bytes);
+  };
+  const number = (field: string) => wholeOf(record.get(field));
+  return {
+    id,
+    name: text("name") ?? NAME_DEFAULT,
+    data,
+    ...scheduleFacts(jsonOr(text("rule")), jsonOr(text("policy"))),
+    endDate: dateOf(number("until")),
+    limit: number("limit"),
+    overlap: (text("overlap") ?? "allow") as OverlapPolicy,
+    nextAt: nextAtMs === ENDED_AT ? undefined : new Date(nextAtMs),
+    fired: number("fired") ?? 0,
+    lastSlotAt: dateOf(number("last_slot")),
+    lastJobId: text("last"),
+    skipped: { count: number("skipped") ?? 0, lastAt: dateOf(number("skip_slot")), why: text("skip_why") },
+  };
+}
+
+/** Builds the public fields of a newly created scheduler. */
+export function freshFacts(
+  id: string,
+  made: { readonly plan: RepeatPlan; readonly draft: Draft; readonly firstAtMs: number },
+): JobSchedulerFacts {
+  const { plan, draft, firstAtMs } = made;
+  return {
+    id,
+    name: draft.name,
+    data: draft.data,
+    ...scheduleFacts(plan.recurrence.rule, plan.policy),
+    endDate: dateOf(plan.untilMs),
+    limit: plan.limit,
+    overlap: plan.overlap,
+    nextAt: firstAtMs === ENDED_AT ? undefined : new Date(firstAtMs),
+    fired: 0,
+    lastSlotAt: undefined,
+    lastJobId: undefined,
+    skipped: { count: 0, lastAt: undefined, why: undefined },
+  };
+}
+
+function defaultRepeated(rule: RecurrenceRule): Recurrence["repeated"] {
+  try {
+    return new Recurrence(rule).repeated;
+  } catch {
+    // A scheduler with an unreadable rule must still be listed.
+    return "first";
+  }
+}
+
+function dateOf(ms: number | undefined): Date | undefined {
+  return ms === undefined ? undefined : new Date(ms);
+}
+
+/** Parses a stored JSON object, falling back to `{}`. */
+function jsonOr(text: string | undefined): object {
+  try {
+    const value: unknown = JSON.parse(text ?? "{}");
+    return typeof value === "object" && value !== null ? value : {};
+  } catch {
+    return {};
+  }
+}

@@ -1,0 +1,267 @@
+/**
+ * Fires a queue's schedulers by the server's clock.
+ *
+ * One timer targets the next occurrence. Firings, `control` messages and sweeps reset it, so a lost message costs at
+ * most two heartbeats. Without sweeps, the loop polls.
+ *
+ * Any number of loops may share a queue. Firing is atomic and happens once per occurrence, so a crash between reading
+ * and firing has no effect.
+ */
+
+import type { Engine } from "../../core/engine/engine.ts";
+import type { Logger } from "../../core/engine/ports.ts";
+import { type PeriodicOptions, PeriodicService } from "../../core/support/service.ts";
+import { textOf } from "../../protocol/bytes.ts";
+import { causeText } from "../../protocol/cause-text.ts";
+import { EchoMQError, isEchoMQError } from "../../protocol/errors.ts";
+import { quote } from "../../protocol/quote.ts";
+import { QueueKeys } from "../command/queue-keys.ts";
+import { COLLISIONS_MAX, idCollision } from "../id/id-collision.ts";
+import { type MintSource, mintAll, openMint } from "../id/id-source.ts";
+import { type FiringDecision, type FiringPolicy, firingDecision } from "./firing-plan.ts";
+import { type Recurrence, recurrenceOf } from "./recurrence.ts";
+import { type DueRepeat, type DueRepeats, type FiringOutcome, Repeats } from "./repeat-commands.ts";
+
+/** Maximum entries per set and read. */
+const DUE_LIMIT = 100;
+
+/** Concurrent fire commands. */
+const AT_ONCE = 16;
+
+/** Reads per round. Remaining work continues in the next round. */
+const LOOKS_PER_ROUND_MAX = 50;
+
+/** The initial retry delay. It doubles up to the maximum. */
+const REST_MS_MIN = 100;
+const REST_MS_MAX = 5000;
+
+/** Retry delay for a scheduler that this process cannot fire. */
+const STUCK_MS = 60_000;
+
+/** Tolerance for clock rounding in the times that sweeps report. */
+const EARLIER_MS = 20;
+
+/** Size limit of the rule cache and the log throttle. */
+const RULES_KEPT_MAX = 1000;
+
+/** Dependencies of {@link SchedulerLoop}. */
+export interface SchedulerLoopOptions extends PeriodicOptions {
+  readonly engine: Engine;
+  readonly queue: string;
+  readonly logger: Logger;
+  /** The polling interval; `undefined` to rely on sweeps. */
+  readonly idleMs?: number;
+}
+
+/** The state of one round. */
+interface Round {
+  /** The occurrences that were tried. */
+  readonly tried: Set<string>;
+  /** Entries to skip because they were tried but are still due. */
+  readonly offsets: { repeat: number; cron: number };
+  failure: { readonly error: unknown } | undefined;
+}
+
+/** Fires one queue's schedulers. */
+export class SchedulerLoop extends PeriodicService {
+  readonly #options: SchedulerLoopOptions;
+  readonly #repeats: Repeats;
+  /** Parsed rules or parse errors, by rule text. */
+  readonly #rules: Map<string, Recurrence | EchoMQError> = new Map();
+  /** When each failing scheduler was last logged. */
+  readonly #loggedAt: Map<string, number> = new Map();
+  #mint: MintSource | undefined;
+  #nextInMs = Number.POSITIVE_INFINITY;
+  /** Client time of the round scheduled by {@link SchedulerLoop.#nextInMs}. */
+  #nextRoundAt = Number.POSITIVE_INFINITY;
+  #restMs = 0;
+  /** A due scheduler cannot be fired here, so sweep hints are ignored. */
+  #isStuck = false;
+
+  constructor(options: SchedulerLoopOptions) {
+    super(options);
+    this.#options = options;
+    this.#repeats = new Repeats(options.engine);
+  }
+
+  /** Applies a sweep's hint that the next occurrence is in `ms`; negative for none. */
+  expect(ms: number): void {
+    if (ms < 0 || this.#restMs > 0 || this.#isStuck) return;
+    // A round that is running or due at about the same time will pick it up.
+    if (this.#options.clock.now() + ms < this.#nextRoundAt - EARLIER_MS) this.kick();
+  }
+
+  override async stop(): Promise<void> {
+    await super.stop();
+    await this.#mint?.release();
+  }
+
+  protected override firstDelayMs(): number {
+    return 0;
+  }
+
+  protected override nextDelayMs(): number {
+    const { idleMs = Number.POSITIVE_INFINITY, clock } = this.#options;
+    const ms = this.#restMs > 0 ? this.#restMs : Math.min(this.#nextInMs, idleMs);
+    this.#nextRoundAt = clock.now() + ms;
+    return ms;
+  }
+
+  protected override async round(): Promise<void> {
+    if (this.#options.engine.state !== "ready") return;
+    // Assume failure until the round succeeds.
+    this.#restMs = Math.min(Math.max(this.#restMs * 2, REST_MS_MIN), REST_MS_MAX);
+    const round: Round = { tried: new Set(), offsets: { repeat: 0, cron: 0 }, failure: undefined };
+    this.#nextInMs = await this.#fireAll(round);
+    if (round.failure !== undefined) throw round.failure.error;
+    this.#restMs = 0;
+  }
+
+  /** Fires due schedulers and returns the ms until the next check. */
+  async #fireAll(round: Round): Promise<number> {
+    for (let looks = 0; looks < LOOKS_PER_ROUND_MAX && this.isRunning; looks++) {
+      const found = await this.#repeats.due(this.#options.queue, { limit: DUE_LIMIT, offsets: round.offsets });
+      const fresh = this.#untried(round, found);
+      if (fresh.length === 0 && !isFull(found)) {
+        const nextInMs = found.nextAtMs === undefined ? Number.POSITIVE_INFINITY : found.nextAtMs - found.nowMs;
+        this.#isStuck = found.entries.length > 0 || round.offsets.repeat + round.offsets.cron > 0;
+        return this.#isStuck ? Math.min(nextInMs, STUCK_MS) : nextInMs;
+      }
+      await this.#fireSome(round, fresh, found.nowMs);
+      if (round.failure !== undefined) return 0;
+    }
+    return 0;
+  }
+
+  /** Returns the entries not yet tried in this round. Later reads skip the others. */
+  #untried(round: Round, { entries }: DueRepeats): DueRepeat[] {
+    const fresh: DueRepeat[] = [];
+    for (const entry of entries) {
+      const key = `${entry.set} ${entry.dueAtMs} ${entry.name}`;
+      if (!round.tried.has(key)) fresh.push(entry);
+      else if (entries.length >= DUE_LIMIT) round.offsets[entry.set]++;
+      round.tried.add(key);
+    }
+    return fresh;
+  }
+
+  /** Starts at a random entry to reduce contention between workers. */
+  async #fireSome(round: Round, entries: readonly DueRepeat[], nowMs: number): Promise<void> {
+    const from = Math.floor(this.#options.engine.ports.random() * entries.length);
+    const turned = [...entries.slice(from), ...entries.slice(0, from)];
+    for (let at = 0; at < turned.length && this.isRunning && round.failure === undefined; at += AT_ONCE) {
+      await Promise.all(turned.slice(at, at + AT_ONCE).map((entry) => this.#fireOne(round, entry, nowMs)));
+    }
+  }
+
+  async #fireOne(round: Round, entry: DueRepeat, nowMs: number): Promise<void> {
+    try {
+      await this.#fire(entry, nowMs);
+    } catch (error) {
+      // One broken scheduler must not block the others.
+      if (isEchoMQError(error) && !error.retryable && OWN_FAULTS.has(error.code)) this.#warnOfStuck(entry, error);
+      else round.failure = { error };
+    }
+  }
+
+  async #fire(entry: DueRepeat, nowMs: number): Promise<FiringOutcome | "kind" | "skipped" | "changed"> {
+    const { queue } = this.#options;
+    const name = textOf(entry.name);
+    const { set, dueAtMs } = entry;
+    // Protocol 3 repeats need no plan. This also removes entries that have no record.
+    if (entry.rule === "") return await this.#withFreeId((id) => this.#repeats.fire(queue, name, { id, dueAtMs }, set));
+    const recurrence = this.#recurrenceOf(entry.rule);
+    const policy = policyOf(entry);
+    const decision = firingDecision(entry, { recurrence, policy, nowMs });
+    this.#logMissed(name, decision);
+    if (decision.kind === "skip") {
+      const { nextAtMs, skipped } = decision;
+      return await this.#repeats.skip(queue, name, { dueAtMs, rev: entry.rev, nextAtMs, skipped }, set);
+    }
+    const { slotAtMs, nextAtMs, skipped } = decision;
+    const delayMs = Math.floor(this.#options.engine.ports.random() * ((policy.jitter ?? 0) + 1));
+    const plan = { rev: entry.rev, slotAtMs, delayMs, ...(skipped === undefined ? {} : { skipped }) };
+    return await this.#withFreeId((id) => this.#repeats.fire(queue, name, { id, dueAtMs, nextAtMs, plan }, set));
+  }
+
+  /** Caches rules by text, because parsing costs more than firing. */
+  #recurrenceOf(rule: string): Recurrence {
+    const made = this.#rules.get(rule) ?? readRule(rule);
+    if (this.#rules.size >= RULES_KEPT_MAX) this.#rules.clear();
+    this.#rules.set(rule, made);
+    if (made instanceof EchoMQError) throw made;
+    return made;
+  }
+
+  /** Fires with a generated ID, and again with a new one if that ID belongs to another job. */
+  async #withFreeId(fire: (id: string) => Promise<FiringOutcome | "kind">): Promise<FiringOutcome | "kind"> {
+    const { engine, queue, logger } = this.#options;
+    this.#mint ??= openMint(engine, undefined, (error) => logger.debug("Could not reserve new IDs", { error }));
+    for (let collisions = 1; ; collisions++) {
+      const [id = ""] = await mintAll(this.#mint, 1);
+      const outcome = await fire(id);
+      // The reply is the same as when another worker fired first.
+      if (outcome !== "not_due" || (await engine.command(["EXISTS", new QueueKeys(queue).row(id)])) === 0)
+        return outcome;
+      if (collisions > COLLISIONS_MAX) throw idCollision(id);
+      this.#mint.noteCollision(collisions);
+    }
+  }
+
+  #logMissed(name: string, { skipped }: FiringDecision): void {
+    if (skipped === undefined || skipped.count === 0 || skipped.why !== "missed") return;
+    const { queue, logger } = this.#options;
+    logger.warn(`queue ${queue}: skipped missed occurrences of scheduler ${quote(name)}`, {
+      count: skipped.count,
+      last: skipped.slotAtMs,
+    });
+  }
+
+  #warnOfStuck({ name, set }: DueRepeat, error: unknown): void {
+    const { queue, logger, clock } = this.#options;
+    const key = `${set} ${name}`;
+    if (clock.now() - (this.#loggedAt.get(key) ?? Number.NEGATIVE_INFINITY) < STUCK_MS) return;
+    if (this.#loggedAt.size >= RULES_KEPT_MAX) this.#loggedAt.clear();
+    this.#loggedAt.set(key, clock.now());
+    const why = causeText(error);
+    logger.error(`queue ${queue}: this process cannot run the scheduler ${quote(textOf(name))}: ${why}`, { queue });
+  }
+}
+
+/** Errors specific to one scheduler, as opposed to server or connection errors. */
+const OWN_FAULTS: ReadonlySet<string> = new Set([
+  "invalid_schedule",
+  "invalid_pattern",
+  "invalid_time_zone",
+  "invalid_name",
+  "invalid_option",
+  "refused",
+  "full",
+]);
+
+/** Returns the parsed rule or the parse error. */
+function readRule(rule: string): Recurrence | EchoMQError {
+  try {
+    return recurrenceOf(textOf(rule));
+  } catch (error) {
+    if (error instanceof EchoMQError) return error;
+    throw error;
+  }
+}
+
+/** Whether the reply may be truncated. */
+function isFull({ entries }: DueRepeats): boolean {
+  const cron = entries.filter(({ set }) => set === "cron").length;
+  return cron >= DUE_LIMIT || entries.length - cron >= DUE_LIMIT;
+}
+
+/** Parses a record's policy, falling back to the default if it is invalid. */
+function policyOf({ policy }: DueRepeat): FiringPolicy {
+  if (policy === "") return {};
+  try {
+    const value: unknown = JSON.parse(textOf(policy));
+    return typeof value === "object" && value !== null ? value : {};
+  } catch {
+    return {};
+  }
+}

@@ -1,0 +1,231 @@
+/**
+ * Validates and encodes scheduler options.
+ *
+ * The rule (when) and the policy (how) are stored separately, because only a rule change starts a new schedule.
+ * Defaults are omitted, so passing one explicitly stores the same record.
+ */
+
+import { MS_MAX } from "../../core/support/defaults.ts";
+import { type Duration, durationMs } from "../../core/support/duration.ts";
+import { assertBoolean, assertKnownOptions, assertWhole } from "../../core/support/option-check.ts";
+import { bytesOf } from "../../protocol/bytes.ts";
+import { EchoMQError } from "../../protocol/errors.ts";
+import { quote } from "../../protocol/quote.ts";
+import type { SamenessOptions } from "../deduplication/dedup-options.ts";
+import type { SharedJobOptions } from "../job/job-options.ts";
+import { CALENDAR_END_MS } from "./cron/civil-time.ts";
+import { portablePattern } from "./cron/cron-pattern.ts";
+import { zoneName } from "./cron/zone-name.ts";
+import { CATCH_UP_MAX, type FiringPolicy } from "./firing-plan.ts";
+import { type DstRule, Recurrence, type RecurrenceRule } from "./recurrence.ts";
+import { scheduleDateMs } from "./schedule-date.ts";
+
+/** Unix milliseconds, a `Date`, or an ISO string. A string without an offset is in the schedule's `tz`. */
+export type Instant = number | string | { getTime(): number };
+
+/** How to handle missed occurrences. */
+export type MissedPolicy = "skip" | "last" | { readonly all: number };
+
+/** How to handle an occurrence while the previous job is unfinished. */
+export type OverlapPolicy = "allow" | "skip" | "queue";
+
+/** A schedule. Pass exactly one of `every` and `pattern`. */
+export interface RepeatOptions {
+  /** The interval, at least 10 ms, aligned to `startDate` or the Unix epoch. */
+  readonly every?: Duration;
+  /**
+   * A cron pattern: five fields (minute, hour, day of month, month, day of week), six with seconds first, or seven with
+   * the year last. If both day fields are set, either may match.
+   */
+  readonly pattern?: string;
+  /** The pattern's IANA time zone. Default `UTC`, regardless of the system zone. */
+  readonly tz?: string;
+  /** How to treat local times that a clock change skips or repeats. See {@link DstRule} for the defaults. */
+  readonly dst?: DstRule;
+  /** The earliest run time. Default: none. */
+  readonly startDate?: Instant;
+  /** The latest run time. Default: none. */
+  readonly endDate?: Instant;
+  /** Maximum number of jobs, at least 1. The scheduler then ends but stays listed. Default: no limit. */
+  readonly limit?: number;
+  /** Shifts every occurrence later. Default 0. */
+  readonly offset?: Duration;
+  /** Maximum random delay for each job. It does not affect the schedule. Default 0. */
+  readonly jitter?: Duration;
+  /** Whether to also run when the scheduler is created or its schedule changes. Default false. */
+  readonly immediately?: boolean;
+  /**
+   * Which missed occurrences run: `skip` none (nor any over a minute late), `last` the latest, `{ all: n }` the newest
+   * `n` (1 to 100), oldest first. Default `last`.
+   */
+  readonly missed?: MissedPolicy;
+  /**
+   * What to do while the previous job is unfinished: `allow` adds the job anyway, `skip` skips it, and `queue` runs
+   * jobs in sequence with at most 100 waiting. Default `allow`.
+   */
+  readonly overlap?: OverlapPolicy;
+}
+
+/** Options for every job of a scheduler. */
+export interface SchedulerJobOptions extends SharedJobOptions {
+  /** As in `add`. A deduplicated occurrence counts as skipped. */
+  readonly deduplication?: SamenessOptions["deduplication"];
+}
+
+/** The template for a scheduler's jobs. */
+export interface SchedulerTemplate<Name extends string = string, Data = unknown> {
+  /** Defaults to the scheduler ID. */
+  readonly name?: Name;
+  /** Default: `{}`. */
+  readonly data?: Data;
+  readonly opts?: SchedulerJobOptions;
+}
+
+/** Validated options. */
+export interface RepeatPlan {
+  readonly recurrence: Recurrence;
+  readonly policy: FiringPolicy;
+  readonly limit: number | undefined;
+  readonly untilMs: number | undefined;
+  readonly overlap: OverlapPolicy;
+  readonly isImmediate: boolean;
+}
+
+/** The minimum interval in ms. A shorter one would monopolize the queue. */
+export const EVERY_MS_MIN = 10;
+
+const REPEAT_TABLE = {
+  owner: "a scheduler",
+  known: [
+    "every",
+    "pattern",
+    "tz",
+    "dst",
+    "startDate",
+    "endDate",
+    "limit",
+    "offset",
+    "jitter",
+    "immediately",
+    "missed",
+    "overlap",
+  ] as const satisfies readonly (keyof RepeatOptions)[],
+  foreign: {
+    cron: "it is called pattern",
+    timezone: "it is called tz",
+    utcOffset: "set tz to an IANA time zone name",
+    count: "use limit to cap the number of jobs",
+    key: "use the scheduler ID instead",
+    jobId: "each occurrence creates a separate job",
+    prevMillis: "run times depend only on the schedule",
+    catchUp: "it is called missed",
+    backfill: "it is called missed",
+  },
+  example: '{ pattern: "0 6 * * *", tz: "Europe/Berlin" } or { every: "5m" }',
+};
+
+const DST_TABLE = { owner: "dst", known: ["missing", "repeated"] };
+const MISSED_TABLE = { owner: "missed", known: ["all"] };
+
+/**
+ * Validates a schedule.
+ *
+ * @throws EchoMQError `unknown_option`, `invalid_option`, `invalid_schedule`, `invalid_pattern`, `invalid_time_zone`,
+ * `end_before_start`, `never_occurs`.
+ */
+export function repeatPlan(options: RepeatOptions): RepeatPlan {
+  if (options === undefined) throw new EchoMQError("invalid_schedule", `A scheduler needs ${REPEAT_TABLE.example}`);
+  assertKnownOptions(options, REPEAT_TABLE);
+  const { limit, missed = "last", overlap = "allow", immediately = false, jitter = 0 } = options;
+  assertBoolean(immediately, "immediately");
+  if (limit !== undefined) assertWhole(limit, "limit", { min: 1, max: MS_MAX });
+  assertOneOf(overlap, "overlap", ["allow", "skip", "queue"]);
+  const tz = options.tz === undefined ? undefined : zoneName(options.tz);
+  const startMs = options.startDate === undefined ? undefined : scheduleDateMs(options.startDate, "startDate", tz);
+  const untilMs = options.endDate === undefined ? undefined : scheduleDateMs(options.endDate, "endDate", tz);
+  if (startMs !== undefined && untilMs !== undefined && untilMs < startMs) {
+    const message = `endDate (${quote(options.endDate)}) comes before startDate (${quote(options.startDate)})`;
+    throw new EchoMQError("end_before_start", message, { details: { startMs, endMs: untilMs } });
+  }
+  const recurrence = new Recurrence(ruleOf(options, startMs));
+  if (recurrence.next(startMs ?? 0) === undefined) {
+    throw new EchoMQError("never_occurs", `The pattern ${quote(options.pattern)} never occurs`, {
+      details: { value: options.pattern },
+    });
+  }
+  const jitterMs = durationMs(jitter, "jitter");
+  const policy: FiringPolicy = {
+    ...(missed === "last" ? {} : { missed: checkedMissed(missed) }),
+    ...(jitterMs === 0 ? {} : { jitter: jitterMs }),
+  };
+  return { recurrence, policy, limit, untilMs, overlap, isImmediate: immediately };
+}
+
+/** Extracts the options that determine run times. */
+function ruleOf(options: RepeatOptions, startMs: number | undefined): RecurrenceRule {
+  const { every, pattern, tz = "UTC", dst, offset = 0 } = options;
+  const offsetMs = durationMs(offset, "offset");
+  assertWhole(offsetMs, "offset", { min: 0, max: CALENDAR_END_MS });
+  const shared = {
+    ...(offsetMs === 0 ? {} : { offset: offsetMs }),
+    ...(startMs === undefined ? {} : { start: startMs }),
+  };
+  if ((every === undefined) === (pattern === undefined)) {
+    const what = every === undefined ? "neither every nor pattern" : "both every and pattern";
+    throw new EchoMQError("invalid_schedule", `A scheduler has ${what}: use ${REPEAT_TABLE.example}`);
+  }
+  if (every !== undefined) {
+    if (options.tz !== undefined || dst !== undefined) {
+      throw new EchoMQError("invalid_schedule", "tz and dst only apply to pattern: remove them when using every");
+    }
+    const everyMs = durationMs(every, "every");
+    assertWhole(everyMs, "every", { min: EVERY_MS_MIN, max: CALENDAR_END_MS });
+    return { every: everyMs, ...shared };
+  }
+  const zone = zoneName(tz);
+  const rule = {
+    ...(pattern === undefined ? {} : { pattern: portablePattern(pattern) }),
+    ...(zone === "UTC" ? {} : { tz: zone }),
+  };
+  return { ...rule, ...dstOf(dst, rule), ...shared };
+}
+
+function dstOf(dst: DstRule | undefined, rule: RecurrenceRule): Pick<RecurrenceRule, "missing" | "repeated"> {
+  if (dst === undefined) return {};
+  assertKnownOptions(dst, DST_TABLE);
+  const { missing = "shift", repeated = "first" } = dst;
+  assertOneOf(missing, "dst.missing", ["shift", "skip"]);
+  assertOneOf(repeated, "dst.repeated", ["first", "last", "both"]);
+  const isImplied = dst.repeated === undefined || (repeated === "first" && new Recurrence(rule).repeated === "first");
+  return { ...(missing === "shift" ? {} : { missing }), ...(isImplied ? {} : { repeated }) };
+}
+
+function checkedMissed(missed: MissedPolicy): "skip" | { readonly all: number } {
+  if (missed === "skip") return missed;
+  if (typeof missed !== "object" || missed === null) {
+    throw new EchoMQError("invalid_option", `missed must be "skip", "last" or { all: n }, not ${quote(missed)}`, {
+      details: { option: "missed", value: missed },
+    });
+  }
+  assertKnownOptions(missed, MISSED_TABLE);
+  assertWhole(missed.all, "missed.all", { min: 1, max: CATCH_UP_MAX });
+  return { all: missed.all };
+}
+
+function assertOneOf(value: unknown, name: string, words: readonly string[]): void {
+  if (typeof value === "string" && words.includes(value)) return;
+  throw new EchoMQError("invalid_option", `${name} must be ${words.join(", ")}, not ${quote(value)}`, {
+    details: { option: name, value },
+  });
+}
+
+/** Encodes the rule and policy in protocol order. */
+export function repeatPairs({ recurrence, policy, limit, untilMs, overlap }: RepeatPlan): string[] {
+  const pairs: string[] = [];
+  if (limit !== undefined) pairs.push("limit", String(limit));
+  if (untilMs !== undefined) pairs.push("until", String(untilMs));
+  if (overlap !== "allow") pairs.push("overlap", overlap);
+  pairs.push("rule", bytesOf(JSON.stringify(recurrence.rule)));
+  if (Object.keys(policy).length > 0) pairs.push("policy", bytesOf(JSON.stringify(policy)));
+  return pairs;
+}

@@ -1,0 +1,305 @@
+/**
+ * Creates, reads, runs and removes a queue's schedulers.
+ *
+ * Each write is validated first and is atomic. scheduler-loop.ts does the firing.
+ */
+
+import type { Engine } from "../../core/engine/engine.ts";
+import type { Logger } from "../../core/engine/ports.ts";
+import { assertOwnWire } from "../../core/engine/shared-mode.ts";
+import { assertKnownOptions, assertName, assertWhole } from "../../core/support/option-check.ts";
+import { type Bytes, bytesOf, textOf } from "../../protocol/bytes.ts";
+import { EchoMQError } from "../../protocol/errors.ts";
+import { quote } from "../../protocol/quote.ts";
+import { readServerNow } from "../command/server-clock.ts";
+import { COLLISIONS_MAX, idCollision } from "../id/id-collision.ts";
+import type { JobAdder } from "../job/job-adder.ts";
+import type { Draft } from "../job/job-draft.ts";
+import type { JobOptions } from "../job/job-options.ts";
+import type { PayloadCodec } from "../payload/payload-codec.ts";
+import { JobScheduler, type JobSchedulerFacts, type RunNowResult, type SchedulerVerbs } from "./job-scheduler.ts";
+import { type Recurrence, recurrenceOf } from "./recurrence.ts";
+import { ENDED_AT, Repeats, type ShownRepeat, wholeOf } from "./repeat-commands.ts";
+import { scheduleDateMs, warnOfSeconds } from "./schedule-date.ts";
+import { freshFacts, storedFacts } from "./scheduler-facts.ts";
+import {
+  type Instant,
+  type OverlapPolicy,
+  type RepeatOptions,
+  repeatPairs,
+  repeatPlan,
+  type SchedulerTemplate,
+} from "./scheduler-options.ts";
+import { readScheduler, readSchedulerPage, type StoredScheduler } from "./stored-schedulers.ts";
+
+export const PREVIEW_MAX = 1000;
+export const PREVIEW_DEFAULT = 10;
+
+export const PAGE_SCHEDULERS_MAX = 1000;
+export const PAGE_SCHEDULERS_DEFAULT = 100;
+
+/** Tries for a skip that races with other changes. */
+const SKIP_TRIES_MAX = 5;
+
+/** Pagination options for schedulers. */
+export interface SchedulerPageOptions {
+  /** The previous page's cursor; absent for the first page. */
+  readonly cursor?: string | undefined;
+  /** Page size, 1 to 1000; default 100. */
+  readonly limit?: number;
+}
+
+/** A page of schedulers. */
+export interface SchedulerPage {
+  readonly schedulers: JobScheduler[];
+  /** The next page's cursor; `undefined` on the last page. */
+  readonly cursor: string | undefined;
+}
+
+/** Dependencies of {@link JobSchedulers}. */
+export interface JobSchedulersOptions {
+  readonly engine: Engine;
+  readonly queue: string;
+  readonly adder: JobAdder;
+  readonly codec: PayloadCodec;
+  readonly payloadBytesMax: number;
+  readonly logger: Logger;
+}
+
+const TEMPLATE_TABLE = {
+  owner: "a scheduler template",
+  known: ["name", "data", "opts"],
+  foreign: { options: "it is called opts", payload: "it is called data" },
+  example: '{ name: "report", data: { … }, opts: { attempts: 5 } }',
+};
+
+const PAGE_TABLE = { owner: "getJobSchedulers", known: ["cursor", "limit"], foreign: { start: "use cursor" } };
+
+/** Per-job options that schedulers reject. */
+const SINGLE: Readonly<Record<string, string>> = {
+  id: "each occurrence gets a generated ID",
+  jobId: "each occurrence creates a separate job; use the scheduler ID to identify them",
+  replaceFinished: "it requires jobId, which schedulers do not support",
+  idempotencyKey: "use deduplication: { id, ttl }",
+  idempotencyKeyTTL: "use deduplication: { id, ttl }",
+  debounce: "use deduplication, or overlap",
+  concurrencyKey: "use lane, and set its limit",
+  retryOnDisconnect: "firing is retried automatically",
+  repeat: "pass the schedule as the second argument",
+};
+
+/** Maps a plan's shape letters to `REPEAT` keywords. */
+const WORD_OF: Readonly<Record<string, string>> = {
+  p: "priority",
+  g: "group",
+  o: "opts",
+  i: "due_in",
+  d: "dedup",
+  m: "mode",
+  t: "dedup_ms",
+  w: "max_wait_ms",
+  l: "lane_limit",
+  x: "expire_ms",
+  c: "cost",
+  f: "lifo",
+};
+
+/** The schedulers of one queue. */
+export class JobSchedulers implements SchedulerVerbs {
+  readonly #options: JobSchedulersOptions;
+  readonly #repeats: Repeats;
+
+  constructor(options: JobSchedulersOptions) {
+    this.#options = options;
+    this.#repeats = new Repeats(options.engine);
+  }
+
+  /** Creates or updates a scheduler. */
+  async upsert(id: string, repeat: RepeatOptions, template: SchedulerTemplate = {}): Promise<JobScheduler> {
+    const { engine, queue, adder } = this.#options;
+    assertOwnWire(engine, "Schedulers");
+    assertSchedulerId(id);
+    const plan = repeatPlan(repeat);
+    warnOfSeconds(repeat, this.#options.logger);
+    assertKnownOptions(template, TEMPLATE_TABLE);
+    const { name = id, data = {}, opts } = template;
+    const { draft, payload } = await adder.template(name, data, jobOptions(opts));
+    const lane = laneOf(id, plan.overlap, draft);
+    const nowMs = await readServerNow(engine);
+    const firstAtMs = plan.isImmediate ? nowMs : (plan.recurrence.next(nowMs) ?? ENDED_AT);
+    const outcome = await this.#repeats.put(queue, id, {
+      everyMs: plan.recurrence.rule.every ?? 0,
+      template: payload,
+      firstAtMs,
+      pairs: [...jobPairs(draft, lane), ...repeatPairs(plan)],
+    });
+    const facts = await this.#read(bytesOf(id));
+    // It was removed concurrently, so return it as created.
+    return new JobScheduler(this, facts ?? freshFacts(id, { plan, draft, firstAtMs }), outcome);
+  }
+
+  /** Reads one scheduler; `undefined` when there is none. */
+  async get(id: string): Promise<JobScheduler | undefined> {
+    assertSchedulerId(id);
+    const facts = await this.#read(bytesOf(id));
+    return facts === undefined ? undefined : new JobScheduler(this, facts, undefined);
+  }
+
+  /** Lists a page of schedulers by next run time. */
+  async list(options: SchedulerPageOptions = {}): Promise<SchedulerPage> {
+    assertKnownOptions(options, PAGE_TABLE);
+    const { cursor, limit = PAGE_SCHEDULERS_DEFAULT } = options;
+    assertWhole(limit, "limit", { min: 1, max: PAGE_SCHEDULERS_MAX });
+    const page = await readSchedulerPage(this.#options.engine, this.#options.queue, { cursor, limit });
+    const schedulers: JobScheduler[] = [];
+    for (const stored of page.stored) {
+      schedulers.push(new JobScheduler(this, await this.#factsOf(stored.name, stored), undefined));
+    }
+    return { schedulers, cursor: page.cursor };
+  }
+
+  async removeJobScheduler(id: string): Promise<boolean> {
+    assertSchedulerId(id);
+    const set = (await this.#record(bytesOf(id)))?.set ?? "cron";
+    return (await this.#repeats.cancel(this.#options.queue, id, set)) === "cancelled";
+  }
+
+  async runJobScheduler(id: string): Promise<RunNowResult> {
+    assertSchedulerId(id);
+    const { queue, adder } = this.#options;
+    const set = (await this.#record(bytesOf(id)))?.set ?? "cron";
+    for (let collisions = 0; ; collisions++) {
+      const jobId = await adder.mintId(collisions);
+      const outcome = await this.#repeats.fireNow(queue, id, jobId, set);
+      if (outcome === "fired") return { outcome: "added", id: jobId };
+      if (outcome === "overlapping" || outcome === "held" || outcome === "gone") return { outcome, id: undefined };
+      if (collisions === COLLISIONS_MAX) throw idCollision(jobId);
+    }
+  }
+
+  async previewJobScheduler(id: string, count = PREVIEW_DEFAULT): Promise<Date[]> {
+    assertSchedulerId(id);
+    assertWhole(count, "count", { min: 1, max: PREVIEW_MAX });
+    const stored = await this.#record(bytesOf(id));
+    if (stored === undefined) return [];
+    const { record, nextAtMs } = stored;
+    const left = (wholeOf(record.get("limit")) ?? ENDED_AT) - (wholeOf(record.get("fired")) ?? 0);
+    const until = wholeOf(record.get("until")) ?? ENDED_AT;
+    return slotsFrom(recurrenceOf(record.get("rule") ?? ""), { nextAtMs, count: Math.min(count, left), until });
+  }
+
+  async skipJobScheduler(id: string): Promise<Date | undefined> {
+    assertSchedulerId(id);
+    for (let tries = 0; tries < SKIP_TRIES_MAX; tries++) {
+      const stored = await this.#record(bytesOf(id));
+      if (stored === undefined || stored.nextAtMs === ENDED_AT) return undefined;
+      const { record, nextAtMs } = stored;
+      const skip = {
+        dueAtMs: nextAtMs,
+        rev: wholeOf(record.get("rev")) ?? 0,
+        nextAtMs: recurrenceOf(record.get("rule") ?? "").next(nextAtMs) ?? ENDED_AT,
+        skipped: { count: 1, slotAtMs: nextAtMs, why: "hand" },
+      } as const;
+      const outcome = await this.#repeats.skip(this.#options.queue, id, skip, stored.set);
+      if (outcome === "skipped") return new Date(nextAtMs);
+      if (outcome === "gone") return undefined;
+    }
+    throw new EchoMQError("server_busy", `The scheduler ${quote(id)} was modified concurrently: try again`);
+  }
+
+  #record(name: Bytes): Promise<StoredScheduler | undefined> {
+    return readScheduler(this.#options.engine, this.#options.queue, name);
+  }
+
+  async #read(name: Bytes): Promise<JobSchedulerFacts | undefined> {
+    const shown = await this.#record(name);
+    return shown === undefined ? undefined : await this.#factsOf(name, shown);
+  }
+
+  async #factsOf(name: Bytes, shown: ShownRepeat): Promise<JobSchedulerFacts> {
+    const { codec, payloadBytesMax } = this.#options;
+    const data = await decoded(() => codec.decode(shown.record.get("template") ?? "", payloadBytesMax));
+    return storedFacts(textOf(name), { ...shown, data });
+  }
+}
+
+/** Decodes a payload. Returns `undefined` on failure, so that the scheduler is still listed. */
+async function decoded(read: () => unknown): Promise<unknown> {
+  try {
+    return await read();
+  } catch {
+    return undefined;
+  }
+}
+
+function assertSchedulerId(id: unknown): asserts id is string {
+  assertName(id, "scheduler", { mayBeEmpty: false });
+}
+
+/** Returns the template's job options, rejecting those that only apply to a single job. */
+function jobOptions(opts: SchedulerTemplate["opts"]): JobOptions | undefined {
+  if (opts === undefined || typeof opts !== "object" || opts === null) return opts;
+  for (const [name, value] of Object.entries(opts)) {
+    if (value === undefined || !Object.hasOwn(SINGLE, name)) continue;
+    throw new EchoMQError("unknown_option", `Scheduler jobs do not support the option ${name}: ${SINGLE[name]}`, {
+      details: { option: name },
+    });
+  }
+  return opts as JobOptions;
+}
+
+/** The lane for a scheduler's jobs, if any. `overlap: "queue"` uses a dedicated lane. */
+function laneOf(id: string, overlap: OverlapPolicy, { plan }: Draft): Bytes | undefined {
+  const at = plan.shape.indexOf("g");
+  const lane = at < 0 ? undefined : plan.values[at];
+  if (overlap !== "queue") return lane;
+  if (lane !== undefined) {
+    throw new EchoMQError("invalid_schedule", 'overlap: "queue" uses a dedicated lane: remove opts.lane');
+  }
+  assertName(`repeat:${id}`, "scheduler with overlap: queue", { mayBeEmpty: false });
+  return bytesOf(`repeat:${id}`);
+}
+
+/** Encodes the job options in protocol order. */
+function jobPairs({ nameBytes, plan }: Draft, lane: Bytes | undefined): Bytes[] {
+  const pairs: Bytes[] = nameBytes === "" ? [] : ["name", nameBytes];
+  const letters = [...plan.shape];
+  for (const [letter, word] of Object.entries(WORD_OF)) {
+    const at = letters.indexOf(letter);
+    const value = letter === "g" ? lane : plan.values[at];
+    if (value !== undefined && (at >= 0 || letter === "g")) pairs.push(word, value);
+  }
+  return pairs;
+}
+
+/** Lists upcoming occurrences, starting with the next. */
+function slotsFrom(
+  recurrence: Recurrence,
+  { nextAtMs, count, until }: { readonly nextAtMs: number; readonly count: number; readonly until: number },
+): Date[] {
+  const slots: Date[] = [];
+  let at: number | undefined = nextAtMs;
+  while (at !== undefined && at < ENDED_AT && at <= until && slots.length < count) {
+    slots.push(new Date(at));
+    at = recurrence.next(at);
+  }
+  return slots;
+}
+
+/**
+ * Previews a schedule without storing it.
+ *
+ * @param options.count 1 to 1000, default 10.
+ * @param options.from the timestamp to start after.
+ * @throws EchoMQError the same errors as {@link repeatPlan}.
+ */
+export function scheduleSlots(
+  repeat: RepeatOptions,
+  { from, count = PREVIEW_DEFAULT }: { readonly from: Instant; readonly count?: number },
+): Date[] {
+  assertWhole(count, "count", { min: 1, max: PREVIEW_MAX });
+  const { recurrence, limit = ENDED_AT, untilMs = ENDED_AT } = repeatPlan(repeat);
+  const fromMs = typeof from === "number" ? from : scheduleDateMs(from, "from", recurrence.rule.tz);
+  const nextAtMs = recurrence.next(fromMs) ?? ENDED_AT;
+  return slotsFrom(recurrence, { nextAtMs, count: Math.min(count, limit), until: untilMs });
+}

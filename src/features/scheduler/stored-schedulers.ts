@@ -1,0 +1,74 @@
+/** Reads schedulers from both sets: `cron`, and `repeat`, which holds the fixed-interval repeats of protocol 3. */
+
+import type { Engine } from "../../core/engine/engine.ts";
+import type { Bytes } from "../../protocol/bytes.ts";
+import { cursorAfter, readScoredPage } from "../command/id-page.ts";
+import { QueueKeys } from "../command/queue-keys.ts";
+import { type RepeatSet, Repeats, type ShownRepeat, wholeOf } from "./repeat-commands.ts";
+
+/** In lookup order, for a name that is in both. */
+const SETS = ["cron", "repeat"] as const;
+
+/** Records per read. */
+const RECORDS_AT_ONCE = 100;
+
+/** A scheduler's record and its location. */
+export interface StoredScheduler extends ShownRepeat {
+  readonly set: RepeatSet;
+  readonly name: Bytes;
+}
+
+/** Reads one scheduler; `undefined` if neither set has it. */
+export async function readScheduler(engine: Engine, queue: string, name: Bytes): Promise<StoredScheduler | undefined> {
+  for (const set of SETS) {
+    const [stored] = await readRecords(engine, queue, set, [name]);
+    if (stored !== undefined) return stored;
+  }
+  return undefined;
+}
+
+/** Reads a page of schedulers by next run time. Both sets have the same order, so one cursor serves both. */
+export async function readSchedulerPage(
+  engine: Engine,
+  queue: string,
+  page: { readonly cursor: string | undefined; readonly limit: number },
+): Promise<{ stored: StoredScheduler[]; cursor: string | undefined }> {
+  const { base } = new QueueKeys(queue);
+  const pages = SETS.map(async (set) => {
+    const members = await readScoredPage(engine, { ...page, key: base + set, ascending: true });
+    return members.map((member) => ({ ...member, set }));
+  });
+  const members = (await Promise.all(pages))
+    .flat()
+    .sort((a, b) => a.score - b.score || Number(a.id > b.id) - Number(a.id < b.id))
+    .slice(0, page.limit);
+  const records = new Map<string, StoredScheduler>();
+  for (const set of SETS) {
+    const names = members.filter((member) => member.set === set).map(({ id }) => id);
+    for (const stored of await readRecords(engine, queue, set, names)) records.set(`${set}:${stored.name}`, stored);
+  }
+  const last = members[page.limit - 1];
+  return {
+    stored: members.flatMap(({ set, id }) => records.get(`${set}:${id}`) ?? []),
+    cursor: last === undefined ? undefined : cursorAfter(last),
+  };
+}
+
+async function readRecords(engine: Engine, queue: string, set: RepeatSet, names: Bytes[]): Promise<StoredScheduler[]> {
+  const stored: StoredScheduler[] = [];
+  for (let at = 0; at < names.length; at += RECORDS_AT_ONCE) {
+    const shown = await new Repeats(engine).show(queue, names.slice(at, at + RECORDS_AT_ONCE), set);
+    for (const [index, one] of shown.entries()) {
+      if (one === undefined) continue;
+      stored.push({ ...(set === "repeat" ? withRule(one) : one), set, name: names[at + index] ?? "" });
+    }
+  }
+  return stored;
+}
+
+/** A protocol 3 repeat stores no rule: its interval counts from its next occurrence. */
+function withRule({ record, nextAtMs }: ShownRepeat): ShownRepeat {
+  const every = wholeOf(record.get("every_ms")) ?? 0;
+  const rule = JSON.stringify(every === 0 ? {} : { every, offset: nextAtMs % every });
+  return { nextAtMs, record: new Map([["rule", rule], ...record]) };
+}

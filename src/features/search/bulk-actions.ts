@@ -1,0 +1,90 @@
+/**
+ * Retries, promotes or removes the jobs that match a filter.
+ *
+ * The server rechecks each job's state, so a job that has moved on is left alone. Each state is scanned for at most
+ * as many matches as it had jobs at the start, so an action ends even if jobs keep arriving.
+ */
+
+import { assertBoolean, assertKnownOptions, assertWhole } from "../../core/support/option-check.ts";
+import { progressHook, type SliceOptions } from "../../core/support/slice-options.ts";
+import { badOption } from "../admin/list-key.ts";
+import { CLEANED_STATES, type CleanedState } from "../command/operator-commands.ts";
+import { checkFilter, type JobFilter } from "./job-filter.ts";
+import { JobScan, type ScanSource } from "./job-scan.ts";
+import { walkAllLanes } from "./lane-walk.ts";
+
+/** Options of a bulk action. */
+export interface BulkOptions extends SliceOptions {
+  /** The most jobs to change; default all. */
+  readonly limit?: number | undefined;
+  /** Counts the matches and changes nothing; default false. */
+  readonly dryRun?: boolean | undefined;
+}
+
+interface Action {
+  readonly states: readonly CleanedState[];
+  /** Returns the number of jobs changed. */
+  apply(source: ScanSource, ids: string[], state: CleanedState): Promise<number>;
+}
+
+const ACTIONS = {
+  retryJobs: { states: ["dead"], apply: ({ jobs, queue }, ids) => jobs.revive(queue, ids) },
+  removeJobs: { states: CLEANED_STATES, apply: ({ jobs, queue }, ids, state) => jobs.clean(queue, state, ids) },
+  promoteJobs: {
+    states: ["scheduled"],
+    async apply({ jobs, queue }, ids) {
+      const outcomes = await Promise.all(ids.map((id) => jobs.release(queue, id)));
+      return outcomes.filter((outcome) => outcome === "ok").length;
+    },
+  },
+} satisfies Record<string, Action>;
+
+type ActionName = keyof typeof ACTIONS;
+
+/** Applies an action and returns the number of jobs changed. */
+export async function applyToJobs(
+  source: ScanSource,
+  name: ActionName,
+  filter: JobFilter,
+  options: BulkOptions,
+): Promise<number> {
+  const states = statesOf(name, filter);
+  assertKnownOptions(options, { owner: name, known: ["limit", "dryRun", "onProgress"] });
+  const { limit = Number.MAX_SAFE_INTEGER, dryRun = false } = options;
+  assertWhole(limit, "limit", { min: 1, max: Number.MAX_SAFE_INTEGER });
+  assertBoolean(dryRun, "dryRun");
+  const report = progressHook(options);
+  const apply: Action["apply"] = dryRun ? async (_, ids) => ids.length : ACTIONS[name].apply;
+  let done = 0;
+  for (const state of states) {
+    const most = Math.min(limit, done + (await sizeOf(source, state)));
+    const scan = new JobScan(source, { ...filter, state }, { walk: walkAllLanes, ascending: true });
+    // A retried or promoted job can fail again and reappear ahead of the cursor.
+    const changed = new Set<string>();
+    while (scan.cursor !== undefined && done < most) {
+      const ids = (await scan.step(most - done)).map(({ id }) => id).filter((id) => !changed.has(id));
+      if (ids.length > 0) done += await apply(source, ids, state);
+      for (const id of ids) changed.add(id);
+      report(done);
+    }
+  }
+  return done;
+}
+
+function statesOf(name: ActionName, filter: JobFilter): CleanedState[] {
+  checkFilter(filter);
+  const { states }: Action = ACTIONS[name];
+  // Removal needs an explicit state, so that an empty filter cannot empty the queue.
+  const wanted = filter.state ?? (name === "removeJobs" ? undefined : states);
+  return [...new Set([wanted].flat())].map((state) => {
+    const allowed = states.find((each) => each === state);
+    if (allowed === undefined) throw badOption("state", state, `is not valid for ${name}: use ${states.join(", ")}`);
+    return allowed;
+  });
+}
+
+async function sizeOf({ jobs, queue }: ScanSource, state: CleanedState): Promise<number> {
+  if (state !== "pending") return (await jobs.getSizes(queue, [state]))[state];
+  const { pending, lanes } = await jobs.getCounts(queue, ["pending", "lanes"]);
+  return pending + lanes;
+}

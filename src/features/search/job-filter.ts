@@ -1,0 +1,71 @@
+/** Validates and applies the filter that search and bulk actions share. */
+
+import { assertBoolean, assertKnownOptions, assertLane } from "../../core/support/option-check.ts";
+import { looksLikeSeconds } from "../../core/support/unix-seconds.ts";
+import { badOption } from "../admin/list-key.ts";
+import { assertListedState, LISTED_STATES, type ListedState } from "../command/state-names.ts";
+import type { Candidate } from "./job-summary.ts";
+
+/** Selects the jobs that meet every given condition. */
+export interface JobFilter {
+  /** Default: all states. `pending` includes every lane. */
+  readonly state?: ListedState | readonly ListedState[] | undefined;
+  /** An exact ID or custom `jobId`. Needs no scan. */
+  readonly id?: string | undefined;
+  /** An exact job name. */
+  readonly name?: string | undefined;
+  /** An exact lane name. */
+  readonly lane?: string | undefined;
+  /** Text in the last error, including its code, stack and causes. Ignores case. */
+  readonly error?: string | undefined;
+  /** Text in the JSON form of the decoded data. Ignores case. */
+  readonly payload?: string | undefined;
+  /** Whether the job is pending or scheduled after a failed attempt. */
+  readonly retrying?: boolean | undefined;
+  /** The earliest finish time of a finished job, or creation time of any other. Inclusive. */
+  readonly since?: Date | number | undefined;
+  /** The latest such time. Inclusive. */
+  readonly until?: Date | number | undefined;
+}
+
+const TEXTS = ["id", "name", "lane", "error", "payload"] as const;
+const TIMES = ["since", "until"] as const;
+
+/** Validates a filter and returns the states to scan, in order. */
+export function checkFilter(filter: JobFilter): ListedState[] {
+  assertKnownOptions(filter, {
+    owner: "a job filter",
+    known: ["state", "retrying", ...TEXTS, ...TIMES],
+    foreign: { data: "use payload", jobId: "use id", limit: "pass it in the second argument" },
+  });
+  for (const name of TEXTS) {
+    if (filter[name] !== undefined && typeof filter[name] !== "string")
+      throw badOption(name, filter[name], "must be a string");
+  }
+  for (const name of TIMES) assertTime(name, filter[name]);
+  if (filter.lane !== undefined) assertLane(filter.lane);
+  if (filter.retrying !== undefined) assertBoolean(filter.retrying, "retrying");
+  const { state = LISTED_STATES } = filter;
+  const states = [...new Set([state].flat())];
+  for (const each of states) assertListedState(each);
+  return filter.retrying === true ? states.filter((each) => each === "pending" || each === "scheduled") : states;
+}
+
+function assertTime(name: string, time: unknown): void {
+  if (looksLikeSeconds(time)) throw badOption(name, time, "must be Unix milliseconds, but looks like seconds");
+  if (time === undefined || Number.isFinite(time instanceof Date ? time.getTime() : time)) return;
+  throw badOption(name, time, "must be a Date or Unix milliseconds");
+}
+
+/** Whether `text` contains `part`, ignoring case. */
+export function containsText(text: string | undefined, part: string): boolean {
+  return text?.toLowerCase().includes(part.toLowerCase()) === true;
+}
+
+/** Tests every condition except `state`, `id` and `payload`. */
+export function matches({ job, lastError }: Candidate, filter: JobFilter): boolean {
+  const time = job.finishedAt ?? job.createdAt;
+  const { name = job.name, lane = job.lane, retrying = job.isRetrying, since = time, until = time, error } = filter;
+  if (name !== job.name || lane !== job.lane || retrying !== job.isRetrying) return false;
+  return Number(since) <= time && time <= Number(until) && (error === undefined || containsText(lastError, error));
+}

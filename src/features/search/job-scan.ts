@@ -1,0 +1,127 @@
+/**
+ * Scans a queue's jobs in small steps, state by state and lane by lane.
+ *
+ * Filters run in the client, so no command blocks the server, read permissions suffice, and encoded payloads can be
+ * searched.
+ */
+
+import type { Engine } from "../../core/engine/engine.ts";
+import { bytesOf, textOf } from "../../protocol/bytes.ts";
+import { laneKey, listKey } from "../admin/list-key.ts";
+import { findId } from "../command/id-lookup.ts";
+import { cursorAfter, readScoredPage } from "../command/id-page.ts";
+import { QueueKeys } from "../command/queue-keys.ts";
+import type { ListedState } from "../command/state-names.ts";
+import type { PageSource } from "../job/job-page.ts";
+import { checkFilter, containsText, type JobFilter, matches } from "./job-filter.ts";
+import { type JobSummary, readCandidate } from "./job-summary.ts";
+import type { LaneWalk } from "./lane-walk.ts";
+import { formatCursor, type Position, parseCursor } from "./search-cursor.ts";
+
+/** The queue to scan. */
+export interface ScanSource extends PageSource {
+  readonly engine: Engine;
+}
+
+interface ScanOrder {
+  readonly walk: LaneWalk;
+  readonly ascending: boolean;
+  readonly cursor?: string | undefined;
+}
+
+/** Jobs per step. Payloads can be large, so fewer are fetched at once. */
+const STEP_JOBS = 100;
+const STEP_PAYLOADS = 10;
+
+/** Payload bytes that cost as much of the budget as one job. */
+const BYTES_PER_UNIT = 16_384;
+
+/** One pass over the jobs that match a filter. */
+export class JobScan {
+  /** The budget used so far. */
+  scanned = 0;
+  readonly #source: ScanSource;
+  readonly #keys: QueueKeys;
+  readonly #filter: JobFilter;
+  readonly #states: readonly ListedState[];
+  readonly #ascending: boolean;
+  #position: Position | undefined;
+  readonly #walk: LaneWalk;
+  #lanes: ReturnType<LaneWalk> | undefined;
+
+  constructor(source: ScanSource, filter: JobFilter, { walk, ascending, cursor }: ScanOrder) {
+    this.#walk = walk;
+    this.#source = source;
+    this.#keys = new QueueKeys(source.queue);
+    this.#filter = filter;
+    this.#states = checkFilter(filter);
+    this.#ascending = ascending;
+    this.#position = cursor === undefined ? this.#startOf(this.#states[0]) : parseCursor(cursor, this.#states);
+  }
+
+  /** Where to resume; `undefined` at the end. */
+  get cursor(): string | undefined {
+    return this.#position === undefined ? undefined : formatCursor(this.#position);
+  }
+
+  /** Examines up to `most` jobs of one set and returns up to `wanted` matches. */
+  async step(wanted: number, most = STEP_JOBS): Promise<JobSummary[]> {
+    const { engine, jobs, queue } = this.#source;
+    const position = this.#position;
+    if (position === undefined) return [];
+    if (this.#filter.id !== undefined) {
+      this.#position = undefined;
+      return await this.#select([await findId(jobs, queue, this.#filter.id)], this.#states);
+    }
+    const { state, lane, after } = position;
+    const key = lane === "" ? listKey(this.#keys, state, undefined) : laneKey(this.#keys, lane);
+    const limit = Math.min(most, this.#filter.payload === undefined ? STEP_JOBS : STEP_PAYLOADS);
+    const page = await readScoredPage(engine, { key, cursor: after, limit, ascending: this.#ascending });
+    const found = await this.#select(
+      page.map(({ id }) => id),
+      [state],
+    );
+    const last = found.length > wanted ? page.find(({ id }) => id === found[wanted - 1]?.id) : page[limit - 1];
+    this.#position = last === undefined ? await this.#nextSet(position) : { state, lane, after: cursorAfter(last) };
+    return found.slice(0, wanted);
+  }
+
+  #startOf(state: ListedState | undefined): Position | undefined {
+    if (state === undefined) return undefined;
+    return { state, lane: state === "pending" ? bytesOf(this.#filter.lane ?? "") : "" };
+  }
+
+  async #nextSet({ state, lane }: Position): Promise<Position | undefined> {
+    if (state === "pending" && this.#filter.lane === undefined) {
+      this.#lanes ??= this.#walk(this.#source.engine, this.#keys, lane);
+      const next = (await this.#lanes.next()).value;
+      if (next !== undefined) return { state, lane: next };
+    }
+    return this.#startOf(this.#states[this.#states.indexOf(state) + 1]);
+  }
+
+  async #select(ids: readonly string[], states: readonly ListedState[]): Promise<JobSummary[]> {
+    this.scanned += Math.max(1, ids.length);
+    const { payload } = this.#filter;
+    const select = async (id: string): Promise<JobSummary[]> => {
+      const found = await readCandidate(this.#source.engine, this.#keys, id);
+      if (found === undefined || !states.includes(found.job.state) || !matches(found, this.#filter)) return [];
+      return payload === undefined || containsText(await this.#payloadText(id), payload) ? [found.job] : [];
+    };
+    return (await Promise.all(ids.map(select))).flat();
+  }
+
+  async #payloadText(id: string): Promise<string | undefined> {
+    const { engine, codec, payloadBytesMax } = this.#source;
+    const bytes = await engine.command(["HGET", this.#keys.row(id), "payload"]);
+    if (typeof bytes !== "string") return undefined;
+    this.scanned += Math.floor(bytes.length / BYTES_PER_UNIT);
+    if (codec.isPlain) return textOf(bytes);
+    try {
+      return JSON.stringify(await codec.decode(bytes, payloadBytesMax));
+    } catch {
+      // One undecodable payload must not end the search.
+      return textOf(bytes);
+    }
+  }
+}

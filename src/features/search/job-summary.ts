@@ -1,0 +1,80 @@
+/** Reads what a list shows of a job, without its payload, result or history. */
+
+import type { Engine } from "../../core/engine/engine.ts";
+import { NAME_DEFAULT } from "../../core/support/defaults.ts";
+import { type Bytes, textOf } from "../../protocol/bytes.ts";
+import { idTime, isValidId } from "../../protocol/id.ts";
+import { PARKED_AT } from "../../protocol/score.ts";
+import { bytesReply, listOf, numberReply } from "../command/command-reply.ts";
+import type { QueueKeys } from "../command/queue-keys.ts";
+import { LISTED_STATES, type ListedState } from "../command/state-names.ts";
+import { aliasText } from "../deduplication/dedup-name.ts";
+import { lastRun } from "../job/job-history.ts";
+
+/** A job without its data. Times are server milliseconds. */
+export interface JobSummary {
+  readonly id: string;
+  readonly name: string;
+  readonly state: ListedState;
+  /** The number of claims. */
+  readonly attempts: number;
+  readonly priority: number;
+  /** Whether it is pending or scheduled after a failed attempt. */
+  readonly isRetrying: boolean;
+  readonly jobId: string | undefined;
+  readonly lane: string | undefined;
+  /** The worker that runs it or ran it last. */
+  readonly worker: string | undefined;
+  /** The first line of the last error, up to 500 characters. */
+  readonly error: string | undefined;
+  readonly createdAt: number;
+  /** When a scheduled job becomes ready; `undefined` if it waits for another job. */
+  readonly dueAt: number | undefined;
+  readonly startedAt: number | undefined;
+  readonly finishedAt: number | undefined;
+  readonly durationMs: number | undefined;
+}
+
+/** A summary and the full error text, which filters need. */
+export interface Candidate {
+  readonly job: JobSummary;
+  readonly lastError: string | undefined;
+}
+
+const FIELDS = "state name attempts priority alias group owner worker last_error started_at finished_at".split(" ");
+
+const HEADLINE_MAX = 500;
+
+/** Reads one job, without `dueAt`. Returns `undefined` if it is missing or malformed. */
+export async function readCandidate(engine: Engine, keys: QueueKeys, id: string): Promise<Candidate | undefined> {
+  if (!isValidId(id)) return undefined;
+  const values = listOf(await engine.command(["HMGET", keys.row(id), ...FIELDS]));
+  const row = new Map<string, Bytes>();
+  for (const [at, field] of FIELDS.entries()) if (values[at] !== null) row.set(field, bytesReply(values[at]));
+  const state = LISTED_STATES.find((each) => each === row.get("state"));
+  if (state === undefined) return undefined;
+  const text = (field: string) => (row.has(field) ? textOf(row.get(field) ?? "") : undefined);
+  const lastError = text("last_error");
+  const job: JobSummary = {
+    id,
+    name: text("name") ?? NAME_DEFAULT,
+    state,
+    attempts: Number(row.get("attempts") ?? 0),
+    priority: Number(row.get("priority") ?? 0),
+    isRetrying: lastError !== undefined && (state === "pending" || state === "scheduled"),
+    jobId: aliasText(row.get("alias") ?? ""),
+    lane: text("group"),
+    error: lastError?.slice(0, HEADLINE_MAX).split("\n", 1)[0],
+    createdAt: idTime(id).getTime(),
+    dueAt: undefined,
+    ...lastRun(row),
+  };
+  return { job, lastError };
+}
+
+/** Adds the due time to a scheduled job. */
+export async function withDueTime(engine: Engine, keys: QueueKeys, job: JobSummary): Promise<JobSummary> {
+  if (job.state !== "scheduled") return job;
+  const score = await engine.command(["ZSCORE", keys.schedule, job.id]);
+  return score === null || numberReply(score) === PARKED_AT ? job : { ...job, dueAt: numberReply(score) };
+}

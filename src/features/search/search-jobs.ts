@@ -1,0 +1,53 @@
+/** Reads one page of search results within a budget. */
+
+import { PAGE_JOBS_DEFAULT, PAGE_JOBS_MAX } from "../../core/support/defaults.ts";
+import { assertKnownOptions, assertWhole } from "../../core/support/option-check.ts";
+import { badOption } from "../admin/list-key.ts";
+import { QueueKeys } from "../command/queue-keys.ts";
+import type { JobFilter } from "./job-filter.ts";
+import { JobScan, type ScanSource } from "./job-scan.ts";
+import { type JobSummary, withDueTime } from "./job-summary.ts";
+import { walkLanesLazily } from "./lane-walk.ts";
+
+const BUDGET_DEFAULT = 2000;
+
+/** The largest budget of one search call. */
+export const SEARCH_BUDGET_MAX = 100_000;
+
+/** Selects a page of search results. */
+export interface SearchOptions {
+  /** The previous page's cursor, for the same filter and direction. */
+  readonly cursor?: string | undefined;
+  /** The most jobs to return, 1 to 1000; default 100. */
+  readonly limit?: number | undefined;
+  /** Jobs to examine, 1 to 100,000; default 2000. An empty lane and 16 KiB of payload each count as one job. */
+  readonly budget?: number | undefined;
+  /** Which end of each state or lane to start from. Default `first`. */
+  readonly from?: "first" | "last" | undefined;
+}
+
+/** A page of search results. */
+export interface SearchPage {
+  readonly jobs: JobSummary[];
+  /** `undefined` at the end. A page can be empty and still have a cursor. */
+  readonly cursor: string | undefined;
+  /** The budget used. */
+  readonly scanned: number;
+}
+
+/** Scans until the page is full, the budget is used or no jobs remain. */
+export async function searchJobs(source: ScanSource, filter: JobFilter, options: SearchOptions): Promise<SearchPage> {
+  assertKnownOptions(options, { owner: "searchJobs", known: ["cursor", "limit", "budget", "from"] });
+  const { cursor, limit = PAGE_JOBS_DEFAULT, budget = BUDGET_DEFAULT, from = "first" } = options;
+  assertWhole(limit, "limit", { min: 1, max: PAGE_JOBS_MAX });
+  assertWhole(budget, "budget", { min: 1, max: SEARCH_BUDGET_MAX });
+  if (from !== "first" && from !== "last") throw badOption("from", from, "must be first or last");
+  const scan = new JobScan(source, filter, { walk: walkLanesLazily, ascending: from === "first", cursor });
+  const found: JobSummary[] = [];
+  while (scan.cursor !== undefined && found.length < limit && scan.scanned < budget) {
+    found.push(...(await scan.step(limit - found.length, budget - scan.scanned)));
+  }
+  const keys = new QueueKeys(source.queue);
+  const jobs = await Promise.all(found.map((job) => withDueTime(source.engine, keys, job)));
+  return { jobs, cursor: scan.cursor, scanned: scan.scanned };
+}

@@ -1,0 +1,283 @@
+/// <reference lib="esnext.disposable" preserve="true" />
+/**
+ * An append-only record stream, stored in its queue's hash slot. It needs no worker or job.
+ *
+ * The public `EventStream` adds connection handling. `StreamConsumer` provides consumer groups and retries.
+ */
+
+import type { Engine } from "../../core/engine/engine.ts";
+import type { Logger } from "../../core/engine/ports.ts";
+import { type Duration, durationMs } from "../../core/support/duration.ts";
+import type { EngineLease } from "../../core/support/engine-lease.ts";
+import { assertKnownOptions, assertWhole, checkedLogger } from "../../core/support/option-check.ts";
+import { textOf } from "../../protocol/bytes.ts";
+import { EchoMQError, isEchoMQError } from "../../protocol/errors.ts";
+import { assertQueueName } from "../../protocol/key.ts";
+import { NODE_MAX } from "../../protocol/mint.ts";
+import { type MintSource, openMint } from "../id/id-source.ts";
+import { type ReadRange, Streams, streamKey, type TrimWindow } from "./stream-commands.ts";
+import { type GroupState, groupStates } from "./stream-group.ts";
+import { fieldBytes, type RecordFields, type StreamRecord } from "./stream-record.ts";
+import { type TailOptions, tailStream } from "./stream-tail.ts";
+
+/** Options of {@link EventStreamCore}. */
+export interface EventStreamOptions {
+  /** Approximate number of records to keep, applied on append. Default: no limit. */
+  readonly maxLength?: number;
+  /** Approximate maximum record age, applied on append. Default: no limit. */
+  readonly maxAge?: Duration;
+  /**
+   * The node number in generated IDs, 0 to 1023, unique among running processes. Default: reserve IDs on the server.
+   */
+  readonly node?: number;
+  /** Receives warnings. Default: one line each on stderr. */
+  readonly logger?: Logger;
+}
+
+/** The outcome for one record in a batch. */
+export type AppendVerdict =
+  | { readonly id: string; readonly error?: never }
+  | { readonly error: EchoMQError; readonly id?: never };
+
+const TABLE = {
+  owner: "EventStream",
+  known: ["connection", "maxLength", "maxAge", "node", "logger"],
+  example: 'new EventStream("orders", "paid", { connection })',
+} as const;
+
+/** Appends between automatic trims. */
+const TRIM_EVERY = 100;
+
+/** Maximum tries when another writer's clock is ahead. */
+const APPEND_TRIES_MAX = 6;
+const APPEND_PAUSE_MS = 1;
+
+/** Maximum records per batch. */
+export const APPEND_BATCH_MAX = 10_000;
+
+/** A named stream that belongs to a queue. */
+export class EventStreamCore implements AsyncDisposable {
+  readonly queueName: string;
+  readonly name: string;
+  readonly #lease: EngineLease;
+  readonly #engine: Engine;
+  readonly #streams: Streams;
+  readonly #mint: MintSource;
+  readonly #logger: Logger;
+  readonly #maxLength: number | undefined;
+  readonly #maxAgeMs: number | undefined;
+  readonly #closers = new Set<() => void>();
+  #sinceTrim = 0;
+  #closing: Promise<void> | undefined;
+
+  /**
+   * The stream is created by its first append.
+   *
+   * @param lease the engine reference. `close` releases it; the caller must if this throws.
+   * @throws EchoMQError `invalid_queue`, `invalid_stream`, `unknown_option`, `invalid_option`.
+   */
+  constructor(queueName: string, name: string, lease: EngineLease, options: EventStreamOptions = {}) {
+    assertQueueName(queueName);
+    streamKey(queueName, name);
+    assertKnownOptions(options, TABLE);
+    const { maxLength, maxAge, node } = options;
+    if (maxLength !== undefined) assertWhole(maxLength, "maxLength", { min: 1, max: Number.MAX_SAFE_INTEGER });
+    if (node !== undefined) assertWhole(node, "node", { min: 0, max: NODE_MAX });
+    this.queueName = queueName;
+    this.name = name;
+    this.#lease = lease;
+    this.#engine = lease.engine;
+    this.#maxLength = maxLength;
+    this.#maxAgeMs = maxAge === undefined ? undefined : durationMs(maxAge, "maxAge");
+    this.#logger = checkedLogger(options.logger, this.#engine.ports.logger);
+    this.#streams = new Streams(this.#engine);
+    this.#mint = openMint(this.#engine, node, (error) => this.#warn("Could not reserve new IDs", error));
+  }
+
+  /**
+   * Appends a record and returns its ID. A single writer's records are stored in call order. If another writer is
+   * ahead, it retries with a new ID, and later calls may overtake it.
+   *
+   * @throws EchoMQError `invalid_record`; `nonmonotonic` if the other writer stays ahead; `closed`; connection errors.
+   */
+  async append(fields: RecordFields): Promise<string> {
+    fieldBytes(fields);
+    const { clock } = this.#engine.ports;
+    for (let tries = 1; ; tries++) {
+      const id = await this.#nextId();
+      if ((await this.#streams.append(this.queueName, this.name, { id, fields })) === "appended") {
+        this.#appended(1);
+        return id;
+      }
+      if (tries === APPEND_TRIES_MAX) throw this.#behind(id);
+      await new Promise<void>((resolve) => clock.after(APPEND_PAUSE_MS * 2 ** (tries - 1), resolve));
+    }
+  }
+
+  /**
+   * Appends records in order, in one round trip, and returns an outcome for each.
+   *
+   * @throws EchoMQError `invalid_record` for any of them, with `details.index`, before anything is sent;
+   *   `invalid_option` for more than {@link APPEND_BATCH_MAX}.
+   */
+  async appendBatch(records: readonly RecordFields[]): Promise<AppendVerdict[]> {
+    assertBatch(records);
+    const drafts: { id: string; fields: RecordFields }[] = [];
+    for (const fields of records) drafts.push({ id: await this.#nextId(), fields });
+    const outcomes = await this.#streams.appendMany(this.queueName, this.name, drafts);
+    this.#appended(outcomes.filter((outcome) => outcome === "appended").length);
+    return drafts.map(({ id }, at) => {
+      const outcome = outcomes[at];
+      if (outcome === "appended") return { id };
+      return { error: outcome === undefined || outcome === "nonmonotonic" ? this.#behind(id) : outcome };
+    });
+  }
+
+  /** Reads a range in order. Throws `invalid_option` for an invalid count; the server validates the bounds. */
+  read(range: ReadRange = {}): Promise<StreamRecord[]> {
+    assertKnownOptions(range, { owner: "read", known: ["from", "to", "count"] });
+    return this.#streams.read(this.queueName, this.name, range);
+  }
+
+  /**
+   * Reads the records created between two timestamps, inclusive.
+   *
+   * @throws EchoMQError `invalid_window` if the end is before the start.
+   */
+  readWindow(
+    from: Date | number,
+    to: Date | number,
+    options: { readonly count?: number } = {},
+  ): Promise<StreamRecord[]> {
+    assertKnownOptions(options, { owner: "readWindow", known: ["count"] });
+    return this.#streams.readWindow(this.queueName, this.name, { ...options, from, to });
+  }
+
+  /** Reads the records created at or after a timestamp. */
+  readSince(from: Date | number, options: { readonly count?: number } = {}): Promise<StreamRecord[]> {
+    assertKnownOptions(options, { owner: "readSince", known: ["count"] });
+    return this.#streams.readSince(this.queueName, this.name, from, options.count);
+  }
+
+  /**
+   * Follows the stream with `for await`, using blocking reads and resuming after outages. Ends on `close`, on abort or
+   * when you leave the loop. Records trimmed before they are read are skipped.
+   */
+  tail(options: TailOptions = {}): AsyncGenerator<StreamRecord, void, undefined> {
+    return tailStream({ engine: this.#engine, queue: this.queueName, stream: this.name }, options, this.#closers);
+  }
+
+  /** The newest record; `undefined` when there is none. */
+  newest(): Promise<StreamRecord | undefined> {
+    return this.#streams.newest(this.queueName, this.name);
+  }
+
+  /** Returns the number of records. */
+  length(): Promise<number> {
+    return this.#streams.length(this.queueName, this.name);
+  }
+
+  /**
+   * Deletes all but the newest `maxLength` records, or those before `from`, and returns the count. `approximate` is
+   * much cheaper but may delete fewer.
+   */
+  trim(window: TrimWindow, options: { readonly approximate?: boolean } = {}): Promise<number> {
+    assertKnownOptions(options, { owner: "trim", known: ["approximate"] });
+    return this.#streams.trim(this.queueName, this.name, window, options);
+  }
+
+  /** Lists the consumer groups and their positions; empty if the stream does not exist. */
+  async groups(): Promise<GroupState[]> {
+    const states = await groupStates(this.#engine, streamKey(this.queueName, this.name)).catch((error: unknown) => {
+      if (isEchoMQError(error, "refused") && error.message.includes("no such key")) return [];
+      throw error;
+    });
+    return states.map(({ name, ...state }) => ({ group: textOf(name), ...state }));
+  }
+
+  /** Returns the ID stored by `setArchived`. */
+  archived(): Promise<string | undefined> {
+    return this.#streams.getArchived(this.queueName, this.name);
+  }
+
+  /** Stores the ID of the newest record that you have archived; `undefined` clears it. */
+  async setArchived(id: string | undefined): Promise<void> {
+    if (id === undefined) await this.#streams.clearArchived(this.queueName, this.name);
+    else await this.#streams.putArchived(this.queueName, this.name, id);
+  }
+
+  /** Deletes the records, groups and archive marker. Returns whether any existed. */
+  remove(): Promise<boolean> {
+    return this.#streams.remove(this.queueName, this.name);
+  }
+
+  /** Ends every `tail` and releases the connection. Idempotent. */
+  close(): Promise<void> {
+    this.#closing ??= this.#close();
+    return this.#closing;
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    await this.close();
+  }
+
+  async #close(): Promise<void> {
+    for (const end of this.#closers) end();
+    await this.#mint.release();
+    await this.#lease.release();
+  }
+
+  async #nextId(): Promise<string> {
+    for (;;) {
+      if (this.#closing !== undefined) throw new EchoMQError("closed", "The stream was closed.");
+      const id = this.#mint.tryMint("EVT");
+      if (id !== undefined) return id;
+      await this.#mint.whenReady();
+    }
+  }
+
+  #behind(id: string): EchoMQError {
+    const text = `The stream ${this.name} has a record newer than ${id}: another writer's clock is ahead`;
+    return new EchoMQError("nonmonotonic", text, { details: { id } });
+  }
+
+  /** Trims in the background. */
+  #appended(count: number): void {
+    if (this.#maxLength === undefined && this.#maxAgeMs === undefined) return;
+    this.#sinceTrim += count;
+    if (this.#sinceTrim < TRIM_EVERY) return;
+    this.#sinceTrim = 0;
+    this.#trimToBounds().catch((error: unknown) => {
+      if (this.#closing === undefined) this.#warn(`The stream ${this.name} could not be trimmed`, error);
+    });
+  }
+
+  async #trimToBounds(): Promise<void> {
+    if (this.#maxLength !== undefined) await this.trim({ maxLength: this.#maxLength }, { approximate: true });
+    if (this.#maxAgeMs === undefined) return;
+    const from = Math.max(0, this.#mint.now() - this.#maxAgeMs);
+    await this.trim({ from }, { approximate: true });
+  }
+
+  #warn(text: string, error: unknown): void {
+    this.#logger.warn(text, { queue: this.queueName, stream: this.name, error });
+  }
+}
+
+function assertBatch(records: readonly RecordFields[]): void {
+  const isList: boolean = Array.isArray(records);
+  if (!isList || records.length > APPEND_BATCH_MAX) {
+    throw new EchoMQError("invalid_option", `A batch must be an array of at most ${APPEND_BATCH_MAX} records`);
+  }
+  for (const [index, fields] of records.entries()) {
+    try {
+      fieldBytes(fields);
+    } catch (cause) {
+      if (!isEchoMQError(cause)) throw cause;
+      throw new EchoMQError(cause.code, `Record ${index} of the batch: ${cause.message}`, {
+        cause,
+        details: { index },
+      });
+    }
+  }
+}

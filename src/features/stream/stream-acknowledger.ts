@@ -1,0 +1,53 @@
+/**
+ * Acknowledges the records whose handlers succeeded, in batches, and retries until the server confirms them.
+ */
+
+import { isEchoMQError } from "../../protocol/errors.ts";
+import { PAGE, REST_MS_MAX, REST_MS_MIN, type StreamParts } from "./stream-parts.ts";
+
+/** The outstanding acknowledgements of one consumer. */
+export class StreamAcknowledger {
+  readonly #parts: StreamParts;
+  /** Successfully handled entries that are not yet acknowledged. */
+  readonly #toAcknowledge = new Set<string>();
+  #isAcknowledging = false;
+
+  constructor(parts: StreamParts) {
+    this.#parts = parts;
+  }
+
+  /** The entry IDs that the server has not confirmed yet. */
+  get pending(): ReadonlySet<string> {
+    return this.#toAcknowledge;
+  }
+
+  /** Acknowledges a record, together with others that end in the same tick. */
+  add(entryId: string): void {
+    this.#toAcknowledge.add(entryId);
+    if (this.#isAcknowledging) return;
+    this.#isAcknowledging = true;
+    this.#parts.engine.ports.soon(() => void this.#acknowledgeAll());
+  }
+
+  /** Retries until confirmed, including records that finish meanwhile. */
+  async #acknowledgeAll(): Promise<void> {
+    for (let restMs = REST_MS_MIN; this.#toAcknowledge.size > 0; restMs = Math.min(restMs * 2, REST_MS_MAX)) {
+      const ids = [...this.#toAcknowledge].slice(0, PAGE);
+      try {
+        await this.#parts.group.acknowledge(ids);
+        restMs = REST_MS_MIN / 2;
+        for (const id of ids) {
+          this.#toAcknowledge.delete(id);
+          this.#parts.hand.drop(id);
+        }
+        this.#parts.onRoom();
+      } catch (error) {
+        this.#parts.onError(error);
+        if (isEchoMQError(error, "closed")) break;
+        await new Promise<void>((resolve) => this.#parts.engine.ports.clock.after(restMs, resolve));
+      }
+    }
+    // Cleared in the same step as the last check, or a record that ends in between would never be acknowledged.
+    this.#isAcknowledging = false;
+  }
+}

@@ -1,0 +1,245 @@
+/// <reference lib="esnext.disposable" preserve="true" />
+/**
+ * The consumer group API and its shutdown order. The public `StreamConsumer` adds connection handling.
+ *
+ * A record is acknowledged only after its handler succeeds or it moves to the dead stream. Failures do not affect other
+ * records, and memory is bounded (in-flight-records.ts). A deleted group is recreated from the start, because the new
+ * stream is unread.
+ */
+
+import type { Engine } from "../../core/engine/engine.ts";
+import { Waits } from "../../core/support/condition-waits.ts";
+import { WORKER_CLOSE_MS_DEFAULT } from "../../core/support/defaults.ts";
+import { type Duration, durationMs } from "../../core/support/duration.ts";
+import { Emitter } from "../../core/support/emitter.ts";
+import type { EngineLease } from "../../core/support/engine-lease.ts";
+import { assertKnownOptions } from "../../core/support/option-check.ts";
+import { within } from "../../core/support/with-deadline.ts";
+import { EchoMQError, isEchoMQError } from "../../protocol/errors.ts";
+import { assertQueueName } from "../../protocol/key.ts";
+import { quote } from "../../protocol/quote.ts";
+import { abortHandler, StreamHand } from "./in-flight-records.ts";
+import { StreamAcknowledger } from "./stream-acknowledger.ts";
+import { streamKey } from "./stream-commands.ts";
+import { STREAM_EVENT_NAMES, type StreamConsumerEvents, type StreamHandler } from "./stream-events.ts";
+import { StreamGroup } from "./stream-group.ts";
+import { type StreamConsumerOptions, type StreamConsumerSettings, streamSettings } from "./stream-options.ts";
+import type { StreamParts } from "./stream-parts.ts";
+import { StreamReader } from "./stream-reader.ts";
+import { StreamRenewer } from "./stream-renewer.ts";
+import { StreamRunner } from "./stream-runner.ts";
+
+/** Time allowed for releasing records after the close deadline. */
+const LAST_MS = 1000;
+
+/** A member of a consumer group. */
+export class StreamConsumerCore implements AsyncDisposable {
+  readonly queueName: string;
+  readonly streamName: string;
+  /** The name of this consumer within its group. */
+  readonly consumerName: string;
+  readonly #settings: StreamConsumerSettings;
+  readonly #lease: EngineLease;
+  readonly #engine: Engine;
+  readonly #group: StreamGroup;
+  readonly #emitter: Emitter<StreamConsumerEvents>;
+  readonly #hand: StreamHand;
+  readonly #reader: StreamReader;
+  readonly #runner: StreamRunner;
+  readonly #acknowledger: StreamAcknowledger;
+  readonly #renewer: StreamRenewer;
+  readonly #waits = new Waits();
+  readonly #ready: Promise<void>;
+  #readyNow: () => void = () => undefined;
+  #loop: Promise<void> | undefined;
+  /** The last clock reading, to detect backward jumps. */
+  #readAt = 0;
+  #setBackMs = 0;
+  #closing: Promise<void> | undefined;
+  #isClosing = false;
+
+  /**
+   * Starts consuming unless `autorun` is false.
+   *
+   * @param lease the engine reference. `close` releases it; the caller must if this throws.
+   * @throws EchoMQError `invalid_queue`, `invalid_stream`, `invalid_name`, `invalid_handler`, `unknown_option`,
+   *   `invalid_option`.
+   */
+  constructor(
+    queueName: string,
+    streamName: string,
+    handler: StreamHandler,
+    lease: EngineLease,
+    options: StreamConsumerOptions,
+  ) {
+    assertQueueName(queueName);
+    streamKey(queueName, streamName);
+    if (typeof handler !== "function") {
+      throw new EchoMQError(
+        "invalid_handler",
+        `The handler must be a function (record, context), not ${quote(handler)}`,
+      );
+    }
+    const { engine } = lease;
+    const settings = streamSettings(options, { queue: queueName, stream: streamName, ports: engine.ports });
+    const { group, consumer, logger } = settings;
+    this.queueName = queueName;
+    this.streamName = streamName;
+    this.consumerName = consumer;
+    this.#settings = settings;
+    this.#lease = lease;
+    this.#engine = engine;
+    this.#group = new StreamGroup(engine, { queue: queueName, stream: streamName, group, consumer });
+    this.#emitter = new Emitter<StreamConsumerEvents>(STREAM_EVENT_NAMES, (error) =>
+      logger.warn("A stream consumer listener threw", { stream: streamName, error }),
+    );
+    this.#hand = new StreamHand(settings.prefetch + settings.concurrency);
+    const parts = this.#createParts();
+    this.#acknowledger = new StreamAcknowledger(parts);
+    // Records that wait behind a crash suspect start once it has run for too long.
+    this.#renewer = new StreamRenewer(parts, this.#acknowledger, () => this.#runner.startHandlers());
+    this.#runner = new StreamRunner(parts, handler, this.#acknowledger);
+    this.#reader = new StreamReader(parts, {
+      onReady: () => this.#readyNow(),
+      onRecords: () => this.#runner.startHandlers(),
+      onCaughtUp: () => this.#waits.check(),
+    });
+    this.#ready = new Promise((resolve) => {
+      this.#readyNow = resolve;
+    });
+    if (options.autorun !== false) this.run();
+  }
+
+  /** Starts consuming. Idempotent. */
+  run(): void {
+    if (this.#loop !== undefined || this.#isClosing) return;
+    this.#loop = this.#reader.run();
+    this.#renewer.start();
+  }
+
+  /** Whether the consumer is running. */
+  isRunning(): boolean {
+    return this.#loop !== undefined && !this.#isClosing;
+  }
+
+  /** Resolves once the group exists and will receive new records, or when the consumer closes. */
+  waitUntilReady(): Promise<void> {
+    return this.#ready;
+  }
+
+  /** Resolves when no records are in flight. New records may still arrive later. */
+  idle(): Promise<void> {
+    return this.#waits.until(() => this.#hand.size === 0 && this.#reader.isCaughtUp);
+  }
+
+  /** Adds a listener. Throws `unknown_option` for an unknown event. */
+  on<Name extends keyof StreamConsumerEvents>(
+    name: Name,
+    listener: (...args: StreamConsumerEvents[Name]) => unknown,
+  ): this {
+    this.#emitter.on(name, listener);
+    return this;
+  }
+
+  /** Adds a one-time listener. */
+  once<Name extends keyof StreamConsumerEvents>(
+    name: Name,
+    listener: (...args: StreamConsumerEvents[Name]) => unknown,
+  ): this {
+    this.#emitter.once(name, listener);
+    return this;
+  }
+
+  /** Removes the earliest registration of a listener, if any. */
+  off<Name extends keyof StreamConsumerEvents>(
+    name: Name,
+    listener: (...args: StreamConsumerEvents[Name]) => unknown,
+  ): this {
+    this.#emitter.off(name, listener);
+    return this;
+  }
+
+  /**
+   * Stops reading, waits for running handlers and releases the remaining records. Unstarted records do not use a
+   * delivery. Idempotent.
+   *
+   * @param options.timeout how long handlers may take; default 30 s.
+   */
+  close(options: { readonly timeout?: Duration } = {}): Promise<void> {
+    assertKnownOptions(options, { owner: "close", known: ["timeout"] });
+    const timeoutMs = durationMs(options.timeout ?? WORKER_CLOSE_MS_DEFAULT, "timeout");
+    this.#closing ??= this.#close(timeoutMs);
+    return this.#closing;
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    await this.close();
+  }
+
+  #createParts(): StreamParts {
+    return {
+      queue: this.queueName,
+      stream: this.streamName,
+      settings: this.#settings,
+      engine: this.#engine,
+      group: this.#group,
+      hand: this.#hand,
+      emitter: this.#emitter,
+      now: () => this.#now(),
+      onError: (error) => this.#report(error),
+      onRoom: () => {
+        this.#waits.check();
+        this.#reader.wake();
+      },
+    };
+  }
+
+  async #close(timeoutMs: number): Promise<void> {
+    const { clock } = this.#engine.ports;
+    const deadlineAt = this.#now() + timeoutMs;
+    this.#isClosing = true;
+    this.#readyNow();
+    this.#runner.stop();
+    await this.#reader.stop();
+    const quiet = this.#waits.until(() => this.#hand.runningCount === 0 && this.#acknowledger.pending.size === 0);
+    await within(clock, quiet, timeoutMs);
+    await within(clock, this.#loop ?? Promise.resolve(), Math.max(LAST_MS, deadlineAt - this.#now()));
+    for (const held of this.#hand.running())
+      abortHandler(held, "closing", "The consumer is closing and will release the record");
+    this.#renewer.stop();
+    if (this.#engine.state === "ready") await within(clock, this.#giveAllBack(), LAST_MS);
+    this.#waits.end();
+    await this.#lease.release();
+    this.#emitter.emit("closed");
+  }
+
+  /** Releases the remaining records, or leaves the group if there are none. */
+  async #giveAllBack(): Promise<void> {
+    const left = this.#hand.all().filter(({ delivery }) => !this.#acknowledger.pending.has(delivery.entryId));
+    try {
+      await Promise.all(
+        left.map(({ delivery, stage, isInterrupted }) => {
+          const attempts = stage === "ready" || isInterrupted ? delivery.attempts - 1 : delivery.attempts;
+          return this.#group.giveBack(delivery.entryId, this.#settings.idleMs, attempts);
+        }),
+      );
+      await this.#group.leave();
+    } catch (error) {
+      this.#settings.logger.debug("Could not release records; other consumers will claim them once idle", { error });
+    }
+  }
+
+  #report(error: unknown): void {
+    if (isEchoMQError(error) && error.retryable) return;
+    if (this.#isClosing || this.#emitter.emit("error", error)) return;
+    this.#settings.logger.warn("Could not read the stream", { queue: this.queueName, stream: this.streamName, error });
+  }
+
+  /** Monotonic client time, so that setting the clock back does not delay retries and renewals. */
+  #now(): number {
+    const readAt = this.#engine.ports.clock.now();
+    this.#setBackMs += Math.max(0, this.#readAt - readAt);
+    this.#readAt = readAt;
+    return readAt + this.#setBackMs;
+  }
+}

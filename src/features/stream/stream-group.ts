@@ -1,0 +1,245 @@
+/**
+ * Consumer group commands for one consumer.
+ *
+ * Backlog scans only move forward and acknowledge trimmed entries, so they terminate. Takeover scans keep a cursor, so
+ * they reach every pending entry. Renewals report entries that another consumer has taken.
+ */
+
+import type { Engine, Reply } from "../../core/engine/engine.ts";
+import { refusalWord } from "../../core/engine/refusal.ts";
+import { assertName } from "../../core/support/option-check.ts";
+import { type Bytes, bytesOf } from "../../protocol/bytes.ts";
+import { isEchoMQError } from "../../protocol/errors.ts";
+import { bytesReply, listOf, numberReply } from "../command/command-reply.ts";
+import { streamKey } from "./stream-commands.ts";
+import { entriesOf, recordIn, type StreamRecord } from "./stream-record.ts";
+
+/** A record delivered to a consumer. */
+export interface Delivery extends StreamRecord {
+  /** The delivery count, including this delivery. */
+  readonly attempts: number;
+}
+
+/** One page of pending records. */
+export interface DeliveryPage {
+  readonly deliveries: readonly Delivery[];
+  /** The next cursor; `undefined` at the end. */
+  readonly next: string | undefined;
+}
+
+/** Options of the calls that deliver pending records again. */
+interface RedeliveryOptions {
+  /** Pass `false` to count each delivery later, with {@link StreamGroup.begin}. Default `true`. */
+  readonly counted?: boolean | undefined;
+}
+
+/** Identifies a consumer. */
+export interface GroupPlace {
+  readonly queue: string;
+  readonly stream: string;
+  /** The name of the group, 1 to 256 bytes. */
+  readonly group: string;
+  /** The consumer's name within the group. */
+  readonly consumer: string;
+}
+
+/** The state of a group. */
+export interface GroupState {
+  readonly group: string;
+  readonly consumers: number;
+  /** Delivered but unacknowledged records. */
+  readonly pending: number;
+  /** The last delivered entry. */
+  readonly lastEntryId: string;
+  /** Undelivered records; `undefined` if deletions make the count unknown. */
+  readonly lag: number | undefined;
+}
+
+/** Group commands bound to one stream, group and consumer. */
+export class StreamGroup {
+  readonly #engine: Engine;
+  readonly #key: Bytes;
+  readonly #group: Bytes;
+  readonly #consumer: Bytes;
+
+  /** @throws EchoMQError `invalid_queue`, `invalid_stream`, `invalid_name`. */
+  constructor(engine: Engine, place: GroupPlace) {
+    this.#engine = engine;
+    this.#key = streamKey(place.queue, place.stream);
+    assertName(place.group, "consumer group", { mayBeEmpty: false });
+    assertName(place.consumer, "consumer", { mayBeEmpty: false });
+    this.#group = bytesOf(place.group);
+    this.#consumer = bytesOf(place.consumer);
+  }
+
+  /** Creates the group and stream if needed, and returns whether it did. An existing group ignores `from`. */
+  async create(from: "start" | "end"): Promise<boolean> {
+    const at = from === "start" ? "0" : "$";
+    try {
+      await this.#engine.command(["XGROUP", "CREATE", this.#key, this.#group, at, "MKSTREAM"]);
+      return true;
+    } catch (error) {
+      if (isEchoMQError(error) && refusalWord(error.message) === "BUSYGROUP") return false;
+      // A full server rejects the command before it looks for the group, but an existing group can still be read.
+      const position = isEchoMQError(error, "out_of_memory") ? await this.position().catch(() => undefined) : undefined;
+      if (position !== undefined) return false;
+      throw error;
+    }
+  }
+
+  /** Reads up to `count` undelivered records. */
+  async readNew(count: number): Promise<Delivery[]> {
+    const who = ["GROUP", this.#group, this.#consumer, "COUNT", String(count)];
+    const entries = entriesOf(await this.#engine.command(["XREADGROUP", ...who, "STREAMS", this.#key, ">"]));
+    return entries
+      .map(recordIn)
+      .filter(isThere)
+      .map((record) => ({ ...record, attempts: 1 }));
+  }
+
+  /** Reads this consumer's pending records after an entry ID (start with `0`). Acknowledges trimmed entries. */
+  async backlog(after: string, count: number, options?: RedeliveryOptions): Promise<DeliveryPage> {
+    const range = [`(${after}`, "+", String(count), this.#consumer];
+    const ids = listOf(await this.#engine.command(["XPENDING", this.#key, this.#group, ...range])).map(idOf);
+    return { deliveries: await this.retake(ids, options), next: ids.length < count ? undefined : ids.at(-1) };
+  }
+
+  /** Claims records idle for `idleMs` (start with cursor `0-0`). Drops trimmed entries. */
+  async takeOver(idleMs: number, from: string, count: number, options?: RedeliveryOptions): Promise<DeliveryPage> {
+    const parts = [this.#key, this.#group, this.#consumer, String(idleMs), from, "COUNT", String(count), "JUSTID"];
+    const [cursor, claimed] = listOf(await this.#engine.command(["XAUTOCLAIM", ...parts]));
+    const next = bytesReply(cursor);
+    // Redis 6.2 returns null for a claimed entry that was trimmed.
+    const ids = listOf(claimed ?? []).flatMap((id) => (id === null ? [] : [bytesReply(id)]));
+    return { deliveries: await this.retake(ids, options), next: next === "0-0" ? undefined : next };
+  }
+
+  /** Reclaims records for a retry, skipping those that this consumer no longer owns. Acknowledges trimmed entries. */
+  async retake(entryIds: readonly string[], { counted = true }: RedeliveryOptions = {}): Promise<Delivery[]> {
+    const deliveries = await Promise.all(entryIds.map((id) => this.#redeliver(id, counted)));
+    return deliveries.filter(isThere);
+  }
+
+  /** Renews a record and stores its delivery count. Returns whether this consumer still owns it. */
+  async begin({ entryId, attempts }: Delivery): Promise<boolean> {
+    return await this.#reset(entryId, 0, attempts);
+  }
+
+  /** Releases a record by setting its idle time to `idleMs` and its delivery count to `attempts`. */
+  async giveBack(entryId: string, idleMs: number, attempts: number): Promise<void> {
+    await this.#reset(entryId, idleMs, attempts);
+  }
+
+  /** Acknowledges records and returns how many were pending. */
+  async acknowledge(entryIds: readonly string[]): Promise<number> {
+    if (entryIds.length === 0) return 0;
+    return numberReply(await this.#engine.command(["XACK", this.#key, this.#group, ...entryIds]));
+  }
+
+  /** Resets idle times without counting a delivery. Returns the IDs that this consumer no longer owns. */
+  async renew(entryIds: readonly string[]): Promise<string[]> {
+    const own = await this.#own(entryIds);
+    if (own.length > 0) {
+      await this.#engine.command(["XCLAIM", this.#key, this.#group, this.#consumer, "0", ...own, "JUSTID"]);
+    }
+    return entryIds.filter((id) => !own.includes(id));
+  }
+
+  /**
+   * Copies a record to the dead stream, which keeps about `keep` records, then acknowledges it. A crash in between
+   * duplicates the record but cannot lose it.
+   */
+  async bury(
+    record: StreamRecord,
+    note: { readonly key: Bytes; readonly keep: number; readonly why: Bytes[] },
+  ): Promise<void> {
+    const receipt = record.id === undefined ? [] : ["id", record.id];
+    const fields = Object.entries(record.fields).flatMap(([name, value]) => [bytesOf(name), bytesOf(value)]);
+    const trim = ["MAXLEN", "~", String(note.keep)];
+    await this.#engine.command(["XADD", note.key, ...trim, "*", ...receipt, ...note.why, ...fields]);
+    await this.acknowledge([record.entryId]);
+  }
+
+  /** The group's last delivered entry ID; `undefined` if the group does not exist. */
+  async position(): Promise<string | undefined> {
+    return (await groupStates(this.#engine, this.#key)).find(({ name }) => name === this.#group)?.lastEntryId;
+  }
+
+  /** Leaves the group if this consumer has no pending records. Returns whether it left. */
+  async leave(): Promise<boolean> {
+    const rows = await this.#engine.command(["XPENDING", this.#key, this.#group, "-", "+", "1", this.#consumer]);
+    if (listOf(rows).length > 0) return false;
+    await this.#engine.command(["XGROUP", "DELCONSUMER", this.#key, this.#group, this.#consumer]);
+    return true;
+  }
+
+  /** Filters the records to those pending for this consumer. */
+  async #own(entryIds: readonly string[]): Promise<string[]> {
+    const rows = await Promise.all(entryIds.map((id) => this.#pendingRow(id)));
+    return entryIds.filter((_, at) => rows[at]?.consumer === this.#consumer);
+  }
+
+  async #reset(entryId: string, idleMs: number, attempts: number): Promise<boolean> {
+    if ((await this.#own([entryId])).length === 0) return false;
+    await this.#claim(entryId, ["IDLE", String(idleMs), "RETRYCOUNT", String(attempts), "JUSTID"]);
+    return true;
+  }
+
+  async #redeliver(entryId: string, isCounted: boolean): Promise<Delivery | undefined> {
+    const row = await this.#pendingRow(entryId);
+    if (row?.consumer !== this.#consumer) return undefined;
+    const attempts = row.deliveries + 1;
+    const [entry = null] = listOf(
+      await this.#claim(entryId, ["RETRYCOUNT", String(isCounted ? attempts : row.deliveries)]),
+    );
+    const record = entry === null ? undefined : recordIn(entry);
+    if (record !== undefined) return { ...record, attempts };
+    await this.acknowledge([entryId]);
+    return undefined;
+  }
+
+  #claim(entryId: string, options: readonly Bytes[]): Promise<Reply> {
+    return this.#engine.command(["XCLAIM", this.#key, this.#group, this.#consumer, "0", entryId, ...options]);
+  }
+
+  async #pendingRow(entryId: string): Promise<{ consumer: Bytes; deliveries: number } | undefined> {
+    const rows = await this.#engine.command(["XPENDING", this.#key, this.#group, entryId, entryId, "1"]);
+    const [row] = listOf(rows);
+    if (row === undefined) return undefined;
+    const [, consumer, , deliveries] = listOf(row);
+    return { consumer: bytesReply(consumer), deliveries: numberReply(deliveries) };
+  }
+}
+
+/** Reads the state of each of a stream's consumer groups. */
+export async function groupStates(
+  engine: Engine,
+  key: Bytes,
+): Promise<(Omit<GroupState, "group"> & { readonly name: Bytes })[]> {
+  return listOf(await engine.command(["XINFO", "GROUPS", key])).map((reply) => {
+    const flat = listOf(reply);
+    // Only match field names: a group's name may equal one.
+    const of = (name: string): Reply => flat.find((_, at) => at % 2 === 1 && flat[at - 1] === name) ?? null;
+    const lag = of("lag");
+    return {
+      name: bytesReply(of("name")),
+      consumers: numberReply(of("consumers")),
+      pending: numberReply(of("pending")),
+      lastEntryId: bytesReply(of("last-delivered-id")),
+      lag: lag === null ? undefined : numberReply(lag),
+    };
+  });
+}
+
+/** Whether the error means that the stream or group was deleted during a read. */
+export function isGroupGone(error: unknown): boolean {
+  return isEchoMQError(error, "refused") && refusalWord(error.message) === "NOGROUP";
+}
+
+function idOf(entry: Reply): string {
+  return bytesReply(listOf(entry)[0]);
+}
+
+function isThere<T>(value: T | undefined): value is T {
+  return value !== undefined;
+}

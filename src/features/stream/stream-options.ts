@@ -1,0 +1,149 @@
+/**
+ * Stream consumer options, validation and defaults.
+ */
+
+import type { Logger, Ports } from "../../core/engine/ports.ts";
+import { type Duration, durationMs } from "../../core/support/duration.ts";
+import { WARN_AFTER_MS_DEFAULT } from "../../core/support/long-run-watch.ts";
+import { assertKnownOptions, assertName, assertWhole, checkedLogger } from "../../core/support/option-check.ts";
+import { EchoMQError } from "../../protocol/errors.ts";
+import { quote } from "../../protocol/quote.ts";
+import { type CheckedBackoff, checkedBackoff, type JobBackoff } from "../retry/backoff.ts";
+import { streamKey } from "./stream-commands.ts";
+
+/** Options of {@link StreamConsumerCore}. `group` and `from` have no default. */
+export interface StreamConsumerOptions {
+  /** The group. Each group gets every record; within a group each record goes to one consumer. */
+  readonly group: string;
+  /** Where a new group starts: `start` at the oldest record, `end` at the next one. Existing groups ignore it. */
+  readonly from: "start" | "end";
+  /**
+   * A name unique among running consumers. Reuse it after a restart to get unacknowledged records first. Default: a new
+   * name on each start.
+   */
+  readonly consumer?: string;
+  /** Maximum concurrent handlers, 1 to 1000. Default 1, which processes successful records in order. */
+  readonly concurrency?: number;
+  /** Records to buffer ahead of the handlers, 1 to 1000. Default 100. */
+  readonly prefetch?: number;
+  /**
+   * Time without renewal before another consumer takes a record, 1 s to 24 days. Default 30 s. Live consumers renew
+   * their records automatically.
+   */
+  readonly idle?: Duration;
+  /** The retry delay after a failure, as for a worker. Default: a fixed 1 s. */
+  readonly backoff?: JobBackoff;
+  /** Deliveries before a record moves to the dead stream, 1 to 1,000,000; 0 for no limit. Default 10. */
+  readonly maxDeliveries?: number;
+  /** The dead-letter stream, in the same queue. Default: the stream's name plus `.dead`. */
+  readonly deadStream?: string;
+  /** Approximate maximum length of the dead stream, at least 1. Default 10,000. */
+  readonly deadLength?: number;
+  /** How long a handler may run before it is reported as `long-running`. 0 disables the warning. Default 5 min. */
+  readonly warnAfter?: Duration;
+  /** Whether to start without a call to `run()`. Default true. */
+  readonly autorun?: boolean;
+  /** Receives warnings. Default: one line each on stderr. */
+  readonly logger?: Logger;
+}
+
+const CONCURRENCY_MAX = 1000;
+const PREFETCH_DEFAULT = 100;
+const PREFETCH_MAX = 1000;
+const IDLE_MS_DEFAULT = 30_000;
+const IDLE_MS_MIN = 1000;
+const IDLE_MS_MAX = 2 ** 31 - 1;
+const DELIVERIES_DEFAULT = 10;
+const DELIVERIES_MAX = 1_000_000;
+const DEAD_LENGTH_DEFAULT = 10_000;
+
+const TABLE = {
+  owner: "StreamConsumer",
+  known: [
+    "connection",
+    "group",
+    "from",
+    "consumer",
+    "concurrency",
+    "prefetch",
+    "idle",
+    "backoff",
+    "maxDeliveries",
+    "deadStream",
+    "deadLength",
+    "warnAfter",
+    "autorun",
+    "logger",
+  ],
+  example: 'new StreamConsumer("orders", "paid", handler, { group: "mailer", from: "start" })',
+} as const;
+
+/** Validated options with defaults applied. */
+export interface StreamConsumerSettings {
+  readonly group: string;
+  readonly from: "start" | "end";
+  readonly consumer: string;
+  readonly concurrency: number;
+  readonly prefetch: number;
+  readonly idleMs: number;
+  readonly backoff: CheckedBackoff;
+  /** 0 means no limit. */
+  readonly maxDeliveries: number;
+  readonly deadStream: string;
+  readonly deadLength: number;
+  /** 0 disables the warning. */
+  readonly warnAfterMs: number;
+  readonly logger: Logger;
+}
+
+/**
+ * Checks the options.
+ *
+ * @throws EchoMQError `unknown_option`, `invalid_option`, `invalid_name`, `invalid_stream`.
+ */
+export function streamSettings(
+  options: StreamConsumerOptions,
+  { queue, stream, ports }: { readonly queue: string; readonly stream: string; readonly ports: Ports },
+): StreamConsumerSettings {
+  assertKnownOptions(options, TABLE);
+  const { group, from, concurrency = 1, prefetch = PREFETCH_DEFAULT } = options ?? {};
+  if (from !== "start" && from !== "end") {
+    throw new EchoMQError(
+      "invalid_option",
+      `from must be "start" or "end" (where a new group starts), not ${quote(from)}`,
+    );
+  }
+  assertName(group, "consumer group", { mayBeEmpty: false });
+  const name = options.consumer ?? `${ports.processName}:${Math.floor(ports.random() * 2 ** 32).toString(36)}`;
+  assertName(name, "consumer", { mayBeEmpty: false });
+  assertWhole(concurrency, "concurrency", { min: 1, max: CONCURRENCY_MAX });
+  assertWhole(prefetch, "prefetch", { min: 1, max: PREFETCH_MAX });
+  const idleMs = durationMs(options.idle ?? IDLE_MS_DEFAULT, "idle");
+  assertWhole(idleMs, "idle", { min: IDLE_MS_MIN, max: IDLE_MS_MAX });
+  const {
+    maxDeliveries = DELIVERIES_DEFAULT,
+    deadLength = DEAD_LENGTH_DEFAULT,
+    deadStream = `${stream}.dead`,
+  } = options;
+  assertWhole(maxDeliveries, "maxDeliveries", { min: 0, max: DELIVERIES_MAX });
+  assertWhole(deadLength, "deadLength", { min: 1, max: Number.MAX_SAFE_INTEGER });
+  streamKey(queue, deadStream);
+  if (deadStream === stream) {
+    throw new EchoMQError("invalid_option", "deadStream must differ from the stream being consumed");
+  }
+  return {
+    group,
+    from,
+    consumer: name,
+    concurrency,
+    // Reading a record counts as its first delivery, so a crash would use up the only one of each buffered record.
+    prefetch: maxDeliveries === 1 ? 0 : prefetch,
+    idleMs,
+    backoff: checkedBackoff(options.backoff ?? "1s"),
+    maxDeliveries,
+    deadStream,
+    deadLength,
+    warnAfterMs: durationMs(options.warnAfter ?? WARN_AFTER_MS_DEFAULT, "warnAfter"),
+    logger: checkedLogger(options.logger, ports.logger),
+  };
+}

@@ -1,0 +1,32 @@
+/** State shared by a stream consumer's reader, runner, acknowledger and renewer. */
+
+import type { Engine } from "../../core/engine/engine.ts";
+import type { Emitter } from "../../core/support/emitter.ts";
+import type { StreamHand } from "./in-flight-records.ts";
+import type { StreamConsumerEvents } from "./stream-events.ts";
+import type { StreamGroup } from "./stream-group.ts";
+import type { StreamConsumerSettings } from "./stream-options.ts";
+
+/** The initial and maximum retry delays for server calls. The delay doubles after each failure. */
+export const REST_MS_MIN = 100;
+export const REST_MS_MAX = 5000;
+
+/** Maximum records per scan, acknowledgement or renewal. */
+export const PAGE = 100;
+
+/** The shared state of one consumer. */
+export interface StreamParts {
+  readonly queue: string;
+  readonly stream: string;
+  readonly settings: StreamConsumerSettings;
+  readonly engine: Engine;
+  readonly group: StreamGroup;
+  readonly hand: StreamHand;
+  readonly emitter: Emitter<StreamConsumerEvents>;
+  /** Monotonic client time in ms. */
+  readonly now: () => number;
+  /** Reports a failed server call, unless a retry may fix it. */
+  readonly onError: (error: unknown) => void;
+  /** Called when a record finishes or is dropped, which may free capacity. */
+  readonly onRoom: () => void;
+}

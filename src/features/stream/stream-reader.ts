@@ -1,0 +1,207 @@
+/**
+ * The read loop of a stream consumer.
+ *
+ * It first reads what an earlier run under the same consumer name left unacknowledged. Then it takes over idle records,
+ * retries failed ones, and reads new ones while there is room. With nothing to do it blocks on the server and sets one
+ * timer; it does not poll.
+ */
+
+import type { EntryHandle } from "../../core/engine/engine.ts";
+import type { Timer } from "../../core/engine/ports.ts";
+import type { Origin } from "./in-flight-records.ts";
+import { streamKey } from "./stream-commands.ts";
+import { type Delivery, isGroupGone } from "./stream-group.ts";
+import { PAGE, REST_MS_MAX, REST_MS_MIN, type StreamParts } from "./stream-parts.ts";
+
+/** A redelivery counts only when its handler starts, so that a crash does not count against buffered records. */
+const UNCOUNTED = { counted: false };
+
+/** Callbacks from the reader to its consumer. */
+interface ReaderHooks {
+  /** The group exists. */
+  readonly onReady: () => void;
+  /** Records are ready for their handlers. */
+  readonly onRecords: () => void;
+  /** The stream has no unread records. */
+  readonly onCaughtUp: () => void;
+}
+
+/** Fetches the records of one consumer. */
+export class StreamReader {
+  readonly #parts: StreamParts;
+  readonly #hooks: ReaderHooks;
+  readonly #entries: EntryHandle;
+  #takeOverAt = 0;
+  #takeOverFrom = "0-0";
+  /** Whether undelivered records may exist. */
+  #mayHaveNew = true;
+  #wake: (() => void) | undefined;
+  #isClosing = false;
+
+  constructor(parts: StreamParts, hooks: ReaderHooks) {
+    this.#parts = parts;
+    this.#hooks = hooks;
+    const { engine, queue, stream } = parts;
+    const wake = (): void => {
+      this.#mayHaveNew = true;
+      this.#wake?.();
+    };
+    this.#entries = engine.listenForEntries(streamKey(queue, stream), { onEntry: wake, onLost: wake });
+  }
+
+  /** Whether the last read reached the end of the stream. */
+  get isCaughtUp(): boolean {
+    return !this.#mayHaveNew;
+  }
+
+  /** Interrupts the current wait so that the loop checks for work. */
+  wake(): void {
+    this.#wake?.();
+  }
+
+  /** Ends the loop after its current call. */
+  async stop(): Promise<void> {
+    this.#isClosing = true;
+    this.#wake?.();
+    await this.#entries.close();
+  }
+
+  /** Reads until stopped. Never rejects. */
+  async run(): Promise<void> {
+    await this.#withRetries(() => this.#parts.group.create(this.#parts.settings.from));
+    this.#hooks.onReady();
+    await this.#walkBacklog();
+    while (!this.#isClosing) await this.#withRetries(() => this.#step());
+  }
+
+  /** Reads the records that an earlier run left unacknowledged. */
+  async #walkBacklog(): Promise<void> {
+    const walk: { after: string | undefined } = { after: "0" };
+    while (walk.after !== undefined && !this.#isClosing) {
+      const { after } = walk;
+      await this.#withRetries(async () => {
+        if (this.#parts.hand.room === 0) return await this.#pause();
+        const page = await this.#parts.group.backlog(after, Math.min(PAGE, this.#parts.hand.room), UNCOUNTED);
+        walk.after = page.next;
+        this.#take(page.deliveries, "recovered");
+      });
+    }
+  }
+
+  /** One iteration: handles due work, reads new records, then waits. */
+  async #step(): Promise<void> {
+    const now = this.#parts.now();
+    if (now >= this.#takeOverAt && this.#parts.hand.room > 0) await this.#takeOver(now);
+    await this.#retryDue();
+    if (this.#mayHaveNew && this.#roomForNew() > 0) return await this.#readNew();
+    await this.#pause();
+  }
+
+  #roomForNew(): number {
+    const { prefetch, concurrency } = this.#parts.settings;
+    const free = prefetch + concurrency - this.#parts.hand.runningCount - this.#parts.hand.readyCount;
+    // Refill at half capacity to avoid reading records one by one.
+    return free * 2 >= prefetch || this.#parts.hand.readyCount === 0 ? Math.min(free, this.#parts.hand.room) : 0;
+  }
+
+  async #readNew(): Promise<void> {
+    const wanted = this.#roomForNew();
+    this.#mayHaveNew = false;
+    let deliveries: readonly Delivery[];
+    try {
+      deliveries = await this.#parts.group.readNew(wanted);
+    } catch (error) {
+      this.#mayHaveNew = true;
+      throw error;
+    }
+    if (deliveries.length === wanted) this.#mayHaveNew = true;
+    this.#take(deliveries, "new");
+    if (this.#mayHaveNew) return;
+    this.#hooks.onCaughtUp();
+    // Block until a record follows the last delivered one.
+    const last = deliveries.at(-1)?.entryId ?? (await this.#parts.group.position());
+    if (last === undefined) this.#mayHaveNew = true;
+    else this.#entries.arm(last);
+  }
+
+  /** Claims one page of idle records. The next round continues the scan. */
+  async #takeOver(now: number): Promise<void> {
+    const { idleMs } = this.#parts.settings;
+    const count = Math.min(PAGE, this.#parts.hand.room);
+    const page = await this.#parts.group.takeOver(idleMs, this.#takeOverFrom, count, UNCOUNTED);
+    this.#take(page.deliveries, "recovered");
+    this.#takeOverFrom = page.next ?? "0-0";
+    if (page.next !== undefined) return;
+    this.#takeOverAt = now + idleMs / 2;
+    // Poll as a fallback, in case no blocking connection is available.
+    this.#mayHaveNew = true;
+  }
+
+  async #retryDue(): Promise<void> {
+    const due = this.#parts.hand.due(this.#parts.now()).slice(0, PAGE);
+    if (due.length === 0) return;
+    for (const id of due) {
+      const held = this.#parts.hand.get(id);
+      if (held?.isInterrupted === true) await this.#parts.group.giveBack(id, 0, held.delivery.attempts - 1);
+    }
+    const again = await this.#parts.group.retake(due, UNCOUNTED);
+    const found = new Set(again.map(({ entryId }) => entryId));
+    for (const id of due) if (!found.has(id)) this.#parts.hand.drop(id);
+    this.#take(again, "retried");
+  }
+
+  #take(deliveries: readonly Delivery[], origin: Origin): void {
+    this.#parts.hand.take(deliveries, origin, this.#parts.now());
+    this.#hooks.onRecords();
+  }
+
+  /** Waits until woken or until work is due. */
+  async #pause(): Promise<void> {
+    if (this.#isClosing) return;
+    const now = this.#parts.now();
+    const takeOverAt = this.#parts.hand.room > 0 ? this.#takeOverAt : Number.POSITIVE_INFINITY;
+    const at = Math.min(takeOverAt, this.#parts.hand.nextDueAt() ?? Number.POSITIVE_INFINITY);
+    await this.#rest(Math.max(0, at - now));
+  }
+
+  async #rest(ms: number): Promise<void> {
+    let timer: Timer | undefined;
+    await new Promise<void>((resolve) => {
+      this.#wake = resolve;
+      if (Number.isFinite(ms)) timer = this.#parts.engine.ports.clock.after(ms, resolve);
+    });
+    this.#wake = undefined;
+    timer?.cancel();
+  }
+
+  /** Retries with backoff until success or shutdown. */
+  async #withRetries(action: () => Promise<unknown>): Promise<void> {
+    for (let restMs = REST_MS_MIN; !this.#isClosing; restMs = Math.min(restMs * 2, REST_MS_MAX)) {
+      try {
+        await action();
+        return;
+      } catch (error) {
+        if (this.#isClosing) return;
+        if (isGroupGone(error)) await this.#recreateGroup();
+        else this.#parts.onError(error);
+        await this.#sleep(restMs);
+      }
+    }
+  }
+
+  /** A delay that only shutdown interrupts. */
+  async #sleep(ms: number): Promise<void> {
+    const untilAt = this.#parts.now() + ms;
+    while (!this.#isClosing && this.#parts.now() < untilAt) await this.#rest(untilAt - this.#parts.now());
+  }
+
+  /** Recreates a deleted group from the start, because the new stream is unread. */
+  async #recreateGroup(): Promise<void> {
+    this.#parts.settings.logger.warn(`The consumer group ${this.#parts.settings.group} is missing; recreating it`, {
+      queue: this.#parts.queue,
+      stream: this.#parts.stream,
+    });
+    this.#mayHaveNew = true;
+    await this.#parts.group.create("start").catch((error: unknown) => this.#parts.onError(error));
+  }
+}

@@ -1,0 +1,79 @@
+/**
+ * One claim of a job, from the claim reply until the server acknowledges its outcome (the settlement).
+ *
+ * The turn loop owns the phase and settlement, the handler runner owns the run, and the lease keeper owns the lease.
+ * All fields are initialized up front so that attempts share one object shape.
+ */
+
+import type { Timer } from "../../core/engine/ports.ts";
+import type { Bytes } from "../../protocol/bytes.ts";
+import type { EchoMQError } from "../../protocol/errors.ts";
+import type { Terms } from "../command/retention-terms.ts";
+import type { TurnJob } from "../command/turn-call.ts";
+import type { WorkerJob } from "./handler/worker-job.ts";
+
+/** `buffered`: not started. `settled`: the outcome is decided but unacknowledged. `over`: finished. */
+export type Phase = "buffered" | "running" | "settled" | "over";
+
+/** The protocol letter of a settlement (docs/protocol/jobs.md). */
+export type SettlementOp = "c" | "r" | "f" | "k" | "d" | "a" | "b" | "l" | "u";
+
+/** One claim of a job. */
+export class Attempt {
+  readonly claimed: TurnJob;
+  /** Client time of the claim reply. */
+  readonly receivedAt: number;
+  phase: Phase = "buffered";
+  /** Claimed without a free slot, and its start has not been reported to the server yet. */
+  isPrefetched = false;
+  /** The start deadline of a prefetched job, in client time. */
+  startBy = 0;
+  /** The earliest client time at which the lease can expire. */
+  leaseUntil: number;
+  startedAt = 0;
+  /** How long the handler ran. */
+  runMs = 0;
+  isLost = false;
+  /** The job is being suspended, so its lease is expected to end. */
+  isParking = false;
+  /** A server problem delayed one of the handler's calls, so a timeout does not count against the job. */
+  hasWaitedForServer = false;
+  /** The first reason for aborting the handler. */
+  stopReason: EchoMQError | undefined;
+  job: WorkerJob | undefined;
+  context: { abort(reason: EchoMQError): void } | undefined;
+  /** The timer for the handler's timeout or the grace period after it. */
+  timer: Timer | undefined;
+
+  op: SettlementOp | undefined;
+  /** The settlement arguments after the ID and token: a result, an error, or a delay, attempts and error. */
+  values: readonly Bytes[] = [];
+  /** The job's retention; `undefined` uses the worker's. */
+  terms: Terms | undefined;
+  /** What the handler returned or threw, for listeners. */
+  outcome: unknown;
+  /** The settlement got no reply, so it may have been applied. */
+  wasSent = false;
+
+  constructor(claimed: TurnJob, receivedAt: number, leaseUntil: number) {
+    this.claimed = claimed;
+    this.receivedAt = receivedAt;
+    this.leaseUntil = leaseUntil;
+  }
+
+  get id(): string {
+    return this.claimed.id;
+  }
+
+  /** The failure count for backoff if this attempt fails, starting at 1. */
+  get failureNumber(): number {
+    return Math.max(1, this.claimed.token - this.claimed.stalled - this.claimed.deferred);
+  }
+
+  /** Aborts the handler. Only the first reason counts. */
+  stop(reason: EchoMQError): void {
+    if (this.stopReason !== undefined) return;
+    this.stopReason = reason;
+    this.context?.abort(reason);
+  }
+}

@@ -1,0 +1,297 @@
+/**
+ * Groups jobs into batches and distributes their verdicts.
+ *
+ * Each job's ordinary handler waits here, so leases, cancellation, retries and limits work as usual. At most
+ * `concurrency` batches of `maxSize` jobs run. A batch starts when it is full, when it has `minSize` jobs and no more
+ * are arriving, or when its first job has waited for `timeout`.
+ */
+
+import { runInCleanContext } from "../../../core/engine/context-ports.ts";
+import type { Ports, Timer } from "../../../core/engine/ports.ts";
+import type { Duration } from "../../../core/support/duration.ts";
+import { isServerTrouble } from "../../../core/support/server-trouble.ts";
+import { EchoMQError } from "../../../protocol/errors.ts";
+import { quote } from "../../../protocol/quote.ts";
+import { DelayedError, GiveBackError } from "../../retry/control-error.ts";
+import type { Context } from "../handler/context.ts";
+import { controlOfThrown } from "../handler/settlement.ts";
+import type { WorkerJob } from "../handler/worker-job.ts";
+import { decide } from "./batch-policy.ts";
+
+/** The outcome that a batch handler chooses for one job. */
+export type BatchVerdict<Result = unknown> =
+  | "ok"
+  | { readonly result: Result; readonly error?: never; readonly delay?: never }
+  | { readonly error: unknown; readonly result?: never; readonly delay?: never }
+  | { readonly delay: Duration; readonly result?: never; readonly error?: never };
+
+/** Verdicts by job ID. A job without one fails its attempt. */
+export type BatchVerdicts<Result = unknown> = ReadonlyMap<string, BatchVerdict<Result>>;
+
+/** The second argument of a batch handler. */
+export interface BatchContext {
+  /** The batch's lane with `oneLane`; otherwise `undefined`. */
+  readonly lane: string | undefined;
+  /** Returns the context of one job in the batch. */
+  of(job: { readonly id: string }): Context;
+}
+
+/** Job IDs grouped by outcome, in batch order. */
+export interface BatchReport {
+  readonly lane: string | undefined;
+  readonly completed: readonly string[];
+  /** Jobs that will run again after a failure or a lost lease. */
+  readonly retried: readonly string[];
+  readonly dead: readonly string[];
+  readonly delayed: readonly string[];
+}
+
+/** Handles a batch. Returning nothing completes all jobs; throwing fails them all. */
+export type GatheredHandler = (jobs: readonly WorkerJob[], context: BatchContext) => unknown;
+
+export interface BatchGathererOptions {
+  readonly ports: Pick<Ports, "clock" | "later">;
+  readonly handler: GatheredHandler;
+  readonly minSize: number;
+  readonly maxSize: number;
+  readonly timeoutMs: number;
+  /** Maximum concurrent batches. */
+  readonly concurrency: number;
+  readonly byLane: boolean;
+  /** Called once all jobs in a batch have finished. */
+  readonly onReport: (report: BatchReport) => void;
+}
+
+/** A job waiting for its batch to start or finish. */
+interface Member {
+  readonly job: WorkerJob;
+  readonly context: Context;
+  readonly resolve: (result: unknown) => void;
+  readonly reject: (error: unknown) => void;
+}
+
+/** A batch that is still being filled. */
+interface Gathering {
+  readonly lane: string | undefined;
+  readonly members: Member[];
+  readonly openedAt: number;
+  timer: Timer | undefined;
+  /** Whether a readiness check is scheduled. */
+  isLookPlanned: boolean;
+}
+
+type Outcome = "completed" | "retried" | "dead" | "delayed";
+
+/** A batch with unfinished jobs. */
+interface Batch {
+  readonly lane: string | undefined;
+  readonly ids: readonly string[];
+  readonly outcomes: Map<string, Outcome>;
+}
+
+export class BatchGatherer {
+  readonly #options: BatchGathererOptions;
+  /** Open batches by lane, or under "" when lanes are ignored. */
+  readonly #gatherings = new Map<string, Gathering>();
+  /** Full batches waiting for a slot, oldest first. */
+  readonly #full: Gathering[] = [];
+  readonly #batches = new Map<WorkerJob, Batch>();
+  #runningCount = 0;
+  #isClosed = false;
+
+  constructor(options: BatchGathererOptions) {
+    this.#options = options;
+  }
+
+  /** The per-job handler. Resolves or rejects with the job's verdict. */
+  add(job: WorkerJob, context: Context): Promise<unknown> {
+    if (this.#isClosed) return Promise.reject(new GiveBackError());
+    const ending = new Promise((resolve, reject) => {
+      const member: Member = { job, context, resolve, reject };
+      const gathering = this.#gatheringFor(this.#options.byLane ? job.lane : undefined);
+      gathering.members.push(member);
+      context.signal.addEventListener("abort", () => this.#leave(gathering, member), { once: true });
+      if (gathering.members.length >= this.#options.maxSize) this.#close(gathering);
+      else this.#lookSoon(gathering);
+    });
+    // The worker emits no event for a job that it requeues, so the batch would wait for that member forever.
+    ending.catch((error: unknown) => {
+      if (requeues(error) && !context.signal.aborted) this.settled(job, "delayed");
+    });
+    return ending;
+  }
+
+  /** Records a job's acknowledged outcome. */
+  settled(job: WorkerJob, outcome: Outcome): void {
+    const batch = this.#batches.get(job);
+    if (batch === undefined) return;
+    this.#batches.delete(job);
+    if (!batch.outcomes.has(job.id)) batch.outcomes.set(job.id, outcome);
+    if (batch.outcomes.size === batch.ids.length) this.#report(batch);
+  }
+
+  /** Requeues waiting jobs, and those that arrive later. */
+  close(): void {
+    this.#isClosed = true;
+    this.requeueWaiting();
+  }
+
+  /** Requeues waiting jobs. Running batches continue. */
+  requeueWaiting(): void {
+    for (const gathering of [...this.#gatherings.values(), ...this.#full]) {
+      gathering.timer?.cancel();
+      for (const { reject } of gathering.members.splice(0)) reject(new GiveBackError());
+    }
+    this.#gatherings.clear();
+    this.#full.length = 0;
+  }
+
+  #gatheringFor(lane: string | undefined): Gathering {
+    const key = lane ?? "";
+    const present = this.#gatherings.get(key);
+    if (present !== undefined) return present;
+    const { clock } = this.#options.ports;
+    const gathering: Gathering = { lane, members: [], openedAt: clock.now(), timer: undefined, isLookPlanned: false };
+    gathering.timer = clock.after(this.#options.timeoutMs, () => this.#look(gathering));
+    this.#gatherings.set(key, gathering);
+    return gathering;
+  }
+
+  /** Defers the check so that one claim produces one batch. */
+  #lookSoon(gathering: Gathering): void {
+    if (gathering.isLookPlanned) return;
+    gathering.isLookPlanned = true;
+    this.#options.ports.later(() => {
+      gathering.isLookPlanned = false;
+      this.#look(gathering);
+    });
+  }
+
+  #look(gathering: Gathering): void {
+    if (this.#gatherings.get(gathering.lane ?? "") !== gathering) return;
+    const { minSize, timeoutMs, ports } = this.#options;
+    const elapsedMs = Math.max(0, Math.floor(ports.clock.now() - gathering.openedAt));
+    // A ready batch keeps growing until a slot is free.
+    if (this.#runningCount >= this.#options.concurrency) return;
+    // Crash suspects run one at a time, and each would hold up the whole worker for `timeout`.
+    const sizeNeeded = gathering.members[0]?.job.crashes === 0 ? minSize : 1;
+    if (decide(gathering.members.length, elapsedMs, sizeNeeded, timeoutMs) !== "wait") this.#close(gathering);
+  }
+
+  /** Seals a batch, which runs once a slot is free. */
+  #close(gathering: Gathering): void {
+    const key = gathering.lane ?? "";
+    if (this.#gatherings.get(key) === gathering) this.#gatherings.delete(key);
+    gathering.timer?.cancel();
+    if (gathering.members.length === 0 || this.#full.includes(gathering)) return;
+    this.#full.push(gathering);
+    this.#runFull();
+  }
+
+  #runFull(): void {
+    while (this.#runningCount < this.#options.concurrency) {
+      const gathering = this.#full.shift();
+      if (gathering === undefined) return;
+      if (gathering.members.length > 0) void this.#run(gathering);
+    }
+  }
+
+  async #run({ lane, members }: Gathering): Promise<void> {
+    this.#runningCount += 1;
+    const ids = members.map(({ job }) => job.id);
+    const batch: Batch = { lane, ids, outcomes: new Map() };
+    for (const { job } of members) this.#batches.set(job, batch);
+    const contexts = new Map(members.map(({ job, context }) => [job.id, context]));
+    const jobs = members.map(({ job }) => job);
+    try {
+      const answer = await runInCleanContext(this.#options.handler, jobs, {
+        lane,
+        of: ({ id }) => contextOf(contexts, id),
+      });
+      this.#applyVerdicts(members, answer);
+    } catch (error) {
+      for (const { reject } of members) reject(error);
+    }
+    // Batches that block the event loop must not run back to back, or leases expire and pauses go unnoticed.
+    await new Promise<void>((resolve) => this.#options.ports.later(resolve));
+    this.#runningCount -= 1;
+    this.#runFull();
+    for (const gathering of this.#gatherings.values()) this.#look(gathering);
+  }
+
+  #applyVerdicts(members: readonly Member[], answer: unknown): void {
+    if (answer === undefined) {
+      for (const { resolve } of members) resolve(undefined);
+      return;
+    }
+    if (!(answer instanceof Map)) {
+      const text = `bad verdict: a batch handler must return nothing or a Map of outcomes by job ID, not ${quote(answer)}`;
+      for (const { reject } of members) reject(new Error(text));
+      return;
+    }
+    const verdicts = answer as ReadonlyMap<string, unknown>;
+    for (const member of members) this.#applyVerdict(member, verdicts.get(member.job.id), verdicts.has(member.job.id));
+  }
+
+  #applyVerdict({ job, resolve, reject }: Member, verdict: unknown, isThere: boolean): void {
+    if (!isThere) return reject(new Error("missing verdict"));
+    if (verdict === "ok") return resolve(undefined);
+    if (typeof verdict === "object" && verdict !== null) {
+      const { result, error, delay } = verdict as { result?: unknown; error?: unknown; delay?: unknown };
+      // An `undefined` member is absent. Alone, `error: undefined` is what `catch` received.
+      if (error !== undefined || ("error" in verdict && !("result" in verdict) && delay === undefined))
+        return reject(error);
+      if (result !== undefined || ("result" in verdict && delay === undefined)) return resolve(result);
+      const put = delayOf(delay);
+      if (put !== undefined) {
+        this.settled(job, "delayed");
+        return reject(put);
+      }
+    }
+    reject(new Error(`bad verdict: ${quote(verdict)}`));
+  }
+
+  /** Removes an aborted job from its batch. */
+  #leave(gathering: Gathering, member: Member): void {
+    const at = gathering.members.indexOf(member);
+    if (at < 0 || this.#batches.has(member.job)) return;
+    gathering.members.splice(at, 1);
+    member.reject(member.context.signal.reason);
+    if (gathering.members.length > 0 || this.#full.includes(gathering)) return;
+    gathering.timer?.cancel();
+    if (this.#gatherings.get(gathering.lane ?? "") === gathering) this.#gatherings.delete(gathering.lane ?? "");
+  }
+
+  #report({ lane, ids, outcomes }: Batch): void {
+    const of = (outcome: Outcome): string[] => ids.filter((id) => outcomes.get(id) === outcome);
+    this.#options.onReport({
+      lane,
+      completed: of("completed"),
+      retried: of("retried"),
+      dead: of("dead"),
+      delayed: of("delayed"),
+    });
+  }
+}
+
+/** Whether this error requeues the job without using an attempt. */
+function requeues(error: unknown): boolean {
+  const control = controlOfThrown(error);
+  return control === undefined ? isServerTrouble(error) : control.kind !== "unrecoverable";
+}
+
+/** The control error for a delay; `undefined` if the delay is invalid. */
+function delayOf(delay: unknown): DelayedError | undefined {
+  if (typeof delay !== "number" && typeof delay !== "string") return undefined;
+  try {
+    return new DelayedError(delay as Duration);
+  } catch {
+    return undefined;
+  }
+}
+
+function contextOf(contexts: ReadonlyMap<string, Context>, id: string): Context {
+  const context = contexts.get(id);
+  if (context !== undefined) return context;
+  throw new EchoMQError("invalid_option", `The job ${quote(id)} is not in this batch`);
+}

@@ -1,0 +1,67 @@
+/**
+ * Finds the jobs that a TURN claimed for this worker when its reply was lost.
+ *
+ * No TURN may be in flight during a recovery, because its jobs would look lost too.
+ */
+
+import type { Engine } from "../../../core/engine/engine.ts";
+import { bytesOf } from "../../../protocol/bytes.ts";
+import type { QueueKeys } from "../../command/queue-keys.ts";
+import { type TurnJob, turnJobs } from "../../command/turn-call.ts";
+
+/** Dependencies and callbacks of a {@link ClaimRecovery}. */
+export interface ClaimRecoveryOptions {
+  readonly engine: Engine;
+  readonly keys: QueueKeys;
+  readonly workerId: string;
+  readonly leaseMs: number;
+  /** Receives each reply, even an empty one, and the client time at which its request was sent. */
+  readonly onFound: (jobs: readonly TurnJob[], sentAt: number) => void;
+  readonly onError: (error: unknown) => void;
+}
+
+/** The lost-reply recovery of one worker. */
+export class ClaimRecovery {
+  readonly #options: ClaimRecoveryOptions;
+  #isNeeded = false;
+  #isRunning = false;
+
+  constructor(options: ClaimRecoveryOptions) {
+    this.#options = options;
+  }
+
+  get isNeeded(): boolean {
+    return this.#isNeeded;
+  }
+
+  get isRunning(): boolean {
+    return this.#isRunning;
+  }
+
+  /** Records that the worker may own jobs that it does not know about. */
+  request(): void {
+    this.#isNeeded = true;
+  }
+
+  /** Sends one `OWNED` for the worker's jobs other than `knownIds`. */
+  run(knownIds: Iterable<string>): void {
+    const { engine, keys, workerId, leaseMs, onFound, onError } = this.#options;
+    const sentAt = engine.ports.clock.now();
+    this.#isRunning = true;
+    engine
+      .act("OWNED", [keys.active, keys.base], [bytesOf(workerId), String(leaseMs), ...knownIds])
+      .then(turnJobs)
+      .then(
+        (jobs) => {
+          this.#isRunning = false;
+          // A reply is limited in size, so only an empty one ends the recovery.
+          this.#isNeeded = jobs.length > 0;
+          onFound(jobs, sentAt);
+        },
+        (error) => {
+          this.#isRunning = false;
+          onError(error);
+        },
+      );
+  }
+}

@@ -1,0 +1,76 @@
+/**
+ * Queues settlements, in order, for the next TURN.
+ *
+ * They are run-length encoded by letter. The number of attempts that the turn loop holds bounds the queue.
+ */
+
+import { Ring } from "../../../core/support/ring-buffer.ts";
+import type { Bytes } from "../../../protocol/bytes.ts";
+import type { Terms } from "../../command/retention-terms.ts";
+import { termsArguments } from "../../command/turn-call.ts";
+import type { Attempt, SettlementOp } from "../attempt.ts";
+
+/** Together with the claims, this stays well below the protocol limit of 1000. */
+export const SETTLEMENTS_PER_TURN_MAX = 128;
+
+/** Result and error bytes per TURN. A single settlement may exceed it (docs/protocol/calls.md). */
+export const SETTLEMENT_BYTES_MAX = 2 ** 20;
+
+/** A worker's unsent settlements. */
+export class SettlementQueue {
+  readonly #terms: Terms;
+  readonly #waiting: Ring<Attempt> = new Ring();
+
+  /** @param terms the default retention. */
+  constructor(terms: Terms) {
+    this.#terms = terms;
+  }
+
+  get length(): number {
+    return this.#waiting.length;
+  }
+
+  push(attempt: Attempt): void {
+    this.#waiting.push(attempt);
+  }
+
+  /** Moves one TURN's worth of settlements into `args` and returns them. Retention is only sent when it changes. */
+  take(args: Bytes[]): Attempt[] {
+    const attempts: Attempt[] = [];
+    let op: SettlementOp | undefined;
+    let sent: Terms | undefined;
+    let countAt = 0;
+    let count = 0;
+    let bytes = 0;
+    for (let next = this.#waiting.peek(); next !== undefined; next = this.#waiting.peek()) {
+      for (const value of next.values) bytes += value.length;
+      if (attempts.length === SETTLEMENTS_PER_TURN_MAX) break;
+      if (bytes > SETTLEMENT_BYTES_MAX && attempts.length > 0) break;
+      this.#waiting.shift();
+      const terms = this.#termsToSend(next, sent);
+      if (next.op !== op || terms !== undefined) {
+        if (op !== undefined) args[countAt] = String(count);
+        if (terms !== undefined) {
+          args.push(...termsArguments(terms));
+          sent = terms;
+        }
+        op = next.op;
+        count = 0;
+        countAt = args.push(op as Bytes, "") - 1;
+      }
+      args.push(next.claimed.id, String(next.claimed.token));
+      for (const value of next.values) args.push(value);
+      count += 1;
+      attempts.push(next);
+    }
+    if (op !== undefined) args[countAt] = String(count);
+    return attempts;
+  }
+
+  /** The retention to send before a settlement; `undefined` if `sent` still applies. */
+  #termsToSend({ op, terms = this.#terms }: Attempt, sent: Terms | undefined): Terms | undefined {
+    if (op === "d" || op === "a" || op === "b" || op === "l" || op === "u") return undefined;
+    if (sent === undefined) return terms.isPlain && (op === "c" || op === "r") ? undefined : terms;
+    return sent === terms || sent.key === terms.key ? undefined : terms;
+  }
+}

@@ -1,0 +1,149 @@
+/**
+ * Holds claimed jobs until a concurrency slot is free, then starts them. Jobs that wait too long are requeued.
+ *
+ * A prefetched job has a deadline that is checked right before it starts, because no timer fires and no message
+ * arrives while handlers block the event loop. Prefetched jobs are always requeued together, which keeps their order.
+ *
+ * Handlers start in bursts with their microtasks drained in between, so that a thousand quick handlers do not all
+ * finish at once. The buffer holds at most concurrency + prefetch jobs.
+ */
+
+import type { Ports, Timer } from "../../../core/engine/ports.ts";
+import { Ring } from "../../../core/support/ring-buffer.ts";
+import type { Attempt } from "../attempt.ts";
+import { settleGivenBack } from "../handler/settlement.ts";
+import type { HeldAttempts } from "../lease/held-attempts.ts";
+import { HOLD_MS_MAX, type LookAhead } from "./prefetch-size.ts";
+
+/** Maximum handlers started before their microtasks are drained. */
+export const BURST_MAX = 64;
+
+/** Dependencies and callbacks of a {@link StartBuffer}. */
+export interface StartBufferOptions {
+  readonly ports: Ports;
+  readonly held: HeldAttempts;
+  readonly lookAhead: LookAhead;
+  readonly concurrency: () => number;
+  readonly onStart: (attempt: Attempt) => void;
+  /** The attempt will not start, and its settlement is ready to send. */
+  readonly onRequeued: (attempt: Attempt) => void;
+  /** The next burst may start. */
+  readonly onReady: () => void;
+}
+
+/** Runs `action` once the pending microtasks are drained. */
+export function afterMicrotasks(ports: Ports, action: () => void): void {
+  void Promise.resolve().then(() => ports.soon(action));
+}
+
+/** A worker's claimed but unstarted jobs. */
+export class StartBuffer {
+  readonly #options: StartBufferOptions;
+  readonly #waiting: Ring<Attempt> = new Ring();
+  #recalls = 0;
+  #isBetweenBursts = false;
+  #timer: Timer | undefined;
+
+  constructor(options: StartBufferOptions) {
+    this.#options = options;
+  }
+
+  /** How often prefetched jobs were recalled. A recall also applies to the claims that were in flight. */
+  get recalls(): number {
+    return this.#recalls;
+  }
+
+  push(attempt: Attempt): void {
+    this.#waiting.push(attempt);
+  }
+
+  /** Starts one burst of handlers in the free slots. */
+  startHandlers(): void {
+    if (this.#isBetweenBursts) return;
+    const { held, ports, concurrency, onStart } = this.#options;
+    let started = 0;
+    while (held.running < concurrency() && started < BURST_MAX) {
+      const attempt = this.#waiting.shift();
+      if (attempt === undefined) break;
+      // It lost its lease or was requeued while it waited.
+      if (attempt.phase !== "buffered") continue;
+      const now = ports.clock.now();
+      if (attempt.isPrefetched && (now >= attempt.startBy || now < attempt.receivedAt)) {
+        this.requeue(attempt);
+        this.recall();
+        this.#options.lookAhead.tooSlow();
+        continue;
+      }
+      if (attempt.leaseUntil <= now) {
+        // A blocked event loop also blocks lease renewal, so the job may be running elsewhere by now.
+        this.requeue(attempt);
+        continue;
+      }
+      held.move(attempt, "running");
+      attempt.startedAt = now;
+      started += 1;
+      onStart(attempt);
+    }
+    if (started === BURST_MAX) this.#endBurst();
+    this.#watch();
+  }
+
+  /** Requeues every job that has not started. */
+  requeueAll(): void {
+    this.recall();
+    for (const attempt of this.#options.held) this.requeue(attempt);
+  }
+
+  /** Requeues the prefetched jobs that have not started. */
+  recall(): void {
+    this.#recalls += 1;
+    for (let left = this.#waiting.length; left > 0; left--) {
+      const attempt = this.#waiting.shift();
+      if (attempt?.isPrefetched === true) this.requeue(attempt);
+      else if (attempt?.phase === "buffered") this.#waiting.push(attempt);
+    }
+  }
+
+  /** Requeues one job unless it has started. The claim of a prefetched job is undone. */
+  requeue(attempt: Attempt): void {
+    if (attempt.phase !== "buffered") return;
+    if (attempt.isPrefetched) attempt.op = "u";
+    else settleGivenBack(attempt);
+    this.#options.onRequeued(attempt);
+  }
+
+  stop(): void {
+    this.#timer?.cancel();
+    this.#timer = undefined;
+  }
+
+  #endBurst(): void {
+    this.#isBetweenBursts = true;
+    afterMicrotasks(this.#options.ports, () => {
+      this.#isBetweenBursts = false;
+      this.#options.onReady();
+    });
+  }
+
+  /** Requeues jobs that are stuck behind slow handlers, so that other workers can run them. */
+  #watch(): void {
+    if (this.#timer !== undefined || this.#waiting.length === 0) return;
+    const { clock } = this.#options.ports;
+    const dueAt = clock.now() + HOLD_MS_MAX;
+    const check = () => {
+      this.#timer = undefined;
+      // A late timer means that the process was stalled, not that the handlers are slow.
+      const isOnTime = clock.now() - dueAt < HOLD_MS_MAX;
+      const oldest = this.#waiting.peek();
+      if (isOnTime && oldest !== undefined && clock.now() - oldest.receivedAt >= HOLD_MS_MAX) this.#requeueStuck();
+      this.#watch();
+    };
+    this.#timer = clock.after(HOLD_MS_MAX, check, { background: true });
+  }
+
+  #requeueStuck(): void {
+    this.#recalls += 1;
+    this.#options.lookAhead.tooSlow();
+    for (let next = this.#waiting.shift(); next !== undefined; next = this.#waiting.shift()) this.requeue(next);
+  }
+}

@@ -1,0 +1,678 @@
+/**
+ * Sends a worker's TURN commands and handles their replies.
+ *
+ * A TURN acknowledges finished jobs and claims new ones atomically. At most two are in flight. The second waits until
+ * enough jobs have finished or none is left to start, so client and server work in parallel on large batches.
+ *
+ * Running + buffered + requested jobs never exceed concurrency + prefetch, which also bounds the buffer and the
+ * settlement queue. An attempt stays in `#held` until it is acknowledged or loses its lease. A settlement whose reply
+ * was lost is resent; if the job is then gone, the first send is assumed to have succeeded.
+ */
+
+import { isUncertain } from "../../../core/engine/connection-errors.ts";
+import type { Engine, Reply } from "../../../core/engine/engine.ts";
+import type { Clock } from "../../../core/engine/ports.ts";
+import { Waits } from "../../../core/support/condition-waits.ts";
+import { type Bytes, bytesOf } from "../../../protocol/bytes.ts";
+import type { QueueKeys } from "../../command/queue-keys.ts";
+import type { Terms } from "../../command/retention-terms.ts";
+import { type TurnJob, type TurnReply, turnReply } from "../../command/turn-call.ts";
+import { joinNear, shareArrival } from "../../job/local-workers.ts";
+import { Attempt, type SettlementOp } from "../attempt.ts";
+import { settleGivenBack } from "../handler/settlement.ts";
+import { HeldAttempts } from "../lease/held-attempts.ts";
+import { Presence } from "../presence.ts";
+import { AckDelay } from "./ack-delay.ts";
+import { ClaimRecovery } from "./claim-recovery.ts";
+import { CrashSuspects } from "./crash-suspects.ts";
+import type { Outage } from "./outage.ts";
+import type { PollPace } from "./poll-pace.ts";
+import type { LookAhead } from "./prefetch-size.ts";
+import { RemotePause } from "./remote-pause.ts";
+import { SettlementQueue } from "./settlement-queue.ts";
+import { inSharedTick } from "./shared-tick.ts";
+import { afterMicrotasks, BURST_MAX, StartBuffer } from "./start-buffer.ts";
+import { StartReports } from "./start-reports.ts";
+import type { Debt, WakeKeeper } from "./wake-keeper.ts";
+
+/** With as many settlements, this takes about 0.6 ms of server time. */
+export const CLAIMS_PER_TURN_MAX = 128;
+
+/** Heartbeat intervals between a busy worker's presence updates: half the presence timeout. */
+const BUSY_BEATS = 5;
+
+export const TURNS_IN_FLIGHT_MAX = 2;
+
+/**
+ * The share of capacity that must have finished before a second TURN is sent while jobs are still buffered. A TURN has
+ * a fixed cost of about ten jobs, so small ones do not pay off; a full burst always does. Values from a quarter to a
+ * half perform alike.
+ */
+const SECOND_TURN_SHARE = 0.4;
+
+/** Dependencies of {@link TurnLoop}. */
+export interface TurnLoopOptions {
+  readonly engine: Engine;
+  readonly keys: QueueKeys;
+  /** Stored in `owner`. It must be unique, because `OWNED` finds lost jobs by it. */
+  readonly workerId: string;
+  /** The handled job names, for diagnostics; `undefined` for all. */
+  readonly names: () => readonly string[] | undefined;
+  readonly leaseMs: number;
+  /** The default retention. */
+  readonly terms: Terms;
+  readonly concurrency: number;
+  readonly crashLimit: number;
+  readonly lookAhead: LookAhead;
+  readonly outage: Outage;
+  readonly pace: PollPace;
+  /** The wake keeper calls {@link TurnLoop.wakeUp} and {@link TurnLoop.onBeat}. */
+  readonly wake: WakeKeeper;
+  /** Returns whether a sweep replaces this heartbeat's poll (docs/protocol/wake.md, rule 4). */
+  readonly sweepInstead: () => boolean;
+  readonly onStart: (attempt: Attempt) => void;
+  /** Called with the server's verdict, which is absent on plain success. */
+  readonly onAcknowledged: (attempt: Attempt, verdict: string | undefined) => void;
+  /** A held job was claimed again, so its first lease must have expired. */
+  readonly onSuperseded: (attempt: Attempt) => void;
+  /** Called when no job is running, buffered or available to claim. */
+  readonly onIdle: () => void;
+}
+
+/** A TURN in flight. */
+interface SentTurn {
+  /** Jobs requested for free slots, and jobs to prefetch beyond those. */
+  readonly want: number;
+  readonly ahead: number;
+  /** The deadline for starting the prefetched jobs, and the buffer's recall count when they were requested. */
+  readonly startBy: number;
+  readonly recalls: number;
+  readonly starts: readonly Attempt[];
+  readonly debt: Debt;
+  readonly attempts: readonly Attempt[];
+  readonly sentAt: number;
+  /** Whether the TURN included a presence update. */
+  readonly isPresence: boolean;
+}
+
+/** Whether a settlement delays its job or the queue, and so needs a timer. */
+function schedules(op: SettlementOp | undefined): boolean {
+  return op === "f" || op === "d" || op === "a" || op === "l";
+}
+
+/** Claims and acknowledges the jobs of one worker. */
+export class TurnLoop {
+  readonly #options: TurnLoopOptions;
+  readonly #engine: Engine;
+  readonly #clock: Clock;
+  readonly #turnKeys: readonly Bytes[];
+  readonly #workerBytes: Bytes;
+  readonly #leaseText: Bytes;
+
+  readonly #held: HeldAttempts = new HeldAttempts();
+  readonly #buffer: StartBuffer;
+  readonly #suspects: CrashSuspects;
+  readonly #starts: StartReports = new StartReports();
+  readonly #recovery: ClaimRecovery;
+  readonly #remotePause: RemotePause;
+  readonly #settled: SettlementQueue;
+  readonly #ackDelay: AckDelay;
+  #concurrency: number;
+  #inFlight = 0;
+  #wantInFlight = 0;
+  #settlementsInFlight = 0;
+  /** Whether the last claim returned fewer jobs than requested. */
+  #isDry = false;
+  /** Whether claiming is stopped because the worker is paused or closing. */
+  #isHolding = false;
+  #isStarted = false;
+  #isStopped = false;
+  #isPumpQueued = false;
+  /** Defers a wake token's TURN until the job claimed after a local add has started. */
+  #isTokenEarly = false;
+  #leaveNear: () => void = () => {};
+  #hasWorked = false;
+  /** The next reply is for a poll, so its jobs arrived without a wake token. */
+  #isPolling = false;
+  /** Client time of the last TURN or sweep. */
+  #lookedAt = 0;
+  #lastAskedAt = 0;
+  #lastAnsweredAt = 0;
+  readonly #presence: Presence;
+  readonly #waits: Waits = new Waits();
+
+  constructor(options: TurnLoopOptions) {
+    this.#options = options;
+    this.#engine = options.engine;
+    this.#clock = options.engine.ports.clock;
+    this.#concurrency = options.concurrency;
+    this.#settled = new SettlementQueue(options.terms);
+    this.#ackDelay = new AckDelay(this.#clock, this.#pump);
+    const { names } = options;
+    this.#presence = new Presence({
+      clock: this.#clock,
+      beatMs: options.wake.beatMs,
+      pollMs: () => options.pace.intervalMs(),
+      names,
+    });
+    const { pending, active, schedule, wake, base } = options.keys;
+    this.#turnKeys = [pending, active, schedule, wake, base];
+    this.#workerBytes = bytesOf(options.workerId);
+    this.#leaseText = String(options.leaseMs);
+    this.#buffer = new StartBuffer({
+      ports: options.engine.ports,
+      held: this.#held,
+      concurrency: () => this.#concurrency,
+      lookAhead: options.lookAhead,
+      onStart: (attempt) => {
+        this.#hasWorked = true;
+        options.onStart(attempt);
+      },
+      onRequeued: (attempt) => this.settle(attempt),
+      onReady: this.#pump,
+    });
+    this.#suspects = new CrashSuspects({ clock: this.#clock, held: this.#held, crashLimit: options.crashLimit, names });
+    this.#remotePause = new RemotePause(options.wake, this.#buffer);
+    this.#recovery = new ClaimRecovery({
+      ...options,
+      onFound: (jobs, sentAt) => this.#onRecovered(jobs, sentAt),
+      onError: (error) => {
+        if (!this.#isStopped) options.outage.failed(error);
+      },
+    });
+  }
+
+  get running(): number {
+    return this.#held.running;
+  }
+
+  /** Handlers still running after an abort. */
+  get stuck(): number {
+    return this.#held.stuck;
+  }
+
+  get holdsNothing(): boolean {
+    return this.#held.size === 0;
+  }
+
+  get buffered(): number {
+    return this.#held.buffered;
+  }
+
+  /** Settlements that are not acknowledged yet. */
+  get unsettled(): number {
+    return this.#settled.length + this.#settlementsInFlight;
+  }
+
+  get concurrency(): number {
+    return this.#concurrency;
+  }
+
+  /**
+   * Client time of the last request for work; 0 for never. Sweeps count unless a TURN is in flight, so that they cannot
+   * hide a hung TURN.
+   */
+  get lastAskedAt(): number {
+    return this.#lastAskedAt;
+  }
+
+  get lastAnsweredAt(): number {
+    return this.#lastAnsweredAt;
+  }
+
+  held(): Iterable<Attempt> {
+    return this.#held;
+  }
+
+  heldUnder(id: string): Attempt | undefined {
+    return this.#held.under(id);
+  }
+
+  /** Starts claiming. Idempotent. */
+  start(): void {
+    if (this.#isStarted || this.#isStopped) return;
+    this.#isStarted = true;
+    this.#leaveNear = joinNear(this.#engine, this.#options.keys.wake, this);
+    this.#options.wake.ask();
+  }
+
+  /**
+   * Pipelines a claim after a local add, if the worker is idle.
+   *
+   * The TURN for the add's wake token is deferred until the job starts. Another worker may take that token and wake for
+   * nothing, so this is not repeated until a token arrives here. It is disabled after an unknown job name, because this
+   * worker would claim and delay every such job.
+   */
+  askBehind(): boolean {
+    const { wake } = this.#options;
+    if (!this.#isDry || this.#takesNothing() || this.#held.size > 0 || this.#inFlight > 0) return false;
+    if (wake.owes || wake.lacksToken || this.#recovery.isNeeded || !this.#mayAsk()) return false;
+    wake.expectToken();
+    this.#sendTurn(this.#want());
+    this.#isTokenEarly = true;
+    return true;
+  }
+
+  /** Handles another worker's wake token if delayed completions need a TURN anyway. Returns whether it does. */
+  adoptToken(): boolean {
+    if (!this.#ackDelay.isOn || this.#takesNothing() || this.#hasNoSlot() || !this.#mayAsk()) return false;
+    this.#options.wake.owe();
+    return true;
+  }
+
+  noteArrival(now: number): void {
+    this.#ackDelay.noteArrival(now);
+  }
+
+  /** The last known remote pause state. */
+  get isPausedRemotely(): boolean {
+    return this.#remotePause.isOn;
+  }
+
+  /** Sends a presence update now to learn whether the worker is paused. */
+  sendPresence(): void {
+    if (this.#isHolding || !this.#isStarted || this.#isStopped) return;
+    this.#buffer.recall();
+    this.#presence.forget();
+    this.#options.wake.ask();
+  }
+
+  /** Requeues the prefetched jobs that have not started, including those still in flight. */
+  recall(): void {
+    this.#buffer.recall();
+  }
+
+  /** Keeps a job that was cancelled or removed from starting, if it is prefetched here or may be in flight. */
+  recallJob(id: string): void {
+    const attempt = this.#held.under(id);
+    if (attempt === undefined ? this.#wantInFlight > 0 : attempt.phase === "buffered") this.#buffer.recall();
+  }
+
+  setConcurrency(concurrency: number): void {
+    this.#concurrency = concurrency;
+    // The last reply predates the new capacity.
+    this.#isDry = false;
+    this.wakeUp();
+  }
+
+  /** Stops claiming and requeues unstarted jobs. */
+  hold(): void {
+    if (this.#isHolding) return;
+    this.#isHolding = true;
+    this.#ackDelay.cancel();
+    this.#options.wake.disarm();
+    this.#buffer.requeueAll();
+    // Remove the worker from the worker list.
+    if (this.#presence.isListed) this.#options.wake.ask();
+    this.wakeUp();
+  }
+
+  /** Resumes claiming. */
+  release(): void {
+    if (!this.#isHolding) return;
+    this.#isHolding = false;
+    this.#isDry = false;
+    this.#presence.forget();
+    this.#options.wake.ask();
+  }
+
+  /** Schedules a check for anything to send or start. */
+  wakeUp(): void {
+    if (this.#isPumpQueued || this.#isStopped) return;
+    this.#isPumpQueued = true;
+    this.#engine.ports.soon(() => {
+      this.#isPumpQueued = false;
+      this.#pump();
+    });
+  }
+
+  /** Polls if a slot is free and the polling interval has passed. Returns the ms until the next check. */
+  onBeat(beatMs: number): number {
+    this.#starts.addRunning(this.#held);
+    if (!this.#starts.isEmpty || !this.#suspects.isEmpty) this.wakeUp();
+    if (this.#isHolding || this.#inFlight > 0) return beatMs;
+    if (this.#remotePause.isOn) {
+      this.#options.wake.ask();
+      return beatMs;
+    }
+    if (this.#hasNoSlot()) {
+      if (this.#presence.isDue(BUSY_BEATS)) this.#options.wake.ask();
+      return beatMs;
+    }
+    // A negative age means that the clock was set back, so poll now.
+    const sinceMs = this.#clock.now() - this.#lookedAt;
+    const pollMs = this.#options.pace.intervalMs();
+    const mustRegister = pollMs > beatMs && this.#presence.isOverdue;
+    if (sinceMs >= 0 && sinceMs < pollMs && !mustRegister) return Math.min(beatMs, pollMs - sinceMs);
+    if (mustRegister || !this.#mayAsk() || this.#options.outage.isOn || !this.#options.sweepInstead()) {
+      this.#notePoll();
+      this.#options.wake.ask();
+    }
+    return beatMs;
+  }
+
+  sweepSent(): void {
+    this.#lookedAt = this.#clock.now();
+  }
+
+  /** Claims if the sweep found work, because a wake token may never arrive. */
+  sweepAnswered(sentAt: number, mayHaveWork: boolean): void {
+    // The sweep's own token may have arrived first.
+    if (mayHaveWork) this.#notePoll();
+    if (this.#isHolding || !this.#isStarted || this.#isStopped || this.#inFlight > 0) return;
+    // A successful sweep does not end an outage, which has its own retries.
+    if (this.#options.outage.isOn) return;
+    this.#lastAskedAt = Math.max(this.#lastAskedAt, sentAt);
+    this.#lastAnsweredAt = this.#clock.now();
+    if (mayHaveWork && !this.#hasNoSlot()) this.#options.wake.ask();
+  }
+
+  sweepFailed(): void {
+    if (this.#isHolding || !this.#isStarted || this.#hasNoSlot()) return;
+    this.#options.wake.ask();
+  }
+
+  /** Stops pipelining claims after local adds, because the queue has jobs that this worker cannot handle. */
+  expectOtherNames(): void {
+    this.#leaveNear();
+  }
+
+  /** Queues the settlement recorded on an attempt. */
+  settle(attempt: Attempt): void {
+    this.#held.move(attempt, "settled");
+    const isDelayed = this.#mayDelay() && this.#ackDelay.add(attempt);
+    this.#settled.push(attempt);
+    if (isDelayed) return;
+    this.#ackDelay.cancel();
+    if (this.#held.running === 0 || this.#held.buffered > 0 || this.#engine.kind === "embedded") this.wakeUp();
+    // Handlers that finish in the same turn of the event loop share one TURN.
+    else inSharedTick(this.#engine.ports, this.#pump);
+  }
+
+  /** Forgets an attempt whose lease has ended. */
+  drop(attempt: Attempt): void {
+    this.#held.end(attempt);
+    this.wakeUp();
+  }
+
+  /** Requeues running jobs without waiting for their handlers. */
+  abandonRunning(): void {
+    for (const attempt of this.#held.atWork()) {
+      attempt.timer?.cancel();
+      if (attempt.isLost) {
+        this.drop(attempt);
+      } else {
+        settleGivenBack(attempt);
+        this.settle(attempt);
+      }
+    }
+  }
+
+  /**
+   * Resolves when no handler, settlement or owed TURN remains. Only waits for an unreachable server if jobs are
+   * affected.
+   */
+  quiet(): Promise<void> {
+    return this.#waits.until(() => this.#isQuiet());
+  }
+
+  /** Resolves when no handler is running or about to start. */
+  handlersEnded(): Promise<void> {
+    return this.#waits.until(() => this.#held.running === 0 && this.#held.buffered === 0);
+  }
+
+  stop(): void {
+    this.#isStopped = true;
+    this.#leaveNear();
+    this.#buffer.stop();
+    this.#ackDelay.cancel();
+    for (const attempt of this.#held.atWork()) attempt.timer?.cancel();
+    this.#waits.end();
+  }
+
+  /** Whether no job waits for a free slot and no earlier settlement is due. */
+  #mayDelay(): boolean {
+    if (!this.#isDry || this.#held.buffered > 0 || this.#takesNothing()) return false;
+    return this.#options.lookAhead.isEnabled && !this.#hasDueSettlements();
+  }
+
+  #hasDueSettlements(): boolean {
+    return this.#settled.length > 0 && !this.#ackDelay.isOn;
+  }
+
+  /** Counts only polls after an idle period. On a busy worker, a poll may simply arrive before the wake token. */
+  #notePoll(): void {
+    this.#isPolling = this.#clock.now() - this.#lastAnsweredAt >= this.#options.wake.beatMs / 2;
+  }
+
+  readonly #pump = (): void => {
+    if (this.#isStopped) return;
+    // Send first, so that the server works while the next handlers run.
+    this.#send();
+    this.#buffer.startHandlers();
+    if (this.#isTokenEarly && this.#inFlight === 0) this.#answerTokenSoon();
+    this.#rest();
+  };
+
+  /** Sends the owed TURN after the new handlers' microtasks have drained. */
+  #answerTokenSoon(): void {
+    afterMicrotasks(this.#engine.ports, () => {
+      this.#isTokenEarly = false;
+      this.#pump();
+    });
+  }
+
+  #mayAsk(): boolean {
+    return (
+      this.#isStarted &&
+      !this.#recovery.isRunning &&
+      this.#inFlight < TURNS_IN_FLIGHT_MAX &&
+      !this.#options.outage.isWaiting &&
+      this.#engine.state === "ready"
+    );
+  }
+
+  #send(): void {
+    if (!this.#mayAsk()) return;
+    if (this.#recovery.isNeeded) {
+      // Wait for TURNs in flight, or their jobs would look lost.
+      if (this.#inFlight === 0) this.#recovery.run(this.#held.ids());
+      return;
+    }
+    const suspect = this.#wantInFlight === 0 ? this.#suspects.next() : undefined;
+    if (suspect !== undefined) this.#starts.add(suspect);
+    const isHungry = !this.#isDry && !this.#takesNothing() && !this.#hasNoSlot();
+    const owes = (this.#options.wake.owes && !this.#isTokenEarly) || !this.#starts.isEmpty;
+    if (!isHungry && !owes && (!this.#hasDueSettlements() || this.#gathers())) return;
+    this.#sendTurn(this.#want());
+    // Send the remainder later: TURNs sent together return together.
+    if (this.#settled.length > 0 || (isHungry && !this.#hasNoSlot())) this.wakeUp();
+  }
+
+  /** Whether running, buffered and requested jobs fill every slot. */
+  #hasNoSlot(): boolean {
+    return this.#freeSlots() === 0 || this.#suspects.blocksClaims;
+  }
+
+  #freeSlots(): number {
+    return Math.max(0, this.#concurrency - this.#held.running - this.#held.buffered - this.#wantInFlight);
+  }
+
+  /** Whether claiming is stopped, locally or remotely. */
+  #takesNothing(): boolean {
+    return this.#isHolding || this.#remotePause.isOn;
+  }
+
+  /** Whether to collect more settlements, because jobs are buffered and a reply is due. */
+  #gathers(): boolean {
+    if (this.#inFlight === 0 || this.#held.buffered === 0) return false;
+    return this.#settled.length < Math.min(BURST_MAX, this.#heldMost() * SECOND_TURN_SHARE);
+  }
+
+  /** Capacity, including requested jobs. */
+  #heldMost(): number {
+    // The first crash of a prefetched job is not counted, so it would run again although the limit forbids that.
+    if (this.#options.crashLimit === 1) return this.#concurrency;
+    return this.#concurrency + this.#options.lookAhead.size(this.#concurrency);
+  }
+
+  #want(): number {
+    if (this.#takesNothing() || this.#suspects.blocksClaims) return 0;
+    const room = this.#heldMost() - this.#held.running - this.#held.buffered - this.#wantInFlight;
+    return Math.min(Math.max(0, room), CLAIMS_PER_TURN_MAX);
+  }
+
+  #sendTurn(claims: number): void {
+    const want = Math.min(claims, this.#freeSlots());
+    const ahead = claims - want;
+    const args: Bytes[] = [this.#workerBytes, this.#leaseText, String(want)];
+    const isPresence = this.#presence.appendTo(args, this.#isHolding ? 0 : this.#concurrency, this.running);
+    this.#ackDelay.cancel();
+    const attempts = this.#settled.take(args);
+    const starts = this.#starts.take(args);
+    args.push("p", "1", String(ahead), String(this.#suspects.threshold));
+    const sentAt = this.#clock.now();
+    const startBy = sentAt + this.#options.lookAhead.windowMs;
+    const debt = this.#options.wake.takeDebt();
+    const turn = { want, ahead, startBy, recalls: this.#buffer.recalls, starts, attempts, debt, sentAt, isPresence };
+    // A TURN is being sent anyway, so stop deferring wake tokens.
+    this.#isTokenEarly = false;
+    this.#inFlight += 1;
+    this.#wantInFlight += claims;
+    this.#settlementsInFlight += attempts.length;
+    this.#lastAskedAt = turn.sentAt;
+    this.#lookedAt = turn.sentAt;
+    this.#engine.act("TURN", this.#turnKeys, args).then(
+      (reply) => this.#onReply(turn, reply),
+      (error) => this.#onFailure(turn, error),
+    );
+  }
+
+  #onReply(turn: SentTurn, reply: Reply): void {
+    let news: TurnReply;
+    try {
+      news = turnReply(reply);
+    } catch (error) {
+      this.#onFailure(turn, error);
+      return;
+    }
+    this.#landed(turn);
+    this.#noteAnswer();
+    if (this.#isStopped) return;
+    const { exceptions, moved, dueMs } = news;
+    let scheduled = false;
+    let position = 0;
+    for (const attempt of turn.attempts) {
+      const verdict = exceptions.get(position);
+      position += 1;
+      if (verdict === undefined && schedules(attempt.op)) scheduled = true;
+      // The TURN whose reply was lost acknowledged the job and may have claimed it again for this worker.
+      if (attempt.wasSent && verdict?.startsWith("EMQSTALE") === true) this.#recovery.request();
+      this.#acknowledge(attempt, verdict);
+    }
+    if (!this.#isHolding && this.#remotePause.update(news.isPaused)) this.#isDry = false;
+    if (this.#isPolling && news.jobs.length > 0) this.#options.pace.alert();
+    this.#isPolling = false;
+    if (turn.debt.forToken && news.jobs.length > 0) {
+      shareArrival(this.#engine, this.#options.keys.wake, this.#lastAnsweredAt);
+    }
+    this.#takeClaims(turn, news);
+    this.#options.wake.keepTime(turn.debt, { moved, dueMs, scheduled });
+    this.wakeUp();
+  }
+
+  #takeClaims(turn: SentTurn, { jobs, prefetch = "denied" }: TurnReply): void {
+    this.#options.lookAhead.noteReply(prefetch, this.#lastAnsweredAt - turn.sentAt);
+    // A crash suspect waits for this reply before it starts.
+    for (const attempt of turn.starts) if (attempt.phase === "buffered") this.#buffer.push(attempt);
+    let position = 0;
+    for (const job of jobs) {
+      const attempt = this.#adopt(job, turn.sentAt);
+      attempt.isPrefetched = position >= turn.want;
+      attempt.startBy = turn.startBy;
+      position += 1;
+    }
+    const isRecalled = jobs.length > turn.want && turn.recalls !== this.#buffer.recalls;
+    // The worker may have been paused or closed while the request was in flight.
+    if (this.#takesNothing()) this.#buffer.requeueAll();
+    else if (isRecalled || prefetch === "denied") this.#buffer.recall();
+    // Otherwise two overlapping TURNs would keep recalling each other's jobs.
+    if (isRecalled) this.#options.lookAhead.tooSlow();
+    if (turn.want + turn.ahead > 0) this.#isDry = jobs.length < turn.want + (prefetch === "granted" ? turn.ahead : 0);
+  }
+
+  #landed(turn: SentTurn): void {
+    this.#inFlight -= 1;
+    this.#wantInFlight -= turn.want + turn.ahead;
+    this.#settlementsInFlight -= turn.attempts.length;
+  }
+
+  #onFailure(turn: SentTurn, error: unknown): void {
+    this.#landed(turn);
+    this.#isTokenEarly = false;
+    const mayHaveHappened = isUncertain(error);
+    if (turn.isPresence) this.#presence.failed();
+    for (const attempt of turn.attempts) {
+      attempt.wasSent ||= mayHaveHappened;
+      if (attempt.op === "u" && mayHaveHappened) {
+        // Resending could undo the next claim, which has the same token. Recovery finds the job if we still own it.
+        this.#held.end(attempt);
+        this.#recovery.request();
+      } else this.#settled.push(attempt);
+    }
+    for (const attempt of turn.starts) this.#starts.add(attempt);
+    if (mayHaveHappened && turn.want + turn.ahead > 0) this.#recovery.request();
+    this.#options.wake.returnDebt();
+    if (!this.#isStopped) this.#options.outage.failed(error);
+  }
+
+  #onRecovered(jobs: readonly TurnJob[], sentAt: number): void {
+    this.#noteAnswer();
+    if (this.#isStopped) return;
+    for (const job of jobs) {
+      const mayStart = !this.#takesNothing() && this.#freeSlots() > 0;
+      const attempt = this.#adopt(job, sentAt);
+      if (!mayStart) this.#buffer.requeue(attempt);
+    }
+    this.wakeUp();
+  }
+
+  #noteAnswer(): void {
+    this.#lastAnsweredAt = this.#clock.now();
+    this.#options.outage.ended();
+  }
+
+  #adopt(job: TurnJob, sentAt: number): Attempt {
+    const older = this.#held.under(job.id);
+    // Claims are unique, so the older attempt must have lost its lease.
+    if (older !== undefined && older.op !== "u") this.#options.onSuperseded(older);
+    const attempt = new Attempt(job, this.#lastAnsweredAt, sentAt + this.#options.leaseMs);
+    this.#held.add(attempt, older);
+    if (this.#suspects.matches(job)) this.#suspects.add(attempt);
+    else this.#buffer.push(attempt);
+    return attempt;
+  }
+
+  #acknowledge(attempt: Attempt, verdict: string | undefined): void {
+    this.#held.end(attempt);
+    this.#options.onAcknowledged(attempt, verdict);
+  }
+
+  #rest(): void {
+    this.#waits.check();
+    if (this.#takesNothing() || this.#inFlight > 0 || !this.#mayAsk() || this.#recovery.isNeeded) return;
+    if (!this.#isDry || this.#hasNoSlot() || this.#options.wake.owes || this.#hasDueSettlements()) return;
+    this.#options.wake.arm();
+    if (this.#hasWorked && this.#held.size === 0) {
+      this.#hasWorked = false;
+      this.#options.onIdle();
+    }
+  }
+
+  #isQuiet(): boolean {
+    if (this.#held.size > 0 || this.#held.running > 0 || this.#settled.length > 0) return false;
+    // Only wait for an unreachable server if jobs are affected.
+    if (!this.#isStarted || this.#engine.state !== "ready") return true;
+    return this.#inFlight === 0 && !this.#recovery.isRunning && !this.#recovery.isNeeded && !this.#options.wake.owes;
+  }
+}

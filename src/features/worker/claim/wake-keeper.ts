@@ -1,0 +1,201 @@
+/**
+ * Wakes a worker on wake tokens, due jobs and heartbeats (docs/protocol/wake.md).
+ *
+ * Rule 3: a worker that takes a token owes a TURN, even when full. Rule 4: a worker with a free slot waits for a token
+ * and polls after one heartbeat interval. Rule 5: a worker becomes the schedule's timekeeper when its TURN handles a
+ * token, promotes jobs or schedules one. It steps down only when its timer's TURN promotes nothing and the next due job
+ * has changed.
+ *
+ * Timers are numbered so that a reply can detect that its timer was replaced.
+ */
+
+import type { Engine, WakeHandle } from "../../../core/engine/engine.ts";
+import type { Clock, Timer } from "../../../core/engine/ports.ts";
+import type { Bytes } from "../../../protocol/bytes.ts";
+import { passToken } from "../../job/local-workers.ts";
+
+/** A job due this soon after the timer fired is the one that the timer was set for. */
+const EARLY_MS = 2;
+
+/** A timer within this tolerance is not reset. */
+const SAME_TIME_MS = 1;
+
+/** The wake-ups that a TURN handles. They are restored if it fails. */
+export interface Debt {
+  readonly forToken: boolean;
+  /** The number of the triggering timer; 0 for none. */
+  readonly timer: number;
+}
+
+/** Schedule information from a reply. */
+export interface ScheduleNews {
+  readonly moved: number;
+  /** Milliseconds to the next due job; `undefined` when there is none. */
+  readonly dueMs: number | undefined;
+  /** Whether this TURN scheduled a job. */
+  readonly scheduled: boolean;
+}
+
+/** Dependencies of {@link WakeKeeper}. */
+export interface WakeKeeperOptions {
+  readonly engine: Engine;
+  /** The key of the queue's wake list. */
+  readonly key: Bytes;
+  readonly beatMs: number;
+  /** Requests a TURN as soon as possible. */
+  readonly onDebt: () => void;
+  /** Polls if due. Returns the ms until the next check. */
+  readonly onBeat: () => number;
+}
+
+/** The pending wake-ups and timers of one worker. */
+export class WakeKeeper {
+  readonly #options: WakeKeeperOptions;
+  readonly #clock: Clock;
+  readonly #handle: WakeHandle;
+  #beatTimer: Timer | undefined;
+  #scheduleTimer: Timer | undefined;
+  /** Client time at which the schedule timer fires. Only valid while the timer is set. */
+  #scheduleAt = 0;
+  #timerNumber = 0;
+  #keepsTime = false;
+  #owesToken = false;
+  #owesAsk = false;
+  #isTokenExpected = false;
+  #firedTimer = 0;
+  #isStopped = false;
+
+  constructor(options: WakeKeeperOptions) {
+    this.#options = options;
+    this.#clock = options.engine.ports.clock;
+    this.#handle = options.engine.listenForWake(options.key, {
+      onToken: () => {
+        this.#isTokenExpected = false;
+        if (passToken(options.engine, options.key)) options.onDebt();
+        else this.owe();
+      },
+      onLost: () => this.owe(),
+    });
+  }
+
+  /** Whether tokens reach this worker over a server connection. */
+  get isConnected(): boolean {
+    return this.#handle.isConnected === true;
+  }
+
+  get beatMs(): number {
+    return this.#options.beatMs;
+  }
+
+  /** Whether this worker is the schedule's timekeeper. */
+  get keepsTime(): boolean {
+    return this.#keepsTime;
+  }
+
+  /** Whether a TURN is required even if no slot is free. */
+  get owes(): boolean {
+    return this.#owesToken || this.#owesAsk || this.#firedTimer > 0;
+  }
+
+  /** Starts the heartbeat timer, which keeps the process alive. */
+  start(): void {
+    if (this.#isStopped || this.#beatTimer !== undefined) return;
+    this.#setBeat(this.#options.beatMs);
+  }
+
+  /** Whether an expected token is missing. Another worker may have taken it. */
+  get lacksToken(): boolean {
+    return this.#isTokenExpected;
+  }
+
+  /** Expects a wake token from a command that was just sent. */
+  expectToken(): void {
+    this.#isTokenExpected = true;
+  }
+
+  /** Requires a TURN for a token that was taken or possibly lost. */
+  owe(): void {
+    this.#owesToken = true;
+    this.#options.onDebt();
+  }
+
+  /** Requests one TURN after a capacity change. */
+  ask(): void {
+    this.#owesAsk = true;
+    this.#options.onDebt();
+  }
+
+  /** Waits for a token. */
+  arm(): void {
+    this.#handle.arm();
+  }
+
+  /** Stops waiting. A token in flight still requires a TURN. */
+  disarm(): void {
+    this.#handle.disarm();
+  }
+
+  /** Assigns the pending wake-ups to a TURN. */
+  takeDebt(): Debt {
+    const debt = { forToken: this.#owesToken, timer: this.#firedTimer };
+    this.#owesToken = false;
+    this.#owesAsk = false;
+    this.#firedTimer = 0;
+    return debt;
+  }
+
+  /** Restores a failed TURN's wake-ups as a token, so that the retry also keeps time. */
+  returnDebt(): void {
+    this.#owesToken = true;
+  }
+
+  /** Takes, keeps or gives up the timekeeper role, based on a reply. */
+  keepTime(debt: Debt, news: ScheduleNews): void {
+    const called = debt.forToken || news.moved > 0 || news.scheduled;
+    const ownTimer = debt.timer > 0 && debt.timer === this.#timerNumber;
+    const isEarly = news.dueMs !== undefined && news.dueMs <= EARLY_MS;
+    const stepsDown = ownTimer && news.moved === 0 && !isEarly;
+    this.#keepsTime = news.dueMs !== undefined && (called || (this.#keepsTime && !stepsDown));
+    if (this.#keepsTime && !this.#isStopped) this.#setScheduleTimer(news.dueMs ?? 0);
+    else this.#dropScheduleTimer();
+  }
+
+  /** Stops timers and waits until no token can arrive. A received token still requires a TURN. */
+  async stop(): Promise<void> {
+    this.#isStopped = true;
+    this.#beatTimer?.cancel();
+    this.#beatTimer = undefined;
+    this.#keepsTime = false;
+    this.#dropScheduleTimer();
+    await this.#handle.close();
+  }
+
+  #setBeat(ms: number): void {
+    this.#beatTimer = this.#clock.after(ms, () => this.#setBeat(this.#options.onBeat()));
+  }
+
+  #setScheduleTimer(dueMs: number): void {
+    const at = this.#clock.now() + dueMs;
+    if (this.#scheduleTimer !== undefined && Math.abs(at - this.#scheduleAt) <= SAME_TIME_MS) return;
+    this.#dropScheduleTimer();
+    this.#timerNumber += 1;
+    const number = this.#timerNumber;
+    this.#scheduleAt = at;
+    this.#scheduleTimer = this.#clock.after(
+      dueMs,
+      () => {
+        this.#scheduleTimer = undefined;
+        this.#firedTimer = number;
+        this.#options.onDebt();
+      },
+      { background: true },
+    );
+  }
+
+  #dropScheduleTimer(): void {
+    this.#scheduleTimer?.cancel();
+    this.#scheduleTimer = undefined;
+    // Invalidate the previous timer.
+    this.#timerNumber += 1;
+  }
+}

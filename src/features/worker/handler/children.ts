@@ -1,0 +1,321 @@
+/**
+ * Implements `context.children`.
+ *
+ * Waiting suspends the job and frees its slot and lease. The handler then reruns from the start, so children have keys
+ * that make adding them idempotent. They are recorded in the parent, under the fencing token, before they are stored; a
+ * rerun stores missing ones under the same IDs.
+ */
+
+import { isOutage, isUncertain } from "../../../core/engine/connection-errors.ts";
+import type { Engine } from "../../../core/engine/engine.ts";
+import { MS_MAX } from "../../../core/support/defaults.ts";
+import { type Duration, durationMs } from "../../../core/support/duration.ts";
+import { assertKnownOptions, assertWhole } from "../../../core/support/option-check.ts";
+import { isServerFull } from "../../../core/support/server-trouble.ts";
+import { EchoMQError } from "../../../protocol/errors.ts";
+import { numberReply } from "../../command/command-reply.ts";
+import { Jobs } from "../../command/job-commands.ts";
+import { QueueKeys } from "../../command/queue-keys.ts";
+import type { Terms } from "../../command/retention-terms.ts";
+import { readServerNow } from "../../command/server-clock.ts";
+import { carryEnds, type JobPlace } from "../../flow/finished-children.ts";
+import type { ChildAdder } from "../../flow/flow-child-adder.ts";
+import { type Child, childResult, openChildren, readChildren } from "../../flow/flow-children.ts";
+import type { Flows, KnownChild } from "../../flow/flow-commands.ts";
+import { LINKS_PER_CALL } from "../../flow/flow-commands.ts";
+import type { ChildPolicy, FlowJob } from "../../flow/flow-literal.ts";
+import type { PayloadCodec } from "../../payload/payload-codec.ts";
+import { ParkedError } from "../../retry/control-error.ts";
+import type { Attempt } from "../attempt.ts";
+import type { HandlerCalls } from "./handler-calls.ts";
+
+/** Identifies a child job. */
+export interface ChildName {
+  readonly id: string;
+  readonly queueName: string;
+  /** Its graph node name or the key passed to `add`, if any. */
+  readonly key: string | undefined;
+}
+
+/** A completed child. */
+export interface ChildResult<Result = unknown> extends ChildName {
+  /** The handler's return value. */
+  readonly result: Result;
+}
+
+/** A failed or removed child. */
+export interface ChildFailure extends ChildName {
+  /** Its last error, or `removed`. */
+  readonly error: string;
+  readonly policy: ChildPolicy;
+}
+
+/** Options of {@link Children.wait} and {@link Children.run}. */
+export interface WaitOptions {
+  /** Maximum wait, at least 1 ms. Default: no limit. */
+  readonly timeout?: Duration;
+}
+
+/** A job's children. Lists are in the order in which the children were added. */
+export interface Children {
+  /** Returns the completed children and their results. */
+  results<Result = unknown>(): Promise<ChildResult<Result>[]>;
+  /** Returns the failed children whose policy is `ignore` or `continue`. */
+  failures(): Promise<ChildFailure[]>;
+  /** Returns the unfinished children. */
+  pending(): Promise<ChildName[]>;
+  /**
+   * Adds children without waiting for them. Existing keys are skipped, so it is safe to call on every run.
+   *
+   * @throws EchoMQError the errors of `FlowProducer.add`, and `lease_lost`.
+   */
+  add(children: Readonly<Record<string, FlowJob>>): Promise<void>;
+  /**
+   * Suspends the job until its children finish, then reruns the handler from the start. It suspends by throwing, so do
+   * not swallow that error. Waiting uses no slot or attempt and keeps the lane and priority.
+   *
+   * Returns immediately if no child is pending, once after a `continue` child fails, or if a crash left a child of a
+   * later `add` call unstored.
+   *
+   * @throws EchoMQError `children_timeout` (with `details.pending`) in the run after the timeout; `lease_lost`.
+   */
+  wait(options?: WaitOptions): Promise<void>;
+  /**
+   * Adds children, waits for them and returns their results by key. A result is `undefined` if the child failed, or
+   * if it is still pending because a sibling with the `continue` policy failed.
+   *
+   * @throws EchoMQError the same errors as {@link Children.add} and {@link Children.wait}.
+   * @example
+   * const { pages, images } = await context.children.run({
+   *   pages: { name: "fetch", queueName: "files", data: { url } },
+   *   images: { name: "scan", queueName: "files", data: { url } },
+   * });
+   */
+  run<Results extends Readonly<Record<string, unknown>> = Record<string, unknown>>(
+    children: { readonly [Key in keyof Results]: FlowJob },
+    options?: WaitOptions,
+  ): Promise<{ readonly [Key in keyof Results]: Results[Key] | undefined }>;
+}
+
+/** Dependencies of {@link AttemptChildren}. */
+export interface ChildrenSource {
+  readonly engine: Engine;
+  readonly calls: HandlerCalls;
+  readonly flows: Flows;
+  readonly queue: string;
+  readonly adder: ChildAdder;
+  readonly codec: PayloadCodec;
+  readonly resultBytesMax: number;
+  /** The default retention. */
+  readonly terms: Terms;
+  /** The job was suspended or failed by a child, so the attempt needs no settlement. */
+  readonly onParked: (attempt: Attempt, outcome: "parked" | "dead") => void;
+}
+
+/** Retry delay for suspending a job during an outage. The lease bounds the retries. */
+const OUTAGE_REST_MS = 100;
+
+/** States in which a job no longer waits for children. */
+const OVER: ReadonlySet<string> = new Set(["absent", "completed", "dead"]);
+
+const WAIT_TABLE = { owner: "wait", known: ["timeout"], foreign: { ttl: "it is called timeout" } };
+
+/** Implements {@link Children} for one attempt. */
+export class AttemptChildren implements Children {
+  readonly #source: ChildrenSource;
+  readonly #attempt: Attempt;
+  readonly #jobs: Jobs;
+  /** Keys of the children that this run stored or found already stored. */
+  readonly #added = new Set<string>();
+
+  constructor(source: ChildrenSource, attempt: Attempt) {
+    this.#source = source;
+    this.#attempt = attempt;
+    this.#jobs = new Jobs(source.engine);
+  }
+
+  async results<Result = unknown>(): Promise<ChildResult<Result>[]> {
+    const done = (await this.#read()).filter(({ state }) => state === "done");
+    return await Promise.all(
+      done.map(async (child) => ({ ...nameOf(child), result: await this.#decoded<Result>(child) })),
+    );
+  }
+
+  async failures(): Promise<ChildFailure[]> {
+    const ended = (await this.#read()).filter(({ state }) => state === "ignored" || state === "failed");
+    return ended.map((child) => ({ ...nameOf(child), error: child.error ?? "", policy: child.policy }));
+  }
+
+  async pending(): Promise<ChildName[]> {
+    return (await this.#read()).filter(({ state }) => state === "open").map(nameOf);
+  }
+
+  async add(children: Readonly<Record<string, FlowJob>>): Promise<void> {
+    // A full server only frees memory when other jobs finish, so this job must not hold a slot while waiting.
+    await this.#source.calls.retrying(this.#attempt, () => this.#add(children), isServerFull);
+  }
+
+  async #add(children: Readonly<Record<string, FlowJob>>): Promise<void> {
+    const { adder, queue } = this.#source;
+    const known = new Map(
+      (await this.#read()).flatMap((child) => (child.key === undefined ? [] : [[child.key, child]])),
+    );
+    const { id } = this.#attempt;
+    await adder.add({ id, queue, children, known, expect: (links) => this.#expect(links) });
+    for (const key of Object.keys(children)) this.#added.add(key);
+  }
+
+  async wait(options: WaitOptions = {}): Promise<void> {
+    assertKnownOptions(options, WAIT_TABLE);
+    const timeoutMs = timeoutOf(options);
+    await this.#retrying(() => this.#assertInTime());
+    // Only a rerun can find unstored children.
+    if (this.#attempt.claimed.token > 1 && (await this.#retrying(() => this.#lacksOne()))) return;
+    const answer = await this.#retrying(() => this.#park(timeoutMs));
+    if (answer === "open") return;
+    this.#source.onParked(this.#attempt, answer);
+    throw new ParkedError();
+  }
+
+  async run<Results extends Readonly<Record<string, unknown>> = Record<string, unknown>>(
+    children: { readonly [Key in keyof Results]: FlowJob },
+    options: WaitOptions = {},
+  ): Promise<{ readonly [Key in keyof Results]: Results[Key] | undefined }> {
+    timeoutOf(options);
+    await this.add(children);
+    await this.wait(options);
+    const byKey = new Map((await this.results()).map(({ key, result }) => [key, result]));
+    const results = Object.keys(children).map((key) => [key, byKey.get(key)]);
+    return Object.fromEntries(results) as { readonly [Key in keyof Results]: Results[Key] | undefined };
+  }
+
+  async #read(): Promise<Child[]> {
+    const { engine, queue } = this.#source;
+    return await this.#retrying(() => readChildren(engine, queue, this.#attempt.id));
+  }
+
+  #retrying<Reply>(call: () => Promise<Reply>): Promise<Reply> {
+    return this.#source.calls.retrying(this.#attempt, call);
+  }
+
+  async #decoded<Result>(child: Child): Promise<Result> {
+    const { codec, resultBytesMax } = this.#source;
+    return (await childResult(child, codec, resultBytesMax)) as Result;
+  }
+
+  /** Records children in the parent, under the fencing token. */
+  async #expect(children: readonly KnownChild[]): Promise<void> {
+    const { flows, queue } = this.#source;
+    const { id, claimed } = this.#attempt;
+    for (let at = 0; at < children.length; at += LINKS_PER_CALL) {
+      const answer = await flows.expect(queue, id, children.slice(at, at + LINKS_PER_CALL), claimed.token);
+      if (typeof answer === "string") throw leaseLost();
+    }
+  }
+
+  /** Throws if an earlier wait timed out with children still pending. */
+  async #assertInTime(): Promise<void> {
+    const { engine, queue } = this.#source;
+    const { id } = this.#attempt;
+    const until = await engine.command(["HGET", new QueueKeys(queue).row(id), "wait_until"]);
+    if (until === null || numberReply(until) > (await readServerNow(engine))) return;
+    if ((await openChildren(engine, queue, id)) === 0) return;
+    const children = await this.#read();
+    // A failed child takes precedence over the timeout.
+    if (children.some(({ state }) => state === "failed")) return;
+    const pending = children.filter(({ state }) => state === "open").map(nameOf);
+    // The last child finished in the meantime.
+    if (pending.length === 0) return;
+    const message = `Job ${id} timed out waiting for its children; ${pending.length} still pending`;
+    throw new EchoMQError("children_timeout", message, { details: { id, pending } });
+  }
+
+  /** Whether a crashed run left a child unstored that this run has yet to add. Waiting for it would deadlock. */
+  async #lacksOne(): Promise<boolean> {
+    return await this.#isOneLacking(async () => await this.#notAdded());
+  }
+
+  /** Whether a child or descendant is unstored. `read` reloads the pending children. */
+  async #isOneLacking(read: () => Promise<readonly Child[]>): Promise<boolean> {
+    const { engine } = this.#source;
+    for (const child of await read()) {
+      const { id, queueName } = placeOf(child);
+      const state = await this.#jobs.getState(queueName, id);
+      if (state === "absent") {
+        // It was never stored, or its result is still in the outbox.
+        await carryEnds(engine, this.#jobs, [{ id, queueName }]);
+        if ((await read()).some((open) => open.id === child.id)) return true;
+      }
+      if (OVER.has(state)) continue;
+      // A child that resumed early may wait for its remaining children. It stores keyed ones itself.
+      const isMeant = ({ key }: Child) => state === "awaiting_children" || key === undefined;
+      const below = async () =>
+        (await readChildren(engine, queueName, id)).filter((one) => one.state === "open" && isMeant(one));
+      if (await this.#isOneLacking(below)) return true;
+    }
+    return false;
+  }
+
+  /** Pending children whose keys this run has not added. */
+  async #notAdded(): Promise<Child[]> {
+    const children = await this.#read();
+    return children.filter(({ key, state }) => state === "open" && key !== undefined && !this.#added.has(key));
+  }
+
+  /**
+   * Suspends the job. A rejection after a lost reply means that the first try succeeded, because only this worker can
+   * settle the claim.
+   */
+  async #park(timeoutMs: number): Promise<"parked" | "dead" | "open"> {
+    const attempt = this.#attempt;
+    if (attempt.isLost || attempt.phase !== "running") throw leaseLost();
+    attempt.isParking = true;
+    try {
+      return await this.#withRetriesOnPark(timeoutMs);
+    } finally {
+      attempt.isParking = false;
+    }
+  }
+
+  async #withRetriesOnPark(timeoutMs: number): Promise<"parked" | "dead" | "open"> {
+    const { engine, flows, queue } = this.#source;
+    const { id, claimed, phase, terms = this.#source.terms } = this.#attempt;
+    let mayBeParked = false;
+    while (this.#attempt.phase === phase) {
+      try {
+        const answer = await flows.park(queue, id, claimed.token, timeoutMs, terms);
+        if (answer === "parked" || answer === "dead" || answer === "open") return answer;
+        if (mayBeParked) return "parked";
+        throw leaseLost();
+      } catch (error) {
+        if (!isOutage(error)) throw error;
+        mayBeParked ||= isUncertain(error);
+        this.#attempt.hasWaitedForServer = true;
+      }
+      if (engine.ports.clock.now() >= this.#attempt.leaseUntil) break;
+      await new Promise<void>((resolve) => engine.ports.clock.after(OUTAGE_REST_MS, resolve));
+    }
+    throw leaseLost();
+  }
+}
+
+function nameOf({ id, queueName, key }: Child): ChildName {
+  return { id, queueName, key };
+}
+
+/** The location of a child or its substitute. */
+function placeOf({ id, standIn, queueName }: Child): JobPlace {
+  return { id: standIn ?? id, queueName };
+}
+
+/** The time to wait in ms, 0 for no limit. */
+function timeoutOf({ timeout }: WaitOptions): number {
+  if (timeout === undefined) return 0;
+  const ms = durationMs(timeout, "timeout");
+  assertWhole(ms, "timeout", { min: 1, max: MS_MAX });
+  return ms;
+}
+
+function leaseLost(): EchoMQError {
+  return new EchoMQError("lease_lost", "This job's lease was lost; another worker may be running it");
+}

@@ -1,0 +1,38 @@
+/** The port for handlers that run outside the worker's thread. `sandbox/` implements it. */
+
+import type { Logger } from "../../../core/engine/ports.ts";
+import type { TurnJob } from "../../command/turn-call.ts";
+import type { Context } from "./context.ts";
+import type { WorkerJob } from "./worker-job.ts";
+
+/** The worker details that a handler host needs. */
+export interface HostedWorker {
+  readonly concurrency: () => number;
+  readonly stopGraceMs: number;
+  readonly writesJson: boolean;
+  readonly isTraced: boolean;
+  readonly logger: Logger;
+}
+
+/** One call of a hosted handler. */
+export interface HostedRun {
+  readonly job: WorkerJob;
+  readonly context: Context;
+  readonly claimed: TurnJob;
+  /** Starts the job's timeout, which excludes the time that the host needs to get ready. */
+  readonly onBegin: () => void;
+}
+
+/** Runs the handlers of one worker. */
+export abstract class HandlerHost {
+  /** The handled job names, known once it is ready; `undefined` for all. */
+  names: readonly string[] | undefined;
+  /** Called once, before any other method. Starts nothing. */
+  abstract attach(worker: HostedWorker): void;
+  /** Loads the handlers, once. The worker claims no job until this resolves. */
+  abstract ready(): Promise<void>;
+  /** Resolves with the handler's result or rejects with its error. */
+  abstract run(run: HostedRun): Promise<unknown>;
+  /** Ends all handlers. Idempotent, and never rejects. */
+  abstract stop(): Promise<void>;
+}

@@ -1,0 +1,412 @@
+/**
+ * Runs a handler and records the outcome on its attempt.
+ *
+ * Covers decoding, validation, timeouts and cancellation. A handler that ignores an abort loses its slot after a grace
+ * period. Failures after a lost lease are ignored; any other error becomes a settlement. The common path allocates no
+ * extra promise.
+ */
+
+import { runInCleanContext } from "../../../core/engine/context-ports.ts";
+import type { Ports } from "../../../core/engine/ports.ts";
+import { BACKOFF_MS_DEFAULT, NAME_DEFAULT } from "../../../core/support/defaults.ts";
+import { isServerTrouble, rerunDelayMs } from "../../../core/support/server-trouble.ts";
+import { isThenable } from "../../../core/support/thenable.ts";
+import type { ThrottledLog } from "../../../core/support/throttled-log.ts";
+import type { Bytes } from "../../../protocol/bytes.ts";
+import { causeText } from "../../../protocol/cause-text.ts";
+import { EchoMQError } from "../../../protocol/errors.ts";
+import type { BatchEnd, JobOverrides } from "../../job/stored-options.ts";
+import type { Telemetry, TracedRun } from "../../job/telemetry.ts";
+import { type StandardSchema, validated } from "../../payload/schema.ts";
+import type { Attempt } from "../attempt.ts";
+import type { LookAhead } from "../claim/prefetch-size.ts";
+import type { WorkerCommands } from "../worker-commands.ts";
+import type { WorkerSettings } from "../worker-options.ts";
+import type { Children } from "./children.ts";
+import { JobContext } from "./context.ts";
+import type { HandlerCalls } from "./handler-calls.ts";
+import type { HandlerHost } from "./handler-host.ts";
+import { type HandlerTable, unknownDelayMs } from "./handler-table.ts";
+import { OptionCache } from "./option-cache.ts";
+import {
+  controlOfThrown,
+  retryDelayMs,
+  settleCancelled,
+  settleControlled,
+  settleDelayed,
+  settleFailed,
+  settleReturned,
+} from "./settlement.ts";
+import { tracedRun } from "./traced-run.ts";
+import { WorkerJob } from "./worker-job.ts";
+
+/** Timeout for a backoff function, after which the default delay of one second applies. */
+export const BACKOFF_ANSWER_MS_MAX = 5000;
+
+/** Delay for a callback job whose batch outcome could not be read. */
+const BATCH_REREAD_MS = 1000;
+
+/** A job without a handler. */
+export interface UnknownJob {
+  readonly id: string;
+  readonly name: string;
+}
+
+/** Dependencies of {@link HandlerRunner}. */
+export interface HandlerRunnerOptions {
+  readonly queue: string;
+  readonly workerId: string;
+  readonly handlers: HandlerTable;
+  readonly verbs: WorkerCommands;
+  readonly calls: HandlerCalls;
+  readonly log: ThrottledLog;
+  readonly settings: WorkerSettings;
+  readonly ports: Ports;
+  readonly lookAhead: LookAhead;
+  /** Called when the handler starts. */
+  readonly onActive: (job: WorkerJob) => void;
+  readonly childrenOf: (attempt: Attempt) => Children;
+  /** Whether every job in this callback's batch succeeded. */
+  readonly isBatchDone: (attempt: Attempt) => Promise<boolean>;
+  /** There is no handler for the job's name, and it is requeued. */
+  readonly onUnknown: (job: UnknownJob) => void;
+  /** The handler outlasted its grace period and lost its slot. The fencing token rejects its writes. */
+  readonly onStuck: (attempt: Attempt, reason: EchoMQError) => void;
+  /** Called once the attempt's settlement is recorded. */
+  readonly onSettled: (attempt: Attempt) => void;
+  /** The lease has ended, so the attempt needs no settlement. */
+  readonly onDropped: (attempt: Attempt) => void;
+}
+
+/** Runs the handlers of one worker. */
+export class HandlerRunner {
+  readonly #parsed: OptionCache;
+  readonly #options: HandlerRunnerOptions;
+
+  constructor(options: HandlerRunnerOptions) {
+    this.#options = options;
+    this.#parsed = new OptionCache((error) =>
+      options.log.warn("options", `ignored an invalid option of a job: ${causeText(error)}`, { error }),
+    );
+  }
+
+  /**
+   * Starts an attempt in a clean async context, which its codec, schema, span, handler and backoff function share. The
+   * attempt may already be settled when this returns.
+   */
+  start(attempt: Attempt): void {
+    runInCleanContext(this.#start, attempt);
+  }
+
+  readonly #start = (attempt: Attempt): void => {
+    const { settings } = this.#options;
+    const { opts } = attempt.claimed;
+    const { overrides, terms } = this.#parsed.read(opts, settings);
+    attempt.terms = terms;
+    if (overrides.runsIf === undefined) this.#begin(attempt, overrides);
+    else void this.#beginIf(attempt, overrides, overrides.runsIf);
+  };
+
+  /** Runs a batch callback only if the batch's outcome matches it. */
+  async #beginIf(attempt: Attempt, overrides: JobOverrides, wanted: BatchEnd): Promise<void> {
+    let end: BatchEnd;
+    try {
+      end = (await this.#options.isBatchDone(attempt)) ? "success" : "failure";
+    } catch (error) {
+      if (attempt.phase !== "running") return;
+      this.#options.settings.logger.warn(`job ${attempt.id}: could not read the outcome of its batch`, { error });
+      settleDelayed(attempt, BATCH_REREAD_MS);
+      this.#end(attempt);
+      return;
+    }
+    if (attempt.phase !== "running") return;
+    if (end === wanted || attempt.stopReason !== undefined) {
+      this.#begin(attempt, overrides);
+      return;
+    }
+    settleReturned(attempt, undefined, undefined);
+    this.#end(attempt);
+  }
+
+  #begin(attempt: Attempt, overrides: JobOverrides): void {
+    const { claimed } = attempt;
+    if (!this.#options.handlers.has(claimed.name)) {
+      this.#delayUnknown(attempt);
+      return;
+    }
+    const { codec, resultBytesMax } = this.#options.settings;
+    let data: unknown;
+    try {
+      data = codec.decode(claimed.bytes, resultBytesMax);
+    } catch (error) {
+      this.#undecoded(attempt, error, overrides);
+      return;
+    }
+    if (codec.isPlain || !isThenable(data)) this.#decoded(attempt, data, overrides);
+    else {
+      data.then(
+        (value) => this.#decoded(attempt, value, overrides),
+        (error: unknown) => this.#undecoded(attempt, error, overrides),
+      );
+    }
+  }
+
+  /** Aborts a cancelled job's handler, or keeps it from starting. */
+  cancel(attempt: Attempt, reason: EchoMQError): void {
+    if (attempt.stopReason !== undefined) return;
+    if (attempt.phase === "running") this.#graceFor(attempt);
+    attempt.stop(reason);
+  }
+
+  /** Frees the slot of a suspended job and ignores its handler's outcome. */
+  park(attempt: Attempt): void {
+    if (attempt.phase !== "running") return;
+    this.#clear(attempt);
+    this.#options.onDropped(attempt);
+  }
+
+  /** Delays a job for another worker, without using an attempt. */
+  #delayUnknown(attempt: Attempt): void {
+    const { claimed } = attempt;
+    const delayMs = unknownDelayMs(claimed.deferred);
+    settleDelayed(attempt, delayMs);
+    this.#options.onUnknown({ id: claimed.id, name: claimed.name === "" ? NAME_DEFAULT : claimed.name });
+    this.#options.onSettled(attempt);
+  }
+
+  /** Fails an attempt whose payload cannot be decoded, so that an operator can repair it. */
+  #undecoded(attempt: Attempt, error: unknown, overrides: JobOverrides): void {
+    attempt.job = new WorkerJob(this.#options, attempt, undefined, overrides);
+    this.#threw(attempt, error);
+  }
+
+  #decoded(attempt: Attempt, data: unknown, overrides: JobOverrides): void {
+    if (attempt.phase !== "running") return;
+    const job = new WorkerJob(this.#options, attempt, data, overrides);
+    attempt.job = job;
+    const schema = this.#options.settings.schemas?.[job.name];
+    if (schema !== undefined) void this.#validateAndRun(attempt, schema, overrides);
+    else this.#run(attempt, job, overrides);
+  }
+
+  async #validateAndRun(attempt: Attempt, schema: StandardSchema, overrides: JobOverrides): Promise<void> {
+    let data: unknown;
+    try {
+      data = await validated(schema, attempt.job?.data);
+    } catch (error) {
+      this.#threw(attempt, error);
+      return;
+    }
+    if (attempt.phase !== "running") return;
+    attempt.job = new WorkerJob(this.#options, attempt, data, overrides);
+    this.#run(attempt, attempt.job, overrides);
+  }
+
+  #run(attempt: Attempt, job: WorkerJob, overrides: JobOverrides): void {
+    // Skip a job that was cancelled while buffered.
+    if (attempt.stopReason !== undefined) {
+      this.#threw(attempt, attempt.stopReason);
+      return;
+    }
+    const context = new JobContext(job, attempt, this.#options.childrenOf);
+    attempt.context = context;
+    const { timeoutMs: ofAll, timeoutsMs: ofNames } = this.#options.settings;
+    const timeoutMs = overrides.timeoutMs ?? ofNames?.get(job.name) ?? ofAll;
+    const { handlers } = this.#options;
+    const handler = handlers.host === undefined ? handlers : this.#hosted(handlers.host, attempt, timeoutMs);
+    if (timeoutMs > 0 && handlers.host === undefined) this.#limit(attempt, timeoutMs);
+    this.#options.onActive(job);
+    let result: unknown;
+    let ending: Promise<unknown> | undefined;
+    try {
+      const { telemetry } = this.#options.settings;
+      result =
+        telemetry === undefined
+          ? handler.run(job, context)
+          : this.#runTraced(telemetry, handler, { job, context, overrides });
+      // Wrap thenables in a native promise, in case they misbehave.
+      if (isThenable(result)) ending = Promise.resolve(result);
+    } catch (error) {
+      this.#threw(attempt, error);
+      return;
+    }
+    if (ending === undefined) this.#returned(attempt, result);
+    else this.#follow(attempt, ending);
+  }
+
+  /** Lets the host start the timeout, so that a sandbox's startup does not count. */
+  #hosted(host: HandlerHost, attempt: Attempt, timeoutMs: number): Pick<HandlerTable, "run"> {
+    const onBegin = () => {
+      if (timeoutMs > 0) this.#limit(attempt, timeoutMs);
+    };
+    return { run: (job, context) => host.run({ job, context, claimed: attempt.claimed, onBegin }) };
+  }
+
+  /** A separate method, so that the closures retain only the attempt. */
+  #follow(attempt: Attempt, ending: Promise<unknown>): void {
+    ending.then(
+      (value) => this.#returned(attempt, value),
+      (error) => this.#threw(attempt, error),
+    );
+  }
+
+  #runTraced(
+    telemetry: Telemetry,
+    handler: Pick<HandlerTable, "run">,
+    run: { readonly job: WorkerJob; readonly context: JobContext; readonly overrides: JobOverrides },
+  ): unknown {
+    const { job, context, overrides } = run;
+    return tracedRun(
+      () => telemetry.beginRun(this.#traceOf(job, overrides)),
+      () => handler.run(job, context),
+    );
+  }
+
+  #traceOf(job: WorkerJob, { trace }: JobOverrides): TracedRun {
+    const { queue, workerId: worker } = this.#options;
+    return { queue, worker, id: job.id, name: job.name, attempt: job.attempt, carrier: trace };
+  }
+
+  #limit(attempt: Attempt, timeoutMs: number): void {
+    const { clock } = this.#options.ports;
+    attempt.timer = clock.after(timeoutMs, () => {
+      const error = new EchoMQError("job_timeout", `The handler ran longer than its timeout of ${timeoutMs} ms`, {
+        details: { timeoutMs },
+      });
+      this.#graceFor(attempt);
+      attempt.stop(error);
+    });
+  }
+
+  /** Replaces the timeout with the grace period. */
+  #graceFor(attempt: Attempt): void {
+    const { ports, settings } = this.#options;
+    attempt.timer?.cancel();
+    attempt.timer = ports.clock.after(settings.stopGraceMs, () => this.#takeSlot(attempt));
+  }
+
+  /** Ends an attempt whose handler ignored the abort. */
+  #takeSlot(attempt: Attempt): void {
+    const { stopReason } = attempt;
+    if (attempt.phase !== "running" || stopReason === undefined) return;
+    this.#options.onStuck(attempt, stopReason);
+    this.#threw(attempt, stopReason);
+  }
+
+  #returned(attempt: Attempt, value: unknown): void {
+    if (attempt.phase !== "running") return;
+    if (attempt.stopReason?.code === "job_timeout") {
+      this.#threw(attempt, attempt.stopReason);
+      return;
+    }
+    if (value === undefined) {
+      this.#settleReturned(attempt, value, undefined);
+      return;
+    }
+    let bytes: Bytes | Promise<Bytes>;
+    try {
+      const { codec, resultBytesMax } = this.#options.settings;
+      bytes = codec.encodeResult(value, resultBytesMax);
+    } catch (error) {
+      this.#dropResult(attempt, value, error);
+      return;
+    }
+    if (typeof bytes === "string") this.#settleReturned(attempt, value, bytes);
+    else {
+      bytes.then(
+        (encoded) => this.#settleReturned(attempt, value, encoded),
+        (error: unknown) => this.#dropResult(attempt, value, error),
+      );
+    }
+  }
+
+  /** The work is done, so a result that cannot be stored must not make the job run again. */
+  #dropResult(attempt: Attempt, value: unknown, error: unknown): void {
+    const advice = "Return plain data within sizeLimit, or nothing.";
+    const message = `job ${attempt.id} completes without a result, because its return value cannot be stored.`;
+    this.#options.log.warn("dropped-result", `${message} ${advice}`, { error });
+    this.#settleReturned(attempt, value, undefined);
+  }
+
+  #settleReturned(attempt: Attempt, value: unknown, bytes: Bytes | undefined): void {
+    // The worker may have closed and requeued the job during encoding.
+    if (attempt.phase !== "running") return;
+    settleReturned(attempt, value, bytes);
+    this.#end(attempt);
+  }
+
+  #threw(attempt: Attempt, thrown: unknown): void {
+    // Shutdown or the grace period has already ended the attempt.
+    if (attempt.phase !== "running") return;
+    if (attempt.isLost) {
+      this.#clear(attempt);
+      this.#options.onDropped(attempt);
+      return;
+    }
+    const { stopReason } = attempt;
+    if (stopReason?.code === "cancelled") {
+      settleCancelled(attempt, stopReason);
+      this.#end(attempt);
+      return;
+    }
+    const timedOut = stopReason?.code === "job_timeout";
+    const control = timedOut ? undefined : controlOfThrown(thrown);
+    if (control !== undefined) {
+      settleControlled(attempt, thrown, control);
+      this.#end(attempt);
+      return;
+    }
+    const error = timedOut ? stopReason : thrown;
+    if (timedOut ? attempt.hasWaitedForServer : isServerTrouble(thrown)) this.#rerunLater(attempt, error);
+    else this.#fail(attempt, error);
+  }
+
+  /** Delays the job without using an attempt, because a server failure interrupted its handler. */
+  #rerunLater(attempt: Attempt, error: unknown): void {
+    const delayMs = rerunDelayMs(attempt.claimed.deferred);
+    const message = `a server failure interrupted job ${attempt.id}. It will rerun without using an attempt.`;
+    this.#options.log.warn("interrupted", message, { error, delayMs });
+    settleDelayed(attempt, delayMs);
+    this.#end(attempt);
+  }
+
+  #fail(attempt: Attempt, error: unknown): void {
+    const { settings, ports } = this.#options;
+    const { overrides } = this.#parsed.read(attempt.claimed.opts, settings);
+    const attempts = overrides.attempts ?? settings.attempts;
+    const delay = retryDelayMs(attempt, error, {
+      overrides,
+      settings,
+      random: () => ports.random(),
+      onBadAnswer: (fault) => settings.logger.error(`job ${attempt.id}: its backoff function failed`, { error: fault }),
+    });
+    const finish = (delayMs: number) => {
+      if (attempt.phase !== "running") return;
+      settleFailed(attempt, error, { delayMs, attempts });
+      this.#end(attempt);
+    };
+    if (typeof delay === "number") {
+      finish(delay);
+      return;
+    }
+    // The handler's timeout does not cover the backoff function.
+    attempt.timer?.cancel();
+    attempt.timer = ports.clock.after(BACKOFF_ANSWER_MS_MAX, () => {
+      settings.logger.error(`job ${attempt.id}: its backoff function timed out after ${BACKOFF_ANSWER_MS_MAX} ms`);
+      finish(BACKOFF_MS_DEFAULT);
+    });
+    void delay.then(finish);
+  }
+
+  #end(attempt: Attempt): void {
+    this.#clear(attempt);
+    this.#options.onSettled(attempt);
+  }
+
+  #clear(attempt: Attempt): void {
+    attempt.timer?.cancel();
+    attempt.timer = undefined;
+    attempt.runMs = this.#options.ports.clock.now() - attempt.startedAt;
+    this.#options.lookAhead.note(attempt.runMs);
+  }
+}

@@ -1,0 +1,136 @@
+/**
+ * Encodes a handler's outcome as a settlement on the attempt. The turn loop sends it.
+ */
+
+import { BACKOFF_MS_DEFAULT, MS_MAX } from "../../../core/support/defaults.ts";
+import { errorBytes } from "../../../core/support/error-text.ts";
+import type { Bytes } from "../../../protocol/bytes.ts";
+import { EchoMQError, isEchoMQError } from "../../../protocol/errors.ts";
+import { quote } from "../../../protocol/quote.ts";
+import { Terms } from "../../command/retention-terms.ts";
+import type { JobOverrides } from "../../job/stored-options.ts";
+import { backoffDelayMs } from "../../retry/backoff.ts";
+import { type Control, controlOf } from "../../retry/control-error.ts";
+import type { Attempt } from "../attempt.ts";
+import type { WorkerSettings } from "../worker-options.ts";
+
+const NO_VALUES: readonly Bytes[] = [];
+
+/** The job's retention overrides, merged with the worker's defaults. */
+export function termsOf(
+  { keepCompleted, keepDead, keepResultMs }: JobOverrides,
+  worker: Pick<WorkerSettings, "keepCompleted" | "keepDead">,
+): Terms | undefined {
+  if (keepCompleted === undefined && keepDead === undefined && keepResultMs === undefined) return undefined;
+  const completed = keepCompleted ?? worker.keepCompleted;
+  return new Terms({ completed, dead: keepDead ?? worker.keepDead, resultMs: keepResultMs });
+}
+
+/** Records a successful attempt. `bytes` is the encoded `value`, or `undefined` to store no result. */
+export function settleReturned(attempt: Attempt, value: unknown, bytes: Bytes | undefined): void {
+  attempt.values = bytes === undefined ? NO_VALUES : [bytes];
+  attempt.op = bytes === undefined ? "c" : "r";
+  attempt.outcome = value;
+}
+
+/** Marks a cancelled job as dead, with the cancellation reason. */
+export function settleCancelled(attempt: Attempt, reason: EchoMQError): void {
+  attempt.op = "k";
+  attempt.values = [errorBytes(reason.details?.reason ?? reason)];
+  attempt.outcome = reason;
+}
+
+/** Requeues a job at its position without using an attempt, unless it was cancelled. */
+export function settleGivenBack(attempt: Attempt): void {
+  if (attempt.stopReason?.code === "cancelled") {
+    settleCancelled(attempt, attempt.stopReason);
+    return;
+  }
+  attempt.op = "b";
+  attempt.values = NO_VALUES;
+}
+
+/** Delays a job without using an attempt. */
+export function settleDelayed(attempt: Attempt, delayMs: number): void {
+  attempt.op = "d";
+  attempt.values = [String(delayMs)];
+}
+
+/** Records the outcome requested by a control error. */
+export function settleControlled(attempt: Attempt, error: unknown, control: Control): void {
+  attempt.outcome = error;
+  switch (control.kind) {
+    case "unrecoverable":
+      attempt.op = "k";
+      attempt.values = [errorBytes(error)];
+      return;
+    case "delay":
+      settleDelayed(attempt, control.ms);
+      return;
+    case "limit":
+      attempt.op = "l";
+      attempt.values = [String(control.ms)];
+      return;
+    case "delayUntil":
+      attempt.op = "a";
+      attempt.values = [String(control.atMs)];
+      return;
+    case "giveBack":
+      settleGivenBack(attempt);
+      return;
+  }
+}
+
+/** Records a failed attempt. The job is retried after `delayMs`, or marked dead after `attempts` failures. */
+export function settleFailed(
+  attempt: Attempt,
+  error: unknown,
+  { delayMs, attempts }: { readonly delayMs: number; readonly attempts: number },
+): void {
+  attempt.op = "f";
+  attempt.values = [String(delayMs), String(attempts), errorBytes(error)];
+  attempt.outcome = error;
+}
+
+/** The control action of a thrown value, if any. Includes a rethrown `closing` reason. */
+export function controlOfThrown(error: unknown): Control | undefined {
+  return isEchoMQError(error, "closing") ? { kind: "giveBack" } : controlOf(error);
+}
+
+/**
+ * The retry delay from the job's backoff, or else the worker's.
+ *
+ * @param onBadAnswer called if a backoff function throws or returns an invalid delay; one second is used instead.
+ */
+export function retryDelayMs(
+  attempt: Attempt,
+  error: unknown,
+  policy: {
+    readonly overrides: JobOverrides;
+    readonly settings: WorkerSettings;
+    readonly random: () => number;
+    readonly onBadAnswer: (error: unknown) => void;
+  },
+): number | Promise<number> {
+  const { overrides, settings, random, onBadAnswer } = policy;
+  const backoff = overrides.backoff ?? settings.backoff;
+  if (typeof backoff !== "function") return backoffDelayMs(backoff, attempt.failureNumber, random);
+  const fallback = (fault: unknown) => {
+    onBadAnswer(fault);
+    return BACKOFF_MS_DEFAULT;
+  };
+  try {
+    const answer = backoff(attempt.failureNumber, error, attempt.job);
+    if (typeof answer === "number") return checkedDelay(answer, onBadAnswer);
+    return Promise.resolve(answer).then((ms) => checkedDelay(ms, onBadAnswer), fallback);
+  } catch (fault) {
+    return fallback(fault);
+  }
+}
+
+/** Rounds fractions up and replaces invalid values with the default. */
+function checkedDelay(ms: unknown, onBadAnswer: (error: unknown) => void): number {
+  if (typeof ms === "number" && ms >= 0 && ms <= MS_MAX) return Math.ceil(ms);
+  onBadAnswer(new EchoMQError("invalid_option", `The backoff function must return a delay in ms, not ${quote(ms)}`));
+  return BACKOFF_MS_DEFAULT;
+}

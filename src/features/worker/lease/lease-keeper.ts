@@ -1,0 +1,156 @@
+/**
+ * Renews all of a worker's leases on one timer.
+ *
+ * Renewal runs three times per lease period, so two may fail. A handler is aborted when the server reports its lease
+ * lost, or when it expires by the client's clock. Renewals also read cancellation flags, so cancelling does not depend
+ * on pub/sub.
+ */
+
+import type { Engine, Reply } from "../../../core/engine/engine.ts";
+import type { Timer } from "../../../core/engine/ports.ts";
+import { type PeriodicOptions, PeriodicService } from "../../../core/support/service.ts";
+import { type Bytes, textOf } from "../../../protocol/bytes.ts";
+import { EchoMQError } from "../../../protocol/errors.ts";
+import { bytesReply, listOf } from "../../command/command-reply.ts";
+import type { QueueKeys } from "../../command/queue-keys.ts";
+import type { Attempt } from "../attempt.ts";
+
+/** Maximum leases per command (docs/protocol/calls.md). */
+export const LEASES_PER_ACT_MAX = 1000;
+
+/** Maximum retry delay after a failed renewal, in ms. */
+const RETRY_MS_MAX = 1000;
+
+const NO_REASON = "no reason was given";
+
+/** Dependencies of {@link LeaseKeeper}. */
+export interface LeaseKeeperOptions extends PeriodicOptions {
+  readonly engine: Engine;
+  readonly keys: QueueKeys;
+  readonly leaseMs: number;
+  /** Returns the worker's current attempts. */
+  readonly held: () => Iterable<Attempt>;
+  /** The current attempt for a job ID, to detect stale replies. */
+  readonly heldUnder: (id: string) => Attempt | undefined;
+  /** Called when a buffered or running attempt loses its lease. */
+  readonly onLost: (attempt: Attempt, why: string) => void;
+  /** A held job was cancelled. May be called more than once. */
+  readonly onCancelled: (attempt: Attempt, error: EchoMQError) => void;
+}
+
+/** The service that renews the leases of one worker. */
+export class LeaseKeeper extends PeriodicService {
+  readonly #options: LeaseKeeperOptions;
+  #hasFailed = false;
+  /** Set while a renewal waits for its reply. */
+  #watchdog: Timer | undefined;
+
+  constructor(options: LeaseKeeperOptions) {
+    super(options);
+    this.#options = options;
+  }
+
+  /** Checks now whether a held job was cancelled or removed. */
+  async lookForCancel(id: string): Promise<void> {
+    const attempt = this.#options.heldUnder(id);
+    if (attempt === undefined || !this.isRunning) return;
+    try {
+      await this.#cancel([attempt]);
+    } catch (error) {
+      // The next renewal reads it.
+      this.#options.onError(error);
+    }
+  }
+
+  protected override firstDelayMs(): number {
+    return this.nextDelayMs();
+  }
+
+  protected override nextDelayMs(): number {
+    const thirdMs = Math.floor(this.#options.leaseMs / 3);
+    return this.#hasFailed ? Math.min(thirdMs, RETRY_MS_MAX) : thirdMs;
+  }
+
+  protected override async round(): Promise<void> {
+    const attempts: Attempt[] = [];
+    for (const attempt of this.#options.held()) if (!attempt.isLost) attempts.push(attempt);
+    this.#hasFailed = true;
+    if (attempts.length > 0) this.#watchExpiry();
+    try {
+      if (this.#options.engine.state === "ready") {
+        for (let at = 0; at < attempts.length; at += LEASES_PER_ACT_MAX) {
+          await this.#renew(attempts.slice(at, at + LEASES_PER_ACT_MAX));
+        }
+        this.#hasFailed = false;
+      }
+    } finally {
+      this.#watchdog?.cancel();
+      this.#watchdog = undefined;
+      this.#dropLapsed(attempts);
+    }
+  }
+
+  /** A renewal can hang for longer than a lease lasts, and handlers must not learn of the expiry that late. */
+  #watchExpiry(): void {
+    const { ports } = this.#options.engine;
+    const check = (): void => {
+      if (this.#watchdog !== timer || !this.isRunning) return;
+      this.#dropLapsed([...this.#options.held()]);
+      this.#watchExpiry();
+    };
+    // After a blocked event loop the reply may be waiting in the socket, so input is read first.
+    const timer = ports.clock.after(this.nextDelayMs(), () => ports.later(check), { background: true });
+    this.#watchdog = timer;
+  }
+
+  async #renew(attempts: readonly Attempt[]): Promise<void> {
+    const { engine, keys, leaseMs } = this.#options;
+    const args: Bytes[] = [String(leaseMs)];
+    for (const { claimed } of attempts) args.push(claimed.id, String(claimed.token));
+    // A conservative estimate: the server starts the lease later than now.
+    const until = engine.ports.clock.now() + leaseMs;
+    const reply = listOf(await engine.act("EXTENDM", [keys.active, keys.base], args));
+    const failed = new Set(idsOf(reply[0]));
+    for (const attempt of attempts) {
+      if (!failed.has(attempt.id)) attempt.leaseUntil = until;
+      // A settled attempt learns of a lost lease from its verdict.
+      else if (this.#isAtWork(attempt)) this.#options.onLost(attempt, "this worker no longer owns the job");
+    }
+    const cancelled = new Set(idsOf(reply[1]));
+    if (cancelled.size > 0) await this.#cancel(attempts.filter((attempt) => cancelled.has(attempt.id)));
+  }
+
+  async #cancel(attempts: readonly Attempt[]): Promise<void> {
+    const { engine, keys } = this.#options;
+    for (const attempt of attempts) {
+      if (!this.#isAtWork(attempt) || attempt.stopReason !== undefined) continue;
+      const reply = listOf(await engine.command(["HMGET", keys.row(attempt.id), "attempts", "cancel"]));
+      const [token, reason] = reply;
+      if (token === null && this.#isAtWork(attempt)) this.#options.onLost(attempt, "the job was removed");
+      // Ignore flags for other claims and for finished attempts.
+      if (String(token) !== String(attempt.claimed.token) || typeof reason !== "string") continue;
+      if (!this.#isAtWork(attempt)) continue;
+      const text = reason === "" ? NO_REASON : textOf(reason);
+      const error = new EchoMQError("cancelled", `The job was cancelled: ${text}`, { details: { reason: text } });
+      this.#options.onCancelled(attempt, error);
+    }
+  }
+
+  /** Drops leases that have expired by the client's clock. */
+  #dropLapsed(attempts: readonly Attempt[]): void {
+    const now = this.#options.engine.ports.clock.now();
+    for (const attempt of attempts) {
+      if (attempt.isLost || !this.#isAtWork(attempt) || now < attempt.leaseUntil) continue;
+      this.#options.onLost(attempt, "it could not be renewed in time");
+    }
+  }
+
+  #isAtWork(attempt: Attempt): boolean {
+    const isOpen = attempt.phase === "buffered" || attempt.phase === "running";
+    return isOpen && this.#options.heldUnder(attempt.id) === attempt;
+  }
+}
+
+function idsOf(reply: Reply | undefined): string[] {
+  return listOf(reply ?? null).map((id) => bytesReply(id));
+}

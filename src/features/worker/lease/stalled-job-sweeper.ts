@@ -1,0 +1,151 @@
+/**
+ * Recovers jobs with expired leases and applies age-based retention (docs/protocol/jobs.md).
+ *
+ * Each worker sweeps every second heartbeat, 100 jobs per command, starting at a random offset. A job that stalls too
+ * often is marked dead, so it cannot crash workers forever.
+ *
+ * A sweep also reports claimable work (docs/protocol/wake.md, rule 4). It replaces every second poll, so an idle worker
+ * sends one command per polling interval (claim/poll-pace.ts).
+ */
+
+import type { Engine, Reply } from "../../../core/engine/engine.ts";
+import type { Logger } from "../../../core/engine/ports.ts";
+import { SWEEP_LIMIT_DEFAULT } from "../../../core/support/defaults.ts";
+import { type PeriodicOptions, PeriodicService } from "../../../core/support/service.ts";
+import { bytesReply, listOf, numberReply } from "../../command/command-reply.ts";
+import type { QueueKeys } from "../../command/queue-keys.ts";
+import { type Keep, keepArguments } from "../../command/retention-terms.ts";
+import type { PollPace } from "../claim/poll-pace.ts";
+
+/** Work beyond this limit continues at the next heartbeat. */
+export const SWEEPS_PER_ROUND_MAX = 10;
+
+/** An idle worker alternates sweeps and TURNs. */
+export const BEATS_PER_SWEEP = 2;
+
+/** Maximum IDs per log line. */
+const IDS_SHOWN = 5;
+
+/** Dependencies of {@link StalledJobSweeper}. */
+export interface StalledJobSweeperOptions extends PeriodicOptions {
+  readonly engine: Engine;
+  readonly keys: QueueKeys;
+  readonly logger: Logger;
+  readonly beatMs: number;
+  readonly pace: PollPace;
+  readonly crashLimit: number;
+  /** Retention for dead jobs. */
+  readonly keepDead: Keep;
+  readonly onSent: () => void;
+  /** Receives the client time of the request and whether there may be work. */
+  readonly onAnswered: (sentAt: number, mayHaveWork: boolean) => void;
+  /** The outbox is not empty. */
+  readonly onSignals: () => void;
+  /** Receives the ms until the next scheduler run: 0 if one is due, -1 if there is none. */
+  readonly onRepeatIn: (ms: number) => void;
+  /** Stalled jobs that will run again. */
+  readonly onRequeued: (ids: readonly string[]) => void;
+  /** Jobs marked dead because they stalled too often or were cancelled. */
+  readonly onDead: (ids: readonly string[]) => void;
+}
+
+/** Recovers the stalled jobs of one queue. */
+export class StalledJobSweeper extends PeriodicService {
+  readonly #options: StalledJobSweeperOptions;
+  /** Client time at which the last round started. */
+  #beganAt = Number.NEGATIVE_INFINITY;
+  #isSweeping = false;
+  /** Whether the last round left work unfinished. */
+  #isBehind = false;
+  /** The polling interval for which the next round was planned. */
+  #plannedForMs = 0;
+
+  constructor(options: StalledJobSweeperOptions) {
+    super(options);
+    this.#options = options;
+  }
+
+  /** Sweeps instead of polling if a round is due within half a polling interval. Returns whether it did. */
+  standIn(): boolean {
+    const { clock, pace, engine } = this.#options;
+    const sinceMs = clock.now() - this.#beganAt;
+    const isDue = sinceMs < 0 || this.#isBehind || sinceMs >= (BEATS_PER_SWEEP - 0.5) * pace.intervalMs();
+    if (!isDue || this.#isSweeping || !this.isRunning || engine.state !== "ready") return false;
+    this.kick();
+    return true;
+  }
+
+  /** Moves the next round earlier if it was scheduled at the idle interval and the worker is now busy. */
+  catchUp(): void {
+    if (this.#plannedForMs > this.#options.pace.intervalMs()) this.standIn();
+  }
+
+  protected override firstDelayMs(): number {
+    return Math.floor(this.#options.engine.ports.random() * this.#options.beatMs);
+  }
+
+  protected override nextDelayMs(): number {
+    const { beatMs, pace } = this.#options;
+    this.#plannedForMs = pace.intervalMs();
+    return this.#isBehind ? beatMs : BEATS_PER_SWEEP * this.#plannedForMs;
+  }
+
+  protected override async round(): Promise<void> {
+    this.#beganAt = this.#options.clock.now();
+    this.#isSweeping = true;
+    this.#isBehind = false;
+    try {
+      for (let acts = 0; acts < SWEEPS_PER_ROUND_MAX && this.#options.engine.state === "ready"; acts++) {
+        // A full reply means that there may be more.
+        if ((await this.#sweep()) < SWEEP_LIMIT_DEFAULT || !this.isRunning) return;
+      }
+      this.#isBehind = this.#options.engine.state === "ready";
+    } finally {
+      this.#isSweeping = false;
+    }
+  }
+
+  /** Sends one sweep. Returns the number of leases and expired jobs processed. */
+  async #sweep(): Promise<number> {
+    const { engine, keys, clock, crashLimit, keepDead, pace, onSent, onAnswered } = this.#options;
+    const places = [keys.active, keys.pending, keys.dead, keys.base];
+    const args = [String(crashLimit), String(SWEEP_LIMIT_DEFAULT), ...keepArguments(keepDead)];
+    if (pace.horizonMs > 0) args.push("0", String(pace.horizonMs));
+    const sentAt = clock.now();
+    onSent();
+    const reply = listOf(await engine.act("SWEEP", places, args));
+    if (reply.length > 9) pace.quietFor(numberReply(reply[9]));
+    onAnswered(sentAt, numberReply(reply[4]) > 0);
+    if (reply[7] === 1) this.#options.onSignals();
+    this.#options.onRepeatIn(numberReply(reply[8]));
+    const [recovered, dead, dropped] = [listOf(reply[0] ?? null), listOf(reply[1] ?? null), numberReply(reply[3])];
+    this.#logRecovered(recovered, dead, dropped);
+    this.#logExpired(listOf(reply[5] ?? null).length);
+    return recovered.length + dead.length + dropped + numberReply(reply[2]) + numberReply(reply[6]);
+  }
+
+  #logExpired(count: number): void {
+    const { keys, logger } = this.#options;
+    if (count > 0) logger.warn(`queue ${keys.queue}: ${count} jobs expired before starting and are now dead`);
+  }
+
+  #logRecovered(recovered: readonly Reply[], dead: readonly Reply[], dropped: number): void {
+    const { keys, crashLimit, logger, onRequeued, onDead } = this.#options;
+    if (recovered.length > 0) {
+      logger.info(`queue ${keys.queue}: requeued stalled jobs`, { jobs: recovered.length });
+      onRequeued(recovered.map((id) => bytesReply(id)));
+    }
+    if (dropped > 0) {
+      logger.warn(`queue ${keys.queue}: deleted expired leases of missing jobs`, { leases: dropped });
+    }
+    if (dead.length > 0) {
+      const shown = dead.slice(0, IDS_SHOWN).map((id) => bytesReply(id));
+      logger.warn(`queue ${keys.queue}: jobs stalled too often and are now dead`, {
+        jobs: dead.length,
+        ids: shown,
+        crashLimit,
+      });
+      onDead(dead.map((id) => bytesReply(id)));
+    }
+  }
+}

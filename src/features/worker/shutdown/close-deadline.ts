@@ -1,0 +1,55 @@
+/**
+ * The graceful shutdown deadline. Later `close` calls can shorten it but never extend it.
+ */
+
+import type { Clock } from "../../../core/engine/ports.ts";
+
+/** A deadline that can only move earlier. */
+export class CloseDeadline {
+  readonly #clock: Clock;
+  #at: number;
+  /** Interrupts the current wait so that it uses the new deadline. */
+  #moved: () => void = () => {};
+
+  /** @param ms how long from now, in ms. */
+  constructor(clock: Clock, ms: number) {
+    this.#clock = clock;
+    this.#at = clock.now() + ms;
+  }
+
+  /** The deadline in client time. */
+  get at(): number {
+    return this.#at;
+  }
+
+  /** Moves the deadline to `ms` from now, if that is earlier. */
+  bringForward(ms: number): void {
+    this.#at = Math.min(this.#at, this.#clock.now() + ms);
+    this.#moved();
+  }
+
+  /** Resolves when `promise` settles or the deadline passes. Never rejects. */
+  async waitFor(promise: Promise<unknown>): Promise<void> {
+    const ended = promise.then(
+      () => true,
+      () => true,
+    );
+    let hasEnded = false;
+    do {
+      hasEnded = await this.#look(ended);
+    } while (!hasEnded && this.#at > this.#clock.now());
+  }
+
+  /** Whether the promise settled before the deadline passed or moved. */
+  #look(ended: Promise<boolean>): Promise<boolean> {
+    return new Promise((resolve) => {
+      const timer = this.#clock.after(Math.max(0, this.#at - this.#clock.now()), () => resolve(false));
+      const finish = (hasEnded: boolean): void => {
+        timer.cancel();
+        resolve(hasEnded);
+      };
+      this.#moved = () => finish(false);
+      void ended.then(finish);
+    });
+  }
+}

@@ -1,0 +1,266 @@
+/**
+ * A worker's state, and the order in which its parts start, recover from an outage and shut down.
+ */
+
+import type { Engine, EngineState } from "../../../core/engine/engine.ts";
+import type { Ports } from "../../../core/engine/ports.ts";
+import type { EngineLease } from "../../../core/support/engine-lease.ts";
+import { within } from "../../../core/support/with-deadline.ts";
+import { causeText } from "../../../protocol/cause-text.ts";
+import { EchoMQError, isEchoMQError } from "../../../protocol/errors.ts";
+import type { WorkerParts } from "../worker-parts.ts";
+import type { WorkerReporter } from "../worker-reporter.ts";
+import type { WorkerState } from "../worker-state.ts";
+import { CloseDeadline } from "./close-deadline.ts";
+
+/**
+ * Total time after the `close` deadline for final acknowledgements and stopping services. It is only used up if the
+ * server or a hook hangs.
+ */
+export const CLOSE_FLUSH_MS_MAX = 1000;
+
+/** Delay between attempts to open a folder that another process holds. */
+const FOLDER_RETRY_MS = 250;
+
+/** Starts, pauses and closes one worker. */
+export class WorkerLifecycle {
+  readonly #lease: EngineLease;
+  readonly #engine: Engine;
+  readonly #ports: Ports;
+  readonly #parts: WorkerParts;
+  readonly #reporter: WorkerReporter;
+  readonly #stopWatching: () => void;
+  #state: WorkerState = "idle";
+  #isPaused = false;
+  #begunAt = 0;
+  #running: Promise<void> | undefined;
+  #endRun: () => void = () => {};
+  #closing: Promise<void> | undefined;
+  #deadline: CloseDeadline | undefined;
+  /** Waiting for the engine to reconnect or fail permanently. */
+  #isAwaitingReturn = false;
+
+  constructor(lease: EngineLease, parts: WorkerParts, reporter: WorkerReporter) {
+    this.#lease = lease;
+    this.#engine = lease.engine;
+    this.#ports = lease.engine.ports;
+    this.#parts = parts;
+    this.#reporter = reporter;
+    this.#stopWatching = lease.engine.onState((state) => this.#onEngineState(state));
+  }
+
+  get state(): WorkerState {
+    return this.#state;
+  }
+
+  get isPaused(): boolean {
+    return this.#isPaused;
+  }
+
+  /** Whether `close` has been called. */
+  get isClosing(): boolean {
+    return this.#closing !== undefined;
+  }
+
+  /** Client time at which `run` was called; 0 before that. */
+  get begunAt(): number {
+    return this.#begunAt;
+  }
+
+  /** Resolves when the engine has connected and any sandboxed handlers have loaded. */
+  ready(): Promise<void> {
+    const { host } = this.#parts;
+    if (host === undefined) return this.#engine.ready();
+    return Promise.all([this.#engine.ready(), host.ready()]).then(() => {});
+  }
+
+  /** Starts the worker once. Resolves when it closes or fails permanently. */
+  run(): Promise<void> {
+    if (this.#running !== undefined) return this.#running;
+    if (this.#closing !== undefined) return this.#closing;
+    this.#running = new Promise((resolve) => {
+      this.#endRun = resolve;
+    });
+    this.#state = "starting";
+    this.#begunAt = this.#ports.clock.now();
+    // This keeps the process alive until the worker stops.
+    this.#parts.wake.start();
+    this.#beginWhenReady(true);
+    return this.#running;
+  }
+
+  /** Stops claiming, and requeues jobs that have not started. */
+  pause(): void {
+    this.#isPaused = true;
+    if (this.#state === "running") this.#state = "paused";
+    this.#parts.loop.hold();
+  }
+
+  /** Resumes claiming unless the worker is closing. */
+  resume(): void {
+    this.#isPaused = false;
+    if (this.#state === "paused") this.#state = "running";
+    if (this.#closing === undefined) this.#parts.loop.release();
+  }
+
+  /** Closes the worker. The earliest deadline of all calls applies. */
+  close(timeoutMs: number): Promise<void> {
+    this.#deadline ??= new CloseDeadline(this.#ports.clock, timeoutMs);
+    this.#deadline.bringForward(timeoutMs);
+    this.#closing ??= this.#close(this.#deadline);
+    return this.#closing;
+  }
+
+  /** Waits for a locked folder, because a restart may overlap the previous process. */
+  #beginWhenReady(isFirstTry: boolean): void {
+    if (this.#closing !== undefined) return;
+    this.ready().then(
+      () => this.#begin(),
+      (error) => {
+        if (!isEchoMQError(error, "folder_in_use") || this.#closing !== undefined) return this.#giveUp(error);
+        this.#ports.clock.after(FOLDER_RETRY_MS, () => this.#beginWhenReady(false), { background: true });
+        if (isFirstTry && !this.#reporter.events.emit("error", error)) {
+          this.#reporter.logger.warn(`${this.#reporter.subject}: waiting for the folder: ${causeText(error)}`);
+        }
+      },
+    );
+  }
+
+  #begin(): void {
+    if (this.#closing !== undefined) return;
+    this.#state = this.#isPaused ? "paused" : "running";
+    this.#parts.loop.start();
+    this.#parts.leases.start();
+    this.#parts.sweeper.start();
+    this.#parts.control.start();
+    this.#parts.pump?.start();
+    this.#parts.repeats?.start();
+    this.#parts.repairer?.start();
+    this.#parts.registerQueue();
+  }
+
+  /** Reports a fatal error and lets the process exit. */
+  #giveUp(error: unknown): void {
+    if (this.#closing !== undefined || this.#state === "failed") return;
+    this.#state = "failed";
+    const reason = new EchoMQError("lease_lost", "The server rejected this worker, so the lease will expire", {
+      cause: error,
+    });
+    for (const attempt of this.#parts.loop.held()) if (attempt.phase === "running") attempt.stop(reason);
+    this.#parts.outage.stop();
+    this.#parts.loop.stop();
+    // Stop renewing, so that other workers can recover the jobs.
+    // An open connection would keep the process alive. If disconnecting fails, `close` reports it.
+    Promise.all(this.#stopServices())
+      .then(() => this.#lease.release())
+      .catch(() => undefined);
+    if (!this.#reporter.events.emit("error", error)) {
+      const why = causeText(error);
+      this.#reporter.logger.error(`${this.#reporter.subject}: stopped after a fatal error: ${why}`);
+    }
+    this.#endRun();
+  }
+
+  #onEngineState(state: EngineState): void {
+    if (this.#state !== "running" && this.#state !== "paused" && this.#state !== "closing") return;
+    if (state === "ready") {
+      // Wake tokens and renewals may have been lost with the connection.
+      this.#parts.wake.owe();
+      this.#parts.leases.kick();
+      this.#parts.control.start();
+      this.#parts.pump?.kick();
+      this.#parts.repeats?.kick();
+      this.#parts.outage.retryNow();
+    } else if (state === "closed" && this.#closing === undefined) {
+      this.#giveUp(new EchoMQError("closed", "The worker's engine was closed"));
+    } else if (state === "down" && !this.#isAwaitingReturn) {
+      // The outage may be permanent if the password or protocol version changed.
+      this.#isAwaitingReturn = true;
+      this.#engine.ready().then(
+        () => {
+          this.#isAwaitingReturn = false;
+        },
+        (error) => this.#giveUp(error),
+      );
+    }
+    this.#parts.loop.wakeUp();
+  }
+
+  async #close(deadline: CloseDeadline): Promise<void> {
+    const hasBegun = this.#state === "running" || this.#state === "paused";
+    const { clock } = this.#ports;
+    this.#state = "closing";
+    this.#parts.loop.hold();
+    if (hasBegun) {
+      await deadline.waitFor(this.#parts.loop.quiet());
+      this.#stopHandlers();
+      await this.#flush({ deadlineAt: deadline.at, endAt: deadline.at + CLOSE_FLUSH_MS_MAX });
+    }
+    this.#parts.outage.stop();
+    this.#parts.loop.stop();
+    this.#reporter.stop();
+    this.#stopWatching();
+    const leftMs = () => deadline.at + CLOSE_FLUSH_MS_MAX - clock.now();
+    // Deliver the last child results without relying on another process.
+    if (hasBegun) await within(clock, this.#parts.pump?.drained() ?? Promise.resolve(), leftMs());
+    const services = Promise.all([...this.#stopServices(), this.#parts.adder.release()]);
+    // A sweep in flight may have found more to report.
+    await within(
+      clock,
+      services.then(() => this.#parts.poison?.ended()),
+      leftMs(),
+    );
+    this.#parts.poison?.abandon();
+    try {
+      await this.#lease.release();
+    } finally {
+      // `close` reports disconnect errors; callers of `run` need not wait for the disconnect.
+      this.#state = "closed";
+      this.#reporter.events.emit("closed");
+      this.#endRun();
+    }
+  }
+
+  #stopServices(): Promise<void>[] {
+    this.#parts.longRuns.stop();
+    const services = [
+      this.#parts.wake,
+      this.#parts.leases,
+      this.#parts.sweeper,
+      this.#parts.control,
+      this.#parts.pump,
+      this.#parts.repeats,
+      this.#parts.repairer,
+      this.#parts.stats,
+      this.#parts.host,
+    ];
+    return services.flatMap((service) => (service === undefined ? [] : [service.stop()]));
+  }
+
+  /** Aborts running handlers and requeues their jobs. */
+  #stopHandlers(): void {
+    const reason = new EchoMQError("closing", "The worker is closing and will requeue the job");
+    for (const attempt of this.#parts.loop.held()) if (attempt.phase === "running") attempt.stop(reason);
+    this.#parts.loop.abandonRunning();
+  }
+
+  /** Sends the last settlements and the TURN for any wake token received during shutdown. */
+  async #flush(until: { readonly deadlineAt: number; readonly endAt: number }): Promise<void> {
+    const { clock } = this.#ports;
+    // Only wait past the deadline if the server is reachable.
+    const leftMs = () => (this.#engine.state === "ready" ? until.endAt : until.deadlineAt) - clock.now();
+    await within(clock, this.#parts.loop.quiet(), leftMs());
+    await within(clock, this.#parts.wake.stop(), until.endAt - clock.now());
+    if (this.#engine.state === "ready") {
+      this.#parts.wake.owe();
+      this.#parts.loop.wakeUp();
+      await within(clock, this.#parts.loop.quiet(), leftMs());
+    }
+    const left = this.#parts.loop.unsettled;
+    if (left > 0) {
+      this.#reporter.logger.warn(
+        `${this.#reporter.subject}: closed with ${left} job outcomes unacknowledged; those jobs may run again`,
+      );
+    }
+  }
+}

@@ -1,0 +1,105 @@
+/**
+ * The job commands of one worker, with its codec and size limit. A write with a stale token throws `lease_lost`.
+ */
+
+import type { Engine } from "../../core/engine/engine.ts";
+import { KEEP_LOGS_DEFAULT, PRIORITY_MAX } from "../../core/support/defaults.ts";
+import { checkedDelayMs, type Duration } from "../../core/support/duration.ts";
+import { assertWhole } from "../../core/support/option-check.ts";
+import { arrayOf, bytesFrom, textOf } from "../../protocol/bytes.ts";
+import { EchoMQError } from "../../protocol/errors.ts";
+import type { StateAnswer } from "../../protocol/registry.generated.ts";
+import { Jobs } from "../command/job-commands.ts";
+import type { PriorityOptions } from "../command/queue-order.ts";
+import { removeWithDescendants } from "../flow/flow-removal.ts";
+import type { JobVerbs } from "../job/job.ts";
+import {
+  checkedRetryState,
+  type RemoveOptions,
+  type RetryOutcome,
+  type RetryState,
+  removesChildren,
+} from "../job/job-arguments.ts";
+import { encodePayload } from "../payload/json-codec.ts";
+import type { PayloadCodec } from "../payload/payload-codec.ts";
+
+/** The job commands of one worker. */
+export class WorkerCommands implements JobVerbs {
+  readonly #engine: Engine;
+  readonly #jobs: Jobs;
+  readonly #queue: string;
+  readonly #codec: PayloadCodec;
+  readonly #payloadBytesMax: number;
+
+  constructor(
+    engine: Engine,
+    queue: string,
+    encoding: { readonly codec: PayloadCodec; readonly payloadBytesMax: number },
+  ) {
+    this.#engine = engine;
+    this.#jobs = new Jobs(engine);
+    this.#queue = queue;
+    this.#codec = encoding.codec;
+    this.#payloadBytesMax = encoding.payloadBytesMax;
+  }
+
+  getState(id: string): Promise<StateAnswer> {
+    return this.#jobs.getState(this.#queue, id);
+  }
+
+  async getLogs(id: string): Promise<string[] | "gone"> {
+    const lines = await this.#jobs.getLogs(this.#queue, id);
+    return lines === "gone" ? lines : lines.map((line) => textOf(bytesFrom(line)));
+  }
+
+  async remove(id: string, options?: RemoveOptions): Promise<"ok" | "gone" | "locked"> {
+    if (removesChildren(options)) return await removeWithDescendants(this.#engine, { id, queueName: this.#queue });
+    return await this.#jobs.removeJob(this.#queue, id);
+  }
+
+  async retry(id: string, state?: RetryState): Promise<RetryOutcome> {
+    if (checkedRetryState(state) === "completed") return await this.#jobs.reprocessCompleted(this.#queue, id);
+    return await this.#jobs.reprocessJob(this.#queue, id);
+  }
+
+  /** Always throws: a handler that awaits its own result would deadlock. */
+  async result(): Promise<never> {
+    throw new EchoMQError("unsupported", "A handler cannot wait for the result of its own job");
+  }
+
+  /** A running job is already active, so there is nothing to promote. */
+  async promote(id: string): Promise<"ok" | "gone" | "not_scheduled"> {
+    return (await this.getState(id)) === "absent" ? "gone" : "not_scheduled";
+  }
+
+  changeDelay(id: string, delay: Duration): Promise<"ok" | "gone" | "not_scheduled"> {
+    return this.#jobs.changeDelay(this.#queue, id, checkedDelayMs(delay, "delay"));
+  }
+
+  changePriority(id: string, priority: number, options?: PriorityOptions): Promise<"ok" | "gone" | "not_waiting"> {
+    assertWhole(priority, "priority", { min: 0, max: PRIORITY_MAX });
+    return this.#jobs.changePriority(this.#queue, id, priority, options);
+  }
+
+  async updateData(id: string, data: unknown, token?: number): Promise<"ok" | "gone"> {
+    const payload = arrayOf(await this.#codec.encode(data, this.#payloadBytesMax));
+    return unlessStale(await this.#jobs.updateData(this.#queue, id, payload, token));
+  }
+
+  async updateProgress(id: string, progress: unknown, token?: number): Promise<"ok" | "gone"> {
+    const bytes = arrayOf(encodePayload(progress, this.#payloadBytesMax));
+    return unlessStale(await this.#jobs.updateProgress(this.#queue, id, bytes, token));
+  }
+
+  async log(id: string, line: string, keep = KEEP_LOGS_DEFAULT, token?: number): Promise<number | "gone"> {
+    return unlessStale(await this.#jobs.addLog(this.#queue, id, line, keep, token));
+  }
+}
+
+function unlessStale<Answer>(answer: Answer | "stale"): Answer {
+  if (answer !== "stale") return answer;
+  throw new EchoMQError(
+    "lease_lost",
+    "This job's lease was lost; another worker may be running it, so nothing was written",
+  );
+}

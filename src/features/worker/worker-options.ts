@@ -1,0 +1,321 @@
+/**
+ * Worker options, validation and defaults.
+ */
+
+import { runInCleanContext } from "../../core/engine/context-ports.ts";
+import type { Engine } from "../../core/engine/engine.ts";
+import type { Logger } from "../../core/engine/ports.ts";
+import { isSharedMode } from "../../core/engine/shared-mode.ts";
+import {
+  ATTEMPTS_DEFAULT,
+  ATTEMPTS_MAX,
+  BEAT_MS_DEFAULT,
+  BEAT_MS_MAX,
+  BEAT_MS_MIN,
+  CONCURRENCY_DEFAULT,
+  CONCURRENCY_MAX,
+  CRASH_LIMIT_DEFAULT,
+  LEASE_MS_DEFAULT,
+  LEASE_MS_MAX,
+  LEASE_MS_MIN,
+  LOOK_AHEAD_MAX,
+  PAYLOAD_BYTES_MAX,
+  PAYLOAD_BYTES_MAX_DEFAULT,
+  STOP_GRACE_MS_DEFAULT,
+  STOP_GRACE_MS_MAX,
+  TIMEOUT_NAMES_MAX,
+} from "../../core/support/defaults.ts";
+import { type Duration, durationMs } from "../../core/support/duration.ts";
+import { WARN_AFTER_MS_DEFAULT } from "../../core/support/long-run-watch.ts";
+import { assertBoolean, assertKnownOptions, assertWhole, checkedLogger } from "../../core/support/option-check.ts";
+import { EchoMQError } from "../../protocol/errors.ts";
+import { quote } from "../../protocol/quote.ts";
+import {
+  assertKeptByAll,
+  checkedRetention,
+  DEAD_KEEP_DEFAULT,
+  KEEP_ALL,
+  type Keep,
+  type Retention,
+} from "../command/retention-terms.ts";
+import { checkedTelemetry, type Telemetry } from "../job/telemetry.ts";
+import { type CodecOption, PayloadCodec } from "../payload/payload-codec.ts";
+import { type CheckedSchemas, checkedSchemas, type StandardSchema } from "../payload/schema.ts";
+import {
+  BACKOFF_DEFAULT,
+  type Backoff,
+  type BackoffFunction,
+  type CheckedBackoff,
+  checkedBackoff,
+} from "../retry/backoff.ts";
+import { idleIntervalMs } from "./claim/poll-pace.ts";
+import type { PoisonHook } from "./lease/poison-reporter.ts";
+
+/** Worker options. `Payloads` maps job names to the data that handlers receive. */
+export interface WorkerOptions<Payloads = Record<string, unknown>> {
+  /** Handlers that run at once, 1 to 10,000. Default 1. May be changed later. */
+  readonly concurrency?: number;
+  /** Lease duration, 100 ms to 2^31 ms. Default 30 s. Leases are renewed three times per period. */
+  readonly lease?: Duration;
+  /**
+   * Heartbeat and polling interval, 10 ms to 60 s. Default 1 s. Every second heartbeat checks for stalled jobs. If you
+   * omit it, an idle worker on a server polls only every 6 s.
+   */
+  readonly beat?: Duration;
+  /** Stalls after which a job is dead, at least 1. Default 3. */
+  readonly crashLimit?: number;
+  /** Failures after which a job is dead, at least 1. Job and queue settings take precedence. Default 3. */
+  readonly attempts?: number;
+  /** Retry delay. Job and queue settings take precedence. Default 1 s. */
+  readonly backoff?: Backoff;
+  /** The handler timeout. Job and queue settings take precedence. Default 0, which means no limit. */
+  readonly timeout?: Duration;
+  /** Overrides `timeout` for up to 1000 job names: `{ report: "10m", mail: "30s" }`. 0 means no limit. */
+  readonly timeouts?: { readonly [Name in keyof Payloads]?: Duration };
+  /** How long a timed-out or cancelled handler keeps its slot, 0 ms to 1 hour. Default 5 s. */
+  readonly stopGrace?: Duration;
+  /**
+   * How long a handler without a timeout may run before it is reported as `long-running`. 0 disables the warning.
+   * Default 5 min.
+   */
+  readonly warnAfter?: Duration;
+  /**
+   * Maximum prefetched jobs, 0 to 256. Default 256, but slow handlers prefetch far fewer. 0 also disables delayed
+   * acknowledgements.
+   */
+  readonly lookAhead?: number;
+  /** Whether to start without a call to `run()`. Default true. */
+  readonly autorun?: boolean;
+  /** Validators by job name. The handler receives their output. */
+  readonly schemas?: { readonly [Name in keyof Payloads]?: StandardSchema<unknown, Payloads[Name]> };
+  /**
+   * Decodes payloads and encodes results; use the queue's codec. Default JSON. Every codec except the bytes codec also
+   * reads plain JSON.
+   */
+  readonly codec?: CodecOption;
+  /**
+   * Maximum bytes of an encoded result, progress or payload, also after decompression: 1 to 512 MiB. Default 16 MiB.
+   */
+  readonly sizeLimit?: number;
+  /**
+   * Retention of completed jobs: `true` keeps none, `false` all, a number the newest, and `{ count, age }` also limits
+   * age. Job and queue settings take precedence. Default `true`.
+   */
+  readonly removeOnComplete?: Retention;
+  /** Like `removeOnComplete`, for dead jobs. Default 10,000. */
+  readonly removeOnFail?: Retention;
+  /** Called with each job that this worker marks dead for reaching `crashLimit`. It may be async; errors are logged. */
+  readonly onPoison?: PoisonHook;
+  /**
+   * Whether this worker runs the queue's schedulers. Default true. In shared mode it defaults to false, because the
+   * protocol 3 pump runs them, unless you set `pump: true`.
+   */
+  readonly schedulers?: boolean;
+  /**
+   * Whether this worker delivers child results to parents in other queues. Default true, but false when sharing with
+   * protocol 3 clients. Turn their pump off before enabling it, or results can be lost.
+   */
+  readonly pump?: boolean;
+  /**
+   * Traces handlers and the children that they add. Pass `openTelemetry()` from `echomq/opentelemetry`. Default: no
+   * tracing.
+   */
+  readonly telemetry?: Telemetry;
+  /** Receives warnings, and errors that have no listener. Default: one line each on stderr. */
+  readonly logger?: Logger;
+}
+
+/** Validated options; every duration in ms. */
+export interface WorkerSettings {
+  readonly concurrency: number;
+  readonly leaseMs: number;
+  readonly beatMs: number;
+  /** The polling interval while idle. */
+  readonly idleMs: number;
+  readonly crashLimit: number;
+  readonly attempts: number;
+  readonly backoff: CheckedBackoff | BackoffFunction;
+  /** 0 means no limit. */
+  readonly timeoutMs: number;
+  /** By name; `undefined` for none. */
+  readonly timeoutsMs: ReadonlyMap<string, number> | undefined;
+  readonly stopGraceMs: number;
+  /** 0 disables the warning. */
+  readonly warnAfterMs: number;
+  readonly lookAheadMax: number;
+  readonly autorun: boolean;
+  readonly schemas: CheckedSchemas | undefined;
+  readonly codec: PayloadCodec;
+  readonly resultBytesMax: number;
+  /** If `undefined`, the queue's stored setting applies. Without one, no job is kept. */
+  readonly keepCompleted: Keep | undefined;
+  readonly keepDead: Keep;
+  readonly onPoison: PoisonHook | undefined;
+  readonly firesRepeats: boolean;
+  readonly carriesSignals: boolean;
+  readonly telemetry: Telemetry | undefined;
+  readonly logger: Logger;
+}
+
+const WORKER_TABLE = {
+  owner: "Worker",
+  example: "new Worker(name, handler, { connection })",
+  known: [
+    "connection",
+    "concurrency",
+    "lease",
+    "beat",
+    "crashLimit",
+    "attempts",
+    "backoff",
+    "timeout",
+    "timeouts",
+    "stopGrace",
+    "warnAfter",
+    "lookAhead",
+    "autorun",
+    "schemas",
+    "codec",
+    "sizeLimit",
+    "removeOnComplete",
+    "removeOnFail",
+    "onPoison",
+    "schedulers",
+    "pump",
+    "telemetry",
+    "logger",
+  ],
+  foreign: {
+    prefix: "the key prefix is always emq:; use another database or queue name",
+    lockDuration: "it is called lease",
+    lockRenewTime: "set lease instead; it is renewed three times per lease period",
+    skipLockRenewal: "leases are always renewed; set a longer lease to renew less often",
+    stalledInterval: "it is called beat",
+    skipStalledCheck: "every worker recovers stalled jobs",
+    maxStalledCount: "it is called crashLimit; set it to maxStalledCount + 1",
+    drainDelay: "it is called beat",
+    useWorkerThreads: 'use sandbox: "thread"',
+    limiter: "limits apply to the whole queue: await queue.setLimits({ rate: { max, duration } })",
+    group: "a group is called lane: set queue.lane(name).limit(n)",
+    batch: "use BatchWorker to process jobs in batches",
+    metrics: "counters are always kept: see queue.throughput()",
+    ttl: "use timeout to limit a handler's run time",
+    settings: "pass a function as backoff",
+    backoffStrategy: "pass a function as backoff",
+    retries: "it is called attempts and counts the first run too",
+    name: "a worker is named by its process, see worker.id",
+  },
+} as const;
+
+/**
+ * Checks the options of a worker.
+ *
+ * @throws EchoMQError `unknown_option`, `invalid_option`, `unsupported`, `shared_mode`.
+ */
+export function workerSettings(
+  options: WorkerOptions,
+  engine: Pick<Engine, "ports" | "server" | "wireVersion">,
+): WorkerSettings {
+  assertKnownOptions(options, WORKER_TABLE);
+  assertKeptByAll(engine, options);
+  // Only `undefined` selects a default: `null` usually means a configuration error.
+  const {
+    concurrency = CONCURRENCY_DEFAULT,
+    attempts = ATTEMPTS_DEFAULT,
+    crashLimit = CRASH_LIMIT_DEFAULT,
+    lookAhead: lookAheadMax = LOOK_AHEAD_MAX,
+    sizeLimit: resultBytesMax = PAYLOAD_BYTES_MAX_DEFAULT,
+    autorun = true,
+    lease = LEASE_MS_DEFAULT,
+    beat = engine.ports.beatMs ?? BEAT_MS_DEFAULT,
+    timeout = 0,
+    stopGrace = STOP_GRACE_MS_DEFAULT,
+    warnAfter = WARN_AFTER_MS_DEFAULT,
+  } = options;
+  assertConcurrency(concurrency);
+  assertWhole(attempts, "attempts", { min: 1, max: ATTEMPTS_MAX });
+  assertWhole(crashLimit, "crashLimit", { min: 1, max: ATTEMPTS_MAX });
+  assertWhole(lookAheadMax, "lookAhead", { min: 0, max: LOOK_AHEAD_MAX });
+  assertWhole(resultBytesMax, "sizeLimit", { min: 1, max: PAYLOAD_BYTES_MAX });
+  assertBoolean(autorun, "autorun");
+  const { schedulers: firesRepeats = !isSharedMode(engine) || options.pump === true } = options;
+  assertBoolean(firesRepeats, "schedulers");
+  const { pump: carriesSignals = !isSharedMode(engine) } = options;
+  assertBoolean(carriesSignals, "pump");
+  const leaseMs = boundedMs(lease, "lease", { min: LEASE_MS_MIN, max: LEASE_MS_MAX });
+  const beatMs = boundedMs(beat, "beat", { min: BEAT_MS_MIN, max: BEAT_MS_MAX });
+  // Protocol 3 producers send no wake tokens.
+  const slowsDown = (options.beat ?? engine.ports.beatMs) === undefined && !isSharedMode(engine);
+  return {
+    concurrency,
+    attempts,
+    crashLimit,
+    lookAheadMax,
+    resultBytesMax,
+    autorun,
+    leaseMs,
+    beatMs,
+    idleMs: slowsDown ? idleIntervalMs(beatMs, leaseMs) : beatMs,
+    timeoutMs: durationMs(timeout, "timeout"),
+    timeoutsMs: checkedTimeouts(options.timeouts),
+    stopGraceMs: boundedMs(stopGrace, "stopGrace", { min: 0, max: STOP_GRACE_MS_MAX }),
+    warnAfterMs: durationMs(warnAfter, "warnAfter"),
+    backoff: checkedWorkerBackoff(options.backoff),
+    schemas: checkedSchemas(options.schemas),
+    codec: new PayloadCodec(options.codec),
+    keepCompleted: checkedRetention(options.removeOnComplete, "removeOnComplete"),
+    keepDead: checkedRetention(options.removeOnFail, "removeOnFail") ?? defaultKeepDead(engine),
+    onPoison: checkedHook(options.onPoison),
+    firesRepeats,
+    carriesSignals,
+    telemetry: checkedTelemetry(options.telemetry, engine),
+    logger: checkedLogger(options.logger, engine.ports.logger),
+  };
+}
+
+/** Keeps dead jobs when protocol 3 clients may need them. */
+function defaultKeepDead(engine: Pick<Engine, "wireVersion">): Keep {
+  return isSharedMode(engine) ? { count: KEEP_ALL, ms: 0 } : DEAD_KEEP_DEFAULT;
+}
+
+/** Throws `invalid_option` for an invalid concurrency. */
+export function assertConcurrency(value: unknown): void {
+  assertWhole(value, "concurrency", { min: 1, max: CONCURRENCY_MAX });
+}
+
+function checkedWorkerBackoff(backoff: Backoff | undefined): CheckedBackoff | BackoffFunction {
+  if (backoff === undefined) return BACKOFF_DEFAULT;
+  return typeof backoff === "function" ? backoff : checkedBackoff(backoff);
+}
+
+function checkedTimeouts(timeouts: unknown): ReadonlyMap<string, number> | undefined {
+  if (timeouts === undefined) return undefined;
+  if (typeof timeouts !== "object" || timeouts === null || Array.isArray(timeouts)) {
+    throw invalid("timeouts", "an object of durations keyed by job name", timeouts);
+  }
+  const entries = Object.entries(timeouts as Readonly<Record<string, Duration | undefined>>);
+  if (entries.length > TIMEOUT_NAMES_MAX) throw invalid("timeouts", `at most ${TIMEOUT_NAMES_MAX} entries`, timeouts);
+  const ms = new Map<string, number>();
+  for (const [name, timeout] of entries) {
+    if (timeout !== undefined) ms.set(name, durationMs(timeout, `timeouts.${name}`));
+  }
+  return ms;
+}
+
+function checkedHook(hook: PoisonHook | undefined): PoisonHook | undefined {
+  if (hook === undefined) return undefined;
+  if (typeof hook !== "function") throw invalid("onPoison", "a function", hook);
+  return (job, details) => runInCleanContext(hook, job, details);
+}
+
+function boundedMs(value: Duration, name: string, range: { readonly min: number; readonly max: number }): number {
+  const ms = durationMs(value, name);
+  if (ms < range.min || ms > range.max) throw invalid(name, `from ${range.min} ms to ${range.max} ms`, value);
+  return ms;
+}
+
+function invalid(option: string, what: string, value: unknown): EchoMQError {
+  return new EchoMQError("invalid_option", `${option} must be ${what}, not ${quote(value)}`, {
+    details: { option, value },
+  });
+}

@@ -1,0 +1,390 @@
+/**
+ * Builds a worker's turn loop, handler runner and background services, and connects them to each other and to the
+ * reporter. It starts nothing: worker-lifecycle.ts does.
+ */
+
+import type { Engine } from "../../core/engine/engine.ts";
+import type { Ports } from "../../core/engine/ports.ts";
+import { isSharedMode } from "../../core/engine/shared-mode.ts";
+import { FLOW_DEPTH_DEFAULT } from "../../core/support/defaults.ts";
+import { LongRunWatch } from "../../core/support/long-run-watch.ts";
+import { isEchoMQError } from "../../protocol/errors.ts";
+import { Jobs } from "../command/job-commands.ts";
+import { QueueKeys } from "../command/queue-keys.ts";
+import { NamedQueues } from "../command/queue-names.ts";
+import { KEEP_ALL, type Keep, Terms } from "../command/retention-terms.ts";
+import { ChildAdder } from "../flow/flow-child-adder.ts";
+import { Flows } from "../flow/flow-commands.ts";
+import { isBatchDone } from "../flow/flow-progress.ts";
+import type { AddedFlowJob } from "../flow/flow-writer.ts";
+import { OutboxPump } from "../flow/outbox-pump.ts";
+import { Drafter } from "../job/job-draft.ts";
+import { JobPlanner } from "../job/job-options.ts";
+import { SchedulerLoop } from "../scheduler/scheduler-loop.ts";
+import { StatsRecorder } from "../stats/stats-recorder.ts";
+import type { Attempt } from "./attempt.ts";
+import { Outage } from "./claim/outage.ts";
+import { PollPace } from "./claim/poll-pace.ts";
+import { LookAhead } from "./claim/prefetch-size.ts";
+import { TurnLoop } from "./claim/turn-loop.ts";
+import { WakeKeeper } from "./claim/wake-keeper.ts";
+import { ControlChannel } from "./control-channel.ts";
+import { AttemptChildren, type ChildrenSource } from "./handler/children.ts";
+import { HandlerCalls } from "./handler/handler-calls.ts";
+import type { HandlerHost } from "./handler/handler-host.ts";
+import { HandlerRunner } from "./handler/handler-runner.ts";
+import type { HandlerTable } from "./handler/handler-table.ts";
+import { LeaseKeeper } from "./lease/lease-keeper.ts";
+import { type PoisonHook, PoisonReporter } from "./lease/poison-reporter.ts";
+import { StalledJobSweeper } from "./lease/stalled-job-sweeper.ts";
+import { SharedModeRepairer } from "./shared-mode/shared-mode-repairer.ts";
+import { WorkerCommands } from "./worker-commands.ts";
+import type { WorkerSettings } from "./worker-options.ts";
+import type { WorkerReporter } from "./worker-reporter.ts";
+
+/** How long a crashed job is kept for `onPoison` when retention is off. */
+const POISON_KEPT_MS = 60_000;
+
+/** Dependencies of {@link WorkerParts}. */
+interface WorkerPartsOptions {
+  readonly queue: string;
+  readonly workerId: string;
+  readonly engine: Engine;
+  readonly settings: WorkerSettings;
+  readonly handlers: HandlerTable;
+  readonly reporter: WorkerReporter;
+  readonly isClosing: () => boolean;
+  /** The queue or this worker may have been paused by another client. */
+  readonly onPause: () => void;
+  /** Called with the jobs of each child that a handler adds. */
+  readonly onAdded: (jobs: readonly AddedFlowJob[]) => void;
+}
+
+/** A worker's components. Disabled components are `undefined`. */
+export class WorkerParts {
+  readonly host: HandlerHost | undefined;
+  readonly outage: Outage;
+  readonly pace: PollPace;
+  readonly wake: WakeKeeper;
+  readonly loop: TurnLoop;
+  readonly leases: LeaseKeeper;
+  readonly sweeper: StalledJobSweeper;
+  readonly control: ControlChannel;
+  readonly pump: OutboxPump | undefined;
+  readonly repeats: SchedulerLoop | undefined;
+  readonly repairer: SharedModeRepairer | undefined;
+  readonly stats: StatsRecorder;
+  readonly adder: ChildAdder;
+  readonly longRuns: LongRunWatch<Attempt>;
+  readonly poison: PoisonReporter | undefined;
+  readonly #options: WorkerPartsOptions;
+  readonly #engine: Engine;
+  readonly #ports: Ports;
+  readonly #settings: WorkerSettings;
+  readonly #reporter: WorkerReporter;
+
+  constructor(options: WorkerPartsOptions) {
+    const { queue: name, engine, settings, handlers } = options;
+    this.#options = options;
+    this.#engine = engine;
+    this.#ports = engine.ports;
+    this.#settings = settings;
+    this.#reporter = options.reporter;
+    this.host = handlers.host;
+    this.#attachHost();
+    const keys = new QueueKeys(name);
+    const lookAhead = new LookAhead(settings.lookAheadMax);
+    this.stats = new StatsRecorder(engine, keys.base, settings.logger);
+    this.longRuns = this.#createLongRunWatch();
+    this.outage = this.#createOutage();
+    this.pace = this.#createPollPace();
+    this.wake = new WakeKeeper({
+      engine,
+      key: keys.wake,
+      beatMs: settings.beatMs,
+      onDebt: () => this.loop.wakeUp(),
+      onBeat: () => {
+        this.sweeper.catchUp();
+        return this.loop.onBeat(settings.beatMs);
+      },
+    });
+    const jobs = new Jobs(engine);
+    const verbs = new WorkerCommands(engine, name, { codec: settings.codec, payloadBytesMax: settings.resultBytesMax });
+    this.poison =
+      settings.onPoison === undefined ? undefined : this.#createPoisonReporter(settings.onPoison, jobs, verbs);
+    this.adder = this.#createChildAdder();
+    const runner = this.#createRunner(handlers, verbs, lookAhead);
+    this.loop = new TurnLoop({
+      engine,
+      keys,
+      lookAhead,
+      workerId: this.#options.workerId,
+      names: () => handlers.names,
+      leaseMs: settings.leaseMs,
+      terms: new Terms({ completed: settings.keepCompleted, dead: settings.keepDead }),
+      concurrency: settings.concurrency,
+      crashLimit: settings.crashLimit,
+      outage: this.outage,
+      wake: this.wake,
+      pace: this.pace,
+      onStart: (attempt) => {
+        this.longRuns.noteStart();
+        if (this.repairer === undefined || attempt.claimed.token === 1) runner.start(attempt);
+        else void this.#startUnlessCancelled(runner, attempt);
+      },
+      sweepInstead: () => this.sweeper.standIn(),
+      onAcknowledged: (attempt, verdict) => this.#reporter.acknowledged(attempt, verdict, this.stats),
+      onSuperseded: (attempt) => this.#loseLease(attempt, "the job was claimed again"),
+      onIdle: () => this.#reporter.events.emit("drained"),
+    });
+    this.leases = this.#createLeaseKeeper(keys, runner);
+    this.control = this.#createControlChannel(keys);
+    this.sweeper = this.#createSweeper(keys);
+    this.repairer = isSharedMode(engine) ? this.#createRepairer(keys) : undefined;
+    this.pump = settings.carriesSignals ? this.#createPump() : undefined;
+    this.repeats = settings.firesRepeats ? this.#createSchedulerLoop() : undefined;
+  }
+
+  /** Makes the queue discoverable before it has any job. */
+  registerQueue(): void {
+    new NamedQueues(this.#engine).note(this.#options.queue);
+  }
+
+  #createPollPace(): PollPace {
+    const { beatMs, idleMs } = this.#settings;
+    const isIdle = (): boolean => this.loop.holdsNothing && !this.outage.isOn && this.wake.isConnected;
+    return new PollPace({ clock: this.#ports.clock, beatMs, idleMs, isIdle });
+  }
+
+  #attachHost(): void {
+    const { stopGraceMs, logger, codec, telemetry } = this.#settings;
+    this.host?.attach({
+      stopGraceMs,
+      logger,
+      concurrency: () => this.loop.concurrency,
+      // Only JSON has default data.
+      writesJson: codec.defaultData() !== undefined,
+      isTraced: telemetry !== undefined,
+    });
+  }
+
+  #createOutage(): Outage {
+    return new Outage({
+      clock: this.#ports.clock,
+      logger: this.#settings.logger,
+      subject: this.#reporter.subject,
+      onError: (error) => this.#reporter.events.emit("error", error) || this.#isLoggedByEngine(error),
+      onRetry: () => this.loop.wakeUp(),
+    });
+  }
+
+  /** Whether the engine already logs this disconnect to the same logger. */
+  #isLoggedByEngine(error: unknown): boolean {
+    const isSameLog = this.#settings.logger === this.#ports.logger;
+    return isSameLog && this.#engine.state === "down" && isEchoMQError(error, "disconnected");
+  }
+
+  #createRunner(handlers: HandlerTable, verbs: WorkerCommands, lookAhead: LookAhead): HandlerRunner {
+    const { codec, resultBytesMax } = this.#settings;
+    const calls = new HandlerCalls({
+      engine: this.#engine,
+      log: this.#reporter.log,
+      onLost: (attempt, why) => this.#loseLease(attempt, why),
+    });
+    const family: ChildrenSource = {
+      calls,
+      engine: this.#engine,
+      flows: new Flows(this.#engine),
+      queue: this.#options.queue,
+      adder: this.adder,
+      codec,
+      resultBytesMax,
+      terms: new Terms({ completed: this.#settings.keepCompleted, dead: this.#settings.keepDead }),
+      onParked: (attempt, outcome) => {
+        runner.park(attempt);
+        if (outcome === "dead") this.#reporter.endedByChild(attempt);
+      },
+    };
+    const runner = new HandlerRunner({
+      queue: this.#options.queue,
+      workerId: this.#options.workerId,
+      handlers,
+      lookAhead,
+      verbs,
+      calls,
+      log: this.#reporter.log,
+      settings: this.#settings,
+      ports: this.#ports,
+      onActive: (job) => this.#reporter.events.emit("active", job),
+      onUnknown: (unknown) => {
+        this.loop.expectOtherNames();
+        this.#reporter.unknownName(unknown);
+      },
+      onStuck: (attempt, reason) =>
+        this.#reporter.stuck(attempt, reason, this.host === undefined ? "still runs" : "is being killed"),
+      childrenOf: (attempt) => new AttemptChildren(family, attempt),
+      isBatchDone: ({ id }) => isBatchDone(this.#engine, this.#options.queue, id),
+      onSettled: (attempt) => this.loop.settle(attempt),
+      onDropped: (attempt) => this.loop.drop(attempt),
+    });
+    return runner;
+  }
+
+  /** Child jobs use this worker's codec and the default queue settings. */
+  #createChildAdder(): ChildAdder {
+    const { codec, telemetry, logger } = this.#settings;
+    const queue = { drafter: new Drafter(new JobPlanner({}, false, { logger }), codec), schemas: undefined };
+    return new ChildAdder({
+      engine: this.#engine,
+      queueOf: () => queue,
+      logger,
+      maxDepth: FLOW_DEPTH_DEFAULT,
+      telemetry,
+      onAdded: this.#options.onAdded,
+      onError: (error) => this.#onServiceError("reserving IDs", error),
+    });
+  }
+
+  #createLongRunWatch(): LongRunWatch<Attempt> {
+    return new LongRunWatch({
+      clock: this.#ports.clock,
+      warnAfterMs: this.#settings.warnAfterMs,
+      running: () => [...this.loop.held()].filter(({ phase, timer }) => phase === "running" && timer === undefined),
+      onLongRun: (attempt, runningMs) => this.#reporter.longRun(attempt, runningMs),
+    });
+  }
+
+  /** Protocol 3 clients retry cancelled jobs. The runner fails a cancelled attempt without calling its handler. */
+  async #startUnlessCancelled(runner: HandlerRunner, attempt: Attempt): Promise<void> {
+    await this.leases.lookForCancel(attempt.id);
+    if (attempt.phase === "running") runner.start(attempt);
+  }
+
+  #createRepairer({ base }: QueueKeys): SharedModeRepairer {
+    return new SharedModeRepairer({
+      engine: this.#engine,
+      clock: this.#ports.clock,
+      base,
+      logger: this.#settings.logger,
+      onError: (error) => this.#onServiceError("repairing shared queue state", error),
+    });
+  }
+
+  #createPump(): OutboxPump {
+    const { logger } = this.#settings;
+    return new OutboxPump({
+      engine: this.#engine,
+      clock: this.#ports.clock,
+      queue: this.#options.queue,
+      logger,
+      onError: (error) => this.#onServiceError("delivering child results", error),
+    });
+  }
+
+  #createSchedulerLoop(): SchedulerLoop {
+    return new SchedulerLoop({
+      engine: this.#engine,
+      clock: this.#ports.clock,
+      queue: this.#options.queue,
+      logger: this.#settings.logger,
+      onError: (error) => this.#onServiceError("firing schedulers", error),
+    });
+  }
+
+  #createPoisonReporter(hook: PoisonHook, jobs: Jobs, verbs: WorkerCommands): PoisonReporter {
+    const { codec, resultBytesMax, logger } = this.#settings;
+    return new PoisonReporter({
+      hook,
+      jobs,
+      queue: this.#options.queue,
+      reader: { verbs, codec, payloadBytesMax: resultBytesMax },
+      clock: this.#ports.clock,
+      logger,
+      subject: this.#reporter.subject,
+    });
+  }
+
+  #createLeaseKeeper(keys: QueueKeys, runner: HandlerRunner): LeaseKeeper {
+    return new LeaseKeeper({
+      engine: this.#engine,
+      clock: this.#ports.clock,
+      keys,
+      leaseMs: this.#settings.leaseMs,
+      held: () => this.loop.held(),
+      heldUnder: (id) => this.loop.heldUnder(id),
+      onLost: (attempt, why) => this.#loseLease(attempt, why),
+      onCancelled: (attempt, error) => runner.cancel(attempt, error),
+      onError: (error) => this.#onServiceError("renewing leases", error),
+    });
+  }
+
+  #createControlChannel(keys: QueueKeys): ControlChannel {
+    return new ControlChannel({
+      engine: this.#engine,
+      channel: keys.control,
+      workerId: this.#options.workerId,
+      logger: this.#settings.logger,
+      onCancel: (id) => {
+        this.loop.recallJob(id);
+        void this.leases.lookForCancel(id);
+      },
+      onOtherNames: () => this.pace.alert(),
+      onRecall: () => {
+        this.loop.recall();
+        this.#options.onPause();
+      },
+      onPause: () => {
+        this.loop.sendPresence();
+        this.#options.onPause();
+      },
+      onSignals: () => this.pump?.kick(),
+      onRepeat: () => this.repeats?.kick(),
+    });
+  }
+
+  #createSweeper(keys: QueueKeys): StalledJobSweeper {
+    return new StalledJobSweeper({
+      engine: this.#engine,
+      clock: this.#ports.clock,
+      keys,
+      logger: this.#settings.logger,
+      beatMs: this.#settings.beatMs,
+      pace: this.pace,
+      crashLimit: this.#settings.crashLimit,
+      keepDead: this.#keepLapsed(),
+      onSent: () => this.loop.sweepSent(),
+      onAnswered: (sentAt, mayHaveWork) => this.loop.sweepAnswered(sentAt, mayHaveWork),
+      onSignals: () => this.pump?.kick(),
+      onRepeatIn: (ms) => this.repeats?.expect(ms),
+      onRequeued: (ids) => void this.stats.recordStalls(ids, "requeued"),
+      onDead: (ids) => {
+        void this.stats.recordStalls(ids, "dead");
+        this.poison?.report(ids);
+      },
+      onError: (error) => {
+        this.loop.sweepFailed();
+        this.#onServiceError("sweeping", error);
+      },
+    });
+  }
+
+  /** Retention for swept jobs, extended so that `onPoison` can read them. */
+  #keepLapsed(): Keep {
+    const { keepDead, onPoison } = this.#settings;
+    return keepDead.count === 0 && onPoison !== undefined ? { count: KEEP_ALL, ms: POISON_KEPT_MS } : keepDead;
+  }
+
+  /** Handles a lost lease on a buffered or running attempt. */
+  #loseLease(attempt: Attempt, why: string): void {
+    if (attempt.isLost || attempt.isParking) return;
+    attempt.isLost = true;
+    this.#reporter.leaseLost(attempt, why);
+    if (attempt.phase === "buffered") this.loop.drop(attempt);
+  }
+
+  #onServiceError(what: string, error: unknown): void {
+    // The turn loop already reports an unreachable server.
+    if (this.outage.isOn || this.#engine.state !== "ready" || this.#options.isClosing()) return;
+    this.#reporter.serviceFailed(what, error);
+  }
+}

@@ -1,0 +1,137 @@
+/**
+ * Turns what happens in a worker into events and log lines. No listener is required: problems are logged without one.
+ */
+
+import type { Logger, Ports } from "../../core/engine/ports.ts";
+import { Emitter } from "../../core/support/emitter.ts";
+import { errorText } from "../../core/support/error-text.ts";
+import { ThrottledLog } from "../../core/support/throttled-log.ts";
+import { causeText } from "../../protocol/cause-text.ts";
+import { EchoMQError } from "../../protocol/errors.ts";
+import { printable } from "../../protocol/printable.ts";
+import { quote } from "../../protocol/quote.ts";
+import type { StatsRecorder } from "../stats/stats-recorder.ts";
+import type { Attempt } from "./attempt.ts";
+import { judgeSettlement } from "./claim/verdict.ts";
+import type { UnknownJob } from "./handler/handler-runner.ts";
+import { LostLeaseLog } from "./lease/lost-lease-log.ts";
+import { WORKER_EVENT_NAMES, type WorkerEvents } from "./worker-events.ts";
+
+/** Minimum interval between log lines for one service. */
+const SERVICE_LINE_EVERY_MS = 60_000;
+
+const UNKNOWN_NAMES_MAX = 1000;
+
+/** Emits a worker's events and writes its logs. */
+export class WorkerReporter {
+  /** The prefix of log lines: `worker of queue "mail"`. */
+  readonly subject: string;
+  readonly events: Emitter<WorkerEvents>;
+  readonly logger: Logger;
+  readonly log: ThrottledLog;
+  readonly #ports: Ports;
+  readonly #lostLog: LostLeaseLog;
+  #serviceLineAt = Number.NEGATIVE_INFINITY;
+  /** Names already reported; at most {@link UNKNOWN_NAMES_MAX}. */
+  readonly #unknownNames = new Set<string>();
+
+  constructor(queue: string, ports: Ports, logger: Logger) {
+    const subject = `worker of queue ${quote(queue)}`;
+    this.subject = subject;
+    this.events = new Emitter(WORKER_EVENT_NAMES, (error) => logger.error(`${subject}: a listener threw`, { error }));
+    this.logger = logger;
+    this.log = new ThrottledLog(ports.clock, logger, subject);
+    this.#ports = ports;
+    this.#lostLog = new LostLeaseLog({ clock: ports.clock, logger, subject });
+  }
+
+  /** Logs the summary of lost leases, if one is pending. */
+  stop(): void {
+    this.#lostLog.stop();
+  }
+
+  /** Reports how a job ended, once the server has replied. */
+  acknowledged(attempt: Attempt, verdict: string | undefined, stats: StatsRecorder): void {
+    // Skip the clock read in the common case.
+    const now = verdict === undefined ? 0 : this.#ports.clock.now();
+    const judgement = judgeSettlement(attempt, verdict, now);
+    switch (judgement.kind) {
+      case "completed":
+        stats.record(attempt, "completed");
+        if (attempt.job !== undefined) this.events.emit("completed", attempt.job, attempt.outcome);
+        return;
+      case "failed":
+        stats.record(attempt, judgement.outcome);
+        if (judgement.outcome === "dead") this.#logDeath(attempt, attempt.outcome);
+        if (attempt.job !== undefined) this.events.emit("failed", attempt.job, attempt.outcome, judgement.outcome);
+        return;
+      case "returned":
+        return;
+      case "lost":
+        if (!attempt.isLost) this.leaseLost(attempt, judgement.why);
+        return;
+    }
+  }
+
+  /** Reports a job that died because a required child failed. */
+  endedByChild(attempt: Attempt): void {
+    const error = new EchoMQError("job_failed", `Job ${attempt.id} is dead, because one of its children failed`, {
+      details: { id: attempt.id },
+    });
+    this.#logDeath(attempt, error);
+    if (attempt.job !== undefined) this.events.emit("failed", attempt.job, error, "dead");
+  }
+
+  /** Logs a dead job unless a `failed` listener gets it. Call before emitting, which removes `once` listeners. */
+  #logDeath({ id, job }: Attempt, error: unknown): void {
+    if (job !== undefined && this.events.isHandled("failed")) return;
+    const [headline = ""] = errorText(error).split("\n", 1);
+    const name = job === undefined ? "" : ` (${quote(job.name)})`;
+    this.logger.warn(`${this.subject}: job ${id}${name} is dead: ${printable(headline)}`);
+  }
+
+  /** Reports a handler that ignored its abort signal and lost its slot. */
+  stuck(attempt: Attempt, error: EchoMQError, fate: "still runs" | "is being killed"): void {
+    this.logger.warn(
+      `job ${attempt.id}: its handler ignored the abort signal (${error.code}) and ${fate}; its slot was freed`,
+    );
+    this.events.emit("stuck", attempt.job, { id: attempt.id, error });
+  }
+
+  /** Reports a handler that has run for `warnAfter` without a timeout. */
+  longRun({ id, job }: Attempt, runningMs: number): void {
+    const advice = "Set a timeout, or raise warnAfter if this is expected.";
+    this.log.warn("long-running", `job ${id} has been running for ${runningMs} ms without a timeout. ${advice}`);
+    this.events.emit("long-running", job, { id, runningMs });
+  }
+
+  /** Aborts the signal even if the handler has returned, because work that it started may still be running. */
+  leaseLost(attempt: Attempt, why: string): void {
+    attempt.stop(new EchoMQError("lease_lost", `The lease of job ${attempt.id} was lost: ${why}`));
+    this.#lostLog.note(attempt.id, why);
+    this.events.emit("lease-lost", attempt.job, { id: attempt.id, why });
+  }
+
+  /** Reports a missing handler, once per name. */
+  unknownName({ id, name }: UnknownJob): void {
+    const names = this.#unknownNames;
+    if (names.has(name) || names.size > UNKNOWN_NAMES_MAX) return;
+    names.add(name);
+    const more = names.size > UNKNOWN_NAMES_MAX ? "; further names will not be reported" : "";
+    this.logger.warn(
+      `${this.subject}: there is no handler for jobs named ${quote(name)}; they are requeued for other workers${more}`,
+      { id },
+    );
+    this.events.emit("unknown-name", { id, name });
+  }
+
+  /** Emits the error of a background service, or logs it if there is no listener. */
+  serviceFailed(what: string, error: unknown): void {
+    if (this.events.emit("error", error)) return;
+    const now = this.#ports.clock.now();
+    if (now - this.#serviceLineAt < SERVICE_LINE_EVERY_MS) return;
+    this.#serviceLineAt = now;
+    const why = causeText(error);
+    this.logger.warn(`${this.subject}: ${what} failed: ${why}`);
+  }
+}

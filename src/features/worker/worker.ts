@@ -1,0 +1,204 @@
+/// <reference lib="esnext.disposable" preserve="true" />
+/**
+ * The worker API. The public `Worker` adds connection handling.
+ *
+ * worker-parts.ts builds the components, worker-lifecycle.ts starts and stops them, and worker-reporter.ts emits events
+ * and logs.
+ */
+
+import type { Engine } from "../../core/engine/engine.ts";
+import { WORKER_CLOSE_MS_DEFAULT } from "../../core/support/defaults.ts";
+import { type Duration, durationMs } from "../../core/support/duration.ts";
+import type { Emitter } from "../../core/support/emitter.ts";
+import type { EngineLease } from "../../core/support/engine-lease.ts";
+import { assertBoolean, assertKnownOptions } from "../../core/support/option-check.ts";
+import { assertQueueName } from "../../protocol/key.ts";
+import type { AddedFlowJob } from "../flow/flow-writer.ts";
+import { warnOfBareAge } from "../retention/bare-age-warning.ts";
+import type { HandlerHost } from "./handler/handler-host.ts";
+import { HandlerTable } from "./handler/handler-table.ts";
+import { WorkerLifecycle } from "./shutdown/worker-lifecycle.ts";
+import type { Handler, Handlers, WorkerEvents, WorkerListener } from "./worker-events.ts";
+import { judgeHealth, type WorkerHealth } from "./worker-health.ts";
+import { assertConcurrency, type WorkerOptions, type WorkerSettings, workerSettings } from "./worker-options.ts";
+import { WorkerParts } from "./worker-parts.ts";
+import { WorkerReporter } from "./worker-reporter.ts";
+
+/** Claims jobs from a queue and runs their handlers. */
+export class WorkerCore<Payloads = Record<string, unknown>, Result = unknown> implements AsyncDisposable {
+  readonly name: string;
+  /** A unique ID: `host:pid:boot:` and a random suffix. Stored as the `owner` of claimed jobs. */
+  readonly id: string;
+  readonly #engine: Engine;
+  readonly #settings: WorkerSettings;
+  readonly #events: Emitter<WorkerEvents>;
+  readonly #parts: WorkerParts;
+  readonly #life: WorkerLifecycle;
+
+  /**
+   * @param lease the engine reference. `close` releases it; the caller must if this throws.
+   * @throws EchoMQError `invalid_queue`, `invalid_handler`, `unknown_option`, `invalid_option`, `unsupported`.
+   */
+  constructor(
+    name: string,
+    handler: Handler<Payloads, Result> | Handlers<NoInfer<Payloads>, Result> | HandlerHost,
+    lease: EngineLease,
+    options: WorkerOptions<Payloads> = {},
+  ) {
+    assertQueueName(name);
+    const handlers = new HandlerTable(handler);
+    const { engine } = lease;
+    const { ports } = engine;
+    const settings = workerSettings(options, engine);
+    warnOfBareAge(options, settings.logger);
+    this.name = name;
+    this.id = `${ports.processName}:${Math.floor(ports.random() * 36 ** 6).toString(36)}`;
+    this.#engine = engine;
+    this.#settings = settings;
+    const reporter = new WorkerReporter(name, ports, settings.logger);
+    this.#events = reporter.events;
+    this.#parts = new WorkerParts({
+      queue: name,
+      workerId: this.id,
+      engine,
+      settings,
+      handlers,
+      reporter,
+      isClosing: () => this.#life.isClosing,
+      onPause: () => this.requeueUnstarted(),
+      onAdded: (jobs) => this.tellAdded(jobs),
+    });
+    this.#life = new WorkerLifecycle(lease, this.#parts, reporter);
+    if (settings.autorun) void this.run();
+  }
+
+  /** Maximum concurrent handlers. You can change it at any time; running handlers always finish. */
+  get concurrency(): number {
+    return this.#parts.loop.concurrency;
+  }
+
+  /** Throws `invalid_option` unless the value is an integer from 1 to 10,000. */
+  set concurrency(value: number) {
+    assertConcurrency(value);
+    this.#parts.loop.setConcurrency(value);
+  }
+
+  /**
+   * Starts the worker and resolves when it closes. It is idempotent and never rejects. The constructor calls it unless
+   * `autorun` is false.
+   */
+  run(): Promise<void> {
+    return this.#life.run();
+  }
+
+  /** True between `run` and `close`, even while paused or reconnecting. */
+  isRunning(): boolean {
+    return this.#life.state === "starting" || this.#life.state === "running" || this.#life.state === "paused";
+  }
+
+  /** Whether `queue.pauseWorker` has paused this worker. {@link WorkerCore.resume} does not undo that. */
+  isPausedRemotely(): boolean {
+    return this.#parts.loop.isPausedRemotely;
+  }
+
+  /** True between {@link WorkerCore.pause} and {@link WorkerCore.resume}. */
+  isPaused(): boolean {
+    return this.#life.isPaused;
+  }
+
+  /** Resolves when the connection and any sandbox are ready. Rejects on a permanent error of either. */
+  waitUntilReady(): Promise<void> {
+    return this.#life.ready();
+  }
+
+  /**
+   * Pauses this worker only, and requeues its unstarted jobs.
+   *
+   * @param options.waitForActive whether to wait for running handlers. Default true.
+   */
+  async pause(options: { readonly waitForActive?: boolean } = {}): Promise<void> {
+    assertKnownOptions(options, { owner: "pause", known: ["waitForActive"] });
+    const { waitForActive = true } = options;
+    assertBoolean(waitForActive, "waitForActive");
+    this.#life.pause();
+    this.requeueUnstarted();
+    if (waitForActive) await this.#parts.loop.handlersEnded();
+  }
+
+  /** Resumes claiming jobs. */
+  resume(): void {
+    this.#life.resume();
+  }
+
+  /**
+   * Shuts down gracefully: stops claiming, requeues unstarted jobs and waits for running handlers.
+   *
+   * At the deadline, handlers are aborted (`closing`) and their jobs requeued without using an attempt. It also
+   * finishes during an outage; unacknowledged jobs run again when their leases expire.
+   *
+   * @param options.timeout how long to wait; default 30 s, and 0 requeues immediately. The earliest deadline of all
+   *   calls applies.
+   */
+  close(options: { readonly timeout?: Duration } = {}): Promise<void> {
+    assertKnownOptions(options, { owner: "close", known: ["timeout"], foreign: { force: "use timeout: 0" } });
+    const timeoutMs = durationMs(options.timeout ?? WORKER_CLOSE_MS_DEFAULT, "timeout");
+    return this.#life.close(timeoutMs);
+  }
+
+  /** Calls {@link WorkerCore.close} when an `await using` scope ends. */
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.close();
+  }
+
+  /** Reports whether the worker is consuming jobs, why not, and whether it needs a restart. */
+  health(): WorkerHealth {
+    const { running, stuck, buffered, unsettled, concurrency, lastAskedAt, lastAnsweredAt } = this.#parts.loop;
+    return judgeHealth({
+      state: this.#life.state,
+      engine: this.#engine.state,
+      now: this.#engine.ports.clock.now(),
+      beatMs: this.#settings.beatMs,
+      pollMs: this.#parts.pace.recentIntervalMs,
+      begunAt: this.#life.begunAt,
+      lastAskedAt,
+      lastAnsweredAt,
+      isFailing: this.#parts.outage.isOn,
+      // An idle worker sends nothing during an outage, so fall back to the connection error.
+      lastError: this.#parts.outage.lastError ?? this.#engine.whyDown,
+      concurrency,
+      running,
+      stuck,
+      longRunning: this.#parts.longRuns.count,
+      buffered,
+      unsettled,
+    });
+  }
+
+  /**
+   * Adds a listener. Its errors are logged and do not affect the job.
+   *
+   * @throws EchoMQError `unknown_option` for an unknown event; `invalid_option` if the listener is not a function.
+   */
+  on<Name extends keyof WorkerEvents>(name: Name, listener: WorkerListener<Payloads, Result, Name>): this {
+    this.#events.on(name, listener as (...args: WorkerEvents[Name]) => unknown);
+    return this;
+  }
+
+  /** Like {@link WorkerCore.on}, but the listener is called only once. */
+  once<Name extends keyof WorkerEvents>(name: Name, listener: WorkerListener<Payloads, Result, Name>): this {
+    this.#events.once(name, listener as (...args: WorkerEvents[Name]) => unknown);
+    return this;
+  }
+
+  /** Removes a listener, if it is registered. */
+  off<Name extends keyof WorkerEvents>(name: Name, listener: WorkerListener<Payloads, Result, Name>): this {
+    this.#events.off(name, listener as (...args: WorkerEvents[Name]) => unknown);
+    return this;
+  }
+
+  /** Called on a pause, for subclasses that hold jobs back before handling them. */
+  protected requeueUnstarted(): void {}
+
+  /** Monitoring hook for children that a handler adds. */
+  protected tellAdded(_jobs: readonly AddedFlowJob[]): void {}
+}

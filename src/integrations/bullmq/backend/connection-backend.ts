@@ -1,0 +1,217 @@
+/**
+ * The backend's identity, lifecycle, blocking waits and events. `IQueueBackend` is one flat interface, so each file in
+ * this folder adds one group of its methods to the class before it.
+ */
+
+import { EventEmitter } from "node:events";
+import type { KeysMap, StreamReadRaw, WorkerOptions } from "bullmq";
+import type { WakeHandle } from "../../../core/engine/engine.ts";
+import type { EngineLease } from "../../../core/support/engine-lease.ts";
+import { bytesOf } from "../../../protocol/bytes.ts";
+import { EchoMQError } from "../../../protocol/errors.ts";
+import { assertQueueName } from "../../../protocol/key.ts";
+import { CHANGES, lastEventIdOf, trimChanges } from "../change-log.ts";
+import { CycleBatcher } from "../cycle-batcher.ts";
+import { connectionClosed, translateError } from "../errors.ts";
+import { EventReader } from "../event-reader.ts";
+import { HeldJobs } from "../held-jobs.ts";
+import { DEFAULT_PREFIX, queueNameOf, splitJobKey } from "../names.ts";
+import { Presence, readClientList } from "../presence.ts";
+import { QueueStore, whole } from "../queue-store.ts";
+import { Session } from "../session.ts";
+import { Wakeup } from "../wakeup.ts";
+
+export interface BackendSetup {
+  readonly name: string;
+  readonly opts: Partial<WorkerOptions>;
+  /** Opens the connection. A backend from `forQueue` borrows a session instead. */
+  readonly session: Session | (() => EngineLease);
+  readonly isWorker?: boolean;
+}
+
+const KEY_NAMES = [
+  "",
+  "active",
+  "wait",
+  "waiting-children",
+  "delayed",
+  "prioritized",
+  "completed",
+  "failed",
+  "repeat",
+  "limiter",
+  "meta",
+  "events",
+  "de",
+];
+
+export class ConnectionBackend extends EventEmitter {
+  readonly minimumBlockTimeout = 0.001;
+  readonly qualifiedName: string;
+  /** The names by which BullMQ refers to things. They are not keys on the server. */
+  readonly keys: KeysMap;
+  closing: Promise<void> | undefined;
+  protected readonly name: string;
+  protected readonly prefix: string;
+  protected readonly opts: Partial<WorkerOptions>;
+  protected readonly store: QueueStore;
+  protected readonly cycles: CycleBatcher;
+  protected readonly held: HeldJobs;
+  protected presence: Presence | undefined;
+  protected readonly wakeup: Wakeup;
+  readonly #stopWatching: (() => void) | undefined;
+  #wake: WakeHandle | undefined;
+  #reader: EventReader | undefined;
+  #isInterrupted = false;
+  #hasStarted = false;
+
+  constructor({ name, opts, session, isWorker }: BackendSetup) {
+    super();
+    this.name = name;
+    this.opts = opts;
+    this.prefix = opts.prefix ?? DEFAULT_PREFIX;
+    this.qualifiedName = `${this.prefix}:${name}`;
+    this.keys = Object.fromEntries(KEY_NAMES.map((key) => [key, this.toKey(key)]));
+    const queue = queueNameOf(this.qualifiedName);
+    assertQueueName(queue);
+    const own =
+      session instanceof Session
+        ? session
+        : new Session(
+            session(),
+            (error) => this.#report(error),
+            () => (isWorker && !this.#isInterrupted ? "unsent" : "cut"),
+          );
+    this.store = new QueueStore(own, queue);
+    this.held = new HeldJobs(this.store);
+    this.cycles = new CycleBatcher(this.store, opts, this.held);
+    this.wakeup = new Wakeup(own.engine.ports.clock);
+    if (own === session) return;
+    this.#stopWatching = own.engine.onState((state) => {
+      if (state === "ready") this.emit("ready");
+      if (state === "down") this.#report(own.engine.whyDown ?? connectionClosed());
+    });
+    if (isWorker)
+      this.presence = new Presence(
+        this.store,
+        this.clientName(opts.name ? `:w:${opts.name}` : ""),
+        opts.concurrency ?? 1,
+      );
+  }
+
+  toKey(type: string): string {
+    return `${this.qualifiedName}:${type}`;
+  }
+
+  parseNodeKey(key: string): { prefix: string; queueName: string; id: string } {
+    return splitJobKey(key);
+  }
+
+  clientName(suffix = ""): string {
+    return `${this.prefix}:${btoa(bytesOf(this.name))}${suffix}`;
+  }
+
+  async waitUntilReady(): Promise<void> {
+    const { engine } = this.store.session;
+    if (this.closing !== undefined) return;
+    // A worker asks before it finishes each job.
+    if (this.#hasStarted && this.#reader === undefined && engine.state === "ready") return;
+    await engine.ready().catch((error: unknown) => {
+      throw translateError(error);
+    });
+    if (engine.isLegacyServer === true)
+      throw new EchoMQError("unsupported", "echomq/bullmq cannot run on echomq serve 0.1.0. Upgrade the server.");
+    await Promise.all([this.presence?.ready, this.#reader?.ready]);
+    this.#hasStarted = true;
+  }
+
+  async close(force = false): Promise<void> {
+    if (this.#stopWatching === undefined) return;
+    this.closing ??= this.#close(force);
+    await this.closing;
+  }
+
+  disconnect(): Promise<void> {
+    return this.close(true);
+  }
+
+  /** `QueueEvents` calls this when it starts. */
+  async setName(name: string): Promise<void> {
+    if (this.closing !== undefined) return;
+    this.#reader ??= new EventReader(this.store);
+    this.presence ??= new Presence(this.store, name);
+    await this.presence.ready;
+  }
+
+  async getClientList(): Promise<string[]> {
+    return [await readClientList(this.store, this.clientName())];
+  }
+
+  async waitForJob(blockTimeout: number): Promise<{ member: string; score: number } | null> {
+    const { signal } = this.wakeup;
+    const isWoken =
+      !this.#isInterrupted &&
+      (await this.wakeup.wait(blockTimeout * 1000, () => {
+        this.#wake ??= this.store.session.engine.listenForWake(`${this.store.base}wake`, {
+          onToken: signal,
+          onLost: signal,
+        });
+        if (this.presence?.isPaused !== true) this.#wake.arm();
+      }));
+    if (this.store.session.isClosed) throw connectionClosed();
+    // The score says when to fetch. A worker that is pausing or closing must not fetch at all.
+    if (this.#isInterrupted) return { member: "0", score: Number.POSITIVE_INFINITY };
+    if (!isWoken) this.#wake?.disarm();
+    return isWoken ? { member: "0", score: 0 } : null;
+  }
+
+  async disconnectBlocking(): Promise<void> {
+    const wake = this.#wake;
+    this.#isInterrupted = true;
+    this.#wake = undefined;
+    this.wakeup.signal();
+    if (wake === undefined) return;
+    await wake.close();
+    // This worker may hold a wake-up signal, or be the only one that knows when the next job is due.
+    const handOver = [this.store.command("LPUSH", "wake", "1"), this.store.command("LTRIM", "wake", 0, 0)];
+    Promise.all(handOver).catch(this.store.session.report);
+  }
+
+  async reconnectBlocking(): Promise<void> {
+    this.#isInterrupted = this.closing !== undefined;
+    this.wakeup.signal();
+  }
+
+  async readEvents(id: string, blockTimeout: number): Promise<StreamReadRaw> {
+    if (this.closing !== undefined) throw connectionClosed();
+    this.#reader ??= new EventReader(this.store);
+    const entries = await this.#reader.read(id, blockTimeout);
+    return entries.length === 0 ? null : [[this.toKey("events"), entries]];
+  }
+
+  publishEvent(fields: Record<string, string | number>, maxEvents: number): Promise<string> {
+    const pairs = Object.entries(fields).flatMap((pair) => pair.map((part) => bytesOf(String(part))));
+    return this.store
+      .command<string>("XADD", CHANGES, "MAXLEN", "~", whole(maxEvents), "*", "custom", "1", ...pairs)
+      .then(lastEventIdOf);
+  }
+
+  trimEvents(maxLength: number): Promise<number> {
+    return trimChanges(this.store, maxLength);
+  }
+
+  #report(error: unknown): void {
+    if (this.closing === undefined && this.listenerCount("error") > 0) this.emit("error", error);
+  }
+
+  async #close(force: boolean): Promise<void> {
+    this.#stopWatching?.();
+    this.presence?.close().catch(this.store.session.report);
+    this.cycles.flush();
+    this.store.flush();
+    await Promise.all([this.disconnectBlocking(), this.#reader?.close()]);
+    this.store.session.run(() => this.held.close()).catch(this.store.session.report);
+    await this.store.session.close(force);
+    this.emit("close");
+  }
+}

@@ -1,0 +1,182 @@
+/** Adds, changes and removes single jobs. */
+
+import type { IQueueBackend, JobJson, JobProgress, MinimalJob, ParentKeyOpts, RetryOptions } from "bullmq";
+import { type Bytes, bytesOf } from "../../../protocol/bytes.ts";
+import { addAll, addAlone } from "../add-jobs.ts";
+import { hasLockedDescendant, readChildren, removeChildren, removeSteps, reopenRemoteParent } from "../children.ts";
+import { jobError } from "../errors.ts";
+import { dedupNameOf } from "../job-record.ts";
+import { queueNameOf, refOf, splitJobKey } from "../names.ts";
+import { type Steps, type StoredJob, whole } from "../queue-store.ts";
+import { isNextRun } from "../schedulers.ts";
+import { QueryBackend } from "./query-backend.ts";
+
+export const PROMOTE_STEPS: Steps = ["state", "scheduled", "set", "delay", "", "move", "back", "0"];
+
+export class JobBackend extends QueryBackend {
+  addJob(job: JobJson, jobId: string, parentKeyOpts: ParentKeyOpts = {}): Promise<string> {
+    if (!job.parent && !parentKeyOpts.addToWaitingChildren) return addAlone(this.store, job, jobId);
+    return this.addJobs([{ job, jobId, parentKeyOpts }]).then(([id = ""]) => id);
+  }
+
+  async addJobs(
+    entries: Parameters<IQueueBackend["addJobs"]>[0],
+    onJobAdded?: (index: number, id: string) => void,
+  ): Promise<string[]> {
+    const queue = this.store.name;
+    const results = await addAll(
+      this.store,
+      entries.map(({ job, jobId, parentKeyOpts }) => ({
+        queue,
+        job,
+        jobId,
+        isParent: parentKeyOpts?.addToWaitingChildren === true,
+      })),
+    );
+    for (const [index, result] of results.entries()) if (typeof result === "string") onJobAdded?.(index, result);
+    return results.map((result) => {
+      if (typeof result !== "string") throw result;
+      return result;
+    });
+  }
+
+  async addFlow(entries: Parameters<IQueueBackend["addFlow"]>[0]): Promise<[Error | null, string | number][]> {
+    const additions = entries.map(({ jobData, jobId, parentKeyOpts, prefix, queueName }) => ({
+      queue: queueNameOf(`${prefix ?? this.prefix}:${queueName}`),
+      job: jobData,
+      jobId,
+      isParent: parentKeyOpts.addToWaitingChildren === true,
+    }));
+    return (await addAll(this.store, additions)).map((result) => [
+      null,
+      typeof result === "string" ? result : result.code,
+    ]);
+  }
+
+  async updateData(job: { id?: string }, data: unknown): Promise<void> {
+    await this.change("updateData", job.id, ["set", "payload", bytesOf(JSON.stringify(data) ?? "{}")]);
+  }
+
+  async updateProgress(jobId: string, progress: JobProgress): Promise<void> {
+    const json = bytesOf(JSON.stringify(progress) ?? "0");
+    await this.change("updateProgress", jobId, ["set", "progress", json, "emit", "progress", json]);
+  }
+
+  async addLog(jobId: string, logRow: unknown, keepLogs?: number): Promise<number> {
+    return Number(await this.change("addLog", jobId, ["log", bytesOf(String(logRow)), whole(keepLogs)]));
+  }
+
+  async clearLogs(jobId: string, keepLogs?: number): Promise<void> {
+    const job = await this.store.job(refOf(jobId));
+    if (job !== undefined)
+      await this.store.command("LTRIM", `job:${job.id}:logs`, ...(keepLogs ? [-keepLogs, -1] : [1, 0]));
+  }
+
+  async changeDelay(jobId: string, delay: number): Promise<void> {
+    const due = whole(this.store.session.now() + Math.max(delay, 0));
+    await this.change(
+      "changeDelay",
+      jobId,
+      ["state", "scheduled", "set", "delay", whole(delay), "move", "scheduled", due],
+      "delayed",
+    );
+  }
+
+  async changePriority(jobId: string, priority = 0, lifo = false): Promise<void> {
+    await this.change("changePriority", jobId, ["priority", whole(priority), lifo ? "front" : "back"]);
+  }
+
+  async promote(jobId: string): Promise<void> {
+    const [verdict] = await this.store.edit(refOf(jobId), ...PROMOTE_STEPS);
+    if (verdict !== "ok") throw jobError("state", { command: "promote", jobId, state: "delayed" });
+  }
+
+  async retryFinishedJob(
+    job: Pick<MinimalJob, "id" | "opts">,
+    state: "failed" | "completed",
+    opts: RetryOptions = {},
+  ): Promise<void> {
+    const stored = await this.store.job(refOf(job.id));
+    const verdict =
+      stored === undefined ? "gone" : await this.rerun(stored, state, { ...opts, lifo: job.opts.lifo === true });
+    if (verdict !== "ok") throw jobError(verdict, { command: "reprocessJob", jobId: job.id, state });
+  }
+
+  async remove(jobId: string, withChildren: boolean): Promise<number> {
+    const { store } = this;
+    const job = await store.job(refOf(jobId));
+    if (job === undefined) return 1;
+    if (await isNextRun(store, job)) throw jobError("scheduler", { command: "removeJob", jobId });
+    const children = withChildren ? await readChildren(store, job.id) : [];
+    if (await hasLockedDescendant(children)) return 0;
+    const [verdict] = await store.edit(job.id, "idle", ...removeSteps(job, "logged"));
+    if (verdict === "locked") return 0;
+    await removeChildren(children, false);
+    return 1;
+  }
+
+  async removeUnprocessedChildren(jobId: string): Promise<void> {
+    await removeChildren(await readChildren(this.store, refOf(jobId)), true);
+  }
+
+  async removeChildDependency(jobId: string, parentKey: string): Promise<boolean> {
+    const subject = { command: "removeChildDependency", jobId, parentKey };
+    const job = await this.store.job(refOf(jobId));
+    if (job === undefined) throw jobError("gone", subject);
+    const { prefix, queueName, id } = splitJobKey(parentKey);
+    const [verdict] = await this.store
+      .other(queueNameOf(`${prefix}:${queueName}`))
+      .edit(refOf(id), "signal", job.id, "removed", "");
+    if (verdict === "gone") throw jobError("no_parent", subject);
+    if (verdict === "ok") await this.store.edit(job.id, "detach");
+    return verdict === "ok";
+  }
+
+  async removeDeduplicationKey(deduplicationId: string, jobId: string): Promise<number> {
+    const [verdict, removed] = await this.store.edit(refOf(jobId), "undedup", dedupNameOf(deduplicationId));
+    if (verdict === "ok") return Number(removed);
+    // A key with a time to live can outlast its job.
+    return (await this.getDeduplicationJobId(deduplicationId)) === jobId
+      ? await this.deleteDeduplicationKey(deduplicationId)
+      : 0;
+  }
+
+  async deleteDeduplicationKey(deduplicationId: string): Promise<number> {
+    return await this.store.command<number>("DEL", `de:${dedupNameOf(deduplicationId)}`);
+  }
+
+  /** Runs steps on a job and returns their value. Throws BullMQ's error if a condition fails. */
+  protected async change(
+    command: string,
+    jobId: string | undefined,
+    steps: Steps,
+    state = "active",
+  ): Promise<Bytes | undefined> {
+    const [verdict, value] = await this.store.edit(refOf(jobId), ...steps);
+    if (verdict !== "ok") throw jobError(verdict, { command, jobId, state });
+    return value;
+  }
+
+  /** Requeues a finished job. Returns `ok` or the failed condition. */
+  protected async rerun(job: StoredJob, from: string, opts: RetryOptions & { lifo?: boolean }): Promise<string> {
+    const [state, outcome] = from === "failed" ? ["dead", "last_error"] : ["completed", "result"];
+    if (job.state !== state) return "state";
+    await reopenRemoteParent(this.store, job);
+    const steps = [
+      "state",
+      state,
+      "move",
+      opts.lifo ? "front" : "back",
+      "0",
+      "set",
+      outcome,
+      "",
+      "set",
+      "started_at",
+      "",
+    ];
+    if (opts.resetAttemptsMade) steps.push("reset", "failures");
+    if (opts.resetAttemptsStarted) steps.push("reset", "starts");
+    return (await this.store.edit(job.id, ...steps))[0];
+  }
+}

@@ -1,0 +1,69 @@
+/** Turns the `connection` option of a BullMQ class into an EchoMQ connection. */
+
+import { EchoMQError } from "../../protocol/errors.ts";
+import type { ConnectionInput } from "../../runtime/connection/engine-registry.ts";
+
+type Options = Readonly<Record<string, unknown>>;
+
+interface ClientInstance {
+  readonly options?: Options;
+  readonly isCluster?: boolean;
+  readonly startupNodes?: readonly (string | number | { host?: string; port?: number })[];
+  disconnect(): void;
+}
+
+export function isClientInstance(connection: unknown): connection is ClientInstance {
+  return typeof (connection as { duplicate?: unknown } | undefined)?.duplicate === "function";
+}
+
+function unsupported(what: string): EchoMQError {
+  return new EchoMQError(
+    "unsupported",
+    `echomq/bullmq cannot connect with ${what}. Pass a connection to createBackend() instead.`,
+  );
+}
+
+function pick(options: Options, names: readonly string[]): Options {
+  return Object.fromEntries(names.filter((name) => Boolean(options[name])).map((name) => [name, options[name]]));
+}
+
+function addressOf(node: string | number | { host?: string; port?: number | string }): { host: string; port: number } {
+  if (typeof node === "number") return { host: "127.0.0.1", port: node };
+  if (typeof node === "object") return { host: node.host ?? "127.0.0.1", port: Number(node.port ?? 6379) };
+  const url = new URL(node.includes("://") ? node : `redis://${node}`);
+  return { host: url.hostname, port: Number(url.port || 6379) };
+}
+
+function placeOf(options: Options): Options {
+  if (options["url"]) return pick(options, ["url"]);
+  if (options["path"]) return pick(options, ["path"]);
+  if (!options["sentinels"]) return addressOf(pick(options, ["host", "port"]));
+  const sentinelTls = options["sentinelTLS"] ?? undefined;
+  return { ...pick(options, ["sentinels", "name", "sentinelUsername", "sentinelPassword"]), sentinelTls };
+}
+
+function settingsOf(options: Options): Options {
+  for (const name of ["keyPrefix", "Connector"]) if (options[name]) throw unsupported(`the option ${name}`);
+  return {
+    ...pick(options, ["username", "password", "tls", "natMap"]),
+    db: Number(options["db"]) || undefined,
+    connectTimeoutMs: options["connectTimeout"] || undefined,
+    commandTimeoutMs: options["commandTimeout"] || undefined,
+    offline: options["enableOfflineQueue"] === false ? "fail" : undefined,
+  };
+}
+
+/** A client instance supplies only its address and credentials: EchoMQ opens and shares its own sockets. */
+export function connectionOf(connection: unknown): ConnectionInput {
+  if (typeof connection === "string") return connection;
+  let options = (connection ?? {}) as Options;
+  if (isClientInstance(connection)) {
+    options = connection.options ?? {};
+    if (connection.isCluster === true && connection.startupNodes !== undefined) {
+      const own = { ...(options["redisOptions"] as Options), ...pick(options, ["natMap", "enableOfflineQueue"]) };
+      return { ...settingsOf(own), cluster: connection.startupNodes.map(addressOf) };
+    }
+    if (Object.keys(pick(options, ["url", "host", "path"])).length === 0) throw unsupported("this kind of client");
+  }
+  return { ...settingsOf(options), ...placeOf(options) };
+}

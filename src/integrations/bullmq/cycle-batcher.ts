@@ -1,0 +1,151 @@
+/**
+ * Collects a worker's finish and fetch calls into `CYCLE` commands. A busy worker keeps several in flight, so that the
+ * server handles one while the jobs of another run.
+ */
+
+import type { JobJson, WorkerOptions } from "bullmq";
+import { type Bytes, bytesOf } from "../../protocol/bytes.ts";
+import type { HeldJobs } from "./held-jobs.ts";
+import { jobJsonOf } from "./job-record.ts";
+import { type QueueStore, recordOf, whole } from "./queue-store.ts";
+
+/** BullMQ's reply to a fetch: the job, its ID, how long a rate limit lasts, and when the next delayed job is due. */
+export type NextJob = [job: JobJson | null, id: string | 0, limitedMs: number, nextAt: number];
+
+export interface CycleRequest {
+  /** A `done` or `fail` step, and the `keep` step that it needs. */
+  readonly finish?: readonly Bytes[];
+  readonly keep?: readonly Bytes[];
+  /** The token for the next job, if one is wanted. */
+  readonly token: Bytes | undefined;
+}
+
+export interface CycleResult {
+  readonly verdict: string;
+  readonly next: NextJob | undefined;
+  readonly now: number;
+}
+
+interface Waiter {
+  readonly request: CycleRequest;
+  readonly resolve: (result: CycleResult) => void;
+  readonly reject: (error: unknown) => void;
+}
+
+type ClaimedJob = [id: Bytes, ref: Bytes, payload: Bytes, name: Bytes, opts: Bytes, more: Bytes[] | ""];
+type CycleReply = [signalled: number, verdicts: string[], jobs: (Bytes | Bytes[])[], limitedMs: number, nextAt: number];
+
+const REQUESTS_MAX = 128;
+const REQUESTS_MIN = 8;
+const CALLS_IN_FLIGHT = 3;
+const LOCK_MS_DEFAULT = 30_000;
+
+export class CycleBatcher {
+  readonly #store: QueueStore;
+  readonly #opts: Partial<WorkerOptions>;
+  readonly #waiters: Waiter[] = [];
+  readonly #held: HeldJobs;
+  /** Requests that were sent and have no result yet. */
+  #inFlight = 0;
+  /** Resolves when the jobs of the latest large reply have had their turn of the event loop. */
+  #turn: Promise<void> | undefined;
+
+  constructor(store: QueueStore, opts: Partial<WorkerOptions>, held: HeldJobs) {
+    this.#store = store;
+    this.#opts = opts;
+    this.#held = held;
+  }
+
+  send(request: CycleRequest): Promise<CycleResult> {
+    return new Promise((resolve, reject) => {
+      const count = this.#waiters.push({ request, resolve, reject });
+      const share = Math.max(REQUESTS_MIN, (this.#held.count + this.#inFlight + count) / CALLS_IN_FLIGHT);
+      if (count === 1) this.#store.session.defer(() => this.flush());
+      else if (count >= REQUESTS_MAX || (count >= share && this.#store.session.engine.kind !== "embedded"))
+        this.flush();
+    });
+  }
+
+  flush(): void {
+    const waiters = this.#waiters.splice(0);
+    if (waiters.length === 0) return;
+    this.#store.flush();
+    this.#inFlight += waiters.length;
+    void this.#store.session
+      .run(() => this.#cycle(waiters))
+      .catch((error: unknown) => {
+        for (const { reject } of waiters) reject(error);
+      })
+      .then(() => {
+        this.#inFlight -= waiters.length;
+      });
+  }
+
+  /** Replies that arrive together are handed out one at a time. Otherwise the server would wait for all their jobs. */
+  #takeTurn(): Promise<void> | undefined {
+    const ahead = this.#turn;
+    const turn = (async () => {
+      await ahead;
+      await new Promise<void>((resolve) => this.#store.session.engine.ports.later(resolve));
+    })().then(() => {
+      if (this.#turn === turn) this.#turn = undefined;
+    });
+    this.#turn = turn;
+    return ahead;
+  }
+
+  #argsOf(waiters: readonly Waiter[], now: number): Bytes[] {
+    const { name = "", lockDuration = LOCK_MS_DEFAULT, limiter, metrics } = this.#opts;
+    const leaseMs = Math.min(Math.max(lockDuration, 1), 2 ** 31);
+    const points = Math.min(metrics?.maxDataPoints ?? 0, 1_000_000);
+    const args = [
+      whole(now),
+      bytesOf(name),
+      ...[leaseMs, limiter?.max, Math.abs(limiter?.duration ?? 0), points].map(whole),
+    ];
+    let current: readonly Bytes[] = [];
+    for (const {
+      request: { finish, keep, token },
+    } of waiters) {
+      if (keep !== current && keep?.some((arg, at) => arg !== current[at])) {
+        args.push(...keep);
+        current = keep;
+      }
+      if (finish !== undefined) args.push(...finish);
+      if (token !== undefined) args.push("take", finish === undefined ? token : "");
+    }
+    return args;
+  }
+
+  async #cycle(waiters: readonly Waiter[]): Promise<void> {
+    const { session, keys } = this.#store;
+    let now = 0;
+    const [signalled, verdicts, jobs, limitedMs, nextAt] = (await session.call(() => {
+      now = session.now();
+      return session.engine.act("CYCLE", keys, this.#argsOf(waiters, now));
+    })) as CycleReply;
+    if (waiters.length >= REQUESTS_MIN || this.#turn !== undefined) await this.#takeTurn();
+    if (signalled === 1) await this.#store.deliverSignals();
+    const startedAt = session.now();
+    let [finished, at] = [0, 0];
+    for (const { request, resolve } of waiters) {
+      const verdict = request.finish === undefined ? "ok" : (verdicts[finished++] ?? "");
+      if (verdict !== "ok" || request.token === undefined) resolve({ verdict, next: undefined, now });
+      else if (at === jobs.length) resolve({ verdict, next: [null, 0, limitedMs, limitedMs > 0 ? 0 : nextAt], now });
+      else {
+        const job = this.#jobOf(jobs.slice(at, at + 6) as ClaimedJob, now);
+        this.#held.hold(jobs[at] as Bytes, job, request.token, startedAt);
+        at += 6;
+        resolve({ verdict, next: [job, job.id, 0, 0], now });
+      }
+    }
+  }
+
+  #jobOf([id, alias, payload, name, opts, more]: ClaimedJob, now: number): JobJson {
+    const claimed = { id, alias, payload, name, opts, state: "active", attempts: "1" };
+    const job = jobJsonOf(more === "" ? claimed : { ...claimed, ...recordOf(more) }, this.#store.name);
+    job.processedOn = now;
+    if (this.#opts.name) job.processedBy = this.#opts.name;
+    return job;
+  }
+}

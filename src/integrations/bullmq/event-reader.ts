@@ -1,0 +1,59 @@
+/** Follows the queue's events for `QueueEvents`. */
+
+import type { EntryHandle } from "../../core/engine/engine.ts";
+import { CHANGES, entryIdOf, eventsOf, lastEventIdOf, readChanges, type StreamEntry } from "./change-log.ts";
+import { LiveEvents } from "./live-events.ts";
+import type { QueueStore } from "./queue-store.ts";
+import { Wakeup } from "./wakeup.ts";
+
+export class EventReader {
+  /** Resolves once no later event can be missed. */
+  readonly ready: Promise<unknown>;
+  readonly #store: QueueStore;
+  readonly #wakeup: Wakeup;
+  readonly #handle: EntryHandle;
+  readonly #live: LiveEvents;
+  /** Where `$` starts. It stays fixed, so that nothing is missed between two reads. */
+  #start: string | undefined;
+  #isClosed = false;
+
+  constructor(store: QueueStore) {
+    const { engine } = store.session;
+    this.#store = store;
+    this.#wakeup = new Wakeup(engine.ports.clock);
+    const { signal } = this.#wakeup;
+    this.#handle = engine.listenForEntries(store.base + CHANGES, { onEntry: signal, onLost: signal });
+    this.#live = new LiveEvents(store, signal);
+    this.ready = Promise.all([this.#findStart(), this.#live.ready]).catch(store.session.report);
+  }
+
+  /** Returns the events after the event `id`. Waits up to `timeoutMs` for one, or without limit for 0. */
+  async read(id: string, timeoutMs: number): Promise<StreamEntry[]> {
+    const after = id === "$" ? (this.#start ?? (await this.#findStart())) : id.replace(/^\d+$/, "$&-0");
+    while (!this.#isClosed) {
+      const live = this.#live.count;
+      const entries = await readChanges(this.#store, after);
+      // Live events have no entry of their own, so they leave the reader's position as it is.
+      const position = entries.at(-1)?.[0] ?? after;
+      for (const fields of this.#live.take(live).flatMap(eventsOf)) entries.push([position, fields]);
+      if (this.#isClosed) break;
+      if (entries.length > 0) return entries;
+      if (!(await this.#wakeup.wait(timeoutMs || Number.MAX_SAFE_INTEGER, () => this.#handle.arm(entryIdOf(after)))))
+        break;
+    }
+    return [];
+  }
+
+  async close(): Promise<void> {
+    this.#isClosed = true;
+    this.#wakeup.signal();
+    this.#live.close();
+    await this.#handle.close();
+  }
+
+  async #findStart(): Promise<string> {
+    const [last] = await this.#store.command<StreamEntry[]>("XREVRANGE", CHANGES, "+", "-", "COUNT", 1);
+    this.#start ??= lastEventIdOf(last?.[0] ?? "0-0");
+    return this.#start;
+  }
+}

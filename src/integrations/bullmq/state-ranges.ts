@@ -1,0 +1,64 @@
+/** Counts and lists the jobs of a BullMQ state, which is a score range of one of the queue's sorted sets. */
+
+import type { Bytes } from "../../protocol/bytes.ts";
+import { GROUPS_MAX, type QueueStore, type StoredJob } from "./queue-store.ts";
+
+type Range = readonly [key: string, min: string, max: string];
+
+const RANGES = new Map<string, Range>([
+  ["wait", ["pending", "-inf", "(0.5"]],
+  ["waiting", ["pending", "-inf", "(0.5"]],
+  ["prioritized", ["pending", "0.5", "+inf"]],
+  // The highest score belongs to deduplicated successors, which BullMQ does not show as jobs.
+  ["delayed", ["schedule", "-inf", `(${Number.MAX_SAFE_INTEGER}`]],
+  ["active", ["active", "-inf", "+inf"]],
+  ["waiting-children", ["awaiting", "-inf", "+inf"]],
+  ["completed", ["completed", "-inf", "+inf"]],
+  ["failed", ["dead", "-inf", "+inf"]],
+  ["repeat", ["series", "-inf", "+inf"]],
+]);
+
+export async function countState(store: QueueStore, type: string): Promise<number> {
+  const range = RANGES.get(type);
+  return range === undefined ? 0 : await store.command<number>("ZCOUNT", ...range);
+}
+
+/** `start` and `end` are inclusive, and count from the end if negative. */
+export async function listState(
+  store: QueueStore,
+  type: string,
+  start: number,
+  end: number,
+  asc: boolean,
+): Promise<StoredJob[]> {
+  const range = RANGES.get(type);
+  if (range === undefined) return [];
+  const [key, min, max] = range;
+  const size = start < 0 || end < -1 ? await countState(store, type) : 0;
+  const first = start < 0 ? Math.max(0, size + start) : start;
+  const count = end === -1 ? -1 : Math.max(0, (end < 0 ? size + end : end) - first + 1);
+  const bounds = asc ? [min, max, "BYSCORE"] : [max, min, "BYSCORE", "REV"];
+  return await store.jobs(await store.command<Bytes[]>("ZRANGE", key, ...bounds, "LIMIT", first, count));
+}
+
+/**
+ * Visits the jobs of a state in pages, oldest first, until `limit` have left it. `visit` returns whether its job left.
+ * It looks at no more jobs than the state had at the start.
+ */
+export async function sweepState(
+  store: QueueStore,
+  type: string,
+  visit: (job: StoredJob) => Promise<boolean>,
+  limit = Number.POSITIVE_INFINITY,
+): Promise<void> {
+  let unseen = await countState(store, type);
+  let [kept, left] = [0, 0];
+  while (unseen > 0 && left < limit) {
+    const size = Math.min(unseen, GROUPS_MAX, limit - left);
+    const jobs = await listState(store, type, kept, kept + size - 1, true);
+    const gone = (await Promise.all(jobs.map(visit))).filter(Boolean).length;
+    unseen -= size;
+    kept += jobs.length - gone;
+    left += gone;
+  }
+}

@@ -1,0 +1,53 @@
+/** Records the changes made through the dashboard. Entries never contain payloads. */
+
+import type { Ports } from "../../core/engine/ports.ts";
+
+/** One attempted change. */
+export interface DashboardAction {
+  /** Unix time in ms. */
+  readonly at: number;
+  /** The user that `authorize` returned, if any. */
+  readonly user: string | undefined;
+  readonly action: string;
+  /** The queue and the other arguments, without payload text. */
+  readonly input: Readonly<Record<string, unknown>>;
+  /** `ok`, or an error code. */
+  readonly outcome: string;
+  /** The number of jobs that a bulk action changed. */
+  readonly count: number | undefined;
+}
+
+const ENTRIES_MAX = 500;
+
+/** Keeps recent actions in memory and passes each one on for permanent storage. */
+export class ActionLog {
+  /** Newest first. */
+  readonly entries: DashboardAction[] = [];
+  readonly #ports: Ports;
+  readonly #onAction: (action: DashboardAction) => unknown;
+
+  constructor(ports: Ports, onAction?: (action: DashboardAction) => unknown) {
+    this.#ports = ports;
+    this.#onAction = onAction ?? ((action) => ports.logger.info("Dashboard action", { action }));
+  }
+
+  async record(action: Omit<DashboardAction, "at">): Promise<void> {
+    const { payload, cursor, limit: _limit, ...rest } = action.input;
+    const input = payload === undefined ? rest : { ...rest, payload: "[omitted]" };
+    const entry = { ...action, input, at: this.#ports.clock.now() };
+    const [last] = this.entries;
+    // The batches of one bulk action appear as a single entry.
+    if (cursor !== undefined && last !== undefined && identityOf(last) === identityOf(entry)) {
+      this.entries[0] = { ...last, count: (last.count ?? 0) + (entry.count ?? 0) };
+    } else if (this.entries.unshift(entry) > ENTRIES_MAX) this.entries.pop();
+    try {
+      await this.#onAction(entry);
+    } catch (error) {
+      this.#ports.logger.error("The dashboard's onAction hook failed", { error, action: entry });
+    }
+  }
+}
+
+function identityOf({ user, action, input, outcome }: DashboardAction): string {
+  return JSON.stringify([user, action, input, outcome]);
+}

@@ -1,0 +1,96 @@
+/** Defines API endpoints. The page derives its request and response types from these definitions. */
+
+import * as v from "valibot";
+import type { Engine } from "../../../core/engine/engine.ts";
+import type { QueueCore } from "../../../features/queue/queue.ts";
+import { EchoMQError, isEchoMQError } from "../../../protocol/errors.ts";
+import type { ActionLog } from "../action-log.ts";
+import type { DashboardOptions } from "../options.ts";
+import type { QueueDirectory } from "../queue-directory.ts";
+import type { Sampler } from "../sampler.ts";
+import type { TextRedactor } from "../text-redactor.ts";
+
+/** What endpoints work with. */
+export interface Services {
+  readonly engine: Engine;
+  readonly options: DashboardOptions;
+  readonly directory: QueueDirectory;
+  readonly sampler: Sampler;
+  readonly log: ActionLog;
+  readonly redactor: TextRedactor;
+}
+
+/** A read or an action. */
+export interface Endpoint<Input = Record<string, unknown>, Output = unknown> {
+  /** Bypasses the read cache. */
+  readonly isFresh?: boolean;
+  /** @throws EchoMQError `invalid_option`. */
+  parse(json: string): Input;
+  run(services: Services, input: Input): Promise<Output>;
+}
+
+/** The value that a set of schema entries accepts. */
+export type InputOf<Entries extends v.ObjectEntries> = v.InferOutput<v.StrictObjectSchema<Entries, undefined>>;
+
+/** Schemas check shapes. The library checks values. */
+export const TEXT = v.pipe(v.string(), v.maxLength(4096));
+export const WHOLE = v.pipe(v.number(), v.safeInteger(), v.minValue(0));
+export const OPTIONAL_TEXT = v.exactOptional(TEXT);
+
+/** Defines an endpoint. */
+export function endpoint<Entries extends v.ObjectEntries, Output>(
+  entries: Entries,
+  run: (services: Services, input: InputOf<Entries>) => Promise<Output>,
+): Endpoint<InputOf<Entries>, Output> {
+  const schema = v.pipe(v.string(), v.parseJson(), v.strictObject(entries));
+  return {
+    run,
+    parse(json) {
+      const result = v.safeParse(schema, json, { abortEarly: true });
+      if (result.success) return result.output;
+      const [issue] = result.issues;
+      throw new EchoMQError("invalid_option", `${v.getDotPath(issue) ?? "Request"}: ${issue.message}`.slice(0, 300));
+    },
+  };
+}
+
+/** Defines an endpoint for the queue that its input names. */
+export function queueEndpoint<Entries extends v.ObjectEntries, Output>(
+  entries: Entries,
+  run: (queue: QueueCore, input: InputOf<Entries>, services: Services) => Promise<Output>,
+): Endpoint<InputOf<Entries> & { queue: string }, Output> {
+  type Input = InputOf<Entries> & { queue: string };
+  const all: v.ObjectEntries = { ...entries, queue: TEXT };
+  return endpoint(
+    all,
+    async (services, { queue, ...input }) =>
+      await run(await services.directory.get(queue as string), input as Input, services),
+  ) as Endpoint<Input, Output>;
+}
+
+const CONFLICTS: Readonly<Record<string, string>> = {
+  gone: "It no longer exists.",
+  locked: "The job is running. Cancel it first.",
+  not_dead: "The job is no longer dead.",
+  not_completed: "The job is no longer completed.",
+  not_scheduled: "The job is no longer scheduled.",
+  overlapping: "The previous run has not finished, and this scheduler does not allow overlap.",
+  held: "Another job holds this scheduler's deduplication ID.",
+};
+
+/** @throws EchoMQError `state` if the library's outcome means that nothing changed. */
+export function assertApplied(outcome: string): void {
+  const message = CONFLICTS[outcome];
+  if (message !== undefined) throw new EchoMQError("state", message);
+}
+
+/** A rejection handler for reads that an ACL user may be denied. Rethrows other errors. */
+export function ignoreDenied(error: unknown): undefined {
+  if (isEchoMQError(error) && error.code === "permission") return undefined;
+  throw error;
+}
+
+/** @throws EchoMQError `forbidden` under redaction, because the feature would reveal or overwrite hidden values. */
+export function assertUnredacted({ options }: Services, feature: string): void {
+  if (options.redact) throw new EchoMQError("forbidden", `${feature} is not available while payloads are redacted.`);
+}

@@ -1,0 +1,154 @@
+/** Reads one job. Its payload and result are separate reads, so polling a large job stays cheap. */
+
+import * as v from "valibot";
+import type { Engine } from "../../../core/engine/engine.ts";
+import type { Reason } from "../../../features/admin/explain-reasons.ts";
+import { wordsOf } from "../../../features/admin/explain-text.ts";
+import { listOf } from "../../../features/command/command-reply.ts";
+import type { ParentName } from "../../../features/flow/flow-parents.ts";
+import { StoredJob } from "../../../features/job/job.ts";
+import { PayloadCodec } from "../../../features/payload/payload-codec.ts";
+import { HEADER_MARK } from "../../../features/payload/payload-header.ts";
+import type { QueueCore } from "../../../features/queue/queue.ts";
+import { arrayOf, type Bytes, bytesOf } from "../../../protocol/bytes.ts";
+import { EchoMQError } from "../../../protocol/errors.ts";
+import { jobKey } from "../../../protocol/key.ts";
+import { decodeText, type Preview, previewOf } from "../payload-text.ts";
+import type { TextRedactor } from "../text-redactor.ts";
+import { assertUnredacted, type InputOf, ignoreDenied, queueEndpoint, type Services, TEXT } from "./endpoint.ts";
+
+/** The server cannot send part of a hash field, and serves no other client while it copies one. */
+const AUTOLOAD_BYTES_MAX = 1024 * 1024;
+
+const BLOCKERS_MAX = 5;
+const LOG_LINES_MAX = 500;
+const LOG_LINE_MAX = 2000;
+const LARGE_FIELDS = ["payload", "result", "progress"] as const;
+const FIELD = { id: TEXT, field: v.picklist(LARGE_FIELDS) };
+
+/** The codec that the options give a queue. */
+export function codecOf({ options }: Services, queue: string): PayloadCodec {
+  return new PayloadCodec(options.codec?.(queue));
+}
+
+/** Reads a job without its payload, result and progress. */
+export async function readHead(engine: Engine, queue: QueueCore, id: string): Promise<StoredJob | undefined> {
+  const key = jobKey(bytesOf(queue.name), id);
+  const names = ((await engine.command(["HKEYS", key])) as Bytes[]).filter((name) =>
+    LARGE_FIELDS.every((large) => large !== name),
+  );
+  if (names.length === 0) return undefined;
+  const values = listOf(await engine.command(["HMGET", key, ...names]));
+  const row = new Map<string, Bytes>();
+  for (const [at, name] of names.entries()) {
+    const value = values[at];
+    if (typeof value === "string") row.set(name, value);
+  }
+  return row.size === 0
+    ? undefined
+    : new StoredJob(queue, id, row, { data: { value: undefined }, result: { value: undefined } });
+}
+
+/** Reads one of the large fields. */
+export async function readField(
+  engine: Engine,
+  queue: string,
+  { id, field }: InputOf<typeof FIELD>,
+): Promise<Bytes | undefined> {
+  const value = await engine.command(["HGET", jobKey(bytesOf(queue), id), field]);
+  return typeof value === "string" ? value : undefined;
+}
+
+/** A job's details, history, logs and the reasons for its state. */
+export const job = queueEndpoint({ id: TEXT }, async (queue, { id }, { engine, redactor, directory }) => {
+  const [head, explanation, entries, childCount] = await Promise.all([
+    readHead(engine, queue, id),
+    queue.explain(id),
+    queue.getLogEntries(id),
+    countChildren(engine, queue, id),
+  ]);
+  const logs = entries === "gone" ? [] : entries;
+  return {
+    state: explanation.state,
+    reasons: explanation.reasons.map((reason) => ({
+      kind: reason.kind,
+      text: wordsOf(abridged(reason, redactor)),
+      blockers: blockersOf(reason, queue.name).filter(({ queueName }) => directory.isShown(queueName)),
+    })),
+    dueAt: explanation.reasons.find((reason) => reason.kind === "delayed")?.dueAt,
+    hasChildren: childCount !== 0,
+    isInFlow: explanation.parents.length > 0 || head?.parent !== undefined || childCount !== 0,
+    logs: logs.slice(-LOG_LINES_MAX).map((entry) => ({
+      ...entry,
+      line: shortened(redactor.text(entry.line)),
+    })),
+    logCount: logs.length,
+    details: head && {
+      name: head.name,
+      lane: head.lane,
+      jobId: head.jobId,
+      deduplicationId: head.deduplicationId,
+      schedulerId: head.schedulerId,
+      priority: head.priority,
+      attempts: head.attempts,
+      attemptsMax: head.options.attempts,
+      timeoutMs: head.options.timeoutMs,
+      worker: head.worker,
+      durationMs: head.durationMs,
+      createdAt: head.createdAt.getTime(),
+      startedAt: head.startedAt?.getTime(),
+      finishedAt: head.finishedAt?.getTime(),
+      history: head.history.map((attempt) => ({ ...attempt, error: attempt.error && redactor.error(attempt.error) })),
+      error: head.error && redactor.error(head.error),
+    },
+  };
+});
+
+/** A preview of a large field. Above {@link AUTOLOAD_BYTES_MAX}, returns only its size unless `force` is set. */
+export const content = queueEndpoint(
+  { ...FIELD, force: v.exactOptional(v.boolean()) },
+  async ({ name }, { force, ...input }, services): Promise<{ preview: Preview | undefined }> => {
+    const { engine, options } = services;
+    const bytes = force ? 0 : await sizeOfField(engine, name, input);
+    if (bytes > AUTOLOAD_BYTES_MAX) return { preview: { kind: "large", text: "", bytes } };
+    const stored = await readField(engine, name, input);
+    return {
+      preview: stored === undefined ? undefined : await previewOf(stored, codecOf(services, name), options.redact),
+    };
+  },
+);
+
+/** Returns 0 for an ACL user without `HSTRLEN`. */
+async function sizeOfField(engine: Engine, queue: string, { id, field }: InputOf<typeof FIELD>): Promise<number> {
+  return Number((await engine.command(["HSTRLEN", jobKey(bytesOf(queue), id), field]).catch(ignoreDenied)) ?? 0);
+}
+
+/** The whole of a large field. */
+export const download = queueEndpoint(FIELD, async ({ name }, input, services) => {
+  assertUnredacted(services, "Downloading");
+  const stored = await readField(services.engine, name, input);
+  if (stored === undefined) throw new EchoMQError("job_removed", `The job's ${input.field} is no longer stored.`);
+  return arrayOf(stored.startsWith(HEADER_MARK) ? bytesOf(await decodeText(stored, codecOf(services, name))) : stored);
+});
+
+function shortened(line: string): string {
+  return line.length > LOG_LINE_MAX ? `${line.slice(0, LOG_LINE_MAX)}…` : line;
+}
+
+/** The jobs that this one waits for. */
+function blockersOf(reason: Reason, queueName: string): readonly ParentName[] {
+  if (reason.kind === "follows") return [{ id: reason.id, queueName }];
+  return reason.kind === "awaiting_children" ? reason.children.slice(0, BLOCKERS_MAX) : [];
+}
+
+/** The timeline shows errors in full, and children become links. */
+function abridged(reason: Reason, redactor: TextRedactor): Reason {
+  if (reason.kind === "awaiting_children") return { ...reason, children: [] };
+  const firstLine = (text: string) => redactor.errorText(text).replace(/\.?(?:\n.*|$)/s, "");
+  if (reason.kind === "dead") return { ...reason, error: firstLine(reason.error) };
+  return reason.kind === "delayed" && reason.lastError ? { ...reason, lastError: firstLine(reason.lastError) } : reason;
+}
+
+async function countChildren(engine: Engine, queue: QueueCore, id: string): Promise<number> {
+  return Number(await engine.command(["HLEN", `${jobKey(bytesOf(queue.name), id)}:children`]));
+}

@@ -1,0 +1,99 @@
+/**
+ * Search and bulk actions. Each request handles one page and the browser continues with the cursor, so no request runs
+ * long and any instance behind a load balancer can serve the next one.
+ */
+
+import * as v from "valibot";
+import { CLEANED_STATES, type CleanedState } from "../../../features/command/operator-commands.ts";
+import { readServerNow } from "../../../features/command/server-clock.ts";
+import { LISTED_STATES } from "../../../features/command/state-names.ts";
+import type { QueueCore } from "../../../features/queue/queue.ts";
+import { EchoMQError } from "../../../protocol/errors.ts";
+import { hasCause } from "../failure-cause.ts";
+import {
+  assertUnredacted,
+  type InputOf,
+  OPTIONAL_TEXT,
+  queueEndpoint,
+  type Services,
+  TEXT,
+  WHOLE,
+} from "./endpoint.ts";
+
+const PAGE_JOBS = 50;
+const BATCH_JOBS = 200;
+
+/** Jobs per server call. Removing the last job of a lane searches the whole ring. */
+const CALL_JOBS = 20;
+
+const FILTER = {
+  state: v.exactOptional(v.picklist(LISTED_STATES)),
+  id: OPTIONAL_TEXT,
+  name: OPTIONAL_TEXT,
+  lane: OPTIONAL_TEXT,
+  error: OPTIONAL_TEXT,
+  payload: OPTIONAL_TEXT,
+  cause: OPTIONAL_TEXT,
+  retrying: v.exactOptional(v.boolean()),
+  since: v.exactOptional(WHOLE),
+  until: v.exactOptional(WHOLE),
+  cursor: OPTIONAL_TEXT,
+};
+
+async function search(
+  queue: QueueCore,
+  { cause, cursor, limit, ...filter }: InputOf<typeof FILTER> & { limit: number },
+  services: Services,
+) {
+  if (filter.payload !== undefined) assertUnredacted(services, "Payload search");
+  if (filter.error !== undefined && services.redactor.isActive)
+    throw new EchoMQError("forbidden", "Error search is not available while error messages are redacted.");
+  const from = filter.state === "dead" || filter.state === "completed" ? "last" : "first";
+  const page = await queue.searchJobs(filter, { limit, from, ...(cursor === undefined ? {} : { cursor }) });
+  const shown = page.jobs.map((job) => services.redactor.summary(job));
+  return { ...page, jobs: shown.filter((job) => cause === undefined || hasCause(job.error, cause)) };
+}
+
+/** One page. Finished jobs are listed newest first, others in queue order. */
+export const jobs = queueEndpoint(FILTER, (queue, input, services) =>
+  search(queue, { ...input, limit: input.cause === undefined ? PAGE_JOBS : BATCH_JOBS }, services),
+);
+
+/** Counts matches for a confirmation. Passing `until` on to the action protects jobs that arrive afterwards. */
+export const count = {
+  isFresh: true,
+  ...queueEndpoint(FILTER, async (queue, input, services) => {
+    const until = Math.min(input.until ?? Number.POSITIVE_INFINITY, await readServerNow(services.engine));
+    if (input.state !== undefined && Object.keys(input).length === 1) {
+      const { counts } = await queue.getOverview();
+      return { count: counts[input.state], cursor: undefined, until };
+    }
+    const page = await search(queue, { ...input, until, limit: 1000 }, services);
+    return { count: page.jobs.length, cursor: page.cursor, until };
+  }),
+};
+
+/** Changes the given jobs, or the next batch of matches. Never changes more than `limit`. */
+export const bulk = queueEndpoint(
+  {
+    ...FILTER,
+    state: v.picklist(CLEANED_STATES),
+    change: v.picklist(["retry", "promote", "remove"]),
+    limit: WHOLE,
+    ids: v.exactOptional(v.pipe(v.array(TEXT), v.maxLength(BATCH_JOBS))),
+  },
+  async (queue, { change, limit, ids, ...filter }, services) => {
+    const page = ids === undefined ? await search(queue, { ...filter, limit: BATCH_JOBS }, services) : undefined;
+    const chosen = (ids ?? page?.jobs.map(({ id }) => id) ?? []).slice(0, limit);
+    let changed = 0;
+    while (chosen.length > 0) changed += await apply(queue, change, filter.state, chosen.splice(0, CALL_JOBS));
+    return { count: changed, cursor: page?.cursor };
+  },
+);
+
+/** The server checks each job's state, so one that has moved since it was listed is left alone. */
+async function apply(queue: QueueCore, change: string, state: CleanedState, ids: string[]): Promise<number> {
+  if (change === "remove") return await queue.jobs.clean(queue.name, state, ids);
+  if (change === "retry") return await queue.jobs.revive(queue.name, ids);
+  return (await Promise.all(ids.map((id) => queue.promote(id)))).filter((outcome) => outcome === "ok").length;
+}

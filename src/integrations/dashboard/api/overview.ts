@@ -1,0 +1,121 @@
+/** Totals, charts and the queues that need attention. */
+
+import * as v from "valibot";
+import { LISTED_STATES, type ListedState } from "../../../features/command/state-names.ts";
+import { HISTORY_MINUTES, LIVE_WINDOW_MS, type QueueSample, type Sampler } from "../sampler.ts";
+import { endpoint, OPTIONAL_TEXT, type Services, WHOLE } from "./endpoint.ts";
+
+const MINUTE_MS = 60_000;
+const PAGE_QUEUES = 50;
+const ALERTS_MAX = 6;
+
+/** A backlog is reported if it exceeds what workers finished in this many minutes. */
+const RECENT_MINUTES = 15;
+
+/** Most urgent first. */
+const CONCERNS = ["no-workers", "failing", "backlog", "paused", "none"] as const;
+
+/** It reads only the sampler, which viewers already share. */
+export const overview = {
+  isFresh: true,
+  ...endpoint(
+    { search: OPTIONAL_TEXT, sort: v.exactOptional(v.picklist(LISTED_STATES)), offset: v.exactOptional(WHOLE) },
+    async ({ sampler }, { search = "", sort, offset = 0 }) => {
+      await sampler.refresh("briefly");
+      const { now, queueCount, errors } = sampler;
+      const samples = [...sampler.samples.values()].sort((a, b) => (a.name < b.name ? -1 : 1));
+      const matching = samples.filter(({ name }) => name.toLowerCase().includes(search.toLowerCase()));
+      if (sort !== undefined) matching.sort((a, b) => b.counts[sort] - a.counts[sort]);
+      const history = historyOf(samples, now);
+      const alerts = samples.map((sample) => summaryOf(sample, now)).filter(({ concern }) => concern !== "none");
+      alerts.sort(
+        (a, b) =>
+          CONCERNS.indexOf(a.concern) - CONCERNS.indexOf(b.concern) ||
+          b.recentDead - a.recentDead ||
+          b.counts.pending - a.counts.pending,
+      );
+      const totals = LISTED_STATES.map((state) => [state, samples.reduce((sum, { counts }) => sum + counts[state], 0)]);
+      return {
+        now,
+        queueCount,
+        isPartial: samples.length + errors.size < queueCount,
+        totals: Object.fromEntries(totals) as Record<ListedState, number>,
+        live: liveOf(sampler, history),
+        history,
+        alerts: alerts.slice(0, ALERTS_MAX),
+        alertCount: alerts.length,
+        errors: [...errors].slice(0, ALERTS_MAX),
+        queues: matching.slice(offset, offset + PAGE_QUEUES).map((sample) => ({
+          ...summaryOf(sample, now),
+          trend: historyOf([sample], now)
+            .slice(-RECENT_MINUTES - 1, -1)
+            .map(({ completed }) => completed),
+        })),
+        nextOffset: offset + PAGE_QUEUES < matching.length ? offset + PAGE_QUEUES : undefined,
+      };
+    },
+  ),
+};
+
+/** A queue's counts and its most urgent concern. */
+export function summaryOf({ name, counts, isPaused, workers, minutes }: QueueSample, now: number) {
+  const recent = minutes.filter(({ atMs }) => atMs > now - RECENT_MINUTES * MINUTE_MS);
+  const recentDead = recent.reduce((sum, { failed }) => sum + failed, 0);
+  const recentCompleted = recent.reduce((sum, { completed }) => sum + completed, 0);
+  const workerCount = workers.filter((worker) => !worker.isSilent && !worker.isPaused).length;
+  const applies = {
+    "no-workers": !isPaused && counts.pending > 0 && workerCount === 0,
+    failing: recentDead > 0 && counts.dead > 0,
+    backlog: !isPaused && counts.pending > Math.max(100, recentCompleted + recentDead),
+    paused: isPaused,
+    none: true,
+  };
+  return {
+    name,
+    counts,
+    isPaused,
+    workerCount,
+    recentDead,
+    concern: CONCERNS.find((concern) => applies[concern]) ?? "none",
+  };
+}
+
+/** The given queue, or all queues that can be read. The overview reports the others. */
+export async function namesOf(services: Services, queue: string | undefined): Promise<string[]> {
+  return queue === undefined ? (await samplesOf(services, queue)).map(({ name }) => name).sort() : [queue];
+}
+
+/** The sample of one queue, or of all queues. */
+export async function samplesOf({ sampler }: Services, queue: string | undefined): Promise<QueueSample[]> {
+  if (queue !== undefined) return [await sampler.read(queue)];
+  await sampler.refresh("all");
+  return [...sampler.samples.values()];
+}
+
+/** Sampling starts with the first viewer, so the averages of whole minutes fill the chart up to then. */
+function liveOf({ live, now }: Sampler, history: ReturnType<typeof historyOf>): Sampler["live"] {
+  const firstAt = live[0]?.atMs ?? now;
+  const averages = history
+    .slice(0, -1)
+    .map(({ atMs, completed, dead }) => ({ atMs: atMs + MINUTE_MS / 2, completed: completed / 60, dead: dead / 60 }))
+    .filter(({ atMs }) => atMs > now - LIVE_WINDOW_MS && atMs < firstAt);
+  return [...averages, ...live];
+}
+
+function historyOf(samples: readonly QueueSample[], now: number) {
+  const firstAt = (Math.floor(now / MINUTE_MS) - HISTORY_MINUTES + 1) * MINUTE_MS;
+  const points = Array.from({ length: HISTORY_MINUTES }, (_, at) => ({
+    atMs: firstAt + at * MINUTE_MS,
+    completed: 0,
+    dead: 0,
+  }));
+  for (const { minutes } of samples) {
+    for (const { atMs, completed, failed } of minutes) {
+      const point = points[(atMs - firstAt) / MINUTE_MS];
+      if (point === undefined) continue;
+      point.completed += completed;
+      point.dead += failed;
+    }
+  }
+  return points;
+}

@@ -1,0 +1,55 @@
+/** Job schedulers and their next runs. */
+
+import * as v from "valibot";
+import type { JobScheduler } from "../../../features/scheduler/job-scheduler.ts";
+import { assertApplied, endpoint, OPTIONAL_TEXT, queueEndpoint, TEXT } from "./endpoint.ts";
+import { namesOf } from "./overview.ts";
+
+const PAGE_SCHEDULERS = 50;
+const QUEUES_AT_ONCE = 20;
+
+/** A page of one queue's schedulers, or the first schedulers of all queues. */
+export const schedulers = endpoint({ queue: OPTIONAL_TEXT, cursor: OPTIONAL_TEXT }, async (services, input) => {
+  const names = await namesOf(services, input.queue);
+  const readPage = async (queue: string) => ({
+    queue,
+    ...(await (await services.directory.get(queue)).getJobSchedulers({ cursor: input.cursor, limit: PAGE_SCHEDULERS })),
+  });
+  const rows = [];
+  let cursor: string | undefined;
+  while (names.length > 0 && rows.length < PAGE_SCHEDULERS) {
+    for (const page of await Promise.all(names.splice(0, QUEUES_AT_ONCE).map(readPage))) {
+      rows.push(...(await Promise.all(page.schedulers.map((scheduler) => rowOf(page.queue, scheduler)))));
+      cursor ??= page.cursor;
+    }
+  }
+  return { rows, cursor, isTruncated: names.length > 0 || cursor !== undefined };
+});
+
+/** Runs a scheduler now, skips its next run or removes it. */
+export const changeScheduler = queueEndpoint(
+  { id: TEXT, change: v.picklist(["run", "skip", "remove"]) },
+  async (queue, { id, change }) => {
+    if (change === "run") assertApplied((await queue.runJobScheduler(id)).outcome);
+    else if (!(await queue[`${change}JobScheduler`](id))) assertApplied("gone");
+  },
+);
+
+/** Omits the job template's payload, which may need redaction. */
+async function rowOf(queue: string, scheduler: JobScheduler) {
+  const { id, name, every, pattern, tz, fired, lastJobId, lastSlotAt, skipped } = scheduler.facts;
+  const next = (await scheduler.preview(3)).map((date) => date.getTime());
+  return {
+    queue,
+    id,
+    name,
+    every,
+    pattern,
+    tz,
+    fired,
+    lastJobId,
+    lastAt: lastSlotAt?.getTime(),
+    skipped: skipped.count,
+    next,
+  };
+}

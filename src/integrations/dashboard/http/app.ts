@@ -1,0 +1,111 @@
+/** The HTTP routes. They match on the end of the path, so the dashboard never needs to know where it is mounted. */
+
+import { Hono } from "hono";
+import type { ContentfulStatusCode } from "hono/utils/http-status";
+import { causeText } from "../../../protocol/cause-text.ts";
+import type { ErrorCode } from "../../../protocol/error-codes.generated.ts";
+import { EchoMQError, isEchoMQError } from "../../../protocol/errors.ts";
+import type { Endpoint, Services } from "../api/endpoint.ts";
+import { ACTIONS, READS } from "../api/endpoints.ts";
+import { download } from "../api/job-details.ts";
+import { ReadCache } from "../read-cache.ts";
+import { assetResponse } from "./asset-response.ts";
+import { type Environment, guard } from "./guard.ts";
+
+const BODY_BYTES_MAX = 1024 * 1024;
+
+/** Just under the time that the page waits between a response and its next request. */
+const CACHE_MS = 1980;
+
+const STATUS: Partial<Record<ErrorCode, ContentfulStatusCode>> = {
+  forbidden: 403,
+  permission: 403,
+  queue_absent: 404,
+  job_removed: 404,
+  state: 409,
+  payload_too_large: 413,
+  closed: 503,
+};
+
+/** Reads are `GET _api/NAME?input=JSON` and actions are `POST _api/NAME`. */
+export function createApp(services: Services): Hono<Environment> {
+  const { engine, log } = services;
+  const cache = new ReadCache(engine.ports.clock, CACHE_MS);
+  const app = new Hono<Environment>({
+    getPath: ({ url }) => /(\/_api\/[^/]+|\/playground)\/?$/.exec(new URL(url).pathname)?.[1] ?? "/",
+  });
+  app.use(guard(services.options));
+  app.get("/", (context) => {
+    const asset = context.req.query("asset");
+    // Reads the queues while the browser runs the script. The page's own request reports any error.
+    if (asset === undefined && engine.state === "ready") services.sampler.refresh("all").catch(() => {});
+    return assetResponse(context, asset ?? "dashboard.html");
+  });
+  app.get("/playground", (context) => assetResponse(context, context.req.query("asset") ?? "playground.html"));
+  app.get("/_api/viewer", (context) => context.json(context.var.viewer));
+  app.use("/_api/*", async (_, next) => {
+    // Otherwise the engine would buffer the call, and a change could apply long after the user gave up.
+    if (engine.state === "down")
+      throw new EchoMQError("disconnected", `The queue server is unreachable: ${causeText(engine.whyDown)}`);
+    await next();
+  });
+  app.get("/_api/download", async (context) => {
+    const body = await download.run(services, download.parse(context.req.query("input") ?? "{}"));
+    return context.body(body, 200, { "Content-Type": "application/octet-stream", "Content-Disposition": "attachment" });
+  });
+  for (const [name, read] of Object.entries<Endpoint>(READS)) {
+    app.get(`/_api/${name}`, async (context) => {
+      const input = read.parse(context.req.query("input") ?? "{}");
+      const run = async () => JSON.stringify(await read.run(services, input));
+      const body = await (read.isFresh ? run() : cache.get(name + JSON.stringify(input), run));
+      return context.body(body, 200, { "Content-Type": "application/json" });
+    });
+  }
+  for (const [name, action] of Object.entries<Endpoint>(ACTIONS)) {
+    app.post(`/_api/${name}`, async (context) => {
+      const { user, isReadOnly } = context.var.viewer;
+      if (isReadOnly) throw new EchoMQError("forbidden", "This dashboard is read-only.");
+      const input = action.parse(await readBody(context.req.raw));
+      const entry = { user, action: name, input, count: undefined };
+      try {
+        const result = ((await action.run(services, input)) ?? {}) as { count?: number };
+        await log.record({ ...entry, outcome: "ok", count: result.count });
+        return context.json(result);
+      } catch (error) {
+        await log.record({ ...entry, outcome: isEchoMQError(error) ? error.code : "internal" });
+        throw error;
+      } finally {
+        // Shows the change at once. If this read fails, the next pass reports why.
+        await services.sampler.read(String(input["queue"])).catch(() => {});
+        cache.clear();
+      }
+    });
+  }
+  app.onError((error, context) => {
+    if (isEchoMQError(error))
+      return context.json(
+        { code: error.code, message: error.message },
+        STATUS[error.code] ?? (error.retryable ? 503 : 400),
+      );
+    engine.ports.logger.error("A dashboard request failed", { error, cause: error.cause });
+    return context.json({ code: "internal", message: "The request failed. See the dashboard's log." }, 500);
+  });
+  return app;
+}
+
+async function readBody({ body }: Request): Promise<string> {
+  const decoder = new TextDecoder();
+  let text = "";
+  let bytes = 0;
+  // Cancelling the stream would close the socket before the error is sent.
+  for await (const chunk of (body as ReadableStream<Uint8Array> | null)?.values({ preventCancel: true }) ?? []) {
+    bytes += chunk.length;
+    if (bytes > BODY_BYTES_MAX)
+      throw new EchoMQError(
+        "payload_too_large",
+        "The request is over 1 MiB. Use the library or the CLI for larger payloads.",
+      );
+    text += decoder.decode(chunk, { stream: true });
+  }
+  return text;
+}

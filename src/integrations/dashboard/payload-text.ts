@@ -1,0 +1,121 @@
+/**
+ * Converts between stored payloads and the text shown in the browser.
+ *
+ * JSON is formatted token by token instead of being parsed into values, so large integers keep their digits.
+ */
+
+import { PAYLOAD_BYTES_MAX } from "../../core/support/defaults.ts";
+import { json, type PayloadCodec } from "../../features/payload/payload-codec.ts";
+import { HEADER_MARK, readHeader } from "../../features/payload/payload-header.ts";
+import { type Bytes, bytesOf, textOf } from "../../protocol/bytes.ts";
+import { causeText } from "../../protocol/cause-text.ts";
+import { EchoMQError } from "../../protocol/errors.ts";
+import type { DashboardOptions } from "./options.ts";
+
+/** The most characters of one value sent to the page. */
+const PREVIEW_MAX = 65_536;
+
+/** One token of valid JSON. The last string of a truncated text may lack its closing quote. */
+const TOKEN = /"(?:[^"\\]|\\.)*"?|\{\s*\}|\[\s*\]|[{}[\],:]|[^\s"{}[\],:]+/g;
+
+/** A payload, result or progress value, ready for display. */
+export interface Preview {
+  readonly text: string;
+  readonly bytes: number;
+  /** Only `json` is complete enough to be edited and written back. A `large` value has not been read. */
+  readonly kind: "json" | "text" | "large" | "truncated" | "redacted" | "unreadable";
+}
+
+/** Decodes a stored value to text. */
+export async function decodeText(stored: Bytes, codec: PayloadCodec): Promise<string> {
+  if (!stored.startsWith(HEADER_MARK)) return textOf(stored);
+  const data = await codec.decode(stored, PAYLOAD_BYTES_MAX);
+  return JSON.stringify(data, (_, value: unknown) => (typeof value === "bigint" ? String(value) : value)) ?? "";
+}
+
+/** Formats, redacts and truncates a stored value. Under redaction, a value that is not JSON is hidden entirely. */
+export async function previewOf(
+  stored: Bytes,
+  codec: PayloadCodec,
+  redact: DashboardOptions["redact"],
+): Promise<Preview> {
+  const bytes = stored.length;
+  const hidden = { text: "[redacted]", bytes, kind: "redacted" } as const;
+  if (redact === true) return hidden;
+  let text: string;
+  try {
+    text = await decodeText(stored, codec);
+  } catch (error) {
+    return redact ? hidden : { text: causeText(error), bytes, kind: "unreadable" };
+  }
+  const isJson = syntaxErrorOf(text) === undefined;
+  if (redact && !isJson) return hidden;
+  const start = text.slice(0, PREVIEW_MAX);
+  const shown = isJson ? indent(redacted(tokensOf(start), redact || [])) : start;
+  if (Math.max(text.length, shown.length) > PREVIEW_MAX)
+    return { text: shown.slice(0, PREVIEW_MAX), bytes, kind: "truncated" };
+  if (redact) return { ...hidden, text: shown };
+  const isCustom = stored.startsWith(HEADER_MARK) && readHeader(stored).codec !== json.name;
+  return { text: shown, bytes, kind: isJson && !isCustom ? "json" : "text" };
+}
+
+/** Encodes JSON text from a form. @throws EchoMQError `invalid_payload`. */
+export async function encodeText(text: string, codec: PayloadCodec): Promise<Bytes> {
+  const error = syntaxErrorOf(text);
+  if (error !== undefined) throw new EchoMQError("invalid_payload", `The payload is not valid JSON: ${error}`);
+  const tokens = tokensOf(text);
+  if (codec.isPlain) return bytesOf(tokens.join(""));
+  const rounded = tokens.find((token) => /^-?\d{16,}$/.test(token) && String(Number(token)) !== token);
+  if (rounded !== undefined)
+    throw new EchoMQError("invalid_payload", `This queue's codec would round ${rounded}. Write it as a string.`);
+  return await codec.encode(JSON.parse(text), PAYLOAD_BYTES_MAX);
+}
+
+function syntaxErrorOf(text: string): string | undefined {
+  try {
+    JSON.parse(text);
+    return undefined;
+  } catch (error) {
+    return causeText(error);
+  }
+}
+
+function tokensOf(text: string): string[] {
+  return text.match(TOKEN) ?? [];
+}
+
+function depthChange(token: string): number {
+  return Number(token === "{" || token === "[") - Number(token === "}" || token === "]");
+}
+
+function* redacted(tokens: readonly string[], fields: readonly string[]): Generator<string> {
+  const names = new Set(fields.map((field) => field.toLowerCase()));
+  let hiddenDepth: number | undefined;
+  for (const [at, token] of tokens.entries()) {
+    if (hiddenDepth !== undefined) {
+      hiddenDepth += depthChange(token);
+      if (hiddenDepth === 0) hiddenDepth = undefined;
+      continue;
+    }
+    yield token;
+    if (token === ":" && names.has((JSON.parse(tokens[at - 1] ?? '""') as string).toLowerCase())) {
+      yield '"[redacted]"';
+      hiddenDepth = 0;
+    }
+  }
+}
+
+function indent(tokens: Iterable<string>): string {
+  let text = "";
+  let depth = 0;
+  for (const token of tokens) {
+    const change = depthChange(token);
+    depth += change;
+    const newline = `\n${"  ".repeat(depth)}`;
+    if (change < 0) text += newline + token;
+    else if (change > 0 || token === ",") text += token + newline;
+    else text += token === ":" ? ": " : token;
+    if (text.length > PREVIEW_MAX) break;
+  }
+  return text;
+}

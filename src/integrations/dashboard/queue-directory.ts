@@ -1,0 +1,74 @@
+/** Discovers queues and keeps one open instance of each. */
+
+import type { Engine } from "../../core/engine/engine.ts";
+import { borrowed } from "../../core/support/engine-lease.ts";
+import { readQueueNames } from "../../features/command/queue-names.ts";
+import { QueueCore } from "../../features/queue/queue.ts";
+import { EchoMQError } from "../../protocol/errors.ts";
+import { quote } from "../../protocol/quote.ts";
+import type { DashboardOptions } from "./options.ts";
+import { ReadCache } from "./read-cache.ts";
+
+/** The minimum time between two scans of the whole keyspace. */
+const SCAN_INTERVAL_MS = 60_000;
+
+/** The queues that a dashboard shows. */
+export class QueueDirectory {
+  /** The results of keyspace scans. */
+  readonly scans: ReadCache;
+  readonly #engine: Engine;
+  readonly #options: DashboardOptions;
+  readonly #open = new Map<string, QueueCore>();
+  #names = new Set<string>();
+
+  constructor(engine: Engine, options: DashboardOptions) {
+    this.#engine = engine;
+    this.#options = options;
+    this.scans = new ReadCache(engine.ports.clock, SCAN_INTERVAL_MS);
+  }
+
+  /** Reads the registry, or scans if it is empty. Closes queues that no longer exist. */
+  async discover(): Promise<ReadonlySet<string>> {
+    this.#names = new Set(this.#options.queues ?? (await this.#readNames()));
+    for (const [name, queue] of this.#open) {
+      if (this.#names.has(name)) continue;
+      this.#open.delete(name);
+      await queue.close();
+    }
+    return this.#names;
+  }
+
+  isShown(name: string): boolean {
+    return this.#options.queues?.includes(name) ?? true;
+  }
+
+  /** @throws EchoMQError `queue_absent` for a queue that is unknown or not shown. */
+  async get(name: string): Promise<QueueCore> {
+    if (!this.#names.has(name) && !(await this.discover()).has(name)) {
+      throw new EchoMQError("queue_absent", `There is no queue named ${quote(name)} in this dashboard`);
+    }
+    return this.open(name);
+  }
+
+  /** Opens a queue that is known to exist, even if it is not registered. */
+  open(name: string): QueueCore {
+    let queue = this.#open.get(name);
+    if (queue === undefined) {
+      const codec = this.#options.codec?.(name);
+      queue = new QueueCore(name, borrowed(this.#engine), codec === undefined ? {} : { codec });
+      this.#open.set(name, queue);
+    }
+    return queue;
+  }
+
+  async close(): Promise<void> {
+    await Promise.all([...this.#open.values()].map((queue) => queue.close()));
+  }
+
+  async #readNames(): Promise<string[]> {
+    const names = await readQueueNames(this.#engine, { scan: "never" });
+    return names.length > 0
+      ? names
+      : await this.scans.get("queues", () => readQueueNames(this.#engine, { scan: true }));
+  }
+}

@@ -1,0 +1,145 @@
+/**
+ * Samples every queue for the overview. Requests trigger the sampling, so an unwatched dashboard sends no commands.
+ *
+ * A request waits only briefly for a pass and then gets the queues read so far, however many there are.
+ */
+
+import type { Engine } from "../../core/engine/engine.ts";
+import { within } from "../../core/support/with-deadline.ts";
+import type { MinuteCount } from "../../features/admin/queue-queries.ts";
+import type { WorkerInfo } from "../../features/admin/worker-registry.ts";
+import { readServerNow } from "../../features/command/server-clock.ts";
+import type { QueueOverview } from "../../index.ts";
+import { causeText } from "../../protocol/cause-text.ts";
+import { isEchoMQError } from "../../protocol/errors.ts";
+import type { QueueDirectory } from "./queue-directory.ts";
+
+/** The page's polling interval, and how early a poll may arrive. */
+const POLL_MS = 2000;
+const JITTER_MS = 50;
+/** Spaces passes further apart as queues are added: at most 200 queues are read per second on average. */
+const INTERVAL_MS_PER_QUEUE = 5;
+const WAIT_MS_MAX = 50;
+const QUEUES_AT_ONCE = 20;
+
+/** The period of the live chart. */
+export const LIVE_WINDOW_MS = 180_000;
+
+/** The minutes of history in the overview. */
+export const HISTORY_MINUTES = 60;
+
+/** The latest reading of one queue. */
+export interface QueueSample extends QueueOverview {
+  readonly name: string;
+  readonly workers: readonly (WorkerInfo & { readonly isSilent: boolean })[];
+  /** Only the minutes in which jobs finished. */
+  readonly minutes: readonly MinuteCount[];
+}
+
+/** The state of all queues, shared by all viewers. */
+export class Sampler {
+  readonly samples = new Map<string, QueueSample>();
+  /** The error of each queue that could not be read. */
+  readonly errors = new Map<string, string>();
+  /** Jobs per second across all queues. */
+  live: { atMs: number; completed: number; dead: number }[] = [];
+  queueCount = 0;
+  readonly #engine: Engine;
+  readonly #directory: QueueDirectory;
+  #pass: { listed: Promise<unknown>; done: Promise<void> } | undefined;
+  #nextPassAt = 0;
+  #lastPassAt = 0;
+  #skewMs = 0;
+  #finished = { completed: 0, dead: 0 };
+
+  constructor(engine: Engine, directory: QueueDirectory) {
+    this.#engine = engine;
+    this.#directory = directory;
+  }
+
+  /** The estimated server time. */
+  get now(): number {
+    return this.#engine.ports.clock.now() + this.#skewMs;
+  }
+
+  /** Starts a pass if one is due. Unless `wait` is `all`, some queues may still be missing afterwards. */
+  async refresh(wait: "all" | "briefly"): Promise<void> {
+    const { clock } = this.#engine.ports;
+    if (this.#pass === undefined || clock.now() >= this.#nextPassAt) {
+      this.#nextPassAt = Number.POSITIVE_INFINITY;
+      const listed = this.#list();
+      const done = listed.then((names) => this.#readAll(names));
+      this.#pass = { listed, done };
+      done.catch(() => {
+        this.#nextPassAt = 0;
+      });
+    }
+    const { listed, done } = this.#pass;
+    await listed;
+    if (wait === "all" || (await within(clock, done, WAIT_MS_MAX))) await done;
+  }
+
+  /** Reads one queue now. */
+  async read(name: string): Promise<QueueSample> {
+    const queue = await this.#directory.get(name);
+    const [overview, workers] = await Promise.all([queue.getOverview(), queue.workers()]);
+    const known = this.samples.get(name) ?? { completedTotal: 0, deadTotal: 0, minutes: [] };
+    const isUnchanged = known.completedTotal === overview.completedTotal && known.deadTotal === overview.deadTotal;
+    const minutes = isUnchanged ? known.minutes : await queue.throughput({ minutes: HISTORY_MINUTES });
+    const before = this.samples.get(name) ?? overview;
+    this.#finished.completed += Math.max(0, overview.completedTotal - before.completedTotal);
+    this.#finished.dead += Math.max(0, overview.deadTotal - before.deadTotal);
+    const sample = {
+      ...overview,
+      name,
+      minutes: minutes.filter(({ completed, failed }) => completed + failed > 0),
+      // A fully busy worker reports every five heartbeats.
+      workers: workers.map((worker) => ({ ...worker, isSilent: this.now - worker.askedAt > 10 * worker.beatMs })),
+    };
+    this.samples.set(name, sample);
+    this.errors.delete(name);
+    return sample;
+  }
+
+  async #list(): Promise<string[]> {
+    this.#skewMs = (await readServerNow(this.#engine)) - this.#engine.ports.clock.now();
+    const names = await this.#directory.discover();
+    for (const map of [this.samples, this.errors])
+      for (const name of map.keys()) if (!names.has(name)) map.delete(name);
+    this.queueCount = names.size;
+    return [...names];
+  }
+
+  async #readAll(names: readonly string[]): Promise<void> {
+    const { ports } = this.#engine;
+    const startedAt = ports.clock.now();
+    const left = names.toReversed();
+    // Independent readers, so that one slow queue does not hold up the rest.
+    const readers = await Promise.allSettled(Array.from({ length: QUEUES_AT_ONCE }, () => this.#readEach(left)));
+    for (const reader of readers) if (reader.status === "rejected") throw reader.reason;
+    const atMs = this.now;
+    const elapsedMs = atMs - this.#lastPassAt;
+    const { completed, dead } = this.#finished;
+    this.live = this.live.filter((point) => point.atMs > atMs - LIVE_WINDOW_MS);
+    if (elapsedMs > 0 && elapsedMs < LIVE_WINDOW_MS)
+      this.live.push({ atMs, completed: (completed * 1000) / elapsedMs, dead: (dead * 1000) / elapsedMs });
+    this.#finished = { completed: 0, dead: 0 };
+    this.#lastPassAt = atMs;
+    // Whole polling intervals, so that many viewers trigger no more passes than one does.
+    const leastMs = Math.max(names.length * INTERVAL_MS_PER_QUEUE, ports.clock.now() - startedAt + POLL_MS / 2);
+    this.#nextPassAt = startedAt + Math.ceil(leastMs / POLL_MS) * POLL_MS - JITTER_MS;
+  }
+
+  async #readEach(left: string[]): Promise<void> {
+    for (let name = left.pop(); name !== undefined; name = left.pop()) {
+      try {
+        await this.read(name);
+      } catch (error) {
+        if (isEchoMQError(error) && (error.retryable || error.code === "closed")) throw error;
+        this.samples.delete(name);
+        this.errors.set(name, causeText(error));
+      }
+      await new Promise<void>((resolve) => this.#engine.ports.later(resolve));
+    }
+  }
+}

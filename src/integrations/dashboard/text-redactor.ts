@@ -1,0 +1,52 @@
+/** Redacts error messages and log lines. They often quote payload values, and have no fields to select. */
+
+import type { JobError, JobSummary } from "../../index.ts";
+import type { DashboardOptions } from "./options.ts";
+
+/** The parts of an error that come from code rather than data. Anything else may be part of the message. */
+const CLASS_NAME = /^\w*(?:Error|Exception)(?:: |$)/;
+const ERROR_CODE = /^(?:[A-Z_]+|\d{1,3})$/;
+const STACK_FRAME = /^at (?:[\w$.<>#[\] ]+ \()?(?:node:[\w/]+|\S+\.[cm]?[jt]sx?):\d+:\d+\)?$/;
+
+/** Applies the `redactText` option. */
+export class TextRedactor {
+  readonly #rule: NonNullable<DashboardOptions["redactText"]>;
+
+  constructor({ redact, redactText = Boolean(redact) }: DashboardOptions) {
+    this.#rule = redactText;
+  }
+
+  get isActive(): boolean {
+    return this.#rule !== false;
+  }
+
+  text(text: string): string {
+    if (this.#rule === false || text === "") return text;
+    const shown: unknown = this.#rule === true ? undefined : this.#rule(text);
+    return typeof shown === "string" ? shown : "[redacted]";
+  }
+
+  /** Keeps the class name, so that failures can still be grouped by it. */
+  errorText(text: string): string {
+    const [name = ""] = CLASS_NAME.exec(text) ?? [];
+    return name + this.text(text.slice(name.length));
+  }
+
+  summary(job: JobSummary): JobSummary {
+    return { ...job, error: job.error && this.errorText(job.error) };
+  }
+
+  error(error: JobError): JobError {
+    if (!this.isActive) return error;
+    const { name, message, code, stack, cause, errors } = error;
+    const isClass = name === undefined || CLASS_NAME.test(name);
+    return {
+      name: isClass ? name : undefined,
+      message: this.text(isClass ? message : `${name}: ${message}`),
+      code: code === undefined || ERROR_CODE.test(String(code)) ? code : this.text(String(code)),
+      stack: stack.map((frame) => (STACK_FRAME.test(frame) ? frame : this.text(frame))),
+      cause: cause && this.error(cause),
+      errors: errors.map((member) => this.error(member)),
+    };
+  }
+}

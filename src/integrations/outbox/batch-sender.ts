@@ -1,0 +1,150 @@
+/**
+ * Enqueues a batch once, however many relays send it.
+ *
+ * Each queue keeps a receipt with the ID of the batch's last enqueued row. `RELAY` compares and advances it atomically
+ * with the add, and returns the position from which a lagging relay continues.
+ */
+
+import type { Engine } from "../../core/engine/engine.ts";
+import type { Logger } from "../../core/engine/ports.ts";
+import { warnOfIgnoredOptions } from "../../core/engine/shared-mode-warnings.ts";
+import { ADMIT_BYTES_MAX, ADMIT_ROWS_MAX } from "../../core/support/defaults.ts";
+import { admitArguments } from "../../features/command/admit-rows.ts";
+import { bytesReply } from "../../features/command/command-reply.ts";
+import { QueueKeys } from "../../features/command/queue-keys.ts";
+import { NamedQueues } from "../../features/command/queue-names.ts";
+import { COLLISIONS_MAX, idCollision } from "../../features/id/id-collision.ts";
+import { type MintSource, mintAll, openMint } from "../../features/id/id-source.ts";
+import { EchoMQError, isEchoMQError } from "../../protocol/errors.ts";
+import { decodeRow, type OutboxJob } from "./row.ts";
+import type { Batch } from "./store.ts";
+
+/** Keeps receipts apart from deduplication IDs and aliases. */
+const RECEIPT_PREFIX = "%tx:";
+
+/** How long a receipt is kept while its rows may still be in the table. */
+const RECEIPT_MS = 30 * 86_400_000;
+
+/** How long it is kept after they are deleted, for other relays that have already read them. */
+const FINISHED_RECEIPT_MS = 600_000;
+
+/** A relay that was suspended for longer rereads the batch, whose receipts may have expired. */
+const BATCH_AGE_MS_MAX = FINISHED_RECEIPT_MS / 2;
+
+/** An invalid option, a key of the wrong type, or a payload above the request limit of the server or provider. */
+const ROW_REJECTED = /bad argument|WRONGTYPE|invalid bulk length|max request size/i;
+
+/** One relay's attempt at a batch. */
+interface Attempt extends Batch {
+  /** The local time before the batch was read. */
+  readonly readAt: number;
+  setAside(rowId: number, queue: string, error: unknown): Promise<void>;
+}
+
+export class BatchSender {
+  readonly #engine: Engine;
+  readonly #logger: Logger;
+  readonly #mint: MintSource;
+  readonly #names: NamedQueues;
+
+  constructor(engine: Engine, logger: Logger, onError: (error: unknown) => void) {
+    this.#logger = logger;
+    this.#engine = engine;
+    this.#mint = openMint(engine, undefined, onError);
+    this.#names = new NamedQueues(engine);
+  }
+
+  /** Resolves with the batch's queues once every row is enqueued or set aside. */
+  async send(attempt: Attempt): Promise<string[]> {
+    const queues = new Map<string, OutboxJob[]>();
+    for (const row of attempt.rows) {
+      try {
+        const jobs = queues.get(row.queue) ?? [];
+        const job = decodeRow(row);
+        warnOfIgnoredOptions(this.#engine, this.#logger, job);
+        jobs.push(job);
+        queues.set(row.queue, jobs);
+      } catch (error) {
+        await attempt.setAside(Number(row.id), row.queue, error);
+      }
+    }
+    const results = await Promise.allSettled([...queues].map(([queue, jobs]) => this.#sendQueue(attempt, queue, jobs)));
+    for (const result of results) if (result.status === "rejected") throw result.reason;
+    return [...queues.keys()];
+  }
+
+  /** Shortens the life of a finished batch's receipts. */
+  async expireReceipts(token: string, queues: readonly string[]): Promise<void> {
+    const keys = queues.map((queue) => `${new QueueKeys(queue).base}de:${RECEIPT_PREFIX}${token}`);
+    await Promise.all(keys.map((key) => this.#engine.command(["PEXPIRE", key, String(FINISHED_RECEIPT_MS)])));
+  }
+
+  close(): Promise<void> {
+    return this.#mint.release();
+  }
+
+  async #sendQueue(attempt: Attempt, queue: string, jobs: readonly OutboxJob[]): Promise<void> {
+    this.#names.note(queue);
+    let position = 0;
+    let rowsMax: number = ADMIT_ROWS_MAX;
+    let rest = jobs;
+    while (rest[0] !== undefined) {
+      const chunk = firstChunk(rest, rowsMax);
+      const { rowId } = rest[0];
+      try {
+        const reached = await this.#sendChunk(attempt, { queue, chunk, position });
+        // After a failover the receipt can move back, and the jobs behind it are gone too.
+        rest = (reached < position ? jobs : rest).filter((job) => job.rowId > reached);
+        position = reached;
+        rowsMax = Math.min(rowsMax * 2, ADMIT_ROWS_MAX);
+      } catch (error) {
+        if (!isRowError(error)) throw error;
+        // A rejected call stores nothing, so halve it until one row is left.
+        rowsMax = Math.ceil(chunk.length / 2);
+        if (chunk.length > 1) continue;
+        await attempt.setAside(rowId, queue, error);
+        rest = rest.slice(1);
+      }
+    }
+  }
+
+  /** Returns the receipt's new position. */
+  async #sendChunk(
+    { token, readAt }: Attempt,
+    { queue, chunk, position }: { queue: string; chunk: readonly OutboxJob[]; position: number },
+  ): Promise<number> {
+    const { base, pending } = new QueueKeys(queue);
+    const receipt = [RECEIPT_PREFIX + token, String(position), String(chunk.at(-1)?.rowId), String(RECEIPT_MS)];
+    for (let tries = 1; ; tries++) {
+      const ids = await mintAll(this.#mint, chunk.length);
+      const runs = admitArguments(
+        chunk.map(({ shape, values, payload }, at) => ({ id: ids[at] ?? "", shape, values, payload })),
+      );
+      if (this.#engine.ports.clock.now() - readAt > BATCH_AGE_MS_MAX) {
+        throw new EchoMQError("timeout", `The outbox batch was read over ${BATCH_AGE_MS_MAX} ms ago`);
+      }
+      const reached = Number(bytesReply(await this.#engine.act("RELAY", [base, pending], [...receipt, ...runs])));
+      if (reached !== position) return reached;
+      if (tries > COLLISIONS_MAX) throw idCollision(ids[0] ?? "");
+      this.#mint.noteCollision(tries);
+    }
+  }
+}
+
+/** The leading jobs that fit one call, at least one. */
+function firstChunk(jobs: readonly OutboxJob[], rowsMax: number): OutboxJob[] {
+  const chunk: OutboxJob[] = [];
+  let bytes = 0;
+  for (const job of jobs) {
+    bytes += job.payload.length;
+    if (chunk.length === rowsMax || (chunk.length > 0 && bytes > ADMIT_BYTES_MAX)) break;
+    chunk.push(job);
+  }
+  return chunk;
+}
+
+/** Whether the server rejected this job or its queue. Anything else, such as full memory, is retried as an outage. */
+function isRowError(error: unknown): boolean {
+  if (isEchoMQError(error, "permission")) return /emq:\{/.test(error.message);
+  return isEchoMQError(error, "full") || (isEchoMQError(error, "refused") && ROW_REJECTED.test(error.message));
+}

@@ -1,0 +1,62 @@
+/**
+ * The outbox tables. `echomq_outbox` holds jobs and never reuses an ID. `echomq_outbox_batch` holds at most one row:
+ * the batch being relayed. `ticket` identifies a row whose job is still being encoded (insert-row.ts).
+ */
+
+import { EchoMQError } from "../../protocol/errors.ts";
+import { quote } from "../../protocol/quote.ts";
+
+/**
+ * An outbox is usually analyzed while it is nearly empty, and plans that expect no pending rows read the whole backlog
+ * for every batch. So `echomq_outbox_oldest` may not sort, and only it matches the predicate of the pending index.
+ */
+const POSTGRES = `CREATE TABLE IF NOT EXISTS echomq_outbox (
+  id bigint GENERATED ALWAYS AS IDENTITY PRIMARY KEY,
+  queue text NOT NULL,
+  options text NOT NULL,
+  payload bytea NOT NULL,
+  created_at timestamptz NOT NULL DEFAULT clock_timestamp(),
+  error text,
+  ticket text
+);
+CREATE INDEX IF NOT EXISTS echomq_outbox_pending ON echomq_outbox (id) WHERE num_nulls(error) <> 0;
+CREATE INDEX IF NOT EXISTS echomq_outbox_ticket ON echomq_outbox (ticket) WHERE ticket IS NOT NULL;
+CREATE TABLE IF NOT EXISTS echomq_outbox_batch (
+  slot integer PRIMARY KEY CHECK (slot = 1),
+  token uuid NOT NULL DEFAULT gen_random_uuid(),
+  ids bigint[] NOT NULL
+);
+CREATE OR REPLACE FUNCTION echomq_outbox_oldest(integer) RETURNS TABLE (id bigint, size integer)
+  LANGUAGE sql STABLE SET enable_sort = off
+  AS $$ SELECT id, octet_length(payload) FROM echomq_outbox WHERE num_nulls(error) <> 0 ORDER BY id LIMIT $1 $$;
+CREATE OR REPLACE FUNCTION echomq_outbox_notify() RETURNS trigger LANGUAGE plpgsql
+  AS $$ BEGIN NOTIFY echomq_outbox; RETURN NULL; END $$;
+CREATE OR REPLACE TRIGGER echomq_outbox_notify AFTER INSERT OR UPDATE ON echomq_outbox
+  FOR EACH STATEMENT EXECUTE FUNCTION echomq_outbox_notify();
+`;
+
+/** The payload comes last, because SQLite reads through it to reach any later column. */
+const SQLITE = `CREATE TABLE IF NOT EXISTS echomq_outbox (
+  id INTEGER PRIMARY KEY AUTOINCREMENT,
+  queue TEXT NOT NULL,
+  created_at TEXT NOT NULL DEFAULT (strftime('%Y-%m-%d %H:%M:%f', 'now')),
+  error TEXT,
+  ticket TEXT,
+  options TEXT NOT NULL,
+  payload BLOB NOT NULL
+);
+CREATE INDEX IF NOT EXISTS echomq_outbox_pending ON echomq_outbox (id) WHERE error IS NULL;
+CREATE INDEX IF NOT EXISTS echomq_outbox_failed ON echomq_outbox (ticket) WHERE error IS NOT NULL;
+CREATE TABLE IF NOT EXISTS echomq_outbox_batch (
+  slot INTEGER PRIMARY KEY CHECK (slot = 1),
+  token TEXT NOT NULL DEFAULT (hex(randomblob(16))),
+  ids TEXT NOT NULL
+);
+`;
+
+/** Returns the SQL that creates the outbox tables. It is safe to run again. */
+export function outboxMigration(dialect: "postgres" | "postgresql" | "sqlite"): string {
+  if (dialect === "postgres" || dialect === "postgresql") return POSTGRES;
+  if (dialect === "sqlite") return SQLITE;
+  throw new EchoMQError("invalid_option", `The dialect must be "postgres" or "sqlite", not ${quote(dialect)}`);
+}

@@ -1,0 +1,32 @@
+/** The public `OutboxRelay` class, bound to a connection. */
+
+import type { Connected } from "../../api/connected.ts";
+import { constructorLease } from "../../api/constructor-lease.ts";
+import { EchoMQError } from "../../protocol/errors.ts";
+import type { Durable } from "../../runtime/connection/engine-registry.ts";
+import { RelayCore, type RelayOptions } from "./relay.ts";
+
+/** Options of {@link OutboxRelay}. */
+export type OutboxRelayOptions = RelayOptions & Connected & Durable;
+
+/**
+ * Moves committed jobs from the outbox table to their queues. Starts immediately and runs until it is closed.
+ *
+ * @example
+ * const relay = new OutboxRelay({ database: pool, connection: "valkey://localhost:6379" });
+ */
+export class OutboxRelay extends RelayCore {
+  /** @throws EchoMQError `invalid_connection`, `unknown_option`, `invalid_option`. */
+  constructor(options: OutboxRelayOptions) {
+    const { lease, keep } = constructorLease(options, options?.durability);
+    // Falling back to memory would delete committed rows and lose their jobs.
+    if (!options?.connection && lease.engine.kind === "embedded") {
+      throw new EchoMQError(
+        "invalid_connection",
+        "OutboxRelay has no server: pass connection, or set ECHOMQ_URL to a server URL",
+      );
+    }
+    super(lease, options);
+    keep();
+  }
+}

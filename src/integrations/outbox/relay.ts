@@ -1,0 +1,223 @@
+/// <reference lib="esnext.disposable" preserve="true" />
+/** The relay loop: read a batch, enqueue it, delete it. Every step is safe to repeat or abandon. */
+
+import type { Clock, Logger } from "../../core/engine/ports.ts";
+import { CLOSE_TIMEOUT_MS_DEFAULT } from "../../core/support/defaults.ts";
+import { type Duration, durationMs } from "../../core/support/duration.ts";
+import { Emitter } from "../../core/support/emitter.ts";
+import type { EngineLease } from "../../core/support/engine-lease.ts";
+import { assertBoolean, assertKnownOptions, assertWhole, checkedLogger } from "../../core/support/option-check.ts";
+import { ThrottledLog } from "../../core/support/throttled-log.ts";
+import { within } from "../../core/support/with-deadline.ts";
+import { causeText } from "../../protocol/cause-text.ts";
+import { EchoMQError } from "../../protocol/errors.ts";
+import { BatchSender } from "./batch-sender.ts";
+import { hasMethod, isPool, isSqlite, type PostgresClient, type PostgresPool, type SqliteDatabase } from "./clients.ts";
+import { CommitListener } from "./commit-listener.ts";
+import { postgresStore } from "./postgres-store.ts";
+import { sqliteStore } from "./sqlite-store.ts";
+import type { Backlog, OutboxStore } from "./store.ts";
+
+/** Options of a relay. */
+export interface RelayOptions {
+  /** A `pg.Pool`, a PGlite instance or a `better-sqlite3` database. Close it after the relay. */
+  readonly database: PostgresClient | SqliteDatabase;
+  /** How often an idle relay checks the table, up to an hour. Default: 1 s on PostgreSQL, 50 ms on SQLite. */
+  readonly pollInterval?: Duration;
+  /** Holds one connection of a `pg.Pool` for `LISTEN`. Default `true`. */
+  readonly listen?: boolean;
+  /** Receives warnings for events that have no listener. Default: stderr. */
+  readonly logger?: Logger;
+}
+
+/** The state of the outbox table, and this relay's progress. */
+export interface RelayStats extends Backlog {
+  /** Enqueued rows that this relay has deleted since it started. */
+  readonly relayed: number;
+}
+
+/** Events of a relay. */
+export interface RelayEvents {
+  /** This many enqueued rows were deleted from the table. */
+  relayed: [count: number];
+  /** A row was set aside. */
+  failed: [row: { readonly id: number; readonly queue: string }, error: unknown];
+  /** The database or the queue server failed. The relay keeps retrying. */
+  error: [error: unknown];
+}
+
+const OPTIONS = {
+  owner: "OutboxRelay",
+  known: ["database", "connection", "durability", "pollInterval", "listen", "logger"],
+  foreign: { pool: "use database", db: "use database" },
+};
+
+const RETRY_MS_MIN = 50;
+const RETRY_MS_MAX = 2000;
+
+/** `pg` has no default timeout, so a half-open connection would otherwise stop the relay. */
+const ROUND_MS_MAX = 60_000;
+
+/** A relay on a given engine. */
+export class RelayCore implements AsyncDisposable {
+  readonly #lease: EngineLease;
+  readonly #clock: Clock;
+  readonly #store: OutboxStore;
+  readonly #sender: BatchSender;
+  readonly #pool: PostgresPool | undefined;
+  readonly #listener: CommitListener | undefined;
+  readonly #events: Emitter<RelayEvents>;
+  readonly #log: ThrottledLog<"error" | "failed" | "listener">;
+  readonly #loop: Promise<void>;
+  #relayed = 0;
+  /** Whether a commit arrived since the current round began. */
+  #isNotified = false;
+  #retryMs = 0;
+  #wake: (() => void) | undefined;
+  #closing: Promise<void> | undefined;
+
+  /** @param lease released by `close`. If the constructor throws, the caller must release it. */
+  constructor(lease: EngineLease, options: RelayOptions) {
+    assertKnownOptions(options, OPTIONS);
+    const { clock } = lease.engine.ports;
+    const logger = checkedLogger(options?.logger, lease.engine.ports.logger);
+    this.#store = openStore(options?.database, clock);
+    const { database, listen = true, pollInterval = this.#store.pollMs } = options;
+    const pollMs = durationMs(pollInterval, "pollInterval");
+    assertWhole(pollMs, "pollInterval", { min: 1, max: 3_600_000 });
+    assertBoolean(listen, "listen");
+    this.#lease = lease;
+    this.#clock = clock;
+    this.#log = new ThrottledLog(clock, logger, "Outbox relay");
+    this.#events = new Emitter(["relayed", "failed", "error"], (error) =>
+      this.#log.warn("listener", `a listener threw: ${causeText(error)}`),
+    );
+    this.#sender = new BatchSender(lease.engine, logger, this.#report);
+    if (isPool(database)) {
+      this.#pool = database;
+      // Without a listener, pg ends the process when an idle connection breaks.
+      database.on("error", this.#report);
+      if (listen)
+        this.#listener = new CommitListener(database, { clock, onCommit: this.#notify, onError: this.#report });
+    }
+    this.#listener?.start();
+    this.#loop = this.#run(pollMs);
+  }
+
+  /** Adds an event listener. */
+  on<Name extends keyof RelayEvents>(name: Name, listener: (...args: RelayEvents[Name]) => void): this {
+    this.#events.on(name, listener);
+    return this;
+  }
+
+  /** Adds a listener for the next event only. */
+  once<Name extends keyof RelayEvents>(name: Name, listener: (...args: RelayEvents[Name]) => void): this {
+    this.#events.once(name, listener);
+    return this;
+  }
+
+  /** Removes an event listener. */
+  off<Name extends keyof RelayEvents>(name: Name, listener: (...args: RelayEvents[Name]) => void): this {
+    this.#events.off(name, listener);
+    return this;
+  }
+
+  /** Reads the lag and row counts from the database. Works while the queue server is unreachable. */
+  async stats(): Promise<RelayStats> {
+    return { ...(await this.#store.backlog()), relayed: this.#relayed };
+  }
+
+  /** Makes the rows that were set aside pending again and returns the count. */
+  async retryFailed(): Promise<number> {
+    const count = await this.#store.retryFailed();
+    this.#notify();
+    return count;
+  }
+
+  /** Stops after the current batch, waiting for it as long as `Queue.close` would. Other rows stay in the table. */
+  close(): Promise<void> {
+    this.#closing ??= this.#close();
+    return this.#closing;
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.close();
+  }
+
+  async #close(): Promise<void> {
+    this.#wake?.();
+    await within(this.#clock, Promise.all([this.#loop, this.#listener?.stop()]), CLOSE_TIMEOUT_MS_DEFAULT);
+    this.#pool?.off("error", this.#report);
+    await this.#sender.close();
+    await this.#lease.release();
+  }
+
+  async #run(pollMs: number): Promise<void> {
+    while (this.#closing === undefined) {
+      this.#isNotified = false;
+      try {
+        const round = this.#relayBatch();
+        if (!(await within(this.#clock, round, ROUND_MS_MAX))) {
+          throw new EchoMQError("timeout", `An outbox batch took over ${ROUND_MS_MAX} ms: check the database`);
+        }
+        const hadBatch = await round;
+        this.#retryMs = 0;
+        // SQLite and the embedded engine never yield to the event loop by themselves.
+        if (hadBatch || this.#isNotified) await new Promise<void>((resolve) => this.#lease.engine.ports.later(resolve));
+        else await this.#sleep(pollMs);
+      } catch (error) {
+        this.#retryMs = Math.min(Math.max(this.#retryMs * 2, RETRY_MS_MIN), RETRY_MS_MAX);
+        this.#report(error);
+        await this.#sleep(this.#retryMs);
+      }
+    }
+  }
+
+  /** Returns whether there was a batch. */
+  async #relayBatch(): Promise<boolean> {
+    const readAt = this.#clock.now();
+    const batch = await this.#store.nextBatch();
+    if (batch === undefined) return false;
+    const setAside = async (id: number, queue: string, error: unknown) => {
+      await this.#store.setAside(batch.token, id, causeText(error));
+      if (!this.#events.emit("failed", { id, queue }, error))
+        this.#log.warn("failed", `row ${id} was set aside: ${causeText(error)}`);
+    };
+    const queues = await this.#sender.send({ ...batch, readAt, setAside });
+    const count = await this.#store.finish(batch.token);
+    this.#relayed += count;
+    if (count === 0) return true;
+    await this.#sender.expireReceipts(batch.token, queues).catch(this.#report);
+    this.#events.emit("relayed", count);
+    return true;
+  }
+
+  async #sleep(ms: number): Promise<void> {
+    if (this.#closing !== undefined) return;
+    const woken = new Promise<void>((resolve) => {
+      this.#wake = resolve;
+    });
+    await within(this.#clock, woken, ms);
+  }
+
+  readonly #notify = (): void => {
+    this.#isNotified = true;
+    if (this.#retryMs === 0) this.#wake?.();
+  };
+
+  readonly #report = (error: unknown): void => {
+    if (!this.#events.emit("error", error)) this.#log.warn("error", `retrying after an error: ${causeText(error)}`);
+  };
+}
+
+function openStore(database: RelayOptions["database"], clock: Clock): OutboxStore {
+  if (isSqlite(database)) return sqliteStore(database, clock);
+  // A single pg client cannot reconnect, and would show the relay its own uncommitted rows.
+  if (isPool(database) || (hasMethod(database, "query") && !hasMethod(database, "connect")))
+    return postgresStore(database);
+  throw new EchoMQError(
+    "invalid_option",
+    "database must be a pg.Pool (not a single client or URL) or a better-sqlite3 database",
+    { details: { option: "database" } },
+  );
+}

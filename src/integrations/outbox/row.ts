@@ -1,0 +1,65 @@
+/**
+ * The stored form of a job. It is fully encoded, so a relay needs no schemas, codecs or encryption keys.
+ *
+ * `options` is a JSON array of byte strings: the job's `ADMIT` shape, then its values.
+ */
+
+import type { AdmitBytesRow } from "../../features/command/admit-rows.ts";
+import { type Draft, rowOf } from "../../features/job/job-draft.ts";
+import { arrayOf, type Bytes, bytesFrom } from "../../protocol/bytes.ts";
+import { EchoMQError } from "../../protocol/errors.ts";
+import { assertQueueName } from "../../protocol/key.ts";
+import { quote } from "../../protocol/quote.ts";
+
+/** An encoded job. */
+export type Columns = [options: string, payload: Uint8Array];
+
+/** A row of `echomq_outbox`. The type of `id` depends on the driver. */
+export interface OutboxRow {
+  readonly id: number | bigint | string;
+  readonly queue: string;
+  readonly options: string;
+  readonly payload: Uint8Array;
+}
+
+/** A decoded row. It gets its job ID when it is sent. */
+export interface OutboxJob extends Omit<AdmitBytesRow, "id"> {
+  readonly rowId: number;
+}
+
+export function encodeRow(draft: Draft, payload: Bytes): Columns {
+  const { shape, values } = rowOf(draft, "", payload);
+  return [JSON.stringify([shape, ...values]), arrayOf(payload)];
+}
+
+/** Throws if the row is malformed. The server validates the option values. */
+export function decodeRow({ id, queue, options, payload }: OutboxRow): OutboxJob {
+  assertQueueName(queue);
+  const [shape, ...values] = parseStrings(options);
+  if (shape?.length !== values.length) {
+    throw new EchoMQError("invalid_option", `Invalid options column ${quote(options)}: insert rows with Outbox.add`);
+  }
+  if (!ArrayBuffer.isView(payload)) {
+    throw new EchoMQError("invalid_payload", "The payload column is not binary: insert rows with Outbox.add");
+  }
+  return { rowId: Number(id), shape, values, payload: bytesOfColumn(payload) };
+}
+
+/** Drivers return a `Buffer` where there is one, and it converts many times faster. */
+function bytesOfColumn(payload: Uint8Array): Bytes {
+  return globalThis.Buffer?.isBuffer(payload) ? payload.toString("latin1") : bytesFrom(payload);
+}
+
+/** Returns an empty array unless `text` is a JSON array of byte strings. */
+function parseStrings(text: string): Bytes[] {
+  try {
+    const list: unknown = JSON.parse(text);
+    return Array.isArray(list) && list.every(isBytes) ? list : [];
+  } catch {
+    return [];
+  }
+}
+
+function isBytes(value: unknown): value is Bytes {
+  return typeof value === "string" && !/[\u0100-\uffff]/.test(value);
+}

@@ -1,0 +1,89 @@
+/** The relay's SQLite statements. */
+
+import type { Clock } from "../../core/engine/ports.ts";
+import { EchoMQError } from "../../protocol/errors.ts";
+import type { SqliteDatabase } from "./clients.ts";
+import { BATCH_BYTES_MAX, BATCH_ROWS_MAX, backlogOf, batchOf, type OutboxStore } from "./store.ts";
+
+const PEEK = "SELECT 1 FROM echomq_outbox WHERE error IS NULL LIMIT 1";
+
+const OPEN = `INSERT OR IGNORE INTO echomq_outbox_batch (slot, ids)
+  SELECT 1, json_group_array(id) FROM (
+    SELECT id, sum(size) OVER (ORDER BY id) - size AS start FROM (
+      SELECT id, length(payload) AS size FROM echomq_outbox WHERE error IS NULL ORDER BY id LIMIT ?
+    )
+  ) WHERE start < ?`;
+
+const READ = `SELECT token, id, queue, options, payload FROM echomq_outbox_batch
+  LEFT JOIN echomq_outbox ON id IN (SELECT value FROM json_each(ids)) AND error IS NULL ORDER BY id`;
+
+const DELETE_ROWS = `DELETE FROM echomq_outbox
+  WHERE id IN (SELECT value FROM echomq_outbox_batch, json_each(ids) WHERE token = ?) AND error IS NULL`;
+
+const DELETE_BATCH = "DELETE FROM echomq_outbox_batch WHERE token = ?";
+
+const SET_ASIDE = `UPDATE echomq_outbox SET error = ?
+  WHERE id = ? AND EXISTS (SELECT 1 FROM echomq_outbox_batch WHERE token = ?)`;
+
+const RETRY = `UPDATE echomq_outbox SET error = NULL
+  WHERE error IS NOT NULL AND ticket IS NULL AND id NOT IN (SELECT value FROM echomq_outbox_batch, json_each(ids))`;
+
+const BACKLOG = `SELECT (SELECT count(*) FROM echomq_outbox WHERE error IS NULL) AS pending,
+  (SELECT count(*) FROM echomq_outbox WHERE error IS NOT NULL) AS failed,
+  (SELECT (julianday('now') - julianday(created_at)) * 86400000 FROM echomq_outbox
+    WHERE error IS NULL ORDER BY id LIMIT 1) AS lag`;
+
+const BUSY_RETRY_MS = 5;
+const BUSY_MS_MAX = 5000;
+
+export function sqliteStore(database: SqliteDatabase, clock: Clock): OutboxStore {
+  const run = (text: string, ...values: unknown[]) => database.prepare(text).run(...values).changes;
+  const all = (text: string) => database.prepare(text).all();
+
+  /** SQLite waits for a lock by blocking the event loop, which the lock's holder may need in order to commit. */
+  function withShortLockWait<Result>(work: () => Result): Result {
+    const [{ timeout }] = all("PRAGMA busy_timeout") as [{ timeout: number | bigint }];
+    // Pragmas take no parameters.
+    all(`PRAGMA busy_timeout = ${BUSY_RETRY_MS}`);
+    try {
+      return work();
+    } finally {
+      all(`PRAGMA busy_timeout = ${Number(timeout)}`);
+    }
+  }
+
+  /** On a connection shared with the application, a statement would see uncommitted rows and could be rolled back. */
+  async function betweenTransactions<Result>(work: () => Result): Promise<Result> {
+    for (let waited = 0; waited < BUSY_MS_MAX; waited += BUSY_RETRY_MS) {
+      try {
+        if (!database.inTransaction) return withShortLockWait(work);
+      } catch (error) {
+        if (!String((error as { code?: unknown }).code).startsWith("SQLITE_BUSY")) throw error;
+      }
+      await new Promise<void>((resolve) => clock.after(BUSY_RETRY_MS, resolve));
+    }
+    throw new EchoMQError(
+      "timeout",
+      `A SQLite transaction was open for over ${BUSY_MS_MAX} ms: commit it or roll it back`,
+    );
+  }
+
+  return {
+    pollMs: 50,
+    nextBatch: () =>
+      betweenTransactions(() => {
+        // An idle relay does not take the write lock.
+        if (all(PEEK).length > 0) run(OPEN, BATCH_ROWS_MAX, BATCH_BYTES_MAX);
+        return batchOf(all(READ));
+      }),
+    async finish(token) {
+      // A crash between these leaves an empty batch, which the next relay finishes.
+      const count = await betweenTransactions(() => run(DELETE_ROWS, token));
+      await betweenTransactions(() => run(DELETE_BATCH, token));
+      return count;
+    },
+    setAside: (token, rowId, error) => betweenTransactions(() => void run(SET_ASIDE, error, rowId, token)),
+    retryFailed: () => betweenTransactions(() => run(RETRY)),
+    backlog: () => betweenTransactions(() => backlogOf(all(BACKLOG))),
+  };
+}

@@ -1,0 +1,122 @@
+/**
+ * State shared by a server's clients: the engine adapter, sessions, subscriptions and `INFO` counters.
+ */
+
+import type { Logger, Ports } from "../../core/engine/ports.ts";
+import type { ServerAdapter } from "../../storage/embedded/server-adapter.ts";
+import { PubSub, type Subscriber } from "./pub-sub.ts";
+
+/** Counters since server startup. */
+export interface ServerStats {
+  connections: number;
+  rejectedConnections: number;
+  commands: number;
+  inputBytes: number;
+  outputBytes: number;
+}
+
+export interface ClientLimits {
+  readonly bulkBytesMax: number;
+  readonly commandBytesMax: number;
+}
+
+/** Where a server listens, for `INFO` and `CONFIG GET`. */
+export interface Listening {
+  /** 0 when it listens on a unix socket only. */
+  readonly port: number;
+  readonly host: string;
+  readonly path: string;
+}
+
+export interface HubOptions {
+  readonly adapter: ServerAdapter;
+  readonly ports: Ports;
+  readonly password: string | undefined;
+  readonly limits: ClientLimits;
+  readonly clientsMax: number;
+  readonly idleMs: number;
+  /** Identifies this server run in `INFO`. */
+  readonly runId: string;
+}
+
+export class Hub<Client extends Subscriber & { readonly id: number }> {
+  readonly adapter: ServerAdapter;
+  readonly ports: Ports;
+  readonly logger: Logger;
+  /** `undefined` disables authentication. */
+  readonly password: string | undefined;
+  readonly limits: ClientLimits;
+  readonly clientsMax: number;
+  readonly idleMs: number;
+  readonly runId: string;
+  readonly startedAt: number;
+  readonly pubSub = new PubSub();
+  readonly stats: ServerStats = {
+    connections: 0,
+    rejectedConnections: 0,
+    commands: 0,
+    inputBytes: 0,
+    outputBytes: 0,
+  };
+  /** Set once the server is listening. */
+  listening: Listening = { port: 0, host: "", path: "" };
+  readonly #sessions = new Map<number, Client>();
+  readonly #untap: () => void;
+  #lastId = 0;
+  #onEmpty: (() => void) | undefined;
+
+  constructor(options: HubOptions) {
+    this.adapter = options.adapter;
+    this.ports = options.ports;
+    this.logger = options.ports.logger;
+    this.password = options.password;
+    this.limits = options.limits;
+    this.clientsMax = options.clientsMax;
+    this.idleMs = options.idleMs;
+    this.runId = options.runId;
+    this.startedAt = options.ports.clock.now();
+    this.#untap = this.adapter.tap(this.pubSub);
+  }
+
+  now(): number {
+    return this.ports.clock.now();
+  }
+
+  nextId(): number {
+    return ++this.#lastId;
+  }
+
+  get sessionCount(): number {
+    return this.#sessions.size;
+  }
+
+  /** All clients, the oldest first. */
+  sessions(): Client[] {
+    return [...this.#sessions.values()];
+  }
+
+  session(id: number): Client | undefined {
+    return this.#sessions.get(id);
+  }
+
+  add(session: Client): void {
+    this.#sessions.set(session.id, session);
+    this.stats.connections++;
+  }
+
+  forget(session: Client): void {
+    this.#sessions.delete(session.id);
+    this.pubSub.leaveAll(session);
+    if (this.#sessions.size === 0) this.#onEmpty?.();
+  }
+
+  /** Calls `listener` when the last client disconnects, or immediately if there are none. */
+  onEmpty(listener: () => void): void {
+    if (this.#sessions.size === 0) listener();
+    else this.#onEmpty = listener;
+  }
+
+  close(): void {
+    this.#untap();
+  }
+}

@@ -1,0 +1,147 @@
+/**
+ * Dispatches a client command. Checks run in Valkey's order: name, arity, authentication, connection state.
+ */
+
+import type { Bytes } from "../../protocol/bytes.ts";
+import { takes } from "../../storage/embedded/command/command-facts.ts";
+import { encodeReply } from "../../storage/embedded/command/encode-reply.ts";
+import { CommandError } from "../../storage/embedded/store/command-error.ts";
+import { actCommands } from "./act-commands.ts";
+import { blockingCommands } from "./blocking-commands.ts";
+import { clientCommands } from "./client-commands.ts";
+import { commandListing } from "./command-listing.ts";
+import { connectionCommands } from "./connection-commands.ts";
+import { status } from "./frames.ts";
+import { infoCommands } from "./info-commands.ts";
+import { pubSubCommands } from "./pub-sub-commands.ts";
+import { scriptCommands } from "./script-commands.ts";
+import { type ServedCommand, type ServedRun, served } from "./served-command.ts";
+import type { PreparedCommand, Session } from "./session.ts";
+import { abort, queue, spoil, transactionCommands } from "./transaction-commands.ts";
+
+const COMMANDS: ReadonlyMap<string, ServedCommand> = new Map(
+  [
+    connectionCommands,
+    clientCommands,
+    infoCommands,
+    commandListing((): Iterable<ServedCommand> => COMMANDS.values()),
+    pubSubCommands,
+    transactionCommands,
+    blockingCommands,
+    scriptCommands,
+    actCommands,
+  ]
+    .flatMap((rows) => served(rows))
+    .map((command) => [command.name, command]),
+);
+
+const CONTAINERS: ReadonlySet<string> = new Set(
+  [...COMMANDS.keys()].filter((name) => name.includes("|")).map((name) => name.slice(0, name.indexOf("|"))),
+);
+
+/** HTTP request words, which indicate a cross-protocol attack from a browser. */
+const CROSS_PROTOCOL: ReadonlySet<string> = new Set(["POST", "HOST:"]);
+
+/** Commands allowed before authentication. */
+const BEFORE_AUTH: ReadonlySet<string> = new Set(["AUTH", "HELLO", "QUIT", "RESET"]);
+
+/** Commands allowed for a subscribed RESP2 client, which cannot distinguish replies from messages. */
+const WHILE_SUBSCRIBED: ReadonlySet<string> = new Set([
+  "SUBSCRIBE",
+  "UNSUBSCRIBE",
+  "PSUBSCRIBE",
+  "PUNSUBSCRIBE",
+  "PING",
+  "QUIT",
+  "RESET",
+]);
+
+/** Commands that run immediately inside a transaction. */
+const IN_TRANSACTION: ReadonlySet<string> = new Set(["EXEC", "DISCARD", "QUIT", "RESET"]);
+/** Commands not allowed in a transaction. */
+const NOT_IN_TRANSACTION: ReadonlySet<string> = new Set(["MULTI", "WATCH"]);
+/** Commands for subscribed clients. */
+const TO_LEAVE: ReadonlySet<string> = new Set(["UNSUBSCRIBE", "PUNSUBSCRIBE"]);
+
+const REPEATED_BYTES_MAX = 128;
+
+/** Runs a command and returns its reply, or `undefined` if the session blocks. @throws CommandError */
+export function runCommand(session: Session, words: readonly Bytes[]): Bytes | undefined {
+  const [name = "", ...args] = words;
+  if (CROSS_PROTOCOL.has(name.toUpperCase())) {
+    session.hub.logger.warn("Disconnected a client that sent an HTTP request", { client: session.peer.address });
+    session.destroy();
+    return undefined;
+  }
+  let ready: PreparedCommand;
+  try {
+    ready = prepare(session, name, args);
+    judge(session, ready.name);
+  } catch (error) {
+    spoil(session);
+    if (session.lastCommand === "exec" && error instanceof CommandError) throw abort(session, error.text);
+    throw error;
+  }
+  if (session.queued !== undefined && !IN_TRANSACTION.has(ready.name)) {
+    queue(session, ready);
+    return status("QUEUED");
+  }
+  return session.hub.adapter.step(() => ready.run(session, args));
+}
+
+/** Finds a command and checks the number of its arguments. @throws CommandError */
+function prepare(session: Session, name: Bytes, args: readonly Bytes[]): PreparedCommand {
+  session.lastCommand = "NULL";
+  const own = connectionCommand(name.toUpperCase(), args);
+  const { name: fullName, facts } = own ?? session.hub.adapter.table.named(name, args);
+  session.lastCommand = fullName.toLowerCase();
+  if (!takes(facts, args.length)) throw wrongNumber(fullName);
+  return { name: fullName, run: own?.run ?? runPlain(name.toUpperCase()), args };
+}
+
+/** Finds a server command. One name can be both a command and a container: `COMMAND`, `COMMAND COUNT`. */
+function connectionCommand(name: string, args: readonly Bytes[]): ServedCommand | undefined {
+  const [word] = args;
+  if (!CONTAINERS.has(name) || (word === undefined && COMMANDS.has(name))) return COMMANDS.get(name);
+  if (word === undefined) throw wrongNumber(name);
+  const command = COMMANDS.get(`${name}|${word.toUpperCase()}`);
+  if (command !== undefined) return command;
+  throw new CommandError(`ERR unknown subcommand '${shown(word)}'. Try ${name} HELP.`);
+}
+
+/** Truncates a word for an error reply, by length and at the first NUL. */
+export function shown(word: Bytes): Bytes {
+  const end = word.indexOf("\0");
+  return word.slice(0, end < 0 ? REPEATED_BYTES_MAX : Math.min(end, REPEATED_BYTES_MAX));
+}
+
+function wrongNumber(name: string): CommandError {
+  return new CommandError(`ERR wrong number of arguments for '${name.toLowerCase()}' command`);
+}
+
+/** Creates a handler that runs an engine command and encodes its reply. */
+function runPlain(name: string): ServedRun {
+  return (session, args) => {
+    const { table } = session.hub.adapter;
+    const command = table.find(name, args);
+    const answer = session.hub.adapter.run(name, args);
+    return encodeReply(answer, table.replyForm(command, args), session.resp);
+  };
+}
+
+/** Checks that the client may run this command now. @throws CommandError */
+function judge(session: Session, name: string): void {
+  if (!session.isTrusted && !BEFORE_AUTH.has(name)) throw new CommandError("NOAUTH Authentication required.");
+  if (session.queued !== undefined && NOT_IN_TRANSACTION.has(name)) {
+    throw new CommandError("ERR Command not allowed inside a transaction");
+  }
+  if (session.resp === 2 && session.isSubscribed && !WHILE_SUBSCRIBED.has(name)) {
+    throw new CommandError(
+      `ERR Can't execute '${name.toLowerCase()}': only (P|S)SUBSCRIBE / (P|S)UNSUBSCRIBE / PING / QUIT / RESET are ` +
+        "allowed in this context",
+    );
+  }
+  if (TO_LEAVE.has(name) && !session.isSubscribed) {
+    throw new CommandError(`NOSUB '${name.toLowerCase()}' command executed not in subscribed mode`);
+  }
+}

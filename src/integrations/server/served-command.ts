@@ -1,0 +1,29 @@
+/**
+ * Types for commands that the server implements itself: metadata plus a handler.
+ */
+
+import type { Bytes } from "../../protocol/bytes.ts";
+import { type CommandFacts, commandFacts } from "../../storage/embedded/command/command-facts.ts";
+import type { Session } from "./session.ts";
+
+/**
+ * Runs a command whose arity is already checked. Returns the reply frame, or `undefined` if the session blocks until
+ * `Session.answerWait`.
+ *
+ * @throws CommandError with the error reply.
+ */
+export type ServedRun = (session: Session, args: readonly Bytes[]) => Bytes | undefined;
+
+export interface ServedCommand {
+  /** Uppercase; a subcommand as `CONTAINER|SUBCOMMAND`. */
+  readonly name: string;
+  readonly facts: CommandFacts;
+  readonly run: ServedRun;
+}
+
+/** Commands by name: a metadata line as in `command-facts.ts`, and the handler. */
+export type ServedRows = Readonly<Record<string, readonly [facts: string, run: ServedRun]>>;
+
+export function served(rows: ServedRows): ServedCommand[] {
+  return Object.entries(rows).map(([name, [facts, run]]) => ({ name, facts: commandFacts(facts), run }));
+}

@@ -1,0 +1,158 @@
+/** Matches added jobs against patterns. Failure messages show the closest job and how it differs. */
+
+import type { Duration } from "../../core/support/duration.ts";
+import { checkedDelayMs } from "../../core/support/duration.ts";
+import { assertKnownOptions, nearestName } from "../../core/support/option-check.ts";
+import type { StoredJob } from "../../features/job/job.ts";
+import type { JobOverrides } from "../../features/job/stored-options.ts";
+import { EchoMQError } from "../../protocol/errors.ts";
+import { quote } from "../../protocol/quote.ts";
+import { type Difference, differences, shown } from "./near-match.ts";
+
+/** Maximum jobs listed in a message. */
+const LISTED_MAX = 5;
+
+/** A snapshot of a job at the time it was added. */
+export interface AddedJobRecord<Data = unknown, Name extends string = string> {
+  readonly queue: string;
+  readonly id: string;
+  readonly name: Name;
+  readonly data: Data;
+  /** The delay in ms on the store's clock; 0 if the job was ready immediately. */
+  readonly delayMs: number;
+  /** The initial state: `pending`, `scheduled` or `awaiting_children`. */
+  readonly state: string;
+  readonly priority: number;
+  readonly lane: string | undefined;
+  readonly jobId: string | undefined;
+  readonly deduplicationId: string | undefined;
+  /** The ID of the scheduler that created the job, if any. */
+  readonly schedulerId: string | undefined;
+  /** Per-job overrides of worker options. */
+  readonly options: JobOverrides;
+  /** The job as it was added. Its methods operate on the current job. */
+  readonly job: StoredJob<Data, Name>;
+}
+
+/** A deeply partial value. */
+export type PartOf<Value> = Value extends readonly unknown[] | Date
+  ? Value
+  : Value extends object
+    ? { readonly [Name in keyof Value]?: PartOf<Value[Name]> }
+    : Value;
+
+/**
+ * A pattern for matching jobs. Omitted properties match anything. `data` may contain test framework matchers such as
+ * `expect.objectContaining({ … })`, which has type `any`.
+ */
+export interface AddedPattern<Data = unknown, Name extends string = string> {
+  readonly name?: Name;
+  readonly data?: PartOf<Data>;
+  /** The delay that the job was added with. */
+  readonly delay?: Duration;
+  readonly id?: string;
+  readonly state?: string;
+  readonly priority?: number;
+  readonly lane?: string;
+  readonly jobId?: string;
+  readonly deduplicationId?: string;
+  readonly schedulerId?: string;
+}
+
+const PATTERN_TABLE = {
+  owner: "a job pattern",
+  example: '{ name: "welcome", data: { to: "ada@example.com" } }',
+  known: ["name", "data", "delay", "id", "state", "priority", "lane", "jobId", "deduplicationId", "schedulerId"],
+  foreign: { opts: "specify the option directly: delay, priority, lane, jobId", queue: "it is the first argument" },
+};
+
+/** Named `AssertionError` so that test frameworks display it as a failed assertion. */
+export class AddedAssertionError extends Error {
+  override readonly name = "AssertionError";
+}
+
+/** Returns the jobs that match a pattern. */
+export function likePattern(jobs: readonly AddedJobRecord[], pattern: AddedPattern): AddedJobRecord[] {
+  const plain = checkedPattern(pattern);
+  return jobs.filter((job) => differences(plain, job, "").length === 0);
+}
+
+/** Builds the failure message for no matches or the wrong number of matches. */
+export function missText(queue: string, jobs: readonly AddedJobRecord[], miss: Miss): string {
+  const expected = miss.times === undefined ? "a job" : jobCount(miss.times);
+  const lines = [`expected ${expected} matching ${shown(miss.pattern)} in queue ${queue}, found ${miss.found.length}`];
+  if (jobs.length === 0) return `${lines[0]}: no jobs were added to this queue`;
+  if (miss.found.length > 0) return [...lines, ...list(miss.found)].join("\n");
+  const [nearest, found] = nearestOf(jobs, checkedPattern(miss.pattern));
+  lines.push(`${jobCount(jobs.length)} added; the closest match is ${title(nearest)}:`);
+  for (const one of found) lines.push(`  ${one.path}: expected ${shown(one.expected)}, got ${shown(one.actual)}`);
+  return lines.join("\n");
+}
+
+/** Builds the failure message for unexpected matches. */
+export function hitText(queue: string, pattern: AddedPattern, found: readonly AddedJobRecord[]): string {
+  const headline = `expected no job matching ${shown(pattern)} in queue ${queue}, found ${found.length}`;
+  return [headline, ...list(found)].join("\n");
+}
+
+export interface Miss {
+  readonly pattern: AddedPattern;
+  /** The expected count; `undefined` for at least one. */
+  readonly times: number | undefined;
+  readonly found: readonly AddedJobRecord[];
+}
+
+/** The possible initial states. */
+const ADDED_STATES = ["pending", "scheduled", "awaiting_children"] as const;
+
+/** Rejects unknown states, which would make a negative assertion always pass. */
+function assertAddedState(state: unknown): void {
+  if (typeof state !== "string" || (ADDED_STATES as readonly string[]).includes(state)) return;
+  const nearest = nearestName(state, ADDED_STATES);
+  const advice = nearest === undefined ? `use one of ${ADDED_STATES.join(", ")}` : `did you mean ${nearest}?`;
+  throw new EchoMQError("unknown_state", `A job cannot be added in state ${quote(state)}: ${advice}`, {
+    details: { state },
+  });
+}
+
+/** Normalizes the pattern's delay to ms. */
+function checkedPattern(pattern: AddedPattern): Record<string, unknown> {
+  assertKnownOptions(pattern, PATTERN_TABLE);
+  if (pattern === undefined) throw new EchoMQError("invalid_option", "Pass a job pattern, or {} to match any job");
+  const { delay, ...rest } = pattern;
+  assertAddedState(rest.state);
+  return delay === undefined ? rest : { ...rest, delayMs: checkedDelayMs(delay, "delay") };
+}
+
+function nearestOf(
+  jobs: readonly AddedJobRecord[],
+  pattern: Record<string, unknown>,
+): [AddedJobRecord | undefined, Difference[]] {
+  let nearest: AddedJobRecord | undefined;
+  let fewest: Difference[] = [];
+  for (const job of jobs) {
+    const found = differences(pattern, job, "");
+    if (nearest !== undefined && distance(found) >= distance(fewest)) continue;
+    nearest = job;
+    fewest = found;
+  }
+  return [nearest, fewest];
+}
+
+/** Scores a mismatch. A different name weighs more than different data. */
+function distance(found: readonly Difference[]): number {
+  return found.reduce((sum, { path }) => sum + (path === "name" ? 100 : 1), 0);
+}
+
+function list(jobs: readonly AddedJobRecord[]): string[] {
+  const lines = jobs.slice(0, LISTED_MAX).map((job) => `  ${title(job)}: ${shown(job.data)}`);
+  return jobs.length > LISTED_MAX ? [...lines, `  … and ${jobs.length - LISTED_MAX} more`] : lines;
+}
+
+function jobCount(count: number): string {
+  return count === 1 ? "1 job" : `${count} jobs`;
+}
+
+function title(job: AddedJobRecord | undefined): string {
+  return job === undefined ? "none" : `${job.id} (${job.name}, ${job.state})`;
+}

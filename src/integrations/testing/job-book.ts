@@ -1,0 +1,232 @@
+/**
+ * Tracks a test world's added, running and finished jobs, and callers waiting for a state. The engine updates it in the
+ * same tick as each operation, so even brief states are observed. It never writes to the store.
+ */
+
+import type { Engine, Reply } from "../../core/engine/engine.ts";
+import { turnReply } from "../../features/command/turn-call.ts";
+import { type Bytes, bytesOf, textOf } from "../../protocol/bytes.ts";
+import { isValidId } from "../../protocol/id.ts";
+import { jobKey, queueKey, splitQueueKey } from "../../protocol/key.ts";
+import type { Verb } from "../../protocol/verbs.generated.ts";
+import { type AskedSettlement, askedSettlements } from "./settled-jobs.ts";
+
+/** Maximum added jobs, and finished jobs, that a world tracks. The oldest are evicted first. */
+export const REMEMBERED_JOBS_MAX = 100_000;
+
+/** Commands that create jobs. Their arguments include the new IDs. */
+const ADDING: ReadonlySet<Verb> = new Set([
+  "ADMIT",
+  "CHILD",
+  "ENQUEUE",
+  "FIRE",
+  "FIRENOW",
+  "FLOW",
+  "GENQUEUE",
+  "HOLD",
+  "RELAY",
+  "SCHEDULE",
+] as const);
+
+/** The final state for each acknowledgement letter, used when the job hash was deleted. */
+const ENDS: Readonly<Record<string, "completed" | "dead">> = { c: "completed", r: "completed", f: "dead", k: "dead" };
+
+/** Commands that idle workers send. A `TURN` counts as activity only if it changes something. */
+const IDLE: ReadonlySet<Verb> = new Set(["DUE", "EXTENDM", "OWNED", "SWEEP", "TURN"] as const);
+
+/** A snapshot of a job immediately after it was added. */
+export interface AddedRow {
+  readonly queue: string;
+  readonly id: string;
+  readonly addedAt: number;
+  readonly row: ReadonlyMap<string, Bytes>;
+  /** The due time, if the job is scheduled. */
+  readonly dueAt: number | undefined;
+}
+
+/** A claimed job that is running or waiting for a handler. */
+export interface HeldJob {
+  readonly queue: string;
+  readonly id: string;
+  readonly token: number;
+}
+
+interface Watch {
+  readonly queue: string;
+  readonly id: string;
+  readonly state: string;
+  readonly onReached: () => void;
+}
+
+export class JobBook {
+  readonly #engine: Engine;
+  readonly #queues = new Set<string>();
+  /** Keyed by ID, in insertion order. */
+  readonly #added = new Map<string, Promise<AddedRow | undefined>>();
+  /** Maps each added job's ID to its queue. */
+  readonly #places = new Map<string, string>();
+  /** Final states of jobs whose hashes may be deleted. */
+  readonly #ended = new Map<string, "completed" | "dead">();
+  readonly #held = new Map<string, HeldJob>();
+  readonly #watches = new Set<Watch>();
+  #changes = 0;
+
+  /** @param engine The underlying store, without fault injection. */
+  constructor(engine: Engine) {
+    this.#engine = engine;
+  }
+
+  /** Queues in order of first use. */
+  get queues(): readonly string[] {
+    return [...this.#queues];
+  }
+
+  /** Counts operations that may have changed job states. */
+  get changes(): number {
+    return this.#changes;
+  }
+
+  /** Whether a handler may be running. */
+  get isBusy(): boolean {
+    return this.#held.size > 0;
+  }
+
+  /** Whether a command adds jobs. */
+  isAdding(verb: Verb): boolean {
+    return ADDING.has(verb);
+  }
+
+  /** The queue that a job was added to. */
+  queueOf(id: string): string | undefined {
+    return this.#places.get(id);
+  }
+
+  /** Records an operation before it runs. */
+  noteAsked(verb: Verb, keys: readonly Bytes[], args: readonly Bytes[]): void {
+    for (const key of keys) {
+      const queue = splitQueueKey(key)?.queue;
+      if (queue !== undefined) this.#queues.add(textOf(queue));
+    }
+    if (!IDLE.has(verb)) this.#changes += 1;
+    // A job that is being acknowledged or suspended no longer has a running handler.
+    if (verb === "TURN") for (const { id } of askedSettlements(args)) this.#held.delete(id);
+    else if (verb === "PARK" || verb === "COMPLETE") for (const arg of args) this.#held.delete(arg);
+  }
+
+  /** Records an operation's effects in the same tick. */
+  noteDone(verb: Verb, keys: readonly Bytes[], args: readonly Bytes[], reply: Promise<Reply>): void {
+    const [queue] = keys.flatMap((key) => splitQueueKey(key)?.queue ?? []).map((name) => textOf(name));
+    if (queue === undefined) return;
+    if (ADDING.has(verb)) for (const arg of args) if (isValidId(arg)) this.#noteAdded(queue, arg);
+    const isNoted = this.#noteEnds(verb, queue, args, reply);
+    for (const watch of this.#watches) void this.#look(watch, isNoted);
+  }
+
+  /** Returns the tracked added jobs, oldest first. */
+  async added(): Promise<AddedRow[]> {
+    const rows = await Promise.all(this.#added.values());
+    return rows.filter((row) => row !== undefined);
+  }
+
+  /** Jobs that are running or waiting for a handler. */
+  async heldJobs(): Promise<HeldJob[]> {
+    for (const held of this.#held.values()) {
+      const [state, attempts] = await this.#fields(held, ["state", "attempts"]);
+      if (state !== "active" || attempts !== String(held.token)) this.#held.delete(held.id);
+    }
+    return [...this.#held.values()];
+  }
+
+  /** Returns the job's stored state, its recorded final state, or `absent`. */
+  async stateOf(queue: string, id: string): Promise<string> {
+    const [state] = await this.#fields({ queue, id }, ["state"]);
+    return state ?? this.#ended.get(id) ?? "absent";
+  }
+
+  /** Calls `onReached` once when the job reaches a state. Returns a cancel function. */
+  watch(watch: Watch): () => void {
+    this.#watches.add(watch);
+    void this.#look(watch, Promise.resolve());
+    return () => this.#watches.delete(watch);
+  }
+
+  /** Reads the hash in this tick, and the final state once it is recorded. */
+  async #look(watch: Watch, isNoted: Promise<void>): Promise<void> {
+    const [[state]] = await Promise.all([this.#fields(watch, ["state"]), isNoted]);
+    const word = state ?? this.#ended.get(watch.id) ?? "absent";
+    if (word === watch.state && this.#watches.delete(watch)) watch.onReached();
+  }
+
+  #noteAdded(queue: string, id: string): void {
+    if (this.#added.has(id)) return;
+    this.#added.set(id, this.#readAdded(queue, id));
+    // Arguments without a job hash are either jobs that were not added or not IDs at all.
+    void this.#added.get(id)?.then((row) => {
+      if (row === undefined) this.#added.delete(id);
+    });
+    this.#places.set(id, queue);
+    forgetOldest(this.#added);
+    forgetOldest(this.#places);
+  }
+
+  async #readAdded(queue: string, id: string): Promise<AddedRow | undefined> {
+    const addedAt = this.#engine.ports.clock.now();
+    // Issue both reads in the same tick for a consistent snapshot.
+    const asked = this.#engine.command(["HGETALL", jobKey(bytesOf(queue), id)]);
+    const score = this.#engine.command(["ZSCORE", queueKey(bytesOf(queue), "schedule"), id]);
+    const flat = (await asked) as readonly Bytes[];
+    const dueAt = await score;
+    if (flat.length === 0) return undefined;
+    const row = new Map<string, Bytes>();
+    for (let at = 0; at + 1 < flat.length; at += 2) row.set(flat[at] ?? "", flat[at + 1] ?? "");
+    return { queue, id, addedAt, row, dueAt: dueAt === null ? undefined : Number(dueAt) };
+  }
+
+  /** Records the jobs that an operation acknowledged and claimed. Never rejects. */
+  async #noteEnds(verb: Verb, queue: string, args: readonly Bytes[], reply: Promise<Reply>): Promise<void> {
+    const asked = verb === "TURN" ? askedSettlements(args) : [];
+    if (verb === "COMPLETE") for (const arg of args) if (this.#places.has(arg)) asked.push({ op: "c", id: arg });
+    // Read in this tick. If a job still has a hash, that determines its state.
+    const rows = Promise.all(asked.map(({ id }) => this.#fields({ queue, id }, ["state"])));
+    let answer: Reply;
+    try {
+      answer = await reply;
+    } catch {
+      return;
+    }
+    if (verb !== "TURN") return this.#noteGone(asked, await rows, new Map());
+    const { exceptions, jobs, moved } = turnReply(answer);
+    if (asked.length + jobs.length + moved > 0) this.#changes += 1;
+    for (const { id, token } of jobs) this.#held.set(id, { queue, id, token });
+    this.#noteGone(asked, await rows, exceptions);
+  }
+
+  #noteGone(
+    asked: readonly AskedSettlement[],
+    rows: readonly (string | undefined)[][],
+    exceptions: ReadonlyMap<number, string>,
+  ): void {
+    for (const [at, { op, id }] of asked.entries()) {
+      const end = ENDS[op];
+      const verdict = exceptions.get(at) ?? "dead";
+      if (end === undefined || verdict !== "dead" || rows[at]?.[0] !== undefined) continue;
+      this.#ended.delete(id);
+      this.#ended.set(id, end);
+      forgetOldest(this.#ended);
+    }
+  }
+
+  async #fields(
+    job: { readonly queue: string; readonly id: string },
+    names: string[],
+  ): Promise<(string | undefined)[]> {
+    const reply = await this.#engine.command(["HMGET", jobKey(bytesOf(job.queue), job.id), ...names]);
+    return (reply as readonly (Bytes | null)[]).map((value) => value ?? undefined);
+  }
+}
+
+function forgetOldest(map: Map<string, unknown>): void {
+  if (map.size <= REMEMBERED_JOBS_MAX) return;
+  const [oldest] = map.keys();
+  if (oldest !== undefined) map.delete(oldest);
+}

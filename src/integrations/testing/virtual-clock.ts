@@ -1,0 +1,247 @@
+/**
+ * A clock that only moves when a test advances it. Timers fire by due time, then in creation order, and each timer's
+ * effects finish before the next fires. The whole microtask queue is drained between timers, so tests do not depend on
+ * how many promise ticks the code takes.
+ */
+
+import type { Clock, Timer } from "../../core/engine/ports.ts";
+import { type Duration, durationMs } from "../../core/support/duration.ts";
+
+// The only runtime dependency: an event loop turn, which drains pending microtasks.
+declare const setTimeout: (action: () => void, ms: number) => unknown;
+declare const setImmediate: ((action: () => void) => unknown) | undefined;
+declare const MessageChannel:
+  | (new () => {
+      readonly port1: { onmessage: unknown; close(): void };
+      readonly port2: { postMessage(message: null): void };
+    })
+  | undefined;
+
+/** The default start time: 2024-07-01T00:00:00Z in Unix ms. */
+export const VIRTUAL_EPOCH_MS = 1_719_792_000_000;
+
+/** Maximum timers fired per call, to detect infinite timer loops. */
+const TIMERS_MAX = 1_000_000;
+
+/** Maximum event loop turns in which `later` actions may schedule more actions. */
+const TURNS_MAX = 100_000;
+
+export interface VirtualClockOptions {
+  /** The start time in Unix ms; {@link VIRTUAL_EPOCH_MS} by default. */
+  readonly now?: number;
+}
+
+interface Entry {
+  readonly dueMs: number;
+  readonly order: number;
+  readonly action: () => void;
+  readonly isBackground: boolean;
+}
+
+export class VirtualClock implements Clock {
+  /** Added to the elapsed time to get `now`. `shift` changes it without affecting timers. */
+  #offsetMs: number;
+  /** Monotonic ms since the start. Timers use it, so clock jumps do not move them. */
+  #elapsedMs = 0;
+  #order = 0;
+  /** In order of firing. */
+  readonly #timers: Entry[] = [];
+  #laterActions: (() => void)[] = [];
+  #isTurning = false;
+  #isMoving = false;
+  /** Notified when the current advance finishes. */
+  #onceStill: (() => void)[] = [];
+
+  constructor(options: VirtualClockOptions = {}) {
+    this.#offsetMs = finite(options.now ?? VIRTUAL_EPOCH_MS, "now");
+  }
+
+  now(): number {
+    return this.#offsetMs + this.#elapsedMs;
+  }
+
+  /** The number of pending timers, including background timers. */
+  get timerCount(): number {
+    return this.#timers.length;
+  }
+
+  /** The next timer's due time in Unix ms, if any. */
+  get nextDueAt(): number | undefined {
+    const next = this.#timers[0];
+    return next === undefined ? undefined : this.#offsetMs + next.dueMs;
+  }
+
+  /** See {@link Clock.after}. A negative delay counts as 0. */
+  after(ms: number, action: () => void, options: { readonly background?: boolean } = {}): Timer {
+    this.#order += 1;
+    const entry: Entry = {
+      dueMs: this.#elapsedMs + Math.max(0, ms),
+      order: this.#order,
+      action,
+      isBackground: options.background === true,
+    };
+    this.#timers.splice(this.#placeOf(entry), 0, entry);
+    return { cancel: () => this.#remove(entry) };
+  }
+
+  /** Runs `action` after pending microtasks without advancing time. Implements the `later` port. */
+  later(action: () => void): void {
+    this.#laterActions.push(action);
+    if (!this.#isTurning) void this.#turn();
+  }
+
+  /** Runs all pending work that does not depend on a timer. */
+  async settle(): Promise<void> {
+    await hostTurn();
+    for (let turns = 0; this.#laterActions.length > 0; turns++) {
+      if (turns > TURNS_MAX) throw new Error(`still busy after ${TURNS_MAX} turns: check for an infinite loop`);
+      await hostTurn();
+    }
+  }
+
+  /** Advances time by ms or a duration such as `"1h"`, firing due timers. Pending work runs before and after each. */
+  async advance(duration: Duration): Promise<void> {
+    if (typeof duration === "number" && !(duration >= 0 && Number.isFinite(duration))) {
+      throw new RangeError(`the clock must advance by 0 ms or more, not by ${duration}; use shift() to go back`);
+    }
+    // Keep fractions, because timer delays can be fractional.
+    const ms = typeof duration === "number" ? duration : durationMs(duration, "duration");
+    await this.#move(async () => {
+      await this.settle();
+      const endMs = this.#elapsedMs + ms;
+      await this.#fire((next) => next.dueMs <= endMs);
+      this.#elapsedMs = endMs;
+    });
+  }
+
+  /** Advances to a timestamp in Unix ms. Throws if it is in the past. */
+  async advanceTo(at: number): Promise<void> {
+    finite(at, "the timestamp");
+    await this.advance(at - this.now());
+  }
+
+  /** Advances toward a timestamp in Unix ms, stopping early if `isEnough` returns true after a timer's effects. */
+  async advanceUntil(at: number, isEnough: () => boolean): Promise<void> {
+    const endMs = this.#elapsedMs + Math.max(0, finite(at, "the timestamp") - this.now());
+    await this.#move(async () => {
+      await this.settle();
+      let isOver = isEnough();
+      await this.#fire((next) => {
+        isOver ||= isEnough();
+        return !isOver && next.dueMs <= endMs;
+      });
+      if (!isOver && !isEnough()) this.#elapsedMs = endMs;
+    });
+  }
+
+  /**
+   * Fires timers until only background timers remain, and returns the number fired. Recurring timers such as worker
+   * heartbeats never finish, so pass `limitMs` to bound the advance.
+   */
+  async runUntilIdle(options: { readonly limitMs?: number } = {}): Promise<number> {
+    const { limitMs } = options;
+    if (limitMs !== undefined && finite(limitMs, "limitMs") < 0) {
+      throw new RangeError(`limitMs must be 0 ms or more, not ${limitMs}`);
+    }
+    const endMs = this.#elapsedMs + (limitMs ?? Number.POSITIVE_INFINITY);
+    let fired = 0;
+    await this.#move(async () => {
+      await this.settle();
+      fired = await this.#fire((next) => next.dueMs <= endMs && this.#timers.some((timer) => !timer.isBackground));
+    });
+    return fired;
+  }
+
+  /** Resolves once no advance is in progress. */
+  async still(): Promise<void> {
+    while (this.#isMoving) await new Promise<void>((resolve) => void this.#onceStill.push(resolve));
+  }
+
+  /** Simulates a wall-clock jump in either direction. Timers are unaffected. */
+  shift(ms: number): void {
+    this.#offsetMs += finite(ms, "the step");
+  }
+
+  async #move(action: () => Promise<void>): Promise<void> {
+    if (this.#isMoving) throw new Error("the clock is already advancing: await the earlier call first");
+    this.#isMoving = true;
+    try {
+      await action();
+    } finally {
+      this.#isMoving = false;
+      for (const notify of this.#onceStill.splice(0)) notify();
+    }
+  }
+
+  async #fire(isWanted: (next: Entry) => boolean): Promise<number> {
+    let fired = 0;
+    for (let next = this.#timers[0]; next !== undefined && isWanted(next); next = this.#timers[0]) {
+      if (fired === TIMERS_MAX) throw new Error(`${TIMERS_MAX} timers fired and more are pending: pass limitMs`);
+      this.#timers.shift();
+      this.#elapsedMs = Math.max(this.#elapsedMs, next.dueMs);
+      next.action();
+      fired += 1;
+      await this.settle();
+    }
+    return fired;
+  }
+
+  async #turn(): Promise<void> {
+    this.#isTurning = true;
+    await hostTurn();
+    const actions = this.#laterActions;
+    this.#laterActions = [];
+    this.#isTurning = false;
+    for (const action of actions) action();
+  }
+
+  #remove(entry: Entry): void {
+    const at = this.#placeOf(entry);
+    if (this.#timers[at] === entry) this.#timers.splice(at, 1);
+  }
+
+  /** Returns the sorted insertion index for `entry`. */
+  #placeOf(entry: Entry): number {
+    let low = 0;
+    let high = this.#timers.length;
+    while (low < high) {
+      const middle = (low + high) >>> 1;
+      const other = this.#timers[middle];
+      if (other !== undefined && isBefore(other, entry)) low = middle + 1;
+      else high = middle;
+    }
+    return low;
+  }
+}
+
+/**
+ * An invalid number would corrupt all later timestamps.
+ * @throws RangeError
+ */
+function finite(value: unknown, name: string): number {
+  if (typeof value === "number" && Number.isFinite(value)) return value;
+  const shown = typeof value === "number" || typeof value === "string" ? value : typeof value;
+  throw new RangeError(`${name} must be a number of milliseconds, not ${shown}`);
+}
+
+function isBefore(a: Entry, b: Entry): boolean {
+  return a.dueMs < b.dueMs || (a.dueMs === b.dueMs && a.order < b.order);
+}
+
+/** Resolves after one event loop turn, when all microtasks have run. */
+function hostTurn(): Promise<void> {
+  return new Promise((resolve) => {
+    if (typeof setImmediate === "function") setImmediate(resolve);
+    else if (typeof MessageChannel === "function") turnByMessage(resolve, new MessageChannel());
+    else setTimeout(resolve, 0);
+  });
+}
+
+/** Yields with a message in browsers, where nested zero timers take 4 ms. */
+function turnByMessage(resolve: () => void, { port1, port2 }: InstanceType<NonNullable<typeof MessageChannel>>): void {
+  port1.onmessage = () => {
+    port1.close();
+    resolve();
+  };
+  port2.postMessage(null);
+}

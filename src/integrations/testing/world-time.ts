@@ -1,0 +1,121 @@
+/**
+ * Idle detection and automatic time advance. A world is idle when no handler is running and all remaining work waits
+ * for a timer. `drain` and `waitForState` advance time only while it is idle, so handlers can do real I/O without
+ * timeouts or leases expiring. The `patience` option bounds that wait.
+ */
+
+import { quote } from "../../protocol/quote.ts";
+import { endsWithin } from "./host-clock.ts";
+import type { HeldJob, JobBook } from "./job-book.ts";
+import type { VirtualClock } from "./virtual-clock.ts";
+
+/** Maximum rounds of work without time advancing, to detect jobs that add jobs forever. */
+const ROUNDS_MAX = 100_000;
+
+/** The equivalent limit for engine calls, since one round can make any number. */
+const CALLS_MAX = 1_000_000;
+
+/** Timers to fire between checks while nothing changes. Most are idle heartbeats, which cost less than a check. */
+const TIMERS_BLIND_MAX = 500;
+
+export interface WorldTimeOptions {
+  readonly clock: VirtualClock;
+  readonly book: () => JobBook;
+  /** How long a running handler may show no activity, in real ms. */
+  readonly patienceMs: number;
+  /** Maximum engine calls without time advancing. Default 1,000,000. */
+  readonly callsMax?: number;
+}
+
+export class WorldTime {
+  readonly #options: WorldTimeOptions;
+  #calls = 0;
+  #onceCalled: (() => void)[] = [];
+
+  constructor(options: WorldTimeOptions) {
+    this.#options = options;
+  }
+
+  /** Records an engine call. */
+  readonly onCall = (): void => {
+    this.#calls += 1;
+    if (this.#onceCalled.length > 0) for (const notify of this.#onceCalled.splice(0)) notify();
+  };
+
+  /**
+   * Resolves when the world is idle or `isEnough` returns true.
+   * @throws Error if a running handler shows no activity for longer than `patience`.
+   */
+  async rest(isEnough: () => boolean = () => false): Promise<void> {
+    const { book, patienceMs, callsMax = CALLS_MAX } = this.#options;
+    const endless = this.#calls + callsMax;
+    for (let round = 0; round < ROUNDS_MAX; round++) {
+      await this.#settle(callsMax, endless);
+      if (isEnough()) return;
+      const before = this.#calls;
+      const [held] = await book().heldJobs();
+      if (this.#calls !== before) continue;
+      if (held === undefined) return;
+      const called = new Promise<void>((resolve) => void this.#onceCalled.push(resolve));
+      if (!(await endsWithin(called, patienceMs))) throw new Error(stuckText(held, patienceMs));
+    }
+    throw new Error(
+      `still running after ${ROUNDS_MAX} rounds with no time passing: check for jobs that add jobs in a loop`,
+    );
+  }
+
+  /** Runs all work that needs no timer. @throws Error if that exceeds the engine call limit. */
+  async #settle(callsMax: number, endless: number): Promise<void> {
+    const settled = this.#options.clock.settle().then(() => true);
+    for (;;) {
+      const called = new Promise<false>((resolve) => void this.#onceCalled.push(() => resolve(false)));
+      if (await Promise.race([settled, called])) return;
+      if (this.#calls < endless) continue;
+      settled.catch(() => undefined);
+      throw new Error(
+        `still running after ${callsMax} calls with no time passing: check for jobs that add jobs in a loop`,
+      );
+    }
+  }
+
+  /**
+   * Advances time until `isDone`, checked whenever the world is idle after a change. Returns whether that happened by
+   * `limitAt`.
+   */
+  async moveUntil(isDone: () => boolean | Promise<boolean>, limit: MoveLimit): Promise<boolean> {
+    const { clock, book } = this.#options;
+    for (;;) {
+      await clock.still();
+      if (limit.isResting === false) await clock.settle();
+      else await this.rest(limit.isEnough);
+      if (await isDone()) return true;
+      await clock.still();
+      const next = clock.nextDueAt;
+      if (next === undefined || next > limit.limitAt) return false;
+      const before = book().changes;
+      let timers = 0;
+      const isEnough = (): boolean => {
+        timers += 1;
+        return timers > TIMERS_BLIND_MAX || book().changes !== before || limit.isEnough?.() === true;
+      };
+      await clock.advanceUntil(limit.limitAt, isEnough);
+    }
+  }
+}
+
+/** Limits on advancing time. */
+export interface MoveLimit {
+  readonly limitAt: number;
+  /** Stops waiting for the world to become idle; see {@link WorldTime.rest}. */
+  readonly isEnough?: () => boolean;
+  /** Whether to wait for running handlers before advancing. Default true; false during close. */
+  readonly isResting?: boolean;
+}
+
+function stuckText({ id, queue }: HeldJob, patienceMs: number): string {
+  return (
+    `the handler of job ${id} of queue ${quote(queue)} is still running, and nothing has happened for ${patienceMs} ms; ` +
+    "virtual time is stopped. If it waits for time, call clock.advance; if it waits for the test, unblock it " +
+    "first; if its work takes longer, raise the patience option"
+  );
+}

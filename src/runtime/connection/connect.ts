@@ -1,0 +1,41 @@
+/**
+ * Turns a `connection` into an engine. The server engine is imported on first use, so browsers and embedded programs
+ * load no client library.
+ */
+
+import type { EngineLease } from "../../core/support/engine-lease.ts";
+import { processWide } from "../../protocol/package-copies.ts";
+import { truePath } from "../platform/canonical-path.ts";
+import { nodePorts } from "../platform/node-ports.ts";
+import { publishConnectionState } from "../telemetry/node-diagnostics.ts";
+import { type ConnectionInput, type ConnectOptions, EngineRegistry } from "./engine-registry.ts";
+import { warnOfUnprocessedAtExit } from "./unprocessed-warning.ts";
+
+/** The process-wide registry of one engine per distinct connection. Only {@link connect} uses it. */
+const registry = processWide(
+  "engines",
+  () =>
+    new EngineRegistry({
+      ports: nodePorts(),
+      env: typeof process === "undefined" ? {} : process.env,
+      truePath,
+      onDefaultStore: warnOfUnprocessedAtExit,
+      openFolder: async (options) => await (await import("../platform/node-file-engine.ts")).openFileEngine(options),
+      openServer: async (options) => new (await import("../../storage/valkey/valkey-engine.ts")).ValkeyEngine(options),
+    }),
+);
+
+/**
+ * Acquires a reference to a connection's engine. Queues and workers in one process with the same connection share its
+ * three sockets or its in-memory store.
+ *
+ * @param connection default: the environment's `ECHOMQ_URL`, else `memory:`, which warns once under
+ *   `NODE_ENV=production`.
+ * @param options `durability` overrides that of the connection.
+ * @throws EchoMQError `invalid_connection`, `unknown_option`, `invalid_option` or `unsupported`.
+ */
+export function connect(connection?: ConnectionInput, options: ConnectOptions = {}): EngineLease {
+  const lease = registry.lease(connection, options);
+  publishConnectionState(lease.engine);
+  return lease;
+}

@@ -1,0 +1,202 @@
+/**
+ * A proxy for an engine that is still loading.
+ *
+ * The server engine is imported lazily because of its client library and scripts, but `new Queue()` is synchronous.
+ * Calls wait in order for the few milliseconds of the import. A load failure is final, except that the next call
+ * retries a folder that was locked or inaccessible.
+ */
+
+import type {
+  Engine,
+  EngineState,
+  EntryHandle,
+  EntryListener,
+  Reply,
+  Subscription,
+  WakeHandle,
+  WakeListener,
+} from "../../core/engine/engine.ts";
+import type { Ports } from "../../core/engine/ports.ts";
+import type { Bytes } from "../../protocol/bytes.ts";
+import { EchoMQError, isEchoMQError } from "../../protocol/errors.ts";
+import type { Verb } from "../../protocol/verbs.generated.ts";
+
+/** Proxies an engine that is loaded asynchronously. */
+export class DeferredEngine implements Engine {
+  readonly kind: Engine["kind"];
+  readonly wireVersion: string;
+  readonly ports: Ports;
+  readonly server: Engine["server"];
+  readonly #load: () => Promise<Engine>;
+  /** The latest attempt to load. */
+  #loading: Promise<Engine>;
+  #mayRetry = false;
+  #arrive: (engine: Engine) => void = () => {};
+  /** Resolves when an attempt succeeds, and never rejects. */
+  readonly #arrival = new Promise<Engine>((resolve) => {
+    this.#arrive = resolve;
+  });
+  /** Listeners registered before the engine loaded. */
+  readonly #early = new Set<(state: EngineState) => void>();
+  #engine: Engine | undefined;
+  #isClosed = false;
+  /** Why the last attempt failed. */
+  #failure: { readonly cause: unknown } | undefined;
+
+  /** @param load opens the engine. If it rejects, calls reject with its error. */
+  constructor(place: Pick<Engine, "kind" | "ports" | "wireVersion" | "server">, load: () => Promise<Engine>) {
+    this.kind = place.kind;
+    this.ports = place.ports;
+    this.wireVersion = place.wireVersion;
+    this.server = place.server;
+    this.#load = load;
+    this.#loading = this.#attempt();
+  }
+
+  get state(): EngineState {
+    if (this.#isClosed) return "closed";
+    return this.#engine?.state ?? (this.#failure === undefined ? "connecting" : "down");
+  }
+
+  get isLegacyServer(): boolean {
+    return this.#engine?.isLegacyServer === true;
+  }
+
+  get whyDown(): unknown {
+    if (this.#isClosed) return undefined;
+    return this.#failure === undefined ? this.#engine?.whyDown : this.#failure.cause;
+  }
+
+  /** Resolves to the loaded engine, or rejects with the load error. */
+  loaded(): Promise<Engine> {
+    return this.#loaded();
+  }
+
+  async ready(): Promise<void> {
+    await (await this.#loaded()).ready();
+  }
+
+  act(verb: Verb, keys: readonly Bytes[], args: readonly Bytes[]): Promise<Reply> {
+    return this.#engine?.act(verb, keys, args) ?? this.#loaded().then((engine) => engine.act(verb, keys, args));
+  }
+
+  command(parts: readonly Bytes[]): Promise<Reply> {
+    return this.#engine?.command(parts) ?? this.#loaded().then((engine) => engine.command(parts));
+  }
+
+  async primaries(): Promise<readonly ((parts: readonly Bytes[]) => Promise<Reply>)[]> {
+    const engine = await this.#loaded();
+    return (await engine.primaries?.()) ?? [(parts) => engine.command(parts)];
+  }
+
+  async confirmDurable(key: Bytes): Promise<void> {
+    await (await this.#loaded()).confirmDurable?.(key);
+  }
+
+  listenForWake(key: Bytes, listener: WakeListener): WakeHandle {
+    const listen = (engine: Engine): WakeHandle => engine.listenForWake(key, listener);
+    return this.#engine === undefined ? new DeferredHandle<[]>(this.#arrival, listen) : listen(this.#engine);
+  }
+
+  listenForEntries(key: Bytes, listener: EntryListener): EntryHandle {
+    const listen = (engine: Engine): EntryHandle => engine.listenForEntries(key, listener);
+    return this.#engine === undefined ? new DeferredHandle<[Bytes]>(this.#arrival, listen) : listen(this.#engine);
+  }
+
+  async subscribe(channel: Bytes, onMessage: (payload: Bytes) => void): Promise<Subscription> {
+    return await (await this.#loaded()).subscribe(channel, onMessage);
+  }
+
+  onState(listener: (state: EngineState) => void): () => void {
+    if (this.#engine !== undefined) return this.#engine.onState(listener);
+    let stop = (): void => void this.#early.delete(listener);
+    this.#early.add(listener);
+    void this.#arrival.then((engine) => {
+      // Listeners removed during loading are no longer in the set.
+      if (this.#early.delete(listener)) stop = engine.onState(listener);
+    });
+    return () => stop();
+  }
+
+  async close(): Promise<void> {
+    if (!this.#isClosed) {
+      this.#isClosed = true;
+      if (this.#engine === undefined) for (const listener of this.#early) listener("closed");
+    }
+    try {
+      await (await this.#loading).close();
+    } catch (error) {
+      // Only close errors propagate: an engine that failed to load needs no closing.
+      if (this.#engine !== undefined) throw error;
+    }
+  }
+
+  #attempt(): Promise<Engine> {
+    this.#mayRetry = false;
+    const loading = this.#load().then((engine) => this.#adopt(engine));
+    loading.catch((cause: unknown) => {
+      const isFirst = this.#failure === undefined;
+      this.#failure = { cause };
+      this.#mayRetry = isEchoMQError(cause, "folder_in_use") || isEchoMQError(cause, "invalid_folder");
+      if (isFirst) for (const listener of this.#early) listener(this.state);
+    });
+    return loading;
+  }
+
+  #adopt(engine: Engine): Engine {
+    const wasDown = this.state === "down";
+    this.#engine = engine;
+    this.#failure = undefined;
+    this.#arrive(engine);
+    if (wasDown) for (const listener of this.#early) listener(this.state);
+    return engine;
+  }
+
+  #loaded(): Promise<Engine> {
+    if (this.#isClosed) return Promise.reject(new EchoMQError("closed", "The engine was closed."));
+    if (this.#mayRetry) this.#loading = this.#attempt();
+    return this.#loading;
+  }
+}
+
+/** The handle behind a {@link DeferredHandle}. `Armed` is the argument type for arming. */
+interface Handle<Armed extends readonly unknown[]> {
+  arm(...armed: Armed): void;
+  disarm(): void;
+  readonly isConnected?: boolean | undefined;
+  close(): Promise<void>;
+}
+
+/** Records whether a wake or stream handle was armed or closed before the engine loaded. */
+class DeferredHandle<Armed extends readonly unknown[]> implements Handle<Armed> {
+  #handle: Handle<Armed> | undefined;
+  #armed: Armed | undefined;
+  #isClosed = false;
+
+  constructor(loading: Promise<Engine>, listen: (engine: Engine) => Handle<Armed>) {
+    void loading.then((engine) => {
+      if (this.#isClosed) return;
+      this.#handle = listen(engine);
+      if (this.#armed !== undefined) this.#handle.arm(...this.#armed);
+    });
+  }
+
+  arm(...armed: Armed): void {
+    this.#armed = armed;
+    this.#handle?.arm(...armed);
+  }
+
+  get isConnected(): boolean | undefined {
+    return this.#handle?.isConnected;
+  }
+
+  disarm(): void {
+    this.#armed = undefined;
+    this.#handle?.disarm();
+  }
+
+  async close(): Promise<void> {
+    this.#isClosed = true;
+    await this.#handle?.close();
+  }
+}

@@ -1,0 +1,96 @@
+/** Runs handlers inside a sandbox, one at a time. */
+
+import { AsyncLocalStorage } from "node:async_hooks";
+import { isMainThread } from "node:worker_threads";
+import { runInCleanContext } from "../../../core/engine/context-ports.ts";
+import type { JobContext } from "../../../features/worker/handler/context.ts";
+import type { HandlerTable } from "../../../features/worker/handler/handler-table.ts";
+import { causeText } from "../../../protocol/cause-text.ts";
+import { EchoMQError } from "../../../protocol/errors.ts";
+import { nodePorts } from "../../platform/node-ports.ts";
+import type { Call, FromSandbox, Load, Outcome, Run, ToSandbox } from "../messages.ts";
+import { packError, unpackError } from "../packed-error.ts";
+import { withTrace } from "../trace-context.ts";
+import { applyToJson } from "./apply-to-json.ts";
+import { remoteJob } from "./remote-job.ts";
+import { WorkerCalls } from "./worker-calls.ts";
+
+/** Handles the worker's messages once the module has loaded. */
+export class JobRunner {
+  readonly #handlers: HandlerTable;
+  readonly #settings: Load;
+  readonly #send: (message: FromSandbox) => void;
+  readonly #ports = nodePorts();
+  readonly #calls = new WorkerCalls(this.#ports.clock, (call) => this.#sendCall(call));
+  readonly #origin = new AsyncLocalStorage<number>();
+  #latestRun = 0;
+  #context: JobContext | undefined;
+
+  constructor(handlers: HandlerTable, settings: Load, send: (message: FromSandbox) => void) {
+    this.#handlers = handlers;
+    this.#settings = settings;
+    this.#send = send;
+  }
+
+  /** The run that started the current callback or promise, or else the latest run. */
+  get responsibleRun(): number {
+    return this.#origin.getStore() ?? this.#latestRun;
+  }
+
+  receive(message: ToSandbox): void {
+    if (message.emq === "run") void runInCleanContext(() => this.#run(message));
+    else if (message.emq === "abort") this.#context?.abort(unpackError(message.reason) as EchoMQError);
+    else if (message.emq === "reply") this.#calls.onReply(message.call, message);
+  }
+
+  async #run(run: Run): Promise<void> {
+    this.#latestRun = run.run;
+    this.#origin.enterWith(run.run);
+    const { job, context } = remoteJob(run, this.#calls.forward);
+    this.#context = context;
+    let outcome: Outcome;
+    try {
+      outcome = { value: await withTrace(run.trace, () => this.#handlers.run(job, context)) };
+    } catch (error) {
+      outcome = { error: packError(error) };
+    }
+    // Lets an unhandled rejection surface first, so that it fails this job and not the next.
+    this.#ports.later(() => this.#finish(outcome));
+  }
+
+  #finish(outcome: Outcome): void {
+    const { recycleAboveMb, writesJson } = this.#settings;
+    const isOversized = recycleAboveMb !== undefined && usedBytes() > recycleAboveMb * 2 ** 20;
+    this.#context = undefined;
+    this.#calls.release();
+    try {
+      const value = writesJson ? applyToJson(outcome.value) : outcome.value;
+      this.#send({ emq: "done", isOversized, ...outcome, value });
+    } catch (cause) {
+      const error = unsendable(cause);
+      // Finished work must not run again because of its result.
+      if (outcome.error === undefined) this.#send({ emq: "done", isOversized, dropped: error.message });
+      else this.#send({ emq: "done", isOversized, error: packError(error) });
+    }
+  }
+
+  #sendCall(call: Call): void {
+    const isJson = this.#settings.writesJson || call.method === "updateProgress";
+    try {
+      this.#send(isJson ? { ...call, args: call.args.map(applyToJson) } : call);
+    } catch (cause) {
+      throw unsendable(cause);
+    }
+  }
+}
+
+/** Threads share their resident memory, so only the heap and buffers can be attributed to one. */
+function usedBytes(): number {
+  if (isMainThread) return process.memoryUsage.rss();
+  const { heapUsed, external } = process.memoryUsage();
+  return heapUsed + external;
+}
+
+function unsendable(cause: unknown): EchoMQError {
+  return new EchoMQError("invalid_payload", `Only plain data without cycles can leave a sandbox: ${causeText(cause)}`);
+}

@@ -1,0 +1,50 @@
+/** Imports and checks the handler module inside a sandbox. */
+
+import { existsSync } from "node:fs";
+import { createRequire } from "node:module";
+import { extname } from "node:path";
+import { fileURLToPath, pathToFileURL } from "node:url";
+import { runInNewContext } from "node:vm";
+import { defaultExport } from "../../../features/worker/handler/default-export.ts";
+import { HandlerTable } from "../../../features/worker/handler/handler-table.ts";
+
+/** The first file and line in a stack. The async frames are this file's own. */
+const LOCATION = /^(?: +at (?!async )(?:.*? \()?)?((?:file:|\/|[A-Z]:\\).*?:\d+)(?::\d+)?\)?$/m;
+
+/** Rejects with the reason why the module is unusable. */
+export async function loadHandlers(url: string): Promise<HandlerTable> {
+  const given = fileURLToPath(url);
+  // TypeScript programs refer to a module by its compiled name, even when a loader runs the source.
+  const path = [given, given.replace(/\.([cm]?)js$/, ".$1ts")].find((file) => existsSync(file));
+  if (path === undefined) throw new Error(`${given} does not exist`);
+  const module = await importModule(path === given ? url : pathToFileURL(path).href, path).catch(throwWithLocation);
+  const exported = defaultExport(module);
+  if (exported === undefined) throw new Error("it has no default export. Add export default async (job) => { … }");
+  return new HandlerTable(exported);
+}
+
+async function importModule(url: string, path: string): Promise<unknown> {
+  try {
+    return (await import(url)) as unknown;
+  } catch (cause) {
+    if ((cause as { code?: unknown } | undefined)?.code !== "ERR_UNKNOWN_FILE_EXTENSION") throw cause;
+    // Some loaders, such as ts-node/register, only hook require().
+    const require = createRequire(url);
+    if (extname(path) !== ".js" && extname(path) in require.extensions) return { default: require(path) as unknown };
+    (cause as Error).message += ". Compile it, or start Node.js with a loader such as --import tsx";
+    throw cause;
+  }
+}
+
+/** Adds the file and line to the message, because the fault may be in any file that the module imports. */
+function throwWithLocation(error: unknown): never {
+  if (!(error instanceof Error)) throw error;
+  try {
+    // Node.js adds the location of an ES module's syntax error to the stack only when the error leaves a script.
+    if (error instanceof SyntaxError) runInNewContext("throw error", { error });
+  } catch {
+    // The same error.
+  }
+  const location = LOCATION.exec(error.stack ?? "")?.[1];
+  throw location === undefined ? error : new Error(`${error.message} (${location})`, { cause: error });
+}

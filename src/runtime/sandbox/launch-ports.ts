@@ -1,0 +1,108 @@
+/**
+ * Starts a child process or a worker thread, behind one interface.
+ *
+ * `fork` and `Worker` are not imported, because Turbopack would try to bundle their script and fail the build.
+ */
+
+import { existsSync } from "node:fs";
+import { dirname, join } from "node:path";
+import { fileURLToPath } from "node:url";
+import { causeText } from "../../protocol/cause-text.ts";
+import { EchoMQError } from "../../protocol/errors.ts";
+import type { FromSandbox, ToSandbox } from "./messages.ts";
+import type { SandboxSettings } from "./sandbox-options.ts";
+
+/** A running process or thread. */
+export interface Launched {
+  /** Throws only if the message cannot be cloned. */
+  send(message: ToSandbox): void;
+  kill(): void;
+}
+
+/** Events of a process or thread. */
+export interface LaunchListener {
+  readonly onMessage: (message: FromSandbox | null) => void;
+  /** Called once. `how` completes the sentence "The sandbox ...". */
+  readonly onExit: (how: string) => void;
+}
+
+/** Flags that select the parent's program or debugger port. */
+const PARENT_ONLY = /^(?:-e|-p|-pe|--eval|--print|--input-type|--(?:inspect|test|watch)[\w-]*)(?:=|$)/;
+
+/** Starts the sandbox's main script. */
+export function launch(settings: SandboxSettings, listener: LaunchListener): Launched {
+  return settings.mode === "process" ? launchProcess(settings, listener) : launchThread(settings, listener);
+}
+
+function launchProcess(settings: SandboxSettings, { onMessage, onExit }: LaunchListener): Launched {
+  const { execArgv = inheritedFlags(), heapLimitMb } = settings;
+  const { fork } = process.getBuiltinModule("node:child_process");
+  const child = fork(mainScript(), [String(process.pid)], {
+    execArgv: [...execArgv, ...(heapLimitMb === undefined ? [] : [`--max-old-space-size=${heapLimitMb}`])],
+    // Its own process group lets its subprocesses end with it, and keeps Ctrl-C away from them.
+    detached: process.platform !== "win32",
+    serialization: "advanced",
+    stdio: ["ignore", "inherit", "inherit", "ipc"],
+  });
+  let failure: string | undefined;
+  child.on("message", (message) => onMessage(message as FromSandbox));
+  child.on("error", (error) => {
+    // Otherwise a write to a dying child failed, and its exit status is the better reason.
+    if (child.pid === undefined) failure = `could not start: ${error.message}`;
+  });
+  child.on("exit", () => {
+    try {
+      if (child.pid !== undefined) process.kill(-child.pid, "SIGKILL");
+    } catch {
+      // The group is empty, or this is Windows.
+    }
+  });
+  child.on("close", (code, signal) => {
+    const hint = signal === "SIGABRT" || signal === "SIGKILL" ? " and may have run out of memory" : "";
+    onExit(failure ?? (signal === null ? `exited with code ${code}` : `was killed by ${signal}${hint}`));
+  });
+  return {
+    send(message) {
+      if (child.connected) child.send(message);
+    },
+    kill: () => void child.kill("SIGKILL"),
+  };
+}
+
+function launchThread(settings: SandboxSettings, { onMessage, onExit }: LaunchListener): Launched {
+  const { execArgv = inheritedFlags(), heapLimitMb } = settings;
+  // A thread can inherit process-wide flags, but rejects them in an explicit list. It cannot inherit --input-type.
+  const inherits = settings.execArgv === undefined && !process.execArgv.some((flag) => flag.startsWith("--input-type"));
+  const { Worker: Thread } = process.getBuiltinModule("node:worker_threads");
+  const thread = new Thread(mainScript(), {
+    ...(inherits ? {} : { execArgv: [...execArgv] }),
+    resourceLimits: heapLimitMb === undefined ? {} : { maxOldGenerationSizeMb: heapLimitMb },
+  });
+  let failure: string | undefined;
+  thread.on("message", onMessage);
+  thread.on("error", (error) => {
+    failure = `failed: ${causeText(error)}`;
+  });
+  thread.on("exit", (code) => onExit(failure ?? `exited with code ${code}`));
+  return { send: (message) => thread.postMessage(message, []), kill: () => void thread.terminate() };
+}
+
+function inheritedFlags(): string[] {
+  let isKept = true;
+  return process.execArgv.filter((word) => {
+    // Any other word is the value of the preceding flag.
+    if (word.startsWith("-")) isKept = !PARENT_ONLY.test(word);
+    return isKept;
+  });
+}
+
+/** Avoids `new URL`, which bundlers follow. An application's bundle may have no module URL at all. */
+function mainScript(): string {
+  try {
+    const script = join(dirname(fileURLToPath(import.meta.url)), "child", "main.js");
+    if (existsSync(script)) return script;
+  } catch {
+    // Inside `try`, esbuild does not warn that a CommonJS bundle has no module URL.
+  }
+  throw new EchoMQError("unsupported", "Sandboxes need EchoMQ's own files. Mark echomq as external in your bundler.");
+}

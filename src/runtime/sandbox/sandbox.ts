@@ -1,0 +1,194 @@
+/** The worker's side of one process or thread. It runs one job at a time, so killing it affects no other job. */
+
+import type { Clock, Timer } from "../../core/engine/ports.ts";
+import { GiveBackError, ParkedError } from "../../features/retry/control-error.ts";
+import type { HostedRun, HostedWorker } from "../../features/worker/handler/handler-host.ts";
+import { causeText } from "../../protocol/cause-text.ts";
+import { EchoMQError } from "../../protocol/errors.ts";
+import { type Launched, launch } from "./launch-ports.ts";
+import type { Call, Done, Fatal, FromSandbox } from "./messages.ts";
+import { packError, unpackError } from "./packed-error.ts";
+import type { SandboxSettings } from "./sandbox-options.ts";
+
+/** A job that waits for a sandbox or runs in one. */
+export interface Task {
+  readonly run: HostedRun;
+  readonly trace: Record<string, string> | undefined;
+  readonly resolve: (value: unknown) => void;
+  readonly reject: (error: unknown) => void;
+  sandbox: Sandbox | undefined;
+}
+
+/** Dependencies of {@link Sandbox}. */
+export interface SandboxOwner {
+  readonly settings: SandboxSettings;
+  /** The module's `file:` URL. */
+  readonly url: string;
+  readonly worker: HostedWorker;
+  readonly clock: Clock;
+  readonly onIdle: (sandbox: Sandbox) => void;
+  /** The sandbox takes no more jobs. */
+  readonly onEnding: (sandbox: Sandbox) => void;
+  /** The module loaded, but crashed before its first job. */
+  readonly onBroken: (error: unknown) => void;
+  readonly onDroppedResult: (id: string, why: string) => void;
+}
+
+/** How long an idle sandbox may take to flush its output and run its exit listeners. */
+const EXIT_MS_MAX = 1000;
+
+/**
+ * A job with this many interruptions is no longer requeued for an earlier job's error. The error may be its own after
+ * all, thrown in a callback of a connection that the earlier job opened.
+ */
+const INTERRUPTIONS_MAX = 3;
+
+/** One process or thread. */
+export class Sandbox {
+  /** Resolves to the module's job names. Rejects with `invalid_handler`. */
+  readonly loaded: Promise<readonly string[] | undefined>;
+  readonly exited: Promise<void>;
+  readonly #owner: SandboxOwner;
+  readonly #child: Launched;
+  #loading: { resolve(names: readonly string[] | undefined): void; reject(error: unknown): void } | undefined;
+  #onExited = () => {};
+  #task: Task | undefined;
+  #runCount = 0;
+  #isEnding = false;
+  #killTimer: Timer | undefined;
+
+  constructor(owner: SandboxOwner) {
+    const { recycleAboveMb, startTimeoutMs } = owner.settings;
+    this.#owner = owner;
+    this.#child = launch(owner.settings, {
+      onMessage: (message) => this.#receive(message),
+      onExit: (how) => {
+        this.#kill(how);
+        this.#onExited();
+      },
+    });
+    this.loaded = new Promise((resolve, reject) => {
+      this.#loading = { resolve, reject };
+    });
+    this.exited = new Promise((resolve) => {
+      this.#onExited = resolve;
+    });
+    this.#child.send({ emq: "load", url: owner.url, recycleAboveMb, writesJson: owner.worker.writesJson });
+    this.#killAfter(startTimeoutMs, `exceeded its startTimeout of ${startTimeoutMs} ms`);
+  }
+
+  /** Starts a job. Returns false, and stays idle, if the job's data cannot be sent. */
+  start(task: Task): boolean {
+    const { job, claimed, onBegin } = task.run;
+    try {
+      const run = ++this.#runCount;
+      this.#child.send({ emq: "run", run, claimed: { ...claimed, bytes: "" }, data: job.data, trace: task.trace });
+    } catch (cause) {
+      task.reject(new EchoMQError("invalid_payload", `Cannot send the job's data to a sandbox: ${causeText(cause)}`));
+      return false;
+    }
+    this.#task = task;
+    task.sandbox = this;
+    onBegin();
+    return true;
+  }
+
+  /** Aborts the handler's signal, and kills the sandbox if the handler outlasts the grace period. */
+  abort(task: Task, reason: unknown): void {
+    if (task !== this.#task) return;
+    this.#child.send({ emq: "abort", reason: packError(reason) });
+    this.#killAfter(this.#owner.worker.stopGraceMs, "was stopped because its handler ignored the abort signal");
+  }
+
+  /** Lets an idle sandbox exit, and kills any other. */
+  end(): void {
+    if (this.#isEnding) return;
+    if (this.#task !== undefined || this.#loading !== undefined) {
+      this.#loading?.reject(new EchoMQError("closed", "The worker was closed while its handler module was loading"));
+      this.#kill("was stopped with its worker");
+      return;
+    }
+    this.#isEnding = true;
+    this.#child.send({ emq: "exit" });
+    this.#killAfter(EXIT_MS_MAX, "did not exit");
+    this.#owner.onEnding(this);
+  }
+
+  #receive(message: FromSandbox | null): void {
+    if (this.#isEnding) return;
+    if (message?.emq === "done") this.#finish(message);
+    else if (message?.emq === "call") void this.#serve(message);
+    else if (message?.emq === "loaded") {
+      this.#cancelKill();
+      this.#loading?.resolve(message.names);
+      this.#loading = undefined;
+      this.#owner.onIdle(this);
+    } else if (message?.emq === "fatal") this.#crash(message);
+  }
+
+  #crash({ error, run }: Fatal): void {
+    const cause = unpackError(error);
+    const task = this.#task;
+    if (run === 0 && this.#loading === undefined) this.#owner.onBroken(cause);
+    if (task !== undefined && (run === 0 || (run < this.#runCount && task.run.job.interruptions < INTERRUPTIONS_MAX))) {
+      this.#task = undefined;
+      task.reject(new GiveBackError());
+    }
+    this.#kill(`failed: ${causeText(cause)}`, cause);
+  }
+
+  #finish({ value, error, dropped, isOversized }: Done): void {
+    const task = this.#task;
+    if (task === undefined) return;
+    this.#task = undefined;
+    this.#cancelKill();
+    if (dropped !== undefined) this.#owner.onDroppedResult(task.run.job.id, dropped);
+    if (error === undefined) task.resolve(value);
+    else task.reject(unpackError(error));
+    const { recycleAfterJobs = Number.POSITIVE_INFINITY } = this.#owner.settings;
+    if (isOversized || this.#runCount >= recycleAfterJobs) this.end();
+    else this.#owner.onIdle(this);
+  }
+
+  async #serve({ run, call, target, method, args }: Call): Promise<void> {
+    const task = run === this.#runCount ? this.#task : undefined;
+    try {
+      if (task === undefined) throw new EchoMQError("lease_lost", `Cannot call ${method} after the handler has ended`);
+      const object = target === "job" ? task.run.job : task.run.context.children;
+      const value: unknown = await Reflect.apply(Reflect.get(object, method) as () => unknown, object, args);
+      this.#child.send({ emq: "reply", call, value });
+    } catch (error) {
+      this.#child.send({ emq: "reply", call, error: packError(error) });
+      if (error instanceof ParkedError && task === this.#task) {
+        this.#killAfter(this.#owner.worker.stopGraceMs, "kept running after its job was suspended");
+      }
+    }
+  }
+
+  #killAfter(ms: number, how: string): void {
+    this.#killTimer ??= this.#owner.clock.after(ms, () => this.#kill(how));
+  }
+
+  #cancelKill(): void {
+    this.#killTimer?.cancel();
+    this.#killTimer = undefined;
+  }
+
+  /** Ends the sandbox now, and reports the first reason to whatever was waiting for it. */
+  #kill(how: string, cause?: unknown): void {
+    this.#cancelKill();
+    this.#child.kill();
+    if (this.#isEnding) return;
+    this.#isEnding = true;
+    const { mode, module } = this.#owner.settings;
+    const reason = `The sandbox ${mode} ${how}`;
+    const options = { cause, details: { module, mode } };
+    if (this.#loading !== undefined) {
+      const message = `Cannot load the handler module ${module}: ${cause === undefined ? reason : causeText(cause)}`;
+      this.#loading.reject(new EchoMQError("invalid_handler", message, options));
+    } else if (this.#task !== undefined) this.#task.reject(new EchoMQError("sandbox_crashed", reason, options));
+    else this.#owner.worker.logger.warn(`Outside a job, a sandbox ${mode} of ${module} ${how}`, { error: cause });
+    this.#task = undefined;
+    this.#owner.onEnding(this);
+  }
+}

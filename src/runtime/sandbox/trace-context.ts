@@ -1,0 +1,30 @@
+/** Carries the active OpenTelemetry context into a sandbox. It does nothing if OpenTelemetry is not installed. */
+
+import { unlessThrown } from "../../features/job/telemetry.ts";
+import { peerPackage } from "../platform/peer-package.ts";
+
+type Api = typeof import("@opentelemetry/api");
+
+let loaded: { readonly api: Api | undefined } | undefined;
+
+/** The active span and baggage as propagation headers. */
+export function captureTrace(): Record<string, string> | undefined {
+  const api = loadApi();
+  if (api === undefined) return undefined;
+  const carrier = {};
+  unlessThrown(() => api.propagation.inject(api.context.active(), carrier));
+  return carrier;
+}
+
+/** Calls `action` in the context that {@link captureTrace} captured. */
+export function withTrace(carrier: Record<string, string> | undefined, action: () => unknown): unknown {
+  const api = carrier === undefined ? undefined : loadApi();
+  if (api === undefined) return action();
+  const context = unlessThrown(() => api.propagation.extract(api.ROOT_CONTEXT, carrier));
+  return api.context.with(context ?? api.ROOT_CONTEXT, action);
+}
+
+function loadApi(): Api | undefined {
+  loaded ??= { api: unlessThrown(() => peerPackage<Api>("@opentelemetry/api", "A traced sandbox")) };
+  return loaded.api;
+}

@@ -1,0 +1,298 @@
+/**
+ * The `echomq/prometheus` entry point: queue and worker metrics for `prom-client`.
+ *
+ * Process metrics (`echomq_process_…`) come from diagnostics channels and can be summed across processes. Queue metrics
+ * are read from the server once per scrape, with a timeout, and are the same in every process. Label cardinality does
+ * not grow with the number of jobs.
+ */
+
+import { subscribe, unsubscribe } from "node:diagnostics_channel";
+import type { Counter, Gauge, Histogram, Registry } from "prom-client";
+import { assertKnownOptions, assertWhole } from "../../core/support/option-check.ts";
+import { COUNT_WORDS, type CountWord } from "../../features/command/state-names.ts";
+import { EchoMQError } from "../../protocol/errors.ts";
+import { quote } from "../../protocol/quote.ts";
+import { nodePorts } from "../platform/node-ports.ts";
+import { peerPackage } from "../platform/peer-package.ts";
+import type { DiagnosticsMessages } from "./node-diagnostics.ts";
+
+/** The subset of `Queue` that each scrape reads. */
+export interface MeasuredQueue {
+  readonly name: string;
+  getJobCounts(...words: readonly CountWord[]): Promise<Readonly<Record<CountWord, number>>>;
+  oldestPendingAge(): Promise<number | undefined>;
+  isPaused(): Promise<boolean>;
+  workers(): Promise<readonly unknown[]>;
+}
+
+/** Options of {@link prometheusMetrics}. */
+export interface PrometheusOptions {
+  /** Queues whose state is scraped. Default: none. Process metrics always cover all queues. */
+  readonly queues?: readonly MeasuredQueue[];
+  /** The registry to use. Default: a new one. */
+  readonly registry?: Registry;
+  /** Ascending bucket bounds for both histograms, in seconds. Default: 5 ms to 10 min. */
+  readonly buckets?: readonly number[];
+  /** How long one scrape waits for the server, in ms, 1 to 60,000. Default 2000. */
+  readonly timeoutMs?: number;
+}
+
+/** A running metrics collector. */
+export interface PrometheusMetrics {
+  readonly registry: Registry;
+  /** The Content-Type for {@link PrometheusMetrics.text}. */
+  readonly contentType: string;
+  /** Returns all metrics as text. An unreachable server sets `echomq_queue_up` to 0 instead of rejecting. */
+  text(): Promise<string>;
+  /** Stops collecting and unregisters the metrics. */
+  stop(): void;
+}
+
+type Client = typeof import("prom-client");
+
+const BUCKETS_DEFAULT = [0.005, 0.025, 0.1, 0.25, 0.5, 1, 2.5, 5, 10, 30, 60, 300, 600];
+
+const TIMEOUT_MS_DEFAULT = 2000;
+const TIMEOUT_MS_MAX = 60_000;
+
+/** Pairs each job state with its count name. */
+const STATES = [
+  ["pending", "pending"],
+  ["lanes", "lanes"],
+  ["active", "active"],
+  ["scheduled", "schedule"],
+  ["awaiting_children", "awaiting"],
+  ["dead", "dead"],
+] as const satisfies readonly (readonly [string, CountWord])[];
+
+const OPTIONS_TABLE = {
+  owner: "prometheusMetrics",
+  known: ["queues", "registry", "buckets", "timeoutMs"],
+  foreign: { register: "use registry", prefix: "every name begins with echomq_", timeout: "use timeoutMs" },
+};
+
+/**
+ * Starts collecting Prometheus metrics.
+ *
+ * @throws EchoMQError `missing_peer` when `prom-client` is not installed, `unknown_option`, `invalid_option`; and
+ *   whatever the registry throws, for instance if it already has EchoMQ metrics.
+ * @example
+ * const metrics = prometheusMetrics({ queues: [mail, reports] });
+ * response.setHeader("content-type", metrics.contentType).end(await metrics.text());
+ */
+export function prometheusMetrics(options: PrometheusOptions = {}): PrometheusMetrics {
+  assertKnownOptions(options, OPTIONS_TABLE);
+  const { queues = [], buckets = BUCKETS_DEFAULT, timeoutMs = TIMEOUT_MS_DEFAULT } = options;
+  assertWhole(timeoutMs, "timeoutMs", { min: 1, max: TIMEOUT_MS_MAX });
+  assertBuckets(buckets);
+  const client = peerPackage<Client>("prom-client", "echomq/prometheus");
+  const registry = options.registry ?? new client.Registry();
+  const stopCounting = countProcess(client, registry, buckets, queues);
+  if (queues.length > 0) measureQueues({ client, registry, queues, timeoutMs });
+  return {
+    registry,
+    get contentType() {
+      return registry.contentType;
+    },
+    text: () => registry.metrics(),
+    stop: () => {
+      stopCounting();
+      for (const name of [...PROCESS_NAMES, ...QUEUE_NAMES]) registry.removeSingleMetric(name);
+    },
+  };
+}
+
+function assertBuckets(buckets: readonly number[]): void {
+  const isAscending =
+    Array.isArray(buckets) &&
+    buckets.length > 0 &&
+    buckets.every((bound, at) => Number.isFinite(bound) && bound > (buckets[at - 1] ?? 0));
+  if (isAscending) return;
+  const message = `buckets must be ascending numbers of seconds above 0, not ${quote(buckets)}`;
+  throw new EchoMQError("invalid_option", message, { details: { option: "buckets", value: buckets } });
+}
+
+const PROCESS_NAMES = [
+  "echomq_process_jobs_added_total",
+  "echomq_process_jobs_completed_total",
+  "echomq_process_jobs_failed_total",
+  "echomq_process_leases_lost_total",
+  "echomq_process_handler_seconds",
+  "echomq_process_wait_seconds",
+] as const;
+
+/** Collects process metrics from the diagnostics channels. Returns a function that stops collecting. */
+function countProcess(
+  client: Client,
+  registry: Registry,
+  bounds: readonly number[],
+  queues: readonly MeasuredQueue[],
+): () => void {
+  const registers = [registry];
+  const buckets = [...bounds];
+  const counter = <Label extends string>(name: string, help: string, labelNames: Label[]): Counter<Label> =>
+    new client.Counter({ name, help, labelNames, registers });
+  const histogram = <Label extends string>(name: string, help: string, labelNames: Label[]): Histogram<Label> =>
+    new client.Histogram({ name, help, labelNames, buckets, registers });
+  const [addedName, completedName, failedName, lostName, handlerName, waitName] = PROCESS_NAMES;
+  const added = counter(addedName, "Jobs added by this process, by outcome.", ["queue", "outcome"]);
+  const completed = counter(completedName, "Jobs completed by this process.", ["queue"]);
+  const failed = counter(failedName, "Failed attempts in this process, by outcome.", ["queue", "outcome"]);
+  const lost = counter(lostName, "Leases in this process that expired before acknowledgement.", ["queue"]);
+  const handler = histogram(handlerName, "Job processing time, including acknowledgement.", ["queue", "outcome"]);
+  const wait = histogram(waitName, "Time from when a job was due to its first start.", ["queue"]);
+  // A series must start at 0, or increase() misses its first event.
+  const known = new Set<string>();
+  const startAtZero = (queue: string): void => {
+    if (known.has(queue)) return;
+    known.add(queue);
+    for (const total of [completed, lost]) total.inc({ queue }, 0);
+    for (const outcome of ["scheduled", "dead"]) failed.inc({ queue, outcome }, 0);
+  };
+  for (const { name } of queues) startAtZero(name);
+  return listenTo({
+    "emq:worker:start": ({ queue }) => startAtZero(queue),
+    "emq:job:add": ({ queue, outcome }) => added.inc({ queue, outcome }),
+    "emq:job:start": ({ queue, waitMs }) => {
+      startAtZero(queue);
+      if (waitMs !== undefined) wait.observe({ queue }, waitMs / 1000);
+    },
+    "emq:job:complete": ({ queue, durationMs }) => {
+      completed.inc({ queue });
+      handler.observe({ queue, outcome: "completed" }, durationMs / 1000);
+    },
+    "emq:job:fail": ({ queue, durationMs, outcome }) => {
+      failed.inc({ queue, outcome });
+      handler.observe({ queue, outcome: "failed" }, durationMs / 1000);
+    },
+    "emq:job:lost": ({ queue }) => lost.inc({ queue }),
+  });
+}
+
+type Listeners = {
+  readonly [Name in keyof DiagnosticsMessages]?: (message: DiagnosticsMessages[Name]) => void;
+};
+
+function listenTo(listeners: Listeners): () => void {
+  const entries = Object.entries(listeners) as [string, (message: unknown) => void][];
+  for (const [name, listener] of entries) subscribe(name, listener);
+  return () => {
+    for (const [name, listener] of entries) unsubscribe(name, listener);
+  };
+}
+
+const QUEUE_NAMES = [
+  "echomq_queue_up",
+  "echomq_queue_jobs",
+  "echomq_queue_oldest_pending_seconds",
+  "echomq_queue_paused",
+  "echomq_queue_workers",
+  "echomq_queue_jobs_completed",
+  "echomq_queue_jobs_died",
+  // Appending _total to the two gauge names would repeat their family names in OpenMetrics.
+  "echomq_queue_completed_jobs_total",
+  "echomq_queue_died_jobs_total",
+] as const;
+
+/** A queue's state in one scrape; `undefined` on timeout. */
+interface QueueReading {
+  readonly queue: string;
+  readonly found:
+    | {
+        readonly counts: Readonly<Record<CountWord, number>>;
+        readonly oldestMs: number | undefined;
+        readonly isPaused: boolean;
+        readonly workerCount: number;
+      }
+    | undefined;
+}
+
+interface Measuring {
+  readonly client: Client;
+  readonly registry: Registry;
+  readonly queues: readonly MeasuredQueue[];
+  readonly timeoutMs: number;
+}
+
+function measureQueues({ client, registry, queues, timeoutMs }: Measuring): void {
+  // A scrape collects its metrics concurrently, so they share one read.
+  let reading: Promise<readonly QueueReading[]> | undefined;
+  const read = () => {
+    reading ??= Promise.all(queues.map((queue) => readQueue(queue, timeoutMs))).finally(() => {
+      reading = undefined;
+    });
+    return reading;
+  };
+  type Fill = (gauge: Gauge, reading: QueueReading) => void;
+  const gauge = (name: string, help: string, fill: Fill): void => {
+    const labelNames = name === "echomq_queue_jobs" ? ["queue", "state"] : ["queue"];
+    const made: Gauge = new client.Gauge({
+      name,
+      help,
+      labelNames,
+      registers: [registry],
+      collect: async () => {
+        const readings = await read();
+        made.reset();
+        for (const one of readings) fill(made, one);
+      },
+    });
+  };
+  const [up, jobs, oldest, paused, workers, completed, died, completedTotal, diedTotal] = QUEUE_NAMES;
+  gauge(up, "1 if the queue was scraped successfully, otherwise 0.", (made, { queue, found }) =>
+    made.set({ queue }, found === undefined ? 0 : 1),
+  );
+  gauge(
+    jobs,
+    "Number of jobs by state. The lanes state counts pending jobs that have a lane.",
+    (made, { queue, found }) => {
+      if (found !== undefined) for (const [state, word] of STATES) made.set({ queue, state }, found.counts[word]);
+    },
+  );
+  const single = (name: string, help: string, valueOf: (found: NonNullable<QueueReading["found"]>) => number) =>
+    gauge(name, help, (made, { queue, found }) => {
+      if (found !== undefined) made.set({ queue }, valueOf(found));
+    });
+  single(oldest, "Age of the oldest pending job, or 0 if there is none.", ({ oldestMs }) => (oldestMs ?? 0) / 1000);
+  single(paused, "1 if the queue is paused, otherwise 0.", ({ isPaused }) => (isPaused ? 1 : 0));
+  single(workers, "Number of live workers.", ({ workerCount }) => workerCount);
+  single(completed, "Jobs completed by all workers.", ({ counts }) => counts.completed);
+  single(died, "Jobs that failed permanently, across all workers.", ({ counts }) => counts.failed);
+  const total = (name: string, help: string, word: CountWord): void => {
+    const made: Counter = new client.Counter({
+      name,
+      help,
+      labelNames: ["queue"],
+      registers: [registry],
+      collect: async () => {
+        const readings = await read();
+        made.reset();
+        for (const { queue, found } of readings) if (found !== undefined) made.inc({ queue }, found.counts[word]);
+      },
+    });
+  };
+  total(completedTotal, "Jobs completed by all workers.", "completed");
+  total(diedTotal, "Jobs that failed permanently, across all workers.", "failed");
+}
+
+async function readQueue(queue: MeasuredQueue, timeoutMs: number): Promise<QueueReading> {
+  let giveUp = () => {};
+  const late = new Promise<undefined>((resolve) => {
+    giveUp = () => resolve(undefined);
+  });
+  const timer = nodePorts().clock.after(timeoutMs, giveUp);
+  const found = (async () => {
+    const [counts, oldestMs, isPaused, workers] = await Promise.all([
+      queue.getJobCounts(...COUNT_WORDS),
+      queue.oldestPendingAge(),
+      queue.isPaused(),
+      queue.workers(),
+    ]);
+    return { counts, oldestMs, isPaused, workerCount: workers.length };
+  })().catch(() => undefined);
+  try {
+    return { queue: queue.name, found: await Promise.race([found, late]) };
+  } finally {
+    timer.cancel();
+  }
+}

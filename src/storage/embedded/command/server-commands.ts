@@ -1,0 +1,48 @@
+/**
+ * Server commands that take no key.
+ */
+
+import type { Bytes } from "../../../protocol/bytes.ts";
+import type { Argument } from "../../../transition/server.ts";
+import type { Keyspace } from "../store/keyspace.ts";
+import { bytesAt, integerAt, refuseMore } from "./argument.ts";
+import { type Answer, type CommandShapes, shape } from "./command.ts";
+import { BULKS, type ReplyForm } from "./reply-form.ts";
+import { checkTimeout } from "./stream-arguments.ts";
+
+const MS_A_SECOND = 1000;
+
+/** Publishes a message and returns the recipient count. */
+export type Publish = (channel: Bytes, payload: Bytes) => number;
+
+export function serverCommands(publish: Publish): CommandShapes {
+  return {
+    PING: shape(pingReply, ping),
+    ECHO: shape("bulk", (_, args) => bytesAt(args, 0)),
+    TIME: shape(BULKS, time),
+    WAIT: shape("integer", wait),
+    PUBLISH: shape("integer", (_, args: readonly Argument[]) => publish(bytesAt(args, 0), bytesAt(args, 1))),
+  };
+}
+
+function pingReply(args: readonly Argument[]): ReplyForm {
+  return args.length === 0 ? "status" : "bulk";
+}
+
+function ping(_: Keyspace, args: readonly Argument[]): Answer {
+  refuseMore(args, 1, "ping");
+  return args.length === 0 ? "PONG" : bytesAt(args, 0);
+}
+
+/** There are no replicas, so `WAIT` returns immediately. */
+function wait(keyspace: Keyspace, args: readonly Argument[]): Answer {
+  integerAt(args, 0);
+  checkTimeout(keyspace, args, 1);
+  return 0;
+}
+
+/** Seconds and microseconds, at the clock port's millisecond resolution. */
+function time(keyspace: Keyspace): Answer {
+  const seconds = Math.floor(keyspace.now / MS_A_SECOND);
+  return [String(seconds), String((keyspace.now - seconds * MS_A_SECOND) * MS_A_SECOND)];
+}

@@ -1,0 +1,203 @@
+/**
+ * Parses stream IDs, ranges and trim options, and formats entries for replies.
+ */
+
+import type { Bytes } from "../../../protocol/bytes.ts";
+import type { Argument } from "../../../transition/server.ts";
+import { CommandError, syntaxError } from "../store/command-error.ts";
+import type { Keyspace } from "../store/keyspace.ts";
+import {
+  compareIds,
+  HIGHEST_ID,
+  idAfter,
+  idBefore,
+  idText,
+  LOWEST_ID,
+  parseId,
+  type StreamId,
+} from "../store/stream-id.ts";
+import type { StreamEntry, StreamValue } from "../store/stream-value.ts";
+import { INTEGER_MAX, type Whole } from "../store/whole.ts";
+import { bytesAt, integerAt, integerOf, refuse, wordAt } from "./argument.ts";
+import type { Answer } from "./command.ts";
+
+/** Entries per stream node in Valkey. Approximate trimming removes whole nodes. */
+export const NODE_ENTRIES = 100;
+
+/** Default `LIMIT` of an approximate trim. */
+const TRIM_LIMIT_DEFAULT = 100 * NODE_ENTRIES;
+
+export function invalidId(): CommandError {
+  return new CommandError("ERR Invalid stream ID specified as stream command argument");
+}
+
+/** The ID at an index. The sequence number is optional; `-` and `+` are invalid. */
+export function idAt(args: readonly Argument[], index: number): StreamId {
+  return parseId(bytesAt(args, index), 0) ?? refuse(invalidId());
+}
+
+/** Parses a range's lower bound as an inclusive ID. */
+export function startAt(args: readonly Argument[], index: number): StreamId {
+  const text = bytesAt(args, index);
+  if (text.length < 2 || !text.startsWith("(")) return endOf(text, 0);
+  const next = idAfter(parseId(text.slice(1), 0) ?? refuse(invalidId()));
+  return next ?? refuse(new CommandError("ERR invalid start ID for the interval"));
+}
+
+/** Parses a range's upper bound as an inclusive ID. */
+export function endAt(args: readonly Argument[], index: number): StreamId {
+  const text = bytesAt(args, index);
+  if (text.length < 2 || !text.startsWith("(")) return endOf(text, HIGHEST_ID.seq);
+  const before = idBefore(parseId(text.slice(1), HIGHEST_ID.seq) ?? refuse(invalidId()));
+  return before ?? refuse(new CommandError("ERR invalid end ID for the interval"));
+}
+
+function endOf(text: Bytes, seq: Whole): StreamId {
+  if (text === "-") return LOWEST_ID;
+  if (text === "+") return HIGHEST_ID;
+  return parseId(text, seq) ?? refuse(invalidId());
+}
+
+/** Formats an entry for a reply. */
+export function entryAnswer(entry: StreamEntry): Answer {
+  return [idText(entry.id), [...entry.fields]];
+}
+
+/** Returns up to `most` entries from `start` to `end`. */
+export function entriesBetween(stream: StreamValue, start: StreamId, end: StreamId, most: number): StreamEntry[] {
+  const first = stream.entries.seek(start);
+  const after = idAfter(end);
+  const stop = after === undefined ? stream.entries.length : stream.entries.seek(after);
+  return stream.entries.slice(first, Math.max(0, Math.min(most, stop - first)));
+}
+
+export interface Trim {
+  readonly by: "length" | "id";
+  /** The number of entries to keep, for `MAXLEN`. */
+  readonly keep: number;
+  /** The lowest ID to keep, for `MINID`. */
+  readonly from: StreamId;
+  /** Whether to trim only whole nodes, which may remove fewer entries than requested. */
+  readonly isApproximate: boolean;
+  readonly limit: number | undefined;
+}
+
+/** Parsed `XADD` or `XTRIM` options. */
+export interface TrimOptions {
+  readonly trim: Trim | undefined;
+  /** The `LIMIT` value, even without a trim option. */
+  readonly limit: number | undefined;
+  readonly mustExist: boolean;
+  /** Index of the first non-option argument. */
+  readonly next: number;
+}
+
+/** Parses `XTRIM` options or, with `forAdd`, the `XADD` options before the ID. */
+export function trimOptions(args: readonly Argument[], forAdd: boolean): TrimOptions {
+  let trim: Trim | undefined;
+  let limit: number | undefined;
+  let mustExist = false;
+  let at = 1;
+  for (; at < args.length; at++) {
+    const word = at + 1 < args.length ? wordAt(args, at) : "";
+    if (word === "MAXLEN" || word === "MINID") {
+      if (trim !== undefined) throw twoTrims();
+      const sign = at + 2 < args.length ? bytesAt(args, at + 1) : "";
+      at += sign === "~" || sign === "=" ? 2 : 1;
+      trim = trimAt(args, at, { word, isApproximate: sign === "~" });
+    } else if (word === "LIMIT") limit = limitAt(args, ++at);
+    else if (!forAdd) throw syntaxError();
+    else if (wordAt(args, at) === "NOMKSTREAM") mustExist = true;
+    else break;
+  }
+  return { trim, limit, mustExist, next: at };
+}
+
+function limitAt(args: readonly Argument[], at: number): number {
+  const limit = integerAt(args, at);
+  if (limit < 0) throw new CommandError("ERR The LIMIT argument must be >= 0.");
+  return limit;
+}
+
+function trimAt(
+  args: readonly Argument[],
+  at: number,
+  { word, isApproximate }: { readonly word: string; readonly isApproximate: boolean },
+): Trim {
+  if (word === "MINID") return { by: "id", keep: 0, from: idAt(args, at), isApproximate, limit: undefined };
+  const keep = integerAt(args, at);
+  if (keep < 0) throw new CommandError("ERR The MAXLEN argument must be >= 0.");
+  return { by: "length", keep, from: LOWEST_ID, isApproximate, limit: undefined };
+}
+
+/** Validates the trim limit separately, because `XADD` validates its ID first. */
+export function limitedTrim({ trim, limit }: TrimOptions, command: "XADD" | "XTRIM"): Trim | undefined {
+  if (limit !== undefined && limit > 0 && trim === undefined) {
+    throw new CommandError("ERR syntax error, LIMIT cannot be used without specifying a trimming strategy");
+  }
+  if (trim === undefined && command === "XTRIM") {
+    throw new CommandError("ERR syntax error, XTRIM must be called with a trimming strategy");
+  }
+  if (limit !== undefined && trim?.isApproximate !== true) {
+    throw new CommandError("ERR syntax error, LIMIT cannot be used without the special ~ option");
+  }
+  return trim === undefined ? undefined : { ...trim, limit };
+}
+
+function twoTrims(): CommandError {
+  return new CommandError("ERR syntax error, MAXLEN and MINID options at the same time are not compatible");
+}
+
+/** Trims a stream and returns the number of entries removed. */
+export function applyTrim(keyspace: Keyspace, stream: StreamValue, trim: Trim): number {
+  const { entries } = stream;
+  let count = trim.by === "length" ? Math.max(0, entries.length - trim.keep) : entries.seek(trim.from);
+  if (trim.isApproximate) count = wholeNodes(stream, count, trim);
+  if (count > 0) {
+    keyspace.undo.removing(stream, entries.slice(0, count));
+    entries.dropFirst(count);
+  }
+  return count;
+}
+
+/** Rounds `count` entries down to whole nodes within the limit. A limit of 0 means unlimited. */
+function wholeNodes(stream: StreamValue, count: number, { by, from, limit = TRIM_LIMIT_DEFAULT }: Trim): number {
+  const { entries, highestDeleted } = stream;
+  const most = limit > 0 ? Math.min(count, limit) : count;
+  // A deleted entry still occupies its node, and prevents trimming the node if its ID is in the retained range.
+  if (most === entries.length && (by === "length" || compareIds(highestDeleted, from) < 0)) return most;
+  // Nodes fill sequentially, so their boundaries follow from the total added count.
+  const before = stream.addedCount - stream.claimedCount - entries.length;
+  return Math.max(0, Math.floor((before + most) / NODE_ENTRIES) * NODE_ENTRIES - before);
+}
+
+/** The count at an index; negative means 0. */
+export function entryCountAt(args: readonly Argument[], index: number): number {
+  return Math.max(0, integerAt(args, index));
+}
+
+/** The streams to read and their start IDs, as parallel lists. */
+export interface StreamsForm {
+  readonly keys: readonly Bytes[];
+  readonly froms: readonly Bytes[];
+}
+
+/** Parses stream keys followed by their IDs. `unbalanced` is the error for mismatched counts. */
+export function streamsFrom(args: readonly Argument[], at: number, unbalanced: string): StreamsForm {
+  const rest = args.slice(at).map((_, index) => bytesAt(args, at + index));
+  if (rest.length % 2 === 1) throw new CommandError(unbalanced);
+  return { keys: rest.slice(0, rest.length / 2), froms: rest.slice(rest.length / 2) };
+}
+
+/** Validates a timeout in ms without waiting. The deadline must not overflow. */
+export function checkTimeout(keyspace: Keyspace, args: readonly Argument[], index: number): void {
+  const ms = integerOf(args[index] as Argument);
+  if (ms === undefined) throw new CommandError("ERR timeout is not an integer or out of range");
+  if (ms < 0) throw new CommandError("ERR timeout is negative");
+  if (ms > INTEGER_MAX - BigInt(keyspace.now)) throw new CommandError("ERR timeout is out of range");
+}
+
+/** Whether `id` is `0-0`, which is not a valid entry ID. */
+export function isLowest(id: StreamId): boolean {
+  return compareIds(id, LOWEST_ID) === 0;
+}

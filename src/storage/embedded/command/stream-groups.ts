@@ -1,0 +1,124 @@
+/**
+ * Consumer group lookup and undoable updates.
+ */
+
+import type { Bytes } from "../../../protocol/bytes.ts";
+import type { Argument } from "../../../transition/server.ts";
+import { CommandError } from "../store/command-error.ts";
+import type { Keyspace } from "../store/keyspace.ts";
+import {
+  newConsumer,
+  type PendingEntry,
+  type StreamConsumer,
+  type StreamGroup,
+  type StreamValue,
+} from "../store/stream-value.ts";
+import { bytesAt, refuse } from "./argument.ts";
+
+export interface FoundGroup {
+  readonly stream: StreamValue;
+  readonly group: StreamGroup;
+}
+
+/** Looks up the group whose name follows the key at `at`. @throws CommandError if it is missing. */
+export function groupAt(keyspace: Keyspace, args: readonly Argument[], at: number): FoundGroup {
+  const key = bytesAt(args, at);
+  const name = bytesAt(args, at + 1);
+  const stream = keyspace.stream(key);
+  const group = stream?.groups.get(name);
+  if (stream !== undefined && group !== undefined) return { stream, group };
+  throw new CommandError(`NOGROUP No such key '${shown(key)}' or consumer group '${shown(name)}'`);
+}
+
+/** Like `groupAt`, for a stream that was already looked up. @throws CommandError if the group is missing. */
+export function groupOf(stream: StreamValue, args: readonly Argument[], at: number): FoundGroup {
+  const name = bytesAt(args, at + 1);
+  const group = stream.groups.get(name) ?? refuse(noGroup(bytesAt(args, at), name));
+  return { stream, group };
+}
+
+function noGroup(key: Bytes, name: Bytes): CommandError {
+  return new CommandError(`NOGROUP No such consumer group '${shown(name)}' for key name '${shown(key)}'`);
+}
+
+/** Valkey truncates names in errors at the first NUL. */
+export function shown(name: Bytes): Bytes {
+  return name.split("\0", 1)[0] ?? "";
+}
+
+/** Finds or creates a consumer and updates its seen time. */
+export function consumerOf(keyspace: Keyspace, { stream, group }: FoundGroup, name: Bytes): StreamConsumer {
+  const present = group.consumers.get(name);
+  const seenAt = present?.seenAt;
+  keyspace.undo.change(stream, () => {
+    if (present === undefined) group.consumers.delete(name);
+    else present.seenAt = seenAt ?? 0;
+  });
+  const consumer = present ?? newConsumer(name, keyspace.now);
+  consumer.seenAt = keyspace.now;
+  if (present === undefined) group.consumers.set(name, consumer);
+  return consumer;
+}
+
+/** Updates a consumer's active time after a delivery. */
+export function activate(keyspace: Keyspace, stream: StreamValue, consumer: StreamConsumer): void {
+  const { activeAt } = consumer;
+  if (activeAt === keyspace.now) return;
+  keyspace.undo.change(stream, () => {
+    consumer.activeAt = activeAt;
+  });
+  consumer.activeAt = keyspace.now;
+}
+
+/** Updates a group's position. */
+export function advance(
+  keyspace: Keyspace,
+  { stream, group }: FoundGroup,
+  { lastId, readCount }: Pick<StreamGroup, "lastId" | "readCount">,
+): void {
+  const before = { lastId: group.lastId, readCount: group.readCount };
+  keyspace.undo.change(stream, () => Object.assign(group, before));
+  group.lastId = lastId;
+  group.readCount = readCount;
+}
+
+export function addPending(keyspace: Keyspace, { stream, group }: FoundGroup, entry: PendingEntry): void {
+  keyspace.undo.change(stream, () => takeOut(group, entry));
+  group.pending.add(entry);
+  entry.consumer.pending.add(entry);
+}
+
+export function removePending(keyspace: Keyspace, { stream, group }: FoundGroup, entry: PendingEntry): void {
+  keyspace.undo.change(stream, () => {
+    group.pending.add(entry);
+    entry.consumer.pending.add(entry);
+  });
+  takeOut(group, entry);
+}
+
+/** Updates a pending entry, including its owner. */
+export function changePending(
+  keyspace: Keyspace,
+  stream: StreamValue,
+  entry: PendingEntry,
+  now: Omit<PendingEntry, "id">,
+): void {
+  const before = { consumer: entry.consumer, deliveredAt: entry.deliveredAt, deliveries: entry.deliveries };
+  keyspace.undo.change(stream, () => assign(entry, before));
+  assign(entry, now);
+}
+
+function assign(entry: PendingEntry, { consumer, deliveredAt, deliveries }: Omit<PendingEntry, "id">): void {
+  if (entry.consumer !== consumer) {
+    entry.consumer.pending.remove(entry.id);
+    consumer.pending.add(entry);
+  }
+  entry.consumer = consumer;
+  entry.deliveredAt = deliveredAt;
+  entry.deliveries = deliveries;
+}
+
+function takeOut(group: StreamGroup, entry: PendingEntry): void {
+  group.pending.remove(entry.id);
+  entry.consumer.pending.remove(entry.id);
+}

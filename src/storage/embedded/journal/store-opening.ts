@@ -1,0 +1,206 @@
+/**
+ * Opens a store: locks the folder, loads it and prepares a journal.
+ *
+ * A torn tail is truncated with a warning. Corruption aborts without changes. Leftovers from an interrupted compaction
+ * are removed. The last journal is synced once, because a killed process may have left data in the OS cache.
+ */
+
+import type { Ports } from "../../../core/engine/ports.ts";
+import { causeText } from "../../../protocol/cause-text.ts";
+import { EchoMQError, isEchoMQError } from "../../../protocol/errors.ts";
+import type { FileLayer } from "./file-layer.ts";
+import { FolderLock } from "./folder-lock.ts";
+import { type FolderContent, sortNames, storeFileName } from "./folder-name.ts";
+import { Journal } from "./journal.ts";
+import {
+  createJournalFile,
+  type JournalFile,
+  type JournalPlace,
+  RECORDS_AT,
+  removeBefore,
+  writeLink,
+} from "./journal-file.ts";
+import type { FsyncMode } from "./journal-start.ts";
+import { Replay, type StoreTarget } from "./replay.ts";
+import { type Break, damaged, type JournalEnd, readStore, type StoreReading } from "./store-reading.ts";
+import { ShortWrite } from "./write-all.ts";
+
+export interface StoreOptions {
+  readonly ports: Ports;
+  readonly layer: FileLayer;
+  /** Created if missing. */
+  readonly folder: string;
+  /** Default `everysec`. */
+  readonly fsync?: FsyncMode;
+  /** Minimum journal size for compaction, in bytes. */
+  readonly compactBytesMin?: number;
+}
+
+/**
+ * @throws EchoMQError `invalid_folder`, `folder_in_use`, `folder_format` or `folder_damaged`.
+ */
+export async function openStore(options: StoreOptions, target: StoreTarget): Promise<Journal> {
+  const folder = prepareFolder(options.layer, options.folder);
+  const { layer, ports } = options;
+  const lock = await guarded(folder, async () => await FolderLock.take({ layer, folder, ports }));
+  try {
+    return await guarded(folder, async () => await openLocked({ ...options, folder }, lock, target));
+  } catch (error) {
+    lock.release();
+    throw error;
+  }
+}
+
+/**
+ * Returns the canonical path of an existing or new store folder.
+ *
+ * @throws EchoMQError `invalid_folder`
+ */
+export function prepareFolder(layer: FileLayer, path: string): string {
+  let folder: string;
+  let content: FolderContent;
+  try {
+    folder = layer.makeFolder(path);
+    content = sortNames(layer.list(folder));
+  } catch (error) {
+    throw unusable(path, error);
+  }
+  const { journals, snapshots, locks, foreign } = content;
+  if (foreign.length === 0 || journals.length + snapshots.length + locks.length > 0) return folder;
+  throw new EchoMQError(
+    "invalid_folder",
+    `${folder} is not an EchoMQ store and contains other files (${foreign.slice(0, 3).join(", ")}). ` +
+      "Use an empty folder or a new path.",
+    { details: { folder } },
+  );
+}
+
+async function openLocked(options: StoreOptions, lock: FolderLock, target: StoreTarget): Promise<Journal> {
+  const { layer, ports, folder } = options;
+  const reading = await readStore(layer, folder, new Replay(target, ports));
+  if (reading.break?.isDamage === true) throw damageOf(folder, reading.break);
+  if (reading.break !== undefined) warnOfTruncation(ports, folder, reading.break);
+  const highest = Math.max(0, ...reading.content.journals, ...reading.content.snapshots);
+  const end = reading.last;
+  const current = await beginWriting(options, { reading, number: highest + 1, isNew: lock.followsSilence });
+  for (const name of reading.content.unfinished) layer.removeNow(`${folder}/${name}`);
+  const snapshot = reading.content.snapshots.at(-1);
+  if (snapshot !== undefined) await removeBefore(layer, folder, snapshot);
+  return new Journal({
+    layer,
+    ports,
+    folder,
+    fsync: options.fsync ?? "everysec",
+    lock,
+    keyspace: target.keyspace,
+    current: current.journal,
+    end: current.end,
+    isSealed: current.isSealed,
+    highest: Math.max(highest, current.journal.number),
+    snapshotBytes: reading.snapshotBytes,
+    journalBytes: reading.journalBytes + (current.journal.number === end?.number ? 0 : current.end),
+    compactBytesMin: options.compactBytesMin,
+  });
+}
+
+interface Beginning {
+  readonly journal: JournalFile;
+  readonly end: number;
+  readonly isSealed: boolean;
+}
+
+/**
+ * Appends to the last journal, or starts a new one if the folder is empty or the previous owner may still be writing.
+ */
+async function beginWriting(
+  options: StoreOptions,
+  { reading, number, isNew }: { readonly reading: StoreReading; readonly number: number; readonly isNew: boolean },
+): Promise<Beginning> {
+  const { layer, folder } = options;
+  const { last } = reading;
+  if (last === undefined) {
+    for (const each of sortNames(layer.list(folder)).journals)
+      layer.removeNow(`${folder}/${storeFileName("journal", each)}`);
+    return await beginJournal(options, number, { number: 0, offset: 0 });
+  }
+  const current = await goOn(options, reading, last);
+  if (!isNew) return current;
+  current.journal.file.close();
+  return await beginJournal(options, number, { number: last.number, offset: last.end });
+}
+
+/** Creates a journal linked to a durable position in another. */
+async function beginJournal(options: StoreOptions, number: number, goOnFrom: JournalPlace): Promise<Beginning> {
+  const { layer, folder } = options;
+  const journal = createJournalFile(options, number);
+  try {
+    // Records are written only after the header is durable.
+    await journal.file.sync();
+    await layer.syncFolder(folder);
+    writeLink(layer, journal, goOnFrom);
+    await journal.file.sync();
+    return { journal, end: RECORDS_AT, isSealed: false };
+  } catch (error) {
+    journal.file.close();
+    throw error;
+  }
+}
+
+/** Reopens the last journal and truncates any torn tail. */
+async function goOn({ layer, folder }: StoreOptions, reading: StoreReading, last: JournalEnd): Promise<Beginning> {
+  const { number, salt, end, isSealed } = last;
+  for (const each of reading.content.journals) {
+    if (each > number) layer.removeNow(`${folder}/${storeFileName("journal", each)}`);
+  }
+  const file = layer.open(`${folder}/${storeFileName("journal", number)}`, "write");
+  try {
+    if (file.size() > end) file.truncate(end);
+    await file.sync();
+    await layer.syncFolder(folder);
+    return { journal: { number, salt, file }, end, isSealed };
+  } catch (error) {
+    file.close();
+    throw error;
+  }
+}
+
+function warnOfTruncation(ports: Ports, folder: string, found: Break): void {
+  ports.logger.warn(
+    `${folder}/${found.file} was truncated at byte ${found.offset}: the last ${found.bytes} bytes were ` +
+      "unsynced records left incomplete by a crash",
+    {
+      code: "journal_cut",
+      folder,
+      file: found.file,
+      offset: found.offset,
+      bytes: found.bytes,
+      records: found.lostRecords,
+    },
+  );
+}
+
+export function damageOf(folder: string, { file, offset, lostRecords }: Break): EchoMQError {
+  const what = `a previously synced record is corrupt, and ${lostRecords} intact records follow`;
+  return damaged(folder, { file, offset, what, canCut: true });
+}
+
+/** Runs `work` and converts file system errors to actionable ones. */
+async function guarded<Result>(folder: string, work: () => Promise<Result>): Promise<Result> {
+  try {
+    return await work();
+  } catch (error) {
+    const cause = error instanceof ShortWrite ? error.cause : error;
+    // An error without a system code is an EchoMQ bug, so folder advice would not help.
+    if (isEchoMQError(error) || typeof (cause as { code?: unknown }).code !== "string") throw error;
+    throw unusable(folder, cause);
+  }
+}
+
+function unusable(folder: string, cause: unknown): EchoMQError {
+  return new EchoMQError(
+    "invalid_folder",
+    `${folder} cannot be used as a data folder (${causeText(cause)}). Use a folder that this process ` +
+      "can read and write, on a writable file system.",
+    { cause, details: { folder } },
+  );
+}

@@ -1,0 +1,107 @@
+/**
+ * Server clients blocked on keys by commands such as `BLPOP` and `XREAD`.
+ *
+ * Waiters are retried, oldest first, when a key receives data. Group readers are also retried when their stream or one
+ * of its groups is deleted. As in Valkey, retries follow the operation, so it still sees its own writes. An
+ * unsuccessful waiter moves to the back.
+ */
+
+import type { Bytes } from "../../protocol/bytes.ts";
+import type { Keyspace } from "./store/keyspace.ts";
+
+export interface KeyWaitOptions {
+  readonly keys: readonly Bytes[];
+  /** The wait continues while the key has another type. */
+  readonly type: "list" | "stream";
+  /** Whether to retry when the stream is deleted or changes type. */
+  readonly minds: boolean;
+  /** Retries the command. Returns true if data or an error ends the wait. */
+  readonly attempt: () => boolean;
+}
+
+export interface KeyWait {
+  /** Cancels the wait. Idempotent. */
+  close(): void;
+}
+
+export class KeyWaits {
+  readonly #keyspace: Keyspace;
+  /** Waiters by key, oldest first. Empty sets are removed. */
+  readonly #places: Map<Bytes, Set<KeyWaitOptions>> = new Map();
+  /** Keys with waiters that changed since the last check. */
+  readonly #changed: Set<Bytes> = new Set();
+
+  constructor(keyspace: Keyspace) {
+    this.#keyspace = keyspace;
+  }
+
+  wait(place: KeyWaitOptions): KeyWait {
+    for (const key of place.keys) {
+      const others = this.#places.get(key);
+      if (others === undefined) this.#places.set(key, new Set([place]));
+      else others.add(place);
+    }
+    return { close: () => this.#leave(place) };
+  }
+
+  /** Marks a key to check when the operation ends. */
+  onChange(key: Bytes): void {
+    if (this.#places.size > 0 && this.#places.has(key)) this.#changed.add(key);
+  }
+
+  /** Called when a stream or group is deleted; `undefined` means all keys. */
+  onStreamLoss(key: Bytes | undefined): void {
+    if (key !== undefined) this.onChange(key);
+    else this.lookAgain();
+  }
+
+  /** Rechecks all keys, because a rollback may have restored list items. */
+  lookAgain(): void {
+    for (const key of this.#places.keys()) this.#changed.add(key);
+  }
+
+  /** Retries waiters after an operation, including those unblocked by other waiters' writes. */
+  serve(): void {
+    if (this.#changed.size === 0) return;
+    for (const key of this.#changed) {
+      this.#changed.delete(key);
+      this.#serveAt(key);
+    }
+  }
+
+  get hasChanged(): boolean {
+    return this.#changed.size > 0;
+  }
+
+  close(): void {
+    this.#places.clear();
+    this.#changed.clear();
+  }
+
+  #serveAt(key: Bytes): void {
+    const places = this.#places.get(key);
+    if (places === undefined) return;
+    // Unsuccessful waiters move to the back and are not retried in this pass.
+    let left = places.size;
+    for (const place of places) {
+      if (left-- === 0) return;
+      if (!place.minds && this.#keyspace.find(key)?.type !== place.type) continue;
+      if (place.attempt()) this.#leave(place);
+      else this.#moveBack(place);
+    }
+  }
+
+  #moveBack(place: KeyWaitOptions): void {
+    for (const key of place.keys) {
+      const others = this.#places.get(key);
+      if (others?.delete(place)) others.add(place);
+    }
+  }
+
+  #leave(place: KeyWaitOptions): void {
+    for (const key of place.keys) {
+      const others = this.#places.get(key);
+      if (others?.delete(place) && others.size === 0) this.#places.delete(key);
+    }
+  }
+}

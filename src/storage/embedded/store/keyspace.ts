@@ -1,0 +1,387 @@
+/**
+ * The keyspace: maps keys to the six Valkey types, with millisecond expiry.
+ *
+ * Invariants: only streams may be stored as empty collections. Expired keys are never visible. Values are only ever
+ * replaced, so serials increase within each part of the map, which `SCAN` relies on.
+ *
+ * All methods are synchronous. The engine sets `now` once per operation or command, and wraps operations in `begin` and
+ * `commit` or `rollBack`.
+ */
+
+import type { Bytes } from "../../../protocol/bytes.ts";
+import { wrongType } from "./command-error.ts";
+import { ExpiryQueue } from "./expiry-queue.ts";
+import { HashValue } from "./hash-value.ts";
+import { KeyMap, PARTS } from "./key-map.ts";
+import { KeyScanner } from "./key-scanner.ts";
+import { ListValue } from "./list-value.ts";
+import { MemberScans } from "./member-scans.ts";
+import { SetValue } from "./set-value.ts";
+import { SortedSetValue } from "./sorted-set-value.ts";
+import { StreamValue } from "./stream-value.ts";
+import { StringValue } from "./string-value.ts";
+import { UndoLog } from "./undo-log.ts";
+import { VACANT, Vacancies } from "./vacancies.ts";
+import type { Value } from "./value.ts";
+
+export interface KeyspaceWatcher {
+  /** An item was pushed to either end of a list. */
+  onPush(key: Bytes, list: ListValue): void;
+  /** An entry was appended to a stream. */
+  onAppend(key: Bytes): void;
+  /** A stream or one of its groups was deleted. No key means all keys. */
+  onStreamLoss?(key: Bytes | undefined): void;
+  /** A plain command created or replaced a key, possibly with another type. */
+  onForeignWrite(key: Bytes, value: Value): void;
+  /** The earliest expiry time may have changed. */
+  onExpiryChange(): void;
+}
+
+/** Writes a point-in-time snapshot while operations continue (journal/snapshot-run.ts). */
+export interface ValueSaver {
+  /** The snapshot number. Values with it in `savedIn` are skipped. */
+  readonly number: number;
+  /** Called before a value is read or changed. */
+  save(key: Bytes, value: Value): void;
+  /** Called before all keys are deleted. */
+  abandon(): void;
+}
+
+/** Number of key length buckets. Longer keys wrap around. */
+const LENGTHS = 1024;
+
+export class Keyspace {
+  #values = new KeyMap<Value>();
+  #vacancies = new Vacancies();
+  /**
+   * Key counts by length. Every finished job looks up rare side keys (logs, lock, result) with distinctive lengths, so
+   * those misses return before the key is flattened and hashed.
+   */
+  #lengths = new Uint32Array(LENGTHS);
+  #expiries = new ExpiryQueue();
+  #scanner = new KeyScanner(this.#values);
+  readonly #watcher: KeyspaceWatcher;
+  #serial = 0;
+  #inAct = false;
+
+  /** The current time for expiry, in Unix ms. The engine sets it before each operation and command. */
+  now = 0;
+  /** Every command records its writes here. */
+  readonly undo = new UndoLog();
+  /** Collection scans in progress. */
+  readonly memberScans = new MemberScans();
+  /** Set while a snapshot is being written. */
+  saver: ValueSaver | undefined = undefined;
+
+  constructor(watcher: KeyspaceWatcher) {
+    this.#watcher = watcher;
+  }
+
+  /** Number of keys, including expired ones not yet removed. */
+  get size(): number {
+    return this.#values.size - this.#vacancies.size;
+  }
+
+  /** Number of keys with an expiry. */
+  get expiringCount(): number {
+    return this.#expiries.size;
+  }
+
+  /** The serial of the newest key. */
+  get lastSerial(): number {
+    return this.#serial;
+  }
+
+  begin(): void {
+    this.#inAct = true;
+    this.undo.begin(this.#serial + 1);
+  }
+
+  /** Whether a transition is running, rather than a plain command. */
+  get isInAct(): boolean {
+    return this.#inAct;
+  }
+
+  /** Sets whether replayed commands belong to a transition. */
+  replay(isAct: boolean): void {
+    this.#inAct = isAct;
+  }
+
+  /** Ends an operation and keeps its writes. */
+  commit(): void {
+    this.#inAct = false;
+    this.undo.commit();
+  }
+
+  /** Ends an operation and undoes its writes. */
+  rollBack(): void {
+    this.#inAct = false;
+    this.undo.rollBack(this);
+  }
+
+  /** Undoes all writes from an undo log position on. */
+  rollBackTo(position: number): void {
+    this.#inAct = false;
+    this.undo.rollBackTo(this, position);
+  }
+
+  /** The value of a key; `undefined` when there is none. */
+  find(key: Bytes): Value | undefined {
+    if (this.#lengths[key.length % LENGTHS] === 0) return undefined;
+    const value = this.#values.get(key);
+    if (value === undefined || value === VACANT) return undefined;
+    if (value.expiring && this.#hasExpired(key)) return undefined;
+    if (this.saver !== undefined && value.savedIn !== this.saver.number) this.saver.save(key, value);
+    return value;
+  }
+
+  /** Looks up a string. @throws CommandError if the key has another type. */
+  string(key: Bytes): StringValue | undefined {
+    const value = this.find(key);
+    if (value === undefined || value instanceof StringValue) return value;
+    throw wrongType();
+  }
+
+  /** Looks up a hash. @throws CommandError if the key has another type. */
+  hash(key: Bytes): HashValue | undefined {
+    const value = this.find(key);
+    if (value === undefined) return value;
+    if (!(value instanceof HashValue)) throw wrongType();
+    if (!value.hasExpiries) return value;
+    this.#dropPassed(value);
+    if (value.size > 0) return value;
+    this.remove(key);
+    return undefined;
+  }
+
+  /** Looks up a list. @throws CommandError if the key has another type. */
+  list(key: Bytes): ListValue | undefined {
+    const value = this.find(key);
+    if (value === undefined || value instanceof ListValue) return value;
+    throw wrongType();
+  }
+
+  /** Looks up a set. @throws CommandError if the key has another type. */
+  set(key: Bytes): SetValue | undefined {
+    const value = this.find(key);
+    if (value === undefined || value instanceof SetValue) return value;
+    throw wrongType();
+  }
+
+  /** Looks up a sorted set. @throws CommandError if the key has another type. */
+  sortedSet(key: Bytes): SortedSetValue | undefined {
+    const value = this.find(key);
+    if (value === undefined || value instanceof SortedSetValue) return value;
+    throw wrongType();
+  }
+
+  /** Looks up a stream. @throws CommandError if the key has another type. */
+  stream(key: Bytes): StreamValue | undefined {
+    const value = this.find(key);
+    if (value === undefined || value instanceof StreamValue) return value;
+    throw wrongType();
+  }
+
+  /** Stores a value under a key that a lookup just found absent. */
+  create<V extends Value>(key: Bytes, value: V): V {
+    this.undo.key(key, undefined);
+    this.#enter(key, value);
+    if (!this.#inAct) this.#watcher.onForeignWrite(key, value);
+    return value;
+  }
+
+  /** Stores or replaces a value. Clears the expiry unless `keepExpiry` is set. */
+  put<V extends Value>(key: Bytes, value: V, keepExpiry = false): V {
+    const old = this.find(key);
+    if (old === undefined) return this.create(key, value);
+    this.undo.key(key, old);
+    value.serial = old.serial;
+    value.savedIn = old.savedIn;
+    if (old.expiring && !keepExpiry) this.setExpiry(key, undefined);
+    this.#values.set(key, value);
+    if (old instanceof StreamValue) this.#watcher.onStreamLoss?.(key);
+    value.expiring = this.#expiries.instantOf(key) !== undefined;
+    if (!this.#inAct) this.#watcher.onForeignWrite(key, value);
+    return value;
+  }
+
+  /** Returns whether the key existed. */
+  remove(key: Bytes): boolean {
+    const value = this.find(key);
+    if (value === undefined) return false;
+    if (value.expiring) this.undo.expiry(key, this.#expiries.instantOf(key));
+    this.undo.key(key, value);
+    this.#drop(key, value);
+    return true;
+  }
+
+  /** Renames an existing key, keeping its expiry and overwriting the target. */
+  rename(from: Bytes, to: Bytes): void {
+    const value = this.find(from) as Value;
+    const expiresAt = this.#expiries.instantOf(from);
+    this.remove(to);
+    this.remove(from);
+    // The value gets a new serial but predates this operation.
+    this.undo.moves();
+    value.expiring = false;
+    this.create(to, value);
+    if (expiresAt !== undefined) this.setExpiry(to, expiresAt);
+  }
+
+  /** An existing key's expiry in Unix ms, if any. */
+  expiryOf(key: Bytes): number | undefined {
+    return this.#expiries.instantOf(key);
+  }
+
+  /** Sets an existing key's expiry; `undefined` clears it. */
+  setExpiry(key: Bytes, at: number | undefined): void {
+    this.undo.expiry(key, this.#expiries.instantOf(key));
+    this.restoreExpiry(key, at);
+  }
+
+  /** Notifies the watcher of a list push. */
+  pushed(key: Bytes, list: ListValue): void {
+    this.#watcher.onPush(key, list);
+  }
+
+  /** Notifies the watcher of a stream append. */
+  appended(key: Bytes): void {
+    this.#watcher.onAppend(key);
+  }
+
+  /** Notifies the watcher of a deleted group. */
+  lostGroup(key: Bytes): void {
+    this.#watcher.onStreamLoss?.(key);
+  }
+
+  /** Deletes all keys. Not for transitions, which would appear to have written nothing. */
+  clear(): void {
+    this.saver?.abandon();
+    const before = [this.#values, this.#vacancies, this.#lengths, this.#expiries, this.#scanner] as const;
+    this.undo.cleared(() => {
+      [this.#values, this.#vacancies, this.#lengths, this.#expiries, this.#scanner] = before;
+      this.#watcher.onExpiryChange();
+    });
+    this.#values = new KeyMap();
+    this.#vacancies = new Vacancies();
+    this.#lengths = new Uint32Array(LENGTHS);
+    this.#expiries = new ExpiryQueue();
+    this.#scanner = new KeyScanner(this.#values);
+    this.#watcher.onExpiryChange();
+    this.#watcher.onStreamLoss?.(undefined);
+  }
+
+  /** Iterates one part, 0 to {@link PARTS} - 1. The keyspace may change during iteration. */
+  *entriesOf(part: number): Generator<[Bytes, Value]> {
+    for (const entry of this.#values.entriesOf(part)) {
+      if (entry[1] !== VACANT && !(entry[1].expiring && this.#isPast(entry[0]))) yield entry;
+    }
+  }
+
+  /** Iterates unexpired keys. Do not change the keyspace during iteration. */
+  *entries(): Generator<[Bytes, Value]> {
+    for (let part = 0; part < PARTS; part++) {
+      for (const entry of this.#values.entriesOf(part)) {
+        if (entry[1] !== VACANT && !(entry[1].expiring && this.#isPast(entry[0]))) yield entry;
+      }
+    }
+  }
+
+  /** One step of a scan; see {@link KeyScanner}. Do not change the keyspace in `visit`. */
+  scan(cursor: number, count: number, visit: (key: Bytes, value: Value) => void): number {
+    return this.#scanner.scan({ cursor, count, newest: this.#serial }, (key, value) => {
+      if (value !== VACANT && !(value.expiring && this.#isPast(key))) visit(key, value);
+    });
+  }
+
+  /** When the next key expires in Unix milliseconds; `undefined` when none does. */
+  nextExpiry(): number | undefined {
+    return this.#expiries.earliest();
+  }
+
+  /** Removes at most `limit` keys that have expired. */
+  removeExpired(limit: number): void {
+    for (let removed = 0; removed < limit; removed++) {
+      const key = this.#expiries.due(this.now);
+      if (key === undefined) return;
+      this.#dropExpired(key);
+    }
+  }
+
+  /** Call before moving the clock back, or expired data would reappear. */
+  removeAllExpired(): void {
+    this.removeExpired(Number.POSITIVE_INFINITY);
+    if (!this.undo.hasFieldExpiries) return;
+    for (const [key, value] of this.entries()) if (value instanceof HashValue && value.hasExpiries) this.hash(key);
+  }
+
+  /** For the undo log: stores or removes a value without a record. */
+  restoreKey(key: Bytes, value: Value | undefined): void {
+    const present = this.find(key);
+    if (value === undefined) {
+      if (present !== undefined) this.#drop(key, present);
+      return;
+    }
+    // A restored key may get a new map position, and its serial must match.
+    if (present === undefined) this.#enter(key, value);
+    else this.#values.set(key, value);
+    value.expiring = this.#expiries.instantOf(key) !== undefined;
+  }
+
+  /** For the undo log: sets an expiry without a record. */
+  restoreExpiry(key: Bytes, at: number | undefined): void {
+    if (at === undefined) this.#expiries.delete(key);
+    else this.#expiries.set(key, at);
+    const value = this.#values.get(key);
+    if (value !== undefined && value !== VACANT) value.expiring = at !== undefined;
+    this.#watcher.onExpiryChange();
+  }
+
+  #hasExpired(key: Bytes): boolean {
+    if (!this.#isPast(key)) return false;
+    this.#dropExpired(key);
+    return true;
+  }
+
+  #dropExpired(key: Bytes): void {
+    const value = this.#values.get(key) as Value;
+    this.undo.expired(key, value, this.#expiries.instantOf(key));
+    this.#drop(key, value);
+  }
+
+  /** Removes expired fields. */
+  #dropPassed(hash: HashValue): void {
+    for (const field of hash.passed(this.now)) {
+      this.undo.field(hash, field, hash.get(field));
+      hash.delete(field);
+    }
+  }
+
+  // As in Valkey, a key still exists during its expiry millisecond.
+  #isPast(key: Bytes): boolean {
+    const at = this.#expiries.instantOf(key);
+    return at !== undefined && at < this.now;
+  }
+
+  /** Inserts an absent key, with a new serial or that of its reserved slot. */
+  #enter(key: Bytes, value: Value): void {
+    const isVacant = this.#vacancies.suits(key) && this.#values.get(key) === VACANT;
+    value.serial = isVacant ? this.#vacancies.take(key) : ++this.#serial;
+    value.savedIn = this.saver?.number ?? 0;
+    this.#values.set(key, value);
+    this.#lengths[key.length % LENGTHS] = (this.#lengths[key.length % LENGTHS] ?? 0) + 1;
+  }
+
+  #drop(key: Bytes, value: Value): void {
+    if (value.expiring) this.#expiries.delete(key);
+    if (value instanceof StreamValue) this.#watcher.onStreamLoss?.(key);
+    this.#lengths[key.length % LENGTHS] = (this.#lengths[key.length % LENGTHS] ?? 0) - 1;
+    if (!this.#vacancies.suits(key)) {
+      this.#values.delete(key);
+      return;
+    }
+    this.#values.set(key, VACANT);
+    const leaving = this.#vacancies.add(key, value.serial);
+    if (leaving !== undefined) this.#values.delete(leaving);
+  }
+}

@@ -1,0 +1,62 @@
+/**
+ * Interrupts a blocking command with `CLIENT UNBLOCK`. That can arrive first, so it is repeated with backoff until the
+ * command returns. If the server forbids it, waits run to their timeout.
+ */
+
+import type { Clock } from "../../../core/engine/ports.ts";
+import type { Bytes } from "../../../protocol/bytes.ts";
+import type { EchoMQError } from "../../../protocol/errors.ts";
+import type { Ask } from "../fence.ts";
+
+/** Bounds of the exponential backoff between `CLIENT UNBLOCK` attempts, in ms. */
+const UNBLOCK_MS_MIN = 1;
+const UNBLOCK_MS_MAX = 64;
+
+/** Dependencies of {@link Unblocker}. */
+export interface UnblockerOptions {
+  readonly clock: Clock;
+  /** Runs a command on the command socket. */
+  readonly run: Ask;
+  /** The blocking connection's client ID, if known. */
+  readonly idOf: () => Bytes | undefined;
+  /** Called once if the server forbids unblocking. */
+  readonly onForbidden?: (error: EchoMQError) => void;
+}
+
+/** Ends the blocking commands of one socket. */
+export class Unblocker {
+  readonly #options: UnblockerOptions;
+  #isAllowed = true;
+
+  constructor(options: UnblockerOptions) {
+    this.#options = options;
+  }
+
+  /** True until the server rejects `CLIENT UNBLOCK`. */
+  get isAllowed(): boolean {
+    return this.#isAllowed;
+  }
+
+  /** @param isBlocked returns whether the command is still pending. */
+  unblock(isBlocked: () => boolean, pauseMs: number = UNBLOCK_MS_MIN): void {
+    const { clock, run, idOf } = this.#options;
+    const id = idOf();
+    if (id === undefined || !isBlocked()) return;
+    const again = (): void => this.unblock(isBlocked, Math.min(pauseMs * 2, UNBLOCK_MS_MAX));
+    run(["CLIENT", "UNBLOCK", id]).then(
+      // 0 means that the command has not arrived yet, or has already returned.
+      (found) => (found === 0 ? clock.after(pauseMs, again, { background: true }) : undefined),
+      (error: EchoMQError) => {
+        // The server is unreachable or busy. The wait may time out first.
+        if (error.retryable) clock.after(pauseMs, again, { background: true });
+        else if (error.code !== "closed") this.#forbidden(error);
+      },
+    );
+  }
+
+  /** If `CLIENT UNBLOCK` is forbidden or unsupported, waits run to their timeout. */
+  #forbidden(error: EchoMQError): void {
+    if (this.#isAllowed) this.#options.onForbidden?.(error);
+    this.#isAllowed = false;
+  }
+}

@@ -1,0 +1,394 @@
+/**
+ * Sends calls and handles their replies, retries and deadlines.
+ *
+ * Every call ends by its deadline. It is resent only if the server reports that it did not run (missing script, or busy
+ * as in `refusal.ts`). A call whose connection died is rejected, because its outcome is unknown. Calls are sent in
+ * order, except for retries.
+ *
+ * A missing script is repaired by pipelining `SCRIPT LOAD` and the call. Only the first affected call loads it.
+ */
+
+import type { Reply } from "../../../core/engine/engine.ts";
+import type { Ports, Timer } from "../../../core/engine/ports.ts";
+import {
+  isBusyWord,
+  isUnknownCommand,
+  refusalError,
+  refusalWord,
+  withoutScriptPrefix,
+} from "../../../core/engine/refusal.ts";
+import { type Bytes, textOf } from "../../../protocol/bytes.ts";
+import { EchoMQError, isEchoMQError } from "../../../protocol/errors.ts";
+import type { Session } from "../client-types.ts";
+import { Call, type CallOwner, commandHead, scriptHead } from "./call.ts";
+import type { NativeForm } from "./native-form.ts";
+import {
+  type CallEnd,
+  type LoadableScript,
+  type Operation,
+  PendingCall,
+  type PendingContent,
+  PendingList,
+} from "./pending-call.ts";
+import { replyTimeout } from "./reply-timeout.ts";
+
+/** Maximum script reloads per call. More than one is needed only if scripts are flushed repeatedly. */
+const REPAIRS_MAX = 5;
+
+/** Bounds of the exponential backoff for a busy server, in ms. */
+const REST_MS_MIN = 10;
+const REST_MS_MAX = 500;
+
+/** No retry is sent in this last part of a call's timeout: a late reply would make a known failure uncertain. */
+const LAST_SHARE = 0.05;
+
+/** Redirects followed immediately per call. Later ones are delayed, in case of a redirect loop. */
+const REDIRECTS_MAX = 5;
+
+const SCRIPT_HEAD = commandHead("SCRIPT");
+const ASKING_HEAD = commandHead("ASKING");
+
+/** Ignores replies to preparatory commands. The following call reports any failure. */
+const IGNORE_REPLY: CallOwner = { onReply() {}, onRefusal() {}, onLost() {} };
+
+/** Routes calls to servers. */
+export interface Route {
+  /** Returns the session that should run a call, or `undefined` if it is not connected. */
+  sessionFor(call: PendingCall): Session | undefined;
+  /**
+   * Handles a cluster routing error. `moved` and `ask` are recorded and retried at once; `wait` retries after a delay.
+   */
+  follow(call: PendingCall, text: Bytes): "moved" | "ask" | "wait";
+}
+
+/** Dependencies of {@link Dispatcher}. */
+export interface DispatcherOptions {
+  readonly ports: Ports;
+  /** The server address, for messages. */
+  readonly name: string;
+  /** Whether calls made while disconnected wait until their deadline or fail immediately. */
+  readonly offline: "wait" | "fail";
+  /** The timeout per call, in ms. */
+  readonly timeoutMs: number;
+  /** Maximum pending calls. Further calls reject with `overloaded`. */
+  readonly pendingMax: number;
+  /** Calls that have a reply but are not finished, which count towards `pendingMax`. */
+  readonly unconfirmedCount?: () => number;
+  /** Why there is no connection, for messages. */
+  readonly whyDown: () => unknown;
+  /** A replica rejected a write, so the connection may point to the wrong server. */
+  readonly onReadonly: () => void;
+  /** Chooses the form of each operation when it is sent. Without it, calls are sent as given. */
+  readonly form?: NativeForm;
+  /** Selects each call's server. Without it, all calls use the current session. */
+  readonly route?: Route;
+}
+
+/** Sends calls over the connected sessions. */
+export class Dispatcher implements CallOwner {
+  readonly #options: DispatcherOptions;
+  readonly #pending = new PendingList();
+  readonly #loader: CallOwner;
+  /** The most recently connected session. */
+  #session: Session | undefined;
+  readonly #sessions = new Set<Session>();
+  /** Once set, all calls reject with this error. */
+  #refusal: EchoMQError | undefined;
+  #timer: Timer | undefined;
+  #isTimerBackground = true;
+  /** False once the server has rejected `EVALSHA_RO`, as Redis 6.2 does. */
+  #hasReadonlyEval = true;
+  /** The number of calls sent, including script loads. */
+  #sequence = 0;
+  /** The sequence number of the latest load, per session and script. */
+  readonly #loadedAt = new WeakMap<Session, Map<string, number>>();
+  /** `SCRIPT LOAD` errors by SHA. */
+  readonly #loadRefusals = new Map<string, Bytes>();
+
+  constructor(options: DispatcherOptions) {
+    this.#options = options;
+    const refusals = this.#loadRefusals;
+    this.#loader = {
+      onReply: (call) => void refusals.delete(call.keys[0] ?? ""),
+      onRefusal: (call, text) => void refusals.set(call.keys[0] ?? "", text),
+      // The calls after it fail too, and report the error.
+      onLost() {},
+    };
+  }
+
+  get pendingCount(): number {
+    return this.#pending.count;
+  }
+
+  /** Sends or queues a call. `end` is called once, possibly synchronously. */
+  start(content: PendingContent, end: CallEnd): void {
+    const { ports, timeoutMs, pendingMax, offline } = this.#options;
+    if (this.#refusal !== undefined) return end.onFailed(this.#refusal);
+    if (this.#pending.count + (this.#options.unconfirmedCount?.() ?? 0) >= pendingMax) {
+      return end.onFailed(
+        new EchoMQError(
+          "overloaded",
+          `${pendingMax} calls are already waiting. Await earlier calls, or raise maxPending.`,
+        ),
+      );
+    }
+    const call = new PendingCall(this, end, content);
+    const session = this.#sessionFor(call);
+    if (session === undefined && offline === "fail") return end.onFailed(this.#away(undefined));
+    call.deadlineAt = ports.clock.now() + timeoutMs;
+    this.#pending.append(call);
+    this.#watch();
+    if (session !== undefined) this.#send(call, session);
+  }
+
+  /** Runs one plain command. Fails like {@link start}. */
+  run(parts: readonly Bytes[]): Promise<Reply> {
+    return new Promise((resolve, reject) => {
+      this.start({ head: commandHead(parts[0] ?? ""), args: parts.slice(1) }, { onDone: resolve, onFailed: reject });
+    });
+  }
+
+  /** Registers a connected session and sends the queued calls. */
+  onUp(session: Session): void {
+    this.#session = session;
+    this.#sessions.add(session);
+    this.resume();
+  }
+
+  /** Sends the queued calls that now have a session, since routing may have changed. */
+  resume(): void {
+    this.#watchAnew();
+    for (const call of this.#all()) {
+      if (call.place !== "waiting") continue;
+      // If the session ends during this loop, the remaining calls stay queued.
+      const session = this.#sessionFor(call);
+      if (session !== undefined) this.#send(call, session);
+    }
+  }
+
+  /** Rejects the calls sent on an ended session, whose outcomes are unknown. `over` defaults to the current session. */
+  onDown(cause: unknown, over: Session | undefined = this.#session): void {
+    if (over !== undefined) this.#sessions.delete(over);
+    if (this.#session === over) this.#session = undefined;
+    for (const call of this.#all()) {
+      if (call.place === "sent" && call.session === over) this.#fail(call, lost(cause));
+      else if (call.place === "waiting" && this.#options.offline === "fail" && this.#sessionFor(call) === undefined) {
+        this.#fail(call, this.#away(cause));
+      }
+    }
+    this.#watchAnew();
+  }
+
+  /** Rejects all pending and future calls. The first reason is kept. */
+  refuse(reason: EchoMQError): void {
+    this.#refusal ??= reason;
+    for (const call of this.#all()) this.#fail(call, this.#refusal);
+    this.#timer?.cancel();
+    this.#timer = undefined;
+  }
+
+  onReply(call: Call, reply: Reply): void {
+    const pending = call as PendingCall;
+    this.#pending.remove(pending);
+    if (pending.session !== undefined) pending.session.repliedAt = this.#options.ports.clock.now();
+    pending.end.onDone(reply, pending.session);
+  }
+
+  onRefusal(call: Call, reply: Bytes): void {
+    const text = withoutScriptPrefix(reply);
+    const pending = call as PendingCall;
+    const word = refusalWord(text);
+    const hasFallback = pending.name.startsWith("emq.") || pending.name === "evalsha_ro";
+    if (pending.operation !== undefined && hasFallback && isUnknownCommand(text)) {
+      return this.#fallBack(pending, pending.operation);
+    }
+    if (word === "NOSCRIPT" && pending.script !== undefined) return this.#repair(pending, pending.script, text);
+    if (!isBusyWord(word)) return this.#fail(pending, refusalError(text));
+    if (this.#options.route !== undefined && this.#follow(pending, text, this.#options.route)) return;
+    this.#rest(pending, text);
+    if (word === "READONLY") this.#options.onReadonly();
+  }
+
+  onLost(call: Call, cause: unknown): void {
+    const pending = call as PendingCall;
+    if (pending.isWritten) this.#fail(pending, lost(cause));
+    else this.#unsent(pending, cause);
+  }
+
+  #sessionFor(call: PendingCall): Session | undefined {
+    const { route } = this.#options;
+    return route === undefined ? this.#session : route.sessionFor(call);
+  }
+
+  /** Follows a redirect. Returns false if the call must wait instead. */
+  #follow(call: PendingCall, text: Bytes, route: Route): boolean {
+    const next = route.follow(call, text);
+    if (next === "wait" || call.redirectCount >= REDIRECTS_MAX) return false;
+    const fresh = this.#renewed(call);
+    fresh.redirectCount += 1;
+    fresh.busyText = text;
+    if (next === "moved") fresh.askAddress = undefined;
+    const session = this.#sessionFor(fresh);
+    if (session !== undefined) this.#send(fresh, session);
+    return true;
+  }
+
+  #send(given: PendingCall, session: Session): void {
+    // The server may have changed since the call was made.
+    const content = this.#adapted(given);
+    if (content instanceof EchoMQError) return this.#fail(given, content);
+    const call = content === given ? given : this.#renewed(given, content);
+    call.place = "sent";
+    call.session = session;
+    if (call.askAddress !== undefined) session.send(new Call(IGNORE_REPLY, { head: ASKING_HEAD, args: [] }));
+    call.sequence = ++this.#sequence;
+    if (!session.send(call) && call.place === "sent") this.#unsent(call, undefined);
+  }
+
+  #adapted(call: PendingCall): PendingContent | EchoMQError {
+    const content = this.#options.form?.adapt(call) ?? call;
+    if (this.#hasReadonlyEval || content instanceof EchoMQError) return content;
+    if (content.head.name !== "evalsha_ro" || content.script === undefined) return content;
+    const { keys = [], args, script, operation } = content;
+    return { head: scriptHead(script.sha, false), keys, args, script, operation };
+  }
+
+  /** Nothing was written, so the call can safely wait for the next session. */
+  #unsent(call: PendingCall, cause: unknown): void {
+    if (this.#options.offline === "fail") return this.#fail(call, this.#away(cause));
+    this.#pending.replace(call, call.again());
+    this.#watchAnew();
+  }
+
+  /** The server lacks a native command or `EVALSHA_RO`: resends the operation in a form that it has. */
+  #fallBack(call: PendingCall, { verb }: Operation): void {
+    if (call.name === "evalsha_ro") this.#hasReadonlyEval = false;
+    const error = call.name === "evalsha_ro" ? undefined : this.#options.form?.fallBack(verb);
+    if (error !== undefined) return this.#fail(call, error);
+    const fresh = this.#renewed(call);
+    const session = this.#sessionFor(fresh);
+    if (session !== undefined) this.#send(fresh, session);
+  }
+
+  #repair(call: PendingCall, script: LoadableScript, text: Bytes): void {
+    if (call.repairCount >= REPAIRS_MAX) {
+      return this.#fail(call, refusalError(this.#loadRefusals.get(script.sha) ?? text));
+    }
+    const sequence = call.sequence;
+    const fresh = this.#renewed(call);
+    fresh.repairCount += 1;
+    const session = this.#sessionFor(fresh);
+    if (session === undefined) return;
+    // If a load was sent after this call, it will complete before the retry runs.
+    if ((this.#loadedAt.get(session)?.get(script.sha) ?? 0) < sequence) this.#load(script, session);
+    this.#send(fresh, session);
+  }
+
+  #load(script: LoadableScript, session: Session): void {
+    const loaded = this.#loadedAt.get(session) ?? new Map<string, number>();
+    this.#loadedAt.set(session, loaded.set(script.sha, ++this.#sequence));
+    // Pass the SHA to the reply handler as a key. Plain commands do not write their keys.
+    session.send(new Call(this.#loader, { head: SCRIPT_HEAD, keys: [script.sha], args: ["LOAD", script.text] }));
+  }
+
+  /** Schedules a retry of a call that the server did not run. */
+  #rest(call: PendingCall, text: Bytes): void {
+    const { ports, timeoutMs } = this.#options;
+    const fresh = this.#renewed(call);
+    const step = Math.min(REST_MS_MIN * 2 ** fresh.restCount, REST_MS_MAX);
+    fresh.restCount += 1;
+    fresh.busyText = text;
+    fresh.redirectCount = 0;
+    fresh.askAddress = undefined;
+    fresh.place = "resting";
+    const wake = (): void => {
+      fresh.restTimer = undefined;
+      if (fresh.place !== "resting") return;
+      fresh.place = "waiting";
+      const session = this.#sessionFor(fresh);
+      if (session !== undefined) this.#send(fresh, session);
+    };
+    const pauseMs = Math.ceil(step * (0.5 + 0.5 * ports.random()));
+    const lastAt = fresh.deadlineAt - timeoutMs * LAST_SHARE;
+    if (ports.clock.now() + pauseMs < lastAt) fresh.restTimer = ports.clock.after(pauseMs, wake, { background: true });
+  }
+
+  #renewed(call: PendingCall, content?: PendingContent): PendingCall {
+    const fresh = call.again(content);
+    this.#pending.replace(call, fresh);
+    return fresh;
+  }
+
+  #fail(call: PendingCall, error: EchoMQError): void {
+    if (call.place === "over") return;
+    call.abandon();
+    this.#pending.remove(call);
+    call.end.onFailed(error);
+  }
+
+  /** Sets the timer for the earliest deadline. */
+  #watch(): void {
+    const first = this.#pending.first;
+    if (this.#timer !== undefined || first === undefined) return;
+    const { clock } = this.#options.ports;
+    // Without an open socket, this timer must keep the process alive for queued calls.
+    this.#isTimerBackground = this.#sessions.size > 0;
+    // Cap the delay in case the clock moved back.
+    const leftMs = Math.min(Math.max(0, first.deadlineAt - clock.now()), this.#options.timeoutMs);
+    this.#timer = replyTimeout(clock, leftMs, () => this.#expire(), { background: this.#isTimerBackground });
+  }
+
+  #watchAnew(): void {
+    if (this.#timer !== undefined && this.#isTimerBackground === this.#sessions.size > 0) return;
+    this.#timer?.cancel();
+    this.#timer = undefined;
+    this.#watch();
+  }
+
+  #expire(): void {
+    this.#timer = undefined;
+    const now = this.#options.ports.clock.now();
+    let call = this.#pending.first;
+    const latest = now + this.#options.timeoutMs;
+    while (call !== undefined && (call.deadlineAt <= now || call.deadlineAt > latest)) {
+      this.#fail(call, this.#expired(call));
+      call = this.#pending.first;
+    }
+    this.#watch();
+  }
+
+  #expired(call: PendingCall): EchoMQError {
+    const { timeoutMs, name } = this.#options;
+    if (call.place === "waiting" && call.busyText === "") return this.#away(undefined);
+    if (call.place === "sent") {
+      const before = call.busyText === "" ? "" : ` Its last error was: ${textOf(call.busyText)}`;
+      const text = `${name} did not reply within ${timeoutMs} ms.${before}`;
+      return new EchoMQError("timeout", text, { details: { sent: true } });
+    }
+    return refusalError(call.busyText);
+  }
+
+  /** The error of a call that was never sent. */
+  #away(cause: unknown): EchoMQError {
+    const reason = cause ?? this.#options.whyDown();
+    const why = reason instanceof Error ? ` (${reason.message})` : "";
+    return new EchoMQError("disconnected", `There is no connection to ${this.#options.name}${why}; nothing was sent.`, {
+      details: { sent: false },
+      ...(reason === undefined ? {} : { cause: reason }),
+    });
+  }
+
+  /** A snapshot, because callbacks may start new calls. */
+  #all(): PendingCall[] {
+    const calls: PendingCall[] = [];
+    for (let call = this.#pending.first; call !== undefined; call = call.next) calls.push(call);
+    return calls;
+  }
+}
+
+function lost(cause: unknown): EchoMQError {
+  if (isEchoMQError(cause, "closed")) return cause;
+  const why = cause instanceof Error ? ` (${cause.message})` : "";
+  const text = `The connection was lost before the reply arrived${why}; the operation may or may not have happened.`;
+  return new EchoMQError("disconnected", text, { cause, details: { sent: true } });
+}

@@ -1,0 +1,157 @@
+/**
+ * Chooses between native commands (`EMQ.<VERB>`) and Lua scripts. Both take the same keys and arguments.
+ *
+ * A script always runs this client's transitions. A native command runs the server's, so the module is used only when
+ * it reports this client's revision, a generated digest of all transitions. `echomq serve` has no Lua to fall back to:
+ * at any other revision it gets native commands, which legacy-calls.ts rewrites for release 0.1.0.
+ */
+
+import type { Reply } from "../../../core/engine/engine.ts";
+import type { Logger } from "../../../core/engine/ports.ts";
+import { bytesOf } from "../../../protocol/bytes.ts";
+import { EchoMQError, isEchoMQError } from "../../../protocol/errors.ts";
+import { REVISION } from "../../../protocol/revision.generated.ts";
+import { VERBS, type Verb } from "../../../protocol/verbs.generated.ts";
+import type { Ask } from "../fence.ts";
+import { SCRIPTS } from "../scripts.generated.ts";
+import { type CallHead, nativeHead, scriptHead } from "./call.ts";
+import { DOWNGRADES } from "./legacy-calls.ts";
+import type { LoadableScript, Operation, PendingContent } from "./pending-call.ts";
+
+/** Whether an engine uses the module if it is loaded, requires it to be loaded, or ignores it. */
+export type NativeMode = "auto" | "require" | "off";
+
+/** Options of {@link NativeForm}. */
+export interface NativeFormOptions {
+  readonly mode: NativeMode;
+  /** This client's protocol version. A module with another version is not used. */
+  readonly wireVersion: string;
+  readonly logger: Logger;
+  /** Calls go to several servers, so one module of another revision keeps all of them on Lua. */
+  readonly isCluster: boolean;
+}
+
+/** `serve` is an `echomq serve` of another revision, and `legacy` is one of release 0.1.0. */
+type Target = "lua" | "module" | "serve" | "legacy";
+
+interface Heads {
+  readonly lua: CallHead;
+  readonly native: CallHead;
+  readonly script: LoadableScript;
+}
+
+const HEADS = Object.fromEntries((Object.keys(VERBS) as Verb[]).map((verb) => [verb, headsOf(verb)])) as Readonly<
+  Record<Verb, Heads>
+>;
+
+/** The form in which one engine sends its operations. */
+export class NativeForm {
+  readonly #options: NativeFormOptions;
+  #target: Target = "lua";
+  #hasMetOtherModule = false;
+
+  constructor(options: NativeFormOptions) {
+    this.#options = options;
+  }
+
+  /** Whether the last server probed is `echomq serve` 0.1.0. */
+  get isLegacyServer(): boolean {
+    return this.#target === "legacy";
+  }
+
+  /** The call for an operation. Pass it through {@link adapt} before each send. */
+  contentOf(operation: Operation): PendingContent {
+    const { verb, keys, args } = operation;
+    return { head: this.#headOf(verb), keys, args, script: HEADS[verb].script, operation };
+  }
+
+  /** Returns `content` if it suits the current server, otherwise a replacement or the error to reject with. */
+  adapt(content: PendingContent): PendingContent | EchoMQError {
+    const { operation } = content;
+    if (operation === undefined) return content;
+    const downgrade = this.isLegacyServer ? DOWNGRADES[operation.verb] : undefined;
+    const args = downgrade === undefined ? operation.args : downgrade(operation.args);
+    if (args === undefined) return unsupported(`the options of this ${operation.verb} call`);
+    if (content.head === this.#headOf(operation.verb) && content.args === args) return content;
+    return { ...this.contentOf(operation), args };
+  }
+
+  /** The server does not know a native command. Switches to Lua, or returns an error if the server has no Lua. */
+  fallBack(verb: Verb): EchoMQError | undefined {
+    if (this.#target === "serve" || this.isLegacyServer) return unsupported(`the ${verb} command`);
+    this.#target = "lua";
+    return undefined;
+  }
+
+  /**
+   * Finds out what a server runs. Call it on every connect, because the server may have been replaced.
+   *
+   * @throws EchoMQError `unsuitable_server`, which is final, if the module is required and missing. Any other error
+   *   means that the server cannot reply now.
+   */
+  async probe(ask: Ask): Promise<void> {
+    const target = this.#options.mode === "off" ? await serveTarget(ask) : await this.#nativeTarget(ask);
+    if (target === "legacy" && !this.isLegacyServer) {
+      this.#options.logger.warn("The server is echomq serve 0.1.0 and lacks later fixes and features. Upgrade it.", {
+        code: "SERVER_OUTDATED",
+      });
+    }
+    this.#target = target === undefined || (this.#options.isCluster && this.#hasMetOtherModule) ? "lua" : target;
+  }
+
+  #headOf(verb: Verb): CallHead {
+    return this.#target === "lua" ? HEADS[verb].lua : HEADS[verb].native;
+  }
+
+  async #nativeTarget(ask: Ask): Promise<Target | undefined> {
+    const { mode, wireVersion, logger } = this.#options;
+    const fence = await optional(ask(["EMQ.FENCE", "0", bytesOf(wireVersion)]));
+    if (isEchoMQError(fence)) {
+      if (mode === "auto") return undefined;
+      throw new EchoMQError(
+        "unsuitable_server",
+        `The server has no native module that this client can use (${fence.message}). ` +
+          'Load trafikey with this protocol version, or remove native: "require".',
+      );
+    }
+    const revision = await optional(ask(["EMQ.REVISION"]));
+    if (revision === REVISION) return "module";
+    const serve = await serveTarget(ask);
+    if (serve !== undefined || this.#hasMetOtherModule) return serve;
+    this.#hasMetOtherModule = true;
+    logger.warn(
+      "The server's native module is from another EchoMQ release, so this client uses Lua scripts. " +
+        "Load the module of this release to use native commands.",
+      { code: "MODULE_MISMATCH", expected: REVISION, found: isEchoMQError(revision) ? revision.message : revision },
+    );
+    return undefined;
+  }
+}
+
+function headsOf(verb: Verb): Heads {
+  const script = SCRIPTS[verb];
+  return { lua: scriptHead(script.sha, script.readonly), native: nativeHead(verb), script };
+}
+
+/** Recognises an `echomq serve` that may not know this client's scripts. */
+async function serveTarget(ask: Ask): Promise<Target | undefined> {
+  const info = await optional(ask(["INFO", "server"]));
+  if (typeof info !== "string" || !/^server_name:echomq$/m.test(info)) return undefined;
+  const revision = await optional(ask(["EMQ.REVISION"]));
+  if (isEchoMQError(revision)) return "legacy";
+  return revision === REVISION ? undefined : "serve";
+}
+
+/** Returns the reply, or the error if the command is not available to this client. */
+async function optional(reply: Promise<Reply>): Promise<Reply | EchoMQError> {
+  try {
+    return await reply;
+  } catch (error) {
+    if (isEchoMQError(error) && ["permission", "fence", "refused"].includes(error.code)) return error;
+    throw error;
+  }
+}
+
+function unsupported(what: string): EchoMQError {
+  return new EchoMQError("unsupported", `This release of echomq serve does not support ${what}. Upgrade the server.`);
+}

@@ -1,0 +1,73 @@
+/**
+ * Checks the protocol version before a connection serves calls (docs/protocol/fence.md).
+ *
+ * It runs on every reconnect, because the server may have changed. A client that finds no version key sets and rereads
+ * it, so only one of two competing versions wins. Permanent failures get a typed error; the caller retries the rest.
+ */
+
+import type { Reply } from "../../core/engine/engine.ts";
+import { refusalWord } from "../../core/engine/refusal.ts";
+import type { Bytes } from "../../protocol/bytes.ts";
+import { bytesOf, textOf } from "../../protocol/bytes.ts";
+import { EchoMQError, isEchoMQError } from "../../protocol/errors.ts";
+import { reserveKey } from "../../protocol/key.ts";
+
+/** Sends one plain command. Rejects on an error reply or a missing reply. */
+export type Ask = (parts: readonly Bytes[]) => Promise<Reply>;
+
+/** Options for the version check. */
+export interface FenceOptions {
+  /** This client's protocol version. */
+  readonly wireVersion: string;
+  /** A read-only client accepts a missing key and does not set it. */
+  readonly isReadonly: boolean;
+}
+
+/** Maximum attempts to set the key. A second is needed only if another client deletes it. */
+const CLAIMS_MAX = 10;
+
+/**
+ * Resolves if the server's protocol version matches.
+ *
+ * @throws EchoMQError `fence` (with `details.found` and `details.expected`), `auth` or `permission`, which are
+ * permanent. Other errors are temporary.
+ */
+export async function passFence(ask: Ask, options: FenceOptions): Promise<void> {
+  const key = reserveKey("version");
+  const own = bytesOf(options.wireVersion);
+  for (let claims = 0; claims < CLAIMS_MAX; claims++) {
+    const found = await read(ask, key, options);
+    if (found === own || (found === null && options.isReadonly)) return;
+    if (found !== null) throw mismatch(String(found), options);
+    await ask(["SET", key, own, "NX"]);
+  }
+  throw new EchoMQError("server_busy", `The key ${key} was deleted ${CLAIMS_MAX} times right after it was set.`);
+}
+
+/** Whether a connection error is permanent. */
+export function isFinalRefusal(error: unknown): error is EchoMQError {
+  if (!isEchoMQError(error)) return false;
+  return ["fence", "auth", "permission", "unsuitable_server", "invalid_connection"].includes(error.code);
+}
+
+async function read(ask: Ask, key: Bytes, options: FenceOptions): Promise<Reply> {
+  try {
+    return await ask(["GET", key]);
+  } catch (error) {
+    if (isEchoMQError(error, "refused") && refusalWord(error.message) === "WRONGTYPE") {
+      throw mismatch("a non-string value", options, error);
+    }
+    throw error;
+  }
+}
+
+function mismatch(found: Bytes, options: FenceOptions, cause?: unknown): EchoMQError {
+  const shown = textOf(found);
+  return new EchoMQError(
+    "fence",
+    `The server uses protocol version ${shown}, but this client uses ${options.wireVersion}. ` +
+      "Inspect it with echomq fence. If all other clients use that version, set the option wireVersion; " +
+      `if no client uses it, run echomq fence --set ${options.wireVersion}.`,
+    { details: { found: shown, expected: options.wireVersion }, ...(cause === undefined ? {} : { cause }) },
+  );
+}

@@ -1,0 +1,104 @@
+/**
+ * Moves every socket of a client to the new primary when the sentinels fail over.
+ *
+ * After a planned failover the old primary accepts writes for about 10 s and then discards them. `+switch-master` alone
+ * is not enough, because it comes up to a second or two after the promotion. So commands are held back from the moment
+ * a failover starts, which is before the promotion, and they wait in the dispatcher for the next session.
+ *
+ * The sentinels are watched only while the command socket is open, so the watch never keeps a process alive by itself.
+ */
+
+import type { Clock, Timer } from "../../../core/engine/ports.ts";
+import type { Client, Session, SessionEvents, SocketRole } from "../client-types.ts";
+import { type Address, addressText } from "../cluster/address.ts";
+import type { FailoverListener, SentinelWatch } from "./sentinel-watch.ts";
+
+/** Longest hold when no outcome is announced, in ms. Below the default command timeout, so held calls survive it. */
+export const HOLD_MS_MAX = 4000;
+
+interface Socket {
+  readonly role: SocketRole;
+  readonly session: Session;
+  /** Set once this client has ended the session. */
+  endReason?: Error;
+}
+
+/** Adds failover handling to a client that connects through Sentinel. */
+export class FailoverClient implements Client, FailoverListener {
+  readonly name: string;
+  readonly #client: Client;
+  readonly #watch: SentinelWatch;
+  readonly #clock: Clock;
+  readonly #sockets = new Set<Socket>();
+  #hold: Timer | undefined;
+
+  constructor(client: Client, watch: SentinelWatch, clock: Clock) {
+    this.name = client.name;
+    this.#client = client;
+    this.#watch = watch;
+    this.#clock = clock;
+  }
+
+  isBorrowed(role: SocketRole): boolean {
+    return this.#client.isBorrowed(role);
+  }
+
+  open(role: SocketRole, events: SessionEvents): Session {
+    const session = this.#client.open(role, {
+      onOpen: () => {
+        if (role === "command") this.#watch.start(this);
+        events.onOpen();
+      },
+      onMessage: (channel, payload) => events.onMessage(channel, payload),
+      onEnd: (error) => {
+        this.#sockets.delete(socket);
+        if (role === "command") this.#stopWatching();
+        events.onEnd(socket.endReason ?? error);
+      },
+    });
+    const socket: Socket = { role, session };
+    this.#sockets.add(socket);
+    return {
+      send: (call) => {
+        if (role !== "command" || this.#hold === undefined) return session.send(call);
+        call.abandon();
+        return false;
+      },
+      get loginRefusal() {
+        return session.loginRefusal;
+      },
+      end: (why) => session.end(why),
+    };
+  }
+
+  onStarted(): void {
+    this.#hold ??= this.#clock.after(HOLD_MS_MAX, () => this.onAborted(), { background: true });
+  }
+
+  /** Reopens the command socket, which looks up the primary again and sends the held calls. */
+  onAborted(): void {
+    if (this.#hold === undefined) return;
+    for (const socket of this.#sockets) {
+      if (socket.role === "command") end(socket, "closing", "the sentinels did not complete a failover");
+    }
+  }
+
+  onSwitched(primary: Address): void {
+    const address = addressText(primary);
+    for (const socket of this.#sockets) {
+      if (socket.session.address !== address) end(socket, "dead", `the primary moved to ${address}`);
+    }
+  }
+
+  #stopWatching(): void {
+    this.#watch.stop();
+    this.#hold?.cancel();
+    this.#hold = undefined;
+  }
+}
+
+function end(socket: Socket, why: "closing" | "dead", reason: string): void {
+  if (socket.endReason !== undefined) return;
+  socket.endReason = new Error(reason);
+  socket.session.end(why);
+}

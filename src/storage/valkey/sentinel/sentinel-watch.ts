@@ -1,0 +1,127 @@
+/**
+ * Listens to the sentinels for the start and the outcome of a failover.
+ *
+ * All sentinels are subscribed to, because only the one that leads a failover announces its start. A sentinel is
+ * believed when its own answer changes, not when it differs from another's: one that lags behind must not lead a client
+ * back to the old primary. Each subscription also asks for the primary, which recovers a missed announcement.
+ */
+
+import type { Ports } from "../../../core/engine/ports.ts";
+import { type Bytes, bytesOf, textOf } from "../../../protocol/bytes.ts";
+import { type Address, addressText } from "../cluster/address.ts";
+import type { Ask } from "../fence.ts";
+import { Link } from "../session/link.ts";
+import { addressOf, type OpenSession } from "./sentinel-session.ts";
+
+const STARTED = "+elected-leader";
+const PROMOTED = "+promoted-slave";
+const SWITCHED = "+switch-master";
+const ABORTED = ["-failover-abort-no-good-slave", "-failover-abort-slave-timeout"];
+
+/** Receives the steps of a failover. */
+export interface FailoverListener {
+  /** A replica is about to be promoted. */
+  onStarted(): void;
+  onAborted(): void;
+  /** Called once for each sentinel that learns of the new primary. */
+  onSwitched(primary: Address): void;
+}
+
+/** Options of {@link SentinelWatch}. */
+export interface SentinelWatchOptions {
+  readonly ports: Ports;
+  readonly sentinels: readonly Address[];
+  /** The primary's name in the sentinels' configuration. */
+  readonly name: string;
+  readonly openSentinel: (address: Address) => OpenSession;
+}
+
+/** One subscription to each sentinel. */
+export class SentinelWatch {
+  readonly #options: SentinelWatchOptions;
+  /** The primary that each sentinel named last. */
+  readonly #answers = new Map<Address, string>();
+  #sentinels: readonly Address[];
+  #links: Link[] = [];
+  #listener: FailoverListener | undefined;
+
+  constructor(options: SentinelWatchOptions) {
+    this.#options = options;
+    this.#sentinels = options.sentinels;
+  }
+
+  /** The sentinels in the order to ask them: the last one to announce a switch comes first. */
+  get sentinels(): readonly Address[] {
+    return this.#sentinels;
+  }
+
+  /** Records a sentinel's first answer, so that a switch before the subscription is noticed. */
+  noteLookup(sentinel: Address, primary: Address): void {
+    if (!this.#answers.has(sentinel)) this.#answers.set(sentinel, addressText(primary));
+  }
+
+  start(listener: FailoverListener): void {
+    this.stop();
+    this.#listener = listener;
+    this.#links = this.#sentinels.map((sentinel) => this.#newLink(sentinel));
+    for (const link of this.#links) link.start();
+  }
+
+  stop(): void {
+    for (const link of this.#links.splice(0)) void link.close();
+  }
+
+  #newLink(sentinel: Address): Link {
+    const { ports, openSentinel } = this.#options;
+    const name = `sentinel ${addressText(sentinel)}`;
+    return new Link({
+      client: { name, isBorrowed: () => false, open: (_role, events) => openSentinel(sentinel)(events) },
+      role: "subscriber",
+      isUrgent: true,
+      ports,
+      isServerUp: () => true,
+      prepare: (ask) => this.#subscribe(sentinel, ask),
+      onUp() {},
+      onDown() {},
+      onMessage: (channel, payload) => this.#onMessage(sentinel, channel, payload),
+      onFinal: (error) => {
+        const advice = "A failover may lose jobs until the sentinel user may subscribe to all channels.";
+        ports.logger.warn(`Cannot subscribe to ${name} (${error.message}). ${advice}`, { code: error.code });
+      },
+    });
+  }
+
+  /** The commands are pipelined, which leaves no gap between the answer and the subscription. */
+  async #subscribe(sentinel: Address, ask: Ask): Promise<void> {
+    const lookup = ask(["SENTINEL", "GET-MASTER-ADDR-BY-NAME", bytesOf(this.#options.name)]);
+    await Promise.all([
+      lookup.then((reply) => this.#learn(sentinel, addressOf(reply))),
+      ...[SWITCHED, PROMOTED, STARTED, ...ABORTED].map((channel) => ask(["SUBSCRIBE", channel])),
+    ]);
+  }
+
+  #onMessage(sentinel: Address, channel: Bytes, payload: Bytes): void {
+    const { name } = this.#options;
+    const words = textOf(payload).split(" ");
+    if (channel === SWITCHED) {
+      // <name> <old host> <old port> <host> <port>
+      if (words[0] === name) this.#learn(sentinel, addressOf(words.slice(3)));
+    } else if (channel === PROMOTED) {
+      // slave <address> <host> <port> @ <name> <old host> <old port>
+      if (words[5] === name) this.#learn(sentinel, addressOf(words.slice(2)));
+    } else if (words[1] === name) {
+      // master <name> <host> <port>
+      if (channel === STARTED) this.#listener?.onStarted();
+      else this.#listener?.onAborted();
+    }
+  }
+
+  #learn(sentinel: Address, primary: Address | undefined): void {
+    if (primary === undefined) return;
+    const before = this.#answers.get(sentinel);
+    this.#answers.set(sentinel, addressText(primary));
+    if (before === undefined || before === addressText(primary)) return;
+    this.#sentinels = [sentinel, ...this.#sentinels.filter((other) => other !== sentinel)];
+    this.#listener?.onSwitched(primary);
+  }
+}

@@ -1,0 +1,101 @@
+/**
+ * Ties an engine-owned command socket to the lifetime of a caller-owned client.
+ *
+ * The socket opens only while that client is ready, and closes when it ends. The owner's reconnect settings therefore
+ * still apply, and `client.quit()` lets a producer exit.
+ */
+
+import type { Ports, Timer } from "../../../core/engine/ports.ts";
+import { ask } from "../call/ask.ts";
+import type { Call } from "../call/call.ts";
+import type { LibraryClient, Session, SessionEvents } from "../client-types.ts";
+import type { OpenSession } from "../sentinel/sentinel-session.ts";
+import { OPEN_MS_MAX } from "./link.ts";
+
+/** How long calls in flight may take after the caller's client has ended, in ms. */
+const DRAIN_MS_MAX = 1000;
+
+/** A session that follows a caller-owned client. */
+export class BorrowedSession implements Session {
+  readonly #client: LibraryClient;
+  readonly #events: SessionEvents;
+  readonly #ports: Ports;
+  readonly #open: OpenSession;
+  #session: Session | undefined;
+  #openTimer: Timer | undefined;
+  /** Why this class ended the socket. */
+  #reason: Error | undefined;
+  #isOver = false;
+
+  // Stored as fields so that the same listeners can be removed later.
+  readonly #onReady = (): void => {
+    if (this.#isOver || this.#session !== undefined) return;
+    this.#openTimer = this.#ports.clock.after(OPEN_MS_MAX, () => {
+      this.#reason = new Error(`no connection within ${OPEN_MS_MAX} ms`);
+      this.end("dead");
+    });
+    this.#session = this.#open({
+      onOpen: () => {
+        this.#openTimer?.cancel();
+        this.#events.onOpen();
+      },
+      onMessage() {},
+      onEnd: (error) => this.#finish(error),
+    });
+  };
+  readonly #onEnd = (): void => {
+    if (this.#session === undefined) return;
+    this.#reason = new Error("the client was closed");
+    const end = (): void => this.end("closing");
+    // Replies arrive in order, so this one follows those of all calls in flight.
+    ask(this.#session, ["PING"], { clock: this.#ports.clock, timeoutMs: DRAIN_MS_MAX }).then(end, end);
+  };
+  /** Without a listener, the library prints every failed reconnect to the console. */
+  readonly #onError = (): void => {};
+
+  constructor(client: LibraryClient, events: SessionEvents, ports: Ports, open: OpenSession) {
+    this.#client = client;
+    this.#events = events;
+    this.#ports = ports;
+    this.#open = open;
+    allowListeners(client, 1);
+    client.on("ready", this.#onReady);
+    client.on("error", this.#onError);
+    client.on("end", this.#onEnd);
+    if (client.status === "ready") this.#onReady();
+    // A lazy client does not connect on its own.
+    if (client.status === "wait") client.connect().catch(() => {});
+  }
+
+  send(call: Call): boolean {
+    if (this.#session !== undefined && this.#reason === undefined) return this.#session.send(call);
+    call.abandon();
+    return false;
+  }
+
+  get loginRefusal(): Error | undefined {
+    return this.#session?.loginRefusal;
+  }
+
+  end(why: "closing" | "dead"): void {
+    if (this.#isOver) return;
+    if (this.#session === undefined) this.#finish(undefined);
+    else this.#session.end(why);
+  }
+
+  #finish(error: Error | undefined): void {
+    this.#isOver = true;
+    this.#openTimer?.cancel();
+    this.#client.removeListener("ready", this.#onReady);
+    this.#client.removeListener("error", this.#onError);
+    this.#client.removeListener("end", this.#onEnd);
+    allowListeners(this.#client, -1);
+    this.#events.onEnd(this.#reason ?? error);
+  }
+}
+
+/** A cluster has one session per node, which would otherwise trigger Node's warning about leaked listeners. */
+function allowListeners(client: LibraryClient, change: 1 | -1): void {
+  const limit = client.getMaxListeners();
+  if (limit > 0) client.setMaxListeners(limit + change);
+}

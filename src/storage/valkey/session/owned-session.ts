@@ -1,0 +1,114 @@
+/**
+ * A session on an engine-owned client, which closes with the session.
+ *
+ * The client never reconnects, so partial replies, queued commands and subscriptions cannot leak into a new connection.
+ */
+
+import { refusalError } from "../../../core/engine/refusal.ts";
+import { EchoMQError } from "../../../protocol/errors.ts";
+import { type Call, refusalText } from "../call/call.ts";
+import type { LibraryClient, Session, SessionEvents } from "../client-types.ts";
+import { areTicksFaked, bypassFakeTicks } from "./library-ports.ts";
+import { PublicWriter } from "./public-writer.ts";
+import { SessionWriter } from "./session-writer.ts";
+import { isTlsFault, tlsFault } from "./tls-fault.ts";
+import { probeTls, type TlsPlace } from "./tls-probe.ts";
+
+/** One connection of an engine-owned client. */
+export class OwnedSession implements Session {
+  readonly #client: LibraryClient;
+  readonly #writer: SessionWriter | PublicWriter;
+  #error: Error | undefined;
+  /** Whether the server has replied to a client with these settings. */
+  #isAnswered = false;
+  /** Whether the engine ended the session. */
+  #isGivenUp = false;
+  /** Reports the end once. */
+  readonly #finish: () => void;
+
+  constructor(
+    client: LibraryClient,
+    events: SessionEvents,
+    soon: (action: () => void) => void,
+    origin: "iovalkey" | "ioredis" | "duplicate",
+  ) {
+    this.#client = client;
+    this.#writer = origin === "iovalkey" ? new SessionWriter(client, soon) : new PublicWriter(client);
+    if (origin !== "duplicate" || areTicksFaked()) bypassFakeTicks(client, soon);
+    let isOver = false;
+    client.on("error", (error: Error) => {
+      const refusal = loginRefusal(error);
+      const known = refusal ?? tlsFault(error);
+      // A write may fail before the reason for it has been read.
+      if (this.#error === undefined || known !== undefined) this.#error = known ?? error;
+      // Libraries continue with the wrong database or user after SELECT or AUTH fails.
+      if (refusal !== undefined) client.disconnect();
+    });
+    if (origin === "duplicate") this.#isAnswered = true;
+    else client.on("connect", () => this.#watchSocket());
+    client.on("ready", () => {
+      if (!isOver) events.onOpen();
+    });
+    client.on("messageBuffer", (channel: Buffer, payload: Buffer) => {
+      if (!isOver) events.onMessage(channel.toString("latin1"), payload.toString("latin1"));
+    });
+    this.#finish = () => {
+      if (isOver) return;
+      isOver = true;
+      events.onEnd(this.#error);
+    };
+    client.on("end", () => this.#ended());
+    // Failures are handled by the `error` and `end` listeners.
+    client.connect().catch(() => {});
+  }
+
+  send(call: Call): boolean {
+    return this.#writer.write(call);
+  }
+
+  get loginRefusal(): Error | undefined {
+    return this.#error instanceof EchoMQError && !isTlsFault(this.#error) ? this.#error : undefined;
+  }
+
+  end(_why: "closing" | "dead"): void {
+    this.#isGivenUp = true;
+    this.#client.disconnect();
+    // A client that has ended emits no more events; see #ended.
+    if (this.#client.status === "end") this.#finish();
+  }
+
+  #watchSocket(): void {
+    // A socket can fail repeatedly, and an unhandled error event would crash the process.
+    this.#client.stream?.on("error", () => {});
+    this.#client.stream?.once("data", () => {
+      this.#isAnswered = true;
+    });
+  }
+
+  /** Handles the client's `end` event. An unexplained disconnect may need to be diagnosed first. */
+  #ended(): void {
+    const place = this.#client.options as TlsPlace;
+    if (this.#isGivenUp || this.#isAnswered || place.tls === undefined || !isCut(this.#error)) return this.#finish();
+    void probeTls(place).then((fault) => {
+      this.#error = fault ?? this.#error;
+      this.#finish();
+    });
+  }
+}
+
+/** Whether the connection ended without explanation: a reset, a broken pipe or a plain close. */
+function isCut(error: Error | undefined): boolean {
+  const code = error === undefined ? "ECONNRESET" : (error as { code?: unknown }).code;
+  return code === "ECONNRESET" || code === "EPIPE";
+}
+
+/** Returns the authentication or database selection error, or `undefined` for other failures. */
+function loginRefusal(error: Error): EchoMQError | undefined {
+  const text = refusalText(error);
+  if (text === undefined) return undefined;
+  const refusal = refusalError(text);
+  const { command } = error as { command?: { readonly name?: string; readonly args?: readonly unknown[] } };
+  if (command?.name !== "select" || refusal.code !== "refused") return refusal;
+  const message = `The server has no database ${String(command.args?.[0])}: ${refusal.message}`;
+  return new EchoMQError("invalid_connection", message, { cause: error });
+}

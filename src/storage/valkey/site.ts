@@ -1,0 +1,58 @@
+/**
+ * The interface to a single server or a cluster. A site owns the sockets and reports their state. The engine owns
+ * pending calls and subscriptions.
+ */
+
+import type { EntryHandle, EntryListener, WakeHandle, WakeListener } from "../../core/engine/engine.ts";
+import type { Ports } from "../../core/engine/ports.ts";
+import type { Bytes } from "../../protocol/bytes.ts";
+import type { EchoMQError } from "../../protocol/errors.ts";
+import type { Dispatcher } from "./call/dispatch.ts";
+import type { DurableAdds } from "./durability/durable-adds.ts";
+import type { Ask } from "./fence.ts";
+import type { Subscriber } from "./subscriber.ts";
+
+/** Dependencies and callbacks of a {@link Site}. */
+export interface SiteOptions {
+  readonly ports: Ports;
+  /** The `XREAD` timeout in ms. The `BLPOP` timeout is a multiple of it. */
+  readonly beatMs: number;
+  readonly dispatcher: Dispatcher;
+  /** Notified of each command session when `durability` is set. */
+  readonly durableAdds: DurableAdds | undefined;
+  readonly subscriber: Subscriber;
+  /** Runs the version check on a new session. Rejects like `passFence`. */
+  readonly fence: (ask: Ask) => Promise<void>;
+  /** Checks that the server is supported, after a new session passes the version check. */
+  readonly inspect: (ask: Ask) => Promise<void>;
+  /** Probes each new session for the native module, and again after cluster slots move. */
+  readonly probe: (ask: Ask) => Promise<void>;
+  /** All required servers are reachable. May be called repeatedly. */
+  readonly onReady: () => void;
+  /** A required server is unreachable. May be called repeatedly. */
+  readonly onDown: () => void;
+  /** The connection failed permanently. */
+  readonly onFinal: (error: EchoMQError) => void;
+}
+
+/** The sockets of an engine. */
+export interface Site {
+  /** Why there is no connection, for messages; `undefined` when nothing has failed yet. */
+  readonly cause: unknown;
+  /** Starts connecting. Called once. */
+  start(): void;
+  /** Reconnects, because a read-only server may no longer be the primary. */
+  renew(): void;
+  /** Opens the Pub/Sub socket. Idempotent. */
+  startSubscriber(): void;
+  /** One command runner per primary; absent for a single server. Rejects if a primary is unreachable. */
+  primaries?(): readonly Ask[];
+  /** Registers a wake list listener; see `Engine.listenForWake`. */
+  listen(key: Bytes, listener: WakeListener): WakeHandle;
+  /** Registers a stream listener; see `Engine.listenForEntries`. */
+  listenForEntries(key: Bytes, listener: EntryListener): EntryHandle;
+  /** Stops all blocking reads. Call it while commands can still be sent. */
+  endWaits(): Promise<void>;
+  /** Closes all sockets and waits for them. */
+  close(): Promise<void>;
+}

@@ -1,0 +1,168 @@
+/**
+ * Shares one socket among an engine's subscriptions. Each channel is subscribed once per connection. Messages published
+ * while disconnected are lost, so listeners that need them all must also poll.
+ */
+
+import type { Subscription } from "../../core/engine/engine.ts";
+import type { Ports, Timer } from "../../core/engine/ports.ts";
+import type { Bytes } from "../../protocol/bytes.ts";
+import { textOf } from "../../protocol/bytes.ts";
+import { EchoMQError, isEchoMQError } from "../../protocol/errors.ts";
+import { ask } from "./call/ask.ts";
+import { replyTimeout } from "./call/reply-timeout.ts";
+import type { Session } from "./client-types.ts";
+
+/** Dependencies of {@link Subscriber}. */
+export interface SubscriberOptions {
+  readonly ports: Ports;
+  /** Timeout for confirming a subscription, in ms. */
+  readonly timeoutMs: number;
+  /** Opens the socket. Called at the first subscription; calling it again does nothing. */
+  readonly start: () => void;
+}
+
+interface Listener {
+  readonly onMessage: (payload: Bytes) => void;
+  /** Called once when the subscription succeeds or fails, then cleared. */
+  settle: ((error: EchoMQError | undefined) => void) | undefined;
+}
+
+/** A channel with listeners. */
+interface Channel {
+  readonly name: Bytes;
+  readonly listeners: Set<Listener>;
+  /** Whether the current session has confirmed the subscription. */
+  isLive: boolean;
+  /** The session with an unconfirmed `SUBSCRIBE`, if any. */
+  asked: Session | undefined;
+}
+
+/** One socket for all subscriptions. */
+export class Subscriber {
+  readonly #options: SubscriberOptions;
+  readonly #channels = new Map<Bytes, Channel>();
+  #session: Session | undefined;
+
+  constructor(options: SubscriberOptions) {
+    this.#options = options;
+  }
+
+  /**
+   * Resolves once the subscription is confirmed; see `Engine.subscribe`.
+   *
+   * @throws EchoMQError `permission` or `timeout`.
+   */
+  async subscribe(name: Bytes, onMessage: (payload: Bytes) => void): Promise<Subscription> {
+    const channel = this.#channels.get(name) ?? this.#create(name);
+    const listener: Listener = { onMessage, settle: undefined };
+    channel.listeners.add(listener);
+    this.#options.start();
+    // Retry a subscription that was rejected on reconnect, because ACL permissions can change.
+    const session = this.#session;
+    if (session !== undefined && !channel.isLive && channel.asked !== session) this.#join(channel, session);
+    if (!channel.isLive) await this.#untilLive(channel, listener);
+    return { close: () => this.#leave(channel, listener) };
+  }
+
+  onUp(session: Session): void {
+    this.#session = session;
+    for (const channel of this.#channels.values()) this.#join(channel, session);
+  }
+
+  onDown(): void {
+    this.#session = undefined;
+    for (const channel of this.#channels.values()) channel.isLive = false;
+  }
+
+  onMessage(name: Bytes, payload: Bytes): void {
+    for (const listener of this.#channels.get(name)?.listeners ?? []) {
+      // Include pending listeners: the confirmation and this message may arrive in the same read.
+      try {
+        listener.onMessage(payload);
+      } catch (error) {
+        this.#options.ports.logger.error("A channel listener failed.", { channel: textOf(name), error });
+      }
+    }
+  }
+
+  /** Ends all subscriptions and rejects unconfirmed ones with `reason`. */
+  refuse(reason: EchoMQError): void {
+    for (const channel of this.#channels.values()) this.#settle(channel, reason);
+    this.#channels.clear();
+  }
+
+  #create(name: Bytes): Channel {
+    const channel: Channel = { name, listeners: new Set(), isLive: false, asked: undefined };
+    this.#channels.set(name, channel);
+    return channel;
+  }
+
+  #untilLive(channel: Channel, listener: Listener): Promise<void> {
+    const { ports, timeoutMs } = this.#options;
+    return new Promise((resolve, reject) => {
+      const timer: Timer = replyTimeout(ports.clock, timeoutMs, () => {
+        const text = `The subscription to ${textOf(channel.name)} was not confirmed within ${timeoutMs} ms.`;
+        listener.settle?.(new EchoMQError("timeout", text));
+      });
+      listener.settle = (error) => {
+        timer.cancel();
+        listener.settle = undefined;
+        if (error === undefined) return resolve();
+        this.#remove(channel, listener);
+        reject(error);
+      };
+    });
+  }
+
+  #join(channel: Channel, session: Session): void {
+    const { clock } = this.#options.ports;
+    channel.asked = session;
+    ask(session, ["SUBSCRIBE", channel.name], { clock, timeoutMs: this.#options.timeoutMs }).then(
+      () => this.#joined(channel, session),
+      (error: unknown) => this.#refused(channel, session, error),
+    );
+  }
+
+  #joined(channel: Channel, session: Session): void {
+    if (channel.asked === session) channel.asked = undefined;
+    if (this.#session !== session || this.#channels.get(channel.name) !== channel) return;
+    channel.isLive = true;
+    this.#settle(channel, undefined);
+  }
+
+  /** The next session retries after a lost reply. Server errors go to pending listeners or the log. */
+  #refused(channel: Channel, session: Session, error: unknown): void {
+    if (channel.asked === session) channel.asked = undefined;
+    if (!isEchoMQError(error) || error.code === "disconnected") return;
+    if (error.code === "timeout") {
+      // The subscription state is unknown, so reconnect.
+      if (this.#session === session) session.end("dead");
+      return;
+    }
+    const isAwaited = [...channel.listeners].some((listener) => listener.settle !== undefined);
+    if (!isAwaited)
+      this.#options.ports.logger.error(error.message, { channel: textOf(channel.name), code: error.code });
+    this.#settle(channel, error);
+  }
+
+  #settle(channel: Channel, error: EchoMQError | undefined): void {
+    for (const listener of channel.listeners) listener.settle?.(error);
+  }
+
+  async #leave(channel: Channel, listener: Listener): Promise<void> {
+    if (!channel.listeners.has(listener)) return;
+    const session = this.#session;
+    this.#remove(channel, listener);
+    if (channel.listeners.size > 0 || session === undefined) return;
+    const { clock } = this.#options.ports;
+    // A failure means that the session is closed or unresponsive. The next one will not resubscribe.
+    await ask(session, ["UNSUBSCRIBE", channel.name], { clock, timeoutMs: this.#options.timeoutMs }).catch(() => null);
+  }
+
+  #remove(channel: Channel, listener: Listener): void {
+    channel.listeners.delete(listener);
+    if (channel.listeners.size === 0 && this.#channels.get(channel.name) === channel) {
+      this.#channels.delete(channel.name);
+    }
+  }
+}

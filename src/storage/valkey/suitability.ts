@@ -1,0 +1,53 @@
+/**
+ * Checks the server once before use. Rejects one that is too old, and warns if its eviction policy can lose data.
+ * The check is skipped if ACL permissions forbid it.
+ */
+
+import type { Reply } from "../../core/engine/engine.ts";
+import type { Logger } from "../../core/engine/ports.ts";
+import { EchoMQError, isEchoMQError } from "../../protocol/errors.ts";
+import type { Ask } from "./fence.ts";
+
+/** Versions before Redis 6.2, which added `ZRANGE BYSCORE` and `XAUTOCLAIM`. */
+const TOO_OLD = /^(?:[0-5]|6\.[01])\./;
+
+/**
+ * Resolves if the server is supported. Logs an `EVICTION_POLICY` warning if it may evict keys.
+ *
+ * @throws EchoMQError `unsuitable_server`, which is permanent. Other errors are temporary.
+ */
+export async function assertSuitable(ask: Ask, logger: Logger): Promise<void> {
+  const [server, memory] = await Promise.all([inform(ask, "server"), inform(ask, "memory")]);
+  const version = infoField(server, "redis_version");
+  if (version !== undefined && TOO_OLD.test(version)) {
+    throw new EchoMQError(
+      "unsuitable_server",
+      `The server is Redis ${version}; use Valkey 8.0 or Redis 6.2, or later.`,
+    );
+  }
+  const policy = infoField(memory, "maxmemory_policy");
+  if (policy === undefined || policy === "noeviction") return;
+  const lost = policy.startsWith("volatile-") ? "deduplication windows, rate limits and results" : "jobs";
+  logger.warn(
+    `The server evicts keys when its memory is full, so ${lost} may be lost; set maxmemory-policy noeviction.`,
+    {
+      code: "EVICTION_POLICY",
+      policy,
+    },
+  );
+}
+
+async function inform(ask: Ask, section: string): Promise<Reply> {
+  try {
+    return await ask(["INFO", section]);
+  } catch (error) {
+    if (isEchoMQError(error, "permission") || isEchoMQError(error, "refused")) return null;
+    throw error;
+  }
+}
+
+/** One field of a reply to `INFO`. */
+export function infoField(info: Reply, name: string): string | undefined {
+  if (typeof info !== "string") return undefined;
+  return new RegExp(`^${name}:([^\r\n]*)`, "m").exec(info)?.[1];
+}

@@ -1,0 +1,355 @@
+/**
+ * The engine for Valkey and Redis. Combines the dispatcher, the subscriber and the site that owns the sockets, and
+ * tracks the connection state.
+ */
+
+import type {
+  Engine,
+  EngineState,
+  EntryHandle,
+  EntryListener,
+  Reply,
+  Subscription,
+  WakeHandle,
+  WakeListener,
+} from "../../core/engine/engine.ts";
+import type { Ports } from "../../core/engine/ports.ts";
+import type { Bytes } from "../../protocol/bytes.ts";
+import { EchoMQError } from "../../protocol/errors.ts";
+import type { Verb } from "../../protocol/verbs.generated.ts";
+import { WIRE_VERSION } from "../../protocol/wire-version.ts";
+import { STREAM_READS, streamReadOf } from "./blocking/stream-read.ts";
+import { commandHead } from "./call/call.ts";
+import { Dispatcher, type Route } from "./call/dispatch.ts";
+import { NativeForm, type NativeMode } from "./call/native-form.ts";
+import { loadClient, loadNodes } from "./client.ts";
+import type { CallerClient } from "./client-types.ts";
+import { ClusterMap } from "./cluster/cluster-map.ts";
+import { ClusterSite } from "./cluster/cluster-site.ts";
+import { behindNat, borrowNodes, type NodeSource } from "./cluster/node-source.ts";
+import { parseConnection, type ValkeyConnectionOptions } from "./connection.ts";
+import { DurableAdds } from "./durability/durable-adds.ts";
+import { assertCanConfirm, type Durability } from "./durability/requirement.ts";
+import { assertEngineOptions } from "./engine-options.ts";
+import { type Ask, passFence } from "./fence.ts";
+import { SCRIPTS } from "./scripts.generated.ts";
+import { borrowClient, borrowNode, isLibraryClient, isLibraryCluster } from "./session/borrowed-client.ts";
+import { SingleSite } from "./single-site.ts";
+import type { Site, SiteOptions } from "./site.ts";
+import { Subscriber } from "./subscriber.ts";
+import { assertSuitable } from "./suitability.ts";
+
+/** A URL, an options object, or a client of `iovalkey` or `ioredis` that belongs to the caller. */
+export type ValkeyConnection = string | ValkeyConnectionOptions | CallerClient;
+
+/** Options of {@link ValkeyEngine}. Unknown options throw. */
+export interface ValkeyEngineOptions {
+  /** The server to use. An existing client is never closed, and is duplicated for blocking reads and Pub/Sub. */
+  readonly connection: ValkeyConnection;
+  readonly ports: Ports;
+  /** The required value of `{emq}:version`; default {@link WIRE_VERSION}. */
+  readonly wireVersion?: string;
+  /**
+   * Read-only mode, for replicas or read-only users. A missing version key is accepted and never set. Write operations
+   * reject with `unsupported` without being sent. Default false.
+   */
+  readonly isReadonly?: boolean;
+  /** While disconnected, calls either `wait` (default) until their timeout or `fail` immediately. */
+  readonly offline?: "wait" | "fail";
+  /** Timeout for each call, in ms; default 5000. */
+  readonly commandTimeoutMs?: number;
+  /** Maximum pending calls; default 100,000. Further calls reject with `overloaded`. */
+  readonly maxPending?: number;
+  /**
+   * Whether to use the native module. `auto` (default) uses it if compatible, `require` fails with `unsuitable_server`
+   * if it is missing, and `off` always uses Lua.
+   */
+  readonly native?: NativeMode;
+  /**
+   * Longest wait of one `XREAD` in ms, 1 to 5000. Default 1000. A `BLPOP` waits 15 times as long, up to 15 s.
+   */
+  readonly beatMs?: number;
+  /** The durability required before an add resolves. Default: the primary has it in memory. */
+  readonly durability?: Durability | undefined;
+}
+
+const COMMAND_TIMEOUT_MS_DEFAULT = 5000;
+const PENDING_MAX_DEFAULT = 100_000;
+const BEAT_MS_DEFAULT = 1000;
+
+/** Commands that would block the shared socket or change its state. */
+const FOREIGN_COMMANDS: ReadonlySet<string> = new Set(
+  (
+    "subscribe psubscribe ssubscribe unsubscribe punsubscribe sunsubscribe monitor quit reset select auth hello multi " +
+    "exec discard watch unwatch sync psync asking readonly readwrite blpop brpop blmove brpoplpush blmpop bzpopmin " +
+    "bzpopmax bzmpop wait waitaof"
+  ).split(" "),
+);
+
+/** The engine for a Valkey or Redis server. */
+export class ValkeyEngine implements Engine {
+  readonly kind = "valkey";
+  readonly ports: Ports;
+  readonly wireVersion: string;
+  readonly #isReadonly: boolean;
+  readonly #dispatcher: Dispatcher;
+  readonly #subscriber: Subscriber;
+  readonly #native: NativeForm;
+  readonly #durableAdds: DurableAdds | undefined;
+  #hasBeenReady = false;
+  readonly #site: Site;
+  readonly #listeners = new Set<(state: EngineState) => void>();
+  #state: EngineState = "connecting";
+  /** The permanent failure, if any. */
+  #refusal: EchoMQError | undefined;
+  /** Pending `ready` calls. */
+  #waiters: { resolve(): void; reject(error: EchoMQError): void }[] = [];
+  #closed: Promise<void> | undefined;
+
+  /**
+   * Starts connecting immediately. Errors that depend on the server are reported by {@link ready}.
+   *
+   * @throws EchoMQError `invalid_connection`, `invalid_option` or `unknown_option`.
+   */
+  constructor(options: ValkeyEngineOptions) {
+    assertOptions(options);
+    const { ports, connection, durability } = options;
+    const timeoutMs = options.commandTimeoutMs ?? COMMAND_TIMEOUT_MS_DEFAULT;
+    this.ports = ports;
+    this.wireVersion = options.wireVersion ?? WIRE_VERSION;
+    this.#isReadonly = options.isReadonly ?? false;
+    const { name, route, open } = placeOf(connection, ports);
+    this.#native = new NativeForm({
+      mode: options.native ?? "auto",
+      wireVersion: this.wireVersion,
+      logger: ports.logger,
+      isCluster: route !== undefined,
+    });
+    this.#durableAdds = durability === undefined ? undefined : new DurableAdds(durability, ports);
+    this.#dispatcher = new Dispatcher({
+      ports,
+      name,
+      offline: options.offline ?? "wait",
+      timeoutMs,
+      pendingMax: options.maxPending ?? PENDING_MAX_DEFAULT,
+      unconfirmedCount: () => this.#durableAdds?.pendingCount ?? 0,
+      whyDown: () => this.#site.cause,
+      onReadonly: () => this.#site.renew(),
+      form: this.#native,
+      ...(route === undefined ? {} : { route }),
+    });
+    this.#subscriber = new Subscriber({ ports, timeoutMs, start: () => this.#site.startSubscriber() });
+    this.#site = open({
+      ports,
+      beatMs: options.beatMs ?? BEAT_MS_DEFAULT,
+      dispatcher: this.#dispatcher,
+      durableAdds: this.#durableAdds,
+      subscriber: this.#subscriber,
+      fence: (ask) => this.#fence(ask),
+      inspect: async (ask) => {
+        await assertSuitable(ask, ports.logger);
+        // A misconfigured node that joins later fails its own adds, not the whole connection.
+        if (durability !== undefined && !this.#hasBeenReady) await assertCanConfirm(durability, ask);
+      },
+      probe: (ask) => this.#native.probe(ask),
+      onReady: () => this.#risen(),
+      onDown: () => this.#setState("down"),
+      onFinal: (error) => this.#refuse(error),
+    });
+    this.#site.start();
+  }
+
+  get state(): EngineState {
+    return this.#state;
+  }
+
+  get isLegacyServer(): boolean {
+    return this.#native.isLegacyServer;
+  }
+
+  get whyDown(): unknown {
+    if (this.#state === "ready" || this.#state === "closed") return undefined;
+    return this.#refusal ?? this.#site.cause;
+  }
+
+  ready(): Promise<void> {
+    if (this.#refusal !== undefined) return Promise.reject(this.#refusal);
+    if (this.#state === "ready") return Promise.resolve();
+    return new Promise((resolve, reject) => this.#waiters.push({ resolve, reject }));
+  }
+
+  act(verb: Verb, keys: readonly Bytes[], args: readonly Bytes[]): Promise<Reply> {
+    return new Promise((resolve, reject) => {
+      if (this.#refusal !== undefined) return reject(this.#refusal);
+      if (this.#isReadonly && !SCRIPTS[verb].readonly) return reject(onlyReads(verb));
+      const content = this.#native.contentOf({ verb, keys, args });
+      const end = { onDone: resolve, onFailed: reject };
+      this.#dispatcher.start(content, this.#durableAdds?.guard(end, { command: verb, key: keys[0] }) ?? end);
+    });
+  }
+
+  command(parts: readonly Bytes[]): Promise<Reply> {
+    return new Promise((resolve, reject) => {
+      if (this.#refusal !== undefined) return reject(this.#refusal);
+      const head = commandHead(parts[0] ?? "");
+      const args = parts.slice(1);
+      // A blocking stream read would also stall the shared socket.
+      if (FOREIGN_COMMANDS.has(head.name) || (STREAM_READS.has(head.name) && streamReadOf(args).blocks)) {
+        const text = `${head.name.toUpperCase()} cannot be run on the shared connection; use a client of your own.`;
+        return reject(new EchoMQError("unsupported", text));
+      }
+      const end = { onDone: resolve, onFailed: reject };
+      const guarded = this.#durableAdds?.guard(end, { command: head.name.toUpperCase(), key: args[0] });
+      this.#dispatcher.start({ head, args }, guarded ?? end);
+    });
+  }
+
+  async primaries(): Promise<readonly Ask[]> {
+    await this.ready();
+    return this.#site.primaries?.() ?? [(parts) => this.command(parts)];
+  }
+
+  confirmDurable(key: Bytes): Promise<void> {
+    return new Promise((resolve, reject) => {
+      const end = this.#durableAdds?.confirming({ onDone: () => resolve(), onFailed: reject }, key);
+      // The read only finds the session of the server that owns the key.
+      if (end === undefined) resolve();
+      else this.#dispatcher.start({ head: commandHead("EXISTS"), args: [key] }, end);
+    });
+  }
+
+  listenForWake(key: Bytes, listener: WakeListener): WakeHandle {
+    return this.#site.listen(key, listener);
+  }
+
+  listenForEntries(key: Bytes, listener: EntryListener): EntryHandle {
+    return this.#site.listenForEntries(key, listener);
+  }
+
+  subscribe(channel: Bytes, onMessage: (payload: Bytes) => void): Promise<Subscription> {
+    if (this.#refusal !== undefined) return Promise.reject(this.#refusal);
+    return this.#subscriber.subscribe(channel, onMessage);
+  }
+
+  onState(listener: (state: EngineState) => void): () => void {
+    this.#listeners.add(listener);
+    return () => void this.#listeners.delete(listener);
+  }
+
+  close(): Promise<void> {
+    this.#closed ??= this.#shut();
+    return this.#closed;
+  }
+
+  async #shut(): Promise<void> {
+    const reason = new EchoMQError("closed", "The engine was closed.");
+    this.#refusal = reason;
+    this.#setState("closed");
+    this.#notifyWaiters(reason);
+    // Ending waits needs the command socket, to unblock them and to return tokens.
+    await this.#site.endWaits();
+    this.#dispatcher.refuse(reason);
+    this.#subscriber.refuse(reason);
+    await Promise.all([this.#site.close(), this.#durableAdds?.close(reason)]);
+    this.#listeners.clear();
+  }
+
+  #risen(): void {
+    if (this.#refusal !== undefined) return;
+    this.#hasBeenReady = true;
+    this.#setState("ready");
+    this.#notifyWaiters(undefined);
+  }
+
+  #fence(ask: Ask): Promise<void> {
+    return passFence(ask, { wireVersion: this.wireVersion, isReadonly: this.#isReadonly });
+  }
+
+  /** Fails the engine permanently. */
+  #refuse(error: EchoMQError): void {
+    if (this.#refusal !== undefined) return;
+    this.#refusal = error;
+    this.ports.logger.error(error.message, { code: error.code });
+    this.#dispatcher.refuse(error);
+    this.#subscriber.refuse(error);
+    this.#setState("down");
+    this.#notifyWaiters(error);
+    void this.#site.close();
+    void this.#durableAdds?.close(error);
+  }
+
+  #notifyWaiters(error: EchoMQError | undefined): void {
+    const waiters = this.#waiters;
+    this.#waiters = [];
+    for (const waiter of waiters) {
+      if (error === undefined) waiter.resolve();
+      else waiter.reject(error);
+    }
+  }
+
+  #setState(state: EngineState): void {
+    if (this.#state === state || this.#state === "closed") return;
+    this.#state = state;
+    for (const listener of this.#listeners) {
+      try {
+        listener(state);
+      } catch (error) {
+        this.ports.logger.error("A connection state listener threw an error.", { error });
+      }
+    }
+  }
+}
+
+/** A connection's display name and site factory. */
+interface Place {
+  readonly name: string;
+  readonly route?: Route;
+  open(options: SiteOptions): Site;
+}
+
+function placeOf(connection: ValkeyConnection, ports: Ports): Place {
+  const soon = (action: () => void): void => ports.soon(action);
+  if (isLibraryClient(connection)) {
+    if (isLibraryCluster(connection)) {
+      const nodes = borrowNodes(connection, (node) => borrowNode(connection, node, ports), soon);
+      return clusterPlace(nodes.name, () => Promise.resolve(nodes));
+    }
+    const client = borrowClient(connection, ports);
+    return { name: client.name, open: (options) => new SingleSite(options, () => Promise.resolve(client)) };
+  }
+  const parsed = parseConnection(connection);
+  if (parsed.cluster !== undefined)
+    return clusterPlace(parsed.name, async () => behindNat(await loadNodes(parsed, soon), parsed.natMap));
+  return { name: parsed.name, open: (options) => new SingleSite(options, () => loadClient(parsed, ports)) };
+}
+
+function clusterPlace(name: string, load: () => Promise<NodeSource>): Place {
+  const map = new ClusterMap();
+  return { name, route: map, open: (options) => new ClusterSite(options, map, load) };
+}
+
+const OPTION_NAMES: readonly (keyof ValkeyEngineOptions)[] = [
+  "connection",
+  "ports",
+  "wireVersion",
+  "isReadonly",
+  "offline",
+  "commandTimeoutMs",
+  "maxPending",
+  "beatMs",
+  "durability",
+  "native",
+];
+
+function assertOptions(options: ValkeyEngineOptions): void {
+  for (const name of Object.keys(options)) {
+    if (!OPTION_NAMES.includes(name as keyof ValkeyEngineOptions)) {
+      throw new EchoMQError("unknown_option", `Unknown option ${name}; the options are ${OPTION_NAMES.join(", ")}.`);
+    }
+  }
+  assertEngineOptions(options);
+}
+
+function onlyReads(verb: Verb): EchoMQError {
+  return new EchoMQError("unsupported", `${verb} writes, and this connection was opened with isReadonly.`);
+}

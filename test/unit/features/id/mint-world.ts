@@ -1,0 +1,53 @@
+/**
+ * A server, and processes that share its time but not their clocks: each may run ahead or behind, be cut off, or stop
+ * in the middle of a command.
+ */
+
+import type { Engine, Reply } from "../../../../src/core/engine/engine.ts";
+import { ReservedMint } from "../../../../src/features/id/reserved-mint.ts";
+import { createTestPorts } from "../../../../src/integrations/testing/test-ports.ts";
+import { VirtualClock } from "../../../../src/integrations/testing/virtual-clock.ts";
+import { EmbeddedEngine } from "../../../../src/storage/embedded/embedded-engine.ts";
+import { away } from "../queue/scripted-engine.ts";
+
+/** A server, and processes on it. */
+export function startWorld() {
+  const clock = new VirtualClock();
+  const server = new EmbeddedEngine({ ports: createTestPorts({ clock }) });
+  const startProcess = (seed: number) => {
+    const ports = createTestPorts({ clock, seed });
+    const errors: unknown[] = [];
+    const process = {
+      skewMs: 0,
+      isAway: false,
+      /** Called before each command of this process reaches the server. */
+      before: (_parts: readonly string[]): Promise<void> | void => undefined,
+      errors,
+      reconnect: (): void => undefined,
+    };
+    const engine = {
+      kind: "valkey",
+      state: "ready",
+      ports: { ...ports, clock: { now: () => clock.now() + process.skewMs, after: clock.after.bind(clock) } },
+      onState: (listener: (state: string) => void) => {
+        process.reconnect = () => listener("ready");
+        return () => undefined;
+      },
+      command: async (parts: readonly string[]): Promise<Reply> => {
+        await process.before(parts);
+        if (process.isAway) throw away();
+        return await server.command(parts);
+      },
+    } as unknown as Engine;
+    const source = new ReservedMint(engine, (error) => errors.push(error));
+    const mint = () => source.tryMint("JOB");
+    const mintSoon = async () => {
+      const id = mint();
+      if (id !== undefined) return id;
+      await source.whenReady();
+      return mint() ?? "";
+    };
+    return { ...process, process, engine, source, mint, mintSoon };
+  };
+  return { clock, server, startProcess };
+}

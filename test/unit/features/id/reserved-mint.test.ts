@@ -1,0 +1,195 @@
+import { describe, expect, it } from "vitest";
+import { openMint } from "../../../../src/features/id/id-source.ts";
+import { EchoMQError } from "../../../../src/protocol/errors.ts";
+import { idParts } from "../../../../src/protocol/id.ts";
+import { errorOf, ScriptedEngine } from "../queue/scripted-engine.ts";
+import { startWorld } from "./mint-world.ts";
+
+describe("ReservedMint", () => {
+  it("generates no ID before a block is reserved", async () => {
+    const { startProcess } = startWorld();
+    const { source, mint } = startProcess(1);
+    expect(mint()).toBeUndefined();
+    await source.whenReady();
+    expect(mint()).toMatch(/^JOB/);
+  });
+
+  it("gives 3,000 producers that never close distinct IDs with the true time", async () => {
+    const { clock, startProcess } = startWorld();
+    const ids = new Set<string>();
+    for (let at = 0; at < 3000; at++) ids.add(await startProcess(1).mintSoon());
+    expect(ids.size).toBe(3000);
+    expect(new Set([...ids].map((id) => idParts(id).ms))).toEqual(new Set([clock.now()]));
+  });
+
+  it.each([0, Date.UTC(2023, 0), Date.UTC(2050, 0), Date.UTC(2200, 0)])(
+    "uses the server's time while the local clock shows %i, and after it is restored",
+    async (localMs) => {
+      const { clock, startProcess } = startWorld();
+      const { process, mintSoon } = startProcess(1);
+      for (const skewMs of [localMs - clock.now(), 0, localMs - clock.now()]) {
+        process.skewMs = skewMs;
+        expect(idParts(await mintSoon()).ms).toBe(clock.now());
+        await clock.advance(10);
+      }
+    },
+  );
+
+  it("keeps the bursts of several producers distinct, ordered and close to the clock", async () => {
+    const { clock, startProcess } = startWorld();
+    const all = new Set<string>();
+    for (let at = 0; at < 5; at++) {
+      const { mintSoon } = startProcess(1);
+      const ids: string[] = [];
+      while (ids.length < 5000) ids.push(await mintSoon());
+      expect(ids).toEqual([...ids].sort());
+      expect(idParts(ids.at(-1) ?? "").ms - clock.now()).toBeLessThan(15);
+      for (const id of ids) all.add(id);
+    }
+    expect(all.size).toBe(25_000);
+  });
+
+  it("sends nothing while idle, and reserves again after a freeze or a reconnect", async () => {
+    const { clock, startProcess } = startWorld();
+    const { process, mint, mintSoon } = startProcess(1);
+    await mintSoon();
+    const sent: unknown[] = [];
+    process.before = (parts) => void sent.push(parts);
+    await clock.advance(3_600_000);
+    expect(sent).toEqual([]);
+    expect(mint()).toBeUndefined();
+    expect(idParts(await mintSoon()).ms).toBe(clock.now());
+    process.reconnect();
+    expect(mint()).toBeUndefined();
+  });
+
+  it("never makes a steady producer wait", async () => {
+    const { clock, startProcess } = startWorld();
+    const { mint, mintSoon } = startProcess(1);
+    await mintSoon();
+    for (let at = 0; at < 30; at++) {
+      await clock.advance(10_000);
+      expect(idParts(mint() ?? "").ms).toBe(clock.now());
+    }
+  });
+
+  it("keeps its block while the counter is unreachable", async () => {
+    const { clock, startProcess } = startWorld();
+    const { process, mintSoon, errors } = startProcess(1);
+    const first = idParts(await mintSoon());
+    process.isAway = true;
+    await clock.advance(100_000);
+    expect(idParts(await mintSoon())).toMatchObject({ node: first.node, ms: clock.now() });
+    expect(errors).toHaveLength(1);
+  });
+
+  it("skips a node number that a 0.1.0 client has leased, and keeps such clients off its own", async () => {
+    const { server, startProcess } = startWorld();
+    await server.command(["HSET", "{emq}:ids", "next", "64"]);
+    await server.command(["SET", "{emq}:node:0", "old:1:x 5"]);
+    expect(idParts(await startProcess(1).mintSoon()).node).toBe(1);
+    expect(await server.command(["GET", "{emq}:node:0"])).toBe("old:1:x 5");
+    expect(await server.command(["PTTL", "{emq}:node:1"])).toBe(60_000);
+  });
+
+  it("keeps its ids rising when the clock steps back", async () => {
+    const { clock, startProcess } = startWorld();
+    const { process, mintSoon } = startProcess(1);
+    const ids = [await mintSoon()];
+    for (const skewMs of [-5000, -100_000, 3000, 200_000, -200_000]) {
+      process.skewMs = skewMs;
+      ids.push(await mintSoon(), await mintSoon());
+      await clock.advance(21_000);
+      ids.push(await mintSoon());
+    }
+    expect(ids).toEqual([...ids].sort());
+    expect(new Set(ids).size).toBe(ids.length);
+  });
+
+  it("waits for the server, but not for ever", async () => {
+    const { clock, startProcess } = startWorld();
+    const { process, source } = startProcess(1);
+    process.isAway = true;
+    const waiting = errorOf(() => source.whenReady());
+    await clock.advance(10_000);
+    const error = await waiting;
+    expect([error.code, error.retryable]).toEqual(["disconnected", true]);
+    const again = source.whenReady();
+    process.isAway = false;
+    await clock.advance(100);
+    await again;
+  });
+
+  it("does not wait again where the engine has waited for a connection, or was told not to", async () => {
+    const { clock, startProcess } = startWorld();
+    const { process, source } = startProcess(1);
+    process.before = () => {
+      throw new EchoMQError("disconnected", "There is no connection; nothing was sent.", { details: { sent: false } });
+    };
+    const refused = source.whenReady().catch((error: unknown) => error);
+    await clock.settle();
+    expect(await refused).toMatchObject({ code: "disconnected", details: { sent: false } });
+    expect(clock.timerCount).toBe(0);
+  });
+
+  it("gives up at once where waiting cannot help", async () => {
+    const { startProcess } = startWorld();
+    const { process, source } = startProcess(1);
+    process.before = () => {
+      throw new EchoMQError("permission", "NOPERM no right to {emq}:ids");
+    };
+    expect((await errorOf(() => source.whenReady())).code).toBe("permission");
+  });
+
+  it("mints nothing after its release, and tells who waits", async () => {
+    const { clock, startProcess } = startWorld();
+    const { process, source, mintSoon, mint } = startProcess(1);
+    await mintSoon();
+    await source.release();
+    await source.release();
+    expect(mint()).toBeUndefined();
+    expect((await errorOf(() => source.whenReady())).code).toBe("closed");
+    const other = startProcess(2);
+    other.process.isAway = true;
+    const waiting = errorOf(() => other.source.whenReady());
+    await clock.advance(10);
+    await other.source.release();
+    await clock.advance(1000);
+    expect((await waiting).code).toBe("closed");
+    expect(process.errors).toEqual([]);
+  });
+});
+
+describe("openMint", () => {
+  it("gives the queues of one engine one mint", async () => {
+    const engine = new ScriptedEngine();
+    const [a, b] = [openMint(engine, undefined, () => undefined), openMint(engine, undefined, () => undefined)];
+    const ids = Array.from({ length: 50 }, (_, at) => (at % 2 === 0 ? a : b).tryMint("JOB") ?? "");
+    expect(ids).toEqual([...new Set(ids)].sort());
+    await a.release();
+    expect((b.tryMint("JOB") ?? "") > (ids.at(-1) ?? "")).toBe(true);
+  });
+
+  it("mints with the number that it is given", () => {
+    const mint = openMint(new ScriptedEngine(undefined, "valkey"), 9, () => undefined);
+    expect(idParts(mint.tryMint("JOB") ?? "").node).toBe(9);
+  });
+
+  it("asks an embedded engine for no block", () => {
+    const engine = new ScriptedEngine();
+    openMint(engine, undefined, () => undefined).tryMint("JOB");
+    expect(engine.asks).toEqual([]);
+  });
+
+  it("closes a shared source with its last user", async () => {
+    const { startProcess } = startWorld();
+    const { engine } = startProcess(3);
+    const [a, b] = [openMint(engine, undefined, () => undefined), openMint(engine, undefined, () => undefined)];
+    await a.whenReady();
+    await a.release();
+    await a.release();
+    expect(b.tryMint("JOB")).toBeDefined();
+    await b.release();
+    expect(b.tryMint("JOB")).toBeUndefined();
+  });
+});

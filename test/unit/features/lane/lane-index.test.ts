@@ -1,0 +1,99 @@
+/** The lane index: it follows every command, costs the same for any number of lanes, and recovers from old clients. */
+
+import { expect, it, vi } from "vitest";
+import { borrowed } from "../../../../src/core/support/engine-lease.ts";
+import { QueueKeys } from "../../../../src/features/command/queue-keys.ts";
+import { refreshLaneIndex } from "../../../../src/features/lane/lane-index.ts";
+import { QueueCore } from "../../../../src/features/queue/queue.ts";
+import { ActSource } from "../../../differential/act-source.ts";
+import { QUEUE, WorkerWorld } from "../worker/worker-world.ts";
+
+const KEYS = new QueueKeys(QUEUE);
+
+async function queueWith(lanes: number) {
+  const { store } = new WorkerWorld().engine;
+  const queue = new QueueCore(QUEUE, borrowed(store));
+  await queue.addBulk(
+    Array.from({ length: lanes + 100 }, (_, n) => ({
+      name: "a",
+      data: n,
+      opts: { lane: `l${Math.min(n, lanes - 1)}` },
+    })),
+  );
+  return { store, queue, pending: async () => (await queue.getOverview()).counts.pending };
+}
+
+it("holds the total after each of 10,000 random commands", async () => {
+  const totals = new Set<number>();
+  for (let run = 0; run < 5; run++) {
+    const world = new WorkerWorld();
+    const { store } = world.engine;
+    for (let skip = 0; skip < run * 50_000; skip++) world.ports.random();
+    const source = new ActSource({
+      queue: QUEUE,
+      random: world.ports.random,
+      now: world.ports.clock.now(),
+      isForeign: false,
+    });
+    for (let count = 0; count < 2000; count++) {
+      if ((await store.command(["EXISTS", `${KEYS.base}gindex:names`])) === 0) await refreshLaneIndex(store, KEYS);
+      const step = source.next();
+      if (step.kind === "clock") await world.advance(step.ms);
+      // GENQUEUE cannot reach the index, and GINDEX would hide a missed update.
+      if (step.kind !== "act" || step.verb === "GENQUEUE" || step.verb === "GINDEX") continue;
+      source.learn(step, await store.act(step.verb, step.keys, step.args).catch(() => null));
+      const total = await store.command(["ZSCORE", `${KEYS.base}gindex:depths`, "{total}"]);
+      if (step.verb === "OBLITERATE" || step.verb === "PURGE") continue;
+      expect(Number(total), step.verb).toBe((await world.jobs.getCounts(QUEUE, ["lanes"])).lanes);
+      totals.add(Number(total));
+    }
+  }
+  expect(totals.size).toBeGreaterThan(10);
+});
+
+it("counts and lists 3,300 lanes with as many calls as 1,100", async () => {
+  const calls: number[] = [];
+  for (const lanes of [1100, 3300]) {
+    const { store, queue, pending } = await queueWith(lanes);
+    expect(await pending()).toBe(lanes + 100);
+    await queue.add("a", 0, { lane: "first" });
+    const spies = [vi.spyOn(store, "command"), vi.spyOn(store, "act")];
+    expect(await pending()).toBe(lanes + 101);
+    expect((await queue.searchJobs({}, { limit: 2 })).jobs.map(({ lane }) => lane)).toEqual(["first", "l0"]);
+    calls.push(spies.reduce((sum, spy) => sum + spy.mock.calls.length, 0));
+  }
+  expect(calls[1]).toBe(calls[0]);
+});
+
+it("misses no lane when claims rotate the ring during the build", async () => {
+  const { store, queue, pending } = await queueWith(1500);
+  const act = store.act.bind(store);
+  vi.spyOn(store, "act").mockImplementation(async (verb, keys, args) => {
+    if (verb === "GINDEX") await act("GCLAIM", [`${KEYS.base}ring`, KEYS.active, KEYS.base], ["30000"]);
+    return await act(verb, keys, args);
+  });
+  const counted = await pending();
+  expect(counted).toBeLessThan(1600);
+  expect(counted).toBe(await queue.count());
+});
+
+it("catches up with a client that ignores the index, while getJobCounts is right at once", async () => {
+  const { store, queue, pending } = await queueWith(1100);
+  await pending();
+  await store.command(["ZREMRANGEBYRANK", `${KEYS.base}g:l1099:pending`, "0", "29"]);
+  expect(await queue.getJobCounts("lanes")).toEqual({ lanes: 1170 });
+  for (let call = 0; call < 1100 / 50; call++) await pending();
+  expect(await pending()).toBe(1170);
+});
+
+it("finishes a search whose index is deleted midway", async () => {
+  const { store, queue } = await queueWith(1100);
+  const command = store.command.bind(store);
+  vi.spyOn(store, "command").mockImplementation(async (parts) => {
+    if (parts[1]?.endsWith(":g:l2:pending")) await command(["DEL", `${KEYS.base}gindex:names`]);
+    return await command(parts);
+  });
+  const first = await queue.searchJobs({}, { limit: 1000 });
+  const second = await queue.searchJobs({}, { limit: 1000, cursor: first.cursor });
+  expect(new Set([...first.jobs, ...second.jobs].map(({ id }) => id)).size).toBe(1200);
+});

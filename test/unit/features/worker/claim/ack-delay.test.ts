@@ -1,0 +1,90 @@
+/** Completions that wait for the next claim: what that saves, and where it must not happen. */
+
+import { expect, it } from "vitest";
+import { ACK_DELAY_MS_MAX } from "../../../../../src/features/worker/claim/ack-delay.ts";
+import { QUEUE, WorkerWorld } from "../worker-world.ts";
+
+const JOBS = 200;
+
+const ORDINARY = {
+  workers: 1,
+  gapMs: 3,
+  runMs: (at: number) => 10 + ((at * 7) % 21),
+  job: {},
+  options: {},
+  limit: "",
+  fails: false,
+};
+
+/** Runs jobs that arrive `gapMs` apart. Returns the calls per job and how long each acknowledgement waited. */
+async function traffic(setting: Partial<typeof ORDINARY>) {
+  const { workers, gapMs, runMs, job, options, limit, fails } = { ...ORDINARY, ...setting };
+  const world = new WorkerWorld();
+  if (limit !== "") await world.engine.store.command(["HSET", `emq:{${QUEUE}}:meta`, "concurrency", limit]);
+  const endedAt = new Map<string, number>();
+  const delays: number[] = [];
+  const handler = async ({ id, data }: { id: string; data: number }) => {
+    await world.pause(runMs(data));
+    endedAt.set(id, world.elapsedMs);
+    if (fails) throw new Error("no");
+  };
+  for (let left = workers; left > 0; left--) {
+    const worker = world.worker(handler, { concurrency: 10, attempts: 1, ...options });
+    worker.on(fails ? "failed" : "completed", ({ id }) => delays.push(world.elapsedMs - endedAt.get(id)));
+  }
+  for (let data = 0; data < JOBS; data++) {
+    await world.add({ data, ...job });
+    await world.advance(gapMs);
+  }
+  await world.advance(3000);
+  const turns = world.engine.sent("TURN").length / JOBS;
+  expect(delays).toHaveLength(JOBS);
+  expect(await world.violations()).toEqual([]);
+  await world.closeAll();
+  return { turns, delays };
+}
+
+it.each([
+  { workers: 1, most: 1.1 },
+  { workers: 4, most: 1.4 },
+  { workers: 10, most: 1.5 },
+])("sends at most $most TURNs per job of ordinary traffic from $workers workers", async ({ workers, most }) => {
+  const { turns, delays } = await traffic({ workers });
+  expect(turns).toBeLessThanOrEqual(most);
+  expect(Math.max(...delays)).toBeLessThanOrEqual(ACK_DELAY_MS_MAX);
+});
+
+it("waits at most half of a short job's run time", async () => {
+  const { delays } = await traffic({ gapMs: 4, runMs: () => 5 });
+  expect(Math.max(...delays)).toBe(2);
+});
+
+it.each([
+  ["with lookAhead: 0", { options: { lookAhead: 0 } }],
+  ["for jobs in lanes", { job: { lane: "a" } }],
+  ["for failures", { fails: true }],
+  ["while jobs arrive rarely", { gapMs: 100, runMs: () => 150 }],
+  ["when jobs do not overlap", { gapMs: 12, runMs: () => 10 }],
+  ["while jobs wait for a slot", { options: { concurrency: 3 } }],
+])("acknowledges at once %s", async (_, setting) => {
+  expect(Math.max(...(await traffic(setting)).delays)).toBe(0);
+});
+
+it("stops delaying once jobs wait for the queue's concurrency limit", async () => {
+  const { delays } = await traffic({ limit: "3" });
+  expect(Math.max(...delays.slice(3))).toBe(0);
+});
+
+it("sends a delayed completion as soon as the worker pauses", async () => {
+  const world = new WorkerWorld();
+  const worker = world.worker(({ data }) => world.pause(data), { concurrency: 5 });
+  await world.add({ data: 20 });
+  await world.advance(10);
+  await world.add({ data: 1000 });
+  await world.advance(10);
+  expect(await world.counts()).toMatchObject({ active: 2 });
+  void worker.pause();
+  await world.settle();
+  expect(await world.counts()).toMatchObject({ active: 1 });
+  await world.closeAll();
+});

@@ -1,0 +1,234 @@
+import { Hono } from "hono";
+import { describe, expect, it, onTestFinished, vi } from "vitest";
+import { errorText } from "../../../../src/core/support/error-text.ts";
+import { EchoMQError, Queue } from "../../../../src/index.ts";
+import { ACTIONS } from "../../../../src/integrations/dashboard/api/endpoints.ts";
+import { createDashboard, type DashboardOptions } from "../../../../src/integrations/dashboard/index.ts";
+import { VirtualClock } from "../../../../src/integrations/testing/virtual-clock.ts";
+import { nodePorts } from "../../../../src/runtime/platform/node-ports.ts";
+import { EmbeddedEngine } from "../../../../src/storage/embedded/embedded-engine.ts";
+
+async function setup(options: Partial<DashboardOptions> = {}) {
+  const clock = new VirtualClock();
+  const logger = { debug() {}, info() {}, warn() {}, error() {} };
+  const connection = new EmbeddedEngine({ ports: { ...nodePorts(), clock, logger } });
+  const queue = new Queue("mail", { connection });
+  const { id } = await queue.add("welcome", { token: "secret" });
+  const dashboard = createDashboard({ connection, authorize: () => true, ...options });
+  onTestFinished(async () => {
+    for (const part of [dashboard, queue, connection]) await part.close();
+  });
+  const app = new Hono().mount("/api/queues", dashboard.fetch);
+  const text = (input: object) => JSON.stringify({ queue: "mail", ...input });
+  const get = async (name: string, input = {}, headers = {}) =>
+    await app.request(`/api/queues/_api/${name}?input=${encodeURIComponent(text(input))}`, { headers });
+  const post = async (name: string, input = {}, headers = {}) =>
+    await app.request(`/api/queues/_api/${name}`, {
+      method: "POST",
+      body: text(input),
+      headers: { "Content-Type": "application/vnd.echomq+json", ...headers },
+    });
+  return { app, get, post, queue, id, connection, clock };
+}
+
+describe("access", () => {
+  it("requires an authorize hook and rejects a misspelled option", () => {
+    expect(() => createDashboard({} as never)).toThrow(/authorize must be/);
+    expect(() => createDashboard({ authorize: () => true, readonly: true } as never)).toThrow(/readOnly/);
+  });
+
+  it.each([false, undefined, null, "yes", {}, { user: undefined }])(
+    "denies every route when authorize returns %j",
+    async (access) => {
+      const { app } = await setup({ authorize: async () => access as never });
+      for (const path of ["", "?asset=style.css", "/playground", "/_api/overview"])
+        expect((await app.request(`/api/queues${path}`)).status).toBe(403);
+    },
+  );
+
+  it("sends the hook's response and hides its errors", async () => {
+    expect(
+      (await (await setup({ authorize: () => Response.redirect("http://localhost/login") })).get("jobs")).status,
+    ).toBe(302);
+    const response = await (await setup({ authorize: () => Promise.reject(new Error("secret")) })).get("jobs");
+    expect(response.status).toBe(500);
+    expect(await response.text()).not.toContain("secret");
+  });
+
+  it.each([
+    ["[::1]:80", 200],
+    ["OPS.test:8080", 200],
+    ["other.test", 403],
+    ["localhost.other.test", 403],
+  ])("responds to Host %s with %i", async (Host, status) => {
+    const response = await (await setup({ allowedHosts: ["https://ops.test"] })).get("jobs", {}, { Host });
+    expect(response.status).toBe(status);
+    expect(response.headers.get("Content-Security-Policy")).toContain("default-src 'none'");
+  });
+
+  it.each([
+    [{ "Sec-Fetch-Site": "cross-site" }, false],
+    [{ "Sec-Fetch-Site": "same-site" }, false],
+    [{ Origin: "http://localhost:81" }, false],
+    [{ Origin: "null" }, false],
+    [{ "Content-Type": "text/plain" }, false],
+    [{ Origin: "http://localhost" }, true],
+  ])("applies a write with %j: %s", async (headers, applies) => {
+    const { post, queue } = await setup();
+    expect((await post("changeQueue", { change: "pause" }, headers)).ok).toBe(applies);
+    expect(await queue.isPaused()).toBe(applies);
+  });
+
+  it.each([{ readOnly: true }, { authorize: () => ({ user: "a", readOnly: true }) }])(
+    "rejects every action when read-only (%#)",
+    async (options) => {
+      const { post } = await setup(options);
+      for (const name of Object.keys(ACTIONS)) expect((await post(name)).status).toBe(403);
+    },
+  );
+
+  it("hides queues that are not listed", async () => {
+    const { get } = await setup({ queues: ["other"] });
+    for (const name of ["jobs", "failures", "workers", "schedulers"]) expect((await get(name)).status).toBe(404);
+  });
+
+  it("never reveals or overwrites a redacted value", async () => {
+    const { get, post, id } = await setup({ redact: ["token"] });
+    for (const response of await Promise.all([
+      get("jobs"),
+      get("job", { id }),
+      get("flow", { id }),
+      get("content", { id, field: "payload" }),
+    ])) {
+      expect(response.status).toBe(200);
+      expect(await response.text()).not.toContain("secret");
+    }
+    const search = { payload: "sec", state: "pending" };
+    const denied = [
+      get("download", { id, field: "payload" }),
+      get("jobs", search),
+      get("count", search),
+      post("bulk", { ...search, change: "remove", limit: 1 }),
+      post("editJob", { id, payload: "{}", retry: false }),
+    ];
+    for (const response of await Promise.all(denied)) expect(response.status).toBe(403);
+  });
+});
+
+describe("redaction of errors and logs", () => {
+  async function setupFailure(options: Partial<DashboardOptions>, maxAttempts = 1) {
+    const site = await setup(options);
+    const { queue, id, get } = site;
+    const cause = Object.assign(new AggregateError(["secret: thrown text"], "inner secret"), { code: "secret" });
+    const error = errorText(new TypeError("bad secret\n    at secret 10:30:00", { cause }));
+    await (await queue.getJob(id))!.log("using secret");
+    await queue.jobs.claim("mail", 30_000);
+    await queue.jobs.retry("mail", id, 1, { delayMs: 60_000, maxAttempts, error });
+    const responses = await Promise.all([get("jobs"), get("job", { id }), get("failures")]);
+    expect(responses.map(({ status }) => status)).toEqual([200, 200, 200]);
+    return { ...site, shown: (await Promise.all(responses.map((response) => response.text()))).join() };
+  }
+
+  it.each([1, 2])("comes with redact, for a job that may fail %i times", async (maxAttempts) => {
+    const { shown, get } = await setupFailure({ redact: ["token"] }, maxAttempts);
+    expect(shown).not.toContain("secret");
+    for (const kept of ["TypeError: [redacted]", "index.test.ts"]) expect(shown).toContain(kept);
+    expect((await get("jobs", { error: "sec" })).status).toBe(403);
+    expect(await (await get("count", { cause: "TypeError: bad secret" })).json()).toMatchObject({ count: 0 });
+    expect(await (await get("count", { cause: "TypeError: [redacted]" })).json()).toMatchObject({ count: 1 });
+  });
+
+  it("can be a function, or be turned off", async () => {
+    const { shown } = await setupFailure({ redactText: (text) => text.replaceAll("secret", "***") });
+    expect(shown).not.toContain("secret");
+    for (const kept of ["bad ***", "using ***"]) expect(shown).toContain(kept);
+    expect((await setupFailure({ redact: true, redactText: false })).shown).toContain("bad secret");
+  });
+});
+
+it("rejects large and malformed requests without changing anything", async () => {
+  const { post, queue, id } = await setup();
+  expect((await post("addJob", { name: "a", payload: "1".repeat(2 ** 20) })).status).toBe(413);
+  expect((await post("changeJob", { id, change: "obliterate" })).status).toBe(400);
+  expect((await post("bulk", { change: "remove", state: "pending", limit: 9, nmae: "a" })).status).toBe(400);
+  expect((await post("changeJob", { id, change: "retry" })).status).toBe(409);
+  expect(await queue.count()).toBe(1);
+});
+
+it("does not remove a selected job that has since changed state", async () => {
+  const { post, id } = await setup();
+  expect(await (await post("bulk", { change: "remove", state: "dead", limit: 1, ids: [id] })).json()).toEqual({
+    count: 0,
+  });
+});
+
+it("logs actions with their user and without their payload", async () => {
+  const onAction = vi.fn();
+  await (await setup({ onAction, authorize: () => ({ user: "operator" }) })).post("addJob", {
+    name: "a",
+    payload: '"secret"',
+  });
+  expect(onAction.mock.calls).toMatchObject([
+    [{ user: "operator", action: "addJob", outcome: "ok", input: { queue: "mail", payload: "[omitted]" } }],
+  ]);
+});
+
+it("sends as many commands for fifty viewers as for one, and none without viewers", async () => {
+  const { get, connection, clock } = await setup();
+  const spies = [vi.spyOn(connection, "command"), vi.spyOn(connection, "act")];
+  async function commandsFor(length: number) {
+    for (const spy of spies) spy.mockClear();
+    await Promise.all(
+      Array.from({ length }, () => [get("overview", { queue: undefined }), get("queue"), get("jobs")]).flat(),
+    );
+    await clock.advance("10m");
+    return spies.reduce((sum, spy) => sum + spy.mock.calls.length, 0);
+  }
+  expect(await commandsFor(1)).toBeGreaterThan(0);
+  expect(await commandsFor(50)).toBe(await commandsFor(1));
+  expect(await commandsFor(0)).toBe(0);
+});
+
+it("finds a job by ID or custom ID in every queue that is shown", async () => {
+  const { get, id, connection } = await setup({ queues: ["mail", "sms"] });
+  for (const name of ["mail", "sms", "hidden"]) {
+    const queue = new Queue(name, { connection });
+    await queue.add("receipt", {}, { jobId: "order-7" });
+    await queue.close();
+  }
+  const find = async (input: object): Promise<unknown> =>
+    await (await get("findJob", { queue: undefined, ...input })).json();
+  expect(await find({ id })).toMatchObject([{ queue: "mail", name: "welcome" }]);
+  expect(await find({ id: "order-7" })).toMatchObject([{ queue: "mail" }, { queue: "sms" }]);
+  expect(await find({ id: "order-7", queue: "sms" })).toMatchObject([{ queue: "sms" }]);
+  expect(await find({ id: "order-8" })).toEqual([]);
+});
+
+it("skips a queue that the ACL user cannot read in the views of all queues", async () => {
+  const { get, queue, id, connection } = await setup();
+  const denied = new Queue("denied", { connection });
+  for (const each of [queue, denied]) {
+    await each.upsertJobScheduler("yearly", { pattern: "0 9 1 1 *" });
+    await connection.command(["XADD", `emq:{${each.name}}:stream:ledger`, "*", "a", "1"]);
+  }
+  await denied.close();
+  const command = connection.command.bind(connection);
+  vi.spyOn(connection, "command").mockImplementation(async (parts, ...rest) => {
+    if (parts[1]?.startsWith("emq:{denied}")) throw new EchoMQError("permission", "NOPERM");
+    return await command(parts, ...rest);
+  });
+  const read = async (name: string, input = {}): Promise<unknown> =>
+    await (await get(name, { queue: undefined, ...input })).json();
+  expect(await read("findJob", { id })).toMatchObject([{ queue: "mail" }]);
+  for (const name of ["schedulers", "streams"]) expect(await read(name)).toMatchObject({ rows: [{ queue: "mail" }] });
+  expect(await read("overview")).toMatchObject({ errors: [["denied", "NOPERM"]] });
+});
+
+it("starts the live chart from the averages of the last minutes", async () => {
+  const { get, queue, id, clock } = await setup();
+  await queue.jobs.claim("mail", 30_000);
+  await queue.jobs.retry("mail", id, 1, { delayMs: 0, maxAttempts: 1, error: "Error: no" });
+  await clock.advance("1m");
+  const { live } = (await (await get("overview", { queue: undefined })).json()) as { live: { dead: number }[] };
+  expect(live.at(-1)?.dead).toBe(1 / 60);
+});

@@ -1,0 +1,44 @@
+import fc from "fast-check";
+import { expect, it } from "vitest";
+import { json, PayloadCodec } from "../../../../src/features/payload/payload-codec.ts";
+import { withCompression } from "../../../../src/integrations/codec/index.ts";
+import { encodeText, previewOf } from "../../../../src/integrations/dashboard/payload-text.ts";
+import { bytesOf } from "../../../../src/protocol/bytes.ts";
+
+const plain = new PayloadCodec();
+
+it("formats like JSON.stringify, and saving the text restores the bytes", async () => {
+  await fc.assert(
+    fc.asyncProperty(fc.jsonValue({ stringUnit: "binary" }), async (value) => {
+      const stored = bytesOf(JSON.stringify(value));
+      const { text } = await previewOf(stored, plain, false);
+      expect(text).toBe(JSON.stringify(value, null, 2));
+      expect(await encodeText(text, plain)).toBe(stored);
+    }),
+  );
+});
+
+it.each([
+  '{"a":[{"TOKEN":{"b":["secret",{}],"c":"secret"}}]}',
+  '{"\\u0074oken":"\\"secret"}',
+  "token=secret",
+  `{"token":"${"secret".repeat(20_000)}"}`,
+])("redacts nested, escaped, non-JSON and truncated values (%#)", async (stored) => {
+  const { text } = await previewOf(stored, plain, ["token"]);
+  expect(text).toContain("[redacted]");
+  expect(text).not.toContain("secret");
+});
+
+it("bounds the preview of deeply nested JSON", async () => {
+  const { text, kind } = await previewOf("[".repeat(20_000) + "]".repeat(20_000), plain, false);
+  expect([text.length, kind]).toEqual([65_536, "truncated"]);
+});
+
+it("reads an encoded payload only with its codec, and refuses to round a number", async () => {
+  const codec = new PayloadCodec(withCompression(json));
+  const text = JSON.stringify("a".repeat(9000));
+  const stored = await encodeText(text, codec);
+  expect(await previewOf(stored, codec, false)).toMatchObject({ text, kind: "json" });
+  expect(await previewOf(stored, plain, false)).toMatchObject({ kind: "unreadable" });
+  await expect(encodeText("9007199254740993", codec)).rejects.toMatchObject({ code: "invalid_payload" });
+});

@@ -1,0 +1,54 @@
+/** Validation at the call. Real databases are covered in test/outbox/. */
+
+import { expect, it, vi } from "vitest";
+import { z } from "zod";
+import { Outbox, OutboxRelay } from "../../../../src/integrations/outbox/index.ts";
+
+const withCode = (code: string): unknown => expect.objectContaining({ code });
+
+it.each([
+  ["invalid_payload", "typed", 1, {}],
+  ["invalid_payload", "a", 1n, {}],
+  ["payload_too_large", "a", "long text", { sizeLimit: 2 }],
+  ["invalid_name", "{", 1, {}],
+  ["invalid_option", "a", 1, { priority: -1 }],
+  ["invalid_option", "a", 1, { id: "order-1" }],
+  ["unknown_option", "a", 1, { dealy: 1 }],
+])("throws %s before any SQL runs, synchronously on SQLite (%#)", async (code, name, data, options) => {
+  const outbox = new Outbox("mail", { schemas: { typed: z.string() } });
+  const sql = vi.fn();
+  expect(() => outbox.add({ inTransaction: true, prepare: sql }, name, data, options)).toThrow(withCode(code));
+  await expect(outbox.add({ query: sql }, name, data, options)).rejects.toMatchObject({ code });
+  expect(sql).not.toHaveBeenCalled();
+});
+
+it("awaits an async schema, except in a synchronous transaction", async () => {
+  const outbox = new Outbox("mail", { schemas: { a: z.number().refine(async (n) => n > 0) } });
+  const query = vi.fn();
+  expect(() => outbox.add({ inTransaction: true, prepare: query }, "a", 0)).toThrow(withCode("unsupported"));
+  await expect(outbox.add({ query }, "a", 0)).rejects.toMatchObject({ code: "invalid_payload" });
+  await outbox.add({ query }, "a", 1);
+  expect(query.mock.calls.map(([text]) => String(text).split(" ")[0])).toEqual([
+    "INSERT",
+    "DELETE",
+    "INSERT",
+    "UPDATE",
+  ]);
+});
+
+it("stores the caller's trace context", async () => {
+  const traceparent = `00-${"1".repeat(32)}-${"2".repeat(16)}-01`;
+  const telemetry = { beginAdd: () => ({ carrier: { traceparent }, end: vi.fn() }), beginRun: vi.fn() };
+  const query = vi.fn();
+  await new Outbox("mail", { telemetry }).add({ query }, "a", 1);
+  expect(JSON.stringify(query.mock.calls)).toContain(traceparent);
+});
+
+it.each([undefined, null, ""])(
+  "a relay with the connection %j does not fall back to the in-memory engine",
+  (connection) => {
+    expect(() => new OutboxRelay({ database: { query: vi.fn() }, connection: connection as never })).toThrow(
+      withCode("invalid_connection"),
+    );
+  },
+);

@@ -1,0 +1,91 @@
+/** How sockets react to the announcements of sentinels, in virtual time. */
+
+import { expect, it } from "vitest";
+import { createTestPorts } from "../../../../../src/integrations/testing/test-ports.ts";
+import { Call, commandHead } from "../../../../../src/storage/valkey/call/call.ts";
+import type { SessionEvents } from "../../../../../src/storage/valkey/client-types.ts";
+import { FailoverClient, HOLD_MS_MAX } from "../../../../../src/storage/valkey/sentinel/failover-client.ts";
+import { SentinelWatch } from "../../../../../src/storage/valkey/sentinel/sentinel-watch.ts";
+import { FakeSession } from "../fake-session.ts";
+
+type Opened = FakeSession & { readonly events: SessionEvents };
+
+const IGNORE = { onOpen() {}, onMessage() {}, onEnd() {}, onReply() {}, onRefusal() {}, onLost() {} };
+
+/** Four sockets to `a:1`, which the first sentinel named. Sentinels name `answers` on subscribing. */
+async function setup(answers = ["a", "a"]) {
+  const ports = createTestPorts();
+  const [sockets, subscribers]: [Opened[], Opened[]] = [[], []];
+  const openInto = (list: Opened[]) => (events: SessionEvents) => {
+    const session = Object.assign(new FakeSession(), { events, address: "a:1" });
+    list.push(session);
+    return session;
+  };
+  const sentinels = [
+    { host: "first", port: 1 },
+    { host: "second", port: 1 },
+  ] as const;
+  const watch = new SentinelWatch({ ports, sentinels, name: "main", openSentinel: () => openInto(subscribers) });
+  watch.noteLookup(sentinels[0], { host: "a", port: 1 });
+  const client = new FailoverClient(
+    { name: "test", isBorrowed: () => false, open: (_role, events) => openInto(sockets)(events) },
+    watch,
+    ports.clock,
+  );
+  const command = client.open("command", IGNORE);
+  for (const role of ["blocking", "stream", "subscriber"] as const) client.open(role, IGNORE);
+  for (const socket of sockets) socket.events.onOpen();
+  for (const [at, subscriber] of subscribers.entries()) {
+    subscriber.events.onOpen();
+    subscriber.answer([Buffer.from(answers[at] ?? ""), Buffer.from("1")]);
+  }
+  await ports.clock.advance(0);
+  return {
+    ports,
+    watch,
+    sockets,
+    subscribers,
+    announce: (channel: string, text: string) => subscribers[1]?.events.onMessage(channel, text),
+    canSend: () => command.send(new Call(IGNORE, { head: commandHead("PING"), args: [] })),
+    ended: () => sockets.map(({ ends }) => ends.length),
+  };
+}
+
+it.each([
+  ["+switch-master", "main a 1 b 1"],
+  ["+promoted-slave", "slave b:1 b 1 @ main a 1"],
+])("%s ends every socket and puts the announcing sentinel first", async (channel, text) => {
+  const { announce, ended, watch } = await setup();
+  announce(channel, text.replace("main", "other"));
+  expect(ended()).toEqual([0, 0, 0, 0]);
+  announce(channel, text);
+  expect(ended()).toEqual([1, 1, 1, 1]);
+  expect(watch.sentinels[0]?.host).toBe("second");
+});
+
+it("notices a switch that happened before it subscribed", async () => {
+  expect((await setup(["b", "b"])).ended()).toEqual([1, 1, 1, 1]);
+});
+
+it("stays connected while a lagging sentinel catches up", async () => {
+  const { announce, ended } = await setup(["a", "stale"]);
+  announce("+switch-master", "main stale 1 a 1");
+  expect(ended()).toEqual([0, 0, 0, 0]);
+});
+
+it.each(["abort", "silence"])("holds commands during a failover and reconnects after %s", async (outcome) => {
+  const { announce, ended, canSend, ports } = await setup();
+  announce("+elected-leader", "master other a 1");
+  expect(canSend()).toBe(true);
+  announce("+elected-leader", "master main a 1");
+  expect(canSend()).toBe(false);
+  if (outcome === "abort") announce("-failover-abort-no-good-slave", "master main a 1");
+  else await ports.clock.advance(HOLD_MS_MAX);
+  expect(ended()).toEqual([1, 0, 0, 0]);
+});
+
+it("closes its subscriptions with the command socket", async () => {
+  const { sockets, subscribers } = await setup();
+  sockets[0]?.events.onEnd(undefined);
+  expect(subscribers.map(({ ends }) => ends)).toEqual([["closing"], ["closing"]]);
+});

@@ -1,0 +1,100 @@
+/**
+ * Generates types, tables, checks and reference pages from `spec/`, then runs the Lua generator.
+ *
+ * `--check` writes nothing and exits with 1 if a file is stale.
+ */
+
+import { spawnSync } from "node:child_process";
+import { mkdirSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
+import { dirname, join } from "node:path";
+import { fileURLToPath } from "node:url";
+import { checkFile } from "./spec/check.mjs";
+import { formatted } from "./spec/format.mjs";
+import { errorsPage, keysPage, recordPage, verbsPage } from "./spec/pages.mjs";
+import { errorTable, registryTable, replyTable, transitionTable, verbTable } from "./spec/tables.mjs";
+
+const root = join(dirname(fileURLToPath(import.meta.url)), "..");
+
+/** Reads `spec/`, with commands sorted by group and name. */
+function readSpec() {
+  const json = (path) => JSON.parse(readFileSync(join(root, path), "utf8"));
+  const planes = readdirSync(join(root, "spec"), { withFileTypes: true })
+    .filter((entry) => entry.isDirectory())
+    .map((entry) => entry.name)
+    .sort();
+  const verbs = planes.flatMap((plane) =>
+    readdirSync(join(root, "spec", plane))
+      .filter((file) => file.endsWith(".json"))
+      .sort()
+      .map((file) => json(`spec/${plane}/${file}`)),
+  );
+  return { verbs, errors: json("spec/errors.json"), keys: json("spec/keys.json"), record: json("spec/record.json") };
+}
+
+function versionModule() {
+  const { version } = JSON.parse(readFileSync(join(root, "package.json"), "utf8"));
+  return `/**
+ * Generated from \`package.json\` by \`npm run generate\`. Do not edit: a test fails when this file is stale.
+ */
+
+/** The version of this package, for code that cannot read files. */
+export const PACKAGE_VERSION: string = "${version}";
+`;
+}
+
+/** Returns the content of every generated file, by path. */
+export function generated(spec = readSpec()) {
+  const files = new Map();
+  files.set("src/protocol/verbs.generated.ts", verbTable(spec.verbs));
+  files.set("src/protocol/error-codes.generated.ts", errorTable(spec.errors));
+  files.set("src/protocol/registry.generated.ts", registryTable(spec));
+  files.set("src/protocol/version.generated.ts", versionModule());
+  files.set("src/transition/transitions.generated.ts", transitionTable(spec.verbs));
+  files.set("src/conformance/replies.generated.ts", replyTable(spec.verbs));
+  for (const verb of spec.verbs) {
+    files.set(`src/transition/check/${verb.plane}/${verb.verb.toLowerCase()}.generated.ts`, checkFile(verb));
+  }
+  files.set("docs/reference/verbs.md", verbsPage(spec.verbs));
+  files.set("docs/reference/errors.md", errorsPage(spec.errors));
+  files.set("docs/reference/keys.md", keysPage(spec.keys));
+  files.set("docs/reference/record.md", recordPage(spec.record));
+  return formatted(files);
+}
+
+/** Returns the paths whose content on disk differs from `files`. */
+export function staleFiles(files, base = root) {
+  return [...files].filter(([path, text]) => readOrEmpty(join(base, path)) !== text).map(([path]) => path);
+}
+
+function readOrEmpty(path) {
+  try {
+    return readFileSync(path, "utf8");
+  } catch {
+    return "";
+  }
+}
+
+/** Runs another generator and returns whether it succeeded. */
+function runScript(script, check) {
+  const { status } = spawnSync(process.execPath, [script, ...(check ? ["--check"] : [])], {
+    cwd: root,
+    stdio: "inherit",
+  });
+  return status === 0;
+}
+
+function main(check) {
+  const files = generated();
+  const stale = staleFiles(files);
+  for (const path of stale) {
+    if (!check) {
+      mkdirSync(dirname(join(root, path)), { recursive: true });
+      writeFileSync(join(root, path), files.get(path));
+    }
+    console.log(`${check ? "stale" : "wrote"} ${path}`);
+  }
+  const isLuaDone = runScript("tools/lua/build.mjs", check);
+  process.exitCode = !isLuaDone || (check && stale.length > 0) ? 1 : 0;
+}
+
+if (process.argv[1] === fileURLToPath(import.meta.url)) main(process.argv.includes("--check"));
