@@ -87,7 +87,7 @@ function scriptsModule(scripts, definitions) {
  * Generated from \`lua/\` by \`npm run generate\`. Do not edit: a test fails when this file is stale.
  */
 
-import type { Verb } from "../protocol/verbs.generated.ts";
+import type { Verb } from "../../protocol/verbs.generated.ts";
 import { type Definitions, linkScript } from "./call/link-script.ts";
 
 /** A Lua script. Its text is ASCII, equals the file in \`lua/\`, and is linked when it is read. */
@@ -125,7 +125,7 @@ function digestsModule(scripts) {
  * Generated from \`lua/\` by \`npm run generate\`. Do not edit: a test fails when this file is stale.
  */
 
-import type { Verb } from "../protocol/verbs.generated.ts";
+import type { Verb } from "../../protocol/verbs.generated.ts";
 
 /** The command of each published script, by the digest of its text. */
 export const SCRIPT_VERBS: ReadonlyMap<string, Verb> = new Map<string, Verb>([

@@ -2,7 +2,7 @@
  * Generated from `lua/` by `npm run generate`. Do not edit: a test fails when this file is stale.
  */
 
-import type { Verb } from "../protocol/verbs.generated.ts";
+import type { Verb } from "../../protocol/verbs.generated.ts";
 
 /** The command of each published script, by the digest of its text. */
 export const SCRIPT_VERBS: ReadonlyMap<string, Verb> = new Map<string, Verb>([
