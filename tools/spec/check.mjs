@@ -28,8 +28,8 @@ export function checkFile(verb) {
   const name = `check${pascal(verb.verb)}`;
   return `${HEADER}
 import type { Bytes } from "../../../protocol/bytes.ts";
-import type { Server } from "../../server.ts";
-${rest ? `import { ${rest.name} } from "${rest.module}";\n` : ""}
+${rest ? `import { ${rest.name} } from "${rest.module}";\n` : ""}import type { Server } from "../../server.ts";
+
 /** Validates the arguments and keys of \`EMQ.${verb.verb}\`. Returns the error, or an empty string. */
 export function ${name}(${usesServer(verb) ? "s" : "_s"}: Server, keys: Bytes[], ${usesArgs(verb) ? "args" : "args"}: Bytes[]): Bytes {
 ${lines.map((line) => `  ${line}`).join("\n")}

@@ -3,8 +3,8 @@
  */
 
 import type { Bytes } from "../../../protocol/bytes.ts";
-import type { Server } from "../../server.ts";
 import { badChild } from "../../logic/flow/flow-args.ts";
+import type { Server } from "../../server.ts";
 
 /** Validates the arguments and keys of `EMQ.CHILD`. Returns the error, or an empty string. */
 export function checkChild(s: Server, keys: Bytes[], args: Bytes[]): Bytes {

@@ -3,8 +3,8 @@
  */
 
 import type { Bytes } from "../../../protocol/bytes.ts";
-import type { Server } from "../../server.ts";
 import { badHold } from "../../logic/flow/flow-args.ts";
+import type { Server } from "../../server.ts";
 
 /** Validates the arguments and keys of `EMQ.HOLD`. Returns the error, or an empty string. */
 export function checkHold(s: Server, keys: Bytes[], args: Bytes[]): Bytes {

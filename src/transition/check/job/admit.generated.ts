@@ -3,8 +3,8 @@
  */
 
 import type { Bytes } from "../../../protocol/bytes.ts";
-import type { Server } from "../../server.ts";
 import { badAdmitRow } from "../../logic/enqueue/admit-rows.ts";
+import type { Server } from "../../server.ts";
 
 /** Validates the arguments and keys of `EMQ.ADMIT`. Returns the error, or an empty string. */
 export function checkAdmit(s: Server, keys: Bytes[], args: Bytes[]): Bytes {

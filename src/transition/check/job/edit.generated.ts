@@ -3,8 +3,8 @@
  */
 
 import type { Bytes } from "../../../protocol/bytes.ts";
-import type { Server } from "../../server.ts";
 import { badEdit } from "../../logic/batch/step-syntax.ts";
+import type { Server } from "../../server.ts";
 
 /** Validates the arguments and keys of `EMQ.EDIT`. Returns the error, or an empty string. */
 export function checkEdit(s: Server, keys: Bytes[], args: Bytes[]): Bytes {

@@ -3,8 +3,8 @@
  */
 
 import type { Bytes } from "../../../protocol/bytes.ts";
-import type { Server } from "../../server.ts";
 import { badPair } from "../../logic/pairs.ts";
+import type { Server } from "../../server.ts";
 
 /** Validates the arguments and keys of `EMQ.EXTENDM`. Returns the error, or an empty string. */
 export function checkExtendm(s: Server, keys: Bytes[], args: Bytes[]): Bytes {

@@ -3,8 +3,8 @@
  */
 
 import type { Bytes } from "../../../protocol/bytes.ts";
-import type { Server } from "../../server.ts";
 import { badPut } from "../../logic/batch/step-syntax.ts";
+import type { Server } from "../../server.ts";
 
 /** Validates the arguments and keys of `EMQ.PUT`. Returns the error, or an empty string. */
 export function checkPut(s: Server, keys: Bytes[], args: Bytes[]): Bytes {

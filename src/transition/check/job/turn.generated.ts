@@ -3,8 +3,8 @@
  */
 
 import type { Bytes } from "../../../protocol/bytes.ts";
-import type { Server } from "../../server.ts";
 import { badSettlement } from "../../logic/finish/settlement-syntax.ts";
+import type { Server } from "../../server.ts";
 
 /** Validates the arguments and keys of `EMQ.TURN`. Returns the error, or an empty string. */
 export function checkTurn(s: Server, keys: Bytes[], args: Bytes[]): Bytes {

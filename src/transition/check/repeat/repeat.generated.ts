@@ -3,8 +3,8 @@
  */
 
 import type { Bytes } from "../../../protocol/bytes.ts";
-import type { Server } from "../../server.ts";
 import { badRepeat } from "../../logic/scheduler/repeat-pairs.ts";
+import type { Server } from "../../server.ts";
 
 /** Validates the arguments and keys of `EMQ.REPEAT`. Returns the error, or an empty string. */
 export function checkRepeat(s: Server, keys: Bytes[], args: Bytes[]): Bytes {

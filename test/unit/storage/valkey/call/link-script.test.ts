@@ -8,7 +8,7 @@ import { VERBS, type Verb } from "../../../../../src/protocol/verbs.generated.ts
 import { linkScript } from "../../../../../src/storage/valkey/call/link-script.ts";
 import { SCRIPTS } from "../../../../../src/storage/valkey/scripts.generated.ts";
 
-const fileAt = (path: string): URL => new URL(`../../../../${path}`, import.meta.url);
+const fileAt = (path: string): URL => new URL(`../../../../../${path}`, import.meta.url);
 
 it("links each script to the published file, whose digest echomq serve knows", () => {
   for (const verb of Object.keys(VERBS) as Verb[]) {
