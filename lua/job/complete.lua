@@ -6,13 +6,13 @@ function(a,b)if#a~=3 then return"ERR EMQ.COMPLETE takes 3 keys"end if#b<2 or#b>6
 function(a,b)local c=s[9]()c.doneCount=s[10](a,b,-1)c.doneMs=s[10](a,b+1,0)c.resultMs=s[10](a,b+2,0)return c end,
 function(a)return math.max(0,s[11](a,"keepResult",86400000,0))end,
 function(a)local b=s.call("HGET",a,"opts")return b==false and""or b end,
-function(a,b,c)local d=b[1]local e=a[3]local f=s[12](a[2])local g=s.call("EXISTS",e.."meta",e.."listeners")>0 local h=g and s[31](e,c)local i=h or f[4]~=false local j=not g or not i or s[13](e)local k=c.doneCount>0 and s[14](e,"completed",c.doneCount,1,0)or false local l=s[32](e,d,b[2],f,#b>2 and b[3]or false,c)if l=="0"then if s.call("ZREM",a[1],d)==1 and i then s[15](e,j)end return 0 end if l~=""then return redis.error_reply(l)end if k~=false then s[16](e,"completed",k)end if i then s[15](e,j)end return 1 end,
+function(a,b,c)local d=b[1]local e=a[3]local f=s[12](a[2])local g=s.call("EXISTS",e.."meta",e.."listeners")>0 local h=g and s[31](e,c)local i=h or f[3+1]~=false local j=not g or not i or s[13](e)local k=c.doneCount>0 and s[14](e,"completed",c.doneCount,1,0)or false local l=s[32](e,d,b[2],f,#b>2 and b[3]or false,c)if l=="0"then if s.call("ZREM",a[1],d)==1 and i then s[15](e,j)end return 0 end if l~=""then return redis.error_reply(l)end if k~=false then s[16](e,"completed",k)end if i then s[15](e,j)end return 1 end,
 function(a,b,c)local d if a=="0"then d=0 elseif a=="1"then d=1 elseif#a>16 or not string.find(a,"^[1-9]%d*$")then return false else d=a+0 end return d>=b and d<=c end,
 function(a)return string.find(a,"^emq:{[^{}%z]*}:$")~=nil end,
 function()return{doneCount=-1,doneMs=0,deadCount=9007199254740991,deadMs=0,resultMs=0,audience=0,wakes=true}end,
 function(a,b,c)return b<#a and a[b+1]~=""and(a[b+1]+0)or c end,
 function(a,b,c,d)local e=s[17](a,b)if e==""then return d end return s[7](e,0,c)and tonumber(e)or-1 end,
-function(a)local b=s.call("HMGET",a,"attempts","state","owner","group","priority","stalled","deferred","cancel","dedup","wait","parent","reserved","started_at")local c=b[1]if b[3]==""and c~=false and b[12]=="-"..c then b[6]=s[18](s[19](b[6])+1)b[7]=s[18](s[19](b[7])-1)b[12]=c end return b end,
+function(a)local b=s.call("HMGET",a,"attempts","state","owner","group","priority","stalled","deferred","cancel","dedup","wait","parent","reserved","started_at")local c=b[0+1]if b[2+1]==""and c~=false and b[11+1]=="-"..c then b[5+1]=s[18](s[19](b[5+1])+1)b[6+1]=s[18](s[19](b[6+1])-1)b[11+1]=c end return b end,
 function(a)return s.call("HEXISTS",a.."meta","paused")==0 end,
 function(a,b,c,d,e)local f=s.call local g=a..b local h=f("ZCARD",g)f("ZCARD",a.."expiry")local i=c>=9007199254740991 and 0 or math.min(h+d-c,d+e+10-1,h)if i<=0 then return{ids={},aliases={}}end local j=f("ZRANGE",g,0,i-1)return{ids=j,aliases=s[20](a,j)}end,
 function(a,b)local c=s.call local d=a.."wake"if not b or c("EXISTS",d)==1 or c("EXISTS",a.."pending",a.."ring")==0 then return end if c("EXISTS",a.."meta",a.."rest")>0 and s[33](a)then return end s[21](d)end,
@@ -33,12 +33,12 @@ function(a)if a=="{"or a=="["then return 1 end return(a=="}"or a=="]")and-1 or 0
 function()if s.instant==false then local a=redis.call("TIME")s.instant=a[1]*1000+math.floor(a[2]/1000)end return s.instant end}
 setmetatable(s,{__index=function(_,k)local f if k<=80 then if k<=55 then if k<=42 then if k<=36 then if k<=33 then if k<=31 then
 f=function(a,b)b.audience=s[34](a)s[35](a,b)return s[36](a)end else if k<=32 then
-f=function(a,b,c,d,e,f)local g=s.call local h=a.."job:"..b local i=s[37](d,c,"0","EMQSTALE complete token mismatch")if i~=""then return i end local j=f.doneCount>0 local k=s[38](a,b,d[9],not j)s[39](a,d[4])s[40](a,"completed")if j then g("ZCARD",a.."completed")g("ZCARD",a.."expiry")end local l=s[41](d[10],f.resultMs)if l>0 then s[42](a,b)end local m=s[43](a,b,d[11],"done","",f.wakes,false)if f.audience>0 then s[44](a,f.audience,b,c,d[9],e)end if j then s[45](a,b,d)local n=d[3]if n==false or n==""or d[13]==false then g("HSET",h,"state","completed","finished_at",s[30]())else g("HSET",h,"state","completed","finished_at",s[30](),"worker",n)end if e~=false then g("HSET",h,"result",e)end s[46](a,"completed",b,f.doneMs)else s[47](a,b,d)s[48](h)end s[49](a,"completed",1)s[50](a,m,e)s[51](a,k)if l>0 then s[52](a,b,s[53](e),l)end return""end else
+f=function(a,b,c,d,e,f)local g=s.call local h=a.."job:"..b local i=s[37](d,c,"0","EMQSTALE complete token mismatch")if i~=""then return i end local j=f.doneCount>0 local k=s[38](a,b,d[8+1],not j)s[39](a,d[3+1])s[40](a,"completed")if j then g("ZCARD",a.."completed")g("ZCARD",a.."expiry")end local l=s[41](d[9+1],f.resultMs)if l>0 then s[42](a,b)end local m=s[43](a,b,d[10+1],"done","",f.wakes,false)if f.audience>0 then s[44](a,f.audience,b,c,d[8+1],e)end if j then s[45](a,b,d)local n=d[2+1]if n==false or n==""or d[12+1]==false then g("HSET",h,"state","completed","finished_at",s[30]())else g("HSET",h,"state","completed","finished_at",s[30](),"worker",n)end if e~=false then g("HSET",h,"result",e)end s[46](a,"completed",b,f.doneMs)else s[47](a,b,d)s[48](h)end s[49](a,"completed",1)s[50](a,m,e)s[51](a,k)if l>0 then s[52](a,b,s[53](e),l)end return""end else
 f=function(a)return s[54](a)end end end else if k<=34 then
 f=function(a)return s.call("EXISTS",a.."listeners")==0 and 0 or s[55](a)end else if k<=35 then
 f=function(a,b)if b.doneCount>=0 then return end local c=s.call("HMGET",a.."meta","keep_n","keep_ms")local d=c[1]local e=c[2]if e~=false and s[7](e,0,9007199254740991)then b.doneMs=tonumber(e)if b.doneMs>0 then b.doneCount=9007199254740991 end end if d~=false and s[7](d,0,9007199254740991)then b.doneCount=tonumber(d)end end else
 f=function(a)return s.call("HEXISTS",a.."meta","concurrency")==1 end end end end else if k<=39 then if k<=37 then
-f=function(a,b,c,d)local e=a[1]if e==false then return c end if b=="0"or e~=b then return d end local f=a[2]if f=="active"or f=="pending"and a[3]~=false then return""end return"EMQSTATE job is not active"end else if k<=38 then
+f=function(a,b,c,d)local e=a[0+1]if e==false then return c end if b=="0"or e~=b then return d end local f=a[1+1]if f=="active"or f=="pending"and a[2+1]~=false then return""end return"EMQSTATE job is not active"end else if k<=38 then
 f=function(a,b,c,d)local e if c==false then e=false else e=s[56](a,b,c,d)end return e end else
 f=function(a,b)if b==false then s.call("ZCARD",a.."pending")else s[57](a,{b},1)end end end end else if k<=40 then
 f=function(a,b)s.call("HGET",a.."metrics:"..b,"count")s.call("HLEN",a.."metrics:"..b..":minutes")end else if k<=41 then
@@ -46,9 +46,9 @@ f=function(a,b)local c=s[30]()local d=b>0 and math.min(c+b,9007199254740991)or 0
 f=function(a,b)s.call("PUBLISH",a.."results",b)end end end end end else if k<=48 then if k<=45 then if k<=43 then
 f=function(a,b,c,d,e,f,g)local h if c==false then h=false else h=s[58](a,b,c,d,e,f,g)end return h end else if k<=44 then
 f=function(a,b,c,d,e,f)local g=f~=false and(b==2 or b==2+2)and f or""local h=#g>16384 local i=h and"resultBytes"or"result"local j=h and s[18](#g)or g if b>2 and e==false then s[59](a,"completed",c,",\"attempts\":\""..d.."\""..s[60](i,j))else s[61](a,"completed",c,e,{"attempts",d,i,j})end end else
-f=function(a,b,c)local d=c[4]local e=a.."job:"..b s[47](a,b,c)if d==false then s.call("HDEL",e,"owner")else s.call("HDEL",e,"owner","held")end if c[12]~=false then s.call("HDEL",e,"reserved","drained")end end end end else if k<=46 then
+f=function(a,b,c)local d=c[3+1]local e=a.."job:"..b s[47](a,b,c)if d==false then s.call("HDEL",e,"owner")else s.call("HDEL",e,"owner","held")end if c[11+1]~=false then s.call("HDEL",e,"reserved","drained")end end end end else if k<=46 then
 f=function(a,b,c,d)local e=s[30]()s.call("ZADD",a..b,e,c)if d>0 then s.call("ZADD",a.."expiry",math.min(e+d,9007199254740991),c)end end else if k<=47 then
-f=function(a,b,c)local d=c[4]if c[2]=="active"then s.call("ZREM",a.."active",b)if d~=false then s[62](a,d)end else s[63](a,b,c)end end else
+f=function(a,b,c)local d=c[3+1]if c[1+1]=="active"then s.call("ZREM",a.."active",b)if d~=false then s[62](a,d)end else s[63](a,b,c)end end else
 f=function(a)s.call("DEL",a,a..":logs",a..":lock",a..":result",a..":dependencies",a..":processed",a..":failed",a..":unsuccessful",a..":children",a..":parents")end end end end else if k<=51 then if k<=49 then
 f=function(a,b,c)local d=s.call local e=a.."metrics:"..b..":minutes"local f=math.floor(s[30]()/60000)d("HINCRBY",a.."metrics:"..b,"count",c)if d("HINCRBY",e,f,c)==c then s[64](e,f)end end else if k<=50 then
 f=function(a,b,c)if b==false then return end local d=b.links if d.parent~=""then s[65](a,d.parent,d.child,c==false and d.child or c,b.open)end s[66](a,d,c)end else
@@ -64,7 +64,7 @@ f=function(a,b,c,d)s.call("PUBLISH",a.."events","{\"event\":\""..b.."\",\"job\":
 f=function(a,b)if b==""then return""end local c=#b>1024 and a~="result"return",\""..a.."\":"..s[77](c and string.sub(b,1,1024)or b)end else
 f=function(a,b,c,d,e)e[#e+1]="alias"e[#e+1]=s[78](a,c,d)s[79](a,b,c,e)end end end end else if k<=64 then if k<=62 then
 f=function(a,b)local c=s.call local d=c("HINCRBY",a.."gactive",b,-1)if d<=0 then c("HDEL",a.."gactive",b)end local e=c("HGET",a.."glimit",b)if e==false then return end local f=tonumber(e)if d>=f or d+1<f then return end if c("ZCARD",s[72](a,b))==0 then return end if c("SISMEMBER",a.."paused",b)==1 or s[80](a,b)then return end c("RPUSH",a.."ring",b)end else if k<=63 then
-f=function(a,b,c)s[81](a,b,c[4])s[82](a.."job:"..b,"stalled",s[19](c[6])-1)if c[12]~=false then s[82](a.."job:"..b,"deferred",s[19](c[7]))end end else
+f=function(a,b,c)s[81](a,b,c[3+1])s[82](a.."job:"..b,"stalled",s[19](c[5+1])-1)if c[11+1]~=false then s[82](a.."job:"..b,"deferred",s[19](c[6+1]))end end else
 f=function(a,b)local c=s.call if c("HLEN",a)<=240 then return end for d,e in ipairs(c("HKEYS",a))do if not s[7](e,0,9007199254740991)or tonumber(e)<=b-240 then c("HDEL",a,e)end end end end end else if k<=65 then
 f=function(a,b,c,d,e)return s[83](a,b,{c},{d},e)end else if k<=66 then
 f=function(a,b,c)local d=b.far local e=#d for f=0,e-1,4 do local g=c==false and d[f+3]or c s.call("RPUSH",a.."flow:outbox",d[f+1].."\0"..d[f+2].."\0"..d[f+3].."\0"..g)end end else

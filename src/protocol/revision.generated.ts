@@ -3,4 +3,4 @@
  */
 
 /** A digest of all transitions. `EMQ.REVISION` returns the server's. */
-export const REVISION: string = "9ea59f2bf9b0d632";
+export const REVISION: string = "93d63c8fa095dfea";

@@ -8,6 +8,7 @@ import { dueIn } from "../logic/bound.ts";
 import { readPlace } from "../logic/claim/waiting.ts";
 import { isOpen, pushIfClaimable, pushIfHead } from "../logic/claim/wake.ts";
 import { findAudience } from "../logic/event/event.ts";
+import { JOB_DEFERRED, JOB_LANE } from "../logic/finish/job-fields.ts";
 import { deadTerms } from "../logic/finish/retention.ts";
 import { endLease, judge, readHolder } from "../logic/finish/settle.ts";
 import { openIn } from "../logic/flow/parent.ts";
@@ -27,9 +28,9 @@ function waitForChildren(s: Server, base: Bytes, id: Bytes, holder: (Bytes | fal
   const row = `${base}job:${id}`;
   call("ZCARD", `${base}awaiting`);
   call("ZCARD", `${base}schedule`);
-  readPlace(s, base, holder[3]);
+  readPlace(s, base, holder[JOB_LANE]);
   endLease(s, base, id, holder);
-  call("HSET", row, "state", "awaiting_children", "deferred", countOf(s, holder[6]) + 1);
+  call("HSET", row, "state", "awaiting_children", "deferred", countOf(s, holder[JOB_DEFERRED]) + 1);
   call("ZADD", `${base}awaiting`, s.now(), id);
   if (timeout === 0) {
     call("HDEL", row, "wait_until");
@@ -54,7 +55,7 @@ export function park(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
   const verdict = judge(holder, args[1], "EMQSTALE job gone", "EMQSTALE park token mismatch");
   if (verdict !== "") return s.error(verdict);
   const open = isOpen(s, base);
-  const frees = holder[3] !== false || hasCeiling(s, base);
+  const frees = holder[JOB_LANE] !== false || hasCeiling(s, base);
   const failure = failureOf(s, row);
   if (failure.length > 0) {
     const terms = deadTerms(s, args, 3);

@@ -9,6 +9,7 @@ import { checkComplete } from "../check/job/complete.generated.ts";
 import { isOpen, pushIfClaimable } from "../logic/claim/wake.ts";
 import { findAudience } from "../logic/event/event.ts";
 import { completeOne } from "../logic/finish/complete-run.ts";
+import { JOB_LANE } from "../logic/finish/job-fields.ts";
 import { askQueue, doneTerms, dropOldest, findOldest, type Terms } from "../logic/finish/retention.ts";
 import { readHolder } from "../logic/finish/settle.ts";
 import { keepResultOf, readOptions } from "../logic/options/job-terms.ts";
@@ -33,7 +34,7 @@ export function completeWith(s: Server, keys: Bytes[], args: Bytes[], terms: Ter
   const holder = readHolder(s, keys[1]);
   const isSet = s.call("EXISTS", `${base}meta`, `${base}listeners`) > 0;
   const isCapped = isSet && lookAround(s, base, terms);
-  const frees = isCapped || holder[3] !== false;
+  const frees = isCapped || holder[JOB_LANE] !== false;
   const open = !isSet || !frees || isOpen(s, base);
   const oldest = terms.doneCount > 0 ? findOldest(s, base, "completed", terms.doneCount, 1, 0) : false;
   const verdict = completeOne(s, base, id, args[1], holder, args.length > 2 ? args[2] : false, terms);

@@ -7,6 +7,7 @@ import { checkDelay } from "../check/job/delay.generated.ts";
 import { dueIn } from "../logic/bound.ts";
 import { isOpen, pushIfClaimable, pushIfHead } from "../logic/claim/wake.ts";
 import { findAudience } from "../logic/event/event.ts";
+import { JOB_LANE } from "../logic/finish/job-fields.ts";
 import { judge, readHolder } from "../logic/finish/settle.ts";
 import { hasCeiling } from "../logic/rate-limit/limit.ts";
 import { defer } from "../logic/retry/requeue.ts";
@@ -24,7 +25,7 @@ export function delay(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply 
   const verdict = judge(holder, args[1], "EMQSTALE job gone", "EMQSTALE delay token mismatch");
   if (verdict !== "") return s.error(verdict);
   const open = isOpen(s, base);
-  const frees = holder[3] !== false || hasCeiling(s, base);
+  const frees = holder[JOB_LANE] !== false || hasCeiling(s, base);
   const ms = s.num(args[3]);
   defer(s, base, id, holder, args[2] === "in" ? dueIn(s, ms) : ms, findAudience(s, base));
   if (frees) pushIfClaimable(s, base, open);

@@ -2,6 +2,7 @@
 
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkNack } from "../check/job/nack.generated.ts";
+import { JOB_CANCEL } from "../logic/finish/job-fields.ts";
 import { readHolder } from "../logic/finish/settle.ts";
 import { jobTerms, readOptions } from "../logic/options/job-terms.ts";
 import { attemptLimit, retryDelay } from "../logic/options/retry-policy.ts";
@@ -19,7 +20,7 @@ export function nack(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
   const holder = readHolder(s, row);
   const opts = readOptions(s, row);
   const terms = jobTerms(s, opts);
-  const reason = holder[7];
+  const reason = holder[JOB_CANCEL];
   const limit = args.length > 3 && args[3] === "final" ? 0 : attemptLimit(s, opts);
   const retryKeys: Bytes[] = [`${base}active`, `${base}schedule`, `${base}dead`, row, base];
   const retryArgs: Bytes[] = [

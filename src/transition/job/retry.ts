@@ -6,6 +6,7 @@ import type { Bytes } from "../../protocol/bytes.ts";
 import { checkRetry } from "../check/job/retry.generated.ts";
 import { isOpen, pushIfClaimable, pushIfHead } from "../logic/claim/wake.ts";
 import { findAudience } from "../logic/event/event.ts";
+import { JOB_LANE } from "../logic/finish/job-fields.ts";
 import { deadTerms } from "../logic/finish/retention.ts";
 import { judge, readHolder } from "../logic/finish/settle.ts";
 import { keepResultOf, readOptions } from "../logic/options/job-terms.ts";
@@ -26,7 +27,7 @@ export function retry(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply 
   const verdict = judge(holder, args[1], "EMQSTALE job gone", "EMQSTALE retry token mismatch");
   if (verdict !== "") return s.error(verdict);
   const open = isOpen(s, base);
-  const frees = holder[3] !== false || hasCeiling(s, base);
+  const frees = holder[JOB_LANE] !== false || hasCeiling(s, base);
   const terms = deadTerms(s, args, 5);
   if (args.length < 8) terms.resultMs = keepResultOf(s, readOptions(s, keys[3]));
   terms.audience = findAudience(s, base);

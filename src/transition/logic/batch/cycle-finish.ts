@@ -7,6 +7,7 @@ import { aliasesOf } from "../deduplication/dedup.ts";
 import { EVENT_RESULT_BYTES_MAX } from "../event/event.ts";
 import { completeOne } from "../finish/complete-run.ts";
 import { tally } from "../finish/counters.ts";
+import { JOB_OWNER, JOB_PARENT, JOB_TOKEN } from "../finish/job-fields.ts";
 import { ALL, dropOldest, type Leavers, plainTerms } from "../finish/retention.ts";
 import { readHolder } from "../finish/settle.ts";
 import { kill } from "../retry/requeue.ts";
@@ -65,9 +66,9 @@ function finishLinked(s: Server, batch: Batch, run: Finishing, id: Bytes, isDone
   reportAndResume(s, batch, id, isDone ? "done" : "failed", value);
   if (!isDone && run.count === 0) reportAndResume(s, batch, id, "removed", "");
   // History records the worker instead of the token. The parents were already notified.
-  holder[2] = orEmpty(s.call("HGET", row, "worker"));
-  holder[10] = false;
-  if (isDone) completeOne(s, base, id, orEmpty(holder[0]), holder, value, terms);
+  holder[JOB_OWNER] = orEmpty(s.call("HGET", row, "worker"));
+  holder[JOB_PARENT] = false;
+  if (isDone) completeOne(s, base, id, orEmpty(holder[JOB_TOKEN]), holder, value, terms);
   else kill(s, base, id, holder, value, terms);
   if (run.count > 0) fileFinished(s, base, id, isDone ? "completed" : "dead", batch.now);
   if (next !== false && s.call("HGET", `${base}job:${next}`, "state") === "scheduled") {

@@ -6,6 +6,7 @@ import { NUMBER_MAX } from "../bound.ts";
 import { promoteJob } from "../claim/promote-due.ts";
 import { placeOne, readPlace, sideOf, stopWaiting } from "../claim/waiting.ts";
 import { pushIfHead } from "../claim/wake.ts";
+import { JOB_LANE, JOB_PRIORITY, JOB_STATE } from "../finish/job-fields.ts";
 import { endLease, readHolder } from "../finish/settle.ts";
 import { releaseLane } from "../lane/lane.ts";
 import { scoreOf } from "../row.ts";
@@ -16,8 +17,8 @@ const DUE_MAX = 1000;
 function leaveState(s: Server, base: Bytes, id: Bytes, holder: (Bytes | false)[]): void {
   const call = s.call;
   const row = `${base}job:${id}`;
-  const state = holder[1];
-  const group = holder[3];
+  const state = holder[JOB_STATE];
+  const group = holder[JOB_LANE];
   if (state === "active") endLease(s, base, id, holder);
   else if (state === "pending") {
     stopWaiting(s, base, id, group);
@@ -48,16 +49,16 @@ export function moveJob(s: Server, batch: Batch, id: Bytes, target: Bytes, at: n
   const holder = readHolder(s, row);
   const state = target === "back" || target === "front" ? "pending" : target;
   readState(s, base, state);
-  readPlace(s, base, holder[3]);
+  readPlace(s, base, holder[JOB_LANE]);
   leaveState(s, base, id, holder);
   if (state === "completed" || state === "dead") {
     fileFinished(s, base, id, state, at);
     return;
   }
   s.call("HSET", row, "state", state);
-  logChange(batch, state, refOf(s, base, id), orEmpty(holder[1]), s.text(at));
+  logChange(batch, state, refOf(s, base, id), orEmpty(holder[JOB_STATE]), s.text(at));
   if (state === "pending")
-    placeOne(s, base, id, holder[3], scoreOf(s, holder[4]), sideOf("fifo", true, target === "front"));
+    placeOne(s, base, id, holder[JOB_LANE], scoreOf(s, holder[JOB_PRIORITY]), sideOf("fifo", true, target === "front"));
   else if (state === "scheduled") {
     s.call("ZADD", `${base}schedule`, at, id);
     publishChange(s, batch, "scheduled", id, ["dueAt", s.text(at)]);

@@ -7,6 +7,15 @@
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
+import {
+  JOB_CANCEL,
+  JOB_DEDUP,
+  JOB_DEFERRED,
+  JOB_LANE,
+  JOB_OWNER,
+  JOB_RESERVED,
+  JOB_TOKEN,
+} from "../finish/job-fields.ts";
 import { erase } from "../remove/erase.ts";
 import { requeueHeld } from "../retry/requeue.ts";
 import { countOf, setCount } from "../row.ts";
@@ -47,18 +56,18 @@ export function confirmStarts(s: Server, base: Bytes, args: Bytes[], from: numbe
  */
 export function unclaim(s: Server, base: Bytes, id: Bytes, holder: (Bytes | false)[], worker: Bytes): Bytes {
   const row = `${base}job:${id}`;
-  const token = holder[0];
+  const token = holder[JOB_TOKEN];
   // The next claim gets the same token again, so the token alone does not identify the caller.
-  const isOwner = holder[2] === worker || holder[2] === "";
-  if (!isOwner || holder[11] !== token) return "EMQSTATE job is not reserved";
-  if (holder[7] !== false || s.call("HGET", row, "drained") === token) {
-    erase(s, base, id, holder[3], holder[8]);
+  const isOwner = holder[JOB_OWNER] === worker || holder[JOB_OWNER] === "";
+  if (!isOwner || holder[JOB_RESERVED] !== token) return "EMQSTATE job is not reserved";
+  if (holder[JOB_CANCEL] !== false || s.call("HGET", row, "drained") === token) {
+    erase(s, base, id, holder[JOB_LANE], holder[JOB_DEDUP]);
     return "";
   }
   requeueHeld(s, base, id, holder);
   s.call("HDEL", row, "started_at");
   s.call("HSET", row, "attempts", countOf(s, token) - 1);
-  setCount(s, row, "deferred", countOf(s, holder[6]));
+  setCount(s, row, "deferred", countOf(s, holder[JOB_DEFERRED]));
   return "";
 }
 

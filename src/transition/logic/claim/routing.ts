@@ -8,6 +8,7 @@
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
 import { notifyWorkers } from "../event/control.ts";
+import { JOB_LANE, JOB_PRIORITY } from "../finish/job-fields.ts";
 import { laneKey } from "../lane/lane.ts";
 import { requeueHeld } from "../retry/requeue.ts";
 import { scoreOf } from "../row.ts";
@@ -89,13 +90,13 @@ export function handOver(s: Server, routing: Routing, id: Bytes, holder: (Bytes 
   const base = routing.base;
   const name = readJobName(s, base, id);
   const lane = `@${name}`;
-  const needsLane = holder[3] === false;
+  const needsLane = holder[JOB_LANE] === false;
   if (!isForOthers(s, routing, name) || (needsLane && !s.name(lane))) return false;
   if (needsLane) readPlace(s, base, lane);
   requeueHeld(s, base, id, holder);
   if (needsLane) {
     stopWaiting(s, base, id, false);
-    moveToLanes(s, base, [id], [lane], [scoreOf(s, holder[4])]);
+    moveToLanes(s, base, [id], [lane], [scoreOf(s, holder[JOB_PRIORITY])]);
   }
   return true;
 }

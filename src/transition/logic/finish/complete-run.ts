@@ -19,6 +19,7 @@ import {
 import { planReleases, releaseLanes } from "../lane/lane-release.ts";
 import { deleteRow, deleteRows } from "../row.ts";
 import { readTally, tally } from "./counters.ts";
+import { JOB_DEDUP, JOB_LANE, JOB_OWNER, JOB_PARENT, JOB_STARTED_AT, JOB_WAIT } from "./job-fields.ts";
 import { evictCompleted, listCompleted, markCompleted } from "./keep-completed.ts";
 import { doneOutcome, leaveOutcome, notifyWaiters, waitedUntil } from "./result.ts";
 import { keep, type Terms } from "./retention.ts";
@@ -45,21 +46,21 @@ export function completeOne(
   const verdict = judge(holder, token, "0", "EMQSTALE complete token mismatch");
   if (verdict !== "") return verdict;
   const isKept = terms.doneCount > 0;
-  const names = readNames(s, base, id, holder[8], !isKept);
-  readPlace(s, base, holder[3]);
+  const names = readNames(s, base, id, holder[JOB_DEDUP], !isKept);
+  readPlace(s, base, holder[JOB_LANE]);
   readTally(s, base, "completed");
   if (isKept) {
     call("ZCARD", `${base}completed`);
     call("ZCARD", `${base}expiry`);
   }
-  const until = waitedUntil(s, holder[9], terms.resultMs);
+  const until = waitedUntil(s, holder[JOB_WAIT], terms.resultMs);
   if (until > 0) notifyWaiters(s, base, id);
-  const notice = noteEnd(s, base, id, holder[10], "done", "", terms.wakes, false);
-  if (terms.audience > 0) emitCompleted(s, base, terms.audience, id, token, holder[8], result);
+  const notice = noteEnd(s, base, id, holder[JOB_PARENT], "done", "", terms.wakes, false);
+  if (terms.audience > 0) emitCompleted(s, base, terms.audience, id, token, holder[JOB_DEDUP], result);
   if (isKept) {
     endLease(s, base, id, holder);
-    const owner = holder[2];
-    if (owner === false || owner === "" || holder[12] === false)
+    const owner = holder[JOB_OWNER];
+    if (owner === false || owner === "" || holder[JOB_STARTED_AT] === false)
       call("HSET", row, "state", "completed", "finished_at", s.now());
     else call("HSET", row, "state", "completed", "finished_at", s.now(), "worker", owner);
     if (result !== false) call("HSET", row, "result", result);

@@ -10,6 +10,7 @@ import type { Server } from "../../server.ts";
 import { stopWaiting } from "../claim/waiting.ts";
 import { occupyLane, releaseLane } from "../lane/lane.ts";
 import { countOf, setCount } from "../row.ts";
+import { JOB_DEFERRED, JOB_LANE, JOB_OWNER, JOB_RESERVED, JOB_STALLED, JOB_STATE, JOB_TOKEN } from "./job-fields.ts";
 
 /**
  * Reads the fields that an acknowledgement needs, in this order. An expired reservation was counted as an interruption;
@@ -33,11 +34,11 @@ export function readHolder(s: Server, row: Bytes): (Bytes | false)[] {
     "reserved",
     "started_at",
   );
-  const token = holder[0];
-  if (holder[2] === "" && token !== false && holder[11] === `-${token}`) {
-    holder[5] = s.text(countOf(s, holder[5]) + 1);
-    holder[6] = s.text(countOf(s, holder[6]) - 1);
-    holder[11] = token;
+  const token = holder[JOB_TOKEN];
+  if (holder[JOB_OWNER] === "" && token !== false && holder[JOB_RESERVED] === `-${token}`) {
+    holder[JOB_STALLED] = s.text(countOf(s, holder[JOB_STALLED]) + 1);
+    holder[JOB_DEFERRED] = s.text(countOf(s, holder[JOB_DEFERRED]) - 1);
+    holder[JOB_RESERVED] = token;
   }
   return holder;
 }
@@ -49,25 +50,25 @@ export function isCurrent(attempts: Bytes | false, token: Bytes): boolean {
 
 /** Validates an acknowledgement and returns an error or an empty string. The command supplies `gone` and `stale`. */
 export function judge(holder: (Bytes | false)[], token: Bytes, gone: Bytes, stale: Bytes): Bytes {
-  const attempts = holder[0];
+  const attempts = holder[JOB_TOKEN];
   if (attempts === false) return gone;
   if (token === "0" || attempts !== token) return stale;
-  const state = holder[1];
-  if (state === "active" || (state === "pending" && holder[2] !== false)) return "";
+  const state = holder[JOB_STATE];
+  if (state === "active" || (state === "pending" && holder[JOB_OWNER] !== false)) return "";
   return "EMQSTATE job is not active";
 }
 
 /** Removes a stalled job from its waiting set and reverts the stall count, since its worker did not crash. */
 function leaveWaiting(s: Server, base: Bytes, id: Bytes, holder: (Bytes | false)[]): void {
-  stopWaiting(s, base, id, holder[3]);
-  setCount(s, `${base}job:${id}`, "stalled", countOf(s, holder[5]) - 1);
-  if (holder[11] !== false) setCount(s, `${base}job:${id}`, "deferred", countOf(s, holder[6]));
+  stopWaiting(s, base, id, holder[JOB_LANE]);
+  setCount(s, `${base}job:${id}`, "stalled", countOf(s, holder[JOB_STALLED]) - 1);
+  if (holder[JOB_RESERVED] !== false) setCount(s, `${base}job:${id}`, "deferred", countOf(s, holder[JOB_DEFERRED]));
 }
 
 /** Removes an acknowledged job from its set without updating its hash, which is about to be deleted. */
 export function leavePlace(s: Server, base: Bytes, id: Bytes, holder: (Bytes | false)[]): void {
-  const group = holder[3];
-  if (holder[1] === "active") {
+  const group = holder[JOB_LANE];
+  if (holder[JOB_STATE] === "active") {
     s.call("ZREM", `${base}active`, id);
     if (group !== false) releaseLane(s, base, group);
   } else leaveWaiting(s, base, id, holder);
@@ -75,17 +76,17 @@ export function leavePlace(s: Server, base: Bytes, id: Bytes, holder: (Bytes | f
 
 /** Releases an acknowledged job's lease. A late acknowledgement also reverts the stall. */
 export function endLease(s: Server, base: Bytes, id: Bytes, holder: (Bytes | false)[]): void {
-  const group = holder[3];
+  const group = holder[JOB_LANE];
   const row = `${base}job:${id}`;
   leavePlace(s, base, id, holder);
   if (group === false) s.call("HDEL", row, "owner");
   else s.call("HDEL", row, "owner", "held");
-  if (holder[11] !== false) s.call("HDEL", row, "reserved", "drained");
+  if (holder[JOB_RESERVED] !== false) s.call("HDEL", row, "reserved", "drained");
 }
 
 /** Releases an acknowledged job's lease but keeps it counted as active, so that it blocks its ordered lane. */
 export function keepLane(s: Server, base: Bytes, id: Bytes, holder: (Bytes | false)[], group: Bytes): void {
-  if (holder[1] === "active") s.call("ZREM", `${base}active`, id);
+  if (holder[JOB_STATE] === "active") s.call("ZREM", `${base}active`, id);
   else {
     leaveWaiting(s, base, id, holder);
     occupyLane(s, base, group);

@@ -21,6 +21,7 @@ import { startCooldown } from "../rate-limit/limit.ts";
 import { defer, fail, kill, requeueHeld } from "../retry/requeue.ts";
 import { isJobId, NO_JOB_ID } from "../row.ts";
 import { completeRun } from "./complete-run.ts";
+import { JOB_LANE } from "./job-fields.ts";
 import { askQueue, type Terms } from "./retention.ts";
 import { judge, readHolder } from "./settle.ts";
 import { defaultTerms, except, type Settled } from "./settled.ts";
@@ -69,7 +70,7 @@ function settleOne(s: Server, base: Bytes, settled: Settled, run: Requeue, args:
   }
   const routing = run.routing;
   if (routing !== false && routing.own !== "" && handOver(s, routing, id, holder)) {
-    if (holder[3] !== false) run.returned[run.returned.length] = id;
+    if (holder[JOB_LANE] !== false) run.returned[run.returned.length] = id;
     return "";
   }
   if (op === "k") {

@@ -11,6 +11,19 @@ import { dueIn } from "../bound.ts";
 import { placeAtLaneFront, placeReturned, readPlace } from "../claim/waiting.ts";
 import { readNames, releaseNames } from "../deduplication/dedup.ts";
 import { emitJobEvent } from "../event/event.ts";
+import {
+  JOB_CANCEL,
+  JOB_DEDUP,
+  JOB_DEFERRED,
+  JOB_LANE,
+  JOB_OWNER,
+  JOB_PARENT,
+  JOB_PRIORITY,
+  JOB_STALLED,
+  JOB_STATE,
+  JOB_TOKEN,
+  JOB_WAIT,
+} from "../finish/job-fields.ts";
 import { notifyWaiters, waitedUntil } from "../finish/result.ts";
 import { dropOldest, type Terms } from "../finish/retention.ts";
 import { endLease, keepLane } from "../finish/settle.ts";
@@ -25,7 +38,7 @@ import { recordAttempt } from "./history.ts";
  * scheduling uses before the first write.
  */
 function leaveForSchedule(s: Server, base: Bytes, id: Bytes, holder: (Bytes | false)[]): void {
-  const group = holder[3];
+  const group = holder[JOB_LANE];
   s.call("ZCARD", `${base}schedule`);
   if (group !== false) readLanes(s, base, [group], 1);
   if (group !== false && isOrdered(s, base, group)) keepLane(s, base, id, holder, group);
@@ -39,12 +52,12 @@ function textOrEmpty(field: Bytes | false): Bytes {
 
 /** Emits the event for a job scheduled until `due`. */
 function emitScheduled(s: Server, base: Bytes, id: Bytes, holder: (Bytes | false)[], due: number): void {
-  emitJobEvent(s, base, "scheduled", id, holder[8], ["dueAt", s.text(due)]);
+  emitJobEvent(s, base, "scheduled", id, holder[JOB_DEDUP], ["dueAt", s.text(due)]);
 }
 
 /** Reports that an attempt failed. */
 function emitFailed(s: Server, base: Bytes, id: Bytes, holder: (Bytes | false)[], error: Bytes): void {
-  emitJobEvent(s, base, "failed", id, holder[8], ["attempts", textOrEmpty(holder[0]), "error", error]);
+  emitJobEvent(s, base, "failed", id, holder[JOB_DEDUP], ["attempts", textOrEmpty(holder[JOB_TOKEN]), "error", error]);
 }
 
 /** Schedules an acknowledged job and counts the interruption. `audience` comes from `findAudience`. */
@@ -60,7 +73,7 @@ export function defer(
   const row = `${base}job:${id}`;
   if (audience > 0) emitScheduled(s, base, id, holder, due);
   leaveForSchedule(s, base, id, holder);
-  call("HSET", row, "state", "scheduled", "deferred", countOf(s, holder[6]) + 1);
+  call("HSET", row, "state", "scheduled", "deferred", countOf(s, holder[JOB_DEFERRED]) + 1);
   call("ZADD", `${base}schedule`, due, id);
 }
 
@@ -68,29 +81,29 @@ export function defer(
 export function requeueHeld(s: Server, base: Bytes, id: Bytes, holder: (Bytes | false)[]): void {
   const call = s.call;
   const row = `${base}job:${id}`;
-  const group = holder[3];
+  const group = holder[JOB_LANE];
   readPlace(s, base, group);
   const ordered = isOrdered(s, base, group);
   endLease(s, base, id, holder);
-  call("HSET", row, "state", "pending", "deferred", countOf(s, holder[6]) + 1);
+  call("HSET", row, "state", "pending", "deferred", countOf(s, holder[JOB_DEFERRED]) + 1);
   if (ordered && group !== false) placeAtLaneFront(s, base, id, group);
-  else placeReturned(s, base, id, group, holder[4]);
+  else placeReturned(s, base, id, group, holder[JOB_PRIORITY]);
 }
 
 /** Marks an acknowledged job dead. */
 export function kill(s: Server, base: Bytes, id: Bytes, holder: (Bytes | false)[], error: Bytes, terms: Terms): void {
   const oldest = readDeaths(s, base, terms, 1);
-  if (holder[3] !== false) readLanes(s, base, [holder[3]], 1);
-  const names = readNames(s, base, id, holder[8], terms.deadCount === 0);
-  const until = waitedUntil(s, holder[9], terms.resultMs);
-  const notice = noteEnd(s, base, id, holder[10], "failed", error, terms.wakes, false);
+  if (holder[JOB_LANE] !== false) readLanes(s, base, [holder[JOB_LANE]], 1);
+  const names = readNames(s, base, id, holder[JOB_DEDUP], terms.deadCount === 0);
+  const until = waitedUntil(s, holder[JOB_WAIT], terms.resultMs);
+  const notice = noteEnd(s, base, id, holder[JOB_PARENT], "failed", error, terms.wakes, false);
   if (until > 0) notifyWaiters(s, base, id);
   if (terms.audience > 0) {
     emitFailed(s, base, id, holder, error);
-    emitJobEvent(s, base, "dead", id, holder[8], ["error", error]);
+    emitJobEvent(s, base, "dead", id, holder[JOB_DEDUP], ["error", error]);
   }
   endLease(s, base, id, holder);
-  if (terms.deadCount !== 0) recordAttempt(s, `${base}job:${id}`, holder[2], error);
+  if (terms.deadCount !== 0) recordAttempt(s, `${base}job:${id}`, holder[JOB_OWNER], error);
   bury(s, base, id, error, terms, until);
   notifyDead(s, base, notice, error);
   dropOldest(s, base, "dead", oldest);
@@ -99,9 +112,9 @@ export function kill(s: Server, base: Bytes, id: Bytes, holder: (Bytes | false)[
 
 /** Which failure the current attempt would be, counted from 1. */
 export function failureNumber(s: Server, holder: (Bytes | false)[]): number {
-  const lapsed = holder[1] === "active" ? 0 : 1;
-  const crashes = Math.max(0, countOf(s, holder[5]) - lapsed);
-  return countOf(s, holder[0]) - crashes - countOf(s, holder[6]);
+  const lapsed = holder[JOB_STATE] === "active" ? 0 : 1;
+  const crashes = Math.max(0, countOf(s, holder[JOB_STALLED]) - lapsed);
+  return countOf(s, holder[JOB_TOKEN]) - crashes - countOf(s, holder[JOB_DEFERRED]);
 }
 
 /**
@@ -120,7 +133,7 @@ export function fail(
 ): Bytes {
   const call = s.call;
   const row = `${base}job:${id}`;
-  if (failureNumber(s, holder) >= max || holder[7] !== false) {
+  if (failureNumber(s, holder) >= max || holder[JOB_CANCEL] !== false) {
     kill(s, base, id, holder, error, terms);
     return "dead";
   }
@@ -131,7 +144,7 @@ export function fail(
   }
   leaveForSchedule(s, base, id, holder);
   call("HSET", row, "state", "scheduled", "last_error", error);
-  recordAttempt(s, row, holder[2], error);
+  recordAttempt(s, row, holder[JOB_OWNER], error);
   call("ZADD", `${base}schedule`, due, id);
   return "scheduled";
 }
