@@ -16,6 +16,9 @@ export type Reply = number | Bytes | null | readonly Reply[];
 /** The connection state. `closed` is final. */
 export type EngineState = "connecting" | "ready" | "down" | "closed";
 
+/** An earlier release whose `echomq serve` this client supports. */
+export type OutdatedRelease = "0.1.0" | "0.2.0";
+
 /** Receives wake tokens for one queue (docs/protocol/wake.md). */
 export interface WakeListener {
   /** A wake token arrived. Send a new `TURN`, even with `want` 0, or available work may be missed. */
@@ -75,6 +78,8 @@ export interface Engine {
   readonly whyDown?: unknown;
   /** Whether the server is `echomq serve` 0.1.0, which runs only that release's transitions. Known once connected. */
   readonly isLegacyServer?: boolean;
+  /** The server's release, if it is an earlier `echomq serve`. Known once connected. */
+  readonly outdatedServer?: OutdatedRelease | undefined;
   /** The configured host and port, or socket path, for telemetry. For a cluster or Sentinel, the first one listed. */
   readonly server?: { readonly address: string; readonly port?: number | undefined } | undefined;
 

@@ -11,6 +11,7 @@ import type {
   EngineState,
   EntryHandle,
   EntryListener,
+  OutdatedRelease,
   Reply,
   Subscription,
   WakeHandle,
@@ -60,6 +61,10 @@ export class DeferredEngine implements Engine {
 
   get isLegacyServer(): boolean {
     return this.#engine?.isLegacyServer === true;
+  }
+
+  get outdatedServer(): OutdatedRelease | undefined {
+    return this.#engine?.outdatedServer;
   }
 
   get whyDown(): unknown {

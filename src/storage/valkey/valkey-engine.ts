@@ -8,6 +8,7 @@ import type {
   EngineState,
   EntryHandle,
   EntryListener,
+  OutdatedRelease,
   Reply,
   Subscription,
   WakeHandle,
@@ -164,7 +165,11 @@ export class ValkeyEngine implements Engine {
   }
 
   get isLegacyServer(): boolean {
-    return this.#native.isLegacyServer;
+    return this.#native.outdatedServer === "0.1.0";
+  }
+
+  get outdatedServer(): OutdatedRelease | undefined {
+    return this.#native.outdatedServer;
   }
 
   get whyDown(): unknown {

@@ -1,16 +1,32 @@
 /**
- * Rewrites calls for `echomq serve` 0.1.0, which has no Lua and only runs the transitions that it was released with.
+ * Rewrites calls for an `echomq serve` of an earlier release, which has no Lua and only runs its own transitions.
  *
- * A command that has gained an argument since then needs an entry here, and its caller must accept the 0.1.0 reply.
- * A new command needs no entry: the server does not know it, and the call rejects with `unsupported`.
+ * A command that gains an argument or a key needs one entry in the table of the latest release, and its caller must
+ * accept the old reply. A new command needs no entry, unless a released one can replace it: the server does not know
+ * it, and the call rejects with `unsupported`.
  */
 
+import type { OutdatedRelease } from "../../../core/engine/engine.ts";
 import type { Bytes } from "../../../protocol/bytes.ts";
 import { withoutReservations } from "../../../protocol/turn-runs.ts";
 import type { Verb } from "../../../protocol/verbs.generated.ts";
+import type { Operation } from "./pending-call.ts";
 
-/** Returns the arguments in their 0.1.0 form, or `undefined` if they use a feature that must not be dropped. */
-type Downgrade = (args: readonly Bytes[]) => readonly Bytes[] | undefined;
+/**
+ * Returns the arguments in their released form, or the parts of the operation to replace, or `undefined` if the call
+ * uses a feature that must not be dropped.
+ */
+type Downgrade = (args: readonly Bytes[], keys: readonly Bytes[]) => readonly Bytes[] | Partial<Operation> | undefined;
+
+/** Drops the arguments after the first `count`. */
+function dropAfter(count: number): Downgrade {
+  return (args) => (args.length > count ? args.slice(0, count) : args);
+}
+
+/** Rejects a call with more than `count` arguments. */
+function rejectAfter(count: number): Downgrade {
+  return (args) => (args.length > count ? undefined : args);
+}
 
 /** Drops the group `new`, which asks the server to report a collision of generated IDs. */
 const withoutNewGroup: Downgrade = (args) =>
@@ -26,12 +42,37 @@ const unlessLifo: Downgrade = (args) => {
   return args;
 };
 
-export const DOWNGRADES: Partial<Record<Verb, Downgrade>> = {
-  ADMIT: unlessLifo,
-  PRIORITY: (args) => (args[2] === "lifo" ? undefined : args),
-  CHILD: withoutNewGroup,
-  HOLD: withoutNewGroup,
-  REPROCESS: (args) => (args.length > 1 ? undefined : args),
-  SWEEP: (args) => (args.length > 5 ? args.slice(0, 5) : args),
-  TURN: withoutReservations,
+/** For each release, how to turn the calls of the next release into its own. */
+export const DOWNGRADES: Record<OutdatedRelease, Partial<Record<Verb, Downgrade>>> = {
+  "0.2.0": {
+    // One line per command, in alphabetical order.
+  },
+  "0.1.0": {
+    ADMIT: unlessLifo,
+    CHILD: withoutNewGroup,
+    HOLD: withoutNewGroup,
+    PRIORITY: (args) => (args[2] === "lifo" ? undefined : args),
+    REPROCESS: rejectAfter(1),
+    SWEEP: dropAfter(5),
+    TURN: withoutReservations,
+  },
 };
+
+/** The releases in {@link DOWNGRADES}, newest first. */
+const RELEASES = Object.keys(DOWNGRADES) as OutdatedRelease[];
+
+/** Releases by their reply to `EMQ.REVISION`. Release 0.1.0 does not know that command. */
+export const RELEASE_OF_REVISION: ReadonlyMap<unknown, OutdatedRelease> = new Map([["9ea59f2bf9b0d632", "0.2.0"]]);
+
+/** Returns the operation as `release` accepts it, or `undefined` if it has no such form. */
+export function downgrade(operation: Operation, release: OutdatedRelease): Operation | undefined {
+  let current = operation;
+  for (const step of RELEASES.slice(0, RELEASES.indexOf(release) + 1)) {
+    const rewrite = DOWNGRADES[step][current.verb];
+    if (rewrite === undefined) continue;
+    const change = rewrite(current.args, current.keys);
+    if (change === undefined) return undefined;
+    if (change !== current.args) current = { ...current, ...("length" in change ? { args: change } : change) };
+  }
+  return current;
+}

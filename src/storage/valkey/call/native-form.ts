@@ -3,10 +3,10 @@
  *
  * A script always runs this client's transitions. A native command runs the server's, so the module is used only when
  * it reports this client's revision, a generated digest of all transitions. `echomq serve` has no Lua to fall back to:
- * at any other revision it gets native commands, which legacy-calls.ts rewrites for release 0.1.0.
+ * at any other revision it gets native commands, which legacy-calls.ts rewrites for earlier releases.
  */
 
-import type { Reply } from "../../../core/engine/engine.ts";
+import type { OutdatedRelease, Reply } from "../../../core/engine/engine.ts";
 import type { Logger } from "../../../core/engine/ports.ts";
 import { bytesOf } from "../../../protocol/bytes.ts";
 import { EchoMQError, isEchoMQError } from "../../../protocol/errors.ts";
@@ -15,7 +15,7 @@ import { VERBS, type Verb } from "../../../protocol/verbs.generated.ts";
 import type { Ask } from "../fence.ts";
 import { SCRIPTS } from "../scripts.generated.ts";
 import { type CallHead, nativeHead, scriptHead } from "./call.ts";
-import { DOWNGRADES } from "./legacy-calls.ts";
+import { downgrade, RELEASE_OF_REVISION } from "./legacy-calls.ts";
 import type { LoadableScript, Operation, PendingContent } from "./pending-call.ts";
 
 /** Whether an engine uses the module if it is loaded, requires it to be loaded, or ignores it. */
@@ -31,8 +31,8 @@ export interface NativeFormOptions {
   readonly isCluster: boolean;
 }
 
-/** `serve` is an `echomq serve` of another revision, and `legacy` is one of release 0.1.0. */
-type Target = "lua" | "module" | "serve" | "legacy";
+/** A release stands for its `echomq serve`, and `serve` for one of an unknown revision. */
+type Target = "lua" | "module" | "serve" | OutdatedRelease;
 
 interface Heads {
   readonly lua: CallHead;
@@ -54,9 +54,9 @@ export class NativeForm {
     this.#options = options;
   }
 
-  /** Whether the last server probed is `echomq serve` 0.1.0. */
-  get isLegacyServer(): boolean {
-    return this.#target === "legacy";
+  /** The release of the last server probed, if it is an earlier `echomq serve`. */
+  get outdatedServer(): OutdatedRelease | undefined {
+    return releaseOf(this.#target);
   }
 
   /** The call for an operation. Pass it through {@link adapt} before each send. */
@@ -69,16 +69,16 @@ export class NativeForm {
   adapt(content: PendingContent): PendingContent | EchoMQError {
     const { operation } = content;
     if (operation === undefined) return content;
-    const downgrade = this.isLegacyServer ? DOWNGRADES[operation.verb] : undefined;
-    const args = downgrade === undefined ? operation.args : downgrade(operation.args);
-    if (args === undefined) return unsupported(`the options of this ${operation.verb} call`);
-    if (content.head === this.#headOf(operation.verb) && content.args === args) return content;
-    return { ...this.contentOf(operation), args };
+    const release = this.outdatedServer;
+    const sent = release === undefined ? operation : downgrade(operation, release);
+    if (sent === undefined) return unsupported(`the options of this ${operation.verb} call`);
+    const isSame = content.head === this.#headOf(sent.verb) && content.keys === sent.keys && content.args === sent.args;
+    return isSame ? content : { ...this.contentOf(sent), operation };
   }
 
   /** The server does not know a native command. Switches to Lua, or returns an error if the server has no Lua. */
   fallBack(verb: Verb): EchoMQError | undefined {
-    if (this.#target === "serve" || this.isLegacyServer) return unsupported(`the ${verb} command`);
+    if (this.#target === "serve" || this.outdatedServer !== undefined) return unsupported(`the ${verb} command`);
     this.#target = "lua";
     return undefined;
   }
@@ -91,10 +91,14 @@ export class NativeForm {
    */
   async probe(ask: Ask): Promise<void> {
     const target = this.#options.mode === "off" ? await serveTarget(ask) : await this.#nativeTarget(ask);
-    if (target === "legacy" && !this.isLegacyServer) {
-      this.#options.logger.warn("The server is echomq serve 0.1.0 and lacks later fixes and features. Upgrade it.", {
-        code: "SERVER_OUTDATED",
-      });
+    const release = releaseOf(target);
+    if (release !== undefined && release !== this.outdatedServer) {
+      this.#options.logger.warn(
+        `The server is echomq serve ${release} and lacks later fixes and features. Upgrade it.`,
+        {
+          code: "SERVER_OUTDATED",
+        },
+      );
     }
     this.#target = target === undefined || (this.#options.isCluster && this.#hasMetOtherModule) ? "lua" : target;
   }
@@ -138,8 +142,12 @@ async function serveTarget(ask: Ask): Promise<Target | undefined> {
   const info = await optional(ask(["INFO", "server"]));
   if (typeof info !== "string" || !/^server_name:echomq$/m.test(info)) return undefined;
   const revision = await optional(ask(["EMQ.REVISION"]));
-  if (isEchoMQError(revision)) return "legacy";
-  return revision === REVISION ? undefined : "serve";
+  if (isEchoMQError(revision)) return "0.1.0";
+  return revision === REVISION ? undefined : (RELEASE_OF_REVISION.get(revision) ?? "serve");
+}
+
+function releaseOf(target: Target | undefined): OutdatedRelease | undefined {
+  return target === "lua" || target === "module" || target === "serve" ? undefined : target;
 }
 
 /** Returns the reply, or the error if the command is not available to this client. */

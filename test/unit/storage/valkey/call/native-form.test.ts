@@ -3,7 +3,7 @@ import { createTestPorts } from "../../../../../src/integrations/testing/test-po
 import { EchoMQError } from "../../../../../src/protocol/errors.ts";
 import { REVISION } from "../../../../../src/protocol/revision.generated.ts";
 import { Dispatcher } from "../../../../../src/storage/valkey/call/dispatch.ts";
-import { DOWNGRADES } from "../../../../../src/storage/valkey/call/legacy-calls.ts";
+import { DOWNGRADES, downgrade } from "../../../../../src/storage/valkey/call/legacy-calls.ts";
 import { NativeForm, type NativeMode } from "../../../../../src/storage/valkey/call/native-form.ts";
 import { FakeSession } from "../fake-session.ts";
 
@@ -46,6 +46,14 @@ function setup(mode: NativeMode = "auto", { isCluster = false } = {}) {
     return session;
   };
   return { dispatcher, results, call, connect, warnings: () => warn.mock.calls.map(([, fields]) => fields?.["code"]) };
+}
+
+function setDowngrade(release: keyof typeof DOWNGRADES, rewrite: (typeof DOWNGRADES)["0.1.0"]["STATE"]) {
+  const table = DOWNGRADES[release];
+  DOWNGRADES[release] = { ...table, STATE: rewrite };
+  onTestFinished(() => {
+    DOWNGRADES[release] = table;
+  });
 }
 
 describe("choosing between native commands and Lua", () => {
@@ -125,8 +133,7 @@ describe("choosing between native commands and Lua", () => {
   });
 
   it("downgrades arguments for serve 0.1.0 only, and rejects those that cannot be dropped", async () => {
-    DOWNGRADES.STATE = (args) => (args.includes("needed") ? undefined : args.slice(0, 1));
-    onTestFinished(() => void delete DOWNGRADES.STATE);
+    setDowngrade("0.1.0", (args) => (args.includes("needed") ? undefined : args.slice(0, 1)));
     const { call, connect, results, dispatcher } = setup();
     call("a", "extra");
     call("a", "needed");
@@ -135,5 +142,26 @@ describe("choosing between native commands and Lua", () => {
     dispatcher.onDown(undefined);
     call("a", "needed");
     expect((await connect(MODULE)).texts).toEqual(["EMQ.STATE k a needed"]);
+  });
+});
+
+describe("downgrading a call", () => {
+  const operation = { verb: "STATE", keys: ["k", "new"], args: ["a", "since 0.2", "since 0.3"] } as const;
+
+  it("applies the table of every release down to the server's", () => {
+    setDowngrade("0.2.0", (args, keys) => ({ keys: keys.slice(0, 1), args: args.slice(0, -1) }));
+    setDowngrade("0.1.0", (args) => args.slice(0, -1));
+    expect(downgrade(operation, "0.2.0")).toEqual({ verb: "STATE", keys: ["k"], args: ["a", "since 0.2"] });
+    expect(downgrade(operation, "0.1.0")).toEqual({ verb: "STATE", keys: ["k"], args: ["a"] });
+  });
+
+  it("rejects for 0.1.0 what 0.2.0 cannot run", () => {
+    setDowngrade("0.2.0", () => undefined);
+    expect([downgrade(operation, "0.2.0"), downgrade(operation, "0.1.0")]).toEqual([undefined, undefined]);
+  });
+
+  it("replaces a command with a released one, which later tables then rewrite", () => {
+    setDowngrade("0.2.0", () => ({ verb: "SWEEP", args: [..."123456"] }));
+    expect(downgrade(operation, "0.1.0")).toMatchObject({ verb: "SWEEP", args: [..."12345"] });
   });
 });
