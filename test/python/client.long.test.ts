@@ -8,6 +8,7 @@ import { beforeAll, describe, expect, it, type TestContext, vi } from "vitest";
 import ids from "../../spec/ids.json" with { type: "json" };
 import { bytes } from "../../src/features/payload/payload-codec.ts";
 import { FlowProducer, Queue, Worker } from "../../src/index.ts";
+import { createAuthority } from "../server/certificates.ts";
 import { nativeModule, whyNoNative } from "../server/native-module.ts";
 import { startServed } from "../server/start-served.ts";
 import { startServer } from "../server/start-server.ts";
@@ -286,6 +287,21 @@ describe("the connection", PATIENT, () => {
     await server().command("SET", "{emq}:version", "echomq:3.0.0");
     expect(await call(["add", ["job", 0], {}])).toEqual(["fence"]);
   });
+});
+
+it("accepts a TLS certificate only for the host that it names", PATIENT, async (context) => {
+  const authority = createAuthority();
+  context.onTestFinished(() => authority.remove());
+  const add = async (certificate, query) => {
+    const server = await startServer({ tcp: true, tls: { ...authority, ...certificate, asksClients: false } });
+    context.onTestFinished(() => server.stop());
+    const script = `from echomq import Queue; Queue("mail", "${server.url}?${query}").add("job", 0)`;
+    return run(PYTHON, ["-c", script]).then(() => "added", String);
+  };
+  const trusted = `ssl_ca_certs=${authority.caPath}`;
+  expect(await add(authority.server, trusted)).toBe("added");
+  expect(await add(authority.client, trusted)).toContain("certificate is not valid for '127.0.0.1'");
+  expect(await add(authority.client, "ssl_cert_reqs=none")).toBe("added");
 });
 
 describe.skipIf(whyNoNative())("the native module", PATIENT, () => {

@@ -6,6 +6,7 @@ import os
 from functools import cache
 from importlib.resources import files
 from typing import Any
+from urllib.parse import parse_qs, urlsplit
 
 from valkey import Valkey
 from valkey.exceptions import NoScriptError, ResponseError
@@ -28,6 +29,13 @@ def is_stale(error: Exception) -> bool:
     return str(error).startswith(("EMQSTALE", "EMQSTATE"))
 
 
+def _tls_options(url: str) -> dict[str, Any]:
+    """By default, valkey-py accepts a trusted certificate that was issued for any host."""
+    parts = urlsplit(url)
+    is_verified = parse_qs(parts.query).get("ssl_cert_reqs") != ["none"]
+    return {"ssl_check_hostname": is_verified} if parts.scheme in ("rediss", "valkeys") else {}
+
+
 @cache
 def _load(command: str) -> tuple[Any, bytes, str]:
     script = files("echomq").joinpath(f"lua/{command}.lua").read_bytes()
@@ -44,7 +52,7 @@ class Connection:
         if not url:
             raise EchoMQError("invalid_option", "No server is configured: pass url or set ECHOMQ_URL")
         self._is_native = False
-        self._client = Valkey.from_url(url, socket_timeout=10, valkey_connect_func=self._handshake)
+        self._client = Valkey.from_url(url, socket_timeout=10, valkey_connect_func=self._handshake, **_tls_options(url))
 
     def send(self, *parts: Argument) -> Any:
         """Runs a plain Valkey command."""
