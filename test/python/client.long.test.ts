@@ -2,13 +2,17 @@
 
 import { execFile, spawn } from "node:child_process";
 import { once } from "node:events";
+import { readdirSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { promisify } from "node:util";
 import { beforeAll, describe, expect, it, type TestContext, vi } from "vitest";
 import ids from "../../spec/ids.json" with { type: "json" };
 import { bytes } from "../../src/features/payload/payload-codec.ts";
 import { FlowProducer, Queue, Worker } from "../../src/index.ts";
+import { normalizeConnection } from "../../src/runtime/connection/connection-forms.ts";
+import { parseConnection } from "../../src/storage/valkey/connection.ts";
 import { createAuthority } from "../server/certificates.ts";
+import { startFaultProxy } from "../server/fault-proxy.ts";
 import { nativeModule, whyNoNative } from "../server/native-module.ts";
 import { startServed } from "../server/start-served.ts";
 import { startServer } from "../server/start-server.ts";
@@ -20,12 +24,25 @@ const CLIENT = join(root, "clients/python");
 const PEER = join(root, "test/python/peer.py");
 const VENV = join(root, "node_modules/.cache/echomq/python");
 const PYTHON = join(VENV, "bin/python");
+const OLDEST_VALKEY = join(VENV, "oldest-valkey");
 const PATIENT = { timeout: 60_000 };
 const KEPT = { keepResult: 120_000 };
 
 beforeAll(async () => {
   await run("python3", ["-m", "venv", VENV]);
-  await run(PYTHON, ["-m", "pip", "install", "--quiet", `${CLIENT}[dev]`]);
+  const pip = (...args) => run(PYTHON, ["-m", "pip", "install", "--quiet", ...args]);
+  await pip(
+    "--upgrade",
+    "--target",
+    OLDEST_VALKEY,
+    `valkey==${/valkey>=([\d.]+)/.exec(readText("clients/python/pyproject.toml"))[1]}`,
+  );
+  await pip("build==1.6.1");
+  // Installing from the source distribution proves that it is complete.
+  const built = join(VENV, "dist");
+  rmSync(built, { recursive: true, force: true });
+  await run(PYTHON, ["-m", "build", "--sdist", "--outdir", built, CLIENT]);
+  await pip(`${join(built, readdirSync(built)[0])}[dev]`);
 }, 300_000);
 
 let queues = 0;
@@ -39,8 +56,8 @@ function setUp(connection: string, { onTestFinished }: TestContext) {
     return closable;
   };
   const queue = closing(new Queue(name, { connection, defaultJobOptions: KEPT }));
-  const work = (options = {}) => {
-    const child = spawn(PYTHON, [PEER, "work", name, JSON.stringify(options)], { env });
+  const work = (options = {}, moreEnv = {}) => {
+    const child = spawn(PYTHON, [PEER, "work", name, JSON.stringify(options)], { env: { ...env, ...moreEnv } });
     let log = "";
     child.stderr.on("data", (text) => {
       log += String(text);
@@ -183,6 +200,22 @@ for (const [kind, start] of Object.entries(SERVERS)) {
       expect(new Set(results)).toEqual(new Set([3, 0, undefined]));
     });
 
+    it("records statistics", async (context) => {
+      const { queue, work } = setUp(connection, context);
+      const worker = work();
+      await queue.addAndWait("flaky", 2, { opts: { backoff: 1 } });
+      await queue.addAndWait("fatal", 0).catch(String);
+      worker.kill("SIGTERM");
+      await once(worker, "exit");
+      expect((await queue.getStats()).total).toMatchObject({
+        completed: 1,
+        failed: 2,
+        dead: 1,
+        run: { count: 3 },
+        wait: { count: 2 },
+      });
+    });
+
     it("stops a cancelled job, and requeues one at the shutdown deadline", async (context) => {
       const { queue, work, started } = setUp(connection, context);
       const worker = work({ shutdown_timeout: 0 });
@@ -231,13 +264,34 @@ describe("a handler", { ...PATIENT, concurrent: true }, () => {
     expect(await outcome("loops")).toBe(1);
   });
 
-  it("can return an array type and half of a surrogate pair, and survives rejected progress", async (context) => {
+  it("can return an array type and half of a surrogate pair", async (context) => {
     const { queue, work } = setUp(server().url, context);
     work();
     const opts = { attempts: 1 };
     expect(await queue.addAndWait("vector", [0.5, 2], { opts })).toEqual([0.5, 2]);
     expect(await queue.addAndWait("echo", "🐢".slice(0, 1), { opts })).toEqual({ data: "\ud83d", lane: null });
-    expect(await queue.addAndWait("reports", 0, { opts })).toBe(1);
+  });
+
+  // The peer has no main guard, so a spawned child also reaches Worker.run().
+  it.for(["fork", "spawn"])("can use multiprocessing with %s", async (method, context) => {
+    const { queue, work } = setUp(server().url, context);
+    work();
+    expect(await queue.addAndWait("forks", method, { opts: { attempts: 1 } })).toEqual([-15, "invalid_option"]);
+  });
+
+  it("gets lease_lost from its calls after it lost the job, which uses no attempt", async (context) => {
+    const { name, queue, work, started } = setUp(server().url, context);
+    const worker = work();
+    let codes = "";
+    worker.stdout.on("data", (text) => (codes += String(text)));
+    const job = await started("reports");
+    const keys = ["active", `job:${job.id}`, "pending", ""].map((type) => `emq:{${name}}:${type}`);
+    await queue.pause();
+    await server().command("EVAL", readText("lua/job/giveback.lua"), "4", ...keys, job.id, "1");
+    worker.stdin.write("\n");
+    await expect.poll(() => codes, PATIENT).toBe("lease_lost\nlease_lost\n");
+    await queue.resume();
+    expect(await job.result()).toBe(2);
   });
 
   it("does not complete its job by returning early after it lost the lease", async (context) => {
@@ -286,6 +340,124 @@ describe("the connection", PATIENT, () => {
     const { call } = setUp(server().url, context);
     await server().command("SET", "{emq}:version", "echomq:3.0.0");
     expect(await call(["add", ["job", 0], {}])).toEqual(["fence"]);
+  });
+});
+
+describe("trouble on the server's side", { ...PATIENT, concurrent: true }, () => {
+  async function behindProxy(context: TestContext, query = "") {
+    const server = await startServer({ tcp: true });
+    const proxy = await startFaultProxy({ port: server.port });
+    context.onTestFinished(() => proxy.close().then(() => server.stop()));
+    return { server, proxy, env: { ECHOMQ_URL: proxy.url + query }, ...setUp(server.url, context) };
+  }
+
+  it.for([
+    ["the newest", ""],
+    ["the oldest", OLDEST_VALKEY],
+  ])("a worker with %s valkey-py leaves a demoted primary", async ([, PYTHONPATH], context) => {
+    const { server, proxy, env, name, queue, work, closing } = await behindProxy(context);
+    work({}, { ...env, PYTHONPATH });
+    expect(await queue.addAndWait("flaky", 1)).toBe(1);
+    const promoted = await startServer({ tcp: true });
+    context.onTestFinished(() => promoted.stop());
+    await queue.close();
+    proxy.target = { port: promoted.port };
+    await server.command("REPLICAOF", "127.0.0.1", String(promoted.port));
+    expect(await closing(new Queue(name, { connection: promoted.url })).addAndWait("total", 0)).toBe(0);
+  });
+
+  it("a claim whose reply never arrives is requeued without a stall", async (context) => {
+    const { proxy, env, queue, work } = await behindProxy(context, "?commandTimeout=2000");
+    const job = await queue.add("flaky", 1, { attempts: 1 });
+    // The first call only learns that the script is not loaded.
+    const seen = [];
+    const when = ({ verb }) => verb === "TAKE" && seen.push(verb) === 2;
+    const fault = proxy.inject({ does: "lose-reply", to: { when }, leaves: "silence" });
+    work({ lease: 3600 }, env);
+    expect([await job.result(), fault.struck]).toEqual([1, 1]);
+  });
+
+  it("a parent waits for its children's results instead of failing", async (context) => {
+    const { server, proxy, env, name, queue, work, closing } = await behindProxy(context);
+    const { job } = await closing(new FlowProducer({ connection: server.url })).add({
+      name: "total",
+      queueName: name,
+      opts: { ...KEPT, attempts: 1 },
+      children: [{ name: "flaky", data: 1, queueName: name }],
+    });
+    const fault = proxy.inject({ does: "lose-reply", to: { name: "HGETALL" }, leaves: "cut", times: 4 });
+    work({}, env);
+    expect([await job.result(), fault.struck > 1, await queue.getJobs("dead")]).toEqual([1, true, []]);
+  });
+
+  it("an add that valkey-py resends is stored once", async (context) => {
+    const { proxy, name, queue, call } = await behindProxy(context);
+    await call(["add", ["first", 0], {}]);
+    const fault = proxy.inject({ does: "lose-reply", to: { verb: "ADMIT" }, leaves: "silence", times: 1 });
+    const url = `${proxy.url}?retry_on_timeout=true&socket_timeout=2`;
+    await run(PYTHON, ["-c", `from echomq import Queue; Queue("${name}", "${url}").add("second", 0)`]);
+    expect([fault.struck, await queue.count()]).toEqual([1, 2]);
+  });
+});
+
+describe("a connection string", PATIENT, () => {
+  const script = `
+import json, sys
+from echomq import EchoMQError
+from echomq.connection import Connection
+def read(text):
+    try:
+        pool = Connection("q", text)._pool
+    except EchoMQError as error:
+        return [error.code, "secret" in str(error)]
+    get = pool.connection_kwargs.get
+    place = {"path": get("path")} if get("path") else {"host": get("host"), "port": get("port")}
+    return [place, get("db", 0), get("username"), get("password"), get("ssl_check_hostname")]
+print(json.dumps([read(text) for text in sys.argv[1:]]))`;
+  const read = async (texts: string[]): Promise<unknown> =>
+    JSON.parse((await run(PYTHON, ["-c", script, ...texts])).stdout);
+
+  it("means what it means in Node.js", async () => {
+    const texts = [
+      "redis://db.example.com/2?family=0&native=off&maxRetriesPerRequest=3&connectTimeout=500",
+      "valkeys://ada:p%40ss%2525@[::1]:6380/1/",
+      "redis://db?username=ada&password=a+b%2525&db=3&tls=true",
+      "rediss://db?ssl_cert_reqs=CERT_NONE",
+      "redis://db?ssl=True&client=ioredis&protocol=3",
+      "redis+tls://:secret@db",
+      'export REDIS_URL="tcp://db:1"\n',
+      "# production\nredis://db # primary",
+      "localhost",
+      "6380",
+      "ada:secret@db:6380/4",
+      "/run/valkey.sock",
+      "unix:/run/valkey.sock?db=1",
+      "unix://ada:secret@/run/valkey.sock",
+      "redis-cli --tls -u redis://default:secret@db:6379",
+      "$ valkey-cli -h ::1 -p 1 \\\n -a 'two words' -n 5 --tls --insecure",
+      "cache.example.net,password=abc=,ssl=True,abortConnect=False",
+    ];
+    const inNode = texts.map((text) => {
+      const options = Object.entries(normalizeConnection(text)).filter(([name]) => name !== "native");
+      const { place, db, username, password, tls } = parseConnection(Object.fromEntries(options));
+      return [place, db, username ?? null, password ?? null, tls ? tls["rejectUnauthorized"] !== false : null];
+    });
+    expect(await read(texts)).toEqual(inNode);
+  });
+
+  it("is rejected at once if Python cannot use it, without showing the password", async () => {
+    const texts = [
+      "memory:",
+      "valkey-cluster://:secret@a:1,b:2",
+      "redis-cli -c -a secret",
+      "redis://:secret/x@db",
+      "redis://:secret#x@db",
+      "redis://:secret@db?colour=red",
+      "redis://:secret@db?db=one",
+      "redis://:secret@db?tls=maybe",
+      "A=redis://:secret@db\nB=1",
+    ];
+    expect(await read(texts)).toEqual(texts.map(() => ["invalid_connection", false]));
   });
 });
 

@@ -2,7 +2,9 @@
 
 import asyncio
 import json
+import multiprocessing
 import sys
+import time
 from array import array
 from typing import Any
 
@@ -59,27 +61,42 @@ def stoppable(job: Job) -> int:
 
 
 def reports(job: Job) -> int:
-    """Reports progress that the server rejects, because the token is not current."""
-    job.token += 1
-    job.progress("rejected")
-    job.token -= 1
+    """On the first claim, makes its calls after the test writes a line, and prints their error codes."""
+    if hold(job) == 1:
+        for method, args in (("child_results", []), ("progress", [1])):
+            print(call(job, method, args, {}), flush=True)
     return job.token
+
+
+def fail_in_child() -> None:
+    raise EchoMQError("invalid_option", "from the child")
+
+
+def forks(job: Job) -> object:
+    """Returns the exit code of a child that is terminated at once, and the error code of one that raises."""
+    context: Any = multiprocessing.get_context(job.data)
+    child = context.Process(target=time.sleep, args=[30])
+    child.start()
+    child.terminate()
+    child.join()
+    with context.Pool(1) as pool:
+        return [child.exitcode, call(pool, "apply", [fail_in_child], {})]
 
 
 def total(job: Job) -> object:
     return sum(job.child_results().values())
 
 
-def call(queue: Queue, method: str, args: list[Any], options: dict[str, Any]) -> object:
+def call(target: object, method: str, args: list[Any], options: dict[str, Any]) -> object:
     try:
-        return getattr(queue, method)(*args, **options)
+        return getattr(target, method)(*args, **options)
     except EchoMQError as error:
         return error.code
 
 
 mode, name, argument = sys.argv[1:]
 if mode == "work":
-    handlers = (echo, loops, hangs, exits, vector, flaky, fatal, hold, stoppable, reports, total)
+    handlers = (echo, loops, hangs, exits, vector, flaky, fatal, hold, stoppable, reports, forks, total)
     Worker(name, {handler.__name__: handler for handler in handlers}, **json.loads(argument)).run()
 else:
     with Queue(name) as producer:

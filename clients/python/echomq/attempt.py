@@ -5,17 +5,18 @@ import logging
 import threading
 import time
 from collections.abc import Callable
-from concurrent.futures import Future, InvalidStateError
 from contextlib import suppress
 from typing import Any
 
 from valkey.exceptions import ResponseError, ValkeyError
 
-from . import event_loop, flows
+from . import event_loop, flows, ids
 from .connection import Argument, Connection, is_stale
 from .errors import EchoMQError, UnrecoverableError, error_text
 from .job import Job
+from .lease import RETRY_SECONDS, Lease
 from .payload import decode, encode
+from .stats import Stats
 
 Handler = Callable[[Job], object]
 REPORT_SECONDS = 60
@@ -23,18 +24,20 @@ log = logging.getLogger("echomq")
 
 
 class Attempt:
-    def __init__(self, connection: Connection, claim: list[Any]) -> None:
-        self.job = Job(connection, claim)
+    def __init__(self, connection: Connection, claim: list[Any], stats: Stats) -> None:
+        job_id, _, payload, _, stored_options, *_ = claim
+        self.lease = Lease(job_id.decode())
+        self.job = Job(connection, claim, self.lease)
         self._connection = connection
-        self._payload: bytes = claim[2]
+        self._stats = stats
+        self._payload: bytes = payload
         self._options: dict[str, Any] = {}
         with suppress(EchoMQError):
-            if isinstance(options := decode(claim[4]), dict):
+            if isinstance(options := decode(stored_options), dict):
                 self._options = options
         self._is_cancelled = False
-        self._stop: Future[None] = Future()
-        # Acquired once, by the first of the handler's outcome, the timeout, a lost lease and the shutdown deadline.
-        self._outcome = threading.Lock()
+        self._started_at = time.monotonic()
+        self._wait_ms = self._time_waited()
 
     def run(self, handler: Handler) -> None:
         timer = self._start_timer()
@@ -59,28 +62,32 @@ class Attempt:
                 raise
             reply = -1
         self._is_cancelled |= reply == 2
-        # The server accepts the outcome of a stalled job, but a handler that is told to stop leaves its work undone.
-        if reply == -1 and self._outcome.acquire(blocking=False):
-            log.warning("Job %s was removed or lost its lease, so this attempt's outcome is discarded", job.id)
-        if reply != 1:
-            self._stop_handler()
+        if reply == -1:
+            self.lease.lose()
+        elif reply != 1:
+            self.lease.stop_handler()
 
     def requeue(self) -> None:
         self._report("job/giveback", retry_seconds=0)
 
     def _call(self, handler: Handler) -> list[bytes]:
-        if not flows.should_run(self._connection, self.job.id, self._options.get("runsIf")):
-            return []
+        if (runs_if := self._options.get("runsIf")) in ("success", "failure"):
+            children = self.lease.read(lambda: flows.read_children(self._connection, self.job.id, self.job.token))
+            if flows.batch_outcome(children) != runs_if:
+                return []
         self.job.data = decode(self._payload)
         result = handler(self.job)
         if inspect.iscoroutine(result):
-            result = event_loop.run(result, self._stop)
+            result = event_loop.run(result, self.lease.stop_future)
         return [] if result is None else [encode(result)]
 
-    def _stop_handler(self) -> None:
-        self.job.stopped.set()
-        with suppress(InvalidStateError):
-            self._stop.set_result(None)
+    def _time_waited(self) -> float | None:
+        """Milliseconds from the job's creation plus its delay until now, on its first claim."""
+        if self.job.token != 1:
+            return None
+        delay = self._options.get("delay")
+        due_at = ids.created_at(self.job.id) + (delay if type(delay) is int else 0)
+        return time.time() * 1000 + self._connection.clock_offset_ms - due_at
 
     def _start_timer(self) -> threading.Timer | None:
         ms = self._options.get("timeout")
@@ -95,20 +102,23 @@ class Attempt:
         self._report("job/nack", f"TimeoutError: The job ran for over {ms} ms")
 
     def _report(self, command: str, *args: Argument, retry_seconds: float = REPORT_SECONDS) -> None:
-        """Sends the outcome. The fencing token makes it safe to resend during an outage."""
-        if not self._outcome.acquire(blocking=False):
+        """Sends the outcome, until `retry_seconds` after any outage. The fencing token makes it safe to resend."""
+        if not self.lease.take_outcome():
             return
         job = self.job
-        self._stop_handler()
+        self.lease.stop_handler()
         if self._is_cancelled:
             command, args = "job/nack", ("cancelled",)
-        deadline = time.monotonic() + retry_seconds
+        ended_at = time.monotonic()
         while True:
             try:
-                self._connection.call(command, job.id, job.token, *args, job=job.id)
-                return
+                reply = self._connection.call(command, job.id, job.token, *args, job=job.id)
+                break
             except ValkeyError as error:
-                if is_stale(error) or time.monotonic() >= deadline:
+                if is_stale(error) or time.monotonic() >= max(ended_at, self._connection.outage_at) + retry_seconds:
                     log.warning("Could not report the outcome of job %s: %s", job.id, error)
                     return
-            time.sleep(0.25)
+            time.sleep(RETRY_SECONDS)
+        if command != "job/giveback" and reply != 0:
+            outcome = "completed" if command == "job/ack" else reply.decode()
+            self._stats.record(job.name, outcome, run_ms=(ended_at - self._started_at) * 1000, wait_ms=self._wait_ms)

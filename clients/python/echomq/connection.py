@@ -3,19 +3,21 @@
 import hashlib
 import json
 import os
+import time
 from functools import cache
 from importlib.resources import files
 from typing import Any
-from urllib.parse import parse_qs, urlsplit
 
 from valkey import Valkey
-from valkey.exceptions import NoScriptError, ResponseError
+from valkey.exceptions import MasterDownError, NoScriptError, ReadOnlyError, ResponseError, ValkeyError
 
 from .errors import EchoMQError
 from .options import checked_name
+from .url import parse
 
 PROTOCOL_VERSION = b"echomq:4.0.0"
 Argument = bytes | str | int
+DEMOTED_TRIES = 3
 
 
 def key_prefix(queue: str) -> str:
@@ -29,11 +31,9 @@ def is_stale(error: Exception) -> bool:
     return str(error).startswith(("EMQSTALE", "EMQSTATE"))
 
 
-def _tls_options(url: str) -> dict[str, Any]:
-    """By default, valkey-py accepts a trusted certificate that was issued for any host."""
-    parts = urlsplit(url)
-    is_verified = parse_qs(parts.query).get("ssl_cert_reqs") != ["none"]
-    return {"ssl_check_hostname": is_verified} if parts.scheme in ("rediss", "valkeys") else {}
+def _is_demoted(error: Exception) -> bool:
+    """Whether a replica rejected the call. Redis 6.2 wraps the errors of a script."""
+    return isinstance(error, ReadOnlyError | MasterDownError) or "-READONLY " in str(error)
 
 
 @cache
@@ -51,12 +51,53 @@ class Connection:
         url = url or os.environ.get("ECHOMQ_URL")
         if not url:
             raise EchoMQError("invalid_option", "No server is configured: pass url or set ECHOMQ_URL")
+        server = parse(url)
+        self._may_use_module = server.may_use_module
         self._is_native = False
-        self._client = Valkey.from_url(url, socket_timeout=10, valkey_connect_func=self._handshake, **_tls_options(url))
+        self.clock_offset_ms = 0.0
+        """The server's time minus the local time, as of the last `server_time`."""
+        self.outage_at = 0.0
+        """The monotonic time at which the worker's loop last failed to reach the server."""
+        try:
+            self._client = Valkey.from_url(server.url, valkey_connect_func=self._handshake, **server.options)
+            self._pool = self._client.connection_pool
+            # Opens no socket. Without it, a misspelled parameter would only fail the first command.
+            self._pool.connection_class(**self._pool.connection_kwargs)
+        except (TypeError, ValueError, ValkeyError) as error:
+            raise EchoMQError("invalid_connection", f"Invalid connection URL parameter: {error}") from None
+        self.may_resend = bool(self._pool.connection_kwargs.get("retry_on_timeout"))
+        """Whether the URL makes valkey-py repeat a command whose reply was lost."""
 
     def send(self, *parts: Argument) -> Any:
         """Runs a plain Valkey command."""
-        return self._client.execute_command(*parts)
+        for tries_left in reversed(range(DEMOTED_TRIES)):
+            try:
+                return self._client.execute_command(*parts)
+            except ValkeyError as error:
+                self._drop_idle_sockets_after(error)
+                # A replica has written nothing, so it is safe to send the command again.
+                if not (tries_left and _is_demoted(error)):
+                    raise
+
+    def read_together(self, *commands: tuple[Argument, ...]) -> Any:
+        """Runs plain commands in order on one socket, so that one server answers them all."""
+        pipeline = self._client.pipeline(transaction=False)
+        for parts in commands:
+            pipeline.execute_command(*parts)
+        try:
+            return pipeline.execute()
+        except ValkeyError as error:
+            self._drop_idle_sockets_after(error)
+            raise
+
+    def server_time(self) -> int:
+        """Returns the server's Unix time in milliseconds."""
+        sent_ms = time.time() * 1000
+        seconds, microseconds = self.send("TIME")
+        now_ms: int = seconds * 1000 + microseconds // 1000
+        # Change the estimate only as far as this round trip proves it wrong.
+        self.clock_offset_ms = min(max(self.clock_offset_ms, now_ms - time.time() * 1000), now_ms + 1 - sent_ms)
+        return now_ms
 
     def call(self, command: str, *args: Argument, job: str = "", queue: str | None = None) -> Any:
         """Runs a protocol command, named by its path in spec/. `job` is the ID in its keys, if they have one."""
@@ -79,6 +120,11 @@ class Connection:
     def close(self) -> None:
         self._client.close()
 
+    def _drop_idle_sockets_after(self, error: ValkeyError) -> None:
+        """After a failover behind one address, only new sockets reach the new primary."""
+        if _is_demoted(error) or not isinstance(error, ResponseError):
+            self._pool.disconnect(inuse_connections=False)
+
     def _handshake(self, socket: Any) -> None:
         def ask(*parts: Argument) -> Any:
             socket.send_command(*parts)
@@ -90,6 +136,8 @@ class Connection:
         if (found := ask("GET", "{emq}:version")) != PROTOCOL_VERSION:
             socket.disconnect()
             raise EchoMQError("fence", f"The server uses protocol {found!r}, but this client needs echomq:4.0.0")
+        if not self._may_use_module:
+            return
         try:
             ask("EMQ.TAKE", 1, self.prefix)
         except ResponseError as error:

@@ -13,6 +13,10 @@ class EchoMQError(Exception):
         super().__init__(message)
         self.code = code
 
+    def __reduce__(self) -> tuple[object, ...]:
+        """A `multiprocessing.Pool` hangs on an exception that it cannot unpickle."""
+        return type(self), (self.code, str(self))
+
 
 class UnrecoverableError(Exception):
     """Raise this in a handler to fail the job without further attempts."""

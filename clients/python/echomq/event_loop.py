@@ -1,6 +1,7 @@
 """Runs async handlers. They share one event loop, because an async client only works on the loop that first used it."""
 
 import asyncio
+import os
 import threading
 from collections.abc import Coroutine
 from concurrent.futures import Future
@@ -11,7 +12,8 @@ _starting = threading.Lock()
 
 
 @cache
-def _shared_loop() -> asyncio.AbstractEventLoop:
+def _shared_loop(pid: int) -> asyncio.AbstractEventLoop:
+    """Cached by process, because the loop's thread does not survive a fork."""
     loop = asyncio.new_event_loop()
     threading.Thread(target=loop.run_forever, daemon=True).start()
     return loop
@@ -20,7 +22,7 @@ def _shared_loop() -> asyncio.AbstractEventLoop:
 def run(coroutine: Coroutine[Any, Any, object], stop: Future[None]) -> object:
     """Blocks until the coroutine has ended, including its cleanup. It is cancelled when `stop` is done."""
     with _starting:
-        loop = _shared_loop()
+        loop = _shared_loop(os.getpid())
     outcome: Future[object] = Future()
 
     async def supervise() -> None:

@@ -1,10 +1,17 @@
 """A worker's part in flows (docs/protocol/flows.md)."""
 
-from typing import Any
+from typing import Any, NamedTuple
 
 from .connection import Connection
 from .errors import EchoMQError
 from .payload import decode
+
+
+class Child(NamedTuple):
+    id: bytes
+    key: bytes
+    result: bytes | None
+    """None until the child completes, and empty if it has no result."""
 
 
 def deliver(connection: Connection, signal: bytes) -> None:
@@ -23,29 +30,30 @@ def deliver(connection: Connection, signal: bytes) -> None:
         connection.call("flow/fclear", "done", signal)
 
 
-def _children(connection: Connection, parent: str) -> list[tuple[bytes, bytes, bytes | None]]:
-    """Returns each child's ID, key and result. The result is None until it completes, and empty if it has none."""
-    entries = connection.send("HGETALL", f"{connection.prefix}job:{parent}:children")
-    results = connection.send("HGETALL", f"{connection.prefix}job:{parent}:processed")
+def read_children(connection: Connection, parent: str, token: int) -> list[Child] | None:
+    """Returns None if the parent is not active under this token, in which case the children may be incomplete."""
+    key = f"{connection.prefix}job:{parent}"
+    entries, results, holder = connection.read_together(
+        ("HGETALL", f"{key}:children"), ("HGETALL", f"{key}:processed"), ("HMGET", key, "state", "attempts")
+    )
+    if holder != [b"active", b"%d" % token]:
+        return None
     children = []
     for child in sorted(entries or results):
-        _, _, substitute, key, *_ = (entries.get(child, b"") + b"\0\0\0").split(b"\0")
+        _, _, substitute, name, *_ = (entries.get(child, b"") + b"\0\0\0").split(b"\0")
         result = results.get(child)
-        children.append((child, key, b"" if result in (child, substitute) else result))
+        children.append(Child(child, name, b"" if result in (child, substitute) else result))
     return children
 
 
-def child_results(connection: Connection, parent: str) -> dict[str, Any]:
+def results_of(children: list[Child]) -> dict[str, Any]:
     return {
-        (key or child).decode(): decode(result) if result else None
-        for child, key, result in _children(connection, parent)
-        if result is not None
+        (child.key or child.id).decode(): decode(child.result) if child.result else None
+        for child in children
+        if child.result is not None
     }
 
 
-def should_run(connection: Connection, job_id: str, runs_if: object) -> bool:
-    """False for a batch callback that requires the other outcome of its batch."""
-    if runs_if not in ("success", "failure"):
-        return True
-    succeeded = all(key or result is not None for _, key, result in _children(connection, job_id))
-    return succeeded == (runs_if == "success")
+def batch_outcome(children: list[Child]) -> str:
+    """Returns the value of `runsIf` whose callback applies."""
+    return "success" if all(child.key or child.result is not None for child in children) else "failure"

@@ -11,3 +11,9 @@ def job_id(unix_ms: int, counter: int) -> str:
     node, offset = divmod((counter - 1) % 2**21, 2048)
     number = (unix_ms - EPOCH_MS) << 22 | node << 12 | (2048 + offset)
     return "JOB" + "".join(ALPHABET[number // 62**place % 62] for place in range(10, -1, -1))
+
+
+def created_at(job_id: str) -> int:
+    """Returns the Unix time in an ID, in milliseconds."""
+    number = sum(ALPHABET.find(digit) * 62**place for place, digit in enumerate(reversed(job_id[3:])))
+    return (number >> 22) + EPOCH_MS

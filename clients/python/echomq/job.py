@@ -1,22 +1,23 @@
 """The job that a handler receives."""
 
 import threading
-from contextlib import suppress
 from typing import Any
 
 from valkey.exceptions import ValkeyError
 
 from . import flows
-from .connection import Connection
+from .connection import Connection, is_stale
+from .lease import Lease
 from .payload import encode
 
 
 class Job:
     """One attempt at a job."""
 
-    def __init__(self, connection: Connection, claim: list[Any]) -> None:
+    def __init__(self, connection: Connection, claim: list[Any], lease: Lease) -> None:
         job_id, token, _, name, _, lane, stalled, deferred = claim
         self._connection = connection
+        self._lease = lease
         self.id: str = job_id.decode()
         self.name: str = name.decode(errors="replace") or "default"
         self.lane: str | None = lane.decode(errors="replace") or None
@@ -25,14 +26,26 @@ class Job:
         """The fencing token. It increases with every claim."""
         self.attempt: int = token - int(stalled or 0) - int(deferred or 0)
         """1 plus the number of earlier failures."""
-        self.stopped = threading.Event()
+        self.stopped: threading.Event = lease.stopped
         """Set after a cancellation, a timeout, a lost lease or the shutdown deadline. The handler should return."""
 
     def progress(self, value: object) -> None:
-        """Stores and publishes any JSON value as the job's progress. It is skipped if the server fails."""
-        with suppress(ValkeyError):
-            self._connection.call("job/progress", encode(value), self.id, self.token, job=self.id)
+        """Stores and publishes any JSON value as the job's progress. It is skipped if the server fails.
+
+        Raises `lease_lost` if this attempt no longer holds the job.
+        """
+        if self._lease.is_lost:
+            raise self._lease.lose()
+        try:
+            is_held = self._connection.call("job/progress", encode(value), self.id, self.token, job=self.id) != -1
+        except ValkeyError as error:
+            is_held = not is_stale(error)
+        if not is_held:
+            raise self._lease.lose()
 
     def child_results(self) -> dict[str, Any]:
-        """Returns the results of the completed flow children, by key if they have one and otherwise by ID."""
-        return flows.child_results(self._connection, self.id)
+        """Returns the results of the completed flow children, by key if they have one and otherwise by ID.
+
+        Waits during an outage. Raises `lease_lost` if this attempt no longer holds the job.
+        """
+        return flows.results_of(self._lease.read(lambda: flows.read_children(self._connection, self.id, self.token)))

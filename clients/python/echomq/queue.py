@@ -33,9 +33,9 @@ class Queue:
             values["i"] = milliseconds("delay", delay)
         for _ in range(ID_TRIES):
             counter = self._connection.send("HINCRBY", "{emq}:ids", "next", 1)
-            seconds, microseconds = self._connection.send("TIME")
-            job_id = ids.job_id(seconds * 1000 + microseconds // 1000, counter)
-            if not self._connection.call("job/admit", "".join(values), 1, job_id, payload, *values.values()):
+            job_id = ids.job_id(self._connection.server_time(), counter)
+            is_in_use = self._connection.call("job/admit", "".join(values), 1, job_id, payload, *values.values())
+            if not is_in_use or self._was_resent(job_id, name, payload):
                 return job_id
         raise EchoMQError("id_collision", f"The job was not added, because {ID_TRIES} new IDs were all in use")
 
@@ -72,6 +72,16 @@ class Queue:
 
     def close(self) -> None:
         self._connection.close()
+
+    def _was_resent(self, job_id: str, name: str, payload: bytes) -> bool:
+        """Whether the job that has this ID was stored by an earlier copy of the call (docs/protocol/ids.md)."""
+        if not self._connection.may_resend:
+            return False
+        key = f"{self._connection.prefix}job:{job_id}"
+        stored_name, stored_payload, claims = self._connection.send("HMGET", key, "name", "payload", "attempts")
+        if claims is None:  # It has already completed.
+            return True
+        return (stored_name or b"default") == name.encode() and (stored_payload == payload or claims != b"0")
 
     def __enter__(self) -> Self:
         return self

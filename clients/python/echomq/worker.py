@@ -1,9 +1,9 @@
 """The worker loop (docs/protocol/build-a-client.md)."""
 
 import math
+import multiprocessing
 import os
 import secrets
-import signal
 import socket
 import threading
 import time
@@ -13,17 +13,23 @@ from typing import Any
 
 from valkey.exceptions import AuthenticationError, ResponseError, ValkeyError
 
-from . import flows
+from . import flows, signals
 from .attempt import Attempt, Handler, log
-from .connection import Connection
+from .connection import Connection, is_stale
 from .errors import EchoMQError
 from .options import integer, milliseconds
 from .payload import encode
+from .stats import Stats
 
 CLAIM_WIDTH = 8
 NAMES_BYTES_MAX = 1024
 SCHEDULER_CHECK_SECONDS = 10
+STATS_SECONDS = 10
 UNKNOWN_NAME_DELAY_MS = 1000
+
+
+def _worker_id() -> str:
+    return f"{socket.gethostname()}:{os.getpid()}:{secrets.token_hex(3)}"
 
 
 class Worker:
@@ -41,7 +47,8 @@ class Worker:
     ) -> None:
         if not all(map(callable, handler.values() if isinstance(handler, Mapping) else [handler])):
             raise EchoMQError("invalid_option", "handler must be a function or a mapping from job names to functions")
-        self.id = f"{socket.gethostname()}:{os.getpid()}:{secrets.token_hex(3)}"
+        self.id = _worker_id()
+        self._pid = os.getpid()
         self._handler = handler
         self._concurrency = integer("concurrency", concurrency, 1, 1000)
         self._lease_ms = milliseconds("lease", lease, 1, 86_400)
@@ -50,27 +57,34 @@ class Worker:
         names = encode(list(handler) if isinstance(handler, Mapping) else None)
         self._names = names if len(names) <= NAMES_BYTES_MAX else b"null"
         self._connection = Connection(queue, url)
+        self._stats = Stats(self._connection)
         self._running: set[Attempt] = set()
         self._slot_freed = threading.Event()
         self._next_heartbeat = 0.0
         self._next_scheduler_check = 0.0
+        self._next_stats = 0.0
+        self._recover_until = 0.0
         self._is_stopping = False
         self._is_failing = False
+        self._has_failed = False
 
     def run(self) -> None:
         """Processes jobs until `stop` is called or, in the main thread, until SIGINT or SIGTERM."""
-        signals = (signal.SIGINT, signal.SIGTERM) if threading.current_thread() is threading.main_thread() else ()
-        previous = {number: signal.signal(number, lambda *_: self.stop()) for number in signals}
+        # With spawn and forkserver, a child process imports the main module before it runs its target.
+        if getattr(multiprocessing.current_process(), "_inheriting", False):
+            log.warning('Worker.run() was skipped in a child process: put it under `if __name__ == "__main__":`')
+            return
+        if self._pid != os.getpid():
+            self.id = _worker_id()
         try:
-            while not self._is_stopping:
-                with self._surviving_outages():
-                    self._keep_alive()
-                    self._check_schedulers()
-                    self._claim_or_wait()
+            # A second signal, during the shutdown, has its usual effect.
+            with signals.calling(self.stop):
+                while not self._is_stopping:
+                    with self._surviving_outages():
+                        self._keep_alive()
+                        self._check_schedulers()
+                        self._claim_or_wait()
         finally:
-            # A second signal has its usual effect.
-            for number, action in previous.items():
-                signal.signal(number, action)
             try:
                 self._shut_down()
             finally:
@@ -90,6 +104,9 @@ class Worker:
             if not self._is_failing:
                 log.warning("A call to the server failed and will be retried: %s", error)
             self._is_failing = True
+            self._connection.outage_at = time.monotonic()
+            self._has_failed = True
+            self._next_heartbeat = 0.0
             time.sleep(self._heartbeat)
         else:
             self._is_failing = False
@@ -100,8 +117,33 @@ class Worker:
         # Renew first, so that maintenance after an outage does not count this worker's jobs as stalled.
         for attempt in self._running.copy():
             attempt.renew(self._lease_ms)
+        self._requeue_unknown_claims()
+        if time.monotonic() >= self._next_stats:
+            self._next_stats = time.monotonic() + STATS_SECONDS
+            self._connection.server_time()
+            self._stats.flush()
         if not self._maintain():
             self._next_heartbeat = time.monotonic() + self._heartbeat
+
+    def _requeue_unknown_claims(self) -> None:
+        """Requeues the jobs of a claim whose reply was lost, which would otherwise count as stalled.
+
+        The server may run that claim late, so this looks for one lease after an outage.
+        """
+        if self._has_failed:
+            self._has_failed = False
+            self._recover_until = time.monotonic() + self._lease_ms / 1000
+        while time.monotonic() < self._recover_until:
+            known = [attempt.job.id for attempt in self._running.copy() if not attempt.lease.is_lost]
+            claims = self._connection.call("job/owned", self.id, self._lease_ms, *known)
+            if not claims:
+                return
+            for job_id, token in zip(claims[::CLAIM_WIDTH], claims[1::CLAIM_WIDTH], strict=True):
+                try:
+                    self._connection.call("job/giveback", job_id, token, job=job_id.decode())
+                except ResponseError as error:
+                    if not is_stale(error):
+                        raise
 
     def _maintain(self) -> bool:
         """Returns whether it delivered flow signals, in which case there may be more."""
@@ -120,7 +162,7 @@ class Worker:
             return
         self._next_scheduler_check = time.monotonic() + SCHEDULER_CHECK_SECONDS
         send, prefix = self._connection.send, self._connection.prefix
-        overdue_ms = (send("TIME")[0] - SCHEDULER_CHECK_SECONDS) * 1000
+        overdue_ms = self._connection.server_time() - SCHEDULER_CHECK_SECONDS * 1000
         if any(send("ZCOUNT", prefix + key, 1, overdue_ms) for key in ("cron", "repeat")):
             log.warning("A job scheduler is overdue. Python workers do not fire schedulers: run a Node.js Scheduler")
             self._next_scheduler_check = math.inf
@@ -133,7 +175,7 @@ class Worker:
         free = self._concurrency - len(self._running)
         _, due_ms, _, claims, is_paused, _ = self._take(free, self._concurrency)
         for start in range(0, len(claims), CLAIM_WIDTH):
-            attempt = Attempt(self._connection, claims[start : start + CLAIM_WIDTH])
+            attempt = Attempt(self._connection, claims[start : start + CLAIM_WIDTH], self._stats)
             self._running.add(attempt)
             threading.Thread(target=self._process, args=[attempt], daemon=True).start()
         wait = self._next_heartbeat - time.monotonic()
@@ -168,6 +210,8 @@ class Worker:
             time.sleep(0.02)
         for attempt in self._running.copy():
             attempt.requeue()
+        self._stats.flush()
         with self._surviving_outages():
+            self._requeue_unknown_claims()
             while self._maintain() and time.monotonic() < deadline:
                 pass

@@ -1,0 +1,57 @@
+"""A worker's hold on one job, shared by the attempt that renews it and the job that the handler receives."""
+
+import logging
+import threading
+from collections.abc import Callable
+from concurrent.futures import Future, InvalidStateError
+from contextlib import suppress
+from typing import TypeVar
+
+from valkey.exceptions import NoPermissionError, ValkeyError
+
+from .errors import EchoMQError
+
+RETRY_SECONDS = 0.25
+Result = TypeVar("Result")
+log = logging.getLogger("echomq")
+
+
+class Lease:
+    def __init__(self, job_id: str) -> None:
+        self._job_id = job_id
+        self._outcome = threading.Lock()
+        self.is_lost = False
+        self.stopped = threading.Event()
+        self.stop_future: Future[None] = Future()
+
+    def take_outcome(self) -> bool:
+        """True once: for the first of the handler's outcome, the timeout, a lost lease and the shutdown deadline."""
+        return self._outcome.acquire(blocking=False)
+
+    def stop_handler(self) -> None:
+        self.stopped.set()
+        with suppress(InvalidStateError):
+            self.stop_future.set_result(None)
+
+    def lose(self) -> EchoMQError:
+        """Stops the handler, and returns the error for its calls."""
+        self.is_lost = True
+        # The server accepts the outcome of a stalled job, but a handler that is told to stop leaves its work undone.
+        if self.take_outcome():
+            log.warning("Job %s was removed or lost its lease, so this attempt's outcome is discarded", self._job_id)
+        self.stop_handler()
+        return EchoMQError("lease_lost", f"This attempt no longer holds job {self._job_id}")
+
+    def read(self, read: Callable[[], Result | None]) -> Result:
+        """Repeats `read` during an outage, until the handler is stopped. It returns None if the lease is lost."""
+        while not self.is_lost:
+            try:
+                if (result := read()) is not None:
+                    return result
+                break
+            except NoPermissionError:
+                raise
+            except ValkeyError:
+                if self.stopped.wait(RETRY_SECONDS) and not self.is_lost:
+                    raise
+        raise self.lose()

@@ -1,0 +1,53 @@
+"""Handles SIGINT and SIGTERM in the worker's process, but not in the processes that its handlers fork.
+
+A forked child that kept the worker's handlers would ignore `terminate()`, on which `multiprocessing.Pool` relies.
+"""
+
+import os
+import signal
+import threading
+from collections.abc import Callable, Iterator
+from contextlib import contextmanager
+from typing import Any
+
+SIGNALS = (signal.SIGINT, signal.SIGTERM)
+
+_replaced: dict[signal.Signals, Any] = {}
+_forking = threading.local()
+
+
+@contextmanager
+def calling(stop: Callable[[], None]) -> Iterator[None]:
+    """Calls `stop` on either signal. Only the main thread can handle signals, so in others it does nothing."""
+    if threading.current_thread() is not threading.main_thread():
+        yield
+        return
+    _replaced.update({number: signal.signal(number, lambda *_: stop()) for number in SIGNALS})
+    try:
+        yield
+    finally:
+        _restore_handlers()
+
+
+def _restore_handlers() -> None:
+    while _replaced:
+        number, action = _replaced.popitem()
+        signal.signal(number, signal.SIG_DFL if action is None else action)
+
+
+def _block() -> None:
+    """A signal that reached the child before its handlers were restored would be lost."""
+    _forking.mask = signal.pthread_sigmask(signal.SIG_BLOCK, SIGNALS if _replaced else ())
+
+
+def _unblock() -> None:
+    signal.pthread_sigmask(signal.SIG_SETMASK, _forking.mask)
+
+
+def _start_child() -> None:
+    _restore_handlers()
+    _unblock()
+
+
+if hasattr(os, "register_at_fork"):
+    os.register_at_fork(before=_block, after_in_parent=_unblock, after_in_child=_start_child)
