@@ -66,6 +66,17 @@ export interface Subscription {
   close(): Promise<void>;
 }
 
+/** A reply whose writes may not be durable yet. */
+export interface UnconfirmedReply {
+  readonly reply: Reply;
+  /**
+   * Resolves once the server that replied has made its writes durable.
+   *
+   * @throws EchoMQError `not_durable`, after which it may be called again; any other code if that server was lost.
+   */
+  readonly confirm: () => Promise<void>;
+}
+
 export interface Engine {
   /** The engine type, for messages and capability checks. */
   readonly kind: "embedded" | "valkey";
@@ -115,14 +126,26 @@ export interface Engine {
    */
   confirmDurable?(key: Bytes): Promise<void>;
 
+  /**
+   * Like `act`, for a caller that must know the reply while it waits for durability. Present only with
+   * `durability.claims`, and only once the engine is ready.
+   */
+  readonly actAndConfirm?:
+    | ((verb: Verb, keys: readonly Bytes[], args: readonly Bytes[]) => Promise<UnconfirmedReply>)
+    | undefined;
+
   /** Registers on the wake list `key`. Waiting starts when the handle is armed. */
   listenForWake(key: Bytes, listener: WakeListener): WakeHandle;
 
   /** Registers on the stream `key`. Waiting starts when the handle is armed. */
   listenForEntries(key: Bytes, listener: EntryListener): EntryHandle;
 
-  /** Subscribes to a channel. Delivery starts when this resolves and continues across reconnects. */
-  subscribe(channel: Bytes, onMessage: (payload: Bytes) => void): Promise<Subscription>;
+  /**
+   * Subscribes to a channel. Delivery starts when this resolves and continues across reconnects.
+   *
+   * @param onResumed called when delivery continues after a reconnect, during which messages were lost.
+   */
+  subscribe(channel: Bytes, onMessage: (payload: Bytes) => void, onResumed?: () => void): Promise<Subscription>;
 
   /** Calls `listener` on every change of `state`; returns a function that stops it. */
   onState(listener: (state: EngineState) => void): () => void;

@@ -1,5 +1,5 @@
 /**
- * Separates a queue server that is full, read-only or unreachable from a failure of the job.
+ * Separates a queue server that is full, read-only, unreachable or short of replicas from a failure of the job.
  */
 
 import { isEchoMQError } from "../../protocol/errors.ts";
@@ -21,7 +21,7 @@ export function isServerTrouble(thrown: unknown): boolean {
   let error = thrown;
   try {
     for (let depth = 0; depth < CAUSE_DEPTH_MAX && error instanceof Error; depth++) {
-      if (isOutage(error) || isServerFull(error)) return true;
+      if (isOutage(error) || isServerFull(error) || isEchoMQError(error, "not_durable")) return true;
       error = error.cause;
     }
   } catch {

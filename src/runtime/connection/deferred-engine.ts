@@ -98,6 +98,10 @@ export class DeferredEngine implements Engine {
     await (await this.#loaded()).confirmDurable?.(key);
   }
 
+  get actAndConfirm(): Engine["actAndConfirm"] {
+    return this.#engine?.actAndConfirm;
+  }
+
   listenForWake(key: Bytes, listener: WakeListener): WakeHandle {
     const listen = (engine: Engine): WakeHandle => engine.listenForWake(key, listener);
     return this.#engine === undefined ? new DeferredHandle<[]>(this.#arrival, listen) : listen(this.#engine);
@@ -108,8 +112,8 @@ export class DeferredEngine implements Engine {
     return this.#engine === undefined ? new DeferredHandle<[Bytes]>(this.#arrival, listen) : listen(this.#engine);
   }
 
-  async subscribe(channel: Bytes, onMessage: (payload: Bytes) => void): Promise<Subscription> {
-    return await (await this.#loaded()).subscribe(channel, onMessage);
+  async subscribe(channel: Bytes, onMessage: (payload: Bytes) => void, onResumed?: () => void): Promise<Subscription> {
+    return await (await this.#loaded()).subscribe(channel, onMessage, onResumed);
   }
 
   onState(listener: (state: EngineState) => void): () => void {

@@ -1,9 +1,8 @@
 /** Validates the `durability` option. A store that cannot provide it rejects it; it is never ignored. */
 
 import { type Duration, durationMs } from "../../core/support/duration.ts";
-import { assertKnownOptions, assertWhole } from "../../core/support/option-check.ts";
+import { assertBoolean, assertKnownOptions, assertWhole } from "../../core/support/option-check.ts";
 import { EchoMQError } from "../../protocol/errors.ts";
-import { quote } from "../../protocol/quote.ts";
 import type { Durability } from "../../storage/valkey/durability/requirement.ts";
 
 /** The durability required before an add resolves. See docs/operate/durability.md. */
@@ -12,6 +11,11 @@ export interface DurabilityOptions {
   readonly replicas?: number | undefined;
   /** Whether the job must be on disk, on the primary and on those replicas. Default false. */
   readonly fsync?: boolean | undefined;
+  /**
+   * Whether a claim must be as durable before its handler starts, and a completion before it is reported. Fencing
+   * tokens then survive a failover. Needs `replicas` or `fsync`. Default false.
+   */
+  readonly claims?: boolean | undefined;
   /** How long to wait for that before the add rejects with `not_durable`, up to an hour. Default 5 s. */
   readonly timeout?: Duration | undefined;
 }
@@ -22,7 +26,7 @@ const TIMEOUT_MS_MAX = 3_600_000;
 
 const OPTION_TABLE = {
   owner: "durability",
-  known: ["replicas", "fsync", "timeout"],
+  known: ["replicas", "fsync", "claims", "timeout"],
   example: "durability: { replicas: 1 }",
   foreign: { timeoutMs: "it is called timeout" },
 };
@@ -34,16 +38,17 @@ const OPTION_TABLE = {
  */
 export function parseDurability(options: DurabilityOptions | undefined): Durability | undefined {
   assertKnownOptions(options, OPTION_TABLE);
-  const { replicas = 0, fsync = false, timeout = TIMEOUT_MS_DEFAULT } = options ?? {};
+  const { replicas = 0, fsync = false, claims = false, timeout = TIMEOUT_MS_DEFAULT } = options ?? {};
   assertWhole(replicas, "durability.replicas", { min: 0, max: REPLICAS_MAX });
   const timeoutMs = durationMs(timeout, "durability.timeout");
   assertWhole(timeoutMs, "durability.timeout", { min: 1, max: TIMEOUT_MS_MAX });
-  if (typeof fsync !== "boolean") {
-    throw new EchoMQError("invalid_option", `durability.fsync must be true or false, not ${quote(fsync)}`, {
-      details: { option: "durability.fsync" },
-    });
-  }
-  return replicas > 0 || fsync ? { replicas, fsync, timeoutMs } : undefined;
+  assertBoolean(fsync, "durability.fsync");
+  assertBoolean(claims, "durability.claims");
+  if (replicas > 0 || fsync) return { replicas, fsync, claims, timeoutMs };
+  if (!claims) return undefined;
+  throw new EchoMQError("invalid_option", "durability.claims needs replicas or fsync: { replicas: 1, claims: true }", {
+    details: { option: "durability.claims" },
+  });
 }
 
 /** The error for a store that cannot provide the requested durability. */

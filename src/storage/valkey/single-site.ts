@@ -132,7 +132,7 @@ export class SingleSite implements Site {
   }
 
   #newLink(role: SingleRole, client: Client): Link {
-    const { ports, dispatcher, durableAdds, subscriber, fence, onReady, onDown, onFinal } = this.#options;
+    const { ports, dispatcher, durableWrites, subscriber, fence, onReady, onDown, onFinal } = this.#options;
     const common = { client, role, ports, onFinal };
     if (role === "command") {
       return new Link({
@@ -140,14 +140,14 @@ export class SingleSite implements Site {
         prepare: (ask) => this.#prepare(ask),
         onUp: (session) => {
           this.#isUp = true;
-          durableAdds?.onUp(session, client);
+          durableWrites?.onUp(session, client);
           dispatcher.onUp(session);
           onReady();
         },
         onDown: (cause, session) => {
           this.#isUp = false;
           onDown();
-          durableAdds?.onDown(session, cause);
+          durableWrites?.onDown(session, cause);
           dispatcher.onDown(cause);
         },
       });

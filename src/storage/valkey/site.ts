@@ -8,7 +8,7 @@ import type { Ports } from "../../core/engine/ports.ts";
 import type { Bytes } from "../../protocol/bytes.ts";
 import type { EchoMQError } from "../../protocol/errors.ts";
 import type { Dispatcher } from "./call/dispatch.ts";
-import type { DurableAdds } from "./durability/durable-adds.ts";
+import type { DurableWrites } from "./durability/durable-writes.ts";
 import type { Ask } from "./fence.ts";
 import type { Subscriber } from "./subscriber.ts";
 
@@ -19,7 +19,7 @@ export interface SiteOptions {
   readonly beatMs: number;
   readonly dispatcher: Dispatcher;
   /** Notified of each command session when `durability` is set. */
-  readonly durableAdds: DurableAdds | undefined;
+  readonly durableWrites: DurableWrites | undefined;
   readonly subscriber: Subscriber;
   /** Runs the version check on a new session. Rejects like `passFence`. */
   readonly fence: (ask: Ask) => Promise<void>;

@@ -23,6 +23,7 @@ export interface SubscriberOptions {
 
 interface Listener {
   readonly onMessage: (payload: Bytes) => void;
+  readonly onResumed: (() => void) | undefined;
   /** Called once when the subscription succeeds or fails, then cleared. */
   settle: ((error: EchoMQError | undefined) => void) | undefined;
 }
@@ -52,9 +53,9 @@ export class Subscriber {
    *
    * @throws EchoMQError `permission` or `timeout`.
    */
-  async subscribe(name: Bytes, onMessage: (payload: Bytes) => void): Promise<Subscription> {
+  async subscribe(name: Bytes, onMessage: (payload: Bytes) => void, onResumed?: () => void): Promise<Subscription> {
     const channel = this.#channels.get(name) ?? this.#create(name);
-    const listener: Listener = { onMessage, settle: undefined };
+    const listener: Listener = { onMessage, onResumed, settle: undefined };
     channel.listeners.add(listener);
     this.#options.start();
     // Retry a subscription that was rejected on reconnect, because ACL permissions can change.
@@ -127,6 +128,7 @@ export class Subscriber {
     if (channel.asked === session) channel.asked = undefined;
     if (this.#session !== session || this.#channels.get(channel.name) !== channel) return;
     channel.isLive = true;
+    for (const { settle, onResumed } of channel.listeners) if (settle === undefined) onResumed?.();
     this.#settle(channel, undefined);
   }
 

@@ -11,6 +11,7 @@ import type {
   OutdatedRelease,
   Reply,
   Subscription,
+  UnconfirmedReply,
   WakeHandle,
   WakeListener,
 } from "../../core/engine/engine.ts";
@@ -23,13 +24,16 @@ import { STREAM_READS, streamReadOf } from "./blocking/stream-read.ts";
 import { commandHead } from "./call/call.ts";
 import { Dispatcher, type Route } from "./call/dispatch.ts";
 import { NativeForm, type NativeMode } from "./call/native-form.ts";
+import type { Operation } from "./call/pending-call.ts";
 import { loadClient, loadNodes } from "./client.ts";
 import type { CallerClient } from "./client-types.ts";
 import { ClusterMap } from "./cluster/cluster-map.ts";
 import { ClusterSite } from "./cluster/cluster-site.ts";
 import { behindNat, borrowNodes, type NodeSource } from "./cluster/node-source.ts";
 import { parseConnection, type ValkeyConnectionOptions } from "./connection.ts";
-import { DurableAdds } from "./durability/durable-adds.ts";
+import { isConfirmedChannel } from "./durability/confirmed-commands.ts";
+import { ConfirmedMessages } from "./durability/confirmed-messages.ts";
+import { DurableWrites } from "./durability/durable-writes.ts";
 import { assertCanConfirm, type Durability } from "./durability/requirement.ts";
 import { assertEngineOptions } from "./engine-options.ts";
 import { type Ask, passFence } from "./fence.ts";
@@ -92,11 +96,12 @@ export class ValkeyEngine implements Engine {
   readonly kind = "valkey";
   readonly ports: Ports;
   readonly wireVersion: string;
+  readonly actAndConfirm: Engine["actAndConfirm"];
   readonly #isReadonly: boolean;
   readonly #dispatcher: Dispatcher;
   readonly #subscriber: Subscriber;
   readonly #native: NativeForm;
-  readonly #durableAdds: DurableAdds | undefined;
+  readonly #durableWrites: DurableWrites | undefined;
   #hasBeenReady = false;
   readonly #site: Site;
   readonly #listeners = new Set<(state: EngineState) => void>();
@@ -126,14 +131,18 @@ export class ValkeyEngine implements Engine {
       logger: ports.logger,
       isCluster: route !== undefined,
     });
-    this.#durableAdds = durability === undefined ? undefined : new DurableAdds(durability, ports);
+    const writes = durability === undefined ? undefined : new DurableWrites(durability, ports);
+    this.#durableWrites = writes;
+    if (writes?.requirement.claims) {
+      this.actAndConfirm = (verb, keys, args) => this.#actAndConfirm(writes, { verb, keys, args });
+    }
     this.#dispatcher = new Dispatcher({
       ports,
       name,
       offline: options.offline ?? "wait",
       timeoutMs,
       pendingMax: options.maxPending ?? PENDING_MAX_DEFAULT,
-      unconfirmedCount: () => this.#durableAdds?.pendingCount ?? 0,
+      unconfirmedCount: () => this.#durableWrites?.pendingCount ?? 0,
       whyDown: () => this.#site.cause,
       onReadonly: () => this.#site.renew(),
       form: this.#native,
@@ -144,7 +153,7 @@ export class ValkeyEngine implements Engine {
       ports,
       beatMs: options.beatMs ?? BEAT_MS_DEFAULT,
       dispatcher: this.#dispatcher,
-      durableAdds: this.#durableAdds,
+      durableWrites: this.#durableWrites,
       subscriber: this.#subscriber,
       fence: (ask) => this.#fence(ask),
       inspect: async (ask) => {
@@ -189,7 +198,7 @@ export class ValkeyEngine implements Engine {
       if (this.#isReadonly && !SCRIPTS[verb].readonly) return reject(onlyReads(verb));
       const content = this.#native.contentOf({ verb, keys, args });
       const end = { onDone: resolve, onFailed: reject };
-      this.#dispatcher.start(content, this.#durableAdds?.guard(end, { command: verb, key: keys[0] }) ?? end);
+      this.#dispatcher.start(content, this.#durableWrites?.guard(end, { command: verb, key: keys[0] }) ?? end);
     });
   }
 
@@ -204,7 +213,7 @@ export class ValkeyEngine implements Engine {
         return reject(new EchoMQError("unsupported", text));
       }
       const end = { onDone: resolve, onFailed: reject };
-      const guarded = this.#durableAdds?.guard(end, { command: head.name.toUpperCase(), key: args[0] });
+      const guarded = this.#durableWrites?.guard(end, { command: head.name.toUpperCase(), key: args[0] });
       this.#dispatcher.start({ head, args }, guarded ?? end);
     });
   }
@@ -214,12 +223,24 @@ export class ValkeyEngine implements Engine {
     return this.#site.primaries?.() ?? [(parts) => this.command(parts)];
   }
 
-  confirmDurable(key: Bytes): Promise<void> {
-    return new Promise((resolve, reject) => {
-      const end = this.#durableAdds?.confirming({ onDone: () => resolve(), onFailed: reject }, key);
-      // The read only finds the session of the server that owns the key.
-      if (end === undefined) resolve();
-      else this.#dispatcher.start({ head: commandHead("EXISTS"), args: [key] }, end);
+  async confirmDurable(key: Bytes): Promise<void> {
+    if (this.#durableWrites !== undefined) await (await this.#beginConfirmation(this.#durableWrites, key))();
+  }
+
+  /** The read only finds the session of the server that owns the key. */
+  #beginConfirmation(writes: DurableWrites, key: Bytes): Promise<() => Promise<void>> {
+    return new Promise((resolve, onFailed) => {
+      const end = writes.unconfirmed(key, { onReply: ({ confirm }) => resolve(confirm), onFailed });
+      this.#dispatcher.start({ head: commandHead("EXISTS"), args: [key] }, end);
+    });
+  }
+
+  #actAndConfirm(writes: DurableWrites, operation: Operation): Promise<UnconfirmedReply> {
+    return new Promise((onReply, onFailed) => {
+      if (this.#refusal !== undefined) return onFailed(this.#refusal);
+      if (this.#isReadonly) return onFailed(onlyReads(operation.verb));
+      const end = writes.unconfirmed(operation.keys[0] ?? "", { onReply, onFailed });
+      this.#dispatcher.start(this.#native.contentOf(operation), end);
     });
   }
 
@@ -231,9 +252,19 @@ export class ValkeyEngine implements Engine {
     return this.#site.listenForEntries(key, listener);
   }
 
-  subscribe(channel: Bytes, onMessage: (payload: Bytes) => void): Promise<Subscription> {
+  subscribe(channel: Bytes, onMessage: (payload: Bytes) => void, onResumed?: () => void): Promise<Subscription> {
     if (this.#refusal !== undefined) return Promise.reject(this.#refusal);
-    return this.#subscriber.subscribe(channel, onMessage);
+    const writes = this.#durableWrites;
+    if (writes === undefined || !isConfirmedChannel(writes.requirement, channel)) {
+      return this.#subscriber.subscribe(channel, onMessage, onResumed);
+    }
+    const messages = new ConfirmedMessages({
+      clock: this.ports.clock,
+      begin: () => this.#beginConfirmation(writes, channel),
+      onMessage,
+      onError: (error) => this.ports.logger.error("A subscription listener threw an error.", { error }),
+    });
+    return this.#subscriber.subscribe(channel, messages.receive, onResumed).then((held) => messages.endingWith(held));
   }
 
   onState(listener: (state: EngineState) => void): () => void {
@@ -255,7 +286,7 @@ export class ValkeyEngine implements Engine {
     await this.#site.endWaits();
     this.#dispatcher.refuse(reason);
     this.#subscriber.refuse(reason);
-    await Promise.all([this.#site.close(), this.#durableAdds?.close(reason)]);
+    await Promise.all([this.#site.close(), this.#durableWrites?.close(reason)]);
     this.#listeners.clear();
   }
 
@@ -280,7 +311,7 @@ export class ValkeyEngine implements Engine {
     this.#setState("down");
     this.#notifyWaiters(error);
     void this.#site.close();
-    void this.#durableAdds?.close(error);
+    void this.#durableWrites?.close(error);
   }
 
   #notifyWaiters(error: EchoMQError | undefined): void {

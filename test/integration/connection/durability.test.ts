@@ -166,6 +166,8 @@ it.each([
   ["memory:", { replicas: -1 }, "invalid_option"],
   ["memory:", { fsync: "always" }, "invalid_option"],
   ["memory:", { replicas: 1, timeout: 0 }, "invalid_option"],
+  ["memory:", { claims: true }, "invalid_option"],
+  ["memory:", { replicas: 1, claims: "yes" }, "invalid_option"],
   ["memory:", { replica: 1 }, "unknown_option"],
 ])("%s with durability %j throws %s", (connection, durability, code) => {
   const options = { connection, durability: durability as never };

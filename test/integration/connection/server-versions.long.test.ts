@@ -6,6 +6,7 @@ import { EventStream, exportQueues, importQueues, Queue, Worker } from "../../..
 import { CONDA_SERVERS, condaServer } from "../../server/conda-server.ts";
 import { nativeModule, whyNoNative } from "../../server/native-module.ts";
 import { startCluster } from "../../server/start-cluster.ts";
+import { startReplica } from "../../server/start-server.ts";
 import { openEngine, until } from "../valkey/setup-engine.ts";
 import { closing, everydayUse, ownServer } from "./everyday-use.ts";
 
@@ -25,6 +26,19 @@ describe.each(Object.keys(CONDA_SERVERS) as (keyof typeof CONDA_SERVERS)[])("%s"
     await importQueues(exportQueues({ connection, queues: ["mail"] }), { connection: to.url });
     expect(Number(await to.command("PTTL", "emq:{mail}:de:d")) / 3_600_000).toBeCloseTo(1, 1);
     expect(await to.command("XLEN", "emq:{mail}:stream:paid")).toBe(1);
+  });
+
+  it("confirms adds on a replica, and confirms earlier writes when memory is full", async () => {
+    const options = { ...(await condaServer(name)), config: { "repl-diskless-sync-delay": "0" } };
+    const primary = await ownServer({ ...options, tcp: true });
+    const replica = await startReplica(primary, options);
+    onTestFinished(() => replica.stop());
+    const durability = { replicas: 1, fsync: false, claims: false, timeoutMs: 30_000 };
+    const engine = openEngine({ connection: primary.url, durability });
+    const { id } = await closing(new Queue("mail", { connection: engine })).add("a", {});
+    expect(await replica.command("EXISTS", `emq:{mail}:job:${id}`)).toBe(1);
+    await primary.command("CONFIG", "SET", "maxmemory", "1");
+    await expect(engine.confirmDurable("emq:{mail}:pending")).resolves.toBeUndefined();
   });
 
   it("reports full memory by its code", async () => {

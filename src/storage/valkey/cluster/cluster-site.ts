@@ -346,7 +346,7 @@ export class ClusterSite implements Site {
 
   #risen(address: string, session: Session): void {
     this.#map.setSession(address, session);
-    this.#options.durableAdds?.onUp(session, this.#sourceNow().client(address));
+    this.#options.durableWrites?.onUp(session, this.#sourceNow().client(address));
     this.#options.dispatcher.onUp(session);
     this.#wakeWaiters();
     this.#settle();
@@ -362,7 +362,7 @@ export class ClusterSite implements Site {
     const session = this.#map.sessionOf(address);
     if (session === undefined) return;
     this.#map.setSession(address, undefined);
-    this.#options.durableAdds?.onDown(session, cause);
+    this.#options.durableWrites?.onDown(session, cause);
     this.#options.dispatcher.onDown(cause, session);
   }
 

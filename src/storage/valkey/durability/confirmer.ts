@@ -5,7 +5,7 @@
  * first writes a marker there: replication and the AOF are ordered, so a durable marker implies that everything before
  * it is durable. That includes a resent add which found its job and wrote nothing.
  *
- * Invariants: a round covers only adds whose reply came before its marker was sent, and both sockets lead to the same
+ * Invariants: a round covers only calls whose reply came before its marker was sent, and both sockets lead to the same
  * server process, which the run ID proves.
  */
 
@@ -21,8 +21,11 @@ import { BEAT_TIMEOUT_MS, Link } from "../session/link.ts";
 import { infoField } from "../suitability.ts";
 import { type Durability, repliesAreDurable, shortfallOf, waitCommand } from "./requirement.ts";
 
-/** A write that no other client can observe, and that also works at `maxmemory`. */
-const MARKER_SCRIPT = "#!lua flags=allow-oom\nredis.call('SET', KEYS[1], '') return redis.call('DEL', KEYS[1])";
+/**
+ * A write that no other client can observe. Once a script has sent a write command it may go on at `maxmemory`, so it
+ * starts with a `DEL`. The flag `allow-oom` would need Redis 7.
+ */
+const MARKER_SCRIPT = "redis.call('DEL', KEYS[1]) redis.call('SET', KEYS[1], '') return redis.call('DEL', KEYS[1])";
 
 /** Longest single `WAIT`, in ms. Far below the timeout of the heartbeat that queues behind it. */
 const WAIT_MS_MAX = 1000;
@@ -38,12 +41,12 @@ interface Waiter {
 export interface ConfirmerOptions {
   readonly durability: Durability;
   readonly ports: Ports;
-  /** The session that carries the adds, and the client that it came from. */
+  /** The session that carries the writes, and the client that it came from. */
   readonly session: Session;
   readonly client: Client;
 }
 
-/** Lives as long as its command session. Its own socket opens at the first add. */
+/** Lives as long as its command session. Its own socket opens at the first confirmation. */
 export class Confirmer {
   readonly #options: ConfirmerOptions;
   readonly #link: Link;
@@ -99,7 +102,7 @@ export class Confirmer {
     });
   }
 
-  /** Rejects the unconfirmed adds and closes the socket. */
+  /** Rejects the unconfirmed calls and closes the socket. */
   close(error: EchoMQError): Promise<void> {
     this.#settle(this.#waiters, error);
     return this.#link.close();
@@ -130,7 +133,7 @@ export class Confirmer {
     this.#isRunning = false;
   }
 
-  /** Returns when the round is durable or none of its adds is waiting any more. */
+  /** Returns when the round is durable or none of its calls is waiting any more. */
   async #waitFor(round: readonly Waiter[], question: Ask): Promise<void> {
     const { durability } = this.#options;
     // Half the timeout, so that an add that times out can report what was missing.
@@ -176,6 +179,6 @@ export function lostBeforeConfirmation(cause: unknown): EchoMQError {
 }
 
 function notDurable(reason: string): EchoMQError {
-  const text = `The primary stored the add, but it is not confirmed as durable: ${reason.replace(/\.$/, "")}.`;
+  const text = `The primary stored the write, but it is not confirmed as durable: ${reason.replace(/\.$/, "")}.`;
   return new EchoMQError("not_durable", `${text} The job may still run.`, { details: { sent: true } });
 }

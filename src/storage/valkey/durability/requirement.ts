@@ -10,6 +10,8 @@ import { infoField } from "../suitability.ts";
 export interface Durability {
   readonly replicas: number;
   readonly fsync: boolean;
+  /** Whether claims and completions are confirmed too. */
+  readonly claims: boolean;
   readonly timeoutMs: number;
 }
 

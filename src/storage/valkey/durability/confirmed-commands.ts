@@ -1,0 +1,63 @@
+/** Lists the commands whose replies wait until the server's writes are durable. */
+
+import type { Reply } from "../../../core/engine/engine.ts";
+import type { Bytes } from "../../../protocol/bytes.ts";
+import type { Verb } from "../../../protocol/verbs.generated.ts";
+import type { Durability } from "./requirement.ts";
+
+/** Commands that store new work for a caller. */
+const ADDS: ReadonlySet<string> = new Set<Verb | "XADD">([
+  "ADMIT",
+  "PUT",
+  "RELAY",
+  "ENQUEUE",
+  "GENQUEUE",
+  "SCHEDULE",
+  "FLOW",
+  "HOLD",
+  "CHILD",
+  "EXPECT",
+  "REPEAT",
+  "FIRENOW",
+  "XADD",
+]);
+
+/** Commands that store something whose only other copy the caller deletes next. */
+const HANDOVERS: ReadonlySet<string> = new Set<Verb>(["FDELIVER", "FFAIL"]);
+
+/** Commands that claim or finish jobs. A worker sends its own through `Engine.actAndConfirm` instead. */
+const CLAIMS: ReadonlySet<string> = new Set<Verb>([
+  "TURN",
+  "OWNED",
+  "TAKE",
+  "CYCLE",
+  "CLAIM",
+  "BCLAIM",
+  "GCLAIM",
+  "GBCLAIM",
+  "GWCLAIM",
+  "COMPLETE",
+  "ACK",
+]);
+
+/** Decides from a reply whether it must wait. */
+export type ReplyTest = (reply: Reply) => boolean;
+
+const EVERY_REPLY: ReplyTest = () => true;
+
+/** `RESULT` replies with a state, an outcome letter and a value. The letter is empty for an unfinished job. */
+const hasOutcome: ReplyTest = (reply) => Array.isArray(reply) && reply[1] !== "";
+
+/** Returns which replies to a command must wait; `undefined` if none. `key` is its first key. */
+export function confirmedReplies({ claims }: Durability, command: string, key: Bytes): ReplyTest | undefined {
+  if (ADDS.has(command) || HANDOVERS.has(command)) return EVERY_REPLY;
+  if (!claims) return undefined;
+  if (command === "RESULT") return hasOutcome;
+  // The outbox reports a child's completion to its parent, which may be on another node.
+  return CLAIMS.has(command) || (command === "LRANGE" && key.endsWith("}:flow:outbox")) ? EVERY_REPLY : undefined;
+}
+
+/** Whether the messages of a channel report completions, and so must wait too. */
+export function isConfirmedChannel({ claims }: Durability, channel: Bytes): boolean {
+  return claims && (channel.endsWith("}:events") || channel.endsWith("}:results"));
+}

@@ -1,0 +1,76 @@
+/**
+ * Delays replies until the server's writes are durable. confirmed-commands.ts lists the commands.
+ *
+ * Those commands still travel on the shared command socket, so they keep their order relative to other calls.
+ */
+
+import type { UnconfirmedReply } from "../../../core/engine/engine.ts";
+import type { Ports } from "../../../core/engine/ports.ts";
+import type { Bytes } from "../../../protocol/bytes.ts";
+import type { EchoMQError } from "../../../protocol/errors.ts";
+import type { CallEnd } from "../call/pending-call.ts";
+import type { Client, Session } from "../client-types.ts";
+import { confirmedReplies } from "./confirmed-commands.ts";
+import { Confirmer, lostBeforeConfirmation } from "./confirmer.ts";
+import type { Durability } from "./requirement.ts";
+
+/** One {@link Confirmer} for each command session of an engine. */
+export class DurableWrites {
+  readonly requirement: Durability;
+  readonly #ports: Ports;
+  readonly #confirmers = new Map<Session | undefined, Confirmer>();
+
+  constructor(durability: Durability, ports: Ports) {
+    this.requirement = durability;
+    this.#ports = ports;
+  }
+
+  /** Calls that have a reply and wait for confirmation. */
+  get pendingCount(): number {
+    return [...this.#confirmers.values()].reduce((sum, confirmer) => sum + confirmer.pendingCount, 0);
+  }
+
+  onUp(session: Session, client: Client): void {
+    this.#confirmers.set(session, new Confirmer({ durability: this.requirement, ports: this.#ports, session, client }));
+  }
+
+  onDown(session: Session, cause: unknown): void {
+    void this.#confirmers.get(session)?.close(lostBeforeConfirmation(cause));
+    this.#confirmers.delete(session);
+  }
+
+  /** Wraps `end` so that a reply that must wait succeeds only once it is durable. `key` is the command's first key. */
+  guard(end: CallEnd, { command, key = "" }: { readonly command: string; readonly key: Bytes | undefined }): CallEnd {
+    const mustWait = confirmedReplies(this.requirement, command, key);
+    if (mustWait === undefined) return end;
+    const onFailed = (error: EchoMQError): void => end.onFailed(error);
+    return this.unconfirmed(key, {
+      onFailed,
+      onReply: ({ reply, confirm }) => {
+        if (mustWait(reply)) confirm().then(() => end.onDone(reply), onFailed);
+        else end.onDone(reply);
+      },
+    });
+  }
+
+  /** Returns a call's end that passes on the reply at once, with a confirmation bound to the server that sent it. */
+  unconfirmed(
+    key: Bytes,
+    { onReply, onFailed }: { onReply: (reply: UnconfirmedReply) => void; onFailed: (error: EchoMQError) => void },
+  ): CallEnd {
+    return { onFailed, onDone: (reply, session) => onReply({ reply, confirm: () => this.#confirm(session, key) }) };
+  }
+
+  #confirm(session: Session | undefined, key: Bytes): Promise<void> {
+    const confirmer = this.#confirmers.get(session);
+    if (confirmer === undefined) return Promise.reject(lostBeforeConfirmation("the connection closed"));
+    // The queue's own prefix keeps the marker in its hash slot and within its ACL pattern.
+    return confirmer.confirm(`${key.slice(0, key.indexOf("}") + 1)}:durable`);
+  }
+
+  async close(reason: EchoMQError): Promise<void> {
+    const confirmers = [...this.#confirmers.values()];
+    this.#confirmers.clear();
+    await Promise.all(confirmers.map((confirmer) => confirmer.close(reason)));
+  }
+}
