@@ -41,6 +41,8 @@ export interface Ports {
   /** Runs `action` after pending I/O, like `setImmediate`. */
   later(action: () => void): void;
   readonly logger: Logger;
+  /** Makes the process exit with a non-zero code when it ends, after a fatal error that nobody handles. */
+  readonly markFailed?: () => void;
   /** The default worker polling interval in ms, unless `beat` is set. Default 1 s. Intended for simulations. */
   readonly beatMs?: number;
   /** Identifies this process in `owner` fields and logs: `host:pid:boot`, unique per process start. */

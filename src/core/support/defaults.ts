@@ -155,8 +155,8 @@ export const WORKER_ID_BYTES_MAX = 1024;
 /** Maximum job names in a worker's `timeouts` option. */
 export const TIMEOUT_NAMES_MAX = 1000;
 
-/** How long `worker.close` waits for handlers by default. */
-export const WORKER_CLOSE_MS_DEFAULT = 30_000;
+/** How long `worker.close` waits for handlers by default. It leaves time to requeue before a kill at 30 s. */
+export const WORKER_CLOSE_MS_DEFAULT = 25_000;
 
 /** Default and maximum `maxDepth` of a flow. */
 export const FLOW_DEPTH_DEFAULT = 8;

@@ -163,7 +163,7 @@ export class StreamConsumerCore implements AsyncDisposable {
    * Stops reading, waits for running handlers and releases the remaining records. Unstarted records do not use a
    * delivery. Idempotent.
    *
-   * @param options.timeout how long handlers may take; default 30 s.
+   * @param options.timeout how long handlers may take; default 25 s.
    */
   close(options: { readonly timeout?: Duration } = {}): Promise<void> {
     assertKnownOptions(options, { owner: "close", known: ["timeout"] });

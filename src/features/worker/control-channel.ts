@@ -17,6 +17,8 @@ export interface ControlChannelOptions {
   readonly logger: Logger;
   /** The job may have been cancelled. */
   readonly onCancel: (id: string) => void;
+  /** Messages are arriving now, and earlier ones were missed. */
+  readonly onSubscribed: () => void;
   /** The worker may have been paused or resumed. */
   readonly onPause: () => void;
   /** Prefetched jobs must not start. */
@@ -52,9 +54,11 @@ export class ControlChannel {
   }
 
   async #subscribe(): Promise<Subscription | undefined> {
-    const { engine, channel, logger } = this.#options;
+    const { engine, channel, logger, onSubscribed } = this.#options;
     try {
-      return await engine.subscribe(channel, (message) => this.#hear(message));
+      const subscription = await engine.subscribe(channel, (message) => this.#hear(message), onSubscribed);
+      onSubscribed();
+      return subscription;
     } catch (error) {
       logger.debug("Could not subscribe to cancellations and pauses; polling for them instead", { error });
       this.#subscription = undefined;

@@ -220,8 +220,7 @@ export class WorkerParts {
         this.loop.expectOtherNames();
         this.#reporter.unknownName(unknown);
       },
-      onStuck: (attempt, reason) =>
-        this.#reporter.stuck(attempt, reason, this.host === undefined ? "still runs" : "is being killed"),
+      onStuck: (attempt, reason) => this.#reporter.stuck(attempt, reason, this.host?.stuckFate ?? "still runs"),
       childrenOf: (attempt) => new AttemptChildren(family, attempt),
       isBatchDone: ({ id }) => isBatchDone(this.#engine, this.#options.queue, id),
       onSettled: (attempt) => this.loop.settle(attempt),
@@ -328,6 +327,7 @@ export class WorkerParts {
         this.loop.recallJob(id);
         void this.leases.lookForCancel(id);
       },
+      onSubscribed: () => this.leases.kick(),
       onOtherNames: () => this.pace.alert(),
       onRecall: () => {
         this.loop.recall();

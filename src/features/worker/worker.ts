@@ -136,13 +136,15 @@ export class WorkerCore<Payloads = Record<string, unknown>, Result = unknown> im
    * At the deadline, handlers are aborted (`closing`) and their jobs requeued without using an attempt. It also
    * finishes during an outage; unacknowledged jobs run again when their leases expire.
    *
-   * @param options.timeout how long to wait; default 30 s, and 0 requeues immediately. The earliest deadline of all
+   * @param options.timeout how long to wait; default 25 s, and 0 requeues immediately. The earliest deadline of all
    *   calls applies.
    */
   close(options: { readonly timeout?: Duration } = {}): Promise<void> {
     assertKnownOptions(options, { owner: "close", known: ["timeout"], foreign: { force: "use timeout: 0" } });
     const timeoutMs = durationMs(options.timeout ?? WORKER_CLOSE_MS_DEFAULT, "timeout");
-    return this.#life.close(timeoutMs);
+    const closed = this.#life.close(timeoutMs);
+    this.requeueUnstarted();
+    return closed;
   }
 
   /** Calls {@link WorkerCore.close} when an `await using` scope ends. */
@@ -196,8 +198,10 @@ export class WorkerCore<Payloads = Record<string, unknown>, Result = unknown> im
     return this;
   }
 
-  /** Called on a pause, for subclasses that hold jobs back before handling them. */
-  protected requeueUnstarted(): void {}
+  /** Requeues the jobs that wait for a sandbox or a batch. */
+  protected requeueUnstarted(): void {
+    this.#parts.host?.requeueWaiting();
+  }
 
   /** Monitoring hook for children that a handler adds. */
   protected tellAdded(_jobs: readonly AddedFlowJob[]): void {}

@@ -1,8 +1,8 @@
 /**
  * Graceful shutdown on process signals.
  *
- * The first signal closes everything under one deadline and lets the process exit naturally. A second signal exits
- * immediately; jobs in flight run again when their leases expire.
+ * The first signal closes everything under one deadline and lets the process exit naturally. A second signal, a second
+ * or more later, exits immediately; jobs in flight run again when their leases expire.
  */
 
 import { WORKER_CLOSE_MS_DEFAULT } from "../../core/support/defaults.ts";
@@ -19,13 +19,16 @@ export interface Closable {
 
 /** Options of {@link closeOnSignal}. */
 export interface CloseOnSignalOptions {
-  /** How long handlers may take; default 30 s. Keep it below your platform's termination grace period. */
+  /** How long handlers may take; default 25 s. Keep it below your platform's termination grace period. */
   readonly timeout?: Duration;
   /** Signals to handle. Default `SIGTERM` and `SIGINT`. */
   readonly signals?: readonly `SIG${string}`[];
   /** Called after shutdown with any close errors. Use it to flush logs or exit. */
   readonly onClosed?: (faults: readonly unknown[]) => void;
 }
+
+/** A repeat within this many ms is the same signal, forwarded by a launcher such as npm or `node --watch`. */
+const FORWARDED_SIGNAL_MS = 1000;
 
 /** Conventional exit codes: 128 plus the signal number. */
 const EXIT_CODES: Readonly<Partial<Record<NodeJS.Signals, number>>> = { SIGHUP: 129, SIGINT: 130, SIGTERM: 143 };
@@ -43,10 +46,11 @@ export function closeOnSignal(what: Closable | readonly Closable[], options: Clo
   const { signals = ["SIGTERM", "SIGINT"], onClosed } = options;
   const timeoutMs = durationMs(options.timeout ?? WORKER_CLOSE_MS_DEFAULT, "timeout");
   const all = checked(what);
-  let isClosing = false;
+  let firstAt: number | undefined;
   const onSignal = (signal: NodeJS.Signals): void => {
-    if (isClosing) process.exit(EXIT_CODES[signal] ?? 1);
-    isClosing = true;
+    if (firstAt !== undefined && performance.now() - firstAt < FORWARDED_SIGNAL_MS) return;
+    if (firstAt !== undefined) process.exit(EXIT_CODES[signal] ?? 1);
+    firstAt = performance.now();
     void closeAll(all, timeoutMs).then((faults) => {
       stop();
       onClosed?.(faults);

@@ -13,6 +13,7 @@ const TIMER_MS_MAX = 2 ** 31 - 1;
 interface Platform {
   readonly process?: {
     readonly pid?: number;
+    exitCode?: number | string | undefined;
     readonly stderr?: { write(line: string): unknown };
     nextTick?(action: () => void): void;
     getBuiltinModule?(name: string): { hostname?(): string; setImmediate?(action: () => void): unknown } | undefined;
@@ -74,6 +75,9 @@ export function nodePorts(): Ports {
       platform.process?.getBuiltinModule?.("node:timers")?.setImmediate ??
       laterByMessage(),
     logger,
+    markFailed() {
+      if (platform.process !== undefined) platform.process.exitCode ||= 1;
+    },
     processName,
   };
 }

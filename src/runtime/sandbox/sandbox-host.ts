@@ -8,6 +8,7 @@ import { thisThread } from "./this-thread.ts";
 
 /** The handlers of a module, run in child processes or worker threads. */
 export class SandboxHost extends HandlerHost {
+  readonly stuckFate = "is being killed";
   readonly #settings: SandboxSettings;
   #worker: HostedWorker | undefined;
   #pool: SandboxPool | undefined;
@@ -39,6 +40,10 @@ export class SandboxHost extends HandlerHost {
   run(run: HostedRun): Promise<unknown> {
     if (this.#pool === undefined) throw new EchoMQError("internal", "A job started before its sandbox was ready");
     return this.#pool.run(run);
+  }
+
+  requeueWaiting(): void {
+    this.#pool?.requeueWaiting();
   }
 
   async stop(): Promise<void> {

@@ -81,10 +81,15 @@ export class SandboxPool {
     });
   }
 
+  /** Requeues the jobs that wait for a sandbox. */
+  requeueWaiting(): void {
+    this.#rejectWaiting(new GiveBackError());
+  }
+
   /** Resolves when every sandbox has exited. */
   async stop(): Promise<void> {
     this.#isStopped = true;
-    this.#rejectWaiting(new GiveBackError());
+    this.requeueWaiting();
     for (const sandbox of this.#usable) sandbox.end();
     await Promise.all(this.#exits);
   }

@@ -69,8 +69,9 @@ describe("a process with a queue and workers", () => {
     const { child, ready, ended } = start(server().url, "signal");
     await ready;
     child.kill("SIGINT");
-    child.kill("SIGTERM");
-    const [code] = await ended;
+    // Repeats count only after the first second.
+    const repeat = setInterval(() => child.kill("SIGTERM"), 200);
+    const [code] = await ended.finally(() => clearInterval(repeat));
     expect([130, 143]).toContain(code);
   }, 120_000);
 });

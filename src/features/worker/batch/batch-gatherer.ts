@@ -14,6 +14,7 @@ import { EchoMQError } from "../../../protocol/errors.ts";
 import { quote } from "../../../protocol/quote.ts";
 import { DelayedError, GiveBackError } from "../../retry/control-error.ts";
 import type { Context } from "../handler/context.ts";
+import { HandlerHost, type HostedRun, type HostedWorker } from "../handler/handler-host.ts";
 import { controlOfThrown } from "../handler/settlement.ts";
 import type { WorkerJob } from "../handler/worker-job.ts";
 import { decide } from "./batch-policy.ts";
@@ -66,6 +67,7 @@ export interface BatchGathererOptions {
 interface Member {
   readonly job: WorkerJob;
   readonly context: Context;
+  readonly onBegin: () => void;
   readonly resolve: (result: unknown) => void;
   readonly reject: (error: unknown) => void;
 }
@@ -89,7 +91,10 @@ interface Batch {
   readonly outcomes: Map<string, Outcome>;
 }
 
-export class BatchGatherer {
+export class BatchGatherer extends HandlerHost {
+  readonly stuckFate = "still runs";
+  #concurrency: number;
+  #stopGraceMs = 0;
   readonly #options: BatchGathererOptions;
   /** Open batches by lane, or under "" when lanes are ignored. */
   readonly #gatherings = new Map<string, Gathering>();
@@ -100,14 +105,38 @@ export class BatchGatherer {
   #isClosed = false;
 
   constructor(options: BatchGathererOptions) {
+    super();
     this.#options = options;
+    this.#concurrency = options.concurrency;
+  }
+
+  /** Maximum concurrent batches. */
+  get concurrency(): number {
+    return this.#concurrency;
+  }
+
+  set concurrency(value: number) {
+    this.#concurrency = value;
+    this.#fillSlots();
+  }
+
+  attach(worker: HostedWorker): void {
+    this.#stopGraceMs = worker.stopGraceMs;
+  }
+
+  ready(): Promise<void> {
+    return Promise.resolve();
+  }
+
+  async stop(): Promise<void> {
+    this.close();
   }
 
   /** The per-job handler. Resolves or rejects with the job's verdict. */
-  add(job: WorkerJob, context: Context): Promise<unknown> {
+  run({ job, context, onBegin }: HostedRun): Promise<unknown> {
     if (this.#isClosed) return Promise.reject(new GiveBackError());
     const ending = new Promise((resolve, reject) => {
-      const member: Member = { job, context, resolve, reject };
+      const member: Member = { job, context, onBegin, resolve, reject };
       const gathering = this.#gatheringFor(this.#options.byLane ? job.lane : undefined);
       gathering.members.push(member);
       context.signal.addEventListener("abort", () => this.#leave(gathering, member), { once: true });
@@ -172,7 +201,7 @@ export class BatchGatherer {
     const { minSize, timeoutMs, ports } = this.#options;
     const elapsedMs = Math.max(0, Math.floor(ports.clock.now() - gathering.openedAt));
     // A ready batch keeps growing until a slot is free.
-    if (this.#runningCount >= this.#options.concurrency) return;
+    if (this.#runningCount >= this.#concurrency) return;
     // Crash suspects run one at a time, and each would hold up the whole worker for `timeout`.
     const sizeNeeded = gathering.members[0]?.job.crashes === 0 ? minSize : 1;
     if (decide(gathering.members.length, elapsedMs, sizeNeeded, timeoutMs) !== "wait") this.#close(gathering);
@@ -189,7 +218,7 @@ export class BatchGatherer {
   }
 
   #runFull(): void {
-    while (this.#runningCount < this.#options.concurrency) {
+    while (this.#runningCount < this.#concurrency) {
       const gathering = this.#full.shift();
       if (gathering === undefined) return;
       if (gathering.members.length > 0) void this.#run(gathering);
@@ -203,18 +232,40 @@ export class BatchGatherer {
     for (const { job } of members) this.#batches.set(job, batch);
     const contexts = new Map(members.map(({ job, context }) => [job.id, context]));
     const jobs = members.map(({ job }) => job);
-    try {
-      const answer = await runInCleanContext(this.#options.handler, jobs, {
-        lane,
-        of: ({ id }) => contextOf(contexts, id),
-      });
-      this.#applyVerdicts(members, answer);
-    } catch (error) {
-      for (const { reject } of members) reject(error);
-    }
+    for (const { onBegin } of members) onBegin();
+    await this.#holdSlot(members, async () => {
+      try {
+        const of: BatchContext["of"] = ({ id }) => contextOf(contexts, id);
+        this.#applyVerdicts(members, await runInCleanContext(this.#options.handler, jobs, { lane, of }));
+      } catch (error) {
+        for (const { reject } of members) reject(error);
+      }
+    });
     // Batches that block the event loop must not run back to back, or leases expire and pauses go unnoticed.
     await new Promise<void>((resolve) => this.#options.ports.later(resolve));
     this.#runningCount -= 1;
+    this.#fillSlots();
+  }
+
+  /** Resolves when `run` ends, or when it has ignored the abort of all its jobs for the grace period. */
+  #holdSlot(members: readonly Member[], run: () => Promise<void>): Promise<void> {
+    return new Promise((resolve) => {
+      let liveCount = members.length;
+      let grace: Timer | undefined;
+      const onAbort = (): void => {
+        liveCount -= 1;
+        if (liveCount === 0) grace = this.#options.ports.clock.after(this.#stopGraceMs, resolve, { background: true });
+      };
+      for (const { context } of members) context.signal.addEventListener("abort", onAbort, { once: true });
+      void run().then(() => {
+        liveCount = -1;
+        grace?.cancel();
+        resolve();
+      });
+    });
+  }
+
+  #fillSlots(): void {
     this.#runFull();
     for (const gathering of this.#gatherings.values()) this.#look(gathering);
   }

@@ -13,7 +13,7 @@ import { assertBoolean, assertKnownOptions, assertWhole } from "../../../core/su
 import { EchoMQError } from "../../../protocol/errors.ts";
 import { quote } from "../../../protocol/quote.ts";
 import { WorkerCore } from "../worker.ts";
-import type { Handler, JobOf } from "../worker-events.ts";
+import type { JobOf } from "../worker-events.ts";
 import type { WorkerOptions } from "../worker-options.ts";
 import { type BatchContext, BatchGatherer, type BatchReport, type BatchVerdicts } from "./batch-gatherer.ts";
 
@@ -67,6 +67,7 @@ export class BatchWorkerCore<Payloads = Record<string, unknown>, Result = unknow
   Result
 > {
   readonly #gatherer: BatchGatherer;
+  readonly #maxSize: number;
 
   /**
    * @param lease the engine reference. `close` releases it; the caller must if this throws.
@@ -99,9 +100,9 @@ export class BatchWorkerCore<Payloads = Record<string, unknown>, Result = unknow
           );
       },
     });
-    const one = ((job, context) => gatherer.add(job, context)) as Handler<Payloads, Result>;
-    super(name, one, lease, worker);
+    super(name, gatherer, lease, worker);
     this.#gatherer = gatherer;
+    this.#maxSize = batch.maxSize;
     this.on("completed", (job) => gatherer.settled(job as never, "completed"));
     this.on(
       "failed",
@@ -112,15 +113,22 @@ export class BatchWorkerCore<Payloads = Record<string, unknown>, Result = unknow
     });
   }
 
+  /** Maximum concurrent batches. You can change it at any time, within the range of the option. */
+  override get concurrency(): number {
+    return this.#gatherer.concurrency;
+  }
+
+  override set concurrency(value: number) {
+    assertBatchConcurrency(value, this.#maxSize);
+    super.concurrency = value * this.#maxSize;
+    this.#gatherer.concurrency = value;
+  }
+
   /** Closes the worker. Jobs waiting for a batch are requeued without using an attempt. */
   override close(options: { readonly timeout?: Duration } = {}): Promise<void> {
     const closed = super.close(options);
     this.#gatherer.close();
     return closed;
-  }
-
-  protected override requeueUnstarted(): void {
-    this.#gatherer.requeueWaiting();
   }
 }
 
@@ -137,10 +145,7 @@ function split<Payloads>(options: BatchWorkerOptions<Payloads>): {
   const { minSize = 1, maxSize = SIZE_DEFAULT, timeout, concurrency = 1, oneLane = false, onBatch, ...rest } = options;
   assertWhole(maxSize, "maxSize", { min: 1, max: SIZE_MAX });
   assertWhole(minSize, "minSize", { min: 1, max: maxSize });
-  assertWhole(concurrency, "concurrency", {
-    min: 1,
-    max: Math.min(BATCHES_MAX, Math.floor(CONCURRENCY_MAX / maxSize)),
-  });
+  assertBatchConcurrency(concurrency, maxSize);
   assertBoolean(oneLane, "oneLane");
   const timeoutMs = durationMs(timeout ?? TIMEOUT_MS_DEFAULT, "timeout");
   assertWhole(timeoutMs, "timeout", { min: 1, max: 2 ** 31 - 1 });
@@ -152,6 +157,10 @@ function split<Payloads>(options: BatchWorkerOptions<Payloads>): {
     // The waiting batch already serves as prefetch.
     worker: { ...rest, concurrency: maxSize * concurrency, lookAhead: 0 },
   };
+}
+
+function assertBatchConcurrency(value: number, maxSize: number): void {
+  assertWhole(value, "concurrency", { min: 1, max: Math.min(BATCHES_MAX, Math.floor(CONCURRENCY_MAX / maxSize)) });
 }
 
 /** Hints for unsupported options. */

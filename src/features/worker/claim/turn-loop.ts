@@ -132,6 +132,8 @@ export class TurnLoop {
   #isTokenEarly = false;
   #leaveNear: () => void = () => {};
   #hasWorked = false;
+  /** A started run was dropped, so a recovered job may carry a token that a handler has already used. */
+  #hasAbandonedRun = false;
   /** The next reply is for a poll, so its jobs arrived without a wake token. */
   #isPolling = false;
   /** Client time of the last TURN or sweep. */
@@ -391,6 +393,7 @@ export class TurnLoop {
 
   /** Forgets an attempt whose lease has ended. */
   drop(attempt: Attempt): void {
+    if (attempt.isLost && attempt.phase === "running") this.#hasAbandonedRun = true;
     this.#held.end(attempt);
     this.wakeUp();
   }
@@ -630,7 +633,7 @@ export class TurnLoop {
     this.#noteAnswer();
     if (this.#isStopped) return;
     for (const job of jobs) {
-      const mayStart = !this.#takesNothing() && this.#freeSlots() > 0;
+      const mayStart = !this.#hasAbandonedRun && !this.#takesNothing() && this.#freeSlots() > 0;
       const attempt = this.#adopt(job, sentAt);
       if (!mayStart) this.#buffer.requeue(attempt);
     }

@@ -1,4 +1,4 @@
-/** The port for handlers that run outside the worker's thread. `sandbox/` implements it. */
+/** The port for handlers that start later than their claim: in a sandbox or in a batch. */
 
 import type { Logger } from "../../../core/engine/ports.ts";
 import type { TurnJob } from "../../command/turn-call.ts";
@@ -27,12 +27,16 @@ export interface HostedRun {
 export abstract class HandlerHost {
   /** The handled job names, known once it is ready; `undefined` for all. */
   names: readonly string[] | undefined;
+  /** What happens to a handler that ignores its abort signal. */
+  abstract readonly stuckFate: "still runs" | "is being killed";
   /** Called once, before any other method. Starts nothing. */
   abstract attach(worker: HostedWorker): void;
   /** Loads the handlers, once. The worker claims no job until this resolves. */
   abstract ready(): Promise<void>;
   /** Resolves with the handler's result or rejects with its error. */
   abstract run(run: HostedRun): Promise<unknown>;
+  /** Requeues the jobs whose handlers have not begun. */
+  abstract requeueWaiting(): void;
   /** Ends all handlers. Idempotent, and never rejects. */
   abstract stop(): Promise<void>;
 }

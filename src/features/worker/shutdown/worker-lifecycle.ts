@@ -157,6 +157,7 @@ export class WorkerLifecycle {
     if (!this.#reporter.events.emit("error", error)) {
       const why = causeText(error);
       this.#reporter.logger.error(`${this.#reporter.subject}: stopped after a fatal error: ${why}`);
+      this.#ports.markFailed?.();
     }
     this.#endRun();
   }

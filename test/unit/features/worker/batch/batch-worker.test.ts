@@ -396,3 +396,32 @@ function priority(id: string, value: number): [string[], string[]] {
   const args = [id, String(value)];
   return [callKeys("PRIORITY", args, { base: `emq:{${QUEUE}}:` }), args];
 }
+
+describe("a batch worker's slots", () => {
+  it("counts batches in the concurrency property", async () => {
+    const world = new BatchWorld();
+    const worker = world.batchWorker(noting().handler, { concurrency: 2, maxSize: 10 });
+    expect(worker.concurrency).toBe(2);
+    worker.concurrency = 4;
+    expect([worker.concurrency, worker.health().concurrency]).toEqual([4, 40]);
+    await world.end();
+  });
+
+  it("runs the next batch after a hung one has outlasted its timeout and grace period", async () => {
+    const world = new BatchWorld();
+    const queue = new QueueCore(QUEUE, { engine: world.engine, release: () => Promise.resolve() });
+    const adding = queue.addBulk([1, 2, 3, 4].map((data) => ({ name: "row", data, opts: { timeout: 500 } })));
+    await world.advance(10);
+    await adding;
+    const seen = new Set<unknown>();
+    const handler: BatchHandler = (jobs) => {
+      const hangs = seen.size === 0;
+      for (const { data } of jobs) seen.add(data);
+      return hangs ? new Promise(() => {}) : undefined;
+    };
+    world.batchWorker(handler, { maxSize: 2, stopGrace: 500, attempts: 1 });
+    await world.advance(3000);
+    expect(seen.size).toBe(4);
+    await world.end();
+  });
+});
