@@ -1,0 +1,192 @@
+/**
+ * The handler of every job. It follows the script in the job's data and reports what it sees. Sandboxes load a compiled
+ * copy of this file, so it imports only types.
+ */
+
+import type * as Api from "../../src/index.ts";
+import type { Outcome, Report } from "./history.ts";
+import type { JobSpec, Misstep } from "./program.ts";
+
+export type JobData = JobSpec & { readonly work?: string; readonly isParent?: boolean };
+
+export type Job = Api.WorkerJob<JobData>;
+
+export interface HandlerHost {
+  readonly api: typeof Api;
+  readonly worker: string;
+  /** Put before `a` and `b` to get the real queue names. */
+  readonly prefix: string;
+  readonly report: (report: Report) => void;
+  readonly after: (ms: number, action: () => void) => { cancel(): void };
+  /** Called when a handler starts to ignore its aborted signal. It ignores it until the promise resolves. */
+  readonly onHang: (run: string, job: Job) => Promise<void>;
+}
+
+interface Run {
+  readonly run: string;
+  readonly job: Job;
+  readonly context: Api.Context;
+  readonly host: HandlerHost;
+}
+
+interface Ending {
+  readonly outcome: Outcome;
+  readonly error?: unknown;
+}
+
+/** A job as the flow API takes it. */
+export function flowJobOf(
+  job: JobSpec,
+  prefix: string,
+  extra: { isParent?: boolean; spawner?: string } = {},
+): Api.FlowJob {
+  const { children = [], ...data } = job;
+  const { spawner, isParent = children.length > 0 } = extra;
+  const below = spawner === undefined ? {} : { spawner };
+  return {
+    name: job.name ?? "plain",
+    queueName: prefix + job.queue,
+    data: { ...data, isParent, ...(spawner === undefined ? {} : { work: `${job.label} of ${spawner}` }) },
+    opts: job.opts ?? {},
+    ...(children.length > 0 ? { children: children.map((child) => flowJobOf(child, prefix, below)) } : {}),
+  };
+}
+
+export function createHandlers(host: HandlerHost) {
+  // Sandboxes share a worker's name, so a counter alone would not be unique.
+  const salt = Math.random().toString(36).slice(2, 6);
+  let count = 0;
+  const begin = (job: Job, context: Api.Context) => start({ run: `${salt}${++count}`, job, context, host });
+  return {
+    async single(job: Job, context: Api.Context): Promise<string> {
+      const { ending, finish } = begin(job, context);
+      const ended = await ending;
+      finish(ended);
+      if (ended.outcome !== "returned") throw ended.error;
+      return job.id;
+    },
+    async batch(jobs: readonly Job[], context: Api.BatchContext): Promise<Api.BatchVerdicts> {
+      const runs = jobs.map((job) => ({ job, ...begin(job, context.of(job)) }));
+      const endings = await Promise.all(
+        runs.map(async ({ ending, finish }) => {
+          const ended = await ending;
+          // A job is suspended at once. All other outcomes wait for the end of the batch.
+          if (ended.outcome === "suspended") finish(ended);
+          return ended;
+        }),
+      );
+      const verdicts = new Map<string, Api.BatchVerdict>();
+      for (const [at, { job, finish }] of runs.entries()) {
+        const ended = endings[at]!;
+        if (ended.outcome !== "suspended") finish(ended);
+        verdicts.set(job.id, ended.outcome === "returned" ? { result: job.id } : { error: ended.error });
+      }
+      return verdicts;
+    },
+  };
+}
+
+function start(current: Run): { ending: Promise<Ending>; finish: (ending: Ending) => void } {
+  const { run, job, context, host } = current;
+  // An operator's invalid update replaces all of the data.
+  const { label = "unknown", queue = "a", isInvalid = false } = job.data as Partial<JobData>;
+  const work = job.data.work ?? (job.slotAt === undefined ? label : `${label} at ${Number(job.slotAt)}`);
+  const { id, name, lane, failures } = job;
+  const { token, signal } = context;
+  host.report({
+    type: "start",
+    run,
+    worker: host.worker,
+    queue,
+    id,
+    token,
+    label,
+    work,
+    name,
+    lane,
+    failures,
+    isInvalid,
+  });
+  const onAbort = () => host.report({ type: "abort", run, code: codeOf(signal.reason) ?? "unknown" });
+  if (signal.aborted) onAbort();
+  else signal.addEventListener("abort", onAbort);
+  return {
+    ending: perform(current).catch((error: unknown) => ({ outcome: outcomeOf(error, signal), error })),
+    finish({ outcome, error }) {
+      signal.removeEventListener("abort", onAbort);
+      host.report({ type: "end", run, outcome, code: codeOf(error) });
+    },
+  };
+}
+
+async function perform(current: Run): Promise<Ending> {
+  const { run, job, context, host } = current;
+  const { isParent, checkpoints, ms = 0, misstep, spawns = [] } = job.data;
+  if (isParent) {
+    const ids = (await context.children.results()).map(({ result }) => String(result));
+    host.report({ type: "results", run, of: "children", ids });
+  }
+  if (checkpoints) await job.updateData({ ...job.data });
+  if (ms > 0) await sleep(current, ms);
+  context.signal.throwIfAborted();
+  if (spawns.length > 0) await spawn(current, spawns);
+  return misstep !== undefined && context.token <= misstep.times
+    ? await stumble(current, misstep)
+    : { outcome: "returned" };
+}
+
+async function spawn({ run, job, context, host }: Run, spawns: readonly JobSpec[]): Promise<void> {
+  const keyed = Object.fromEntries(
+    spawns.map((spec) => [spec.label, flowJobOf(spec, host.prefix, { spawner: job.id })]),
+  );
+  await context.children.add(keyed);
+  for (const { key, id } of await context.children.pending()) {
+    if (key !== undefined && key in keyed) host.report({ type: "stored", label: key, id, outcome: "spawned" });
+  }
+  const results = Object.values(await context.children.run(keyed, job.data.wait));
+  host.report({ type: "results", run, of: "spawns", ids: results.filter((id) => typeof id === "string") });
+}
+
+async function stumble(current: Run, { does, ms = 1 }: Misstep): Promise<Ending> {
+  const { api } = current.host;
+  switch (does) {
+    case "fail":
+      return { outcome: "threw", error: new Error("scripted failure") };
+    case "give up":
+      return { outcome: "threw", error: new api.UnrecoverableError("scripted failure") };
+    case "snooze":
+      return { outcome: "postponed", error: api.snooze(ms) };
+    case "give back":
+      return { outcome: "postponed", error: new api.GiveBackError() };
+    case "rate limit":
+      return { outcome: "postponed", error: new api.RateLimitError(ms) };
+    case "hang":
+      await sleep(current, ms);
+      if (current.context.signal.aborted) await current.host.onHang(current.run, current.job);
+      return { outcome: "returned" };
+  }
+}
+
+/** Resolves after `ms`, or when the signal aborts. */
+function sleep({ host, context: { signal } }: Run, ms: number): Promise<void> {
+  return new Promise((resolve) => {
+    if (signal.aborted) return resolve();
+    const timer = host.after(ms, resolve);
+    signal.addEventListener("abort", () => {
+      timer.cancel();
+      resolve();
+    });
+  });
+}
+
+function outcomeOf(error: unknown, signal: AbortSignal): Outcome {
+  if ((error as Error).name === "ParkedError") return "suspended";
+  if (signal.aborted && error === signal.reason) return "aborted";
+  return /^(?:disconnected|timeout|server_busy|not_durable|lease_lost|closed)$/.test(codeOf(error) ?? "")
+    ? "trouble"
+    : "threw";
+}
+
+function codeOf(error: unknown): string | undefined {
+  return (error as { code?: string } | undefined)?.code;
+}

@@ -1,0 +1,55 @@
+/** Checks a history against docs/guide/guarantees.md. Each rule yields one sentence per violation. */
+
+import { Facts } from "./facts.ts";
+import type { History } from "./history.ts";
+import type { Program } from "./program.ts";
+import * as accounting from "./rules/accounting.ts";
+import * as deadlines from "./rules/deadlines.ts";
+import * as dependencies from "./rules/dependencies.ts";
+import * as exclusivity from "./rules/exclusivity.ts";
+import * as identity from "./rules/identity.ts";
+import * as stopping from "./rules/stopping.ts";
+
+/** The rules of each guarantee, by its number on the page. */
+const RULES: Record<number, readonly ((facts: Facts) => Iterable<string>)[]> = {
+  1: [dependencies.requiredChildrenCompleteFirst, dependencies.everyJobFinishes],
+  2: [
+    exclusivity.exclusiveJobsNeverOverlap,
+    exclusivity.exclusivityLastsBetweenRuns,
+    exclusivity.orderedLanesKeepOrder,
+    exclusivity.concurrencyLimitsHold,
+    exclusivity.drainOverlooksNoJob,
+  ],
+  3: [
+    deadlines.timeoutsStartWithTheHandler,
+    deadlines.onlyHandlersUseAttempts,
+    deadlines.expiryRunsUntilTheStart,
+    deadlines.stuckHandlersShowInHealth,
+  ],
+  4: [stopping.stoppedWorkersStartNothing, stopping.workersSurviveTrouble],
+  5: [
+    accounting.rejectedCallsStoreNothing,
+    accounting.operatorCallsSucceed,
+    accounting.noJobIsLost,
+    accounting.addAndWaitGetsItsResult,
+    accounting.schemasAlwaysApply,
+  ],
+  6: [accounting.retentionHolds, accounting.nothingStaysBehind],
+  7: [stopping.cancellationIsImmediate],
+  8: [accounting.streamsAcceptSeveralWriters],
+  9: [identity.workHasOneId],
+  10: [identity.tokensAreUnique, identity.completedJobsStayCompleted],
+};
+
+export interface Violation {
+  readonly guarantee: number;
+  readonly rule: string;
+  readonly text: string;
+}
+
+export function violationsOf(program: Program, history: History): Violation[] {
+  const facts = new Facts(program, history);
+  return Object.entries(RULES).flatMap(([guarantee, rules]) =>
+    rules.flatMap((rule) => [...rule(facts)].map((text) => ({ guarantee: Number(guarantee), rule: rule.name, text }))),
+  );
+}

@@ -1,0 +1,137 @@
+/**
+ * A program is plain JSON: steps that call the public API. The shrinker may delete any step, list item or option, so
+ * every part must make sense without the others.
+ */
+
+export type Options = Record<string, unknown>;
+
+/** Programs use two queues, so that flows cross queues and, on a cluster, nodes. */
+export const QUEUES = ["a", "b"] as const;
+
+export type QueueName = (typeof QUEUES)[number];
+
+/** Every queue has handlers for these job names. */
+export const JOB_NAMES = ["plain", "special"] as const;
+
+/** What a handler does instead of succeeding, while its fencing token is at most `times`. */
+export interface Misstep {
+  readonly does: "fail" | "give up" | "snooze" | "give back" | "rate limit" | "hang";
+  readonly times: number;
+  readonly ms?: number;
+}
+
+export interface JobSpec {
+  /** Unique in the program. It travels in the job's data. */
+  readonly label: string;
+  readonly queue: QueueName;
+  readonly name?: string;
+  readonly opts?: Options;
+  /** How long the handler works. */
+  readonly ms?: number;
+  readonly misstep?: Misstep;
+  /** The handler saves its data with `job.updateData`. */
+  readonly checkpoints?: boolean;
+  /** The data violates the queue's schema. */
+  readonly isInvalid?: boolean;
+  /** Children that are added with the job. */
+  readonly children?: readonly JobSpec[];
+  /** Children that the handler adds and waits for, and the options of that wait. */
+  readonly spawns?: readonly JobSpec[];
+  readonly wait?: Options;
+  /** In a graph, the labels that this job depends on. */
+  readonly needs?: readonly string[];
+  /** In a batch, the callback that this job is. */
+  readonly callback?: "onComplete" | "onSuccess" | "onDeath";
+}
+
+export interface AddStep {
+  readonly do: "add" | "addBulk" | "addAndWait" | "flow" | "chain" | "graph" | "batch";
+  readonly jobs: readonly JobSpec[];
+}
+
+/** Creates a scheduler whose ID is the label of its template. */
+export interface ScheduleStep {
+  readonly do: "schedule";
+  readonly repeat: Options;
+  readonly template: JobSpec;
+}
+
+/** Starts a worker in a simulated process of its own. */
+export interface WorkerStep {
+  readonly do: "work";
+  readonly worker: string;
+  readonly queue: QueueName;
+  readonly isBatch?: boolean;
+  /** The job names that it handles. Default: one handler for all. */
+  readonly names?: readonly string[];
+  readonly options?: Options;
+}
+
+/** Calls a method. In `args`, `"$id"` stands for the picked job's ID and `"$place"` for `{ id, queueName }`. */
+export interface CallStep {
+  readonly do: "call";
+  readonly queue: QueueName;
+  /** The receiver is the queue, unless one of these three is set. */
+  readonly lane?: string;
+  readonly worker?: string;
+  readonly isOnFlows?: boolean;
+  readonly method: string;
+  readonly args?: readonly unknown[];
+  /** Picks one of the jobs that are in these states. The call is skipped if there is none. */
+  readonly pick?: { readonly states: string; readonly nth: number };
+}
+
+/** Strikes a worker's process, or the caller's, once it has sent `afterCalls` more commands. */
+export interface FaultStep {
+  readonly do: "crash" | "lose reply";
+  readonly worker?: string;
+  readonly afterCalls: number;
+}
+
+/** Two processes append this many records each to one stream. */
+export interface AppendStep {
+  readonly do: "append";
+  readonly count: number;
+}
+
+export type Action = AddStep | ScheduleStep | WorkerStep | CallStep | FaultStep | AppendStep;
+
+export type Step = Action & {
+  /** The pause before this step. Steps do not wait for each other. */
+  readonly afterMs?: number;
+  /** The features that shaped this step. */
+  readonly features?: readonly string[];
+};
+
+export interface Program {
+  readonly seed: number;
+  /** All durations are multiples of this. */
+  readonly unitMs: number;
+  /** Options of both queues. `schemas: true` stands for a schema that rejects invalid jobs. */
+  readonly queueOptions?: Options;
+  /** How long replies take to reach a process. */
+  readonly latencyMs?: number;
+  /** The features that shaped the two settings above. */
+  readonly features?: readonly string[];
+  /** These finish, in order, before the first step. */
+  readonly setup: readonly Step[];
+  readonly steps: readonly Step[];
+}
+
+/** The jobs of a step, with all their descendants. */
+export function jobsOf(step: Action): JobSpec[] {
+  const roots = "jobs" in step ? step.jobs : "template" in step ? [step.template] : [];
+  return roots.flatMap(withDescendants);
+}
+
+export function withDescendants(job: JobSpec): JobSpec[] {
+  return [job, ...[...(job.children ?? []), ...(job.spawns ?? [])].flatMap(withDescendants)];
+}
+
+/** One line per step, for failure messages. */
+export function programText({ setup, steps, ...settings }: Program): string {
+  const line = (part: object) =>
+    JSON.stringify(part, (key, value: unknown) => (key === "features" ? undefined : value));
+  const list = (parts: readonly Step[]) => parts.map((part) => `\n  ${line(part)}`).join(",");
+  return `${line(settings).slice(0, -1)},\n"setup":[${list(setup)}],\n"steps":[${list(steps)}]}`;
+}

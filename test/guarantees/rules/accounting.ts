@@ -1,0 +1,116 @@
+/** Guarantees 5, 6 and 8: every call and every job is accounted for, and nothing else stays behind. */
+
+import { type Call, type Facts, mayHaveCompleted, NEVER, nameOf, sharedKeyOf } from "../facts.ts";
+import { type JobSpec, jobsOf, type Options } from "../program.ts";
+
+/** Errors after which a call may have taken effect. */
+const UNCERTAIN = /^(?:disconnected|timeout|not_durable|server_busy)$/;
+
+export function* rejectedCallsStoreNothing(facts: Facts): Iterable<string> {
+  for (const { step, method, error } of facts.calls) {
+    if (error?.code === "crashed") yield `${method} threw an error without a code: ${error.message}`;
+    if (error === undefined || /^(?:job_|result_)/.test(error.code)) continue;
+    const isDeclared = ["id", "ids", "flow"].some((key) => key in error.details) || step.do === "schedule";
+    if (UNCERTAIN.test(error.code) && isDeclared && error.details["sent"] !== false) continue;
+    if (error.details["flow"] !== undefined) continue;
+    const labels = jobsOf(step).map(({ label }) => label);
+    const stored = [...facts.runs, ...facts.final].find(({ label }) => labels.includes(label ?? ""));
+    if (stored !== undefined) yield `${method} was rejected with ${error.code}, but stored ${nameOf(stored)}`;
+  }
+}
+
+/** The generator passes valid arguments to the operator's methods, so only the connection can make them throw. */
+export function* operatorCallsSucceed(facts: Facts): Iterable<string> {
+  for (const { step, method, error } of facts.calls) {
+    if (error === undefined || jobsOf(step).length > 0) continue;
+    const isExpected = UNCERTAIN.test(error.code)
+      ? facts.hasLostReplies || !facts.history.isVirtual
+      : error.code === "invalid_payload";
+    if (!isExpected) yield `${method} threw ${error.code}: ${error.message}`;
+  }
+}
+
+export function* schemasAlwaysApply(facts: Facts): Iterable<string> {
+  if (!facts.program.queueOptions?.["schemas"]) return;
+  for (const run of facts.runs) if (run.isInvalid) yield `${nameOf(run)} ran with data that the schema rejects`;
+}
+
+/** Whether this call is allowed to delete the job. */
+function mayDelete(facts: Facts, call: Call, job: JobSpec, id: string): boolean {
+  if (call.id === undefined) return call.queue === job.queue;
+  if (call.id === id) return true;
+  const isRecursive =
+    call.method === "removeFlow" || (call.args[1] as Options | undefined)?.["removeChildren"] === true;
+  // A flow owns the children that it created, and not the jobs that stand in for them.
+  return isRecursive && facts.edges.some(({ child }) => child === job);
+}
+
+function mayBeDeleted(facts: Facts, job: JobSpec, id: string, added: Call): boolean {
+  const calls = facts.callsTo("remove removeFlow cancel removeJobs drain clean", added.begin);
+  const isReplaceable =
+    job.opts?.["jobId"] !== undefined && [...facts.jobs.values()].some(({ opts }) => opts?.["replaceFinished"]);
+  return isReplaceable || calls.some((call) => mayDelete(facts, call, job, id));
+}
+
+function mayForgetDeadJobs(facts: Facts): boolean {
+  return JSON.stringify(facts.program).includes('"removeOnFail"');
+}
+
+export function* noJobIsLost(facts: Facts): Iterable<string> {
+  for (const { job, id, outcome, call } of facts.adds) {
+    if (outcome !== "added" || mayBeDeleted(facts, job, id, call) || mayForgetDeadJobs(facts)) continue;
+    if (facts.final.some((each) => each.id === id) || facts.runsOf(id).some(mayHaveCompleted)) continue;
+    // A callback that does not apply completes without running.
+    if (job.callback === undefined || job.callback === "onComplete") yield `${nameOf({ ...job, id })} disappeared`;
+  }
+}
+
+export function* addAndWaitGetsItsResult(facts: Facts): Iterable<string> {
+  for (const call of facts.callsTo("addAndWait")) {
+    const [job] = jobsOf(call.step) as [JobSpec];
+    const ids = [...facts.idsOf(job)];
+    const { error, result, end } = call;
+    if (end === NEVER || error?.code === "closed") {
+      if (facts.eventsOf("leftovers").length > 0) yield `addAndWait of ${job.label} never returned`;
+    } else if (error === undefined) {
+      if (!ids.includes(result as string)) yield `addAndWait of ${job.label} returned ${String(result)}`;
+    } else if (error.code === "job_removed") {
+      const since = { ...call, begin: { order: -1, at: 0 } };
+      const isDeleted = mayBeDeleted(facts, job, String(error.details["id"]), since) || mayForgetDeadJobs(facts);
+      // A throttled add joins a job that may have finished and gone long before.
+      const isThrottled = /^(?:throttle|once) /.test(sharedKeyOf(job) ?? "");
+      if (!isDeleted && !isThrottled) yield `addAndWait of ${job.label} missed its result`;
+    }
+  }
+}
+
+export function* retentionHolds(facts: Facts): Iterable<string> {
+  const keepsAny = /"removeOnComplete"|"callback"/.test(JSON.stringify(facts.program));
+  for (const job of facts.final) if (job.state === "completed" && !keepsAny) yield `${nameOf(job)} was kept by default`;
+  for (const { job, id, outcome, call } of facts.adds) {
+    const isOwn =
+      outcome === "added" &&
+      facts.runsOf(id).every(({ label }) => label === job.label) &&
+      sharedKeyOf(job) === undefined;
+    if (
+      !isOwn ||
+      job.opts?.["removeOnComplete"] !== false ||
+      mayBeDeleted(facts, job, id, call) ||
+      mayForgetDeadJobs(facts)
+    )
+      continue;
+    if (!facts.final.some((each) => each.id === id))
+      yield `${nameOf({ ...job, id })} was deleted despite removeOnComplete: false`;
+  }
+}
+
+export function* nothingStaysBehind(facts: Facts): Iterable<string> {
+  for (const { names } of facts.eventsOf("leftovers")) for (const name of names) yield `${name} outlived all jobs`;
+}
+
+export function* streamsAcceptSeveralWriters(facts: Facts): Iterable<string> {
+  for (const { step, result } of facts.callsTo("append")) {
+    if (step.do !== "append" || result === undefined || result === 2 * step.count) continue;
+    yield `a stream stored ${JSON.stringify(result)} of ${2 * step.count} records`;
+  }
+}

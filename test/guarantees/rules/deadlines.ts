@@ -1,0 +1,91 @@
+/** Guarantee 3: timeouts, attempts and expiry refer to the handler's real start. */
+
+import { type Facts, type Moment, NEVER, nameOf, type Run, sharedKeyOf } from "../facts.ts";
+import type { Options } from "../program.ts";
+
+/** In real time, a timer can be set a moment before the handler reports its start. */
+const EARLY_MS_MAX = 250;
+
+function timeoutOf(facts: Facts, run: Run): number {
+  const worker = facts.worker(run.worker);
+  // The `timeout` of a batch worker limits the wait for a batch.
+  const options = worker?.isBatch ? {} : (worker?.options ?? {});
+  const timeout =
+    facts.jobs.get(run.label)?.opts?.["timeout"] ??
+    (options["timeouts"] as Options | undefined)?.[run.name] ??
+    options["timeout"];
+  return (timeout ?? Number.POSITIVE_INFINITY) as number;
+}
+
+export function* timeoutsStartWithTheHandler(facts: Facts): Iterable<string> {
+  const { isVirtual } = facts.history;
+  for (const run of facts.runs) {
+    const timeoutMs = timeoutOf(facts, run);
+    const ranMs = Math.min(run.stop.at, facts.history.events.at(-1)!.at) - run.start.at;
+    if (run.abort?.code === "job_timeout" && ranMs < timeoutMs - (isVirtual ? 0 : EARLY_MS_MAX)) {
+      yield `${nameOf(run)} timed out after ${ranMs} of its ${timeoutMs} ms`;
+    }
+    if (ranMs > timeoutMs + facts.slackMs) yield `${nameOf(run)} ran for ${ranMs} ms with a timeout of ${timeoutMs} ms`;
+  }
+}
+
+/** Neither waiting nor trouble on the server's side uses an attempt. */
+export function* onlyHandlersUseAttempts(facts: Facts): Iterable<string> {
+  const failedBefore = (id: string, { order }: Moment) =>
+    facts
+      .runsOf(id)
+      .filter(
+        (run) =>
+          run.start.order < order && (run.outcome === "threw" || /job_timeout|cancelled/.test(run.abort?.code ?? "")),
+      ).length;
+  const counts = [
+    ...facts.runs.map((run) => ({ ...run, seen: run.start })),
+    ...facts.final.map((job) => ({ ...job, seen: NEVER })),
+  ];
+  for (const { id, label, failures = 0, seen, ...rest } of counts) {
+    const failed = failedBefore(id, seen);
+    // A child's failure, a cancellation or an expiry ends a job without a handler.
+    const isParent = facts.edges.some(({ parent }) => parent.label === label);
+    const isEnded = "deathReason" in rest && (rest.deathReason !== "failed" || isParent);
+    if (failures > failed + (isEnded ? 1 : 0))
+      yield `${nameOf({ id, label })} has ${failures} failures, but its handler failed ${failed} times`;
+    else if ("deathReason" in rest && rest.deathReason === "failed" && !isParent && failed === 0) {
+      yield `${nameOf({ id, label })} died although its handler never failed`;
+    }
+  }
+}
+
+export function* expiryRunsUntilTheStart(facts: Facts): Iterable<string> {
+  for (const { job, id, outcome, call } of facts.adds) {
+    const { expireIn, ttl = expireIn, delay = 0 } = (job.opts ?? {}) as Record<string, number | undefined>;
+    const [first] = facts.runsOf(id);
+    if (ttl === undefined || first === undefined || outcome !== "added" || first.label !== job.label) continue;
+    if (facts.mayHaveRetried(undefined, first.start)) continue;
+    const isExpired = facts.final.some(
+      (each) => each.id === id && each.label === job.label && each.deathReason === "expired",
+    );
+    if (isExpired && !first.isCutOff && !facts.mayHaveRetried(undefined, NEVER) && !facts.hasLostReplies)
+      yield `${nameOf(first)} expired after it had started`;
+    // These jobs fall due at a time that the history does not show.
+    const isParent = facts.edges.some(({ parent, of }) => parent === job && of === "children");
+    const isRescheduled =
+      /burst|keep-last/.test(sharedKeyOf(job) ?? "") || facts.callsTo("changeDelay").some((each) => each.id === id);
+    // The server cannot know whether a crashed process had started a job that it claimed.
+    const mayBeOrphaned = facts
+      .eventsOf("crash")
+      .some(({ order }) => order > call.begin.order && order < first.start.order);
+    const lateMs = first.start.at - (call.end.at + delay + ttl);
+    if (lateMs > facts.slackMs && !isParent && !isRescheduled && !mayBeOrphaned && !facts.hasLostReplies) {
+      yield `${nameOf(first)} started ${lateMs} ms after its expiry`;
+    }
+  }
+}
+
+/** That its slot is freed shows in the other jobs, which would never finish. */
+export function* stuckHandlersShowInHealth(facts: Facts): Iterable<string> {
+  for (const run of facts.runs) {
+    if (facts.history.isVirtual && run.stuck === 0 && run.abort?.code === "job_timeout") {
+      yield `health() does not show the stuck handler of ${nameOf(run)}`;
+    }
+  }
+}

@@ -1,0 +1,37 @@
+/** What idempotency and fencing rest on: one ID for one piece of work, and rising tokens. */
+
+import { type Facts, nameOf } from "../facts.ts";
+import { mayBeResent } from "./exclusivity.ts";
+
+export function* workHasOneId(facts: Facts): Iterable<string> {
+  // An extra run of a scheduler is new work, even in the same millisecond as another.
+  const extra = facts.callsTo("runJobScheduler").map(({ args }) => args[0]);
+  for (const run of facts.runs.filter(({ label }) => !extra.includes(label))) {
+    const other = facts.runs.find(({ work, id }) => work === run.work && id !== run.id);
+    if (other !== undefined) yield `${run.work} ran as ${run.id} and as ${other.id}`;
+  }
+}
+
+export function* tokensAreUnique(facts: Facts): Iterable<string> {
+  for (const run of facts.runs) {
+    const earlier = facts.runsOf(run.id).filter(({ start }) => start.order < run.start.order);
+    // A run that has lost its lease may start late.
+    const clash = earlier.find(({ token }) => token === run.token || (token > run.token && !run.isCutOff));
+    if (clash !== undefined) yield `${nameOf(run)} ran with token ${run.token} after token ${clash.token}`;
+  }
+}
+
+export function* completedJobsStayCompleted(facts: Facts): Iterable<string> {
+  for (const completed of facts.eventsOf("completed")) {
+    const [first, ...later] = facts.runsOf(completed.id);
+    const again = later.find(({ start, isCutOff }) => start.order > completed.order && !isCutOff);
+    if (
+      first === undefined ||
+      again === undefined ||
+      mayBeResent(facts, first) ||
+      facts.mayHaveRetried(first.start, again.start)
+    )
+      continue;
+    yield `${nameOf(again)} ran again after its worker had reported it completed`;
+  }
+}

@@ -1,0 +1,40 @@
+/** Guarantees 4 and 7: pausing, closing and cancelling take effect at once. */
+
+import { type Facts, NEVER, nameOf } from "../facts.ts";
+
+/** A job that was sent to a sandbox before the call starts there a moment after it. */
+const SANDBOX_LAG_MS = 1000;
+
+export function* stoppedWorkersStartNothing(facts: Facts): Iterable<string> {
+  const callsOn = (worker: string, methods: string) =>
+    facts.callsTo(methods).filter(({ step }) => step.do === "call" && step.worker === worker);
+  for (const run of facts.runs) {
+    const lagMs = facts.worker(run.worker)?.options?.["sandbox"] === undefined ? 0 : SANDBOX_LAG_MS;
+    for (const { method, begin } of callsOn(run.worker, "pause close")) {
+      const resumed = callsOn(run.worker, "resume").find(
+        (call) => method === "pause" && call.begin.order > begin.order,
+      );
+      const isStopped = run.start.order > begin.order && run.start.order < (resumed?.begin ?? NEVER).order;
+      if (isStopped && run.start.at >= begin.at + lagMs) yield `${nameOf(run)} started after ${run.worker}.${method}()`;
+    }
+  }
+}
+
+export function* workersSurviveTrouble(facts: Facts): Iterable<string> {
+  for (const { worker, message } of facts.eventsOf("fatal")) yield `${worker} stopped for good: ${message}`;
+}
+
+export function* cancellationIsImmediate(facts: Facts): Iterable<string> {
+  for (const { id = "", result, end } of facts.callsTo("cancel")) {
+    for (const run of facts.runsOf(id)) {
+      const lateMs = run.stop.at - end.at;
+      if (result === "marked" && run.start.order < end.order && lateMs > facts.slackMs && !facts.hasLostReplies) {
+        yield `${nameOf(run)} went on for ${lateMs} ms after its cancellation`;
+      }
+      const mayBeBack = facts.hasLostReplies || facts.mayHaveRetried(end, run.start) || run.isCutOff;
+      const isChild = facts.edges.some(({ child }) => child.label === run.label);
+      if (result === "removed" && run.start.order > end.order && !mayBeBack && !isChild)
+        yield `${nameOf(run)} started after it was cancelled`;
+    }
+  }
+}

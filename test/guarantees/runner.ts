@@ -1,0 +1,189 @@
+/**
+ * Runs a program and returns its history. After the last step it lifts every pause and fault, waits until the queues
+ * are idle, lists the jobs, removes them and looks for what is left.
+ */
+
+import { Caller } from "./caller.ts";
+import type { JobData } from "./handler.ts";
+import type { Event, History, Sighting } from "./history.ts";
+import { type CallStep, jobsOf, type Program, QUEUES, type QueueName, type Step } from "./program.ts";
+import { Session, UNFINISHED } from "./session.ts";
+import type { Target } from "./target.ts";
+import { WorkerFleet } from "./worker-fleet.ts";
+
+const POLL_UNITS = 10;
+
+/** After this many polls without progress, delayed jobs are promoted: some delays are as long as a minute. */
+const PROMOTE_AFTER_POLLS = 6;
+
+/** Keys that belong to one job, deduplication ID, lane or scheduler. */
+const OWNED_KEY =
+  /^(?:job:|de:|g:|cron|repeat|g(?:active|limit|weight|ordered|held)$|(?:ttl|awaiting|expiry|ring|flow:outbox)$)/;
+
+export async function runProgram(program: Program, target: Target): Promise<History> {
+  const session = new Session(program, target);
+  const fleet = new WorkerFleet(session);
+  let fromSandboxes: Event[] = [];
+  const run = async () => {
+    try {
+      await new Run(session, fleet).toEnd();
+    } finally {
+      fromSandboxes = await fleet.close();
+      await session.close();
+    }
+  };
+  await session.stage.drive(run());
+  const events = [...session.events, ...fromSandboxes].sort((one, other) => one.at - other.at);
+  return { events, isVirtual: target.isVirtual, isDisrupted: session.stage.onSetUp !== undefined };
+}
+
+class Run {
+  readonly #session: Session;
+  readonly #fleet: WorkerFleet;
+  readonly #caller: Caller;
+  /** The queues that the program uses. */
+  readonly #queues: QueueName[];
+  readonly #queueOfLabel: Map<string, QueueName>;
+
+  constructor(session: Session, fleet: WorkerFleet) {
+    this.#session = session;
+    this.#fleet = fleet;
+    this.#caller = new Caller(session, fleet);
+    const jobs = session.program.steps.flatMap(jobsOf);
+    this.#queueOfLabel = new Map(jobs.map(({ label, queue }) => [label, queue]));
+    this.#queues = QUEUES.filter((queue) => jobs.some((job) => job.queue === queue));
+  }
+
+  async toEnd(): Promise<void> {
+    const { program, stage } = this.#session;
+    for (const step of program.setup) await this.#caller.perform(step);
+    await stage.onSetUp?.();
+    const [calls, waits]: [Promise<unknown>[], Promise<unknown>[]] = [[], []];
+    for (const step of program.steps) {
+      if (step.afterMs) await this.#session.sleep(step.afterMs);
+      // These calls return only when jobs finish, which may take a later step.
+      const isWait = step.do === "addAndWait" || (step.do === "call" && step.worker !== undefined);
+      (isWait ? waits : calls).push(this.#caller.perform(step));
+    }
+    await Promise.all(calls);
+    await stage.onLastStep?.();
+    await this.#liftRestrictions();
+    const isIdle = await this.#untilIdle();
+    // Callers poll for a result at least every 10 s.
+    if (isIdle) await this.#within(12_000, Promise.all(waits));
+    this.#session.report({ type: "final", jobs: await this.#finalJobs() });
+    if (isIdle) this.#session.report({ type: "leftovers", names: await this.#leftovers() });
+  }
+
+  async #liftRestrictions(): Promise<void> {
+    const { program, caller } = this.#session;
+    caller.heal();
+    for (const { worker, queue } of this.#fleet.heal()) await this.#call({ queue, worker, method: "resume" });
+    this.#fleet.replaceMissing();
+    for (const step of [...program.setup, ...program.steps]) {
+      if (step.do === "schedule") {
+        await this.#call({ queue: step.template.queue, method: "removeJobScheduler", args: [step.template.label] });
+      } else if (step.do === "call" && step.method === "pause" && step.worker === undefined) {
+        await this.#call({ ...step, method: "resume" });
+      }
+    }
+  }
+
+  async #untilIdle(): Promise<boolean> {
+    const { program, target, stage, events } = this.#session;
+    const progress = () => events.filter(({ type }) => type === "start").length + this.#fleet.sandboxEvents().length;
+    let [seen, seenAt, polls] = [-1, 0, 0];
+    const giveUpAt = stage.now() + 10 * target.patienceMs;
+    while (stage.now() < giveUpAt) {
+      if (progress() !== seen) [seen, seenAt, polls] = [progress(), stage.now(), 0];
+      else if (stage.now() - seenAt > target.patienceMs) return false;
+      await this.#session.sleep(POLL_UNITS * program.unitMs);
+      // A crash that was already under way may have taken the last worker.
+      this.#fleet.replaceMissing();
+      if ((await this.#looksIdle()) && (await this.#looksIdle()) && progress() === seen) return true;
+      if (++polls !== PROMOTE_AFTER_POLLS) continue;
+      for (const queue of this.#queues) await this.#call({ queue, method: "promoteJobs", args: [{}] });
+    }
+    return false;
+  }
+
+  async #looksIdle(): Promise<boolean> {
+    try {
+      for (const queue of this.#queues) if ((await this.#session.list(queue, UNFINISHED)).length > 0) return false;
+      // A search can miss a job that moves, or that is in no list at all.
+      const states = [...this.#knownJobs()].map(([id, queue]) => this.#session.observers[queue].getState(id));
+      return (await Promise.all(states)).every((state) => !UNFINISHED.includes(state));
+    } catch {
+      return false;
+    }
+  }
+
+  #knownJobs(): Map<string, QueueName> {
+    const named = this.#session.events.filter((event) => event.type === "start" || event.type === "stored");
+    return new Map(named.map(({ id, label }) => [id, this.#queueOfLabel.get(label) ?? "a"]));
+  }
+
+  async #finalJobs(): Promise<Sighting[]> {
+    const known = this.#knownJobs();
+    for (const queue of this.#queues) {
+      for (const { id } of await this.#session.list(queue, `${UNFINISHED} dead completed`)) known.set(id, queue);
+    }
+    const sightings = [...known].map(async ([id, queue]) => {
+      const job = await this.#session.observers[queue].getJob(id);
+      if (job === undefined) return [];
+      const { state, failures, deathReason } = job;
+      return [{ id, queue, state, failures, deathReason, label: (job.data as JobData).label }];
+    });
+    return (await Promise.all(sightings)).flat();
+  }
+
+  async #leftovers(): Promise<string[]> {
+    const { program, observers, stage, target } = this.#session;
+    for (const step of program.setup) await undoSetting(step, this.#session);
+    for (const queue of this.#queues) {
+      for (const state of ["dead", "completed"] as const) await observers[queue].clean({ state, olderThan: 0 });
+    }
+    let names: string[] = [];
+    // Workers deliver the last outcomes, and delete what has expired, within a few heartbeats.
+    for (let polls = 0; polls < PROMOTE_AFTER_POLLS; polls++) {
+      names = [];
+      for (const queue of this.#queues) {
+        const keys = await target.build.testing.dumpQueue(stage.engine, observers[queue].name);
+        names.push(...keys.filter((key) => !key.isExpiring && OWNED_KEY.test(key.suffix)).map(({ key }) => key));
+        names.push(...(await observers[queue].lanes()).lanes.map(({ lane }) => `lane ${lane}`));
+      }
+      if (names.length === 0) break;
+      await this.#session.sleep(POLL_UNITS * program.unitMs);
+    }
+    return names;
+  }
+
+  /** Repeats the call until it succeeds, because the server may still be recovering. */
+  async #call(step: Omit<CallStep, "do">): Promise<void> {
+    const { program } = this.#session;
+    for (let tries = 0; tries < 50; tries++) {
+      if ((await this.#caller.perform({ ...step, do: "call", features: [] })) || step.worker !== undefined) return;
+      await this.#session.sleep(POLL_UNITS * program.unitMs);
+    }
+  }
+
+  #within(ms: number, work: Promise<unknown>): Promise<void> {
+    return new Promise((resolve) => {
+      const timer = this.#session.after(ms, resolve);
+      void work.finally(() => {
+        timer.cancel();
+        resolve();
+      });
+    });
+  }
+}
+
+/** Explicit settings stay until the user removes them. */
+async function undoSetting(step: Step, { observers }: Session): Promise<void> {
+  if (step.do !== "call") return;
+  const queue = observers[step.queue];
+  if (step.method === "setLimits") await queue.setLimits({ concurrency: null, rate: null, names: { special: null } });
+  if (step.lane === undefined) return;
+  const lane = queue.lane(step.lane);
+  await Promise.all([lane.ordered(false), lane.limit(null), lane.weight(null), lane.rate(null)]);
+}

@@ -1,0 +1,67 @@
+/** Shrinks a failing program by deleting one part at a time, for as long as it still fails. */
+
+import type { Program } from "./program.ts";
+
+/** Properties that a program is valid without. */
+const OPTIONAL = new Set(
+  "afterMs latencyMs queueOptions name opts ms misstep checkpoints children spawns wait names options isBatch".split(
+    " ",
+  ),
+);
+
+/** Objects whose properties are all optional. */
+const OPTION_BAGS = new Set(["opts", "options", "queueOptions"]);
+
+/** Lists whose items can be deleted. */
+const LISTS = new Set(["setup", "steps", "jobs", "children", "spawns"]);
+
+/** `stillFails` is called at most `triesMax` times. */
+export async function shrink(
+  failing: Program,
+  stillFails: (program: Program) => Promise<boolean>,
+  triesMax: number,
+): Promise<Program> {
+  let [program, tries, hasShrunk] = [failing, 0, true];
+  while (hasShrunk) {
+    hasShrunk = false;
+    for (let at = 0; tries < triesMax; tries++) {
+      const candidate = smallerPrograms(program)[at];
+      if (candidate === undefined) break;
+      if (await stillFails(candidate)) [program, hasShrunk] = [candidate, true];
+      else at++;
+    }
+  }
+  return program;
+}
+
+/** Whole steps come first, because deleting them gains the most. */
+function smallerPrograms(program: Program): Program[] {
+  // The next step inherits the pause, so that all others keep their time.
+  const withoutStep = program.steps.map((deleted, at) => {
+    const steps = program.steps.map((step, index) =>
+      index === at + 1 ? { ...step, afterMs: (step.afterMs ?? 0) + (deleted.afterMs ?? 0) } : step,
+    );
+    return { ...program, steps: steps.toSpliced(at, 1) };
+  });
+  return [...withoutStep, ...(smaller(program, "") as Program[])];
+}
+
+function smaller(value: unknown, key: string): unknown[] {
+  if (typeof value !== "object" || value === null) return [];
+  if (Array.isArray(value)) {
+    if (!LISTS.has(key)) return [];
+    const list: unknown[] = value;
+    const shorter = list.length > 1 || key === "setup" ? list.map((_, at) => list.toSpliced(at, 1)) : [];
+    return [...shorter, ...list.flatMap((item, at) => smaller(item, "").map((less) => list.with(at, less)))];
+  }
+  const entries = Object.entries(value);
+  const isOptional = (name: string) =>
+    OPTION_BAGS.has(key) || (OPTIONAL.has(name) && !/^(?:misstep|repeat)$/.test(key));
+  const fewer = entries
+    .filter(([name]) => isOptional(name))
+    .map(([name]) => Object.fromEntries(entries.filter(([other]) => other !== name)));
+  return [
+    ...fewer,
+    ...entries.flatMap(([name, part]) => smaller(part, name).map((less) => ({ ...value, [name]: less }))),
+  ];
+}

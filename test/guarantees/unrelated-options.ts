@@ -1,0 +1,27 @@
+/** The public options that programs do not set, by reason. `Type.*` and `*.option` match several. */
+
+export const UNRELATED_OPTIONS: Readonly<Record<string, string>> = {
+  "only reports what happens": `*.logger *.telemetry *.onProgress *.onBatch *.onPoison *.warnAfter QueueEventsOptions.*
+    JobOptions.keepLogs`,
+  "only reads": `PageOptions.* LanePageOptions.* SchedulerPageOptions.* SearchOptions.* StatsOptions.* TailOptions.*
+    FlowTreeOptions.* ListQueuesOptions.* ExportOptions.* *.dryRun`,
+  "chooses the store or how to reach it, which is up to the target": `*.connection ConnectionOptions.*
+    FileConnectionOptions.*`,
+  "matters only when a server fails, which is up to the target": "DurabilityOptions.*",
+  "changes the encoding of data, not the state of a job": "*.codec",
+  "only rejects input before anything is stored": "*.sizeLimit *.maxDepth *.maxPending",
+  "narrows a bulk action to fewer jobs": "JobFilter.* CleanOptions.lane",
+  "changes when an occurrence is due, not what happens then": `RepeatOptions.pattern RepeatOptions.tz RepeatOptions.dst
+    RepeatOptions.startDate RepeatOptions.endDate RepeatOptions.offset DeduplicationOptions.maxWait`,
+  "is another spelling of onFailure": `*.failParentOnFailure *.ignoreDependencyOnFailure *.continueParentOnFailure
+    *.removeDependencyOnFailure`,
+  "chooses a job's ID, which the rules treat as opaque": "*.node JobOptions.id",
+  "is the same as constructing the object later": "*.autorun",
+  "turns data that the queue accepted into an ordinary failed attempt": "WorkerOptions.schemas",
+  "sizes a sandbox":
+    "SandboxOptions.recycleAboveMb SandboxOptions.heapLimitMb SandboxOptions.startTimeout SandboxOptions.execArgv",
+  "needs real signals, and has tests with real processes": "CloseOnSignalOptions.*",
+  "reads or trims a stream; the guarantee is about writers": "StreamConsumerOptions.* EventStreamOptions.*",
+  "repairs, deletes or replaces a whole queue, which its producers must not use meanwhile": `DoctorOptions.*
+    InspectOptions.* ObliterateOptions.* ImportOptions.*`,
+};
