@@ -10,7 +10,7 @@ import * as exclusivity from "./rules/exclusivity.ts";
 import * as identity from "./rules/identity.ts";
 import * as stopping from "./rules/stopping.ts";
 
-/** The rules of each guarantee, by its number on the page. */
+/** The rules of each guarantee, by its number on the page. 9 and 10 are those of docs/guide/fencing.md. */
 const RULES: Record<number, readonly ((facts: Facts) => Iterable<string>)[]> = {
   1: [dependencies.requiredChildrenCompleteFirst, dependencies.everyJobFinishes],
   2: [

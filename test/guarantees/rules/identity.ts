@@ -1,12 +1,12 @@
 /** What idempotency and fencing rest on: one ID for one piece of work, and rising tokens. */
 
-import { type Facts, nameOf } from "../facts.ts";
+import { type Facts, mayHaveCompleted, nameOf, type Run } from "../facts.ts";
 import { mayBeResent } from "./exclusivity.ts";
 
 export function* workHasOneId(facts: Facts): Iterable<string> {
   // An extra run of a scheduler is new work, even in the same millisecond as another.
   const extra = facts.callsTo("runJobScheduler").map(({ args }) => args[0]);
-  for (const run of facts.runs.filter(({ label }) => !extra.includes(label))) {
+  for (const run of facts.runs.filter(({ label }) => facts.jobs.has(label) && !extra.includes(label))) {
     const other = facts.runs.find(({ work, id }) => work === run.work && id !== run.id);
     if (other !== undefined) yield `${run.work} ran as ${run.id} and as ${other.id}`;
   }
@@ -14,7 +14,9 @@ export function* workHasOneId(facts: Facts): Iterable<string> {
 
 export function* tokensAreUnique(facts: Facts): Iterable<string> {
   for (const run of facts.runs) {
-    const earlier = facts.runsOf(run.id).filter(({ start }) => start.order < run.start.order);
+    // A resent add stores a new job if the first has completed and gone, as the guide on errors says.
+    const isSameJob = (other: Run) => !(mayHaveCompleted(other) && mayBeResent(facts, other));
+    const earlier = facts.runsOf(run.id).filter((other) => other.start.order < run.start.order && isSameJob(other));
     // A run that has lost its lease may start late.
     const clash = earlier.find(({ token }) => token === run.token || (token > run.token && !run.isCutOff));
     if (clash !== undefined) yield `${nameOf(run)} ran with token ${run.token} after token ${clash.token}`;
