@@ -15,8 +15,10 @@ export function* workHasOneId(facts: Facts): Iterable<string> {
 export function* tokensAreUnique(facts: Facts): Iterable<string> {
   for (const run of facts.runs) {
     // A resent add stores a new job if the first has completed and gone, as the guide on errors says.
-    const isSameJob = (other: Run) => !(mayHaveCompleted(other) && mayBeResent(facts, other));
-    const earlier = facts.runsOf(run.id).filter((other) => other.start.order < run.start.order && isSameJob(other));
+    const before = facts.runsOf(run.id).filter(({ start }) => start.order < run.start.order);
+    const earlier = before.slice(
+      before.findLastIndex((other) => mayHaveCompleted(other) && mayBeResent(facts, other)) + 1,
+    );
     // A run that has lost its lease may start late.
     const clash = earlier.find(({ token }) => token === run.token || (token > run.token && !run.isCutOff));
     if (clash !== undefined) yield `${nameOf(run)} ran with token ${run.token} after token ${clash.token}`;
