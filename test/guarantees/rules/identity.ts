@@ -1,6 +1,6 @@
 /** What idempotency and fencing rest on: one ID for one piece of work, and rising tokens. */
 
-import { type Facts, mayHaveCompleted, nameOf, type Run } from "../facts.ts";
+import { type Facts, mayHaveCompleted, nameOf } from "../facts.ts";
 import { mayBeResent } from "./exclusivity.ts";
 
 export function* workHasOneId(facts: Facts): Iterable<string> {
