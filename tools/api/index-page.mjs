@@ -1,0 +1,31 @@
+/** The first page of the API reference, and the opening lines of the two pages that are not entry points. */
+
+export const INTRODUCTIONS = {
+  "echomq/low-level":
+    "These names are exported by `echomq`. Use them to [build tools or custom workers](../../guide/low-level-api.md).",
+  "echomq/deprecated": "These names are exported by `echomq` and keep working. Each entry names its replacement.",
+};
+
+export const INDEX_PAGE = `# API reference
+
+| Page | Contents |
+| --- | --- |
+| [echomq](echomq.md) | \`Queue\`, \`Worker\` and the other classes, by task |
+| [echomq/testing](echomq.testing.md) | The fake clock, faults and assertions |
+| [echomq/outbox](echomq.outbox.md) | The transactional outbox |
+| [echomq/codec](echomq.codec.md) | Compression and encryption |
+| [echomq/dashboard](echomq.dashboard.md) | Mounting the dashboard |
+| [echomq/prometheus](echomq.prometheus.md), [echomq/opentelemetry](echomq.opentelemetry.md) | Metrics and traces |
+| [echomq/bullmq](echomq.bullmq.md) | The backend for BullMQ |
+| [echomq/server](echomq.server.md) | The built-in server |
+| [Low-level API](echomq.low-level.md), [echomq/protocol](echomq.protocol.md) | Protocol commands, engines, keys and IDs |
+| [Deprecated names](echomq.deprecated.md) | Earlier names and their replacements |
+
+## What is stable
+
+A program written against a release keeps working in every later one. That covers everything on these pages, including
+low-level and deprecated names, as well as CLI flags and JSON output, dashboard routes, error codes and protocol commands.
+
+A release may add options, result fields, events and error codes, and may correct a wrong result. The wording of messages
+and of the CLI's text output, protected members, and files that \`exports\` in \`package.json\` does not list can change.
+`;
