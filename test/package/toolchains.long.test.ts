@@ -11,7 +11,7 @@ import { join } from "node:path";
 import { pathToFileURL } from "node:url";
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from "vitest";
 import { useServer } from "../server/use-server.ts";
-import { readJson, root, trackedFiles } from "../tidy/repository.ts";
+import { readJson, readText, root, trackedFiles } from "../tidy/repository.ts";
 import { ConsumerProject } from "./consumer-project.ts";
 
 const node = process.execPath;
@@ -51,6 +51,17 @@ beforeAll(async () => {
 
 afterAll(() => rmSync(folder, { recursive: true, force: true }));
 
+/** Commits this checkout to a new repository, and returns the URL of that commit. */
+async function gitUrl(project: ConsumerProject): Promise<string> {
+  const repository = mkdtempSync(join(folder, "repository-"));
+  for (const path of trackedFiles()) cpSync(join(root, path), join(repository, path));
+  const settings = ["user.name=test", "user.email=test@example.com", "commit.gpgsign=false"];
+  const git = (...args: string[]) =>
+    project.run("git", "-C", repository, ...settings.flatMap((setting) => ["-c", setting]), ...args);
+  for (const args of [["init"], ["add", "."], ["commit", "-qm", "Snapshot"]]) await git(...args);
+  return `git+${pathToFileURL(repository).href}#${(await git("rev-parse", "HEAD")).trim()}`;
+}
+
 describe("npm", () => {
   it.for(["app.mjs", "app.cjs"])("runs %s", async (file) => {
     expect(await bare.json(node, "--no-experimental-require-module", file)).toEqual(RESULTS);
@@ -63,13 +74,7 @@ describe("npm", () => {
 
   it("installs from a git URL", async () => {
     const project = emptyProject();
-    const repository = join(folder, "repository");
-    for (const path of trackedFiles()) cpSync(join(root, path), join(repository, path));
-    const settings = ["user.name=test", "user.email=test@example.com", "commit.gpgsign=false"];
-    for (const args of [["init"], ["add", "."], ["commit", "-qm", "Snapshot"]]) {
-      await project.run("git", "-C", repository, ...settings.flatMap((setting) => ["-c", setting]), ...args);
-    }
-    await project.run("npm", "install", `git+${pathToFileURL(repository).href}`);
+    await project.run("npm", "install", await gitUrl(project));
     expect(await project.json(node, "app.cjs")).toEqual(RESULTS);
   });
 });
@@ -80,6 +85,15 @@ describe("pnpm", () => {
     await project.run(full.bin("pnpm"), "add", `--store-dir=${join(folder, "store")}`, tarball);
     expect(await project.json(node, "app.mjs")).toEqual(RESULTS);
     expect(await project.run(project.bin("echomq"), "--help")).toContain("echomq");
+  });
+
+  it("installs from a git URL with the allow-list entry in the guide", async () => {
+    const project = emptyProject();
+    const url = await gitUrl(project);
+    const [, settings] = /^```yaml\n([^`]+)/m.exec(readText("docs/start/getting-started.md"))!;
+    project.write("pnpm-workspace.yaml", settings!.replace("git+URL#COMMIT", url));
+    await project.run(full.bin("pnpm"), "add", `--store-dir=${join(folder, "store")}`, url);
+    expect(await project.json(node, "app.mjs")).toEqual(RESULTS);
   });
 });
 
