@@ -1,0 +1,7 @@
+/** Types of `versions.mjs`. */
+
+export function checkVersions(read: (path: string) => string): {
+  version: string;
+  isDated: boolean;
+  problems: string[];
+};

@@ -1,0 +1,34 @@
+/** Checks that every file names the version in package.json, and that the version is new and described. */
+
+const PLACES = {
+  "package-lock.json": /"version": "(.+?)"/,
+  "src/protocol/version.generated.ts": /PACKAGE_VERSION: string = "(.+?)"/,
+  "native/trafikey/Cargo.toml": /^version = "(.+?)"/m,
+  "native/trafikey/Cargo.lock": /name = "trafikey"\nversion = "(.+?)"/,
+  "clients/python/pyproject.toml": /^version = "(.+?)"/m,
+  "docs/start/getting-started.md": /echomq-(\d[^\s/]*)\.tgz/,
+  "docs/operate/native-module.md": /-(\d+\.\d+\.[^\s/]*)\.tgz/,
+  "CHANGELOG.md": /^## (\S+)/m,
+};
+
+/**
+ * @param {(path: string) => string} read Returns a file of the repository, or `""` if it is missing.
+ * @returns {{ version: string, isDated: boolean, problems: string[] }}
+ */
+export function checkVersions(read) {
+  const { version } = JSON.parse(read("package.json"));
+  const problems = Object.entries(PLACES).flatMap(([path, pattern]) => {
+    const found = pattern.exec(read(path))?.[1] ?? "no version";
+    return found === version ? [] : [`${path} has ${found}, but package.json has ${version}`];
+  });
+  const [, newest = ""] = read("CHANGELOG.md").split(/^## /m);
+  const date = /^\S+ - (\d{4}-\d\d-\d\d|Unreleased)\n/.exec(newest)?.[1];
+  if (date === undefined) problems.push(`The changelog's first heading must be "${version} - YYYY-MM-DD"`);
+  if (!/^- /m.test(newest)) problems.push(`The changelog lists no changes for ${version}`);
+  const notes = `docs/operate/upgrading-to-${version.split(".", 2).join(".")}.md`;
+  if (read(notes) === "") problems.push(`${notes} is missing`);
+  if (read(`test/upgrade/fixtures/${version}/names.txt`) !== "") {
+    problems.push(`${version} is already released: test/upgrade has its fixtures`);
+  }
+  return { version, isDated: date !== "Unreleased", problems };
+}
