@@ -33,7 +33,7 @@ async function bundle(): Promise<Chunk[]> {
 const chunks = bundle();
 
 describe("a bundle for browsers", () => {
-  it("imports nothing from outside and holds no module of Node.js and no client", { timeout: 180_000 }, async () => {
+  it("has no external imports, Node.js modules or server clients", { timeout: 180_000 }, async () => {
     const all = await chunks;
     const files = new Set(all.map(({ fileName }) => fileName));
     const imports = all.flatMap((chunk) => [...chunk.imports, ...chunk.dynamicImports]);
@@ -46,7 +46,7 @@ describe("a bundle for browsers", () => {
     expect([...new Set(packages)]).toEqual(["croner"]);
   });
 
-  it("has a size that is told", { timeout: 180_000 }, async () => {
+  it("reports its size", { timeout: 180_000 }, async () => {
     const all = await chunks;
     const bytes = all.reduce((sum, { code }) => sum + code.length, 0);
     const packed = all.reduce((sum, { code }) => sum + gzipSync(code).length, 0);
@@ -93,7 +93,7 @@ describe.skipIf(why !== undefined)(`in Chromium${why === undefined ? "" : ` (${w
   const check = (name: string): Promise<unknown> =>
     page.evaluate((asked) => (globalThis as unknown as { check(name: string): unknown }).check(asked), name);
 
-  it("adds and works, and everything is in order", async () => {
+  it("adds and processes jobs in order", async () => {
     expect(await check("addAndWork")).toEqual({
       sum: 5050,
       counts: { pending: 0, active: 0, completed: 100 },
@@ -101,7 +101,7 @@ describe.skipIf(why !== undefined)(`in Chromium${why === undefined ? "" : ` (${w
     });
   });
 
-  it("retries", async () => {
+  it("retries a failed job", async () => {
     expect(await check("retry")).toEqual({ attempts: [1, 2, 3], result: "at last" });
   });
 
@@ -109,23 +109,23 @@ describe.skipIf(why !== undefined)(`in Chromium${why === undefined ? "" : ` (${w
     expect(await check("delay")).toEqual({ state: "scheduled", order: ["soon", "late"] });
   });
 
-  it("runs a flow over two queues", async () => {
+  it("runs a flow across two queues", async () => {
     expect(await check("flow")).toEqual([1, 2, 3]);
   });
 
-  it("fires schedulers, by period and by pattern in a time zone", async () => {
+  it("fires interval and cron schedulers in a time zone", async () => {
     expect(await check("repeats")).toEqual({ areSlots: [true, true, true], summer: ["2026-07-01T07:30:00.000Z"] });
   });
 
-  it("tells events", async () => {
+  it("emits events", async () => {
     expect(await check("events")).toEqual({ told: ["added", "active", "completed"], isSame: true });
   });
 
-  it("has the testing kit", async () => {
+  it("includes the test kit", async () => {
     expect(await check("virtualTime")).toEqual({ completed: 1, failed: [] });
   });
 
-  it("says that it reaches no server and no folder", async () => {
+  it("rejects server and folder connections", async () => {
     expect(await check("folder")).toBe("unsupported");
     expect(await check("server")).toMatchObject({
       code: "unsupported",
@@ -133,7 +133,7 @@ describe.skipIf(why !== undefined)(`in Chromium${why === undefined ? "" : ` (${w
     });
   });
 
-  it("has had no error and written nothing", () => {
+  it("logs no errors or output", () => {
     expect(faults).toEqual([]);
   });
 });

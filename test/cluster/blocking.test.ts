@@ -15,10 +15,10 @@ const turn = q.turn(1, "BLOCK", LONG_MS);
 
 const why = whyNoNative();
 
-describe.skipIf(why !== undefined)(`a slot that moves${why === undefined ? "" : ` (${why})`}`, () => {
+describe.skipIf(why !== undefined)(`a slot migration${why === undefined ? "" : ` (${why})`}`, () => {
   const cluster = useCluster({ hasReplicas: false, server: { args: ["--loadmodule", nativeModule()] } });
 
-  it("gives no work to who waits at the node that it leaves, and sends them to the other", async () => {
+  it("redirects blocked clients from the source node without serving them", async () => {
     const from = await cluster().ownerOf(Number(SLOT));
     const to = cluster().primaries.find((node) => node !== from) as TestServer;
     const client = await from.client();
@@ -37,7 +37,7 @@ describe.skipIf(why !== undefined)(`a slot that moves${why === undefined ? "" : 
     client.close();
   });
 
-  it("answers where the queue is now to who waits at a node that has lost it", async () => {
+  it("redirects clients blocked at a node that has lost the slot", async () => {
     const from = await cluster().ownerOf(Number(SLOT));
     const to = cluster().primaries.find((node) => node !== from) as TestServer;
     const client = await from.client();

@@ -32,7 +32,7 @@ const ownersOf = async (cluster: TestCluster) =>
 describe("a cluster", () => {
   const cluster = useCluster();
 
-  it("serves every verb on twenty queues that lie on all three primaries, without a refusal", async () => {
+  it("runs every command on twenty queues across three primaries without an error", async () => {
     expect((await ownersOf(cluster())).size).toBe(3);
     const ports = recordingPorts();
     const engine = openEngine({ connection: cluster().url, ports });
@@ -51,7 +51,7 @@ describe("a cluster", () => {
     await engine.close();
   });
 
-  it("runs queues and workers, each woken on its own socket, and leaves nothing after close", async () => {
+  it("wakes each worker on its own socket, and leaks nothing after close", async () => {
     const { url, primaries } = cluster();
     const before = await Promise.all(primaries.map(connectionCount));
     const seen = new Set<string>();
@@ -79,7 +79,7 @@ describe("a cluster", () => {
     });
   });
 
-  it("costs each node the acts and bytes of its own queues' jobs, and the others nothing", async () => {
+  it("sends a queue's commands only to the node that owns it", async () => {
     const { url, primaries } = cluster();
     const jobs = 200;
     const counted = async (node: TestServer) => {
@@ -138,7 +138,7 @@ describe("a cluster", () => {
     for (const { acts } of one.slice(1)) expect(acts).toBeLessThan(0.03);
   });
 
-  it("has at most a set number of blocking sockets, and gives one that is free again to who has none", async () => {
+  it("caps blocking sockets, and reassigns a freed one to a waiting queue", async () => {
     const { url, primaries } = cluster();
     const engine = openEngine({ connection: url });
     await engine.ready();
@@ -162,7 +162,7 @@ describe("a cluster", () => {
     expect(await waiting()).toBeLessThanOrEqual(WAKE_LINES_MAX);
   });
 
-  it("serves users with the rights of the page and the two that a cluster needs beside them", async () => {
+  it("works with the documented ACL rules plus the two cluster permissions", async () => {
     const { url, primaries } = cluster();
     for (const node of primaries) {
       for (const parts of accessCommands("queue-3")) await node.command(...parts);
@@ -183,7 +183,7 @@ describe("a cluster", () => {
     expect(await errorOf(wrong.ready())).toMatchObject({ code: "auth", retryable: false });
   });
 
-  it("keeps streams in the slots of their queues, and hands their records to groups as they come", {
+  it("stores streams in their queue's slot, and delivers new records to groups", {
     timeout: 60_000,
   }, async () => {
     const { url } = cluster();
@@ -209,7 +209,7 @@ describe("a cluster", () => {
     await Promise.all([...consumers, ...streams].map((each) => each.close()));
   });
 
-  it("delivers what is published on any node", async () => {
+  it("delivers messages published on any node", async () => {
     const engine = openEngine({ connection: cluster().url });
     const heard: string[] = [];
     await engine.subscribe("emq:{queue-1}:events", (payload) => heard.push(payload));
@@ -219,7 +219,7 @@ describe("a cluster", () => {
     expect([...heard].sort()).toEqual(["0", "1", "2"]);
   });
 
-  it("is fenced on every primary by the one that has the key", async () => {
+  it("checks the protocol version for every primary at the node that holds the key", async () => {
     const owner = await cluster().ownerOf(slot("{emq}:version"));
     await openEngine({ connection: cluster().url }).ready();
     expect(await owner.command("GET", "{emq}:version")).toBe("echomq:4.0.0");
@@ -228,7 +228,7 @@ describe("a cluster", () => {
     expect(await errorOf(new Jobs(other).enqueue("queue-1", newIds()(), "x"))).toMatchObject({ code: "fence" });
   });
 
-  it("tells a single server from a cluster, and refuses it for good", async () => {
+  it("permanently rejects a standalone server", async () => {
     const single = await startServer({ tcp: true });
     onTestFinished(() => single.stop());
     const engine = openEngine({ connection: { cluster: [{ host: "127.0.0.1", port: single.port }] } });
@@ -241,7 +241,7 @@ describe("a cluster", () => {
   it.each([
     ["iovalkey", (ports: number[]) => new IoValkeyCluster(ports.map((port) => ({ host: "127.0.0.1", port })))],
     ["ioredis", (ports: number[]) => new IoRedisCluster(ports.map((port) => ({ host: "127.0.0.1", port })))],
-  ])("is used through a cluster client of %s, which stays open", async (_name, make) => {
+  ])("works through a supplied %s cluster client and leaves it open", async (_name, make) => {
     const client = make([cluster().primaries[0]?.port as number]) as unknown as LibraryClient & {
       get(key: string): Promise<string | null>;
     };
@@ -255,7 +255,7 @@ describe("a cluster", () => {
     expect(await client.get("{emq}:version")).toBe("echomq:4.0.0");
   });
 
-  it("refuses a cluster client with a key prefix", async () => {
+  it("rejects a cluster client with a key prefix", async () => {
     const options = { keyPrefix: "app:", lazyConnect: true };
     const client = new IoValkeyCluster([{ host: "127.0.0.1", port: 1 }], options) as unknown as LibraryClient;
     expect(() => openEngine({ connection: client })).toThrow(

@@ -13,7 +13,7 @@ const NAMES = Array.from({ length: 20 }, (_, at) => `queue-${at}`);
 const FAILOVER = { timeout: 60_000, interval: 20 };
 
 describe("a cluster that loses a primary", () => {
-  it("works on at the others, and at the replica that takes over once it was fenced", async () => {
+  it("keeps serving the other primaries, and the promoted replica after its version check", async () => {
     const server = { config: { "cluster-require-full-coverage": "no" } };
     const cluster = await startCluster({ nodeTimeoutMs: 1500, server });
     onTestFinished(() => cluster.stop());

@@ -9,10 +9,13 @@ const SEEDS = Array.from({ length: 10 }, (_, index) => index + 103);
 
 const cluster = useCluster();
 
-test.each(SEEDS)("flows come to the ends that their children imply, whatever is killed (seed %i)", async (seed) => {
-  const queues = queueNames(`flow-${seed}`);
-  const killed = new KilledFlows({ connection: cluster().url, queues, seed, flows: 40, kills: 12 });
-  await killed.run();
-  expect(killed.kills).toBe(12);
-  expect(await killed.clean()).toEqual([]);
-});
+test.each(SEEDS)(
+  "flows end in the state that their children imply when processes are killed (seed %i)",
+  async (seed) => {
+    const queues = queueNames(`flow-${seed}`);
+    const killed = new KilledFlows({ connection: cluster().url, queues, seed, flows: 40, kills: 12 });
+    await killed.run();
+    expect(killed.kills).toBe(12);
+    expect(await killed.clean()).toEqual([]);
+  },
+);

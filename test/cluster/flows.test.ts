@@ -28,8 +28,8 @@ async function leftKeys(names: readonly string[]): Promise<string[]> {
   return dumps.flat().flatMap(({ key }) => (/\}:(?:job:|flow:|awaiting)/.test(key) ? [key] : []));
 }
 
-describe("flows over three primaries", () => {
-  it("run every job once, children first, while workers come and go", async () => {
+describe("flows across three primaries", () => {
+  it("run every job once, children first, while workers start and stop", async () => {
     const names = queueNames("flow");
     const flows = new FlowProducer({ connection: connection(), retryOnDisconnect: true });
     onTestFinished(() => flows.close());
@@ -80,7 +80,7 @@ describe("flows over three primaries", () => {
     expect([...runs.values()].every((count) => count === 1)).toBe(true);
   }, 120_000);
 
-  it("come to the ends that their children imply, whatever is killed", async () => {
+  it("end in the state that their children imply when processes are killed", async () => {
     const queues = queueNames("killed");
     const killed = new KilledFlows({ connection: connection(), queues, seed: 1, flows: 25, kills: 8 });
     await killed.run();
@@ -88,7 +88,7 @@ describe("flows over three primaries", () => {
     expect(await killed.clean()).toEqual([]);
   }, 180_000);
 
-  it("end all that wait for a job that fails, and let go on what can do without it", async () => {
+  it("fail the parents that require a failed job, and release the others", async () => {
     const [first = "", second = "", third = ""] = queueNames("flow");
     const flows = new FlowProducer({ connection: connection() });
     onTestFinished(() => flows.close());

@@ -50,7 +50,7 @@ async function refusalCount(node: TestServer, word: string): Promise<number> {
   return Number(new RegExp(`errorstat_${word}:count=(\\d+)`).exec(info)?.[1] ?? 0);
 }
 
-describe("a slot that moves under its queue", () => {
+describe("a slot migration under load", () => {
   const cluster = useCluster({ hasReplicas: false });
   const setup = async () => {
     const from = await cluster().ownerOf(SLOT);
@@ -58,7 +58,7 @@ describe("a slot that moves under its queue", () => {
     return { from, to, url: cluster().url };
   };
 
-  it("loses no job and runs none twice while producers and workers go on", async () => {
+  it("loses no job and runs none twice while producers and workers continue", async () => {
     const { from, to, url } = await setup();
     const queue = new Queue(QUEUE, { connection: url });
     const runs = new Map<string, number>();
@@ -97,7 +97,7 @@ describe("a slot that moves under its queue", () => {
     expect(await from.command("CLUSTER", "COUNTKEYSINSLOT", String(SLOT))).toBe(0);
   });
 
-  it("pauses a queue whose keys lie on both nodes, writes nothing meanwhile, and goes on by itself", async () => {
+  it("suspends writes while a queue's keys are split between nodes, then resumes", async () => {
     const { from, to, url } = await setup();
     const ports = recordingPorts();
     const engine = openEngine({ connection: url, ports });

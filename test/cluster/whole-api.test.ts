@@ -389,7 +389,7 @@ async function useRest(jobs: Jobs, name: string): Promise<void> {
 describe("the whole API on twenty queues of a cluster of three primaries", () => {
   const cluster = useCluster({ hasReplicas: false });
 
-  it("lies on all three primaries, whose counts would show a CROSSSLOT", async () => {
+  it("spreads the queues over all three primaries, so CROSSSLOT errors would show", async () => {
     const owners = await Promise.all(NAMES.map((name) => cluster().ownerOf(slot(`emq:{${name}}:`))));
     expect(new Set(owners).size).toBe(3);
     const before = await refusalCount(cluster(), "CROSSSLOT");
@@ -403,7 +403,7 @@ describe("the whole API on twenty queues of a cluster of three primaries", () =>
     ["a client of iovalkey", (each: TestCluster) => borrowed(new IoValkeyCluster(seedsOf(each)))],
     ["a client of ioredis", (each: TestCluster) => borrowed(new IoRedisCluster(seedsOf(each)))],
   ])(
-    "is served by every method of Queue, Worker and their jobs over %s without one CROSSSLOT",
+    "runs every method of Queue, Worker and their jobs over %s without CROSSSLOT",
     async (_, give) => {
       const connection = give(cluster());
       const usage = new Usage();
@@ -418,7 +418,7 @@ describe("the whole API on twenty queues of a cluster of three primaries", () =>
     60_000,
   );
 
-  it("is served by every method of Jobs without one CROSSSLOT", async () => {
+  it("runs every method of Jobs without CROSSSLOT", async () => {
     const usage = new Usage();
     const before = await refusalCount(cluster(), "CROSSSLOT");
     const ports = recordingPorts();

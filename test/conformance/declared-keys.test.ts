@@ -25,8 +25,8 @@ async function setup(act: (s: Server, keys: string[]) => void) {
   return { outcome, faults };
 }
 
-describe("the watch over declared keys", () => {
-  it("lets an act touch declared keys, fixed types of its verb, and rows and lanes that it has read of", async () => {
+describe("the declared-key check", () => {
+  it("allows declared keys, a command's fixed key types, and jobs and lanes that it has read", async () => {
     const { outcome, faults } = await setup((s, [pending = "", active = "", base]) => {
       s.call("ZCARD", active);
       s.call("HEXISTS", `${base}meta`, "paused");
@@ -50,7 +50,7 @@ describe("the watch over declared keys", () => {
     "a second key of a command": (s, keys) => s.call("EXISTS", keys[0] ?? "", `${keys[2]}cursor`),
   };
   for (const [what, act] of Object.entries(forbidden)) {
-    it(`refuses an act that touches ${what}`, async () => {
+    it(`rejects a command that touches ${what}`, async () => {
       const { outcome, faults } = await setup(act);
       expect(outcome).toMatch(/touched/);
       expect(faults).toHaveLength(1);

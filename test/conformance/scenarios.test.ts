@@ -32,19 +32,19 @@ const CORRECTIONS =
   );
 
 describe("the scenarios", () => {
-  it("begin with the rows of the reference's contract, in its order", () => {
+  it("start with the reference contract's scenarios, in its order", () => {
     const rows = SCENARIOS.filter(({ row }) => row !== undefined);
     expect(rows.map(({ name }) => name)).toEqual(ROWS);
     expect(SCENARIOS.slice(0, rows.length)).toEqual(rows);
   });
 
-  it("go on with the corrections, in the order of their numbers", () => {
+  it("continue with the corrections, in numerical order", () => {
     const numbers = SCENARIOS.map(({ name }) => /^c\d\d(?=_)/.exec(name)?.[0]).filter((number) => number !== undefined);
     expect([...new Set(numbers)]).toEqual(CORRECTIONS);
     expect(numbers.toSorted()).toEqual(numbers);
   });
 
-  it("have names that are unique and fit into a sub-queue, and a contract of one line", () => {
+  it("have unique names that fit a queue name, and a one-line contract", () => {
     const names = SCENARIOS.map(({ name }) => name);
     expect(new Set(names).size).toBe(names.length);
     for (const { name, contract } of SCENARIOS) {
@@ -53,7 +53,7 @@ describe("the scenarios", () => {
     }
   });
 
-  it("have a file for every verb, at the path of its specification", () => {
+  it("have a file for every command, at the path of its specification", () => {
     const missing = Object.entries(VERBS)
       .map(([verb, { plane }]) => `src/conformance/${plane}/${verb.toLowerCase()}.ts`)
       .filter((path) => !existsSync(join(root, path)));

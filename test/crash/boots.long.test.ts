@@ -11,8 +11,8 @@ const server = useServer();
 const BOOTS = 100;
 const BOOTS_AT_ONCE = 4;
 
-describe("a hundred boots of processes", () => {
-  it("run none of the jobs twice whose leases others renew", async () => {
+describe("a hundred process starts", () => {
+  it("never rerun a job whose lease another process renews", async () => {
     const test = new CrashSetup(server().url, "boots", { lease: 15_000, beat: 100 });
     const held = await test.add(20, { ms: 10 * 60_000 });
     const busy = [test.start({ concurrency: 10 }), test.start({ concurrency: 10 })];

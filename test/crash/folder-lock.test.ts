@@ -82,8 +82,8 @@ async function expectToHoldOn(folder: string, { engine }: Taken): Promise<void> 
   await again.engine.close();
 }
 
-describe("a folder that several processes want", () => {
-  it("goes to exactly one of them each time, by whichever name, with nothing lost between them", async () => {
+describe("a folder with competing processes", () => {
+  it("has exactly one owner at a time under any path, and loses no data between owners", async () => {
     const parent = temporaryFolder();
     const folder = join(parent, "store");
     mkdirSync(folder);
@@ -93,7 +93,7 @@ describe("a folder that several processes want", () => {
     await raceForFolder(names, { rounds: 40, killEvery: 10 });
   });
 
-  it("is refused with the number of its owner, to another name of it as well", async () => {
+  it("rejects a second process with the owner's PID, also through another path", async () => {
     const folder = temporaryFolder();
     const link = join(temporaryFolder(), "link");
     symlinkSync(folder, link);
@@ -106,8 +106,8 @@ describe("a folder that several processes want", () => {
   });
 });
 
-describe("an owner that died", () => {
-  it.skipIf(!isTold)("holds nobody up, and neither does a process that got its number", async () => {
+describe("the lock of a dead owner", () => {
+  it.skipIf(!isTold)("is taken over at once, even if another process reuses its PID", async () => {
     const folder = temporaryFolder();
     const owner = await LockProcess.start({ folder });
     await owner.ask("open");
@@ -124,7 +124,7 @@ describe("an owner that died", () => {
   });
 
   // On a device that no other machine has, such as the one in memory.
-  it.skipIf(!isTold || !existsSync("/dev/shm"))("before the machine was started anew holds nobody up", async () => {
+  it.skipIf(!isTold || !existsSync("/dev/shm"))("is taken over at once after a reboot", async () => {
     const folder = temporaryFolder();
     const owner = await LockProcess.start({ folder });
     await owner.ask("open");
@@ -145,7 +145,7 @@ describe("an owner that died", () => {
     await expectToHoldOn(folder, taken);
   });
 
-  it("elsewhere is waited for until it was silent for ten seconds", async () => {
+  it("on another host is taken over after ten seconds without a heartbeat", async () => {
     const folder = temporaryFolder();
     const owner = await LockProcess.start({ folder, space: ELSEWHERE });
     await owner.ask("open");
@@ -157,7 +157,7 @@ describe("an owner that died", () => {
     await expectToHoldOn(folder, taken);
   });
 
-  it("before it had written its name is passed over after a second look", async () => {
+  it("is taken over after a second check if the owner never wrote its name", async () => {
     const folder = temporaryFolder();
     const at = { operation: "text lock", count: 1, signal: "SIGKILL" } as const;
     const owner = await LockProcess.start({ folder, at });
@@ -177,7 +177,7 @@ describe("an owner that died", () => {
     "rename snapshot",
     "remove journal",
     "remove snapshot",
-  ])("in the middle of a compaction, at %s, has lost nothing and leaves nothing behind", async (operation) => {
+  ])("loses no data and leaves no stray file after a crash during compaction, at %s", async (operation) => {
     const folder = temporaryFolder();
     const at = { operation, count: 2, signal: "SIGKILL" } as const;
     const owner = await LockProcess.start({ folder, at });
@@ -193,8 +193,8 @@ describe("an owner that died", () => {
   });
 });
 
-describe.skipIf(!isTold)("an owner elsewhere that stood still until another took the folder", () => {
-  it("writes nothing more, says so, and does not end the store of the other when it closes", async () => {
+describe.skipIf(!isTold)("a frozen owner on another host whose folder was taken over", () => {
+  it("stops writing, reports the loss, and does not damage the new owner's store on close", async () => {
     const folder = temporaryFolder();
     const owner = await LockProcess.start({ folder, space: ELSEWHERE });
     await owner.ask("open");
@@ -225,29 +225,26 @@ describe.skipIf(!isTold)("an owner elsewhere that stood still until another took
     ["sync snapshot", 1, "everysec"],
     ["rename snapshot", 1, "everysec"],
     ["remove journal", 2, "everysec"],
-  ] as const)(
-    "in the middle of its work, at %s (number %i, %s), does no harm with what it does yet",
-    async (operation, count, fsync) => {
-      const folder = temporaryFolder();
-      const at = { operation, count, signal: "SIGSTOP" } as const;
-      const owner = await LockProcess.start({ folder, space: ELSEWHERE, fsync, at });
-      await owner.ask("open");
-      owner.tell("load");
-      await owner.next("at");
-      await owner.stopped();
-      const told = owner.wrote;
-      expect(told.length).toBeGreaterThan(3);
-      const taken = await take(folder);
-      expect(taken.waitedMs).toBe(SILENCE_MS);
-      for (const key of told) expect([key, await taken.engine.command(["GET", key])]).toEqual([key, "1"]);
-      await taken.engine.command(["SET", "mine", "x".repeat(5000)]);
-      owner.goOn(SILENCE_MS);
-      expect(await owner.next("failed")).toBe("failed folder_in_use");
-      await taken.engine.command(["SET", "mine", "y".repeat(5000)]);
-      expect(await owner.ask("close")).toBe("closed");
-      await expectToHoldOn(folder, taken);
-    },
-  );
+  ] as const)("cannot damage the store when it resumes at %s (number %i, %s)", async (operation, count, fsync) => {
+    const folder = temporaryFolder();
+    const at = { operation, count, signal: "SIGSTOP" } as const;
+    const owner = await LockProcess.start({ folder, space: ELSEWHERE, fsync, at });
+    await owner.ask("open");
+    owner.tell("load");
+    await owner.next("at");
+    await owner.stopped();
+    const told = owner.wrote;
+    expect(told.length).toBeGreaterThan(3);
+    const taken = await take(folder);
+    expect(taken.waitedMs).toBe(SILENCE_MS);
+    for (const key of told) expect([key, await taken.engine.command(["GET", key])]).toEqual([key, "1"]);
+    await taken.engine.command(["SET", "mine", "x".repeat(5000)]);
+    owner.goOn(SILENCE_MS);
+    expect(await owner.next("failed")).toBe("failed folder_in_use");
+    await taken.engine.command(["SET", "mine", "y".repeat(5000)]);
+    expect(await owner.ask("close")).toBe("closed");
+    await expectToHoldOn(folder, taken);
+  });
 });
 
 describe.skipIf(!isTold || !existsSync("/usr/bin/flock"))("an owner in another container", () => {

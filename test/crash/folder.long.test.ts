@@ -12,7 +12,7 @@ beforeAll(async () => {
 
 afterAll(() => child?.remove());
 
-it("folders outlive two thousand processes that are killed in the middle of their work", async () => {
+it("folders survive two thousand kills during writes", async () => {
   const { killed, added, ended } = await liveAndDie({ child, lives: 2000, seed: 1000 });
   expect(killed).toBe(2000);
   expect(added).toBeGreaterThan(20_000);

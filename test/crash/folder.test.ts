@@ -14,7 +14,7 @@ beforeAll(async () => {
 
 afterAll(() => child?.remove());
 
-it("folders outlive three hundred processes that are killed in the middle of their work", async () => {
+it("folders survive three hundred kills during writes", async () => {
   const { killed, killedOpening, added, ended } = await liveAndDie({ child, lives: 300, seed: 11 });
   expect(killed).toBe(300);
   // Most of them got to work, and not all.
@@ -24,6 +24,6 @@ it("folders outlive three hundred processes that are killed in the middle of the
   expect(ended).toBeGreaterThan(1000);
 }, 600_000);
 
-it("is what files that acknowledge before they write cannot keep, which shows that the kills kill", async () => {
+it("the kill test detects a store that acknowledges before it writes", async () => {
   await expect(liveAndDie({ child, lives: 30, seed: 5, lies: true })).rejects.toThrow(/fault JOB\w+ is \w+, not/u);
 });

@@ -34,7 +34,7 @@ function mountSmall(): string | Error {
 }
 
 describe.each(["always", "everysec", "no"] as const)("with %s", (fsync) => {
-  it("a device that runs full refuses calls and nothing else", async ({ skip }) => {
+  it("a full disk rejects calls and damages nothing", async ({ skip }) => {
     const mounted = mountSmall();
     if (mounted instanceof Error) return skip(`no tmpfs can be mounted: ${mounted.message}`);
     onTestFinished(() => {

@@ -89,7 +89,7 @@ function expectEachSettledOnce({ ids, lines }: Setup): void {
 }
 
 describe("a worker process that is killed", () => {
-  it("costs no job and settles none twice, six times within a thousand jobs", async () => {
+  it("loses no job and acknowledges none twice over six kills in a thousand jobs", async () => {
     const test = await setup("killed", 1000);
     const alive = new Set<WorkerProcess>();
     let starts = 0;
@@ -120,7 +120,7 @@ describe("a worker process that is killed", () => {
     expect(await checkInvariants(test.engine, test.queue.name, { idle: true })).toEqual([]);
   }, 200_000);
 
-  it("loses to the next holder when it was only frozen and comes back", async () => {
+  it("cannot complete a job that another worker took over while it was frozen", async () => {
     const test = await setup("frozen", 200);
     const frozen = test.start(({ event }, worker) => {
       if (event === "start" && idsOf(test.lines, "start").length === 25) worker.signal("SIGSTOP");

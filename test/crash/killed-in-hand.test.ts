@@ -22,8 +22,8 @@ async function ownersOf(test: CrashSetup): Promise<(string | undefined)[]> {
   return jobs.map(({ owner }) => owner);
 }
 
-describe("processes that are killed with jobs in hand", () => {
-  it("leave none of a hundred jobs active without a live owner", async () => {
+describe("killing a process with jobs in flight", () => {
+  it("leaves none of a hundred jobs active without a live owner", async () => {
     const test = setup("ten");
     await test.add(100, { ms: 300_000 });
     const doomed = Array.from({ length: 10 }, () => test.start({ concurrency: 10 }));
@@ -40,7 +40,7 @@ describe("processes that are killed with jobs in hand", () => {
     expect(await test.queue.getJobCounts("pending", "dead", "schedule")).toEqual({ pending: 0, dead: 0, schedule: 0 });
   }, 200_000);
 
-  it("hand back all fifty jobs of five workers, never more than run at once", async () => {
+  it("requeues all fifty jobs of five workers without exceeding their concurrency", async () => {
     const test = setup("five");
     await test.add(50, { ms: 500 });
     const doomed = Array.from({ length: 5 }, () => test.start({ concurrency: 10 }));
@@ -64,7 +64,7 @@ describe("processes that are killed with jobs in hand", () => {
     expect(await checkInvariants(test.engine, test.queue.name)).toEqual([]);
   }, 200_000);
 
-  it("hand back a single job with every option left at its default but the lease", async () => {
+  it("requeues a single job with default options", async () => {
     const test = new CrashSetup(server().url, "single", { lease: LEASE_MS });
     const [id = ""] = await test.add(1, { ms: 300_000 });
     const doomed = test.start();
@@ -80,7 +80,7 @@ describe("processes that are killed with jobs in hand", () => {
     ]);
   }, 200_000);
 
-  it("hand back a job that was to take six hours as soon as its lease has lapsed", async () => {
+  it("requeues a six-hour job as soon as its lease expires", async () => {
     const test = setup("six-hours");
     await test.add(1, { ms: 6 * 3_600_000 });
     const doomed = test.start();
@@ -93,7 +93,7 @@ describe("processes that are killed with jobs in hand", () => {
     expect(test.lines.filter(({ event }) => event === "start").map(({ token }) => token)).toEqual([1, 2]);
   }, 200_000);
 
-  it("do not give their jobs to a worker of the same place just because it looks like them", async () => {
+  it("does not let a worker with the same host and PID adopt the jobs", async () => {
     const test = setup("boot");
     await test.add(5, { ms: 300_000 });
     const first = test.start();

@@ -16,7 +16,7 @@ const DEADLINE_MS = 300_000;
 const server = useServer();
 
 describe("sixteen processes on one queue", () => {
-  it("run and settle each of four thousand jobs once", async () => {
+  it("run and acknowledge each of four thousand jobs once", async () => {
     const connection = { url: server().url, commandTimeoutMs: DEADLINE_MS };
     const queue = new Queue<{ step: { ms: number } }>("shared", { connection });
     const lease = connect(connection);

@@ -30,7 +30,7 @@ function killAtStart(test: CrashSetup, { id, times }: { readonly id: string; rea
 const stateOf = async (test: CrashSetup, id: string) => (await test.queue.getJob(id))?.state;
 
 describe("a job whose process dies", () => {
-  it("has used no attempt when it was killed twice and then succeeds", async () => {
+  it("uses no attempt when it is killed twice and then succeeds", async () => {
     const test = setup("twice");
     await test.engine.ready();
     // Long enough for a look at it while it runs.
@@ -55,7 +55,7 @@ describe("a job whose process dies", () => {
     expect(test.idsOf("start")).toHaveLength(3);
   }, 200_000);
 
-  it("runs again when it is retried by hand, and its counts begin at 0", async () => {
+  it("runs again after a manual retry, with its counters reset", async () => {
     const test = setup("by-hand");
     const [id = ""] = await test.add(1, { ms: 60_000 });
     killAtStart(test, { id, times: 3 });
@@ -69,7 +69,7 @@ describe("a job whose process dies", () => {
     expect([running?.state, running?.failures, running?.crashes]).toEqual(["active", 0, 0]);
   }, 200_000);
 
-  it("dies at its limit of three although it is killed whenever it runs", async () => {
+  it("dies after three crashes even if it is killed on every run", async () => {
     const test = setup("five");
     const [id = ""] = await test.add(1, { ms: 60_000 });
     killAtStart(test, { id, times: 5 });
@@ -84,8 +84,8 @@ describe("a job whose process dies", () => {
   }, 200_000);
 });
 
-describe("a handler that ends its process", () => {
-  it("is dead after three crashes, its data are in another queue, and all twenty behind it are done", async () => {
+describe("a handler that exits its process", () => {
+  it("dies after three crashes, is copied to another queue, and does not block the next twenty jobs", async () => {
     const test = setup("poison");
     const poisoned = new CrashSetup(server().url, "poisoned", {});
     const [id = ""] = await test.add(1, { does: "exit", ms: 1 }, "bomb");
@@ -122,8 +122,8 @@ describe("a handler that ends its process", () => {
   }, 200_000);
 });
 
-describe("workers that know different names", () => {
-  it("give a stalled job of another name back until the one that knows it runs it", async () => {
+describe("workers with handlers for different names", () => {
+  it("requeue a stalled job until a worker with its handler runs it", async () => {
     const test = setup("names");
     const [id = ""] = await test.add(1, { ms: 60_000 }, "b");
     const doomed = test.start({ names: ["b"] });

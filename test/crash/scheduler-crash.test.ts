@@ -12,7 +12,7 @@ const EVERY_MS = 200;
 /** Slots of a run: enough that several fall into each kill. */
 const SLOTS = 40;
 
-describe("schedulers of processes that come to harm", () => {
+describe("schedulers under process faults", () => {
   const server = useServer();
 
   /** Plays a run of one scheduler; resolves to the slots of its jobs in the order of their ids. */
@@ -34,7 +34,7 @@ describe("schedulers of processes that come to harm", () => {
 
   const eachOnce = Array.from({ length: SLOTS }, (_, at) => at);
 
-  it("are fired once a slot while the one that fires is killed again and again", async () => {
+  it("fire each occurrence once while the firing process is killed repeatedly", async () => {
     const slots = await play("killed", async (workers, setup) => {
       for (let round = 0; round < 5; round++) {
         await fired(setup, (round + 1) * 4);
@@ -47,7 +47,7 @@ describe("schedulers of processes that come to harm", () => {
     expect(slots.toSorted((a, b) => a - b)).toEqual(eachOnce);
   });
 
-  it("are fired once a slot while one that fires is frozen and goes on", async () => {
+  it("fire each occurrence once when the firing process freezes and resumes", async () => {
     const slots = await play("frozen", async (workers, setup) => {
       for (const [round, worker] of workers.entries()) {
         worker.signal("SIGSTOP");

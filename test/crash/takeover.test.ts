@@ -25,7 +25,7 @@ async function takenOver(test: CrashSetup, { ms }: { readonly ms: number }) {
 }
 
 describe("a process that was frozen for longer than its lease", () => {
-  it("changes nothing by its late completion while the second holder runs", async () => {
+  it("cannot complete the job while the next worker runs it", async () => {
     const test = setup("late");
     // Long enough for all that follows; the first is due to complete at once when it thaws.
     const [id = ""] = await test.add(1, { ms: 3000 });
@@ -50,7 +50,7 @@ describe("a process that was frozen for longer than its lease", () => {
     expect(await checkInvariants(test.engine, test.queue.name)).toEqual([]);
   }, 200_000);
 
-  it("gets a higher token with each claim, and the old one is refused", async () => {
+  it("has its token rejected, because each claim gets a higher one", async () => {
     const test = setup("tokens");
     const { id, first } = await takenOver(test, { ms: 300 });
     await test.heard("settled");
@@ -62,7 +62,7 @@ describe("a process that was frozen for longer than its lease", () => {
     expect(await test.queue.getJobCounts("completed", "failed")).toEqual({ completed: 1, failed: 0 });
   }, 200_000);
 
-  it("is refused its renewal, and its handler is told that the lease is lost", async () => {
+  it("cannot renew its lease, and its handler is aborted with lease_lost", async () => {
     const test = setup("thawed");
     const { id, first, second } = await takenOver(test, { ms: 6000 });
     first.signal("SIGCONT");
@@ -77,7 +77,7 @@ describe("a process that was frozen for longer than its lease", () => {
 });
 
 describe("a handler that outlives its lease in another process", () => {
-  it("is told so within one renewal of its return, before it can do more", async () => {
+  it("is aborted within one renewal interval of resuming", async () => {
     const test = setup("outlived");
     const { first } = await takenOver(test, { ms: 20_000 });
     first.signal("SIGCONT");

@@ -13,8 +13,8 @@ const LEASE_MS = 600_000;
 
 const CHANNEL = "emq:{cancelled}:control";
 
-describe("a worker of another process", () => {
-  it("is told at once that a job is cancelled, which ends with the reason", async () => {
+describe("a worker in another process", () => {
+  it("aborts a cancelled job at once, which dies with the reason", async () => {
     const test = new CrashSetup(server().url, "cancelled", { lease: LEASE_MS });
     test.start();
     await test.add(1, { ms: 300_000, does: "heed" });
@@ -39,7 +39,7 @@ describe("a worker of another process", () => {
     expect((await test.queue.explain(id)).reasons).toMatchObject([{ kind: "dead", cause: "cancelled" }]);
   }, 200_000);
 
-  it("is paused alone, and resumed", async () => {
+  it("can be paused and resumed individually", async () => {
     const test = new CrashSetup(server().url, "paused", { lease: LEASE_MS });
     const paused = await test.start().ready;
     await until(

@@ -30,7 +30,7 @@ describe("commands", () => {
     return { both, close };
   }
 
-  it("the embedded engine answers random commands as the server does", async () => {
+  it("the embedded engine replies to random commands like Valkey", async () => {
     const { both, close } = await setup();
     await fc.assert(
       fc.asyncProperty(
@@ -45,7 +45,7 @@ describe("commands", () => {
     await close();
   });
 
-  it("a scan finds every key that stays, whatever comes and goes meanwhile", async () => {
+  it("a scan returns every key that exists throughout, despite concurrent changes", async () => {
     const { both, close } = await setup();
     for (const ask of both) {
       await ask(["FLUSHALL"]);

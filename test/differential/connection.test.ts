@@ -216,7 +216,7 @@ const CASES: readonly string[] = [
   lines("INFO nothing", "WAIT 0 0"),
 ];
 
-describe("beside Valkey, the server answers the same bytes to", () => {
+describe("echomq serve sends the same bytes as Valkey for", () => {
   const valkey = useServer({ args: ["--databases", "1"] });
   let served: Served | undefined;
   beforeAll(async () => {
@@ -240,7 +240,7 @@ describe("beside Valkey, the server answers the same bytes to", () => {
   });
 
   // Valkey does not count the groups of a stream, and the transaction runs; here it is refused, and tried again.
-  it.each(GROUP_WRITES)("a watched stream and %s, save that the watch sees it", async (call) => {
+  it.each(GROUP_WRITES)("a watched stream and %s, except that WATCH detects it", async (call) => {
     const ours = await exchange(served!.socketPath, watchedStream(call));
     const theirs = await exchange(valkey().socketPath, watchedStream(call));
     expect(ours).toContain("+QUEUED\r\n*-1\r\n");

@@ -15,7 +15,7 @@ const RUNS: readonly RunOptions[] = [0, 1, 42, 312_540, 999_999]
 describe("the embedded engine and Valkey by Lua", () => {
   const side = useServerSide();
   for (const run of RUNS) {
-    it(`do the same in ${run.steps} ${run.mode} steps of seed ${run.seed}${run.batchShare ? " with batches" : ""}`, async () => {
+    it(`agree over ${run.steps} ${run.mode} steps of seed ${run.seed}${run.batchShare ? " with batches" : ""}`, async () => {
       expect(await play(side(), run)).toBeUndefined();
     });
   }
@@ -59,14 +59,14 @@ describe("the driver", () => {
     };
   }
 
-  it("sees a key that only one engine wrote, and names the step that wrote it", async () => {
+  it("detects a key that only one engine wrote, and names the step", async () => {
     const write = async (server: ServerSide["server"]) => await server.command(["SADD", "emq:{twin}:paused", "odd"]);
     const report = await play(broken("CANCEL", write), { seed: 7, steps: 500, mode: "clean" });
     expect(report).toMatch(/^seed 7 \(clean\), step \d+: keys differ\npaused\n/);
     expect(report?.split("\n").at(-1)).toContain('"verb":"CANCEL"');
   });
 
-  it("sees an answer and a message that differ", async () => {
+  it("detects differing replies and messages", async () => {
     const lie = async () => await Promise.reject(refusalError("EMQLOCK job is locked"));
     const answer = await play(broken("STATE", lie), { seed: 7, steps: 500, mode: "clean" });
     expect(answer).toMatch(/step \d+: answers differ\n.*\n {2}server {3}\{"refused":"EMQLOCK job is locked"\}/);

@@ -55,10 +55,10 @@ async function play(seed: number, isForeign: boolean): Promise<string | undefine
   return undefined;
 }
 
-describe("a store in a folder that is opened again and again", () => {
+describe("a file store that is reopened repeatedly", () => {
   for (const seed of [1, 2, 77, 78]) {
     for (const isForeign of [false, true]) {
-      it(`does what a store in memory does (seed ${seed}${isForeign ? ", foreign" : ""})`, async () => {
+      it(`matches a memory store (seed ${seed}${isForeign ? ", foreign" : ""})`, async () => {
         expect(await play(seed, isForeign)).toBeUndefined();
       });
     }

@@ -15,11 +15,11 @@ const RUNS: readonly RunOptions[] = [0, 1, 42, 312_540, 999_999]
 const why = whyNoNative();
 
 describe.skipIf(why !== undefined)(
-  `the embedded engine and the native half${why === undefined ? "" : ` (${why})`}`,
+  `the embedded engine and the native module${why === undefined ? "" : ` (${why})`}`,
   () => {
     const side = useServerSide("native");
     for (const run of RUNS) {
-      it(`do the same in ${run.steps} ${run.mode} steps of seed ${run.seed}${run.batchShare ? " with batches" : ""}`, async () => {
+      it(`agree over ${run.steps} ${run.mode} steps of seed ${run.seed}${run.batchShare ? " with batches" : ""}`, async () => {
         expect(await play(side(), run)).toBeUndefined();
       });
     }

@@ -14,7 +14,7 @@ describe("plain commands", () => {
 
   for (const resp of [2, 3] as const) {
     it(
-      `are answered to the byte as by the server, at length, on RESP${resp}`,
+      `get the same reply bytes as from Valkey in long runs on RESP${resp}`,
       () => compareRandomCalls(server().socketPath, resp, RUNS),
       TIMEOUT_MS,
     );

@@ -18,15 +18,15 @@ describe("plain commands", () => {
   const server = useServer({ config: { databases: "1" } });
 
   for (const resp of [2, 3] as const) {
-    it(`are answered to the byte as by the server, on RESP${resp}`, () =>
+    it(`get the same reply bytes as from Valkey on RESP${resp}`, () =>
       compareRandomCalls(server().socketPath, resp, RUNS));
 
-    it.each(Object.entries(PLAIN_FINDINGS))(`are answered as by the server on RESP${resp}: %s`, (_, calls) =>
+    it.each(Object.entries(PLAIN_FINDINGS))(`get the same replies as from Valkey on RESP${resp}: %s`, (_, calls) =>
       compareGivenCalls(server().socketPath, resp, calls),
     );
   }
 
-  it("are described as the server describes them: arity, flags, keys and categories", async () => {
+  it("have the same arity, flags, keys and categories as in Valkey", async () => {
     const ignore = () => {};
     const table = new CommandTable(
       new Keyspace({ onPush: ignore, onAppend: ignore, onForeignWrite: ignore, onExpiryChange: ignore }),

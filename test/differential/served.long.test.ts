@@ -14,25 +14,25 @@ const SEQUENCES = 2000;
 const CONNECTIONS = 2000;
 const TIMEOUT_MS = 600_000;
 
-describe("the project's own server", () => {
+describe("echomq serve", () => {
   const server = useServer({ config: { databases: "1" } });
   const served = useServed();
 
   for (const resp of [2, 3] as const) {
     it(
-      `sends to the byte what the server sends, in sessions of several clients, at length, on RESP${resp}`,
+      `matches Valkey byte for byte in long multi-client sessions on RESP${resp}`,
       () => compareRandomSessions([server().socketPath, served().socketPath], resp, SESSIONS),
       TIMEOUT_MS,
     );
 
     it(
-      `answers plain commands to the byte as the server, in transactions and pipelines, at length, on RESP${resp}`,
+      `matches Valkey byte for byte in long transactions and pipelines on RESP${resp}`,
       () => compareRandomSequences({ path: server().socketPath, served: served(), resp }, SEQUENCES),
       TIMEOUT_MS,
     );
 
     it(
-      `tells clients of themselves and of one another to the byte as the server, at length, on RESP${resp}`,
+      `matches Valkey's client information byte for byte in long runs on RESP${resp}`,
       () => compareRandomConnections([server().socketPath, served().socketPath], resp, CONNECTIONS),
       TIMEOUT_MS,
     );

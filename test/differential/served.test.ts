@@ -18,33 +18,33 @@ const SESSIONS = 40;
 const SEQUENCES = 100;
 const CONNECTIONS = 100;
 
-describe("the project's own server", () => {
+describe("echomq serve", () => {
   const server = useServer({ config: { databases: "1" } });
   const served = useServed();
 
   for (const resp of [2, 3] as const) {
-    it(`sends to the byte what the server sends, in sessions of several clients on RESP${resp}`, () =>
+    it(`matches Valkey byte for byte in multi-client sessions on RESP${resp}`, () =>
       compareRandomSessions([server().socketPath, served().socketPath], resp, SESSIONS));
 
-    it(`answers plain commands to the byte as the server, in transactions and pipelines on RESP${resp}`, () =>
+    it(`matches Valkey byte for byte in transactions and pipelines on RESP${resp}`, () =>
       compareRandomSequences({ path: server().socketPath, served: served(), resp }, SEQUENCES));
 
-    it(`tells clients of themselves and of one another to the byte as the server, on RESP${resp}`, () =>
+    it(`matches Valkey's client information byte for byte on RESP${resp}`, () =>
       compareRandomConnections([server().socketPath, served().socketPath], resp, CONNECTIONS));
 
-    it.each(Object.entries(CONNECTION_FINDINGS))(`tells clients as the server does on RESP${resp}: %s`, (_, calls) =>
+    it.each(Object.entries(CONNECTION_FINDINGS))(`matches Valkey's client information on RESP${resp}: %s`, (_, calls) =>
       compareGivenConnection([server().socketPath, served().socketPath], resp, calls),
     );
 
-    it.each(Object.entries(SESSION_FINDINGS))(`sends what the server sends on RESP${resp}: %s`, (_, steps) =>
+    it.each(Object.entries(SESSION_FINDINGS))(`sends the same bytes as Valkey on RESP${resp}: %s`, (_, steps) =>
       compareGivenSession([server().socketPath, served().socketPath], resp, steps),
     );
 
-    it.each(Object.entries(SERVED_FINDINGS))(`answers as the server on RESP${resp}: %s`, (_, calls) =>
+    it.each(Object.entries(SERVED_FINDINGS))(`replies like Valkey on RESP${resp}: %s`, (_, calls) =>
       compareGivenSequence({ path: server().socketPath, served: served(), resp }, calls),
     );
 
-    it(`tells where the keys of a command are, to the byte as the server, on RESP${resp}`, async () => {
+    it(`reports a command's keys like Valkey on RESP${resp}`, async () => {
       const real = await FrameClient.connect(server().socketPath, resp);
       const own = await FrameClient.connect(served().socketPath, resp);
       const [list = ""] = await own.all([["COMMAND"]]);
@@ -62,7 +62,7 @@ describe("the project's own server", () => {
       for (const client of [real, own]) client.close();
     });
 
-    it(`answers a wait whose time is over to the byte as the server, on RESP${resp}`, async () => {
+    it(`replies to a blocking timeout like Valkey on RESP${resp}`, async () => {
       const real = await FrameClient.connect(server().socketPath, resp);
       const own = await FrameClient.connect(served().socketPath, resp);
       const control = await FrameClient.connect(served().socketPath, 2);

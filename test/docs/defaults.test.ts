@@ -97,11 +97,11 @@ describe.each(Object.entries(PAGES))("%s", (page, rows) => {
   });
 });
 
-describe("what an act takes", () => {
+describe("command limits", () => {
   const spec = (verb: string) => readJson(`spec/job/${verb}.json`) as { args: { name: string; max?: number }[] };
   const maximum = (verb: string, name: string) => spec(verb).args.find((arg) => arg.name === name)?.max;
 
-  it("bounds the options that go into it", () => {
+  it("bound the options that are sent with a command", () => {
     expect(LEASE_MS_MAX).toBe(maximum("turn", "lease_ms"));
     expect(ATTEMPTS_MAX).toBe(maximum("retry", "max_attempts"));
     expect(MS_MAX).toBe(maximum("retry", "delay_ms"));

@@ -68,7 +68,7 @@ async function program(block: Block): Promise<string> {
   });
 }
 
-it("blocks of TypeScript compile", { timeout: 120_000 }, () => {
+it("TypeScript samples compile", { timeout: 120_000 }, () => {
   for (const block of blocks) writeFileSync(join(folder, `${fileOf(block)}.mts`), block.module);
   writeFileSync(join(folder, "tsconfig.json"), JSON.stringify(config()));
   const tsc = join(root, "node_modules", "typescript", "bin", "tsc");
@@ -81,24 +81,28 @@ it("blocks of TypeScript compile", { timeout: 120_000 }, () => {
   expect(output).toBe("");
 });
 
-describe("a block that is said to run", () => {
+describe("a runnable sample", () => {
   const marked = blocks.filter(({ isRun }) => isRun);
   const named = marked.map((block) => [`${block.page}:${block.line}`, block] as const);
   const server = useServer({ tcp: true });
   /** A database of its own for each, since they run at the same time and the queues of a page have the same names. */
   const urlOf = (block: Block) => `${server().url}/${marked.filter((each) => each.needsServer).indexOf(block)}`;
 
-  it.concurrent.each(named)("%s prints what it says, and ends", { timeout: 2 * BLOCK_MS_MAX }, async (_, block) => {
-    const file = join(folder, `${fileOf(block)}.mjs`);
-    writeFileSync(file, await program(block));
-    const url = block.needsServer ? urlOf(block) : "memory:";
-    const env = { ...process.env, ECHOMQ_URL: url, NODE_OPTIONS: "", NODE_ENV: "test" };
-    const { stdout, stderr } = await run(process.execPath, [file], { timeout: BLOCK_MS_MAX, env, cwd: folder });
-    expect(stderr).toBe("");
-    expect(stdout.trimEnd().split("\n")).toEqual(block.output.length === 0 ? [""] : block.output);
-  });
+  it.concurrent.each(named)(
+    "%s prints the documented output and exits",
+    { timeout: 2 * BLOCK_MS_MAX },
+    async (_, block) => {
+      const file = join(folder, `${fileOf(block)}.mjs`);
+      writeFileSync(file, await program(block));
+      const url = block.needsServer ? urlOf(block) : "memory:";
+      const env = { ...process.env, ECHOMQ_URL: url, NODE_OPTIONS: "", NODE_ENV: "test" };
+      const { stdout, stderr } = await run(process.execPath, [file], { timeout: BLOCK_MS_MAX, env, cwd: folder });
+      expect(stderr).toBe("");
+      expect(stdout.trimEnd().split("\n")).toEqual(block.output.length === 0 ? [""] : block.output);
+    },
+  );
 
-  it("is on every page of the guide", () => {
+  it("exists on every guide page", () => {
     const withRun = new Set(marked.map(({ page }) => page));
     const guide = pages.filter((page) => /^docs\/guide\/(?!README)/.test(page));
     expect(guide.filter((page) => !withRun.has(page))).toEqual([]);
@@ -108,7 +112,7 @@ describe("a block that is said to run", () => {
 describe("pages", () => {
   const written = pages.filter((page) => /^docs\/(?:start|guide|operate)\//.test(page));
 
-  it("have lines of at most 120 columns, but for tables and commands, which cannot be broken", () => {
+  it("have lines of at most 120 columns, except in tables and commands", () => {
     const long = written.flatMap((page) => {
       const text = readText(page).replaceAll(/^```(?!ts\b).*\n[\s\S]*?^```$/gm, (fence) => fence.replaceAll(/./g, ""));
       const lines = text.split("\n");
@@ -117,7 +121,7 @@ describe("pages", () => {
     expect(long).toEqual([]);
   });
 
-  it("of the guide and of operation are on their lists", () => {
+  it("are listed in the guide or operations index", () => {
     for (const part of ["guide", "operate"]) {
       const list = readText(`docs/${part}/README.md`);
       const others = written.filter((page) => page.startsWith(`docs/${part}/`) && !page.endsWith("README.md"));

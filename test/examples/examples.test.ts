@@ -41,20 +41,20 @@ const OUTPUT: Readonly<Record<string, readonly string[]>> = {
 const files = readdirSync(folder).filter((file) => file.endsWith(".mjs"));
 
 describe("examples", () => {
-  it.each(files)("%s says what it should and ends", { timeout: 120_000 }, (file) => {
+  it.each(files)("%s prints the expected output and exits", { timeout: 120_000 }, (file) => {
     const out = execFileSync(process.execPath, [join(folder, file)], { encoding: "utf8", timeout: 60_000 });
     // Lines of jobs that run at the same time come in any order.
     expect(out.trimEnd().split("\n").sort()).toEqual([...(OUTPUT[file] ?? [])].sort());
   });
 
-  it("are all on their page", () => {
+  it("are all listed in their README", () => {
     const page = readFileSync(join(folder, "README.md"), "utf8");
     const tested = readdirSync(join(folder, "testing")).filter((file) => file.startsWith("signup."));
     for (const file of [...files, ...tested.map((name) => `testing/${name}`)]) expect(page).toContain(`(${file})`);
   });
 });
 
-describe("the examples of tests", () => {
+describe("the test examples", () => {
   const testing = join(folder, "testing");
   const vitest = fileURLToPath(new URL("../../node_modules/vitest/vitest.mjs", import.meta.url));
 
@@ -64,7 +64,7 @@ describe("the examples of tests", () => {
     return execFileSync(process.execPath, args, { encoding: "utf8", timeout: 120_000, env });
   };
 
-  it("pass with Node's own runner", { timeout: 180_000 }, () => {
+  it("pass with node:test", { timeout: 180_000 }, () => {
     const out = run(["--test", "--test-reporter=tap", join(testing, "signup.node.test.mjs")]);
     expect(out).toMatch(/^# pass 4$/m);
     expect(out).toMatch(/^# fail 0$/m);

@@ -4,10 +4,10 @@ import { describe, it } from "vitest";
 import { useCluster } from "../server/use-server.ts";
 import { cutFromAll } from "./cluster-case.ts";
 
-describe("a client of a cluster", () => {
+describe("a cluster client", () => {
   const cluster = useCluster();
 
-  it("may be cut from all six nodes: it finds them again from its seeds, and every queue is served", async () => {
+  it("reconnects from its seeds after losing all six nodes, and serves every queue", async () => {
     await cutFromAll(cluster(), 1500);
   }, 240_000);
 });

@@ -15,10 +15,10 @@ const FAR_BEAT = { beat: 60_000 };
  */
 const hasty = () => ({ ports: hastyPorts(10), commandTimeoutMs: 100_000 });
 
-describe.each(WAYS)("a connection that breaks, by %s", (_name, way) => {
+describe.each(WAYS)("a broken connection, with %s", (_name, way) => {
   const server = useServer({ tcp: true });
 
-  it("may be the blocking one, with a token that went down with it: the worker asks by itself", async () => {
+  it("the worker polls when a wake-up signal is lost with the blocking socket", async () => {
     const world = await openWorld(server(), { way, worker: FAR_BEAT });
     const before = await world.footprint();
     const mute = world.proxy.inject({ does: "mute", what: "wakes" });
@@ -38,7 +38,7 @@ describe.each(WAYS)("a connection that breaks, by %s", (_name, way) => {
     world.expectFewLines();
   }, 120_000);
 
-  it("may be the one for commands: nothing that ran is lost, and nothing runs twice", async () => {
+  it("no outcome is lost and no job runs twice when the command socket breaks", async () => {
     const world = await openWorld(server(), { way, handler: () => last(20), worker: { concurrency: 5 } });
     const before = await world.footprint();
     const ids = await world.add(30);
@@ -52,11 +52,11 @@ describe.each(WAYS)("a connection that breaks, by %s", (_name, way) => {
     world.expectFewLines();
   }, 120_000);
 
-  it("may be half open: it is given up, another takes its place, and the backlog is done", async () => {
+  it("a half-open socket is replaced, and the backlog completes", async () => {
     await halfOpen(server(), { way, outageMs: 0, ...hasty() });
   }, 400_000);
 
-  it("may take bytes and give none back: the same", async () => {
+  it("a socket that accepts writes but never replies is replaced", async () => {
     const world = await openWorld(server(), { way, ...hasty() });
     const before = await world.footprint();
     const stall = world.proxy.inject({ does: "stall", direction: "down" });
@@ -69,7 +69,7 @@ describe.each(WAYS)("a connection that breaks, by %s", (_name, way) => {
     world.expectFewLines();
   }, 400_000);
 
-  it("may be slow: all is done, and no second try is made", async () => {
+  it("a slow socket completes all jobs without a resend", async () => {
     const world = await openWorld(server(), { way });
     world.proxy.inject({ does: "delay", ms: 30 });
     await world.expectAllDone(await world.add(20));
@@ -77,12 +77,12 @@ describe.each(WAYS)("a connection that breaks, by %s", (_name, way) => {
   }, 120_000);
 });
 
-describe("a reply that is lost after the server acted", () => {
+describe("a reply lost after the command ran", () => {
   const server = useServer({ tcp: true });
   const LONG_LEASE = { lease: "10m" } as const;
 
   it.each(["cut", "silence"] as const)(
-    "to an add: it may be repeated with its id, and one job is stored (%s)",
+    "repeating an add with its ID stores one job (%s)",
     async (leaves) => {
       const world = await openWorld(server(), { commandTimeoutMs: 2000 });
       await world.worker.pause();
@@ -101,7 +101,7 @@ describe("a reply that is lost after the server acted", () => {
   );
 
   it.each(["cut", "silence"] as const)(
-    "to an add that is repeated by itself: one job is stored, and the caller never knows (%s)",
+    "an automatic resend of an add stores one job and succeeds (%s)",
     async (leaves) => {
       const world = await openWorld(server(), { commandTimeoutMs: 2000, queue: { retryOnDisconnect: true } });
       await world.worker.pause();
@@ -123,7 +123,7 @@ describe("a reply that is lost after the server acted", () => {
     120_000,
   );
 
-  it("to a claim: the jobs are found again within a beat of the return, under their first lease", async () => {
+  it("claimed jobs are recovered within a heartbeat, under their first lease", async () => {
     const world = await openWorld(server(), { worker: { ...LONG_LEASE, concurrency: 20 } });
     await world.worker.pause();
     const ids = await world.add(20);
@@ -145,7 +145,7 @@ describe("a reply that is lost after the server acted", () => {
     await world.expectAllDone(ids);
   }, 120_000);
 
-  it("to a settlement: the repetition is taken for its success, and nothing is done twice", async () => {
+  it("a resent acknowledgement counts as a success, and nothing runs twice", async () => {
     const world = await openWorld(server(), { worker: LONG_LEASE });
     const told: string[] = [];
     world.worker.on("lease-lost", () => void told.push("lease-lost"));
@@ -166,10 +166,10 @@ describe("a reply that is lost after the server acted", () => {
   }, 120_000);
 });
 
-describe("news that never comes", () => {
+describe("lost wake-up signals", () => {
   const server = useServer({ tcp: true });
 
-  it("of one outage: what was added meanwhile waits for the beat, what comes after does not", async () => {
+  it("jobs added during the loss wait for a heartbeat, and later jobs do not", async () => {
     const world = await openWorld(server());
     const mute = world.proxy.inject({ does: "mute", what: "wakes" });
     const silentAt = performance.now();
@@ -183,7 +183,7 @@ describe("news that never comes", () => {
     expect(world.troubles()).toEqual([]);
   }, 120_000);
 
-  it("at all: every job is done, each at the next beat", async () => {
+  it("every job runs at the next heartbeat if all signals are lost", async () => {
     const world = await openWorld(server(), { worker: { beat: 50 } });
     world.proxy.inject({ does: "mute", what: "wakes" });
     const ids: string[] = [];
@@ -201,7 +201,7 @@ describe("news that never comes", () => {
     expect(world.troubles()).toEqual([]);
   }, 120_000);
 
-  it("of nothing at all: jobs that fall due within ten milliseconds run in order, without an add", async () => {
+  it("jobs due within ten milliseconds of each other run in order without a signal", async () => {
     const order: unknown[] = [];
     const startedMs: number[] = [];
     let dueFrom = 0;

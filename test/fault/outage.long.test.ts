@@ -7,34 +7,34 @@ import { cutFromAll } from "./cluster-case.ts";
 import { last, openWorld, PATIENCE } from "./fault-world.ts";
 import { freezeAndRestart, halfOpen, pauseServer, startWithout, stopAndStart } from "./outage-case.ts";
 
-describe("a server that is away for long", () => {
+describe("a long outage", () => {
   const setup = async () => {
     const server = await startServer({ tcp: true, config: { appendonly: "yes" } });
     onTestFinished(() => server.stop());
     return server;
   };
 
-  it.each([1000, 6000, 20_000, 60_000])("%d ms: all is done once it is back", async (outageMs) => {
+  it.each([1000, 6000, 20_000, 60_000])("of %d ms: all jobs complete afterwards", async (outageMs) => {
     await stopAndStart(await setup(), { outageMs });
   });
 
-  it("15 s frozen, then five restarts 2 s apart: 60 of 60 are done", async () => {
+  it("of a 15 s freeze and five restarts 2 s apart: all 60 jobs complete", async () => {
     await freezeAndRestart(await setup(), { outageMs: 15_000, pauseMs: 2000 });
   });
 
-  it("10 s paused: 20 of 20 are done", async () => {
+  it("of a 10 s pause: all 20 jobs complete", async () => {
     await pauseServer(await setup(), { outageMs: 10_000 });
   });
 
-  it("10 s from the start of a worker on", async () => {
+  it("of 10 s at worker startup: jobs complete afterwards", async () => {
     await startWithout(await setup(), 10_000);
   });
 
-  it("5 min of silence on a half-open connection", async () => {
+  it("of 5 min on a half-open connection: the worker recovers", async () => {
     await halfOpen(await setup(), { outageMs: 300_000 });
   });
 
-  it("60 s without a single wake, 100 jobs: each is done at the next beat", async () => {
+  it("of 60 s without wake-up signals: each of 100 jobs runs at the next heartbeat", async () => {
     const world = await openWorld(await setup());
     world.proxy.inject({ does: "mute", what: "wakes" });
     const ids: string[] = [];
@@ -50,7 +50,7 @@ describe("a server that is away for long", () => {
     await world.expectAllDone(ids);
   });
 
-  it("10 s short of replicas: the writes are refused, and done afterwards", async () => {
+  it("of 10 s with too few replicas: writes are rejected, then succeed", async () => {
     const server = await setup();
     const world = await openWorld(server, { worker: { concurrency: 5 }, handler: () => last(1000) });
     const ids = await world.add(5);
@@ -67,10 +67,10 @@ describe("a server that is away for long", () => {
   });
 });
 
-describe("a client of a cluster for long", () => {
+describe("a cluster client in a long outage", () => {
   const cluster = useCluster();
 
-  it("30 s cut from all six nodes", async () => {
+  it("recovers after 30 s without any of six nodes", async () => {
     await cutFromAll(cluster(), 30_000);
   });
 });

@@ -9,31 +9,31 @@ import { openWorld, PATIENCE } from "./fault-world.ts";
 import { LoneProcess } from "./lone-process.ts";
 import { freezeAndRestart, pauseServer, startWithout, stopAndStart } from "./outage-case.ts";
 
-describe.each(WAYS)("a server that is away, by %s", (_name, way) => {
+describe.each(WAYS)("a server outage, with %s", (_name, way) => {
   const server = useServer({ tcp: true, config: { appendonly: "yes" } });
 
-  it("is found again when it starts, and everything added before, meanwhile and after is done", async () => {
+  it("jobs added before, during and after a restart all complete", async () => {
     await stopAndStart(server(), { way, outageMs: 300 });
   }, 120_000);
 
-  it("may freeze and be restarted over and over: every job is done on as many sockets", async () => {
+  it("repeated freezes and restarts lose no job and leak no socket", async () => {
     await freezeAndRestart(server(), { way, outageMs: 500, pauseMs: 50 });
   }, 120_000);
 
-  it("may answer nobody for a while: what is pending is done when it answers again", async () => {
+  it("pending jobs complete after a client pause", async () => {
     await pauseServer(server(), { way, outageMs: 500 });
   }, 120_000);
 });
 
-describe("a server that is not there", () => {
+describe("an unreachable server", () => {
   const server = useServer({ tcp: true, config: { appendonly: "yes" } });
 
-  it("costs a worker that waits for it next to nothing, and a few lines", async () => {
+  it("costs a waiting worker little CPU and few log lines", async () => {
     await server().command("FLUSHALL");
     await startWithout(server(), 2500);
   }, 120_000);
 
-  it("ends no program that listens to nothing; a few lines say what is the matter, and jobs go on", async () => {
+  it("does not end a program without an error listener, and jobs resume later", async () => {
     await server().command("FLUSHALL");
     const program = await LoneProcess.start(server().url);
     expect(await program.tell("add")).toBe("added");
@@ -55,7 +55,7 @@ describe("a server that is not there", () => {
     expect(await program.tell("close")).toBe(0);
   }, 120_000);
 
-  it("rejects adds in their time, however many wait, and stores nothing of them later", async () => {
+  it("makes adds time out, and none of them is stored later", async () => {
     const world = await openWorld(server(), { commandTimeoutMs: 2000 });
     await server().kill();
     await expect.poll(() => world.engine.state, PATIENCE).toBe("down");
@@ -84,7 +84,7 @@ describe("a server that is not there", () => {
   }, 120_000);
 });
 
-describe("a server that forgets", () => {
+describe("a server that loses its data or scripts", () => {
   const setup = async () => {
     const server = await startServer({ tcp: true });
     onTestFinished(() => server.stop());
@@ -92,7 +92,7 @@ describe("a server that forgets", () => {
   };
 
   it.each(["SCRIPT FLUSH", "FUNCTION FLUSH", "restart"])(
-    "by %s between two adds: the second is stored once",
+    "after %s between two adds, the second is stored once",
     async (what) => {
       const { server, world } = await setup();
       await world.worker.pause();
@@ -110,7 +110,7 @@ describe("a server that forgets", () => {
     120_000,
   );
 
-  it("everything while jobs run: their handlers lose them, and the queue goes on with what comes", async () => {
+  it("running handlers lose their leases, and new jobs are processed", async () => {
     const server = await startServer({ tcp: true });
     onTestFinished(() => server.stop());
     const stopped: unknown[] = [];

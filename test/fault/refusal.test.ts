@@ -21,10 +21,10 @@ function expectRefusals(errors: readonly EchoMQError[], count: number, word: str
   }
 }
 
-describe.each(WAYS)("a server that does not work, by %s", (_name, way) => {
+describe.each(WAYS)("a server that rejects commands, with %s", (_name, way) => {
   const server = useServer({ tcp: true });
 
-  it("lacks replicas: adds say so, and what is active meanwhile is done once it writes again", async () => {
+  it("too few replicas reject adds, and active jobs complete once writes resume", async () => {
     let release: () => void = () => {};
     const gate = new Promise<void>((resolve) => {
       release = resolve;
@@ -49,7 +49,7 @@ describe.each(WAYS)("a server that does not work, by %s", (_name, way) => {
     world.expectFewLines();
   }, 120_000);
 
-  it("is busy with a script of somebody else: what falls due meanwhile runs afterwards", async () => {
+  it("jobs that fall due during another client's busy script run afterwards", async () => {
     const world = await openWorld(server(), { way, worker: { concurrency: 10 } });
     const error = "BUSY Valkey is busy running a script. You can only call SCRIPT KILL or SHUTDOWN NOSAVE.";
     const busy = world.proxy.inject({ does: "answer", error, to: { verb: ["TURN", "PROMOTE"] } });
@@ -65,7 +65,7 @@ describe.each(WAYS)("a server that does not work, by %s", (_name, way) => {
   }, 120_000);
 });
 
-describe("a server that refuses everything", () => {
+describe("a server that rejects everything", () => {
   const server = useServer({ tcp: true });
 
   it.each([
@@ -74,7 +74,7 @@ describe("a server that refuses everything", () => {
     "CLUSTERDOWN The cluster is down",
     "OOM command not allowed when used memory > 'maxmemory'.",
   ])(
-    "answers %s: adds say so, the log is quiet, and everything goes on afterwards",
+    "%s rejects adds, is logged sparingly, and processing resumes afterwards",
     async (error) => {
       const word = refusalWord(error);
       const world = await openWorld(server(), { commandTimeoutMs: 3000 });
@@ -103,8 +103,8 @@ describe("a server that refuses everything", () => {
   );
 });
 
-describe("a server that is full", () => {
-  it("refuses adds and lets workers drain what is there, without a line of its own", async () => {
+describe("a server at maxmemory", () => {
+  it("rejects adds, while workers drain the queue without logging", async () => {
     const server = await startServer({ tcp: true });
     onTestFinished(() => server.stop());
     const world = await openWorld(server);
@@ -122,9 +122,9 @@ describe("a server that is full", () => {
   }, 120_000);
 });
 
-describe("an address at which another server takes over", () => {
+describe("another server taking over an address", () => {
   it.each(WAYS)(
-    "is connected anew, commands and waiting alike, when the old one takes no writes: %s",
+    "command and blocking sockets reconnect when the old server rejects writes: %s",
     async (_name, way) => {
       const old = await startServer({ tcp: true });
       onTestFinished(() => old.stop());
@@ -159,7 +159,7 @@ describe("an address at which another server takes over", () => {
 describe("a queue with a key of the wrong type", () => {
   const server = useServer({ tcp: true });
 
-  it("is asked again in growing steps: the worker says why it does not consume, and goes on once it is mended", async () => {
+  it("the worker backs off, reports why it is not consuming, and resumes after a repair", async () => {
     const world = await openWorld(server(), { worker: { beat: 100 } });
     const errors: unknown[] = [];
     await server().command("SET", "emq:{mail}:pending", "no sorted set");

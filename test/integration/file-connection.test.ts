@@ -21,7 +21,7 @@ function tempFolder(): string {
 }
 
 describe("file:", () => {
-  it("keeps jobs from one opening to the next, under every name of the folder", async () => {
+  it("keeps jobs across reopening, under any path to the folder", async () => {
     const folder = tempFolder();
     symlinkSync(folder, `${folder}-link`);
     folders.push(`${folder}-link`);
@@ -40,7 +40,7 @@ describe("file:", () => {
     await again.close();
   });
 
-  it("refuses what it is told when somebody has removed the folder, and closes all the same", async () => {
+  it("rejects writes after the folder is deleted, and still closes", async () => {
     const folder = tempFolder();
     const queue = new Queue("mail", { connection: `file:${folder}` });
     await queue.add("welcome", 1);
@@ -59,7 +59,7 @@ describe("file:", () => {
     await queue.close();
   }, 30_000);
 
-  it("is refused to a second process with the name of the owner, and open again when the owner is killed", async () => {
+  it("rejects a second process with the owner's name, and opens once the owner is killed", async () => {
     const folder = tempFolder();
     const owner = spawn("node", ["--input-type=module", "-e", ownerProgram(folder)], {
       stdio: ["ignore", "pipe", "inherit"],
@@ -81,7 +81,7 @@ describe("file:", () => {
     await queue.close();
   });
 
-  it("is looked at, repaired and used by the command line", async () => {
+  it("can be inspected, repaired and used from the CLI", async () => {
     const folder = tempFolder();
     const queue = new Queue("mail", { connection: `file:${folder}` });
     for (let at = 0; at < 5; at++) await queue.add("a", { at });
@@ -99,7 +99,7 @@ describe("file:", () => {
     expect(echomq("file", "check", folder)).toMatch(/^whole/);
   });
 
-  it("is not made by a command that only looks", () => {
+  it("is not created by a read-only command", () => {
     const missing = join(tempFolder(), "mistyped");
     expect(() => echomq("counts", "mail", "--url", `file:${missing}`)).toThrow("There is no store in");
   });

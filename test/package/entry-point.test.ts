@@ -56,11 +56,11 @@ function graphOf(entry: string): { files: string[]; outside: string[] } {
 }
 
 describe.each(ENTRY_POINTS)("%s", (specifier, wanted) => {
-  it.each(["import", "require"] as const)("gives its exports by %s", (kind) => {
+  it.each(["import", "require"] as const)("provides its exports through %s", (kind) => {
     expect(namesBy(kind, specifier)).toEqual(expect.arrayContaining([...wanted]));
   });
 
-  it("gives the same names by both", () => {
+  it("has the same exports through import and require", () => {
     const named = (kind: "import" | "require") =>
       namesBy(kind, specifier)
         .filter((name) => name !== "__esModule")
@@ -68,40 +68,40 @@ describe.each(ENTRY_POINTS)("%s", (specifier, wanted) => {
     expect(named("require")).toEqual(named("import"));
   });
 
-  it("has its types beside it", () => {
+  it("has a declaration file", () => {
     const path = manifest.exports[specifier.replace("echomq", ".")]!.default;
     expect(existsSync(join(root, path.replace(/\.js$/, ".d.ts")))).toBe(true);
   });
 });
 
 describe("the built files", () => {
-  it("hold nothing of Node.js and no package behind echomq/protocol", () => {
+  it("import no Node.js module or package from echomq/protocol", () => {
     expect(graphOf(manifest.exports["./protocol"]!.default).outside).toEqual([]);
   });
 
-  it("load no client of a server before one is asked for", () => {
+  it("load no server client until one is needed", () => {
     const { outside } = graphOf(manifest.exports["."]!.default);
     expect(outside.filter((name) => /valkey|redis/.test(name))).toEqual([]);
   });
 
-  it("keep zlib, all that codecs need of Node.js, behind echomq/codec", () => {
+  it("import zlib only from echomq/codec", () => {
     expect(graphOf(manifest.exports["./codec"]!.default).outside).toEqual(["node:zlib"]);
     expect(graphOf(manifest.exports["."]!.default).outside).not.toContain("node:zlib");
   });
 
-  it("hold nothing of Node.js behind echomq/testing, and of packages what its queues need", () => {
+  it("import no Node.js module from echomq/testing, and only the packages that queues need", () => {
     // It reads patterns of time, and is pure.
     expect(graphOf(manifest.exports["./testing"]!.default).outside).toEqual(["croner"]);
   });
 
-  it("have no await at the top, so that require works", () => {
+  it("have no top-level await, so that require works", () => {
     const entries = Object.values(manifest.exports).flatMap((target) => target.default ?? []);
     const files = new Set(entries.flatMap((entry) => graphOf(entry).files));
     const waiting = [...files].filter((path) => hasTopLevelAwait(readFileSync(path, "utf8"), path));
     expect(waiting).toEqual([]);
   });
 
-  it("have a program that starts", () => {
+  it("include a CLI that starts", () => {
     const output = execFileSync(process.execPath, [join(root, manifest.bin["echomq"]!), "--help"], {
       encoding: "utf8",
     });

@@ -143,14 +143,14 @@ describe.for(VERSIONS)("on Node.js %s", (version) => {
 describe.for([
   ["nodenext", "nodenext"],
   ["esnext", "bundler"],
-] as const)("types for modules of %s, resolved as by %s", ([module, moduleResolution]) => {
+] as const)("types for %s modules with %s resolution", ([module, moduleResolution]) => {
   const flags = ["--module", module, "--moduleResolution", moduleResolution];
 
-  it("are found, check, and need no check to be left out", () => {
+  it("resolve and compile without skipLibCheck", () => {
     expect(compiled("typed.mts", [...flags, "--lib", "es2023,esnext.disposable", "--types", "node"])).toBe("");
   });
 
-  it("of what runs in a browser need no types of a platform", () => {
+  it("need no platform types for the browser entry points", () => {
     expect(compiled("portable.mts", [...flags, "--lib", "es2023", "--types", ""])).toBe("");
   });
 });

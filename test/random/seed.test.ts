@@ -18,18 +18,18 @@ const EXCEPTIONS: ReadonlySet<string> = new Set([
 const numbers = fc.array(fc.integer(), { minLength: 20, maxLength: 20 });
 
 describe("the seed of random tests", () => {
-  it("is the one of the environment, and a fixed one where there is none", () => {
+  it("comes from the environment, with a fixed default", () => {
     expect(seedOf("-7")).toBe(-7);
     expect(seedOf("2147483647")).toBe(2 ** 31 - 1);
     expect(seedOf(undefined)).toBe(seedOf(""));
     expect(SEED).toBe(seedOf(process.env["ECHOMQ_SEED"]));
   });
 
-  it.each(["x", "1.5", "2147483648", " 1", "1e3"])("is no %s", (text) => {
+  it.each(["x", "1.5", "2147483648", " 1", "1e3"])("rejects %s", (text) => {
     expect(() => seedOf(text)).toThrow("ECHOMQ_SEED");
   });
 
-  it("is what every property draws from", () => {
+  it("is used by every property test", () => {
     const drawn: number[][] = [];
     const note = fc.property(numbers, (list) => void drawn.push(list));
     fc.assert(note, { numRuns: 3 });
@@ -39,12 +39,12 @@ describe("the seed of random tests", () => {
     expect(drawn.slice(6)).not.toEqual(drawn.slice(0, 3));
   });
 
-  it("is named by a property that fails", () => {
+  it("is printed when a property fails", () => {
     const failing = fc.property(numbers, () => false);
     expect(() => fc.assert(failing)).toThrow(`seed: ${SEED},`);
   });
 
-  it("is the only chance that tests take, so that a run can be repeated", () => {
+  it("is the only source of randomness in tests, so that runs are repeatable", () => {
     const tests = trackedFiles().filter((path) => /^test\/(?!tidy\/).+\.ts$/.test(path) && !EXCEPTIONS.has(path));
     const own = /Math\.random|numRuns[^}]*\bseed\b|\bseed\b[^}]*numRuns/;
     const found = tests.filter((path) => own.test(readText(path)));
@@ -53,7 +53,7 @@ describe("the seed of random tests", () => {
 });
 
 describe("the files of npm run test:explore", () => {
-  it("are those that draw at random, by themselves or through another file", () => {
+  it("are those that use randomness, directly or through an import", () => {
     const files = randomFiles(root);
     expect(files).toContain("test/unit/protocol/id.prop.test.ts");
     expect(files).toContain("test/differential/served.long.test.ts");

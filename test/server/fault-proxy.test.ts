@@ -7,7 +7,7 @@ import { useServer } from "./use-server.ts";
 import { type ReplyValue, WireClient } from "./wire-client.ts";
 import { frameEnd, redirected, renumbered } from "./wire-frame.ts";
 
-describe("the end of a frame", () => {
+describe("frame boundaries", () => {
   it.each([
     "+OK\r\n",
     "$3\r\n\r\n+\r\n",
@@ -23,7 +23,7 @@ describe("the end of a frame", () => {
     ">3\r\n$7\r\nmessage\r\n$1\r\nc\r\n$1\r\nx\r\n",
     "!3\r\nERR\r\n",
     "=7\r\ntxt:abc\r\n",
-  ])("is found in both protocols, and not before it is there: %j", (text) => {
+  ])("are found in RESP2 and RESP3, and only once complete: %j", (text) => {
     const frame = Buffer.from(text, "latin1");
     expect(frameEnd(Buffer.concat([frame, frame]), 0)).toBe(frame.length);
     expect(frameEnd(Buffer.concat([frame, frame]), frame.length)).toBe(2 * frame.length);
@@ -32,7 +32,7 @@ describe("the end of a frame", () => {
   });
 });
 
-describe("the proxy of faults", () => {
+describe("the fault proxy", () => {
   const server = useServer();
   const setup = async () => {
     await server().command("FLUSHALL");
@@ -61,7 +61,7 @@ describe("the proxy of faults", () => {
   };
   const ended = (promise: Promise<ReplyValue>) => promise.then(String, (error: Error) => error.message);
 
-  it("passes everything as it is, also large and in many pieces", async () => {
+  it("forwards traffic unchanged, even if large or fragmented", async () => {
     const { client } = await setup();
     const large = "x".repeat(5_000_000);
     const answers = await Promise.all([
@@ -76,7 +76,7 @@ describe("the proxy of faults", () => {
     expect(answers.slice(2)).toEqual([3, ["a", "", "c\r\n$3\r\n"], expect.stringMatching(/^WRONGTYPE/), null]);
   });
 
-  it("answers in the place of the server in the order of the wire, so often as it is told", async () => {
+  it("injects replies in protocol order, the requested number of times", async () => {
     const { client, proxy } = await setup();
     proxy.inject({ does: "answer", error: "OOM full", to: { name: "SET" }, times: 1 });
     const all = [
@@ -89,7 +89,7 @@ describe("the proxy of faults", () => {
     expect(await server().command("GET", "k")).toBe("w");
   });
 
-  it("knows an act by its script, and a connection by what it does", async () => {
+  it("identifies a command by its script, and a connection by its traffic", async () => {
     const { client, proxy, connect } = await setup();
     proxy.inject({ does: "answer", error: "READONLY it is", to: { verb: ["TURN", "ADMIT"] } });
     expect(await ended(client.command("EVALSHA", SCRIPTS.TURN.sha, "0"))).toBe("READONLY it is");
@@ -104,7 +104,7 @@ describe("the proxy of faults", () => {
     expect(counts).toEqual([1, 2, 1]);
   });
 
-  it("loses the reply of what the server did, and the connection with it", async () => {
+  it("drops the reply to an executed command, and the connection with it", async () => {
     const { client, proxy } = await setup();
     const loss = proxy.inject({ does: "lose-reply", to: { name: "SET" }, leaves: "cut", times: 1 });
     const earlier = ended(client.command("PING"));
@@ -114,7 +114,7 @@ describe("the proxy of faults", () => {
     await expect.poll(() => proxy.links().length, { timeout: 20_000 }).toBe(0);
   });
 
-  it("falls silent for good, and hides the end of one side from the other", async () => {
+  it("goes silent permanently, and hides one side's close from the other", async () => {
     const { client, proxy, connect } = await setup();
     await client.command("PING");
     const silence = proxy.inject({ does: "silence" });
@@ -131,7 +131,7 @@ describe("the proxy of faults", () => {
     expect(await (await connect()).command("PING")).toBe("PONG");
   });
 
-  it("stalls one direction or both, and then lets everything through in order", async () => {
+  it("stalls one or both directions, then forwards everything in order", async () => {
     const { client, proxy } = await setup();
     for (const direction of ["up", "down", undefined] as const) {
       const stall = proxy.inject({ does: "stall", ...(direction === undefined ? {} : { direction }) });
@@ -144,7 +144,7 @@ describe("the proxy of faults", () => {
     expect(await server().command("LRANGE", "list", "0", "-1")).toEqual(["a", "b", "a", "b", "a", "b"]);
   });
 
-  it("delays what goes by without changing its order, up to a bound", async () => {
+  it("delays traffic without reordering it, up to a bound", async () => {
     const { client, proxy } = await setup();
     const delay = proxy.inject({ does: "delay", ms: 30, direction: "down" });
     const startedAt = performance.now();
@@ -159,7 +159,7 @@ describe("the proxy of faults", () => {
     expect(await ended(client.command("GET", "k"))).toMatch(/closed|ECONNRESET/);
   });
 
-  it("swallows tokens and messages and nothing else", async () => {
+  it("drops only wake-up signals and messages", async () => {
     const { client, proxy, connect } = await setup();
     const wakes = proxy.inject({ does: "mute", what: "wakes" });
     const messages = proxy.inject({ does: "mute", what: "messages" });
@@ -177,7 +177,7 @@ describe("the proxy of faults", () => {
     expect(await client.command("BLPOP", "list", "0")).toEqual(["list", "token"]);
   });
 
-  it("refuses connections, cuts them, and leads new ones elsewhere", async () => {
+  it("refuses, cuts and redirects connections", async () => {
     const { client, proxy, connect } = await setup();
     await client.command("PING");
     const refusal = proxy.inject({ does: "refuse" });
@@ -194,7 +194,7 @@ describe("the proxy of faults", () => {
     expect([proxy.acceptedCount, other.acceptedCount]).toEqual([3, 1]);
   });
 
-  it("translates the ports that a cluster tells its clients, and nothing else that looks like one", () => {
+  it("rewrites the ports in cluster replies, and no other numbers", () => {
     const ports = new Map([[7001, 17_001]]);
     expect(redirected("-MOVED 12 127.0.0.1:7001\r\n", ports)).toBe("-MOVED 12 127.0.0.1:17001\r\n");
     expect(redirected("-MOVED 7001 127.0.0.1:7002\r\n", ports)).toBe("-MOVED 7001 127.0.0.1:7002\r\n");

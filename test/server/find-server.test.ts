@@ -37,7 +37,7 @@ function setup() {
 }
 
 describe("findServer", () => {
-  it("takes the server that the variable names", () => {
+  it("uses the server that the environment variable names", () => {
     const { program, find } = setup();
     const path = program("mine", "Valkey server v=8.1.3");
     expect(find({ ECHOMQ_TEST_SERVER: path })).toMatchObject({
@@ -46,7 +46,7 @@ describe("findServer", () => {
     });
   });
 
-  it("takes the one on the PATH", () => {
+  it("uses the server on the PATH", () => {
     const { program, find } = setup();
     const path = program("bin/valkey-server", "Valkey server v=9.0.0");
     expect(find({})).toMatchObject({ status: 0, stdout: expect.stringContaining(`valkey 9.0.0 ${path}`) });
@@ -65,7 +65,7 @@ describe("findServer", () => {
     expect(nothing).toMatchObject({ status: 1, stderr: expect.stringContaining("is not a program") });
   });
 
-  it("passes over an old one on the PATH and says what to install where nothing can be fetched", () => {
+  it("skips an old server on the PATH, and says what to install if it cannot download one", () => {
     const { program, find } = setup();
     program("bin/valkey-server", "Valkey server v=7.2.8");
     const { status, stderr } = find({});
@@ -77,13 +77,13 @@ describe("findServer", () => {
 });
 
 describe("findRedis", () => {
-  it("is no failure where there is none, and says why", () => {
+  it("reports why there is no Redis instead of failing", () => {
     const { program, find } = setup();
     program("bin/valkey-server", "Valkey server v=8.0.1");
     expect(find({})).toMatchObject({ status: 0, stdout: expect.stringContaining("redis SKIP No redis-server 7.0") });
   });
 
-  it("does not take a Valkey that is installed under its name", () => {
+  it("does not accept a Valkey installed as redis-server", () => {
     const { program, find } = setup();
     program("bin/valkey-server", "Valkey server v=8.0.1");
     program("bin/redis-server", "Valkey server v=8.0.1");

@@ -25,7 +25,7 @@ const isAlive = (pid: number) => {
 };
 
 describe("startServer", () => {
-  it("answers on its socket as soon as it has started, and is gone with its folder after stop", async () => {
+  it("replies on its socket once started, and removes its folder on stop", async () => {
     const server = await setup();
     const { pid, socketPath } = server;
     expect(await server.command("PING")).toBe("PONG");
@@ -44,20 +44,20 @@ describe("startServer", () => {
     expect(Number(version)).toBeGreaterThanOrEqual(8);
   });
 
-  it("listens on a loopback port of its own when asked to", async () => {
+  it("listens on its own loopback port on request", async () => {
     const [one, two] = await Promise.all([setup({ tcp: true }), setup({ tcp: true })]);
     expect(one.url).toBe(`valkey://127.0.0.1:${one.port}`);
     expect(one.port).not.toBe(two.port);
   });
 
-  it("passes its password and returns bytes as they are", async () => {
+  it("sends its password and returns raw bytes", async () => {
     const server = await setup({ config: { requirepass: "open sesame" } });
     const bytes = Array.from({ length: 256 }, (_, code) => String.fromCharCode(code)).join("");
     await server.command("SET", "k", bytes);
     expect(await server.command("GET", "k")).toBe(bytes);
   });
 
-  it("keeps data over a crash when the configuration says so", async () => {
+  it("keeps data across a crash if persistence is configured", async () => {
     const server = await setup({ config: { appendonly: "yes", appendfsync: "always" } });
     await server.command("SET", "k", "v");
     const { pid } = server;
@@ -68,7 +68,7 @@ describe("startServer", () => {
     expect(await server.command("GET", "k")).toBe("v");
   });
 
-  it("does not answer while frozen and does after a thaw", async () => {
+  it("does not reply while frozen, and replies after a thaw", async () => {
     const server = await setup();
     server.freeze();
     let hasAnswered = false;
@@ -94,11 +94,11 @@ describe("startServer", () => {
     expect(isAlive(pid)).toBe(false);
   });
 
-  it("says what the server wrote when it cannot start", async () => {
+  it("reports the server's output if it cannot start", async () => {
     await expect(startServer({ config: { "no-such-setting": "1" } })).rejects.toThrow(/the server ended at once/);
   });
 
-  it("is ended by its watcher when the process that started it is killed", async () => {
+  it("is stopped by its watcher when the parent process is killed", async () => {
     const module = fileURLToPath(new URL("start-server.ts", import.meta.url));
     // Node.js 20 runs no TypeScript by itself, so the child loads the launcher through vite.
     const program = `

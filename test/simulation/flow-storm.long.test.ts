@@ -6,7 +6,7 @@ import { CALM, flowStorm } from "./flow-storm.ts";
 const SEEDS = Array.from({ length: 300 }, (_, index) => index + 1001);
 
 test.each(SEEDS)(
-  "whatever goes wrong, flows come to the ends that their children imply (seed %i)",
+  "flows end in the state that their children imply under random faults (seed %i)",
   async (seed) => {
     expect(await flowStorm(seed, 300)).toMatchObject(CALM);
   },

@@ -5,9 +5,9 @@ import { CALM, flowStorm } from "./flow-storm.ts";
 
 const SEEDS = Array.from({ length: 12 }, (_, index) => index + 1);
 
-describe("flows in a storm", () => {
+describe("flows under random faults", () => {
   it.each(SEEDS)(
-    "come to the ends that their children imply (seed %i)",
+    "end in the state that their children imply (seed %i)",
     async (seed) => {
       const report = await flowStorm(seed, 120);
       expect(report).toMatchObject(CALM);

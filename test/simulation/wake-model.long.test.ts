@@ -34,7 +34,7 @@ const LARGE: readonly (readonly [string, Configuration])[] = [
   ["a keeper of time that dies", { workers: [1, 1], producers: [[{ later: 1 }, { later: 2 }]], deaths: 1, beat: true }],
 ];
 
-test.each(LARGE)("nobody sleeps over claimable work: %s", { timeout: 300_000 }, (_name, configuration) => {
+test.each(LARGE)("no worker stays idle while a job is claimable: %s", { timeout: 300_000 }, (_name, configuration) => {
   const findings = explore(configuration, { statesMax: 4_000_000 });
   expect(findings.trace).toEqual([]);
   expect([...findings.faults]).toEqual([]);

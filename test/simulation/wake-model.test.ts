@@ -83,37 +83,37 @@ const HELPFUL: readonly (readonly [string, Partial<Rules>, Configuration])[] = [
   ["making work pushes whenever no token lies there", { pushByLevel: false }, LANE],
 ];
 
-describe("the wake rule", () => {
-  test.each(SOUND)("nobody sleeps over claimable work: %s", (_name, configuration) => {
+describe("the wake-up rule", () => {
+  test.each(SOUND)("no worker stays idle while a job is claimable: %s", (_name, configuration) => {
     const findings = explore(configuration, { statesMax: 400_000 });
     expect(findings.trace).toEqual([]);
     expect([...findings.faults]).toEqual([]);
     expect(findings.states).toBeGreaterThan(20);
   });
 
-  test.each(HELPFUL)("holds without the help of: %s", (_name, rules, configuration) => {
+  test.each(HELPFUL)("holds without: %s", (_name, rules, configuration) => {
     expect([...explore({ ...configuration, rules }).faults]).toEqual([]);
   });
 });
 
-describe("a beat of sweeps alone", () => {
+describe("a heartbeat that only sweeps", () => {
   const UNREACHED: Fault = "the end cannot be reached";
   // Whatever admits work wakes nobody, as a foreign producer; so nothing but the beat finds it.
   const FOREIGN: Configuration = { workers: [1, 1], producers: [[{ flat: 2 }]], deaths: 1, beat: "sweep" };
   const faultsWithout = (rules: Partial<Rules>) =>
     explore({ ...FOREIGN, rules: { pushOnAdmit: false, ...rules } }, { statesMax: 400_000 }).faults;
 
-  test("brings every run to its end, also when nobody is told of work and tokens go down with dead clients", () => {
+  test("finishes every run, even if no signal is sent and signals are lost with dead clients", () => {
     expect([...faultsWithout({})]).not.toContain(UNREACHED);
   });
 
-  test("needs the push for that, and would do without the word in the answer", () => {
+  test("needs the pushed signal for that, but not the flag in the reply", () => {
     expect([...faultsWithout({ askAfterSweep: false })]).not.toContain(UNREACHED);
     expect([...faultsWithout({ pushOnIdleSweep: false })]).toContain(UNREACHED);
   });
 });
 
-describe("the exploration notices when a rule is left out", () => {
+describe("the model checker detects a missing rule", () => {
   test.each(NEEDED)("%s", (_name, rules, configuration, fault) => {
     const findings = explore({ ...configuration, rules }, { statesMax: 500_000, until: fault });
     expect(findings.faults).toContain(fault);

@@ -13,7 +13,7 @@ function setup(...lines: readonly (readonly [line: string, holder?: { readonly w
 }
 
 describe("the ledger", () => {
-  it("is content with a job that ran once, and with one that is dead after it threw", () => {
+  it("accepts a job that ran once, and one that died after it threw", () => {
     const { ledger, findings } = setup(
       ["added A 0"],
       ["start A 1"],
@@ -38,11 +38,11 @@ describe("the ledger", () => {
     expect(repeated.findings()).toEqual([]);
   });
 
-  it("accepts that a killed process settled a job and could not say so", () => {
+  it("accepts a job that a killed process acknowledged without reporting it", () => {
     expect(setup(["added A 0"], ["start A 1", KILLED]).findings()).toEqual([]);
   });
 
-  it("accepts that a process never heard that its settlement was taken, but not that a job failed and is gone", () => {
+  it("accepts an unconfirmed acknowledgement, but not a failed job that disappeared", () => {
     expect(setup(["added A 0"], ["start A 1"], ["lost A 1"]).findings()).toEqual([]);
     const failed = setup(["added A 0"], ["start A 1"], ["threw A 1"]);
     expect(failed.findings()).toEqual([expect.stringContaining("A: it vanished")]);
@@ -55,11 +55,11 @@ describe("the ledger", () => {
     ["it ran again after token 1 for no reason", [["added A 0"], ["start A 1"], ["start A 2"], ["settled A 2"]]],
     ["one token started twice", [["added A 0"], ["start A 1"], ["start A 1"], ["settled A 1"]]],
     ["it was settled 2 times", [["added A 0"], ["start A 1"], ["settled A 1"], ["settled A 1"]]],
-  ] as const)("says that %s", (fault, lines) => {
+  ] as const)("reports that %s", (fault, lines) => {
     expect(setup(...lines).findings()).toEqual([expect.stringContaining(`A: ${fault};`)]);
   });
 
-  it("says that a job is settled and dead", () => {
+  it("reports a job that is both completed and dead", () => {
     const { findings } = setup(["added A 0"], ["start A 1"], ["settled A 1"]);
     expect(findings("A")).toEqual([expect.stringContaining("it is settled and dead")]);
   });

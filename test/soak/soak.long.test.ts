@@ -10,7 +10,7 @@ import { HEAP_GROWTH_MAX, SERVER_GROWTH_MAX, soak } from "./soak-run.ts";
 const seconds = Number(process.env["ECHOMQ_SOAK_SECONDS"] ?? 60);
 const seed = Number(process.env["ECHOMQ_SOAK_SEED"] ?? 1);
 
-it(`keeps the accounts of every job through ${seconds} s of faults`, {
+it(`accounts for every job through ${seconds} s of faults`, {
   timeout: seconds * 1000 + 600_000,
 }, async () => {
   const say = (line: string) => console.log(`soak, seed ${seed}: ${line}`);

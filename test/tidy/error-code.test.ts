@@ -12,7 +12,7 @@ const sources = trackedFiles().filter((path) => /^src\/(?!cli\/).+\.ts$/.test(pa
 /** A `@throws` of an `EchoMQError`, up to the next tag or the end of its comment. */
 const THROWS = /@throws \{?EchoMQError[\s\S]*?(?=\n\s*\* @|\*\/)/g;
 
-it("names no code after @throws that spec/errors.json does not have", () => {
+it("every code after @throws is in spec/errors.json", () => {
   const unknown = sources.flatMap((path) => {
     const text = readText(path);
     return [...text.matchAll(THROWS)].flatMap((contract) =>

@@ -48,7 +48,7 @@ function faultOf(page: string, link: string): string | undefined {
   return anchors.get(path)?.has(anchor) ? undefined : `${page}: ${link} leads to no heading`;
 }
 
-it("links of pages resolve", () => {
+it("links in pages resolve", () => {
   const faults = pages.flatMap((page) =>
     [...proseOf(page).matchAll(/\]\(<?([^)\s>]+)>?(?: "[^"]*")?\)/g)].flatMap(
       (match) => faultOf(page, match[1] ?? "") ?? [],

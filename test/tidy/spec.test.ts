@@ -46,7 +46,7 @@ describe("every file of spec/", () => {
   });
 });
 
-describe("every verb", () => {
+describe("every command", () => {
   rule("lies under its own plane and name", verbFiles, (path) => {
     const { verb, plane } = readJson(path) as VerbSpec;
     expect(path).toBe(`spec/${plane}/${verb.toLowerCase()}.json`);

@@ -25,7 +25,7 @@ describe("no tracked file", () => {
     expect(texts.flatMap((path) => hits(path, readText(path), /\b(?:TODO|FIXME)\b/))).toEqual([]);
   });
 
-  it("names an address in a lock file", () => {
+  it("names a registry host in a lock file", () => {
     const locks = trackedFiles().filter((path) => path.endsWith("package-lock.json"));
     const resolved = locks.flatMap((path) => {
       const { packages } = readJson(path) as { packages: Record<string, { resolved?: string }> };

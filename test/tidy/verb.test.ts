@@ -28,7 +28,7 @@ it.each(TREES)("every command of spec/ has a file in %s", (tree, extension, advi
   ).toEqual([]);
 });
 
-describe("nothing is left of a verb that has gone", () => {
+describe("a removed command leaves no file", () => {
   it("in src/transition and lua", () => {
     const planes = [...new Set(verbs.map((verb) => verb.split("/")[0] ?? ""))].join("|");
     const acts = new RegExp(`^(?:src/transition|lua)/((?:${planes})/\\w+)\\.(?:ts|lua)$`);

@@ -5,7 +5,7 @@ import type { Redis as IoValkey, Cluster as IoValkeyCluster } from "iovalkey";
 import { expectTypeOf, test } from "vitest";
 import type { ConnectionInput } from "../../src/runtime/connection/engine-registry.ts";
 
-test("a client of iovalkey or ioredis, for one server or a cluster, is a connection", () => {
+test("a standalone or cluster client of iovalkey or ioredis is a connection", () => {
   expectTypeOf<IoValkey>().toExtend<ConnectionInput>();
   expectTypeOf<IoRedis>().toExtend<ConnectionInput>();
   expectTypeOf<IoValkeyCluster>().toExtend<ConnectionInput>();

@@ -10,7 +10,7 @@ interface Queues {
 
 declare const flows: FlowProducer<Queues>;
 
-test("a flow takes the jobs of its queues", () => {
+test("a flow accepts the jobs of its queues", () => {
   void flows.add({
     name: "report",
     queueName: "reports",
@@ -57,7 +57,7 @@ test("a batch checks its jobs and its callbacks", async () => {
   void flows.addBatch({ jobs, onFailure: { name: "list", queueName: "files" } });
 });
 
-test("a graph knows its nodes", async () => {
+test("a graph checks its node names", async () => {
   const nodes = {
     a: { name: "count", queueName: "files", data: { path: "a.csv" } },
     b: { name: "report", queueName: "reports", data: { month: "May" } },
@@ -71,12 +71,12 @@ test("a graph knows its nodes", async () => {
   void flows.addDAG({ nodes, deps: { c: ["a"] } });
 });
 
-test("without types, any queue and any job will do", () => {
+test("without types, any queue and job are accepted", () => {
   const any = new FlowProducer();
   void any.add({ name: "x", queueName: "y", data: 1, children: [{ name: "z", queueName: "w" }] });
 });
 
-test("a handler is given what it says that its children return", () => {
+test("a handler gets the child result types that it declares", () => {
   void new Worker("q", async (_, { children }) => {
     const results = await children.results<number>();
     expectTypeOf(results[0]?.result).toEqualTypeOf<number | undefined>();

@@ -8,24 +8,24 @@ import { Signal } from "../../src/integrations/testing/signal.ts";
 import { createTestPorts, type TestPorts } from "../../src/integrations/testing/test-ports.ts";
 import type { VirtualClock } from "../../src/integrations/testing/virtual-clock.ts";
 
-describe("ports of a test", () => {
-  it("are ports", () => {
+describe("test ports", () => {
+  it("satisfy the Ports type", () => {
     expectTypeOf(createTestPorts).returns.toExtend<Ports>();
     expectTypeOf<TestPorts["clock"]>().toEqualTypeOf<VirtualClock>();
     expectTypeOf<VirtualClock>().toExtend<Clock>();
   });
 
-  it("take a console as a logger", () => {
+  it("accept a console as a logger", () => {
     expectTypeOf(console).toExtend<Logger>();
   });
 
-  it("give timers that can be taken back", () => {
+  it("return cancellable timers", () => {
     expectTypeOf<VirtualClock["after"]>().returns.toEqualTypeOf<Timer>();
   });
 });
 
 describe("a signal", () => {
-  it("gives what it was told", () => {
+  it("resolves to the emitted type", () => {
     expectTypeOf(new Signal<number>().next()).toEqualTypeOf<Promise<number>>();
     expectTypeOf(new Signal<number>().emit).parameter(0).toEqualTypeOf<number>();
   });

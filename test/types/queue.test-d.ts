@@ -25,7 +25,7 @@ describe("add", () => {
     expectTypeOf<AddedJob<{ to: string }, "welcome">["data"]>().toEqualTypeOf<{ to: string }>();
   });
 
-  it("refuses an unknown name, a wrong payload and a missing one", () => {
+  it("rejects an unknown name, a wrong payload and a missing one", () => {
     // @ts-expect-error there is no such job
     void mail.add("goodbye", { to: "ada" });
     // @ts-expect-error the payload of another job
@@ -34,13 +34,13 @@ describe("add", () => {
     void mail.add("welcome");
   });
 
-  it("takes any name and payload on a queue without a map", () => {
+  it("accepts any name and payload on an untyped queue", () => {
     void anything.add("whatever", 5);
     void anything.add("cleanup");
     expectTypeOf(anything.add("whatever", 5)).resolves.toExtend<{ data: unknown; name: "whatever" }>();
   });
 
-  it("tells what became of the job", () => {
+  it("types the outcome", () => {
     expectTypeOf<AddedJob["outcome"]>().toEqualTypeOf<"added" | "duplicate" | "deduplicated" | "replaced">();
     expectTypeOf<AddedJob["existing"]>().toEqualTypeOf<{ readonly id: string; readonly state: string } | undefined>();
   });
@@ -56,7 +56,7 @@ describe("addBulk", () => {
     void mail.addBulk([{ name: "digest", data: { to: "ada" } }]);
   });
 
-  it("gives jobs whose data the name tells", async () => {
+  it("returns jobs whose name narrows their data", async () => {
     const [job] = await mail.addBulk([{ name: "welcome", data: { to: "ada" } }]);
     if (job?.name === "digest") expectTypeOf(job.data.to).toEqualTypeOf<string[]>();
     if (job?.name === "welcome") expectTypeOf(job.data.to).toEqualTypeOf<string>();
@@ -64,7 +64,7 @@ describe("addBulk", () => {
 });
 
 describe("reading", () => {
-  it("tells the data by the name", async () => {
+  it("narrows the data by the name", async () => {
     type Stored = StoredJob<{ to: string }, "welcome"> | StoredJob<{ to: string[]; day: number }, "digest">;
     expectTypeOf(mail.getJob("JOB00000000001")).resolves.toEqualTypeOf<Stored | undefined>();
     expectTypeOf(mail.getJobs("dead")).resolves.toEqualTypeOf<Stored[]>();
@@ -75,7 +75,7 @@ describe("reading", () => {
     expectTypeOf(anything.getJob("JOB00000000001")).resolves.toEqualTypeOf<StoredJob<unknown, string> | undefined>();
   });
 
-  it("answers the counts that were asked for", () => {
+  it("returns only the requested counts", () => {
     expectTypeOf(mail.getJobCounts("pending", "dead")).resolves.toEqualTypeOf<Record<"pending" | "dead", number>>();
     // @ts-expect-error a word of another queue
     void mail.getJobCounts("waiting");
@@ -83,7 +83,7 @@ describe("reading", () => {
     void mail.getJobs("delayed");
   });
 
-  it("answers what a verb can answer", () => {
+  it("types each command's outcomes", () => {
     expectTypeOf(mail.remove("x")).resolves.toEqualTypeOf<"ok" | "gone" | "locked">();
     expectTypeOf(mail.retry("x")).resolves.toEqualTypeOf<"ok" | "gone" | "not_dead">();
     expectTypeOf(mail.promote("x")).resolves.toEqualTypeOf<"ok" | "gone" | "not_scheduled">();
@@ -91,7 +91,7 @@ describe("reading", () => {
 });
 
 describe("options", () => {
-  it("take durations as numbers and as text with a unit", () => {
+  it("accept durations as numbers and as strings with a unit", () => {
     assertType<Duration[]>([5, "5m", "1.5h", "250ms", "5", "5min"]);
     // @ts-expect-error a unit without a number
     assertType<Duration>("min");
@@ -99,7 +99,7 @@ describe("options", () => {
     assertType<Duration>("5x");
   });
 
-  it("keep functions out of a job's backoff and let them into a worker's", () => {
+  it("accept a backoff function for a worker, but not for a job", () => {
     assertType<Backoff>((attempt: number) => attempt * 1000);
     // @ts-expect-error a function cannot be stored
     assertType<JobBackoff>((attempt: number) => attempt * 1000);
@@ -108,14 +108,14 @@ describe("options", () => {
     assertType<JobOptions>({ backoff: { type: "linear" } });
   });
 
-  it("refuse what does not exist", () => {
+  it("reject unknown names", () => {
     // @ts-expect-error an option of another queue
     assertType<JobOptions>({ stackTraceLimit: 1 });
     // @ts-expect-error an id belongs to one job
     assertType<QueueOptions>({ defaultJobOptions: { id: "JOB00000000001" } });
   });
 
-  it("take validators for the jobs of the map only", () => {
+  it("accept validators only for declared jobs", () => {
     const schema = {} as StandardSchema;
     assertType<QueueOptions<Mails>>({ schemas: { welcome: schema } });
     // @ts-expect-error there is no such job
@@ -132,7 +132,7 @@ describe("events", () => {
 });
 
 describe("results", () => {
-  it("are unknown until the caller says what they are", () => {
+  it("are unknown unless the caller gives a type", () => {
     expectTypeOf(mail.addAndWait("welcome", { to: "ada" })).resolves.toBeUnknown();
     expectTypeOf(mail.addAndWait<{ sent: number }>("welcome", { to: "ada" })).resolves.toEqualTypeOf<{
       sent: number;
@@ -142,7 +142,7 @@ describe("results", () => {
     expectTypeOf<AddedJob>().toHaveProperty("result");
   });
 
-  it("are waited for with options of the wait, and of the job in opts", () => {
+  it("take wait options at the top level and job options in opts", () => {
     void mail.addAndWait("digest", { to: ["ada"], day: 1 }, { timeout: "5s", opts: { attempts: 2, keepResult: "1m" } });
     // @ts-expect-error the payload of another job
     void mail.addAndWait("welcome", { to: ["ada"], day: 1 });
@@ -150,7 +150,7 @@ describe("results", () => {
     void mail.addAndWait("welcome", { to: "ada" }, { attempts: 2 });
   });
 
-  it("and what is kept take the forms that are documented, and no other", () => {
+  it("accept only the documented forms of retention", () => {
     assertType<JobOptions>({ removeOnComplete: { count: 5, age: "1h" }, removeOnFail: false });
     assertType<JobOptions>({ removeOnComplete: true, removeOnFail: 100 });
     // @ts-expect-error no text

@@ -30,7 +30,7 @@ describe("the schemas of a queue", () => {
     },
   });
 
-  it("say what add takes: the input of each", () => {
+  it("type the data of add as each schema's input", () => {
     expectTypeOf(queue.add("welcome", { to: "ada" })).resolves.toEqualTypeOf<AddedJob<{ to: string }, "welcome">>();
     expectTypeOf(queue.add("digest", { day: "3" })).resolves.toEqualTypeOf<AddedJob<{ day: string }, "digest">>();
     void queue.add("ping", { at: 1 });
@@ -40,7 +40,7 @@ describe("the schemas of a queue", () => {
     void queue.add("goodbye", { to: "ada" });
   });
 
-  it("may take more than the map says, and only for jobs of the map", () => {
+  it("may accept more than the declared type, but only for declared jobs", () => {
     void new Queue<Mails>("mail", {
       schemas: { digest: z.object({ to: z.array(z.string()), day: z.coerce.number() }) },
     });
@@ -50,7 +50,7 @@ describe("the schemas of a queue", () => {
 });
 
 describe("the schemas of a worker", () => {
-  it("say what the handler gets: the output of each", () => {
+  it("type the handler's data as each schema's output", () => {
     void new Worker(
       "mail",
       (job) => {
@@ -62,7 +62,7 @@ describe("the schemas of a worker", () => {
     );
   });
 
-  it("must give what the map says", () => {
+  it("must output the declared type", () => {
     assertType<WorkerOptions<Mails>>({ schemas: { welcome: z.object({ to: z.string() }) } });
     // @ts-expect-error the handler would get a number
     assertType<WorkerOptions<Mails>>({ schemas: { welcome: z.object({ to: z.number() }) } });

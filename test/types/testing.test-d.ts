@@ -10,7 +10,7 @@ interface Mail {
   digest: { day: number };
 }
 
-it("takes the parts of a job's data that belong to its name", () => {
+it("assertions accept only partial data of the named job", () => {
   const world = createTestWorld();
   const mail = world.queue<Mail>("mail");
   void world.assertAdded(mail, { name: "welcome", data: { to: "ada" } });
@@ -24,7 +24,7 @@ it("takes the parts of a job's data that belong to its name", () => {
   void world.assertAdded(mail, { name: "digest", delay: "soon" });
 });
 
-it("gives what was added by its name, and what failed", async () => {
+it("added and failed jobs are narrowed by name", async () => {
   const world = createTestWorld();
   const mail = world.queue<Mail>("mail");
   const [first] = await world.added(mail);

@@ -13,7 +13,7 @@ interface Mails {
 declare const worker: Worker<Mails, { sent: number }>;
 
 describe("a handler", () => {
-  it("is told the data by the name", () => {
+  it("narrows the data by the name", () => {
     void new Worker<Mails>("mail", (job) => {
       if (job.name === "digest") expectTypeOf(job.data).toEqualTypeOf<{ to: string[]; day: number }>();
       else expectTypeOf(job.data).toEqualTypeOf<{ to: string }>();
@@ -37,7 +37,7 @@ describe("a handler", () => {
     });
   });
 
-  it("takes anything without a map, and checks its result when it is named", () => {
+  it("accepts any data when untyped, and checks a declared result type", () => {
     void new Worker("mail", (job, context) => {
       expectTypeOf(job).toEqualTypeOf<WorkerJob<unknown, string>>();
       expectTypeOf(context).toEqualTypeOf<Context>();
@@ -46,7 +46,7 @@ describe("a handler", () => {
     void new Worker<Mails, number>("mail", () => "sent");
   });
 
-  it("may be one for each name, and is told the data by it", () => {
+  it("can be given per name, with that name's data", () => {
     void new Worker<Mails, number>("mail", {
       welcome: (job) => {
         expectTypeOf(job.data).toEqualTypeOf<{ to: string }>();
@@ -63,7 +63,7 @@ describe("a handler", () => {
     void new Worker("mail", { anything: (job) => expectTypeOf(job.data).toEqualTypeOf<unknown>() });
   });
 
-  it("replaces data by data of its own job", () => {
+  it("can update data only with its own job's type", () => {
     void new Worker<Mails>("mail", async (job) => {
       if (job.name === "welcome") await job.updateData({ to: "bob" });
       // @ts-expect-error the data of another job
@@ -72,8 +72,8 @@ describe("a handler", () => {
   });
 });
 
-describe("events of a worker", () => {
-  it("carry the job by its name, and the result", () => {
+describe("worker events", () => {
+  it("carry the job, narrowed by name, and the result", () => {
     worker.on("completed", (job, result) => {
       expectTypeOf(job).toEqualTypeOf<JobOf<Mails>>();
       if (job.name === "digest") expectTypeOf(job.data.day).toEqualTypeOf<number>();
@@ -93,14 +93,14 @@ describe("events of a worker", () => {
     worker.on("stalled", () => undefined);
   });
 
-  it("carry a result that was promised", () => {
+  it("carry the awaited result of an async handler", () => {
     const later = new Worker<Mails, Promise<number>>("mail", async () => 1);
     later.on("completed", (_job, result) => expectTypeOf(result).toEqualTypeOf<number>());
   });
 });
 
 describe("a codec", () => {
-  it("of one type of data fits where any is wanted", () => {
+  it("for one data type is accepted where any codec is expected", () => {
     expectTypeOf<Codec<Uint8Array>>().toExtend<Codec>();
     void new Worker("mail", () => undefined, { codec: {} as Codec<Uint8Array> });
     void new Worker("mail", () => undefined, { codec: [{} as Codec<Date>, {} as Codec] });

@@ -5,7 +5,7 @@ import { expect, it, onTestFinished } from "vitest";
 
 const COMMAND = [fileURLToPath(new URL("../../../dist/cli/main.js", import.meta.url)), "dashboard", "--port", "0"];
 
-it("refuses a public address without a password", () => {
+it("rejects a public address without a password", () => {
   // Without a URL, the command could not start listening even if this check were missing.
   const { status, stderr } = spawnSync(process.execPath, [...COMMAND, "--host", "0.0.0.0"], {
     env: {},

@@ -45,28 +45,28 @@ async function startEncrypted() {
   return { authority, url: server.url };
 }
 
-describe("the tool adds and works", () => {
+describe("the CLI adds and processes jobs", () => {
   it("on a cluster", async () => {
     const cluster = await startCluster({ hasReplicas: false });
     onTestFinished(() => cluster.stop());
     await useTool({ ECHOMQ_URL: cluster.url });
   }, 200_000);
 
-  it("on a primary that sentinels watch", async () => {
+  it("through Sentinel", async () => {
     const set = await startSentinel();
     onTestFinished(() => set.stop());
     const places = set.sentinels.map((sentinel) => `127.0.0.1:${sentinel.port}`).join(",");
     await useTool({ ECHOMQ_URL: `valkey-sentinel://${places}/${set.name}` });
   }, 200_000);
 
-  it("over TLS, with an authority of one's own in NODE_EXTRA_CA_CERTS", async () => {
+  it("over TLS, with a private CA in NODE_EXTRA_CA_CERTS", async () => {
     const { authority, url } = await startEncrypted();
     await useTool({ ECHOMQ_URL: url, NODE_EXTRA_CA_CERTS: authority.caPath });
   }, 200_000);
 });
 
-describe("the tool is refused", () => {
-  it("by a certificate of an authority that it does not know, with the reason", async () => {
+describe("the CLI fails", () => {
+  it("with the reason if the certificate's CA is unknown", async () => {
     const { url } = await startEncrypted();
     const { code, out, err } = await tool(["ping"], { ECHOMQ_URL: url });
     expect([code, out]).toEqual([2, ""]);

@@ -45,8 +45,8 @@ interface Page {
   readonly next: string | null;
 }
 
-describe("lists on a real server", () => {
-  it.each(["first", "last"])("go through all pages from the %s while jobs leave", async (from) => {
+describe("listing on a real server", () => {
+  it.each(["first", "last"])("pages through all jobs from the %s while jobs are removed", async (from) => {
     const { name, queue, addMany, json } = setup(`pages-${from}`);
     const added = await addMany(250);
     const seen: string[] = [];
@@ -63,7 +63,7 @@ describe("lists on a real server", () => {
     expect(seen).toEqual(from === "first" ? ids : ids.reverse());
   });
 
-  it("name the dead, by age, and those of a lane", async () => {
+  it("lists dead jobs by age, and the jobs of a lane", async () => {
     const { name, addMany, kill, human, json } = setup("dead-list");
     await addMany(3);
     await kill(2);
@@ -76,7 +76,7 @@ describe("lists on a real server", () => {
     expect((await json(["list", name, "pending", "--lane", "acme"])).json).toMatchObject({ total: 2, next: null });
   });
 
-  it("name the queues, also those that no list has", async () => {
+  it("lists queues, including unregistered ones", async () => {
     const { name, addMany, human, json } = setup("listed-queue");
     await addMany(2);
     await server().command("ZADD", "emq:{foreign-queue}:pending", "0", "JOB0Nb1VTbfnu4");
@@ -94,7 +94,7 @@ describe("lists on a real server", () => {
 });
 
 describe("jobs on a real server", () => {
-  it("change their due time and their priority", async () => {
+  it("can have their due time and priority changed", async () => {
     const { name, queue, human, json } = setup("changed");
     const { id: scheduled } = await queue.add("welcome", {}, { delay: "1h" });
     expect((await human(["delay", name, scheduled, "2d"])).out).toBe(`ok  ${scheduled} is due in 2d\n`);
@@ -149,7 +149,7 @@ describe("lanes on a real server", () => {
 });
 
 describe("removal on a real server", () => {
-  it("drains what it is told to, in slices, and says what stays", async () => {
+  it("drains the requested states in slices, and reports what remains", async () => {
     const { name, addMany, human, json } = setup("drained");
     await addMany(600);
     await addMany(300, { lane: "acme" });
@@ -186,7 +186,7 @@ describe("removal on a real server", () => {
     expect((await json(["counts", name])).json).toMatchObject({ counts: { pending: 100, dead: 0 } });
   });
 
-  it("takes a queue away, and leaves no key of it and all of its neighbour", async () => {
+  it("deletes every key of a queue and none of another", async () => {
     const { name, addMany, keys, human, json } = setup("gone*");
     const neighbour = setup("gone-not");
     await neighbour.addMany(1);
@@ -207,7 +207,7 @@ describe("removal on a real server", () => {
     expect((await human(["queues"])).out.split("\n")).not.toContain(name);
   });
 
-  it("is refused of a process without a terminal, with the exit code of a line that cannot be used", async () => {
+  it("exits with a usage error if there is no terminal to confirm on", async () => {
     const { name, env, addMany, json } = setup("piped");
     await addMany(1);
     const tool = new ToolProcess(["drain", name], env);
@@ -217,8 +217,8 @@ describe("removal on a real server", () => {
   });
 });
 
-describe("looking on a real server", () => {
-  it("finds workers and results", async () => {
+describe("inspection on a real server", () => {
+  it("shows workers and results", async () => {
     const { name, env, queue, json } = setup("worked");
     const tool = new ToolProcess(["work", name, handlerModule("export default () => ({ sent: true });")], env);
     const { id } = await queue.add("welcome", {}, { keepResult: "1m" });
@@ -246,7 +246,7 @@ describe("the users of docs/operate/access.md", () => {
     return { ...world, as };
   }
 
-  it("let a reader list, count and see what a removal would take", async () => {
+  it("a reader can list, count and preview a removal", async () => {
     const { name, addMany, kill, as } = await setupUsers("read-only");
     await addMany(4);
     await kill(1);
@@ -267,7 +267,7 @@ describe("the users of docs/operate/access.md", () => {
     expect(await as("reader", "obliterate", name, "--force", "--dry-run")).toContain("with 6 jobs");
   });
 
-  it("let an operator change, empty and take away a queue", async () => {
+  it("an operator can change, drain and delete a queue", async () => {
     const { name, queue, addMany, kill, keys, as } = await setupUsers("operated");
     await addMany(3);
     await kill(2);

@@ -36,8 +36,8 @@ function openFull(): number {
   return file;
 }
 
-describe("a reader that has seen enough", () => {
-  it("closes a worker, which finishes and settles what it has in hand first", async () => {
+describe("a closed output pipe", () => {
+  it("closes a worker after it has finished and acknowledged its running jobs", async () => {
     const { queue, env } = setup("enough");
     const file = handlerModule(TALKS);
     const { id } = await queue.add("talk", { file: `${file}.go` });
@@ -50,7 +50,7 @@ describe("a reader that has seen enough", () => {
     expect(await queue.getJobCounts("active", "completed")).toEqual({ active: 0, completed: 1 });
   });
 
-  it("of what goes wrong ends no worker", async () => {
+  it("on stderr does not stop a worker", async () => {
     const { queue, env } = setup("deaf");
     const file = handlerModule(
       "export default (job) => { console.error('some trouble'); if (job.data.n === 1) throw 1; }",
@@ -64,7 +64,7 @@ describe("a reader that has seen enough", () => {
     expect(await tool.ended).toEqual({ code: 0, signal: null });
   });
 
-  it("of what goes wrong makes no success of a failure", async () => {
+  it("on stderr keeps a failure's exit code", async () => {
     const { env } = setup("mute");
     const tool = new ToolProcess(["job", "mute", "JOB00000000001"], env);
     tool.stopReading("stderr");
@@ -73,7 +73,7 @@ describe("a reader that has seen enough", () => {
 });
 
 describe.skipIf(!existsSync(FULL))("a full disk", () => {
-  it("is told in a line, with the exit code of a failure", async () => {
+  it("is reported in one line, with a failure exit code", async () => {
     const { queue, env } = setup("full");
     await queue.add("a", 1);
     const tool = new ToolProcess(["jobs", "full", "pending"], env, { stdout: openFull() });
@@ -81,7 +81,7 @@ describe.skipIf(!existsSync(FULL))("a full disk", () => {
     expect(tool.err).toMatch(/^echomq: the output cannot be written: ENOSPC[^\n]*\n$/);
   });
 
-  it("under what goes wrong keeps the exit code", async () => {
+  it("on stderr keeps the exit code", async () => {
     const { env } = setup("full");
     const tool = new ToolProcess(["bogus"], env, { stderr: openFull() });
     expect(await tool.ended).toEqual({ code: 2, signal: null });

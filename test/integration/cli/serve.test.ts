@@ -20,8 +20,8 @@ async function serve(args: readonly string[], env: Readonly<Record<string, strin
   return { tool, url };
 }
 
-describe("a server in memory", () => {
-  it("serves on a free port and ends at SIGTERM with its clients", async () => {
+describe("an in-memory server", () => {
+  it("listens on a free port, and closes its clients and exits on SIGTERM", async () => {
     const { tool, url } = await serve(["--port", "0"]);
     const queue = new Queue("mail", { connection: url });
     expect((await queue.add("a", {})).outcome).toBe("added");
@@ -36,7 +36,7 @@ describe("a server in memory", () => {
     expect(tool.out).toContain("serving memory: at redis://127.0.0.1:");
   });
 
-  it("tells as JSON where it listens, at a socket, and ends at Ctrl-C by its code", async () => {
+  it("prints its socket path as JSON, and exits with the Ctrl-C code", async () => {
     const path = join(tempFolder(), "jobs.sock");
     const tool = new ToolProcess(["serve", "--socket", path, "--json"], {});
     await tool.untilSays(/\n/);
@@ -49,8 +49,8 @@ describe("a server in memory", () => {
   });
 });
 
-describe("a server over a folder", () => {
-  it("has after being killed what it had acknowledged", async () => {
+describe("a server with a folder", () => {
+  it("keeps acknowledged writes after a kill", async () => {
     const folder = join(tempFolder(), "store");
     const first = await serve(["--file", folder, "--fsync", "always", "--port", "0"]);
     const queue = new Queue("mail", { connection: first.url });
@@ -72,7 +72,7 @@ describe("a server over a folder", () => {
 });
 
 describe("a password", () => {
-  it("comes from a file or from the environment", async () => {
+  it("is read from a file or from the environment", async () => {
     const file = join(tempFolder(), "password");
     writeFileSync(file, "secret\nand more\n");
     for (const [args, env] of [

@@ -43,7 +43,7 @@ async function kill(queue: string, ids: readonly string[]): Promise<void> {
 }
 
 describe("a job on a real server", () => {
-  it("is added, looked at, listed and removed", async () => {
+  it("can be added, inspected, listed and removed", async () => {
     const { queue, add, human, json } = setup("life");
     const id = await add('{"to":"ada"}', "--priority", "3");
     expect((await json(["add", queue, "welcome", "--id", id])).json).toMatchObject({ outcome: "duplicate" });
@@ -58,7 +58,7 @@ describe("a job on a real server", () => {
     expect((await json(["job", queue, id])).code).toBe(1);
   });
 
-  it("is promoted, cancelled, and brought back from death", async () => {
+  it("can be promoted, cancelled and retried", async () => {
     const { queue, add, human, json } = setup("changes");
     const scheduled = await add("--delay", "1h");
     expect((await json(["jobs", queue, "scheduled"])).json).toMatchObject({ total: 1 });
@@ -80,7 +80,7 @@ describe("a job on a real server", () => {
 });
 
 describe("many jobs on a real server", () => {
-  it("are added from the input and brought back from death in slices", async () => {
+  it("are added from standard input and retried in slices", async () => {
     const { queue, human, json } = setup("many");
     const lines = Array.from({ length: 1200 }, (_, n) => `{"n":${n}}\n`);
     const added = await json(["add", queue, "welcome", "--file", "-"], { input: lines });
@@ -93,7 +93,7 @@ describe("many jobs on a real server", () => {
   });
 });
 
-describe("a name that a pattern or a terminal would misread", () => {
+describe("a name with glob or control characters", () => {
   it.each(["a*b?[c]", "with blank", "ünï", "a\u001b[2Jb"])("%j", async (name) => {
     const { queue, add, human, json } = setup(name);
     const id = await add();
@@ -102,10 +102,10 @@ describe("a name that a pattern or a terminal would misread", () => {
   });
 });
 
-describe("the mark of a server", () => {
+describe("the server's protocol version key", () => {
   const own = useServer({ tcp: true });
 
-  it("is seen and not set by commands that only look", async () => {
+  it("is read but not set by read-only commands", async () => {
     const env = { ECHOMQ_URL: own().url };
     const looks = [["ping"], ["fence"], ["counts", "q"], ["jobs", "q", "pending"], ["job", "q", "JOB0Nb1VTbfnu4"]];
     for (const args of looks) await run(args, { env });
@@ -113,7 +113,7 @@ describe("the mark of a server", () => {
     expect((await run(["fence"], { env })).out).toContain("not set");
   });
 
-  it("is told and changed whatever it is, and shuts out other commands meanwhile", async () => {
+  it("can be shown and changed whatever its value, while other commands are rejected", async () => {
     const env = { ECHOMQ_URL: own().url };
     await own().command("SET", "{emq}:version", "echomq:3.0.0");
     const shown = await runJson(["fence"], { env });
@@ -128,7 +128,7 @@ describe("the mark of a server", () => {
     expect((await run(["queues"], { env })).code).toBe(0);
   });
 
-  it("that is no text is told with what to do", async () => {
+  it("of the wrong type is reported with a remedy", async () => {
     const env = { ECHOMQ_URL: own().url };
     await own().command("DEL", "{emq}:version");
     await own().command("RPUSH", "{emq}:version", "x");
@@ -143,7 +143,7 @@ describe("the mark of a server", () => {
 describe("ping", () => {
   const risky = useServer({ tcp: true, config: { "maxmemory-policy": "allkeys-lru" } });
 
-  it("names kind, version, latency and policy", async () => {
+  it("prints the server kind, version, latency and eviction policy", async () => {
     const { json } = setup("ping");
     const found = await json(["ping"]);
     expect(found.code).toBe(0);
@@ -158,15 +158,15 @@ describe("ping", () => {
     });
   });
 
-  it("warns of a policy that loses jobs, once", async () => {
+  it("warns once about an eviction policy that loses jobs", async () => {
     const { code, out, err } = await run(["ping"], { env: { ECHOMQ_URL: risky().url } });
     expect([code, err]).toEqual([0, ""]);
     expect(out).toContain("warning  the policy allkeys-lru can evict jobs");
   });
 });
 
-describe("a user who may only read", () => {
-  it("may look", async () => {
+describe("a read-only user", () => {
+  it("can run read-only commands", async () => {
     const { queue, add } = setup("readers");
     const id = await add();
     const reader = accessCommands("readers").find(([, , user]) => user === "reader") ?? [];
@@ -183,10 +183,10 @@ describe("a user who may only read", () => {
   });
 });
 
-describe("a server that cannot be asked", () => {
+describe("an unusable server", () => {
   const locked = useServer({ tcp: true, config: { requirepass: "secret" } });
 
-  it("is told with its code, within its time", async () => {
+  it("is reported with its error code before the timeout", async () => {
     const env = { ECHOMQ_URL: `valkey://127.0.0.1:${await freePort()}` };
     const startedAt = performance.now();
     const commands = [
@@ -205,7 +205,7 @@ describe("a server that cannot be asked", () => {
     expect(performance.now() - startedAt).toBeLessThan(50_000);
   });
 
-  it("refuses a wrong password at once", async () => {
+  it("rejects a wrong password at once", async () => {
     const url = locked().url.replace("//", "//:wrong@");
     const { code, json } = await runJson(["queues", "--url", url]);
     expect(code).toBe(1);

@@ -30,7 +30,7 @@ function setup(name: string, text = SLOW) {
 }
 
 describe("SIGTERM", () => {
-  it("finishes the job in hand, takes no other and leaves nothing leased", async () => {
+  it("finishes the running job, claims no more and leaves no lease", async () => {
     const { queue, work } = setup("sigterm");
     const first = await queue.add("slow", { ms: 300 });
     const second = await queue.add("slow", { ms: 300 });
@@ -45,7 +45,7 @@ describe("SIGTERM", () => {
     expect(await queue.getJobCounts("active", "completed", "pending")).toEqual({ active: 0, completed: 1, pending: 1 });
   });
 
-  it("gives back at the deadline what does not end, without spending an attempt", async () => {
+  it("requeues an unfinished job at the deadline without using an attempt", async () => {
     const { queue, work } = setup("deadline");
     const { id } = await queue.add("slow", { ms: 60_000 });
     const tool = work("--timeout", "100ms");
@@ -56,7 +56,7 @@ describe("SIGTERM", () => {
     expect(await queue.getJobCounts("active")).toEqual({ active: 0 });
   });
 
-  it("ends a process that the module would hold open", async () => {
+  it("exits even if the handler module keeps the event loop alive", async () => {
     const { queue, work } = setup("held", `setInterval(() => {}, 1000);\n${SLOW}`);
     await queue.add("slow", { ms: 1 });
     const tool = work();
@@ -65,7 +65,7 @@ describe("SIGTERM", () => {
     expect(await tool.ended).toEqual({ code: 0, signal: null });
   });
 
-  it("a second time ends at once", async () => {
+  it("exits at once on a second signal", async () => {
     const { queue, work } = setup("twice");
     await queue.add("slow", { ms: 60_000 });
     const tool = work("--health", "0");
@@ -79,7 +79,7 @@ describe("SIGTERM", () => {
 });
 
 describe("Ctrl-C", () => {
-  it("finishes the job in hand and ends with 130", async () => {
+  it("finishes the running job and exits with 130", async () => {
     const { queue, work } = setup("sigint", SLOW.replace("console.log", "console.error"));
     await queue.add("slow", { ms: 200 });
     const tool = work("--json");
@@ -92,7 +92,7 @@ describe("Ctrl-C", () => {
 });
 
 describe("health", () => {
-  it("follows the server: 503 with the reason while it is away, 200 again afterwards", async () => {
+  it("returns 503 with the reason during an outage, and 200 afterwards", async () => {
     const own = await startServer({ tcp: true });
     onTestFinished(() => own.stop());
     const tool = new ToolProcess(["work", "q", handlerModule(SLOW), "--health", "0"], { ECHOMQ_URL: own.url });
@@ -111,7 +111,7 @@ describe("health", () => {
     expect((await tool.ended).code).toBe(0);
   });
 
-  it("on a port that is in use ends with a code before a job is taken", async () => {
+  it("exits with an error code before claiming a job if the port is in use", async () => {
     const { queue, work } = setup("port");
     const { id } = await queue.add("slow", { ms: 1 });
     const other = createServer();
@@ -126,8 +126,8 @@ describe("health", () => {
   });
 });
 
-describe("a server that will never serve the worker", () => {
-  it("ends it with the code", async () => {
+describe("a permanent connection error", () => {
+  it("exits with its error code", async () => {
     const own = await startServer({ tcp: true, config: { requirepass: "secret" } });
     onTestFinished(() => own.stop());
     const url = own.url.replace("//", "//:wrong@");

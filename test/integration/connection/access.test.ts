@@ -39,8 +39,8 @@ async function setup() {
   return { server, connectionOf, engineOf, admin };
 }
 
-describe("a user with the rights of the page", () => {
-  it("can do all that a producer does, by verbs and by a queue", async () => {
+describe("a user with the documented ACL rules", () => {
+  it("can run every producer operation, through commands and through Queue", async () => {
     const { engineOf, connectionOf } = await setup();
     await produce(engineOf("producer"), QUEUE);
     const queue = new Queue(QUEUE, { connection: connectionOf("producer") });
@@ -95,7 +95,7 @@ describe("a user with the rights of the page", () => {
     expect(Number(await server.command("ZSCORE", `${base}gindex:depths`, "{total}"))).toBe(1101);
   });
 
-  it("can wait for a result as a producer that may", async () => {
+  it("can wait for a result as a producer with the extra permissions", async () => {
     const { connectionOf, admin } = await setup();
     const jobs = new Jobs(admin);
     const queue = new Queue(QUEUE, { connection: connectionOf("producer") });
@@ -110,7 +110,7 @@ describe("a user with the rights of the page", () => {
     await queue.close();
   });
 
-  it("can listen to events as a reader, of what a producer adds and a worker does", async () => {
+  it("can listen as a reader to the events of producers and workers", async () => {
     const { connectionOf } = await setup();
     const events = new QueueEvents(QUEUE, { connection: { ...connectionOf("reader"), isReadonly: true } });
     onTestFinished(() => events.close());
@@ -127,7 +127,7 @@ describe("a user with the rights of the page", () => {
     expect(heard).toContain("active");
   });
 
-  it("can do all that a worker does, by verbs and by a worker that waits for work", async () => {
+  it("can run every worker operation, through commands and through a blocking Worker", async () => {
     const { engineOf, connectionOf, admin, server } = await setup();
     await work(engineOf("worker"), QUEUE, admin);
     const seen: string[] = [];
@@ -187,7 +187,7 @@ describe("a user with the rights of the page", () => {
     await following;
   });
 
-  it("can work under limits, costs, times to live and retention, as they are added and set by others", async () => {
+  it("can process jobs under limits, costs, expiry and retention that others set", async () => {
     const { connectionOf, server } = await setup();
     const queueOf = (username: string) => {
       const queue = new Queue(QUEUE, { connection: connectionOf(username) });
@@ -226,7 +226,7 @@ describe("a user with the rights of the page", () => {
     expect(await server.command("ACL", "LOG")).toEqual([]);
   }, 200_000);
 
-  it("is told of a cancel at once as a worker, over the channel control", async () => {
+  it("receives a cancellation at once as a worker, on the control channel", async () => {
     const { connectionOf, server } = await setup();
     const operator = new Queue(QUEUE, { connection: connectionOf("operator") });
     onTestFinished(() => operator.close());
@@ -258,7 +258,7 @@ describe("a user with the rights of the page", () => {
     expect(await server.command("ACL", "LOG")).toEqual([]);
   });
 
-  it("can keep events in a stream as those who add and settle jobs", async () => {
+  it("can store events in a stream as a producer and a worker", async () => {
     const { connectionOf, server } = await setup();
     const operator = new Queue(QUEUE, { connection: server.url });
     await operator.keepEvents({});
@@ -277,7 +277,7 @@ describe("a user with the rights of the page", () => {
     expect((await told()).toSorted()).toEqual(["active", "added", "completed", "drained"]);
   });
 
-  it("can add flows over two queues as a producer, and run and carry them as a worker", async () => {
+  it("can add a cross-queue flow as a producer, and run and relay it as a worker", async () => {
     const { connectionOf, admin, server } = await setup();
     const flows = new FlowProducer({ connection: connectionOf("producer") });
     onTestFinished(() => flows.close());
@@ -335,7 +335,7 @@ describe("a user with the rights of the page", () => {
     expect(await server.command("ACL", "LOG")).toEqual([]);
   });
 
-  it("can make and take away schedulers as a producer, fire them as a worker, and look at them as a reader", async () => {
+  it("can add and remove schedulers as a producer, fire them as a worker, and read them as a reader", async () => {
     const { connectionOf } = await setup();
     const queue = new Queue(QUEUE, { connection: connectionOf("producer") });
     const looker = new Queue(QUEUE, { connection: { ...connectionOf("reader"), isReadonly: true } });
@@ -362,7 +362,7 @@ describe("a user with the rights of the page", () => {
     for (const id of overlaps) expect(await queue.removeJobScheduler(id)).toBe(true);
   });
 
-  it("ends a wait before its time, and the connection that it lost, with the rights of a worker", async () => {
+  it("can unblock a wait and kill a stale connection as a worker", async () => {
     const { engineOf, server } = await setup();
     const engine = engineOf("worker");
     const counter = { tokens: 0 };
@@ -380,7 +380,7 @@ describe("a user with the rights of the page", () => {
     expect(denied).toBe(false);
   });
 
-  it("can do all that a reader and an operator do", async () => {
+  it("can run every reader and operator operation", async () => {
     const { engineOf, admin } = await setup();
     await read(engineOf("reader"), QUEUE, admin);
     await lookFromAbove(engineOf("reader"), QUEUE);
@@ -388,7 +388,7 @@ describe("a user with the rights of the page", () => {
     await read(engineOf("operator"), QUEUE, admin);
   });
 
-  it("can let the doctor look as a reader, and mend as an operator", async () => {
+  it("can run the doctor as a reader, and repair as an operator", async () => {
     const { engineOf, admin } = await setup();
     const patient = new Patient(admin, QUEUE);
     const firstOfEach = new Map([...DAMAGE].reverse().map((damage) => [damage.code, damage]));
@@ -403,7 +403,7 @@ describe("a user with the rights of the page", () => {
     }
   });
 
-  it("is told the version and the eviction policy, so that nothing is left unchecked", async () => {
+  it("can read the server version and eviction policy", async () => {
     const { engineOf, server } = await setup();
     await server.command("CONFIG", "SET", "maxmemory-policy", "allkeys-lru");
     for (const name of ["producer", "worker", "operator", "reader"]) {
@@ -414,7 +414,7 @@ describe("a user with the rights of the page", () => {
   });
 });
 
-describe("what a user is not for", () => {
+describe("an operation outside a user's role", () => {
   /** Acts that the user may not do; each is tried on a queue that has a job in every state. */
   type Try = (
     jobs: Jobs,
@@ -435,7 +435,7 @@ describe("what a user is not for", () => {
     ["operator", [claim, turn, elsewhere]],
   ];
 
-  it.each(TRIES)("is refused to a %s with the code permission, before anything is written", async (name, tries) => {
+  it.each(TRIES)("is rejected for a %s with the code permission, before any write", async (name, tries) => {
     const { engineOf, admin } = await setup();
     const all = new Jobs(admin);
     const newId = newIds();
@@ -453,7 +453,7 @@ describe("what a user is not for", () => {
     }
   });
 
-  it("is refused to a reader by the server too, also when its host does not know that it only reads", async () => {
+  it("is rejected by the server for a reader whose client is not marked read-only", async () => {
     const { engineOf, admin, server } = await setup();
     await admin.ready();
     const connection = { url: server.url, username: "reader", password: PASSWORD };
@@ -464,7 +464,7 @@ describe("what a user is not for", () => {
     expect(await dumpQueue(admin, QUEUE)).toEqual([]);
   });
 
-  it("leaves all users without rights on the server itself and on other data", async () => {
+  it("no user can administer the server or access other data", async () => {
     const { engineOf } = await setup();
     for (const name of ["producer", "worker", "operator", "reader"]) {
       const engine = engineOf(name);

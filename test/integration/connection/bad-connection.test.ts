@@ -49,28 +49,28 @@ async function addFailure(connection: ConnectionOptions) {
   return { error: end, engine, ports, tookMs };
 }
 
-describe.each(CLIENTS)("by %s,", (client) => {
+describe.each(CLIENTS)("with %s,", (client) => {
   const failureOf = (connection: Parameters<typeof addFailure>[0]) => addFailure({ client, ...connection });
 
-  describe("a connection that leads nowhere", () => {
+  describe("an unreachable server", () => {
     it.each([
       ["a port that nobody listens at", async () => ({ host: "127.0.0.1", port: await freePort() }), /ECONNREFUSED/],
       ["a name that does not exist", async () => ({ host: "nobody.invalid" }), /nobody\.invalid/],
       ["a socket that does not exist", async () => ({ path: join(tmpdir(), "echomq-no-such-socket") }), /ENOENT/],
-    ] as const)("ends with disconnected and the reason, for %s", async (_name, connection, reason) => {
+    ] as const)("throws disconnected with the reason, for %s", async (_name, connection, reason) => {
       const { error, engine } = await failureOf({ ...(await connection()), commandTimeoutMs: SHORT_MS });
       expect(error).toMatchObject({ code: "disconnected", retryable: true, details: { sent: false } });
       expect(error.message).toMatch(reason);
       expect(String(engine.whyDown)).toMatch(reason);
     });
 
-    it("ends with disconnected for a server that accepts and never answers", async () => {
+    it("throws disconnected if the server accepts but never replies", async () => {
       const { port } = await startFakeServer(() => "");
       const { error } = await failureOf({ host: "127.0.0.1", port, commandTimeoutMs: SHORT_MS });
       expect(error).toMatchObject({ code: "disconnected", details: { sent: false } });
     });
 
-    it("goes on for minutes with one line a minute, not one an attempt", async () => {
+    it("logs one line a minute, not one per attempt", async () => {
       const ports = hastyPorts(60);
       const engine = openEngine({ connection: { client, host: "127.0.0.1", port: await freePort() }, ports });
       const start = ports.clock.now();
@@ -81,11 +81,11 @@ describe.each(CLIENTS)("by %s,", (client) => {
     });
   });
 
-  describe("a connection that the server does not want", () => {
+  describe("a rejected connection", () => {
     const server = useServer({ tcp: true, config: { requirepass: "right" } });
     const good = () => ({ url: server().url, password: "right" });
 
-    it("ends with auth for a wrong password, a missing one and an unknown user, for good", async () => {
+    it("fails permanently with auth for a wrong or missing password and an unknown user", async () => {
       for (const wrong of [{ password: "wrong" }, {}, { username: "nobody", password: "right" }]) {
         const { error, engine } = await failureOf({ url: server().url, ...wrong });
         expect(error).toMatchObject({ code: "auth", retryable: false, message: expect.stringMatching(AUTH_ADVICE) });
@@ -93,13 +93,13 @@ describe.each(CLIENTS)("by %s,", (client) => {
       }
     });
 
-    it("ends with permission for a user without rights", async () => {
+    it("throws permission for a user without permissions", async () => {
       await server().command("ACL", "SETUSER", "nothing", "on", ">pw", "nocommands", "+ping");
       const { error } = await failureOf({ url: server().url, username: "nothing", password: "pw" });
       expect(error).toMatchObject({ code: "permission", message: expect.stringMatching(/^NOPERM/) });
     });
 
-    it("ends with fence for a server of another wire, and says how to look at it and how to change it", async () => {
+    it("throws fence for another protocol version, and explains how to inspect and change it", async () => {
       await server().command("SET", "{emq}:version", "echomq:9.9.9");
       onTestFinished(async () => void (await server().command("DEL", "{emq}:version")));
       const { error } = await failureOf(good());
@@ -109,8 +109,8 @@ describe.each(CLIENTS)("by %s,", (client) => {
     });
   });
 
-  describe("a server that cannot take writes", () => {
-    it("ends with server_busy and the server's words on a replica, and reads go on", async () => {
+  describe("a server that cannot accept writes", () => {
+    it("throws server_busy with the server's message on a replica, while reads work", async () => {
       const primary = await startServer({ tcp: true });
       onTestFinished(() => primary.stop());
       await new Jobs(openEngine({ connection: { client, url: primary.url } })).enqueue("q", newIds()(), "x");
@@ -121,7 +121,7 @@ describe.each(CLIENTS)("by %s,", (client) => {
       expect(await new Jobs(engine).pendingSize("q")).toBe(1);
     });
 
-    it("ends with out_of_memory at once when it is full, while what frees memory still passes", async () => {
+    it("throws out_of_memory at once when full, while commands that free memory work", async () => {
       const server = await startServer();
       onTestFinished(() => server.stop());
       const jobs = new Jobs(openEngine({ connection: { client, url: server.url } }));
@@ -138,7 +138,7 @@ describe.each(CLIENTS)("by %s,", (client) => {
       expect(await jobs.complete("q", claimed?.id ?? "", claimed?.attempts ?? 0)).toBe("ok");
     });
 
-    it("ends with disconnected and the reason while it loads, and heals by itself", async () => {
+    it("throws disconnected with the reason while loading, then recovers", async () => {
       const state = { isLoading: true };
       const { port } = await startFakeServer(([name]) => {
         if (state.isLoading) return "-LOADING the server is loading the dataset in memory\r\n";
@@ -150,7 +150,7 @@ describe.each(CLIENTS)("by %s,", (client) => {
       await engine.ready();
     });
 
-    it("waits for a real server that loads its data", async () => {
+    it("waits for a real server to load its data", async () => {
       const server = await startServer({ config: { appendonly: "yes" } });
       onTestFinished(() => server.stop());
       const engine = openEngine({ connection: { client, url: server.url } });
@@ -165,14 +165,14 @@ describe.each(CLIENTS)("by %s,", (client) => {
     });
   });
 
-  describe("a server of the wrong kind", () => {
+  describe("an unsuitable server", () => {
     const old = (version: string) =>
       startFakeServer(([name, section]) => {
         if (name === "GET") return bulk("echomq:4.0.0");
         return name === "INFO" && section === "server" ? bulk(`# Server\r\nredis_version:${version}\r\n`) : bulk("");
       });
 
-    it("ends with unsuitable_server when it is too old, for good", async () => {
+    it("fails permanently with unsuitable_server if it is too old", async () => {
       const { port, connectionCount } = await old("6.0.20");
       const { error, engine } = await failureOf({ host: "127.0.0.1", port });
       expect(error).toMatchObject({ code: "unsuitable_server", retryable: false });
@@ -181,7 +181,7 @@ describe.each(CLIENTS)("by %s,", (client) => {
       expect(connectionCount()).toBe(1);
     });
 
-    it("warns of an eviction policy once, by INFO alone, since managed servers forbid CONFIG", async () => {
+    it("warns once about an eviction policy, using INFO because managed servers forbid CONFIG", async () => {
       const server = await startServer({ config: { "maxmemory-policy": "allkeys-lru" } });
       onTestFinished(() => server.stop());
       await server.command("ACL", "SETUSER", "default", "-config");
@@ -196,7 +196,7 @@ describe.each(CLIENTS)("by %s,", (client) => {
       expect(warnings[0]?.message).toContain("noeviction");
     });
 
-    it("is an EchoMQError in every case, known by its mark and not by its class alone", async () => {
+    it("always throws an EchoMQError, recognised by its brand as well as its class", async () => {
       const { error } = await failureOf({ host: "127.0.0.1", port: await freePort(), commandTimeoutMs: 100 });
       expect(error).toBeInstanceOf(EchoMQError);
     });

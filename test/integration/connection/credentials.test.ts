@@ -18,7 +18,7 @@ async function setup() {
   };
 }
 
-describe("a refused login", () => {
+describe("a rejected login", () => {
   it("is retried on a reconnect", async () => {
     const { user, setPassword, disconnect } = await setup();
     const engine = openEngine({ connection: { ...user, password: "first" } });

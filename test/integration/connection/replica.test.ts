@@ -15,8 +15,8 @@ async function setup() {
   return { primary, replica };
 }
 
-describe.each(["iovalkey", "ioredis"] as const)("a connection by %s to a replica with isReadonly", (client) => {
-  it("answers every verb that reads", async () => {
+describe.each(["iovalkey", "ioredis"] as const)("a read-only %s connection to a replica", (client) => {
+  it("runs every read-only command", async () => {
     const { primary, replica } = await setup();
     const writer = openEngine({ connection: primary.url });
     const reader = openEngine({ connection: { client, url: replica.url }, isReadonly: true });
@@ -25,7 +25,7 @@ describe.each(["iovalkey", "ioredis"] as const)("a connection by %s to a replica
     expect(asked).toContain("cmdstat_evalsha_ro");
   });
 
-  it("shows a queue the jobs that were added at the primary", async () => {
+  it("shows jobs that were added on the primary", async () => {
     const { primary, replica } = await setup();
     const queue = new Queue("mail", { connection: primary.url });
     const mirror = new Queue("mail", { connection: { client, url: replica.url, isReadonly: true } });
@@ -37,7 +37,7 @@ describe.each(["iovalkey", "ioredis"] as const)("a connection by %s to a replica
     expect(await errorOf(mirror.pause())).toMatchObject({ code: "unsupported" });
   });
 
-  it("claims no version on an empty replica and refuses writes before they are sent", async () => {
+  it("does not set the version on an empty replica, and rejects writes before sending them", async () => {
     const { replica } = await setup();
     const reader = openEngine({ connection: { client, url: replica.url }, isReadonly: true });
     expect(await new Jobs(reader).pendingSize("q")).toBe(0);

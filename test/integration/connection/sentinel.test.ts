@@ -33,10 +33,10 @@ async function isPrimary(server: TestServer): Promise<boolean> {
   return String(role).startsWith("master");
 }
 
-describe("a connection by sentinels", () => {
+describe("a Sentinel connection", () => {
   const setup = useSentinel();
 
-  it("finds the primary, by options and by URL, past sentinels that are away", async () => {
+  it("finds the primary from options or a URL, skipping unreachable sentinels", async () => {
     const { connection, url, primary } = setup();
     await runClasses(connection, "by-options");
     await runClasses(`${url}/2?client=ioredis`, "by-url");
@@ -46,7 +46,7 @@ describe("a connection by sentinels", () => {
     expect(await patient.command(["PING"])).toBe("PONG");
   });
 
-  it("ends a call with the reason when no sentinel knows the name, and when none is there", async () => {
+  it("rejects a call with the reason if no sentinel knows the name or none is reachable", async () => {
     const { connection } = setup();
     const unknown = openEngine({ connection: { ...connection, name: "other" }, commandTimeoutMs: 3000 });
     expect(await errorOf(unknown.command(["PING"]))).toMatchObject({
@@ -61,7 +61,7 @@ describe("a connection by sentinels", () => {
     });
   });
 
-  it("serves users with the rights of the page, and ends for good with a wrong password", async () => {
+  it("works with the documented ACL rules, and fails permanently on a wrong password", async () => {
     const { connection, primary } = setup();
     for (const parts of accessCommands("users")) await primary.command(...parts);
     for (const name of ["producer", "worker"]) await primary.command("ACL", "SETUSER", name, "+role");
@@ -72,7 +72,7 @@ describe("a connection by sentinels", () => {
     expect(await errorOf(wrong.ready())).toMatchObject({ code: "auth", retryable: false });
   });
 
-  it("follows a failover, loses nothing, and is fenced anew on the server that takes over", async () => {
+  it("follows a failover without loss, and checks the version on the new primary", async () => {
     const { connection, primary, replica } = setup();
     const seen = new Set<string>();
     const worker = new Worker("mail", async (job) => void seen.add(job.name), { connection, beat: "1s" });

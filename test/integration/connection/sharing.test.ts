@@ -49,13 +49,13 @@ async function runTwenty(connection: ConnectionInput) {
   return { close };
 }
 
-describe("one connection of twenty queues, workers and readers of events", () => {
+describe("a connection shared by twenty queues, workers and event listeners", () => {
   const server = useServer({ tcp: true });
 
   it.each([
     ["a URL", (url: string) => url],
     ["options", (url: string) => ({ url, db: 3 })],
-  ])("is at most three sockets, by %s, and none after close", async (_name, connectionOf) => {
+  ])("uses at most three sockets with %s, and none after close", async (_name, connectionOf) => {
     const { close } = await runTwenty(connectionOf(server().url));
     const open = await connectionsOf(server());
     expect(open.length).toBeLessThanOrEqual(3);
@@ -67,7 +67,7 @@ describe("one connection of twenty queues, workers and readers of events", () =>
   it.each([
     ["iovalkey", (url: string) => new IoValkey(url.replace("valkey:", "redis:")) as unknown as LibraryClient],
     ["ioredis", (url: string) => new IoRedis(url.replace("valkey:", "redis:")) as unknown as LibraryClient],
-  ])("is the client itself and at most three duplicates, for a client of %s, which stays open", async (_name, make) => {
+  ])("uses a supplied %s client and at most three duplicates, and leaves it open", async (_name, make) => {
     const client = make(server().url);
     onTestFinished(() => client.disconnect());
     const { close } = await runTwenty(client);
@@ -77,7 +77,7 @@ describe("one connection of twenty queues, workers and readers of events", () =>
     expect(client.status).toBe("ready");
   });
 
-  it("works in the database that its number names, and in no other", async () => {
+  it("uses only the selected database", async () => {
     await server().command("FLUSHALL");
     await runClasses(`${server().url}/7`, "numbered");
     expect(String(await server().command("INFO", "keyspace"))).toMatch(/db7:/);
@@ -85,10 +85,10 @@ describe("one connection of twenty queues, workers and readers of events", () =>
   });
 });
 
-describe.skipIf(whyNoRedis() !== undefined)("a Redis of version 7.0", () => {
+describe.skipIf(whyNoRedis() !== undefined)("Redis 7.0", () => {
   const server = useServer({ kind: "redis", tcp: true });
 
-  it("runs queues and workers, twenty on three sockets", async () => {
+  it("runs twenty queues and workers on three sockets", async () => {
     const { url } = server();
     await runClasses(url, "single");
     const { close } = await runTwenty(url);

@@ -27,7 +27,7 @@ const CLIENTS = ["iovalkey", "ioredis"] as const;
 /** The time of a call that ends only when it is over. */
 const SHORT_MS = 2000;
 
-describe.each(CLIENTS)("TLS by %s", (client) => {
+describe.each(CLIENTS)("TLS with %s", (client) => {
   const authorities = useAuthorities();
   const plain = useServer({ tcp: true });
   const setup = async (asksClients = true) => {
@@ -49,14 +49,14 @@ describe.each(CLIENTS)("TLS by %s", (client) => {
     return { error, engine };
   };
 
-  it("runs queues and workers over encrypted sockets, with and without a certificate of the client", async () => {
+  it("runs queues and workers with and without a client certificate", async () => {
     const { server, good } = await setup();
     await runClasses({ client, url: server.url, tls: good }, "mail");
     const open = await setup(false);
     await runClasses({ client, url: open.server.url.replace("valkeys", "rediss"), tls: { ca: open.own.ca } }, "mail");
   });
 
-  it("checks the certificate for the name that servername gives, and none when told so", async () => {
+  it("verifies the certificate against servername, unless verification is off", async () => {
     const { server, good } = await setup();
     const named = openEngine({ connection: { client, url: server.url, tls: { ...good, servername: "localhost" } } });
     expect(await named.command(["PING"])).toBe("PONG");
@@ -67,7 +67,7 @@ describe.each(CLIENTS)("TLS by %s", (client) => {
     expect(error).toMatchObject({ code: "invalid_connection", message: expect.stringContaining("servername") });
   });
 
-  it("refuses for good an authority that it does not know", async () => {
+  it("permanently rejects an unknown CA", async () => {
     const { server, good, foreign } = await setup();
     for (const tls of [{}, { ...good, ca: foreign.ca }]) {
       const { error, engine } = await failureOf({ url: server.url, tls });
@@ -80,7 +80,7 @@ describe.each(CLIENTS)("TLS by %s", (client) => {
     }
   });
 
-  it("says that the server wants a certificate, or does not take the one that it got", async () => {
+  it("reports a missing or rejected client certificate", async () => {
     const { server, good, own, foreign } = await setup();
     const none = await failureOf({ url: server.url, tls: { ca: own.ca } });
     expect(none.error).toMatchObject({
@@ -95,7 +95,7 @@ describe.each(CLIENTS)("TLS by %s", (client) => {
     });
   });
 
-  it("hears why the server refuses its certificate also when a reset has swallowed the reason", async () => {
+  it("reports a rejected client certificate even if a reset hides the alert", async () => {
     const { server, good, foreign } = await setup();
     let isFirst = true;
     const proxy = createServer((near) => {
@@ -122,7 +122,7 @@ describe.each(CLIENTS)("TLS by %s", (client) => {
     expect(isFirst).toBe(false);
   });
 
-  it("guesses what is wrong when only one side speaks TLS", async () => {
+  it("suggests the cause when only one side uses TLS", async () => {
     const { port } = await setup();
     const toTls = await failureOf({ host: "127.0.0.1", port }, SHORT_MS);
     expect(toTls.error).toMatchObject({ code: "disconnected", message: expect.stringContaining("valkeys://") });
@@ -133,7 +133,7 @@ describe.each(CLIENTS)("TLS by %s", (client) => {
     });
   });
 
-  it("goes on trying when the server's certificate has become bad, and heals when it is good again", async () => {
+  it("keeps retrying while the server's certificate is invalid, and recovers when it is valid", async () => {
     const { own, server, good } = await setup();
     const ports = recordingPorts();
     const engine = openEngine({ connection: { client, url: server.url, tls: good }, ports });

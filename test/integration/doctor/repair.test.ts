@@ -26,7 +26,7 @@ async function withEngine(
 describe.each([
   { client: "iovalkey", protocol: 2 },
   { client: "ioredis", protocol: 3 },
-] as const)("damage is found and mended over $client, RESP$protocol", (options) => {
+] as const)("damage is found and repaired over $client, RESP$protocol", (options) => {
   it.each(DAMAGE.map((damage, at) => [damage.code, damage.what, at, damage] as const))(
     "%s: %s",
     async (_, __, at, damage) => {
@@ -37,8 +37,8 @@ describe.each([
   );
 });
 
-describe("a queue whose name is a pattern", () => {
-  it("is looked at alone", async () => {
+describe("a queue with glob characters in its name", () => {
+  it("is inspected without matching other queues", async () => {
     await withEngine({ client: "iovalkey", protocol: 2 }, async (engine) => {
       const [stars, other] = ["glob*", "globe"].map((queue) => new Patient(engine, queue)) as [Patient, Patient];
       await stars.waiting();

@@ -54,7 +54,7 @@ async function endedJobs(queue: QueueCore): Promise<number> {
   return completed + failed;
 }
 
-it("finds nothing in a queue that workers are at, and disturbs none of its jobs", async () => {
+it("reports no findings in a busy queue, and disturbs no job", async () => {
   const engines = await Promise.all([openEngine(), openEngine(), openEngine()]);
   const [producing, working, looking] = engines;
   const release = () => Promise.resolve();

@@ -22,9 +22,9 @@ const q = new Calls("q");
 
 const why = whyNoNative();
 
-describe.skipIf(why !== undefined)(`a client that waits${why === undefined ? "" : ` (${why})`}`, () => {
+describe.skipIf(why !== undefined)(`a blocked client${why === undefined ? "" : ` (${why})`}`, () => {
   it.each([1, 2, 15])(
-    "is served by whatever makes work claimable, seed %i",
+    "is served by every command that makes a job claimable, seed %i",
     async (seed) => {
       const server = await startServer({ args: ["--loadmodule", nativeModule(), "clock-key", CLOCK] });
       const client = await server.client();

@@ -14,7 +14,7 @@ const turn = q.turn(1, "BLOCK", LONG_MS);
 
 const why = whyNoNative();
 
-describe.skipIf(why !== undefined)(`a server with clients that wait${why === undefined ? "" : ` (${why})`}`, () => {
+describe.skipIf(why !== undefined)(`a server with blocked clients${why === undefined ? "" : ` (${why})`}`, () => {
   let server: TestServer;
   let client: WireClient;
   let crowd: Crowd;
@@ -39,7 +39,7 @@ describe.skipIf(why !== undefined)(`a server with clients that wait${why === und
     return made;
   }
 
-  it("serves nobody during a pause of writes, and everybody who is due after it", async () => {
+  it("serves none during a write pause, and all that are due afterwards", async () => {
     await client.command(...q.schedule(1, 300));
     const { reply } = await crowd.wait(turn);
     await client.command("CLIENT", "PAUSE", "600000", "WRITE");
@@ -54,7 +54,7 @@ describe.skipIf(why !== undefined)(`a server with clients that wait${why === und
     expect(idsOf(await reply)).toEqual([idOf(1)]);
   });
 
-  it("refuses at once what it would refuse later: as a replica, without replicas, with a disk that fails", async () => {
+  it("rejects a blocking claim at once on a replica, with too few replicas or with a failing disk", async () => {
     const reader = await (await replica()).client();
     expect(await answerOf(reader, turn)).toMatch(/^READONLY /);
     expect(await answerOf(reader, q.turn(1))).toEqual([[], -1, 0, []]);
@@ -64,7 +64,7 @@ describe.skipIf(why !== undefined)(`a server with clients that wait${why === und
     expect(await crowd.waiting()).toBe(0);
   });
 
-  it("answers with the server's error when that comes about while somebody waits, and takes no job", async () => {
+  it("returns an error that arises during the wait, and claims no job", async () => {
     const { reply } = await crowd.wait(turn);
     await client.command("MULTI");
     await client.command(...q.enqueue(1));
@@ -75,7 +75,7 @@ describe.skipIf(why !== undefined)(`a server with clients that wait${why === und
     expect(await client.command("HGET", q.row(1), "attempts")).toBe("0");
   });
 
-  it("turns everybody away when it becomes a replica, and gives nothing to who is gone", async () => {
+  it("unblocks all clients when it becomes a replica, and serves no disconnected client", async () => {
     const primary = await startServer({ tcp: true, args: MODULE });
     others.push(primary);
     const waiting = [await crowd.wait(turn), await crowd.wait(q.claim("BLOCK", LONG_MS))];
@@ -89,7 +89,7 @@ describe.skipIf(why !== undefined)(`a server with clients that wait${why === und
     expect(idsOf(await answerOf(client, turn))).toEqual([idOf(1)]);
   });
 
-  it("hands over to its replica while somebody waits, and nothing is claimed twice", async () => {
+  it("fails over to its replica without claiming a job twice", async () => {
     const heir = await replica();
     const { reply } = await crowd.wait(turn);
     await until(async () => String(await client.command("INFO", "replication")).includes("state=online"));
@@ -104,7 +104,7 @@ describe.skipIf(why !== undefined)(`a server with clients that wait${why === und
     await until(async () => (await client.command("HGET", q.row(1), "attempts")) === "1");
   });
 
-  it("is not kept by them from shutting down, and keeps what they have claimed", async () => {
+  it("shuts down and keeps their claims", async () => {
     const { reply } = await crowd.wait(turn);
     const left = await crowd.wait(turn);
     await client.command(...q.enqueue(1));
@@ -118,7 +118,7 @@ describe.skipIf(why !== undefined)(`a server with clients that wait${why === und
     expect(await client.command("HGET", q.row(1), "state")).toBe("active");
   });
 
-  it("keeps the module while they wait, lets it go then, and wakes again once it is back", async () => {
+  it("refuses to unload the module until they leave, and wakes clients after a reload", async () => {
     await client.command(...q.schedule(9, 600_000));
     const { id, reply } = await crowd.wait(turn);
     expect(await answerOf(client, ["MODULE", "UNLOAD", "trafikey"])).toMatch(/blocked clients/);
@@ -133,7 +133,7 @@ describe.skipIf(why !== undefined)(`a server with clients that wait${why === und
     await crowd.close();
   });
 
-  it("leaves nothing behind of clients that have gone", async () => {
+  it("keeps no state for disconnected clients", async () => {
     const round = async () => {
       const { client: gone } = await crowd.wait(q.turn(1, "BLOCK", LONG_MS));
       gone.close();

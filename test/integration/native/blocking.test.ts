@@ -136,7 +136,7 @@ const CAUSES: Cause[] = [
 
 const why = whyNoNative();
 
-describe.skipIf(why !== undefined)(`a claim that blocks${why === undefined ? "" : ` (${why})`}`, () => {
+describe.skipIf(why !== undefined)(`a blocking claim${why === undefined ? "" : ` (${why})`}`, () => {
   let server: TestServer;
   let client: WireClient;
   let crowd: Crowd;
@@ -182,7 +182,7 @@ describe.skipIf(why !== undefined)(`a claim that blocks${why === undefined ? "" 
     expect(idsOf(await reply)).toEqual([idOf(1)]);
   });
 
-  it("is woken by two databases that change places", async () => {
+  it("is woken by SWAPDB", async () => {
     const { reply } = await crowd.wait(turn);
     await send(["SELECT", "1"], q.enqueue(1), ["SELECT", "0"]);
     expect(await crowd.waiting()).toBe(1);
@@ -190,7 +190,7 @@ describe.skipIf(why !== undefined)(`a claim that blocks${why === undefined ? "" 
     expect(idsOf(await reply)).toEqual([idOf(1)]);
   });
 
-  it("is not woken by another queue, another database, or work that may not run", async () => {
+  it("is not woken by another queue, another database, or a job that cannot run", async () => {
     await send(["HSET", `${q.base}meta`, "paused", "1"]);
     const { reply } = await crowd.wait(turn);
     await send(new Calls("other").enqueue(1), ["SELECT", "1"], q.enqueue(1), ["SELECT", "0"], q.enqueue(1));
@@ -200,7 +200,7 @@ describe.skipIf(why !== undefined)(`a claim that blocks${why === undefined ? "" 
     expect(await client.command("ZCARD", "emq:{other}:pending")).toBe(1);
   });
 
-  it("serves who waits in the order in which they came, one job each, whatever brings the jobs", async () => {
+  it("serves blocked clients in arrival order, one job each, whatever adds the jobs", async () => {
     const calls = [turn, claim, q.bclaim(1, "BLOCK", LONG_MS), turn, claim];
     const waiting = [];
     for (const call of calls) waiting.push(await crowd.wait(call));
@@ -218,7 +218,7 @@ describe.skipIf(why !== undefined)(`a claim that blocks${why === undefined ? "" 
     expect(await client.command("ZRANGE", `${q.base}pending`, "0", "-1")).toEqual([idOf(6)]);
   });
 
-  it("gives many who wait one job each, and each job to one", async () => {
+  it("gives each of many clients one distinct job", async () => {
     const numbers = Array.from({ length: 40 }, (_, at) => at + 1);
     const waiting = [];
     for (const _ of numbers) waiting.push(await crowd.wait(turn));
@@ -228,7 +228,7 @@ describe.skipIf(why !== undefined)(`a claim that blocks${why === undefined ? "" 
     expect(replies.flatMap(idsOf).sort()).toEqual(numbers.map(idOf));
   });
 
-  it("does not hold up a turn by a claim that came first and takes flat work alone", async () => {
+  it("does not delay a TURN behind an earlier claim that takes only jobs without a lane", async () => {
     const flat = await crowd.wait(claim);
     const whole = await crowd.wait(turn);
     await send(q.admit("lane", 1));
@@ -238,7 +238,7 @@ describe.skipIf(why !== undefined)(`a claim that blocks${why === undefined ? "" 
     expect(idsOf(await flat.reply)).toEqual([idOf(2)]);
   });
 
-  it("leaves its place when its connection ends, and its call to the next one", async () => {
+  it("passes its place to the next client when its connection closes", async () => {
     const first = await crowd.wait(turn);
     const second = await crowd.wait(turn);
     const third = await crowd.wait(turn);
@@ -250,14 +250,14 @@ describe.skipIf(why !== undefined)(`a claim that blocks${why === undefined ? "" 
     expect(await client.command("HGET", q.row(1), "attempts")).toBe("1");
   });
 
-  it("goes past more ids without a row than one act looks at", async () => {
+  it("skips more orphaned IDs than one call scans", async () => {
     const { reply } = await crowd.wait(turn);
     const ghosts = Array.from({ length: 2500 }, (_, at) => ["0", `GHOST${at}`]).flat();
     await send(["MULTI"], ["ZADD", `${q.base}pending`, ...ghosts], q.enqueue(1), ["EXEC"]);
     expect(idsOf(await reply)).toEqual([idOf(1)]);
   });
 
-  it("goes on waiting when the queue is deleted", async () => {
+  it("stays blocked when the queue is deleted", async () => {
     const { reply } = await crowd.wait(turn);
     await send(["FLUSHALL"], q.schedule(2, 600_000), ["UNLINK", `${q.base}schedule`], ["FLUSHDB"]);
     expect(await crowd.waiting()).toBe(1);
@@ -265,7 +265,7 @@ describe.skipIf(why !== undefined)(`a claim that blocks${why === undefined ? "" 
     expect(idsOf(await reply)).toEqual([idOf(1)]);
   });
 
-  it("settles before it waits, and answers at once what it has to tell", async () => {
+  it("acknowledges before it blocks, and replies at once if it has results", async () => {
     await send(q.enqueue(1), q.enqueue(2), q.claim(), q.claim());
     const { reply } = await crowd.wait(q.turn(1, "c", 1, idOf(1), 1, "BLOCK", LONG_MS));
     expect(await client.command("EXISTS", q.row(1))).toBe(0);
@@ -281,7 +281,7 @@ describe.skipIf(why !== undefined)(`a claim that blocks${why === undefined ? "" 
     expect(await client.command("EXISTS", q.row(3))).toBe(0);
   });
 
-  it("tells a worker whether it is to take no jobs, at once if so", async () => {
+  it("replies at once if the worker is paused", async () => {
     const told = ["w", "1", "1000", "1", "[]", "BLOCK", LONG_MS];
     const { reply } = await crowd.wait(q.turn(1, ...told));
     await send(q.enqueue(1));
@@ -292,7 +292,7 @@ describe.skipIf(why !== undefined)(`a claim that blocks${why === undefined ? "" 
     expect(await answerOf(client, q.turn(1, "w", "1", "1000", "1", "[]", "BLOCK", 1))).toEqual([...NOTHING, 0]);
   });
 
-  it("answers nothing when its time is over, or when it is told that it is", async () => {
+  it("returns nothing on timeout or CLIENT UNBLOCK", async () => {
     expect(await answerOf(client, q.claim("BLOCK", 5))).toEqual([]);
     expect(await answerOf(client, q.bclaim(3, "BLOCK", 5))).toEqual([]);
     expect(await answerOf(client, q.turn(1, "BLOCK", 5))).toEqual(NOTHING);
@@ -307,7 +307,7 @@ describe.skipIf(why !== undefined)(`a claim that blocks${why === undefined ? "" 
     expect(idsOf(await again)).toEqual([idOf(1)]);
   });
 
-  it("tells a turn whose time is over how long it is until something falls due", async () => {
+  it("returns the time until the next due job when a TURN times out", async () => {
     await send(q.schedule(1, 600_000));
     const [exceptions, dueMs, moved, jobs] = (await answerOf(client, q.turn(1, "BLOCK", 5))) as ReplyValue[];
     expect([exceptions, moved, jobs]).toEqual([[], 0, []]);
@@ -315,7 +315,7 @@ describe.skipIf(why !== undefined)(`a claim that blocks${why === undefined ? "" 
     expect(dueMs).toBeLessThanOrEqual(600_000);
   });
 
-  it("waits for nothing in a transaction, in a script, and with no time to wait", async () => {
+  it("does not block in a transaction, in a script or with a zero timeout", async () => {
     await send(["MULTI"], turn, claim);
     expect(await client.command("EXEC")).toEqual([NOTHING, []]);
     expect(await client.command("EVAL", "return redis.call(unpack(ARGV))", "0", ...turn)).toEqual(NOTHING);
@@ -341,12 +341,12 @@ describe.skipIf(why !== undefined)(`a claim that blocks${why === undefined ? "" 
       act("REAP", q.keys("active", "pending", ""), 1, "BLOCK", 5),
       "ERR wrong number of arguments for 'EMQ.REAP' command",
     ],
-  ])("is refused as %j before anything is done", async (parts, text) => {
+  ])("rejects %j before any write", async (parts, text) => {
     expect(await answerOf(client, parts)).toBe(text);
     expect(await client.command("DBSIZE")).toBe(0);
   });
 
-  it("is no form of a script", async () => {
+  it("is not available in scripts", async () => {
     const keys = q.keys("pending", "active", "");
     const text = "ERR wrong number of arguments for 'EMQ.CLAIM' command";
     expect(await answerOf(client, script("CLAIM", keys, 1000, "BLOCK", 5))).toBe(text);
@@ -356,7 +356,7 @@ describe.skipIf(why !== undefined)(`a claim that blocks${why === undefined ? "" 
     );
   });
 
-  it("answers an error that the act gives when it is woken, and holds up nobody", async () => {
+  it("returns an error raised on wake-up without delaying other clients", async () => {
     const [first, second] = [await crowd.wait(turn), await crowd.wait(turn)];
     await send(["SET", `${q.base}active`, "foreign"], q.enqueue(1));
     expect(await first.reply).toMatch(/^WRONGTYPE /);
@@ -365,8 +365,8 @@ describe.skipIf(why !== undefined)(`a claim that blocks${why === undefined ? "" 
   });
 });
 
-describe.skipIf(why !== undefined)("what a claim writes that has waited", () => {
-  it("is what one writes that has not, on the server, on a replica without the module and after a restart", async () => {
+describe.skipIf(why !== undefined)("the writes of a claim that blocked", () => {
+  it("equal an immediate claim's on the primary, on a replica without the module and after a restart", async () => {
     const args = ["--loadmodule", nativeModule(), "clock-key", CLOCK];
     const config = { appendonly: "yes" };
     const server = await startServer({ tcp: true, args, config });

@@ -20,7 +20,7 @@ const BACKLOG_MAX = 100;
 
 const why = whyNoNative();
 
-describe.skipIf(why !== undefined)(`the native half on a cluster${why === undefined ? "" : ` (${why})`}`, () => {
+describe.skipIf(why !== undefined)(`the native module on a cluster${why === undefined ? "" : ` (${why})`}`, () => {
   let cluster: TestCluster;
 
   beforeAll(async () => {
@@ -29,7 +29,7 @@ describe.skipIf(why !== undefined)(`the native half on a cluster${why === undefi
 
   afterAll(async () => await cluster?.stop());
 
-  it("is sent on by a node that does not own the queue, and waits while the slot is on its way", async () => {
+  it("redirects from a node that does not own the queue, and waits during a slot migration", async () => {
     const { owner, others } = await setup();
     const [to] = others as [TestServer];
     const queue = await queueOn(owner);
@@ -55,7 +55,7 @@ describe.skipIf(why !== undefined)(`the native half on a cluster${why === undefi
     expect(await there.command("DBSIZE")).toBe(0);
   }, 60_000);
 
-  it("verifies a version on every node, remembers a yes where the key is foreign, and never writes there", async () => {
+  it("verifies the version on every node, caches it where the key is remote, and never writes it there", async () => {
     const { owner, others } = await setup();
     expect(await owner.command("SET", VERSION_KEY, OWN)).toBe("OK");
     const refusal = `EMQFENCE wire version is ${OTHER}, this server speaks ${OWN}`;
@@ -74,14 +74,14 @@ describe.skipIf(why !== undefined)(`the native half on a cluster${why === undefi
     expect(await verdictOf(owner)).toBe("0");
   }, 60_000);
 
-  it("claims the version at the node that owns it, after the first act there, and nowhere else", async () => {
+  it("sets the version only on the owning node, after its first command", async () => {
     const { owner, others } = await setup();
     for (const node of cluster.primaries) expect(await node.command(...enqueueOf(await queueOn(node)))).toBe(1);
     await expect.poll(() => owner.command("GET", VERSION_KEY), { timeout: 60_000 }).toBe(OWN);
     for (const node of others) expect(await node.command("DBSIZE")).toBe(2);
   }, 60_000);
 
-  it("refuses acts at the node that owns a version of another wire", async () => {
+  it("rejects commands on the owning node if the protocol version differs", async () => {
     const { owner } = await setup();
     await owner.command("SET", VERSION_KEY, OTHER);
     const refusal = `EMQFENCE wire version is ${OTHER}, this server speaks ${OWN}`;
@@ -92,7 +92,7 @@ describe.skipIf(why !== undefined)(`the native half on a cluster${why === undefi
     expect(await owner.command("DBSIZE")).toBe(1);
   }, 60_000);
 
-  it("is told by a host at each connection, and again when a slot has got another owner", async () => {
+  it("receives the version from the client on each connect and after a slot moves", async () => {
     const { others } = await setup();
     const [first, second] = others as [TestServer, TestServer];
     const engine = openEngine({ connection: cluster.url });
@@ -109,7 +109,7 @@ describe.skipIf(why !== undefined)(`the native half on a cluster${why === undefi
     await expect.poll(() => fencesAt(first), { timeout: 60_000 }).toBeGreaterThan(told);
   }, 120_000);
 
-  it("loses no job and runs none twice while the slot of the queue goes round the nodes", async () => {
+  it("loses no job and runs none twice while the queue's slot moves between nodes", async () => {
     const { owner: start } = await setup();
     const name = await queueOn(start);
     const connection = { url: cluster.url, native: "require", commandTimeoutMs: 60_000 } as const;

@@ -61,7 +61,7 @@ const REPLICA_MS_MAX = 60_000;
 
 const why = whyNoNative();
 
-describe.skipIf(why !== undefined)(`what the native half writes${why === undefined ? "" : ` (${why})`}`, () => {
+describe.skipIf(why !== undefined)(`the native module's writes${why === undefined ? "" : ` (${why})`}`, () => {
   const servers: TestServer[] = [];
   let primary: TestServer;
   let client: WireClient;
@@ -81,7 +81,7 @@ describe.skipIf(why !== undefined)(`what the native half writes${why === undefin
     for (const server of servers) await server.stop();
   });
 
-  it("is the same on a replica without the module, on one with it, after a reload and after a restart", async () => {
+  it("are identical on replicas with and without the module, after a reload and after a restart", async () => {
     const bare = await startReplica(primary);
     const equipped = await startReplica(primary, { args: MODULE });
     servers.push(bare, equipped);
@@ -104,7 +104,7 @@ describe.skipIf(why !== undefined)(`what the native half writes${why === undefin
     expect(primary.log()).not.toContain("emq.");
   }, 300_000);
 
-  it("is told to who listens for changes of keys as what the scripts write is", async () => {
+  it("emit the same keyspace notifications as the scripts", async () => {
     await client.command("CONFIG", "SET", "notify-keyspace-events", "KEA");
     const listener = new ValkeyEngine({ connection: { path: primary.socketPath }, ports: nodePorts() });
     await listener.ready();

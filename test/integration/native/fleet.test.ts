@@ -15,9 +15,9 @@ const MODULE = ["--loadmodule", nativeModule()];
 const why = whyNoNative();
 
 describe.skipIf(why !== undefined)(
-  `a fleet on a server with the native half${why === undefined ? "" : ` (${why})`}`,
+  `mixed clients on a server with the native module${why === undefined ? "" : ` (${why})`}`,
   () => {
-    it("runs each job once, whoever adds it and whoever takes it", async () => {
+    it("run each job once, whichever client adds or claims it", async () => {
       const server = await serverOf(MODULE);
       const runs = new Map<string, number>();
       const handler = async (job: { id: string }) => void runs.set(job.id, (runs.get(job.id) ?? 0) + 1);
@@ -39,7 +39,7 @@ describe.skipIf(why !== undefined)(
       expect(stats).toMatch(/cmdstat_evalsha:/);
     }, 120_000);
 
-    it("goes on by scripts when the module is unloaded under it", async () => {
+    it("fall back to Lua when the module is unloaded", async () => {
       const server = await serverOf(MODULE);
       const engine = engineOf(server, "auto");
       await engine.ready();
@@ -52,7 +52,7 @@ describe.skipIf(why !== undefined)(
       expect(stats).toMatch(/cmdstat_evalsha:calls=3,/);
     }, 60_000);
 
-    it("sends what was called before the connection stood as native commands, too", async () => {
+    it("send calls made before connecting as native commands too", async () => {
       const server = await serverOf(MODULE);
       const engine = engineOf(server, "auto");
       expect(engine.state).toBe("connecting");
@@ -66,7 +66,7 @@ describe.skipIf(why !== undefined)(
       expect(stats).not.toMatch(/cmdstat_evalsha:/);
     }, 60_000);
 
-    it("is refused for good where the module is demanded and missing, or speaks another wire", async () => {
+    it("fail permanently if a required module is missing or has another protocol version", async () => {
       const bare = await serverOf([]);
       await expect(engineOf(bare, "require").ready()).rejects.toMatchObject({ code: "unsuitable_server" });
       const other = await serverOf([...MODULE, "wire-version", "echomq:9.0.0"]);
@@ -76,7 +76,7 @@ describe.skipIf(why !== undefined)(
       expect(await other.command("GET", "{emq}:version")).toBe("echomq:4.0.0");
     }, 60_000);
 
-    it("works on a cluster whose nodes have the module", async () => {
+    it("work on a cluster whose nodes have the module", async () => {
       const cluster = await startCluster({ hasReplicas: false, server: { args: MODULE } });
       onTestFinished(() => cluster.stop());
       const names = Array.from({ length: 12 }, (_, at) => `queue-${at}`);

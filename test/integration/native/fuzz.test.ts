@@ -33,7 +33,7 @@ const ODD = ["\0", "{", "}", "\u00ff\u00fe", "1e9", "inf", "nan", " 1", "0x10", 
 
 const why = whyNoNative();
 
-describe.skipIf(why !== undefined)(`the native half under any call${why === undefined ? "" : ` (${why})`}`, () => {
+describe.skipIf(why !== undefined)(`the native module under fuzzing${why === undefined ? "" : ` (${why})`}`, () => {
   let server: TestServer;
   let client: WireClient;
 
@@ -51,7 +51,7 @@ describe.skipIf(why !== undefined)(`the native half under any call${why === unde
   });
 
   it.each([3, 4, 5])(
-    "keeps every key as it is when it refuses, seed %i",
+    "changes no key when it rejects a call, seed %i",
     async (seed) => {
       const random = createRandom(seed);
       const pick = <T>(items: readonly T[]): T => items[Math.floor(random() * items.length)] as T;
@@ -83,7 +83,7 @@ describe.skipIf(why !== undefined)(`the native half under any call${why === unde
     300_000,
   );
 
-  it("answers any bytes in any place, also where the number of keys belongs, and writes nothing when it refuses", async () => {
+  it("replies to arbitrary bytes in any position, even the key count, and writes nothing on an error", async () => {
     await client.command("FLUSHALL");
     await client.command("HSET", `${BASE}job:${IDS[1]}`, "state", "active", "attempts", "many");
     const word = fc.oneof(

@@ -28,7 +28,7 @@ const FIELDS: readonly (readonly [string, string])[] = [
 
 const why = whyNoNative();
 
-describe.skipIf(why !== undefined)(`the native half on its keys${why === undefined ? "" : ` (${why})`}`, () => {
+describe.skipIf(why !== undefined)(`the native module's key access${why === undefined ? "" : ` (${why})`}`, () => {
   let server: TestServer;
   let client: WireClient;
   let scripted: Head;
@@ -46,7 +46,7 @@ describe.skipIf(why !== undefined)(`the native half on its keys${why === undefin
 
   beforeEach(clear);
 
-  it("claims and settles a row with any set of fields as the scripts do", async () => {
+  it("claims and acknowledges a job with any set of fields like the scripts", async () => {
     for (let set = 0; set < 1 << FIELDS.length; set++) {
       const fields = FIELDS.filter((_, at) => (set & (1 << at)) !== 0);
       const runs: unknown[] = [];
@@ -64,7 +64,7 @@ describe.skipIf(why !== undefined)(`the native half on its keys${why === undefin
   });
 
   it.each(["7", "0", "-3", "007", "-0", " 5", "5.0", "many", "", "9223372036854775807", "99999999999999999999"])(
-    "counts on from %j as the scripts do",
+    "increments from %j like the scripts",
     async (count) => {
       const runs: unknown[] = [];
       for (const head of [scripted, nativeHead]) {
@@ -86,7 +86,7 @@ describe.skipIf(why !== undefined)(`the native half on its keys${why === undefin
     ["active", SETTLE],
     [`job:${ID}`, SETTLE],
     ["metrics:completed", SETTLE],
-  ])("breaks the transaction of who watches %s", async (key, args) => {
+  ])("aborts a transaction that watches %s", async (key, args) => {
     const isClaim = args === CLAIM;
     await client.command("HSET", ROW, "state", isClaim ? "pending" : "active", "attempts", isClaim ? "0" : "1");
     await client.command("ZADD", `${B}${isClaim ? "pending" : "active"}`, "0", ID);

@@ -11,8 +11,8 @@ const MODULE = ["--loadmodule", nativeModule()];
 
 const why = whyNoNative();
 
-describe.skipIf(why !== undefined)(`keys of the native half${why === undefined ? "" : ` (${why})`}`, () => {
-  it("come back from a snapshot, with and without the module", async () => {
+describe.skipIf(why !== undefined)(`keys written by the native module${why === undefined ? "" : ` (${why})`}`, () => {
+  it("load from a snapshot, with and without the module", async () => {
     const { server, client } = await setup();
     const expected = await played(client, 21);
     await client.command("SAVE");
@@ -25,7 +25,7 @@ describe.skipIf(why !== undefined)(`keys of the native half${why === undefined ?
     await same(server, expected);
   }, 120_000);
 
-  it("come back from the log of writes after it was rewritten and after a kill", async () => {
+  it("load from the AOF after a rewrite and after a kill", async () => {
     const { server, client } = await setup({ config: { appendonly: "yes", appendfsync: "always" } });
     await played(client, 22);
     await client.command("BGREWRITEAOF");
@@ -49,7 +49,7 @@ describe.skipIf(why !== undefined)(`keys of the native half${why === undefined ?
     await same(server, expected);
   }, 120_000);
 
-  it("are on the new primary after FAILOVER, which goes on with them", async () => {
+  it("are usable on the new primary after FAILOVER", async () => {
     const { server, client } = await setup();
     const replica = await startReplica(server, { args: MODULE });
     onTestFinished(() => replica.stop());
@@ -73,7 +73,7 @@ describe.skipIf(why !== undefined)(`keys of the native half${why === undefined ?
     expect(await dumpAll(client)).toEqual(await dumpAll(next));
   }, 120_000);
 
-  it("are kept while the module is unloaded and loaded between acts, and nothing of it is left over", async () => {
+  it("survive unloading and reloading the module, which leaves no state behind", async () => {
     const { server, client } = await setup();
     let expected = await played(client, 26);
     for (let round = 0; round < 5; round++) {

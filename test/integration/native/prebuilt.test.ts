@@ -15,7 +15,7 @@ import { enqueueOf } from "./native-world.ts";
 const why = whyNoNative();
 
 describe.skipIf(why !== undefined)(`the prebuilt module${why === undefined ? "" : ` (${why})`}`, () => {
-  it("is found where its tarball was installed, and a server loads it", async () => {
+  it("is found where its tarball was installed, and loads into a server", async () => {
     const folder = mkdtempSync(join(tmpdir(), "echomq-prebuilt-"));
     onTestFinished(() => rmSync(folder, { recursive: true, force: true }));
     const packed = execFileSync(process.execPath, [join(root, "tools/rust/pack.mjs"), "--as-built"], {
@@ -38,7 +38,7 @@ describe.skipIf(why !== undefined)(`the prebuilt module${why === undefined ? "" 
     expect(await server.command(...enqueueOf("a"))).toBe(1);
   }, 120_000);
 
-  it("has a name for each platform, and is missed where it is not installed", () => {
+  it("has a package name per platform, and is reported missing if not installed", () => {
     expect(prebuiltName({ platform: "linux", arch: "x64", libc: "gnu" })).toBe("echomq-trafikey-linux-x64-gnu");
     expect(prebuiltName({ platform: "linux", arch: "arm64", libc: "musl" })).toBe("echomq-trafikey-linux-arm64-musl");
     expect(prebuiltName({ platform: "darwin", arch: "arm64", libc: "" })).toBe("echomq-trafikey-darwin-arm64");

@@ -15,7 +15,7 @@ const LAYOUT = "ERR EMQ.ENQUEUE keys do not match the wire-4 layout";
 
 const why = whyNoNative();
 
-describe.skipIf(why !== undefined)(`the native half refuses${why === undefined ? "" : ` (${why})`}`, () => {
+describe.skipIf(why !== undefined)(`the native module${why === undefined ? "" : ` (${why})`}`, () => {
   let server: TestServer;
   let client: WireClient;
 
@@ -43,7 +43,7 @@ describe.skipIf(why !== undefined)(`the native half refuses${why === undefined ?
     ["a row of another id", "emq:{a}:job:JOB0Nb1VTbfnu5", "emq:{a}:pending"],
     ["another beginning", "mq:{a}:job:JOB0Nb1VTbfnu4", "mq:{a}:pending"],
     ["no colon behind the name", "emq:{a}job:JOB0Nb1VTbfnu4", "emq:{a}pending"],
-  ])("keys with %s, and the keyspace stays empty", async (_, row, pending) => {
+  ])("rejects keys with %s, and writes nothing", async (_, row, pending) => {
     expect(await answerOf(client, ["EMQ.ENQUEUE", "2", row, pending, ID, "x"])).toBe(LAYOUT);
     expect(await client.command("DBSIZE")).toBe(0);
   });
@@ -58,12 +58,12 @@ describe.skipIf(why !== undefined)(`the native half refuses${why === undefined ?
     [enqueueOf("a", "ORG0Nb1VTbfnu4"), "EMQKIND job id must be JOB-namespaced"],
     [["EMQ.FENCE", "0"], "ERR wrong number of arguments for 'EMQ.FENCE' command"],
     [["EMQ.FENCE", "1", "echomq:4.0.0"], "ERR EMQ.FENCE takes 0 keys"],
-  ])("%j with a text of its own", async (parts, text) => {
+  ])("rejects %j with its own message", async (parts, text) => {
     expect(await answerOf(client, parts)).toBe(text);
     expect(await client.command("DBSIZE")).toBe(0);
   });
 
-  it("a keyspace of another wire, after the layout and before all else, and claims an empty one", async () => {
+  it("checks the protocol version right after the key layout, and sets it on an empty server", async () => {
     const fence = "EMQFENCE wire version is echomq:3.0.0, this server speaks echomq:4.0.0";
     await client.command("SET", "{emq}:version", "echomq:3.0.0");
     expect(await answerOf(client, enqueueOf("a", "ORG0Nb1VTbfnu4"))).toBe(fence);
@@ -78,14 +78,14 @@ describe.skipIf(why !== undefined)(`the native half refuses${why === undefined ?
     await client.command("FLUSHALL");
   });
 
-  it("a key of a foreign type, and nothing else is written", async () => {
+  it("rejects a key of the wrong type, and writes nothing", async () => {
     await client.command("SET", "emq:{a}:pending", "foreign");
     expect(await answerOf(client, enqueueOf("a"))).toMatch(/^WRONGTYPE /);
     expect(await client.command("EXISTS", `emq:{a}:job:${ID}`)).toBe(0);
     await client.command("FLUSHALL");
   });
 
-  it("growth at maxmemory, while what makes room passes", async () => {
+  it("rejects growth at maxmemory, but allows commands that free memory", async () => {
     await client.command(...enqueueOf("a"));
     await client.command(...claimOf("a"));
     await client.command("CONFIG", "SET", "maxmemory", "1");
@@ -98,7 +98,7 @@ describe.skipIf(why !== undefined)(`the native half refuses${why === undefined ?
     await client.command("FLUSHALL");
   });
 
-  it("writes while replicas are missing, and takes them again at once when none is demanded", async () => {
+  it("rejects writes with too few replicas, and accepts them once none is required", async () => {
     expect(await answerOf(client, enqueueOf("a"))).toBe(1);
     await client.command("CONFIG", "SET", "min-replicas-to-write", "1");
     expect(await answerOf(client, claimOf("a"))).toMatch(/^NOREPLICAS /);
@@ -108,7 +108,7 @@ describe.skipIf(why !== undefined)(`the native half refuses${why === undefined ?
     await client.command("FLUSHALL");
   });
 
-  it("writes while snapshots fail, with the server's own error, and takes them again after a good one", async () => {
+  it("rejects writes with the server's error while snapshots fail, and accepts them after one succeeds", async () => {
     await client.command("CONFIG", "SET", "save", "3600 1");
     const [, folder] = (await client.command("CONFIG", "GET", "dir")) as [string, string];
     expect(await answerOf(client, enqueueOf("a"))).toBe(1);
@@ -129,7 +129,7 @@ describe.skipIf(why !== undefined)(`the native half refuses${why === undefined ?
     await client.command("FLUSHALL");
   }, 120_000);
 
-  it("writes on a replica, which may read", async () => {
+  it("rejects writes on a replica, but allows reads", async () => {
     await client.command(...enqueueOf("a"));
     const replica = await startReplica(server, { args: MODULE });
     const reader = await replica.client();
@@ -144,7 +144,7 @@ describe.skipIf(why !== undefined)(`the native half refuses${why === undefined ?
     }
   }, 120_000);
 
-  it("nothing while writes are paused, but lets them wait", async () => {
+  it("delays writes during a write pause instead of rejecting them", async () => {
     await client.command("CLIENT", "PAUSE", "60000", "WRITE");
     const other = await server.client();
     const waiting = answerOf(other, enqueueOf("a"));
@@ -155,7 +155,7 @@ describe.skipIf(why !== undefined)(`the native half refuses${why === undefined ?
     await client.command("FLUSHALL");
   });
 
-  it("a user without rights on the queue, and tells which keys a call has", async () => {
+  it("rejects a user without access to the queue, and reports a call's keys", async () => {
     const keys = await client.command("COMMAND", "GETKEYS", ...enqueueOf("a"));
     expect(keys).toEqual([`emq:{a}:job:${ID}`, "emq:{a}:pending"]);
     await client.command("ACL", "SETUSER", "worker", "on", ">secret", "resetkeys", "~emq:{a}:*", "-@all", "+@echomq");
@@ -168,7 +168,7 @@ describe.skipIf(why !== undefined)(`the native half refuses${why === undefined ?
     await client.command("FLUSHALL");
   });
 
-  it("a user who may only read what would write, by category and by kind of key", async () => {
+  it("rejects writes by a read-only user, by command category and by key permission", async () => {
     for (const verb of Object.keys(VERBS) as Verb[]) {
       const [info] = (await client.command("COMMAND", "INFO", `EMQ.${verb}`)) as ReplyValue[][];
       const [flags, categories] = [info?.[2] as string[], info?.[6] as string[]];
@@ -189,7 +189,7 @@ describe.skipIf(why !== undefined)(`the native half refuses${why === undefined ?
     reader.close();
   });
 
-  it("no question about its commands: each has its keys and a summary", async () => {
+  it("declares keys and a summary for every command", async () => {
     for (const verb of Object.keys(VERBS) as Verb[]) {
       const keys = VERBS[verb].keys.map((_, at) => `emq:{a}:key-${at}`);
       const given = await client.command("COMMAND", "GETKEYS", `EMQ.${verb}`, String(keys.length), ...keys, "argument");
@@ -202,7 +202,7 @@ describe.skipIf(why !== undefined)(`the native half refuses${why === undefined ?
     }
   });
 
-  it("nothing of the kind to an operator who unloads it and loads it again", async () => {
+  it("can be unloaded and loaded again", async () => {
     expect(await client.command("MODULE", "UNLOAD", "trafikey")).toBe("OK");
     expect(await answerOf(client, enqueueOf("a"))).toMatch(/unknown command/);
     expect(await client.command("MODULE", "LOAD", nativeModule())).toBe("OK");

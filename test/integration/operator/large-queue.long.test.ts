@@ -32,7 +32,7 @@ function setup(name: string) {
   return { queue, fill };
 }
 
-it("lists two hundred thousand jobs by page, none of which holds the server", async () => {
+it("pages through two hundred thousand jobs without blocking the server", async () => {
   const { queue, fill } = setup("listed");
   await fill(false);
   const seen = new Set<string>();
@@ -47,7 +47,7 @@ it("lists two hundred thousand jobs by page, none of which holds the server", as
   await queue.obliterate({ force: true });
 }, 300_000);
 
-it("takes the whole away while workers run, and leaves no key of it and all of its neighbour", async () => {
+it("obliterates the queue while workers run, deleting all its keys and none of another queue", async () => {
   const { queue, fill } = setup("a*");
   const neighbour = setup("ab");
   await neighbour.queue.add("stays", 1);

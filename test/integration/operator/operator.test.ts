@@ -47,7 +47,7 @@ async function addMany(queue: Queue, count: number, laneOf?: (at: number) => str
 }
 
 describe("a pause", () => {
-  it("that has resolved lets nothing start that is added afterwards, until the queue is resumed", async () => {
+  it("lets no job added after it start until the queue is resumed", async () => {
     const { queue, worker } = setup("pb-160");
     const started: unknown[] = [];
     const workers = [1, 2, 3].map(() => worker((data) => started.push(data), { concurrency: 5 }));
@@ -65,7 +65,7 @@ describe("a pause", () => {
     await until(() => started.length === 11);
   });
 
-  it("and a resume ten times in a second leave the event loop free", async () => {
+  it("does not block the event loop when toggled ten times a second", async () => {
     const { queue, worker } = setup("pb-161");
     const one = worker(() => undefined, { concurrency: 5, beat: 30_000 });
     await one.waitUntilReady();
@@ -93,7 +93,7 @@ describe("a pause", () => {
 });
 
 describe("a large queue", () => {
-  it("is listed by page, and the whole at once is refused with the way to do it", async () => {
+  it("is listed by page, and listing it whole is rejected with advice", async () => {
     const { queue } = setup("pb-169");
     const count = 20_000;
     await addMany(queue, count);
@@ -112,7 +112,7 @@ describe("a large queue", () => {
     expect([seen.size, pages]).toEqual([count, count / 1000 + 1]);
   });
 
-  it("is obliterated while workers run, and no key is left when they have closed", async () => {
+  it("is obliterated while workers run, and no key remains after they close", async () => {
     const { queue, worker, keys } = setup("pb-173");
     const neighbour = setup("pb-17?");
     await neighbour.queue.add("stays", 1);
@@ -144,7 +144,7 @@ describe("a large queue", () => {
 });
 
 describe("a large payload", () => {
-  it("of bytes is stored as it is, without growing by an encoding", async () => {
+  it("is stored as raw bytes, without encoding overhead", async () => {
     const connection = server().url;
     const queue = new Queue<{ file: Uint8Array }>("pb-175", { connection, codec: bytes });
     onTestFinished(() => queue.close());
@@ -156,7 +156,7 @@ describe("a large payload", () => {
     expect([read?.length, read?.every((byte) => byte === 7)]).toEqual([size, true]);
   });
 
-  it("above its limit is refused with a code, and nothing reaches the server", async () => {
+  it("above the limit is rejected with a code before it is sent", async () => {
     const { queue } = setup("pb-175-limit");
     await queue.waitUntilReady();
     const calls = async () =>

@@ -48,8 +48,8 @@ function virtualPorts() {
 
 const frame = (...words: string[]) => commandFrame(words);
 
-describe("a reader that is slow", () => {
-  it("is disconnected when its messages are more than may wait, and nobody else notices", async () => {
+describe("a slow reader", () => {
+  it("is disconnected when its message buffer overflows, without affecting others", async () => {
     const served = await setup();
     const slow = await rawSocket(served);
     slow.pause();
@@ -67,7 +67,7 @@ describe("a reader that is slow", () => {
     expect(await listener.command("PING")).toBe("PONG");
   });
 
-  it("is disconnected as well when the messages are its own, of one transaction", async () => {
+  it("is also disconnected when its own transaction publishes the messages", async () => {
     const served = await setup();
     const self = await rawSocket(served);
     self.resume();
@@ -81,7 +81,7 @@ describe("a reader that is slow", () => {
     expect(await (await clientOf(served)).command("PING")).toBe("PONG");
   });
 
-  it("of replies holds up itself alone, and gets them all in the end", async () => {
+  it("delays only its own replies, and receives them all", async () => {
     const served = await setup();
     const writer = await clientOf(served);
     await writer.command("SET", "big", "x".repeat(1024 * 1024));
@@ -106,7 +106,7 @@ describe("a reader that is slow", () => {
     expect(served.logged).toEqual([]);
   });
 
-  it("that takes nothing for a minute is disconnected", async () => {
+  it("is disconnected after reading nothing for a minute", async () => {
     const ports = virtualPorts();
     const served = await setup({ embedded: { ports } });
     const writer = await clientOf(served);
@@ -124,7 +124,7 @@ describe("a reader that is slow", () => {
 });
 
 describe("many clients", () => {
-  it("may be a thousand that idle, and the next is served as if it were alone", async () => {
+  it("a thousand idle clients do not slow down another", async () => {
     const served = await setup();
     const idle = await Promise.all(Array.from({ length: 1000 }, () => clientOf(served)));
     expect(await Promise.all(idle.map((client) => client.command("PING")))).toEqual(idle.map(() => "PONG"));
@@ -140,7 +140,7 @@ describe("many clients", () => {
     await expect.poll(() => served.server.clientCount, PATIENCE).toBe(1);
   });
 
-  it("are no more than there may be", async () => {
+  it("are limited to the configured maximum", async () => {
     const served = await setup({ maxClients: 2 });
     const first = await clientOf(served);
     await clientOf(served);
@@ -150,7 +150,7 @@ describe("many clients", () => {
     expect(String(await first.command("INFO", "stats"))).toContain("rejected_connections:1");
   });
 
-  it("that are silent for too long are let go, but for those that wait or listen", async () => {
+  it("are disconnected when idle for too long, unless blocked or subscribed", async () => {
     const ports = virtualPorts();
     const served = await setup({ idleTimeout: "1m", embedded: { ports } });
     const [silent, blocked, listening] = [await clientOf(served), await clientOf(served), await clientOf(served)];
@@ -164,7 +164,7 @@ describe("many clients", () => {
     expect(await waited).toEqual(["list", "x"]);
   });
 
-  it("that run much without a pause let the others have their turn", async () => {
+  it("a client with a long pipeline yields to others", async () => {
     const served = await setup();
     const busy = await rawSocket(served);
     busy.resume();
@@ -176,8 +176,8 @@ describe("many clients", () => {
   });
 });
 
-describe("a fault of the protocol", () => {
-  it("ends the connection that made it, in the server's words, and no other", async () => {
+describe("a protocol error", () => {
+  it("closes only the offending connection, with Valkey's message", async () => {
     const served = await setup();
     const good = await clientOf(served);
     const waited = good.command("BLPOP", "list", "0");
@@ -194,14 +194,14 @@ describe("a fault of the protocol", () => {
     expect(await waited).toEqual(["list", "x"]);
   });
 
-  it("is an argument that is longer than it may be", async () => {
+  it("is raised for an oversized argument", async () => {
     const served = await setup({ maxArgumentBytes: 1000 });
     const client = await clientOf(served);
     expect(await client.command("SET", "a", "x".repeat(1000))).toBe("OK");
     await expect(client.command("SET", "a", "x".repeat(1001))).rejects.toThrow("invalid bulk length");
   });
 
-  it("is what a browser sends that was lured to the port", async () => {
+  it("is raised for an HTTP request from a browser", async () => {
     const served = await setup();
     const lured = await rawSocket(served);
     const closed = new Promise<void>((resolve) => lured.on("close", () => resolve()));
@@ -220,7 +220,7 @@ describe("a client that is killed", () => {
     ["in a transaction", / multi=1 watch=1 /, [frame("WATCH", "a"), frame("MULTI"), frame("SET", "a", "1")]],
     ["in the middle of a command", / cmd=NULL /, [frame("SET", "a", "1").slice(0, 20)]],
     ["with a command behind the one that waits", / qbuf=27 /, [frame("BLPOP", "list", "0") + frame("SET", "a", "1")]],
-  ])("%s leaves nothing behind", async (_when, pattern, inputs) => {
+  ])("%s leaves no state behind", async (_when, pattern, inputs) => {
     const served = await setup();
     const client = await clientOf(served);
     const killed = await rawSocket(served);
@@ -243,7 +243,7 @@ describe("a client that is killed", () => {
     expect(info).toMatch(/connected_clients:1\r\n[\s\S]*blocked_clients:0\r\n[\s\S]*watching_clients:0/);
   });
 
-  it("by itself gets its answer", async () => {
+  it("receives its reply if it killed itself", async () => {
     const served = await setup();
     const client = await clientOf(served);
     const id = String(await client.command("CLIENT", "ID"));
@@ -252,7 +252,7 @@ describe("a client that is killed", () => {
   });
 });
 
-describe("the place to listen at", () => {
+describe("the listen address", () => {
   const listen = async (options: Partial<ServerOptions>) => {
     const { engine } = await setup();
     return await createServer({ engine, ...options }).then(async (server) => {
@@ -261,11 +261,11 @@ describe("the place to listen at", () => {
     });
   };
 
-  it.each(["0.0.0.0", "::", "10.1.2.3"])("is not %s without a password", async (host) => {
+  it.each(["0.0.0.0", "::", "10.1.2.3"])("cannot be %s without a password", async (host) => {
     await expect(listen({ host, port: 0 })).rejects.toMatchObject({ code: "cannot_listen" });
   });
 
-  it("may be public with a password", async () => {
+  it("can be public with a password", async () => {
     const server = await listen({ host: "0.0.0.0", port: 0, password: "secret" });
     const client = await WireClient.connect(server.port);
     onTestFinished(() => client.close());
@@ -277,7 +277,7 @@ describe("the place to listen at", () => {
     await expect(client.command("PING")).rejects.toThrow("NOAUTH");
   });
 
-  it("is not that of another server, nor a file that is no socket", async () => {
+  it("cannot be another server's address or a file that is not a socket", async () => {
     const served = await setup({ port: 0 });
     await expect(listen({ port: served.server.port })).rejects.toMatchObject({ code: "cannot_listen" });
     const folder = mkdtempSync(join(tmpdir(), "echomq-listen-"));
@@ -296,13 +296,13 @@ describe("the place to listen at", () => {
     [{ password: "" }, "invalid_option"],
     [{ prot: 1 }, "unknown_option"],
     [{ engine: {} }, "unsupported"],
-  ])("and all else that is given is checked: %o", async (options, code) => {
+  ])("is validated with the other options: %o", async (options, code) => {
     await expect(listen(options as Partial<ServerOptions>)).rejects.toMatchObject({ code });
   });
 });
 
-describe("the end of a server", () => {
-  it("sends what is on its way, ends those that wait, and takes nobody more", async () => {
+describe("closing a server", () => {
+  it("flushes replies, unblocks clients and accepts no new ones", async () => {
     const served = await setup();
     const [reader, waiter] = [await clientOf(served), await clientOf(served)];
     await reader.command("SET", "big", "x".repeat(4 * 1024 * 1024));
@@ -324,7 +324,7 @@ describe("the end of a server", () => {
   });
 });
 
-it("makes a socket that is its user's alone, whatever the mask of the process", async () => {
+it("creates a socket that only its user can access, whatever the umask", async () => {
   const { socketPath } = await setup();
   expect(lstatSync(socketPath).mode & 0o077).toBe(0);
 });

@@ -29,8 +29,8 @@ async function openEngine(url: string, native: "require" | "off"): Promise<Valke
   return engine;
 }
 
-describe("our own host", () => {
-  it.each(["require", "off"] as const)("does all that it can, with the acts as commands: %s", async (native) => {
+describe("the EchoMQ client", () => {
+  it.each(["require", "off"] as const)("runs every operation as native commands: %s", async (native) => {
     const { server } = await setup({ port: 0 });
     const engine = await openEngine(server.url, native);
     await produce(engine, "q");
@@ -40,7 +40,7 @@ describe("our own host", () => {
     await operate(engine, "q");
   });
 
-  it("runs queues and workers by its URL, and holds three sockets however many there are", async () => {
+  it("runs any number of queues and workers from a URL on three sockets", async () => {
     const { server } = await setup({ port: 0 });
     await runClasses(server.url, "classes");
     const names = Array.from({ length: 10 }, (_, at) => `many-${at}`);
@@ -55,7 +55,7 @@ describe("our own host", () => {
     expect(server.clientCount).toBeLessThanOrEqual(3);
   });
 
-  it("runs flows, hears events and reads streams, and the doctor finds nothing", async () => {
+  it("runs flows, events and streams with no doctor findings", async () => {
     const { server, engine } = await setup({ port: 0 });
     const connection = { url: server.url, client: "ioredis", protocol: 3 } as const;
     const done: string[] = [];
@@ -104,7 +104,7 @@ describe("our own host", () => {
     await Promise.all([other.close(), near.close(), far.close()]);
   });
 
-  it("gives its password, and is told in its own words when that is wrong", async () => {
+  it("authenticates, and reports a wrong password with its own error", async () => {
     const { server } = await setup({ port: 0, password: "pä ss:/@" });
     const right = `redis://:${encodeURIComponent("pä ss:/@")}@127.0.0.1:${server.port}`;
     const queue = new Queue("mail", { connection: right });
@@ -118,7 +118,7 @@ describe("our own host", () => {
     await none.close();
   });
 
-  it("is told what the server is by echomq ping", async () => {
+  it("identifies the server in echomq ping", async () => {
     const { server } = await setup({ port: 0 });
     const { code, out } = await run(["ping", "--url", server.url]);
     expect(code).toBe(0);
@@ -126,7 +126,7 @@ describe("our own host", () => {
     expect((await runJson(["ping", "--url", server.url])).json).toMatchObject({ kind: "echomq", warnings: [] });
   });
 
-  it("says which scripts there are where it brings one that the server does not know", async () => {
+  it("gets an error that explains which scripts are known if it sends another", async () => {
     const { socketPath } = await setup();
     const client = new IoRedis({ path: socketPath });
     onTestFinished(() => client.disconnect());
@@ -135,7 +135,7 @@ describe("our own host", () => {
   });
 });
 
-describe("the command line client of Valkey", () => {
+describe("valkey-cli", () => {
   const program = findServer().client ?? "";
   const why = program === "" ? " (there is none beside the server)" : "";
 

@@ -15,7 +15,7 @@ async function linesOf(port: ConformancePort): Promise<string[]> {
   return lines;
 }
 
-it("holds the server and the engine in process to the contract by the same lines", async () => {
+it("echomq serve and the embedded engine print the same conformance results", async () => {
   const ports = createTestPorts();
   const engine = new EmbeddedEngine({ ports });
   const near = await linesOf(new EnginePort({ engine, advance: async (ms) => await ports.clock.advance(ms) }));

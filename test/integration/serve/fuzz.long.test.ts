@@ -9,7 +9,7 @@ const ROUNDS = 3000;
 /** What the heap may have grown by, in bytes, after the store was emptied: caches that fill once, and no more. */
 const GROWTH_BYTES_MAX = 64 * 1024 * 1024;
 
-it("a server that is sent anything at all for minutes says whole replies, and holds no more than before", async () => {
+it("minutes of random input get complete replies and leak no memory", async () => {
   const served = await startServed();
   onTestFinished(() => served.stop());
   const commands = await everyCommand(served);

@@ -7,14 +7,14 @@ import { everyCommand, expectSound, fuzzRound } from "./serve-fuzz.ts";
 
 const ROUNDS = 150;
 
-describe("whatever is sent to the server", () => {
+describe("random input", () => {
   let served: Served | undefined;
   beforeAll(async () => {
     served = await startServed();
   });
   afterAll(async () => await served?.stop());
 
-  it("is answered by whole replies, and by no fault of its own", async () => {
+  it("gets complete replies and causes no internal error", async () => {
     const commands = await everyCommand(served!);
     let replies = 0;
     for (let round = 0; round < ROUNDS; round++) {

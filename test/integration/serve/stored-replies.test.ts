@@ -29,7 +29,7 @@ async function setup(fsync: FsyncMode) {
 }
 
 it.each(["always", "everysec", "no"] as const)(
-  "a call that finds no room is refused and took no effect, and work goes on when there is room: fsync %s",
+  "a call on a full disk is rejected without effect, and work resumes when there is space: fsync %s",
   async (fsync) => {
     const { files, open } = await setup(fsync);
     const client = await open();
@@ -54,7 +54,7 @@ it.each(["always", "everysec", "no"] as const)(
   },
 );
 
-it("a waiting client and one that listens are told when it is stored, each once", async () => {
+it("blocked and subscribed clients are each notified once, after the write is stored", async () => {
   const { open } = await setup("always");
   const [writer, waiter, listener] = [await open(), await open(), await open()];
   const waited = waiter.command("BLPOP", "list", "0");
@@ -67,7 +67,7 @@ it("a waiting client and one that listens are told when it is stored, each once"
 });
 
 it.each(["always", "everysec", "no"] as const)(
-  "a waiting client is not given what could not be stored, and who waits behind it gets that: fsync %s",
+  "a blocked client gets no item whose removal could not be stored, and the next client does: fsync %s",
   async (fsync) => {
     const { files, open } = await setup(fsync);
     const [writer, first, second] = [await open(), await open(), await open()];
@@ -88,7 +88,7 @@ it.each(["always", "everysec", "no"] as const)(
   },
 );
 
-it("replies keep their order while some of them wait for the device", async () => {
+it("replies keep their order while some wait for the disk", async () => {
   const { open } = await setup("always");
   const client = await open();
   const calls: Promise<unknown>[] = [];

@@ -23,7 +23,7 @@ async function setup() {
   };
 }
 
-describe("valkey-cli on the project's own server", () => {
+describe("valkey-cli on echomq serve", () => {
   it.each([
     ["the one protocol", []],
     ["the other", ["-3"]],
@@ -35,7 +35,7 @@ describe("valkey-cli on the project's own server", () => {
   });
 
   // `COMMAND DOCS` is refused as by servers before 7.0, and the client goes by the documents that it has.
-  it("has its help, for the commands of Valkey and for what it does not know", async () => {
+  it("shows help for Valkey's commands and for unknown ones", async () => {
     const cli = await setup();
     expect(await cli("command", "docs", "get")).toContain("unknown subcommand 'docs'");
     expect(await cli("help", "xadd")).toMatch(/XADD key .*\n\s*summary: .*\n\s*since: 5\.0\.0/);

@@ -36,8 +36,8 @@ async function setup() {
   return { ...served, ports, open, writer, wait, blocked };
 }
 
-describe("clients that wait at a list", () => {
-  it("are served in the order in which they came, each with one item", async () => {
+describe("clients blocked on a list", () => {
+  it("are served in arrival order, one item each", async () => {
     const { writer, wait } = await setup();
     const waits = await wait(
       ["BLPOP", "l", "0"],
@@ -50,14 +50,14 @@ describe("clients that wait at a list", () => {
     expect(await writer.command("LRANGE", "d", "0", "-1")).toEqual(["2"]);
   });
 
-  it("are served by what one of them moves on", async () => {
+  it("are served by an item that another blocked client moves", async () => {
     const { writer, wait } = await setup();
     const waits = await wait(["BLPOP", "second", "0"], ["BLMOVE", "first", "second", "LEFT", "RIGHT", "0"]);
     await writer.command("RPUSH", "first", "x");
     expect(await Promise.all(waits)).toEqual([["second", "x"], "x"]);
   });
 
-  it("see a transaction, and an act, as a whole", async () => {
+  it("see a transaction or a transition atomically", async () => {
     const { writer, wait, engine } = await setup();
     const [wait1] = await wait(["BLPOP", "l", "0"]);
     await writer.command("MULTI");
@@ -71,7 +71,7 @@ describe("clients that wait at a list", () => {
     expect(await wait2).toEqual(["emq:{q}:wake", "1"]);
   });
 
-  it("wait on at a key that gets a value of another type, or is emptied before their turn", async () => {
+  it("stay blocked if the key changes type or is emptied before their turn", async () => {
     const { writer, wait } = await setup();
     const [waited] = await wait(["BLPOP", "l", "0"]);
     await writer.command("SET", "l", "text");
@@ -85,8 +85,8 @@ describe("clients that wait at a list", () => {
   });
 });
 
-describe("clients that wait at a stream", () => {
-  it("are all told of an entry, from the end as it was when they came, and a group's one member alone", async () => {
+describe("clients blocked on a stream", () => {
+  it("all receive entries added after they blocked, but only one member of a group does", async () => {
     const { writer, wait } = await setup();
     await writer.command("XADD", "s", "1-1", "f", "old");
     await writer.command("XGROUP", "CREATE", "s", "g", "$");
@@ -105,7 +105,7 @@ describe("clients that wait at a stream", () => {
   });
 });
 
-describe("clients that wait for a group", () => {
+describe("clients blocked on a group", () => {
   const GONE = "NOGROUP No such key 's' or consumer group 'g' in XREADGROUP with GROUP option";
 
   it.each([
@@ -119,7 +119,7 @@ describe("clients that wait for a group", () => {
       ["SET", "s", "x"],
       "WRONGTYPE Operation against a key holding the wrong kind of value",
     ],
-  ])("are told when %s, and who waits for the stream waits on", async (_, command, refusal) => {
+  ])("are unblocked when %s, while plain stream readers stay blocked", async (_, command, refusal) => {
     const { writer, wait, blocked } = await setup();
     await writer.command("XGROUP", "CREATE", "s", "g", "$", "MKSTREAM");
     await writer.command("XGROUP", "CREATE", "s", "other", "$");
@@ -133,8 +133,8 @@ describe("clients that wait for a group", () => {
   });
 });
 
-describe("a wait", () => {
-  it("ends with its time, and never without one", async () => {
+describe("a blocking command", () => {
+  it("ends at its timeout, and never without one", async () => {
     const { wait, ports, blocked } = await setup();
     const [short, long] = await wait(
       ["BLPOP", "l", "1.5"],
@@ -150,7 +150,7 @@ describe("a wait", () => {
     await blocked(1);
   });
 
-  it("is ended by another client, as if its time were over or with an error", async () => {
+  it("can be unblocked by another client, as a timeout or an error", async () => {
     const { writer, open } = await setup();
     const client = await open();
     const id = String(await client.command("CLIENT", "ID"));
@@ -166,7 +166,7 @@ describe("a wait", () => {
     }
   });
 
-  it("holds back what the client sends behind it, and nothing of others", async () => {
+  it("delays only its own client's later commands", async () => {
     const { writer, open, blocked } = await setup();
     const client = await open();
     const replies = Promise.all([

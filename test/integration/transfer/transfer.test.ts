@@ -32,7 +32,7 @@ describe.each([
   { client: "iovalkey", protocol: 2 },
   { client: "ioredis", protocol: 3 },
 ] as const)("over $client, RESP$protocol", (options) => {
-  it("all queues go from server to server to memory and back, and stay what they are", async () => {
+  it("all queues are unchanged after copying between servers and memory", async () => {
     await emptied();
     const one = openEngine({ connection: { path: source().socketPath, ...options } });
     const two = openEngine({ connection: { path: target().socketPath, ...options } });
@@ -51,7 +51,7 @@ describe.each([
   });
 });
 
-it("a queue that works is copied as it comes, mended, and every job that stayed is in the copy", async () => {
+it("a busy queue is copied and repaired, and every job that remained is in the copy", async () => {
   const { from, to } = await emptied();
   const queue = new Queue<{ job: number }>("mail", { connection: from });
   onTestFinished(() => queue.close());
@@ -86,7 +86,7 @@ it("a queue that works is copied as it comes, mended, and every job that stayed 
   await until(async () => (await copied.getJobCounts("pending", "lanes")).pending === 0);
 }, 120_000);
 
-it("the users of the page may copy, and those without the rights are told", async () => {
+it("the documented ACL users can copy, and others get a permission error", async () => {
   const { from, to } = await emptied();
   for (const parts of accessCommands("mail")) {
     await source().command(...parts);

@@ -25,7 +25,7 @@ const LIBRARIES: readonly (readonly [string, (options: Options) => OwnClient])[]
   ["ioredis on protocol 3", (options) => new IoRedis({ protocol: 3, ...options }) as unknown as OwnClient],
 ];
 
-describe.each(LIBRARIES)("a client of the caller's from %s", (_name, make) => {
+describe.each(LIBRARIES)("a supplied %s client", (_name, make) => {
   const server = useServer();
   const setup = async (options: Options = {}) => {
     await server().command("FLUSHALL");
@@ -70,13 +70,13 @@ describe.each(LIBRARIES)("a client of the caller's from %s", (_name, make) => {
     );
   });
 
-  it("is connected when it was made lazy, and waited for when it is on its way", async () => {
+  it("is connected if it is lazy, and awaited if it is connecting", async () => {
     const lazy = await setup({ lazyConnect: true });
     const engine = openEngine({ connection: lazy });
     expect(await engine.command(["PING"])).toBe("PONG");
   });
 
-  it("runs no act twice when the library would send again what was in flight", async () => {
+  it("runs no command twice when the library would resend calls in flight", async () => {
     const client = await setup({ autoResendUnfulfilledCommands: true, maxRetriesPerRequest: null });
     const engine = openEngine({ connection: client });
     const id = String(await engine.command(["CLIENT", "ID"]));
@@ -96,7 +96,7 @@ describe.each(LIBRARIES)("a client of the caller's from %s", (_name, make) => {
     expect(await client.get("n")).toBeNull();
   });
 
-  it("is followed through the reconnects that its owner wants", async () => {
+  it("keeps working through the reconnects that its owner configured", async () => {
     const client = await setup();
     const engine = openEngine({ connection: client });
     await engine.ready();
@@ -148,14 +148,14 @@ describe.each(LIBRARIES)("a client of the caller's from %s", (_name, make) => {
     expect(await server().command("EXISTS", "{emq}:version")).toBe(0);
   });
 
-  it("is refused with a key prefix, because the keys are the protocol", async () => {
+  it("is rejected with a key prefix, because the keys are the protocol", async () => {
     const client = await setup({ keyPrefix: "app:" });
     expect(() => openEngine({ connection: client })).toThrow(
       expect.objectContaining({ code: "invalid_connection", message: expect.stringContaining("keyPrefix") }),
     );
   });
 
-  it("is refused when it is subscribed to channels and takes no commands", async () => {
+  it("is rejected in subscriber mode", async () => {
     const client = await setup({ protocol: 2 });
     await client.subscribe("mine");
     const engine = openEngine({ connection: client });

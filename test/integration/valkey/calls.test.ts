@@ -8,7 +8,7 @@ import { errorOf, openEngine, until, WAYS } from "./setup-engine.ts";
 const ALL_BYTES = Array.from({ length: 256 }, (_, code) => String.fromCharCode(code)).join("");
 const JOB_ID = (number: number): string => `JOB${String(number).padStart(11, "0")}`;
 
-describe.each(WAYS)("calls by %s", (_name, way) => {
+describe.each(WAYS)("calls with %s", (_name, way) => {
   const server = useServer();
   const setup = async (queue: string) => {
     await server().command("FLUSHALL");
@@ -23,7 +23,7 @@ describe.each(WAYS)("calls by %s", (_name, way) => {
     return { engine, enqueue, queue };
   };
 
-  it("brings back every byte value, NUL and invalid UTF-8 included", async () => {
+  it("round-trip every byte value, including NUL and invalid UTF-8", async () => {
     const { engine, enqueue } = await setup("bytes");
     expect(await enqueue(1, ALL_BYTES)).toBe(1);
     const claimed = await engine.act("CLAIM", ["emq:{bytes}:pending", "emq:{bytes}:active", "emq:{bytes}:"], ["30000"]);
@@ -32,7 +32,7 @@ describe.each(WAYS)("calls by %s", (_name, way) => {
     expect(await engine.command(["KEYS", "\u0000*"])).toEqual([ALL_BYTES]);
   });
 
-  it("gives replies the same form on every protocol", async () => {
+  it("have the same reply shape on RESP2 and RESP3", async () => {
     const { engine } = await setup("forms");
     await engine.command(["HSET", "h", "a", "1", "b", "\u00ff"]);
     await engine.command(["ZADD", "z", "1.5", "m", "inf", "n"]);
@@ -48,7 +48,7 @@ describe.each(WAYS)("calls by %s", (_name, way) => {
     expect(await engine.command(["EVAL", "return {1,{2,'x'},false}", "0"])).toEqual([1, [2, "x"], null]);
   });
 
-  it("sends a reading verb so that a server may refuse it nothing", async () => {
+  it("send a read-only command in its read-only form", async () => {
     const { engine, enqueue, queue } = await setup("reads");
     await enqueue(1);
     await server().command("CONFIG", "RESETSTAT");
@@ -56,7 +56,7 @@ describe.each(WAYS)("calls by %s", (_name, way) => {
     expect(await server().command("INFO", "commandstats")).toContain("cmdstat_evalsha_ro:");
   });
 
-  it("throws a refusal with its code and the server's text", async () => {
+  it("throw a server error with its code and text", async () => {
     const { engine, enqueue } = await setup("refusals");
     expect(await errorOf(enqueue(1).then(() => engine.act("CLAIM", ["a", "b", "c"], ["1"])))).toMatchObject({
       code: "refused",
@@ -67,7 +67,7 @@ describe.each(WAYS)("calls by %s", (_name, way) => {
     expect(await errorOf(engine.command(["LPUSH"]))).toMatchObject({ code: "refused" });
   });
 
-  it("refuses commands that would change the socket which all share", async () => {
+  it("reject commands that would change the shared socket's state", async () => {
     const { engine } = await setup("shared");
     for (const parts of [["SUBSCRIBE", "c"], ["select", "1"], ["BLPOP", "l", "0"], ["MULTI"]]) {
       expect(await errorOf(engine.command(parts))).toMatchObject({ code: "unsupported" });
@@ -75,7 +75,7 @@ describe.each(WAYS)("calls by %s", (_name, way) => {
     expect(await engine.command(["PING"])).toBe("PONG");
   });
 
-  it("repairs two hundred acts in flight when the scripts are flushed under them, each once", async () => {
+  it("resend each of two hundred calls in flight once after SCRIPT FLUSH", async () => {
     const { engine, enqueue } = await setup("storm");
     await enqueue(1);
     await server().command("CONFIG", "RESETSTAT");
@@ -97,7 +97,7 @@ describe.each(WAYS)("calls by %s", (_name, way) => {
     );
   });
 
-  it("leaves acts of other verbs and plain commands in their order while scripts are missing", async () => {
+  it("keep the order of other commands while a script is being loaded", async () => {
     const { engine, enqueue } = await setup("order");
     await engine.command(["SCRIPT", "FLUSH"]);
     const replies = await Promise.all([
@@ -111,7 +111,7 @@ describe.each(WAYS)("calls by %s", (_name, way) => {
     expect(await engine.command(["LRANGE", "list", "0", "-1"])).toEqual(["1", "2", "3"]);
   });
 
-  it("says in time that a script may not be loaded, rather than trying for ever", async () => {
+  it("fail promptly if SCRIPT LOAD is denied", async () => {
     await setup("norights");
     await server().command("ACL", "SETUSER", "nl", "on", ">pw", "~*", "&*", "+@all", "-script|load");
     const engine = openEngine({ connection: { ...way, url: server().url, username: "nl", password: "pw" } });
@@ -120,7 +120,7 @@ describe.each(WAYS)("calls by %s", (_name, way) => {
     expect(await errorOf(act)).toMatchObject({ code: "permission" });
   });
 
-  it("waits for a busy server until the time of the call is over", async () => {
+  it("wait for a busy server until their timeout", async () => {
     const { engine } = await setup("busy");
     await server().command("CONFIG", "SET", "min-replicas-to-write", "1");
     const enqueued = engine.command(["SET", "k", "v"]);
@@ -137,7 +137,7 @@ describe.each(WAYS)("calls by %s", (_name, way) => {
     expect(await engine.command(["GET", "k"])).toBe("v");
   });
 
-  it("gives a call up when its time is over, and goes on", async () => {
+  it("time out without affecting later calls", async () => {
     await setup("late");
     const engine = openEngine({ connection: { ...way, url: server().url }, commandTimeoutMs: 50 });
     await engine.ready();
@@ -149,7 +149,7 @@ describe.each(WAYS)("calls by %s", (_name, way) => {
     await until(async () => (await engine.command(["PING"]).catch(() => "")) === "PONG");
   });
 
-  it("refuses more calls than may be pending, and takes new ones when some have ended", async () => {
+  it("are rejected above the pending limit, and accepted again below it", async () => {
     await setup("full");
     const engine = openEngine({ connection: { ...way, url: server().url }, maxPending: 3 });
     await engine.ready();
@@ -159,7 +159,7 @@ describe.each(WAYS)("calls by %s", (_name, way) => {
     expect(await engine.command(["PING"])).toBe("PONG");
   });
 
-  it("works in the database that the connection names", async () => {
+  it("use the database that the connection names", async () => {
     await setup("db");
     const engine = openEngine({ connection: { ...way, url: `${server().url}?db=3` } });
     await engine.command(["SET", "here", "1"]);

@@ -40,7 +40,7 @@ function gate(): { readonly promise: Promise<void>; resolve(): void } {
   return { promise, resolve };
 }
 
-it("is free after a crash of the server exactly when its job is gone", async () => {
+it("a deduplication ID is free after a server crash exactly when its job is gone", async () => {
   const { open, work } = await setup("crash");
   const queue = open();
   const options = { deduplication: { id: "x" } } as const;
@@ -58,7 +58,7 @@ it("is free after a crash of the server exactly when its job is gone", async () 
   expect(await work(1)).toEqual([3]);
 });
 
-it("admits one of many adds from two processes at once, and tells all others which", async () => {
+it("stores one of many concurrent adds from two processes, and returns its ID to the others", async () => {
   const { open, work } = await setup("race");
   const [left, right] = [open(), open()];
   const options = { deduplication: { id: "x" }, jobId: "the one" } as const;
@@ -72,7 +72,7 @@ it("admits one of many adds from two processes at once, and tells all others whi
   expect(await server().command("KEYS", "emq:{race}:de:*")).toEqual([]);
 });
 
-it("runs in a lane what replaced and what came after, and keeps one job of many debounced", async () => {
+it("runs replaced and successor jobs in their lane, and keeps one of many debounced jobs", async () => {
   const { open, work } = await setup("many");
   const queue = open();
   const debounced = { lane: "k", debounce: { id: "x", wait: "1h" } } as const;
@@ -90,7 +90,7 @@ it("runs in a lane what replaced and what came after, and keeps one job of many 
   expect(await queue.getJobCounts("pending", "schedule")).toEqual({ pending: 0, schedule: 1 });
 });
 
-it("lets the last job that came while one ran run after it, in every way in which that one ends", async () => {
+it("runs the last job added during a run afterwards, however that run ends", async () => {
   const { open } = await setup("follow");
   const queue = open();
   const options = { deduplication: { id: "x", keepLastIfActive: true }, jobId: "report" } as const;

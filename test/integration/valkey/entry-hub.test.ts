@@ -20,7 +20,7 @@ class Counter implements EntryListener {
   }
 }
 
-describe.each(WAYS)("waiting at streams by %s", (_name, way) => {
+describe.each(WAYS)("waiting for stream entries with %s", (_name, way) => {
   const server = useServer();
   const setup = async (options: Partial<ValkeyEngineOptions> = {}) => {
     const engine = await openOnEmpty(server(), way, options);
@@ -34,7 +34,7 @@ describe.each(WAYS)("waiting at streams by %s", (_name, way) => {
   const blocked = () => blockedLines(server());
   const untilBlocked = (count = 1) => until(async () => (await blocked()).length === count);
 
-  it("tells everyone who waits, and takes nothing out", async () => {
+  it("notifies every waiter without consuming entries", async () => {
     const { listen, add } = await setup();
     const [one, other] = [listen("q"), listen("q")];
     one.handle.arm("0-0");
@@ -50,7 +50,7 @@ describe.each(WAYS)("waiting at streams by %s", (_name, way) => {
     expect(other.counter.entries).toBe(1);
   });
 
-  it("tells at once of an entry that was there before", async () => {
+  it("notifies at once of an existing entry", async () => {
     const { listen, add } = await setup({ beatMs: 5000 });
     await add("q", "5-10");
     const { counter, handle } = listen("q");
@@ -58,7 +58,7 @@ describe.each(WAYS)("waiting at streams by %s", (_name, way) => {
     await until(() => counter.entries === 1);
   });
 
-  it("waits at a further stream, and above a lower id, although it waits already", async () => {
+  it("adds another stream or a lower ID to a wait in progress", async () => {
     const { listen, add } = await setup({ beatMs: 5000 });
     await add("a", "5-1");
     const first = listen("a");
@@ -74,7 +74,7 @@ describe.each(WAYS)("waiting at streams by %s", (_name, way) => {
     expect(performance.now() - startedAt).toBeLessThan(4000);
   });
 
-  it("serves fifty streams with one socket, and commands are not held up", async () => {
+  it("serves fifty streams on one socket without delaying commands", async () => {
     const { engine, listen, add } = await setup({ beatMs: 5000 });
     const places = Array.from({ length: 50 }, (_, queue) => listen(queue));
     for (const { handle } of places) handle.arm("0-0");
@@ -84,7 +84,7 @@ describe.each(WAYS)("waiting at streams by %s", (_name, way) => {
     await until(() => places.every(({ counter }) => counter.entries === 1));
   });
 
-  it("is ended by closing the engine, and soon when nobody waits any more", async () => {
+  it("ends when the engine closes, and soon after the last waiter leaves", async () => {
     const { engine, listen } = await setup({ beatMs: 5000 });
     const { counter, handle } = listen("q");
     handle.arm("0-0");
@@ -98,7 +98,7 @@ describe.each(WAYS)("waiting at streams by %s", (_name, way) => {
     await untilBlocked(0);
   });
 
-  it("says when the socket was lost, and waits again afterwards", async () => {
+  it("reports a lost socket, and waits again afterwards", async () => {
     const { listen, add } = await setup();
     const { counter, handle } = listen("q");
     handle.arm("0-0");
@@ -111,7 +111,7 @@ describe.each(WAYS)("waiting at streams by %s", (_name, way) => {
     await until(() => counter.entries === 1);
   });
 
-  it("hears the others while one stream is a value of another type", async () => {
+  it("keeps serving other streams while one key has the wrong type", async () => {
     const { listen, add } = await setup({ beatMs: 100 });
     await server().command("SET", streamKey("bad"), "text");
     const [bad, good] = [listen("bad"), listen("good")];
@@ -126,7 +126,7 @@ describe.each(WAYS)("waiting at streams by %s", (_name, way) => {
     ["XREAD", "BLOCK", "0", "STREAMS", streamKey("q"), "$"],
     ["xreadgroup", "GROUP", "g", "c", "block", "10", "STREAMS", streamKey("q"), ">"],
     ["XREADGROUP", "group", "streams", "c", "BLOCK", "10", "STREAMS", streamKey("q"), ">"],
-  ])("refuses to wait on the socket that all share: %s %s", async (...parts) => {
+  ])("rejects a blocking command on the shared socket: %s %s", async (...parts) => {
     const { engine } = await setup();
     await expect(engine.command(parts)).rejects.toMatchObject({ code: "unsupported" });
   });

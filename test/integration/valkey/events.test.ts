@@ -10,7 +10,7 @@ import { openEngine, until, WAYS } from "./setup-engine.ts";
 
 const release = async () => {};
 
-describe.each(WAYS)("events by %s", (_name, way) => {
+describe.each(WAYS)("events with %s", (_name, way) => {
   const server = useServer();
 
   const open = () => openEngine({ connection: { ...way, url: server().url } });
@@ -36,7 +36,7 @@ describe.each(WAYS)("events by %s", (_name, way) => {
   const ended = (lives: ReadonlyMap<string, readonly string[]>) =>
     [...lives.values()].filter((life) => life.includes("completed")).length;
 
-  it("come 100 of each for 100 jobs that are added at once", async () => {
+  it("are emitted once per kind for each of 100 concurrent jobs", async () => {
     const { queue, lives } = await setup();
     work(10);
     await Promise.all(Array.from({ length: 100 }, (_, n) => queue.add("a", n)));
@@ -44,7 +44,7 @@ describe.each(WAYS)("events by %s", (_name, way) => {
     for (const life of lives.values()) expect(life).toEqual(["added", "active", "completed"]);
   });
 
-  it("tell each of 1,000 jobs as added, active and completed, in this order", async () => {
+  it("report each of 1,000 jobs as added, active and completed, in order", async () => {
     const { queue, lives } = await setup();
     work(50);
     await queue.addBulk(Array.from({ length: 1000 }, (_, n) => ({ name: "a", data: n })));
@@ -53,7 +53,7 @@ describe.each(WAYS)("events by %s", (_name, way) => {
     for (const life of lives.values()) expect(life).toEqual(["added", "active", "completed"]);
   });
 
-  it("are heard again after the connection of the reader was killed", async () => {
+  it("resume after the listener's connection is killed", async () => {
     const { queue, lives } = await setup();
     await server().command("CLIENT", "KILL", "TYPE", "pubsub");
     await until(async () => ((await server().command("PUBSUB", "NUMSUB", "emq:{q}:events")) as unknown[])[1] === 1);
@@ -62,7 +62,7 @@ describe.each(WAYS)("events by %s", (_name, way) => {
     expect(lives.get(job.id)).toEqual(["added"]);
   });
 
-  it("end the act of a user who has no right to the channel before anything is written", async () => {
+  it("fail a command before any write if the user may not publish", async () => {
     const { queue } = await setup();
     await queue.add("a", 1);
     await server().command("ACL", "SETUSER", "mute", "on", ">pw", "+@all", "~*", "resetchannels");

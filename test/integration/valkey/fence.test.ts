@@ -7,7 +7,7 @@ import { errorOf, openEngine, recordingPorts, until, WAYS } from "./setup-engine
 
 const KEY = "{emq}:version";
 
-describe.each(WAYS)("the fence by %s", (_name, way) => {
+describe.each(WAYS)("the protocol version check with %s", (_name, way) => {
   const server = useServer();
   const setup = async (before: readonly (readonly string[])[], options: Partial<ValkeyEngineOptions> = {}) => {
     await server().command("CONFIG", "SET", "requirepass", "");
@@ -16,7 +16,7 @@ describe.each(WAYS)("the fence by %s", (_name, way) => {
     return openEngine({ connection: { ...way, url: server().url }, ...options });
   };
 
-  it("claims an absent version, which the next host then finds equal", async () => {
+  it("sets a missing version, which the next client accepts", async () => {
     const engine = await setup([]);
     await engine.ready();
     expect(await server().command("GET", KEY)).toBe("echomq:4.0.0");
@@ -24,13 +24,13 @@ describe.each(WAYS)("the fence by %s", (_name, way) => {
     expect(engine.state).toBe("ready");
   });
 
-  it("passes on an absent version without claiming it when it only reads", async () => {
+  it("accepts a missing version without setting it when read-only", async () => {
     const engine = await setup([], { isReadonly: true });
     await engine.ready();
     expect(await server().command("EXISTS", KEY)).toBe(0);
   });
 
-  it("refuses for good a server that is marked for another wire, before any call is served", async () => {
+  it("permanently rejects another version before any call is sent", async () => {
     const engine = await setup([["SET", KEY, "echomq:3.0.0"]]);
     const act = engine.command(["SET", "written", "1"]);
     for (const error of [await errorOf(engine.ready()), await errorOf(act), await errorOf(engine.command(["PING"]))]) {
@@ -44,18 +44,18 @@ describe.each(WAYS)("the fence by %s", (_name, way) => {
     expect(engine.state).toBe("down");
   });
 
-  it("passes a server of another wire when that is the version it was told", async () => {
+  it("accepts another version if the client is configured for it", async () => {
     const engine = await setup([["SET", KEY, "echomq:3.0.0"]], { wireVersion: "echomq:3.0.0" });
     await engine.ready();
     expect(await engine.command(["PING"])).toBe("PONG");
   });
 
-  it("refuses for good a version that is no text", async () => {
+  it("permanently rejects a version key of the wrong type", async () => {
     const engine = await setup([["LPUSH", KEY, "x"]]);
     expect(await errorOf(engine.ready())).toMatchObject({ code: "fence", retryable: false });
   });
 
-  it("refuses for good to go on without a password that the server wants", async () => {
+  it("fails permanently if the server needs a password", async () => {
     await setup([]);
     await server().command("CONFIG", "SET", "requirepass", "secret");
     const engine = openEngine({ connection: { ...way, url: server().url } });
@@ -67,7 +67,7 @@ describe.each(WAYS)("the fence by %s", (_name, way) => {
     expect(errors[1]).toMatchObject({ code: "auth", message: expect.stringMatching(/^WRONGPASS/) });
   });
 
-  it("refuses for good a user who may not read or claim the version", async () => {
+  it("fails permanently if the user may not read or set the version", async () => {
     await setup([["ACL", "SETUSER", "narrow", "on", ">pw", "~emq:*", "+@all"]]).then((engine) => engine.close());
     await server().command("DEL", KEY);
     const engine = openEngine({ connection: { ...way, url: server().url, username: "narrow", password: "pw" } });
@@ -82,7 +82,7 @@ describe.each(WAYS)("the fence by %s", (_name, way) => {
     await modest.ready();
   });
 
-  it("gives the version to exactly one of two hosts that race for it", async () => {
+  it("lets exactly one of two racing clients set the version", async () => {
     await setup([]);
     const connection = { ...way, url: server().url };
     const hosts = ["echomq:4.0.0", "echomq:3.0.0", "echomq:4.0.0", "echomq:3.0.0"].map((wireVersion) =>
@@ -94,7 +94,7 @@ describe.each(WAYS)("the fence by %s", (_name, way) => {
     expect(ends.map((end) => end.status)).toEqual(expected);
   });
 
-  it("looks again at every reconnect, and then refuses for good", async () => {
+  it("runs again on every reconnect, and then fails permanently on a mismatch", async () => {
     const engine = await setup([]);
     await engine.ready();
     await server().command("SET", KEY, "echomq:5.0.0");
@@ -104,7 +104,7 @@ describe.each(WAYS)("the fence by %s", (_name, way) => {
     expect(await errorOf(engine.command(["PING"]))).toMatchObject({ code: "fence" });
   });
 
-  it("refuses for good a database that the server does not have, rather than to work in another", async () => {
+  it("fails permanently on a missing database instead of using another", async () => {
     await setup([]);
     const engine = openEngine({ connection: { ...way, url: server().url, db: 99 } });
     const write = engine.command(["SET", "stray", "1"]);
@@ -116,7 +116,7 @@ describe.each(WAYS)("the fence by %s", (_name, way) => {
     expect(await server().command("EXISTS", "stray")).toBe(0);
   });
 
-  it("warns aloud of a server that evicts keys", async () => {
+  it("warns about a server that evicts keys", async () => {
     const ports = recordingPorts();
     const engine = await setup([["CONFIG", "SET", "maxmemory-policy", "allkeys-lru"]], { ports });
     await engine.ready();

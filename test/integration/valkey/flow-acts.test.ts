@@ -39,7 +39,7 @@ describe("flows on a server", () => {
     return { engine, mint, jobs, flows, row, flow, state };
   }
 
-  it("a server at maxmemory refuses what makes flows, and lets all that ends them pass", async () => {
+  it("a server at maxmemory rejects new flows, but lets existing ones finish", async () => {
     const { engine, mint, jobs, flows, row, flow, state } = await setup();
     const near = await flow(1);
     const fallen = await flow(1);
@@ -79,7 +79,7 @@ describe("flows on a server", () => {
     for (const queue of [QUEUE, FAR]) expect(violationText(await checkInvariants(engine, queue))).toBe("");
   });
 
-  it("a parent of 999 children is released by the last, whether they end one by one or by turns", async () => {
+  it("a parent of 999 children is released by the last, whether they complete singly or in batches", async () => {
     const { engine, jobs, flow, state } = await setup();
     const { parent, children } = await flow(999);
     const [last = "", ...others] = children.toReversed();

@@ -57,7 +57,7 @@ describe("lanes on a server", () => {
     return { handler, started, most };
   }
 
-  it("a limit of 1 lets two workers of concurrency 10 run one job of a lane at once", async () => {
+  it("a limit of 1 runs one job of a lane at a time across two workers of concurrency 10", async () => {
     const { engine, queue, fill, work, completed } = await setup();
     await queue.lane("g").limit(1);
     await fill("g", 10);
@@ -86,7 +86,7 @@ describe("lanes on a server", () => {
     }
   });
 
-  it("an ordered lane is in order although its jobs fail: A, A, B, C", async () => {
+  it("an ordered lane keeps its order through retries: A, A, B, C", async () => {
     const { queue, work, completed } = await setup();
     await queue.lane("g").ordered(true);
     const ran: unknown[] = [];
@@ -102,7 +102,7 @@ describe("lanes on a server", () => {
     expect(ran).toEqual(["A", "A", "B", "C"]);
   });
 
-  it("an ordered lane waits for a delayed job, one with a limit does not", async () => {
+  it("an ordered lane waits for a delayed job, but a limited lane does not", async () => {
     const { queue, work, completed } = await setup();
     const ran: unknown[] = [];
     await queue.lane("ordered").ordered(true);
@@ -125,7 +125,7 @@ describe("lanes on a server", () => {
     expect(ran).toHaveLength(4);
   });
 
-  it("the first of a lane dies and the others run", async () => {
+  it("the other jobs of a lane run after the first dies", async () => {
     const { queue, work, completed } = await setup();
     const ran: unknown[] = [];
     await queue.add("j", "first", { lane: "g", attempts: 1 });
@@ -138,7 +138,7 @@ describe("lanes on a server", () => {
     expect(ran).toEqual(["first", "second", "third"]);
   });
 
-  it("a lane counts exactly the leased jobs while holders die at any step", async () => {
+  it("a lane's active count equals its leased jobs when workers die at any step", async () => {
     const { engine, queue, jobs, lanes, fill } = await setup();
     const random = createRandom(143);
     await queue.lane("g").limit(5);
@@ -172,7 +172,7 @@ describe("lanes on a server", () => {
     expect(await checkInvariants(engine, QUEUE)).toEqual([]);
   });
 
-  it("a cap of jobs in flight holds over lapsed leases and can be raised while jobs run", async () => {
+  it("a concurrency limit holds across expired leases and can be raised while jobs run", async () => {
     const { queue, lanes, fill, work, completed } = await setup();
     await queue.lane("g").limit(10);
     await fill("g", 10);
@@ -188,7 +188,7 @@ describe("lanes on a server", () => {
     expect(await queue.lane("g").counts()).toMatchObject({ active: 0, depth: 0, limit: 100 });
   });
 
-  it("places of a lane whose holders died before they started are free after their leases", async () => {
+  it("slots held by workers that died before starting are freed when their leases expire", async () => {
     const { engine, queue, lanes, fill, work, completed } = await setup();
     await queue.lane("g").limit(5);
     await fill("g", 20);
@@ -202,7 +202,7 @@ describe("lanes on a server", () => {
     expect(await checkInvariants(engine, QUEUE)).toEqual([]);
   });
 
-  it("weights of 1 and 10 give a lane that is always full an eleventh of the turns", async () => {
+  it("weights of 1 and 10 give the lighter lane an eleventh of the claims", async () => {
     const { queue, jobs, fill } = await setup();
     await queue.lane("high").weight(10);
     await fill("low", 5000);
@@ -219,7 +219,7 @@ describe("lanes on a server", () => {
     expect(low / all).toBeLessThan(1.1 / 11);
   });
 
-  it("a flood of one tenant delays the single job of another by one turn at most", async () => {
+  it("one tenant's backlog delays another tenant's job by at most one claim", async () => {
     const { jobs, fill } = await setup();
     await fill("flood", 20_000);
     const claimOne = async () =>
@@ -229,7 +229,7 @@ describe("lanes on a server", () => {
     expect([await claimOne(), await claimOne()]).toContain("small");
   });
 
-  it("a removed job frees its place in a lane, and a drained lane leaves no key of its jobs", async () => {
+  it("removing a job frees its lane slot, and a drained lane leaves no job keys", async () => {
     const { engine, queue, jobs, lanes, fill } = await setup();
     await queue.lane("g").limit(1);
     const [id = ""] = await fill("g", 3);
@@ -241,7 +241,7 @@ describe("lanes on a server", () => {
     expect(await queue.lane("g").counts()).toMatchObject({ active: 0, depth: 0, limit: 1 });
   });
 
-  it("a server at maxmemory refuses new jobs of lanes and nothing else", async () => {
+  it("a server at maxmemory rejects only new lane jobs", async () => {
     const { engine, queue, jobs, lanes, fill } = await setup();
     const ids = await fill("a", 6);
     await fill("b", 2);
@@ -268,7 +268,7 @@ describe("lanes on a server", () => {
     expect(await checkInvariants(engine, QUEUE)).toEqual([]);
   });
 
-  it("a rate that is spent lets claims answer nothing, and refuses none, on a server at maxmemory", async () => {
+  it("an exhausted rate makes claims return nothing instead of failing at maxmemory", async () => {
     const { jobs, lanes, fill } = await setup();
     const limits = { concurrency: 9, rate: { max: 1, duration: 600_000 } };
     const turn = async () => (await jobs.turn(QUEUE, { worker: "w", leaseMs: LEASE_MS, want: 1 })).jobs;
@@ -290,7 +290,7 @@ describe("lanes on a server", () => {
     await server().command("CONFIG", "SET", "maxmemory", "0");
   });
 
-  it("pages of lanes hold each lane once, on the server's scans as on the embedded ones", async () => {
+  it("lane pages list each lane once, on Valkey as on the embedded engine", async () => {
     const { queue, engine, fill } = await setup();
     for (let at = 0; at < 30; at++) await fill(`ring-${at}`, 1);
     const many = Array.from({ length: 700 }, (_, at) => [`limited-${at}`, "3"]);

@@ -39,7 +39,7 @@ async function setup(options: WorkerOptions = {}) {
 }
 
 describe("a worker", () => {
-  it("says why it does not consume while the server is gone or frozen, and consumes by itself afterwards", async () => {
+  it("reports why it is not consuming while the server is down or frozen, and then recovers", async () => {
     const { server, queue, create } = await setup();
     const worker = create();
     await until(() => worker.health().isConsuming);
@@ -59,7 +59,7 @@ describe("a worker", () => {
     await until(async () => (await queue.getState(id)) === "absent");
   });
 
-  it("says with which words the server refuses its turns, and works once it does not", async () => {
+  it("reports the server's error while claims are rejected, and then recovers", async () => {
     const { server, queue, create } = await setup();
     const worker = create();
     await until(() => worker.health().isConsuming);
@@ -75,8 +75,8 @@ describe("a worker", () => {
   });
 });
 
-describe("a worker on a full server", () => {
-  it("goes on asking and telling that it does, and settles what it has", async () => {
+describe("a worker on a server at maxmemory", () => {
+  it("keeps polling, sending heartbeats and acknowledging jobs", async () => {
     const { server, queue, create } = await setup();
     const { id } = await queue.add("letter", {});
     await server.command("CONFIG", "SET", "maxmemory", "1");
@@ -89,7 +89,7 @@ describe("a worker on a full server", () => {
 });
 
 describe("a queue", () => {
-  it("lists a worker while it asks, and forgets it when it pauses or closes", async () => {
+  it("lists a polling worker, and drops it when it pauses or closes", async () => {
     const { queue, create } = await setup({ concurrency: 7 });
     const worker = create();
     await until(async () => (await queue.workers()).length === 1);
@@ -114,7 +114,7 @@ describe("a queue", () => {
     expect(await queue.workers()).toEqual([]);
   });
 
-  it("knows that a worker was killed by its silence, and tells who holds its job until the lease is over", async () => {
+  it("detects a killed worker by its silence, and shows its job's holder until the lease expires", async () => {
     const { server, queue } = await setup();
     const child = new WorkerProcess({
       url: server.url,

@@ -7,7 +7,7 @@ import { freePort, startServer } from "../../server/start-server.ts";
 import { useServer } from "../../server/use-server.ts";
 import { errorOf, openEngine, recordingPorts, until, untilState, WAYS } from "./setup-engine.ts";
 
-describe.each(WAYS)("connections by %s", (_name, way) => {
+describe.each(WAYS)("connections with %s", (_name, way) => {
   const server = useServer({ tcp: true });
   const setup = async () => {
     await server().command("FLUSHALL");
@@ -17,7 +17,7 @@ describe.each(WAYS)("connections by %s", (_name, way) => {
     return { engine, ports };
   };
 
-  it("serves calls again after its socket was killed, and says so by its state", async () => {
+  it("serve calls again after a killed socket, and report their state", async () => {
     const { engine } = await setup();
     const states: string[] = [];
     engine.onState((state) => states.push(state));
@@ -30,7 +30,7 @@ describe.each(WAYS)("connections by %s", (_name, way) => {
     expect(await engine.command(["CLIENT", "ID"])).not.toBe(id);
   });
 
-  it("rejects what was in flight when the socket died, and runs nothing of it again", async () => {
+  it("reject calls in flight when the socket dies, and do not resend them", async () => {
     const { engine } = await setup();
     await engine.command(["CLIENT", "NO-EVICT", "on"]);
     const id = String(await engine.command(["CLIENT", "ID"]));
@@ -52,7 +52,7 @@ describe.each(WAYS)("connections by %s", (_name, way) => {
     expect(await server().command("GET", "before")).toBe("1");
   });
 
-  it("waits for a server that is away, within the time of a call, and heals when it is back", async () => {
+  it("wait for an unreachable server until the call's timeout, and recover", async () => {
     const { engine, ports } = await setup();
     const patient = openEngine({ connection: { ...way, url: server().url }, commandTimeoutMs: 100 });
     await patient.ready();
@@ -70,7 +70,7 @@ describe.each(WAYS)("connections by %s", (_name, way) => {
     expect(ports.logger.messages("info").at(-1)).toMatch(/^Connected to .+ again/);
   });
 
-  it("fails calls at once while there is no connection, when asked to", async () => {
+  it("fail calls at once while disconnected, if so configured", async () => {
     await setup();
     const engine = openEngine({ connection: { ...way, url: server().url }, offline: "fail" });
     await engine.ready();
@@ -82,7 +82,7 @@ describe.each(WAYS)("connections by %s", (_name, way) => {
     expect(await engine.command(["PING"])).toBe("PONG");
   });
 
-  it("begins without a server, says so in one line, and is ready when there is one", async () => {
+  it("start without a server, log one line, and become ready when it appears", async () => {
     const port = await freePort();
     const ports = recordingPorts();
     const engine = openEngine({ connection: { ...way, host: "127.0.0.1", port }, ports });
@@ -97,7 +97,7 @@ describe.each(WAYS)("connections by %s", (_name, way) => {
     expect([refusals.length, ports.logger.messages("info").length]).toEqual([1, 1]);
   });
 
-  it("takes a script that a restarted server has lost with it", async () => {
+  it("reload a script after a server restart", async () => {
     const { engine } = await setup();
     const claim = () => engine.act("CLAIM", ["emq:{q}:pending", "emq:{q}:active", "emq:{q}:"], ["1000"]);
     expect(await claim()).toEqual([]);
@@ -108,7 +108,7 @@ describe.each(WAYS)("connections by %s", (_name, way) => {
     expect(await claim()).toEqual([]);
   });
 
-  it("keeps no socket and no timer after close, whatever it was doing", async () => {
+  it("leave no socket or timer after close, in any state", async () => {
     const { engine } = await setup();
     engine.listenForWake("emq:{q}:wake", { onToken() {}, onLost() {} }).arm();
     await engine.subscribe("channel", () => {});
@@ -127,7 +127,7 @@ describe.each(WAYS)("connections by %s", (_name, way) => {
     });
   });
 
-  it("closes at once when the server is away, and refuses what waits", async () => {
+  it("close at once during an outage, and reject waiting calls", async () => {
     const port = await freePort();
     const engine = openEngine({ connection: { ...way, host: "127.0.0.1", port } });
     const waiting = errorOf(engine.command(["PING"]));
@@ -138,10 +138,10 @@ describe.each(WAYS)("connections by %s", (_name, way) => {
   });
 });
 
-describe("a process without a listener of its own", () => {
+describe("a process without an error listener", () => {
   const server = useServer({ tcp: true });
 
-  it("lives through the loss of its server, and ends by itself after close", async () => {
+  it("survives the loss of its server, and exits after close", async () => {
     const child = fork(new URL("./lonely-process.mjs", import.meta.url), [server().url], {
       execArgv: [],
       stdio: ["ignore", "pipe", "pipe", "ipc"],

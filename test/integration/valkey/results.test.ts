@@ -8,7 +8,7 @@ import type { WorkerOptions } from "../../../src/features/worker/worker-options.
 import { useServer } from "../../server/use-server.ts";
 import { openEngine, until, WAYS } from "./setup-engine.ts";
 
-describe.each(WAYS)("results by %s", (_name, way) => {
+describe.each(WAYS)("results with %s", (_name, way) => {
   const server = useServer();
 
   /** A queue with a connection of its own, as another process has it. */
@@ -32,7 +32,7 @@ describe.each(WAYS)("results by %s", (_name, way) => {
 
   const isMarked = async (id: string) => (await server().command("HEXISTS", `emq:{q}:job:${id}`, "wait")) === 1;
 
-  it("reach a thousand of a thousand callers, although the rows go at once", async () => {
+  it("reach all of a thousand callers although the jobs are deleted on completion", async () => {
     const queue = await setup();
     openWorker((job) => (job.data as number) + 1, { concurrency: 100 });
     const numbers = Array.from({ length: 1000 }, (_, n) => n);
@@ -41,7 +41,7 @@ describe.each(WAYS)("results by %s", (_name, way) => {
     expect((await keys()).filter((key) => !key.endsWith(":result"))).toEqual([]);
   });
 
-  it("reach whoever waits in other processes, for jobs of every ending", async () => {
+  it("reach callers in other processes, however the job ends", async () => {
     const [queue, other] = [await setup(), openQueue()];
     const [done, fails, removed] = [
       await queue.add("a", "ok"),
@@ -66,7 +66,7 @@ describe.each(WAYS)("results by %s", (_name, way) => {
     expect(told).toEqual([value, value, "job_failed", "job_failed", "job_removed", "job_removed"]);
   });
 
-  it("are found by a waiter whose connections were all cut meanwhile", async () => {
+  it("reach a caller whose connections were all cut meanwhile", async () => {
     const queue = await setup();
     const { id } = await queue.add("a", 1);
     const wait = queue.result(id);
@@ -77,7 +77,7 @@ describe.each(WAYS)("results by %s", (_name, way) => {
     expect(await wait).toBe("after all");
   });
 
-  it("of a waiter that is gone leave nothing for good", async () => {
+  it("expire if their caller is gone", async () => {
     const queue = await setup();
     const { id } = await queue.add("a", 1);
     // What a process does that waits for a second and dies.
@@ -87,7 +87,7 @@ describe.each(WAYS)("results by %s", (_name, way) => {
     await until(async () => (await keys()).length === 0);
   });
 
-  it("are not published or left for jobs that nobody waits for", async () => {
+  it("are not published or stored if no caller is waiting", async () => {
     const queue = await setup();
     const heard: string[] = [];
     const listener = openEngine({ connection: { ...way, url: server().url } });

@@ -6,7 +6,7 @@ import { errorOf, openEngine, recordingPorts, until, WAYS } from "./setup-engine
 
 const ALL_BYTES = Array.from({ length: 256 }, (_, code) => String.fromCharCode(code)).join("");
 
-describe.each(WAYS)("subscriptions by %s", (_name, way) => {
+describe.each(WAYS)("subscriptions with %s", (_name, way) => {
   const server = useServer();
   const setup = async () => {
     const ports = recordingPorts();
@@ -16,7 +16,7 @@ describe.each(WAYS)("subscriptions by %s", (_name, way) => {
     return { engine, ports, publish };
   };
 
-  it("hears everything from the moment that it holds, every byte of it", async () => {
+  it("receive every message byte for byte from the moment they are confirmed", async () => {
     const { engine, publish } = await setup();
     const heard: string[] = [];
     await engine.subscribe("\u00e4\u0000b", (payload) => heard.push(payload));
@@ -27,7 +27,7 @@ describe.each(WAYS)("subscriptions by %s", (_name, way) => {
     expect(heard).toEqual([ALL_BYTES, ""]);
   });
 
-  it("uses one socket and one subscription for all who listen, and ends each by itself", async () => {
+  it("share one socket and one subscription, and end independently", async () => {
     const { engine, publish } = await setup();
     const heard: string[] = [];
     const [one, two] = await Promise.all([
@@ -50,7 +50,7 @@ describe.each(WAYS)("subscriptions by %s", (_name, way) => {
     await again.close();
   });
 
-  it("hears again after its socket was killed and after the server was away", async () => {
+  it("resume after a killed socket and after an outage", async () => {
     const { engine, publish } = await setup();
     const heard: string[] = [];
     await engine.subscribe("c", (payload) => heard.push(payload));
@@ -62,7 +62,7 @@ describe.each(WAYS)("subscriptions by %s", (_name, way) => {
     expect(heard).toEqual(["after the kill", "after the restart"]);
   });
 
-  it("keeps one failing listener from the others", async () => {
+  it("isolate a throwing listener from the others", async () => {
     const { engine, ports, publish } = await setup();
     const heard: string[] = [];
     await engine.subscribe("c", () => {
@@ -74,7 +74,7 @@ describe.each(WAYS)("subscriptions by %s", (_name, way) => {
     expect(ports.logger.messages("error")).toEqual(["A channel listener failed."]);
   });
 
-  it("says so when the user may not listen, or no server answers in time", async () => {
+  it("fail if the user may not subscribe or the server does not reply in time", async () => {
     const { engine } = await setup();
     await server().command("ACL", "SETUSER", "deaf", "on", ">pw", "~*", "+@all", "resetchannels");
     const deaf = openEngine({ connection: { ...way, url: server().url, username: "deaf", password: "pw" } });

@@ -21,7 +21,7 @@ class Counter implements WakeListener {
   }
 }
 
-describe.each(WAYS)("waiting for work by %s", (_name, way) => {
+describe.each(WAYS)("waiting for wake-up signals with %s", (_name, way) => {
   const server = useServer();
   const setup = async (options: Partial<ValkeyEngineOptions> = {}) => {
     const engine = await openOnEmpty(server(), way, options);
@@ -34,7 +34,7 @@ describe.each(WAYS)("waiting for work by %s", (_name, way) => {
   const blocked = () => blockedLines(server());
   const untilBlocked = (count = 1) => until(async () => (await blocked()).length === count);
 
-  it("delivers a token to who is armed, once", async () => {
+  it("delivers a signal once to an armed waiter", async () => {
     const { listen } = await setup();
     const { counter, handle } = listen("q");
     handle.arm();
@@ -47,7 +47,7 @@ describe.each(WAYS)("waiting for work by %s", (_name, way) => {
     await until(() => counter.tokens === 2);
   });
 
-  it("takes a token that lay there before", async () => {
+  it("takes a signal that was already in the list", async () => {
     const { listen } = await setup();
     await server().command("LPUSH", wakeKey("q"), "1");
     const { counter, handle } = listen("q");
@@ -55,7 +55,7 @@ describe.each(WAYS)("waiting for work by %s", (_name, way) => {
     await until(() => counter.tokens === 1);
   });
 
-  it("waits for a further queue at once although it already waits for others", async () => {
+  it("adds another queue to a wait in progress at once", async () => {
     const { listen } = await setup({ beatMs: 5000 });
     const first = listen("a");
     first.handle.arm();
@@ -69,7 +69,7 @@ describe.each(WAYS)("waiting for work by %s", (_name, way) => {
     expect(first.counter.tokens).toBe(0);
   });
 
-  it("serves a hundred queues with one socket for each group and gives each its own tokens", async () => {
+  it("serves a hundred queues on one socket per group, and routes each signal to its queue", async () => {
     const { listen } = await setup();
     const places = Array.from({ length: 100 }, (_, queue) => listen(queue));
     const groups = Math.ceil(places.length / QUEUES_PER_GROUP);
@@ -83,7 +83,7 @@ describe.each(WAYS)("waiting for work by %s", (_name, way) => {
     expect(list.filter((line) => line.includes("name=echomq:")).length).toBe(groups);
   });
 
-  it("gives the token to whoever has waited longest at the list", async () => {
+  it("gives a signal to the longest waiter", async () => {
     const { listen } = await setup();
     const [early, late] = [listen("q"), listen("q")];
     late.handle.arm();
@@ -97,7 +97,7 @@ describe.each(WAYS)("waiting for work by %s", (_name, way) => {
     await until(() => late.counter.tokens === 1);
   });
 
-  it("soon lets tokens lie when nobody is armed any more", async () => {
+  it("soon stops taking signals when no waiter is armed", async () => {
     const { listen } = await setup({ beatMs: 5000 });
     const { counter, handle } = listen("q");
     handle.arm();
@@ -109,7 +109,7 @@ describe.each(WAYS)("waiting for work by %s", (_name, way) => {
     expect(counter.tokens).toBe(0);
   });
 
-  it("still delivers a token that was on its way when the wait was taken back", async () => {
+  it("delivers a signal that was in flight when the wait was cancelled", async () => {
     const { listen } = await setup({ beatMs: 5000 });
     const { counter, handle } = listen("q");
     handle.arm();
@@ -120,7 +120,7 @@ describe.each(WAYS)("waiting for work by %s", (_name, way) => {
     await until(async () => counter.tokens === 1 || (await server().command("LLEN", wakeKey("q"))) === 1);
   });
 
-  it("closes a place only when no token can reach it, and at once when another listens there", async () => {
+  it("closes a waiter once no signal can reach it, or at once if another shares its list", async () => {
     const { listen } = await setup({ beatMs: 5000 });
     const [one, two] = [listen("q"), listen("q")];
     one.handle.arm();
@@ -139,7 +139,7 @@ describe.each(WAYS)("waiting for work by %s", (_name, way) => {
     expect([one.counter.tokens, two.counter.tokens]).toEqual([0, 0]);
   });
 
-  it("loses no token under a storm of arming, disarming and closing", async () => {
+  it("loses no signal under random arming, disarming and closing", async () => {
     const { engine, listen } = await setup();
     const counters: Counter[] = [];
     let places = Array.from({ length: 6 }, (_, at) => listen(at % 3));
@@ -175,7 +175,7 @@ describe.each(WAYS)("waiting for work by %s", (_name, way) => {
     expect(taken).toBeGreaterThan(0);
   });
 
-  it("puts back a token that comes while the engine closes", async () => {
+  it("pushes back a signal that arrives while the engine closes", async () => {
     const { engine, listen } = await setup({ beatMs: 5000 });
     const { counter, handle } = listen("q");
     handle.arm();
@@ -185,7 +185,7 @@ describe.each(WAYS)("waiting for work by %s", (_name, way) => {
     expect(counter.tokens + Number(await server().command("LLEN", wakeKey("q")))).toBe(1);
   });
 
-  it("tells everybody when the blocking socket is lost, waits again, and kills what may linger of it", async () => {
+  it("notifies all waiters of a lost socket, blocks again, and kills the stale connection", async () => {
     const { listen } = await setup();
     const armed = listen("a");
     const idle = listen("b");
@@ -199,7 +199,7 @@ describe.each(WAYS)("waiting for work by %s", (_name, way) => {
     await until(() => armed.counter.tokens === 1);
   });
 
-  it("hears again after the server was away", async () => {
+  it("resumes after an outage", async () => {
     const { engine, listen } = await setup();
     const { counter, handle } = listen("q");
     handle.arm();
@@ -210,7 +210,7 @@ describe.each(WAYS)("waiting for work by %s", (_name, way) => {
     await until(() => counter.tokens === 1);
   });
 
-  it("goes on for all other queues when the list of one is of a foreign type", async () => {
+  it("keeps serving other queues while one list has the wrong type", async () => {
     const ports = recordingPorts();
     const { listen } = await setup({ ports, beatMs: 100 });
     await server().command("SET", wakeKey("bad"), "x");
@@ -223,7 +223,7 @@ describe.each(WAYS)("waiting for work by %s", (_name, way) => {
     expect(ports.logger.messages("warn").length).toBeLessThan(5);
   });
 
-  it("gets along without the right to unblock: the beat ends the wait", async () => {
+  it("falls back to the heartbeat without the CLIENT UNBLOCK permission", async () => {
     await setup();
     await server().command(
       "ACL",

@@ -13,7 +13,7 @@ function setup(name: string, options: { readonly producerOffMs?: number } = {}) 
 }
 
 describe("a delay", () => {
-  it("longer than a timer of Node.js can wait holds, to the millisecond of the server's clock", async () => {
+  it("longer than a Node.js timer allows is exact to the millisecond on the server's clock", async () => {
     const test = setup("long");
     const delay = 2 ** 31;
     let ran = 0;
@@ -36,7 +36,7 @@ describe("a delay", () => {
     ["null", null],
   ];
 
-  it("or priority that is no number is refused before anything is written", async () => {
+  it("or priority that is not a number is rejected before any write", async () => {
     const test = setup("bad");
     for (const option of ["delay", "priority"]) {
       for (const [name, value] of bad) {
@@ -51,7 +51,7 @@ describe("a delay", () => {
     expect(await test.engine.command(["KEYS", "emq:{bad}:*"])).toEqual([]);
   });
 
-  it("ends by the server's clock, whatever producer and worker take for the time", async () => {
+  it("follows the server's clock, whatever the producer's and worker's clocks say", async () => {
     const test = setup("skewed", { producerOffMs: FIVE_MINUTES_MS });
     const seen: { readonly at: number; readonly attempt: number; readonly crashes: number }[] = [];
     const workerPorts = portsOff(-2 * 60_000);
@@ -84,7 +84,7 @@ describe("a delay", () => {
 });
 
 describe("ten jobs that fall due within 10 ms", () => {
-  it("start in that order, which is the order of their ids as well", async () => {
+  it("start in due order, which is also their ID order", async () => {
     const test = setup("ten");
     const seen: unknown[] = [];
     test.worker((job) => void seen.push(job.data), { beat: 60_000 });

@@ -15,7 +15,7 @@ function circular(): object {
 }
 
 describe("a handler that throws", () => {
-  it("anything at all leaves a job that is dead with a readable, bounded text", async () => {
+  it("any value leaves a dead job with a readable, bounded error", async () => {
     const test = new WorkerSetup(server(), "thrown");
     const thrown: Readonly<Record<string, readonly [value: unknown, text: RegExp]>> = {
       circular: [circular(), /why, self/],

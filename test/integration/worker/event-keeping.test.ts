@@ -7,10 +7,10 @@ import { Queue } from "../../../src/index.ts";
 import { useServer } from "../../server/use-server.ts";
 import { errorOf, openEngine } from "../valkey/setup-engine.ts";
 
-describe("a queue that keeps its events", () => {
+describe("a queue that stores its events", () => {
   const server = useServer();
 
-  it("still settles jobs on a server at maxmemory, and keeps what it tells of them", async () => {
+  it("still acknowledges jobs and stores their events at maxmemory", async () => {
     await server().command("FLUSHALL");
     const engine = openEngine({ connection: server().url });
     const jobs = new Jobs(engine);

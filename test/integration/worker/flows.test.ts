@@ -28,8 +28,8 @@ function setup(prefix: string) {
   return { flows, engine, queues, open, left };
 }
 
-describe("flows over two queues", () => {
-  it("run each parent once, behind all its children, and leave no key", async () => {
+describe("flows across two queues", () => {
+  it("run each parent once, after all its children, and leave no key", async () => {
     const { flows, engine, queues, open, left } = setup("plain");
     const [parents, children] = queues;
     const ended: number[] = [];
@@ -58,7 +58,7 @@ describe("flows over two queues", () => {
     for (const queue of queues) expect(await checkInvariants(engine, queue)).toEqual([]);
   });
 
-  it("come to their end although the worker that carries signals goes away at any moment", async () => {
+  it("finish even if the relaying worker stops at any moment", async () => {
     const { flows, engine, queues, open, left } = setup("torn");
     const [parents, children] = queues;
     const done = new Set<string>();
@@ -81,8 +81,8 @@ describe("flows over two queues", () => {
   });
 });
 
-describe("batches over two queues", () => {
-  it("run each callback whose time comes once, behind what it waits for, and no other", async () => {
+describe("batches across two queues", () => {
+  it("run each applicable callback once, after its jobs, and no other callback", async () => {
     const { flows, engine, queues, open } = setup("batch");
     const [calls, work] = queues;
     const seen: string[] = [];

@@ -32,46 +32,49 @@ describe.each([
 ])("an idle worker by $form", ({ args, lack }) => {
   const server = lack === undefined ? useServer({ args }) : undefined;
 
-  it.skipIf(lack !== undefined)("sends one act a beat and one wait in fifteen, whatever is scheduled", async () => {
-    if (server === undefined) throw new Error(lack);
-    const test = new WorkerSetup(server(), "idle");
-    await test.queue.addBulk(
-      Array.from({ length: 200 }, (_, at) => ({ name: "later", data: {}, opts: { delay: 3_600_000 + at } })),
-    );
-    const beatMs = 200;
-    const engine = test.openEngine(portsOff(0), 30_000, beatMs);
-    const worker = new Worker(test.name, () => {}, { connection: engine, beat: beatMs });
-    onTestFinished(() => worker.close({ timeout: 0 }));
-    await worker.waitUntilReady();
-    await until(() => worker.health().lastAnsweredAt !== undefined, "the worker never asked");
-    await pause(1000);
-    const before = await sentTo(test);
-    const startedAt = performance.now();
-    await pause(4000);
-    const after = await sentTo(test);
-    const elapsedMs = performance.now() - startedAt;
-    const beats = elapsedMs / beatMs;
-    const [acts, parks] = [after.acts - before.acts, after.parks - before.parks];
-    const commands = after.commands - before.commands;
-    console.log(`${beats.toFixed(1)} beats: ${acts} acts, ${parks} parks, ${commands} commands`);
-    expect(acts).toBeGreaterThan(1);
-    // An act that the event loop was late for is followed by one in time, and the edges may cut one off.
-    expect(acts).toBeLessThanOrEqual(beats + 3);
-    expect(parks).toBeLessThanOrEqual(beats / 15 + 2);
-    // Nobody opens a socket meanwhile, and nothing else is sent but the signs of life. The server counts what a script
-    // calls as well, so that shows with the native half only.
-    expect(after.sockets).toBe(before.sockets);
-    expect(commands).toBeGreaterThanOrEqual(acts + parks);
-    if (args.length > 0) {
-      expect(commands).toBeLessThanOrEqual(1.2 * beats + 5 + after.sockets * (elapsedMs / PING_MS + 1));
-    }
-  });
+  it.skipIf(lack !== undefined)(
+    "sends one command per heartbeat and one blocking wait in fifteen, whatever is scheduled",
+    async () => {
+      if (server === undefined) throw new Error(lack);
+      const test = new WorkerSetup(server(), "idle");
+      await test.queue.addBulk(
+        Array.from({ length: 200 }, (_, at) => ({ name: "later", data: {}, opts: { delay: 3_600_000 + at } })),
+      );
+      const beatMs = 200;
+      const engine = test.openEngine(portsOff(0), 30_000, beatMs);
+      const worker = new Worker(test.name, () => {}, { connection: engine, beat: beatMs });
+      onTestFinished(() => worker.close({ timeout: 0 }));
+      await worker.waitUntilReady();
+      await until(() => worker.health().lastAnsweredAt !== undefined, "the worker never asked");
+      await pause(1000);
+      const before = await sentTo(test);
+      const startedAt = performance.now();
+      await pause(4000);
+      const after = await sentTo(test);
+      const elapsedMs = performance.now() - startedAt;
+      const beats = elapsedMs / beatMs;
+      const [acts, parks] = [after.acts - before.acts, after.parks - before.parks];
+      const commands = after.commands - before.commands;
+      console.log(`${beats.toFixed(1)} beats: ${acts} acts, ${parks} parks, ${commands} commands`);
+      expect(acts).toBeGreaterThan(1);
+      // An act that the event loop was late for is followed by one in time, and the edges may cut one off.
+      expect(acts).toBeLessThanOrEqual(beats + 3);
+      expect(parks).toBeLessThanOrEqual(beats / 15 + 2);
+      // Nobody opens a socket meanwhile, and nothing else is sent but the signs of life. The server counts what a script
+      // calls as well, so that shows with the native half only.
+      expect(after.sockets).toBe(before.sockets);
+      expect(commands).toBeGreaterThanOrEqual(acts + parks);
+      if (args.length > 0) {
+        expect(commands).toBeLessThanOrEqual(1.2 * beats + 5 + after.sockets * (elapsedMs / PING_MS + 1));
+      }
+    },
+  );
 });
 
 describe("an idle worker", () => {
   const server = useServer();
 
-  it("finds the jobs of a producer that wakes nobody, by turn and by sweep", async () => {
+  it("finds jobs from a producer that sends no wake-up signal, by claim and by sweep", async () => {
     const test = new WorkerSetup(server(), "foreign");
     const ran: string[] = [];
     const worker = test.worker((job) => void ran.push(job.id), { beat: 200 });

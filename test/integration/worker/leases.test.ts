@@ -19,7 +19,7 @@ async function keysWith(test: WorkerSetup, id: string): Promise<unknown> {
 }
 
 describe("a job that is removed while it runs", () => {
-  it("is gone for its holder, whose completion makes no key", async () => {
+  it("cannot be completed by its worker, and no key is created", async () => {
     const test = setup("removed");
     const lost: string[] = [];
     let finish = () => {};
@@ -36,7 +36,7 @@ describe("a job that is removed while it runs", () => {
     expect(await test.queue.getJobCounts("completed", "failed")).toEqual({ completed: 0, failed: 0 });
   });
 
-  it("goes on with the next token when its id is added again, and refuses the former holder", async () => {
+  it("continues its tokens when the ID is added again, and rejects the earlier worker", async () => {
     const test = setup("again");
     const { id } = await test.queue.add("step", {});
     const first = await test.jobs.claim(test.name, 1);
@@ -53,7 +53,7 @@ describe("a job that is removed while it runs", () => {
   });
 });
 
-describe("leases that lapsed", () => {
+describe("expired leases", () => {
   /** Jobs of which a holder that is gone has the leases. */
   async function lapsed(test: WorkerSetup, count: number): Promise<string[]> {
     const added = await test.queue.addBulk(Array.from({ length: count }, () => ({ name: "step", data: {} })));
@@ -66,7 +66,7 @@ describe("leases that lapsed", () => {
     return added.map(({ id }) => id);
   }
 
-  it("are taken back in one pass, and one whose job is gone is dropped", async () => {
+  it("are recovered in one pass, and one whose job is gone is dropped", async () => {
     const test = setup("ghost");
     const ids = await lapsed(test, 11);
     await test.engine.command(["DEL", bytesOf(`emq:{${test.name}}:job:${ids[4]}`)]);
@@ -77,7 +77,7 @@ describe("leases that lapsed", () => {
     expect(await checkInvariants(test.engine, test.name)).toEqual([]);
   });
 
-  it("are taken back once each by twenty sweepers at the same instant", async () => {
+  it("are each recovered once by twenty concurrent sweepers", async () => {
     const test = setup("sweepers");
     const ids = await lapsed(test, 1000);
     const engines = Array.from({ length: 20 }, () => new WorkerSetup(server(), test.name));
@@ -98,7 +98,7 @@ describe("leases that lapsed", () => {
     expect(new Set(stalled)).toEqual(new Set([1]));
   });
 
-  it("hand their job out again at the first sweep where two lapses may be", async () => {
+  it("requeue their job at the first sweep if two stalls are allowed", async () => {
     const test = setup("once");
     const [id] = await lapsed(test, 1);
     expect(await test.jobs.sweep(test.name, { maxStalled: 2 })).toEqual({ recovered: [id], dead: [] });
@@ -110,7 +110,7 @@ describe("leases that lapsed", () => {
 });
 
 describe("a free slot", () => {
-  it("takes a job at once while the other slot is busy", async () => {
+  it("claims a job at once while the other slot is busy", async () => {
     const test = setup("slot");
     const startedAt: number[] = [];
     let release = () => {};
@@ -134,8 +134,8 @@ describe("a free slot", () => {
   });
 });
 
-describe("a job with a higher priority that failed", () => {
-  it("runs again before all that waits behind it", async () => {
+describe("a failed job with a higher priority", () => {
+  it("is retried before lower-priority jobs", async () => {
     const test = setup("priority");
     const seen: unknown[] = [];
     await test.queue.add("first", {}, { priority: 1, attempts: 2, backoff: 1 });

@@ -27,8 +27,8 @@ class Tally {
   }
 }
 
-describe("the limits of a queue", () => {
-  it("hold over four processes and let all jobs be done, also when they change meanwhile", async () => {
+describe("queue limits", () => {
+  it("hold across four processes and let all jobs finish, even if they change meanwhile", async () => {
     const test = setup("ceiling");
     const tally = new Tally();
     await test.queue.setLimits({ concurrency: 3 });
@@ -46,7 +46,7 @@ describe("the limits of a queue", () => {
     expect(tally.data).toHaveLength(200);
   });
 
-  it("let no more start in a window than they may, over four processes, and lose none", async () => {
+  it("start no more jobs per window than allowed across four processes, and lose none", async () => {
     const test = setup("rate");
     const tally = new Tally();
     await test.queue.setLimits({ rate: { max: 25, duration: "1h" } });
@@ -63,7 +63,7 @@ describe("the limits of a queue", () => {
     expect(new Set(tally.data.map((data) => JSON.stringify(data))).size).toBe(100);
   });
 
-  it("end by themselves, in order, without a beat of the worker", async () => {
+  it("release jobs in order without waiting for a heartbeat", async () => {
     const test = setup("ends");
     const tally = new Tally();
     await test.queue.setLimits({ rate: { max: 1, duration: 50 } });
@@ -81,7 +81,7 @@ describe("the limits of a queue", () => {
     expect(attempts).toEqual([1, 1, 1, 1, 1]);
   });
 
-  it("that a handler asks for put its job first again", async () => {
+  it("requested by a handler put its job back at the front", async () => {
     const test = setup("asked");
     const order: unknown[] = [];
     await test.queue.addBulk(["p1", "p2"].map((name) => ({ name, data: {} })));
@@ -97,8 +97,8 @@ describe("the limits of a queue", () => {
   });
 });
 
-describe("the rates of lanes and names", () => {
-  it("give each of ten lanes its one job, then its next", async () => {
+describe("lane and name rates", () => {
+  it("give each of ten lanes one job per window", async () => {
     const test = setup("lanes");
     const tally = new Tally();
     const lanes = Array.from({ length: 10 }, (_, at) => `g${at}`);
@@ -113,7 +113,7 @@ describe("the rates of lanes and names", () => {
     await until(() => tally.data.length === 20, "all jobs");
   });
 
-  it("keep 10,000 jobs of a name back while ten others run, and tell of themselves", async () => {
+  it("hold back 10,000 jobs of one name while ten others run, and are reported", async () => {
     const test = setup("names");
     const tally = new Tally();
     await test.queue.setLimits({ names: { mail: { max: 1, duration: "1h" } } });

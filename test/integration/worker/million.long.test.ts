@@ -37,7 +37,7 @@ async function infoOf(pattern: RegExp): Promise<number> {
 const usedBytes = () => infoOf(/used_memory:(\d+)/);
 const actCount = () => infoOf(/cmdstat_evalsha:calls=(\d+)/);
 
-it("costs a job no more acts and bytes among a million than among a thousand", async () => {
+it("a job costs no more commands and bytes among a million jobs than among a thousand", async () => {
   const engine = openEngine();
   const queue = new Queue<{ job: { at: number; text: string } }>("million", { connection: engine });
   const fill = async (from: number, to: number) => {

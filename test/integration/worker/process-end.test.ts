@@ -30,7 +30,7 @@ function start(url: string, does: "idle" | "signal" | "stuck") {
 }
 
 describe("a process with a queue and workers", () => {
-  it("ends once all is closed, with a server and with none", async () => {
+  it("exits once everything is closed, with and without a server", async () => {
     const away = `valkey://127.0.0.1:${await freePort()}`;
     for (const url of [server().url, away]) {
       const { ended, lines } = start(url, "idle");
@@ -39,7 +39,7 @@ describe("a process with a queue and workers", () => {
     }
   }, 120_000);
 
-  it("that hears SIGTERM finishes what it runs, and ends", async () => {
+  it("finishes running jobs and exits on SIGTERM", async () => {
     const queue = new Queue("close", { connection: server().url });
     onTestFinished(() => queue.close());
     const { child, ready, ended, lines } = start(server().url, "signal");
@@ -53,7 +53,7 @@ describe("a process with a queue and workers", () => {
     await Promise.all((await queue.getJobs("pending")).map((job) => job.remove()));
   }, 120_000);
 
-  it("gives back at the deadline what does not end, and ends as well", async () => {
+  it("requeues unfinished jobs at the deadline and exits", async () => {
     const queue = new Queue("close", { connection: server().url });
     onTestFinished(() => queue.close());
     const before = await queue.getJobCounts("completed", "failed");
@@ -65,7 +65,7 @@ describe("a process with a queue and workers", () => {
     expect(await queue.getJobCounts("completed", "failed")).toEqual(before);
   }, 120_000);
 
-  it("ends at once at a second signal", async () => {
+  it("exits at once on a second signal", async () => {
     const { child, ready, ended } = start(server().url, "signal");
     await ready;
     child.kill("SIGINT");

@@ -78,7 +78,7 @@ describe("a thousand queues in one process", () => {
 });
 
 describe("jobs of 1 MiB", () => {
-  it("pass through a heap that holds less than half of them, since an add is told to wait", async () => {
+  it("pass through a heap smaller than half their total, because adds apply backpressure", async () => {
     const jobs = 200;
     const pendingMax = 8;
     const heap = ["--max-old-space-size=96", large, server().url, "large", String(jobs), String(pendingMax)];

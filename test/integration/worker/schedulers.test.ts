@@ -11,7 +11,7 @@ const PATIENCE = { timeout: 60_000, interval: 20 };
 
 const server = useServer();
 
-it("a pattern without a zone is of UTC, whatever the zone of the host that registers it", () => {
+it("a pattern without a time zone uses UTC, whatever the client's zone", () => {
   const told = ["Asia/Tokyo", "America/New_York", "UTC"].map((zone) => {
     const env = { ...process.env, TZ: zone };
     const text = execFileSync(process.execPath, [child, server().url, "zoned"], { env, encoding: "utf8" });
@@ -21,7 +21,7 @@ it("a pattern without a zone is of UTC, whatever the zone of the host that regis
   for (const { nextAt } of told) expect(nextAt).toMatch(/^\d{4}-01-01T06:00:00\.000Z$/);
 });
 
-it("a scheduler alone fires, also one that is made after it began, and a worker runs the jobs", async () => {
+it("a standalone Scheduler fires existing and new schedulers, and a worker runs the jobs", async () => {
   const connection = server().url;
   const scheduler = new Scheduler(["alone"], { connection, beat: "60s" });
   const queue = new Queue("alone", { connection });

@@ -32,8 +32,8 @@ async function timed(promise: Promise<unknown>): Promise<number> {
 /** What a close may take beyond its deadline by its promise, and ten times that for a machine with much to do. */
 const LATE_MS_MAX = 10 * CLOSE_FLUSH_MS_MAX;
 
-describe("a worker that is closed", () => {
-  it("finishes a job although its server is away for a while, and runs it once", async () => {
+describe("closing a worker", () => {
+  it("finishes a job once despite a short outage", async () => {
     const own = await ownServer();
     const test = new WorkerSetup(own, "away");
     let runs = 0;
@@ -61,7 +61,7 @@ describe("a worker that is closed", () => {
   }, 120_000);
 
   it.each(["succeeds", "throws"])(
-    "goes on renewing a lease that a handler outlives, which %s and runs once",
+    "keeps renewing the lease of a long handler, which %s and runs once",
     async (how) => {
       const test = setup(`outlives-${how}`);
       let runs = 0;
@@ -88,7 +88,7 @@ describe("a worker that is closed", () => {
     120_000,
   );
 
-  it("right after the last of a hundred handlers has acknowledged all of them", async () => {
+  it("acknowledges all of a hundred handlers that have just finished", async () => {
     const test = setup("acks");
     let runs = 0;
     let closed: Promise<void> | undefined;
@@ -112,7 +112,7 @@ describe("a worker that is closed", () => {
     expect(runs).toBe(100);
   });
 
-  it("gives back exactly once what it held, and spends no attempt", async () => {
+  it("requeues each held job exactly once, without using an attempt", async () => {
     const test = setup("back");
     let runs = 0;
     const worker = test.worker(
@@ -131,7 +131,7 @@ describe("a worker that is closed", () => {
     expect(jobs.filter((job) => job?.interruptions === 1 && job.failures === 0)).toHaveLength(5);
   });
 
-  it("while a handler defers its job lets go of it, once", async () => {
+  it("releases a job once if its handler snoozes meanwhile", async () => {
     const test = setup("defers");
     const { DelayedError } = await import("../../../src/features/retry/control-error.ts");
     let runs = 0;
@@ -148,7 +148,7 @@ describe("a worker that is closed", () => {
     expect(active).toBe(0);
   });
 
-  it("while it starts, or twice, ends all the same, and its neighbour in the process works on", async () => {
+  it("works during startup or twice, and does not affect another worker in the process", async () => {
     const test = setup("twice");
     const seen: unknown[] = [];
     const early = test.worker(() => {});
@@ -161,8 +161,8 @@ describe("a worker that is closed", () => {
   });
 });
 
-describe("a worker whose server does not answer", () => {
-  it("ends by its deadline where there never was a server", async () => {
+describe("closing a worker whose server does not reply", () => {
+  it("meets its deadline if the server was never reachable", async () => {
     const port = await freePort();
     const worker = new Worker("q", () => {}, { connection: `valkey://127.0.0.1:${port}` });
     worker.on("error", () => {});
@@ -171,7 +171,7 @@ describe("a worker whose server does not answer", () => {
   });
 
   it.each(["idle", "busy"])(
-    "ends by its deadline where the server froze, %s",
+    "meets its deadline if the server froze, %s",
     async (how) => {
       const own = await ownServer();
       const test = new WorkerSetup(own, "frozen");
@@ -192,7 +192,7 @@ describe("a worker whose server does not answer", () => {
     120_000,
   );
 
-  it("ends by its deadline where the server was killed under its hands", async () => {
+  it("meets its deadline if the server was killed while jobs ran", async () => {
     const own = await ownServer();
     const test = new WorkerSetup(own, "killed");
     let runs = 0;
@@ -213,7 +213,7 @@ describe("a worker whose server does not answer", () => {
 });
 
 describe("five workers on empty queues", () => {
-  it("pause one after the other, none waiting for its blocking read", async () => {
+  it("pause in turn without waiting for their blocking reads", async () => {
     const tests = [1, 2, 3, 4, 5].map((at) => setup(`empty-${at}`));
     const workers = tests.map((test) => test.worker(() => {}, { beat: 60_000 }));
     await Promise.all(workers.map((worker) => worker.waitUntilReady()));

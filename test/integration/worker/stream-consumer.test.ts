@@ -6,7 +6,7 @@ import { StreamConsumerCore } from "../../../src/features/stream/stream-consumer
 import { useServer } from "../../server/use-server.ts";
 import { openEngine, until, WAYS } from "../valkey/setup-engine.ts";
 
-describe.each(WAYS)("streams by %s", (_name, way) => {
+describe.each(WAYS)("streams with %s", (_name, way) => {
   const server = useServer();
   const setup = async () => {
     await server().command("FLUSHALL");
@@ -31,7 +31,7 @@ describe.each(WAYS)("streams by %s", (_name, way) => {
   };
   const pending = async () => Number(((await server().command("XPENDING", "emq:{q}:stream:s", "g")) as unknown[])[0]);
 
-  it("hands every record to a group once, over consumers of two connections", async () => {
+  it("deliver every record once to a group with consumers on two connections", async () => {
     const { stream, consume } = await setup();
     const [one, other]: [string[], string[]] = [[], []];
     const consumers = [consume(one), consume(other)];
@@ -46,7 +46,7 @@ describe.each(WAYS)("streams by %s", (_name, way) => {
     for (const consumer of consumers) await consumer.close();
   });
 
-  it("goes on after every connection was broken, in a group and behind it", async () => {
+  it("resume after all connections break, with and without a group", async () => {
     const { stream, consume } = await setup();
     const handled: string[] = [];
     const consumer = consume(handled);

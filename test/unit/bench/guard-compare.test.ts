@@ -21,7 +21,7 @@ describe("compare", () => {
 });
 
 describe("guardTable", () => {
-  it("shows what it was, what it is, the change, and how many have grown", () => {
+  it("shows the old and new values, the change, and the number of regressions", () => {
     const text = guardTable(compare(baseline, { "add lua: commands a job": 2, "add: server time": 0.5 }), [
       "no native",
     ]);

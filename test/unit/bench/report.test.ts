@@ -21,7 +21,7 @@ describe("spread", () => {
     expect(spread(values)).toEqual(expected);
   });
 
-  it("leaves the runs in their order", () => {
+  it("does not reorder the runs", () => {
     const values = [3, 1, 2];
     spread(values);
     expect(values).toEqual([3, 1, 2]);
@@ -37,7 +37,7 @@ describe("a row", () => {
     expect(ofBoth(time, "p99", [0.6], [1])).toMatchObject({ ratio: 0.6 });
   });
 
-  it("gives no ratio where there is no peer, and no figure where no run has one", () => {
+  it("gives no ratio without a peer, and no figure without a run", () => {
     const { figures } = rowResult(speed, { lua: [{ perSecond: 5 }], embedded: [] });
     expect(figures).toEqual([{ column: "lua", figure: "perSecond", runs: 1, median: 5, min: 5, max: 5 }]);
   });
@@ -68,7 +68,7 @@ describe("the table", () => {
     expect(text).not.toContain("busy");
   });
 
-  it("owns up to a busy machine and to a quick run", () => {
+  it("flags a busy machine and a quick run", () => {
     const text = tableOf(machineOf({ ...versions, isQuick: true, isBusy: true, load: 7.5 }), [row]);
     expect(text).toContain("busy with other work (load 7.5)");
     expect(text).toContain("quick run");

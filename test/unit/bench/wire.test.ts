@@ -13,7 +13,7 @@ describe("a reply", () => {
     ["*-1\r\n", null],
     ["*0\r\n", []],
     ["*3\r\n:1\r\n*1\r\n$1\r\nx\r\n$-1\r\n", [1, ["x"], null]],
-  ])("%j is read whole, and not before it is there", (text, expected) => {
+  ])("%j is parsed only once it is complete", (text, expected) => {
     const cursor = { text: `${text}:7\r\n`, at: 0 };
     expect(readReply(cursor)).toEqual(expected);
     expect(cursor.at).toBe(text.length);
@@ -23,7 +23,7 @@ describe("a reply", () => {
     }
   });
 
-  it("that refuses is an error with its text", () => {
+  it("that is an error is thrown with its text", () => {
     expect(readReply({ text: "-ERR no such key\r\n", at: 0 })).toEqual(new Error("ERR no such key"));
   });
 });

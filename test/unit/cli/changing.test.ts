@@ -8,7 +8,7 @@ import { setupStore } from "./store.ts";
 const ABSENT = "JOB0Nb1VTbfnu4";
 
 describe("one job", () => {
-  it("is removed", async () => {
+  it("can be removed", async () => {
     const { run, runJson, queue } = setupStore();
     const { id } = await queue.add("welcome", {});
     expect(await run(["remove", "mail", id])).toEqual({ code: 0, out: `ok  ${id} was removed\n`, err: "" });
@@ -19,7 +19,7 @@ describe("one job", () => {
     });
   });
 
-  it("that is locked is removed by force only", async () => {
+  it("needs force to be removed while locked", async () => {
     const { run, queue, engine } = setupStore();
     const { id } = await queue.add("welcome", {});
     await engine.command(["HSET", `emq:{mail}:job:${id}`, "lock", "1"]);
@@ -30,7 +30,7 @@ describe("one job", () => {
     expect((await run(["remove", "mail", id, "--force"])).code).toBe(0);
   });
 
-  it("is promoted when it is scheduled", async () => {
+  it("can be promoted when scheduled", async () => {
     const { run, runJson, queue } = setupStore();
     const { id } = await queue.add("welcome", {}, { delay: "1h" });
     expect(await run(["promote", "mail", id])).toEqual({ code: 0, out: `ok  ${id} is now pending\n`, err: "" });
@@ -38,7 +38,7 @@ describe("one job", () => {
     expect((await runJson(["promote", "mail", id])).json).toMatchObject({ outcome: "not_scheduled" });
   });
 
-  it("that is scheduled falls due at another time", async () => {
+  it("can be rescheduled", async () => {
     const { run, runJson, queue, jobs } = setupStore();
     const { id } = await queue.add("welcome", {}, { delay: "1h" });
     expect(await run(["delay", "mail", id, "1d"])).toEqual({ code: 0, out: `ok  ${id} is due in 1d\n`, err: "" });
@@ -48,7 +48,7 @@ describe("one job", () => {
     expect(await runJson(["delay", "mail", id, "5m"])).toMatchObject({ code: 1, json: { outcome: "not_scheduled" } });
   });
 
-  it("that waits gets another priority, flat or in a lane", async () => {
+  it("can get another priority, with or without a lane", async () => {
     const { run, runJson, queue, jobs } = setupStore();
     const { id: first } = await queue.add("welcome", {});
     const { id: second } = await queue.add("welcome", {});
@@ -71,7 +71,7 @@ describe("one job", () => {
     expect(await runJson(args)).toMatchObject({ code: 2, json: { error: { code: expected } } });
   });
 
-  it("is removed by cancel while it waits, and marked with the reason while it runs", async () => {
+  it("is removed by cancel while waiting, and marked with the reason while running", async () => {
     const { run, runJson, queue, jobs } = setupStore();
     const first = await queue.add("welcome", {});
     expect((await run(["cancel", "mail", first.id])).out).toBe(`removed  ${first.id} was removed before it started\n`);
@@ -83,7 +83,7 @@ describe("one job", () => {
     expect((await jobs.getRow("mail", second.id))?.get("cancel")).toBe("wrong address");
   });
 
-  it("is not cancelled for a reason that is too long", async () => {
+  it("is not cancelled if the reason is too long", async () => {
     const { runJson, queue, jobs } = setupStore();
     const { id } = await queue.add("welcome", {});
     const told = await runJson(["cancel", "mail", id, "--reason", "x".repeat(5000)]);
@@ -91,7 +91,7 @@ describe("one job", () => {
     expect(await jobs.getState("mail", id)).toBe("pending");
   });
 
-  it("that is dead waits again", async () => {
+  it("can be retried when dead", async () => {
     const { run, queue, addDead } = setupStore();
     const id = await addDead();
     expect(await run(["retry", "mail", id])).toEqual({ code: 0, out: `ok  ${id} was requeued\n`, err: "" });
@@ -100,7 +100,7 @@ describe("one job", () => {
   });
 
   it.each([["remove"], ["promote"], ["cancel"], ["retry"], ["delay", "5m"], ["priority", "3"]])(
-    "that is not there lets %s end with 1",
+    "makes %s exit with 1 if it does not exist",
     async (command, ...rest) => {
       const { run, runJson } = setupStore();
       const { code, out } = await run([command, "mail", ABSENT, ...rest]);
@@ -127,7 +127,7 @@ describe("retry --all", () => {
     return store;
   }
 
-  it("lets every dead job wait again, in slices, and tells how far it is", async () => {
+  it("retries every dead job in slices, and reports progress", async () => {
     const { run, queue } = await setupDead(1700);
     const { code, out } = await run(["retry", "mail", "--all"]);
     expect(code).toBe(0);
@@ -135,14 +135,14 @@ describe("retry --all", () => {
     expect(await queue.getJobCounts("dead", "pending")).toEqual({ dead: 0, pending: 1700 });
   });
 
-  it("is one JSON document, also when there is none", async () => {
+  it("prints one JSON document, even without dead jobs", async () => {
     const { runJson } = setupStore();
     const { code, json } = await runJson(["retry", "mail", "--all"]);
     expect(code).toBe(0);
     expect(json).toEqual({ queue: "mail", retried: 0, isInterrupted: false });
   });
 
-  it("takes up no job twice that dies again at once", async () => {
+  it("does not retry a job twice if it dies again at once", async () => {
     const { runJson, jobs, openEngine } = await setupDead(700);
     const dying = openEngine({ url: "", isReadonly: false, wireVersion: undefined, logger: console });
     const act = dying.act.bind(dying);
@@ -162,7 +162,7 @@ describe("retry --all", () => {
     expect(await jobs.getCounts("mail", ["dead"])).toEqual({ dead: 700 });
   });
 
-  it("ends between two slices at Ctrl-C with 130", async () => {
+  it("stops between slices on Ctrl-C and exits with 130", async () => {
     const { openEngine, queue } = await setupDead(1700);
     const host = fakeHost({ env: { ECHOMQ_URL: "valkey://store" } });
     const engine = openEngine({ url: "", isReadonly: false, wireVersion: undefined, logger: console });
@@ -177,7 +177,7 @@ describe("retry --all", () => {
     expect((await queue.getJobCounts("dead")).dead).toBe(1600);
   });
 
-  it.each([[[]], [["--all", ABSENT]]])("needs an id or --all, not %j", async (rest) => {
+  it.each([[[]], [["--all", ABSENT]]])("needs an ID or --all, not %j", async (rest) => {
     const { runJson } = setupStore();
     const { code, json } = await runJson(["retry", "mail", ...rest]);
     expect(code).toBe(2);
@@ -186,7 +186,7 @@ describe("retry --all", () => {
 });
 
 describe("a queue", () => {
-  it("is paused and resumed", async () => {
+  it("can be paused and resumed", async () => {
     const { run, runJson, queue } = setupStore();
     expect((await run(["pause", "mail"])).out).toBe("paused: no job starts until it is resumed\n");
     expect(await queue.isPaused()).toBe(true);

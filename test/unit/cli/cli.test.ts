@@ -19,39 +19,39 @@ describe("help and version", () => {
     expect(err).toBe("");
   });
 
-  it.each([...COMMANDS, "id mint"])("explains %s with its --json", async (command) => {
+  it.each([...COMMANDS, "id mint"])("documents %s and its --json", async (command) => {
     const { code, out } = await run([...command.split(" "), "--help"]);
     expect(code).toBe(0);
     expect(out).toContain(`Usage: echomq ${command}`);
     expect(out).toContain("--json");
   });
 
-  it.each(commandPaths())("shows of %s an example, and how to get JSON", async (path) => {
+  it.each(commandPaths())("shows an example for %s, and how to get JSON", async (path) => {
     const { code, out } = await run([...path.split(" "), "--help"]);
     expect(code).toBe(0);
     expect(out).toContain("--json");
     expect(out).toMatch(new RegExp(`\\nExamples?:\\n(?: {2}.*\\n)*.*echomq ${path.split(" ")[0]}`));
   });
 
-  it("names every state that a command takes", async () => {
+  it("names every state that a command accepts", async () => {
     for (const state of ["pending", "active", "scheduled", "awaiting_children", "dead", "completed"]) {
       expect((await run(["jobs", "--help"])).out).toContain(`"${state}"`);
     }
     expect((await run(["clean", "--help"])).out).not.toContain('"active"');
   });
 
-  it("tells of another name of a command", async () => {
+  it("shows command aliases", async () => {
     expect((await run(["--help"])).out).toContain("jobs|list");
     expect((await run(["list", "--help"])).out).toContain("Usage: echomq jobs|list");
   });
 
-  it("knows its version", async () => {
+  it("prints the version", async () => {
     const { version } = JSON.parse(readFileSync("package.json", "utf8")) as { version: string };
     expect(await run(["--version"])).toEqual({ code: 0, out: `${version}\n`, err: "" });
   });
 });
 
-describe("a command line that cannot be understood", () => {
+describe("an invalid command line", () => {
   it.each([
     [[], ""],
     [["demos"], "unknown command 'demos'"],
@@ -70,7 +70,7 @@ describe("a command line that cannot be understood", () => {
     [["demo", "--concurrency", "many"], "integer from 1 to 1000"],
     [["demo", "--url", "http://localhost"], "http"],
     [["conformance", "--url", "nowhere"], "Invalid connection URL"],
-  ])("%j ends with 2 and says why", async (args, words) => {
+  ])("%j exits with 2 and says why", async (args, words) => {
     const { code, out, err } = await run(args);
     expect(code).toBe(2);
     expect(err).toContain(words);
@@ -83,12 +83,12 @@ describe("a command line that cannot be understood", () => {
     [["id", "mint", "--colour"], "echomq id mint"],
     [["demos"], "echomq"],
     [["key", "--colour"], "echomq key"],
-  ])("%j ends with where the right one is to be found", async (args, command) => {
+  ])("%j points to the help", async (args, command) => {
     const { err } = await run(args);
     expect(err.trimEnd().split("\n").at(-1)).toBe(`(run ${command} --help for usage)`);
   });
 
-  it("is one JSON document with --json", async () => {
+  it("prints one JSON document with --json", async () => {
     for (const args of [["key"], ["key", "--colour"], ["id", "mint", "job"]]) {
       const { code, json, err } = await runJson(args);
       expect(code).toBe(2);
@@ -98,8 +98,8 @@ describe("a command line that cannot be understood", () => {
   });
 });
 
-describe("what is typed behind --", () => {
-  it("is no option, not even --json", async () => {
+describe("arguments after --", () => {
+  it("are never options, not even --json", async () => {
     const { code, out, err } = await run(["key", "--", "orders", "--json"]);
     expect([code, err]).toEqual([1, ""]);
     expect(out).toContain("no command accepts the type");
@@ -107,7 +107,7 @@ describe("what is typed behind --", () => {
 });
 
 describe("colours", () => {
-  it("stand on a terminal and nowhere else", async () => {
+  it("are used only on a terminal", async () => {
     const args = ["key", "orders", "pending"];
     expect((await run(args, { columns: 80 })).out).toContain(ESCAPE);
     expect((await run(args)).out).not.toContain(ESCAPE);

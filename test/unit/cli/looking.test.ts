@@ -7,7 +7,7 @@ import { setupStore } from "./store.ts";
 const ABSENT = "JOB0Nb1VTbfnu4";
 
 describe("counts", () => {
-  it("uses the words of the wire and tells of a pause", async () => {
+  it("use the protocol's state names and report a pause", async () => {
     const { run, runJson, queue, addDead } = setupStore();
     await addDead();
     await queue.add("welcome", {}, { delay: "5m" });
@@ -24,7 +24,7 @@ describe("counts", () => {
     });
   });
 
-  it("tell the age of the oldest job that waits, and what ended lately, when they are asked", async () => {
+  it("include the oldest waiting job's age and recent throughput on request", async () => {
     const { run, runJson, queue, addDead } = setupStore();
     expect((await run(["counts", "mail", "--oldest"])).out).toContain("  oldest     none\n");
     expect((await runJson(["counts", "mail", "--oldest"])).json).toMatchObject({ oldestPendingAgeMs: null });
@@ -49,7 +49,7 @@ describe("counts", () => {
     expect((await run(["counts", "mail", "--overview"])).out).toContain("  pending            2\n");
   });
 
-  it("are zero for a queue that has nothing left", async () => {
+  it("are zero for an empty queue", async () => {
     const { runJson } = setupStore();
     const { code, json } = await runJson(["counts", "mail"]);
     expect(code).toBe(0);
@@ -65,7 +65,7 @@ describe("jobs", () => {
     return { ...store, ids: jobs.map(({ id }) => id) };
   }
 
-  it("lists a page of what runs next, with the command for the next page", async () => {
+  it("lists the next jobs to run, with the command for the next page", async () => {
     const { run, ids } = await setupPage();
     const { code, out } = await run(["jobs", "mail", "pending", "--limit", "2"]);
     const lines = out.split("\n");
@@ -78,32 +78,29 @@ describe("jobs", () => {
     ]);
   });
 
-  it.each(["first", "last"])(
-    "goes through all pages from the %s, each job once, and ends with the list",
-    async (from) => {
-      const { runJson, ids, queue } = await setupPage();
-      const seen: string[] = [];
-      const rest: string[] = [];
-      for (;;) {
-        const { json } = await runJson(["list", "mail", "--state", "pending", "--limit", "2", "--from", from, ...rest]);
-        const page = json as { next: string | null; total: number; jobs: { id: string }[] };
-        seen.push(...page.jobs.map(({ id }) => id));
-        if (page.next === null) break;
-        // Whoever leaves from the front moves no place behind it.
-        await queue.remove(page.jobs[0]?.id ?? "");
-        rest.splice(0, 2, "--cursor", page.next);
-      }
-      expect(seen).toEqual(from === "first" ? ids : [...ids].reverse());
-    },
-  );
+  it.each(["first", "last"])("pages from the %s through every job exactly once", async (from) => {
+    const { runJson, ids, queue } = await setupPage();
+    const seen: string[] = [];
+    const rest: string[] = [];
+    for (;;) {
+      const { json } = await runJson(["list", "mail", "--state", "pending", "--limit", "2", "--from", from, ...rest]);
+      const page = json as { next: string | null; total: number; jobs: { id: string }[] };
+      seen.push(...page.jobs.map(({ id }) => id));
+      if (page.next === null) break;
+      // Whoever leaves from the front moves no place behind it.
+      await queue.remove(page.jobs[0]?.id ?? "");
+      rest.splice(0, 2, "--cursor", page.next);
+    }
+    expect(seen).toEqual(from === "first" ? ids : [...ids].reverse());
+  });
 
-  it("has no next page when a page ends with the list", async () => {
+  it("offers no next page if the list ends with the page", async () => {
     const { runJson } = await setupPage();
     const { json } = await runJson(["jobs", "mail", "pending", "--limit", "5"]);
     expect(json).toMatchObject({ total: 5, jobs: { length: 5 }, next: null });
   });
 
-  it("can be typed on from its last line, whatever the names", async () => {
+  it("prints a next-page command that works for any queue or lane name", async () => {
     const { run, queue } = setupStore();
     for (let n = 0; n < 3; n++) await queue.add("welcome", { n }, { lane: "it's me" });
     const first = await run(["jobs", "mail", "pending", "--lane", "it's me", "--limit", "1", "--full"]);
@@ -126,7 +123,7 @@ describe("jobs", () => {
     expect(second.out).toContain("1 of 3 pending jobs in the lane\n");
   });
 
-  it("lists the newest of the dead first, by two names", async () => {
+  it("lists dead jobs newest first, under either state name", async () => {
     const { run, runJson, addDead } = setupStore();
     const ids = [await addDead(), await addDead(), await addDead()];
     const idsOf = (json: unknown) => (json as { jobs: { id: string }[] }).jobs.map(({ id }) => id);
@@ -139,7 +136,7 @@ describe("jobs", () => {
     );
   });
 
-  it("lists jobs that are kept after their end", async () => {
+  it("lists retained completed jobs", async () => {
     const { runJson, queue, jobs } = setupStore();
     const { id } = await queue.add("welcome", {});
     const claimed = await jobs.claim("mail", 30_000);
@@ -148,7 +145,7 @@ describe("jobs", () => {
     expect(json).toMatchObject({ state: "completed", total: 1, jobs: [{ id, state: "completed" }] });
   });
 
-  it("lists by age, over as many pages as it takes", async () => {
+  it("lists by age across pages", async () => {
     const { run, runJson, ids } = await setupPage();
     const old = await runJson(["jobs", "mail", "pending", "--older-than", "1h", "--limit", "2"]);
     expect(old.json).toMatchObject({ total: 5, jobs: [], next: null });
@@ -169,7 +166,7 @@ describe("jobs", () => {
     );
   });
 
-  it("shows why jobs are dead, in lines that fit", async () => {
+  it("shows dead jobs' errors, truncated to the terminal width", async () => {
     const { run, addDead } = setupStore();
     await addDead();
     const wide = await run(["jobs", "mail", "dead"], { columns: 200 });
@@ -181,7 +178,7 @@ describe("jobs", () => {
     expect(full.out).toContain("no such address");
   });
 
-  it("says that there are none", async () => {
+  it("reports an empty list", async () => {
     const { run } = setupStore();
     expect(await run(["jobs", "mail", "active"])).toEqual({ code: 0, out: "none of 0 active jobs\n", err: "" });
   });
@@ -191,7 +188,7 @@ describe("jobs", () => {
     ["delayed", "use scheduled"],
     ["failed", "use dead"],
     ["toString", "use pending, active, scheduled, awaiting_children, dead, completed"],
-  ])("refuses the word %s with the word to use", async (word, advice) => {
+  ])("rejects the state %s and suggests the right one", async (word, advice) => {
     const { run } = setupStore();
     const { code, err } = await run(["jobs", "mail", word]);
     expect(code).toBe(2);
@@ -208,7 +205,7 @@ describe("jobs", () => {
     [["pending", "--lane", ""], "invalid_lane"],
     [["pending", "--state", "pending"], "usage"],
     [[], "usage"],
-  ])("refuses %j with %s", async (rest, expected) => {
+  ])("rejects %j with %s", async (rest, expected) => {
     const { runJson } = setupStore();
     const { code, json } = await runJson(["jobs", "mail", ...rest]);
     expect(code).toBe(2);
@@ -217,7 +214,7 @@ describe("jobs", () => {
 });
 
 describe("queues", () => {
-  it("lists names, one a line, so that they can be piped on", async () => {
+  it("prints one name per line", async () => {
     const { run, runJson, queue, engine } = setupStore({ isBare: true });
     expect(await run(["queues"])).toEqual({ code: 0, out: "no queues found\n", err: "" });
     expect((await runJson(["queues"])).json).toEqual({ queues: [] });
@@ -228,7 +225,7 @@ describe("queues", () => {
     expect((await runJson(["queues"])).json).toEqual({ queues: [{ queue: "mail" }, { queue: "other" }] });
   });
 
-  it("counts what is in them", async () => {
+  it("prints their job counts", async () => {
     const { run, runJson, queue, addDead } = setupStore();
     await addDead();
     await queue.add("welcome", {}, { lane: "acme" });
@@ -243,7 +240,7 @@ describe("queues", () => {
     });
   });
 
-  it("finds queues that are in no list by looking through all keys", async () => {
+  it("finds unregistered queues by scanning keys", async () => {
     const { run, queue, engine } = setupStore();
     await queue.add("welcome", {});
     await engine.command(["ZADD", "emq:{foreign}:pending", "0", ABSENT]);
@@ -253,7 +250,7 @@ describe("queues", () => {
 });
 
 describe("job", () => {
-  it("shows everything that applies to it", async () => {
+  it("shows every field that applies", async () => {
     const { run, runJson, queue } = setupStore();
     const { id } = await queue.add("welcome", { to: "ada" }, { priority: 3, lane: "eu", attempts: 5, delay: "1h" });
     const { code, out } = await run(["job", "mail", id]);
@@ -279,7 +276,7 @@ describe("job", () => {
     });
   });
 
-  it("cuts its payload at the width, and with --full nothing", async () => {
+  it("truncates the payload to the terminal width, unless --full is given", async () => {
     const { run, queue } = setupStore();
     const { id } = await queue.add("welcome", { text: "x".repeat(500) });
     const cut = (await run(["job", "mail", id], { columns: 60 })).out.split("\n");
@@ -297,7 +294,7 @@ describe("job", () => {
     expect((await run(["job", "mail", ABSENT, "--full"])).out).toMatch(/Error: no\n {16}at send /);
   });
 
-  it("moves no cursor with what it shows", async () => {
+  it("escapes terminal control characters", async () => {
     const { run, jobs } = setupStore();
     await jobs.enqueue("mail", ABSENT, "\u001b[2J\u0007 no JSON");
     const { out } = await run(["job", "mail", ABSENT], { columns: 80 });
@@ -305,7 +302,7 @@ describe("job", () => {
     expect(out).not.toContain("\u0007");
   });
 
-  it("gives bytes that are no JSON as base64, and their number to people", async () => {
+  it("prints non-JSON bytes as base64 in JSON, and as a byte count in text", async () => {
     const { run, runJson, jobs } = setupStore();
     await jobs.enqueue("mail", ABSENT, new Uint8Array([0, 255, 1]));
     expect((await runJson(["job", "mail", ABSENT])).json).toMatchObject({ payloadBase64: "AP8B" });
@@ -329,7 +326,7 @@ describe("job", () => {
     expect((await run(["job", "mail", ABSENT])).out).toContain("parent    JOB0Nb1VTbfnu5");
   });
 
-  it("that is not there ends with 1", async () => {
+  it("exits with 1 for a missing job", async () => {
     const { run, runJson } = setupStore();
     expect(await run(["job", "mail", ABSENT])).toEqual({
       code: 1,
@@ -359,7 +356,7 @@ describe("logs", () => {
     });
   });
 
-  it("of a job that is not there end with 1", async () => {
+  it("exit with 1 for a missing job", async () => {
     const { run, runJson } = setupStore();
     const { code, out, err } = await run(["logs", "mail", ABSENT]);
     expect([code, out]).toEqual([1, ""]);
@@ -369,7 +366,7 @@ describe("logs", () => {
 });
 
 describe("explain", () => {
-  it("says what keeps a job from running, the nearest reason first", async () => {
+  it("lists what blocks a job, most immediate reason first", async () => {
     const { run, runJson, queue } = setupStore();
     const { id } = await queue.add("welcome", {});
     await queue.pause();
@@ -395,7 +392,7 @@ describe("explain", () => {
     expect(out).not.toContain("\u001b");
   });
 
-  it("ends with 1 for a job that is not there", async () => {
+  it("exits with 1 for a missing job", async () => {
     const { run, runJson } = setupStore();
     const { code, out } = await run(["explain", "mail", ABSENT]);
     expect(code).toBe(1);
@@ -408,7 +405,7 @@ describe("explain", () => {
 });
 
 describe("workers", () => {
-  it("are listed, the one that asked last first", async () => {
+  it("are listed with the most recently seen first", async () => {
     const { run, runJson, jobs } = setupStore();
     expect((await run(["workers", "mail"])).out).toBe("no workers found for this queue\n");
     const ask = (worker: string, concurrency: number, names?: readonly string[]) =>
@@ -428,7 +425,7 @@ describe("workers", () => {
     });
   });
 
-  it("can be paused one by one, which they hear with their next turn, and resumed", async () => {
+  it("can be paused individually from their next claim on, and resumed", async () => {
     const { run, runJson, jobs } = setupStore();
     const ask = async (worker: string) =>
       await jobs.turn("mail", { worker, leaseMs: 1, want: 1, presence: { beatMs: 1000, concurrency: 1 } });

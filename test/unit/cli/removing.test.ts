@@ -23,7 +23,7 @@ async function setupFull() {
 
 const FULL = { pending: 2, lanes: 3, schedule: 1, dead: 1 };
 
-describe("the question", () => {
+describe("the confirmation", () => {
   it.each([
     [["drain", "mail"], "Permanently remove 2 pending jobs of mail? [y/N] "],
     [
@@ -41,7 +41,7 @@ describe("the question", () => {
       "Permanently remove the queue mail with 7 jobs (pending 2, lanes 3, schedule 1, dead 1), " +
         "its settings and counters? [y/N] ",
     ],
-  ])("of %j says what would go and how much of it, and no leaves everything", async (args, question) => {
+  ])("of %j says what would be removed, and declining removes nothing", async (args, question) => {
     const { run, counts, queue } = await setupFull();
     for (const answer of ["", "n", "yeah", "mail"]) {
       expect(await run(args, { answer })).toEqual({ code: 1, out: "nothing was removed\n", err: question });
@@ -50,7 +50,7 @@ describe("the question", () => {
     expect(await queue.isPaused()).toBe(false);
   });
 
-  it("is asked of nobody through a pipe or with --json, where --yes is needed", async () => {
+  it("is not shown in a pipe or with --json, which require --yes", async () => {
     const { run, runJson, counts } = await setupFull();
     for (const args of [
       ["drain", "mail"],
@@ -66,7 +66,7 @@ describe("the question", () => {
     expect(await counts()).toEqual(FULL);
   });
 
-  it("is refused before a server is asked for", async () => {
+  it("fails without a terminal before connecting to a server", async () => {
     const { runJson } = setupStore();
     const openEngine = () => {
       throw new Error("nobody should be connected to");
@@ -89,7 +89,7 @@ describe("the question", () => {
 });
 
 describe("--dry-run", () => {
-  it("tells what would go, asks nothing, needs the rights of a reader and removes nothing", async () => {
+  it("reports what would be removed without confirming or removing, and needs only read permissions", async () => {
     const { run, runJson, counts, openEngine } = await setupFull();
     const asked: boolean[] = [];
     const options = {
@@ -123,14 +123,14 @@ describe("--dry-run", () => {
 });
 
 describe("drain", () => {
-  it("takes the flat jobs, and says what stays", async () => {
+  it("removes jobs without a lane, and reports what remains", async () => {
     const { run, counts } = await setupFull();
     const { code, out } = await run(["drain", "mail", "--yes"]);
     expect([code, out]).toEqual([0, "ok  removed 2 jobs; 3 in lanes and 1 scheduled stay\n"]);
     expect(await counts()).toEqual({ ...FULL, pending: 0 });
   });
 
-  it("takes lanes and the schedule when they are named, after a yes", async () => {
+  it("removes lane jobs and scheduled jobs on request, after confirmation", async () => {
     const { run, runJson, counts } = await setupFull();
     expect(await runJson(["drain", "mail", "--lanes", "--yes"])).toMatchObject({
       code: 0,
@@ -140,7 +140,7 @@ describe("drain", () => {
     expect(await counts()).toEqual({ pending: 0, lanes: 0, schedule: 0, dead: 1 });
   });
 
-  it("takes one lane and no other", async () => {
+  it("removes only the jobs of the given lane", async () => {
     const { runJson, counts } = await setupFull();
     expect((await runJson(["drain", "mail", "--lane", "acme", "--yes"])).json).toEqual({
       queue: "mail",
@@ -152,7 +152,7 @@ describe("drain", () => {
     expect(await counts()).toEqual({ ...FULL, lanes: 1 });
   });
 
-  it("shows how far it is, and ends between two slices at Ctrl-C with 130", async () => {
+  it("shows progress, and stops between slices on Ctrl-C with exit code 130", async () => {
     const { queue, engine, run, openEngine } = setupStore();
     const fill = async () => await queue.addBulk(Array.from({ length: 800 }, (_, n) => ({ name: "welcome", data: n })));
     await fill();
@@ -174,7 +174,7 @@ describe("drain", () => {
     expect((await queue.getJobCounts("pending")).pending).toBe(700);
   });
 
-  it("refuses --lane beside what goes beyond a lane", async () => {
+  it("rejects --lane together with queue-wide options", async () => {
     const { runJson, counts } = await setupFull();
     for (const option of ["--lanes", "--schedule"]) {
       const ran = await runJson(["drain", "mail", "--lane", "acme", option, "--yes"]);
@@ -215,7 +215,7 @@ describe("clean", () => {
     [["clean", "mail", "dead", "--limit", "0"], "usage"],
     [["clean", "mail", "dead", "--lane", "acme"], "invalid_option"],
     [["clean", "mail", "pending", "--lane", ""], "invalid_lane"],
-  ])("refuses %j with %s and removes nothing", async (args, expected) => {
+  ])("rejects %j with %s and removes nothing", async (args, expected) => {
     const { runJson, counts } = await setupFull();
     expect(await runJson([...args, "--yes"])).toMatchObject({ code: 2, json: { error: { code: expected } } });
     expect(await counts()).toEqual(FULL);
@@ -223,7 +223,7 @@ describe("clean", () => {
 });
 
 describe("obliterate", () => {
-  it("is refused while the queue runs or a job does, before the question", async () => {
+  it("is rejected before the confirmation if the queue is not paused or a job is active", async () => {
     const { run, runJson, queue, jobs, counts } = await setupFull();
     const running = await run(["obliterate", "mail"], { answer: "y" });
     expect(running).toMatchObject({ code: 1, out: "" });
@@ -249,7 +249,7 @@ describe("obliterate", () => {
     expect(await engine.command(["KEYS", "emq:{mail}:*"])).toEqual([]);
   });
 
-  it("tells how far it is, and goes on with the same line after Ctrl-C", async () => {
+  it("shows progress, and can be rerun after Ctrl-C", async () => {
     const { queue, engine, run, openEngine } = setupStore();
     await queue.addBulk(Array.from({ length: 1200 }, (_, n) => ({ name: "welcome", data: n })));
     const host = fakeHost({ env: { ECHOMQ_URL: "valkey://store" } });

@@ -7,7 +7,7 @@ import { arrayOf, bytesFrom, bytesOf, textOf } from "../../../src/protocol/bytes
 const anyText = fc.string({ unit: fc.integer({ min: 0, max: 0xffff }).map((code) => String.fromCharCode(code)) });
 
 describe("byte strings", () => {
-  it("give back any array", () => {
+  it("round-trip any byte array", () => {
     fc.assert(
       fc.property(fc.uint8Array({ maxLength: 2000 }), (array) => {
         expect(arrayOf(bytesFrom(array))).toEqual(array);
@@ -15,7 +15,7 @@ describe("byte strings", () => {
     );
   });
 
-  it("give back any well-formed text, and any other with U+FFFD for each lone surrogate", () => {
+  it("round-trip well-formed text, and replace each lone surrogate with U+FFFD", () => {
     fc.assert(
       fc.property(anyText, (text) => {
         expect(textOf(bytesOf(text))).toBe(text.replace(/\p{Surrogate}/gu, "\ufffd"));

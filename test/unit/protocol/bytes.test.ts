@@ -26,7 +26,7 @@ describe("byte strings", () => {
     expect(textOf(text)).toBe(text);
   });
 
-  it("hold the UTF-8 of any other text, one character a byte", () => {
+  it("hold the UTF-8 of other text, one character per byte", () => {
     expect(isAscii("é")).toBe(false);
     expect(bytesOf("é€😀")).toBe("\u00c3\u00a9\u00e2\u0082\u00ac\u00f0\u009f\u0098\u0080");
     expect(textOf("\u00c3\u00a9\u00e2\u0082\u00ac\u00f0\u009f\u0098\u0080")).toBe("é€😀");
@@ -54,7 +54,7 @@ describe("byte strings", () => {
     expect(textOf(bytes)).toBe(expected);
   });
 
-  it("give a fresh array, so that a caller may change it", () => {
+  it("return a fresh array that the caller may change", () => {
     const array = arrayOf("abc");
     array[0] = 0;
     expect(arrayOf("abc")[0]).toBe(97);

@@ -9,7 +9,7 @@ describe("causeText", () => {
     ["plain", "plain"],
     [undefined, "undefined"],
     [Symbol("s"), "Symbol(s)"],
-  ])("takes the message of an error and the text of anything else: %s", (cause, text) => {
+  ])("returns an error's message, and the text of anything else: %s", (cause, text) => {
     expect(causeText(cause)).toBe(text);
   });
 

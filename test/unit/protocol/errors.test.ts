@@ -4,7 +4,7 @@ import { describe, expect, it } from "vitest";
 import { EchoMQError, isEchoMQError } from "../../../src/protocol/errors.ts";
 
 describe("EchoMQError", () => {
-  it("carries its code, whether a retry may help, cause and details", () => {
+  it("carries its code, retryability, cause and details", () => {
     const cause = new Error("socket");
     const error = new EchoMQError("disconnected", "the connection was lost", { cause, details: { host: "h" } });
     expect(error).toMatchObject({
@@ -27,14 +27,14 @@ describe("EchoMQError", () => {
 });
 
 describe("isEchoMQError", () => {
-  it("knows an error by its brand and not by its class", () => {
+  it("recognises an error by its brand, not its class", () => {
     const foreign = Object.defineProperty(new Error("from another copy"), Symbol.for("echomq.error"), { value: true });
     expect(isEchoMQError(foreign)).toBe(true);
     expect(isEchoMQError(foreign, "kind")).toBe(false);
     expect(isEchoMQError(Object.assign(foreign, { code: "kind" }), "kind")).toBe(true);
   });
 
-  it("asks for the code where one is given", () => {
+  it("checks the code if one is given", () => {
     const error = new EchoMQError("kind", "EMQKIND");
     expect(isEchoMQError(error, "kind")).toBe(true);
     expect(isEchoMQError(error, "stale")).toBe(false);

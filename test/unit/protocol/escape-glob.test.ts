@@ -8,7 +8,7 @@ describe("escapeGlob", () => {
     ["emq:{mail}:", "emq:{mail}:"],
     ["emq:{*}:", "emq:{\\*}:"],
     ["a?b[c]d\\e", "a\\?b\\[c\\]d\\\\e"],
-  ])("escapes in %s what a pattern gives a meaning to", (text, pattern) => {
+  ])("escapes the glob characters in %s", (text, pattern) => {
     expect(escapeGlob(text)).toBe(pattern);
   });
 });

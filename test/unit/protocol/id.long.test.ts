@@ -4,7 +4,7 @@ import { expect, it } from "vitest";
 import { decodeId, encodeId, isValidId } from "../../../src/protocol/id.ts";
 import { createXorshift } from "./xorshift.ts";
 
-it("ids give back a million numbers of the contract's xorshift sequence", () => {
+it("IDs round-trip a million numbers of the contract's xorshift sequence", () => {
   const next = createXorshift();
   let wrong = 0;
   for (let round = 0; round < 1_000_000; round++) {

@@ -17,8 +17,8 @@ function numberOf(digits: string): bigint {
   return [...digits].reduce((value, digit) => value * 62n + BigInt(DIGITS.indexOf(digit)), 0n);
 }
 
-describe("branded ids", () => {
-  it("give back every namespace and number", () => {
+describe("branded IDs", () => {
+  it("round-trip every namespace and number", () => {
     fc.assert(
       fc.property(anyNamespace, anyValue, (namespace, value) => {
         const id = encodeId(namespace, value);
@@ -42,7 +42,7 @@ describe("branded ids", () => {
     );
   });
 
-  it("are refused exactly when eleven digits exceed 2^63 - 1", () => {
+  it("are rejected exactly when eleven digits exceed 2^63 - 1", () => {
     fc.assert(
       fc.property(anyNamespace, elevenDigits, (namespace, digits) => {
         const value = numberOf(digits);
@@ -52,7 +52,7 @@ describe("branded ids", () => {
     );
   });
 
-  it("are refused when one character of a good one is another", () => {
+  it("are rejected if one character is invalid", () => {
     fc.assert(
       fc.property(
         anyNamespace,
@@ -72,7 +72,7 @@ describe("branded ids", () => {
     );
   });
 
-  it("are parsed without an exception whatever the value is", () => {
+  it("are parsed without throwing, whatever the value", () => {
     fc.assert(
       fc.property(fc.anything({ withTypedArray: true, withBigInt: true, withNullPrototype: true }), (value) => {
         expect(parseId(value).error === undefined).toBe(isValidId(value));
@@ -81,7 +81,7 @@ describe("branded ids", () => {
     );
   });
 
-  it("hold instant, node and sequence side by side", () => {
+  it("hold the timestamp, node and sequence", () => {
     fc.assert(
       fc.property(fc.integer({ min: 0, max: 2 ** 41 - 1 }), fc.nat(1023), fc.nat(4095), (ms, node, sequence) => {
         const value = (BigInt(ms) << 22n) | (BigInt(node) << 12n) | BigInt(sequence);

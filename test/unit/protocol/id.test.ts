@@ -65,11 +65,11 @@ describe("encodeId and decodeId", () => {
     expect(isValidId(`AAA${payload}`)).toBe(true);
   });
 
-  it("take a safe integer as a plain number", () => {
+  it("accept a safe integer as a plain number", () => {
     expect(encodeId("JOB", 62)).toBe("JOB00000000010");
   });
 
-  it("read an id that is given as bytes", () => {
+  it("read an ID that is given as bytes", () => {
     const id = new TextEncoder().encode("USR0KHTOWnGLuC");
     expect(decodeId(id)).toBe(274557032793636864n);
     expect(isValidId(id)).toBe(true);
@@ -77,7 +77,7 @@ describe("encodeId and decodeId", () => {
     expect(isValidId(id.subarray(1))).toBe(false);
   });
 
-  it("keep the number through every digit length, at both ends of it", () => {
+  it("round-trip the smallest and largest number of every length", () => {
     for (let digits = 0; digits <= 10; digits++) {
       for (const value of [62n ** BigInt(digits) - 1n, 62n ** BigInt(digits), 56800235584n + BigInt(digits)]) {
         expect(decodeId(encodeId("CRS", value))).toBe(value);
@@ -86,7 +86,7 @@ describe("encodeId and decodeId", () => {
   });
 
   it.each([2n ** 63n, -1n, 2n ** 64n, -1, 0.5, Number.NaN, 2 ** 53, Number.POSITIVE_INFINITY, "0", undefined, null])(
-    "refuse %s as a number",
+    "reject %s as a number",
     (value) => {
       expect(refusalOf(() => encodeId("USR", value as bigint))).toMatchObject({
         code: "invalid_id",
@@ -96,7 +96,7 @@ describe("encodeId and decodeId", () => {
   );
 
   it.each(["usr", "US", "USER", "U5R", "", "ÄBC", "US\n", "USR\n", undefined, 123, null])(
-    "refuse %j as a namespace",
+    "reject %j as a namespace",
     (namespace) => {
       expect(refusalOf(() => encodeId(namespace as string, 1n))).toMatchObject({
         code: "invalid_id",
@@ -105,11 +105,11 @@ describe("encodeId and decodeId", () => {
     },
   );
 
-  it("judge the number before the namespace", () => {
+  it("validate the number before the namespace", () => {
     expect(refusalOf(() => encodeId("usr", 2n ** 63n))).toMatchObject({ details: { fault: "range" } });
   });
 
-  it("give back the numbers of a xorshift sequence", () => {
+  it("round-trip the numbers of a xorshift sequence", () => {
     // A quarter of the contract's million, which takes a second; id.long.test.ts runs them all.
     const next = createXorshift();
     let wrong = 0;
@@ -132,8 +132,8 @@ describe("encodeId and decodeId", () => {
   });
 });
 
-describe("a refused id", () => {
-  it.each(FAULTS)("%j fails by %s", (id, fault) => {
+describe("an invalid ID", () => {
+  it.each(FAULTS)("%j fails on %s", (id, fault) => {
     expect(parseId(id)).toEqual({ error: fault });
     expect(isValidId(id)).toBe(false);
     expect(refusalOf(() => decodeId(id))).toMatchObject({
@@ -152,7 +152,7 @@ describe("a refused id", () => {
     }
   });
 
-  it("is shown cut short in the message", () => {
+  it("is truncated in the message", () => {
     expect(refusalOf(() => decodeId("x".repeat(100_000))).message.length).toBeLessThan(200);
   });
 });
@@ -167,14 +167,14 @@ describe("hash32", () => {
     expect(hash32(encodeId("USR", 8650000486196437660n))).toBe(2903169986);
   });
 
-  it("does not look at the namespace", () => {
+  it("ignores the namespace", () => {
     expect(hash32("JOB0KHTOWnGLuC")).toBe(hash32("USR0KHTOWnGLuC"));
   });
 });
 
-describe("the parts of an id", () => {
+describe("the parts of an ID", () => {
   it.each(VECTORS)(
-    "of %s (%s) are its instant, node and sequence",
+    "of %s (%s) are its timestamp, node and sequence",
     (value, _payload, _hash, sinceEpoch, node, sequence) => {
       expect(idParts(encodeId("USR", value))).toEqual({ ms: ID_EPOCH_MS + sinceEpoch, node, sequence });
     },
@@ -185,12 +185,12 @@ describe("the parts of an id", () => {
     ["USR0NgWEfAEJfs", 1780512970164, "2026-06-03T18:56:10.164Z"],
     ["USR00000000000", 1704067200000, "2024-01-01T00:00:00.000Z"],
     ["USRAzL8n0Y58m7", 3903090455551, "2093-09-06T15:47:35.551Z"],
-  ])("of %s say that it was minted at %d", (id, ms, iso) => {
+  ])("of %s give the creation time %d", (id, ms, iso) => {
     expect(idParts(id).ms).toBe(ms);
     expect(idTime(id).toISOString()).toBe(iso);
   });
 
-  it("are refused for what is no id", () => {
+  it("are rejected for a malformed ID", () => {
     for (const read of [idParts, idTime, hash32, decodeId]) {
       expect(refusalOf(() => read("USRzzzzzzzzzzz")).code).toBe("invalid_id");
     }

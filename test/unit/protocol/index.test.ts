@@ -14,7 +14,7 @@ const KEY_TYPES = `gindex:<part>
 const words = (text: string) => text.split(/\s+/);
 
 describe("echomq/protocol", () => {
-  it("exports this and nothing else", () => {
+  it("exports exactly the listed names", () => {
     expect(Object.keys(protocol).sort()).toEqual(
       words(`BIRTH_FIELDS ENTRY_TAIL_MAX ERROR_CODES EchoMQError ID_EPOCH_MS JOB_STATES KEY_TYPES KEY_VALKEY_TYPES
         QUEUE_NAME_BYTES_MAX RECORD_FIELDS RECORD_NAMESPACE RESERVE_TYPES STATE_ANSWERS VERBS WIRE_ERRORS
@@ -24,17 +24,17 @@ describe("echomq/protocol", () => {
     );
   });
 
-  it("names the version of this wire", () => {
+  it("exports the protocol version", () => {
     expect(protocol.WIRE_VERSION).toBe("echomq:4.0.0");
   });
 
-  it("lists every key type and every suffix of the reserve once", () => {
+  it("lists every key type and reserved suffix once", () => {
     expect([...protocol.KEY_TYPES].sort()).toEqual(words(KEY_TYPES).sort());
     expect([...protocol.RESERVE_TYPES].sort()).toEqual(["ids", "node:<n>", "nodes", "queues", "version"]);
     expect(Object.keys(protocol.KEY_VALKEY_TYPES).sort()).toEqual([...protocol.KEY_TYPES].sort());
   });
 
-  it("names the fields that a row is born with in their order, and the states", () => {
+  it("lists a new job's fields in order, and the states", () => {
     expect(protocol.BIRTH_FIELDS).toEqual(["state", "attempts", "payload"]);
     expect(protocol.RECORD_FIELDS).toEqual(
       expect.arrayContaining(["group", "last_error", "progress", "stalled", "deferred"]),
@@ -43,7 +43,7 @@ describe("echomq/protocol", () => {
     expect(protocol.STATE_ANSWERS).toEqual([...protocol.JOB_STATES, "unknown", "absent"]);
   });
 
-  it("gives every error word of the wire a code of its own", () => {
+  it("maps every protocol error to its own code", () => {
     expect(Object.keys(protocol.WIRE_ERRORS).sort()).toEqual([
       "EMQFENCE",
       "EMQFULL",
@@ -58,7 +58,7 @@ describe("echomq/protocol", () => {
     for (const code of codes) expect(protocol.ERROR_CODES).toHaveProperty(code);
   });
 
-  it("knows every key type that a verb declares or derives", () => {
+  it("knows every key type that a command declares or derives", () => {
     const known = new Set<string>(["", "*", ...protocol.KEY_TYPES]);
     const unknown = Object.values(protocol.VERBS)
       .flatMap(({ keys, moreKeys, uses }) => [...keys.map(({ type }) => type), ...moreKeys, ...uses])
@@ -66,7 +66,7 @@ describe("echomq/protocol", () => {
     expect(unknown).toEqual([]);
   });
 
-  it("declares a second key with every base key, so that a moving slot stops the act", () => {
+  it("declares a second key with every base key, so that a slot migration stops the command", () => {
     const alone = Object.entries(protocol.VERBS).filter(([, { keys }]) => keys.length === 1 && keys[0]?.type === "");
     expect(alone).toEqual([]);
   });

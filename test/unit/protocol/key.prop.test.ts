@@ -31,7 +31,7 @@ describe("keys", () => {
     );
   });
 
-  it("never split into a name that the wire refuses, whatever they are", () => {
+  it("never split into an invalid queue name", () => {
     fc.assert(
       fc.property(grammarText, fc.boolean(), (text, prefixed) => {
         const key = prefixed ? `emq:{${text}` : text;
@@ -54,7 +54,7 @@ describe("keys", () => {
     );
   });
 
-  it("of one queue share a slot when its name is good and not empty", () => {
+  it("of one queue share a slot if its name is valid and not empty", () => {
     fc.assert(
       fc.property(goodName, grammarText, grammarText, anyId, (queue, a, b, id) => {
         fc.pre(queue !== "");
@@ -64,7 +64,7 @@ describe("keys", () => {
     );
   });
 
-  it("are refused as a name exactly when they hold a brace or NUL", () => {
+  it("are rejected as a name exactly when they hold a brace or NUL", () => {
     fc.assert(
       fc.property(grammarText, (name) => {
         const bad = ["{", "}", "\u0000"].some((character) => name.includes(character));

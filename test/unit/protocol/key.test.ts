@@ -34,11 +34,11 @@ describe("queueKey", () => {
     expect(queueKey(utf8(queue), type)).toEqual(utf8(key));
   });
 
-  it("keeps bytes that are no UTF-8", () => {
+  it("keeps bytes that are not UTF-8", () => {
     expect(queueKey(Uint8Array.of(0xff, 0), "x")).toEqual(Uint8Array.from([...utf8("emq:{"), 0xff, 0, ...utf8("}:x")]));
   });
 
-  it("fails loudly for what is neither text nor bytes", () => {
+  it("throws for a value that is neither text nor bytes", () => {
     for (const part of NOT_TEXT) {
       expect(() => queueKey(part as string, "pending")).toThrow(TypeError);
       expect(() => queueKey("orders", part as string)).toThrow(TypeError);
@@ -58,7 +58,7 @@ describe("baseKey and reserveKey", () => {
     expect(queueKey("orders", "job:")).toHaveLength(17);
   });
 
-  it("compose the reserve, which differs from every queue at the first byte", () => {
+  it("compose reserved keys, whose first byte differs from every queue's", () => {
     expect(reserveKey("version")).toBe("{emq}:version");
     expect(reserveKey("node:7")).toBe("{emq}:node:7");
     expect(reserveKey(utf8("queues"))).toEqual(utf8("{emq}:queues"));
@@ -66,7 +66,7 @@ describe("baseKey and reserveKey", () => {
 });
 
 describe("jobKey", () => {
-  it("is the row of a job of any namespace", () => {
+  it("is the hash key of a job of any namespace", () => {
     expect(jobKey("orders", "JOB0Nb1VTbfnu4")).toBe("emq:{orders}:job:JOB0Nb1VTbfnu4");
     expect(jobKey("orders", "USR0KHTOWnGLuC")).toBe("emq:{orders}:job:USR0KHTOWnGLuC");
     expect(jobKey("", "JOB00000000000")).toBe("emq:{}:job:JOB00000000000");
@@ -75,14 +75,14 @@ describe("jobKey", () => {
   });
 
   it.each(["", "JOB", "JOB1", "job0Nb1VTbfnu4", "JOB0Nb1VTbfnu!", "USRzzzzzzzzzzz", "JOB0Nb1VTbfnu4:logs"])(
-    "refuses the malformed id %j",
+    "rejects the malformed ID %j",
     (id) => {
       expect(refusalOf(() => jobKey("orders", id)).code).toBe("invalid_id");
       expect(refusalOf(() => jobKey(utf8("orders"), utf8(id))).code).toBe("invalid_id");
     },
   );
 
-  it("refuses an id that is no text", () => {
+  it("rejects an ID that is not a string", () => {
     for (const id of NOT_TEXT) expect(refusalOf(() => jobKey("orders", id as string)).code).toBe("invalid_id");
   });
 });
@@ -120,23 +120,23 @@ describe("splitQueueKey and queueFromKey", () => {
     "{emq}:version",
     "emq:orders:pending",
     "bull:{orders}:pending",
-  ])("refuse %j", (key) => {
+  ])("reject %j", (key) => {
     expect(splitQueueKey(key)).toBeUndefined();
     expect(splitQueueKey(utf8(key))).toBeUndefined();
     expect(queueFromKey(key, "pending")).toBeUndefined();
     expect(queueFromKey(utf8(key), "pending")).toBeUndefined();
   });
 
-  it("refuse another type", () => {
+  it("reject another type", () => {
     expect(queueFromKey("emq:{orders}:pending", "active")).toBeUndefined();
     expect(queueFromKey("emq:{orders}:pending", "")).toBeUndefined();
     expect(queueFromKey("emq:{orders}:", "pending")).toBeUndefined();
   });
 });
 
-describe("the wire's rule for a queue name", () => {
+describe("the protocol's rule for a queue name", () => {
   it.each(["", "orders", "a:b", "emq", "*?[]\\", "ü", " ", "\n", "\ud800", "x".repeat(10_000)])(
-    "lets %j pass",
+    "accepts %j",
     (name) => {
       expect(isValidQueue(name)).toBe(true);
       expect(isValidQueue(utf8(name))).toBe(true);
@@ -144,7 +144,7 @@ describe("the wire's rule for a queue name", () => {
     },
   );
 
-  it.each(["{", "}", "a}b", "a{b", "{x}", "\u0000", "a\u0000", `${"x".repeat(300)}}`])("refuses %j", (name) => {
+  it.each(["{", "}", "a}b", "a{b", "{x}", "\u0000", "a\u0000", `${"x".repeat(300)}}`])("rejects %j", (name) => {
     expect(isValidQueue(name)).toBe(false);
     expect(isValidQueue(utf8(name))).toBe(false);
     const refusal = refusalOf(() => assertValidQueue(name));
@@ -153,14 +153,14 @@ describe("the wire's rule for a queue name", () => {
     expect(refusalOf(() => assertValidQueue(utf8(name))).code).toBe("invalid_queue");
   });
 
-  it("refuses what is neither text nor bytes", () => {
+  it("rejects what is neither text nor bytes", () => {
     for (const name of NOT_TEXT) {
       expect(isValidQueue(name)).toBe(false);
       expect(refusalOf(() => assertValidQueue(name)).message).toContain("must be a string");
     }
   });
 
-  it("lets bytes pass that are no UTF-8", () => {
+  it("accepts bytes that are not UTF-8", () => {
     expect(isValidQueue(Uint8Array.of(0xff, 0xfe))).toBe(true);
   });
 });
@@ -179,7 +179,7 @@ describe("the stricter rule for Queue and Worker", () => {
     "x".repeat(256),
     "é".repeat(128),
     "😀".repeat(64),
-  ])("lets %j pass", (name) => {
+  ])("accepts %j", (name) => {
     expect(() => assertQueueName(name)).not.toThrow();
   });
 
@@ -195,13 +195,13 @@ describe("the stricter rule for Queue and Worker", () => {
     ["\ud800", "lone surrogate"],
     ["a\udc00b", "lone surrogate"],
     ["\ude00\ud83d", "lone surrogate"],
-  ])("refuses %j and says what to do", (name, advice) => {
+  ])("rejects %j and says what to do", (name, advice) => {
     const refusal = refusalOf(() => assertQueueName(name));
     expect(refusal).toMatchObject({ code: "invalid_queue", retryable: false, details: { queue: name } });
     expect(refusal.message).toContain(advice);
   });
 
-  it("refuses what is no text, bytes included", () => {
+  it("rejects non-strings, including bytes", () => {
     for (const name of [...NOT_TEXT, utf8("orders")]) {
       expect(refusalOf(() => assertQueueName(name)).message).toContain("must be a string");
     }

@@ -147,7 +147,7 @@ const DAMAGES: Readonly<Record<string, Damage>> = {
   "an argument is too many": ({ keys, args }, _at, text) => ({ keys, args: [...args, text] }),
 };
 
-describe("the host's layout check", () => {
+describe("the client's layout check", () => {
   it.each(Object.keys(VERBS) as Verb[])("agrees with the check inside %s", async (verb) => {
     const { shape, check } = await setup(verb);
     const damage = fc.constantFrom(...Object.keys(DAMAGES));
@@ -166,7 +166,7 @@ describe("the host's layout check", () => {
     );
   });
 
-  it.each(Object.keys(VERBS) as Verb[])("accepts the good calls of %s", async (verb) => {
+  it.each(Object.keys(VERBS) as Verb[])("accepts valid calls of %s", async (verb) => {
     const { shape, check } = await setup(verb);
     fc.assert(
       fc.property(call(shape), (good) => {

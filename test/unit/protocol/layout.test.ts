@@ -12,7 +12,7 @@ const ROW = `emq:{orders}:job:${ID}`;
 const layout = (verb: string) => `ERR EMQ.${verb} keys do not match the wire-4 layout`;
 
 describe("checkLayout", () => {
-  it("accepts the row and the pending key of one queue", () => {
+  it("accepts the job key and the pending key of one queue", () => {
     expect(checkLayout("ENQUEUE", [ROW, PENDING], [ID, "cargo"])).toBeUndefined();
     expect(checkLayout("ENQUEUE", [jobKey("a:b", ID), queueKey("a:b", "pending")], [ID, ""])).toBeUndefined();
     expect(checkLayout("ENQUEUE", [jobKey("ü", ID), queueKey("ü", "pending")], [ID, "cargo"])).toBeUndefined();
@@ -33,11 +33,11 @@ describe("checkLayout", () => {
     ["a row with more behind it", `${ROW}:logs`, PENDING],
     ["the keys in another order", PENDING, ROW],
     ["empty keys", "", ""],
-  ])("refuses %s", (_, row, pending) => {
+  ])("rejects %s", (_, row, pending) => {
     expect(checkLayout("ENQUEUE", [row, pending], [ID, "cargo"])).toBe(layout("ENQUEUE"));
   });
 
-  it("judges the number of keys first, then the number of arguments, then the layout", () => {
+  it("checks the key count, then the argument count, then the layout", () => {
     expect(checkLayout("ENQUEUE", [ROW], [])).toBe("ERR EMQ.ENQUEUE takes 2 keys");
     expect(checkLayout("ENQUEUE", [ROW, PENDING, PENDING], [ID, ""])).toBe("ERR EMQ.ENQUEUE takes 2 keys");
     const wrong = "ERR wrong number of arguments for 'EMQ.ENQUEUE' command";
@@ -57,7 +57,7 @@ describe("checkLayout", () => {
     expect(checkLayout("EXTENDM", extend, [])).toContain("wrong number of arguments");
   });
 
-  it("wants exactly a branded id at the end of a row whose id stands in no argument", () => {
+  it("requires a job key to end in a branded ID if no argument holds the ID", () => {
     const call = (row: string, logs: string) => checkLayout("LOG", [row, logs], ["line", "0"]);
     expect(call(ROW, `${ROW}:logs`)).toBeUndefined();
     expect(call("emq:{orders}:job:USR0KHTOWnGLuC", "emq:{orders}:job:USR0KHTOWnGLuC:logs")).toBeUndefined();
@@ -69,7 +69,7 @@ describe("checkLayout", () => {
     }
   });
 
-  it("compares the row with the argument alone where one holds the id", () => {
+  it("compares a job key only with the argument that holds its ID", () => {
     // Kind and form of that id are judged by the act, after the layout.
     expect(checkLayout("ENQUEUE", ["emq:{q}:job:x", "emq:{q}:pending"], ["x", ""])).toBeUndefined();
     expect(checkLayout("ENQUEUE", ["emq:{q}:job:$&", "emq:{q}:pending"], ["$&", ""])).toBeUndefined();
@@ -77,7 +77,7 @@ describe("checkLayout", () => {
     expect(checkLayout("PROGRESS", [`emq:{q}:job:${ID}`, "emq:{q}:"], [ID, OTHER])).toBe(layout("PROGRESS"));
   });
 
-  it("takes further keys of the same queue where the verb allows them", () => {
+  it("accepts further keys of the same queue where the command allows them", () => {
     const keys = [baseKey("q"), queueKey("q", "pending")];
     expect(checkLayout("COUNTS", keys, [])).toBeUndefined();
     expect(checkLayout("COUNTS", [...keys, queueKey("q", "dead"), queueKey("q", "active")], [])).toBeUndefined();

@@ -14,8 +14,8 @@ const step = fc.record({
   namespace: fc.constantFrom("JOB", "USR", "AAA", "ZZZ"),
 });
 
-describe("a minter", () => {
-  it("rises strictly and keeps its node, whatever its clock does", () => {
+describe("an ID generator", () => {
+  it("increases strictly and keeps its node, whatever its clock does", () => {
     fc.assert(
       fc.property(fc.nat(1023), fc.array(step, { minLength: 1, maxLength: 12 }), (node, steps) => {
         let now = START;
@@ -40,7 +40,7 @@ describe("a minter", () => {
     );
   });
 
-  it("never gives the id of another node", () => {
+  it("never generates another node's ID", () => {
     fc.assert(
       fc.property(fc.nat(1023), fc.nat(1023), (a, b) => {
         fc.pre(a !== b);

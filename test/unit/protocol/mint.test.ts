@@ -18,8 +18,8 @@ function disorderOf(ids: readonly string[]): number {
   return ids.filter((id, at) => at > 0 && id.slice(3) <= (ids[at - 1] ?? "").slice(3)).length;
 }
 
-describe("a minter", () => {
-  it("takes the instant of its clock, its node and sequence 0 first", () => {
+describe("an ID generator", () => {
+  it("starts with its clock's time, its node and sequence 0", () => {
     expect(setup({ node: 0 }).mint("USR")).toBe("USR0KHTOWnGLuC");
     expect(idParts(setup({ node: 1023 }).mint("JOB"))).toEqual({ ms: NOW, node: 1023, sequence: 0 });
   });
@@ -31,7 +31,7 @@ describe("a minter", () => {
     expect(idParts(mint("JOB"))).toEqual({ ms: NOW + 1, node: 5, sequence: 0 });
   });
 
-  it("carries into the timestamp and never into the node after 4096 ids in one millisecond", () => {
+  it("carries into the timestamp and never into the node after 4096 IDs in one millisecond", () => {
     const { mint } = setup({ node: 1023 });
     const parts = Array.from({ length: 10_000 }, () => idParts(mint("JOB")));
     expect(parts.map(({ node }) => node).filter((node) => node !== 1023)).toEqual([]);
@@ -40,7 +40,7 @@ describe("a minter", () => {
     expect(parts[8192]).toEqual({ ms: NOW + 2, node: 1023, sequence: 0 });
   });
 
-  it("goes on from the carried timestamp until the clock has passed it", () => {
+  it("continues from the carried timestamp until the clock passes it", () => {
     const { clock, mint } = setup();
     for (let minted = 0; minted < 8193; minted++) mint("JOB");
     clock.now = NOW + 2;
@@ -62,7 +62,7 @@ describe("a minter", () => {
     expect(idParts(ids[7] ?? "")).toEqual({ ms: NOW, node: 5, sequence: 7 });
   });
 
-  it("rises strictly across namespaces", () => {
+  it("increases strictly across namespaces", () => {
     const { clock, mint } = setup();
     const ids = Array.from({ length: 9000 }, (_, at) => {
       if (at % 1000 === 0) clock.now += 1;
@@ -72,7 +72,7 @@ describe("a minter", () => {
     expect(ids.map((id) => id.slice(0, 3)).slice(0, 5)).toEqual(["USR", "JOB", "ZZZ", "AAA", "USR"]);
   });
 
-  it("gives only valid ids with another digit carry in every millisecond", () => {
+  it("generates only valid IDs across digit carries", () => {
     const { clock, mint } = setup({ node: 512 });
     let bad = 0;
     for (let ms = 0; ms < 2000; ms++) {
@@ -85,11 +85,11 @@ describe("a minter", () => {
     expect(bad).toBe(0);
   });
 
-  it("cuts fractions of a millisecond off", () => {
+  it("truncates fractions of a millisecond", () => {
     expect(idParts(setup({ now: NOW + 0.999 }).mint("JOB")).ms).toBe(NOW);
   });
 
-  it("reaches the first and the last instant that an id holds", () => {
+  it("reaches the first and last timestamp that an ID can hold", () => {
     expect(setup({ node: 0, now: ID_EPOCH_MS }).mint("JOB")).toBe("JOB00000000000");
     const { mint } = setup({ node: 1023, now: ID_EPOCH_MS + 2 ** 41 - 1 });
     for (let minted = 0; minted < 4095; minted++) mint("JOB");
@@ -105,13 +105,13 @@ describe("a minter", () => {
     Number.NaN,
     Number.POSITIVE_INFINITY,
     Number.NEGATIVE_INFINITY,
-  ])("refuses a clock at %d", (now) => {
+  ])("rejects a clock at %d", (now) => {
     const refusal = refusalOf(() => setup({ now }).mint("JOB"));
     expect(refusal.code).toBe("invalid_option");
     expect(refusal.message).toContain("2024-01-01");
   });
 
-  it("mints on once its clock is right again", () => {
+  it("recovers once its clock is valid again", () => {
     const { clock, mint } = setup({ now: Number.NaN });
     expect(refusalOf(() => mint("JOB")).code).toBe("invalid_option");
     clock.now = NOW;
@@ -123,7 +123,7 @@ describe("a minter", () => {
   });
 
   it.each(["job", "JO", "JOBS", "J0B", "", "JOB\n", undefined, null, 5])(
-    "refuses %j as a namespace and mints on",
+    "rejects %j as a namespace and keeps working",
     (namespace) => {
       const { mint } = setup();
       for (const _ of [1, 2]) {
@@ -136,13 +136,13 @@ describe("a minter", () => {
     },
   );
 
-  it.each([-1, 1024, 1.5, Number.NaN, "5", undefined, null])("refuses the node %j", (node) => {
+  it.each([-1, 1024, 1.5, Number.NaN, "5", undefined, null])("rejects the node %j", (node) => {
     const refusal = refusalOf(() => createMinter({ node: node as number, clock: () => NOW }));
     expect(refusal.code).toBe("invalid_option");
     expect(refusal.message).toContain("0 to 1023");
   });
 
-  it("refuses a clock that is no function, and an option that it does not know", () => {
+  it("rejects a clock that is not a function, and an unknown option", () => {
     expect(refusalOf(() => createMinter({ node: 1, clock: NOW as never })).code).toBe("invalid_option");
     const options = { node: 1, clock: () => NOW, nodes: 2 };
     const refusal = refusalOf(() => createMinter(options));

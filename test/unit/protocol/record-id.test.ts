@@ -3,7 +3,7 @@ import { encodeId } from "../../../src/protocol/id.ts";
 import { createMinter } from "../../../src/protocol/mint.ts";
 import { entryIdOf, firstRecordIdAt, recordIdOf } from "../../../src/protocol/record-id.ts";
 
-describe("the id of a record", () => {
+describe("a record ID", () => {
   it.each([
     ["EVT000xY9Wvvcd", "1704117200000-1620567"],
     ["EVT0BODbjai1b6", "1740830400500-0"],
@@ -12,7 +12,7 @@ describe("the id of a record", () => {
     ["EVT0E5TJo0bIBs", "1749537000000-0"],
     ["EVT0E5TJp9Z0i0", "1749537000250-0"],
     ["EVT0EdsQl5gZ3Q", "1751328000100-0"],
-  ])("%s lies in the entry %s, and back", (id, entryId) => {
+  ])("%s maps to the entry %s and back", (id, entryId) => {
     expect(entryIdOf(id)).toBe(entryId);
     expect(recordIdOf(entryId)).toBe(id);
   });
@@ -26,7 +26,7 @@ describe("the id of a record", () => {
     expect(firstRecordIdAt(Date.parse(at) + 0.9)).toBe(id);
   });
 
-  it("keeps the order of minting in the order of entries, by numbers", () => {
+  it("preserves generation order in numeric entry order", () => {
     const mint = createMinter({ node: 7, clock: () => 1_750_000_000_000 });
     const entries = Array.from({ length: 5000 }, () => entryIdOf(mint("EVT")).split("-").map(Number));
     const isRising = ([ms = 0, tail = 0]: number[], [laterMs = 0, laterTail = 0]: number[]) =>
@@ -39,25 +39,25 @@ describe("the id of a record", () => {
     ["not-branded", "invalid_id"],
     ["", "invalid_id"],
     ["EVTzzzzzzzzzzz", "invalid_id"],
-  ])("refuses %s as %s", (id, code) => {
+  ])("rejects %s as %s", (id, code) => {
     expect(() => entryIdOf(id)).toThrow(expect.objectContaining({ code }));
   });
 
   it.each(["", "1704117200000", "1704117200000-", "1-1", "1704117200000-4194304", "9999999999999999-0", "x-1"])(
-    "is not read out of the entry %j, which no mint made",
+    "cannot be derived from the foreign entry %j",
     (entryId) => {
       expect(recordIdOf(entryId)).toBeUndefined();
     },
   );
 
   it.each([Number.NaN, 0, new Date("2023-12-31T23:59:59.999Z"), new Date(Number.NaN), 9e15])(
-    "has no instant %s",
+    "rejects the timestamp %s",
     (at) => {
       expect(() => firstRecordIdAt(at)).toThrow(expect.objectContaining({ code: "invalid_option" }));
     },
   );
 
-  it("has its largest at the last millisecond of the mint", () => {
+  it("is largest at the generator's last millisecond", () => {
     const largest = encodeId("EVT", 2n ** 63n - 1n);
     expect(recordIdOf(entryIdOf(largest))).toBe(largest);
   });

@@ -27,7 +27,7 @@ describe("slot", () => {
     );
   });
 
-  it("depends on what stands between the braces and on nothing else", () => {
+  it("depends only on the text between the braces", () => {
     const plain = fc.string().filter((text) => !/[{}]/.test(text));
     fc.assert(
       fc.property(plain, plain, plain, (head, tag, tail) => {

@@ -37,7 +37,7 @@ describe("slot", () => {
     expect(slot(jobKey(queue, "JOB0KHTOWnGLuC"))).toBe(expected);
   });
 
-  it("is one for the whole reserve", () => {
+  it("is the same for all reserved keys", () => {
     expect([reserveKey("queues"), reserveKey("node:1023"), reserveKey("nodes")].map(slot)).toEqual([9051, 9051, 9051]);
   });
 

@@ -12,7 +12,7 @@ const ARGUMENTS_MAX = 802;
 const names = (calls: readonly Call[]): string[] => calls.map(({ command }) => command);
 const widest = (calls: readonly Call[]): number => Math.max(0, ...calls.map(({ parts }) => parts.length));
 
-describe("an act on one job of a queue without settings", () => {
+describe("a single-job command on a queue without settings", () => {
   it("claims it with eight commands, the last of which looks for yielding jobs", async () => {
     const { jobs, rows, take } = countedEngine();
     await jobs.admit("q", rows(3));
@@ -24,7 +24,7 @@ describe("an act on one job of a queue without settings", () => {
     expect(names(take())).toEqual(eight);
   });
 
-  it("claims one of a lane by one question about what else there is to heed", async () => {
+  it("claims a lane job with one check for other features", async () => {
     const { jobs, lanes, rows, take } = countedEngine();
     await jobs.admit(
       "q",
@@ -49,8 +49,8 @@ describe("an act on one job of a queue without settings", () => {
   });
 });
 
-describe("a turn of a queue without settings", () => {
-  it("costs two commands a claimed job, eight for seven completed ones, and the same around however many", async () => {
+describe("a TURN on a queue without settings", () => {
+  it("costs two commands per claimed job, eight per seven completed ones, and a fixed overhead", async () => {
     const { jobs, rows, take } = countedEngine();
     const counts: number[][] = [];
     // The first of a minute looks at the minutes that are kept.
@@ -129,8 +129,8 @@ describe("ordinary traffic", () => {
   );
 });
 
-describe("a turn that claims", () => {
-  it("asks for the counters of a job alone that was claimed before, and raises each token by one", async () => {
+describe("a TURN that claims", () => {
+  it("reads counters only for jobs that were claimed before, and increments each token", async () => {
     const { engine, jobs, rows, take } = countedEngine();
     const batch = rows(6);
     await jobs.admit("q", batch);
@@ -155,7 +155,7 @@ describe("a turn that claims", () => {
   });
 });
 
-describe("a turn that completes", () => {
+describe("a TURN that completes", () => {
   it.each([1, 6, 7, 8, 13, 14, 15, 21])(
     "leaves no key of %i jobs, of which the last has all side keys",
     async (size) => {
@@ -175,8 +175,8 @@ describe("a turn that completes", () => {
   );
 });
 
-describe("jobs that stand in the way of others", () => {
-  it("are ended a hundred by an act where 10,000 have expired, until ten living ones run", async () => {
+describe("jobs that block others", () => {
+  it("expire a hundred per command among 10,000, until ten live ones run", async () => {
     const { jobs, rows, take, clock } = countedEngine();
     for (let page = 0; page < 10; page++) {
       await jobs.admit(
@@ -203,7 +203,7 @@ describe("jobs that stand in the way of others", () => {
     expect(await jobs.getCounts("q", ["pending", "dead"])).toEqual({ pending: 0, dead: 10_000 });
   });
 
-  it("cost nothing where 100,000 wait in a lane at its limit", async () => {
+  it("cost nothing when 100,000 wait in a lane at its limit", async () => {
     const cost = async (depth: number) => {
       const { jobs, lanes, rows, take } = countedEngine();
       await lanes.limit("q", "full", 1);

@@ -10,8 +10,8 @@ const TURN = { worker: "w", leaseMs: 60_000, want: 128 };
 const published = (calls: readonly Call[]) =>
   calls.filter(({ command }) => command === "PUBLISH").map(({ parts }) => String(parts[1]));
 
-describe("an act of a queue that nobody watches", () => {
-  it("asks about listeners in a question that it asks anyway", async () => {
+describe("a command on a queue without listeners", () => {
+  it("checks for listeners within a read that it makes anyway", async () => {
     const { jobs, rows, take } = countedEngine();
     const batch = rows(128);
     const settlements: Settlement[] = batch.map(({ id }) => ({ op: "c", id, token: 1 }));
@@ -47,8 +47,8 @@ describe("an act of a queue that nobody watches", () => {
   });
 });
 
-describe("an act of a queue that somebody watches", () => {
-  it("tells one message for each job that it admits, claims or completes, and one for the act", async () => {
+describe("a command on a queue with listeners", () => {
+  it("publishes one message per added, claimed or completed job, and one for the command", async () => {
     const { engine, jobs, rows, take } = countedEngine();
     await engine.command(["SET", LISTENERS, "0"]);
     const batch = rows(1000);
@@ -62,7 +62,7 @@ describe("an act of a queue that somebody watches", () => {
     expect(published(take()).length).toBe(1000);
   });
 
-  it("tells at most three messages for a job, each within its bytes, whatever its texts are", async () => {
+  it("publishes at most three size-limited messages per job, whatever its text", async () => {
     const { engine, jobs, rows, take } = countedEngine();
     await engine.command(["SET", LISTENERS, "9007199254740991"]);
     const batch = rows(10);
@@ -85,7 +85,7 @@ describe("an act of a queue that somebody watches", () => {
     expect(Math.max(...messages.map((message) => message.length))).toBeLessThan(6 * 1024 + 200);
   });
 
-  it("keeps the events of 1,000 jobs with results of 100 KB within 10 MB, asked for or not", async () => {
+  it("keeps the events of 1,000 jobs with 100 KB results within 10 MB, with or without results", async () => {
     for (const until of ["0", "9007199254740991"]) {
       const { engine, jobs, rows, take } = countedEngine();
       await engine.command(["SET", LISTENERS, until]);

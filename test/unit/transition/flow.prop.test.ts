@@ -231,7 +231,7 @@ class World {
 
 describe("a random graph over three queues", () => {
   for (let run = 0; run < RUNS; run += 1) {
-    it(`ends as its children imply, of seed ${run}`, async () => {
+    it(`ends in the state that its children imply, seed ${run}`, async () => {
       const world = new World(run);
       await world.land(world.whole(1, world.nodes.length));
       await world.expectSound();

@@ -88,9 +88,9 @@ async function turn(
   await jobs.turn("q", { ...TURN, want: 1, settlements: [settlement] });
 }
 
-describe("an act that finds no flow", () => {
+describe("a command on a job without a flow", () => {
   for (const [name, act] of Object.entries(ACTS)) {
-    it(`asks for nothing of flows: ${name}`, async () => {
+    it(`reads no flow keys: ${name}`, async () => {
       const world = setup();
       await act(world);
       expect(world.calls).toEqual([]);
@@ -98,8 +98,8 @@ describe("an act that finds no flow", () => {
   }
 });
 
-describe("an act that ends a child", () => {
-  it("asks its parent's keys alone, and as much for the thousandth child as for the first", async () => {
+describe("a command that finishes a child", () => {
+  it("reads only its parent's keys, and as few for the thousandth child as for the first", async () => {
     const { calls, jobs, flows, mint } = setup();
     const row = (id: string) => ({ id, payload: "p", shape: "", values: [] });
     const parent = mint("JOB");

@@ -3,8 +3,8 @@
 import { describe, expect, it } from "vitest";
 import { tightened } from "../../../tools/lua/tighten.mjs";
 
-describe("texts that are put together", () => {
-  it("are put together in one step", () => {
+describe("string concatenations", () => {
+  it("are merged into one", () => {
     expect(tightened('local key = ((base .. "metrics:") .. which) .. ":minutes"')).toBe(
       'local key = base .. "metrics:" .. which .. ":minutes"',
     );
@@ -29,8 +29,8 @@ describe("texts that are put together", () => {
   });
 });
 
-describe("positions", () => {
-  it("are added up at the end of one", () => {
+describe("index arithmetic", () => {
+  it("is folded into one offset", () => {
     expect(tightened("args[at + 1 + 1] = args[row + 3 + 1]")).toBe("args[at + 2] = args[row + 4]");
     expect(tightened("ids[#ids - 1 + 1]")).toBe("ids[#ids - 1 + 1]");
   });
@@ -43,14 +43,14 @@ function loop(lines: readonly string[], step = "1", first = "0"): string {
 }
 
 describe("counting loops", () => {
-  it("count in one instruction", () => {
+  it("become a numeric for", () => {
     expect(tightened(loop(["call(ids[i + 1])"]))).toBe("for i = 0, stop - 1 do\n    call(ids[i + 1])\nend");
     expect(tightened(loop(["call(i)"], "width", "at + 2"))).toBe(
       "for i = at + 2, stop - 1, width do\n    call(i)\nend",
     );
   });
 
-  it("do so within one another", () => {
+  it("are converted when nested", () => {
     const inner = loop(["call(i, k)"]).replaceAll(/\bi\b/g, "k").replace("call(k, k)", "call(i, k)").split("\n");
     expect(tightened(loop(inner))).toBe(
       "for i = 0, stop - 1 do\n    for k = 0, stop - 1 do\n        call(i, k)\n    end\nend",
@@ -62,7 +62,7 @@ describe("counting loops", () => {
     ["stop = stop - 1", "its end"],
     ["local a, stop = next()", "its end by another of that name"],
     ["later(function() return i end)", "what a function keeps"],
-  ])("stay where %s writes to %s", (line) => {
+  ])("are left alone if %s writes to %s", (line) => {
     const text = loop([line]);
     expect(tightened(text)).toBe(text);
   });

@@ -11,7 +11,7 @@ it.each([
   [5_400_000, "90m"],
   [86_400_000, "1d"],
   [604_800_000, "1w"],
-])("%d ms is typed as %s, which is read as the same", (ms, text) => {
+])("%d ms is formatted as %s, which parses back to the same value", (ms, text) => {
   expect(durationText(ms)).toBe(text);
   expect(durationOption("--age")(text)).toBe(ms);
 });
@@ -24,6 +24,6 @@ it.each([
   [303_000, "5m 3s"],
   [11_100_000, "3h 5m"],
   [694_800_000, "8d 1h"],
-])("%d ms have lasted %s", (ms, text) => {
+])("an elapsed %d ms is shown as %s", (ms, text) => {
   expect(spanText(ms)).toBe(text);
 });

@@ -27,7 +27,7 @@ describe("completion bash", () => {
     expect(complete("re")).toEqual(["relay", "result", "repeat", "retry", "remove", "resume"]);
   });
 
-  it("offers the options of the command that is typed", async () => {
+  it("offers the options of the typed command", async () => {
     const { complete } = await setupBash();
     expect(complete("retry", "mail", "--")).toEqual([
       "--url",
@@ -44,7 +44,7 @@ describe("completion bash", () => {
     expect(complete("--v")).toEqual(["--version"]);
   });
 
-  it("offers the words of the wire where a state belongs, past options and their values", async () => {
+  it("offers state names where one belongs, skipping options and their values", async () => {
     const { complete } = await setupBash();
     const states = ["pending", "active", "scheduled", "awaiting_children", "dead", "completed"];
     expect(complete("jobs", "mail", "")).toEqual(states);
@@ -58,13 +58,13 @@ describe("completion bash", () => {
     expect(complete("jobs", "mail", "dead", "")).toEqual([]);
   });
 
-  it("knows commands below commands", async () => {
+  it("offers subcommands", async () => {
     const { complete } = await setupBash();
     expect(complete("id", "m")).toEqual(["mint"]);
     expect(complete("id", "mint", "--c")).toEqual(["--count"]);
   });
 
-  it("offers files where a path belongs, also with blanks in their names", async () => {
+  it("offers files where a path belongs, including names with spaces", async () => {
     const { complete, folder } = await setupBash();
     writeFileSync(join(folder, "my handler.mjs"), "");
     expect(complete("work", "mail", "my")).toEqual(["my handler.mjs"]);
@@ -85,12 +85,12 @@ describe("completion for other shells", () => {
     for (const word of [...COMMANDS, "from-line", "scheduled", "mint"]) expect(out).toContain(word);
   });
 
-  it("is one JSON document with --json", async () => {
+  it("prints one JSON document with --json", async () => {
     const { json } = await runJson(["completion", "fish"]);
     expect(json).toEqual({ shell: "fish", script: (await run(["completion", "fish"])).out });
   });
 
-  it("is refused for a shell that nobody wrote a script for", async () => {
+  it("rejects an unsupported shell", async () => {
     const { code, err } = await run(["completion", "tcsh"]);
     expect(code).toBe(2);
     expect(err).toContain("bash, zsh, fish");

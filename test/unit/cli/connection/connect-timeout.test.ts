@@ -8,21 +8,21 @@ const never = new Promise<void>(() => {});
 const url = "valkey://:secret@127.0.0.1:1";
 
 describe("firstAnswer", () => {
-  it("resolves with the answer", async () => {
+  it("resolves with the reply", async () => {
     await expect(firstAnswer(Promise.resolve(), { host: fakeHost(), url })).resolves.toBeUndefined();
   });
 
-  it("passes on the refusal of the server", async () => {
+  it("passes on the server's error", async () => {
     const refused = Promise.reject(new Error("WRONGPASS"));
     await expect(firstAnswer(refused, { host: fakeHost(), url })).rejects.toThrow("WRONGPASS");
   });
 
-  it("gives up after a while and says where it asked, without the password", async () => {
+  it("times out and names the address, without the password", async () => {
     const waiting = firstAnswer(never, { host: fakeHost(), url, timeoutMs: 1 });
     await expect(waiting).rejects.toThrow("no server responded at valkey://***@127.0.0.1:1");
   });
 
-  it("ends without an error when it is interrupted", async () => {
+  it("ends without an error when interrupted", async () => {
     const waiting = firstAnswer(never, { host: fakeHost(), url, signal: AbortSignal.abort() });
     await expect(waiting).resolves.toBeUndefined();
   });

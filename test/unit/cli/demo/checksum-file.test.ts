@@ -12,7 +12,7 @@ const never = new AbortController().signal;
 const sha256 = (text: string) => createHash("sha256").update(text).digest("hex");
 
 describe("checksumFile", () => {
-  it.each([0, 1, 256 * 1024 - 1, 256 * 1024, 256 * 1024 + 1, 1_000_000])("sums a file of %d bytes", async (bytes) => {
+  it.each([0, 1, 256 * 1024 - 1, 256 * 1024, 256 * 1024 + 1, 1_000_000])("hashes a file of %d bytes", async (bytes) => {
     const content = "x".repeat(bytes);
     const folder = tempFolder({ file: content });
     expect(await checksumFile(join(folder, "file"), never)).toEqual({ sha256: sha256(content), bytes });
@@ -25,19 +25,19 @@ describe("checksumFile", () => {
     expect("bytes" in result && result.bytes).toBeGreaterThan(0);
   });
 
-  it("says that a file vanished", async () => {
+  it("reports a file that vanished", async () => {
     const folder = tempFolder();
     expect(await checksumFile(join(folder, "none"), never)).toEqual({ skipped: "vanished" });
     expect(await checksumFile(join(folder, "none", "deeper"), never)).toEqual({ skipped: "vanished" });
   });
 
-  it("follows no link that has taken the place of a file", async () => {
+  it("does not follow a link that replaced a file", async () => {
     const folder = tempFolder({ file: "x" });
     symlinkSync("file", join(folder, "link"));
     expect(await checksumFile(join(folder, "link"), never)).toEqual({ skipped: "link" });
   });
 
-  it("does not wait for a pipe or read a folder that has taken the place of a file", async () => {
+  it("does not block on a pipe or read a folder that replaced a file", async () => {
     const folder = tempFolder();
     execFileSync("mkfifo", [join(folder, "pipe")]);
     mkdirSync(join(folder, "folder"));
@@ -45,7 +45,7 @@ describe("checksumFile", () => {
     expect(await checksumFile(join(folder, "folder"), never)).toEqual({ skipped: "special" });
   });
 
-  it("throws the reason of its signal", async () => {
+  it("throws its signal's abort reason", async () => {
     const folder = tempFolder({ file: "x" });
     const stop = AbortSignal.abort(new Error("the worker is closing"));
     await expect(checksumFile(join(folder, "file"), stop)).rejects.toThrow("the worker is closing");

@@ -36,7 +36,7 @@ function hostThat(words: string, action: (host: FakeHost) => void): FakeHost {
 }
 
 describe("a folder of files", () => {
-  it("ends with one job a file, failures that were retried, and one dead job", async () => {
+  it("ends with one job per file, some retried failures and one dead job", async () => {
     const folder = tempFolder(FILES);
     const { code, summary, err } = await demo(folder, "--concurrency", "3");
     expect(code).toBe(0);
@@ -58,7 +58,7 @@ describe("a folder of files", () => {
     expect(summary.jobsPerSecond).toBeGreaterThan(0);
   });
 
-  it("names the ten largest files with their true checksums", async () => {
+  it("lists the ten largest files with correct checksums", async () => {
     const folder = tempFolder(FILES);
     const { summary } = await demo(folder);
     expect(summary.largest).toEqual(
@@ -83,13 +83,13 @@ describe("a folder of files", () => {
     expect(out).not.toContain("\u001b");
   });
 
-  it("draws a bar on a terminal", async () => {
+  it("draws a progress bar on a terminal", async () => {
     const { code, out } = await run(["demo", "--folder", tempFolder(FILES)], { columns: 100 });
     expect(code).toBe(0);
     expect(out).toContain("█");
   });
 
-  it("names a folder by a link to it as well", async () => {
+  it("accepts a link to a folder", async () => {
     const folder = tempFolder({ "real/a": "1" });
     symlinkSync("real", join(folder, "link"));
     const { summary } = await demo(join(folder, "link"));
@@ -97,8 +97,8 @@ describe("a folder of files", () => {
   });
 });
 
-describe("a folder that is not as it should be", () => {
-  it("that does not exist is named, with exit code 1", async () => {
+describe("an unusual folder", () => {
+  it("is reported with exit code 1 if it does not exist", async () => {
     const folder = join(tempFolder(), "none");
     expect(await run(["demo", "--folder", folder])).toEqual({
       code: 1,
@@ -107,14 +107,14 @@ describe("a folder that is not as it should be", () => {
     });
   });
 
-  it("that is a file is named as such", async () => {
+  it("is reported if it is a file", async () => {
     const folder = tempFolder({ file: "x" });
     const { code, err } = await run(["demo", "--folder", join(folder, "file")]);
     expect(code).toBe(1);
     expect(err).toContain("is not a folder");
   });
 
-  it("that is a circle of links is named as such", async () => {
+  it("is reported if it is a link cycle", async () => {
     const folder = tempFolder();
     symlinkSync("b", join(folder, "a"));
     symlinkSync("a", join(folder, "b"));
@@ -123,7 +123,7 @@ describe("a folder that is not as it should be", () => {
     expect(json).toEqual({ error: { code: "failed", message: expect.stringContaining("links form a loop") } });
   });
 
-  it("that is empty ends well and says so", async () => {
+  it("succeeds with a message if it is empty", async () => {
     const folder = tempFolder();
     const { code, out } = await run(["demo", "--folder", folder]);
     expect(code).toBe(0);
@@ -131,7 +131,7 @@ describe("a folder that is not as it should be", () => {
     expect((await demo(folder)).summary).toMatchObject({ jobs: 0, settled: 0, largest: [] });
   });
 
-  it("that holds links says how many it left out", async () => {
+  it("reports how many links were skipped", async () => {
     const folder = tempFolder({ a: "1" });
     symlinkSync("a", join(folder, "b"));
     symlinkSync(".", join(folder, "loop"));
@@ -139,7 +139,7 @@ describe("a folder that is not as it should be", () => {
     expect(out).toMatch(/^ {2}skipped {10}2 {2}symbolic links, which are not followed$/m);
   });
 
-  it("whose file vanishes between two attempts counts it as left out", async () => {
+  it("counts a file that vanishes between attempts as skipped", async () => {
     const folder = tempFolder({ a: "1" });
     const host = hostThat("retry", () => rmSync(join(folder, "a")));
     expect(await runCli(["demo", "--folder", folder], host)).toBe(0);
@@ -147,7 +147,7 @@ describe("a folder that is not as it should be", () => {
   });
 
   // Nothing is unreadable to root.
-  it.skipIf(process.getuid?.() === 0)("whose files may not be read ends with those jobs dead at once", async () => {
+  it.skipIf(process.getuid?.() === 0)("fails the jobs of unreadable files without retries", async () => {
     const folder = tempFolder({ a: "", b: "", c: "", d: "", e: "", secret: "x" });
     chmodSync(join(folder, "secret"), 0);
     const { code, summary } = await demo(folder);
@@ -160,7 +160,7 @@ describe("a folder that is not as it should be", () => {
 });
 
 describe("Ctrl-C", () => {
-  it("finishes what is in hand and ends with 130", async () => {
+  it("finishes running jobs and exits with 130", async () => {
     const host = hostThat("retry", (it) => it.interrupt());
     const code = await runCli(["demo", "--folder", tempFolder(FILES), "--concurrency", "1"], host);
     expect(code).toBe(130);
@@ -168,7 +168,7 @@ describe("Ctrl-C", () => {
     expect(host.abandonedWith()).toBeUndefined();
   });
 
-  it("ends at once when it is pressed twice", async () => {
+  it("exits at once when pressed twice", async () => {
     const host = hostThat("retry", (it) => {
       it.interrupt();
       it.interrupt();
@@ -195,7 +195,7 @@ describe("on a server", () => {
     expect(one!.dead + other!.dead).toBe(1);
   });
 
-  it("tries a job again that is dead since an earlier run", async () => {
+  it("retries a job that died in an earlier run", async () => {
     const folder = tempFolder({ a: "1", b: "2" });
     for (let at = 0; at < 2; at++) {
       const { code, summary } = await demo(folder, "--url", server().url);
@@ -204,14 +204,14 @@ describe("on a server", () => {
     }
   });
 
-  it("ends with exit code 1 and the reason when the server loses its data in the middle", async () => {
+  it("exits with 1 and the reason if the server loses its data midway", async () => {
     const folder = tempFolder(FILES);
     const host = hostThat("retry", () => void server().command("FLUSHALL"));
     expect(await runCli(["demo", "--folder", folder, "--url", server().url, "--concurrency", "1"], host)).toBe(1);
     expect(host.stderr()).toContain("the server lost the run");
   });
 
-  it("leaves what an interrupted process did not do to the next", async () => {
+  it("leaves an interrupted process's remaining jobs for the next", async () => {
     const folder = tempFolder(FILES);
     const url = server().url;
     const host = hostThat("retry", (it) => it.interrupt());

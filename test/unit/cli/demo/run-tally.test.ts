@@ -4,7 +4,7 @@ import { describe, expect, it } from "vitest";
 import { RunTally } from "../../../../src/cli/demo/run-tally.ts";
 
 describe("RunTally", () => {
-  it("keeps the ten largest files, largest first, whatever the order of their coming", () => {
+  it("keeps the ten largest files, largest first, in any arrival order", () => {
     const tally = new RunTally();
     const sizes = Array.from({ length: 100 }, (_, at) => (at * 37) % 100);
     for (const bytes of sizes) tally.addCompleted(`/${bytes}`, { sha256: "", bytes });
@@ -12,7 +12,7 @@ describe("RunTally", () => {
     expect(tally).toMatchObject({ completed: 100, done: 100, bytes: 4950 });
   });
 
-  it("counts what was skipped as done, and by its reason", () => {
+  it("counts skipped files as done, and by reason", () => {
     const tally = new RunTally();
     tally.addCompleted("/gone", { skipped: "vanished" });
     expect(tally).toMatchObject({ completed: 1, bytes: 0, largest: [] });

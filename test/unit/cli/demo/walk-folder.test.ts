@@ -18,12 +18,12 @@ async function walk(folder: string, options: Partial<WalkOptions> = {}) {
 }
 
 describe("walkFolder", () => {
-  it("finds every file below the folder, in the order of names", async () => {
+  it("finds every file below the folder, in name order", async () => {
     const folder = tempFolder({ "b.txt": "b", "a/z.txt": "z", "a/c/d.txt": "d", "a b.txt": "", "ü.txt": "u" });
     expect((await walk(folder)).files).toEqual(["a/c/d.txt", "a/z.txt", "a b.txt", "b.txt", "ü.txt"]);
   });
 
-  it("tells size and change time of a file", async () => {
+  it("reports each file's size and modification time", async () => {
     const folder = tempFolder({ "a.txt": "four" });
     const before = Date.now();
     for await (const file of walkFolder(folder, { onSkip: () => {} })) {
@@ -32,7 +32,7 @@ describe("walkFolder", () => {
     }
   });
 
-  it("follows no link, so a circle of links ends and nothing outside is read", async () => {
+  it("follows no link, so cycles end and nothing outside is read", async () => {
     const folder = tempFolder({ "a/file": "x" });
     symlinkSync("..", join(folder, "a", "up"));
     symlinkSync("loop", join(folder, "loop"));
@@ -46,7 +46,7 @@ describe("walkFolder", () => {
     ]);
   });
 
-  it("passes over sockets and pipes", async () => {
+  it("skips sockets and pipes", async () => {
     const folder = tempFolder({ file: "x" });
     execFileSync("mkfifo", [join(folder, "pipe")]);
     const server = createServer();
@@ -60,7 +60,7 @@ describe("walkFolder", () => {
     ]);
   });
 
-  it("counts a file that vanished between the listing and the look at it", async () => {
+  it("counts a file that vanished between listing and stat", async () => {
     const folder = tempFolder({ a: "1", b: "2", c: "3" });
     const skipped: SkipReason[] = [];
     const files: string[] = [];
@@ -82,7 +82,7 @@ describe("walkFolder", () => {
     expect(skipped).toEqual(["vanished"]);
   });
 
-  it("names a file whose name is no UTF-8 as such", async () => {
+  it("reports a file name that is not UTF-8", async () => {
     const folder = tempFolder({ a: "1" });
     writeFileSync(Buffer.concat([Buffer.from(`${folder}/`), Buffer.of(0xff, 0xfe)]), "x");
     const { files, skipped } = await walk(folder);
@@ -90,14 +90,14 @@ describe("walkFolder", () => {
     expect(skipped.map(([reason]) => reason)).toEqual(["name"]);
   });
 
-  it("stops at its bound and says so", async () => {
+  it("stops at its limit and reports it", async () => {
     const folder = tempFolder({ a: "1", b: "2", c: "3" });
     const { files, skipped } = await walk(folder, { filesMax: 2 });
     expect(files).toEqual(["a", "b"]);
     expect(skipped).toEqual([["limit", "c"]]);
   });
 
-  it("ends early when its signal fires", async () => {
+  it("stops early when its signal aborts", async () => {
     const folder = tempFolder({ a: "1", b: "2", c: "3" });
     const stop = new AbortController();
     const files: string[] = [];
@@ -108,7 +108,7 @@ describe("walkFolder", () => {
     expect(files).toHaveLength(1);
   });
 
-  it("throws when the folder itself is not there", async () => {
+  it("throws if the folder does not exist", async () => {
     await expect(walk(join(tempFolder(), "none"))).rejects.toThrow(/ENOENT/);
   });
 });

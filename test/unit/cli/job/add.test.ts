@@ -31,14 +31,14 @@ describe("one job", () => {
     expect(job?.options).toMatchObject({ attempts: 5 });
   });
 
-  it("is told as JSON", async () => {
+  it("is printed as JSON", async () => {
     const { runJson } = setupStore();
     const { code, json } = await runJson(["add", "mail", "welcome", "--delay", "5m", "--id", "JOB0Nb1VTbfnu4"]);
     expect(code).toBe(0);
     expect(json).toEqual({ queue: "mail", id: "JOB0Nb1VTbfnu4", name: "welcome", outcome: "added" });
   });
 
-  it("is told as a duplicate when its id lives, which is no failure", async () => {
+  it("is reported as a duplicate, without failing, if its ID exists", async () => {
     const { run, runJson } = setupStore();
     const line = ["add", "mail", "welcome", "--delay", "5m", "--id", "JOB0Nb1VTbfnu4"];
     await run(line);
@@ -52,7 +52,7 @@ describe("one job", () => {
     expect(json).toMatchObject({ outcome: "duplicate", state: "scheduled" });
   });
 
-  it("is held back by its deduplication id, and known by its jobId to every command", async () => {
+  it("is deduplicated by its deduplication ID, and every command accepts its jobId", async () => {
     const { run, runJson } = setupStore();
     const line = ["add", "mail", "welcome", "{}", "--job-id", "a b{1}", "--dedup-id", "order-7", "--delay", "5m"];
     const json = (await runJson(line)).json as { readonly id: string };
@@ -76,7 +76,7 @@ describe("one job", () => {
     expect((await run(windowed)).out).toContain("deduplicated");
   });
 
-  it("has {} as its data without any, and what is piped in with -", async () => {
+  it("defaults to {} as its data, and reads standard input with -", async () => {
     const { run, queue } = setupStore();
     await run(["add", "mail", "first"]);
     await run(["add", "mail", "second", "-"], { input: ['{"to":', '"ada"}\n'] });
@@ -102,7 +102,7 @@ describe("one job", () => {
     [["--from-line", "3"], [], "usage"],
     [["--priority", "-1"], [], "usage"],
     [["--attempts", "0"], [], "usage"],
-  ])("%j is refused and adds nothing", async (rest, input, code) => {
+  ])("%j is rejected and adds nothing", async (rest, input, code) => {
     const { runJson, queue } = setupStore();
     const ran = await runJson(["add", "mail", "welcome", ...rest], { input });
     expect(ran.code).toBe(2);
@@ -127,13 +127,13 @@ describe("a file", () => {
     expect(await queue.count()).toBe(2500);
   });
 
-  it("passes over blank lines and needs no line feed at its end", async () => {
+  it("can have blank lines and no final line feed", async () => {
     const { runJson } = setupStore();
     const { json } = await runJson(["add", "mail", "n", "--file", fileOf("1\n\n  \r\n2\r\n3")]);
     expect(json).toEqual({ queue: "mail", name: "n", added: 3, isInterrupted: false });
   });
 
-  it("is begun at a line", async () => {
+  it("can start from a given line", async () => {
     const { run, queue } = setupStore();
     await run(["add", "mail", "n", "--file", fileOf(numbers(5)), "--from-line", "4"]);
     const jobs = await queue.getJobs("pending", 0, 9, true);
@@ -158,14 +158,14 @@ describe("a file", () => {
     expect(await queue.count()).toBe(3);
   });
 
-  it("that is not there is an error of its own", async () => {
+  it("that does not exist has its own error", async () => {
     const { runJson } = setupStore();
     const { code, json } = await runJson(["add", "mail", "n", "--file", "/nowhere/at/all"]);
     expect(code).toBe(1);
     expect(json).toMatchObject({ error: { code: "bad_file", message: expect.stringContaining("/nowhere/at/all") } });
   });
 
-  it("shows a bar on a terminal", async () => {
+  it("shows a progress bar on a terminal", async () => {
     const { run } = setupStore();
     const { out } = await run(["add", "mail", "n", "--file", fileOf(numbers(3))], { columns: 80 });
     expect(out.startsWith("\r\u001b[2K")).toBe(true);

@@ -24,7 +24,7 @@ async function setupFlow() {
 }
 
 describe("flow", () => {
-  it("draws each job under the one that waits for it", async () => {
+  it("draws each job under its parent", async () => {
     const { run, id, fetch, sum, draw, part } = await setupFlow();
     const { code, out } = await run(["flow", "mail", id], { columns: 120 });
     expect(code).toBe(0);
@@ -37,7 +37,7 @@ describe("flow", () => {
     );
   });
 
-  it("tells of jobs that have ended what they left", async () => {
+  it("shows the results and errors of finished jobs", async () => {
     const { run, runJson, jobs, engine, id } = await setupFlow();
     const lease = await jobs.claim("files", 30_000);
     await jobs.complete("files", lease?.id ?? "", lease?.attempts ?? 0, '{"rows":7}');
@@ -53,7 +53,7 @@ describe("flow", () => {
     });
   });
 
-  it("draws no more than it is asked for, and cuts lines at the width of the terminal", async () => {
+  it("draws at most the requested number of jobs, and truncates lines to the terminal width", async () => {
     const { run, id, fetch } = await setupFlow();
     const shallow = await run(["flow", "mail", id, "--depth", "1"]);
     expect(shallow.out).toBe(`${id}  mail  report  awaiting_children\n└─ 3 more children\n`);
@@ -67,7 +67,7 @@ describe("flow", () => {
     expect((await run(["flow", "mail", id, "--depth", "0"])).code).toBe(2);
   });
 
-  it("says that a job is not there", async () => {
+  it("reports a missing job", async () => {
     const { run, runJson } = setupStore();
     expect(await run(["flow", "mail", "JOB0Nb1VTbfnu4"])).toMatchObject({ code: 1, out: "" });
     expect((await runJson(["flow", "mail", "JOB0Nb1VTbfnu4"])).json).toEqual({
@@ -77,7 +77,7 @@ describe("flow", () => {
     });
   });
 
-  it("names the parent of a job in all that is told of it", async () => {
+  it("names a job's parent in its details", async () => {
     const { run, runJson, id, fetch } = await setupFlow();
     expect((await run(["job", "files", fetch ?? ""])).out).toContain(`  parent    ${id} of mail\n`);
     const { json } = await runJson(["job", "files", fetch ?? ""]);
@@ -86,7 +86,7 @@ describe("flow", () => {
     expect((await run(["counts", "mail"])).out).toContain("  awaiting   1\n");
   });
 
-  it("explains a job that waits for others, and one that others wait for", async () => {
+  it("explains a waiting parent and a child", async () => {
     const { run, runJson, id, fetch } = await setupFlow();
     expect((await run(["explain", "mail", id])).out).toContain("It waits for 3 children: ");
     const { json } = await runJson(["explain", "files", fetch ?? ""]);

@@ -21,7 +21,7 @@ async function read(chunks: AsyncIterable<Uint8Array>): Promise<unknown[]> {
 }
 
 describe("readJsonLines", () => {
-  it("reads the same values however they are cut", async () => {
+  it("reads the same values however the input is chunked", async () => {
     const sizes = fc.array(fc.integer({ min: 1, max: 40 }), { minLength: 1, maxLength: 5 });
     await fc.assert(
       fc.asyncProperty(fc.array(fc.jsonValue(), { maxLength: 20 }), sizes, async (values, cut) => {
@@ -32,17 +32,17 @@ describe("readJsonLines", () => {
     );
   });
 
-  it("takes no other character for a line end", async () => {
+  it("treats no other character as a line ending", async () => {
     const text = new TextEncoder().encode('"a\u2028b\u0085c"\n');
     expect(await read(inChunks(text, [7]))).toEqual([[1, "a\u2028b\u0085c"]]);
   });
 
-  it("refuses bytes of binary data, with the line", async () => {
+  it("rejects binary data, with the line number", async () => {
     const bytes = new Uint8Array([0x31, 0x0a, 0x22, 0xff, 0x22, 0x0a]);
     await expect(read(inChunks(bytes, [3]))).rejects.toMatchObject({ code: "bad_line", message: /^line 2 / });
   });
 
-  it("refuses a line that is too long before it has all come", async () => {
+  it("rejects an oversized line before it has fully arrived", async () => {
     const block = new Uint8Array(2 ** 20).fill(0x31);
     let blocks = 0;
     async function* endless() {

@@ -35,7 +35,7 @@ describe("result", () => {
     expect(json).toEqual({ queue: "mail", id, outcome: "completed", result: { sent: [1, "ü"] } });
   });
 
-  it("tells of a dead job by its error, and ends with 1", async () => {
+  it("prints a dead job's error and exits with 1", async () => {
     const { run, runJson, addDead } = setup();
     const id = await addDead();
     const { code, out, err } = await run(["result", "mail", id]);
@@ -44,14 +44,14 @@ describe("result", () => {
     expect((await runJson(["result", "mail", id])).json).toMatchObject({ outcome: "dead", error: "no such address" });
   });
 
-  it("does not wait unless it is asked to", async () => {
+  it("does not wait without --wait", async () => {
     const { runJson, queue } = setup();
     const { id } = await queue.add("welcome", {});
     expect(await runJson(["result", "mail", id])).toMatchObject({ code: 1, json: { outcome: "unfinished" } });
     expect(await runJson(["result", "mail", ABSENT])).toMatchObject({ code: 1, json: { outcome: "gone" } });
   });
 
-  it("waits with --wait, and finds the result although the row goes", async () => {
+  it("waits with --wait, and gets the result although the job is deleted on completion", async () => {
     const { run, jobs, queue, endNext } = setup();
     const { id } = await queue.add("welcome", {});
     const running = run(["result", "mail", id, "--wait"]);
@@ -66,7 +66,7 @@ describe("result", () => {
     expect([code, json]).toEqual([1, { queue: "mail", id, outcome: "unfinished" }]);
   });
 
-  it("refuses a time to wait where it is not told to wait", async () => {
+  it("rejects a timeout without --wait", async () => {
     const { run } = setup();
     const { code, err } = await run(["result", "mail", ABSENT, "--timeout", "5s"]);
     expect([code, err]).toEqual([2, expect.stringContaining("--timeout requires --wait")]);
@@ -74,7 +74,7 @@ describe("result", () => {
 });
 
 describe("add --wait", () => {
-  it("prints what the handler returned, and null for nothing", async () => {
+  it("prints the handler's return value, and null for undefined", async () => {
     const { run, jobs, endNext } = setup();
     const running = run(["add", "mail", "welcome", '{"to":"ada"}', "--wait"]);
     await endNext((id, token) => jobs.complete("mail", id, token, '"sent"'));
@@ -96,7 +96,7 @@ describe("add --wait", () => {
     [["--timeout", "5s"], "--timeout requires --wait"],
     [["--file", "-", "--timeout", "5s"], "--timeout requires --wait"],
     [["--wait", "--timeout", "soon"], "--timeout must be"],
-  ])("refuses %j", async (options, text) => {
+  ])("rejects %j", async (options, text) => {
     const { run } = setup();
     const { code, err } = await run(["add", "mail", "welcome", ...options]);
     expect(code).toBe(2);

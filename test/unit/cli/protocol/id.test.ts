@@ -4,7 +4,7 @@ import { describe, expect, it } from "vitest";
 import { idParts, isValidId } from "../../../../src/protocol/id.ts";
 import { run, runJson } from "../run.ts";
 
-describe("taking an id apart", () => {
+describe("parsing an ID", () => {
   it("shows every part", async () => {
     const { code, out } = await run(["id", "JOB0KHTOWnGLuC"]);
     expect(code).toBe(0);
@@ -20,7 +20,7 @@ describe("taking an id apart", () => {
     ]);
   });
 
-  it("gives the number as text, since JSON would lose digits", async () => {
+  it("prints the number as a string, because JSON would lose digits", async () => {
     const { json } = await runJson(["id", "JOBAzL8n0Y58m7"]);
     expect(json).toMatchObject({ isValid: true, namespace: "JOB", value: "9223372036854775807" });
   });
@@ -43,14 +43,14 @@ describe("taking an id apart", () => {
   });
 });
 
-describe("minting", () => {
-  it("prints one id without further words", async () => {
+describe("generating IDs", () => {
+  it("prints one ID and nothing else", async () => {
     const { code, out } = await run(["id", "mint"]);
     expect(code).toBe(0);
     expect(out).toMatch(/^JOB[0-9A-Za-z]{11}\n$/);
   });
 
-  it("mints as many as asked, strictly rising, of the node and the namespace asked for", async () => {
+  it("prints the requested number of increasing IDs for a node and namespace", async () => {
     const before = Date.now();
     const { json } = await runJson(["id", "mint", "LNE", "--count", "10000", "--node", "7"]);
     const { ids } = json as { ids: string[] };
@@ -61,7 +61,7 @@ describe("minting", () => {
     expect(idParts(ids[0]!).ms).toBeGreaterThanOrEqual(before);
   });
 
-  it("prints one id a line", async () => {
+  it("prints one ID per line", async () => {
     const { out } = await run(["id", "mint", "JOB", "-n", "2500"]);
     const lines = out.split("\n");
     expect(lines.pop()).toBe("");

@@ -22,8 +22,8 @@ async function setup() {
   return { ...store, id, orphan, hasOrphan, answer };
 }
 
-describe("a look", () => {
-  it("at a clean queue ends well", async () => {
+describe("an inspection", () => {
+  it("exits with 0 for a clean queue", async () => {
     const { run, queue } = setupStore();
     await queue.add("welcome", {});
     const { code, out, err } = await run(["doctor", "mail"]);
@@ -32,7 +32,7 @@ describe("a look", () => {
     expect((await run(["doctor", "--queue", "mail"])).code).toBe(0);
   });
 
-  it("names what is wrong with key and mend, writes nothing, and ends with 1", async () => {
+  it("lists each finding with its key and repair, writes nothing, and exits with 1", async () => {
     const { run, runJson, id, orphan, queue, hasOrphan } = await setup();
     const { code, out } = await run(["doctor", "mail"]);
     expect(code).toBe(1);
@@ -64,7 +64,7 @@ describe("a look", () => {
     expect(await hasOrphan()).toBe(true);
   });
 
-  it("lists as many findings as asked for and counts the rest", async () => {
+  it("lists the requested number of findings and counts the rest", async () => {
     const { runJson } = await setup();
     const { json } = await runJson(["doctor", "mail", "--limit", "1"]);
     expect(json).toMatchObject({ findings: [{}], omitted: 1, isClean: false });
@@ -72,7 +72,7 @@ describe("a look", () => {
 });
 
 describe("a repair", () => {
-  it("deletes nothing where nobody can be asked", async () => {
+  it("deletes nothing without a terminal to confirm on", async () => {
     const { runJson, queue, id, hasOrphan } = await setup();
     const { code, json } = await runJson(["doctor", "mail", "--repair"]);
     expect(code).toBe(1);
@@ -81,7 +81,7 @@ describe("a repair", () => {
     expect(await hasOrphan()).toBe(true);
   });
 
-  it("deletes what a person has said yes to, and nothing after a no", async () => {
+  it("deletes after a yes, and not after a no", async () => {
     const { answer, hasOrphan, orphan } = await setup();
     const no = await answer("");
     expect(no.code).toBe(1);
@@ -95,7 +95,7 @@ describe("a repair", () => {
     expect(await hasOrphan()).toBe(false);
   });
 
-  it("tells all that it mended, before the question and after it", async () => {
+  it("reports all repairs, before and after the confirmation", async () => {
     const { answer } = await setup();
     const { code, out } = await answer("yes");
     expect(code).toBe(0);
@@ -111,21 +111,21 @@ describe("a repair", () => {
   });
 });
 
-describe("a command line that cannot be meant", () => {
+describe("an invalid command line", () => {
   it.each([
     [["doctor"], "specify a queue"],
     [["doctor", "mail", "--queue", "mail"], "specify the queue only once"],
     [["doctor", "mail", "--yes"], "--yes requires --repair"],
     [["doctor", "mail", "--limit", "0"], "1 to 10000"],
     [["doctor", "mail", "--limit", "10001"], "1 to 10000"],
-  ])("%j is refused", async (args, words) => {
+  ])("%j is rejected", async (args, words) => {
     const { run } = setupStore();
     const { code, err } = await run(args);
     expect(code).toBe(2);
     expect(err).toContain(words);
   });
 
-  it("with a queue that can have no name has its own code", async () => {
+  it("has its own error code for an invalid queue name", async () => {
     const { runJson } = setupStore();
     expect((await runJson(["doctor", "a{b"])).json).toMatchObject({ error: { code: "invalid_queue" } });
   });

@@ -26,7 +26,7 @@ async function addAndCancel({ queue, jobs }: ReturnType<typeof setupStore>): Pro
 }
 
 describe("events", () => {
-  it("prints a line for each event until Ctrl-C, with nothing in it that a terminal would obey", async () => {
+  it("prints one escaped line per event until Ctrl-C", async () => {
     const { code, out, err } = await listen([], addAndCancel);
     const lines = out.trimEnd().split("\n");
     expect(code).toBe(130);
@@ -37,7 +37,7 @@ describe("events", () => {
     expect(out).not.toContain("\u001b");
   });
 
-  it("prints a document a line with --json, and the events alone that are named", async () => {
+  it("prints one document per line with --json, for the selected events only", async () => {
     const { out } = await listen(["cancelled", "--json"], addAndCancel);
     expect(
       out
@@ -47,7 +47,7 @@ describe("events", () => {
     ).toEqual([expect.objectContaining({ queue: "mail", event: "cancelled", state: "pending", jobId: "order\n7" })]);
   });
 
-  it("refuses a name that is none, and a server that is none, each with its code", async () => {
+  it("rejects an unknown event and an invalid server, each with its code", async () => {
     const { runJson } = setupStore();
     expect(await runJson(["events", "mail", "waiting"])).toMatchObject({
       code: 2,

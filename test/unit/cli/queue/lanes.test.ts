@@ -4,7 +4,7 @@ import { describe, expect, it } from "vitest";
 import { setupStore } from "../store.ts";
 
 describe("lanes", () => {
-  it("tells what waits and what is set, lane by lane", async () => {
+  it("shows each lane's backlog and settings", async () => {
     const { run, queue } = setupStore();
     for (const lane of ["acme", "acme", "globex"]) await queue.add("welcome", {}, { lane });
     await queue.lane("acme").weight(3);
@@ -21,7 +21,7 @@ describe("lanes", () => {
     ]);
   });
 
-  it("tells each lane once over pages of any size, and on the last line of a page how to go on", async () => {
+  it("lists each lane once at any page size, and prints the command for the next page", async () => {
     const { run, queue } = setupStore();
     for (const lane of ["acme", "globex"]) await queue.add("welcome", {}, { lane });
     for (const lane of ["a", "b", "c"]) await queue.lane(lane).ordered(true);
@@ -40,7 +40,7 @@ describe("lanes", () => {
     expect(seen.filter((name) => name !== "no").sort()).toEqual(["a", "acme", "b", "c", "globex"]);
   });
 
-  it("answers programs with one document, a limit of none being null", async () => {
+  it("prints one JSON document, with null for no limit", async () => {
     const { runJson, queue } = setupStore();
     await queue.add("welcome", {}, { lane: "acme" });
     const { code, json } = await runJson(["lanes", "mail", "--limit", "1"]);
@@ -62,7 +62,7 @@ describe("lanes", () => {
     [["--limit", "0"], "usage"],
     [["--limit", "1001"], "usage"],
     [["--cursor", "x"], "invalid_option"],
-  ])("refuses %j with %s", async (rest, expected) => {
+  ])("rejects %j with %s", async (rest, expected) => {
     const { runJson } = setupStore();
     const { code, json } = await runJson(["lanes", "mail", ...rest]);
     expect(code).not.toBe(0);
@@ -71,7 +71,7 @@ describe("lanes", () => {
 });
 
 describe("settings of a lane", () => {
-  it("are made and taken away", async () => {
+  it("can be set and removed", async () => {
     const { run, runJson, queue } = setupStore();
     expect((await run(["limit", "mail", "acme", "5"])).out).toBe("limit 5\n");
     expect((await run(["weight", "mail", "acme", "3"])).out).toBe("weight 3\n");
@@ -87,7 +87,7 @@ describe("settings of a lane", () => {
     expect((await runJson(["order", "mail", "acme", "off"])).json).toMatchObject({ isOrdered: false });
   });
 
-  it("pause and resume one lane, and leave the queue as it is", async () => {
+  it("pause and resume one lane without affecting the queue", async () => {
     const { run, runJson, queue } = setupStore();
     const paused = await run(["pause", "mail", "--lane", "acme"]);
     expect(paused.code).toBe(0);
@@ -106,7 +106,7 @@ describe("settings of a lane", () => {
     [["order", "mail", "acme", "maybe"], "usage"],
     [["limit", "mail", "a{b", "1"], "invalid_lane"],
     [["pause", "mail", "--lane", ""], "invalid_lane"],
-  ])("refuse %j with %s", async (args, expected) => {
+  ])("reject %j with %s", async (args, expected) => {
     const { runJson } = setupStore();
     const { code, json } = await runJson(args);
     expect(code).toBe(2);

@@ -4,14 +4,14 @@ import { describe, expect, it } from "vitest";
 import { setupStore } from "../store.ts";
 
 describe("limits", () => {
-  it("shows what is set, and that nothing is", async () => {
+  it("shows the current limits, or that there are none", async () => {
     const { run, queue } = setupStore();
     expect((await run(["limits", "mail"])).out).toBe("at once  no limit\nrate     no limit\n");
     await queue.setLimits({ concurrency: 10, rate: { max: 100, duration: "1s" }, names: { sms: null } });
     expect((await run(["limits", "mail"])).out).toBe("at once  10\nrate     100 in 1000 ms, window\n");
   });
 
-  it("sets ceiling and rate, also of a job name and a lane, and takes them away", async () => {
+  it("sets and removes concurrency and rates for the queue, a job name and a lane", async () => {
     const { run, queue } = setupStore();
     await run(["limits", "mail", "--concurrency", "3", "--rate", "5/2s", "--way", "bucket", "--burst", "2"]);
     await run(["limits", "mail", "--job-name", "sms", "--rate", "1/1m", "--way", "sliding"]);
@@ -35,14 +35,14 @@ describe("limits", () => {
     [["--concurrency", "0"], "2147483648"],
     [["--way", "bucket"], "need --rate"],
     [["--lane", "a", "--job-name", "b", "--rate", "1/1s"], "not both"],
-  ])("refuses %j and says what it takes", async (args, words) => {
+  ])("rejects %j and shows the accepted form", async (args, words) => {
     const { run } = setupStore();
     const { code, err } = await run(["limits", "mail", ...args]);
     expect(code).toBe(2);
     expect(err).toContain(words);
   });
 
-  it("refuses a duration that is none, and a burst without a bucket, by their codes", async () => {
+  it("rejects an invalid duration and a burst without a bucket, each with its code", async () => {
     const { run } = setupStore();
     for (const [args, word] of [
       [["--rate", "1/1y"], "duration"],

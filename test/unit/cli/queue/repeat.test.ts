@@ -4,7 +4,7 @@ import { describe, expect, it } from "vitest";
 import { setupStore } from "../store.ts";
 
 describe("echomq repeat", () => {
-  it("makes a scheduler, says when it is the same, and lists it", async () => {
+  it("creates a scheduler, reports an unchanged one, and lists it", async () => {
     const { run, runJson, queue } = setupStore();
     const add = ["repeat", "add", "mail", "digest", '{"a":1}', "--pattern", "0 6 * * 1-5", "--tz", "Europe/Berlin"];
     const made = await run([...add, "--times", "9", "--overlap", "skip", "--missed", "3", "--name", "d"]);
@@ -21,7 +21,7 @@ describe("echomq repeat", () => {
     expect(page).toMatchObject({ queue: "mail", next: null, schedulers: [{ id: "digest", every: null }] });
   });
 
-  it("lists by pages, and says how to go on", async () => {
+  it("lists by page, with the command for the next page", async () => {
     const { run, queue } = setupStore();
     for (const id of ["a", "b", "c"]) await queue.upsertJobScheduler(id, { every: "1h" });
     const first = await run(["repeat", "list", "mail", "--limit", "2"]);
@@ -31,7 +31,7 @@ describe("echomq repeat", () => {
     expect((await setupStore().run(["repeat", "list", "mail"])).out).toBe("no schedulers found\n");
   });
 
-  it("runs one now and takes one away; one that is not there ends with 1", async () => {
+  it("runs and removes a scheduler, and exits with 1 for a missing one", async () => {
     const { run, runJson, queue } = setupStore();
     await queue.upsertJobScheduler("s", { every: "1h" });
     expect((await run(["repeat", "run", "mail", "s"])).out).toMatch(/^s created the job JOB\w{11}\n$/);
@@ -42,7 +42,7 @@ describe("echomq repeat", () => {
     expect((await run(["repeat", "preview", "mail", "s"])).code).toBe(1);
   });
 
-  it("looks ahead, also at what is nowhere stored", async () => {
+  it("previews occurrences, also for a schedule that is not stored", async () => {
     const { run, runJson, queue } = setupStore();
     await queue.upsertJobScheduler("s", { every: "1h", limit: 2 });
     const stored = (await run(["repeat", "preview", "mail", "s"])).out.trim().split("\n");
@@ -62,7 +62,7 @@ describe("echomq repeat", () => {
     [["add", "mail", "s", "{", "--every", "1h"], "bad_json"],
     [["preview"], "usage"],
     [["preview", "mail", "s", "--every", "1h"], "usage"],
-  ])("refuses %j with its code, and stores nothing", async (words, code) => {
+  ])("rejects %j with its code, and stores nothing", async (words, code) => {
     const { run, queue } = setupStore();
     const { code: exit, err } = await run(["repeat", ...words]);
     expect(exit).toBe(2);

@@ -23,7 +23,7 @@ function namesIn(out: string): string[] {
 }
 
 describe("stream read", () => {
-  it("prints a line for each record, the oldest first", async () => {
+  it("prints one line per record, oldest first", async () => {
     const { run, ids } = await setup();
     const { code, out } = await run(["stream", "read", "mail", "sent"]);
     expect(code).toBe(0);
@@ -57,7 +57,7 @@ describe("stream read", () => {
     expect(namesIn((await run(["stream", "read", "mail", "sent", ...args])).out)).toEqual(expected);
   });
 
-  it("prints a document a line with --json, and nothing that a terminal would obey without", async () => {
+  it("prints one document per line with --json, and escapes control characters otherwise", async () => {
     const { run, ids } = await setup(["\u001b[31mred\nb"]);
     const { out } = await run(["stream", "read", "mail", "sent", "--json"]);
     expect(JSON.parse(out)).toEqual({
@@ -78,14 +78,14 @@ describe("stream read", () => {
     [["mail", "a:archived"], "invalid_stream"],
     [["emq", "sent"], "invalid_queue"],
     [["mail", "sent", "--from", "JOB000xY9Wvvcd"], "kind"],
-  ])("refuses %j", async (args, code) => {
+  ])("rejects %j", async (args, code) => {
     const { runJson } = await setup();
     expect(await runJson(["stream", "read", ...args])).toMatchObject({ json: { error: { code } } });
   });
 });
 
 describe("stream tail", () => {
-  it("prints what is there since a place, and what comes, until Ctrl-C", async () => {
+  it("prints records from a position on, and follows new ones until Ctrl-C", async () => {
     const { openEngine, streams } = await setup();
     const host = fakeHost({ env: { ECHOMQ_URL: "valkey://store" } });
     const end = runCli(["stream", "tail", "mail", "sent", "--from", "2026-03-01T12:01Z"], host, openEngine);
@@ -100,7 +100,7 @@ describe("stream tail", () => {
 });
 
 describe("stream trim", () => {
-  it("keeps the newest, and tells how many went and how many are left", async () => {
+  it("keeps the newest records, and reports how many were removed and remain", async () => {
     const { run, runJson } = await setup();
     expect(await run(["stream", "trim", "mail", "sent", "--keep", "2"])).toMatchObject({
       code: 0,
@@ -112,7 +112,7 @@ describe("stream trim", () => {
     });
   });
 
-  it("takes what is older out", async () => {
+  it("removes records older than an age", async () => {
     const { run, streams } = await setup();
     const now = fakeHost().unixMs();
     await streams.remove("mail", "sent");
@@ -123,11 +123,14 @@ describe("stream trim", () => {
     expect(out).toBe("1 removed, 1 left\n");
   });
 
-  it.each([[[]], [["--keep", "1", "--older-than", "1h"]]])("wants one thing said of what stays: %j", async (args) => {
-    const { runJson } = await setup();
-    expect(await runJson(["stream", "trim", "mail", "sent", ...args])).toMatchObject({
-      code: 2,
-      json: { error: { code: "invalid_window" } },
-    });
-  });
+  it.each([[[]], [["--keep", "1", "--older-than", "1h"]]])(
+    "requires exactly one retention option: %j",
+    async (args) => {
+      const { runJson } = await setup();
+      expect(await runJson(["stream", "trim", "mail", "sent", ...args])).toMatchObject({
+        code: 2,
+        json: { error: { code: "invalid_window" } },
+      });
+    },
+  );
 });

@@ -11,7 +11,7 @@ const SUITE_MS_MAX = 300_000;
 
 describe("on the embedded engine", () => {
   it(
-    "prints a line a scenario and closes with the count",
+    "prints one line per scenario and then the totals",
     async () => {
       const { code, out, err } = await run(["conformance", "--url", "memory:conformance"]);
       expect(err).toBe("");
@@ -25,7 +25,7 @@ describe("on the embedded engine", () => {
   );
 });
 
-it("says that nobody answers where no server is", async () => {
+it("reports an unreachable server", async () => {
   const host: FakeHost = { ...fakeHost(), wait: () => Promise.resolve() };
   expect(await runCli(["conformance", "--url", "unix:/nonexistent/socket"], host)).toBe(1);
   expect(host.stderr()).toContain("no server responded at unix:/nonexistent/socket within 10 s");

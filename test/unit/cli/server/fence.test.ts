@@ -11,7 +11,7 @@ async function markOf({ engine }: ReturnType<typeof setupStore>): Promise<unknow
 }
 
 describe("showing", () => {
-  it("tells the mark and what is spoken", async () => {
+  it("prints the server's and the client's protocol version", async () => {
     const { run, runJson } = setupStore();
     const { code, out } = await run(["fence"]);
     expect(code).toBe(0);
@@ -19,7 +19,7 @@ describe("showing", () => {
     expect((await runJson(["fence"])).json).toEqual({ found: WIRE_VERSION, speaks: WIRE_VERSION, isPassable: true });
   });
 
-  it("tells that there is none, and sets none", async () => {
+  it("reports a missing version without setting it", async () => {
     const store = setupStore();
     await store.engine.command(["DEL", "{emq}:version"]);
     const { code, out } = await store.run(["fence"]);
@@ -28,7 +28,7 @@ describe("showing", () => {
     expect(await markOf(store)).toBeNull();
   });
 
-  it("ends with 1 and says what can be done when the mark is another", async () => {
+  it("exits with 1 and suggests a remedy if the versions differ", async () => {
     const store = setupStore();
     await store.engine.command(["SET", "{emq}:version", OTHER]);
     const { code, out } = await store.run(["fence"]);
@@ -39,7 +39,7 @@ describe("showing", () => {
 });
 
 describe("setting", () => {
-  it("asks first, and tells what the answer means", async () => {
+  it("asks for confirmation and explains the consequences", async () => {
     const store = setupStore();
     const { code, out, err } = await store.run(["fence", "--set", OTHER], { answer: "y" });
     expect(code).toBe(0);
@@ -56,7 +56,7 @@ describe("setting", () => {
     expect(await markOf(store)).toBe(WIRE_VERSION);
   });
 
-  it("needs --yes where nobody can be asked, and with --json", async () => {
+  it("needs --yes without a terminal, and with --json", async () => {
     const store = setupStore();
     const piped = await store.run(["fence", "--set", OTHER]);
     expect(piped.code).toBe(2);
@@ -67,13 +67,13 @@ describe("setting", () => {
     expect(sure).toEqual({ code: 0, json: { outcome: "set", previous: WIRE_VERSION, found: OTHER }, err: "" });
   });
 
-  it("asks nothing when the mark is that already", async () => {
+  it("does not ask if the version is already set", async () => {
     const { run } = setupStore();
     const { code, out, err } = await run(["fence", "--set", WIRE_VERSION], { answer: "n" });
     expect({ code, out, err }).toEqual({ code: 0, out: `{emq}:version is already ${WIRE_VERSION}\n`, err: "" });
   });
 
-  it.each(["4.0.0", "echomq:4", "echomq:4.0.0 ", "emq:4.0.0"])("refuses %j, which no program speaks", async (mark) => {
+  it.each(["4.0.0", "echomq:4", "echomq:4.0.0 ", "emq:4.0.0"])("rejects the unknown version %j", async (mark) => {
     const { runJson } = setupStore();
     const { code, json } = await runJson(["fence", "--set", mark, "--yes"]);
     expect(code).toBe(2);

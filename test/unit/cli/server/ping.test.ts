@@ -31,7 +31,7 @@ function setup(info: Readonly<Record<string, string>>) {
 }
 
 describe("ping", () => {
-  it("tells kind, version, mark, latency and policy, and no password", async () => {
+  it("prints the kind, version, protocol version, latency and policy, but no password", async () => {
     const { code, out, err } = await run(["ping"], setup(VALKEY));
     expect([code, err]).toEqual([0, ""]);
     expect(out.replace(/[\d.]+ ms/, "… ms")).toBe(
@@ -40,7 +40,7 @@ describe("ping", () => {
     );
   });
 
-  it("is one JSON document", async () => {
+  it("prints one JSON document with --json", async () => {
     const { json } = await runJson(["ping"], setup(VALKEY));
     expect(json).toEqual({
       url: "valkey://***@store",
@@ -54,7 +54,7 @@ describe("ping", () => {
     });
   });
 
-  it("knows Redis, and warns of a policy that loses jobs and of a replica", async () => {
+  it("recognises Redis, and warns about an eviction policy and a replica", async () => {
     const redis = {
       server: "redis_version:7.0.15\r\n",
       memory: "maxmemory_policy:allkeys-lru\r\n",
@@ -67,7 +67,7 @@ describe("ping", () => {
     expect(out).toContain("is read-only");
   });
 
-  it("tells less to a user who may not ask", async () => {
+  it("prints less for a user without INFO", async () => {
     const { code, out } = await run(["ping"], setup({}));
     expect(code).toBe(0);
     expect(out).toContain("server    unknown (permission denied)");

@@ -40,7 +40,7 @@ describe("without a terminal", () => {
     expect(host.stdout()).toBe("retry  /a\n");
   });
 
-  it("ends with the last state", () => {
+  it("ends with the final state", () => {
     const { host, display, stopCount } = setup();
     display.end();
     expect(host.stdout()).toMatch(/^50 of 200 or more files.*\n$/);
@@ -49,7 +49,7 @@ describe("without a terminal", () => {
 });
 
 describe("on a terminal", () => {
-  it("draws one line over again that never wraps", () => {
+  it("redraws a single line that never wraps", () => {
     const { host, tick } = setup(40);
     tick();
     tick();
@@ -62,7 +62,7 @@ describe("on a terminal", () => {
     expect(host.stdout()).not.toContain("\n");
   });
 
-  it("lets a note scroll away above the bar", () => {
+  it("prints a note above the bar", () => {
     const { host, display } = setup(80);
     display.note("retry  /a");
     const [note, bar] = host.stdout().split("\n");
@@ -71,7 +71,7 @@ describe("on a terminal", () => {
     expect(bar).toContain("█");
   });
 
-  it("leaves no bar behind", () => {
+  it("clears the bar at the end", () => {
     const { host, display, tick } = setup(80);
     tick();
     display.end();

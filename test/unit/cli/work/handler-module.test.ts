@@ -20,7 +20,7 @@ describe("loadHandler", () => {
     ["a.mjs", "export default () => 7;"],
     ["a.cjs", "module.exports = () => 7;"],
     ["b.cjs", "Object.defineProperty(exports, '__esModule', { value: true }); exports.default = () => 7;"],
-  ])("takes the default export of %s", async (name, text) => {
+  ])("loads the default export of %s", async (name, text) => {
     const handler = await loadHandler(moduleOf(name, text));
     expect(typeof handler === "function" && handler()).toBe(7);
   });
@@ -29,7 +29,7 @@ describe("loadHandler", () => {
     ["a.mjs", "export default { welcome: () => 7, default: () => 8 };", ["welcome", "default"]],
     ["a.cjs", "module.exports = { default: () => 7 };", ["default"]],
     ["b.cjs", "exports.__esModule = true; exports.default = { welcome: () => 7 };", ["welcome"]],
-  ])("takes an object of functions, one for each name of a job, from %s with %j", async (name, text, names) => {
+  ])("loads an object of handlers by job name from %s with %j", async (name, text, names) => {
     expect(Object.keys(await loadHandler(moduleOf(name, text)))).toEqual(names);
   });
 
@@ -40,7 +40,7 @@ describe("loadHandler", () => {
     ["a.mjs", "export default {};", "this object has none"],
     ["a.mjs", "throw new Error('no database');", "no database"],
     ["a.mjs", "export default (", "cannot be loaded: "],
-  ])("refuses %s with %j and says why", async (name, text, why) => {
+  ])("rejects %s with %j and says why", async (name, text, why) => {
     const failure = { code: "bad_module", kind: "failed", message: expect.stringContaining(why) };
     await expect(loadHandler(moduleOf(name, text))).rejects.toMatchObject(failure);
   });
@@ -51,7 +51,7 @@ describe("loadHandler", () => {
     await expect(loadHandler(dirname(path))).rejects.toThrow("is a folder");
   });
 
-  it("refuses a path that leads nowhere", async () => {
+  it("rejects a path that does not exist", async () => {
     await expect(loadHandler("./nowhere.mjs")).rejects.toMatchObject({
       code: "bad_module",
       message: "the module ./nowhere.mjs does not exist; specify the path of a file",

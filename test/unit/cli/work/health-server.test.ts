@@ -45,7 +45,7 @@ async function setup(health: () => WorkerHealth | undefined = () => HEALTHY): Pr
 }
 
 describe("HealthServer", () => {
-  it("answers 200 while all is well", async () => {
+  it("returns 200 while healthy", async () => {
     const { url } = await setup();
     expect(url).toMatch(/^http:\/\/127\.0\.0\.1:\d+\/healthz$/);
     const response = await fetch(`${url}?verbose`);
@@ -71,7 +71,7 @@ describe("HealthServer", () => {
     });
   });
 
-  it("answers /metrics as it is given, with its content type", async () => {
+  it("serves /metrics with its content type", async () => {
     const text = () => Promise.resolve("echomq_queue_up 1\n");
     const server = await HealthServer.listen(LOCAL, {
       health: () => HEALTHY,
@@ -93,7 +93,7 @@ describe("HealthServer", () => {
       500,
       () => ({ contentType: "text/plain", text: () => Promise.reject(new Error("npm install failed")) }),
     ],
-  ])("answers /metrics by %s", async (_, status, metrics) => {
+  ])("serves /metrics from %s", async (_, status, metrics) => {
     const server = await HealthServer.listen(LOCAL, { health: () => HEALTHY, metrics });
     onTestFinished(() => server.close());
     const response = await fetch(server.url.replace("/healthz", "/metrics"));
@@ -101,7 +101,7 @@ describe("HealthServer", () => {
     expect(await response.text()).toMatch(status === 503 ? /starting/ : /npm install/);
   });
 
-  it("goes on after connections that could not be accepted, which ends no worker", async () => {
+  it("survives connections that could not be accepted", async () => {
     const listen = vi.spyOn(Server.prototype, "listen");
     onTestFinished(() => listen.mockRestore());
     const { url } = await setup();
@@ -111,7 +111,7 @@ describe("HealthServer", () => {
     expect((await fetch(url)).status).toBe(200);
   });
 
-  it("answers 503 with the reason, and 200 again once it is over", async () => {
+  it("returns 503 with the reason, and 200 after recovery", async () => {
     const state = { health: DEAF };
     const { url } = await setup(() => state.health);
     const response = await fetch(url);
@@ -126,7 +126,7 @@ describe("HealthServer", () => {
     expect((await fetch(url)).status).toBe(200);
   });
 
-  it("answers HEAD without a body, and nothing else", async () => {
+  it("serves HEAD without a body, and rejects other methods", async () => {
     const { url, port } = await setup();
     const head = await fetch(url, { method: "HEAD" });
     expect([head.status, await head.text()]).toEqual([200, ""]);
@@ -134,7 +134,7 @@ describe("HealthServer", () => {
     expect((await fetch(`http://127.0.0.1:${port}/`)).status).toBe(404);
   });
 
-  it("refuses a port that is in use with a code", async () => {
+  it("rejects a port in use with an error code", async () => {
     const other = createServer();
     await new Promise<void>((resolve) => other.listen(0, "127.0.0.1", resolve));
     onTestFinished(() => void other.close());
@@ -146,7 +146,7 @@ describe("HealthServer", () => {
     });
   });
 
-  it("ends at once, whoever is still connected", async () => {
+  it("closes at once despite open connections", async () => {
     const server = await HealthServer.listen(LOCAL, { health: () => HEALTHY });
     await fetch(server.url, { headers: { connection: "keep-alive" } });
     await server.close();
@@ -154,10 +154,10 @@ describe("HealthServer", () => {
   });
 });
 
-describe("the two questions", () => {
+describe("readiness and liveness", () => {
   const STUCK: WorkerHealth = { ...HEALTHY, isConsuming: false, reason: "stuck", reasonText: "…", needsRestart: true };
 
-  it("fail apart: an outage takes readiness and leaves life, slots that are stuck take both", async () => {
+  it("an outage fails only readiness, and stuck slots fail both", async () => {
     const state = { health: DEAF };
     const { url } = await setup(() => state.health);
     const codes = async () => {
@@ -171,7 +171,7 @@ describe("the two questions", () => {
     expect(await codes()).toEqual([200, 200, 200]);
   });
 
-  it("are answered before there is a worker: not ready, alive", () => {
+  it("report not ready but alive before the worker exists", () => {
     expect(healthReport(undefined)).toMatchObject({ status: "unavailable", reason: "the worker is starting" });
     expect(healthReport(undefined, "livez")).toMatchObject({ status: "ok", cause: "starting", state: "starting" });
   });
@@ -188,11 +188,11 @@ describe("the address", () => {
     expect(healthAddress(text)).toEqual(address);
   });
 
-  it.each(["", "http", ":8080", "::8080", "8080:", "65536", "host:port", "-1", "1.5"])("%s is none", (text) => {
+  it.each(["", "http", ":8080", "::8080", "8080:", "65536", "host:port", "-1", "1.5"])("%s is rejected", (text) => {
     expect(() => healthAddress(text)).toThrow(RangeError);
   });
 
-  it("of all interfaces answers on each", async () => {
+  it("of all interfaces listens on each", async () => {
     const server = await HealthServer.listen({ host: "0.0.0.0", port: 0 }, { health: () => HEALTHY });
     onTestFinished(() => server.close());
     expect((await fetch(`http://127.0.0.1:${server.port}/livez`)).status).toBe(200);

@@ -37,7 +37,7 @@ async function until(isSo: () => boolean | Promise<boolean>): Promise<void> {
 }
 
 describe("work", () => {
-  it("runs the module for each job and tells of failures and of the end", async () => {
+  it("runs the module for each job, and reports failures and a summary", async () => {
     const { work, host, queue, path, ends } = setup();
     await queue.add("welcome", {});
     const { id } = await queue.add("welcome", { fails: true }, { attempts: 1 });
@@ -54,7 +54,7 @@ describe("work", () => {
     expect(ends).toEqual([0]);
   });
 
-  it("serves jobs by name with a module that exports an object, and gives back the jobs of other names", async () => {
+  it("routes jobs by name if the module exports an object, and requeues other names", async () => {
     const { work, host, queue } = setup({ text: "export default { welcome: () => 7 };" });
     const other = await queue.add("digest", {});
     await queue.add("welcome", {});
@@ -67,7 +67,7 @@ describe("work", () => {
     expect((await queue.getJob(other.id))?.failures).toBe(0);
   });
 
-  it("ends with 130 after Ctrl-C, and with one JSON document", async () => {
+  it("exits with 130 after Ctrl-C, and prints one JSON document", async () => {
     const { work, host, queue } = setup();
     await queue.add("welcome", {});
     const code = work("--json");
@@ -84,7 +84,7 @@ describe("work", () => {
     });
   });
 
-  it("gives back what is not finished in time, without spending an attempt", async () => {
+  it("requeues jobs that miss the deadline without using an attempt", async () => {
     const { work, host, queue } = setup();
     const { id } = await queue.add("welcome", { hangs: true });
     const code = work("--timeout", "10ms");
@@ -94,7 +94,7 @@ describe("work", () => {
     expect(await queue.getJob(id)).toMatchObject({ state: "pending", attempts: 1, deferred: 1 });
   });
 
-  it("ends at once at the second signal", async () => {
+  it("exits at once on a second signal", async () => {
     const { work, host, queue } = setup();
     const { id } = await queue.add("welcome", { hangs: true });
     const code = work("--timeout", "1s");
@@ -106,7 +106,7 @@ describe("work", () => {
     await code;
   });
 
-  it("answers for its health while it works", async () => {
+  it("serves health checks while it runs", async () => {
     const { work, host } = setup();
     const code = work("--health", "0");
     await until(() => host.stdout().includes("healthz"));
@@ -117,7 +117,7 @@ describe("work", () => {
     await expect(fetch(url)).rejects.toThrow("fetch failed");
   });
 
-  it("ends with the error of a server that will never serve it", async () => {
+  it("exits with the error of a permanent connection failure", async () => {
     const { openEngine: openStore } = setupStore();
     const refusal = new EchoMQError("auth", "WRONGPASS");
     const openEngine: OpenEngine = (request) => ({ ...openStore(request), ready: () => Promise.reject(refusal) });
@@ -132,13 +132,13 @@ describe("work", () => {
     [["--concurrency", "10001"], "usage"],
     [["--health", "65536"], "usage"],
     [["--timeout", "soon"], "invalid_option"],
-  ])("refuses %j", async (rest, expected) => {
+  ])("rejects %j", async (rest, expected) => {
     const { work, host } = setup();
     expect(await work(...rest, "--json")).toBe(2);
     expect(JSON.parse(host.stdout())).toMatchObject({ error: { code: expected } });
   });
 
-  it("refuses a module without a handler before it connects", async () => {
+  it("rejects a module without a handler before it connects", async () => {
     const openEngine: OpenEngine = () => expect.fail("it connected");
     const { work, host } = setup({ openEngine, text: "export const x = 1;" });
     expect(await work("--json")).toBe(1);

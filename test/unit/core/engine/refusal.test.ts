@@ -3,7 +3,7 @@
 import { describe, expect, it } from "vitest";
 import { refusalError } from "../../../../src/core/engine/refusal.ts";
 
-describe("a refusal of a server", () => {
+describe("a server error", () => {
   it.each([
     [
       "NOAUTH Authentication required.",
@@ -21,7 +21,7 @@ describe("a refusal of a server", () => {
       "OOM command not allowed when used memory > 'maxmemory'. script: f00, on @user_script:1. " +
         "Raise maxmemory or let workers drain the queue.",
     ],
-  ])("that says only what is wrong is followed by what to do: %s", (text, code, message) => {
+  ])("gets advice appended if it names only the problem: %s", (text, code, message) => {
     expect(refusalError(text)).toMatchObject({ code, message });
   });
 
@@ -33,7 +33,7 @@ describe("a refusal of a server", () => {
     ["ERR ACL failure in script: this user has no permissions", "permission"],
     ["ERR something else", "refused"],
     ["NOAUTHOR is no word that is known", "refused"],
-  ])("of any other class keeps its text alone: %s", (text, code) => {
+  ])("of any other class keeps its text: %s", (text, code) => {
     expect(refusalError(text)).toMatchObject({ code, message: text });
   });
 });

@@ -32,7 +32,7 @@ describe("isSharedMode", () => {
     expect(isSharedMode({ wireVersion })).toBe(isShared);
   });
 
-  it("is said in the refusal, with what to do", () => {
+  it("is named in the error, with advice", () => {
     expect(() => assertOwnWire({ wireVersion: "echomq:3.0.0" }, "Limits")).toThrow(
       /^Limits cannot be used with wireVersion echomq:3\.0\.0: .*docs\/operate\/shared-mode\.md/,
     );
@@ -40,7 +40,7 @@ describe("isSharedMode", () => {
 });
 
 describe("in shared mode", () => {
-  it("refuses limits, rates and retention before anything is written", async () => {
+  it("rejects limits, rates and retention before anything is written", async () => {
     const { queue, worker, lease, keys } = setup();
     const refused: Readonly<Record<string, () => unknown>> = {
       "setLimits of a ceiling": () => queue.setLimits({ concurrency: 1 }),
@@ -62,13 +62,13 @@ describe("in shared mode", () => {
     expect(await keys()).toEqual([]);
   });
 
-  it("judges the values first, so that a wrong one is told as such", async () => {
+  it("validates values first, so that an invalid one is reported as invalid", async () => {
     const { queue } = setup();
     expect((await errorOf(() => queue.setLimits({ rate: { max: 0, duration: 1 } }))).code).toBe("invalid_rate");
     expect((await errorOf(() => queue.setRetention({ removeOnComplete: -1 }))).code).toBe("invalid_option");
   });
 
-  it("takes what programs of wire 3 do anyway, and keeps every dead job", async () => {
+  it("accepts settings that match protocol 3 behaviour, and keeps every dead job", async () => {
     const { ports, engine, queue, worker } = setup();
     await queue.add("a", 1, { removeOnComplete: true, removeOnFail: false, attempts: 1 });
     await queue.lane("a").limit(3);
@@ -84,7 +84,7 @@ describe("in shared mode", () => {
   });
 });
 
-it("limits and keeps as it is told on its own wire", async () => {
+it("applies limits and retention on the current protocol", async () => {
   const { queue } = setup("echomq:4.0.0");
   await queue.setLimits({ concurrency: 1, rate: { max: 1, duration: 1 } });
   await queue.setRetention({ removeOnComplete: 5 });

@@ -55,7 +55,7 @@ describe("durationMs", () => {
     {},
     true,
     5n,
-  ])("refuses %s and names the option", async (duration) => {
+  ])("rejects %s and names the option", async (duration) => {
     const error = await errorOf(() => durationMs(duration as Duration, "delay"));
     expect(error.code).toBe("invalid_option");
     expect(error.message).toContain("delay");

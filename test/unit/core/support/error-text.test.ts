@@ -3,14 +3,14 @@ import { ERROR_BYTES_MAX, errorBytes, errorText } from "../../../../src/core/sup
 import { textOf } from "../../../../src/protocol/bytes.ts";
 
 describe("the text of a thrown value", () => {
-  test("begins with name and message, and says where", () => {
+  test("starts with the name and message, and includes the stack", () => {
     const lines = errorText(new TypeError("no such host")).split("\n");
     expect(lines[0]).toBe("TypeError: no such host");
     expect(lines[1]).toMatch(/^\s+at /);
     expect(lines).toHaveLength(new Error("same depth").stack.split("\n").length);
   });
 
-  test("names the causes, and a cycle of causes ends", () => {
+  test("includes causes, and stops at a cycle", () => {
     const error = new Error("outer", { cause: new Error("inner", { cause: "root" }) });
     expect(errorText(error)).toMatch(/caused by Error: inner(\n +at .+)+\ncaused by root$/);
     const loop = new Error("loop");
@@ -56,7 +56,7 @@ describe("the text of a thrown value", () => {
     expect(errorText(proxy)).toBe("an object that cannot be read");
   });
 
-  test("is cut to its bound between two characters", () => {
+  test("is truncated at a character boundary", () => {
     for (const unit of ["x", "é", "漢", "😀"]) {
       const bytes = errorBytes(new Error(unit.repeat(1_000_000)));
       expect(bytes.length).toBeLessThanOrEqual(ERROR_BYTES_MAX);

@@ -2,7 +2,7 @@ import fc from "fast-check";
 import { expect, test } from "vitest";
 import { Ring } from "../../../../src/core/support/ring-buffer.ts";
 
-test("a ring is a queue, however pushes and shifts are mixed", () => {
+test("a ring buffer behaves as a FIFO queue for any mix of pushes and shifts", () => {
   fc.assert(
     fc.property(fc.array(fc.integer({ min: -3, max: 9 }), { maxLength: 300 }), (steps) => {
       const ring = new Ring<number>();

@@ -14,8 +14,8 @@ function setup() {
   return { world, ranAt, run };
 }
 
-describe("a server in trouble", () => {
-  test("that freezes for 15 s and goes down five times for 2 s finishes 60 of 60 jobs", async () => {
+describe("server trouble", () => {
+  test("all 60 jobs finish through a 15 s freeze and five 2 s outages", async () => {
     const { world, ranAt, run } = setup();
     world.worker(run, { concurrency: 5 });
     await world.advance(100);
@@ -37,7 +37,7 @@ describe("a server in trouble", () => {
     await world.closeAll();
   });
 
-  test("that is paused for 10 s has 20 of 20 jobs done within 5 s of the end", async () => {
+  test("all 20 jobs finish within 5 s of a 10 s pause", async () => {
     const { world, run } = setup();
     world.worker(run);
     await world.advance(100);
@@ -51,7 +51,7 @@ describe("a server in trouble", () => {
     await world.closeAll();
   });
 
-  test("that refuses writes for 10 s loses none of the five active jobs, and they are done afterwards", async () => {
+  test("five active jobs finish after writes were rejected for 10 s", async () => {
     const { world } = setup();
     const told: string[] = [];
     const worker = world.worker(() => world.pause(1000), { concurrency: 5 });
@@ -69,7 +69,7 @@ describe("a server in trouble", () => {
     await world.closeAll();
   });
 
-  test("that is busy for 3 s has 10 due jobs done within 1 s of the end", async () => {
+  test("ten due jobs finish within 1 s of a 3 s busy period", async () => {
     const { world, run } = setup();
     world.worker(run);
     await world.advance(100);
@@ -87,7 +87,7 @@ describe("a server in trouble", () => {
   test.each([
     ["gets no second line in the log that engine and worker share", false, 0],
     ["gets a line in a log of the worker's own", true, 1],
-  ])("whose loss the engine tells of %s", async (_what, hasOwnLog, lineCount) => {
+  ])("after a disconnect that the engine reports, the worker %s", async (_what, hasOwnLog, lineCount) => {
     const { world, run } = setup();
     const own = new RecordingLogger();
     world.worker(run, hasOwnLog ? { logger: own } : {});
@@ -110,7 +110,7 @@ describe("a server in trouble", () => {
     await world.closeAll();
   });
 
-  test("whose reply to a claim is lost gives the jobs again within a beat, without a lease running out", async () => {
+  test("jobs of a lost claim reply are recovered within a heartbeat, before their leases expire", async () => {
     const { world, ranAt, run } = setup();
     await world.addMany(4);
     let isFirst = true;
@@ -135,7 +135,7 @@ describe("a server in trouble", () => {
     await world.closeAll();
   });
 
-  test("whose reply to a claim is lost gives all of the jobs again, however much they hold", async () => {
+  test("all jobs of a lost claim reply are recovered, whatever their size", async () => {
     const { world, ranAt, run } = setup();
     for (let job = 0; job < 4; job++) await world.add({ data: String(job).padEnd(400_000, "x") });
     // Two turns are on their way with two of these each, and the act that looks for them hands over two as well.
@@ -155,7 +155,7 @@ describe("a server in trouble", () => {
     await world.closeAll();
   });
 
-  test("whose reply to a failure is lost, with which the same job was claimed again, gives it again", async () => {
+  test("a job that was failed and reclaimed in a call with a lost reply is recovered", async () => {
     const { world } = setup();
     let isFirst = true;
     world.engine.faultOf = (act) => {
@@ -179,8 +179,8 @@ describe("a server in trouble", () => {
   });
 });
 
-describe("a worker that hears of nothing", () => {
-  test("for 5 s runs what is added meanwhile at most a second late, and what comes after at once", async () => {
+describe("a worker without wake-up signals", () => {
+  test("for 5 s runs jobs at most a second late, and later jobs at once", async () => {
     const { world, ranAt, run } = setup();
     world.worker(run);
     await world.advance(100);
@@ -208,7 +208,7 @@ describe("a worker that hears of nothing", () => {
     await world.closeAll();
   });
 
-  test("for 60 s runs all of 100 jobs, each at most one beat late", async () => {
+  test("for 60 s runs all 100 jobs, each at most one heartbeat late", async () => {
     const { world, ranAt, run } = setup();
     world.worker(run, { concurrency: 2 });
     await world.advance(100);

@@ -35,7 +35,7 @@ function setup() {
   return { clock, errors, service: new Rounds(clock, (error) => errors.push(error)) };
 }
 
-test("a service does its rounds until it is stopped", async () => {
+test("a service repeats its rounds until it is stopped", async () => {
   const { clock, service } = setup();
   service.start();
   service.start();
@@ -56,7 +56,7 @@ test("a service that is stopped before its start never starts", async () => {
   expect(service.begun).toEqual([]);
 });
 
-test("stop waits for the round that runs", async () => {
+test("stop waits for the running round", async () => {
   const { clock, service } = setup();
   let release: () => void = () => {};
   service.hold = new Promise((resolve) => {
@@ -75,7 +75,7 @@ test("stop waits for the round that runs", async () => {
   expect(stopped).toBe(true);
 });
 
-test("rounds never overlap, and a kick during one brings another", async () => {
+test("rounds never overlap, and a kick during one schedules another", async () => {
   const { clock, service } = setup();
   let release: () => void = () => {};
   service.hold = new Promise((resolve) => {
@@ -97,7 +97,7 @@ test("rounds never overlap, and a kick during one brings another", async () => {
   await service.stop();
 });
 
-test("a round that throws is told, and the next one comes", async () => {
+test("a round that throws is reported, and the next one runs", async () => {
   const { clock, service, errors } = setup();
   service.fails = true;
   service.start();

@@ -44,7 +44,7 @@ async function setup(work: Work) {
 const ALL = Object.keys(WORKS) as Work[];
 
 describe("onProgress", () => {
-  it.each(ALL)("of %s is told between slices of 100 jobs how many are done", async (work) => {
+  it.each(ALL)("of %s receives the running count after each slice of 100 jobs", async (work) => {
     const { run } = await setup(work);
     const told: number[] = [];
     await run({ onProgress: (done) => told.push(done) });
@@ -53,7 +53,7 @@ describe("onProgress", () => {
     if (work !== "obliterate") expect(told.at(-1)).toBe(JOBS);
   });
 
-  it.each(ALL)("of %s ends the work by what it throws, and what was done stays done", async (work) => {
+  it.each(ALL)("of %s stops the operation by throwing, without undoing earlier slices", async (work) => {
     const { queue, run } = await setup(work);
     const enough = new Error("enough");
     const ended = run({
@@ -66,7 +66,7 @@ describe("onProgress", () => {
     expect(work === "retryDead" ? dead : pending + lanes).toBe(JOBS - 100);
   });
 
-  it.each(ALL)("of %s must be a function, and nothing is done otherwise", async (work) => {
+  it.each(ALL)("of %s must be a function, or nothing is changed", async (work) => {
     const { queue, run } = await setup(work);
     const wrong = { onProgress: "yes" } as unknown as SliceOptions;
     expect((await errorOf(() => run(wrong))).code).toBe("invalid_option");
@@ -89,7 +89,7 @@ describe("clean with dryRun", () => {
 });
 
 describe("retryDead", () => {
-  it("ends although jobs die on and on", async () => {
+  it("terminates even if jobs keep dying", async () => {
     const { queue, engine } = await setup("retryDead");
     const act = engine.act.bind(engine);
     engine.act = async (verb, keys, args) => {

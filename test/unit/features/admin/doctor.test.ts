@@ -24,18 +24,18 @@ describe("options", () => {
     [{ limit: 0 }, "invalid_option"],
     [{ limit: 10_001 }, "invalid_option"],
     [{ overdue: "soon" }, "invalid_option"],
-  ])("%j are refused with a code", async (options, code) => {
+  ])("%j are rejected with a code", async (options, code) => {
     const { queue } = setup();
     await expect(queue.doctor(options as object)).rejects.toMatchObject({ code });
   });
 
-  it("are refused by a closed queue", async () => {
+  it("are rejected by a closed queue", async () => {
     const { queue } = setup();
     await queue.close();
     await expect(queue.doctor()).rejects.toMatchObject({ code: "closed" });
   });
 
-  it("say from when on a lease is overdue", async () => {
+  it("set when a lease counts as overdue", async () => {
     const { engine, queue } = setup();
     const { id } = await queue.add("welcome", {});
     await queue.jobs.claim("mail", 1000);
@@ -59,7 +59,7 @@ describe("a report", () => {
     expect(looked.jobs).toBeGreaterThan(0);
   });
 
-  it("lists a bounded number of findings, counts the rest, and all are repaired", async () => {
+  it("lists a bounded number of findings and counts the rest, but repairs all", async () => {
     const { engine, queue, seed } = setup();
     await seed(2500);
     const found = await queue.doctor();

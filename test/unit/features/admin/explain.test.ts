@@ -19,13 +19,13 @@ function setup() {
 }
 
 describe("explain", () => {
-  it("refuses what is no text and what no alias can be before it asks", async () => {
+  it("rejects a non-string or invalid ID before any call", async () => {
     const { queue } = setup();
     await expect(queue.explain({} as never)).rejects.toMatchObject({ code: "invalid_id" });
     await expect(queue.explain("x".repeat(300))).rejects.toMatchObject({ code: "invalid_job_id" });
   });
 
-  it("knows no job of an unknown id", async () => {
+  it("returns nothing for an unknown ID", async () => {
     const { queue } = setup();
     expect(await queue.explain("JOB0Nb1VTbfnu4")).toMatchObject({
       state: "absent",
@@ -34,14 +34,14 @@ describe("explain", () => {
     });
   });
 
-  it("finds nothing in the way of the first job of a queue that is served", async () => {
+  it("finds no blocker for the first job of a queue with a worker", async () => {
     const { queue, ask } = setup();
     const { id } = await queue.add("welcome", {});
     await ask("w1");
     expect(await queue.explain(id)).toMatchObject({ state: "pending", reasons: [{ kind: "next" }] });
   });
 
-  it("tells a pause before anything else, also to a job that is delayed", async () => {
+  it("reports a pause first, even for a delayed job", async () => {
     const { queue, ask, kinds } = setup();
     const first = await queue.add("welcome", {});
     const second = await queue.add("welcome", {});
@@ -53,7 +53,7 @@ describe("explain", () => {
     expect(await kinds(later.id)).toEqual(["delayed", "paused"]);
   });
 
-  it("counts the jobs before one by priority and age, also in a lane", async () => {
+  it("counts the jobs ahead by priority and age, also in a lane", async () => {
     const { queue, ask } = setup();
     const late = await queue.add("welcome", {}, { priority: 9 });
     for (let at = 0; at < 12; at++) await queue.add("welcome", {});
@@ -69,7 +69,7 @@ describe("explain", () => {
     });
   });
 
-  it("tells that a lane is paused, at its limit, held in its order, or so many turns away", async () => {
+  it("reports a lane that is paused, at its limit, ordered, or waiting for its turn", async () => {
     const { queue, jobs, ask } = setup();
     await ask("w1");
     const lane = queue.lane("ada");
@@ -102,7 +102,7 @@ describe("explain", () => {
     );
   });
 
-  it("tells which limit of the queue, the lane or the name holds a job back, and for how long", async () => {
+  it("reports which queue, lane or name limit blocks a job, and for how long", async () => {
     const { queue, ask, jobs } = setup();
     const turn = async () => await jobs.turn("mail", { worker: "w1", leaseMs: 30_000, want: 5 });
     await ask("w1");
@@ -124,7 +124,7 @@ describe("explain", () => {
     expect(named.text).toContain('Its lane "@welcome" is rate-limited');
   });
 
-  it("tells when a delayed job runs that keeps its place in an ordered lane", async () => {
+  it("reports when a delayed job in an ordered lane will run", async () => {
     const { queue, ask, ports } = setup();
     await ask("w1");
     await queue.lane("ada").ordered(true);
@@ -136,7 +136,7 @@ describe("explain", () => {
     ]);
   });
 
-  it("tells the due time by the server's clock, and the failure that put the job off", async () => {
+  it("reports the due time on the server's clock, and the failure that caused the delay", async () => {
     const { queue, jobs, ask, ports } = setup();
     const { id } = await queue.add("welcome", {});
     await ask("w1");
@@ -153,7 +153,7 @@ describe("explain", () => {
     expect(told.text).toBe(`It is delayed until ${at}, 90 s from now after it failed: no route.`);
   });
 
-  it("says of a job that is overdue that the next turn moves it", async () => {
+  it("says that the next claim promotes an overdue job", async () => {
     const { queue, kinds, ports } = setup();
     const { id } = await queue.add("welcome", {}, { delay: 500 });
     ports.clock.shift(2000);
@@ -163,7 +163,7 @@ describe("explain", () => {
     expect(await kinds(id)).toEqual(["delayed", "no-worker"]);
   });
 
-  it("says that no worker knows a name, and which names are known", async () => {
+  it("reports that no worker handles a name, and lists the handled names", async () => {
     const { queue, ask, kinds } = setup();
     const { id } = await queue.add("digest", {});
     const known = await queue.add("welcome", {});
@@ -177,7 +177,7 @@ describe("explain", () => {
     expect(await kinds(id)).toEqual(["next"]);
   });
 
-  it("tells why a job is dead: it failed, it crashed, it was cancelled", async () => {
+  it("reports whether a dead job failed, crashed or was cancelled", async () => {
     const { queue, jobs, ports } = setup();
     const failed = await queue.add("welcome", {});
     await jobs.claim("mail", 30_000);
@@ -199,7 +199,7 @@ describe("explain", () => {
     ]);
   });
 
-  it("names the holder of an active job, its lease, and that it was asked to stop", async () => {
+  it("reports an active job's worker, lease and pending cancellation", async () => {
     const { queue, jobs } = setup();
     const { id } = await queue.add("welcome", {});
     await jobs.turn("mail", { worker: "w1", leaseMs: 30_000, want: 1 });
@@ -218,13 +218,13 @@ describe("explain", () => {
     ["2h", "120 minutes from now"],
     ["30h", "30 hours from now"],
     ["2w", "14 days from now"],
-  ] as const)("tells a delay of %s as people do: %s", async (delay, words) => {
+  ] as const)("formats a delay of %s as %s", async (delay, words) => {
     const { queue } = setup();
     const { id } = await queue.add("welcome", {}, { delay });
     expect((await queue.explain(id)).text).toContain(words);
   });
 
-  it("calls a row that stands in no set a case for the doctor", async () => {
+  it("recommends the doctor for a job that is in no set", async () => {
     const { queue, engine, kinds } = setup();
     const { id } = await queue.add("welcome", {});
     await engine.command(["ZREM", "emq:{mail}:pending", id]);
@@ -232,14 +232,14 @@ describe("explain", () => {
     expect((await queue.explain(id)).text).toContain("use echomq doctor --repair");
   });
 
-  it("takes what is no entry in the list of workers for none", async () => {
+  it("ignores malformed entries in the worker registry", async () => {
     const { queue, engine, ask } = setup();
     await ask("w1");
     await engine.command(["HSET", "emq:{mail}:workers", "a", "{", "b", "7", "c", "{}", "d", '{"askedAt":"1"}']);
     expect((await queue.workers()).map(({ id }) => id)).toEqual(["w1"]);
   });
 
-  it("has words for every reason", () => {
+  it("has a message for every reason", () => {
     expect(wordsOf({ kind: "completed" })).toBe("It is completed.");
     const children = [{ id: "JOB0Nb1VTbfnu4", queueName: "files" }];
     expect(wordsOf({ kind: "awaiting_children", open: 1, children, inMs: undefined })).toBe(

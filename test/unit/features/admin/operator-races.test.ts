@@ -92,7 +92,7 @@ class Race {
 }
 
 describe("counters", () => {
-  it("are never below nothing and always the truth, in ten thousand races of ends", async () => {
+  it("stay exact and non-negative through ten thousand racing outcomes", async () => {
     const race = new Race();
     for (let round = 0; round < ROUNDS; round++) {
       await race.move();
@@ -108,7 +108,7 @@ describe("counters", () => {
     expect(race.truth.failed).toBeGreaterThan(100);
   });
 
-  it("do not move when a job that is over is settled, failed or swept again", async () => {
+  it("do not change when a finished job is acknowledged, failed or swept again", async () => {
     const race = new Race();
     const id = await race.add();
     await race.claim();

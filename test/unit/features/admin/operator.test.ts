@@ -60,7 +60,7 @@ function setup(name = "q") {
 }
 
 describe("drain", () => {
-  it("removes flat jobs, and those of lanes and the schedule only when asked", async () => {
+  it("removes jobs without a lane, and lane or scheduled jobs only on request", async () => {
     const { queue, engine, addMany } = setup();
     await addMany(3);
     await addMany(4, ["x", "y"]);
@@ -86,7 +86,7 @@ describe("drain", () => {
     expect(await engine.command(["HGET", "emq:{q}:glimit", "quiet"])).toBe("3");
   });
 
-  it("finds the work of a lane behind a thousand that have none", async () => {
+  it("finds a lane's jobs behind a thousand empty lanes", async () => {
     const { queue, engine, addMany } = setup();
     const names = Array.from({ length: 2500 }, (_, at) => `quiet-${at}`);
     await engine.command(["SADD", "emq:{q}:paused", ...names]);
@@ -104,7 +104,7 @@ describe("drain", () => {
     expect(most.get("DRAIN")).toBe(100);
   });
 
-  it("ends although a producer goes on adding", async () => {
+  it("terminates although a producer keeps adding", async () => {
     const { queue, addMany, engine } = setup();
     await addMany(600);
     const act = engine.act.bind(engine);
@@ -123,7 +123,7 @@ async function letActsPass(queue: AnyQueue, acts: number): Promise<void> {
 }
 
 describe("obliterate", () => {
-  it("leaves no key of the queue, and every key of its neighbours", async () => {
+  it("deletes every key of the queue and none of other queues", async () => {
     const { queue, engine, keys, addMany, kill, jobs } = setup("a*");
     for (const name of ["ab", "a", "a*b"]) await jobs.enqueue(name, jobsId(engine), "p");
     const neighbours = (await keys()).filter((key) => !key.startsWith("emq:{a*}:")).sort();
@@ -137,7 +137,7 @@ describe("obliterate", () => {
     expect((await keys()).sort()).toEqual(neighbours);
   });
 
-  it("is refused while the queue runs or has active jobs, and changes nothing", async () => {
+  it("is rejected without changes if the queue is not paused or has active jobs", async () => {
     const { queue, jobs, addMany, keys } = setup();
     await addMany(2);
     await jobs.claim("q", LEASE_MS);
@@ -148,7 +148,7 @@ describe("obliterate", () => {
     expect((await keys()).sort()).toEqual([...before, "emq:{q}:meta"].sort());
   });
 
-  it("pauses and takes active jobs when it is forced, and their holder finds them gone", async () => {
+  it("with force pauses the queue and deletes active jobs, whose workers find them gone", async () => {
     const { queue, jobs, addMany, keys } = setup();
     await addMany(2);
     const active = await jobs.claim("q", LEASE_MS);
@@ -158,7 +158,7 @@ describe("obliterate", () => {
     expect(await keys()).toEqual([]);
   });
 
-  it("takes a queue whose sets are of foreign types, when it is forced", async () => {
+  it("with force deletes a queue whose keys have the wrong types", async () => {
     const { queue, engine, keys } = setup();
     await engine.command(["SET", "emq:{q}:pending", "x"]);
     await queue.obliterate({ force: true });
@@ -176,7 +176,7 @@ describe("obliterate", () => {
     expect(await engine.command(["KEYS", "emq:{q}:*"])).toEqual([]);
   });
 
-  it("takes the queue off the list of queues, and its next add puts it back", async () => {
+  it("unregisters the queue until its next add", async () => {
     const { queue, addMany } = setup();
     await addMany(1);
     expect(await queue.queues()).toEqual(["q"]);
@@ -186,7 +186,7 @@ describe("obliterate", () => {
     expect(await queue.queues()).toEqual(["q"]);
   });
 
-  it("is done by each of several who obliterate at the same time, forced or not", async () => {
+  it("succeeds for several concurrent callers, with or without force", async () => {
     const { queue, keys, addMany } = setup();
     for (const force of [true, false]) {
       await addMany(1200, ["x", "y", "z"]);
@@ -197,7 +197,7 @@ describe("obliterate", () => {
     }
   });
 
-  it("forced, pauses again a queue that is resumed meanwhile", async () => {
+  it("with force pauses a queue again that was resumed meanwhile", async () => {
     const { queue, keys, addMany } = setup();
     await addMany(600);
     const obliterated = queue.obliterate({ force: true });
@@ -207,7 +207,7 @@ describe("obliterate", () => {
     expect(await keys()).toEqual([]);
   });
 
-  it("that is not forced tells that the queue was resumed meanwhile", async () => {
+  it("without force reports that the queue was resumed meanwhile", async () => {
     const { queue, addMany } = setup();
     await addMany(600);
     await queue.pause();
@@ -233,7 +233,7 @@ describe("clean", () => {
     expect((await queue.listIds("pending")).ids).toEqual(young);
   });
 
-  it("counts the age of dead jobs from their end", async () => {
+  it("measures a dead job's age from its death", async () => {
     const { queue, clock, addMany, kill } = setup();
     await addMany(4);
     await kill(2);
@@ -243,7 +243,7 @@ describe("clean", () => {
     expect((await queue.listIds("dead")).ids).toEqual([...young].sort());
   });
 
-  it("stops at its limit, the first first, and works in slices", async () => {
+  it("stops at its limit, goes oldest first, and works in slices", async () => {
     const { queue, most, addMany } = setup();
     const ids = await addMany(900);
     expect(await queue.clean({ state: "pending", limit: 10 })).toBe(10);
@@ -265,7 +265,7 @@ describe("clean", () => {
     return { ...all, rank, old: old.length };
   }
 
-  it.each([0, 130])("finds the place of each slice by one command, behind %i jobs that stay", async (young) => {
+  it.each([0, 130])("locates each slice with one command, past %i retained jobs", async (young) => {
     const { queue, old, commandsOf } = await behindYoung(young);
     const ranges = await commandsOf("ZRANGE", async () => {
       expect(await queue.clean({ state: "pending", olderThan: "5s" })).toBe(old);
@@ -274,7 +274,7 @@ describe("clean", () => {
     expect(await queue.getJobCounts("pending")).toEqual({ pending: young });
   });
 
-  it("leaves nothing out where jobs before the place come and go between two slices", async () => {
+  it("skips nothing if earlier jobs are added or removed between slices", async () => {
     const { queue, old, engine } = await behindYoung(330);
     const key = "emq:{q}:pending";
     const scored = (await engine.command(["ZRANGE", key, "0", "59", "WITHSCORES"])) as string[];
@@ -289,7 +289,7 @@ describe("clean", () => {
     expect(slices).toBeGreaterThan(6);
   });
 
-  it("cleans one lane, and leaves the flat jobs and the other lanes", async () => {
+  it("cleans only the given lane", async () => {
     const { queue, addMany, engine } = setup();
     await addMany(2);
     await addMany(6, ["x", "y"]);
@@ -316,7 +316,7 @@ describe("clean", () => {
     [{ state: "dead", lane: "x" }, "invalid_option"],
     [{ state: "pending", lane: "a{b" }, /^invalid_(?:lane|name)$/],
     [{ state: "dead", grace: 5 }, "unknown_option"],
-  ])("refuses %j with a code, before anything is removed", async (options, code) => {
+  ])("rejects %j with a code, before anything is removed", async (options, code) => {
     const { queue, addMany, kill } = setup();
     await addMany(1);
     await kill(1);
@@ -334,11 +334,11 @@ describe("clean", () => {
     ["throughput(60)", (queue) => queue.throughput(60 as never), "write throughput({ minutes: 60 })"],
     ["counts of paused", (queue) => queue.getJobCounts("paused" as never), "use pending"],
     ["jobs of delayed", (queue) => queue.getJobs("delayed" as never), "use scheduled"],
-  ])("answers %s, a habit of another queue, with what to write", async (_call, habit, advice) => {
+  ])("explains what to write instead of another library's %s", async (_call, habit, advice) => {
     expect((await errorOf(() => habit(setup().queue))).message).toContain(advice);
   });
 
-  it("takes an undefined cursor for the first page, so that a loop need not tell the two apart", async () => {
+  it("treats an undefined cursor as the first page", async () => {
     const { queue, addMany } = setup();
     const [id] = await addMany(1);
     expect((await queue.listIds("pending", { cursor: undefined, limit: undefined })).ids).toEqual([id]);
@@ -346,7 +346,7 @@ describe("clean", () => {
 });
 
 describe("retryDead", () => {
-  it("lets every dead job wait again with a fresh budget, in slices of 100", async () => {
+  it("retries every dead job with its attempts reset, in slices of 100", async () => {
     const { queue, most, addMany, kill, engine } = setup();
     await addMany(700);
     await kill(600);
@@ -360,7 +360,7 @@ describe("retryDead", () => {
 });
 
 describe("changeDelay and changePriority", () => {
-  it("move a scheduled job to another time, from queue and job alike", async () => {
+  it("reschedule a job through the queue or the job", async () => {
     const { queue, clock, jobs } = setup();
     const job = await queue.add("a", 1, { delay: "1h" });
     expect(await job.changeDelay("1m")).toBe("ok");
@@ -370,7 +370,7 @@ describe("changeDelay and changePriority", () => {
     expect((await errorOf(() => queue.changeDelay(job.id, Number.NaN))).code).toBe("invalid_option");
   });
 
-  it("move a waiting job to the front or the back, and keep it in its row", async () => {
+  it("move a waiting job to the front or back, and store its priority", async () => {
     const { queue, addMany, jobs } = setup();
     const [first = "", second = ""] = await addMany(2);
     expect(await queue.changePriority(first, 5)).toBe("ok");
@@ -426,7 +426,7 @@ describe("listIds", () => {
   });
 
   it.each(["first", "last"] as const)(
-    "meets each job that stays once, while others come and go: from %s",
+    "lists each remaining job once despite concurrent changes, from %s",
     async (from) => {
       const { queue, addMany, ports } = setup();
       const ids = await addMany(300);
@@ -444,7 +444,7 @@ describe("listIds", () => {
     },
   );
 
-  it("gives jobs as well as ids", async () => {
+  it("returns jobs as well as IDs", async () => {
     const { queue, addMany } = setup();
     const ids = await addMany(3);
     const page = await queue.listJobs("pending", { limit: 2 });
@@ -456,7 +456,7 @@ describe("listIds", () => {
     expect([rest.jobs.map(({ id }) => id), rest.cursor]).toEqual([[ids[2]], undefined]);
   });
 
-  it("lists jobs beside a member that another speaker wrote and that is no id", async () => {
+  it("lists jobs beside a set member from another client that is not an ID", async () => {
     const { queue, engine, addMany } = setup();
     const ids = await addMany(2);
     await engine.command(["ZADD", "emq:{q}:pending", "0", "not an id"]);
@@ -475,7 +475,7 @@ describe("listIds", () => {
     ["dead", { lane: "x" }, "invalid_option"],
     ["pending", { lane: "" }, /^invalid_(?:lane|name)$/],
     ["pending", { start: 0 }, "unknown_option"],
-  ])("refuses %s with %j by a code", async (state, options, code) => {
+  ])("rejects %s with %j, with an error code", async (state, options, code) => {
     const { queue } = setup();
     expect((await errorOf(() => queue.listIds(state as ListedState, options))).code).toMatch(code);
   });
@@ -503,7 +503,7 @@ describe("oldestPendingAge", () => {
 describe("throughput", () => {
   const MINUTE = 60_000;
 
-  it("counts what ended in each minute, completed and failed apart", async () => {
+  it("counts completed and failed jobs per minute", async () => {
     const { queue, jobs, clock, addMany, kill } = setup();
     await addMany(9);
     const complete = async (count: number) => {
@@ -547,7 +547,7 @@ describe("throughput", () => {
 });
 
 describe("queues", () => {
-  it("are those of the list, and with scan also those that other clients made", async () => {
+  it("lists registered queues, and with scan also those of other clients", async () => {
     const { queue, engine, addMany, jobs } = setup();
     await jobs.enqueue("foreign", jobsId(engine), "p");
     expect(await queue.queues()).toEqual(["foreign"]);

@@ -11,8 +11,8 @@ function setup() {
   return { world, queue, paused };
 }
 
-describe("a worker that is paused from elsewhere", () => {
-  test("takes no further jobs at once, while others go on, and takes jobs again when it is resumed", async () => {
+describe("a remotely paused worker", () => {
+  test("stops claiming at once while others continue, and claims again when resumed", async () => {
     const { world, queue, paused } = setup();
     const ran = { first: 0, second: 0 };
     const first = world.worker(() => {
@@ -39,7 +39,7 @@ describe("a worker that is paused from elsewhere", () => {
     await world.closeAll();
   });
 
-  test("hears it within two beats where no message comes through", async () => {
+  test("notices within two heartbeats if the message is lost", async () => {
     const { world, queue } = setup();
     let ran = 0;
     const worker = world.worker(() => {
@@ -59,7 +59,7 @@ describe("a worker that is paused from elsewhere", () => {
     await world.closeAll();
   });
 
-  test("finishes what runs and gives back what has not begun", async () => {
+  test("finishes running jobs and requeues those that have not started", async () => {
     const { world, queue } = setup();
     let ended = 0;
     const worker = world.worker(async () => {
@@ -76,7 +76,7 @@ describe("a worker that is paused from elsewhere", () => {
     expect(await world.violations()).toEqual([]);
   });
 
-  test("stays paused through an outage in which others have not heard of it for long", async () => {
+  test("stays paused through a long outage", async () => {
     const { world, queue, paused } = setup();
     let ran = 0;
     const worker = world.worker(
@@ -102,7 +102,7 @@ describe("a worker that is paused from elsewhere", () => {
   });
 });
 
-test("only a worker that is listed can be paused, and an id that none can have is refused", async () => {
+test("only a registered worker can be paused, and a malformed worker ID is rejected", async () => {
   const { world, queue } = setup();
   expect(await queue.pauseWorker("nobody")).toBe("gone");
   for (const id of ["", "x".repeat(1025), 5]) {
@@ -116,7 +116,7 @@ test("only a worker that is listed can be paused, and an id that none can have i
   await world.closeAll();
 });
 
-test("a time to live is an option of add and of the queue's jobs, by either word, and refused when it is none", async () => {
+test("expireIn and ttl work as job and queue options, and invalid values are rejected", async () => {
   const { world, queue } = setup();
   const long = await queue.add("welcome", {}, { expireIn: "1h" });
   const other = await queue.add("welcome", {}, { ttl: 50, delay: 100 });

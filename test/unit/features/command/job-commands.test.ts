@@ -16,8 +16,8 @@ function setup() {
 
 const bytes = (text: string) => new TextEncoder().encode(text);
 
-describe("admission", () => {
-  it("tells enqueued, duplicate and kind apart", async () => {
+describe("enqueueing", () => {
+  it("distinguishes enqueued, duplicate and kind", async () => {
     const { jobs, newId } = setup();
     const id = newId();
     expect(await jobs.enqueue("q", id, "cargo")).toBe("enqueued");
@@ -30,7 +30,7 @@ describe("admission", () => {
     ]);
   });
 
-  it("throws for a malformed id before the wire, whatever its namespace", async () => {
+  it("throws for a malformed ID before sending, whatever its namespace", async () => {
     const engine = new ScriptedEngine();
     const jobs = new Jobs(engine);
     for (const id of ["", "JOB", "JOB0000000000!", "job00000000001", "JOBzzzzzzzzzzz"]) {
@@ -39,7 +39,7 @@ describe("admission", () => {
     expect(engine.asks).toEqual([]);
   });
 
-  it("takes any queue name without braces and NUL, the empty one included", async () => {
+  it("accepts any queue name without braces or NUL, including the empty one", async () => {
     const engine = new ScriptedEngine();
     const jobs = new Jobs(engine);
     await jobs.pause("");
@@ -48,7 +48,7 @@ describe("admission", () => {
     expect((await errorOf(() => jobs.pause("a{b"))).code).toBe("invalid_queue");
   });
 
-  it("schedules at an instant and after a delay", async () => {
+  it("schedules at a timestamp and after a delay", async () => {
     const { jobs, newId, clock } = setup();
     const [at, after] = [newId(), newId()];
     expect(await jobs.enqueueAt("q", at, "x", clock.now() + 50)).toBe("scheduled");
@@ -62,7 +62,7 @@ describe("admission", () => {
     expect(await jobs.getState("q", at)).toBe("pending");
   });
 
-  it("admits many with an outcome each, in order, and nothing when one id is malformed", async () => {
+  it("enqueues many jobs with an outcome each, in order, and none if one ID is malformed", async () => {
     const { jobs, newId } = setup();
     const [a, b] = [newId(), newId()];
     const items = [a, newId("ORD"), b, a].map((id) => ({ id, payload: "x" }));
@@ -76,7 +76,7 @@ describe("admission", () => {
     expect(await jobs.pendingSize("q")).toBe(2);
   });
 
-  it("admits rows of every shape in one act", async () => {
+  it("enqueues jobs of every shape in one command", async () => {
     const { jobs, newId, clock } = setup();
     const [plain, named, later, there] = [newId(), newId(), newId(), newId()];
     await jobs.enqueue("q", there, "x");
@@ -97,7 +97,7 @@ describe("admission", () => {
     expect(await jobs.getState("q", later)).toBe("scheduled");
   });
 
-  it("refuses a whole act for one row of another kind", async () => {
+  it("rejects the whole command if one ID has another namespace", async () => {
     const { jobs, newId } = setup();
     const rows = [
       { id: newId(), payload: "x" },
@@ -109,7 +109,7 @@ describe("admission", () => {
     expect((await errorOf(() => jobs.admit("q", [both]))).code).toBe("invalid_option");
   });
 
-  it("brings every byte value back as it was given", async () => {
+  it("round-trips every byte value", async () => {
     const { jobs, newId } = setup();
     const payload = Uint8Array.from({ length: 256 }, (_, at) => at);
     const id = newId();
@@ -119,7 +119,7 @@ describe("admission", () => {
     expect(await jobs.getLogs("q", id)).toEqual([payload]);
   });
 
-  it("refuses numbers that have no decimal text", async () => {
+  it("rejects numbers that have no decimal form", async () => {
     const { jobs, newId } = setup();
     for (const ms of [1.5, Number.NaN, Number.POSITIVE_INFINITY, 2 ** 60]) {
       expect((await errorOf(() => jobs.enqueueIn("q", newId(), "x", ms))).code).toBe("invalid_option");
@@ -128,8 +128,8 @@ describe("admission", () => {
   });
 });
 
-describe("claims and settlements", () => {
-  it("claims, and answers nothing when nothing waits", async () => {
+describe("claims and acknowledgements", () => {
+  it("claims a job, and returns nothing from an empty queue", async () => {
     const { jobs, newId } = setup();
     expect(await jobs.claim("q", LEASE_MS)).toBeUndefined();
     const id = newId();
@@ -138,7 +138,7 @@ describe("claims and settlements", () => {
     expect(await jobs.claimBatch("q", 5, LEASE_MS)).toEqual([]);
   });
 
-  it("completes once, by the right token only", async () => {
+  it("completes once, and only with the right token", async () => {
     const { jobs, newId } = setup();
     const id = newId();
     await jobs.enqueue("q", id, "x");
@@ -148,7 +148,7 @@ describe("claims and settlements", () => {
     expect(await jobs.complete("q", id, 1)).toBe("gone");
   });
 
-  it("answers state for a settlement of a job that is not active", async () => {
+  it("returns state when acknowledging a job that is not active", async () => {
     const { jobs, newId } = setup();
     const id = newId();
     await jobs.enqueue("q", id, "x");
@@ -178,7 +178,7 @@ describe("claims and settlements", () => {
     expect(await jobs.reprocessJob("q", id)).toBe("not_dead");
   });
 
-  it("delays and gives back without spending an attempt", async () => {
+  it("delays and requeues without using an attempt", async () => {
     const { jobs, newId, clock } = setup();
     const id = newId();
     await jobs.enqueue("q", id, "x");
@@ -196,7 +196,7 @@ describe("claims and settlements", () => {
     expect((await jobs.getRow("q", id))?.get("deferred")).toBe("2");
   });
 
-  it("settles, promotes and claims in one turn", async () => {
+  it("acknowledges, promotes and claims in one TURN", async () => {
     const { jobs, newId } = setup();
     const ids = [newId(), newId(), newId(), newId(), newId(), newId(), newId()] as const;
     const [done, result, failed, killed, delayed, back, next] = ids;
@@ -242,13 +242,13 @@ describe("claims and settlements", () => {
     });
   });
 
-  it("answers no due time when nothing is scheduled", async () => {
+  it("returns no due time when nothing is scheduled", async () => {
     const { jobs } = setup();
     const reply = await jobs.turn("q", { worker: "w", leaseMs: LEASE_MS, want: 5 });
     expect(reply).toEqual({ exceptions: new Map(), dueMs: undefined, moved: 0, jobs: [] });
   });
 
-  it("finds the leases that a worker does not know of", async () => {
+  it("finds leases that a worker has lost track of", async () => {
     const { jobs, newId } = setup();
     const [a, b] = [newId(), newId()];
     await jobs.enqueueMany("q", [
@@ -262,7 +262,7 @@ describe("claims and settlements", () => {
 });
 
 describe("leases", () => {
-  it("extends one, and many with those that could not be", async () => {
+  it("extends one or many, and lists those that could not be extended", async () => {
     const { jobs, newId, clock } = setup();
     const [live, stale, gone] = [newId(), newId(), newId()];
     await jobs.enqueueMany(
@@ -286,7 +286,7 @@ describe("leases", () => {
     expect(await jobs.reap("q")).toBe(1);
   });
 
-  it("sweeps lapsed leases and buries at the third lapse by default", async () => {
+  it("sweeps expired leases, and by default kills a job at its third stall", async () => {
     const { jobs, newId, clock } = setup();
     const id = newId();
     await jobs.enqueue("q", id, "x");
@@ -335,7 +335,7 @@ describe("changes of one job", () => {
     expect(await jobs.getLogs("q", newId())).toBe("gone");
   });
 
-  it("reads a long log in parts, whole and in its order", async () => {
+  it("reads a long log in pages, completely and in order", async () => {
     const { jobs, engine, newId } = setup();
     const id = newId();
     await jobs.enqueue("q", id, "x");
@@ -376,7 +376,7 @@ describe("changes of one job", () => {
 });
 
 describe("reading", () => {
-  it("counts by the words that are asked for", async () => {
+  it("counts the requested states", async () => {
     const { jobs, newId } = setup();
     await jobs.enqueueMany(
       "q",
@@ -405,7 +405,7 @@ describe("reading", () => {
     ["delayed", "schedule"],
     ["scheduled", "schedule"],
     ["constructor", undefined],
-  ])("answers the count word %s with %s", async (word, right) => {
+  ])("rejects the count name %s with %s", async (word, right) => {
     const error = await errorOf(() => setup().jobs.getCounts("q", [word as "pending"]));
     expect(error.code).toBe("unknown_state");
     expect(error.details["use"]).toBe(right);
@@ -423,7 +423,7 @@ describe("reading", () => {
     expect(await jobs.getIds("q", "pending", { start: 1, end: 5, ascending: true })).toEqual([ids[1], ids[2]]);
   });
 
-  it("pauses, resumes and tells", async () => {
+  it("pauses, resumes and reports the pause", async () => {
     const { jobs, newId } = setup();
     await jobs.enqueue("q", newId(), "x");
     await jobs.pause("q");
@@ -433,7 +433,7 @@ describe("reading", () => {
     expect(await jobs.isPaused("q")).toBe(false);
   });
 
-  it("tells a queue at its ceiling from one below", async () => {
+  it("reports whether a queue is at its concurrency limit", async () => {
     const { jobs, newId, engine } = setup();
     await engine.command(["HSET", "emq:{q}:meta", "concurrency", "1"]);
     expect(await jobs.isMaxed("q")).toBe("ok");
@@ -442,7 +442,7 @@ describe("reading", () => {
     expect(await jobs.isMaxed("q")).toBe("rate");
   });
 
-  it("tells states apart, and a row that is absent", async () => {
+  it("distinguishes the states and a missing job", async () => {
     const { jobs, newId, engine } = setup();
     const id = newId();
     expect(await jobs.getState("q", id)).toBe("absent");
@@ -454,7 +454,7 @@ describe("reading", () => {
     expect(await jobs.getState("q", id)).toBe("unknown");
   });
 
-  it("passes on what is no outcome of the verb", async () => {
+  it("rethrows an error that is not one of the command's outcomes", async () => {
     const engine = new ScriptedEngine();
     engine.answer = () => "nonsense";
     const jobs = new Jobs(engine);

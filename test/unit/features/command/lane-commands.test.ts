@@ -38,8 +38,8 @@ async function walk(queue: QueueCore, limit: number): Promise<{ lanes: LaneCount
   return { lanes, names: lanes.map(({ lane }) => lane), pages };
 }
 
-describe("a name that no lane can have", () => {
-  it.each(BAD_NAMES)("is refused before the wire: %j", async (name) => {
+describe("an invalid lane name", () => {
+  it.each(BAD_NAMES)("is rejected before sending: %j", async (name) => {
     const engine = new ScriptedEngine();
     const lanes = new Lanes(engine);
     const lane = name as string;
@@ -61,7 +61,7 @@ describe("a name that no lane can have", () => {
     expect(engine.asks).toEqual([]);
   });
 
-  it.each(BAD_NAMES)("is refused by queue.lane and by add: %j", async (name) => {
+  it.each(BAD_NAMES)("is rejected by queue.lane and by add: %j", async (name) => {
     const { queue } = setup();
     expect((await errorOf(() => queue.lane(name as string))).code).toBe("invalid_lane");
     expect((await errorOf(() => queue.add("j", 1, { lane: name as string }))).code).toBe("invalid_lane");
@@ -69,18 +69,18 @@ describe("a name that no lane can have", () => {
 });
 
 describe("settings of a lane", () => {
-  it.each([0, -1, 1.5, Number.NaN, 2 ** 31 + 1, "3", undefined])("refuse the limit %s", async (limit) => {
+  it.each([0, -1, 1.5, Number.NaN, 2 ** 31 + 1, "3", undefined])("reject the limit %s", async (limit) => {
     const { queue } = setup();
     const error = await errorOf(() => queue.lane("a").limit(limit as number));
     expect([error.code, error.message]).toEqual(["invalid_limit", expect.stringContaining("1 to 2147483648")]);
   });
 
-  it.each([0, -1, 1.5, 1_000_001, "3", undefined])("refuse the weight %s", async (weight) => {
+  it.each([0, -1, 1.5, 1_000_001, "3", undefined])("reject the weight %s", async (weight) => {
     const { queue } = setup();
     expect((await errorOf(() => queue.lane("a").weight(weight as number))).code).toBe("invalid_weight");
   });
 
-  it("are read back, and null takes them away", async () => {
+  it("are read back, and null removes them", async () => {
     const { queue } = setup();
     const lane = queue.lane("tenant é");
     await lane.limit(2 ** 31);
@@ -102,7 +102,7 @@ describe("settings of a lane", () => {
     expect(await lane.counts()).toMatchObject({ limit: undefined, weight: 1, isPaused: false });
   });
 
-  it("of an ordered lane are one limit of 1, and another limit is refused with a code", async () => {
+  it("of an ordered lane are one limit of 1, and another limit is rejected with a code", async () => {
     const { queue } = setup();
     const lane = queue.lane("o");
     await lane.limit(5);
@@ -116,7 +116,7 @@ describe("settings of a lane", () => {
     expect((await errorOf(() => lane.ordered(1 as unknown as boolean))).code).toBe("invalid_option");
   });
 
-  it("beyond 100,000 lanes are refused with a code, and taking one away makes room", async () => {
+  it("are rejected with a code beyond 100,000 lanes, until one is removed", async () => {
     const { queue, engine } = setup();
     const fields = Array.from({ length: 100_000 }, (_, at) => [`l${at}`, "1"]);
     await engine.command(["HSET", `emq:{${QUEUE}}:gweight`, ...fields.flat()]);
@@ -130,7 +130,7 @@ describe("settings of a lane", () => {
 });
 
 describe("a lane", () => {
-  it("tells its depth and drains exactly what waited, in steps", async () => {
+  it("reports its depth and drains exactly its waiting jobs, in slices", async () => {
     const { queue, fill, lanes } = setup();
     await fill("a", 601);
     await fill("b", 2);
@@ -142,7 +142,7 @@ describe("a lane", () => {
     expect(await queue.lane("b").depth()).toBe(2);
   });
 
-  it("drains no more than waited when it began, however fast others add", async () => {
+  it("drains at most its initial backlog, however fast producers add", async () => {
     const { engine, queue, fill } = setup();
     await fill("a", 500);
     const act = engine.act.bind(engine);
@@ -155,7 +155,7 @@ describe("a lane", () => {
     expect(await queue.lane("a").depth()).toBe(1500);
   });
 
-  it("takes jobs of other lanes, with every outcome", async () => {
+  it("accepts jobs reassigned from other lanes, with every outcome", async () => {
     const { queue, fill, lanes } = setup();
     const [first = "", second = ""] = await fill("a", 2);
     const flat = await queue.add("j", 1);
@@ -169,7 +169,7 @@ describe("a lane", () => {
     expect((await queue.getJob(second))?.lane).toBe("b");
   });
 
-  it("of a closed queue refuses", async () => {
+  it("rejects calls once its queue is closed", async () => {
     const { queue } = setup();
     const lane = queue.lane("a");
     await queue.close();
@@ -178,7 +178,7 @@ describe("a lane", () => {
     }
   });
 
-  it("claims by the low-level verbs hold what the wire says", async () => {
+  it("low-level claims return the fields that the protocol specifies", async () => {
     const { lanes, fill, queue } = setup();
     await fill("a", 5);
     await queue.lane("a").weight(2);
@@ -223,7 +223,7 @@ describe("pages of lanes", () => {
     Array.from({ length: 25 }, (_, at) => `ring-${at}`),
   );
 
-  it.each([1, 2, 7, 100, 1000])("of %i hold each lane once, those on the ring first", async (limit) => {
+  it.each([1, 2, 7, 100, 1000])("of size %i list each lane once, runnable lanes first", async (limit) => {
     const { queue } = await world();
     const { names, lanes, pages } = await walk(queue, limit);
     expect([...names].sort()).toEqual([...ALL].sort());
@@ -233,7 +233,7 @@ describe("pages of lanes", () => {
     expect(lanes.find(({ lane }) => lane === "full")).toMatchObject({ depth: 1, active: 1, limit: 1 });
   });
 
-  it("miss no lane of the ring and repeat none while the ring turns between them", async () => {
+  it("miss and repeat no runnable lane while the ring rotates between pages", async () => {
     const { queue, fill, lanes } = setup();
     for (let at = 0; at < 40; at++) await fill(`ring-${at}`, 9);
     const names: string[] = [];
@@ -247,7 +247,7 @@ describe("pages of lanes", () => {
     expect(new Set(names).size).toBe(40);
   });
 
-  it("go on behind an earlier lane when the last one has left the ring, and end when all have", async () => {
+  it("resume after an earlier lane if the last one left the ring, and end if all did", async () => {
     const { queue, fill } = setup();
     for (let at = 0; at < 10; at++) await fill(`ring-${at}`, 1);
     const first = await queue.lanes({ limit: 4 });
@@ -264,7 +264,7 @@ describe("pages of lanes", () => {
     }
   });
 
-  it.each([0, 1001, 1.5, "9"])("refuse a page of %s lanes", async (limit) => {
+  it.each([0, 1001, 1.5, "9"])("reject a page of %s lanes", async (limit) => {
     const { queue } = setup();
     expect((await errorOf(() => queue.lanes({ limit: limit as number }))).code).toBe("invalid_option");
   });
@@ -279,12 +279,12 @@ describe("pages of lanes", () => {
     '{"ring":false,"part":7,"scan":"0"}',
     '{"ring":false,"part":0,"scan":"-1"}',
     7,
-  ])("refuse the cursor %j", async (cursor) => {
+  ])("reject the cursor %j", async (cursor) => {
     const { queue } = setup();
     expect((await errorOf(() => queue.lanes({ cursor: cursor as string }))).code).toBe("invalid_option");
   });
 
-  it("refuse options that other queues page by, with what to do", async () => {
+  it("reject other libraries' paging options, with advice", async () => {
     const { queue } = setup();
     const foreign: object = { start: 0 };
     const error = await errorOf(() => queue.lanes(foreign));
@@ -292,18 +292,18 @@ describe("pages of lanes", () => {
   });
 });
 
-describe("options of other libraries for groups", () => {
+describe("other libraries' group options", () => {
   it.each([
     ["group", { id: "g" }],
     ["groupId", "g"],
     ["ordering", { key: "g", concurrency: 1 }],
-  ])("are refused with the word to use: %s", async (name, value) => {
+  ])("are rejected with the EchoMQ name: %s", async (name, value) => {
     const { queue } = setup();
     const error = await errorOf(() => queue.add("j", 1, { [name]: value }));
     expect([error.code, error.message]).toEqual(["unknown_option", expect.stringContaining("lane")]);
   });
 
-  it("give way to a lane of defaultJobOptions, which a job may override", async () => {
+  it("are replaced by a lane in defaultJobOptions, which a job can override", async () => {
     const { engine } = setup();
     const lease = { engine, release: async () => {} };
     const queue = new QueueCore(QUEUE, lease, { defaultJobOptions: { lane: "all" } });

@@ -17,7 +17,7 @@ function setup() {
 }
 
 describe("a flow", () => {
-  it("writes the names of its queues to the list, also after another process has obliterated one", async () => {
+  it("registers its queues, also after another process has obliterated one", async () => {
     const { clock, files, add } = setup();
     await add();
     expect(await files.queues()).toEqual(["files", "reports"]);

@@ -20,16 +20,16 @@ describe("checkedRetention", () => {
       { count: 7, age: 5 },
       { count: 7, ms: 5 },
     ],
-  ] as const)("reads %o as %o, and back from what is stored", (retention, keep) => {
+  ] as const)("parses %o as %o, and round-trips its stored form", (retention, keep) => {
     expect(checkedRetention(retention, "removeOnComplete")).toEqual(keep);
     expect(checkedRetention(storedRetention(keep), "removeOnComplete")).toEqual(keep);
   });
 
-  it("lets nothing be nothing", () => {
+  it("returns undefined for undefined", () => {
     expect(checkedRetention(undefined, "removeOnComplete")).toBeUndefined();
   });
 
-  it("names the option and its part in what it refuses", () => {
+  it("names the option and member in its errors", () => {
     const check = (value: unknown) => () => checkedRetention(value as Retention, "removeOnFail");
     expect(check(-1)).toThrow(/removeOnFail/);
     expect(check({ count: 0.5 })).toThrow(/removeOnFail\.count/);
@@ -42,7 +42,7 @@ describe("checkedRetention", () => {
 });
 
 describe("Terms", () => {
-  it("are plain where nothing is said of completed jobs, so that a turn need not carry them", () => {
+  it("are plain without retention for completed jobs, so that TURN can omit them", () => {
     expect(new Terms({ dead: DEAD_KEEP_DEFAULT })).toMatchObject({
       args: ["", "0", "10000", "0", "0"],
       isPlain: true,
@@ -51,7 +51,7 @@ describe("Terms", () => {
     expect(new Terms({ resultMs: 1 }).isPlain).toBe(false);
   });
 
-  it("have one key where they say the same", () => {
+  it("share a key if they are equal", () => {
     const terms = () => new Terms({ completed: { count: 1, ms: 2 }, dead: { count: 3, ms: 4 }, resultMs: 5 });
     expect(terms().key).toBe(terms().key);
     expect(terms().args).toEqual(["1", "2", "3", "4", "5"]);

@@ -9,11 +9,14 @@ function setup(reply: Reply): Engine {
 }
 
 describe("readServerNow", () => {
-  it("answers whole milliseconds, rounded down", async () => {
+  it("returns whole milliseconds, rounded down", async () => {
     expect(await readServerNow(setup(["1700000000", "123999"]))).toBe(1_700_000_000_123);
   });
 
-  it.each([[null], [[]], [["1700000000"]], [["x", "1"]]])("throws for a reply that is no time: %j", async (reply) => {
-    await expect(readServerNow(setup(reply))).rejects.toMatchObject({ code: "internal" });
-  });
+  it.each([[null], [[]], [["1700000000"]], [["x", "1"]]])(
+    "throws for a reply that is not a time: %j",
+    async (reply) => {
+      await expect(readServerNow(setup(reply))).rejects.toMatchObject({ code: "internal" });
+    },
+  );
 });

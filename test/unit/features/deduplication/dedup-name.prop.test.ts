@@ -24,7 +24,7 @@ function nameOr(make: (text: string) => string, code: "invalid_job_id" | "invali
   }
 }
 
-it("a name is one of the wire, and stands for its text", () => {
+it("an encoded name is valid in the protocol and decodes to its text", () => {
   fc.assert(
     fc.property(texts, (parts) => {
       const text = parts.join("");
@@ -38,7 +38,7 @@ it("a name is one of the wire, and stands for its text", () => {
   );
 });
 
-it("two texts have two names", () => {
+it("different texts have different names", () => {
   fc.assert(
     fc.property(texts, texts, (some, others) => {
       const [text, other] = [some.join(""), others.join("")];

@@ -11,7 +11,7 @@ function letters(options: JobOptions): string {
   return pairs.filter((pair) => !pair.startsWith("o=")).join(" ");
 }
 
-describe("the options of sameness", () => {
+describe("deduplication options", () => {
   it.each<[JobOptions, string]>([
     [{ deduplication: { id: "x" } }, "d=x"],
     [{ deduplication: { id: "x", ttl: 0 } }, "d=x"],
@@ -73,18 +73,18 @@ describe("the options of sameness", () => {
     [{ jobId: "JOB0Nb1VTbfnu4" }, "invalid_job_id"],
     [{ dedupe: { id: "x" } }, "unknown_option"],
     [{ jobKey: "x" }, "unknown_option"],
-  ])("%j are refused as %s", async (options, code) => {
+  ])("%j are rejected as %s", async (options, code) => {
     expect((await errorOf(() => letters(options as JobOptions))).code).toBe(code);
   });
 
-  it("name the nearest policy, and what BullMQ's old debounce is called", async () => {
+  it("suggest the nearest policy, and the name for BullMQ's old debounce", async () => {
     const near = await errorOf(() => letters({ deduplication: { id: "x", policy: "exclusve" as "exclusive" } }));
     expect(near.message).toContain("did you mean exclusive?");
     const old = await errorOf(() => letters({ debounce: { id: "x", ttl: 5 } as never }));
     expect(old.message).toContain("deduplication: { id, ttl }");
   });
 
-  it("belong to one job and not to the defaults of a queue", async () => {
+  it("are allowed on a job but not in a queue's defaults", async () => {
     const defaults = { deduplication: { id: "x" } } as never;
     expect((await errorOf(() => new JobPlanner(defaults))).code).toBe("unknown_option");
   });

@@ -47,8 +47,8 @@ function told({ outcome, existing }: AddedJob): readonly unknown[] {
 
 const X = { deduplication: { id: "x" } } as const;
 
-describe("a deduplication id", () => {
-  test("holds other jobs back while its job waits, runs or is scheduled, and tells which job that is", async () => {
+describe("a deduplication ID", () => {
+  test("drops other jobs while its job is pending, active or scheduled, and returns that job's ID", async () => {
     const { world, add, work, runs, queue, sound } = setup();
     const first = await add(1, { ...X, delay: 500 });
     expect(told(first)).toEqual(["added", undefined, undefined]);
@@ -69,7 +69,7 @@ describe("a deduplication id", () => {
     await sound();
   });
 
-  test("lets a delayed job run, a failed one retry, and a new one in after a death", async () => {
+  test("lets a delayed job run and a failed one retry, and is free after the job dies", async () => {
     const { world, add, runs, sound } = setup();
     const failing = new Set(["fails once"]);
     world.worker((job) => {
@@ -91,7 +91,7 @@ describe("a deduplication id", () => {
     await sound();
   });
 
-  test("is free when its job is gone without anybody having released it", async () => {
+  test("is free if its job is gone without having released it", async () => {
     const { world, add, queue } = setup();
     const lost = await add(1, X);
     await world.engine.store.command(["DEL", `emq:{${QUEUE}}:job:${lost.id}`]);
@@ -101,7 +101,7 @@ describe("a deduplication id", () => {
     expect((await add(3, X)).outcome).toBe("deduplicated");
   });
 
-  test("admits one job of two adds at once when the first is cut off before or after its act", async () => {
+  test("stores one of two concurrent adds if the first disconnects before or after its command", async () => {
     for (const when of ["before", "after"] as const) {
       const { world, add, queue, dataOf, work, sound } = setup();
       const other = new QueueCore<Record<string, unknown>>(QUEUE, {
@@ -128,7 +128,7 @@ describe("a deduplication id", () => {
     }
   });
 
-  test("is one's own again when an add is repeated by itself after its answer was lost", async () => {
+  test("recognises its own job when an add is resent after a lost reply", async () => {
     const { world, queue, add, sound } = setup();
     await add(0, {});
     let isFirst = true;
@@ -143,7 +143,7 @@ describe("a deduplication id", () => {
     await sound();
   });
 
-  test("holds back for its ttl from the add on, whatever becomes of its job", async () => {
+  test("drops jobs for its ttl from the add, whatever happens to its job", async () => {
     const { world, add, work, dataOf, queue, sound } = setup();
     const throttled = { deduplication: { id: "x", ttl: "2s" } } as const;
     work();
@@ -162,7 +162,7 @@ describe("a deduplication id", () => {
     await sound();
   });
 
-  test("begins its ttl anew at each add when it is to be extended", async () => {
+  test("restarts its ttl on each add with extend", async () => {
     const { world, add, work, dataOf, sound } = setup();
     const sliding = { deduplication: { id: "x", ttl: "2s", extend: true } } as const;
     work();
@@ -177,7 +177,7 @@ describe("a deduplication id", () => {
     await sound();
   });
 
-  test("is free after its ttl, or with its job, under the policy exclusive", async () => {
+  test("is free after its ttl or its job ends, under the exclusive policy", async () => {
     const { world, add, work, sound } = setup();
     const bounded = { deduplication: { id: "x", ttl: "2s", policy: "exclusive" } } as const;
     await add(1, bounded);
@@ -194,7 +194,7 @@ describe("a deduplication id", () => {
 });
 
 describe("a replacement", () => {
-  test("gives a job that waits new data, options and delay, under its own id", async () => {
+  test("gives a waiting job new data, options and delay, and keeps its ID", async () => {
     const { world, add, queue, work, runs, sound } = setup();
     const replacing = { deduplication: { id: "x", replace: true } } as const;
     const first = await add(1, { ...replacing, delay: "1h", priority: 5 });
@@ -211,7 +211,7 @@ describe("a replacement", () => {
     await sound();
   });
 
-  test("keeps the place of its job, so that no stream of them holds it back", async () => {
+  test("keeps the job's position, so that repeated replacements cannot starve it", async () => {
     const { world, add, work, dataOf, sound } = setup();
     const replacing = { deduplication: { id: "x", replace: true } } as const;
     await add("a", {});
@@ -224,7 +224,7 @@ describe("a replacement", () => {
     await sound();
   });
 
-  test("gives a job that failed before a fresh budget with its new data", async () => {
+  test("resets the attempts of a job that has failed", async () => {
     const { world, add, runs, sound } = setup();
     const replacing = { deduplication: { id: "x", replace: true } } as const;
     world.worker((job) => {
@@ -242,7 +242,7 @@ describe("a replacement", () => {
 });
 
 describe("a debounce", () => {
-  test("runs the last of a burst, its wait after the last add, or once more after maxWait", async () => {
+  test("runs the last job of a burst after wait, or after maxWait", async () => {
     const burst = async (options: JobOptions) => {
       const { world, add, work, runs, sound } = setup();
       work();
@@ -263,7 +263,7 @@ describe("a debounce", () => {
     expect(await burst(inWordsOfBullmq)).toEqual([[6000, 4]]);
   });
 
-  test("loses no job that comes while the last one runs", async () => {
+  test("loses no job that is added while the previous one runs", async () => {
     const { world, add, work, runs, sound } = setup();
     const debounced = { debounce: { id: "x", wait: 100 } } as const;
     work(1000, { concurrency: 5 });
@@ -279,7 +279,7 @@ describe("a debounce", () => {
     await sound();
   });
 
-  test("runs in a lane what replaced and what came after, and takes 100,000 more in small acts", async () => {
+  test("runs replaced and successor jobs in their lane, and absorbs 100,000 adds in small commands", async () => {
     const { world, queue, add, work, dataOf, sound } = setup();
     const debounced = { lane: "k", debounce: { id: "x", wait: 1000 } } as const;
     await add(1, debounced);
@@ -307,7 +307,7 @@ describe("a debounce", () => {
 });
 
 describe("keepLastIfActive", () => {
-  test("runs the last job that came while one ran, under its declared id, after the end of that", async () => {
+  test("runs the last job added during a run afterwards, under its own ID", async () => {
     const { world, queue, add, work, runs, sound } = setup();
     const kept = { deduplication: { id: "x", keepLastIfActive: true } } as const;
     work(1000, { concurrency: 5 });
@@ -334,7 +334,7 @@ describe("keepLastIfActive", () => {
     await sound();
   });
 
-  test("gives the job that follows the jobId that the one before it had", async () => {
+  test("passes the previous job's jobId to its successor", async () => {
     const { world, queue, add, work, runs, sound } = setup();
     const kept = { deduplication: { id: "x", keepLastIfActive: true }, jobId: "report" } as const;
     work(1000);
@@ -348,7 +348,7 @@ describe("keepLastIfActive", () => {
     await sound();
   });
 
-  test("runs what follows also when the job before it dies, is removed, or its worker dies", async () => {
+  test("runs the successor even if the previous job dies, is removed or loses its worker", async () => {
     const kept = { deduplication: { id: "x", keepLastIfActive: true } } as const;
     const died = setup();
     died.world.worker(async (job) => {
@@ -384,7 +384,7 @@ describe("keepLastIfActive", () => {
     await crashed.sound();
   });
 
-  test("holds a job back while the one before it waits, and replaces that if it is told to", async () => {
+  test("drops a job while the previous one waits, or replaces that with replace", async () => {
     const { add, sound } = setup();
     const first = await add(1, { deduplication: { id: "x", keepLastIfActive: true } });
     expect(told(await add(2, { deduplication: { id: "x", keepLastIfActive: true } }))).toEqual([
@@ -448,8 +448,8 @@ describe("the policies of pg-boss", () => {
   });
 });
 
-describe("the keys of Trigger.dev", () => {
-  test("hold back by idempotencyKey for its time, and run by concurrencyKey in a lane", async () => {
+describe("Trigger.dev's keys", () => {
+  test("deduplicate by idempotencyKey for its TTL, and map concurrencyKey to a lane", async () => {
     const { world, add, work, queue, sound } = setup();
     const first = await add(1, { idempotencyKey: "order-7", concurrencyKey: "tenant" });
     expect((await queue.getJob(first.id))?.lane).toBe("tenant");
@@ -485,7 +485,7 @@ describe("a jobId", () => {
     "JOB0Nb1VTbfnu",
     "ORD0Nb1VTbfnu4",
     "x".repeat(252),
-  ])("of %j is found, told as a duplicate, changed, removed and free again", async (jobId) => {
+  ])("of %j can be found, reported as a duplicate, changed, removed and reused", async (jobId) => {
     const { add, queue, sound } = setup();
     const first = await add(1, { jobId });
     expect(told(await add(2, { jobId }))).toEqual(["duplicate", first.id, "pending"]);
@@ -509,7 +509,7 @@ describe("a jobId", () => {
   });
 
   test.each(["", "x".repeat(300), "{".repeat(100), "\ud800", "JOB0Nb1VTbfnu4", 4.2, null, {}])(
-    "of %j is refused before any write",
+    "of %j is rejected before any write",
     async (jobId) => {
       const { world, queue } = setup();
       await expect(queue.add("mail", 1, { jobId: jobId as string })).rejects.toMatchObject({ code: "invalid_job_id" });
@@ -517,7 +517,7 @@ describe("a jobId", () => {
     },
   );
 
-  test("and a deduplication id of one text are two names", async () => {
+  test("is independent of a deduplication ID with the same text", async () => {
     const { add, queue, sound } = setup();
     const named = await add(1, { jobId: "x" });
     const other = await add(2, { deduplication: { id: "x" } });
@@ -527,7 +527,7 @@ describe("a jobId", () => {
     await sound();
   });
 
-  test("of a kept job makes a duplicate with its state, unless finished jobs give way", async () => {
+  test("of a retained job is a duplicate with its state, unless replaceFinished is set", async () => {
     const { world, add, queue, work, dataOf, sound } = setup();
     const options = { jobId: "X", removeOnComplete: { age: "24h" } } as const;
     work();
@@ -549,7 +549,7 @@ describe("a jobId", () => {
     await sound();
   });
 
-  test("goes with the kept job whose time is over", async () => {
+  test("is released when its retained job expires", async () => {
     const { world, add, queue, work, sound } = setup();
     work();
     await add(1, { jobId: "X", removeOnComplete: { age: "10s" } });
@@ -561,7 +561,7 @@ describe("a jobId", () => {
     await sound();
   });
 
-  test("goes with the kept job that a newer one pushes out", async () => {
+  test("is released when a newer job evicts its retained job", async () => {
     const { world, add, queue, work, sound } = setup();
     work();
     for (const jobId of ["X", "Y"]) await add(1, { jobId, removeOnComplete: 1 });
@@ -571,7 +571,7 @@ describe("a jobId", () => {
     await sound();
   });
 
-  test("of a dead job is held until it is removed, retried to its end, or gives way", async () => {
+  test("of a dead job is held until the job is removed, completed or replaced", async () => {
     const { world, add, queue, sound } = setup();
     let isBad = true;
     world.worker(() => {
@@ -588,7 +588,7 @@ describe("a jobId", () => {
     await sound();
   });
 
-  test("is told apart in one bulk", async () => {
+  test("is deduplicated within one bulk", async () => {
     const { world, queue } = setup();
     const bulk = queue.addBulk([
       { name: "mail", data: 1, opts: { jobId: "X" } },

@@ -34,8 +34,8 @@ function meddled(engine: Engine, when: string, meddle: () => Promise<unknown>): 
   return wrapped as Engine;
 }
 
-describe("a queue that moves", () => {
-  it("has no finding though a job is elsewhere at every look", async () => {
+describe("a changing queue", () => {
+  it("has no finding even if a job moves between every two reads", async () => {
     const { engine, jobs } = setup();
     const ids = ["JOB00000000001", "JOB00000000002", "JOB00000000003"];
     await jobs.admit(
@@ -56,7 +56,7 @@ describe("a queue that moves", () => {
     expect(token).toBeGreaterThanOrEqual(3);
   });
 
-  it("has no finding though the job that holds an ordered lane goes into the schedule during the pass", async () => {
+  it("has no finding if an ordered lane's holder is scheduled during the inspection", async () => {
     const { engine, jobs, patient, ports } = setup();
     await patient.run("SADD", "gordered", "l");
     await patient.run("HSET", "glimit", "l", "1");
@@ -79,7 +79,7 @@ describe("a queue that moves", () => {
     await ports.clock.advance(1);
   });
 
-  it("is left alone by a repair that comes late", async () => {
+  it("is not changed by a repair based on stale evidence", async () => {
     const { engine, patient } = setup();
     const id = await patient.row();
     const view = meddled(engine, "REPAIR", async () => {
@@ -92,8 +92,8 @@ describe("a queue that moves", () => {
   });
 });
 
-describe("a key of a foreign type", () => {
-  it("in the place of one lane hides no other job and no other lane", async () => {
+describe("a key of the wrong type", () => {
+  it("in place of one lane hides no other job or lane", async () => {
     const { engine, patient } = setup();
     const lost: string[] = [];
     for (let at = 0; at < 150; at++) lost.push(await patient.row(at % 10 === 0 ? { group: "spoiled" } : {}));
@@ -106,7 +106,7 @@ describe("a key of a foreign type", () => {
     expect(await engine.command(["ZCARD", patient.key("g:spoiled:pending")])).toBe(15);
   });
 
-  it("that every act reads is told alone, with what was not judged because of it", async () => {
+  it("that every command reads is reported alone, with the checks that were skipped", async () => {
     const { engine, patient } = setup();
     await patient.row();
     await patient.run("SET", "meta", "x");
@@ -116,8 +116,8 @@ describe("a key of a foreign type", () => {
   });
 });
 
-describe("what cannot be counted", () => {
-  it("is told and not guessed: lanes of a queue with more than a thousand leases", async () => {
+describe("an uncountable value", () => {
+  it("is reported instead of guessed: lanes of a queue with over a thousand leases", async () => {
     const { engine, patient } = setup();
     for (let at = 0; at < 1001; at++) {
       const id = await patient.row({ state: "active", attempts: "1", group: "l" });
@@ -138,7 +138,7 @@ describe("what cannot be counted", () => {
 });
 
 describe("an idle queue", () => {
-  it("must have a token for its work, and gets one", async () => {
+  it("with jobs but no wake-up signal is reported and repaired", async () => {
     const { engine, patient } = setup();
     await patient.waiting();
     expect(await inspectQueue(engine, "q")).toMatchObject({ isClean: true });

@@ -35,14 +35,14 @@ async function collect(pages: AsyncIterable<string[]>, meddle: (page: number) =>
 }
 
 describe("members of a sorted set", () => {
-  it("come once each while nothing moves", async () => {
+  it("are each returned once if nothing changes", async () => {
     const { engine, put, name } = setup();
     await put(0, 2500);
     expect(await collect(memberPages(engine, "set"))).toEqual(Array.from({ length: 2500 }, (_, at) => name(at)));
     expect(await collect(memberPages(engine, "none"))).toEqual([]);
   });
 
-  it("that stay are all seen while those before them are taken away", async () => {
+  it("that remain are all returned while earlier ones are removed", async () => {
     const { engine, put, take, name } = setup();
     await put(0, 5000);
     const seen = await collect(memberPages(engine, "set"), async (page) => await take(page * 700, page * 700 + 700));
@@ -50,7 +50,7 @@ describe("members of a sorted set", () => {
     expect(staying.filter((member) => !seen.includes(member))).toEqual([]);
   });
 
-  it("that stay are all seen while a whole page at a time is taken away", async () => {
+  it("that remain are all returned while whole pages are removed", async () => {
     const { engine, put, take, name } = setup();
     await put(0, 5000);
     const seen = await collect(memberPages(engine, "set"), async (page) => {
@@ -60,7 +60,7 @@ describe("members of a sorted set", () => {
     expect(staying.filter((member) => !seen.includes(member))).toEqual([]);
   });
 
-  it("end although new ones come as fast as they are read", async () => {
+  it("are read to an end although new ones arrive as fast as they are read", async () => {
     const { engine, put } = setup();
     await put(0, 2000);
     let pages = 0;
@@ -73,7 +73,7 @@ describe("members of a sorted set", () => {
 });
 
 describe("other collections", () => {
-  it("come whole, by page", async () => {
+  it("are read completely, by page", async () => {
     const { engine, run, name } = setup();
     const names = Array.from({ length: 2500 }, (_, at) => name(at));
     await run("RPUSH", "list", ...names);
@@ -84,7 +84,7 @@ describe("other collections", () => {
     expect((await collect(fieldPages(engine, "fields"))).sort()).toEqual(names);
   });
 
-  it("of keys hold those of the prefix alone, whatever the prefix says as a pattern", async () => {
+  it("of keys match the prefix literally, not as a pattern", async () => {
     const { engine, run } = setup();
     for (const key of ["emq:{a*}:x", "emq:{ab}:x", "emq:{a*}:g:b:pending"]) await run("SET", key, "1");
     expect((await collect(keyPages(engine, "emq:{a*}:"))).sort()).toEqual(["emq:{a*}:g:b:pending", "emq:{a*}:x"]);

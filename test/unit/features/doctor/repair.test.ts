@@ -7,13 +7,13 @@ import { EmbeddedEngine } from "../../../../src/storage/embedded/embedded-engine
 import { DAMAGE, Patient } from "./damage.ts";
 import { expectRecovery } from "./recovery.ts";
 
-describe("damage is found and mended on the embedded engine", () => {
+describe("damage is found and repaired on the embedded engine", () => {
   it.each(DAMAGE.map((damage) => [damage.code, damage.what, damage] as const))("%s: %s", async (_, __, damage) => {
     const engine = new EmbeddedEngine({ ports: createTestPorts() });
     await expectRecovery(new Patient(engine, "q"), damage);
   });
 
-  it("there is damage of every code that a queue can have without being told that it is idle", () => {
+  it("the damage cases cover every finding code that does not need an idle queue", () => {
     const seeded = new Set(DAMAGE.map(({ code }) => code));
     expect(Object.keys(FINDINGS).filter((code) => !seeded.has(code as (typeof DAMAGE)[number]["code"]))).toEqual([
       "wake-idle",

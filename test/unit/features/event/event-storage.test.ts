@@ -31,8 +31,8 @@ function held(records: readonly { readonly fields: Readonly<Record<string, strin
   return (sums.at(-1) ?? 0) - (sums[0] ?? 0);
 }
 
-describe("kept events", () => {
-  it("tell a late reader everything in order, each with its fields and an id", async () => {
+describe("stored events", () => {
+  it("reach a late reader in order, each with its fields and an ID", async () => {
     const { queue, kept, work } = setup();
     await queue.keepEvents({});
     const { id } = await queue.add("welcome", {}, { jobId: "order 7", lane: "acme" });
@@ -49,7 +49,7 @@ describe("kept events", () => {
     await queue.close();
   });
 
-  it("are kept although nobody listens, also after those who did have gone", async () => {
+  it("are stored without listeners, also after listeners have left", async () => {
     const { ports, lease, queue, kept } = setup();
     await queue.keepEvents({});
     for (const results of [false, true]) {
@@ -63,7 +63,7 @@ describe("kept events", () => {
     await queue.close();
   });
 
-  it("are not kept before they are asked for, nor any more once they are not", async () => {
+  it("are stored only while storage is enabled", async () => {
     const { ports, engine, queue, kept } = setup();
     await queue.add("before", {});
     expect(await queue.keptEvents()).toBeUndefined();
@@ -78,7 +78,7 @@ describe("kept events", () => {
     await queue.close();
   });
 
-  it("never take more bytes than they may, whatever the size of results", async () => {
+  it("stay within their byte limit, whatever the size of results", async () => {
     const { queue, kept, work } = setup();
     const maxBytes = 200_000;
     await queue.keepEvents({ maxBytes, maxAge: 0 });
@@ -94,7 +94,7 @@ describe("kept events", () => {
     await queue.close();
   });
 
-  it("go with their age when the next one comes", async () => {
+  it("are trimmed by age when the next one is stored", async () => {
     const { ports, queue, kept } = setup();
     await queue.keepEvents({ maxAge: "1h" });
     await queue.add("old", {});
@@ -104,7 +104,7 @@ describe("kept events", () => {
     await queue.close();
   });
 
-  it("go on after somebody has trimmed or removed them", async () => {
+  it("resume after the stream is trimmed or deleted", async () => {
     const { queue, streams, kept } = setup();
     await queue.keepEvents({});
     await queue.add("a", {});
@@ -116,7 +116,7 @@ describe("kept events", () => {
     await queue.close();
   });
 
-  it("are asked for by an option of the queue, and leave the queue sound; obliterate takes them", async () => {
+  it("are enabled by a queue option, pass the doctor, and are deleted by obliterate", async () => {
     const { ports, engine, queue, kept } = setup({ stream: true, maxBytes: 1_000_000 });
     await ports.clock.advance(0);
     expect(await queue.keptEvents()).toEqual({ maxBytes: 1_000_000, maxAge: 604_800_000 });
@@ -133,7 +133,7 @@ describe("kept events", () => {
     [{ stream: true, maxBytes: 65_535 }, "invalid_option"],
     [{ stream: true, maxAge: -1 }, "invalid_option"],
     [{ stream: true, bytes: 1 }, "unknown_option"],
-  ])("refuse %j as an option", (events, code) => {
+  ])("reject %j as an option", (events, code) => {
     expect(() => setup(events as EventsOption)).toThrow(expect.objectContaining({ code }));
   });
 });

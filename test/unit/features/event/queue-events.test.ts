@@ -67,7 +67,7 @@ function faulty(inner: Engine) {
 }
 
 describe("QueueEvents", () => {
-  it("tells the whole life of a job, with its name, its worker and its jobId", async () => {
+  it("emits a job's whole life cycle, with its name, worker and jobId", async () => {
     const { clock, queue, listen, worker } = setup();
     const events = listen();
     const heard = heardBy(events);
@@ -89,7 +89,7 @@ describe("QueueEvents", () => {
     await own.close({ timeout: 0 });
   });
 
-  it("tells failures, delays and deaths by their own names", async () => {
+  it("emits distinct events for failures, delays and deaths", async () => {
     const { clock, queue, listen, worker } = setup();
     const events = listen();
     const told: unknown[] = [];
@@ -114,7 +114,7 @@ describe("QueueEvents", () => {
     await own.close({ timeout: 0 });
   });
 
-  it("hears 100 of each event of 100 jobs that are added at once when it is ready", async () => {
+  it("emits each event once for each of 100 jobs added as soon as it is ready", async () => {
     const { clock, queue, listen, worker } = setup();
     const events = listen();
     const heard = heardBy(events);
@@ -130,7 +130,7 @@ describe("QueueEvents", () => {
     await own.close({ timeout: 0 });
   });
 
-  it("tells each of 1,000 jobs as added, active and completed, in this order", async () => {
+  it("emits added, active and completed in order for each of 1,000 jobs", async () => {
     const { clock, queue, listen, worker } = setup();
     const events = listen();
     const lives = new Map<string, string[]>();
@@ -146,7 +146,7 @@ describe("QueueEvents", () => {
     await own.close({ timeout: 0 });
   });
 
-  it("carries results only for who asks, and only while that reader lives", async () => {
+  it("includes results only on request, and only while that listener is open", async () => {
     const { clock, queue, listen, worker, store } = setup();
     const plain = listen();
     const results: unknown[] = [];
@@ -168,7 +168,7 @@ describe("QueueEvents", () => {
     await own.close({ timeout: 0 });
   });
 
-  it("keeps its mark while it lives, and lets it expire when it is closed", async () => {
+  it("renews its listener key while open, and lets it expire after close", async () => {
     const { clock, listen, store } = setup();
     const events = listen();
     await events.waitUntilReady();
@@ -183,7 +183,7 @@ describe("QueueEvents", () => {
     expect(await store.command(["EXISTS", LISTENERS])).toBe(0);
   });
 
-  it("writes its mark again as soon as a connection has come back", async () => {
+  it("rewrites its listener key as soon as it reconnects", async () => {
     const { clock, listen, store } = setup();
     const { engine, comeBack } = faulty(store);
     const events = listen({}, engine);
@@ -195,7 +195,7 @@ describe("QueueEvents", () => {
     await events.close();
   });
 
-  it("waits through an outage at its start, and tells a lack of rights at once", async () => {
+  it("waits through an outage at startup, and reports a permission error at once", async () => {
     const { clock, listen, store } = setup();
     const { engine, faults } = faulty(store);
     faults.error = new EchoMQError("timeout", "no reply");
@@ -219,7 +219,7 @@ describe("QueueEvents", () => {
     await Promise.all([events.close(), other.close()]);
   });
 
-  it("subscribes again when the server was away for longer than a subscription may take", async () => {
+  it("subscribes again after an outage longer than the subscription timeout", async () => {
     const { clock, listen, store, queue } = setup();
     const { engine, faults } = faulty(store);
     faults.noSubscription = new EchoMQError("timeout", "the subscription did not hold");
@@ -237,7 +237,7 @@ describe("QueueEvents", () => {
     await events.close();
   });
 
-  it("leaves neither a subscription nor a mark when it was closed before the server came back", async () => {
+  it("leaves no subscription or listener key if closed during an outage", async () => {
     const { clock, listen, store } = setup();
     const { engine, faults } = faulty(store);
     faults.noSubscription = new EchoMQError("timeout", "the subscription did not hold");
@@ -252,7 +252,7 @@ describe("QueueEvents", () => {
     expect(await store.command(["EXISTS", LISTENERS])).toBe(0);
   });
 
-  it("calls the listener of one job, by its id or its jobId, until it is ended", async () => {
+  it("calls a per-job listener, by ID or jobId, until it is removed", async () => {
     const { clock, queue, listen, jobs } = setup();
     const events = listen();
     await events.waitUntilReady();
@@ -268,7 +268,7 @@ describe("QueueEvents", () => {
     await events.close();
   });
 
-  it("survives what anybody may publish on its channel, and listeners that throw", async () => {
+  it("survives malformed messages and listeners that throw", async () => {
     const { clock, listen, store, jobs, ports } = setup();
     const events = listen();
     const heard = heardBy(events);
@@ -291,14 +291,14 @@ describe("QueueEvents", () => {
     ["retries-exhausted", "dead"],
     ["duplicated", "deduplicated"],
     ["compleeted", "completed"],
-  ])("refuses the event %s with the word to use", (foreign, own) => {
+  ])("rejects the event %s and suggests the right name", (foreign, own) => {
     const { listen } = setup();
     const events = listen();
     const on = () => events.on(foreign as "added", () => {});
     expect(on).toThrow(expect.objectContaining({ code: "unknown_event", message: expect.stringContaining(own) }));
   });
 
-  it("refuses options that it does not have, each with its code", () => {
+  it("rejects unknown options, each with its code", () => {
     const { listen } = setup();
     const code = (options: object) => {
       try {

@@ -50,7 +50,7 @@ const statesOf = async ({ onComplete, onSuccess, onDeath }: AddedBatch) =>
   await Promise.all([onComplete?.getState(), onSuccess?.getState(), onDeath?.getState()]);
 
 describe("the callbacks of a batch", () => {
-  it("are complete and success, once each, when all jobs are done; death goes without a run", async () => {
+  it("run onComplete and onSuccess once, and skip onDeath, if all jobs complete", async () => {
     const world = setup();
     const seen = runAll(world);
     const batch = await world.producer().addBatch({ jobs: [job("a"), job("b"), job("c")], ...callbacks });
@@ -61,7 +61,7 @@ describe("the callbacks of a batch", () => {
     expect(await world.violations("work", "calls")).toEqual([]);
   });
 
-  it("are death and complete, once each, when jobs have died; success goes without a run", async () => {
+  it("run onDeath and onComplete once, and skip onSuccess, if jobs die", async () => {
     const world = setup();
     const seen = runAll(world);
     const batch = await world.producer().addBatch({ jobs: [job("bad 1"), job("b"), job("bad 2")], ...callbacks });
@@ -75,7 +75,7 @@ describe("the callbacks of a batch", () => {
     expect(await world.violations("work", "calls")).toEqual([]);
   });
 
-  it("tell of a death at once, and of the whole when the last job has ended", async () => {
+  it("run onDeath at once, and onComplete after the last job", async () => {
     const world = setup();
     const seen = runAll(world);
     const batch = await world.producer().addBatch({ jobs: [job("bad"), job("slow", { delay: "1h" })], ...callbacks });
@@ -87,7 +87,7 @@ describe("the callbacks of a batch", () => {
     expect(seen).toEqual(["bad", "death", "slow", "complete"]);
   });
 
-  it("do not count a failure after which the job is tried again", async () => {
+  it("ignore a failure that is retried", async () => {
     const world = setup();
     const seen: string[] = [];
     world.worker("work", async (_, { token }) => {
@@ -99,7 +99,7 @@ describe("the callbacks of a batch", () => {
     expect(seen.sort()).toEqual(["complete", "success"]);
   });
 
-  it("are a success when a dead job is tried again, and done, before the batch has ended", async () => {
+  it("count a dead job as a success if it is retried and completes before the batch ends", async () => {
     const world = setup();
     const seen: string[] = [];
     let isBroken = true;
@@ -117,7 +117,7 @@ describe("the callbacks of a batch", () => {
     expect(seen.sort()).toEqual(["complete", "success"]);
   });
 
-  it("judge how things stand when they begin", async () => {
+  it("check their condition when they start", async () => {
     const world = setup();
     let isBroken = true;
     const seen: string[] = [];
@@ -137,7 +137,7 @@ describe("the callbacks of a batch", () => {
     expect(await world.violations("work", "calls")).toEqual([]);
   });
 
-  it("are not run again when a dead job is tried again after the batch has ended", async () => {
+  it("do not run again if a dead job is retried after the batch has ended", async () => {
     const world = setup();
     let isBroken = true;
     const seen: string[] = [];
@@ -155,7 +155,7 @@ describe("the callbacks of a batch", () => {
     expect(await batch.progress()).toEqual({ total: 1, done: 1, failed: 0, pending: 0 });
   });
 
-  it("find what the jobs left, and a job that was removed among the failures", async () => {
+  it("see the jobs' results, and a removed job as a failure", async () => {
     const world = setup();
     const told: unknown[] = [];
     const batch = await world.producer().addBatch({ jobs: [job("a"), job("gone"), job("bad")], ...callbacks });
@@ -177,7 +177,7 @@ describe("the callbacks of a batch", () => {
     expect(told).not.toContain("success");
   });
 
-  it("run when a worker of batches has them, and one that goes is not among its members", async () => {
+  it("run on a BatchWorker, whose batches exclude skipped callbacks", async () => {
     const world = setup();
     const seen: string[][] = [];
     const lease = { engine: world.engine, release: async () => {} };
@@ -193,7 +193,7 @@ describe("the callbacks of a batch", () => {
     expect(seen.flat().sort()).toEqual(["complete", "success"]);
   });
 
-  it("that wait for children of their own run to their end, also when one of those fails", async () => {
+  it("can wait for their own children, even if one of those fails", async () => {
     const world = setup();
     const runs: string[] = [];
     world.worker("work", async ({ name }) => {
@@ -212,7 +212,7 @@ describe("the callbacks of a batch", () => {
     expect(runs).toEqual(["success", "success", "through"]);
   });
 
-  it("are put off without an attempt while it cannot be read how the batch ended", async () => {
+  it("are delayed without using an attempt while the batch's outcome cannot be read", async () => {
     const world = setup();
     const seen: string[] = [];
     world.worker("work", async () => {});
@@ -234,7 +234,7 @@ describe("the callbacks of a batch", () => {
 });
 
 describe("a batch", () => {
-  it("without jobs is done at once", async () => {
+  it("without jobs finishes at once", async () => {
     const world = setup();
     const seen = runAll(world);
     const batch = await world.producer().addBatch({ jobs: [], ...callbacks });
@@ -243,7 +243,7 @@ describe("a batch", () => {
     expect(await batch.progress()).toEqual({ total: 0, done: 0, failed: 0, pending: 0 });
   });
 
-  it("of more jobs than one act takes, in lanes and two queues, has each callback once and tells how far it is", async () => {
+  it("that spans several commands, lanes and two queues runs each callback once and reports progress", async () => {
     const world = setup();
     const jobs = Array.from({ length: 2500 }, (_, at) => ({
       name: "part",
@@ -264,7 +264,7 @@ describe("a batch", () => {
     expect(await world.violations("work", "calls")).toEqual([]);
   });
 
-  it("leaves nothing once the hour is over for which its callbacks are kept", async () => {
+  it("leaves no key after its callbacks' one-hour retention", async () => {
     const world = setup();
     runAll(world);
     const batch = await world.producer().addBatch({ jobs: [job("a")], ...callbacks });
@@ -278,7 +278,7 @@ describe("a batch", () => {
   // Three callbacks wait and two jobs do not; each is one act.
   const places = [1, 2, 3, 4, 5].flatMap((n) => [[n, "before"] as const, [n, "after"] as const]);
 
-  it.each(places)("whose act %i failed %s it was done is resumed by details.flow, all of it once", async (n, when) => {
+  it.each(places)("whose command %i failed %s it ran is resumed by details.flow, each job once", async (n, when) => {
     const world = setup();
     const seen = runAll(world);
     let sent = 0;
@@ -317,14 +317,14 @@ describe("a batch", () => {
       "flow_too_large",
       /10000/,
     ],
-  ])("with %s is refused, and nothing is sent", async (_, batch, code, message) => {
+  ])("with %s is rejected before anything is sent", async (_, batch, code, message) => {
     const world = setup();
     const error = await errorOf(world.producer().addBatch(batch as never));
     expect(error).toMatchObject({ code, message: expect.stringMatching(message) });
     expect(world.engine.acts).toEqual([]);
   });
 
-  it("is counted by any of its callbacks, and by nobody else", async () => {
+  it("reports progress through any of its callbacks, and no other job", async () => {
     const world = setup();
     const flows = world.producer();
     const batch = await flows.addBatch({ jobs: [job("a")], ...callbacks });
@@ -334,7 +334,7 @@ describe("a batch", () => {
     expect(await errorOf(flows.getProgress({ id: "no id", queueName: "calls" }))).toMatchObject({ code: "invalid_id" });
   });
 
-  it("of a flow whose child ended its parent counts that child as failed", async () => {
+  it("counts a child that failed its parent as failed", async () => {
     const world = setup();
     runAll(world);
     const flows = world.producer();

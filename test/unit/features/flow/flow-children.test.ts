@@ -15,7 +15,7 @@ function setup(): FlowWorld {
 const parts = { left: { name: "part", queueName: "c", data: 1 }, right: { name: "part", queueName: "c", data: 2 } };
 
 describe("children.run", () => {
-  it("adds children once, rests without a slot or an attempt, and gets what they returned by their keys", async () => {
+  it("adds children once, suspends without a slot or an attempt, and returns their results by key", async () => {
     const world = setup();
     const runs: { attempt: number; at: number }[] = [];
     let results: unknown;
@@ -46,7 +46,7 @@ describe("children.run", () => {
     expect(await world.violations("p", "c")).toEqual([]);
   });
 
-  it("keeps the lane and the priority of the job that rests", async () => {
+  it("keeps the suspended job's lane and priority", async () => {
     const world = setup();
     const queue = world.queue("p");
     await queue.lane("acme").limit(1);
@@ -77,7 +77,7 @@ describe("children.run", () => {
     expect(await world.violations("p", "c")).toEqual([]);
   });
 
-  it("goes on at once when all children are done already", async () => {
+  it("continues at once if all children have already finished", async () => {
     const world = setup();
     const runs: unknown[] = [];
     world.worker("c", async (job) => job.data);
@@ -99,7 +99,7 @@ describe("children.run", () => {
     expect(await world.flowKeys("p")).toEqual([]);
   });
 
-  it("does not take a job that was removed for one that rests, when the act that rests it was never sent", async () => {
+  it("does not treat a removed job as suspended if its PARK was never sent", async () => {
     const world = setup();
     let isFirst = true;
     world.engine.faultOf = ({ verb }) => {
@@ -120,7 +120,7 @@ describe("children.run", () => {
     expect(told).toEqual(["lease_lost"]);
   });
 
-  it("waits no longer than it was told, whoever runs the job then", async () => {
+  it("times out on schedule, whichever worker runs the job then", async () => {
     const world = setup();
     const first = world.otherEngine();
     const told: unknown[] = [];
@@ -150,7 +150,7 @@ describe("children.run", () => {
     expect(await world.violations("p", "c")).toEqual([]);
   });
 
-  it("has for each wait a time of its own", async () => {
+  it("has a separate timeout for each wait", async () => {
     const world = setup();
     const worker = world.worker(
       "p",
@@ -170,7 +170,7 @@ describe("children.run", () => {
     expect(ends).toEqual([{ second: undefined }]);
   });
 
-  it("has forgotten the time of a wait that is over when it waits for others", async () => {
+  it("forgets an earlier wait's deadline when it waits for other children", async () => {
     const world = setup();
     const results: unknown[] = [];
     world.worker("p", async (_, { children }) => {
@@ -190,7 +190,7 @@ describe("children.run", () => {
     expect(await world.violations("p", "c")).toEqual([]);
   });
 
-  it("is ended by a child that fails after the time, and not told that it is late", async () => {
+  it("fails with a child that dies after the deadline, instead of timing out", async () => {
     const world = setup();
     const codes: string[] = [];
     const failing = { left: { name: "part", queueName: "c", opts: { attempts: 1 } } };
@@ -211,33 +211,30 @@ describe("children.run", () => {
     expect(await job.getState()).toBe("dead");
   });
 
-  it.each(["second", "below"])(
-    "goes on to what an earlier run could not store, and does not rest (%s)",
-    async (name) => {
-      const world = setup();
-      const results: unknown[] = [];
-      const children = name === "below" ? [{ name, queueName: "c" }] : [];
-      let isCut = true;
-      world.engine.faultOf = ({ verb, args }) => {
-        if (verb !== "CHILD" || !isCut || !args.some((arg) => arg === name)) return undefined;
-        isCut = false;
-        return { error: new EchoMQError("disconnected", "cut"), when: "before" };
-      };
-      world.worker("p", async (_, { children: own }) => {
-        results.push(await own.run({ left: { name: "first", queueName: "c", data: 1 } }));
-        results.push(await own.run({ right: { name: "second", queueName: "c", data: 2, children } }));
-      });
-      world.worker("c", async (job) => job.data);
-      const job = await world.queue("p").add("whole", {}, { attempts: 5, backoff: 10 });
-      await world.advance(10_000);
-      expect(isCut).toBe(false);
-      expect(results.slice(-2)).toEqual([{ left: 1 }, { right: 2 }]);
-      expect(await job.getState()).toBe("absent");
-      expect([await world.flowKeys("p"), await world.flowKeys("c")]).toEqual([[], []]);
-    },
-  );
+  it.each(["second", "below"])("stores what an earlier run could not before it suspends (%s)", async (name) => {
+    const world = setup();
+    const results: unknown[] = [];
+    const children = name === "below" ? [{ name, queueName: "c" }] : [];
+    let isCut = true;
+    world.engine.faultOf = ({ verb, args }) => {
+      if (verb !== "CHILD" || !isCut || !args.some((arg) => arg === name)) return undefined;
+      isCut = false;
+      return { error: new EchoMQError("disconnected", "cut"), when: "before" };
+    };
+    world.worker("p", async (_, { children: own }) => {
+      results.push(await own.run({ left: { name: "first", queueName: "c", data: 1 } }));
+      results.push(await own.run({ right: { name: "second", queueName: "c", data: 2, children } }));
+    });
+    world.worker("c", async (job) => job.data);
+    const job = await world.queue("p").add("whole", {}, { attempts: 5, backoff: 10 });
+    await world.advance(10_000);
+    expect(isCut).toBe(false);
+    expect(results.slice(-2)).toEqual([{ left: 1 }, { right: 2 }]);
+    expect(await job.getState()).toBe("absent");
+    expect([await world.flowKeys("p"), await world.flowKeys("c")]).toEqual([[], []]);
+  });
 
-  it("finds its children again after its worker died between adding and resting", async () => {
+  it("finds its children again if its worker died between adding and suspending", async () => {
     const world = setup();
     const first = world.otherEngine();
     const ran: string[] = [];
@@ -262,7 +259,7 @@ describe("children.run", () => {
     expect([await world.flowKeys("p"), await world.flowKeys("c")]).toEqual([[], []]);
   });
 
-  it("stores a child that its parent was told of and nobody has", async () => {
+  it("stores a child that its parent expects but that does not exist", async () => {
     const world = setup();
     const ran: string[] = [];
     let refusals = 1;
@@ -279,7 +276,7 @@ describe("children.run", () => {
     expect([await world.flowKeys("p"), await world.flowKeys("c")]).toEqual([[], []]);
   });
 
-  it.each([0, 100])("goes on without the others when a child fails with continue, %i ms after it began", async (ms) => {
+  it.each([0, 100])("continues without the others when a child fails with continue after %i ms", async (ms) => {
     const world = setup();
     const results: unknown[] = [];
     const worker = world.worker("p", async (_, { children }) => {
@@ -300,7 +297,7 @@ describe("children.run", () => {
     expect(await world.violations("p", "c", "nobody")).toEqual([]);
   });
 
-  it("does not store again a child that has ended unheard", async () => {
+  it("does not store a child again that finished before its parent was notified", async () => {
     const world = setup();
     const ran: string[] = [];
     const runs: unknown[] = [];
@@ -321,7 +318,7 @@ describe("children.run", () => {
     expect([await world.flowKeys("p"), await world.flowKeys("c")]).toEqual([[], []]);
   });
 
-  it("does not store again a child that has ended, while the news cannot be delivered", async () => {
+  it("does not store a finished child again while its outcome cannot be delivered", async () => {
     const world = setup();
     const ran: string[] = [];
     let runs = 0;
@@ -347,7 +344,7 @@ describe("children.run", () => {
     expect([await world.flowKeys("p"), await world.flowKeys("c")]).toEqual([[], []]);
   });
 
-  it("sends nothing again that an earlier run has stored, which may end at any moment", async () => {
+  it("does not resend jobs that an earlier run stored, which may finish at any moment", async () => {
     const world = setup();
     const far = world.otherEngine();
     far.latencyMs = 5;
@@ -388,44 +385,41 @@ describe("children.run", () => {
     ["", []],
     // The run that stores what lacks comes to this wait first, while the job above what lacks runs.
     [", behind an earlier wait", ["first"]],
-  ])(
-    "stores what lacks below a job that runs before all its children have ended, and waits for others then%s",
-    async (_, earlier) => {
-      const world = setup();
-      const ran: string[] = [];
-      const bad = { name: "bad", queueName: "c", opts: { onFailure: "continue", attempts: 1 } } as const;
-      const tree = { top: { name: "top", queueName: "t", children: [bad, { name: "late", queueName: "d" }] } };
-      let isCut = false;
-      world.engine.faultOf = ({ verb, args }) => {
-        if (verb !== "CHILD" || !args.includes("late") || isCut) return undefined;
-        isCut = true;
-        return { error: new EchoMQError("disconnected", "cut"), when: "before" };
-      };
-      const handler = async (_: WorkerJob, { children }: Context) => {
-        for (const name of earlier) await children.run({ [name]: { name, queueName: "d" } });
-        await children.run(tree);
-      };
-      world.worker("p", handler, { attempts: 3, backoff: 100 });
-      world.worker("t", async (_, { children }) => {
-        // It runs when what lacks is looked for.
-        await world.pause(500);
-        await children.run({ own: { name: "own", queueName: "d" } });
-        ran.push("top");
-      });
-      const work = async ({ name }: WorkerJob) => {
-        if (name === "bad") throw new Error("broken");
-        ran.push(name);
-      };
-      for (const queue of ["c", "d"]) world.worker(queue, work, { removeOnFail: true });
-      await world.queue("p").add("whole", {});
-      await world.advance(3000);
-      expect(isCut).toBe(true);
-      expect(ran).toEqual([...earlier, "late", "own", "top"]);
-      for (const queue of ["p", "t", "c", "d"]) expect(await world.flowKeys(queue)).toEqual([]);
-    },
-  );
+  ])("stores missing descendants of a job that started early, and then waits for others%s", async (_, earlier) => {
+    const world = setup();
+    const ran: string[] = [];
+    const bad = { name: "bad", queueName: "c", opts: { onFailure: "continue", attempts: 1 } } as const;
+    const tree = { top: { name: "top", queueName: "t", children: [bad, { name: "late", queueName: "d" }] } };
+    let isCut = false;
+    world.engine.faultOf = ({ verb, args }) => {
+      if (verb !== "CHILD" || !args.includes("late") || isCut) return undefined;
+      isCut = true;
+      return { error: new EchoMQError("disconnected", "cut"), when: "before" };
+    };
+    const handler = async (_: WorkerJob, { children }: Context) => {
+      for (const name of earlier) await children.run({ [name]: { name, queueName: "d" } });
+      await children.run(tree);
+    };
+    world.worker("p", handler, { attempts: 3, backoff: 100 });
+    world.worker("t", async (_, { children }) => {
+      // It runs when what lacks is looked for.
+      await world.pause(500);
+      await children.run({ own: { name: "own", queueName: "d" } });
+      ran.push("top");
+    });
+    const work = async ({ name }: WorkerJob) => {
+      if (name === "bad") throw new Error("broken");
+      ran.push(name);
+    };
+    for (const queue of ["c", "d"]) world.worker(queue, work, { removeOnFail: true });
+    await world.queue("p").add("whole", {});
+    await world.advance(3000);
+    expect(isCut).toBe(true);
+    expect(ran).toEqual([...earlier, "late", "own", "top"]);
+    for (const queue of ["p", "t", "c", "d"]) expect(await world.flowKeys(queue)).toEqual([]);
+  });
 
-  it("stores what lacks below a job that waits, though the job above it does not wait any more", async () => {
+  it("stores missing descendants of a waiting job whose own parent no longer waits", async () => {
     const world = setup();
     const ran: string[] = [];
     const bad = { name: "bad", queueName: "c", opts: { onFailure: "continue", attempts: 1 } } as const;
@@ -456,7 +450,7 @@ describe("children.run", () => {
     ["before it rests", 0, 50, [["job_failed", "dead"]]],
     // Then no worker has it in hand.
     ["while it rests", 50, 0, []],
-  ])("ends the job when a child that it cannot do without fails %s", async (_, childMs, waitMs, told) => {
+  ])("fails the job when a required child fails %s", async (_, childMs, waitMs, told) => {
     const world = setup();
     const failed: unknown[] = [];
     const worker = world.worker("p", async (_job, { children }) => {
@@ -478,7 +472,7 @@ describe("children.run", () => {
     expect(await world.violations("p", "c")).toEqual([]);
   });
 
-  it("does not add again what failed and was to be forgotten", async () => {
+  it("does not add a child again that failed with the remove policy", async () => {
     const world = setup();
     const ran: string[] = [];
     let results: unknown;
@@ -502,7 +496,7 @@ describe("children.run", () => {
     expect(results).toEqual({ bad: undefined, good: 1 });
   });
 
-  it("adds whole trees, each level in a queue of its own", async () => {
+  it("adds whole trees with each level in its own queue", async () => {
     const world = setup();
     let results: unknown;
     world.worker("p", async (_, { children }) => {
@@ -518,7 +512,7 @@ describe("children.run", () => {
     for (const queue of ["p", "c", "d"]) expect(await world.flowKeys(queue)).toEqual([]);
   });
 
-  describe("a tree that a second run finds", () => {
+  describe("a tree that a second run adds again", () => {
     const leaf = (name: string, queueName = "d") => ({ name, queueName });
     const tree = {
       tree: {
@@ -545,7 +539,7 @@ describe("children.run", () => {
       for (const queue of ["p", "c", "d", "e"]) expect(await world.flowKeys(queue)).toEqual([]);
     }
 
-    it("is not stored twice, though the first run failed", async () => {
+    it("is not stored twice, although the first run failed", async () => {
       const world = setup();
       let runs = 0;
       const handler = async (_: WorkerJob, { children }: Context) => {
@@ -571,7 +565,7 @@ describe("children.run", () => {
       ["CHILD", 1],
       ["CHILD", 2],
       ["CHILD", 3],
-    ])("is stored to its end, though %s number %i did not arrive", async (cut, number) => {
+    ])("is stored completely, although %s number %i was lost", async (cut, number) => {
       const world = setup();
       let sent = 0;
       world.engine.faultOf = ({ verb }) => {
@@ -599,7 +593,7 @@ describe("children.run", () => {
       { a: { name: "x", queueName: "c", opts: { debounce: { id: "x", wait: 1 } } } },
       "invalid_option",
     ],
-  ])("is refused for %s, and nothing is written", async (_, children, code) => {
+  ])("is rejected for %s, and nothing is written", async (_, children, code) => {
     const world = setup();
     const codes: unknown[] = [];
     world.worker("p", async (_job, context) => {
@@ -611,7 +605,7 @@ describe("children.run", () => {
     expect(await world.flowKeys("c")).toEqual([]);
   });
 
-  it("is refused with a time that is none", async () => {
+  it("is rejected with an invalid timeout", async () => {
     const world = setup();
     const codes: unknown[] = [];
     world.worker("p", async (_job, { children }) => {

@@ -40,7 +40,7 @@ describe("a flow producer", () => {
     ["a queue that cannot be", { queues: { "a{b": {} } }, "invalid_queue", /brace/],
     ["an option that its queue does not have", { queues: { a: { attempts: 3 } } }, "unknown_option", /attempts/],
     ["a default that no job has", { queues: { a: { defaultJobOptions: { tries: 3 } } } }, "unknown_option", /tries/],
-  ])("refuses %s", (_, options, code, text) => {
+  ])("rejects %s", (_, options, code, text) => {
     const lease = { engine: new FlowWorld().engine, release: async () => {} };
     let fault: EchoMQError | undefined;
     try {
@@ -75,7 +75,7 @@ describe("a flow producer", () => {
     expect(seen).toEqual([[expect.objectContaining({ queueName: "c", result: { n: 1 } })]]);
   });
 
-  it("adds many flows, and none when one is bad", async () => {
+  it("adds many flows, or none if one is invalid", async () => {
     const world = setup();
     const flows = world.producer();
     const good = { name: "top", queueName: "p", children: [{ name: "a", queueName: "c" }] };
@@ -89,7 +89,7 @@ describe("a flow producer", () => {
     expect(await flows.addBulk([])).toEqual([]);
   });
 
-  it("takes a flow of one job for a job, with all that a job may have", async () => {
+  it("treats a one-job flow as a plain job, with all job options", async () => {
     const world = setup();
     const opts = { delay: 1000, jobId: "mine", deduplication: { id: "x", replace: true } } as const;
     const { job, children } = await world.producer().add({ name: "one", queueName: "p", opts });
@@ -102,7 +102,7 @@ describe("a flow producer", () => {
     ["jobId", { jobId: "x" }],
     ["deduplication", { deduplication: { id: "x" } }],
     ["deduplication.policy", { deduplication: { id: "x", policy: "singleton" } }],
-  ])("refuses %s of a job that waits for others", async (option, opts) => {
+  ])("rejects %s on a parent", async (option, opts) => {
     const world = setup();
     const flow = { name: "top", queueName: "p", opts: opts as object, children: [{ name: "a", queueName: "p" }] };
     expect(await errorOf(world.producer().add(flow))).toMatchObject({
@@ -115,7 +115,7 @@ describe("a flow producer", () => {
   it.each([
     ["in one act", "p"],
     ["act by act", "c"],
-  ])("lets a job that waits for others rest for its delay when they have ended (%s)", async (_, childQueue) => {
+  ])("starts a parent's delay when its children finish (%s)", async (_, childQueue) => {
     const world = setup();
     const started: [string, number][] = [];
     const handler = async ({ name }: { readonly name: string }) => {
@@ -137,7 +137,7 @@ describe("a flow producer", () => {
     expect(await world.flowKeys("p")).toEqual([]);
   });
 
-  it("waits for ids through an outage as long as it may", async () => {
+  it("waits for an ID block through an outage, until its deadline", async () => {
     const world = setup();
     // Without a number of its own, a producer leases one by plain commands.
     const engine = world.otherEngine();
@@ -153,7 +153,7 @@ describe("a flow producer", () => {
     await closed;
   });
 
-  it("takes nothing once it is closed, and closes when what is on its way has ended", async () => {
+  it("rejects adds once closed, and closes after adds in flight finish", async () => {
     const world = setup();
     const engine = world.otherEngine();
     engine.latencyMs = 50;

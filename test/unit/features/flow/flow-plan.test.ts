@@ -52,7 +52,7 @@ async function faultOf(plan: Promise<unknown>): Promise<{ code: string; details:
 const levels = (count: number): object => job("q", count === 1 ? [] : [levels(count - 1)]);
 
 describe("a tree", () => {
-  it("puts each job behind its parent, with the policy of its options", async () => {
+  it("orders each job after its parent, with the policy from its options", async () => {
     const plan = await planner().tree(
       job("reports", [
         job("files", [job("parts")], { onFailure: "ignore" }),
@@ -69,7 +69,7 @@ describe("a tree", () => {
     expect(plan.root.children).toHaveLength(2);
   });
 
-  it("has as many levels as the producer takes and not one more", async () => {
+  it("can have maxDepth levels and no more", async () => {
     expect((await planner().tree(levels(8))).items).toHaveLength(8);
     expect(await faultOf(planner().tree(levels(9)))).toMatchObject({
       code: "flow_too_deep",
@@ -78,13 +78,13 @@ describe("a tree", () => {
     expect((await planner(9).tree(levels(9))).items).toHaveLength(9);
   });
 
-  it("is refused for an object that is its own ancestor", async () => {
+  it("is rejected if a node is its own ancestor", async () => {
     const loop: { children: object[] } = { ...job("q"), children: [] };
     loop.children = [job("q", [loop])];
     expect(await faultOf(planner().tree(loop))).toMatchObject({ code: "flow_cycle" });
   });
 
-  it("is refused for one id at two places, and for a parent as its own child", async () => {
+  it("is rejected for a repeated ID, and for a parent that is its own child", async () => {
     const twice = planner().tree(job("q", [job("a", [], { id: ID }), job("b", [], { id: ID })]));
     expect(await faultOf(twice)).toMatchObject({
       code: "flow_duplicate_id",
@@ -100,7 +100,7 @@ describe("a tree", () => {
   it.each([
     ["jobId", { jobId: "one" }],
     ["deduplication id", { deduplication: { id: "one" } }],
-  ])("is refused for two jobs of one %s in one queue, and not in two", async (_, opts) => {
+  ])("is rejected for two jobs with the same %s in one queue, but not in two", async (_, opts) => {
     const fault = await faultOf(planner().tree(job("q", [job("a", [], opts), job("a", [], opts)])));
     expect(fault.code).toBe("flow_duplicate_id");
     expect((await planner().tree(job("q", [job("a", [], opts), job("b", [], opts)]))).items).toHaveLength(3);
@@ -118,26 +118,26 @@ describe("a tree", () => {
     ["an option that no job has", job("q", [], { tries: 3 }), "unknown_option"],
     ["data that JSON cannot hold", { ...job("q"), data: { n: 1n } }, "invalid_payload"],
     ["data that its schema refuses", { ...job("q"), name: "judged" }, "invalid_payload"],
-  ])("is refused for %s, with the place", async (_, bad, code) => {
+  ])("is rejected for %s, with the location", async (_, bad, code) => {
     const fault = await faultOf(planner().tree(job("q", [bad])));
     expect(fault.code).toBe(code);
     if (code !== "unknown_option") expect(`${fault.message} ${JSON.stringify(fault.details)}`).toContain("children[0]");
   });
 
-  it("takes a denied flag beside the policy that says what happens instead", async () => {
+  it("accepts a BullMQ flag set to false beside an explicit policy", async () => {
     const plan = await planner().tree(
       job("q", [job("q", [], { failParentOnFailure: false, ignoreDependencyOnFailure: true })]),
     );
     expect(plan.items[1]?.parents[0]?.policy).toBe("ignore");
   });
 
-  it("is refused when it is nothing", async () => {
+  it("is rejected if it is missing", async () => {
     for (const nothing of [undefined, null, 7, []]) {
       expect((await faultOf(planner().tree(nothing))).code).toBe("invalid_option");
     }
   });
 
-  it("is refused above the number of jobs that one flow may have", async () => {
+  it("is rejected above the job limit of a flow", async () => {
     const child = job("q");
     const children = Array.from({ length: FLOW_JOBS_MAX }, () => child);
     expect(await faultOf(planner().tree(job("q", children)))).toMatchObject({ code: "flow_too_large" });
@@ -145,7 +145,7 @@ describe("a tree", () => {
 });
 
 describe("a graph", () => {
-  it("puts each node behind all that wait for it, one edge a policy", async () => {
+  it("orders each node after its dependents, with one policy per edge", async () => {
     const plan = await planner().graph({
       nodes: { a: node(), b: node({ onFailure: "remove" }), c: node(), d: node() },
       deps: { d: ["b", { node: "c", onFailure: "ignore" }], b: ["a"], c: [{ node: "a", onFailure: "continue" }] },
@@ -158,7 +158,7 @@ describe("a graph", () => {
     ]);
   });
 
-  it("counts levels by its longest way", async () => {
+  it("counts levels along its longest path", async () => {
     const nodes = { a: node(), b: node(), c: node() };
     const deps = { a: ["b", "c"], b: ["c"] };
     expect(await faultOf(planner(2).graph({ nodes, deps }))).toMatchObject({
@@ -168,7 +168,7 @@ describe("a graph", () => {
     expect((await planner(3).graph({ nodes, deps })).items).toHaveLength(3);
   });
 
-  it("names the nodes of a circle, and not those beside it", async () => {
+  it("names only the nodes of a cycle", async () => {
     const nodes = { top: node(), a: node(), b: node(), c: node(), leaf: node() };
     const fault = await faultOf(planner().graph({ nodes, deps: { top: ["a"], a: ["b"], b: ["c"], c: ["a", "leaf"] } }));
     expect(fault.code).toBe("flow_cycle");
@@ -185,11 +185,11 @@ describe("a graph", () => {
     ["what is no node", { a: [{ name: "b" }] }, "unknown_option"],
     ["what has no name", { a: [{}] }, "invalid_option"],
     ["with a policy that is none", { a: [{ node: "b", onFailure: "skip" }] }, "invalid_option"],
-  ])("is refused where a node waits for %s", async (_, deps, code) => {
+  ])("is rejected if a node depends on %s", async (_, deps, code) => {
     expect((await faultOf(planner().graph({ nodes: { a: node(), b: node() }, deps }))).code).toBe(code);
   });
 
-  it("is refused with a job that more jobs wait for than one act can name", async () => {
+  it("is rejected if a job has more parents than one command can name", async () => {
     const names = Array.from({ length: 1000 }, (_, at) => `n${at}`);
     const nodes = Object.fromEntries([...names, "shared"].map((name) => [name, node()]));
     const deps = Object.fromEntries(names.map((name) => [name, ["shared"]]));
@@ -197,7 +197,7 @@ describe("a graph", () => {
     expect(fault).toMatchObject({ code: "flow_too_large", details: { at: "shared", max: 999 } });
   });
 
-  it("is refused without nodes, with children, and for an edge list", async () => {
+  it("is rejected without nodes, with children, or as an edge list", async () => {
     expect((await faultOf(planner().graph({ nodes: {} }))).code).toBe("invalid_option");
     expect((await faultOf(planner().graph(undefined))).code).toBe("invalid_option");
     expect((await faultOf(planner().graph({ nodes: { a: job("q", [node()]) } }))).code).toBe("unknown_option");

@@ -31,7 +31,7 @@ function telling(seen: unknown[]) {
 }
 
 describe("a tree in one queue", () => {
-  it("runs children before their parent, which finds their results in the order of adding", async () => {
+  it("runs children before their parent, which gets their results in the order added", async () => {
     const world = setup();
     const flows = world.producer();
     const { job, children } = await flows.add({
@@ -55,8 +55,8 @@ describe("a tree in one queue", () => {
   });
 });
 
-describe("a tree over three queues", () => {
-  it("runs level by level without a beat passing", async () => {
+describe("a tree across three queues", () => {
+  it("runs level by level without waiting for a heartbeat", async () => {
     const world = setup();
     const seen: unknown[] = [];
     for (const queue of ["a", "b", "c"]) world.worker(queue, telling(seen));
@@ -77,7 +77,7 @@ describe("a tree over three queues", () => {
   });
 });
 
-describe("what a failing child does", () => {
+describe("a failing child", () => {
   /** A parent with one child that fails and one that takes 400 ms longer. */
   async function run(onFailure: "fail-parent" | "ignore" | "continue" | "remove", childQueue: string) {
     const world = setup();
@@ -121,11 +121,11 @@ describe("what a failing child does", () => {
   }
 
   describe.each(["p", "c"])("in the queue %s", (queue) => {
-    it("ends the parent by default, which never runs", async () => {
+    it("kills the parent by default, which never runs", async () => {
       expect(await run("fail-parent", queue)).toEqual({ runs: [], state: "dead", error: "Error: no such file" });
     });
 
-    it("lets the parent wait for the others and find the error, with ignore", async () => {
+    it("with ignore lets the parent wait for the others and see the error", async () => {
       const failures = [["Error: no such file", "ignore"]];
       expect((await run("ignore", queue)).runs).toEqual([{ at: 500, results: [7], failures, pending: 0 }]);
     });
@@ -140,7 +140,7 @@ describe("what a failing child does", () => {
     });
   });
 
-  it("ends the parent once, lets the other complete, and leaves no key behind", async () => {
+  it("kills the parent once, lets its sibling complete, and leaves no key behind", async () => {
     const world = setup();
     const failed: string[] = [];
     const completed: string[] = [];
@@ -172,7 +172,7 @@ describe("what a failing child does", () => {
     expect([await world.flowKeys("p"), await world.flowKeys("c")]).toEqual([[], []]);
   });
 
-  it("ends its grandparent too, through a queue that nobody works on", async () => {
+  it("also kills its grandparent, through a queue without a worker", async () => {
     const world = setup();
     world.worker("leaf", async () => Promise.reject(new Error("gone")), { attempts: 1 });
     const { job, children } = await world.producer().add({
@@ -188,7 +188,7 @@ describe("what a failing child does", () => {
   });
 });
 
-describe("a rate on the queue of the children", () => {
+describe("a rate on the children's queue", () => {
   it("delays the parent and nothing else", async () => {
     const world = setup();
     const ranAt: number[] = [];
@@ -215,7 +215,7 @@ describe("a graph", () => {
     deps: { B: ["A"], C: ["A"], D: ["B", "C"] },
   } as const;
 
-  it("keeps its order however quick its jobs are, with ids of both kinds", async () => {
+  it("keeps its order however fast its jobs are, with generated and explicit IDs", async () => {
     const world = setup();
     const ran: string[] = [];
     const seen: (string | undefined)[][] = [];
@@ -243,7 +243,7 @@ describe("a graph", () => {
     expect(await world.violations("x", "y", "z")).toEqual([]);
   }, 200_000);
 
-  it("releases all that wait for one job, and refuses one that is there already", async () => {
+  it("releases all parents of a shared job, and rejects a job that already exists", async () => {
     const world = setup();
     const ran: string[] = [];
     const flows = world.producer();
@@ -271,7 +271,7 @@ describe("a graph", () => {
 });
 
 describe("events", () => {
-  it("tell of parents that wait, of children, and of what ends with them", async () => {
+  it("are emitted for waiting parents, children, and parents that die with them", async () => {
     const world = setup();
     const heard: string[] = [];
     for (const queue of ["p", "c"]) {
@@ -293,7 +293,7 @@ describe("events", () => {
 });
 
 describe("a chain", () => {
-  it("hands on what each step returned, and ends with the step that fails", async () => {
+  it("passes on each step's result, and stops at a failing step", async () => {
     const world = setup();
     const seen: unknown[] = [];
     world.worker("q", async (job, { children }) => {
@@ -315,8 +315,8 @@ describe("a chain", () => {
   });
 });
 
-describe("a child that another job stands for", () => {
-  it("waits for the job that holds its deduplication id or its name", async () => {
+describe("a deduplicated child", () => {
+  it("is replaced by the job that holds its deduplication ID or jobId", async () => {
     const world = setup();
     const seen: unknown[] = [];
     const queue = world.queue("c");
@@ -341,7 +341,7 @@ describe("a child that another job stands for", () => {
     expect([await world.flowKeys("p"), await world.flowKeys("c")]).toEqual([[], []]);
   });
 
-  it("leaves no lock behind when an add throws half-way", async () => {
+  it("leaves no lock behind when an add throws midway", async () => {
     const world = setup();
     const flow = {
       name: "top",

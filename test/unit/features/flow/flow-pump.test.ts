@@ -45,7 +45,7 @@ async function completeAll(world: FlowWorld, queue: string): Promise<number> {
 const outboxOf = async (world: FlowWorld) => await world.engine.store.command(["LLEN", "emq:{c}:flow:outbox"]);
 
 describe("a worker", () => {
-  it("carries a signal within 50 ms at rest, over a way of 10 ms, and asks for nothing meanwhile", async () => {
+  it("relays an outcome within 50 ms when idle, at 10 ms latency, without polling", async () => {
     const world = setup();
     const engine = world.otherEngine();
     engine.latencyMs = 10;
@@ -65,7 +65,7 @@ describe("a worker", () => {
     expect((ranAt[0] ?? 0) - (endedAt[0] ?? 0)).toBeLessThanOrEqual(50);
   });
 
-  it("finds by a sweep what no message told it of", async () => {
+  it("finds by a sweep an outcome whose message was lost", async () => {
     const world = setup();
     const engine = world.otherEngine();
     engine.losesMessages = true;
@@ -79,7 +79,7 @@ describe("a worker", () => {
     expect(await outboxOf(world)).toBe(0);
   });
 
-  it("carries what its last settlements told before it is closed", async () => {
+  it("relays its last acknowledgements' outcomes before it closes", async () => {
     const world = setup();
     const engine = world.otherEngine();
     engine.losesMessages = true;
@@ -93,7 +93,7 @@ describe("a worker", () => {
     expect(await outboxOf(world)).toBe(0);
   });
 
-  it("waits longer each time while it cannot deliver, and delivers once it can", async () => {
+  it("backs off while it cannot deliver, and delivers once it can", async () => {
     const world = setup();
     const { job } = await world.producer().add(flow(5));
     await completeAll(world, "c");
@@ -118,8 +118,8 @@ describe("a worker", () => {
   });
 });
 
-describe("many pumps on one queue", () => {
-  it("deliver each signal and count it once", async () => {
+describe("many relays on one queue", () => {
+  it("deliver and count each outcome once", async () => {
     const world = setup();
     const { job } = await world.producer().add(flow(300));
     const pumps = [1, 2, 3].map(() => {
@@ -135,7 +135,7 @@ describe("many pumps on one queue", () => {
     expect(await outboxOf(world)).toBe(0);
   });
 
-  it("count a child once that ends twice, an hour apart", async () => {
+  it("count a child once that finishes twice, an hour apart", async () => {
     const world = setup();
     const { job } = await world.producer().add(flow(2));
     const outbox = "emq:{c}:flow:outbox";
@@ -157,7 +157,7 @@ describe("many pumps on one queue", () => {
 });
 
 describe("an outbox", () => {
-  it("sets aside what nobody can read, and goes on behind it", async () => {
+  it("sets an unreadable entry aside and continues", async () => {
     const world = setup();
     const { job } = await world.producer().add(flow(1));
     const outbox = "emq:{c}:flow:outbox";
@@ -190,7 +190,7 @@ describe("an outbox", () => {
     expect(engine.ports.logger.messages("warn").join()).toContain("to flow:outbox:bad");
   });
 
-  it("goes on to other queues while one is away, and comes back to it", async () => {
+  it("continues with other queues while one is unreachable, and retries it later", async () => {
     const world = setup();
     const children = [{ name: "one", queueName: "c" }];
     const flows = world.producer();
@@ -227,19 +227,19 @@ describe("an outbox", () => {
   });
 });
 
-describe("a flow pump", () => {
+describe("a flow relay", () => {
   it.each([
     ["no queue", []],
     ["no list", "files"],
     ["a bad name", ["a{b"]],
     ["an empty name", [""]],
-  ])("refuses %s", (_, names) => {
+  ])("rejects %s", (_, names) => {
     const world = setup();
     const lease = { engine: world.engine, release: async () => {} };
     expect(() => new FlowPumpCore(names as string[], lease)).toThrow(EchoMQError);
   });
 
-  it("refuses options that it does not have", () => {
+  it("rejects unknown options", () => {
     const world = setup();
     const lease = { engine: world.engine, release: async () => {} };
     expect(() => new FlowPumpCore(["c"], lease, { every: 5 } as never)).toThrow(/no option "every"/);

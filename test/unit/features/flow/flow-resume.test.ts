@@ -77,7 +77,7 @@ describe.each(adds)("a %s", (_, add) => {
   // Two jobs wait and three do not; each is one act.
   const places = [1, 2, 3, 4, 5].flatMap((n) => [[n, "before"] as const, [n, "after"] as const]);
 
-  it.each(places)("whose act %i failed %s it was done is resumed by details.flow, each job once", async (n, when) => {
+  it.each(places)("whose command %i failed %s it ran is resumed by details.flow, each job once", async (n, when) => {
     const world = setup();
     const flows = world.producer();
     breakAt(world, n, when);
@@ -93,17 +93,20 @@ describe.each(adds)("a %s", (_, add) => {
     expect(await world.violations(...QUEUES)).toEqual([]);
   });
 
-  it.each(places)("whose act %i failed %s it was done is resumed by itself, where it may", async (n, when) => {
-    const world = setup();
-    breakAt(world, n, when);
-    const added = add(world.producer({ retryOnDisconnect: true }));
-    await world.advance(1000);
-    const outcomes = JSON.stringify(await added).match(/"outcome":"\w+"/g);
-    expect(new Set(outcomes)).toEqual(new Set(['"outcome":"added"']));
-    expect(await runAll(world)).toEqual(once);
-  });
+  it.each(places)(
+    "whose command %i failed %s it ran is resumed automatically with retryOnDisconnect",
+    async (n, when) => {
+      const world = setup();
+      breakAt(world, n, when);
+      const added = add(world.producer({ retryOnDisconnect: true }));
+      await world.advance(1000);
+      const outcomes = JSON.stringify(await added).match(/"outcome":"\w+"/g);
+      expect(new Set(outcomes)).toEqual(new Set(['"outcome":"added"']));
+      expect(await runAll(world)).toEqual(once);
+    },
+  );
 
-  it("waits, however long nobody resumes it, and runs nothing early", async () => {
+  it("that is never resumed keeps waiting, and runs nothing early", async () => {
     const world = setup();
     breakAt(world, 4, "before");
     await add(world.producer()).catch(() => {});
@@ -128,7 +131,7 @@ describe("a flow that is added again", () => {
     expect(await runAll(world)).toEqual(once);
   });
 
-  it("is a duplicate after it ran, while it is kept", async () => {
+  it("is a duplicate after it ran, while it is retained", async () => {
     const world = setup();
     const flows = world.producer();
     world.worker("q", async () => {}, { removeOnComplete: false });
@@ -147,7 +150,7 @@ describe("a flow that is added again", () => {
   });
 });
 
-describe("a flow that is added again while an end is on its way", () => {
+describe("a flow that is added again while a child's outcome is being relayed", () => {
   const ids = { top: "JOB0SUSFWev8IC", mid: "JOB0SUSFWev8ID", leaf: "JOB0SUSFWev8IE", side: "JOB0SUSFWev8IF" };
   const flow: FlowJob = {
     name: "top",
@@ -164,7 +167,7 @@ describe("a flow that is added again while an end is on its way", () => {
     ],
   };
 
-  it.each([["leaf"], ["mid"]])("does not run the %s again, whose row is gone", async (unheard) => {
+  it.each([["leaf"], ["mid"]])("does not rerun the %s, whose hash is gone", async (unheard) => {
     const world = setup();
     const runs: string[] = [];
     const flows = world.producer();
@@ -185,34 +188,31 @@ describe("a flow that is added again while an end is on its way", () => {
   });
 });
 
-describe("a child that is stored by an act without an answer", () => {
-  it.each(["one", "two"])(
-    "runs once, also when it is over before the act is tried again (%s at a time)",
-    async (many) => {
-      const world = setup();
-      const runs: string[] = [];
-      for (const queue of ["b", "a"]) world.worker(queue, async ({ name }) => void runs.push(name));
-      await world.settle();
-      let isCut = false;
-      world.engine.faultOf = ({ verb }) => {
-        if (verb !== "CHILD" || isCut) return undefined;
-        isCut = true;
-        return { error: new EchoMQError("timeout", "late"), when: "after" };
-      };
-      const names = many === "one" ? ["first"] : ["first", "second"];
-      const children = names.map((name) => ({ name, queueName: "b" }));
-      const added = world.producer({ retryOnDisconnect: true }).add({ name: "top", queueName: "a", children });
-      await world.advance(3000);
-      expect((await added).job.outcome).toBe("added");
-      expect(isCut).toBe(true);
-      expect(runs.sort()).toEqual([...names, "top"]);
-      for (const queue of ["a", "b"]) expect(await world.flowKeys(queue)).toEqual([]);
-    },
-  );
+describe("a child stored by a command whose reply was lost", () => {
+  it.each(["one", "two"])("runs once, even if it finishes before the resend (%s at a time)", async (many) => {
+    const world = setup();
+    const runs: string[] = [];
+    for (const queue of ["b", "a"]) world.worker(queue, async ({ name }) => void runs.push(name));
+    await world.settle();
+    let isCut = false;
+    world.engine.faultOf = ({ verb }) => {
+      if (verb !== "CHILD" || isCut) return undefined;
+      isCut = true;
+      return { error: new EchoMQError("timeout", "late"), when: "after" };
+    };
+    const names = many === "one" ? ["first"] : ["first", "second"];
+    const children = names.map((name) => ({ name, queueName: "b" }));
+    const added = world.producer({ retryOnDisconnect: true }).add({ name: "top", queueName: "a", children });
+    await world.advance(3000);
+    expect((await added).job.outcome).toBe("added");
+    expect(isCut).toBe(true);
+    expect(runs.sort()).toEqual([...names, "top"]);
+    for (const queue of ["a", "b"]) expect(await world.flowKeys(queue)).toEqual([]);
+  });
 });
 
-describe("a job whose storing act was lost, when the job above it is over by the next try", () => {
-  it.each(["child", "parent"])("is stored all the same, as a %s", async (kind) => {
+describe("a job whose command was lost and whose parent finishes before the resend", () => {
+  it.each(["child", "parent"])("is still stored, as a %s", async (kind) => {
     const world = setup();
     const runs: string[] = [];
     const isChild = kind === "child";
@@ -240,7 +240,7 @@ describe("a job whose storing act was lost, when the job above it is over by the
   });
 });
 
-describe("a flow with more children than one act takes", () => {
+describe("a flow with more children than fit in one command", () => {
   it("is stored and runs", async () => {
     const world = setup();
     const children = Array.from({ length: 2500 }, () => ({ name: "one", queueName: "b" }));

@@ -18,7 +18,7 @@ describe("in shared mode", () => {
   it.each([
     [undefined, "awaiting_children"],
     [true, "pending"],
-  ])("a worker with pump %s leaves a parent elsewhere %s", async (pump, state) => {
+  ])("a worker with pump %s leaves a parent in another queue %s", async (pump, state) => {
     const { ports, lease, flows, jobs } = setup();
     const { job } = await flows.add({ name: "top", queueName: "p", children: [{ name: "one", queueName: "c" }] });
     const worker = new WorkerCore("c", async () => {}, lease, pump === undefined ? {} : { pump });
@@ -30,7 +30,7 @@ describe("in shared mode", () => {
     await closed;
   });
 
-  it("a graph with a job that several wait for is refused, and nothing is stored", async () => {
+  it("a graph with a shared job is rejected, and nothing is stored", async () => {
     const { flows, engine } = setup();
     const node = { name: "one", queueName: "p" };
     const graph = { nodes: { a: node, b: node, c: node }, deps: { a: ["c"], b: ["c"] } } as const;
@@ -38,7 +38,7 @@ describe("in shared mode", () => {
     expect(await engine.command(["KEYS", "emq:{p}:*"]).catch(() => [])).toEqual([]);
   });
 
-  it("a batch is refused, with one callback too, and nothing is stored", async () => {
+  it("a batch is rejected even with one callback, and nothing is stored", async () => {
     const { flows, engine } = setup();
     const node = { name: "one", queueName: "p" };
     await expect(flows.addBatch({ jobs: [node], onDeath: node })).rejects.toMatchObject({ code: "shared_mode" });
@@ -46,7 +46,7 @@ describe("in shared mode", () => {
   });
 });
 
-it("a worker refuses a pump that is neither true nor false", () => {
+it("a worker rejects a pump that is not a boolean", () => {
   const { lease } = setup();
   expect(() => new WorkerCore("c", async () => {}, lease, { pump: "no" as never })).toThrow(
     /pump must be true or false/,

@@ -28,7 +28,7 @@ const shape = (tree: FlowTree | undefined): unknown =>
   tree === undefined ? undefined : [tree.key ?? tree.job?.name, tree.state, tree.outcome, ...tree.children.map(shape)];
 
 describe("getFlow", () => {
-  it("follows a job that several wait for at its first place only", async () => {
+  it("expands a shared job only at its first position", async () => {
     const world = setup();
     const flows = world.producer();
     const { top } = await flows.addDAG({
@@ -52,7 +52,7 @@ describe("getFlow", () => {
     ]);
   });
 
-  it("tells of jobs that are gone what their parents know", async () => {
+  it("shows deleted jobs from their parents' records", async () => {
     const world = setup();
     const flows = world.producer();
     world.worker(
@@ -85,7 +85,7 @@ describe("getFlow", () => {
     ]);
   });
 
-  it("reads no more than it is asked for", async () => {
+  it("reads no more jobs than requested", async () => {
     const { flows, jobs } = await setupShared();
     const place = { id: jobs.left.id, queueName: "p" };
     expect((await flows.getFlow({ ...place, maxChildren: 1 }))?.children).toHaveLength(1);
@@ -93,7 +93,7 @@ describe("getFlow", () => {
     expect([flat?.childCount, flat?.children]).toEqual([2, []]);
   });
 
-  it("finds nothing where nothing is, and refuses what is no place", async () => {
+  it("returns nothing for a missing job, and rejects an invalid reference", async () => {
     const { flows } = await setupShared();
     expect(await flows.getFlow({ id: "JOB0Nb1VTbfnu4", queueName: "p" })).toBeUndefined();
     const codeOf = async (request: object) =>
@@ -109,7 +109,7 @@ describe("getFlow", () => {
 });
 
 describe("removal", () => {
-  it("takes a parent and what only it waited for, and leaves no orphan", async () => {
+  it("deletes a parent and its unshared descendants, and leaves no orphan", async () => {
     const { world, flows, jobs } = await setupShared();
     const { removed, kept } = await flows.removeFlow({ id: jobs.left.id, queueName: "p" });
     expect([removed.map(({ id }) => id), kept]).toEqual([[jobs.left.id, jobs.own.id], []]);
@@ -119,7 +119,7 @@ describe("removal", () => {
     expect(await world.violations("p", "c")).toEqual([]);
   });
 
-  it("of one child tells its parent, which goes on without it", async () => {
+  it("of one child releases its parent", async () => {
     const world = setup();
     const flows = world.producer();
     const seen: unknown[] = [];
@@ -137,7 +137,7 @@ describe("removal", () => {
     expect([await world.flowKeys("p"), await world.flowKeys("c")]).toEqual([[], []]);
   });
 
-  it("of one parent leaves its children, which tell nobody", async () => {
+  it("of one parent leaves its children, which notify nobody", async () => {
     const world = setup();
     const { job } = await world.producer().add({ name: "top", queueName: "p", children: [node("a", "c")] });
     expect(await job.remove()).toBe("ok");
@@ -147,7 +147,7 @@ describe("removal", () => {
     expect(await world.violations("p", "c")).toEqual([]);
   });
 
-  it("of a child in a queue of its own that is drained, cleaned or obliterated releases the parent", async () => {
+  it("of a child by drain, clean or obliterate of its own queue reaches the parent", async () => {
     const world = setup();
     const flows = world.producer();
     const ran: string[] = [];
@@ -169,7 +169,7 @@ describe("removal", () => {
 });
 
 describe("a dead child that is retried", () => {
-  it("revives nothing that is over, and its own end is told once", async () => {
+  it("revives no finished parent, and its outcome is delivered once", async () => {
     const world = setup();
     const flows = world.producer();
     let isBroken = true;

@@ -41,7 +41,7 @@ function setup() {
 }
 
 describe("ReservedMint", () => {
-  it("makes no id twice whatever the clocks, the server and the processes do", async () => {
+  it("never repeats an ID, whatever the clocks, the server and the processes do", async () => {
     await fc.assert(
       fc.asyncProperty(fc.array(step, { maxLength: 60 }), async (steps) => {
         const { ids, run } = setup();

@@ -92,7 +92,7 @@ describe("ReservedMint", () => {
     expect(await server.command(["PTTL", "{emq}:node:1"])).toBe(60_000);
   });
 
-  it("keeps its ids rising when the clock steps back", async () => {
+  it("keeps IDs increasing when the clock steps back", async () => {
     const { clock, startProcess } = startWorld();
     const { process, mintSoon } = startProcess(1);
     const ids = [await mintSoon()];
@@ -106,7 +106,7 @@ describe("ReservedMint", () => {
     expect(new Set(ids).size).toBe(ids.length);
   });
 
-  it("waits for the server, but not for ever", async () => {
+  it("waits for the server, up to a timeout", async () => {
     const { clock, startProcess } = startWorld();
     const { process, source } = startProcess(1);
     process.isAway = true;
@@ -120,7 +120,7 @@ describe("ReservedMint", () => {
     await again;
   });
 
-  it("does not wait again where the engine has waited for a connection, or was told not to", async () => {
+  it("does not wait again if the engine has already waited for a connection, or must not wait", async () => {
     const { clock, startProcess } = startWorld();
     const { process, source } = startProcess(1);
     process.before = () => {
@@ -132,7 +132,7 @@ describe("ReservedMint", () => {
     expect(clock.timerCount).toBe(0);
   });
 
-  it("gives up at once where waiting cannot help", async () => {
+  it("fails at once on a permanent error", async () => {
     const { startProcess } = startWorld();
     const { process, source } = startProcess(1);
     process.before = () => {
@@ -141,7 +141,7 @@ describe("ReservedMint", () => {
     expect((await errorOf(() => source.whenReady())).code).toBe("permission");
   });
 
-  it("mints nothing after its release, and tells who waits", async () => {
+  it("generates nothing after its release, and rejects waiting callers", async () => {
     const { clock, startProcess } = startWorld();
     const { process, source, mintSoon, mint } = startProcess(1);
     await mintSoon();
@@ -161,7 +161,7 @@ describe("ReservedMint", () => {
 });
 
 describe("openMint", () => {
-  it("gives the queues of one engine one mint", async () => {
+  it("shares one generator among the queues of an engine", async () => {
     const engine = new ScriptedEngine();
     const [a, b] = [openMint(engine, undefined, () => undefined), openMint(engine, undefined, () => undefined)];
     const ids = Array.from({ length: 50 }, (_, at) => (at % 2 === 0 ? a : b).tryMint("JOB") ?? "");
@@ -170,12 +170,12 @@ describe("openMint", () => {
     expect((b.tryMint("JOB") ?? "") > (ids.at(-1) ?? "")).toBe(true);
   });
 
-  it("mints with the number that it is given", () => {
+  it("uses the given node number", () => {
     const mint = openMint(new ScriptedEngine(undefined, "valkey"), 9, () => undefined);
     expect(idParts(mint.tryMint("JOB") ?? "").node).toBe(9);
   });
 
-  it("asks an embedded engine for no block", () => {
+  it("reserves no block on an embedded engine", () => {
     const engine = new ScriptedEngine();
     openMint(engine, undefined, () => undefined).tryMint("JOB");
     expect(engine.asks).toEqual([]);

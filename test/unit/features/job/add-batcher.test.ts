@@ -56,7 +56,7 @@ function held(engine: ScriptedEngine) {
 const FOUR_ACTS = [100, 100, 200, 200];
 
 describe("AddBatcher", () => {
-  it("sends what one step of the program adds as one act", async () => {
+  it("sends the adds of one tick as one command", async () => {
     const { engine, addMany, settled, settle } = setup();
     const ids = addMany(7);
     expect(engine.asks).toEqual([]);
@@ -66,7 +66,7 @@ describe("AddBatcher", () => {
     expect(settled).toEqual(ids.map((id) => `${id} added`));
   });
 
-  it("does not wait for the end of the step once a hundred are gathered", () => {
+  it("sends before the tick ends once a hundred adds are buffered", () => {
     const { engine, addMany } = setup();
     addMany(99);
     expect(engine.asks).toHaveLength(0);
@@ -75,7 +75,7 @@ describe("AddBatcher", () => {
     expect(rowsOf(engine.asks[0])).toBe(100);
   });
 
-  it("has at most four acts on their way, and gathers meanwhile", async () => {
+  it("has at most four commands in flight, and buffers meanwhile", async () => {
     const { engine, batcher, addMany, settled, settle } = setup();
     const answers = held(engine);
     addMany(700);
@@ -92,7 +92,7 @@ describe("AddBatcher", () => {
     expect(batcher.pendingCount).toBe(0);
   });
 
-  it("sends no more than half of what has no answer as one act, so that the server always has another", async () => {
+  it("sends at most half of the unconfirmed adds per command, so that the server always has another", async () => {
     const { engine, addMany, settle } = setup();
     const answers = held(engine);
     addMany(200);
@@ -108,7 +108,7 @@ describe("AddBatcher", () => {
     expect(rowsOf(engine.asks.at(-1))).toBe(100);
   });
 
-  it("lets whoever was answered add again before the next act leaves", async () => {
+  it("lets resolved callers add again before the next command is sent", async () => {
     const { engine, addMany, add, batcher, settle } = setup();
     const answers = held(engine);
     addMany(601);
@@ -129,7 +129,7 @@ describe("AddBatcher", () => {
     expect(rowsOf(engine.asks[5])).toBe(1);
   });
 
-  it("puts at most a mebibyte of payload into an act, one larger job excepted", async () => {
+  it("puts at most 1 MiB of payload in a command, except for a single larger job", async () => {
     const { engine, add, settle } = setup();
     const half = "x".repeat(2 ** 19);
     for (const payload of [half, half, "x", "y".repeat(2 ** 21), "z"]) add({ payload });
@@ -137,7 +137,7 @@ describe("AddBatcher", () => {
     expect(engine.asks.map(rowsOf)).toEqual([2, 1, 1, 1]);
   });
 
-  it("tells a duplicate with the state of the job that is there", async () => {
+  it("reports a duplicate with the existing job's state", async () => {
     const { engine, addMany, settled, settle } = setup();
     engine.answer = () => [1, [0, "active"]];
     const [a, b, c] = addMany(3);
@@ -145,7 +145,7 @@ describe("AddBatcher", () => {
     expect(settled).toEqual([`${a} added`, `${b} duplicate`, `${c} added`]);
   });
 
-  it("lets a row that the server refuses fail alone", async () => {
+  it("fails only the job that the server rejects", async () => {
     const { engine, add, addMany, settled, failed, errors, settle } = setup();
     engine.answer = (ask): Reply => {
       if (ask.args.includes("bad")) throw new EchoMQError("refused", "WRONGTYPE a foreign key");
@@ -160,7 +160,7 @@ describe("AddBatcher", () => {
     expect(errors).toHaveLength(1);
   });
 
-  it("fails all adds of an act that was lost, each with its id, and tells of it once", async () => {
+  it("fails every add of a lost command with its ID, and reports the error once", async () => {
     const { engine, addMany, settled, failed, errors, settle } = setup();
     engine.answer = () => {
       throw away();
@@ -177,7 +177,7 @@ describe("AddBatcher", () => {
     expect(settled).toHaveLength(1);
   });
 
-  it("has room for so many adds and no more, those on their way included", async () => {
+  it("limits pending adds, including those in flight", async () => {
     const { engine, batcher, addMany, settle } = setup(150);
     const answers = held(engine);
     addMany(149);
@@ -191,7 +191,7 @@ describe("AddBatcher", () => {
     expect(() => batcher.assertRoom(150)).not.toThrow();
   });
 
-  it("is idle when every add has its answer", async () => {
+  it("is idle once every add has a reply", async () => {
     const { engine, batcher, addMany, settle } = setup();
     await batcher.idle();
     const answers = held(engine);
@@ -207,7 +207,7 @@ describe("AddBatcher", () => {
     expect(isIdle).toBe(true);
   });
 
-  it("keeps the order of adds over many acts", async () => {
+  it("keeps the order of adds across commands", async () => {
     const { engine, addMany, settled, settle } = setup();
     const ids = addMany(5000);
     await settle();
@@ -216,7 +216,7 @@ describe("AddBatcher", () => {
     expect(settled.map((line) => line.slice(0, 14))).toEqual(ids);
   });
 
-  it("lets no add wait longer for its act than an act waits for its answer", async () => {
+  it("buffers no add for longer than the command timeout", async () => {
     const { engine, addMany, failed, settled, errors, settle } = setup();
     const answers = held(engine);
     const ids = addMany(950);
@@ -237,7 +237,7 @@ describe("AddBatcher", () => {
     expect(settled).toEqual(late.map((id) => `${id} added`));
   });
 
-  it("lets those behind an act whose connection broke leave with the next one", async () => {
+  it("sends adds buffered behind a broken connection with the next command", async () => {
     const { engine, addMany, failed, settled, settle } = setup();
     const answers = held(engine);
     const ids = addMany(700);
@@ -253,7 +253,7 @@ describe("AddBatcher", () => {
     expect(settled).toEqual(ids.slice(600).map((id) => `${id} added`));
   });
 
-  it("tries again what may be repeated, in growing steps up to a second, and nothing else", async () => {
+  it("retries only repeatable adds, with a backoff of up to a second", async () => {
     const { engine, batcher, add, failed, settled, errors, settle } = setup();
     engine.answer = () => {
       throw away();
@@ -272,7 +272,7 @@ describe("AddBatcher", () => {
     expect(clock.timerCount).toBe(0);
   });
 
-  it("tries nothing again after the deadline of an add, nor after an answer that waiting does not mend", async () => {
+  it("does not retry after an add's deadline or a permanent error", async () => {
     const { engine, add, failed, settle } = setup();
     const { clock } = engine.ports;
     const reasons = ["disconnected", "timeout", "server_busy", "out_of_memory", "closed"] as const;
@@ -293,7 +293,7 @@ describe("AddBatcher", () => {
     expect(clock.timerCount).toBe(0);
   });
 
-  it("counts what rests as waiting, and ends it with its last error when it is told to stop", async () => {
+  it("counts adds in backoff as pending, and rejects them with their last error when stopped", async () => {
     const { engine, batcher, add, failed, errors, settle } = setup(2);
     engine.answer = () => {
       throw away();

@@ -16,12 +16,12 @@ describe("JobPlanner", () => {
     expect({ shape, namedShape, values }).toEqual({ shape: "", namedShape: "n", values: [] });
   });
 
-  it("stores nothing for values that are the defaults of the wire", () => {
+  it("stores nothing for the protocol's default values", () => {
     const { shape } = plan({ priority: 0, delay: 0, sizeLimit: 5 });
     expect(shape).toBe("");
   });
 
-  it("puts the values in the order of the wire", () => {
+  it("orders the values as the protocol specifies", () => {
     const { shape, namedShape, values } = plan({ delay: "1s", attempts: 5, lane: "tenant", priority: 7 });
     expect(shape).toBe("pgoi");
     expect(namedShape).toBe("npgoi");
@@ -32,7 +32,7 @@ describe("JobPlanner", () => {
     expect(plan({ lane: "ü" }).values).toEqual(["\u00c3\u00bc"]);
   });
 
-  it("stores what the caller overrode and nothing else", () => {
+  it("stores only the options that the caller set", () => {
     const backoff = { type: "exponential", delay: "1s", cap: "1m" } as const;
     expect(optsOf({ attempts: 4, backoff, timeout: "30s", keepLogs: 9, priority: 1 })).toEqual({
       attempts: 4,
@@ -51,14 +51,14 @@ describe("JobPlanner", () => {
     });
   });
 
-  it("stores how long a job is put off, which a worker takes from what it says of a wait", () => {
+  it("stores a job's delay, which workers subtract from its wait time", () => {
     expect(optsOf({ delay: "5s" })).toEqual({ delay: 5000 });
     expect(optsOf({ debounce: { id: "x", wait: 300 } })).toEqual({ delay: 300 });
     expect(readOverrides('{"delay":5000}')).toEqual({ delayMs: 5000 });
     expect(readOverrides('{"delay":-1}')).toEqual({});
   });
 
-  it("takes a cost, of which 1 says nothing", () => {
+  it("stores a cost, unless it is 1", () => {
     expect(plan({ cost: 5, lane: "a" })).toMatchObject({ shape: "gc", values: ["a", "5"] });
     expect(plan({ cost: 1 }, { cost: 7 }).shape).toBe("");
     expect(plan({}, { cost: 7 }).values).toEqual(["7"]);
@@ -67,7 +67,7 @@ describe("JobPlanner", () => {
     }
   });
 
-  it("lets the job win over its queue, and undefined over nothing", () => {
+  it("prefers the job's options to the queue's, and ignores undefined", () => {
     const defaults = { attempts: 9, priority: 2, timeout: "1s" } as const;
     expect(optsOf({ attempts: 1 }, defaults)).toEqual({ attempts: 1, timeout: 1000 });
     expect(optsOf({ attempts: undefined } as unknown as JobOptions, defaults)).toEqual({ attempts: 9, timeout: 1000 });
@@ -115,19 +115,19 @@ describe("JobPlanner", () => {
     [{ jobId: "" }, "invalid_job_id"],
     [{ deduplication: { id: "" } }, "invalid_deduplication"],
     [{ atempts: 3 }, "unknown_option"],
-  ])("refuses %o as %s", async (options, code) => {
+  ])("rejects %o as %s", async (options, code) => {
     expect((await errorOf(() => plan(options as JobOptions))).code).toBe(code);
   });
 
-  it("refuses bad defaults when it is made, an id among them", async () => {
+  it("rejects invalid defaults at construction, including an ID", async () => {
     expect((await errorOf(() => new JobPlanner({ attempts: 0 }))).code).toBe("invalid_option");
     const defaults = { id: "JOB00000000001" } as SharedJobOptions;
     expect((await errorOf(() => new JobPlanner(defaults))).code).toBe("unknown_option");
   });
 });
 
-describe("JobPlanner, asked again", () => {
-  it("gives options that are the same one plan", () => {
+describe("JobPlanner's cache", () => {
+  it("reuses one plan for equal options", () => {
     const planner = new JobPlanner();
     const first = planner.plan({ attempts: 5, priority: 3, delay: "1s" });
     expect(planner.plan({ attempts: 5, priority: 3, delay: "1s" })).toBe(first);
@@ -138,13 +138,13 @@ describe("JobPlanner, asked again", () => {
     ["fewer", { attempts: 5 }],
     ["more", { attempts: 5, priority: 3, lane: "tenant" }],
     ["another id", { attempts: 5, priority: 3, id: "JOB00000000001" }],
-  ])("looks anew at options with %s", (_, other) => {
+  ])("plans again for options with %s", (_, other) => {
     const planner = new JobPlanner();
     planner.plan({ attempts: 5, priority: 3 });
     expect(planner.plan(other)).toEqual(plan(other));
   });
 
-  it("looks anew at what an object among the options holds", () => {
+  it("plans again if a nested option object has changed", () => {
     const planner = new JobPlanner();
     const backoff = { type: "fixed" as const, delay: 1000 };
     planner.plan({ backoff });
@@ -152,7 +152,7 @@ describe("JobPlanner, asked again", () => {
     expect(planner.plan({ backoff })).toEqual(plan({ backoff }));
   });
 
-  it("still refuses what is no object of options and has the same members", async () => {
+  it("still rejects a non-object with the same members", async () => {
     const planner = new JobPlanner();
     planner.plan({ priority: 3 });
     const list = Object.assign([], { priority: 3 }) as JobOptions;
@@ -174,13 +174,13 @@ describe("readOverrides", () => {
   });
 
   it.each(["", "no json", "null", "5", "[]", '{"attempts":0,"backoff":"soon","timeout":-1,"keepLogs":"x"}'])(
-    "takes %s for no override at all",
+    "treats %s as no overrides",
     (opts) => {
       expect(readOverrides(opts)).toEqual({});
     },
   );
 
-  it("keeps what is good beside what is bad", () => {
+  it("keeps valid values beside invalid ones", () => {
     expect(readOverrides('{"attempts":"x","timeout":5}')).toEqual({ timeoutMs: 5 });
   });
 });

@@ -114,7 +114,7 @@ const later = (clock: { after(ms: number, action: () => void): unknown }, ms: nu
   });
 
 describe("result", () => {
-  it("resolves to what the handler returned, in every process that waits, although the row goes", async () => {
+  it("resolves to the handler's return value in every waiting process, although the job is deleted", async () => {
     const { clock, queue, other, worker, store } = setup();
     const job = await queue.add("a", 1);
     const waits = [followed(job.result()), followed(job.result()), followed(other.result(job.id))];
@@ -130,7 +130,7 @@ describe("result", () => {
     expect(await store.command(["EXISTS", `emq:{q}:job:${job.id}`])).toBe(0);
   });
 
-  it("goes on through failures and resolves when a later run returns", async () => {
+  it("keeps waiting through failures, and resolves when a later attempt returns", async () => {
     const { clock, queue, worker } = setup();
     const wait = followed((await queue.add("a", 1)).result());
     let runs = 0;
@@ -155,7 +155,7 @@ describe("result", () => {
     expect(wait.error).toBeUndefined();
   });
 
-  it("rejects with job_failed and the error's text when the job is dead, kept or not", async () => {
+  it("rejects with job_failed and the error text when the job dies, retained or not", async () => {
     const { clock, queue, worker } = setup();
     const kept = await queue.add("a", 1);
     const gone = await queue.add("a", 1, { removeOnFail: true });
@@ -175,7 +175,7 @@ describe("result", () => {
     expect(await errorOf(() => kept.result())).toMatchObject({ code: "job_failed" });
   });
 
-  it("rejects with job_removed when the job is removed or cancelled, and when there is none", async () => {
+  it("rejects with job_removed for a removed, cancelled or missing job", async () => {
     const { clock, queue } = setup();
     const [removed, cancelled] = [await queue.add("a", 1), await queue.add("a", 1)];
     const waits = [followed(removed.result()), followed(cancelled.result())];
@@ -189,7 +189,7 @@ describe("result", () => {
     }
   });
 
-  it("rejects with result_timeout, the job goes on, and a second wait finds its result", async () => {
+  it("rejects with result_timeout without stopping the job, and a second wait gets the result", async () => {
     const { clock, queue, worker } = setup();
     const job = await queue.add("a", 1);
     const wait = followed(job.result({ timeout: "2s" }));
@@ -206,7 +206,7 @@ describe("result", () => {
     expect(second.value).toBe("late");
   });
 
-  it("only looks with a timeout of 0", async () => {
+  it("checks without waiting if the timeout is 0", async () => {
     const { queue, watched, store } = setup();
     const job = await queue.add("a", 1);
     expect(await errorOf(() => job.result({ timeout: 0 }))).toMatchObject({ code: "result_timeout" });
@@ -214,7 +214,7 @@ describe("result", () => {
     expect(await store.command(["HEXISTS", `emq:{q}:job:${job.id}`, "wait"])).toBe(0);
   });
 
-  it("reads a kept job at any time, and one that was added with keepResult until that has passed", async () => {
+  it("reads a retained job's result at any time, and a keepResult one until it expires", async () => {
     const { clock, queue, worker } = setup();
     worker((job) => job.data);
     const kept = await queue.add("a", "kept", { removeOnComplete: false });
@@ -228,7 +228,7 @@ describe("result", () => {
     expect(await errorOf(() => left.result({ timeout: 0 }))).toMatchObject({ code: "job_removed" });
   });
 
-  it("tells of a result that was too large to be left", async () => {
+  it("reports a result that was too large to store", async () => {
     const { clock, queue, worker } = setup();
     const job = await queue.add("a", 1);
     const wait = followed(job.result());
@@ -244,14 +244,14 @@ describe("result", () => {
     [{ timeout: "30d" }, "invalid_option"],
     [{ ttl: 5 }, "unknown_option"],
     [5, "invalid_option"],
-  ])("refuses %o as %s", async (options, code) => {
+  ])("rejects %o as %s", async (options, code) => {
     const { queue, watched } = setup();
     const job = await queue.add("a", 1);
     expect(await errorOf(() => job.result(options as never))).toMatchObject({ code });
     expect(watched.looks).toBe(0);
   });
 
-  it("cannot be waited for by the job's own handler", async () => {
+  it("cannot be awaited by the job's own handler", async () => {
     const { clock, queue, worker } = setup();
     let code: unknown;
     worker(async (job) => {
@@ -264,7 +264,7 @@ describe("result", () => {
 });
 
 describe("addAndWait", () => {
-  it("resolves to the result of a thousand of a thousand jobs whose rows go at once", async () => {
+  it("resolves for all of a thousand jobs that are deleted on completion", async () => {
     const { clock, queue, worker, store } = setup();
     worker((job) => (job.data as number) * 2, { concurrency: 50 });
     const numbers = Array.from({ length: 1000 }, (_, n) => n);
@@ -277,7 +277,7 @@ describe("addAndWait", () => {
     expect(await store.command(["KEYS", "emq:{q}:job:*"])).toEqual([]);
   });
 
-  it("resolves also when the job has ended before its caller could ask", async () => {
+  it("resolves even if the job finishes before the caller starts waiting", async () => {
     const { clock, queue, watched, worker } = setup();
     worker(() => "quick");
     watched.lookDelayMs = 20_000;
@@ -288,7 +288,7 @@ describe("addAndWait", () => {
     expect(wait.value).toBe("quick");
   });
 
-  it("waits for the job that lives when its own is a duplicate", async () => {
+  it("waits for the existing job if its own is a duplicate", async () => {
     const { clock, queue, worker } = setup();
     const { id } = await queue.add("a", "first");
     const wait = followed(queue.addAndWait("a", "second", { opts: { id } }));
@@ -298,7 +298,7 @@ describe("addAndWait", () => {
     expect(wait.value).toBe("first");
   });
 
-  it("takes what it is told of the job, and keeps the queue's own word about results", async () => {
+  it("accepts job options, and keeps the queue's own keepResult", async () => {
     const { queue, store } = setup({ defaultJobOptions: { keepResult: "5m", attempts: 7 } });
     const optsOf = async (wait: Promise<unknown>) => {
       await expect(wait).rejects.toMatchObject({ code: "result_timeout" });
@@ -310,7 +310,7 @@ describe("addAndWait", () => {
     expect(await optsOf(queue.addAndWait("a", 1, { timeout: 0, opts }))).toEqual({ attempts: 7, keepResult: 1000 });
   });
 
-  it("refuses what it does not take before anything is stored", async () => {
+  it("rejects invalid options before anything is stored", async () => {
     const { queue, store } = setup();
     expect(await errorOf(() => queue.addAndWait("a", 1, { attempts: 3 } as never))).toMatchObject({
       code: "unknown_option",
@@ -321,7 +321,7 @@ describe("addAndWait", () => {
 });
 
 describe("a wait", () => {
-  it("is woken by the message and does not ask again meanwhile", async () => {
+  it("is woken by the message and does not poll meanwhile", async () => {
     const { clock, queue, watched, worker } = setup();
     const wait = followed((await queue.add("a", 1)).result());
     await clock.settle();
@@ -353,7 +353,7 @@ describe("a wait", () => {
     expect(wait.value).toBe(1);
   });
 
-  it("finds the result by looking where messages are refused", async () => {
+  it("polls for the result if it may not subscribe", async () => {
     const { clock, queue, watched, worker } = setup();
     watched.refusesMessages = true;
     const wait = followed((await queue.add("a", 1)).result());
@@ -365,7 +365,7 @@ describe("a wait", () => {
     expect(wait.value).toBe(1);
   });
 
-  it("is woken again by messages after a subscription that took too long", async () => {
+  it("is woken by messages again after a subscription timed out", async () => {
     const { clock, queue, watched, worker } = setup();
     watched.isSlow = true;
     const early = followed((await queue.add("a", 1)).result({ timeout: "5m" }));
@@ -379,7 +379,7 @@ describe("a wait", () => {
     expect([early.value, late.value, watched.subscriptions]).toEqual([1, 2, 1]);
   });
 
-  it("subscribes again when the connection is back, for those who wait since before", async () => {
+  it("resubscribes existing waiters after a reconnect", async () => {
     const { clock, queue, watched, worker } = setup();
     watched.isSlow = true;
     const wait = followed((await queue.add("a", 1)).result({ timeout: "5m" }));
@@ -392,7 +392,7 @@ describe("a wait", () => {
     expect([wait.value, watched.subscriptions]).toEqual([1, 1]);
   });
 
-  it("holds up no close while a subscription is on its way", async () => {
+  it("does not delay close while a subscription is pending", async () => {
     const { clock, queue, watched } = setup();
     watched.isSlow = true;
     const wait = followed((await queue.add("a", 1)).result({ timeout: "5m" }));
@@ -402,7 +402,7 @@ describe("a wait", () => {
     expect([ending.isOver, wait.error]).toEqual([true, expect.objectContaining({ code: "closed" })]);
   });
 
-  it("looks at most once in ten seconds after a while", async () => {
+  it("slows down to one poll in ten seconds", async () => {
     const { clock, queue, watched } = setup();
     const wait = followed((await queue.add("a", 1)).result({ timeout: "10m" }));
     await clock.advance(60_000);
@@ -411,7 +411,7 @@ describe("a wait", () => {
     expect([watched.looks - before, wait.isOver]).toEqual([10, false]);
   });
 
-  it("outlasts a server that goes away, and looks soon after it is back", async () => {
+  it("survives an outage, and polls soon afterwards", async () => {
     const { clock, queue, watched, worker } = setup();
     const wait = followed((await queue.add("a", 1)).result({ timeout: "5m" }));
     await clock.settle();
@@ -424,7 +424,7 @@ describe("a wait", () => {
     expect(wait.value).toBe(1);
   });
 
-  it("listens while somebody waits, and a little longer", async () => {
+  it("stays subscribed while there are waiters, and briefly afterwards", async () => {
     const { clock, queue, watched, worker } = setup();
     worker(() => 1);
     const waits = [followed(queue.addAndWait("a", 1)), followed(queue.addAndWait("a", 1))];
@@ -439,7 +439,7 @@ describe("a wait", () => {
     expect(watched.subscriptions).toBe(0);
   });
 
-  it("ends with closed when its queue is closed, and leaves no timer", async () => {
+  it("rejects with closed when its queue closes, and leaves no timer", async () => {
     const { clock, queue, watched } = setup();
     const wait = followed((await queue.add("a", 1)).result());
     await clock.settle();
@@ -451,7 +451,7 @@ describe("a wait", () => {
     expect(await errorOf(() => queue.result("JOB00000000001"))).toMatchObject({ code: "closed" });
   });
 
-  it("ends with closed when its queue is closed while the job is looked up, and leaves nothing behind", async () => {
+  it("rejects with closed if its queue closes during the lookup, and leaks nothing", async () => {
     const { clock, queue, watched } = setup();
     await queue.add("a", 1, { jobId: "invoice 7" });
     watched.commandDelayMs = 100;
@@ -462,7 +462,7 @@ describe("a wait", () => {
     expect([watched.subscriptions, watched.looks, clock.timerCount]).toEqual([0, 0, 0]);
   });
 
-  it("is refused beyond the bound of all", async () => {
+  it("is rejected above the limit on concurrent waits", async () => {
     const { clock, queue } = setup();
     const job = await queue.add("a", 1);
     const waits = Array.from({ length: RESULT_WAITS_MAX }, () => followed(job.result({ timeout: "1s" })));

@@ -47,7 +47,7 @@ function setup() {
 }
 
 describe("the limit of a lane", () => {
-  test("of 1 runs ten jobs one by one under a concurrency of 10, and all others count as waiting", async () => {
+  test("of 1 runs ten jobs one at a time at concurrency 10, and the others count as waiting", async () => {
     const { world, lanes, trace, runFor, fill } = setup();
     await lanes.limit(QUEUE, "g", 1);
     const ids = await fill("g", 10);
@@ -82,7 +82,7 @@ describe("the limit of a lane", () => {
     await world.closeAll();
   });
 
-  test("caps what is in flight through lapsed leases, and a raised one is used at once", async () => {
+  test("caps active jobs across expired leases, and a raised limit applies at once", async () => {
     const { world, lanes, trace, runFor, fill } = setup();
     await lanes.limit(QUEUE, "g", 10);
     await fill("g", 10);
@@ -103,7 +103,7 @@ describe("the limit of a lane", () => {
     expect(await world.violations()).toEqual([]);
   });
 
-  test("of a lane whose workers die between claim and start is free again after one lease", async () => {
+  test("frees its slot after one lease if a worker dies between claim and start", async () => {
     const { world, lanes, trace, runFor, fill } = setup();
     await lanes.limit(QUEUE, "g", 5);
     await fill("g", 20);
@@ -122,7 +122,7 @@ describe("the limit of a lane", () => {
     expect(await world.violations()).toEqual([]);
   });
 
-  test("counts exactly the leased jobs while holders die at any step, a thousand times over", async () => {
+  test("counts exactly the leased jobs through a thousand worker deaths at any step", async () => {
     const { world, lanes, fill } = setup();
     const random = createRandom(143);
     await lanes.limit(QUEUE, "g", 5);
@@ -159,7 +159,7 @@ describe("the limit of a lane", () => {
     expect(await world.violations()).toEqual([]);
   });
 
-  test("and a busy worker add nothing to a chain of four steps of 100 ms", async () => {
+  test("adds no delay to a chain of four 100 ms steps on a busy worker", async () => {
     const { world, lanes } = setup();
     await lanes.limit(QUEUE, "chain", 1);
     await lanes.weight(QUEUE, "chain", 2);
@@ -193,7 +193,7 @@ describe("the limit of a lane", () => {
     await world.closeAll();
   });
 
-  test("stays taken by the second holder when the first, which stalled, comes back", async () => {
+  test("stays held by the second worker when the stalled first one returns", async () => {
     const { world, lanes, fill } = setup();
     await lanes.limit(QUEUE, "g", 1);
     await fill("g", 2);
@@ -214,7 +214,7 @@ describe("the limit of a lane", () => {
     expect(await world.violations()).toEqual([]);
   });
 
-  test("is free when the held job was removed and its lane drained, and its holder learns it", async () => {
+  test("is free after the running job is removed and its lane drained, and the worker finds out", async () => {
     const { world, lanes, fill } = setup();
     await lanes.limit(QUEUE, "g", 1);
     await fill("g", 3);
@@ -229,7 +229,7 @@ describe("the limit of a lane", () => {
     expect(await lanes.claim(QUEUE, 1000)).toBeDefined();
   });
 
-  test("is handed on within a lease when a worker closes over a running job", async () => {
+  test("is released within a lease when a worker closes during a job", async () => {
     const { world, lanes, trace, runFor, fill } = setup();
     await lanes.limit(QUEUE, "g", 1);
     await fill("g", 6);
@@ -249,8 +249,8 @@ describe("the limit of a lane", () => {
   });
 });
 
-describe("turns of lanes", () => {
-  test("give a lane of weight 1 an eleventh beside one of weight 10 that is always full", async () => {
+describe("lane rotation", () => {
+  test("gives a lane of weight 1 an eleventh of the claims beside a full lane of weight 10", async () => {
     const { world, lanes, trace, runFor, fill } = setup();
     await lanes.weight(QUEUE, "high", 10);
     for (let at = 0; at < 5; at++) await fill("low", 1000);
@@ -265,7 +265,7 @@ describe("turns of lanes", () => {
     await world.closeAll();
   });
 
-  test("let the others of a lane run when the first of it dies", async () => {
+  test("runs a lane's other jobs when its first one dies", async () => {
     const { world, fill } = setup();
     const ran: unknown[] = [];
     world.worker((job) => {
@@ -280,7 +280,7 @@ describe("turns of lanes", () => {
     await world.closeAll();
   });
 
-  test("run a failed job of a high priority again before low ones of its lane", async () => {
+  test("retries a failed high-priority job before its lane's low-priority jobs", async () => {
     const { world } = setup();
     const ran: unknown[] = [];
     const priorities = [1, ...Array.from({ length: 10 }, () => 5)];
@@ -302,7 +302,7 @@ describe("turns of lanes", () => {
     await world.closeAll();
   });
 
-  test("let one job of a tenant through a flood of 100,000 of another after one turn at most", async () => {
+  test("serves one tenant's job within one claim beside 100,000 jobs of another", async () => {
     const { world, fill } = setup();
     for (let at = 0; at < 100; at++) await fill("flood", 1000);
     const claimOne = async () =>
@@ -317,7 +317,7 @@ describe("turns of lanes", () => {
     expect(jobs.map(({ lane }) => lane)).toContain("small");
   });
 
-  test("count flat work as one lane more, whatever waits in either", async () => {
+  test("treats jobs without a lane as one more lane, whatever the backlogs", async () => {
     const { world, fill } = setup();
     await fill("a", 500);
     await fill("b", 500);
@@ -332,7 +332,7 @@ describe("turns of lanes", () => {
 });
 
 describe("the order of a lane", () => {
-  test("holds when a job of it fails: A, A, B, C", async () => {
+  test("holds when a job fails: A, A, B, C", async () => {
     const { world, lanes } = setup();
     const ran: unknown[] = [];
     await lanes.order(QUEUE, "g", true);
@@ -353,7 +353,7 @@ describe("the order of a lane", () => {
     expect(await world.violations()).toEqual([]);
   });
 
-  test("lets a later job wait for a delayed one only if it was asked for; a limit alone does not", async () => {
+  test("makes later jobs wait for a delayed one only in an ordered lane, not under a limit alone", async () => {
     const { world, lanes } = setup();
     const ran: unknown[] = [];
     await lanes.order(QUEUE, "ordered", true);
@@ -376,7 +376,7 @@ describe("the order of a lane", () => {
   });
 
   test.each(Array.from({ length: 10 }, (_, at) => at + 1))(
-    "holds through failures, delays, give-backs and crashes of the random run %i",
+    "holds through failures, delays, requeues and crashes in random run %i",
     async (seed) => {
       const { world, lanes, fill } = setup();
       const random = createRandom(seed);

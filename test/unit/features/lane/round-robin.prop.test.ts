@@ -52,8 +52,8 @@ function setup() {
   return { engine, jobs, lanes, add, arrange, turn };
 }
 
-describe("the round", () => {
-  it("gives as much as was wanted and may run, never above a limit, each lane in its order", async () => {
+describe("round-robin claims", () => {
+  it("return as many runnable jobs as requested, within limits and in lane order", async () => {
     await fc.assert(
       fc.asyncProperty(
         fc.array(line, { maxLength: 6 }),
@@ -89,7 +89,7 @@ describe("the round", () => {
     );
   });
 
-  it("gives lanes that are always full their shares by weight to within one turn, flat work as a lane of weight 1", async () => {
+  it("share by weight to within one turn, with jobs without a lane at weight 1", async () => {
     await fc.assert(
       fc.asyncProperty(fc.array(fc.integer({ min: 1, max: 5 }), { minLength: 1, maxLength: 5 }), async (weights) => {
         const { arrange, turn } = setup();
@@ -111,7 +111,7 @@ describe("the round", () => {
     );
   });
 
-  it("lets a lane that comes in wait for one turn of each other at most", async () => {
+  it("make a new lane wait at most one turn of each other lane", async () => {
     await fc.assert(
       fc.asyncProperty(
         fc.array(fc.integer({ min: 1, max: 5 }), { minLength: 1, maxLength: 6 }),

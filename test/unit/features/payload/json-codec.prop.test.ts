@@ -3,7 +3,7 @@ import { describe, expect, it } from "vitest";
 import { decodePayload, encodePayload } from "../../../../src/features/payload/json-codec.ts";
 
 describe("a payload", () => {
-  it("comes back as JSON itself would bring it back, one character a byte on the way", () => {
+  it("round-trips like JSON, with one character per byte when encoded", () => {
     fc.assert(
       fc.property(fc.jsonValue(), (data) => {
         const payload = encodePayload(data, 1_000_000);

@@ -11,17 +11,17 @@ describe("encodePayload", () => {
     },
   );
 
-  it("writes UTF-8, one character a byte", () => {
+  it("writes UTF-8, one character per byte", () => {
     const payload = encodePayload("ü", 1000);
     expect(payload).toBe('"\u00c3\u00bc"');
     expect(textOf(payload)).toBe('"ü"');
   });
 
-  it("leaves out a property that is undefined, and asks an object for its own form", () => {
+  it("omits undefined properties, and calls toJSON", () => {
     expect(encodePayload({ a: undefined, when: new Date(0) }, 1000)).toBe('{"when":"1970-01-01T00:00:00.000Z"}');
   });
 
-  it("refuses with its own code whatever throws when it is read, at the second reading too", async () => {
+  it("reports a throwing getter with its own code, even on the second read", async () => {
     let reads = 0;
     const twice = {
       get member() {
@@ -66,17 +66,17 @@ describe("encodePayload", () => {
         say = () => "hi";
       })(),
     ],
-  ])("refuses %s", async (_, data) => {
+  ])("rejects %s", async (_, data) => {
     expect((await errorOf(() => encodePayload(data, 1000))).code).toBe("invalid_payload");
   });
 
-  it("lets a result hold errors as JSON shows them, since the work is done, and nothing else of the kind", async () => {
+  it("lets a result contain errors in their JSON form, but no other unsupported value", async () => {
     const settled = [{ status: "rejected", reason: new Error("no such card") }, { pattern: /x/ }];
     expect(encodePayload(settled, 1000, true)).toBe('[{"status":"rejected","reason":{}},{"pattern":{}}]');
     expect((await errorOf(() => encodePayload(new Map(), 1000, true))).code).toBe("invalid_payload");
   });
 
-  it("names the place of what JSON would drop", async () => {
+  it("names the location of a value that JSON would drop", async () => {
     expect((await errorOf(() => encodePayload({ a: [1, { f() {} }] }, 1000))).message).toContain("data.a.1.f");
   });
 
@@ -89,7 +89,7 @@ describe("encodePayload", () => {
 });
 
 describe("decodePayload", () => {
-  it("says that foreign bytes are no JSON", async () => {
+  it("reports bytes that are not JSON", async () => {
     expect((await errorOf(() => decodePayload("\u00ff\u0000"))).code).toBe("invalid_payload");
   });
 });

@@ -10,7 +10,7 @@ const anyBytes = fc.oneof(
   fc.uint8Array().map((tail) => Uint8Array.from([0xff, 0x65, 0x6d, 0x71, ...tail])),
 );
 
-it("any bytes come back as they were, also those that begin like a header", () => {
+it("arbitrary bytes round-trip, even if they start like a header", () => {
   const codec = new PayloadCodec(bytes);
   fc.assert(
     fc.property(anyBytes, (array) => {
@@ -19,7 +19,7 @@ it("any bytes come back as they were, also those that begin like a header", () =
   );
 });
 
-it("whatever lies in a row, decoding gives data or an error of ours", () => {
+it("decoding arbitrary bytes returns data or throws an EchoMQError", () => {
   const codecs = [new PayloadCodec(), new PayloadCodec([json, bytes]), new PayloadCodec(bytes)];
   fc.assert(
     fc.property(anyBytes, fc.constantFrom(...codecs), (array, codec) => {
@@ -32,7 +32,7 @@ it("whatever lies in a row, decoding gives data or an error of ours", () => {
   );
 });
 
-it("no JSON begins with the mark", () => {
+it("no JSON text starts with the header marker", () => {
   fc.assert(
     fc.property(fc.jsonValue(), (data) => {
       expect((new PayloadCodec().encode(data, 1_000_000) as string).startsWith(HEADER_MARK)).toBe(false);

@@ -39,7 +39,7 @@ function shift(word: string, isRequired = false) {
 }
 
 describe("without a codec", () => {
-  it("JSON is its text, at once", () => {
+  it("JSON is stored as its text, synchronously", () => {
     const codec = new PayloadCodec();
     expect(codec.isPlain).toBe(true);
     expect(codec.encode({ to: "ü" }, MAX)).toBe('{"to":"\u00c3\u00bc"}');
@@ -47,7 +47,7 @@ describe("without a codec", () => {
     expect(codec.encodeResult([1], MAX)).toBe("[1]");
   });
 
-  it("bytes that say so are read, and anything else names the codec that is missing", async () => {
+  it("a bytes payload is decoded, and any other header names the missing codec", async () => {
     const codec = new PayloadCodec();
     expect(codec.decode(`${headerOf("bytes")}\u00ff\u0000`, MAX)).toEqual(Uint8Array.of(255, 0));
     const error = await errorOf(() => codec.decode(`${headerOf("instants")}x`, MAX));
@@ -58,28 +58,28 @@ describe("without a codec", () => {
   });
 });
 
-describe("the codec of bytes", () => {
+describe("the bytes codec", () => {
   const codec = new PayloadCodec(bytes);
 
-  it("stores them as they are, and reads everything that has no header", () => {
+  it("stores bytes unchanged, and reads any payload without a header", () => {
     const array = Uint8Array.of(0, 255, 10, 128);
     expect(codec.encode(array, MAX)).toBe(bytesFrom(array));
     expect(codec.decode(bytesFrom(array), MAX)).toEqual(array);
     expect(codec.decode('{"to":"ada"}', MAX)).toEqual(arrayOf('{"to":"ada"}'));
   });
 
-  it("says what it is before bytes that would be taken for a header", () => {
+  it("adds a header to bytes that look like one", () => {
     const array = arrayOf(`${headerOf("json")}5`);
     const payload = codec.encode(array, MAX);
     expect(payload).toBe(headerOf("bytes") + bytesFrom(array));
     expect(codec.decode(payload as string, MAX)).toEqual(array);
   });
 
-  it.each([[undefined], ["text"], [{ length: 1 }], [[1, 2]], [new ArrayBuffer(2)]])("refuses %o", async (data) => {
+  it.each([[undefined], ["text"], [{ length: 1 }], [[1, 2]], [new ArrayBuffer(2)]])("rejects %o", async (data) => {
     expect((await errorOf(() => codec.encode(data, MAX))).code).toBe("invalid_payload");
   });
 
-  it("reads what a queue of JSON wrote with a header, and lets results be JSON", async () => {
+  it("reads JSON that was written with a header, and allows JSON results", async () => {
     const { layer } = shift("shift");
     const both = new PayloadCodec({ ...bytes, layers: [layer] });
     const fromJson = await new PayloadCodec({ ...json, layers: [layer] }).encode({ a: 1 }, MAX);
@@ -90,8 +90,8 @@ describe("the codec of bytes", () => {
   });
 });
 
-describe("a codec of one's own", () => {
-  it("is named in the payload, and reads plain JSON beside its own", () => {
+describe("a custom codec", () => {
+  it("is named in the payload, and also reads plain JSON", () => {
     const codec = new PayloadCodec(instants);
     const payload = codec.encode(new Date(5000), MAX) as string;
     expect(payload).toBe(`${headerOf("instants")}\u0088\u0013\u0000\u0000\u0000\u0000\u0000\u0000`);
@@ -99,20 +99,20 @@ describe("a codec of one's own", () => {
     expect(codec.decode('{"to":"ada"}', MAX)).toEqual({ to: "ada" });
   });
 
-  it("may take its time, and may write text", async () => {
+  it("can be async, and can return a string", async () => {
     const codec = new PayloadCodec(mirrored);
     const payload = await codec.encode("añb", MAX);
     expect(payload).toBe(`${headerOf("mirrored")}b\u00c3\u00b1a`);
     expect(await codec.decode(payload, MAX)).toBe("añb");
   });
 
-  it("reads what the others of its list wrote", async () => {
+  it("reads payloads written by the other codecs in its list", async () => {
     const payload = new PayloadCodec(instants).encode(new Date(1), MAX) as string;
     expect(new PayloadCodec([mirrored, instants]).decode(payload, MAX)).toEqual(new Date(1));
     expect((await errorOf(() => new PayloadCodec(mirrored).decode(payload, MAX))).code).toBe("unknown_codec");
   });
 
-  it("counts its header in the limit", async () => {
+  it("counts its header towards the size limit", async () => {
     const codec = new PayloadCodec(instants);
     const size = headerOf("instants").length + 8;
     expect(codec.encode(new Date(1), size)).toHaveLength(size);
@@ -154,14 +154,14 @@ describe("a codec of one's own", () => {
     ["no decode", { name: "mine", encode: () => "" }],
     ["the name of a known one", { name: "json", encode: () => "", decode: () => "" }],
     ["a name that another has", [mirrored, { ...mirrored }]],
-  ])("is refused with %s", async (_, option) => {
+  ])("is rejected with %s", async (_, option) => {
     const error = await errorOf(() => new PayloadCodec(option as Codec));
     expect(error).toMatchObject({ code: "invalid_option", details: { option: "codec" } });
   });
 });
 
 describe("layers", () => {
-  it("are applied in order, undone in the opposite one, and know what is inside", async () => {
+  it("are applied in order, undone in reverse, and see the inner header", async () => {
     const inner = shift("inner");
     const outer = shift("outer");
     const codec = new PayloadCodec({ ...json, layers: [inner.layer, outer.layer] });
@@ -172,7 +172,7 @@ describe("layers", () => {
     expect(outer.asked).toMatchObject([{ inner: "inner json" }, { inner: "inner json", word: "outer", bytesMax: MAX }]);
   });
 
-  it("that have nothing to do leave a plain payload plain", async () => {
+  it("leave a plain payload without a header if they do not apply", async () => {
     const idle: Layer = { words: ["idle"], apply: async () => undefined, undo: async (array) => array };
     expect(await new PayloadCodec({ ...json, layers: [idle] }).encode({ a: 1 }, MAX)).toBe('{"a":1}');
     expect(await new PayloadCodec({ ...instants, layers: [idle] }).encode(new Date(0), MAX)).toBe(
@@ -180,7 +180,7 @@ describe("layers", () => {
     );
   });
 
-  it("that are required refuse payloads without them", async () => {
+  it("that are required reject payloads without them", async () => {
     const codec = new PayloadCodec({ ...json, layers: [shift("shift", true).layer] });
     expect(await codec.decode(await codec.encode(1, MAX), MAX)).toBe(1);
     for (const payload of ["1", `${headerOf("bytes")}1`]) {
@@ -189,7 +189,7 @@ describe("layers", () => {
     }
   });
 
-  it("are limited by what is stored, and by what it was before", async () => {
+  it("are limited by both the stored and the original size", async () => {
     const packed: Layer = {
       words: ["packed"],
       apply: async () => ({ bytes: Uint8Array.of(1), word: "packed", parameter: "" }),

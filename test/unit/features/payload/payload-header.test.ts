@@ -3,23 +3,23 @@ import { HEADER_MARK, headerOf, readHeader } from "../../../../src/features/payl
 import { errorOf } from "../queue/scripted-engine.ts";
 
 describe("headerOf", () => {
-  it("writes the mark, the length and the words", () => {
+  it("writes the marker, the length and the names", () => {
     expect(headerOf("msgpack")).toBe("\u00ffemq\u0007msgpack");
     expect(headerOf("aes-gcm:k2 deflate json")).toBe("\u00ffemq\u0017aes-gcm:k2 deflate json");
   });
 
-  it("cannot begin a text in JSON or UTF-8", () => {
+  it("cannot be the start of JSON or UTF-8 text", () => {
     const decoder = new TextDecoder("utf-8", { fatal: true });
     expect(() => decoder.decode(Uint8Array.from(HEADER_MARK, (unit) => unit.charCodeAt(0)))).toThrow();
   });
 
-  it.each(["", "a  b", "a:b:c", "Ü", "a:", ":b", "x".repeat(256)])("refuses the words %j", async (words) => {
+  it.each(["", "a  b", "a:b:c", "Ü", "a:", ":b", "x".repeat(256)])("rejects the names %j", async (words) => {
     expect((await errorOf(() => headerOf(words))).code).toBe("invalid_option");
   });
 });
 
 describe("readHeader", () => {
-  it("gives the layers, outermost first, each with what is inside it, then the codec and the body", () => {
+  it("returns the layers outermost first, each with its inner header, then the codec and the body", () => {
     expect(readHeader(`${headerOf("aes-gcm:k2 deflate json")}body`)).toEqual({
       layers: [
         { word: "aes-gcm", parameter: "k2", inner: "deflate json" },
@@ -36,7 +36,7 @@ describe("readHeader", () => {
     ["no words", `${HEADER_MARK}\u0000body`],
     ["fewer bytes than it says", `${HEADER_MARK}\u0009json`],
     ["words that are none", `${HEADER_MARK}\u0004\u00ff\u00fe\u0000\u0001`],
-  ])("refuses %s", async (_, payload) => {
+  ])("rejects %s", async (_, payload) => {
     expect((await errorOf(() => readHeader(payload))).code).toBe("invalid_payload");
   });
 });

@@ -30,12 +30,12 @@ describe.each([
   ["a validator written by hand", byHand({ isAsync: false })],
   ["a validator that takes its time", byHand({ isAsync: true })],
 ] as readonly (readonly [string, StandardSchema])[])("with %s", (_, schema) => {
-  it("good data come back", async () => {
+  it("valid data is returned", async () => {
     const mail = { to: [{ address: "ada" }] };
     expect(await validated(schema, mail)).toEqual(mail);
   });
 
-  it("a refusal names the place", async () => {
+  it("an error names the location", async () => {
     const error = await errorOf(() => validated(schema, { to: [{ address: 5 }] }));
     expect(error).toMatchObject({ code: "invalid_payload", retryable: false, details: { path: "to.0.address" } });
     expect(error.message).toContain("to.0.address: ");
@@ -43,21 +43,21 @@ describe.each([
   });
 });
 
-describe("a refusal", () => {
-  it("of the payload itself has no place", async () => {
+describe("a validation error", () => {
+  it("for the payload itself has no location", async () => {
     const error = await errorOf(() => validated(z.string() as StandardSchema, 5));
     expect(error.details["path"]).toBe("");
     expect(error.message).toMatch(/schema: \S/);
   });
 
-  it("names three places and keeps the others in its details", async () => {
+  it("names three locations and keeps the others in its details", async () => {
     const text = z.string();
     const error = await errorOf(() => validated(z.object({ a: text, b: text, c: text, d: text }), {}));
     expect(error.message).toMatch(/a: .*; b: .*; c: [^;]*$/);
     expect(error.details["issues"]).toHaveLength(4);
   });
 
-  it("lets what a validator throws pass", async () => {
+  it("is not created for an exception, which passes through", async () => {
     const broken: StandardSchema = {
       "~standard": {
         version: 1,
@@ -71,12 +71,12 @@ describe("a refusal", () => {
   });
 });
 
-it("what a validator makes of the data is what comes back", async () => {
+it("a validator's transformed output is returned", async () => {
   const schema = z.object({ day: z.string().transform(Number) });
   expect(await validated(schema, { day: "3" })).toEqual({ day: 3 });
 });
 
-it("a schema is known by its one member, object or function", () => {
+it("a schema is recognised by its standard member, on an object or a function", () => {
   const standard = byHand({ isAsync: false })["~standard"];
   expect(isStandardSchema(z.string())).toBe(true);
   expect(isStandardSchema(Object.assign(() => true, { "~standard": standard }))).toBe(true);

@@ -9,7 +9,7 @@ function setup() {
   return queue;
 }
 
-describe("limits of a queue", () => {
+describe("queue limits", () => {
   it.each([
     [{ concurrency: 0 }, "invalid_limit"],
     [{ concurrency: 1.5 }, "invalid_limit"],
@@ -30,13 +30,13 @@ describe("limits of a queue", () => {
     [{ names: ["sms"] }, "invalid_option"],
     [{ names: { "a{b": null } }, "invalid_lane"],
     [{ names: { sms: { max: 0, duration: 1 } } }, "invalid_rate"],
-  ])("refuse %j with %s, and nothing is set", async (change, code) => {
+  ])("reject %j with %s, and nothing is set", async (change, code) => {
     const queue = setup();
     await expect(queue.setLimits({ concurrency: 5, ...change } as never)).rejects.toMatchObject({ code });
     expect(await queue.limits()).toEqual({ concurrency: undefined, rate: undefined, names: {}, restsUntil: 0 });
   });
 
-  it("keep what a change does not name", async () => {
+  it("keep settings that a change omits", async () => {
     const queue = setup();
     const rate = { max: 3, duration: 1000, way: "sliding" } as const;
     await queue.setLimits({ rate });
@@ -47,13 +47,13 @@ describe("limits of a queue", () => {
     expect(await queue.limits()).toMatchObject({ concurrency: 5, rate: undefined });
   });
 
-  it("are the queue's: a worker that is given one says where it belongs", async () => {
+  it("are rejected as worker options, with a pointer to the queue", async () => {
     const { Worker } = await import("../../../../src/index.ts");
     const options = { connection: "memory:", limiter: { max: 1, duration: 1000 } } as object;
     expect(() => new Worker("mail", () => {}, options)).toThrow("queue.setLimits({ rate: { max, duration } })");
   });
 
-  it("let a resting lane be listed once, drained and counted", async () => {
+  it("let a rate-limited lane be listed once, drained and counted", async () => {
     const queue = setup();
     await queue.lane("ada").rate({ max: 1, duration: "1h" });
     await queue.addBulk(Array.from({ length: 3 }, () => ({ name: "x", data: {}, opts: { lane: "ada" } })));

@@ -32,8 +32,8 @@ function densest(times: readonly number[], spanMs: number): number {
   return Math.max(0, ...times.map((from) => times.filter((at) => at >= from && at < from + spanMs).length));
 }
 
-describe("the ceiling of a queue", () => {
-  test("survives leases that lapse and takes effect when it changes, and all jobs are done", async () => {
+describe("a queue's concurrency limit", () => {
+  test("survives expired leases and applies when changed, and all jobs finish", async () => {
     const { world, work, limit, most } = setup();
     await limit({ concurrency: 10 });
     await world.addMany(10);
@@ -51,7 +51,7 @@ describe("the ceiling of a queue", () => {
     await world.closeAll();
   });
 
-  test("of 1 over many workers runs one job at a time and leaves no gap between two", async () => {
+  test("of 1 runs one job at a time across many workers, without gaps", async () => {
     const { world, starts, work, limit, most } = setup();
     await limit({ concurrency: 1 });
     for (let at = 0; at < 5; at++) work(100, { concurrency: 4, lookAhead: 0 });
@@ -64,8 +64,8 @@ describe("the ceiling of a queue", () => {
   });
 });
 
-describe("the rate of a queue", () => {
-  test("of 1 a second spends no attempt of five jobs with three each", async () => {
+describe("a queue's rate limit", () => {
+  test("of 1 a second uses no attempt of five waiting jobs", async () => {
     const { world, starts, work, limit, times } = setup();
     await limit({ rate: { max: 1, duration: "1s" } });
     work(0, { attempts: 3 });
@@ -78,7 +78,7 @@ describe("the rate of a queue", () => {
     await world.closeAll();
   });
 
-  test("lets the rest of 100 limited jobs run at the rate when 50 of them are removed", async () => {
+  test("runs the remaining jobs at the rate after 50 of 100 are removed", async () => {
     const { world, work, limit, times, starts } = setup();
     await limit({ rate: { max: 10, duration: 1000 } });
     const ids = await world.addMany(100);
@@ -91,7 +91,7 @@ describe("the rate of a queue", () => {
     await world.closeAll();
   });
 
-  test("of 100 a second runs 1,000 jobs, 100 in each of ten seconds, by five workers", async () => {
+  test("of 100 a second runs 1,000 jobs on five workers, 100 in each second", async () => {
     const { world, work, limit, times } = setup();
     await limit({ rate: { max: 100, duration: 1000 } });
     for (let at = 0; at < 5; at++) work(5, { concurrency: 10 });
@@ -103,7 +103,7 @@ describe("the rate of a queue", () => {
     await world.closeAll();
   });
 
-  test("of 1 a minute begins its window with a job, not with the clock's minute", async () => {
+  test("of 1 a minute starts its window with a job, not on the minute", async () => {
     const { world, work, limit, times } = setup();
     await limit({ rate: { max: 1, duration: "1m" } });
     work();
@@ -117,7 +117,7 @@ describe("the rate of a queue", () => {
     await world.closeAll();
   });
 
-  test("of 1 a minute over 100,000 jobs costs a worker an act a beat and two a window", async () => {
+  test("of 1 a minute over 100,000 jobs costs a worker one command per heartbeat and two per window", async () => {
     const { world, work, limit, times } = setup();
     await limit({ rate: { max: 1, duration: 60_000 } });
     for (let at = 0; at < 100; at++) await world.addMany(1000);
@@ -131,21 +131,24 @@ describe("the rate of a queue", () => {
     await world.closeAll();
   });
 
-  test.each(["window", "sliding", "bucket"] as const)("by %s starts what it should over a long time", async (way) => {
-    const { world, work, limit, times } = setup();
-    await limit({ rate: { max: 10, duration: 1000, way } });
-    work(0, { concurrency: 20 });
-    await world.addMany(200);
-    await world.advance(10_000);
-    const started = times().length;
-    expect(started).toBeGreaterThanOrEqual(way === "bucket" ? 109 : 99);
-    expect(started).toBeLessThanOrEqual(112);
-    const densestSpan = { window: 20, sliding: 11, bucket: 20 }[way];
-    expect(densest(times(), 1000)).toBeLessThanOrEqual(densestSpan);
-    await world.closeAll();
-  });
+  test.each(["window", "sliding", "bucket"] as const)(
+    "with %s starts the expected number of jobs over a long time",
+    async (way) => {
+      const { world, work, limit, times } = setup();
+      await limit({ rate: { max: 10, duration: 1000, way } });
+      work(0, { concurrency: 20 });
+      await world.addMany(200);
+      await world.advance(10_000);
+      const started = times().length;
+      expect(started).toBeGreaterThanOrEqual(way === "bucket" ? 109 : 99);
+      expect(started).toBeLessThanOrEqual(112);
+      const densestSpan = { window: 20, sliding: 11, bucket: 20 }[way];
+      expect(densest(times(), 1000)).toBeLessThanOrEqual(densestSpan);
+      await world.closeAll();
+    },
+  );
 
-  test("by a bucket of 1 spreads jobs evenly", async () => {
+  test("with a bucket of 1 spaces jobs evenly", async () => {
     const { world, work, limit, times } = setup();
     await limit({ rate: { max: 10, duration: 1000, way: "bucket", burst: 1 } });
     work(0, { concurrency: 20 });
@@ -155,7 +158,7 @@ describe("the rate of a queue", () => {
     await world.closeAll();
   });
 
-  test("that is raised wakes a sleeping worker at once, and one that is removed lets all run", async () => {
+  test("wakes an idle worker at once when raised, and releases all jobs when removed", async () => {
     const { world, work, limit, times } = setup();
     await limit({ rate: { max: 1, duration: "1h" } });
     work(0, { beat: 30_000, concurrency: 20 });
@@ -171,7 +174,7 @@ describe("the rate of a queue", () => {
     await world.closeAll();
   });
 
-  test("wakes for its end without a beat, also when a job in the schedule falls due later", async () => {
+  test("wakes a worker when the window ends, even if a scheduled job is due later", async () => {
     const { world, work, limit, times } = setup();
     await limit({ rate: { max: 1, duration: 2000 } });
     work(0, { beat: 60_000 });
@@ -182,7 +185,7 @@ describe("the rate of a queue", () => {
     await world.closeAll();
   });
 
-  test("that ends with nothing to do leaves the time of the schedule kept", async () => {
+  test("does not delay a scheduled job when its window ends on an empty queue", async () => {
     const { world, work, limit, times } = setup();
     await limit({ rate: { max: 1, duration: 2000 } });
     work(0, { beat: 60_000 });
@@ -194,8 +197,8 @@ describe("the rate of a queue", () => {
   });
 });
 
-describe("a job that asks for a limit", () => {
-  test("is first of all after its 200 ms, in which nothing of the queue starts", async () => {
+describe("a job that throws RateLimitError", () => {
+  test("runs first after its 200 ms, during which no job of the queue starts", async () => {
     const { world } = setup();
     const runs: unknown[] = [];
     world.worker(
@@ -217,7 +220,7 @@ describe("a job that asks for a limit", () => {
   });
 });
 
-describe("the rate of a lane", () => {
+describe("a lane's rate limit", () => {
   test("of 1 a second starts one job of each of ten lanes in the first second", async () => {
     const { world, lanes, work, times } = setup();
     for (let lane = 0; lane < 10; lane++) {
@@ -233,7 +236,7 @@ describe("the rate of a lane", () => {
     await world.closeAll();
   });
 
-  test("lets jobs through by what they cost, and a dear one waits for its own without being passed", async () => {
+  test("charges jobs by cost, and cheaper jobs do not overtake an expensive one", async () => {
     const { world, work, limit, starts } = setup();
     await limit({ rate: { max: 10, duration: 1000, way: "bucket" } });
     await world.add({ data: "a", cost: 6 }, { data: "b", cost: 6 }, { data: "c" }, { data: "d", cost: 99 });
@@ -253,7 +256,7 @@ describe("the rate of a lane", () => {
     await world.closeAll();
   });
 
-  test("of 1 a second for a user starts job k at k seconds, however many try at once", async () => {
+  test("of 1 a second starts job k at k seconds, however many workers compete", async () => {
     const { world, lanes, work, times } = setup();
     await lanes.rate(QUEUE, "ada", { max: 1, duration: "1s" });
     for (let at = 0; at < 3; at++) work(0, { concurrency: 10, beat: 30_000 });
@@ -263,7 +266,7 @@ describe("the rate of a lane", () => {
     await world.closeAll();
   });
 
-  test("keeps 100,000 jobs back that no act looks at, while ten others run at once", async () => {
+  test("holds back 100,000 jobs without reading them, while ten others run at once", async () => {
     const { world, lanes, work, starts } = setup();
     await lanes.rate(QUEUE, "full", { max: 1, duration: "1h" });
     for (let at = 0; at < 100; at++) {
@@ -280,7 +283,7 @@ describe("the rate of a lane", () => {
     await world.closeAll();
   });
 
-  test("of a job name holds these jobs back, in their order, and no others", async () => {
+  test("for a job name holds back only those jobs, in order", async () => {
     const { world, lanes, work, starts } = setup();
     await lanes.rate(QUEUE, "@mail", { max: 2, duration: 1000 });
     const jobs = Array.from({ length: 6 }, (_, at) => [{ name: "mail", data: at }, { data: "plain" }]).flat();

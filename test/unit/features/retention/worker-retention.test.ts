@@ -27,7 +27,7 @@ function saidTerms(world: WorkerWorld): string[] {
 }
 
 describe("a completed job", () => {
-  test("goes with its row by default, and no turn says anything about it", async () => {
+  test("is deleted by default, and TURN carries no retention terms", async () => {
     const { world, queue } = setup();
     await queue.add("a", 1);
     world.worker(() => ({ done: true }));
@@ -38,7 +38,7 @@ describe("a completed job", () => {
     await world.closeAll();
   });
 
-  test("can be read when it is kept: result, end, attempts and state", async () => {
+  test("exposes its result, finish time, attempts and state when retained", async () => {
     const { world, queue } = setup();
     const { id } = await queue.add("a", { n: 1 });
     const nothing = await queue.add("a", { n: 2 });
@@ -55,7 +55,7 @@ describe("a completed job", () => {
     await world.closeAll();
   });
 
-  test("is kept as the job says, else its queue, else the worker", async () => {
+  test("is retained by the job's option, else the queue's, else the worker's", async () => {
     const { world, queue, kept } = setup({ defaultJobOptions: { removeOnComplete: 2 } });
     const plain = setup();
     world.worker(() => {}, { removeOnComplete: 1 });
@@ -77,7 +77,7 @@ describe("a completed job", () => {
     await plain.queue.close();
   });
 
-  test("that is kept says duplicate with its state to an add of its id", async () => {
+  test("that is retained makes an add of its ID a duplicate with its state", async () => {
     const { world, queue } = setup();
     const worker = world.worker(() => "done", { removeOnComplete: { age: "24h" } });
     const { id } = await queue.add("a", 1);
@@ -95,7 +95,7 @@ describe("a completed job", () => {
     await world.closeAll();
   });
 
-  test("that is kept for two seconds is gone after five of silence, and so are the other nine", async () => {
+  test("retained for two seconds is deleted on an idle queue, with nine others", async () => {
     const { world, queue, kept } = setup();
     world.worker(() => {}, { removeOnComplete: { age: "2s" } });
     for (let n = 0; n < 10; n++) await queue.add("a", n);
@@ -110,7 +110,7 @@ describe("a completed job", () => {
     await world.closeAll();
   });
 
-  test("whose settlement had no answer is completed when the repetition finds it kept", async () => {
+  test("counts as completed if a resent acknowledgement finds it retained", async () => {
     const { world, queue } = setup();
     const told: string[] = [];
     let lost = 0;
@@ -131,8 +131,8 @@ describe("a completed job", () => {
   });
 });
 
-describe("a thousand completed jobs whose time is over", () => {
-  test("go in slices of a hundred, within the rounds of the sweeps", async () => {
+describe("a thousand expired completed jobs", () => {
+  test("are deleted in slices of a hundred by the sweeps", async () => {
     const { world, queue, kept } = setup();
     world.worker(() => {}, { removeOnComplete: { age: 500 }, concurrency: 100 });
     await queue.addBulk(Array.from({ length: 2500 }, (_, n) => ({ name: "a", data: n })));
@@ -151,7 +151,7 @@ describe("a dead job", () => {
     throw new UnrecoverableError("no");
   };
 
-  test("stays among the newest ten thousand by default", async () => {
+  test("is kept among the newest ten thousand by default", async () => {
     const { world, queue } = setup();
     const old: string[] = [];
     while (old.length < 10_000) {
@@ -170,7 +170,7 @@ describe("a dead job", () => {
     await world.closeAll();
   });
 
-  test("says when it died, and goes by its age in silence", async () => {
+  test("records when it died, and expires by age on an idle queue", async () => {
     const { world, queue } = setup();
     world.worker(fail, { removeOnFail: { count: 5, age: "10s" } });
     const { id } = await queue.add("a", 1);
@@ -185,7 +185,7 @@ describe("a dead job", () => {
     await world.closeAll();
   });
 
-  test("that is given a fresh budget is not taken away by the end of its old life", async () => {
+  test("is not deleted by its earlier expiry after a manual retry", async () => {
     const { world, queue } = setup();
     const worker = world.worker(fail, { removeOnFail: { age: "10s" } });
     const { id } = await queue.add("a", 1);
@@ -200,7 +200,7 @@ describe("a dead job", () => {
     await world.closeAll();
   });
 
-  test("goes at once with removeOnFail, job before worker, and the event still comes", async () => {
+  test("is deleted at once with removeOnFail, the job's option first, and still emits its event", async () => {
     const { world, queue } = setup();
     const told: unknown[] = [];
     world.worker(fail, { removeOnFail: true }).on("failed", (job, _error, outcome) => told.push(job.id, outcome));
@@ -212,7 +212,7 @@ describe("a dead job", () => {
     await world.closeAll();
   });
 
-  test("of crashes obeys the worker that swept it, and its hook is told first", async () => {
+  test("that crashed follows the sweeping worker's retention, after onPoison is called", async () => {
     const { world } = setup();
     const [id = ""] = await world.add({ data: 7 });
     await world.jobs.turn(QUEUE, { worker: "gone", leaseMs: 100, want: 1 });
@@ -226,8 +226,8 @@ describe("a dead job", () => {
   });
 });
 
-describe("the turns of a worker", () => {
-  test("say what is kept once for all jobs that agree, and again where one does not", async () => {
+describe("a worker's TURN calls", () => {
+  test("send retention terms once for consecutive jobs that share them", async () => {
     const { world, queue } = setup();
     world.worker(() => 1, { removeOnComplete: 3, concurrency: 10, lookAhead: 0 });
     await queue.pause();
@@ -245,8 +245,8 @@ describe("the turns of a worker", () => {
   });
 });
 
-describe("what a queue itself says", () => {
-  test("holds from the next completion on for workers that say nothing, and can be changed and taken away", async () => {
+describe("a queue's stored retention", () => {
+  test("applies from the next completion to workers without their own, and can be changed and removed", async () => {
     const { world, queue, kept } = setup();
     expect(await queue.retention()).toEqual({ removeOnComplete: undefined });
     world.worker(() => {});
@@ -274,7 +274,7 @@ describe("what a queue itself says", () => {
     await world.closeAll();
   });
 
-  test("yields to what a job or a worker says", async () => {
+  test("is overridden by a job's or a worker's", async () => {
     const { world, queue, kept } = setup();
     await queue.setRetention({ removeOnComplete: 5 });
     const worker = world.worker(() => {}, { removeOnComplete: true });
@@ -288,7 +288,7 @@ describe("what a queue itself says", () => {
     await world.closeAll();
   });
 
-  test("is read as the acts read it, and refused when it cannot be", async () => {
+  test("is parsed as the transitions parse it, and rejected if malformed", async () => {
     const { world, queue } = setup();
     const meta = `emq:{${QUEUE}}:meta`;
     for (const [fields, said] of [

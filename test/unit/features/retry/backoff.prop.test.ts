@@ -16,7 +16,7 @@ const attempt = fc.integer({ min: 1, max: 2 ** 31 });
 const chance = fc.double({ min: 0, max: 1, maxExcluded: true, noNaN: true });
 
 describe("a backoff", () => {
-  it("is whole milliseconds from 0 to the cap, whatever the attempt and chance", () => {
+  it("is whole milliseconds from 0 to the cap, for any attempt and jitter", () => {
     fc.assert(
       fc.property(policy, attempt, chance, (backoff, number, drawn) => {
         const checked = checkedBackoff(backoff);
@@ -28,7 +28,7 @@ describe("a backoff", () => {
     );
   });
 
-  it("never falls with the attempt when nothing is left to chance", () => {
+  it("never decreases with the attempt without jitter", () => {
     fc.assert(
       fc.property(policy, attempt, (backoff, number) => {
         const checked = { ...checkedBackoff(backoff), jitter: 0 };
@@ -38,7 +38,7 @@ describe("a backoff", () => {
     );
   });
 
-  it("comes back from its stored form unchanged", () => {
+  it("round-trips through its stored form", () => {
     fc.assert(
       fc.property(policy, (backoff) => {
         const checked = checkedBackoff(backoff);

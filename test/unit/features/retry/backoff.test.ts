@@ -18,7 +18,7 @@ function delays(backoff: JobBackoff, attempts: number[], random: () => number = 
 }
 
 describe("backoffDelayMs", () => {
-  it("waits the same each time when the backoff is fixed", () => {
+  it("is constant for a fixed backoff", () => {
     expect(delays(250, [1, 2, 50])).toEqual([250, 250, 250]);
     expect(delays("2s", [1])).toEqual([2000]);
     expect(delays({ type: "fixed", delay: 0 }, [1, 9])).toEqual([0, 0]);
@@ -30,18 +30,18 @@ describe("backoffDelayMs", () => {
     ]);
   });
 
-  it("gives the cap at attempts where the power would overflow", () => {
+  it("returns the cap where the exponent would overflow", () => {
     expect(delays({ type: "exponential", delay: 100, cap: 1000 }, [5, 50, 1100, 2 ** 31])).toEqual([
       1000, 1000, 1000, 1000,
     ]);
     expect(delays({ type: "exponential", delay: 3 }, [1100])).toEqual([2 ** 53 - 1]);
   });
 
-  it("gives the cap when it lies below the delay", () => {
+  it("returns the cap if it is below the delay", () => {
     expect(delays({ type: "exponential", delay: 500, cap: 100 }, [1, 2])).toEqual([100, 100]);
   });
 
-  it("chooses from nothing to the whole delay, both ends included, with full jitter", () => {
+  it("ranges from 0 to the whole delay inclusive with full jitter", () => {
     const backoff = { type: "fixed", delay: 10, jitter: true } as const;
     expect(delays(backoff, [1], () => 0)).toEqual([0]);
     expect(delays(backoff, [1], () => 1 - 2 ** -53)).toEqual([10]);
@@ -55,7 +55,7 @@ describe("backoffDelayMs", () => {
     expect([...seen].sort((a, b) => a - b)).toEqual([0, 1, 2, 3, 4, 5, 6, 7, 8, 9, 10]);
   });
 
-  it("leaves only its share of the delay to chance", () => {
+  it("randomises only the jitter's share of the delay", () => {
     const backoff = { type: "exponential", delay: 100, jitter: 0.5 } as const;
     expect(delays(backoff, [2], () => 0)).toEqual([100]);
     expect(delays(backoff, [2], () => 1 - 2 ** -53)).toEqual([200]);
@@ -63,7 +63,7 @@ describe("backoffDelayMs", () => {
 });
 
 describe("checkedBackoff", () => {
-  it("waits a second when only the type is given", () => {
+  it("defaults to one second if only the type is given", () => {
     expect(delays({ type: "fixed" }, [1])).toEqual([1000]);
   });
 
@@ -79,11 +79,11 @@ describe("checkedBackoff", () => {
     [{ type: "fixed", jitter: "some" }, "invalid_option"],
     [{ type: "fixed", dealy: 5 }, "unknown_option"],
     [() => 5, "invalid_option"],
-  ])("refuses %o as %s", async (backoff, code) => {
+  ])("rejects %o as %s", async (backoff, code) => {
     expect((await errorOf(() => checkedBackoff(backoff as JobBackoff))).code).toBe(code);
   });
 
-  it("says where a function belongs", async () => {
+  it("explains that a function belongs on the worker", async () => {
     const backoff: Backoff = () => 5;
     expect((await errorOf(() => checkedBackoff(backoff as unknown as JobBackoff))).message).toContain("Worker");
   });
@@ -92,7 +92,7 @@ describe("checkedBackoff", () => {
     7,
     { type: "exponential", delay: "1s", cap: "1m", jitter: 0.2 },
     { type: "fixed", delay: 5, jitter: true },
-  ] as JobBackoff[])("reads back what it stores of %o", (backoff) => {
+  ] as JobBackoff[])("round-trips %o through its stored form", (backoff) => {
     const checked = checkedBackoff(backoff);
     expect(checkedBackoff(JSON.parse(JSON.stringify(storedBackoff(checked))) as JobBackoff)).toEqual(checked);
   });

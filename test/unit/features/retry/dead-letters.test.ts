@@ -7,7 +7,7 @@ import { createTestPorts } from "../../../../src/integrations/testing/test-ports
 import { EmbeddedEngine } from "../../../../src/storage/embedded/embedded-engine.ts";
 
 describe("dead jobs", () => {
-  it("of the same jobId in two queues are one in each, with its own error", async () => {
+  it("with the same jobId in two queues are separate, each with its own error", async () => {
     const ports = createTestPorts();
     const engine = new EmbeddedEngine({ ports });
     const lease = { engine, release: () => Promise.resolve() };

@@ -122,7 +122,7 @@ describe.each(ZONES)("five years of random patterns in %s", (tz) => {
   const random = createRandom(ZONES.indexOf(tz) + 1);
   const drawn = Array.from({ length: PATTERNS }, () => draw(random));
 
-  it.each(drawn)("$text has the slots that a calendar gives", (pattern) => {
+  it.each(drawn)("$text has the occurrences that a calendar gives", (pattern) => {
     expect(quiet.size).toBeGreaterThan(1700);
     const expected = expectedSlots(pattern, quiet);
     expect(expected.length).toBeGreaterThan(0);

@@ -29,7 +29,7 @@ describe("a pattern in a zone", () => {
     expect(slots(rule, "2026-10-24T00:00Z", 2)).toEqual(["2026-10-25T10:00Z", "2026-11-01T11:00Z"]);
   });
 
-  it("moves a missing local time by the length of the gap, or leaves it out, as is declared", () => {
+  it("shifts or skips a missing local time, as configured", () => {
     const cases = [
       [NEW_YORK, "2026-03-07T12:00Z", "2026-03-08T07:30Z", "2026-03-09T06:30Z"],
       [BERLIN, "2026-03-28T12:00Z", "2026-03-29T01:30Z", "2026-03-30T00:30Z"],
@@ -43,14 +43,14 @@ describe("a pattern in a zone", () => {
     }
   });
 
-  it("has the length of a gap of half an hour right", () => {
+  it("handles a half-hour gap", () => {
     const rule = { pattern: "15 2 * * *", tz: LORD_HOWE };
     const days = ["2026-10-02T15:45Z", "2026-10-03T15:45Z", "2026-10-04T15:15Z"];
     expect(slots(rule, "2026-10-02T00:00Z", 3)).toEqual(days);
     expect(slots({ ...rule, missing: "skip" }, "2026-10-02T00:00Z", 2)).toEqual([days[0], days[2]]);
   });
 
-  it("occurs once at a local time that comes twice half an hour apart", () => {
+  it("occurs once at a local time that repeats half an hour apart", () => {
     const rule = { pattern: "45 1 * * *", tz: LORD_HOWE };
     const from = "2026-04-04T00:00Z";
     expect(slots(rule, from, 2)).toEqual(["2026-04-04T14:45Z", "2026-04-05T15:15Z"]);
@@ -62,11 +62,11 @@ describe("a pattern in a zone", () => {
     ]);
   });
 
-  it("is right on the very day of the change", () => {
+  it("is correct on the day of the change", () => {
     expect(slots({ pattern: "0 4 8 3 *", tz: NEW_YORK }, "2026-01-01T00:00Z", 1)).toEqual(["2026-03-08T08:00Z"]);
   });
 
-  it("obeys every rule in every case of change", () => {
+  it("follows every DST rule for every kind of change", () => {
     const gap = { pattern: "*/20 2 * * *", tz: NEW_YORK };
     const inGap = ["2026-03-08T07:00Z", "2026-03-08T07:20Z", "2026-03-08T07:40Z", "2026-03-09T06:00Z"];
     expect(slots(gap, "2026-03-08T06:59Z", 4)).toEqual(inGap);
@@ -83,7 +83,7 @@ describe("a pattern in a zone", () => {
     }
   });
 
-  it("is one slot where a shifted local time meets one that exists", () => {
+  it("occurs once where a shifted time coincides with an existing one", () => {
     const rule = { pattern: "0,30 2,3 * * *", tz: NEW_YORK };
     expect(slots(rule, "2026-03-08T06:59Z", 3)).toEqual([
       "2026-03-08T07:00Z",
@@ -92,7 +92,7 @@ describe("a pattern in a zone", () => {
     ]);
   });
 
-  it("goes on through a day that a zone left out", () => {
+  it("continues past a day that a zone skipped", () => {
     const rule = { pattern: "0 12 * * *", tz: "Pacific/Apia" };
     const days = ["2011-12-29T22:00Z", "2011-12-30T22:00Z", "2011-12-31T22:00Z"];
     // 30 December 2011 did not exist there: its noon is the next day's, which is one slot.
@@ -100,7 +100,7 @@ describe("a pattern in a zone", () => {
     expect(slots({ ...rule, missing: "skip" }, "2011-12-29T12:00Z", 3)).toEqual(days);
   });
 
-  it("joins day of month and day of week by or, as cron does", () => {
+  it("matches either the day of month or the day of week, as cron does", () => {
     expect(slots({ pattern: "0 0 13 * 5" }, "2026-09-01T00:00Z", 4)).toEqual([
       "2026-09-04T00:00Z",
       "2026-09-11T00:00Z",
@@ -118,7 +118,7 @@ describe("a pattern in a zone", () => {
     ]);
   });
 
-  it("begins each minute anew for a step that does not divide it", () => {
+  it("restarts each minute for a step that does not divide it", () => {
     const found = slots({ pattern: "*/47 * * * * *" }, "2026-01-01T00:00Z", 6);
     expect(found).toEqual([
       "2026-01-01T00:00Z",
@@ -130,20 +130,20 @@ describe("a pattern in a zone", () => {
     ]);
   });
 
-  it("finds what is years away, and that there is nothing more", () => {
+  it("finds an occurrence years away, and detects that there are no more", () => {
     expect(slots({ pattern: "0 0 29 2 *", tz: BERLIN }, "2096-03-01T00:00Z", 1)).toEqual(["2104-02-28T23:00Z"]);
     expect(slots({ pattern: "0 0 0 1 1 * 2030", tz: BERLIN }, "2026-01-01T00:00Z", 2)).toEqual(["2029-12-31T23:00Z"]);
     expect(slots({ pattern: "0 0 30 2 *", tz: BERLIN }, "2026-01-01T00:00Z", 1)).toEqual([]);
   });
 
-  it("is later by its offset, and has nothing before its start", () => {
+  it("is shifted by its offset, and has no occurrence before its start", () => {
     const rule = { pattern: "0 0 * * *", offset: 90_000, start: Date.parse("2026-05-05T12:00Z") };
     expect(slots(rule, "2026-01-01T00:00Z", 2)).toEqual(["2026-05-06T00:01:30.000Z", "2026-05-07T00:01:30.000Z"]);
   });
 });
 
-describe("a period", () => {
-  it("lies on a grid that depends on nothing but the rule", () => {
+describe("an interval", () => {
+  it("is aligned to a grid that depends only on the rule", () => {
     const rule = { every: 7 * HOUR };
     const recurrence = new Recurrence(rule);
     for (const ms of [0, 1, 7 * HOUR - 1, 7 * HOUR, Date.parse("2026-01-01T00:00Z")]) {
@@ -152,7 +152,7 @@ describe("a period", () => {
     }
   });
 
-  it("has its grid at its start, and later by its offset", () => {
+  it("is aligned to its start, and shifted by its offset", () => {
     const start = Date.parse("2026-01-01T00:07Z");
     expect(slots({ every: HOUR, start }, "2025-01-01T00:00Z", 2)).toEqual(["2026-01-01T00:07Z", "2026-01-01T01:07Z"]);
     const later = { every: HOUR, start, offset: 60_000 };

@@ -59,13 +59,13 @@ const REFUSED: readonly (readonly [code: string, what: string, repeat: unknown, 
 ];
 
 describe("a scheduler", () => {
-  it.each(REFUSED)("%s: %s is refused before anything is written", async (code, _what, repeat, template) => {
+  it.each(REFUSED)("%s: %s is rejected before anything is written", async (code, _what, repeat, template) => {
     const { engine, queue } = setup();
     await expect(queue.upsertJobScheduler("s", repeat as never, template as never)).rejects.toMatchObject({ code });
     expect([...(await dumpQueue(engine, QUEUE))]).toEqual([]);
   });
 
-  it("has an id that a key can hold", async () => {
+  it("needs an ID that is valid in a key", async () => {
     const { queue } = setup();
     for (const id of ["", "a{b", "x".repeat(257), 5 as never]) {
       await expect(queue.upsertJobScheduler(id, PATTERN)).rejects.toMatchObject({ code: "invalid_name" });
@@ -74,19 +74,19 @@ describe("a scheduler", () => {
     }
   });
 
-  it("names the nearest zone", async () => {
+  it("suggests the nearest time zone", async () => {
     const { queue } = setup();
     const wrong = queue.upsertJobScheduler("s", { ...PATTERN, tz: "Europe/Berln" });
     await expect(wrong).rejects.toThrow("did you mean Europe/Berlin?");
   });
 
-  it("is refused beside programs of wire 3", async () => {
+  it("is rejected in shared mode", async () => {
     const engine = new EmbeddedEngine({ ports: createTestPorts(), wireVersion: "echomq:3.0.0" });
     const queue = new QueueCore(QUEUE, { engine, release: async () => {} });
     await expect(queue.upsertJobScheduler("s", PATTERN)).rejects.toMatchObject({ code: "shared_mode" });
   });
 
-  it("is told with all that was said of it, and with the defaults of the rest", async () => {
+  it("is returned with its options and the remaining defaults", async () => {
     const { queue } = setup();
     const repeat = {
       pattern: "0 6 * * *",
@@ -128,7 +128,7 @@ describe("a scheduler", () => {
     expect(plain).toMatchObject({ name: "p", data: {}, every: 60_000, missed: "last", overlap: "allow", jitter: 0 });
   });
 
-  it("makes jobs with all that their options say", async () => {
+  it("creates jobs with all their options", async () => {
     const { queue } = setup();
     const opts = { priority: 4, lane: "l", attempts: 7, delay: "2s", expireIn: "1h", removeOnFail: 5, timeout: "9s" };
     await queue.upsertJobScheduler("s", { every: "1h" }, { name: "n", data: 1, opts } as never);
@@ -138,7 +138,7 @@ describe("a scheduler", () => {
     expect(job?.options).toMatchObject({ attempts: 7, timeoutMs: 9000 });
   });
 
-  it("is listed by pages in the order of next slots, those that have ended last", async () => {
+  it("is listed by page in order of next occurrence, finished ones last", async () => {
     const { queue } = setup();
     const patterns = ["0 3 * * *", "0 1 * * *", "0 2 * * *", "0 2 * * *"];
     for (const [at, pattern] of patterns.entries()) await queue.upsertJobScheduler(`s${at}`, { pattern });
@@ -155,7 +155,7 @@ describe("a scheduler", () => {
     await expect(queue.getJobSchedulers({ limit: 0 })).rejects.toMatchObject({ code: "invalid_option" });
   });
 
-  it("shows its next slots within its limit and its end", async () => {
+  it("previews its next occurrences within its limit and end date", async () => {
     const { queue } = setup();
     const repeat = { every: "1h", limit: 3 } as const;
     const preview = async (id: string) => (await queue.previewJobScheduler(id, 5)).map((slot) => slot.toISOString());
@@ -169,7 +169,7 @@ describe("a scheduler", () => {
 });
 
 describe("every scheduler", () => {
-  it("that is enabled has one next slot at all times, whatever is done to it, in 50 rounds", async () => {
+  it("that is enabled always has one next occurrence, through 50 rounds of random changes", async () => {
     const { ports, engine, queue } = setup();
     const random = ports.random.bind(ports);
     const one = <Item>(items: readonly Item[]): Item => items[Math.floor(random() * items.length)] as Item;
@@ -204,7 +204,7 @@ describe("every scheduler", () => {
     }
   });
 
-  it("that has lost its next slot is found by the doctor, and has it again after the repair", async () => {
+  it("that has lost its next occurrence is found and repaired by the doctor", async () => {
     const { engine, ports, queue } = setup();
     await queue.upsertJobScheduler("s", { pattern: "0 3 * * *" });
     await engine.command(["ZREM", `emq:{${QUEUE}}:cron`, "s"]);

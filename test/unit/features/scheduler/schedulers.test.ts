@@ -19,7 +19,7 @@ function grid(from: number, to: number, step: number): number[] {
 const slotsOf = (runs: readonly { readonly slot: number }[]) => runs.map(({ slot }) => slot);
 
 describe("a scheduler", () => {
-  test("runs each second on its grid while the event loop is blocked again and again", async () => {
+  test("runs every second on its grid although the event loop is blocked repeatedly", async () => {
     const world = new SchedulerWorld();
     const random = createRandom(71);
     world.worker({ concurrency: 2 }, () => world.pause(10));
@@ -36,7 +36,7 @@ describe("a scheduler", () => {
     await world.closeAll();
   });
 
-  test("leaves out the occurrence that is removed by hand, and has the following one", async () => {
+  test("skips an occurrence that is removed manually, and runs the next", async () => {
     const world = new SchedulerWorld();
     world.worker();
     const scheduler = await world.queue.upsertJobScheduler("hourly", { pattern: "0 * * * *" });
@@ -50,7 +50,7 @@ describe("a scheduler", () => {
     await world.closeAll();
   });
 
-  test("with immediately runs now and at its first slot", async () => {
+  test("with immediately runs now and at its first occurrence", async () => {
     const world = new SchedulerWorld();
     world.worker();
     await world.queue.upsertJobScheduler("daily", { pattern: "0 1 * * *", immediately: true });
@@ -62,7 +62,7 @@ describe("a scheduler", () => {
     await world.closeAll();
   });
 
-  test("goes on when a deduplication id holds its jobs back, and counts what it left out", async () => {
+  test("continues when its jobs are deduplicated, and counts the skipped occurrences", async () => {
     const world = new SchedulerWorld();
     world.worker({}, () => world.pause(250));
     const template = { opts: { deduplication: { id: "one" } } };
@@ -81,7 +81,7 @@ describe("a scheduler", () => {
     ["last", [3 * HOUR]],
     [{ all: 9 }, [HOUR, 2 * HOUR, 3 * HOUR]],
     [{ all: 2 }, [2 * HOUR, 3 * HOUR]],
-  ] as const)("after three hours and a half without anybody runs by its policy %j", async (missed, expected) => {
+  ] as const)("follows its policy %j after three and a half hours without a worker", async (missed, expected) => {
     const world = new SchedulerWorld();
     for (const repeat of [{ pattern: "0 * * * *" }, { every: "1h" as const }]) {
       await world.queue.upsertJobScheduler(JSON.stringify(repeat).replace(/[{}]/g, ""), { ...repeat, missed });
@@ -100,7 +100,7 @@ describe("a scheduler", () => {
     await world.closeAll();
   });
 
-  test("lives beside another of the same job name, each with a window of deduplication", async () => {
+  test("coexists with another of the same job name, each with its own deduplication window", async () => {
     const world = new SchedulerWorld();
     world.worker();
     for (const id of ["a", "b"]) {
@@ -114,7 +114,7 @@ describe("a scheduler", () => {
     await world.closeAll();
   });
 
-  test("is fired once a slot by three instances of the same program", async () => {
+  test("fires each occurrence once across three instances of a program", async () => {
     const world = new SchedulerWorld();
     for (let instance = 0; instance < 3; instance++) {
       const engine = world.otherEngine();
@@ -127,7 +127,7 @@ describe("a scheduler", () => {
     await world.closeAll();
   });
 
-  test("is fired once a slot though one that fires stops for a minute in the middle", async () => {
+  test("fires each occurrence once although a firing process freezes for a minute", async () => {
     const world = new SchedulerWorld();
     const stopped = world.otherEngine();
     world.keeper(stopped);
@@ -147,7 +147,7 @@ describe("a scheduler", () => {
     await world.closeAll();
   });
 
-  test("with overlap skip never runs two jobs at once, whatever their time-out", async () => {
+  test("with overlap skip never runs two jobs at once, whatever their timeout", async () => {
     const world = new SchedulerWorld();
     let running = 0;
     let most = 0;
@@ -169,7 +169,7 @@ describe("a scheduler", () => {
     await world.closeAll();
   });
 
-  test("with overlap queue runs every slot, one job after another in their order", async () => {
+  test("with overlap queue runs every occurrence, one at a time and in order", async () => {
     const world = new SchedulerWorld();
     let running = 0;
     let most = 0;
@@ -187,7 +187,7 @@ describe("a scheduler", () => {
     await world.closeAll();
   });
 
-  test("makes the job of each slot while the queue is paused, once, and they run when it is resumed", async () => {
+  test("creates each occurrence's job once while the queue is paused, and they run on resume", async () => {
     const world = new SchedulerWorld();
     world.worker();
     await world.queue.upsertJobScheduler("minute", { every: "1m" });
@@ -201,7 +201,7 @@ describe("a scheduler", () => {
     await world.closeAll();
   });
 
-  test("goes by the server's clock, however wrong those of the hosts are", async () => {
+  test("follows the server's clock, however wrong the clients' clocks are", async () => {
     const world = new SchedulerWorld();
     for (const skewMs of [5 * MINUTE, -2 * MINUTE]) world.worker({}, () => undefined, world.otherEngine(skewMs));
     await world.queue.upsertJobScheduler("minute", { pattern: "* * * * *" });
@@ -211,7 +211,7 @@ describe("a scheduler", () => {
     await world.closeAll();
   });
 
-  test("ends at its limit and at its end, and says the same again without beginning anew", async () => {
+  test("ends at its limit or end date, and an identical upsert does not restart it", async () => {
     const world = new SchedulerWorld();
     world.worker();
     const upsert = async () => [
@@ -230,7 +230,7 @@ describe("a scheduler", () => {
     await world.closeAll();
   });
 
-  test("has another content from the very next slot on, and the same instant", async () => {
+  test("uses new job data from the next occurrence on, without moving it", async () => {
     const world = new SchedulerWorld();
     const seen: unknown[] = [];
     world.worker({}, (job) => void seen.push([job.name, job.data]));
@@ -246,7 +246,7 @@ describe("a scheduler", () => {
     await world.closeAll();
   });
 
-  test("lets its jobs fall due within the jitter after their slots, which stay", async () => {
+  test("delays its jobs within the jitter, without moving the occurrences", async () => {
     const world = new SchedulerWorld();
     world.worker();
     await world.queue.upsertJobScheduler("s", { every: "1m", jitter: "20s" });
@@ -259,7 +259,7 @@ describe("a scheduler", () => {
     await world.closeAll();
   });
 
-  test("can be run by hand, which moves no slot", async () => {
+  test("can be run manually without moving an occurrence", async () => {
     const world = new SchedulerWorld();
     world.worker();
     const scheduler = await world.queue.upsertJobScheduler("s", { every: "1h", limit: 1 }, { data: 7 });
@@ -275,12 +275,12 @@ describe("a scheduler", () => {
   });
 });
 
-describe("whoever fires", () => {
+describe("a firing process", () => {
   /** What may happen to one act of the one that fires first. */
   const ends = ["before", "after", "never"] as const;
 
   test.each(ends.flatMap((when) => (["DUE", "FIRE"] as const).map((verb) => [when, verb] as const)))(
-    "may die %s its %s, and another fires the slot once",
+    "can die %s its %s, and another fires the occurrence once",
     async (when, verb) => {
       const world = new SchedulerWorld();
       const dying = world.otherEngine();
@@ -301,7 +301,7 @@ describe("whoever fires", () => {
     },
   );
 
-  test("asks nothing while nothing is due, and once a slot otherwise", async () => {
+  test("sends nothing while nothing is due, and one call per occurrence otherwise", async () => {
     const world = new SchedulerWorld();
     world.keeper();
     await world.advance(SECOND);
@@ -316,7 +316,7 @@ describe("whoever fires", () => {
     await world.closeAll();
   });
 
-  test("hears of an earlier slot by a message, or else by the next sweep", async () => {
+  test("learns of an earlier occurrence by message, or else by the next sweep", async () => {
     for (const losesMessages of [false, true]) {
       const world = new SchedulerWorld();
       world.engine.losesMessages = losesMessages;
@@ -330,7 +330,7 @@ describe("whoever fires", () => {
     }
   });
 
-  test("fires many at one instant, each once, also with others", async () => {
+  test("fires many simultaneous schedulers once each, even beside other processes", async () => {
     const world = new SchedulerWorld();
     for (let at = 0; at < 350; at++) await world.queue.upsertJobScheduler(`s${at}`, { every: "1h" });
     const engines: RemoteEngine[] = [world.otherEngine(), world.otherEngine()];
@@ -342,7 +342,7 @@ describe("whoever fires", () => {
     await world.closeAll();
   });
 
-  test("is kept from nothing by a scheduler that it cannot read, and says so", async () => {
+  test("reports an unreadable scheduler and fires the others", async () => {
     const world = new SchedulerWorld();
     const store = world.engine.store;
     for (let at = 0; at < 130; at++) {
@@ -361,7 +361,7 @@ describe("whoever fires", () => {
     await world.closeAll();
   });
 
-  test("fires repeats of the wire before this one too, on their grid", async () => {
+  test("also fires repeats of the previous protocol, on their grid", async () => {
     const world = new SchedulerWorld();
     world.worker();
     await world.repeats.register(QUEUE, "old", { everyMs: MINUTE, template: '"x"', firstInMs: MINUTE });
@@ -370,7 +370,7 @@ describe("whoever fires", () => {
     await world.closeAll();
   });
 
-  test("plays a year of schedules in no time, each slot once", async () => {
+  test("fires each occurrence of a simulated year once", async () => {
     const world = new SchedulerWorld();
     const tz = "America/New_York";
     await world.queue.upsertJobScheduler("daily", { pattern: "30 2 * * *", tz });

@@ -50,7 +50,7 @@ function namesOf(records: readonly StreamRecord[]): (string | undefined)[] {
 }
 
 describe("appending", () => {
-  it("keeps the order of the calls, whatever is awaited", async () => {
+  it("keeps call order, whether or not calls are awaited", async () => {
     const { stream, add } = setup();
     const ids = await add("a", "b", "c", "d");
     expect(namesOf(await stream.read())).toEqual(["a", "b", "c", "d"]);
@@ -59,7 +59,7 @@ describe("appending", () => {
     await stream.close();
   });
 
-  it("mints anew where another writer is a little ahead", async () => {
+  it("succeeds if another writer's clock is slightly ahead", async () => {
     const { ports, engine, stream, add } = setup();
     const other = createMinter({ node: 9, clock: () => ports.clock.now() + 3 });
     await new Streams(engine.store).append("q", "s", { id: other("EVT"), fields: { n: "theirs" } });
@@ -84,7 +84,7 @@ describe("appending", () => {
     await stream.close();
   });
 
-  it("answers for each record of a batch, with ids that rise", async () => {
+  it("returns an outcome for each record of a batch, with increasing IDs", async () => {
     const { stream } = setup();
     const verdicts = await stream.appendBatch([{ n: "a" }, { n: "b" }]);
     expect(verdicts.map(({ error }) => error)).toEqual([undefined, undefined]);
@@ -93,7 +93,7 @@ describe("appending", () => {
     await stream.close();
   });
 
-  it("names the bad record of a batch, of which nothing is written", async () => {
+  it("names the invalid record of a batch, and writes none of it", async () => {
     const { engine, stream } = setup();
     const batch = stream.appendBatch([{ n: "a" }, { n: 7 } as never]);
     await expect(batch).rejects.toMatchObject({ code: "invalid_record", details: { index: 1 } });
@@ -103,7 +103,7 @@ describe("appending", () => {
     await stream.close();
   });
 
-  it("is refused once it is closed, and gives its share back once", async () => {
+  it("is rejected after close, which releases the connection once", async () => {
     const { stream, add, releases } = setup();
     await stream.close();
     await stream.close();
@@ -112,8 +112,8 @@ describe("appending", () => {
   });
 });
 
-describe("a bound", () => {
-  it("of length is kept about, by trims beside the appends", async () => {
+describe("a retention limit", () => {
+  it("by length is approximately enforced by trims beside the appends", async () => {
     const { stream, add } = setup({ maxLength: 50 });
     for (let at = 0; at < 1000; at++) await add(String(at));
     const left = await stream.read();
@@ -123,7 +123,7 @@ describe("a bound", () => {
     await stream.close();
   });
 
-  it("of age is kept about", async () => {
+  it("by age is approximately enforced", async () => {
     const { ports, stream, add } = setup({ maxAge: "1m" });
     for (let at = 0; at < 1000; at++) {
       await add(String(at));
@@ -135,7 +135,7 @@ describe("a bound", () => {
     await stream.close();
   });
 
-  it("costs those who append nothing when it cannot be kept", async () => {
+  it("does not fail appends if it cannot be enforced", async () => {
     const { ports, engine, stream, add } = setup({ maxLength: 1 });
     const inner = engine.store.command.bind(engine.store);
     engine.store.command = (parts) =>
@@ -148,7 +148,7 @@ describe("a bound", () => {
 });
 
 describe("following", () => {
-  it("begins with the next record, waits on the server, and does not poll", async () => {
+  it("starts with the next record, and blocks instead of polling", async () => {
     const { ports, engine, stream, follow, add } = setup();
     await add("old");
     const { seen, end, done } = follow();
@@ -171,7 +171,7 @@ describe("following", () => {
     ["an instant to come", () => ({ from: NOW + 2001 }), ["new"]],
     ["behind a record", (ids) => ({ from: { after: ids[1] ?? "" } }), ["c", "new"]],
     ["now", () => ({}), ["new"]],
-  ])("begins at %s, with pages of one or of many", async (_what, optionsOf, expected) => {
+  ])("starts at %s, at any page size", async (_what, optionsOf, expected) => {
     for (const page of [1, 1000]) {
       const { ports, engine, stream, follow, add } = setup();
       const ids: string[] = [];
@@ -192,7 +192,7 @@ describe("following", () => {
     }
   });
 
-  it("goes on after an outage where it was", async () => {
+  it("resumes from its position after an outage", async () => {
     const { ports, engine, stream, follow, add } = setup();
     const { seen, done } = follow({ from: "start" });
     await add("a");
@@ -211,7 +211,7 @@ describe("following", () => {
     await done;
   });
 
-  it("ends by its signal, by leaving the loop, and at once when the signal was given before", async () => {
+  it("ends on its signal, on leaving the loop, and at once if already aborted", async () => {
     const { ports, stream, follow, add } = setup();
     const controller = new AbortController();
     const { seen, end, done } = follow({ signal: controller.signal });
@@ -229,7 +229,7 @@ describe("following", () => {
     await stream.close();
   });
 
-  it("throws what will not pass", async () => {
+  it("throws a permanent error", async () => {
     const { engine, stream, follow } = setup();
     await engine.store.command(["SET", KEY, "text"]);
     const { end, done } = follow({ from: "start" });
@@ -239,7 +239,7 @@ describe("following", () => {
   });
 
   it.each<object>([{ from: "then" }, { from: null }, { from: { after: 7 } }, { page: 0 }, { page: 1001 }])(
-    "refuses %j before it begins",
+    "rejects %j before it starts",
     async (options) => {
       const { engine, stream } = setup();
       expect(() => stream.tail(options as TailOptions)).toThrow(expect.objectContaining({ code: "invalid_option" }));
@@ -252,8 +252,8 @@ describe("following", () => {
   );
 });
 
-describe("what is known of a stream", () => {
-  it("tells its groups, and none for one that is not there", async () => {
+describe("stream information", () => {
+  it("lists its groups, and none for a missing stream", async () => {
     const { engine, stream, add } = setup();
     expect(await stream.groups()).toEqual([]);
     await add("a", "b", "c");
@@ -267,7 +267,7 @@ describe("what is known of a stream", () => {
   });
 
   it.each(["name", "consumers", "pending", "last-delivered-id", "lag"])(
-    "tells a group that is called %s as any other",
+    "lists a group named %s like any other",
     async (group) => {
       const { engine, stream, add } = setup();
       await add("a", "b");
@@ -277,7 +277,7 @@ describe("what is known of a stream", () => {
     },
   );
 
-  it("keeps the mark of what was archived until it is forgotten or removed", async () => {
+  it("keeps the archive position until it is cleared or the stream is removed", async () => {
     const { stream, add } = setup();
     const [id] = await add("a");
     expect(await stream.archived()).toBeUndefined();
@@ -296,7 +296,7 @@ describe("bad options", () => {
     [{ maxAge: "soon" }, "invalid_option"],
     [{ node: 1024 }, "invalid_option"],
     [{ size: 5 }, "unknown_option"],
-  ])("are refused: %j", (options, code) => {
+  ])("are rejected: %j", (options, code) => {
     expect(() => setup(options as EventStreamOptions)).toThrow(expect.objectContaining({ code }));
   });
 });

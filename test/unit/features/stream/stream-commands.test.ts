@@ -21,7 +21,7 @@ function setup() {
 }
 
 describe("appending", () => {
-  it("writes the id first and the fields as they come, in UTF-8", async () => {
+  it("writes the ID first and then the fields in order, in UTF-8", async () => {
     const { engine, streams, mint } = setup();
     const id = mint("EVT");
     expect(await streams.append("q", "s", { id, fields: { b: "2", ä: "ü😀", a: "" } })).toBe("appended");
@@ -31,7 +31,7 @@ describe("appending", () => {
     expect(record).toEqual({ id, entryId: entryIdOf(id), at: NOW, fields: { b: "2", ä: "ü😀", a: "" } });
   });
 
-  it("keeps a field that is named as a member of every object", async () => {
+  it("keeps a field named like an Object.prototype member", async () => {
     const { streams, append } = setup();
     await append(JSON.parse('{"__proto__":"x","constructor":"y"}') as Record<string, string>);
     const [record] = await streams.read("q", "s");
@@ -52,14 +52,14 @@ describe("appending", () => {
     [{ a: "\ud800" }, "a lone surrogate"],
     [Object.fromEntries(Array.from({ length: 1001 }, (_, at) => [`f${at}`, ""])), "too many fields"],
     [{ a: "x".repeat(2 ** 24 + 1) }, "too many bytes"],
-  ])("refuses a record of %j before anything is written", async (fields) => {
+  ])("rejects a record of %j before anything is written", async (fields) => {
     const { append, isEmpty } = setup();
     await expect(append(fields as never)).rejects.toMatchObject({ code: "invalid_record" });
     expect(await isEmpty()).toEqual([]);
   });
 
   it.each(["", "a:archived", ":archived", "a{b", "a}b", "a\u0000b", "x".repeat(257), 7])(
-    "refuses the stream name %j before anything is written",
+    "rejects the stream name %j before anything is written",
     async (name) => {
       const { streams, mint, isEmpty } = setup();
       const append = streams.append("q", name as string, { id: mint("EVT"), fields: {} });
@@ -71,7 +71,7 @@ describe("appending", () => {
   it.each([
     ["JOB", "kind"],
     ["text", "invalid_id"],
-  ])("refuses a batch with one id of %s as a whole", async (namespace, code) => {
+  ])("rejects a whole batch if one ID is %s", async (namespace, code) => {
     const { streams, mint, isEmpty } = setup();
     const bad = namespace === "text" ? "text" : mint(namespace);
     const drafts = [mint("EVT"), bad].map((id) => ({ id, fields: {} }));
@@ -81,14 +81,14 @@ describe("appending", () => {
 });
 
 describe("reading", () => {
-  it("lets the first of two fields of one name win, so that nothing takes the place of the receipt", async () => {
+  it("keeps the first of two fields with one name, so that nothing replaces the record's ID", async () => {
     const { engine, streams, mint } = setup();
     const id = mint("EVT");
     await engine.command(["XADD", "emq:{q}:stream:s", entryIdOf(id), "id", id, "a", "1", "a", "2", "id", "forged"]);
     expect(await streams.read("q", "s")).toMatchObject([{ id, fields: { a: "1" } }]);
   });
 
-  it("reads the id of an entry that has none of its own out of the entry, where a mint could have made it", async () => {
+  it("derives a missing record ID from the entry ID where possible", async () => {
     const { engine, streams } = setup();
     await engine.command(["XADD", "emq:{q}:stream:s", "5-1", "a", "1"]);
     await engine.command(["XADD", "emq:{q}:stream:s", "1704117200000-1620567", "a", "2"]);
@@ -99,7 +99,7 @@ describe("reading", () => {
     ]);
   });
 
-  it("answers an empty list for a stream that is not there, a count of 0 and a trimmed range", async () => {
+  it("returns an empty list for a missing stream, a count of 0 and a trimmed range", async () => {
     const { streams, append } = setup();
     expect(await streams.read("q", "s")).toEqual([]);
     expect(await streams.newest("q", "s")).toBeUndefined();
@@ -117,14 +117,14 @@ describe("reading", () => {
     [undefined, "invalid_option"],
     [{}, "invalid_window"],
     [{ maxLength: -1 }, "invalid_option"],
-  ])("refuses to trim to %j, and takes nothing out", async (window, code) => {
+  ])("rejects trimming to %j, and removes nothing", async (window, code) => {
     const { streams, append } = setup();
     for (const n of ["1", "2"]) await append({ n });
     await expect(streams.trim("q", "s", window as never)).rejects.toMatchObject({ code });
     expect(await streams.length("q", "s")).toBe(2);
   });
 
-  it("caps by the oldest", async () => {
+  it("returns the oldest records when limited", async () => {
     const { streams, append } = setup();
     for (const n of ["1", "2", "3", "4", "5"]) await append({ n });
     expect((await streams.read("q", "s", { count: 2 })).map(({ fields }) => fields["n"])).toEqual(["1", "2"]);
@@ -133,7 +133,7 @@ describe("reading", () => {
     expect((await streams.newest("q", "s"))?.fields["n"]).toBe("5");
   });
 
-  it.each([-1, 1.5, READ_COUNT_MAX + 1, Number.NaN])("refuses the count %s", async (count) => {
+  it.each([-1, 1.5, READ_COUNT_MAX + 1, Number.NaN])("rejects the count %s", async (count) => {
     const { streams } = setup();
     await expect(streams.read("q", "s", { count })).rejects.toMatchObject({ code: "invalid_option" });
   });
@@ -144,12 +144,12 @@ describe("reading", () => {
     ["2025-01-01" as never, NOW],
     [NOW, Number.POSITIVE_INFINITY],
     [-1, NOW],
-  ])("refuses the window from %s to %s", async (from, to) => {
+  ])("rejects the window from %s to %s", async (from, to) => {
     const { streams } = setup();
     await expect(streams.readWindow("q", "s", { from, to })).rejects.toMatchObject({ code: "invalid_window" });
   });
 
-  it("takes a window of one instant", async () => {
+  it("accepts a window of a single timestamp", async () => {
     const { streams, append } = setup();
     await append({ n: "1" });
     expect(await streams.readWindow("q", "s", { from: NOW, to: new Date(NOW) })).toHaveLength(1);
@@ -157,7 +157,7 @@ describe("reading", () => {
 });
 
 describe("removing", () => {
-  it("takes the stream with its mark of what was archived", async () => {
+  it("deletes the stream and its archive position", async () => {
     const { streams, append, mint, isEmpty } = setup();
     await append({});
     await streams.putArchived("q", "s", mint("EVT"));
@@ -166,13 +166,13 @@ describe("removing", () => {
     expect(await isEmpty()).toEqual([]);
   });
 
-  it("refuses to note an id that is no record's as archived", async () => {
+  it("rejects an archive position that is not a record ID", async () => {
     const { streams, mint, isEmpty } = setup();
     await expect(streams.putArchived("q", "s", mint("JOB"))).rejects.toMatchObject({ code: "kind" });
     expect(await isEmpty()).toEqual([]);
   });
 
-  it.each([-1, 0.5])("refuses to trim to a length of %s", async (maxLength) => {
+  it.each([-1, 0.5])("rejects to trim to a length of %s", async (maxLength) => {
     const { streams } = setup();
     await expect(streams.trim("q", "s", { maxLength })).rejects.toMatchObject({ code: "invalid_option" });
   });

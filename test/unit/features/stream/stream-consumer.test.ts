@@ -27,8 +27,8 @@ function names(count: number): string[] {
   return Array.from({ length: count }, (_, at) => String(at));
 }
 
-describe("a consumer of a stream", () => {
-  it("handles what is there and what comes, in order, and settles it", async () => {
+describe("a stream consumer", () => {
+  it("handles and acknowledges existing and new records in order", async () => {
     const world = new StreamWorld();
     const { notes, handler } = noting();
     await world.append("a", "b", "c");
@@ -41,7 +41,7 @@ describe("a consumer of a stream", () => {
     await consumer.close();
   });
 
-  it("gives the handler the record, how often it was given, and who it is for", async () => {
+  it("passes the handler the record, its delivery count and the consumer's identity", async () => {
     const world = new StreamWorld();
     const seen: unknown[] = [];
     const [id = ""] = await world.append("a");
@@ -57,7 +57,7 @@ describe("a consumer of a stream", () => {
     await consumer.close();
   });
 
-  it("begins a new group at the end when it is told so, and an existing one where it was", async () => {
+  it("starts a new group at the end on request, and an existing one at its position", async () => {
     const world = new StreamWorld();
     const { notes, handler } = noting();
     await world.append("old");
@@ -73,7 +73,7 @@ describe("a consumer of a stream", () => {
     await second.close();
   });
 
-  it("tries a failed record again by itself after its backoff, while the others go on", async () => {
+  it("retries a failed record after its backoff while others continue", async () => {
     const world = new StreamWorld();
     const { notes, handler } = noting((note) => note === "b#1" || note === "b#2");
     const failures: unknown[] = [];
@@ -96,7 +96,7 @@ describe("a consumer of a stream", () => {
     await consumer.close();
   });
 
-  it("holds a record for a backoff that is longer than others wait before they take over", async () => {
+  it("keeps a record during a backoff that is longer than the takeover time", async () => {
     const world = new StreamWorld();
     const { notes, handler } = noting((note) => note.endsWith("#1"));
     const other = noting();
@@ -110,7 +110,7 @@ describe("a consumer of a stream", () => {
     await peer.close();
   });
 
-  it("sets a record aside after its last delivery, with what was wrong, and goes on with the rest", async () => {
+  it("dead-letters a record with its error after its last delivery, and continues", async () => {
     const world = new StreamWorld();
     const { notes, handler } = noting((note) => note.startsWith("poison"));
     const outcomes: unknown[] = [];
@@ -133,7 +133,7 @@ describe("a consumer of a stream", () => {
     await consumer.close();
   });
 
-  it("sets every tenth of two hundred aside that is never settled, and the others are done", async () => {
+  it("dead-letters every tenth of two hundred records that always fails, and completes the others", async () => {
     const world = new StreamWorld();
     const done = new Set<string>();
     const { handler } = noting((note) => Number(note.split("#")[0]) % 10 === 0);
@@ -147,7 +147,7 @@ describe("a consumer of a stream", () => {
     await consumer.close();
   });
 
-  it("sets aside without a further run what was given too often to consumers that died of it", async () => {
+  it("dead-letters a record without running it again if it crashed too many consumers", async () => {
     const world = new StreamWorld();
     await world.append("deadly");
     for (let life = 0; life < 3; life++) {
@@ -167,7 +167,7 @@ describe("a consumer of a stream", () => {
     await consumer.close();
   });
 
-  it("never sets aside where it is told so, and never above the bound of the dead stream", async () => {
+  it("does not dead-letter if disabled, and keeps the dead stream within its limit", async () => {
     const world = new StreamWorld();
     const { notes, handler } = noting(() => true);
     await world.append("a");
@@ -185,8 +185,8 @@ describe("a consumer of a stream", () => {
   });
 });
 
-describe("what an earlier consumer left", () => {
-  it("comes first to one of the same name, in order, before anything newer", async () => {
+describe("an earlier consumer's pending records", () => {
+  it("go first, in order, to a consumer with the same name", async () => {
     const world = new StreamWorld();
     const engine = world.otherEngine();
     await world.append("a", "b", "c");
@@ -202,7 +202,7 @@ describe("what an earlier consumer left", () => {
     await consumer.close();
   });
 
-  it("ends also when its records fail again, and when they were trimmed away", async () => {
+  it("are finished even if they fail again or were trimmed", async () => {
     const world = new StreamWorld();
     const engine = world.otherEngine();
     await world.append(...names(250));
@@ -226,7 +226,7 @@ describe("what an earlier consumer left", () => {
     await consumer.close();
   });
 
-  it("is taken over by another once it was silent for long, and not before", async () => {
+  it("are taken over by another consumer only after the idle time", async () => {
     const world = new StreamWorld();
     const engine = world.otherEngine();
     await world.append("a", "b");
@@ -242,7 +242,7 @@ describe("what an earlier consumer left", () => {
     await consumer.close();
   });
 
-  it("is found behind a thousand records that others hold and renew", async () => {
+  it("are found behind a thousand records that others hold and renew", async () => {
     const world = new StreamWorld();
     const busy = world.consumer(hanging, { prefetch: 1000, concurrency: 900 }, world.otherEngine());
     await world.append(...names(1900));
@@ -263,8 +263,8 @@ describe("what an earlier consumer left", () => {
   });
 });
 
-describe("a record in hand", () => {
-  it("stays with a consumer that lives, however long its handler takes", async () => {
+describe("a record in flight", () => {
+  it("stays with a live consumer, however long its handler takes", async () => {
     const world = new StreamWorld();
     const peer = noting();
     let end: () => void = () => {};
@@ -283,7 +283,7 @@ describe("a record in hand", () => {
     await other.close();
   });
 
-  it("is given up by one that was cut off for too long, whose handler is told", async () => {
+  it("is abandoned after a long disconnect, and its handler is aborted", async () => {
     const world = new StreamWorld();
     const engine = world.otherEngine();
     const reasons: unknown[] = [];
@@ -313,7 +313,7 @@ describe("a record in hand", () => {
     await peer.close();
   });
 
-  it("is one of few: no more are read than there is room for", async () => {
+  it("counts towards the prefetch limit", async () => {
     const world = new StreamWorld();
     const ends: (() => void)[] = [];
     await world.append(...names(500));
@@ -333,7 +333,7 @@ describe("a record in hand", () => {
     await consumer.close();
   });
 
-  it("leaves room for others while it waits for its next attempt", async () => {
+  it("frees its slot while it waits for a retry", async () => {
     const world = new StreamWorld();
     const { notes, handler } = noting((note) => note.startsWith("bad"));
     await world.append(...names(50).map((n) => `bad${n}`), "good");
@@ -345,7 +345,7 @@ describe("a record in hand", () => {
 });
 
 describe("closing", () => {
-  it("lets the running handler finish, and gives the others back as if they had never been given", async () => {
+  it("finishes the running handler, and releases other records without counting a delivery", async () => {
     const world = new StreamWorld();
     let end: () => void = () => {};
     await world.append("a", "b", "c");
@@ -362,7 +362,7 @@ describe("closing", () => {
     await next.close();
   });
 
-  it("aborts a handler that outlives the time, and the record costs a delivery and goes on elsewhere at once", async () => {
+  it("aborts a handler at the deadline, counts the delivery, and releases the record at once", async () => {
     const world = new StreamWorld();
     const reasons: unknown[] = [];
     await world.append("a");
@@ -382,7 +382,7 @@ describe("closing", () => {
     await next.close();
   });
 
-  it("leaves no consumer behind that holds nothing", async () => {
+  it("deletes a consumer that holds no records", async () => {
     const world = new StreamWorld();
     await world.append("a");
     const consumer = world.consumer(noting().handler);
@@ -392,7 +392,7 @@ describe("closing", () => {
     expect(group?.slice(2, 6)).toEqual(["consumers", 0, "pending", 0]);
   });
 
-  it("ends in its time while the server is away, and a second call is the same", async () => {
+  it("meets its deadline during an outage, and can be called twice", async () => {
     const world = new StreamWorld();
     await world.append("a");
     const consumer = world.consumer(hanging);
@@ -420,8 +420,8 @@ describe("closing", () => {
   });
 });
 
-describe("trouble", () => {
-  it("asks the server for nothing while nothing comes, but what others may have left", async () => {
+describe("failures", () => {
+  it("an idle consumer sends only takeover checks", async () => {
     const world = new StreamWorld();
     const consumer = world.consumer(noting().handler);
     await world.advance(0);
@@ -434,7 +434,7 @@ describe("trouble", () => {
     await consumer.close();
   });
 
-  it("goes on after an outage with what came meanwhile", async () => {
+  it("records added during an outage are handled afterwards", async () => {
     const world = new StreamWorld();
     const { notes, handler } = noting();
     const consumer = world.consumer(handler);
@@ -450,7 +450,7 @@ describe("trouble", () => {
     await consumer.close();
   });
 
-  it("makes a group that was deleted anew and reads all that the new stream holds, without a hot loop", async () => {
+  it("a deleted group is recreated and reads the new stream, without a busy loop", async () => {
     const world = new StreamWorld();
     const { notes, handler } = noting();
     await world.append("a");
@@ -466,7 +466,7 @@ describe("trouble", () => {
     await consumer.close();
   });
 
-  it("tells what will not pass, rests longer and longer, and heals when it has passed", async () => {
+  it("a permanent error is reported and retried with backoff until it clears", async () => {
     const world = new StreamWorld();
     const errors: unknown[] = [];
     await world.run("SET", KEY, "text");
@@ -484,7 +484,7 @@ describe("trouble", () => {
     await consumer.close();
   });
 
-  it("settles what was handled while the server was away, once it is back", async () => {
+  it("records handled during an outage are acknowledged afterwards", async () => {
     const world = new StreamWorld();
     let end: () => void = () => {};
     await world.append("a");
@@ -502,7 +502,7 @@ describe("trouble", () => {
 });
 
 describe("groups", () => {
-  it("each get every record, and each tries again alone what failed there", async () => {
+  it("each receive every record, and retry their own failures independently", async () => {
     const world = new StreamWorld();
     const [mailer, biller] = [noting((note) => note === "b#1"), noting()];
     const consumers = [
@@ -517,7 +517,7 @@ describe("groups", () => {
     for (const consumer of consumers) await consumer.close();
   });
 
-  it("share their records among their consumers, each to one", async () => {
+  it("deliver each record to one of their consumers", async () => {
     const world = new StreamWorld();
     const [one, other] = [noting(), noting()];
     const consumers = [world.consumer(one.handler), world.consumer(other.handler, {}, world.otherEngine())];
@@ -551,7 +551,7 @@ describe("bad input", () => {
     [{ backoff: "soon" }, "invalid_option"],
     [{ logger: {} }, "invalid_option"],
     [{ blockMs: 5 }, "unknown_option"],
-  ])("is refused before anything is sent: %j", async (options, code) => {
+  ])("is rejected before anything is sent: %j", async (options, code) => {
     const world = new StreamWorld();
     expect(() => world.consumer(hanging, options as Partial<StreamConsumerOptions>)).toThrow(
       expect.objectContaining({ code }),
@@ -560,7 +560,7 @@ describe("bad input", () => {
     expect(world.engine.commands).toEqual([]);
   });
 
-  it("is refused in place of a handler, a stream and a listener", () => {
+  it("is rejected as a handler, a stream or a listener", () => {
     const world = new StreamWorld();
     expect(() => world.consumer("no" as never)).toThrow(expect.objectContaining({ code: "invalid_handler" }));
     const lease = { engine: world.engine, release: () => Promise.resolve() };
@@ -579,10 +579,10 @@ describe("bad input", () => {
   });
 });
 
-describe("a host whose clock is set back by an hour", () => {
+describe("a client whose clock is set back by an hour", () => {
   const HOUR_MS = 3_600_000;
 
-  it("tries a failed record again all the same", async () => {
+  it("still retries a failed record", async () => {
     const world = new StreamWorld();
     const skew = { ms: 0 };
     const { notes, handler } = noting((note) => note === "a#1");
@@ -595,7 +595,7 @@ describe("a host whose clock is set back by an hour", () => {
     await consumer.close();
   });
 
-  it("goes on renewing what it has in hand", async () => {
+  it("keeps renewing its records", async () => {
     const world = new StreamWorld();
     const skew = { ms: 0 };
     await world.append("a");
@@ -609,7 +609,7 @@ describe("a host whose clock is set back by an hour", () => {
     await Promise.all([consumer.close({ timeout: 0 }), peer.close(), world.advance(10_000)]);
   });
 
-  it("takes over what a peer has left", async () => {
+  it("takes over a peer's abandoned records", async () => {
     const world = new StreamWorld();
     const skew = { ms: 0 };
     const { notes, handler } = noting();

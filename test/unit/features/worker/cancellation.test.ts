@@ -39,7 +39,7 @@ function setup(handler: (context: Context, world: WorkerWorld) => unknown, optio
 }
 
 describe("a cancelled job", () => {
-  test("that runs is told to stop at once, and is dead with the reason and not tried again", async () => {
+  test("is aborted at once if running, and dies with the reason and no retry", async () => {
     const { world, reasons, failures, cancel, row } = setup(({ signal }) => obey(signal));
     const [id = ""] = await world.add({ opts: { attempts: 10 } });
     await world.advance(100);
@@ -55,7 +55,7 @@ describe("a cancelled job", () => {
     await world.closeAll();
   });
 
-  test("is told within one renewal where no message comes through", async () => {
+  test("is aborted within one lease renewal if the message is lost", async () => {
     const { world, reasons, failures, cancel } = setup(({ signal }) => obey(signal));
     world.engine.losesMessages = true;
     const [id = ""] = await world.add();
@@ -68,7 +68,7 @@ describe("a cancelled job", () => {
     await world.closeAll();
   });
 
-  test("is dead also when its handler throws something of its own, or asks for another run", async () => {
+  test("dies even if its handler throws its own error or snoozes", async () => {
     for (const thrown of [() => new Error("cleaned up"), () => new UnrecoverableError("no"), () => undefined]) {
       const { world, cancel, row } = setup(({ signal }) => obey(signal, thrown));
       const [id = ""] = await world.add();
@@ -80,7 +80,7 @@ describe("a cancelled job", () => {
     }
   });
 
-  test("is completed by a handler that returns all the same", async () => {
+  test("completes if its handler returns anyway", async () => {
     const { world, cancel } = setup(async (_context, { pause }) => await pause.call(world, 500));
     const [id = ""] = await world.add();
     await world.advance(100);
@@ -90,7 +90,7 @@ describe("a cancelled job", () => {
     await world.closeAll();
   });
 
-  test("frees the slot of a handler that ignores it after the grace, and says so", async () => {
+  test("frees the slot of a handler that ignores it after stopGrace, and reports that", async () => {
     let begun = 0;
     const { world, worker, stuck, cancel, row } = setup(() => {
       begun += 1;
@@ -111,7 +111,7 @@ describe("a cancelled job", () => {
     expect(await world.violations()).toEqual([]);
   });
 
-  test("has the grace that the worker gives, of which 0 is none", async () => {
+  test("uses the worker's stopGrace, where 0 means none", async () => {
     const { world, stuck, cancel } = setup(() => new Promise(() => {}), { stopGrace: 0 });
     const [id = ""] = await world.add();
     await world.advance(100);
@@ -121,7 +121,7 @@ describe("a cancelled job", () => {
     await world.closeAll();
   });
 
-  test("does not begin when it is still in the buffer", async () => {
+  test("does not start if it is still prefetched", async () => {
     let begun = 0;
     const { world, cancel, row } = setup(async (_context, { ports }) => {
       begun += 1;
@@ -138,7 +138,7 @@ describe("a cancelled job", () => {
     await world.closeAll();
   });
 
-  test("is dead, and not given back, when its worker closes before its handler has ended", async () => {
+  test("dies instead of being requeued if its worker closes before the handler ends", async () => {
     const { world, worker, cancel, row } = setup(() => new Promise(() => {}));
     const [id = ""] = await world.add();
     await world.advance(100);
@@ -149,7 +149,7 @@ describe("a cancelled job", () => {
     expect(await row(id)).toMatchObject({ state: "dead", last_error: "no reason was given", cancel: "" });
   });
 
-  test("that waits is removed, and a later claim of its id knows nothing of it", async () => {
+  test("is removed if waiting, and a later job with its ID is not cancelled", async () => {
     const { world, reasons, cancel } = setup(({ signal }) => obey(signal));
     const [first = "", second = ""] = await world.addMany(2);
     await world.advance(100);
@@ -163,8 +163,8 @@ describe("a cancelled job", () => {
   });
 });
 
-describe("time limits by name", () => {
-  test("hold for jobs of that name, before that of the worker and behind that of the job", async () => {
+describe("timeouts by job name", () => {
+  test("override the worker's timeout, and are overridden by the job's", async () => {
     const world = new WorkerWorld();
     const ended: [string, number][] = [];
     world.worker(
@@ -190,7 +190,7 @@ describe("time limits by name", () => {
     await world.closeAll();
   });
 
-  test("are refused when they are none, and so is a grace beyond an hour", () => {
+  test("are rejected if invalid, as is a stopGrace above an hour", () => {
     const world = new WorkerWorld();
     const refused = (options: object) => {
       try {

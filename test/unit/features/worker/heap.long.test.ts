@@ -22,7 +22,7 @@ function heapBytes(): number {
   return process.memoryUsage().heapUsed;
 }
 
-test("a million jobs that do nothing leave the heap of their process as it was", async () => {
+test("a million empty jobs do not grow the heap", async () => {
   const engine = new EmbeddedEngine({ ports: nodePorts() });
   const lease = { engine, release: () => Promise.resolve() };
   const queue = new QueueCore("q", lease);

@@ -34,7 +34,7 @@ function setup() {
 }
 
 describe("an idle worker", () => {
-  test("sends one act a beat, a turn and a sweep by turns, whatever is scheduled", async () => {
+  test("sends one command per heartbeat, alternating claim and sweep, whatever is scheduled", async () => {
     const { world, run } = setup();
     await world.add(...Array.from({ length: 200 }, (_, at) => ({ dueInMs: 3_600_000 + at })));
     world.worker(run);
@@ -51,7 +51,7 @@ describe("an idle worker", () => {
     await world.closeAll();
   });
 
-  test("sends no more while the server takes its time to answer", async () => {
+  test("sends no extra commands while the server is slow to reply", async () => {
     const { world, run } = setup();
     world.engine.latencyMs = 40;
     world.worker(run);
@@ -62,7 +62,7 @@ describe("an idle worker", () => {
     await world.closeAll();
   });
 
-  test("with free slots beside a long handler sends one act a beat too, but for the renewals", async () => {
+  test("with free slots beside a long handler sends one command per heartbeat, plus renewals", async () => {
     const { world } = setup();
     world.worker(() => world.pause(3_600_000), { concurrency: 2 });
     await world.add();
@@ -74,21 +74,24 @@ describe("an idle worker", () => {
     await world.closeAll();
   });
 
-  test.each(["TURN", "SWEEP"] as const)("finds a job that woke nobody by the %s of the next beat", async (verb) => {
-    const { world, startedAt, run, freeId, untilJustBefore } = setup();
-    world.worker(run);
-    const id = await freeId();
-    await world.advance(5000);
-    await untilJustBefore(verb);
-    expect(startedAt).toEqual([]);
-    await world.jobs.enqueue(QUEUE, id, "{}");
-    await world.advance(10);
-    expect(startedAt).toHaveLength(1);
-    expect(world.engine.sent(verb).at(-1)?.at).toBeGreaterThanOrEqual(world.ports.clock.now() - 10);
-    await world.closeAll();
-  });
+  test.each(["TURN", "SWEEP"] as const)(
+    "finds a job without a wake-up signal by the %s of the next heartbeat",
+    async (verb) => {
+      const { world, startedAt, run, freeId, untilJustBefore } = setup();
+      world.worker(run);
+      const id = await freeId();
+      await world.advance(5000);
+      await untilJustBefore(verb);
+      expect(startedAt).toEqual([]);
+      await world.jobs.enqueue(QUEUE, id, "{}");
+      await world.advance(10);
+      expect(startedAt).toHaveLength(1);
+      expect(world.engine.sent(verb).at(-1)?.at).toBeGreaterThanOrEqual(world.ports.clock.now() - 10);
+      await world.closeAll();
+    },
+  );
 
-  test("finds it by a sweep also when no token ever reaches it", async () => {
+  test("finds a job by a sweep even if no signal ever arrives", async () => {
     const { world, startedAt, run, freeId, untilJustBefore } = setup();
     world.worker(run);
     const id = await freeId();
@@ -101,7 +104,7 @@ describe("an idle worker", () => {
     await world.closeAll();
   });
 
-  test("takes over the schedule within a beat of the due time when the one that kept it has died", async () => {
+  test("promotes a due job within a heartbeat if the worker with the schedule timer died", async () => {
     for (const verb of ["TURN", "SWEEP"] as const) {
       const { world, run, startedAt, untilJustBefore } = setup();
       const keeperEngine = world.otherEngine();
@@ -121,7 +124,7 @@ describe("an idle worker", () => {
     }
   });
 
-  test("takes back a lapsed lease within two beats", async () => {
+  test("recovers an expired lease within two heartbeats", async () => {
     const { world, run, startedAt } = setup();
     world.worker(run);
     await world.advance(5000);
@@ -137,7 +140,7 @@ describe("an idle worker", () => {
     await world.closeAll();
   });
 
-  test("asks by a turn when its sweep fails, and says once a minute that it does", async () => {
+  test("falls back to TURN if its sweep fails, and logs that once a minute", async () => {
     const { world, startedAt, run, freeId } = setup();
     const worker = world.worker(run);
     const id = await freeId();
@@ -156,7 +159,7 @@ describe("an idle worker", () => {
     await world.closeAll();
   });
 
-  test("is listed among the workers at every moment, and is no silent one to whoever asks why a job waits", async () => {
+  test("is always listed among the workers, and explain does not call it silent", async () => {
     const { world, run } = setup();
     const source = { engine: world.engine.store, keys: new QueueKeys(QUEUE) };
     const [id = ""] = await world.add({ dueInMs: 3_600_000 });
@@ -171,7 +174,7 @@ describe("an idle worker", () => {
   });
 });
 
-describe("an idle worker that wake tokens reach", () => {
+describe("an idle worker that receives wake-up signals", () => {
   async function idleWorker(options = {}) {
     const parts = setup();
     const { world } = parts;
@@ -251,7 +254,7 @@ describe("an idle worker that wake tokens reach", () => {
     await world.closeAll();
   });
 
-  test("polls every heartbeat again when tokens stop reaching it", async () => {
+  test("polls every heartbeat again when signals stop arriving", async () => {
     const { world, callsPerMinute } = await idleWorker();
     world.engine.isWakeConnected = false;
     expect(await callsPerMinute()).toBeGreaterThanOrEqual(59);
@@ -260,7 +263,7 @@ describe("an idle worker that wake tokens reach", () => {
 });
 
 describe("a worker that is not idle", () => {
-  test("sweeps every second beat, with all slots taken and with a thousand turns a second", async () => {
+  test("sweeps every second heartbeat, with all slots busy and at a thousand TURNs a second", async () => {
     const { world } = setup();
     world.engine.latencyMs = 1;
     world.worker(() => world.pause(3_600_000));
@@ -279,7 +282,7 @@ describe("a worker that is not idle", () => {
     await world.closeAll();
   });
 
-  test("sweeps while it is paused, and does not ask", async () => {
+  test("sweeps but does not claim while paused", async () => {
     const { world, run } = setup();
     const worker = world.worker(run);
     await world.advance(3000);
@@ -295,8 +298,8 @@ describe("a worker that is not idle", () => {
   });
 });
 
-describe("jobs that did not begin in time", () => {
-  test("end by the sweeps of a worker that takes none, which says how many", async () => {
+describe("expired jobs", () => {
+  test("are killed and counted by the sweeps of a worker that claims nothing", async () => {
     const { world, run, freeId } = setup();
     const worker = world.worker(run);
     await worker.pause();
@@ -311,7 +314,7 @@ describe("jobs that did not begin in time", () => {
 });
 
 describe("the health of an idle worker", () => {
-  test("counts an answered sweep, so no beat passes without an answer", async () => {
+  test("counts a sweep's reply, so that every heartbeat has one", async () => {
     const { world, run } = setup();
     const worker = world.worker(run);
     await world.advance(5000);
@@ -325,7 +328,7 @@ describe("the health of an idle worker", () => {
     await world.closeAll();
   });
 
-  test("does not let sweeps speak for turns that are refused, or that get no answer", async () => {
+  test("does not let sweeps hide rejected or unanswered claims", async () => {
     for (const fault of [{ error: broken(), when: "before" } as const, "never" as const]) {
       const { world, run } = setup();
       const worker = world.worker(run);

@@ -18,8 +18,8 @@ function setup() {
   };
 }
 
-describe("the presence of a worker", () => {
-  test("is told with the turn of every second beat, by no act of its own", async () => {
+describe("a worker's registration", () => {
+  test("is sent with every second heartbeat's TURN, without its own command", async () => {
     const { world, told, workers } = setup();
     const worker = world.worker(async () => {}, { concurrency: 3 });
     await world.advance(10_500);
@@ -43,7 +43,7 @@ describe("the presence of a worker", () => {
     await world.closeAll();
   });
 
-  test("costs a busy queue one telling a beat, however many turns there are", async () => {
+  test("is sent once per heartbeat on a busy queue, however many TURNs there are", async () => {
     const { world, told } = setup();
     world.engine.latencyMs = 1;
     world.worker(() => {}, { concurrency: 10 });
@@ -56,7 +56,7 @@ describe("the presence of a worker", () => {
     await world.closeAll();
   });
 
-  test("is told every five beats while all slots are taken", async () => {
+  test("is sent every five heartbeats while all slots are busy", async () => {
     const { world, told, workers } = setup();
     await world.add();
     world.worker(() => world.pause(60_000));
@@ -67,7 +67,7 @@ describe("the presence of a worker", () => {
     await world.closeAll();
   });
 
-  test("ends with a pause and with the close, and begins again with the resume", async () => {
+  test("ends on pause and close, and restarts on resume", async () => {
     const { world, workers } = setup();
     const worker = world.worker(async () => {});
     await world.advance(100);
@@ -83,7 +83,7 @@ describe("the presence of a worker", () => {
     expect(await world.engine.store.command(["EXISTS", `emq:{${QUEUE}}:workers`])).toBe(0);
   });
 
-  test("is told again when the turn that told it failed", async () => {
+  test("is resent if its TURN failed", async () => {
     const { world, workers } = setup();
     world.worker(async () => {});
     world.engine.goDown();
@@ -97,7 +97,7 @@ describe("the presence of a worker", () => {
 });
 
 describe("explain, with workers", () => {
-  test("says that nobody was ever heard of, then for how long nobody asked", async () => {
+  test("reports that no worker was ever seen, and later how long none has polled", async () => {
     const { world, explain } = setup();
     const [id = ""] = await world.add({ dueInMs: 3_600_000 });
     expect((await explain(id)).reasons).toContainEqual({ kind: "no-worker", silentMs: undefined });
@@ -116,7 +116,7 @@ describe("explain, with workers", () => {
     await world.closeAll();
   });
 
-  test("says who holds an active job and for how long, and what waits behind busy workers", async () => {
+  test("reports an active job's worker and duration, and jobs waiting behind busy workers", async () => {
     const { world, explain } = setup();
     const [held = "", next = "", last = ""] = await world.addMany(3);
     const worker = world.worker(() => world.pause(60_000), { lookAhead: 0 });
@@ -132,7 +132,7 @@ describe("explain, with workers", () => {
     await world.closeAll();
   });
 
-  test("says that the lease ran out, and that nobody is there to take it back", async () => {
+  test("reports an expired lease with no worker to recover it", async () => {
     const { world, explain } = setup();
     const [id = ""] = await world.add();
     const worker = world.worker(() => world.pause(600_000));

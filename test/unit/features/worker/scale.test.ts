@@ -21,7 +21,7 @@ function busiestWindow(acts: readonly { readonly at: number }[], windowMs: numbe
 }
 
 describe("a thousand queues in one process", () => {
-  test("take three timers and one act a beat each, and do not send in step", async () => {
+  test("use three timers and one command per heartbeat each, at staggered times", async () => {
     const world = new WorkerWorld();
     const timersBefore = world.ports.clock.timerCount;
     for (let at = 0; at < THOUSAND; at++) {
@@ -44,7 +44,7 @@ describe("a thousand queues in one process", () => {
 });
 
 describe("a thousand idle workers of one queue", () => {
-  test("do not herd: a job wakes one of them, and that one settles and looks once more", async () => {
+  test("do not stampede: a job wakes one, which acknowledges it and claims once more", async () => {
     const world = new WorkerWorld();
     let runs = 0;
     for (let at = 0; at < THOUSAND; at++) world.worker(() => void runs++, { beat: "60s" });

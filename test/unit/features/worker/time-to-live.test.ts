@@ -21,7 +21,7 @@ function setup() {
   return { world, add };
 }
 
-test("a job that has waited too long for a slot does not run, and one that began in time does", async () => {
+test("a job that waited too long for a slot does not run, and one that started in time does", async () => {
   const { world, add } = setup();
   const ran: string[] = [];
   world.worker(async (job) => {
@@ -43,7 +43,7 @@ test("a job that has waited too long for a slot does not run, and one that began
   await world.closeAll();
 });
 
-test("jobs expire in silence, in slices, while a worker takes none of them", async () => {
+test("jobs expire in slices while the worker claims none of them", async () => {
   const { world, add } = setup();
   await world.jobs.pause(QUEUE);
   world.worker(() => {});
@@ -57,7 +57,7 @@ test("jobs expire in silence, in slices, while a worker takes none of them", asy
   await world.closeAll();
 });
 
-test("a job that failed, lapsed or was given back does not expire, since it had begun", async () => {
+test("a job that has started does not expire after a failure, stall or requeue", async () => {
   const { world, add } = setup();
   let runs = 0;
   world.worker(

@@ -25,8 +25,8 @@ const FACTS: HealthFacts = {
 
 const AWAY = new EchoMQError("disconnected", "connect ECONNREFUSED");
 
-describe("a judgement", () => {
-  it("of a worker that is answered is that it consumes", () => {
+describe("the health verdict", () => {
+  it("is consuming for a worker that gets replies", () => {
     expect(judgeHealth(FACTS)).toMatchObject({
       isConsuming: true,
       reason: undefined,
@@ -69,11 +69,11 @@ describe("a judgement", () => {
     expect(judgeHealth({ ...FACTS, ...facts })).toMatchObject({ isConsuming: false, reason, reasonText });
   });
 
-  it("takes a worker whose slots are all busy for one that consumes, however long ago it asked", () => {
+  it("is consuming for a worker whose slots are all busy, however long ago it polled", () => {
     expect(judgeHealth({ ...FACTS, running: 4, lastAnsweredAt: 20_000 }).isConsuming).toBe(true);
   });
 
-  it("asks for a restart where it helps, and never because the server is away", () => {
+  it("asks for a restart only where it helps, never for an unreachable server", () => {
     const needs = (facts: Partial<HealthFacts>) => judgeHealth({ ...FACTS, ...facts }).needsRestart;
     expect(needs({ engine: "down", isFailing: true, lastError: AWAY, lastAnsweredAt: 20_000 })).toBe(false);
     expect(needs({ isFailing: true, lastError: AWAY, lastAnsweredAt: 20_000 })).toBe(false);
@@ -87,7 +87,7 @@ describe("a judgement", () => {
 });
 
 describe("the health of a worker", () => {
-  test("tells the text with which the server refuses its turns, and that it is over", async () => {
+  test("reports the server's error while claims are rejected, and the recovery", async () => {
     const world = new WorkerWorld();
     const worker = world.worker(async () => {});
     await world.advance(1500);
@@ -107,7 +107,7 @@ describe("the health of a worker", () => {
     await world.closeAll();
   });
 
-  test("tells why there is no connection, although an idle worker sends nothing that could fail", async () => {
+  test("reports why it is disconnected, even when idle", async () => {
     const world = new WorkerWorld();
     const worker = world.worker(async () => {});
     await world.advance(1500);
@@ -124,7 +124,7 @@ describe("the health of a worker", () => {
     await world.closeAll();
   });
 
-  test("tells why the server will never serve it", async () => {
+  test("reports a permanent connection error", async () => {
     const world = new WorkerWorld();
     const worker = world.worker(async () => {});
     await world.advance(1500);
@@ -142,7 +142,7 @@ describe("the health of a worker", () => {
     await world.closeAll();
   });
 
-  test("follows an outage, and a pause is no outage", async () => {
+  test("reflects an outage, and does not treat a pause as one", async () => {
     const world = new WorkerWorld();
     const worker = world.worker(async () => {});
     expect(worker.health()).toMatchObject({ reason: "starting", isConsuming: false });

@@ -24,7 +24,7 @@ function thrownBy(action: () => unknown): unknown {
   return undefined;
 }
 
-describe("a worker at construction", () => {
+describe("the Worker constructor", () => {
   const bad: readonly (readonly [string, WorkerOptions, string])[] = [
     ["concurrency 0", { concurrency: 0 }, "invalid_option"],
     ["concurrency 1.5", { concurrency: 1.5 }, "invalid_option"],
@@ -54,7 +54,7 @@ describe("a worker at construction", () => {
     ["an option of another queue", { lockDuration: 5 } as WorkerOptions, "unknown_option"],
   ];
 
-  test.each(bad)("refuses %s, and sends nothing", async (_name, options, code) => {
+  test.each(bad)("rejects %s, and sends nothing", async (_name, options, code) => {
     const world = setup();
     expect(thrownBy(() => world.worker(() => {}, options))).toMatchObject({ code });
     await world.advance(5000);
@@ -62,7 +62,7 @@ describe("a worker at construction", () => {
     expect(world.ports.clock.timerCount).toBe(0);
   });
 
-  test("names the nearest option, and the word for one of another queue", () => {
+  test("suggests the nearest option, and the equivalent of another library's", () => {
     const world = setup();
     const misspelt = thrownBy(() => world.worker(() => {}, { concurency: 5 } as WorkerOptions)) as Error;
     expect(misspelt.message).toContain("did you mean concurrency?");
@@ -71,20 +71,20 @@ describe("a worker at construction", () => {
   });
 
   test.each([undefined, null, "send", {}, 7])(
-    "refuses a handler that is neither a function nor has one: %s",
+    "rejects a handler that is not a function or an object of functions: %s",
     (handler) => {
       const world = setup();
       expect(thrownBy(() => world.worker(handler as never))).toMatchObject({ code: "invalid_handler" });
     },
   );
 
-  test.each(["", "emq", "a{b", "a\u0000b", "x".repeat(257)])("refuses the queue name %j", (name) => {
+  test.each(["", "emq", "a{b", "a\u0000b", "x".repeat(257)])("rejects the queue name %j", (name) => {
     const world = setup();
     const lease = { engine: world.engine, release: async () => {} };
     expect(thrownBy(() => new WorkerCore(name, () => {}, lease))).toMatchObject({ code: "invalid_queue" });
   });
 
-  test("has an id that no other worker of the process has", () => {
+  test("gives each worker in a process a unique ID", () => {
     const world = setup();
     const ids = [1, 2, 3].map(() => world.worker(() => {}, { autorun: false }).id);
     expect(new Set(ids).size).toBe(3);
@@ -93,7 +93,7 @@ describe("a worker at construction", () => {
 });
 
 describe("a worker", () => {
-  test("runs what waits, in order, and settles it", async () => {
+  test("runs waiting jobs in order and acknowledges them", async () => {
     const world = setup();
     await world.addMany(3);
     const seen: unknown[] = [];
@@ -139,7 +139,7 @@ describe("a worker", () => {
     await world.closeAll();
   });
 
-  test("starts a second job beside one that runs for long", async () => {
+  test("starts a second job beside a long-running one", async () => {
     const world = setup();
     const startedAt: number[] = [];
     world.worker(
@@ -157,7 +157,7 @@ describe("a worker", () => {
     await world.closeAll();
   });
 
-  test("takes up a changed concurrency at once", async () => {
+  test("applies a changed concurrency at once", async () => {
     const world = setup();
     let running = 0;
     const worker = world.worker(async () => {
@@ -190,7 +190,7 @@ describe("a worker", () => {
     await world.closeAll();
   });
 
-  test("starts each job of many in the very millisecond in which it falls due, whatever lies between two", async () => {
+  test("starts each of many jobs in the millisecond that it is due", async () => {
     const world = setup();
     const latenessMs: number[] = [];
     world.worker((job) => void latenessMs.push(world.elapsedMs - (job.data as number)), { concurrency: 100 });
@@ -207,7 +207,7 @@ describe("a worker", () => {
     await world.closeAll();
   });
 
-  test("lets one worker of many keep time for the schedule", async () => {
+  test("lets only one of many workers hold the schedule timer", async () => {
     const world = setup();
     const latenessMs: number[] = [];
     for (let index = 0; index < 6; index++) {
@@ -221,7 +221,7 @@ describe("a worker", () => {
     await world.closeAll();
   });
 
-  test("starts a job on time although the worker that kept time for it was closed meanwhile", async () => {
+  test("starts a job on time although the worker with the schedule timer closed", async () => {
     const world = setup();
     const startedAt: number[] = [];
     const keeper = world.worker(() => void startedAt.push(world.elapsedMs));
@@ -240,7 +240,7 @@ describe("a worker", () => {
     await world.closeAll();
   });
 
-  test("finds a job of a foreign producer, which wakes nobody, within a beat", async () => {
+  test("finds a job added without a wake-up signal within a heartbeat", async () => {
     const world = setup();
     const startedAt: number[] = [];
     world.worker(() => void startedAt.push(world.elapsedMs));
@@ -269,7 +269,7 @@ describe("a worker", () => {
     expect(worker.isRunning()).toBe(false);
   });
 
-  test("is closed also when its connection cannot be given back, which close tells", async () => {
+  test("closes even if releasing its connection fails, and close reports the error", async () => {
     const { engine } = setup();
     const release = () => Promise.reject(new Error("cannot be ended"));
     const worker = new WorkerCore("q", () => {}, { engine, release }, { autorun: false });
@@ -307,7 +307,7 @@ describe("a worker", () => {
     expect(world.ports.clock.timerCount).toBe(0);
   });
 
-  test("serves lanes as well as flat work", async () => {
+  test("serves jobs with and without a lane", async () => {
     const world = setup();
     await world.add({ data: 1, lane: "a" }, { data: 2, lane: "b" }, { data: 3 });
     const seen: unknown[] = [];
@@ -322,7 +322,7 @@ describe("a worker", () => {
 });
 
 describe("batching", () => {
-  test("settles and claims in one act, at most 128 of each, two at once", async () => {
+  test("acknowledges and claims in one command, at most 128 of each, with two in flight", async () => {
     const world = setup();
     world.engine.latencyMs = 3;
     let inFlight = 0;
@@ -367,7 +367,7 @@ describe("batching", () => {
     await world.closeAll();
   });
 
-  test("settles at once when no TURN is on its way, and with the next answer otherwise", async () => {
+  test("acknowledges at once if no TURN is in flight, and otherwise after the next reply", async () => {
     const world = setup();
     world.engine.latencyMs = 1;
     await world.addMany(60);
@@ -391,7 +391,7 @@ describe("batching", () => {
     await world.closeAll();
   });
 
-  test("leases ahead only after handlers have proved quick", async () => {
+  test("prefetches only after handlers have proved fast", async () => {
     const world = setup();
     world.engine.latencyMs = 1;
     await world.addMany(60);
@@ -410,7 +410,7 @@ describe("batching", () => {
     await world.closeAll();
   });
 
-  test("leases nothing ahead for slow handlers", async () => {
+  test("prefetches nothing for slow handlers", async () => {
     const world = setup();
     await world.addMany(20);
     const worker = world.worker(async () => await world.pause(50), { concurrency: 2 });
@@ -421,7 +421,7 @@ describe("batching", () => {
     await world.closeAll();
   });
 
-  test("gives back what waits behind a handler that turned slow, spending nothing", async () => {
+  test("requeues jobs prefetched behind a slow handler, without using an attempt", async () => {
     const world = setup();
     await world.addMany(30);
     const others: unknown[] = [];
@@ -439,7 +439,7 @@ describe("batching", () => {
     await world.closeAll();
   });
 
-  test("leases nothing ahead when look-ahead is switched off", async () => {
+  test("prefetches nothing when prefetch is disabled", async () => {
     const world = setup();
     await world.addMany(50);
     world.worker(() => {}, { lookAhead: 0 });
@@ -448,7 +448,7 @@ describe("batching", () => {
     await world.closeAll();
   });
 
-  test("lets microtasks run out between bursts of handlers", async () => {
+  test("lets microtasks drain between bursts of handlers", async () => {
     const world = setup();
     await world.addMany(600);
     let startedAtOnce = 0;
@@ -470,7 +470,7 @@ describe("batching", () => {
 });
 
 describe("local events", () => {
-  test("tell of each step of a job, and of running out of work", async () => {
+  test("report each step of a job, and a drained queue", async () => {
     const world = setup();
     const told: unknown[] = [];
     const worker = world.worker(
@@ -516,7 +516,7 @@ describe("local events", () => {
 });
 
 describe("pause and resume", () => {
-  test("takes no job while it is paused, and all of them afterwards", async () => {
+  test("claims no job while paused, and all of them afterwards", async () => {
     const world = setup();
     let ran = 0;
     const worker = world.worker(() => {
@@ -535,7 +535,7 @@ describe("pause and resume", () => {
     await world.closeAll();
   });
 
-  test("passes a token on that comes while it is paused", async () => {
+  test("passes on a wake-up signal that arrives while paused", async () => {
     const world = setup();
     world.engine.latencyMs = 2;
     const worker = world.worker(() => {});
@@ -551,7 +551,7 @@ describe("pause and resume", () => {
     await world.closeAll();
   });
 
-  test("waits for running handlers unless told otherwise", async () => {
+  test("waits for running handlers by default", async () => {
     const world = setup();
     const worker = world.worker(async () => await world.pause(300));
     await world.add();
@@ -578,7 +578,7 @@ describe("pause and resume", () => {
     await world.closeAll();
   });
 
-  test("stays silent on a paused queue, and starts when it is resumed", async () => {
+  test("sends nothing on a paused queue, and starts when it is resumed", async () => {
     const world = setup();
     let ran = 0;
     world.worker(() => {
@@ -597,7 +597,7 @@ describe("pause and resume", () => {
 });
 
 describe("close", () => {
-  test("acknowledges what ended right before it, batched or not", async () => {
+  test("acknowledges jobs that finished just before, batched or not", async () => {
     const world = setup();
     world.engine.latencyMs = 4;
     await world.addMany(100);
@@ -651,7 +651,7 @@ describe("close", () => {
     await world.closeAll();
   });
 
-  test("gives back at its deadline what still runs, without spending an attempt", async () => {
+  test("requeues running jobs at its deadline, without using an attempt", async () => {
     const world = setup();
     const reasons: unknown[] = [];
     const worker = world.worker(async (_job, { signal }) => {
@@ -679,7 +679,7 @@ describe("close", () => {
     await world.closeAll();
   });
 
-  test("gives back at once what has not begun, while handlers finish", async () => {
+  test("requeues unstarted jobs at once, while handlers finish", async () => {
     const world = setup();
     await world.addMany(40);
     let ran = 0;
@@ -699,7 +699,7 @@ describe("close", () => {
     await world.closeAll();
   });
 
-  test("ends at once when it is idle, twice as well as once, and gives its lease back once", async () => {
+  test("returns at once when idle, can be called twice, and releases the connection once", async () => {
     const world = setup();
     const worker = world.worker(() => {});
     await world.advance(1500);
@@ -713,7 +713,7 @@ describe("close", () => {
     expect(world.ports.clock.timerCount).toBe(0);
   });
 
-  test("waits no longer than the most impatient of its callers allows", async () => {
+  test("uses the earliest deadline of its callers", async () => {
     const world = setup();
     const reasons: unknown[] = [];
     const worker = world.worker(async (_job, { signal }) => {
@@ -738,7 +738,7 @@ describe("close", () => {
     await world.closeAll();
   });
 
-  test("works before the worker has begun, and keeps it from beginning", async () => {
+  test("works before the worker has started, and prevents the start", async () => {
     const world = setup();
     await world.add();
     const worker = world.worker(() => {}, { autorun: false });
@@ -749,7 +749,7 @@ describe("close", () => {
     expect(world.ports.clock.timerCount).toBe(0);
   });
 
-  test("ends within its deadline when the server is away, and leaves nothing", async () => {
+  test("meets its deadline during an outage, and leaks nothing", async () => {
     const world = setup();
     const worker = world.worker(() => {});
     await world.advance(1500);
@@ -761,7 +761,7 @@ describe("close", () => {
     expect(worker.isRunning()).toBe(false);
   });
 
-  test("settles a job whose server went away and came back meanwhile", async () => {
+  test("acknowledges a job across a short outage", async () => {
     const world = setup();
     let runs = 0;
     const worker = world.worker(async () => {
@@ -784,7 +784,7 @@ describe("close", () => {
     expect(world.ports.clock.timerCount).toBe(0);
   });
 
-  test("gives up at its deadline when the server stays away with a settlement, and says so", async () => {
+  test("gives up on an acknowledgement at its deadline during an outage, and logs that", async () => {
     const world = setup();
     const worker = world.worker(async () => await world.pause(200));
     await world.add();
@@ -798,7 +798,7 @@ describe("close", () => {
     expect(await world.counts()).toMatchObject({ active: 1 });
   });
 
-  test("answers for a token that came while it closed", async () => {
+  test("passes on a wake-up signal that arrived while closing", async () => {
     const world = setup();
     const worker = world.worker(() => {});
     await world.advance(100);
@@ -813,7 +813,7 @@ describe("close", () => {
     await world.closeAll();
   });
 
-  test("lets no listener and no logger that fail end the process", async () => {
+  test("survives a listener or logger that throws", async () => {
     const world = setup();
     const logger = {
       debug: failing,
@@ -832,7 +832,7 @@ describe("close", () => {
     await world.closeAll();
   });
 
-  test("refuses an unknown option and a deadline that is no time", async () => {
+  test("rejects an unknown option and an invalid timeout", async () => {
     const world = setup();
     const worker = world.worker(() => {}, { autorun: false });
     expect(thrownBy(() => worker.close({ force: true } as never))).toMatchObject({ code: "unknown_option" });
@@ -840,7 +840,7 @@ describe("close", () => {
     await worker.close();
   });
 
-  test("happens at the end of a block that uses the worker", async () => {
+  test("is called by `await using`", async () => {
     const world = setup();
     let outside: WorkerCore | undefined;
     {
@@ -876,7 +876,7 @@ describe("leases", () => {
     await world.closeAll();
   });
 
-  test("are renewed in acts of at most 1000", async () => {
+  test("are renewed in commands of at most 1000", async () => {
     const world = setup();
     await world.add(...Array.from({ length: 2300 }, () => ({})).slice(0, 1000));
     await world.add(...Array.from({ length: 1000 }, () => ({})));
@@ -933,7 +933,7 @@ describe("leases", () => {
     await world.closeAll();
   });
 
-  test("are lost when an operator removes the job, and the end of the handler makes no key", async () => {
+  test("are lost when an operator removes the job, and the handler's end creates no key", async () => {
     const world = setup();
     const lost: string[] = [];
     const worker = world.worker(async () => await world.pause(5000), { lease: 900 });
@@ -948,7 +948,7 @@ describe("leases", () => {
     await world.closeAll();
   });
 
-  test("that are lost by the hundred are told one by one to listeners, and in few lines to the log", async () => {
+  test("that are lost in bulk are each emitted, but logged in few lines", async () => {
     const world = setup();
     let lost = 0;
     const worker = world.worker(async () => await world.pause(5000), { lease: 900, concurrency: 200 });
@@ -967,7 +967,7 @@ describe("leases", () => {
     expect(world.ports.clock.timerCount).toBe(1);
   });
 
-  test("that lapse too often end the job, and others run on", async () => {
+  test("that expire too often kill the job, while others continue", async () => {
     const world = setup();
     const [poison = ""] = await world.add();
     // A process that claims and dies, three times.
@@ -992,8 +992,8 @@ describe("leases", () => {
   });
 });
 
-describe("a server that fails", () => {
-  test("is asked again until it answers, and everything runs once it is back", async () => {
+describe("a failing server", () => {
+  test("is retried until it replies, and all jobs then run", async () => {
     for (const outageMs of [1000, 6000, 20_000, 60_000]) {
       const world = setup();
       const worker = world.worker(() => {});
@@ -1011,7 +1011,7 @@ describe("a server that fails", () => {
     }
   });
 
-  test("makes no flood of lines, and no load", async () => {
+  test("causes few log lines and little load", async () => {
     const world = setup();
     world.engine.faultOf = () => ({ error: broken(), when: "before" });
     world.worker(() => {});
@@ -1024,7 +1024,7 @@ describe("a server that fails", () => {
     await world.closeAll();
   });
 
-  test("tells a listener of errors once a step, and then nothing to the log", async () => {
+  test("emits one error per backoff step, and logs nothing if there is a listener", async () => {
     const world = setup();
     world.engine.faultOf = () => ({ error: broken(), when: "before" });
     const worker = world.worker(() => {});
@@ -1039,7 +1039,7 @@ describe("a server that fails", () => {
     await world.closeAll();
   });
 
-  test("starts no worker that it will never serve, and the worker says so", async () => {
+  test("fails the worker at startup on a permanent error", async () => {
     const world = setup();
     world.engine.readyFault = new EchoMQError("fence", "wire version is echomq:3.0.0");
     const worker = world.worker(() => {}, { autorun: false });
@@ -1054,7 +1054,7 @@ describe("a server that fails", () => {
     await worker.close();
   });
 
-  test("that refuses the worker when it comes back is not asked for ever: the worker has failed and says so", async () => {
+  test("fails the worker on a permanent error after a reconnect, instead of retrying forever", async () => {
     const world = setup();
     const reasons: unknown[] = [];
     const worker = world.worker(async (_job, { signal }) => {
@@ -1080,7 +1080,7 @@ describe("a server that fails", () => {
     await worker.close();
   });
 
-  test("that comes only later is waited for", async () => {
+  test("is awaited if it starts later", async () => {
     const world = setup();
     world.engine.state = "connecting";
     await world.add();
@@ -1093,7 +1093,7 @@ describe("a server that fails", () => {
     await world.closeAll();
   });
 
-  test("loses a settlement on its way: it is sent again", async () => {
+  test("a lost acknowledgement is resent", async () => {
     const world = setup();
     let failures = 3;
     world.engine.faultOf = (act) => {
@@ -1113,7 +1113,7 @@ describe("a server that fails", () => {
     await world.closeAll();
   });
 
-  test("loses the reply to a settlement: the repetition finds the job gone, which is no error", async () => {
+  test("a resent acknowledgement that finds the job gone is not an error", async () => {
     const world = setup();
     let isFirst = true;
     world.engine.faultOf = (act) => {
@@ -1132,7 +1132,7 @@ describe("a server that fails", () => {
     await world.closeAll();
   });
 
-  test("cannot send a settlement: that the job is gone afterwards is nobody's success", async () => {
+  test("an unsent acknowledgement does not count as a success if the job is gone", async () => {
     const world = setup();
     const [id] = await world.add();
     let isFirst = true;
@@ -1154,7 +1154,7 @@ describe("a server that fails", () => {
     await world.closeAll();
   });
 
-  test("loses the reply to a failure: the attempt is spent once", async () => {
+  test("a lost reply to a failure uses one attempt", async () => {
     const world = setup();
     let isFirst = true;
     world.engine.faultOf = (act) => {
@@ -1177,7 +1177,7 @@ describe("a server that fails", () => {
     await world.closeAll();
   });
 
-  test("loses the reply to a claim: the jobs are found again by their owner, at once and with the same token", async () => {
+  test("a lost reply to a claim is recovered at once, with the same token", async () => {
     const world = setup();
     await world.addMany(4);
     let isFirst = true;
@@ -1196,7 +1196,7 @@ describe("a server that fails", () => {
     await world.closeAll();
   });
 
-  test("loses the reply to a claim while another TURN is on its way: no job runs twice", async () => {
+  test("a lost reply to a claim runs no job twice while another TURN is in flight", async () => {
     const world = setup();
     world.engine.latencyMs = 5;
     await world.addMany(200);
@@ -1222,7 +1222,7 @@ describe("a server that fails", () => {
     await world.closeAll();
   });
 
-  test("loses the blocking connection: the worker asks by itself", async () => {
+  test("a lost blocking connection makes the worker poll", async () => {
     const world = setup();
     let ran = 0;
     world.worker(() => {
@@ -1239,7 +1239,7 @@ describe("a server that fails", () => {
     await world.closeAll();
   });
 
-  test("is busy for a while: nothing is taken for lost", async () => {
+  test("a busy period loses no lease", async () => {
     const world = setup();
     let isBusy = false;
     world.engine.faultOf = () =>
@@ -1260,7 +1260,7 @@ describe("a server that fails", () => {
   });
 });
 
-describe("the job in the hand of a handler", () => {
+describe("a handler's job", () => {
   test("carries its data, name, lane and counts", async () => {
     const world = setup();
     const seen: WorkerJob[] = [];
@@ -1272,7 +1272,7 @@ describe("the job in the hand of a handler", () => {
     await world.closeAll();
   });
 
-  test("may take its context apart", async () => {
+  test("has a context that can be destructured", async () => {
     const world = setup();
     const told: unknown[] = [];
     world.worker(async (_job, { token, signal, log, progress, children }) => {
@@ -1284,7 +1284,7 @@ describe("the job in the hand of a handler", () => {
     await world.closeAll();
   });
 
-  test("writes data, progress and log lines with its token, which a lost lease makes useless", async () => {
+  test("writes data, progress and logs with its token, which fails after a lost lease", async () => {
     const world = setup();
     const answers: unknown[] = [];
     const errors: unknown[] = [];

@@ -12,7 +12,7 @@ function setup() {
   return new PayloadCodec(withEncryption(withCompression(json, { above: 50 }), { keys, required: true }));
 }
 
-it("whatever JSON goes in comes out", async () => {
+it("any JSON value round-trips", async () => {
   const codec = setup();
   await fc.assert(
     fc.asyncProperty(fc.jsonValue({ maxDepth: 3 }), async (data) => {
@@ -23,7 +23,7 @@ it("whatever JSON goes in comes out", async () => {
   );
 });
 
-it("a payload with one changed byte is never read as other data, and never breaks the reader", async () => {
+it("a payload with one changed byte never decodes to other data or crashes the reader", async () => {
   const codec = setup();
   const text = fc.string({ minLength: 1, maxLength: 200 });
   await fc.assert(

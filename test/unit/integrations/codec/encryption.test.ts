@@ -27,7 +27,7 @@ function bent(payload: string, at: number): string {
 }
 
 describe("encryption", () => {
-  it("hides the data, names the key and gives the data back", async () => {
+  it("hides the data, records the key ID and restores the data", async () => {
     const codec = setup();
     const payload = await codec.encode(secret, MAX);
     expect(payload.startsWith(headerOf("aes-gcm:k1 json"))).toBe(true);
@@ -56,14 +56,14 @@ describe("encryption", () => {
     expect(error.message).toContain('"k2"');
   });
 
-  it("names the key that is another one of the same id", async () => {
+  it("names a wrong key that has the same ID", async () => {
     const payload = await setup([first]).encode(secret, MAX);
     const error = await errorOf(() => setup([key("k1", 9)]).decode(payload, MAX));
     expect(error).toMatchObject({ code: "decryption_failed", details: { keyId: "k1" } });
     expect(error.message).toContain('"k1"');
   });
 
-  it("notices a change of any part", async () => {
+  it("detects a change to any part", async () => {
     const codec = setup();
     const payload = await codec.encode(secret, MAX);
     const body = headerOf("aes-gcm:k1 json").length;
@@ -75,7 +75,7 @@ describe("encryption", () => {
     }
   });
 
-  it("notices a change of the words that say what is inside", async () => {
+  it("detects a change to the header", async () => {
     const codec = setup([first, { ...first, id: "k3" }]);
     const header = headerOf("aes-gcm:k1 json");
     const payload = await codec.encode(secret, MAX);
@@ -99,7 +99,7 @@ describe("encryption", () => {
     expect(error).toMatchObject({ code: "invalid_payload", details: { layer: "aes-gcm" } });
   });
 
-  it("goes over compression", async () => {
+  it("works on top of compression", async () => {
     const codec = new PayloadCodec(withEncryption(withCompression(json), { keys: [first] }));
     const long = { text: "lorem ipsum ".repeat(1000) };
     const payload = await codec.encode(long, MAX);
@@ -109,7 +109,7 @@ describe("encryption", () => {
     expect((await codec.encode(1, MAX)).startsWith(headerOf("aes-gcm:k1 json"))).toBe(true);
   });
 
-  it.each([16, 24, 32])("takes a key of %i bytes, also as base64", async (size) => {
+  it.each([16, 24, 32])("accepts a key of %i bytes, also as base64", async (size) => {
     const raw = Uint8Array.from({ length: size }, (_, at) => at * 7);
     const payload = await setup([{ id: "k", key: raw }]).encode(secret, MAX);
     const asText = setup([{ id: "k", key: Buffer.from(raw).toString("base64") }]);
@@ -126,13 +126,13 @@ describe("encryption", () => {
     ["no id", [{ key: new Uint8Array(32) }]],
     ["two of one id", [first, first]],
     ["nothing in the list", [undefined]],
-  ])("refuses %s, and shows no key", async (_, keys) => {
+  ])("rejects %s without revealing the key", async (_, keys) => {
     const error = await errorOf(() => setup(keys as readonly EncryptionKey[]));
     expect(error).toMatchObject({ code: "invalid_option", details: { option: "keys" } });
     expect(error.message).not.toMatch(/hunter2|aGVsbG8/);
   });
 
-  it("refuses options that it does not know", async () => {
+  it("rejects unknown options", async () => {
     expect((await errorOf(() => setup([first], { algorithm: "aes" } as object))).code).toBe("unknown_option");
     expect((await errorOf(() => withEncryption(json, undefined as unknown as EncryptionOptions))).code).toBe(
       "invalid_option",

@@ -43,7 +43,7 @@ function setup(options: QueueOptions = {}) {
 }
 
 describe("a queue with a codec", () => {
-  it("stores what the codec made, and gives the data back to the handler and to readers", async () => {
+  it("stores the encoded payload, and decodes it for handlers and readers", async () => {
     const codec = withCompression(json);
     const { queue, run } = setup({ codec });
     const job = await queue.add("welcome", long);
@@ -55,7 +55,7 @@ describe("a queue with a codec", () => {
     expect(await run(1, { codec })).toMatchObject([{ kind: "completed", data: long, outcome: long }]);
   });
 
-  it("takes bytes and hands bytes over", async () => {
+  it("passes bytes through", async () => {
     const { queue, run } = setup({ codec: bytes });
     const array = Uint8Array.of(0, 255, 1);
     const job = await queue.add("scan", array);
@@ -80,7 +80,7 @@ describe("a queue with a codec", () => {
     expect(seen.map(({ data }) => data)).toEqual(Array.from({ length: 50 }, (_, place) => place));
   });
 
-  it("waits at its close for adds that are being encoded, and counts them in its bound", async () => {
+  it("waits on close for adds that are being encoded, and counts them as pending", async () => {
     let go: () => void = () => undefined;
     const gate = new Promise<void>((resolve) => (go = resolve));
     const gated: Codec = {
@@ -101,7 +101,7 @@ describe("a queue with a codec", () => {
     expect(await run(2, { codec: gated })).toMatchObject([{ data: 1 }, { data: 2 }]);
   });
 
-  it("refuses what the codec refuses, alone and in a bulk, and stores nothing", async () => {
+  it("rejects what the codec rejects, alone and in a bulk, and stores nothing", async () => {
     const { queue } = setup({ codec: bytes });
     expect((await errorOf(() => queue.add("scan", "text"))).code).toBe("invalid_payload");
     const items = [
@@ -150,7 +150,7 @@ describe("a worker with a codec", () => {
     expect(await run(1, { codec })).toMatchObject([{ kind: "completed", data: { iban: "DE00" } }]);
   });
 
-  it("fails the attempt when it has no codec at all, and a queue without one can still look", async () => {
+  it("fails the attempt without a codec, and a queue without one can still read the job", async () => {
     const { queue, run } = setup({ codec: encrypted(key("k", 1)) });
     const job = await queue.add("secret", 1);
     expect(await run(1)).toMatchObject([{ kind: "failed", outcome: { code: "unknown_codec" } }]);
@@ -161,7 +161,7 @@ describe("a worker with a codec", () => {
     expect(await seen!.remove()).toBe("ok");
   });
 
-  it("unpacks no more than its sizeLimit", async () => {
+  it("decompresses no more than its sizeLimit", async () => {
     const codec = withCompression(json);
     const { queue, run } = setup({ codec });
     await queue.add("bomb", long);
@@ -188,7 +188,7 @@ describe("a worker with a codec", () => {
     expect(String(logger.lines[0]?.fields["error"])).toMatch(/picky.*no such type/);
   });
 
-  it("replaces data for the next run in the same way", async () => {
+  it("encodes updated data in the same way", async () => {
     const codec = encrypted(key("k", 1));
     const connection = ownStore();
     const queue = new Queue<{ step: number }>("q", { connection, codec });

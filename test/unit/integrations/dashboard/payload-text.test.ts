@@ -34,7 +34,7 @@ it("bounds the preview of deeply nested JSON", async () => {
   expect([text.length, kind]).toEqual([65_536, "truncated"]);
 });
 
-it("reads an encoded payload only with its codec, and refuses to round a number", async () => {
+it("reads an encoded payload only with its codec, and rejects to round a number", async () => {
   const codec = new PayloadCodec(withCompression(json));
   const text = JSON.stringify("a".repeat(9000));
   const stored = await encodeText(text, codec);

@@ -27,8 +27,8 @@ function read(pieces: readonly Buffer[], isTrusted = true): (string[] | string)[
 const bytes = string({ unit: "binary", maxLength: 40 }).map((text) => Buffer.from(text).toString("latin1"));
 const commands = array(array(bytes, { minLength: 1, maxLength: 5 }), { minLength: 1, maxLength: 5 });
 
-describe("a decoder of commands", () => {
-  it("reads the words that were sent, wherever the bytes are cut", () => {
+describe("the command decoder", () => {
+  it("decodes the arguments however the bytes are chunked", () => {
     assert(
       property(commands, array(integer({ min: 1, max: 60 })), (sent, sizes) => {
         const whole = Buffer.from(sent.map(commandFrame).join(""), "latin1");
@@ -43,7 +43,7 @@ describe("a decoder of commands", () => {
     );
   });
 
-  it("reads the same when every byte comes alone", () => {
+  it("decodes the same when bytes arrive one at a time", () => {
     assert(
       property(commands, (sent) => {
         const whole = Buffer.from(sent.map(commandFrame).join("PING x\r\n"), "latin1");
@@ -52,7 +52,7 @@ describe("a decoder of commands", () => {
     );
   });
 
-  it("reads any bytes as commands or refuses them by its own error, cut anywhere with one outcome", () => {
+  it("decodes arbitrary bytes or throws its own error, however they are chunked", () => {
     const sign = constantFrom("*", "$", "\r\n", "1", "3", "-1", "x", "PING", '"', "'", "\\x4", " ", "\0", "\n");
     const noise = oneof(
       uint8Array({ maxLength: 200 }).map((array) => Buffer.from(array)),
@@ -65,7 +65,7 @@ describe("a decoder of commands", () => {
     );
   });
 
-  it("lets nobody send more than it may: words, a word, a command, a line", () => {
+  it("enforces the limits on argument count and on argument, command and line length", () => {
     const word = (length: number) => `$${length}\r\n${"x".repeat(length)}\r\n`;
     const said = (text: string, isTrusted = true) => read([Buffer.from(text)], isTrusted).at(-1);
     expect(said(`*1048577\r\n`)).toBe("ERR Protocol error: invalid multibulk length");
@@ -80,7 +80,7 @@ describe("a decoder of commands", () => {
     expect(() => decoder.next()).toThrow("unauthenticated bulk length");
   });
 
-  it("keeps what is missing a byte, and takes no time for each piece of a long word", () => {
+  it("buffers an incomplete command, without reparsing a long argument for each chunk", () => {
     const decoder = new CommandDecoder({ bulkBytesMax: 2 ** 26, commandBytesMax: 2 ** 27 });
     decoder.isTrusted = true;
     const length = 2 ** 25;

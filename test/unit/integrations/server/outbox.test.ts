@@ -12,7 +12,7 @@ function outboxOn(written: string[]): Outbox {
   return new Outbox(socket as unknown as Socket, () => {});
 }
 
-it("never joins replies to a text that is longer than a text can be", () => {
+it("never joins replies beyond the maximum string length", () => {
   const written: string[] = [];
   const outbox = outboxOn(written);
   for (const text of ["+PONG\r\n", LONG, "+PONG\r\n"]) outbox.add(text);
@@ -21,7 +21,7 @@ it("never joins replies to a text that is longer than a text can be", () => {
   expect([outbox.isEmpty, outbox.pending]).toEqual([true, 0]);
 });
 
-it("does so behind a reply that had to wait", async () => {
+it("keeps that limit behind a delayed reply", async () => {
   const written: string[] = [];
   const outbox = outboxOn(written);
   const stored = Promise.resolve();
@@ -37,7 +37,7 @@ it("does so behind a reply that had to wait", async () => {
   expect([outbox.isEmpty, outbox.pending]).toEqual([true, 0]);
 });
 
-it("joins short replies, since each write is a call to the system", () => {
+it("joins short replies to save system calls", () => {
   const written: string[] = [];
   const outbox = outboxOn(written);
   for (let count = 0; count < 20_000; count++) outbox.add("+PONG\r\n");

@@ -49,7 +49,7 @@ describe("dumpQueue", () => {
     ]);
   });
 
-  it("takes no key of a neighbour, also when the name is a pattern", async () => {
+  it("reads no key of another queue, even if the name contains glob characters", async () => {
     const { engine, run } = setup();
     for (const queue of ["*", "a*", "ab", "[ab]", "a?", "a\\", ""]) await run("SET", `emq:{${queue}}:limiter`, queue);
     for (const queue of ["*", "a*", "[ab]", "a?", "a\\", ""]) {
@@ -57,20 +57,20 @@ describe("dumpQueue", () => {
     }
   });
 
-  it("finds the keys of a name beyond ASCII by its UTF-8", async () => {
+  it("finds the keys of a non-ASCII name", async () => {
     const { engine, run } = setup();
     await run("SET", "emq:{\u00c3\u00a9}:limiter", "1");
     expect(await dumpQueue(engine, "é")).toHaveLength(1);
   });
 
-  it("keeps bytes as they are", async () => {
+  it("preserves bytes", async () => {
     const { engine, run } = setup();
     const bytes = Array.from({ length: 256 }, (_, code) => String.fromCharCode(code)).join("");
     await run("HSET", "emq:{q}:job:x", "payload", bytes);
     expect(await dumpQueue(engine, "q")).toMatchObject([{ fields: [["payload", bytes]] }]);
   });
 
-  it("says that a key expires, and leaves out one that has", async () => {
+  it("marks expiring keys, and omits expired ones", async () => {
     const { engine, run } = setup();
     await run("SET", "emq:{q}:limiter", "1", "PX", "1000");
     expect(await dumpQueue(engine, "q")).toMatchObject([{ isExpiring: true }]);

@@ -78,7 +78,7 @@ class Play {
   }
 }
 
-it("no order of acts breaks an invariant", async () => {
+it("no sequence of commands breaks an invariant", async () => {
   const steps = fc.array(fc.tuple(fc.nat(1000), fc.nat(1000)), { minLength: 50, maxLength: 120, size: "max" });
   const property = fc.asyncProperty(steps, async (list) => {
     const play = new Play();

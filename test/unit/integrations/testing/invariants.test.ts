@@ -38,12 +38,12 @@ function setup() {
 type Bundle = ReturnType<typeof setup>;
 
 describe("a clean queue", () => {
-  it("is one that is empty", async () => {
+  it("can be empty", async () => {
     const { rules } = setup();
     expect(await rules({ idle: true })).toEqual([]);
   });
 
-  it("is one with a job in each state", async () => {
+  it("can have a job in each state", async () => {
     const { job, put, run, rules } = setup();
     await put("pending", 0, await job());
     await put("pending", 7, await job({ priority: "7" }));
@@ -59,7 +59,7 @@ describe("a clean queue", () => {
     expect(await rules({ idle: true })).toEqual([]);
   });
 
-  it("is one with lanes at rest, paused and at their limit", async () => {
+  it("can have idle, paused and saturated lanes", async () => {
     const { job, put, run, rules } = setup();
     for (const lane of ["open", "closed", "full"]) await put(`g:${lane}:pending`, 0, await job({ group: lane }));
     await put("active", 1_000, await job({ group: "full", state: "active", attempts: "1" }));
@@ -71,14 +71,14 @@ describe("a clean queue", () => {
     expect(await rules({ idle: true })).toEqual([]);
   });
 
-  it("is one whose neighbour is damaged", async () => {
+  it("is not affected by a damaged neighbour", async () => {
     const { run, rules } = setup();
     await run("SET", "emq:{q2}:nonsense", "1");
     expect(await rules()).toEqual([]);
   });
 });
 
-describe("each rule sees its damage", () => {
+describe("each rule detects its damage", () => {
   const damage: readonly (readonly [string, string, (bundle: Bundle) => Promise<unknown>])[] = [
     ["key-known", "a key of no known type", ({ run }) => run("SET", key("nonsense"), "1")],
     ["key-known", "the base key itself", ({ run }) => run("SET", key(""), "1")],
@@ -228,14 +228,14 @@ describe("each rule sees its damage", () => {
   });
 });
 
-describe("what is no damage", () => {
-  it("a result that expires outlives its row", async () => {
+describe("valid states", () => {
+  it("an expiring result can outlive its job", async () => {
     const { run, rules } = setup();
     await run("SET", key("job:JOB0NgWEfAEJfs:result"), "r", "PX", "1000");
     expect(await rules()).toEqual([]);
   });
 
-  it("lanes let foreign speakers leave up to 64 tokens", async () => {
+  it("other clients can leave up to 64 wake-up signals for lanes", async () => {
     const { run, rules } = setup();
     await run("SADD", key("paused"), "g");
     await run("LPUSH", key("wake"), ...new Array<string>(64).fill("1"));
@@ -245,15 +245,15 @@ describe("what is no damage", () => {
   });
 });
 
-describe("claimable work without a token", () => {
-  it("is damage only when the queue is said to be idle", async () => {
+describe("claimable jobs without a wake-up signal", () => {
+  it("are damage only if the queue is declared idle", async () => {
     const { job, put, rules } = setup();
     await put("pending", 0, await job());
     expect(await rules()).toEqual([]);
     expect(await rules({ idle: true })).toEqual(["wake-idle"]);
   });
 
-  it("is right while the queue rests because of its rate, and is not mended then", async () => {
+  it("are valid and not repaired while the queue is rate-limited", async () => {
     const { ports, engine, job, put, run, rules } = setup();
     await put("pending", 0, await job());
     await put("rest", ports.clock.now() + 50, "");
@@ -264,7 +264,7 @@ describe("claimable work without a token", () => {
     expect([await mend(), await run("LLEN", key("wake"))]).toEqual([1, 1]);
   });
 
-  it("is right while the queue is paused or at its ceiling", async () => {
+  it("are valid while the queue is paused or at its concurrency limit", async () => {
     const { job, put, run, rules } = setup();
     await put("pending", 0, await job());
     await run("HSET", key("meta"), "paused", "1");

@@ -16,7 +16,7 @@ describe("differences", () => {
     ["not a number", Number.NaN, Number.NaN],
     ["instants, also as text", { at: new Date(5) }, { at: new Date(5).toJSON() }],
     ["a member that is to be absent", { a: undefined }, {}],
-  ])("are none for %s", (_, pattern, actual) => {
+  ])("are empty for %s", (_, pattern, actual) => {
     expect(paths(pattern, actual)).toEqual([]);
   });
 
@@ -30,11 +30,11 @@ describe("differences", () => {
     ["items", [{ a: 1 }, { a: 2 }], [{ a: 1 }, { a: 3 }], ["data[1].a"]],
     ["a matcher that refuses", { a: expect.any(Number) }, { a: "x" }, ["data.a"]],
     ["another instant", { at: new Date(5) }, { at: new Date(6).toJSON() }, ["data.at"]],
-  ])("tell the place of %s", (_, pattern, actual, places) => {
+  ])("give the location of %s", (_, pattern, actual, places) => {
     expect(paths(pattern, actual)).toEqual(places);
   });
 
-  it("are no more than a message shows", () => {
+  it("are limited to what a message shows", () => {
     const many = Array.from({ length: 50 }, (_, at) => at);
     expect(
       paths(
@@ -45,8 +45,8 @@ describe("differences", () => {
   });
 });
 
-describe("a shown value", () => {
-  it("is JSON where there is one, short, and never an error", () => {
+describe("a formatted value", () => {
+  it("is short JSON where possible, and never throws", () => {
     const circle: { self?: unknown } = {};
     circle.self = circle;
     expect(shown({ a: [1, "x"] })).toBe('{"a":[1,"x"]}');

@@ -26,7 +26,7 @@ describe("createRandom", () => {
 });
 
 describe("createTestPorts", () => {
-  it("starts where it is told and names the process", () => {
+  it("starts at the given time and names the process", () => {
     const ports = createTestPorts({ seed: 4, now: 1_000 });
     expect(ports.clock.now()).toBe(1_000);
     expect(ports.processName).toBe("test:1:4");
@@ -40,7 +40,7 @@ describe("createTestPorts", () => {
     expect(two.processName).not.toBe(one.processName);
   });
 
-  it("runs soon before later, and both without a move of the clock", async () => {
+  it("runs soon before later, without moving the clock", async () => {
     const ports = createTestPorts();
     const order: string[] = [];
     ports.later(() => order.push("later"));
@@ -50,7 +50,7 @@ describe("createTestPorts", () => {
     expect(order).toEqual(["now", "soon", "later"]);
   });
 
-  it("keeps what is logged, the newest lines only", () => {
+  it("keeps only the newest log lines", () => {
     const { logger } = createTestPorts();
     for (let line = 0; line <= LOG_LINES_MAX; line++) logger.debug(`line ${line}`);
     logger.warn("careful", { code: "timeout" });

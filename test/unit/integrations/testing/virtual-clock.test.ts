@@ -13,7 +13,7 @@ function setup() {
 }
 
 describe("advance", () => {
-  it("fires timers by due time, and those of one instant in the order in which they were set", async () => {
+  it("fires timers by due time, and simultaneous ones in creation order", async () => {
     const { clock, fired, note } = setup();
     clock.after(20, note("late"));
     clock.after(10, note("first"));
@@ -22,7 +22,7 @@ describe("advance", () => {
     expect(fired).toEqual(["first@10", "second@10", "late@20"]);
   });
 
-  it("fires what is due at its end and nothing after", async () => {
+  it("fires timers due at its end, and none later", async () => {
     const { clock, fired, note } = setup();
     clock.after(10, note("in"));
     clock.after(11, note("out"));
@@ -45,7 +45,7 @@ describe("advance", () => {
     expect(fired).toEqual(["promise@1", "timer@2"]);
   });
 
-  it("fires timers that timers set on the way", async () => {
+  it("fires timers that other timers set", async () => {
     const { clock, fired, note } = setup();
     const beat = () => {
       note("beat")();
@@ -64,7 +64,7 @@ describe("advance", () => {
     expect(fired).toEqual(["now@0"]);
   });
 
-  it("does not fire a timer that was taken back, and taking back twice is harmless", async () => {
+  it("does not fire a cancelled timer, and cancelling twice is harmless", async () => {
     const { clock, fired, note } = setup();
     const timers = [1, 1, 1].map((ms, index) => clock.after(ms, note(`t${index}`)));
     timers[1]!.cancel();
@@ -75,7 +75,7 @@ describe("advance", () => {
     expect(clock.timerCount).toBe(0);
   });
 
-  it("refuses to go back and to be moved twice at once", async () => {
+  it("rejects going backwards and concurrent advances", async () => {
     const { clock } = setup();
     await expect(clock.advance(-1)).rejects.toThrow(RangeError);
     await expect(clock.advance(Number.NaN)).rejects.toThrow(RangeError);
@@ -84,7 +84,7 @@ describe("advance", () => {
     await first;
   });
 
-  it("passes on what a timer throws", async () => {
+  it("rethrows a timer's error", async () => {
     const { clock } = setup();
     clock.after(1, () => {
       throw new Error("boom");
@@ -94,7 +94,7 @@ describe("advance", () => {
 });
 
 describe("advanceTo", () => {
-  it("moves to an instant, and refuses one that has passed", async () => {
+  it("moves to a timestamp, and rejects a past one", async () => {
     const { clock } = setup();
     await clock.advanceTo(VIRTUAL_EPOCH_MS + 500);
     expect(clock.now()).toBe(VIRTUAL_EPOCH_MS + 500);
@@ -103,7 +103,7 @@ describe("advanceTo", () => {
 });
 
 describe("runUntilIdle", () => {
-  it("runs a year of timers and says how many", async () => {
+  it("runs a year of timers and returns their count", async () => {
     const { clock } = setup();
     let left = 365;
     const day = () => {
@@ -115,7 +115,7 @@ describe("runUntilIdle", () => {
     expect(clock.now()).toBe(VIRTUAL_EPOCH_MS + 365 * 86_400_000);
   });
 
-  it("fires background timers on the way and is idle when only these are left", async () => {
+  it("fires background timers, and is idle when only those remain", async () => {
     const { clock, fired, note } = setup();
     clock.after(5, note("early"), { background: true });
     clock.after(10, note("work"));
@@ -135,7 +135,7 @@ describe("runUntilIdle", () => {
 });
 
 describe("shift", () => {
-  it("changes what now says and leaves the timers where they are", async () => {
+  it("changes now() without moving timers", async () => {
     const { clock } = setup();
     let isFired = false;
     clock.after(100, () => {
@@ -150,7 +150,7 @@ describe("shift", () => {
   });
 });
 
-it("refuses what is no number of milliseconds, and stays as it was", async () => {
+it("rejects an invalid offset without changing the clock", async () => {
   const { clock } = setup();
   const odd: readonly (() => unknown)[] = [
     () => clock.advance(Number.POSITIVE_INFINITY),
@@ -168,7 +168,7 @@ it("refuses what is no number of milliseconds, and stays as it was", async () =>
 });
 
 describe("later", () => {
-  it("runs after the promises that wait, in order, without moving time", async () => {
+  it("runs after pending promises, in order, without moving time", async () => {
     const { clock, fired, note } = setup();
     clock.later(note("later"));
     clock.later(() => clock.later(note("still later")));

@@ -5,7 +5,7 @@ import type { JobBook } from "../../../../src/integrations/testing/job-book.ts";
 import { VirtualClock } from "../../../../src/integrations/testing/virtual-clock.ts";
 import { WorldTime } from "../../../../src/integrations/testing/world-time.ts";
 
-it("gives up on what calls the engine without end", async () => {
+it("gives up on code that calls the engine endlessly", async () => {
   const clock = new VirtualClock();
   const book = { heldJobs: () => Promise.resolve([]) } as unknown as JobBook;
   const time = new WorldTime({ clock, book: () => book, patienceMs: 50, callsMax: 100 });

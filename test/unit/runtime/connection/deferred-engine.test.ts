@@ -61,7 +61,7 @@ function setup() {
 const LISTENER = { onToken: () => undefined, onLost: () => undefined };
 
 describe("DeferredEngine", () => {
-  it("keeps what is asked until the engine is there, in order", async () => {
+  it("buffers calls in order until the engine is loaded", async () => {
     const { engine, inner, arrive } = setup();
     const replies = [engine.act("QPAUSE", ["k"], []), engine.command(["GET", "a"]), engine.act("QPAUSE", ["l"], [])];
     const ready = engine.ready();
@@ -73,7 +73,7 @@ describe("DeferredEngine", () => {
     expect(engine.state).toBe("ready");
   });
 
-  it("passes calls straight on afterwards", async () => {
+  it("forwards calls directly afterwards", async () => {
     const { engine, inner, arrive } = setup();
     arrive();
     await engine.ready();
@@ -82,7 +82,7 @@ describe("DeferredEngine", () => {
     expect(inner.asks).toHaveLength(2);
   });
 
-  it("answers everything with the reason when the engine cannot be loaded", async () => {
+  it("rejects every call with the reason if the engine cannot be loaded", async () => {
     const { engine, fail } = setup();
     const states: EngineState[] = [];
     engine.onState((state) => states.push(state));
@@ -97,7 +97,7 @@ describe("DeferredEngine", () => {
     expect(engine.state).toBe("closed");
   });
 
-  it("remembers whether a wake place was armed, disarmed or closed before the engine came", async () => {
+  it("replays whether a wake-up waiter was armed, disarmed or closed", async () => {
     const { engine, inner, arrive } = setup();
     const [armed, idle, closed] = [1, 2, 3].map(() => engine.listenForWake("wake", LISTENER));
     armed?.arm();
@@ -114,7 +114,7 @@ describe("DeferredEngine", () => {
     expect(inner.told.slice(3)).toEqual(["arm", "disarm", "close"]);
   });
 
-  it("remembers above which id a place at a stream was armed before the engine came", async () => {
+  it("replays the ID above which a stream waiter was armed", async () => {
     const { engine, inner, arrive } = setup();
     const listener = { onEntry: () => undefined, onLost: () => undefined };
     const [armed, idle, closed] = [1, 2, 3].map(() => engine.listenForEntries("stream", listener));
@@ -132,7 +132,7 @@ describe("DeferredEngine", () => {
     expect(inner.told.slice(3)).toEqual(["arm 1-3", "close"]);
   });
 
-  it("tells states to those who still listen when the engine comes", async () => {
+  it("forwards states to listeners that are still subscribed", async () => {
     const { engine, inner, arrive } = setup();
     const stay = () => undefined;
     const stopLater = engine.onState(stay);
@@ -144,7 +144,7 @@ describe("DeferredEngine", () => {
     expect(inner.stateListeners.size).toBe(0);
   });
 
-  it("closes the engine although it was not there yet, and asks nothing of it any more", async () => {
+  it("closes an engine that is still loading, and sends it nothing more", async () => {
     const { engine, inner, arrive } = setup();
     const states: EngineState[] = [];
     engine.onState((state) => states.push(state));

@@ -33,7 +33,7 @@ function setup(env: Record<string, string> = {}) {
 }
 
 describe("EngineRegistry", () => {
-  it("gives everybody of one memory URL one store, and another URL another", () => {
+  it("shares one store per memory URL", () => {
     const { registry, warnings } = setup();
     const [a, b, c] = ["memory:", "memory:", "memory:other"].map((url) => registry.lease(url).engine);
     expect(a).toBe(b);
@@ -50,7 +50,7 @@ describe("EngineRegistry", () => {
     expect(await registry.lease("memory:").engine.command(["GET", "k"])).toBe("v");
   });
 
-  it("gives everybody of one folder one store, however it was written", async () => {
+  it("shares one store per folder, however its path is written", async () => {
     const { registry, folders } = setup();
     const names = [
       "file:./data",
@@ -68,7 +68,7 @@ describe("EngineRegistry", () => {
     );
   });
 
-  it("closes a folder with its last release, and opens it again when that has ended", async () => {
+  it("closes a folder on its last release, and reopens it after the close", async () => {
     const { registry, folders } = setup();
     const first = registry.lease("file:./data?fsync=always");
     const second = registry.lease("file:./data");
@@ -86,13 +86,13 @@ describe("EngineRegistry", () => {
     ]);
   });
 
-  it("takes the environment's URL when no connection is given, else memory", () => {
+  it("defaults to the environment's URL, then to memory", () => {
     expect(setup({ ECHOMQ_URL: "valkey://host" }).registry.lease(undefined).engine.kind).toBe("valkey");
     expect(setup({ ECHOMQ_URL: "" }).registry.lease(undefined).engine.kind).toBe("embedded");
     expect(setup().registry.lease(undefined).engine.kind).toBe("embedded");
   });
 
-  it("refuses an option that a connection has not, with the nearest or with what to do instead", async () => {
+  it("rejects an unknown connection option with a suggestion", async () => {
     const { registry, opened } = setup();
     const misspelt: object = { host: "localhost", commandTimeoutMS: 100 };
     expect((await errorOf(() => registry.lease(misspelt))).message).toContain("did you mean commandTimeoutMs?");
@@ -136,18 +136,18 @@ describe("EngineRegistry", () => {
     { maxPending: -1 },
     { wireVersion: 4 },
     { wireVersion: "" },
-  ])("refuses %o where it is written, before anything is opened", async (bad) => {
+  ])("rejects %o synchronously, before anything is opened", async (bad) => {
     const { registry, opened } = setup();
     const error = await errorOf(() => registry.lease({ host: "localhost", ...bad } as never));
     expect([error.code, error.details["option"]]).toEqual(["invalid_option", Object.keys(bad)[0]]);
     expect(opened).toEqual([]);
   });
 
-  it("refuses a list as a connection", async () => {
+  it("rejects a list as a connection", async () => {
     expect((await errorOf(() => setup().registry.lease([] as never))).code).toBe("invalid_connection");
   });
 
-  it("knows one connection in all its forms", () => {
+  it("recognises one connection in all its forms", () => {
     const { registry, opened } = setup();
     const forms: ConnectionInput[] = [
       "valkey://localhost:6379/0",
@@ -175,7 +175,7 @@ describe("EngineRegistry", () => {
     expect(opened).toHaveLength(1 + others.length);
   });
 
-  it("hands the options of the engine on, and not those of the connection with them", () => {
+  it("passes on the engine's options, but not the connection's", () => {
     const { registry, opened, ports } = setup();
     registry.lease({ host: "h", offline: "fail", commandTimeoutMs: 5, maxPending: 7, wireVersion: "echomq:3.0.0" });
     expect(opened[0]?.options).toEqual({
@@ -222,13 +222,13 @@ describe("EngineRegistry", () => {
     ["", "invalid_connection"],
     [{ hots: "jobs" }, "unknown_option"],
     [5, "invalid_connection"],
-  ])("answers the connection %o with %s, at once", async (connection, code) => {
+  ])("rejects the connection %o with %s at once", async (connection, code) => {
     const { registry, opened } = setup();
     expect((await errorOf(() => registry.lease(connection as ConnectionInput))).code).toBe(code);
     expect(opened).toEqual([]);
   });
 
-  it("takes null, which is what JSON makes of an absent connection, for none", () => {
+  it("treats null as no connection", () => {
     const { registry, opened } = setup();
     expect(registry.lease(null as never).engine.kind).toBe("embedded");
     expect(opened).toEqual([]);

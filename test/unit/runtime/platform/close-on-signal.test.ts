@@ -6,7 +6,7 @@ import { closeOnSignal } from "../../../../src/runtime/platform/close-on-signal.
 const SIGNAL = "SIGUSR2";
 
 describe("closeOnSignal", () => {
-  it("closes workers before queues, whatever one of them throws, and tells what could not be closed", async () => {
+  it("closes workers before queues even if one throws, and reports the failures", async () => {
     const closed: string[] = [];
     const fault = new Error("no options, please");
     const part = (name: string) => ({

@@ -17,7 +17,7 @@ function newFolder(): string {
   return folder;
 }
 
-it("a folder that is open is copied as it is at one instant, and goes on", async () => {
+it("an open folder is copied as a consistent snapshot, and stays usable", async () => {
   const [folder, other] = [newFolder(), newFolder()];
   const ports = nodePorts();
   const engine = await openFileEngine({ ports, folder, fsync: "everysec" });
@@ -38,7 +38,7 @@ it("a folder that is open is copied as it is at one instant, and goes on", async
   await queue.close();
 });
 
-it("a folder that holds no store is told, and none is made", async () => {
+it("a folder without a store is reported, and none is created", async () => {
   const ports = nodePorts();
   const folder = join(newFolder(), "absent");
   expect(await errorOf(() => openFolderCopy({ ports, folder }))).toMatchObject({ code: "invalid_folder" });

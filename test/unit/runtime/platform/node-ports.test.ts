@@ -2,7 +2,7 @@ import { describe, expect, it } from "vitest";
 import { nodePorts } from "../../../../src/runtime/platform/node-ports.ts";
 
 describe("the ports of a Node.js process", () => {
-  it("run a timer once, after its time, unless it was taken back", async () => {
+  it("run a timer once after its delay, unless it is cancelled", async () => {
     const { clock } = nodePorts();
     const fired: string[] = [];
     clock.after(1, () => fired.push("taken back")).cancel();
@@ -18,7 +18,7 @@ describe("the ports of a Node.js process", () => {
     expect(clock.now() - startedAt).toBeGreaterThanOrEqual(19);
   });
 
-  it("do not fire a timer at once that is longer than the host can count", async () => {
+  it("do not fire a timer at once that exceeds the Node.js maximum", async () => {
     const { clock } = nodePorts();
     let isFired = false;
     const timer = clock.after(2 ** 40, () => {
@@ -29,7 +29,7 @@ describe("the ports of a Node.js process", () => {
     expect(isFired).toBe(false);
   });
 
-  it("run what is soon before what is later", async () => {
+  it("run soon before later", async () => {
     const ports = nodePorts();
     const order: string[] = [];
     await new Promise<void>((resolve) => {
@@ -43,7 +43,7 @@ describe("the ports of a Node.js process", () => {
     expect(order).toEqual(["now", "soon", "later"]);
   });
 
-  it("name the process by host, number and start, always the same", () => {
+  it("name the process consistently by host, PID and start time", () => {
     expect(nodePorts().processName).toMatch(new RegExp(`^[^:]+:${process.pid}:[0-9a-z]+$`));
     expect(nodePorts().processName).toBe(nodePorts().processName);
   });

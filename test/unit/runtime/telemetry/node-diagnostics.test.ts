@@ -25,7 +25,7 @@ function hear(queue: string): [string, Record<string, unknown>][] {
   return heard;
 }
 
-it("tells of the life of a job and its worker, each with its documented members", async () => {
+it("publishes a job's and its worker's life cycle with the documented members", async () => {
   const heard = hear("diagnosed");
   const connection = "memory:diagnosed";
   const queue = new Queue<Record<string, unknown>>("diagnosed", { connection });
@@ -66,7 +66,7 @@ it("tells of the life of a job and its worker, each with its documented members"
   expect(heard).toContainEqual(["emq:job:fail", { ...own, ...b, durationMs, error, outcome: "dead" }]);
 });
 
-it("tells of each job of a flow, and of the children that a handler adds", async () => {
+it("publishes each job of a flow, and children that a handler adds", async () => {
   const heard = [hear("told-wholes"), hear("told-parts")];
   const connection = "memory:told";
   const flows = new FlowProducer({ connection });
@@ -92,7 +92,7 @@ it("tells of each job of a flow, and of the children that a handler adds", async
   ]);
 });
 
-it("ends no process by an add that nobody awaits, while somebody listens and the server is away", async () => {
+it("an unawaited add during an outage does not end a process with a subscriber", async () => {
   hear("away");
   const engine = new ScriptedEngine();
   engine.answer = () => {
@@ -107,14 +107,14 @@ it("ends no process by an add that nobody awaits, while somebody listens and the
   expect(errors).toHaveLength(1);
 });
 
-it("leaves the rejection of an add as it is, whether or not anybody listens", async () => {
+it("does not change an add's rejection, with or without a subscriber", async () => {
   hear("refused");
   const queue = new Queue("refused", { connection: "memory:refused" });
   await queue.close();
   await expect(queue.add("a", {})).rejects.toThrow(expect.objectContaining({ code: "closed" }));
 });
 
-it("tells what this process does to a queue, once the server has acknowledged it", async () => {
+it("publishes this process's queue actions once the server has confirmed them", async () => {
   const heard = hear("governed");
   const queue = new Queue("governed", { connection: "memory:governed" });
   await queue.addBulk([
@@ -137,7 +137,7 @@ it("tells what this process does to a queue, once the server has acknowledged it
   ]);
 });
 
-it("tells how long a job waited for its first run, and of a later run nothing", async () => {
+it("publishes a job's wait time for its first run only", async () => {
   const heard = hear("waited");
   const connection = "memory:waited";
   const queue = new Queue("waited", { connection });
@@ -152,7 +152,7 @@ it("tells how long a job waited for its first run, and of a later run nothing", 
   expect(waits).toEqual([expect.any(Number), undefined]);
 });
 
-it("leaves the delay that was asked for out of what a job waited", async () => {
+it("excludes the requested delay from the wait time", async () => {
   const world = new WorkerWorld();
   const lease = { engine: world.engine, release: async () => {} };
   const queue = new QueueCore<Record<string, unknown>>(QUEUE, lease, { node: 1 });
@@ -176,7 +176,7 @@ it("leaves the delay that was asked for out of what a job waited", async () => {
   await world.closeAll();
 });
 
-it("tells once of a connection that several share, when it comes, goes and is closed", () => {
+it("publishes a shared connection's connect, disconnect and close once", () => {
   const heard: unknown[] = [];
   const listener = (message: unknown, name: string | symbol) => {
     const { kind } = message as { readonly kind: string };

@@ -117,7 +117,7 @@ it("keeps the current span across what an asynchronous handler awaits, and ends 
   expect(run.status.code).toBe(SpanStatusCode.UNSET);
 });
 
-it("begins a trace of its own for a run, with a link to the add, when it is told to link", async () => {
+it("starts a new trace for a run, linked to the add, in link mode", async () => {
   const { spans } = sdk();
   const options: OpenTelemetryOptions = { relation: "link" };
   const { queue, work } = setup("linked", openTelemetry(options));
@@ -180,7 +180,7 @@ it("has one span for a flow, which is the parent of every run, and those of adde
   expect(sends[2]?.parentSpanContext?.spanId).toBe(first?.spanContext().spanId);
 });
 
-it("tells the span of a flow why it was rejected", async () => {
+it("records a flow's rejection on its span", async () => {
   const { spans } = sdk();
   const flows = new FlowProducer({ connection: "memory:refused", telemetry: openTelemetry() });
   onTestFinished(() => flows.close());
@@ -195,7 +195,7 @@ it("tells the span of a flow why it was rejected", async () => {
   expect([send.status.code, send.attributes["error.type"]]).toEqual([SpanStatusCode.ERROR, "flow_child_exists"]);
 });
 
-it("tells of a run that failed with its error, and of each further run under the same add", async () => {
+it("records a failed run's error, and each retry under the same add", async () => {
   const { spans } = sdk();
   const { queue, work } = setup("failing", openTelemetry());
   await queue.add("a", 1, { attempts: 5, backoff: 1 });
@@ -231,7 +231,7 @@ it("keeps the options of a job beside its trace context", async () => {
   expect(await queue.getJobCounts("schedule", "pending")).toEqual({ schedule: 1, pending: 1 });
 });
 
-it("stores nothing, and has no spans, unless it is asked for", async () => {
+it("stores nothing and creates no spans unless enabled", async () => {
   const { spans } = sdk();
   const { queue, work } = setup("untraced", undefined);
   const job = await queue.add("a", 1);
@@ -268,7 +268,7 @@ it("changes nothing for a job when tracing throws", async () => {
   }
 });
 
-it("rejects an add as it does without tracing, and tells the span why", async () => {
+it("rejects an add as it does without tracing, and records the error on the span", async () => {
   const { spans } = sdk();
   const { queue } = setup("rejected", openTelemetry());
   await expect(queue.add("a", 1n)).rejects.toThrow(expect.objectContaining({ code: "invalid_payload" }));
@@ -284,7 +284,7 @@ it("rejects an add as it does without tracing, and tells the span why", async ()
   expect(named(spans(), "send rejected").attributes["error.type"]).toBe("invalid_payload");
 });
 
-it("refuses what is no telemetry, at the queue, the worker and openTelemetry itself", () => {
+it("rejects an invalid telemetry value in Queue, Worker and openTelemetry", () => {
   const refused = expect.objectContaining({ code: "invalid_option" }) as Error;
   const telemetry = {} as Telemetry;
   expect(() => new Queue("refused", { connection: "memory:", telemetry })).toThrow(refused);
@@ -292,7 +292,7 @@ it("refuses what is no telemetry, at the queue, the worker and openTelemetry its
   expect(() => openTelemetry({ relation: "cousin" as "link" })).toThrow(refused);
 });
 
-it("bounds the trace context of a job, whatever somebody wrote into it", () => {
+it("bounds a job's trace context, whatever was stored in it", () => {
   const long = "x".repeat(2000);
   expect(boundedCarrier({ traceparent: "00-a", baggage: long, tracestate: "b", number: 1 })).toEqual({
     traceparent: "00-a",

@@ -31,7 +31,7 @@ function samples(text: string, metric: string, queue: string): Record<string, nu
   return found;
 }
 
-it("counts what this process does, by queue and outcome", async () => {
+it("counts this process's jobs by queue and outcome", async () => {
   const { connection, queue, metrics } = setup("counted");
   const job = await queue.add("a", "good");
   await queue.add("a", "good", { id: job.id });
@@ -57,7 +57,7 @@ it("counts what this process does, by queue and outcome", async () => {
   expect(text).toContain("# TYPE echomq_process_leases_lost_total counter");
 });
 
-it("writes text that Prometheus reads whatever a queue is called", async () => {
+it("writes valid Prometheus text for any queue name", async () => {
   const { queue, metrics } = setup('a "b" \\c\nd ü');
   await queue.add("a", 1);
   const lines = (await metrics.text()).split("\n").filter((line) => line !== "");
@@ -67,7 +67,7 @@ it("writes text that Prometheus reads whatever a queue is called", async () => {
   expect(lines).toContain('echomq_queue_jobs{queue="a \\"b\\" \\\\c\\nd ü",state="pending"} 1');
 });
 
-it("reads the state of its queues anew for each scrape", async () => {
+it("rereads its queues for each scrape", async () => {
   const { queue, metrics } = setup("read");
   await queue.add("a", 1);
   await queue.add("a", 1, { lane: "x" });
@@ -113,7 +113,7 @@ it("reads a queue once for a scrape, whatever the number of its metrics", async 
   expect(reads).toBe(2);
 });
 
-it("shows a queue whose server does not answer, or refuses, as down, and leaves its numbers out", async () => {
+it("shows a queue as down, without its counts, if its server is unreachable or rejects the read", async () => {
   const never = () => new Promise<never>(() => {});
   const refuses = () => Promise.reject(new Error("NOAUTH"));
   const queueOf = (name: string, ask: () => Promise<never>) => ({
@@ -131,7 +131,7 @@ it("shows a queue whose server does not answer, or refuses, as down, and leaves 
   }
 });
 
-it("registers with the registry of the caller, and leaves nothing there once stopped", async () => {
+it("registers with the caller's registry, and unregisters when stopped", async () => {
   const registry = new Registry();
   const { metrics, queue } = setup("registered", { registry });
   await queue.add("a", 1);
@@ -142,7 +142,7 @@ it("registers with the registry of the caller, and leaves nothing there once sto
   expect(registry.getMetricsAsArray()).toEqual([]);
 });
 
-it("refuses what can be no option", () => {
+it("rejects invalid options", () => {
   const refused = expect.objectContaining({ code: "invalid_option" }) as Error;
   for (const buckets of [[], [0], [2, 1], [1, 1], [Number.NaN]]) {
     expect(() => prometheusMetrics({ buckets })).toThrow(refused);
@@ -160,7 +160,7 @@ it("serves the command line without a queue of its own", async () => {
   expect(samples(await metrics.text(), "echomq_queue_up", "of-the-command")).toEqual({ "": 1 });
 });
 
-it("says what to install where an optional package is missing, and passes on every other fault", () => {
+it("says what to install if an optional package is missing, and rethrows other errors", () => {
   const missing = Object.assign(new Error("Cannot find module 'prom-client'"), { code: "MODULE_NOT_FOUND" });
   const load = (error: unknown) => () => {
     throw error;

@@ -33,8 +33,8 @@ async function refusal(promise: Promise<unknown>): Promise<readonly [code: strin
 
 const WRONG_TYPE = "WRONGTYPE Operation against a key holding the wrong kind of value";
 
-describe("acts", () => {
-  it("an act runs at once, in the order of the calls, and answers later", async () => {
+describe("transitions", () => {
+  it("run at once in call order, and reply asynchronously", async () => {
     const { engine, enqueue } = setup();
     const first = enqueue();
     const second = enqueue();
@@ -42,7 +42,7 @@ describe("acts", () => {
     expect(await Promise.all([first, second, size])).toEqual([1, 0, 1]);
   });
 
-  it("an act sees one instant, also when the clock moves on meanwhile", async () => {
+  it("see one timestamp, even if the clock moves meanwhile", async () => {
     const instants: number[] = [];
     const ports = createTestPorts();
     const claim: Transition = (s) => {
@@ -56,12 +56,12 @@ describe("acts", () => {
     expect(instants[0]).toBe(instants[1]);
   });
 
-  it("absent things come as null at every depth", async () => {
+  it("return null for missing values at every depth", async () => {
     const { engine } = setup({ transitions: { CLAIM: () => [false, [1, false, "text", []]] } });
     expect(await engine.act("CLAIM", [], [])).toEqual([null, [1, null, "text", []]]);
   });
 
-  it("a refusal carries the server's text and the code of its first word", async () => {
+  it("throw errors with the server's text and the code of its first word", async () => {
     const { engine, enqueue } = setup();
     await enqueue();
     const stale = engine.act("COMPLETE", [ACTIVE, ROW, BASE], [ID, "7"]);
@@ -69,12 +69,12 @@ describe("acts", () => {
     expect((await refusal(engine.act("CLAIM", [PENDING, ACTIVE, BASE], ["0"])))[0]).toBe("refused");
   });
 
-  it("a verb without an act is refused as an unknown command", async () => {
+  it("reject an unknown command", async () => {
     const { engine } = setup({ transitions: {} });
     expect((await refusal(engine.act("CLAIM", [], [])))[1]).toMatch(/^ERR unknown command/);
   });
 
-  it("an act that fails half-way leaves no trace and nobody hears of it", async () => {
+  it("leave no trace and publish nothing if they fail midway", async () => {
     const failing: Transition = (s) => {
       s.call("HSET", ROW, "state", "active", "extra", "1");
       s.call("ZPOPMIN", PENDING, 1);
@@ -95,7 +95,7 @@ describe("acts", () => {
     expect(await broken.command(["KEYS", "emq:*"])).toEqual([PENDING]);
   });
 
-  it("an act that meets a value of another type half-way is refused and taken back", async () => {
+  it("are rolled back if they meet a value of the wrong type midway", async () => {
     const { engine, enqueue, keys } = setup();
     await enqueue();
     await engine.command(["SET", ROW, "no hash"]);
@@ -107,7 +107,7 @@ describe("acts", () => {
 });
 
 describe("types of keys", () => {
-  it("a declared key of another type refuses an act that would write, also where the act never meets it", async () => {
+  it("a declared key of the wrong type rejects a write, even if the command never reads it", async () => {
     const add: Transition = (s, keys, args) => s.call("ZADD", keys[1] ?? "", 0, args[0] ?? "");
     const { engine, keys } = setup({ transitions: { CLAIM: add } });
     await engine.command(["SET", ACTIVE, "no sorted set"]);
@@ -115,7 +115,7 @@ describe("types of keys", () => {
     expect(await keys()).toEqual([ACTIVE]);
   });
 
-  it("so does a key that the verb may derive from the base, in this queue and no other", async () => {
+  it("a derived key of the wrong type rejects a write, in its own queue only", async () => {
     const add: Transition = (s, keys, args) => s.call("ZADD", keys[0] ?? "", 0, args[0] ?? "");
     const { engine } = setup({ transitions: { CLAIM: add } });
     await engine.command(["SET", "emq:{other}:ring", "no list"]);
@@ -126,7 +126,7 @@ describe("types of keys", () => {
     expect(await engine.act("CLAIM", [PENDING, ACTIVE, BASE], ["JOB2"])).toBe(1);
   });
 
-  it("an outcome and an earlier refusal win over the type", async () => {
+  it("an outcome or an earlier error takes precedence over the type check", async () => {
     const { engine, enqueue } = setup();
     await enqueue();
     await engine.command(["DEL", PENDING]);
@@ -136,7 +136,7 @@ describe("types of keys", () => {
     expect((await refusal(wrongKind))[0]).toBe("kind");
   });
 
-  it("a value that got the right type again refuses nothing", async () => {
+  it("a key that has the right type again rejects nothing", async () => {
     const { engine, enqueue } = setup();
     await engine.command(["SET", PENDING, "no sorted set"]);
     expect((await refusal(enqueue()))[1]).toBe(WRONG_TYPE);
@@ -146,14 +146,14 @@ describe("types of keys", () => {
   });
 });
 
-describe("the fence", () => {
-  it("a new store is marked with its wire version", async () => {
+describe("the protocol version check", () => {
+  it("a new store has its protocol version set", async () => {
     const { engine } = setup();
     await engine.ready();
     expect(await engine.command(["GET", "{emq}:version"])).toBe("echomq:4.0.0");
   });
 
-  it("another mark refuses every act after the layout and before anything else, and nothing is written", async () => {
+  it("another version rejects every command right after the layout check, and nothing is written", async () => {
     const { engine, enqueue, keys } = setup({ wireVersion: "echomq:9.0.0" });
     await engine.command(["SET", "{emq}:version", "echomq:3.0.0"]);
     const text = "EMQFENCE wire version is echomq:3.0.0, this server speaks echomq:9.0.0";
@@ -166,7 +166,7 @@ describe("the fence", () => {
     expect(await keys()).toEqual([]);
   });
 
-  it("a mark that is gone is claimed by the first act that writes, and by none that only reads", async () => {
+  it("a missing version is set by the first write, and not by a read", async () => {
     const { engine, enqueue } = setup();
     await engine.command(["FLUSHALL"]);
     await engine.act("MAXED", [`${BASE}meta`, ACTIVE], []);
@@ -176,12 +176,12 @@ describe("the fence", () => {
   });
 });
 
-describe("wake lists", () => {
+describe("wake-up lists", () => {
   function listener(engine: EmbeddedEngine, log: string[], name: string) {
     return engine.listenForWake(WAKE, { onToken: () => log.push(name), onLost: () => log.push(`${name} lost`) });
   }
 
-  it("a token goes to the listener that waits longest, and only to one that is armed", async () => {
+  it("a signal goes to the armed listener that has waited longest", async () => {
     const { engine, clock } = setup();
     const log: string[] = [];
     const [a, b] = [listener(engine, log, "a"), listener(engine, log, "b")];
@@ -198,7 +198,7 @@ describe("wake lists", () => {
     expect(await engine.command(["LLEN", WAKE])).toBe(1);
   });
 
-  it("a token that lies there is taken when a listener is armed, and the empty list vanishes", async () => {
+  it("an existing signal is taken when a listener is armed, and the empty list is deleted", async () => {
     const { engine, clock } = setup();
     const log: string[] = [];
     await engine.command(["LPUSH", WAKE, "1"]);
@@ -209,7 +209,7 @@ describe("wake lists", () => {
     expect(log).toEqual(["a"]);
   });
 
-  it("the act that pushes still finds its token, and it is handed over afterwards", async () => {
+  it("a command still sees the signal that it pushed, which is delivered afterwards", async () => {
     const lengths: number[] = [];
     const pushing: Transition = (s) => {
       s.call("LPUSH", WAKE, "1");
@@ -226,7 +226,7 @@ describe("wake lists", () => {
     expect(log).toEqual(["a"]);
   });
 
-  it("a listener that was disarmed gets nothing, but a token on its way still arrives", async () => {
+  it("a disarmed listener gets only a signal that was already in flight", async () => {
     const { engine, clock } = setup();
     const log: string[] = [];
     const a = listener(engine, log, "a");
@@ -241,7 +241,7 @@ describe("wake lists", () => {
     expect(log).toEqual(["a"]);
   });
 
-  it("closing a place waits for the token on its way and ends everything after it", async () => {
+  it("closing a waiter waits for a signal in flight, and delivers nothing afterwards", async () => {
     const { engine, clock } = setup();
     const log: string[] = [];
     const a = listener(engine, log, "a");
@@ -258,7 +258,7 @@ describe("wake lists", () => {
 });
 
 describe("messages", () => {
-  it("reach those who subscribed before they were published, after the act", async () => {
+  it("reach earlier subscribers after the command finishes", async () => {
     const { engine, clock } = setup();
     const heard: string[] = [];
     const first = await engine.subscribe("c", (text) => heard.push(`1 ${text}`));
@@ -276,7 +276,7 @@ describe("messages", () => {
 });
 
 describe("expiry", () => {
-  it("takes keys out on time by one background timer, though nobody looks at them", async () => {
+  it("deletes unread keys on time with one background timer", async () => {
     const { engine, clock } = setup();
     await engine.command(["SET", "short", "", "PX", "1000"]);
     await engine.command(["SET", "long", "", "EX", "86400"]);
@@ -290,14 +290,14 @@ describe("expiry", () => {
     expect(clock.timerCount).toBe(0);
   });
 
-  it("takes out any number of keys that expire together", async () => {
+  it("deletes any number of keys that expire together", async () => {
     const { engine, clock } = setup();
     for (let at = 0; at < 2500; at++) await engine.command(["SET", `key:${at}`, "", "PX", "10"]);
     await clock.advance(20);
     expect(await engine.command(["DBSIZE"])).toBe(1);
   });
 
-  it("tells the time that is left, and -1 and -2 where there is none", async () => {
+  it("reports the remaining time, or -1 and -2", async () => {
     const { engine, clock } = setup();
     await engine.command(["SET", "key", "", "PX", "1500"]);
     await clock.advance(500);
@@ -310,7 +310,7 @@ describe("expiry", () => {
 });
 
 describe("state", () => {
-  it("is ready from the first moment and closed for good", async () => {
+  it("is ready from the start, and closed permanently", async () => {
     const { engine, clock } = setup();
     const states: string[] = [];
     engine.onState((state) => states.push(state));
@@ -327,7 +327,7 @@ describe("state", () => {
     expect((await refusal(engine.subscribe("c", () => {})))[0]).toBe("closed");
   });
 
-  it("hands nothing over once it is closed", async () => {
+  it("delivers nothing once closed", async () => {
     const { engine, clock } = setup();
     let heard = 0;
     engine.listenForWake(WAKE, { onToken: () => heard++, onLost: () => heard++ }).arm();
@@ -340,7 +340,7 @@ describe("state", () => {
 });
 
 describe("plain commands", () => {
-  it("are known by any case of their name and refused in the server's words", async () => {
+  it("are case-insensitive, and fail with Valkey's messages", async () => {
     const { engine } = setup();
     expect(await engine.command(["ping"])).toBe("PONG");
     expect(await refusal(engine.command(["get"]))).toEqual([
@@ -351,7 +351,7 @@ describe("plain commands", () => {
     expect((await refusal(engine.command([])))[1]).toMatch(/^ERR unknown command/);
   });
 
-  it("tell the time of the ports' clock", async () => {
+  it("report the time of the ports' clock", async () => {
     const { engine, clock } = setup();
     const [seconds, micros] = (await engine.command(["TIME"])) as string[];
     expect(Number(seconds) * 1000 + Number(micros) / 1000).toBe(clock.now());

@@ -19,7 +19,7 @@ function setup() {
 }
 
 describe("waiting for entries", () => {
-  it("tells everyone who waits, once for each time that they arm", async () => {
+  it("notifies every waiter once per arming", async () => {
     const { add, listen, settle } = setup();
     const [one, other] = [listen(), listen()];
     one.handle.arm("0-0");
@@ -36,7 +36,7 @@ describe("waiting for entries", () => {
     expect([one.seen.entries, other.seen.entries]).toEqual([2, 1]);
   });
 
-  it("tells at once of an entry that is there, and waits on for one that is not above", async () => {
+  it("notifies at once of an existing newer entry, and keeps waiting otherwise", async () => {
     const { add, listen, settle } = setup();
     await add("5-9");
     const { seen, handle } = listen();
@@ -48,7 +48,7 @@ describe("waiting for entries", () => {
     expect(seen.entries).toBe(1);
   });
 
-  it("compares ids as numbers", async () => {
+  it("compares IDs as numbers", async () => {
     const { add, listen, settle } = setup();
     await add("5-10");
     const { seen, handle } = listen();
@@ -57,7 +57,7 @@ describe("waiting for entries", () => {
     expect(seen.entries).toBe(1);
   });
 
-  it("is not ended by entries that were trimmed away since", async () => {
+  it("is not ended by entries that were trimmed since", async () => {
     const { engine, add, listen, settle } = setup();
     await add("1-1");
     await engine.command(["XTRIM", KEY, "MAXLEN", "0"]);
@@ -70,7 +70,7 @@ describe("waiting for entries", () => {
     expect(seen.entries).toBe(1);
   });
 
-  it("tells nothing after a wait was taken back, its place closed or the engine ended", async () => {
+  it("notifies nobody after a wait is cancelled, its waiter closed or the engine closed", async () => {
     const { engine, add, listen, settle } = setup();
     const [back, closed, ended] = [listen(), listen(), listen()];
     for (const { handle } of [back, closed, ended]) handle.arm("0-0");
@@ -83,7 +83,7 @@ describe("waiting for entries", () => {
     expect([back.seen.entries, closed.seen.entries, ended.seen.entries]).toEqual([0, 0, 0]);
   });
 
-  it("waits out a value of another type", async () => {
+  it("keeps waiting while the key has the wrong type", async () => {
     const { engine, add, listen, settle } = setup();
     await engine.command(["SET", KEY, "text"]);
     const { seen, handle } = listen();

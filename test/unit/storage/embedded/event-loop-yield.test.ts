@@ -68,8 +68,8 @@ function setupSlices() {
   return { queue, slices, engine };
 }
 
-describe("answers of the embedded engine", () => {
-  it("wait for a turn of the event loop once it has not turned for some milliseconds, and keep their order", async () => {
+describe("replies of the embedded engine", () => {
+  it("yield to the event loop after a few milliseconds, and keep their order", async () => {
     const { time, turns, ask, answers, microtasks, turn } = setup();
     ask("first");
     time.now += YIELD_AFTER_MS - 1;
@@ -92,7 +92,7 @@ describe("answers of the embedded engine", () => {
     expect(answers.at(-1)).toBe("sixth ok");
   });
 
-  it("wait for a turn as soon as one act by itself was long", async () => {
+  it("yield after a single long command", async () => {
     const { time, turns, ask, answers, microtasks, act } = setup();
     ask("first");
     void act(() => (time.now += YIELD_AFTER_MS)).then(() => answers.push("long"));
@@ -100,7 +100,7 @@ describe("answers of the embedded engine", () => {
     expect([answers, turns.length]).toEqual([["first ok"], 1]);
   });
 
-  it("come at once as long as the loop turns, with one look at it in so many milliseconds", async () => {
+  it("are immediate while the event loop turns, with only periodic checks", async () => {
     const { time, turns, ask, answers, microtasks, turn } = setup();
     let looks = 0;
     for (let ms = 0; ms < 100; ms++) {
@@ -115,7 +115,7 @@ describe("answers of the embedded engine", () => {
     expect(looks).toBe(100 / LOOK_MS);
   });
 
-  it("wait for a turn where no time passes, too, once there were many", async () => {
+  it("yield after many commands even if no time passes", async () => {
     const { ask, answers, microtasks, turns, turn } = setup();
     for (let count = 0; count < 3 * YIELD_AFTER_REPLIES; count++) ask("more");
     await microtasks();
@@ -126,7 +126,7 @@ describe("answers of the embedded engine", () => {
     expect(answers).toHaveLength(3 * YIELD_AFTER_REPLIES);
   });
 
-  it("leave the loop its turn after a few slices of a long work, however often it turned before", async () => {
+  it("yield after a few slices of a long operation, however often the loop turned before", async () => {
     const { queue, slices, engine } = setupSlices();
     const jobs = Array.from({ length: 250 * 24 }, () => ({ name: "quick", data: 1 }));
     for (const work of [
@@ -144,7 +144,7 @@ describe("answers of the embedded engine", () => {
     await engine.close();
   });
 
-  it("let a timer fire long before a worker with quick handlers has done its backlog", async () => {
+  it("let a timer fire long before a fast worker has drained its backlog", async () => {
     const engine = new EmbeddedEngine({ ports: nodePorts() });
     const lease = { engine, release: () => Promise.resolve() };
     const queue = new QueueCore("q", lease);

@@ -6,7 +6,7 @@ import { jsonText } from "../../../../src/storage/embedded/json-text.ts";
 const anyBytes = fc.array(fc.nat(255), { maxLength: 60 }).map((bytes) => String.fromCharCode(...bytes));
 
 describe("text as a JSON string", () => {
-  it("is read back as the text that the bytes stand for", () => {
+  it("parses to the text that the bytes encode", () => {
     fc.assert(
       fc.property(anyBytes, (bytes) => {
         expect(JSON.parse(textOf(jsonText(bytes)))).toBe(textOf(bytes));
@@ -21,7 +21,7 @@ describe("text as a JSON string", () => {
     expect(jsonText(bytesOf("\ufeffx"))).toBe(`"${bytesOf("\ufeffx")}"`);
   });
 
-  it("has one replacement character for each maximal part that is no UTF-8", () => {
+  it("has one replacement character for each maximal invalid UTF-8 sequence", () => {
     const mark = bytesOf("\ufffd");
     expect(jsonText("\xff\xfe")).toBe(`"${mark}${mark}"`);
     expect(jsonText("\xe2\x82a")).toBe(`"${mark}a"`);

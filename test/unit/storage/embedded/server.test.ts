@@ -14,8 +14,8 @@ function setup() {
   return { server, keyspace };
 }
 
-describe("the server of transitions", () => {
-  it("answers as the server's Lua does: false for absent, scores as text, numbers stored as decimals", () => {
+describe("the transitions' server interface", () => {
+  it("replies like Valkey's Lua: false for missing values, scores as text, numbers stored as decimals", () => {
     const { server } = setup();
     expect(server.call("HSET", "h", "n", 9007199254740991)).toBe(1);
     expect(server.call("HGET", "h", "n")).toBe("9007199254740991");
@@ -30,7 +30,7 @@ describe("the server of transitions", () => {
     expect(server.call("EXISTS", "z", "h", "h")).toBe(2);
   });
 
-  it("tells canonical integers in range from everything else", () => {
+  it("recognises only canonical integers in range", () => {
     const { server } = setup();
     for (const text of ["0", "1", "12", "9007199254740991"]) expect(server.int(text, 0, 9007199254740991)).toBe(true);
     for (const text of ["", "-", "+1", "01", "00", "-0", "1.0", "1e3", " 1", "1 ", "0x1", "9007199254740992", "١"]) {
@@ -41,7 +41,7 @@ describe("the server of transitions", () => {
     expect(server.int("-3", -3, 0)).toBe(true);
   });
 
-  it("tells base keys, ids and names", () => {
+  it("recognises base keys, IDs and names", () => {
     const { server } = setup();
     for (const text of ["emq:{q}:", "emq:{a b}:", "emq:{\xff\n}:"]) expect(server.base(text)).toBe(true);
     for (const text of [
@@ -65,7 +65,7 @@ describe("the server of transitions", () => {
     expect(server.char("ab", 2)).toBe("");
   });
 
-  it("makes a refusal and reads numbers and the clock", () => {
+  it("creates errors, and reads numbers and the clock", () => {
     const { server, keyspace } = setup();
     keyspace.now = 1234;
     expect(server.error("EMQSTALE x")).toEqual({ err: "EMQSTALE x" });

@@ -18,7 +18,7 @@ describe("a connection to a cluster", () => {
     expect(parseConnection({ ...options, client: "ioredis" })).toEqual(read);
   });
 
-  it("takes addresses of IPv6 in brackets, and encrypts by its scheme", () => {
+  it("accepts IPv6 addresses in brackets, and TLS by its scheme", () => {
     const read = parseConnection("rediss-cluster://[::1]:7001,10.0.0.1");
     expect(read.cluster).toEqual([
       { host: "::1", port: 7001 },
@@ -35,18 +35,18 @@ describe("a connection to a cluster", () => {
     [{ cluster: [{ host: "one", port: 70_000 }] }, "65535"],
     [{ cluster: [{ host: "one" }], db: 1 }, "database 0"],
     [{ cluster: [{ host: "one" }], host: "two" }, "one of cluster, host"],
-  ])("is refused where it is written: %j", (options, reason) => {
+  ])("is rejected synchronously: %j", (options, reason) => {
     expect(() => parseConnection(options as never)).toThrow(
       expect.objectContaining({ code: "invalid_connection", message: expect.stringContaining(reason) }),
     );
   });
 
-  it("is refused as a URL with a database", () => {
+  it("is rejected as a URL with a database", () => {
     expect(() => parseConnection("valkey-cluster://one/1")).toThrow(/database 0/);
   });
 });
 
-describe("a connection by sentinels", () => {
+describe("a Sentinel connection", () => {
   it("is read from a URL and from options alike", () => {
     const read = parseConnection("valkey-sentinel://:secret@one:7001,two:6379/main/3");
     expect(read).toMatchObject({ password: "secret", db: 3, tls: undefined });
@@ -61,7 +61,7 @@ describe("a connection by sentinels", () => {
     expect(parseConnection({ sentinels: ONE_TWO, name: "main", db: 3, password: "secret" })).toEqual(read);
   });
 
-  it("has the usual port of a sentinel, and passwords and encryption of its own for them", () => {
+  it("defaults to the Sentinel port, and has separate passwords and TLS for sentinels", () => {
     const own = { sentinelUsername: "watcher", sentinelPassword: "pw", sentinelTls: true };
     const read = parseConnection({ sentinels: [{ host: "one" }], name: "main", ...own });
     expect(read.sentinel).toEqual({
@@ -80,7 +80,7 @@ describe("a connection by sentinels", () => {
     [{ name: "main" }, "requires sentinels"],
     [{ sentinelPassword: "x", host: "one" }, "requires sentinels"],
     [{ sentinels: ONE_TWO, name: "main", cluster: ONE_TWO }, "one of cluster, sentinels"],
-  ])("is refused where it is written: %j", (options, reason) => {
+  ])("is rejected synchronously: %j", (options, reason) => {
     expect(() => parseConnection(options as never)).toThrow(
       expect.objectContaining({ code: "invalid_connection", message: expect.stringContaining(reason) }),
     );

@@ -20,37 +20,37 @@ function setup(answers: readonly Reply[]) {
   return { ask, asked };
 }
 
-describe("the fence", () => {
-  it("passes on an equal version after one question", async () => {
+describe("the protocol version check", () => {
+  it("passes on an equal version after one command", async () => {
     const { ask, asked } = setup(["echomq:4.0.0"]);
     await passFence(ask, OWN);
     expect(asked).toEqual(["GET {emq}:version"]);
   });
 
-  it("claims an absent version and reads it again", async () => {
+  it("sets a missing version and reads it back", async () => {
     const { ask, asked } = setup([null, "OK", "echomq:4.0.0"]);
     await passFence(ask, OWN);
     expect(asked).toEqual(["GET {emq}:version", "SET {emq}:version echomq:4.0.0 NX", "GET {emq}:version"]);
   });
 
-  it("is refused when it loses the race for an absent version to another wire", async () => {
+  it("fails if it loses the race for a missing version to another protocol", async () => {
     const { ask } = setup([null, null, "echomq:3.0.0"]);
     await expect(passFence(ask, OWN)).rejects.toMatchObject({ code: "fence", details: { found: "echomq:3.0.0" } });
   });
 
-  it("passes when it loses the race to one of its own kind", async () => {
+  it("passes if it loses the race to the same protocol", async () => {
     const { ask, asked } = setup([null, null, "echomq:4.0.0"]);
     await passFence(ask, OWN);
     expect(asked).toEqual(["GET {emq}:version", "SET {emq}:version echomq:4.0.0 NX", "GET {emq}:version"]);
   });
 
-  it("claims once more when the key vanished in between, but not for ever", async () => {
+  it("retries a bounded number of times if the key vanishes meanwhile", async () => {
     await passFence(setup([null, "OK", null, "OK", "echomq:4.0.0"]).ask, OWN);
     const vanishing = setup(Array.from({ length: 20 }, (_, at) => (at % 2 === 0 ? null : "OK")));
     await expect(passFence(vanishing.ask, OWN)).rejects.toMatchObject({ code: "server_busy" });
   });
 
-  it("lets a reader pass on an absent version without a claim", async () => {
+  it("lets a reader pass on a missing version without setting it", async () => {
     const { ask, asked } = setup([null]);
     await passFence(ask, { ...OWN, isReadonly: true });
     expect(asked).toHaveLength(1);
@@ -61,14 +61,14 @@ describe("the fence", () => {
     ["NOAUTH Authentication required.", "auth"],
     ["WRONGPASS invalid username-password pair", "auth"],
     ["NOPERM this user has no permissions", "permission"],
-  ])("is refused for good by %s", async (refusal, code) => {
+  ])("fails permanently on %s", async (refusal, code) => {
     const error: unknown = await passFence(setup([`-${refusal}`]).ask, OWN).catch((thrown: unknown) => thrown);
     expect(error).toMatchObject({ code });
     expect(isFinalRefusal(error)).toBe(true);
   });
 
   it.each(["LOADING", "BUSY", "READONLY", "CLUSTERDOWN", "MASTERDOWN", "OOM", "NOREPLICAS", "TRYAGAIN", "ERR what"])(
-    "is to be tried again after %s",
+    "is retried after %s",
     async (refusal) => {
       const claimed: unknown = await passFence(setup([null, `-${refusal}`]).ask, OWN).catch(
         (thrown: unknown) => thrown,
@@ -78,7 +78,7 @@ describe("the fence", () => {
     },
   );
 
-  it("is to be tried again when no answer came", () => {
+  it("is retried if there is no reply", () => {
     expect(isFinalRefusal(new EchoMQError("timeout", "x"))).toBe(false);
     expect(isFinalRefusal(new EchoMQError("disconnected", "x"))).toBe(false);
     expect(isFinalRefusal(new Error("x"))).toBe(false);

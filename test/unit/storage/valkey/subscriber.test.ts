@@ -4,7 +4,7 @@ import { Subscriber } from "../../../../src/storage/valkey/subscriber.ts";
 import { FakeSession } from "./fake-session.ts";
 
 describe("the subscriber", () => {
-  it("hands on a message that is read together with the confirmation of its channel", async () => {
+  it("delivers a message that arrives together with its channel's confirmation", async () => {
     const subscriber = new Subscriber({ ports: createTestPorts(), timeoutMs: 1000, start: () => {} });
     const session = new FakeSession();
     subscriber.onUp(session);
@@ -19,7 +19,7 @@ describe("the subscriber", () => {
     expect(heard).toEqual(["first", "second"]);
   });
 
-  it("asks anew for a channel that was refused after a reconnect, and tells who has listened since before", async () => {
+  it("resubscribes to a channel that was rejected after a reconnect, and notifies existing listeners", async () => {
     const subscriber = new Subscriber({ ports: createTestPorts(), timeoutMs: 1000, start: () => {} });
     const [first, second] = [new FakeSession(), new FakeSession()];
     subscriber.onUp(first);

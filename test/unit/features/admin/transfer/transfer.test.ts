@@ -60,8 +60,8 @@ function failingAfter(engine: Engine, writes: number): Engine {
   }) as Engine;
 }
 
-describe("an export that is imported", () => {
-  it("is the same queues, whatever they hold, to the byte", async () => {
+describe("importing an export", () => {
+  it("restores every queue byte for byte", async () => {
     const { source, target } = setup();
     await furnish(source);
     const { text, report } = await exported(source);
@@ -74,7 +74,7 @@ describe("an export that is imported", () => {
     for (const name of FURNISHED) expect((await inspectQueue(target, name)).findings).toEqual([]);
   });
 
-  it("says which version wrote it, and ends in a checksum", async () => {
+  it("has the writer's version in its header and a checksum at its end", async () => {
     const { source, queue } = setup();
     await queue(source).add("welcome", { to: "ada" }, { id: "JOB0000000000A" });
     const { text } = await exported(source);
@@ -89,7 +89,7 @@ describe("an export that is imported", () => {
     expect(lines.at(-1)).toMatchObject({ end: true, lines: lines.length - 1, isExact: true });
   });
 
-  it("keeps any bytes", async () => {
+  it("preserves arbitrary bytes", async () => {
     await fc.assert(
       fc.asyncProperty(fc.array(fc.uint8Array({ maxLength: 40 }), { minLength: 1, maxLength: 8 }), async (payloads) => {
         const { source, target, queue } = setup();
@@ -103,7 +103,7 @@ describe("an export that is imported", () => {
     );
   });
 
-  it("hands out its jobs at once, and wakes who waits for them", async () => {
+  it("makes jobs claimable at once, and wakes idle workers", async () => {
     const { source, target, queue } = setup();
     await queue(source).add("welcome", 1);
     const { text } = await exported(source);
@@ -116,7 +116,7 @@ describe("an export that is imported", () => {
     expect(await queue(target).jobs.claim("mail", 1000)).toMatchObject({ attempts: 1 });
   });
 
-  it("takes single queues, and says which others have a part in their flows", async () => {
+  it("restores selected queues, and names the others that share their flows", async () => {
     const { source, target } = setup();
     await furnish(source);
     const { text, report } = await exported(source, { queues: [FURNISHED[0]] });
@@ -128,7 +128,7 @@ describe("an export that is imported", () => {
     });
   });
 
-  it("is none of a queue that is not there, and an empty one of a queue that is empty", async () => {
+  it("fails for a missing queue, and is empty for an empty one", async () => {
     const { source, queue } = setup();
     await queue(source).add("welcome", {});
     const refusal = await errorOf(() => exported(source, { queues: ["mail", "mial"] }));
@@ -142,7 +142,7 @@ describe("an export that is imported", () => {
     ]);
   });
 
-  it("lifts the marks of node numbers, so that no id comes twice", async () => {
+  it("raises the ID high-water marks, so that no ID repeats", async () => {
     const { source, target, queue } = setup();
     await source.command(["HSET", "{emq}:nodes", "5", "9000000000000", "6", "5"]);
     await target.command(["HSET", "{emq}:nodes", "5", "7", "6", "9"]);
@@ -155,7 +155,7 @@ describe("an export that is imported", () => {
 });
 
 describe("an import", () => {
-  it("refuses an export that is cut or changed anywhere, before it writes anything", async () => {
+  it("rejects a truncated or modified export before any write", async () => {
     const { source, target, queue } = setup();
     await queue(source).addBulk(Array.from({ length: 5 }, (_, at) => ({ name: "a", data: { at, text: "é" } })));
     const { text } = await exported(source);
@@ -173,7 +173,7 @@ describe("an import", () => {
     expect(await target.command(["KEYS", "emq:*"])).toEqual([]);
   });
 
-  it("reads lines that are cut anywhere", async () => {
+  it("reads lines split across chunks", async () => {
     const { source, target, queue } = setup();
     await queue(source).add("a", "é€😀");
     const bytes = new TextEncoder().encode((await exported(source)).text);
@@ -184,7 +184,7 @@ describe("an import", () => {
     expect(await contents(target, ["mail"])).toEqual(await contents(source, ["mail"]));
   });
 
-  it("refuses another wire, another layout, and what is no export", async () => {
+  it("rejects another protocol version, another format and a non-export", async () => {
     const { source, target } = setup();
     const { text } = await exported(source);
     const refusal = async (changed: string) => {
@@ -199,7 +199,7 @@ describe("an import", () => {
     expect(await refusal(`${text}{"queue":"mail"}\n`)).toEqual(["bad_export", "format"]);
   });
 
-  it("leaves a queue alone that holds anything, and says what to do", async () => {
+  it("does not touch a queue that has data, and says what to do", async () => {
     const { source, target, queue } = setup();
     await queue(source).add("a", 1);
     const { text } = await exported(source);
@@ -212,7 +212,7 @@ describe("an import", () => {
     expect(await errorOf(() => importChunks(target, [text]))).toMatchObject({ code: "queue_not_empty" });
   });
 
-  it("goes on after it broke off at any of its writes, and ends as if it had not", async () => {
+  it("resumes after an interruption at any write, with the same result", async () => {
     const { source, engine } = setup();
     await furnish(source);
     const { text } = await exported(source);
@@ -236,7 +236,7 @@ describe("an import", () => {
     }
   });
 
-  it("is not mixed up with another one that has not ended", async () => {
+  it("is not confused with another unfinished import", async () => {
     const { source, target, queue } = setup();
     await queue(source).add("a", 1);
     const [first, second] = [await exported(source), await exported(source)];
@@ -247,7 +247,7 @@ describe("an import", () => {
     expect(await contents(target, ["mail"])).toEqual(await contents(source, ["mail"]));
   });
 
-  it("ends where its caller says so, and tells how far it is", async () => {
+  it("stops when its caller aborts, and reports progress", async () => {
     const { source, target, queue } = setup();
     await queue(source).addBulk(Array.from({ length: 350 }, () => ({ name: "a", data: 1 })));
     const { text } = await exported(source);
@@ -257,7 +257,7 @@ describe("an import", () => {
   });
 });
 
-describe("an export of queues that change", () => {
+describe("an export of changing queues", () => {
   /** Does something in the middle: when the first job was read. */
   async function exportedWith(engine: Engine, work: () => Promise<unknown>, options: ExportOptions = {}) {
     let working: Promise<unknown> | undefined;
@@ -273,7 +273,7 @@ describe("an export of queues that change", () => {
     return parts;
   }
 
-  it("is refused, unless they may change; what does not fit together is mended", async () => {
+  it("is rejected unless allowed, and inconsistencies are then repaired", async () => {
     const { source, target, engine, queue } = setup();
     const mail = queue(source);
     await mail.addBulk(Array.from({ length: 300 }, (_, at) => ({ name: "a", data: at, opts: { lane: `l${at % 7}` } })));
@@ -298,7 +298,7 @@ describe("an export of queues that change", () => {
     expect((await inspectQueue(target, "mail")).isClean).toBe(true);
   });
 
-  it("is refused in any case where jobs wait for others", async () => {
+  it("is always rejected if the queues have flows", async () => {
     const { source } = setup();
     await furnish(source);
     const name = FURNISHED[0];
@@ -310,13 +310,13 @@ describe("an export of queues that change", () => {
     });
   });
 
-  it("is exact when nothing happened, whatever it was allowed", async () => {
+  it("is exact if nothing changed, whatever was allowed", async () => {
     const { source, queue } = setup();
     await queue(source).add("a", 1);
     expect((await exported(source, { running: true })).report.isExact).toBe(true);
   });
 
-  it("is refused when the doctor finds something wrong", async () => {
+  it("is rejected if the doctor has findings", async () => {
     const { source, queue } = setup();
     await queue(source).add("a", 1);
     await source.command(["HSET", "emq:{mail}:job:JOB0000000000A", "state", "pending"]);

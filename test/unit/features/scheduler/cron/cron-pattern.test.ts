@@ -70,7 +70,7 @@ const GOOD = [
 ];
 
 describe("a pattern", () => {
-  it.each(BAD)("%s is refused by its %s at %i: %j", (text, field, position, value) => {
+  it.each(BAD)("%s is rejected for its %s at %i: %j", (text, field, position, value) => {
     const error = refusal(text);
     expect(error.code).toBe("invalid_pattern");
     expect(error.details).toEqual({ field, position, value });
@@ -78,7 +78,7 @@ describe("a pattern", () => {
     expect(text.slice(position, position + value.length)).toBe(value);
   });
 
-  it("of another number of fields, of another type, or of a name that there is not, is refused", () => {
+  it("is rejected for a wrong field count, a wrong type or an unknown name", () => {
     for (const text of ["", " ", "* * * *", "* * * * * * * *", "@reboot", "@every 5m", 5, null, undefined, {}]) {
       expect(refusal(text).code).toBe("invalid_pattern");
     }
@@ -86,14 +86,14 @@ describe("a pattern", () => {
     expect(refusal("* * * *").message).toContain("4 fields");
   });
 
-  it.each(GOOD)("%s is read", (text) => {
+  it.each(GOOD)("%s is accepted", (text) => {
     const pattern = new CronPattern(text);
     const first = pattern.nextAfter(Date.UTC(2026, 0, 1)) ?? 0;
     expect(first).toBeGreaterThan(Date.UTC(2026, 0, 1));
     expect(pattern.nextAfter(first - 1000)).toBe(first);
   });
 
-  it("that is none for the check is none that croner could not read", () => {
+  it("that croner cannot read is rejected by validation", () => {
     const random = createRandom(7);
     const items = "* 1 5 9 1-5 5,9 */5 1-9/3 ? L 5L MON JAN 1,L 5#2 15W LW mon-fri 59 31 FRI#L 7 0-7 SUNL".split(" ");
     const letters = ["*", "0", "1", "5", "9", "-", "/", ",", "L", "W", "#", "?", "MON", "JAN", "59", "23", "31"];
@@ -119,8 +119,8 @@ describe("a pattern", () => {
   });
 });
 
-describe("the text of a local time", () => {
-  it("is that of the calendar, from 1900 to 9998", () => {
+describe("a formatted local time", () => {
+  it("matches the calendar from 1900 to 9998", () => {
     const random = createRandom(3);
     const [from, to] = [Date.UTC(1900, 0, 1), Date.UTC(9998, 11, 31)];
     for (let round = 0; round < 5000; round++) {

@@ -11,7 +11,7 @@ describe("decide", () => {
     [2, 200, 5, 200, { flush: 2 }],
     [0, 200, 5, 200, "wait"],
   ] as const)(
-    "answers a depth of %d after %d ms (least %d, window %d) with %o",
+    "for a depth of %d after %d ms (minimum %d, window %d) returns %o",
     (depth, elapsed, size, window, answer) => {
       expect(decide(depth, elapsed, size, window)).toEqual(answer);
     },
@@ -24,13 +24,13 @@ describe("decide", () => {
     [1, 0, 1, 0],
     [1.5, 0, 1, 1],
     [1, Number.NaN, 1, 1],
-  ] as const)("refuses (%d, %d, %d, %d)", async (depth, elapsed, size, window) => {
+  ] as const)("rejects (%d, %d, %d, %d)", async (depth, elapsed, size, window) => {
     expect((await errorOf(() => decide(depth, elapsed, size, window))).code).toBe("invalid_option");
   });
 });
 
 describe("partition", () => {
-  it("puts every member into exactly one list, in the order of the batch", () => {
+  it("puts every job into exactly one list, in batch order", () => {
     const resolved = new Map<string, ResolvedMember>([
       ["f", { verdict: { delay: 5 }, outcome: "stale" }],
       ["a", { verdict: "ok", outcome: "ok" }],

@@ -56,8 +56,8 @@ function holding() {
   return { running, handler };
 }
 
-describe("a batch begins", () => {
-  it("with all that is ready, in the order of the queue, when that is enough", async () => {
+describe("a batch starts", () => {
+  it("with all ready jobs in queue order, if there are enough", async () => {
     const world = new BatchWorld();
     const { batches, handler } = noting();
     const ids = await world.addMany(7);
@@ -67,7 +67,7 @@ describe("a batch begins", () => {
     await world.end();
   });
 
-  it("when its first member has waited for its time, and not before", async () => {
+  it("when its first job has waited for the timeout, and not before", async () => {
     const world = new BatchWorld();
     const { sizes, handler } = noting();
     world.batchWorker(handler, { minSize: 5, maxSize: 10, timeout: 200 });
@@ -82,7 +82,7 @@ describe("a batch begins", () => {
     await world.end();
   });
 
-  it("as soon as it is full, and never larger", async () => {
+  it("as soon as it is full, and never exceeds maxSize", async () => {
     const world = new BatchWorld();
     const { sizes, handler } = noting();
     world.batchWorker(handler, { minSize: 10, maxSize: 10, timeout: "1h" });
@@ -95,7 +95,7 @@ describe("a batch begins", () => {
     await world.end();
   });
 
-  it("without anybody asking the server while it waits to be full", async () => {
+  it("without polling while it fills", async () => {
     const world = new BatchWorld();
     const { sizes, handler } = noting();
     world.batchWorker(handler, { minSize: 3, maxSize: 10, timeout: "1h", beat: "1m", lease: "10m" });
@@ -111,7 +111,7 @@ describe("a batch begins", () => {
     await world.end();
   });
 
-  it("never before there is a place for it, and grows meanwhile", async () => {
+  it("only when a slot is free, and grows meanwhile", async () => {
     const world = new BatchWorld();
     const { running, handler } = holding();
     world.batchWorker(handler, { maxSize: 5 });
@@ -129,7 +129,7 @@ describe("a batch begins", () => {
     await world.end();
   });
 
-  it("of at most five each, four at a time, whatever the priorities, and none throws", async () => {
+  it("with at most five jobs, four batches at a time, for any priorities", async () => {
     const world = new BatchWorld();
     const running: number[] = [];
     let most = 0;
@@ -162,8 +162,8 @@ describe("a batch begins", () => {
   });
 });
 
-describe("a member", () => {
-  it("that fails is tried again alone, and the others are done", async () => {
+describe("a job in a batch", () => {
+  it("that fails is retried alone, while the others complete", async () => {
     const world = new BatchWorld();
     const batches: string[][] = [];
     const reports: BatchReport[] = [];
@@ -188,7 +188,7 @@ describe("a member", () => {
     await world.end();
   });
 
-  it("ends as its verdict says, and the report has each once, in order", async () => {
+  it("ends according to its verdict, and the report lists each job once, in order", async () => {
     const world = new BatchWorld();
     const reports: BatchReport[] = [];
     const results: unknown[] = [];
@@ -226,7 +226,7 @@ describe("a member", () => {
   it.each<[string, BatchHandler, RegExp]>([
     ["is thrown", () => Promise.reject(new Error("all of it")), /^Error: all of it/],
     ["is no map", () => ["ok"] as never, /^Error: bad verdict: /],
-  ])("gets the one error of the batch where it %s", async (_what, handler, error) => {
+  ])("gets the batch's error if the handler %s", async (_what, handler, error) => {
     const world = new BatchWorld();
     const ids = await world.addMany(3);
     world.batchWorker(handler);
@@ -238,7 +238,7 @@ describe("a member", () => {
     await world.end();
   });
 
-  it("has a context of its own within the batch, and no other has", async () => {
+  it("has its own context, which jobs outside the batch do not", async () => {
     const world = new BatchWorld();
     const tokens: number[] = [];
     const errors: unknown[] = [];
@@ -257,7 +257,7 @@ describe("a member", () => {
     await world.end();
   });
 
-  it("whose lease is lost while it waits is left out of its batch", async () => {
+  it("is left out of its batch if its lease is lost while it waits", async () => {
     const world = new BatchWorld();
     const { batches, handler } = noting();
     const [first = "", second = ""] = await world.addMany(2);
@@ -274,7 +274,7 @@ describe("a member", () => {
 });
 
 describe("lanes", () => {
-  it("are mixed in a batch unless one is asked for, and then each batch is of one", async () => {
+  it("are mixed in a batch, unless oneLane is set", async () => {
     for (const oneLane of [false, true]) {
       const world = new BatchWorld();
       const lanes: (string | undefined)[][] = [];
@@ -302,7 +302,7 @@ describe("lanes", () => {
 });
 
 describe("closing", () => {
-  it("gives back what waits for its batch, without an attempt, and lets a batch that runs end", async () => {
+  it("requeues jobs that wait for a batch without using an attempt, and lets a running batch finish", async () => {
     const world = new BatchWorld();
     const { running, handler } = holding();
     const worker = world.batchWorker(handler, { minSize: 2, maxSize: 2, concurrency: 2, timeout: "1h" });
@@ -336,7 +336,7 @@ describe("bad input", () => {
     [{ size: 10 }, "unknown_option"],
     [{ lookAhead: 10 }, "unknown_option"],
     [{ beet: 10 }, "unknown_option"],
-  ])("is refused before anything is sent: %j", (options, code) => {
+  ])("is rejected before anything is sent: %j", (options, code) => {
     const world = new BatchWorld();
     expect(() => world.batchWorker(() => undefined, options)).toThrow(expect.objectContaining({ code }));
     expect(() => world.batchWorker("no" as never)).toThrow(expect.objectContaining({ code: "invalid_handler" }));

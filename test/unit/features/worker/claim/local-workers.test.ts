@@ -35,8 +35,8 @@ async function setup(handlerMs = 0) {
 /** Lets so much time pass that everything of an add is over, and no beat comes. */
 const QUIET_MS = 450;
 
-describe("a worker that rests beside a producer", () => {
-  test("starts a job one round trip after its add, and settles it by the act that answers the token", async () => {
+describe("an idle worker in a producer's process", () => {
+  test("starts a job one round trip after its add, and acknowledges it in the TURN for the signal", async () => {
     const { world, queue, startedAt, turns } = await setup();
     const addedAt = world.elapsedMs;
     void queue.add("a", {});
@@ -48,7 +48,7 @@ describe("a worker that rests beside a producer", () => {
     await world.closeAll();
   });
 
-  test("answers the token while a long handler runs, so that others hear of what is left", async () => {
+  test("handles the wake-up signal while a long handler runs, so that others get the remaining jobs", async () => {
     const { world, queue, startedAt, turns } = await setup(10_000);
     const addedAt = world.elapsedMs;
     void queue.add("a", {});
@@ -58,7 +58,7 @@ describe("a worker that rests beside a producer", () => {
     await world.closeAll();
   });
 
-  test("asks behind the first act of a bulk only", async () => {
+  test("pipelines a claim only behind the first command of a bulk", async () => {
     const { world, queue, startedAt } = await setup();
     const before = world.engine.acts.length;
     const bulk = queue.addBulk(Array.from({ length: 250 }, () => ({ name: "a", data: {} })));
@@ -74,7 +74,7 @@ describe("a worker that rests beside a producer", () => {
     ["is paused", (worker) => worker.pause()],
     ["is closed", async (worker, world) => await Promise.all([worker.close(), world.advance(5000)])],
     ["has a job in hand", async (_, world) => await Promise.all([world.add(), world.advance(200)])],
-  ])("asks behind nothing while it %s", async (_name, prepare) => {
+  ])("pipelines no claim while it %s", async (_name, prepare) => {
     const { world, queue, worker } = await setup(10_000);
     await prepare(worker, world);
     await world.advance(200);
@@ -85,7 +85,7 @@ describe("a worker that rests beside a producer", () => {
     await world.closeAll();
   });
 
-  test("asks behind no job that is put off", async () => {
+  test("pipelines no claim behind a delayed job", async () => {
     const { world, queue } = await setup();
     const before = world.engine.acts.length;
     void queue.add("a", {}, { delay: 60_000 });
@@ -94,7 +94,7 @@ describe("a worker that rests beside a producer", () => {
     await world.closeAll();
   });
 
-  test("leaves it at one try when the token went to a worker elsewhere, until one comes here again", async () => {
+  test("stops pipelining after a signal went to another process, until it receives one again", async () => {
     const { world, queue, startedAt, run, turns, turnsOf } = await setup();
     const elsewhere = world.otherEngine();
     // The worker here waits again after this one, so that the next token is not its own.
@@ -119,7 +119,7 @@ describe("a worker that rests beside a producer", () => {
     await world.closeAll();
   });
 
-  test("answers the token when the turn behind the add is refused or lost", async () => {
+  test("handles the signal if the pipelined TURN is rejected or lost", async () => {
     const { world, queue, startedAt } = await setup();
     let faults = 1;
     world.engine.faultOf = ({ verb }) => {
@@ -135,7 +135,7 @@ describe("a worker that rests beside a producer", () => {
     await world.closeAll();
   });
 
-  test("answers the token at once when another turn has left meanwhile, whatever becomes of that one", async () => {
+  test("handles the signal at once if another TURN was sent meanwhile, whatever its outcome", async () => {
     const { world, queue, worker, turns } = await setup(10_000);
     void queue.add("a", {});
     await world.settle();
@@ -149,7 +149,7 @@ describe("a worker that rests beside a producer", () => {
     await world.closeAll();
   });
 
-  test("asks behind no add any more once it has met a job that is for another worker", async () => {
+  test("stops pipelining once it has claimed a job that it has no handler for", async () => {
     const { world, queue, worker } = await setup();
     await Promise.all([worker.close(), world.advance(5000)]);
     world.worker({ a: () => undefined });
@@ -177,7 +177,7 @@ describe("a worker that rests beside a producer", () => {
     await world.closeAll();
   });
 
-  test("takes turns with the other workers of its process", async () => {
+  test("alternates with the other workers in its process", async () => {
     const { world, queue, startedAt } = await setup();
     const ran = [0, 0];
     for (const at of ran.keys()) {

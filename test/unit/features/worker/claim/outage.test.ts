@@ -20,7 +20,7 @@ function setup(isHeard = false) {
   return { clock, logger, retries, outage };
 }
 
-test("an outage waits longer each time, up to a second", async () => {
+test("an outage backs off up to a second", async () => {
   const { clock, outage, retries } = setup();
   outage.failed(new Error("away"));
   await clock.advance(4600);
@@ -30,7 +30,7 @@ test("an outage waits longer each time, up to a second", async () => {
   expect(clock.timerCount).toBe(0);
 });
 
-test("an outage writes a line for each longer wait, then one a minute", async () => {
+test("an outage logs each longer wait, then one line a minute", async () => {
   const { clock, outage, logger } = setup();
   outage.failed(new Error("away"));
   await clock.advance(10_000);
@@ -41,7 +41,7 @@ test("an outage writes a line for each longer wait, then one a minute", async ()
   outage.stop();
 });
 
-test("an outage says nothing to the log when a listener took notice", async () => {
+test("an outage is not logged if a listener handles it", async () => {
   const { clock, outage, logger } = setup(true);
   outage.failed(new Error("away"));
   await clock.advance(10_000);
@@ -49,7 +49,7 @@ test("an outage says nothing to the log when a listener took notice", async () =
   outage.stop();
 });
 
-test("an outage ends with the first answer, says how long it was, and begins afresh", async () => {
+test("an outage ends with the first reply, logs its duration, and resets the backoff", async () => {
   const { clock, outage, logger } = setup();
   outage.failed(new Error("away"));
   await clock.advance(3000);
@@ -63,7 +63,7 @@ test("an outage ends with the first answer, says how long it was, and begins afr
   outage.stop();
 });
 
-test("an answer without an outage says nothing, and a failure during a wait changes nothing", async () => {
+test("a reply without an outage logs nothing, and a failure during a backoff changes nothing", async () => {
   const { clock, outage, logger, retries } = setup();
   outage.ended();
   expect(logger.lines).toEqual([]);

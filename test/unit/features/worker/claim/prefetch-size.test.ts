@@ -9,30 +9,30 @@ function after(runMs: number, options: { concurrency?: number; most?: number; ru
   return lookAhead.size(options.concurrency ?? 1);
 }
 
-test("nothing is leased ahead before the first handler has ended", () => {
+test("nothing is prefetched before the first handler has finished", () => {
   expect(new LookAhead(LOOK_AHEAD_MAX).size(10)).toBe(0);
 });
 
-test("quick handlers give 25 times the concurrency, and 256 at most", () => {
+test("fast handlers prefetch 25 times the concurrency, up to 256", () => {
   expect([1, 4, 8, 10, 1000].map((concurrency) => after(0, { concurrency }))).toEqual([25, 100, 200, 250, 256]);
 });
 
-test("what is leased ahead could start within 5 ms", () => {
+test("only jobs that could start within 5 ms are prefetched", () => {
   expect([0.5, 1, 2, 4, 4.9].map((ms) => after(ms))).toEqual([10, 5, 2, 1, 1]);
   expect(after(2, { concurrency: 10 })).toBe(25);
 });
 
-test("slow handlers give nothing", () => {
+test("slow handlers prefetch nothing", () => {
   expect(after(5, { concurrency: 100 })).toBe(0);
   expect(after(1000)).toBe(0);
 });
 
-test("an option bounds it and 0 switches it off", () => {
+test("the option caps prefetch, and 0 disables it", () => {
   expect(after(0, { concurrency: 50, most: 10 })).toBe(10);
   expect(after(0, { most: 0 })).toBe(0);
 });
 
-test("after a job waited too long, quick runs must come first", () => {
+test("after a job waited too long, prefetch resumes only after fast runs", () => {
   const lookAhead = new LookAhead(LOOK_AHEAD_MAX);
   lookAhead.note(0);
   lookAhead.tooSlow();

@@ -22,19 +22,19 @@ function setup() {
   return { push, take };
 }
 
-describe("the terms of a turn", () => {
+describe("the retention terms of a TURN", () => {
   it.each<[SettlementOp, string[]]>([
     ["b", []],
     ["d", ["50"]],
     ["a", ["50"]],
     ["l", ["50"]],
-  ])("are not said for a job that lives on (%s)", (op, values) => {
+  ])("are omitted for a job that is not finished (%s)", (op, values) => {
     const { push, take } = setup();
     push("a", op, values);
     expect(take()).toEqual([op, "1", "a", "1", ...values]);
   });
 
-  it("are said once, before the first run of jobs that end", () => {
+  it("are sent once, before the first run of finished jobs", () => {
     const { push, take } = setup();
     push("a", "l", ["50"]);
     push("b", "c");

@@ -38,7 +38,7 @@ const CASES: readonly (readonly [SettlementOp, boolean, string | undefined, numb
   ["b", false, STALE, 500, { kind: "returned" }],
 ];
 
-test.each(CASES)("the answer to %s, sent before: %s, with verdict %s at %i", (op, wasSent, verdict, now, judgement) => {
+test.each(CASES)("the reply to %s, resent: %s, gives verdict %s at %i", (op, wasSent, verdict, now, judgement) => {
   expect(judgeSettlement(setup(op, wasSent), verdict, now)).toMatchObject(judgement as object);
 });
 

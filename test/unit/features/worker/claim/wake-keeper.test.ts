@@ -24,7 +24,7 @@ const NOTHING: Debt = { forToken: false, timer: 0 };
 const TOKEN: Debt = { forToken: true, timer: 0 };
 
 describe("the wake keeper", () => {
-  test("owes for a token, once, and hands the debt to the TURN that leaves", async () => {
+  test("records a wake-up signal once, and passes it to the next TURN", async () => {
     const { clock, keeper, push, debts } = setup();
     keeper.arm();
     await push();
@@ -38,7 +38,7 @@ describe("the wake keeper", () => {
     await keeper.stop();
   });
 
-  test("keeps no time for who asked for no token, moved nothing and scheduled nothing", () => {
+  test("sets no schedule timer if it took no signal, and promoted and scheduled nothing", () => {
     const { keeper, news, clock } = setup();
     keeper.keepTime(NOTHING, news(50));
     expect(keeper.keepsTime).toBe(false);
@@ -49,7 +49,7 @@ describe("the wake keeper", () => {
     ["answered a token", TOKEN, {}],
     ["moved due jobs", NOTHING, { moved: 1 }],
     ["scheduled a job itself", NOTHING, { scheduled: true }],
-  ])("keeps time for who %s", async (_name, debt, more) => {
+  ])("sets the schedule timer if it %s", async (_name, debt, more) => {
     const { keeper, news, clock } = setup();
     keeper.keepTime(debt, news(50, more));
     expect(keeper.keepsTime).toBe(true);
@@ -61,13 +61,13 @@ describe("the wake keeper", () => {
     await keeper.stop();
   });
 
-  test("keeps no time without a schedule", () => {
+  test("sets no schedule timer without scheduled jobs", () => {
     const { keeper, news } = setup();
     keeper.keepTime(TOKEN, news(undefined));
     expect(keeper.keepsTime).toBe(false);
   });
 
-  test("steps down when its own timer moved nothing and the head is another", async () => {
+  test("drops the schedule timer if it promoted nothing and another job is due first", async () => {
     const { keeper, news, clock } = setup();
     keeper.keepTime(TOKEN, news(50));
     await clock.advance(50);
@@ -76,7 +76,7 @@ describe("the wake keeper", () => {
     expect(clock.timerCount).toBe(0);
   });
 
-  test("takes a head that is due in a moment for its own, met early", async () => {
+  test("treats a job that is almost due as its own timer firing early", async () => {
     const { keeper, news, clock } = setup();
     keeper.keepTime(TOKEN, news(50));
     await clock.advance(50);
@@ -87,7 +87,7 @@ describe("the wake keeper", () => {
     await keeper.stop();
   });
 
-  test("does not step down for a timer that was set anew while its TURN was on the way", async () => {
+  test("keeps a timer that was reset while its TURN was in flight", async () => {
     const { keeper, news, clock } = setup();
     keeper.keepTime(TOKEN, news(50));
     await clock.advance(50);
@@ -101,7 +101,7 @@ describe("the wake keeper", () => {
     await keeper.stop();
   });
 
-  test("goes on keeping time over the replies to other TURNs, by one timer", async () => {
+  test("keeps one schedule timer across the replies to other TURNs", async () => {
     const { keeper, news, clock } = setup();
     keeper.keepTime(TOKEN, news(100));
     for (let elapsed = 10; elapsed < 100; elapsed += 10) {
@@ -114,7 +114,7 @@ describe("the wake keeper", () => {
     await keeper.stop();
   });
 
-  test("leaves no timer when it is stopped, and still owes for a token that was on its way", async () => {
+  test("leaves no timer when stopped, and still records a signal that was in flight", async () => {
     const { keeper, push, clock } = setup();
     keeper.start();
     keeper.arm();

@@ -11,7 +11,7 @@ function setup() {
   return new WorkerWorld();
 }
 
-describe("a table of handlers", () => {
+describe("a handler table", () => {
   const tooMany = Object.fromEntries(Array.from({ length: HANDLER_NAMES_MAX + 1 }, (_, at) => [`n${at}`, () => {}]));
 
   test.each([

@@ -52,7 +52,7 @@ function addressSchema(): StandardSchema {
   };
 }
 
-describe("what a handler returns", () => {
+describe("a handler's return value", () => {
   test.each([[{ a: 1 }], ["text"], [null], [0], [[1, 2]], [true]])("completes the job: %j", async (value) => {
     const { world, results } = await setup(() => value);
     await world.advance(10);
@@ -85,7 +85,7 @@ describe("what a handler returns", () => {
       },
     ],
     ["a toJSON that throws no error", { toJSON: () => raise(Object.create(null)) }],
-  ])("completes the job with a warning when JSON cannot hold it: %s", async (_name, value) => {
+  ])("completes the job with a warning if JSON cannot represent it: %s", async (_name, value) => {
     const { world, results, row } = await setup(() => value, { removeOnComplete: false });
     await world.advance(5000);
     expect(results.map((result) => result === value)).toEqual([true]);
@@ -107,7 +107,7 @@ describe("what a handler returns", () => {
     ["a thenable that throws", thenable({ value: () => raise(new Error("then")) }), "Error: then"],
     ["one whose then cannot be read", thenable({ get: () => raise(new Error("getter")) }), "Error: getter"],
     ["an object that cannot be read", unreadable, "Error: trap"],
-  ])("fails the attempt when it breaks on being looked at, and the worker goes on: %s", async (_name, value, text) => {
+  ])("fails the attempt if reading it throws, and the worker continues: %s", async (_name, value, text) => {
     const { world, failures, results, row } = await setup((job) => (job.attempt === 1 ? value : "second"));
     await world.advance(10);
     expect(failures).toMatchObject([{ outcome: "scheduled" }]);
@@ -122,14 +122,14 @@ describe("what a handler returns", () => {
     ["answers twice", thenable({ value: (done: Answer, fail: Answer) => [done(1), fail(2)] })],
     ["throws after it answered", thenable({ value: (done: Answer) => [done(1), raise(new Error("late"))] })],
     ["answers a thenable", thenable({ value: (done: Answer) => done(thenable({ value: (end: Answer) => end(1) })) })],
-  ])("is awaited as the platform would: a thenable that %s", async (_name, value) => {
+  ])("is awaited like a promise: a thenable that %s", async (_name, value) => {
     const { world, failures, results } = await setup(() => value);
     await world.advance(10);
     expect([results, failures]).toEqual([[1], []]);
     await world.closeAll();
   });
 
-  test("completes the job with a warning when it is larger than a payload may be", async () => {
+  test("completes the job with a warning if it exceeds the size limit", async () => {
     const { world, results } = await setup(() => "x".repeat(200), { attempts: 1, sizeLimit: 100 });
     await world.advance(10);
     expect(results).toHaveLength(1);
@@ -138,8 +138,8 @@ describe("what a handler returns", () => {
   });
 });
 
-describe("what a handler throws", () => {
-  test("is an attempt, until none is left", async () => {
+describe("an error thrown by a handler", () => {
+  test("uses an attempt, until none is left", async () => {
     const attempts: number[] = [];
     const { world, failures, row } = await setup((job) => {
       attempts.push(job.attempt);
@@ -156,7 +156,7 @@ describe("what a handler throws", () => {
     await world.closeAll();
   });
 
-  test("counts the attempts of the job before those of the worker", async () => {
+  test("counts against the job's attempts rather than the worker's", async () => {
     const { world, failures } = await setup(
       () => {
         throw new Error("no");
@@ -172,7 +172,7 @@ describe("what a handler throws", () => {
     await world.closeAll();
   });
 
-  test("waits by the backoff of the worker, exponentially and capped", async () => {
+  test("is retried after the worker's exponential, capped backoff", async () => {
     const { world, failures } = await setup(
       () => {
         throw new Error("no");
@@ -184,7 +184,7 @@ describe("what a handler throws", () => {
     await world.closeAll();
   });
 
-  test("waits as a function of the worker says, sync or async, by attempt, error and job", async () => {
+  test("is retried after the delay from a sync or async backoff function of attempt, error and job", async () => {
     const asked: unknown[] = [];
     const { world, failures, id } = await setup(
       () => {
@@ -217,7 +217,7 @@ describe("what a handler throws", () => {
       },
     ],
     ["a rejection", async () => await Promise.reject<number>(new Error("backoff"))],
-  ])("waits a second when the function answers %s, and says so", async (_name, backoff) => {
+  ])("is retried after a second, with a warning, if the function returns %s", async (_name, backoff) => {
     const { world, failures } = await setup(
       () => {
         throw new Error("no");
@@ -230,7 +230,7 @@ describe("what a handler throws", () => {
     await world.closeAll();
   });
 
-  test("waits a second when the function never answers, and lets no time limit call that the handler's", async () => {
+  test("is retried after a second if the function hangs, which does not count as a handler timeout", async () => {
     const asked: number[] = [];
     const { world, failures } = await setup(
       () => {
@@ -284,7 +284,7 @@ describe("what a handler throws", () => {
   });
 });
 
-describe("what cannot be read", () => {
+describe("an unreadable thrown value", () => {
   const trap = (): never => raise(new Error("trap"));
   test.each([
     ["a thrown value whose every property is a trap", new Proxy({}, { get: trap, has: trap, ownKeys: trap })],
@@ -292,7 +292,7 @@ describe("what cannot be read", () => {
       "an error whose brand is a trap",
       Object.defineProperty(new Error("x"), Symbol.for("echomq.control"), { get: trap }),
     ],
-  ])("is a failure like any other, and the worker goes on: %s", async (_name, thrown) => {
+  ])("is an ordinary failure, and the worker continues: %s", async (_name, thrown) => {
     const { world, failures, results } = await setup((job) => (job.attempt === 1 ? raise(thrown) : "second"));
     await world.advance(1010);
     expect(failures).toMatchObject([{ outcome: "scheduled" }]);
@@ -310,7 +310,7 @@ describe("control errors", () => {
     [{ kind: "delay", ms: "5m" }],
     [{ kind: "delayUntil", atMs: Number.NaN }],
     [{ kind: "delayUntil" }],
-  ])("that ask for what no wire takes are failures, and the worker goes on: %j", async (control) => {
+  ])("with values that the protocol cannot carry are failures, and the worker continues: %j", async (control) => {
     const branded = Object.assign(new Error("foreign"), { [Symbol.for("echomq.control")]: control });
     const { world, failures, results } = await setup((job) => (job.attempt === 1 ? raise(branded) : "second"));
     await world.advance(1010);
@@ -319,7 +319,7 @@ describe("control errors", () => {
     await world.closeAll();
   });
 
-  test("unrecoverable: dead at once, whatever attempts are left", async () => {
+  test("UnrecoverableError kills the job at once, whatever attempts are left", async () => {
     const { world, failures, row } = await setup(
       () => {
         throw new UnrecoverableError("no such address");
@@ -332,7 +332,7 @@ describe("control errors", () => {
     await world.closeAll();
   });
 
-  test("of another copy of the package are known by their brand", async () => {
+  test("from another copy of the package are recognised by their brand", async () => {
     const { world, failures } = await setup(
       () => {
         throw Object.assign(new Error("foreign"), { [Symbol.for("echomq.control")]: { kind: "unrecoverable" } });
@@ -348,7 +348,7 @@ describe("control errors", () => {
     ["snooze", () => snooze("5s")],
     ["a delay", () => new DelayedError(5000)],
     ["a delay until a date", () => new DelayedError(new Date(1_719_792_000_000 + 5000))],
-  ])("%s: again later, and no attempt is spent", async (_name, make) => {
+  ])("%s reschedules the job without using an attempt", async (_name, make) => {
     const runs: unknown[] = [];
     const { world, failures, row } = await setup(
       (job) => {
@@ -369,7 +369,7 @@ describe("control errors", () => {
     await world.closeAll();
   });
 
-  test("a rate limit: first of the queue after that time, and no attempt is spent", async () => {
+  test("RateLimitError puts the job first after the delay, without using an attempt", async () => {
     const runs: unknown[] = [];
     const { world, failures, row } = await setup(
       (job) => {
@@ -390,7 +390,7 @@ describe("control errors", () => {
     await world.closeAll();
   });
 
-  test("give back: at once, and no attempt is spent", async () => {
+  test("a requeue applies at once, without using an attempt", async () => {
     const runs: unknown[] = [];
     const { world } = await setup(
       (job) => {
@@ -408,14 +408,14 @@ describe("control errors", () => {
     await world.closeAll();
   });
 
-  test("refuse what is no time", () => {
+  test("reject an invalid time", () => {
     expect(() => snooze(Number.NEGATIVE_INFINITY)).toThrowError(/must be a duration/);
     expect(() => new RateLimitError(Number.NaN)).toThrowError(/must be a duration/);
     expect(() => new DelayedError(new Date("never"))).toThrowError(/valid date/);
   });
 });
 
-describe("a time limit", () => {
+describe("a timeout", () => {
   test("aborts the handler and fails the attempt, however the handler ends", async () => {
     for (const how of ["returns", "throws"]) {
       const codes: string[] = [];
@@ -437,7 +437,7 @@ describe("a time limit", () => {
     }
   });
 
-  test("of the job goes before that of the worker, and 0 is without limit", async () => {
+  test("of the job overrides the worker's, and 0 means none", async () => {
     const { world, failures } = await setup(
       async () => await world.pause(500),
       { attempts: 1, timeout: 5000 },
@@ -450,7 +450,7 @@ describe("a time limit", () => {
     await world.closeAll();
   });
 
-  test("that a handler ignores takes its slot from it after a grace", async () => {
+  test("frees the slot of a handler that ignores it after stopGrace", async () => {
     let begun = 0;
     const { world, failures, worker } = await setup(
       () => {
@@ -475,7 +475,7 @@ describe("a time limit", () => {
     expect(world.ports.clock.timerCount).toBe(0);
   });
 
-  test("leaves no timer behind when the handler is in time", async () => {
+  test("leaves no timer if the handler finishes in time", async () => {
     const { world } = await setup(() => {}, { timeout: "1h" });
     await world.advance(10);
     await world.closeAll();
@@ -485,7 +485,7 @@ describe("a time limit", () => {
   });
 });
 
-describe("what comes before the handler", () => {
+describe("decoding and validation", () => {
   test("a payload that is not valid JSON fails the attempt with a clear error", async () => {
     let ran = 0;
     const { world, failures, row } = await setup(() => void ran++, { attempts: 1 }, { payload: "not json {" });
@@ -496,7 +496,7 @@ describe("what comes before the handler", () => {
     await world.closeAll();
   });
 
-  test("a payload of any bytes fails one job and no other", async () => {
+  test("a payload of arbitrary bytes fails only its own job", async () => {
     const everyByte = Uint8Array.from({ length: 256 }, (_, at) => at);
     const { world } = await setup(() => {}, { attempts: 1 }, { payload: everyByte });
     await world.addMany(3);
@@ -505,7 +505,7 @@ describe("what comes before the handler", () => {
     await world.closeAll();
   });
 
-  test("a validator judges the data, and its answer is what the handler gets", async () => {
+  test("a validator checks the data, and the handler gets its output", async () => {
     const seen: unknown[] = [];
     const { world, failures } = await setup(
       (job) => void seen.push(job.data),
@@ -521,7 +521,7 @@ describe("what comes before the handler", () => {
     await world.closeAll();
   });
 
-  test("options that another speaker wrote badly are as if they were not there", async () => {
+  test("malformed options from another client are ignored", async () => {
     const { world, failures } = await setup(
       () => {
         throw new Error("no");

@@ -42,7 +42,7 @@ function setup() {
   return { world, queue, crash, sweep, crashTimes, stored };
 }
 
-test("a job that dies of crashes where no dead ones are kept is discarded, counted and told of", async () => {
+test("a poison job is deleted, counted and reported if dead jobs are not retained", async () => {
   const { world, queue, crashTimes, stored } = setup();
   const lease = { engine: world.engine.store, release: async () => {} };
   const events = new QueueEventsCore(QUEUE, lease);
@@ -66,7 +66,7 @@ test("a job that dies of crashes where no dead ones are kept is discarded, count
 });
 
 describe("failures, crashes and interruptions", () => {
-  test("are counted apart, in the hand of a handler and in the row", async () => {
+  test("are counted separately, on the handler's job and in the job hash", async () => {
     const { world, crashTimes, stored } = setup();
     const [id = ""] = await world.add({ opts: { attempts: 5 } });
     await crashTimes(2);
@@ -110,7 +110,7 @@ describe("failures, crashes and interruptions", () => {
     await world.closeAll();
   });
 
-  test("end a job that crashed three times with the reason crashed", async () => {
+  test("kill a job that crashed three times with the reason crashed", async () => {
     const { world, crashTimes, stored } = setup();
     const [id = ""] = await world.add();
     await crashTimes(3);
@@ -118,7 +118,7 @@ describe("failures, crashes and interruptions", () => {
     await world.closeAll();
   });
 
-  test("begin at 0 when a job that died of crashes is retried by hand", async () => {
+  test("are reset when a poison job is retried manually", async () => {
     const { world, queue, crashTimes, stored } = setup();
     const [id = ""] = await world.add();
     await crashTimes(3);
@@ -132,7 +132,7 @@ describe("failures, crashes and interruptions", () => {
     await world.closeAll();
   });
 
-  test("end a job that its handler failed with the reason failed, and a cancelled one with cancelled", async () => {
+  test("give the reason failed for a handler error, and cancelled for a cancellation", async () => {
     const { world, sweep, stored } = setup();
     const [failed = ""] = await world.add({ opts: { attempts: 1 } });
     world.worker(() => {
@@ -156,8 +156,8 @@ describe("failures, crashes and interruptions", () => {
   });
 });
 
-describe("the hook onPoison", () => {
-  test("gets the data of each job that died of crashes, once, from the worker that ended it", async () => {
+describe("the onPoison hook", () => {
+  test("receives each poison job's data once, in the worker that killed it", async () => {
     const { world, crash, sweep } = setup();
     await world.add({ data: { to: "ada" }, name: "welcome" }, { data: { to: "bob" } });
     const told: unknown[] = [];
@@ -175,7 +175,7 @@ describe("the hook onPoison", () => {
     expect(told).toContainEqual(["default", { to: "bob" }, "crashed", 3]);
   });
 
-  test("is not called for a cancelled job, nor for one that its handler failed", async () => {
+  test("is not called for a cancelled job or a handler failure", async () => {
     const { world, sweep } = setup();
     const [id = ""] = await world.add();
     const engine = world.otherEngine();
@@ -191,7 +191,7 @@ describe("the hook onPoison", () => {
     await world.closeAll();
   });
 
-  test("that throws, rejects or never ends is logged, and the worker goes on", async () => {
+  test("is logged if it throws, rejects or hangs, and the worker continues", async () => {
     const { world, crash, sweep } = setup();
     await world.addMany(3);
     const told: unknown[] = [];
@@ -217,7 +217,7 @@ describe("the hook onPoison", () => {
     expect(world.ports.clock.timerCount).toBe(0);
   });
 
-  test("that never ends does not hold up a close, which says whom it was not told of", async () => {
+  test("does not delay close if it hangs, and close logs the jobs that it missed", async () => {
     const { world, crash, sweep } = setup();
     await world.addMany(4);
     await crash(4);
@@ -235,7 +235,7 @@ describe("the hook onPoison", () => {
 });
 
 describe("a closed worker", () => {
-  test("leaves no timer behind while its hook onPoison hangs", async () => {
+  test("leaves no timer while onPoison hangs", async () => {
     const { world, crash, sweep } = setup();
     await world.add();
     await crash();
@@ -255,7 +255,7 @@ describe("a closed worker", () => {
     expect(world.ports.logger.messages("error")).toEqual([]);
   });
 
-  test("reads no dead job any more when the answer of its last sweep comes too late", async () => {
+  test("reads no dead job if its last sweep's reply arrives after the close", async () => {
     const { world, crash } = setup();
     await world.add();
     await crash();
@@ -280,8 +280,8 @@ describe("a closed worker", () => {
   });
 });
 
-describe("a worker that the server serves no more", () => {
-  test("leaves no timer behind for a handler whose job it had claimed again", async () => {
+describe("a permanently rejected worker", () => {
+  test("leaves no timer for a handler whose job it had claimed again", async () => {
     const { world } = setup();
     await world.add({ opts: { timeout: 3_600_000 } });
     world.engine.faultOf = ({ verb }) => (verb === "EXTENDM" ? "never" : undefined);

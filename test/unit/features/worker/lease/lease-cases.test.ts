@@ -31,8 +31,8 @@ function setup() {
   return { world, queueOn, killed, skewedEngine };
 }
 
-describe("a process that dies with jobs in hand", () => {
-  test("has a job of six hours run again within lease and sweep", async () => {
+describe("a process that dies with jobs in flight", () => {
+  test("has a six-hour job rerun within one lease and sweep", async () => {
     const { world, killed } = setup();
     await world.add({ opts: { timeout: 6 * 3_600_000 } });
     await killed(1, 1);
@@ -44,7 +44,7 @@ describe("a process that dies with jobs in hand", () => {
     await world.closeAll();
   });
 
-  test("has its job run again within a minute, with every option at its default", async () => {
+  test("has its job rerun within a minute with default options", async () => {
     const { world, killed } = setup();
     await world.add();
     await killed(1, 1);
@@ -72,7 +72,7 @@ describe("a process that dies with jobs in hand", () => {
     await world.closeAll();
   });
 
-  test("never lets more run than there are slots, and hands all fifty jobs back", async () => {
+  test("has all fifty jobs requeued without exceeding the concurrency", async () => {
     const { world, killed } = setup();
     await world.addMany(50);
     await killed(5, 10);
@@ -93,7 +93,7 @@ describe("a process that dies with jobs in hand", () => {
     await world.closeAll();
   });
 
-  test("is not taken for the process that starts in its place under the same name", async () => {
+  test("is not confused with a replacement process of the same name", async () => {
     const { world, killed } = setup();
     const [id = ""] = await world.add();
     await killed(1, 1);
@@ -110,7 +110,7 @@ describe("a process that dies with jobs in hand", () => {
     await world.closeAll();
   });
 
-  test("has its job handed out again by the first sweep where two lapses may be", async () => {
+  test("has its job requeued by the first sweep if two stalls are allowed", async () => {
     const { world, killed } = setup();
     await world.add();
     await killed(1, 1);
@@ -126,7 +126,7 @@ describe("a process that dies with jobs in hand", () => {
 });
 
 describe("many sweepers", () => {
-  test("take a thousand lapsed leases back once each at the same instant", async () => {
+  test("recover a thousand expired leases concurrently, each once", async () => {
     const { world } = setup();
     await world.addMany(1000);
     for (let held = 0; held < 1000; held += 500) await world.jobs.claimBatch(QUEUE, 500, 10);
@@ -142,7 +142,7 @@ describe("many sweepers", () => {
     expect(await world.counts()).toMatchObject({ pending: 1000, active: 0, dead: 0 });
   });
 
-  test("drop a lease whose job is gone with one warning, and take back the ten beside it", async () => {
+  test("drop a lease whose job is gone with one warning, and recover the other ten", async () => {
     const { world } = setup();
     const ids = await world.addMany(11);
     await world.jobs.claimBatch(QUEUE, 11, 10);
@@ -165,8 +165,8 @@ describe("many sweepers", () => {
 
 const sweepKeys = () => ["active", "pending", "dead", ""].map((type) => `emq:{${QUEUE}}:${type}`);
 
-describe("the token of an id", () => {
-  test("grows with each claim, also over a removal, and refuses every former holder", async () => {
+describe("a job's fencing token", () => {
+  test("increases with each claim, even across a removal, and earlier tokens are rejected", async () => {
     const { world } = setup();
     const [id = ""] = await world.add();
     const tokens: number[] = [];
@@ -190,7 +190,7 @@ describe("the token of an id", () => {
     expect(await world.jobs.complete(QUEUE, id, 3)).toBe("ok");
   });
 
-  test("is refused to a worker that was frozen for ten seconds, whose handler hears so", async () => {
+  test("is rejected for a worker that froze for ten seconds, whose handler is aborted", async () => {
     const { world } = setup();
     const frozen = world.otherEngine();
     const reasons: unknown[] = [];
@@ -215,8 +215,8 @@ describe("the token of an id", () => {
   });
 });
 
-describe("a handler that holds up its process for longer than a lease", () => {
-  test("lets no job begin that was leased ahead and may run elsewhere by now", async () => {
+describe("a handler that blocks its process for longer than a lease", () => {
+  test("prevents prefetched jobs from starting, because they may be running elsewhere", async () => {
     const { world } = setup();
     const begun: { readonly token: number; readonly isOurs: boolean }[] = [];
     let runs = 0;
@@ -242,8 +242,8 @@ describe("a handler that holds up its process for longer than a lease", () => {
   });
 });
 
-describe("the clocks of hosts", () => {
-  test("change nothing: a delay ends by the server's, and no lease is taken for lapsed", async () => {
+describe("client clocks", () => {
+  test("do not affect delays or lease expiry", async () => {
     const { world, queueOn, skewedEngine } = setup();
     const startedAt: number[] = [];
     const lost: unknown[] = [];
@@ -269,7 +269,7 @@ describe("the clocks of hosts", () => {
     await world.closeAll();
   });
 
-  test("let a delay beyond 2^31 ms run when it is due, and not before", async () => {
+  test("let a delay above 2^31 ms run when due, and not before", async () => {
     const { world, queueOn } = setup();
     const startedAt: number[] = [];
     const worker = world.worker(() => void startedAt.push(world.elapsedMs), { beat: "1m" });
@@ -286,7 +286,7 @@ describe("the clocks of hosts", () => {
     await world.closeAll();
   });
 
-  test("meet no delay or priority that is no number: it is refused before anything is sent", async () => {
+  test("never see a non-numeric delay or priority, which is rejected before sending", async () => {
     const { world, queueOn } = setup();
     const queue = queueOn(world.engine);
     for (const option of ["delay", "priority"]) {

@@ -21,8 +21,8 @@ async function setup() {
   return { ports, queue, lease };
 }
 
-describe("twenty thousand leases that lapsed at once", () => {
-  test("are taken back in slices of a hundred, and the queue is free in between", async () => {
+describe("twenty thousand leases that expired at once", () => {
+  test("are recovered in slices of a hundred, without blocking the queue", async () => {
     const { queue } = await setup();
     let slices = 0;
     let recovered = 0;
@@ -37,7 +37,7 @@ describe("twenty thousand leases that lapsed at once", () => {
     expect(await queue.getJobCounts("pending", "active")).toEqual({ pending: COUNT, active: 0 });
   });
 
-  test("are all run again by a worker that goes on meanwhile, each once", async () => {
+  test("are each rerun once by a worker that keeps processing", async () => {
     const { ports, queue, lease } = await setup();
     const runs = new Map<unknown, number>();
     const worker = new WorkerCore("q", (job) => void runs.set(job.data, (runs.get(job.data) ?? 0) + 1), lease, {

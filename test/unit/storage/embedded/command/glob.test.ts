@@ -1,7 +1,7 @@
 import { describe, expect, it } from "vitest";
 import { matchesGlob } from "../../../../../src/storage/embedded/command/glob.ts";
 
-describe("a pattern", () => {
+describe("a glob pattern", () => {
   const cases: [pattern: string, fits: string[], not: string[]][] = [
     ["", [""], ["a"]],
     ["*", ["", "a", "\x00\xff"], []],
@@ -19,7 +19,7 @@ describe("a pattern", () => {
     ["emq:{q\\[1\\]}:*", ["emq:{q[1]}:job"], ["emq:{q1}:job"]],
   ];
   for (const [pattern, fits, not] of cases) {
-    it(`${JSON.stringify(pattern)} fits what the server says it fits`, () => {
+    it(`${JSON.stringify(pattern)} matches what it matches on Valkey`, () => {
       for (const text of fits) expect(matchesGlob(pattern, text), text).toBe(true);
       for (const text of not) expect(matchesGlob(pattern, text), text).toBe(false);
     });

@@ -11,7 +11,7 @@ async function setup() {
 }
 
 describe("the expiry of a field", () => {
-  it("takes the field away at its instant, and the hash with its last field", async () => {
+  it("deletes the field on time, and the hash with its last field", async () => {
     const { clock, ask } = await setup();
     expect(await ask("HPEXPIRE", "h", "1000", "FIELDS", "3", "a", "b", "none")).toEqual([1, 1, -2]);
     clock.shift(999);
@@ -24,7 +24,7 @@ describe("the expiry of a field", () => {
     expect(await ask("EXISTS", "h")).toBe(0);
   });
 
-  it("is told in ms and s, and ends when the field is set or made to stay", async () => {
+  it("is reported in ms and s, and cleared when the field is set or persisted", async () => {
     const { ask } = await setup();
     await ask("HEXPIRE", "h", "30", "FIELDS", "2", "a", "b");
     expect(await ask("HPTTL", "h", "FIELDS", "2", "a", "none")).toEqual([30_000, -2]);
@@ -36,7 +36,7 @@ describe("the expiry of a field", () => {
     expect(await ask("HPTTL", "h", "FIELDS", "2", "a", "b")).toEqual([-1, -1]);
   });
 
-  it("is set only under its condition, and an instant that has passed deletes", async () => {
+  it("is set only if its condition holds, and a past timestamp deletes the field", async () => {
     const { ask } = await setup();
     const expire = async (ms: string, condition: string) =>
       await ask("HPEXPIRE", "h", ms, condition, "FIELDS", "1", "a");
@@ -54,7 +54,7 @@ describe("the expiry of a field", () => {
     [["HEXPIRE", "h", "1", "FIELDS", "2", "a"], "numfields"],
     [["HEXPIRE", "h", "1", "FIELDS", "0", "a"], "numFields"],
     [["HEXPIRE", "h", "-1", "FIELDS", "1", "a"], "invalid expire"],
-  ])("refuses %j", async (parts, text) => {
+  ])("rejects %j", async (parts, text) => {
     const { ask } = await setup();
     await expect(ask(...parts)).rejects.toThrow(text);
   });

@@ -23,7 +23,7 @@ function setup() {
 }
 
 describe("SSCAN and HSCAN", () => {
-  it("answer a small collection at once, in its own order, as a server does", async () => {
+  it("return a small collection at once, in its own order, like Valkey", async () => {
     const { engine, names, scan } = setup();
     await engine.command(["SADD", "s", ...names(128)]);
     expect(await scan(["SSCAN", "s", "COUNT", "5"])).toEqual({ found: names(128), steps: 1 });
@@ -32,7 +32,7 @@ describe("SSCAN and HSCAN", () => {
     expect(await scan(["SSCAN", "nothing"])).toEqual({ found: [], steps: 1 });
   });
 
-  it("find each member that stays exactly once, while others come and go", async () => {
+  it("return each remaining member exactly once despite concurrent changes", async () => {
     const { engine, names, scan } = setup();
     await engine.command(["SADD", "s", ...names(3000)]);
     let step = 0;
@@ -47,7 +47,7 @@ describe("SSCAN and HSCAN", () => {
     expect(stayed.filter((name) => !found.includes(name))).toEqual([]);
   });
 
-  it("give fields with their values, in parts of the size asked for, and only those that match", async () => {
+  it("return matching fields with their values, in pages of the requested size", async () => {
     const { engine, names, scan } = setup();
     await engine.command(["HSET", "h", ...names(500).flatMap((name, at) => [name, String(at)])]);
     const { found, steps } = await scan(["HSCAN", "h", "COUNT", "50", "MATCH", "name-1*"]);
@@ -61,7 +61,7 @@ describe("SSCAN and HSCAN", () => {
     [["SSCAN", "s", "0", "COUNT"], "ERR syntax error"],
     [["SSCAN", "s", "0", "COUNT", "0"], "ERR syntax error"],
     [["HSCAN", "s", "0"], "WRONGTYPE"],
-  ])("refuse %j", async (parts, text) => {
+  ])("reject %j", async (parts, text) => {
     const { engine } = setup();
     await engine.command(["SADD", "s", "a"]);
     await expect(engine.command(parts)).rejects.toThrow(text);

@@ -3,7 +3,7 @@ import { createTestPorts } from "../../../../../src/integrations/testing/test-po
 import { EmbeddedEngine } from "../../../../../src/storage/embedded/embedded-engine.ts";
 
 describe("ZADD with INCR", () => {
-  it("leaves a member that NX protects as it is before it reckons, and refuses a sum that is no number", async () => {
+  it("leaves a member that NX protects unchanged, and rejects a sum that is NaN", async () => {
     const engine = new EmbeddedEngine({ ports: createTestPorts() });
     const ask = async (...parts: string[]) => await engine.command(parts);
     await ask("ZADD", "z", "inf", "a");

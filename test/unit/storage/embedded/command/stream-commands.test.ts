@@ -15,7 +15,7 @@ function setup() {
 }
 
 describe("streams", () => {
-  it("gives ids by the clock that rise within a millisecond and when the clock steps back", async () => {
+  it("generates increasing IDs within a millisecond and when the clock steps back", async () => {
     const { ports, run } = setup();
     expect(await run("XADD", "s", "*", "f", "v")).toBe("1750000000000-0");
     expect(await run("XADD", "s", "*", "f", "v")).toBe("1750000000000-1");
@@ -39,7 +39,7 @@ describe("streams", () => {
     expect(await run("XLEN", "s")).toBe(before - removed);
   });
 
-  it("keeps the highest id of a stream without entries", async () => {
+  it("keeps the highest ID of a stream without entries", async () => {
     const { run, fill } = setup();
     await fill(3);
     expect(await run("XTRIM", "s", "MAXLEN", "0")).toBe(3);

@@ -57,7 +57,7 @@ async function run(engine: EmbeddedEngine, from: number, to: number): Promise<vo
 }
 
 describe("a snapshot", () => {
-  it("is not taken for all there is when its journal cannot be followed, or is not there", async () => {
+  it("is not accepted alone if its journal is unreadable or missing", async () => {
     const { engine, files } = await openStore(undefined, SMALL);
     for (let at = 0; at < 200; at++) {
       await run(engine, at, at + 1);
@@ -79,7 +79,7 @@ describe("a snapshot", () => {
     expect(missing.message).toContain("the journal that begins at the snapshot is missing");
   });
 
-  it("replaces the journals before it while acts go on, and the folder stays small", async () => {
+  it("replaces earlier journals while commands continue, so that the folder stays small", async () => {
     const { engine, files, ports } = await openStore(undefined, SMALL);
     for (let at = 0; at < 400; at++) {
       await run(engine, at, at + 1);
@@ -98,7 +98,7 @@ describe("a snapshot", () => {
     expect(ports.logger.messages("warn")).toEqual([]);
   });
 
-  it("takes away what it replaces in the background", async () => {
+  it("deletes the files that it replaces in the background", async () => {
     const { engine, files } = await openStore(undefined, SMALL);
     const removals: string[] = [];
     files.plan = (operation) => {
@@ -113,7 +113,7 @@ describe("a snapshot", () => {
     await engine.close();
   });
 
-  it("is written in slices of so many keys, with a turn for others after each", async () => {
+  it("is written in slices of keys, yielding after each", async () => {
     let turns = 0;
     const later = (action: () => void) => {
       turns++;
@@ -129,7 +129,7 @@ describe("a snapshot", () => {
     await engine.close();
   });
 
-  it("shows the moment at which it began, whatever is written while it is being written", async () => {
+  it("holds the state at its start, despite concurrent writes", async () => {
     const ports = { ...createTestPorts(), later: (action: () => void) => void setImmediate(action) };
     const { engine, files } = await openStore(undefined, SMALL, ports);
     await engine.command(["HSET", "large", ...Array.from({ length: 4000 }, (_, at) => [`f${at}`, "v"]).flat()]);
@@ -155,7 +155,7 @@ describe("a snapshot", () => {
     expect(duringCount).toBeGreaterThan(20);
   });
 
-  it("shows large values as they were when it began, though it writes them in slices", async () => {
+  it("holds large values as they were at its start, although it writes them in slices", async () => {
     const ports = { ...createTestPorts(), later: (action: () => void) => void setImmediate(action) };
     const { engine, files } = await openStore(undefined, SMALL, ports);
     for (let at = 0; at < LARGE; at += 1000) {
@@ -180,7 +180,7 @@ describe("a snapshot", () => {
     expect(ports.logger.messages("warn")).toEqual([]);
   });
 
-  it("that the device has no room for is given up with a warning, and tried again later", async () => {
+  it("is abandoned with a warning on a full disk, and retried later", async () => {
     const { engine, files, ports } = await openStore(undefined, SMALL);
     files.plan = (operation, path) =>
       operation === "write" && path.endsWith(".new") ? systemError("ENOSPC") : undefined;
@@ -196,7 +196,7 @@ describe("a snapshot", () => {
     expect(await everything(again.engine)).toEqual(await everything(engine));
   });
 
-  it("does not show what was taken back", async () => {
+  it("does not contain rolled-back writes", async () => {
     const { engine, files, ports } = await openStore(undefined, { ...SMALL, fsync: "always" });
     await run(engine, 0, 30);
     files.plan = (operation, path) =>
@@ -219,7 +219,7 @@ async function closed(engine: EmbeddedEngine, files: MemoryFiles): Promise<Memor
   return files.afterPowerCut();
 }
 
-describe("a crash at any operation on the files", () => {
+describe("a crash at any file operation", () => {
   /** Runs a load that compacts several times; answers what was acknowledged. Everything fails from an operation on. */
   async function playUntil(operations: number, fsync: "always" | "everysec") {
     const files = new MemoryFiles();

@@ -11,7 +11,7 @@ import { REFUSALS, sweepFaults } from "./fault-sweep.ts";
 
 describe.each(["always", "everysec", "no"] as const)("with %s", (fsync) => {
   it.each(REFUSALS)(
-    "%s at any operation, or at some in a row, parts nothing",
+    "%s at any operation, or at several in a row, keeps memory and disk consistent",
     async (_, refuse) => {
       const rows = [1, 2, 3, 7, 20].map((length) => ({ length, step: length < 4 ? 1 : 2 }));
       await sweepFaults(fsync, refuse, rows);
@@ -19,7 +19,7 @@ describe.each(["always", "everysec", "no"] as const)("with %s", (fsync) => {
     600_000,
   );
 
-  it("loses nothing in cuts at random while snapshots are written", async () => {
+  it("loses nothing in random power cuts during snapshots", async () => {
     for (let seed = 1; seed <= 10; seed++) {
       const random = createRandom(seed);
       const course = [...COURSE, ...COURSE.slice(2)];
@@ -29,7 +29,7 @@ describe.each(["always", "everysec", "no"] as const)("with %s", (fsync) => {
   }, 600_000);
 });
 
-it("loses nothing with always in any way that a cut may end, all of them gone through", async () => {
+it("loses nothing with fsync always, for every possible outcome of a power cut", async () => {
   // A job is added; it is claimed beside another write. More blocks would have more ways than can be gone through.
   const course = [COURSE[0], COURSE[2]].filter((step) => step !== undefined);
   const plan = { course, fsync: "always", compactBytesMin: 2 ** 40, cutsMax: 20_000 } as const;

@@ -8,7 +8,7 @@ import { REFUSALS, sweepFaults } from "./fault-sweep.ts";
 
 describe.each(["always", "everysec", "no"] as const)("with %s", (fsync) => {
   it.each(REFUSALS)(
-    "%s at single operations, or at some in a row, parts nothing",
+    "%s at single operations, or at several in a row, keeps memory and disk consistent",
     async (_, refuse) => {
       await sweepFaults(fsync, refuse, [
         { length: 1, step: 9 },

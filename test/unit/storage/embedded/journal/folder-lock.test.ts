@@ -23,7 +23,7 @@ async function inTime<Result>(ports: TestPorts, promise: Promise<Result>): Promi
 }
 
 describe("the lock of a folder", () => {
-  it("is refused to a second process with the name of the owner and the way to share", async () => {
+  it("rejects a second process with the owner's name and advice on sharing", async () => {
     const files = new MemoryFiles();
     await take(files, { pid: 10, host: "mill" });
     const error = await errorOf(() => take(files, { pid: 11 }));
@@ -31,20 +31,20 @@ describe("the lock of a folder", () => {
     expect(error.message).toMatch(/process 10 on mill.*echomq serve --file \/store/);
   });
 
-  it("is free once it was released, and again and again", async () => {
+  it("can be released and retaken repeatedly", async () => {
     const files = new MemoryFiles();
     for (let round = 0; round < 3; round++) (await take(files, { pid: 20 + round })).release();
     expect(files.names()).toEqual(["lock-000003"]);
   });
 
-  it("is free when its owner is dead, at once where the system can tell", async () => {
+  it("is free when its owner is dead, at once if the system can tell", async () => {
     const files = new MemoryFiles();
     await take(files, { pid: 30 });
     files.running.delete(30);
     expect((await take(files, { pid: 31 })).isHeld()).toBe(true);
   });
 
-  it("of an owner elsewhere is free once it has been silent, and not while it shows itself", async () => {
+  it("of an owner on another host is free only after its heartbeats stop", async () => {
     const files = new MemoryFiles();
     const ports = createTestPorts();
     const first = await take(files, { pid: 40, space: "elsewhere" }, ports);
@@ -59,7 +59,7 @@ describe("the lock of a folder", () => {
     expect(second?.isHeld()).toBe(true);
   });
 
-  it("of an owner before the machine was started anew is free at once, by its last sign of life", async () => {
+  it("of an owner from before a reboot is free at once, judged by its last heartbeat", async () => {
     const files = new MemoryFiles();
     const ports = createTestPorts();
     await take(files, { pid: 44, space: "first start" }, ports);
@@ -71,7 +71,7 @@ describe("the lock of a folder", () => {
     expect([lock.isHeld(), lock.followsSilence]).toEqual([true, false]);
   });
 
-  it("of an owner elsewhere whose machine is not known to have ended is waited for", async () => {
+  it("of an owner on another host is awaited unless that host is known to have stopped", async () => {
     const files = new MemoryFiles();
     await take(files, { pid: 46, space: "elsewhere" });
     const ports = createTestPorts();
@@ -85,7 +85,7 @@ describe("the lock of a folder", () => {
     await taking;
   });
 
-  it("that was taken while its owner was held up is seen by the owner before it writes again", async () => {
+  it("that was taken over during a freeze is detected by the owner before it writes", async () => {
     const files = new MemoryFiles();
     const slow = createTestPorts();
     const ports = createTestPorts();
@@ -98,7 +98,7 @@ describe("the lock of a folder", () => {
     expect((await errorOf(() => take(files, { pid: 52 }))).details["pid"]).toBe(51);
   });
 
-  it("is lost when its folder is removed, and given up without a word then", async () => {
+  it("is lost if its folder is removed, and is then released silently", async () => {
     const files = new MemoryFiles();
     const ports = createTestPorts();
     const layer = files.layer({ pid: 55 });
@@ -114,7 +114,7 @@ describe("the lock of a folder", () => {
     expect(() => lock.release()).not.toThrow();
   });
 
-  it("goes to one of many who find the same dead owner at the same time", async () => {
+  it("goes to one of many processes that find the same dead owner", async () => {
     for (let seed = 0; seed < 50; seed++) {
       const files = new MemoryFiles();
       await take(files, { pid: 60 });
@@ -126,7 +126,7 @@ describe("the lock of a folder", () => {
     }
   });
 
-  it("that names nobody is passed over at the second look", async () => {
+  it("without an owner's name is taken over on the second check", async () => {
     for (const text of ["", '{"host":"mi', "null"]) {
       const files = new MemoryFiles();
       files.put(`${folder}/lock-000007`, Buffer.from(text));
@@ -140,7 +140,7 @@ describe("the lock of a folder", () => {
     }
   });
 
-  it("that is named between two looks is its owner's", async () => {
+  it("that gets a name between two checks stays with its owner", async () => {
     const files = new MemoryFiles();
     files.put(`${folder}/lock-000001`, Buffer.from(""));
     const ports = createTestPorts();
@@ -153,7 +153,7 @@ describe("the lock of a folder", () => {
     expect((await refused).details["pid"]).toBe(80);
   });
 
-  it("that is named, or shows itself, while another judges it dead is not taken from its owner", async () => {
+  it("is not taken from an owner that writes its name or heartbeat during a takeover", async () => {
     const named = new MemoryFiles();
     await take(named, { pid: 85, space: "elsewhere" });
     const text = named.bytes("lock-000001");
@@ -173,7 +173,7 @@ describe("the lock of a folder", () => {
     }
   });
 
-  it("that another has taken while its owner shows itself is seen as lost at once", async () => {
+  it("that is taken over during the owner's heartbeat is detected as lost at once", async () => {
     const files = new MemoryFiles();
     const ports = createTestPorts();
     const lock = await take(files, { pid: 88 }, ports);
@@ -185,7 +185,7 @@ describe("the lock of a folder", () => {
     expect(lock.isHeld()).toBe(false);
   });
 
-  it("keeps its length while its owner shows itself, so that it is whole whenever it is read", async () => {
+  it("keeps its length across heartbeats, so that every read is complete", async () => {
     const files = new MemoryFiles();
     const ports = createTestPorts();
     await take(files, { pid: 90 }, ports);
@@ -198,14 +198,14 @@ describe("the lock of a folder", () => {
     expect(new Set([...texts].map((text) => text.length)).size).toBe(1);
   });
 
-  it("that the device has no room to name is not left behind", async () => {
+  it("is not left behind if the disk is too full to write its name", async () => {
     const files = new MemoryFiles();
     files.plan = (operation) => (operation === "text" ? systemError("ENOSPC") : undefined);
     await expect(take(files, { pid: 91 })).rejects.toMatchObject({ code: "ENOSPC" });
     expect(files.names()).toEqual([]);
   });
 
-  it("tells whether the owner before is known to be dead, or was silent only", async () => {
+  it("reports whether the previous owner is known to be dead or was only silent", async () => {
     const files = new MemoryFiles();
     await take(files, { pid: 100, space: "elsewhere" });
     const ports = createTestPorts();

@@ -29,7 +29,7 @@ const ALL_TYPES: readonly (readonly string[])[] = [
 ];
 
 describe("a store in a folder", () => {
-  it("holds after closing and opening what it held before, of every type", async () => {
+  it("keeps values of every type across close and reopen", async () => {
     const { engine, files, ports } = await openStore();
     for (const command of ALL_TYPES) await engine.command(command);
     const before = await everything(engine);
@@ -40,7 +40,7 @@ describe("a store in a folder", () => {
     await again.engine.close();
   });
 
-  it("holds the same when the process ends without closing", async () => {
+  it("keeps them if the process exits without closing", async () => {
     const { engine, files, ports } = await openStore();
     for (const command of ALL_TYPES) await engine.command(command);
     const before = await everything(engine);
@@ -48,7 +48,7 @@ describe("a store in a folder", () => {
     expect(await everything(again.engine)).toEqual(before);
   });
 
-  it("writes nothing for what reads, is refused, or changes nothing", async () => {
+  it("writes nothing for reads, rejected commands and no-ops", async () => {
     const { engine, files } = await openStore();
     const queue = new Queue("mail", { connection: engine });
     await queue.add("a", 1);
@@ -62,7 +62,7 @@ describe("a store in a folder", () => {
     await queue.close();
   });
 
-  it("writes the records of one step of the program at once", async () => {
+  it("writes the records of one tick together", async () => {
     const { engine, files } = await openStore();
     let writes = 0;
     files.plan = (operation) => {
@@ -73,7 +73,7 @@ describe("a store in a folder", () => {
     expect(writes).toBe(1);
   });
 
-  it("does not let live again what expired before the clock was set back", async () => {
+  it("does not revive expired keys when the clock is set back", async () => {
     const { engine, files, ports } = await openStore();
     await engine.command(["SET", "k", "old", "PX", "1000"]);
     await engine.command(["HSET", "h", "kept", "1", "field", "1"]);
@@ -91,8 +91,8 @@ describe("a store in a folder", () => {
   });
 });
 
-describe("an answer", () => {
-  it("comes once the device has the record with always, and once the file has it otherwise", async () => {
+describe("a reply", () => {
+  it("waits for fsync with always, and for the write otherwise", async () => {
     for (const fsync of ["always", "everysec", "no"] as const) {
       const { engine, files } = await openStore(undefined, { fsync });
       await engine.command(["SET", "k", "v"]);
@@ -101,7 +101,7 @@ describe("an answer", () => {
     }
   });
 
-  it("is safe a second later with everysec", async () => {
+  it("is synced within a second with everysec", async () => {
     const { engine, files, ports } = await openStore();
     await engine.command(["SET", "k", "v"]);
     await ports.clock.advance(1000);
@@ -109,7 +109,7 @@ describe("an answer", () => {
     expect(await again.engine.command(["GET", "k"])).toBe("v");
   });
 
-  it("is safe a second later with everysec when the device was still busy with what came before", async () => {
+  it("is synced within a second with everysec, even if the previous sync was still running", async () => {
     const { engine, files, ports } = await openStore();
     let end = () => {};
     const busy = new Promise<void>((resolve) => {
@@ -127,7 +127,7 @@ describe("an answer", () => {
     expect(await again.engine.command(["GET", "late"])).toBe("v");
   });
 
-  it("has the device asked at once with everysec when there is much that it lacks", async () => {
+  it("triggers an immediate sync with everysec if much is unsynced", async () => {
     const { engine, files } = await openStore();
     const text = "x".repeat(1 << 20);
     for (let bytes = 0; bytes <= UNSYNCED_BYTES_HURRIED; bytes += text.length) await engine.command(["SET", "k", text]);
@@ -136,7 +136,7 @@ describe("an answer", () => {
     expect(await again.engine.command(["GET", "k"])).toBe(text);
   });
 
-  it("that rests on what is not safe waits for it, and one sync covers all that came meanwhile", async () => {
+  it("that depends on unsynced data waits for it, and one sync covers all waiting replies", async () => {
     const { engine, files } = await openStore(undefined, { fsync: "always" });
     let syncs = 0;
     files.plan = (operation) => {
@@ -155,7 +155,7 @@ describe("an answer", () => {
 });
 
 describe("a write that fails", () => {
-  it("refuses the call with a code that may be tried again, changes nothing, and works when there is room", async () => {
+  it("rejects the call with a retryable code, changes nothing, and works once there is space", async () => {
     const { engine, files, ports } = await openStore();
     await engine.command(["RPUSH", "list", "1"]);
     const before = await everything(engine);
@@ -174,7 +174,7 @@ describe("a write that fails", () => {
     expect(await again.engine.command(["LRANGE", "list", "0", "-1"])).toEqual(["1", "3"]);
   });
 
-  it("takes back exactly what the file has not as a whole, wherever the device stopped", async () => {
+  it("rolls back exactly the incomplete records, wherever the write stopped", async () => {
     for (let room = 0; room < 260; room += 3) {
       const { engine, files, ports } = await openStore();
       for (const command of ALL_TYPES) await engine.command(command);
@@ -207,7 +207,7 @@ describe("a write that fails", () => {
     }
   });
 
-  it("goes on in a new file when the torn end cannot be cut off", async () => {
+  it("continues in a new file if the torn end cannot be truncated", async () => {
     const { engine, files, ports } = await openStore();
     await engine.command(["SET", "a", "1"]);
     let left = 10;
@@ -239,7 +239,7 @@ describe("a sync that fails", () => {
     };
   }
 
-  it("takes back with always what was not safe, and goes on in a new file from there", async () => {
+  it("rolls back unsynced writes with always, and continues in a new file", async () => {
     const { engine, files, ports } = await openStore(undefined, { fsync: "always" });
     await engine.command(["SET", "a", "1"]);
     failSyncOnce(files, JOURNAL);
@@ -251,7 +251,7 @@ describe("a sync that fails", () => {
     }
   });
 
-  it("loses nothing with everysec: what was answered goes into the new file", async () => {
+  it("loses nothing with everysec, because acknowledged writes go into the new file", async () => {
     const { engine, files, ports } = await openStore();
     await engine.command(["SET", "a", "1"]);
     failSyncOnce(files, JOURNAL);
@@ -266,7 +266,7 @@ describe("a sync that fails", () => {
     }
   });
 
-  it("at closing is told unless a new file took what was answered", async () => {
+  it("is reported on close, unless a new file holds the acknowledged writes", async () => {
     const { engine, files, ports } = await openStore();
     await engine.command(["SET", "a", "1"]);
     failSyncOnce(files, JOURNAL);
@@ -279,7 +279,7 @@ describe("a sync that fails", () => {
   });
 });
 
-it("names the folder in what it refuses", async () => {
+it("names the folder in its error", async () => {
   const { engine, files } = await openStore();
   files.plan = () => systemError("EROFS");
   const error = await errorOf(() => engine.command(["SET", "a", "1"]));

@@ -12,7 +12,7 @@ import { COURSE } from "./course.ts";
 const NEVER = 2 ** 40;
 const OFTEN = 600;
 
-it("loses nothing that was acknowledged with always, in any of the ways that a cut may end", async () => {
+it("loses no acknowledged write with fsync always, for any outcome of a power cut", async () => {
   const plan = { course: COURSE, fsync: "always", compactBytesMin: NEVER, cutsMax: 60 } as const;
   const report = await breakEverywhere(plan);
   expect(report.operations).toBeGreaterThan(20);
@@ -20,7 +20,7 @@ it("loses nothing that was acknowledged with always, in any of the ways that a c
 }, 60_000);
 
 it.each(["always", "everysec", "no"] as const)(
-  "loses nothing either while a snapshot takes the place of journals, with %s",
+  "loses nothing while a snapshot replaces journals, with %s",
   async (fsync) => {
     const random = createRandom(7);
     const report = await breakEverywhere({ course: COURSE, fsync, compactBytesMin: OFTEN, cutsMax: 5, random });
@@ -29,7 +29,7 @@ it.each(["always", "everysec", "no"] as const)(
   60_000,
 );
 
-it("is what a disk that lies about its syncs cannot keep, which shows that the cuts cut", async () => {
+it("the power-cut test detects a disk that ignores syncs", async () => {
   const course = COURSE.slice(0, 3);
   const plan = { course, fsync: "always", compactBytesMin: NEVER, cutsMax: 20, lies: true } as const;
   await expect(breakEverywhere(plan)).rejects.toThrow(/what it held after \d calls/);

@@ -107,7 +107,7 @@ function stateOf({ buffer, bytes }: Held) {
 }
 
 describe("records in many buffers", () => {
-  it("are those of one buffer after any steps", () => {
+  it("equal those of a single buffer after any operations", () => {
     fc.assert(
       fc.property(fc.array(step, { maxLength: 60 }), (steps) => {
         const one = setup(Number.POSITIVE_INFINITY);
@@ -121,7 +121,7 @@ describe("records in many buffers", () => {
     );
   });
 
-  it("never need a large one, and are whole in the file that takes them over", () => {
+  it("never need a large buffer, and are complete in the file that receives them", () => {
     const held = setup();
     const text = "x".repeat(1000);
     for (let count = 0; count < 16_000; count++) {

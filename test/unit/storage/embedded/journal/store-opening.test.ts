@@ -34,7 +34,7 @@ async function keysOf(disk: MemoryFiles): Promise<{ keys: string[]; warnings: st
 }
 
 describe("opening after a crash", () => {
-  it("cuts a torn end at the last whole record, wherever it was torn, and warns once with the place", async () => {
+  it("truncates a torn end at the last complete record, and warns once with the position", async () => {
     const { bytes, ends, diskWith } = await setup();
     const before = ends[3] as number;
     for (let size = before; size < bytes.length; size++) {
@@ -45,7 +45,7 @@ describe("opening after a crash", () => {
     }
   });
 
-  it("cuts the last record when any byte of it changed", async () => {
+  it("drops the last record if any of its bytes changed", async () => {
     const { bytes, ends, diskWith } = await setup();
     for (let at = ends[3] as number; at < bytes.length; at++) {
       const changed = Buffer.from(bytes);
@@ -54,7 +54,7 @@ describe("opening after a crash", () => {
     }
   });
 
-  it("cuts what was not safe although whole records follow: the device keeps its own order", async () => {
+  it("drops unsynced data even if complete records follow, because disks reorder writes", async () => {
     const { engine, files } = await openStore();
     await engine.command(["SET", "a", "1"]);
     const start = files.bytes(JOURNAL).length;
@@ -65,14 +65,14 @@ describe("opening after a crash", () => {
     expect([keys, warnings]).toEqual([["a"], [expect.stringContaining("was truncated at byte")]]);
   });
 
-  it("goes on behind the cut, and opens again with both", async () => {
+  it("appends after the truncation, and reopens with both parts", async () => {
     const { bytes, diskWith } = await setup();
     const { engine, files } = await openStore(diskWith(bytes.subarray(0, bytes.length - 3)));
     await engine.command(["SET", "new", "1"]);
     expect((await keysOf(files.afterKill())).keys).toEqual(["k0", "k1", "k2", "k3", "new"]);
   });
 
-  it("passes over a journal in which nothing was begun", async () => {
+  it("skips a journal that was never started", async () => {
     const { bytes, diskWith } = await setup();
     for (const content of [Buffer.alloc(0), Buffer.alloc(HEADER_BYTES), bytes.subarray(0, 20)]) {
       const disk = diskWith(bytes);
@@ -83,7 +83,7 @@ describe("opening after a crash", () => {
 });
 
 describe("damage", () => {
-  it("to any byte of a record that had been safe stops the opening, names the place and changes nothing", async () => {
+  it("to any byte of a synced record stops the opening, names the position and changes nothing", async () => {
     const { bytes, ends, diskWith } = await setup();
     const start = ends[1] as number;
     for (let at = start; at < (ends[2] as number); at++) {
@@ -101,7 +101,7 @@ describe("damage", () => {
     }
   });
 
-  it("to any byte of the header and of the link of the only journal does not look like one that was never begun", async () => {
+  it("to the only journal's header or link is not mistaken for a journal that was never started", async () => {
     const { bytes, diskWith } = await setup();
     for (let at = 0; at < RECORDS_AT; at++) {
       const changed = Buffer.from(bytes);
@@ -118,7 +118,7 @@ describe("damage", () => {
     }
   });
 
-  it("to the link of one of several journals is told of that one, and does not let the others pass for the whole", async () => {
+  it("to one of several journals' links is reported for that journal, and the rest is not accepted", async () => {
     const { engine, files, ports } = await openStore();
     await engine.command(["SET", "old", "1"]);
     files.plan = (operation) => (operation === "truncate" || operation === "write" ? systemError("EIO") : undefined);
@@ -140,7 +140,7 @@ describe("damage", () => {
     expect(unread).toMatchObject({ code: "folder_damaged", details: { file: JOURNAL, offset: HEADER_BYTES } });
   });
 
-  it("to the last record of a store that was closed is seen, too", async () => {
+  it("to the last record of a cleanly closed store is detected", async () => {
     const { engine, files } = await openStore();
     await engine.command(["SET", "a", "1"]);
     const start = files.bytes(JOURNAL).length;
@@ -151,7 +151,7 @@ describe("damage", () => {
     expect((await errorOf(() => openStore(files.afterKill()))).details).toMatchObject({ offset: start });
   });
 
-  it("is not what bytes in a payload are that look like a record", async () => {
+  it("is not reported for payload bytes that look like a record", async () => {
     const { bytes, ends } = await setup();
     const record = bytes.subarray(ends[2], ends[3]).toString("latin1");
     const { engine, files } = await openStore();
@@ -163,7 +163,7 @@ describe("damage", () => {
     expect(await keysOf(disk)).toEqual({ keys: ["safe"], warnings: [expect.stringContaining("was truncated")] });
   });
 
-  it("is a missing journal", async () => {
+  it("is reported for a missing journal", async () => {
     const { engine, files, ports } = await openStore();
     files.plan = (operation) => (operation === "truncate" || operation === "write" ? systemError("EIO") : undefined);
     await errorOf(() => engine.command(["SET", "a", "1"]));
@@ -176,8 +176,8 @@ describe("damage", () => {
   });
 });
 
-describe("a folder that cannot be used", () => {
-  it("holds other files", async () => {
+describe("opening a folder", () => {
+  it("fails if it holds other files", async () => {
     const disk = new MemoryFiles();
     disk.put(`${FOLDER}/notes.txt`, Buffer.from("mine"));
     const error = await errorOf(() => openStore(disk));
@@ -185,13 +185,13 @@ describe("a folder that cannot be used", () => {
     expect(disk.names()).toEqual(["notes.txt"]);
   });
 
-  it("is used beside what systems leave in folders", async () => {
+  it("ignores files that operating systems leave in folders", async () => {
     const disk = new MemoryFiles();
     for (const name of [".gitignore", "lost+found"]) disk.put(`${FOLDER}/${name}`, Buffer.from(""));
     expect((await keysOf(disk)).keys).toEqual([]);
   });
 
-  it("was written in another format", async () => {
+  it("fails if it has another format", async () => {
     const { bytes, diskWith } = await setup();
     const changed = Buffer.from(bytes);
     changed.writeUInt32LE(FORMAT_VERSION + 1, 8);
@@ -201,7 +201,7 @@ describe("a folder that cannot be used", () => {
     expect([error.code, error.details["version"]]).toEqual(["folder_format", FORMAT_VERSION + 1]);
   });
 
-  it("lies on a device that takes nothing", async () => {
+  it("fails if the disk rejects all writes", async () => {
     const disk = new MemoryFiles();
     disk.plan = () => systemError("EROFS");
     const error = await errorOf(() => openStore(disk, {}, createTestPorts()));

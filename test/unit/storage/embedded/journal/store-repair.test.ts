@@ -31,7 +31,7 @@ async function setup() {
 }
 
 describe("a damaged store", () => {
-  it("is looked at without a change", async () => {
+  it("can be inspected without changes", async () => {
     const { disk, place, bytes, store } = await setup();
     const { break: found, keys } = await checkStore(store);
     const lost = { bytes: bytes.length - place, lostRecords: 2, laterFiles: [], isDamage: true };
@@ -39,7 +39,7 @@ describe("a damaged store", () => {
     expect(disk.bytes(JOURNAL).equals(bytes)).toBe(true);
   });
 
-  it("is cut where it can no longer be followed; what is cut is kept beside it, and the rest can be opened", async () => {
+  it("is truncated at the damage, the remainder is saved beside it, and it then opens", async () => {
     const { disk, place, bytes, store } = await setup();
     expect((await errorOf(() => openStore(disk))).code).toBe("folder_damaged");
     const kept = await repairStore(store);
@@ -50,7 +50,7 @@ describe("a damaged store", () => {
     expect(ports.logger.messages("warn")).toEqual([]);
   });
 
-  it("is cut behind the header of a journal that has lost its link", async () => {
+  it("is truncated after the header of a journal that has lost its link", async () => {
     const { disk, store } = await setup();
     const bytes = disk.bytes(JOURNAL);
     bytes[HEADER_BYTES] = (bytes[HEADER_BYTES] as number) ^ 1;
@@ -64,7 +64,7 @@ describe("a damaged store", () => {
     expect(Object.keys(await everything(engine))).toEqual(["{emq}:version"]);
   });
 
-  it("is not touched while it is open, nor is one that is whole", async () => {
+  it("is not changed while open, and neither is an intact store", async () => {
     const { engine, files } = await openStore();
     const store = { layer: files.layer(), ports: createTestPorts(), folder: FOLDER };
     expect((await errorOf(() => checkStore(store))).code).toBe("folder_in_use");
@@ -75,7 +75,7 @@ describe("a damaged store", () => {
   });
 });
 
-it("a folder without journals and snapshots is no store", () => {
+it("a folder without journals or snapshots is not a store", () => {
   const disk = new MemoryFiles();
   expect(hasStore(disk.layer(), FOLDER)).toBe(false);
   disk.put(`${FOLDER}/${JOURNAL}`, Buffer.from(""));

@@ -161,7 +161,7 @@ function change(kind: Kind, { keyspace, run }: ReturnType<typeof store>, pick: (
 }
 
 describe.each(Object.entries(KINDS))("a large %s that is written in slices", (_, kind) => {
-  it.each([1, 2])("is written as it was when that began, whatever acts do between the slices (seed %i)", (seed) => {
+  it.each([1, 2])("is written as it was at the start, despite writes between slices (seed %i)", (seed) => {
     const value = walked(kind);
     const pick = numbersFrom(seed);
     let slices = 0;
@@ -177,7 +177,7 @@ describe.each(Object.entries(KINDS))("a large %s that is written in slices", (_,
     expect(slices).toBeLessThanOrEqual(Math.ceil(SIZE / SLICE_ELEMENTS) + 1);
   });
 
-  it("holds an act up for no element when it is met, and for at most a slice afterwards", () => {
+  it("delays a concurrent command by at most one slice", () => {
     const value = walked(kind);
     const counts = [value.take()];
     for (let isLeft = true; isLeft; ) {
@@ -189,8 +189,8 @@ describe.each(Object.entries(KINDS))("a large %s that is written in slices", (_,
   });
 });
 
-describe("a sorted set that grows before the walk", () => {
-  it("comes to its end, and no slice is larger for it", () => {
+describe("a sorted set that grows ahead of the walk", () => {
+  it("is written to its end, without larger slices", () => {
     const kind = KINDS["sorted set"] as Kind;
     const value = walked(kind);
     let slices = 0;
@@ -206,7 +206,7 @@ describe("a sorted set that grows before the walk", () => {
   });
 });
 
-describe("a stream whose groups have much that is pending", () => {
+describe("a stream whose groups have many pending entries", () => {
   /** A group of which one of two consumers holds nearly all, and one that holds little; entries as `left` says. */
   function pendingStream(left: number) {
     const source = store();
@@ -226,7 +226,7 @@ describe("a stream whose groups have much that is pending", () => {
     run("XINFO", "STREAM", "k", "FULL", "COUNT", "0"),
   ];
 
-  it.each([0, SIZE])("is written in slices as it was when that began, with %i entries left", (left) => {
+  it.each([0, SIZE])("is written in slices as it was at the start, with %i entries left", (left) => {
     const source = pendingStream(left);
     const before = pendingOf(source.run);
     const layer = new MemoryFiles().layer();

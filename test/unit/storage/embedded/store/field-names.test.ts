@@ -8,7 +8,7 @@ async function fresh() {
   return { ROW_NAMES, HashValue };
 }
 
-describe("the lists of names that rows share", () => {
+describe("shared field-name lists", () => {
   let ROW_NAMES: Awaited<ReturnType<typeof fresh>>["ROW_NAMES"];
   let HashValue: Awaited<ReturnType<typeof fresh>>["HashValue"];
 
@@ -16,7 +16,7 @@ describe("the lists of names that rows share", () => {
     ({ ROW_NAMES, HashValue } = await fresh());
   });
 
-  it("are the same for rows of one kind, however they came about", () => {
+  it("are the same for jobs with the same fields, however they were built", () => {
     const born = ROW_NAMES.with("state").with("attempts").with("owner");
     expect(ROW_NAMES.with("state").with("attempts").with("owner")).toBe(born);
     expect(born.with("x").with("y").without(3).without(3)).toBe(born);
@@ -24,13 +24,13 @@ describe("the lists of names that rows share", () => {
     expect(born.list).toEqual(["state", "attempts", "owner"]);
   });
 
-  it("have no name that is long: it would be kept for good", () => {
+  it("hold no long name, which would never be freed", () => {
     const long = "x".repeat(65);
     expect(ROW_NAMES.with(long)).not.toBe(ROW_NAMES.with(long));
     expect(ROW_NAMES.with(long).with("y").list).toEqual([long, "y"]);
   });
 
-  it("end where somebody writes ever new names: then each row has its own", () => {
+  it("stop being shared if a client keeps writing new names", () => {
     const lists = Array.from({ length: 10_000 }, (_, at) => ROW_NAMES.with(`stray ${at}`));
     expect(lists.filter((list, at) => list === ROW_NAMES.with(`stray ${at}`)).length).toBeLessThan(2048);
     const [one, other] = [new HashValue(true), new HashValue(true)];

@@ -28,12 +28,12 @@ function pairsOf(hash: HashValue): [string, string][] {
   return flat.flatMap((name, at): [string, string][] => (at % 2 === 0 ? [[name, flat[at + 1] as string]] : []));
 }
 
-describe("a hash beside a map", () => {
-  it.each([false, true])("has the same fields in the same order after any steps, few or many (row: %s)", (isRow) => {
+describe("a hash compared with a Map", () => {
+  it.each([false, true])("has the same fields in the same order after any operations (job hash: %s)", (isRow) => {
     fc.assert(fc.property(steps, (each) => compare(new HashValue(isRow), each)));
   });
 
-  it.each([false, true])("has them after any steps from any birth (row: %s)", (isRow) => {
+  it.each([false, true])("has the same fields from any initial content (job hash: %s)", (isRow) => {
     const birth = fc.uniqueArray(field, { minLength: 1, maxLength: FLAT_FIELDS_MAX });
     fc.assert(
       fc.property(birth, steps, (names, each) => {
@@ -44,7 +44,7 @@ describe("a hash beside a map", () => {
     );
   });
 
-  it.each([false, true])("is not made of a field that comes twice (row: %s)", (isRow) => {
+  it.each([false, true])("cannot be created with a repeated field (job hash: %s)", (isRow) => {
     expect(HashValue.of(["a", "1", "b", 2, "a", "3"], 0, isRow)).toBeUndefined();
     expect(HashValue.of(["a", "1", "b", 2], 0, isRow)?.entries()).toEqual(["a", "1", "b", "2"]);
     expect(HashValue.of(["a", "1", "a", "3"], 0, isRow)).toBeUndefined();

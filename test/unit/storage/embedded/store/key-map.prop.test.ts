@@ -57,8 +57,8 @@ class Pair {
   }
 }
 
-describe("the map of the keyspace beside a plain one", () => {
-  it("holds the same, each part in the order in which its keys came", () => {
+describe("the key map compared with a Map", () => {
+  it("holds the same keys, each part in insertion order", () => {
     fc.assert(
       fc.property(fc.array(step, { maxLength: 300 }), fc.array(key), (steps, asked) => {
         const pair = new Pair();
@@ -82,7 +82,7 @@ describe("the map of the keyspace beside a plain one", () => {
     );
   });
 
-  it("has a row once that came late, also when its run has become the last", () => {
+  it("holds an out-of-order job once, even when its run has become the last", () => {
     const pair = new Pair();
     for (const order of [0, 2, 4, 1]) pair.set(rowKey(order));
     pair.delete(rowKey(4));
@@ -92,7 +92,7 @@ describe("the map of the keyspace beside a plain one", () => {
     expect(pair.map.get(rowKey(1))).toBeUndefined();
   });
 
-  it("has rows of a clock that was ahead, and those of the right time, whichever go first", () => {
+  it("holds jobs from a fast clock and a correct one, whichever are deleted first", () => {
     for (const aheadGoesFirst of [true, false]) {
       const pair = new Pair();
       for (let at = 0; at < 10; at++) pair.add();
@@ -109,7 +109,7 @@ describe("the map of the keyspace beside a plain one", () => {
 });
 
 describe("a scan of the map", () => {
-  it.each([1, 3, 10])("finds what is there throughout while runs come and go, %i keys a step", (count) => {
+  it.each([1, 3, 10])("returns every key that exists throughout while runs change, %i keys per step", (count) => {
     const values = new KeyMap<Value>(RUN_ROWS);
     let serial = 0;
     const add = (order: number) => {

@@ -42,7 +42,7 @@ describe("a keyspace", () => {
     expect(scanned).toEqual(["stays"]);
   });
 
-  it("takes out what has expired, the earliest first and no more than it is told to", () => {
+  it("deletes expired keys earliest first, up to the given count", () => {
     const { keyspace, put, keys } = setup();
     for (const [key, at] of [
       ["c", 1300],
@@ -61,7 +61,7 @@ describe("a keyspace", () => {
     expect(keyspace.nextExpiry()).toBe(9000);
   });
 
-  it("forgets an expiry when the key is stored anew, unless it is told to keep it", () => {
+  it("clears an expiry when the key is overwritten, unless asked to keep it", () => {
     const { keyspace, put } = setup();
     put("key");
     keyspace.setExpiry("key", 1500);
@@ -117,7 +117,7 @@ describe("a keyspace", () => {
     }
   });
 
-  it("goes on with a scan whose walk was given up for newer ones", () => {
+  it("resumes a scan whose cursor state was evicted by newer scans", () => {
     const { keyspace, put } = setup();
     for (let at = 0; at < 100; at++) put(`key:${at}`);
     const found: string[] = [];
@@ -138,7 +138,7 @@ describe("a keyspace", () => {
     expect(steps).toBeLessThan(10);
   });
 
-  it("tells of writes outside of acts only", () => {
+  it("reports only writes made outside transitions", () => {
     const { keyspace, put, seen } = setup();
     put("outside");
     keyspace.begin();

@@ -52,7 +52,7 @@ function take(list: ListValue, model: string[], each: Step): void {
   }
 }
 
-describe("a list beside an array", () => {
+describe("a list compared with an array", () => {
   it("holds the same items after any steps", () => {
     fc.assert(
       fc.property(fc.array(step, { maxLength: 200 }), item, (steps, wanted) => {

@@ -81,7 +81,7 @@ const step = fc.oneof(
   { weight: 1, arbitrary: fc.record({ kind: fc.constant("pop" as const) }) },
 );
 
-describe("a sorted set beside a sorted array", () => {
+describe("a sorted set compared with a sorted array", () => {
   it("has the same order after any steps", () => {
     fc.assert(
       fc.property(fc.array(step, { maxLength: 200 }), (steps) => {
@@ -104,7 +104,7 @@ describe("a sorted set beside a sorted array", () => {
     );
   });
 
-  it("counts what lies below and through any score", () => {
+  it("counts the members below and up to any score", () => {
     fc.assert(
       fc.property(fc.array(fc.tuple(member, score), { maxLength: 60 }), score, (pairs, bound) => {
         const value = new SortedSetValue();
@@ -116,7 +116,7 @@ describe("a sorted set beside a sorted array", () => {
     );
   });
 
-  it("never calls a member beyond all that is in the set", () => {
+  it("never reports an existing member as beyond the end", () => {
     fc.assert(
       fc.property(fc.array(fc.tuple(member, score), { maxLength: 30 }), member, score, (pairs, each, its) => {
         const value = new SortedSetValue();
@@ -134,7 +134,7 @@ describe("a sorted set beside a sorted array", () => {
     "to and fro": (at, count) => (at % 2 === 0 ? at : count - at),
   };
   for (const [name, place] of Object.entries(shapes)) {
-    it(`keeps its order with 10,000 members that come in ${name} order and go in every order`, () => {
+    it(`keeps its order with 10,000 members added in ${name} order and removed in every order`, () => {
       const count = 10_007;
       const pairs: Pair[] = Array.from({ length: count }, (_, at) => [`m${place(at, count) + 100_000}`, 0]);
       for (const leave of Object.values(shapes)) {
@@ -155,7 +155,7 @@ describe("a sorted set beside a sorted array", () => {
     });
   }
 
-  it("stays in order as a queue that is filled behind and emptied in front for long", () => {
+  it("stays in order under long FIFO use", () => {
     const value = new SortedSetValue();
     const model: Pair[] = [];
     let next = 1_000_000;

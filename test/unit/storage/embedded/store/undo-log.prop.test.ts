@@ -70,8 +70,8 @@ const inTime = fc.array(fc.tuple(fc.constantFrom(0, 0, 1, 2), fc.oneof(anyComman
   size: "max",
 });
 
-describe("an act that is taken back", () => {
-  it("gives a field that it set anew its expiry back", () => {
+describe("a rolled-back transition", () => {
+  it("restores the expiry of a field that it overwrote", () => {
     const { keyspace, run } = setup();
     run(["HSET", "h", "f", "1"]);
     run(["HPEXPIRE", "h", "5000", "FIELDS", "1", "f"]);
@@ -97,7 +97,7 @@ describe("an act that is taken back", () => {
     );
   });
 
-  it("changes nothing that later acts see: they answer as if it had never been", () => {
+  it("does not affect the replies of later commands", () => {
     fc.assert(
       fc.property(commands, commands, commands, (before, within, after) => {
         const one = setup();
@@ -115,7 +115,7 @@ describe("an act that is taken back", () => {
     );
   });
 
-  it("leaves keys and fields with the life that they had, whatever expires before, in and after it", () => {
+  it("restores the lifetimes of keys and fields, whatever expires before, during and after it", () => {
     let expired = 0;
     fc.assert(
       fc.property(inTime, fc.constantFrom(0, 1, 3), volatileCommands, inTime, (before, passed, within, after) => {
@@ -152,7 +152,7 @@ describe("an act that is taken back", () => {
     expect(expired).toBeGreaterThan(10);
   });
 
-  it("differs from one that stands", () => {
+  it("differs from a committed one", () => {
     const { keyspace, run, dump } = setup();
     keyspace.begin();
     run(["HSET", "row", "state", "pending"]);

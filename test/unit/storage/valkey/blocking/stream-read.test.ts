@@ -16,6 +16,6 @@ it.each([
   ["GROUP block c STREAMS s >", false, 4],
   ["GROUP g BLOCK STREAMS s >", false, 4],
   ["GROUP streams STREAMS BLOCK 10 STREAMS s >", true, 6],
-])("takes the names of a group and a consumer for no options: %s", (text, blocks, keysAt) => {
+])("does not mistake group and consumer names for options: %s", (text, blocks, keysAt) => {
   expect(streamReadOf(text.split(" "))).toEqual({ blocks, keysAt });
 });

@@ -67,8 +67,8 @@ function setup() {
 
 const token = (key: string): Buffer[] => [Buffer.from(key), Buffer.from("1")];
 
-describe("the groups of wake lists", () => {
-  it("open no socket before somebody waits, and one for as many lists as a group holds", async () => {
+describe("groups of wake-up lists", () => {
+  it("open no socket until there is a waiter, and then one per group", async () => {
     const { fill, sockets, sizes, listen } = setup();
     listen("unused");
     expect(sockets).toEqual([]);
@@ -79,7 +79,7 @@ describe("the groups of wake lists", () => {
     expect(sockets).toHaveLength(2);
   });
 
-  it("name as many lists for a job among a thousand as among a group's", async () => {
+  it("send no more list names per job among a thousand queues than among one group's", async () => {
     const { ports, fill, sockets, told, sizes } = setup();
     const handles = await fill(1000);
     expect(sockets).toHaveLength(Math.ceil(1000 / QUEUES_PER_GROUP));
@@ -100,7 +100,7 @@ describe("the groups of wake lists", () => {
     expect(sockets.filter((socket) => socket !== owner).map(({ parks }) => parks)).toEqual(others);
   });
 
-  it("grow evenly when there can be no more of them", async () => {
+  it("grow evenly once the group limit is reached", async () => {
     const { fill, sockets, sizes } = setup();
     await fill(3 * GROUPS_MAX * QUEUES_PER_GROUP + 1);
     expect(sockets).toHaveLength(GROUPS_MAX);
@@ -109,7 +109,7 @@ describe("the groups of wake lists", () => {
     expect(Math.min(...sizes())).toBe(3 * QUEUES_PER_GROUP);
   });
 
-  it("keep all places at one list together, so that a token reaches whoever is left", async () => {
+  it("keep all waiters of a list together, so that a signal reaches a remaining one", async () => {
     const { ports, fill, sockets, told, listen } = setup();
     const [first] = await fill(QUEUES_PER_GROUP);
     await fill(1, 100);
@@ -122,7 +122,7 @@ describe("the groups of wake lists", () => {
     expect(told).toEqual(["second"]);
   });
 
-  it("close the socket of an empty group, but for the last, and fill gaps before they open another", async () => {
+  it("close an empty group's socket unless it is the last, and fill gaps before opening another", async () => {
     const { ports, fill, sockets } = setup();
     const handles = await fill(2 * QUEUES_PER_GROUP);
     const closeAll = async (some: typeof handles) => {
@@ -150,7 +150,7 @@ describe("the groups of wake lists", () => {
     expect(only.map(({ closes }) => closes)).toEqual([0]);
   });
 
-  it("tell once what all of them are refused", async () => {
+  it("report an error shared by all groups once", async () => {
     const { ports, fill, sockets } = setup();
     await fill(5 * QUEUES_PER_GROUP);
     for (const { session } of sockets) session.refuse("NOREPLICAS not enough good replicas.");
@@ -160,7 +160,7 @@ describe("the groups of wake lists", () => {
     ]);
   });
 
-  it("renew, end and close them all", async () => {
+  it("are all renewed, ended and closed", async () => {
     const { fill, sockets, groups, told } = setup();
     await fill(3 * QUEUES_PER_GROUP);
     groups.renew();

@@ -62,7 +62,7 @@ async function setup(beatMs = 1000, onRedirect?: (text: string) => void) {
 }
 
 describe("the wake hub", () => {
-  it("waits for nothing until somebody is armed, then for all who are, with one command", async () => {
+  it("blocks only once a waiter is armed, with one command for all lists", async () => {
     const { session, listen, ports, starts } = await setup();
     const [a, b] = [listen("a"), listen("b")];
     listen("c");
@@ -75,7 +75,7 @@ describe("the wake hub", () => {
     expect(starts()).toBeGreaterThan(0);
   });
 
-  it("waits for 15 heartbeats and 15 seconds at most, in three decimals and never the zero that waits for ever", async () => {
+  it("blocks for at most 15 heartbeats and 15 seconds, with three decimals and never 0", async () => {
     for (const [beatMs, text] of [
       [1, "BLPOP a 0.015"],
       [50, "BLPOP a 0.750"],
@@ -89,7 +89,7 @@ describe("the wake hub", () => {
     }
   });
 
-  it("waits again after a wait without a token", async () => {
+  it("blocks again after a timeout", async () => {
     const { session, listen, ports, told } = await setup();
     listen("a").arm();
     await ports.clock.settle();
@@ -98,7 +98,7 @@ describe("the wake hub", () => {
     expect([session.texts, told]).toEqual([["BLPOP a 15.000"], []]);
   });
 
-  it("repeats the unblocking until the wait has come back, because the two travel on different sockets", async () => {
+  it("repeats CLIENT UNBLOCK until the wait returns, because they use different sockets", async () => {
     const { session, listen, ports, texts, answer } = await setup();
     listen("a").arm();
     await ports.clock.settle();
@@ -115,7 +115,7 @@ describe("the wake hub", () => {
     expect(texts()).toEqual([]);
   });
 
-  it("says it again when the command socket fails, and waits for a beat once the server forbids it", async () => {
+  it("retries the unblock if the command socket fails, and waits a heartbeat if it is forbidden", async () => {
     const { session, listen, ports, texts, refuse } = await setup();
     listen("a").arm();
     await ports.clock.settle();
@@ -159,7 +159,7 @@ describe("the wake hub", () => {
     expect([session.texts, b.isConnected]).toEqual([["BLPOP b c 1.000"], true]);
   });
 
-  it("says nothing of a command socket that is closed for good", async () => {
+  it("does not report a permanently closed command socket", async () => {
     const { listen, ports, refuse } = await setup();
     listen("a").arm();
     await ports.clock.settle();
@@ -170,7 +170,7 @@ describe("the wake hub", () => {
     expect(ports.logger.lines).toEqual([]);
   });
 
-  it("delivers a token that came in place of the answer to the unblocking", async () => {
+  it("delivers a signal that arrives instead of the unblock's effect", async () => {
     const { session, listen, ports, told } = await setup();
     const a = listen("a");
     a.arm();
@@ -183,7 +183,7 @@ describe("the wake hub", () => {
     expect(session.texts).toEqual(["BLPOP b 15.000"]);
   });
 
-  it("puts the list that was served last at the end, so that it starves no other", async () => {
+  it("moves the last served list to the end, so that it starves no other", async () => {
     const { session, listen, ports } = await setup();
     const a = listen("a");
     a.arm();
@@ -195,7 +195,7 @@ describe("the wake hub", () => {
     expect(session.texts).toEqual(["BLPOP b a 15.000"]);
   });
 
-  it("ends no wait for a listener that is armed again at once", async () => {
+  it("does not unblock for a listener that is rearmed at once", async () => {
     const { session, listen, ports, texts } = await setup();
     const a = listen("a");
     a.arm();
@@ -213,7 +213,7 @@ describe("the wake hub", () => {
     expect(session.texts).toEqual([]);
   });
 
-  it("gives a token for a list that nobody is armed at any more to whoever is open there", async () => {
+  it("gives a signal for a list without armed waiters to an open one", async () => {
     const { session, listen, ports, told } = await setup();
     const a = listen("a", "first");
     listen("a", "second");
@@ -225,7 +225,7 @@ describe("the wake hub", () => {
     expect(told).toEqual(["second"]);
   });
 
-  it("gives a last token to the very place that is closing, and only then ends its close", async () => {
+  it("gives a last signal to the closing waiter before its close resolves", async () => {
     const { session, listen, ports, told } = await setup();
     const a = listen("a");
     a.arm();
@@ -240,7 +240,7 @@ describe("the wake hub", () => {
     expect(session.texts).toEqual([]);
   });
 
-  it("tells everybody of a loss, lets those go who close, and kills the lost connection if it is still the same", async () => {
+  it("notifies all waiters of a loss, releases closing ones, and kills the stale connection if unchanged", async () => {
     const { hub, session, rise, listen, ports, told, texts, answer } = await setup();
     const a = listen("a");
     const leaving = listen("a", "leaving");
@@ -267,7 +267,7 @@ describe("the wake hub", () => {
     expect(texts()).toEqual(["CLIENT LIST ID 8"]);
   });
 
-  it("puts a token back that nobody is left for", async () => {
+  it("pushes back a signal that has no waiter", async () => {
     const { hub, session, listen, ports, told, texts } = await setup();
     listen("a").arm();
     await ports.clock.settle();
@@ -278,7 +278,7 @@ describe("the wake hub", () => {
     expect(texts()).toEqual(["CLIENT UNBLOCK 7", "LPUSH a 1"]);
   });
 
-  it("closes in time although the wait does not come back", async () => {
+  it("closes in time although the wait never returns", async () => {
     const { hub, listen, ports } = await setup();
     listen("a").arm();
     await ports.clock.settle();
@@ -292,7 +292,7 @@ describe("the wake hub", () => {
     await closed;
   });
 
-  it("keeps on when a listener fails", async () => {
+  it("continues when a listener throws", async () => {
     const { hub, session, ports, listen, told } = await setup();
     const bad = hub.listen("a", {
       onToken() {
@@ -310,7 +310,7 @@ describe("the wake hub", () => {
     expect(ports.logger.messages("error")).toEqual(["A wake listener failed."]);
   });
 
-  it("tells that another server answers for its list, and waits a beat before it asks again", async () => {
+  it("reports a redirect for its list, and waits a heartbeat before retrying", async () => {
     const redirects: string[] = [];
     const { session, listen, ports, texts } = await setup(50, (text) => redirects.push(text));
     listen("a").arm();
@@ -323,7 +323,7 @@ describe("the wake hub", () => {
     expect(ports.logger.lines).toEqual([]);
   });
 
-  it("says once a minute, not once a beat, that the server refuses to wait, and asks for another server if need be", async () => {
+  it("reports a rejected wait once a minute, and asks for another server if needed", async () => {
     const { ports, session, listen, texts, readonlyCount } = await setup();
     listen("a").arm();
     await ports.clock.settle();

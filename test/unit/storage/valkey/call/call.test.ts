@@ -17,7 +17,7 @@ function setup(content: CallContent) {
 const text = (bytes: Uint8Array): string => Buffer.from(bytes).toString("latin1");
 
 describe("a call", () => {
-  it("is written as the protocol wants it, byte for byte", () => {
+  it("is encoded as RESP, byte for byte", () => {
     const { call } = setup({ head: commandHead("SET"), args: ["k", "\u00ff\u0000\r\n", ""] });
     expect(text(call.toWritable())).toBe("*4\r\n$3\r\nSET\r\n$1\r\nk\r\n$4\r\n\u00ff\u0000\r\n\r\n$0\r\n\r\n");
   });
@@ -37,7 +37,7 @@ describe("a call", () => {
     expect(text(call.toWritable())).toBe(`*2\r\n$4\r\nPING\r\n$5000\r\n${"x".repeat(5000)}\r\n`);
   });
 
-  it("is written right at every length where the form of a number or of a text changes", () => {
+  it("is encoded correctly at every length where a number's or string's form changes", () => {
     const lengths = [0, 1, 9, 10, 23, 24, 25, 26, 99, 100, 101, 999, 1000, 1001, 9999, 10_000, 99_999, 100_000];
     const parts = lengths.map((length) => "\u00fe".repeat(length));
     const args = [...parts, ...Array.from({ length: 1000 }, (_, at) => String(at))];
@@ -46,7 +46,7 @@ describe("a call", () => {
     expect(text(call.toWritable()) === `*${args.length + 1}\r\n${wanted}`).toBe(true);
   });
 
-  it("is written once: a second time it is a harmless ping that keeps the order of replies", () => {
+  it("is written once, and as a harmless PING on a resend, which keeps replies in order", () => {
     const { call, told } = setup({ head: commandHead("INCR"), args: ["n"] });
     expect(text(call.toWritable())).toContain("INCR");
     expect(text(call.toWritable())).toBe("*1\r\n$4\r\nPING\r\n");
@@ -55,7 +55,7 @@ describe("a call", () => {
     expect(told).toEqual([["reply", 5]]);
   });
 
-  it("is never written and tells nobody anything once it was given up", () => {
+  it("is never written or settled once it was abandoned", () => {
     const { call, told } = setup({ head: commandHead("INCR"), args: ["n"] });
     call.abandon();
     expect(text(call.toWritable())).toBe("*1\r\n$4\r\nPING\r\n");
@@ -65,7 +65,7 @@ describe("a call", () => {
     expect(told).toEqual([]);
   });
 
-  it("tells a refusal of the server from a failure of the library", () => {
+  it("distinguishes a server error from a library failure", () => {
     const refused = setup({ head: commandHead("GET"), args: [] });
     refused.call.reject(Object.assign(new Error("ERR no"), { name: "ReplyError" }));
     expect(refused.told).toEqual([["refusal", "ERR no"]]);

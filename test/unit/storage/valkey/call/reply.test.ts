@@ -7,11 +7,11 @@ describe("a reply", () => {
     expect(normalReply(bytes)).toBe(String.fromCharCode(...bytes));
   });
 
-  it("keeps numbers, nothing and lists in lists", () => {
+  it("keeps numbers, nulls and nested lists", () => {
     expect(normalReply([1, null, [Buffer.from("a"), [-5]], []])).toEqual([1, null, ["a", [-5]], []]);
   });
 
-  it("takes the form of protocol 2 for what only protocol 3 has", () => {
+  it("converts RESP3-only types to their RESP2 form", () => {
     expect(normalReply(true)).toBe(1);
     expect(normalReply(false)).toBe(0);
     expect(normalReply(1.5)).toBe("1.5");
@@ -22,12 +22,12 @@ describe("a reply", () => {
     expect(normalReply(12_345_678_901_234_567_890n)).toBe("12345678901234567890");
   });
 
-  it("reads numbers back that a client gives as text", () => {
+  it("parses numbers that a client returns as text", () => {
     expect(normalReply("-12")).toBe(-12);
     expect(normalReply("1.5")).toBe("1.5");
   });
 
-  it("shows a refusal inside a list by its text", () => {
+  it("returns an error inside a list as its text", () => {
     expect(normalReply([new Error("ERR no")])).toEqual(["ERR no"]);
   });
 });

@@ -45,8 +45,8 @@ function setup() {
   return { ports, map, a, b, dispatcher, act, ends, told };
 }
 
-describe("the map of a cluster", () => {
-  it("tells once that a slot has got another owner, from a refusal or from a node", () => {
+describe("the cluster map", () => {
+  it("reports a slot's new owner once, from a redirect or from a node", () => {
     const { map, act, a } = setup();
     expect([map.takeChange(), map.takeChange()]).toEqual([true, false]);
     map.replace([{ first: 0, last: 16_383, address: "a:1" }]);
@@ -60,7 +60,7 @@ describe("the map of a cluster", () => {
 });
 
 describe("calls in a cluster", () => {
-  it("follow a slot that moved at once, and every later call goes there straight away", () => {
+  it("follow MOVED at once, and later calls go directly to the new owner", () => {
     const { act, a, b, ends, told } = setup();
     act();
     a.refuse(`MOVED ${SLOT} b:2`);
@@ -72,7 +72,7 @@ describe("calls in a cluster", () => {
     expect(told).toEqual(["named b:2", "stale"]);
   });
 
-  it("ask the importing node once, behind ASKING, and go to the owner with the next call", () => {
+  it("follow ASK once with ASKING, and the next call goes to the owner", () => {
     const { act, a, b } = setup();
     act();
     a.refuse(`ASK ${SLOT} b:2`);
@@ -81,7 +81,7 @@ describe("calls in a cluster", () => {
     expect(a.texts).toEqual([`EVALSHA ${KEY}`]);
   });
 
-  it("say ASKING again when the importing node has to be given the script first", () => {
+  it("repeat ASKING if the importing node must load the script first", () => {
     const { act, a, b, ends } = setup();
     act();
     a.refuse(`ASK ${SLOT} b:2`);
@@ -94,7 +94,7 @@ describe("calls in a cluster", () => {
     expect(ends).toEqual(["7"]);
   });
 
-  it("rest while their keys are on the way, and then begin with the owner again", async () => {
+  it("back off while their keys are migrating, and then retry at the owner", async () => {
     const { act, a, b, ports, ends } = setup();
     act();
     a.refuse(`ASK ${SLOT} b:2`);
@@ -107,7 +107,7 @@ describe("calls in a cluster", () => {
     expect(ends).toEqual(["1"]);
   });
 
-  it("rest when the node that they should ask is not connected yet", async () => {
+  it("back off if their node is not connected yet", async () => {
     const { act, a, ports, told, map } = setup();
     map.setSession("b:2", undefined);
     act();
@@ -117,7 +117,7 @@ describe("calls in a cluster", () => {
     expect(a.texts).toEqual([`EVALSHA ${KEY}`]);
   });
 
-  it("are not sent round in circles without a pause", async () => {
+  it("back off in a redirect loop", async () => {
     const { act, a, b, ports } = setup();
     act();
     let refusals = 0;
@@ -130,7 +130,7 @@ describe("calls in a cluster", () => {
     expect(a.texts.length + b.texts.length).toBe(1);
   });
 
-  it("wait for the owner of their slot alone, and are rejected with its session alone", () => {
+  it("wait only for their slot's owner, and fail only with its session", () => {
     const { act, a, map, dispatcher, ends, b } = setup();
     act();
     map.setSession("a:1", undefined);
@@ -143,7 +143,7 @@ describe("calls in a cluster", () => {
     expect(b.texts).toEqual([`EVALSHA ${KEY}`]);
   });
 
-  it("take the host of the node that was asked where a redirect leaves it out", () => {
+  it("use the redirecting node's host if a redirect omits it", () => {
     const { act, a, told } = setup();
     act();
     a.refuse(`MOVED ${SLOT} :7`);
@@ -162,7 +162,7 @@ describe("the slot of a call", () => {
     expect(callSlot({ head: scriptHead("abc", true), keys: [KEY], args: ["x"] })).toBe(SLOT);
   });
 
-  it("is any where there is no key", () => {
+  it("is arbitrary without a key", () => {
     for (const parts of [["PING"], ["INFO", "server"], ["SCAN", "0"], ["PUBLISH", KEY, "x"], ["CLIENT", "ID"]]) {
       expect(slotOf(...parts)).toBe(ANY_SLOT);
     }
@@ -173,10 +173,10 @@ describe("the slot of a call", () => {
   });
 });
 
-describe("what a node says of the cluster", () => {
+describe("a CLUSTER SLOTS reply", () => {
   const asked = { host: "here", port: 1 };
 
-  it("gives the primaries, and the host that was asked for one that has none", () => {
+  it("gives the primaries, with the queried host for one that has none", () => {
     const reply = [
       [0, 99, ["10.0.0.1", 7000, "id", []], ["10.0.0.2", 7000, "id", []]],
       [100, 199, [null, 7001, "id"]],
@@ -189,13 +189,13 @@ describe("what a node says of the cluster", () => {
     ]);
   });
 
-  it("is no answer while no slot is served, or when it is something else", () => {
+  it("is ignored if no slot is served or it is malformed", () => {
     for (const reply of [[], null, "OK", [["x"]], [[0, 1, "no list"]]]) {
       expect(() => slotRanges(reply, asked)).toThrow(expect.objectContaining({ code: "server_busy", retryable: true }));
     }
   });
 
-  it("names nodes by the last colon, so that an address of IPv6 is one", () => {
+  it("splits addresses at the last colon, so that IPv6 works", () => {
     expect(parseAddress("::1:7000", "")).toEqual({ host: "::1", port: 7000 });
     expect(parseAddress("host", "")).toBeUndefined();
     expect(parseAddress("host:0", "")).toBeUndefined();

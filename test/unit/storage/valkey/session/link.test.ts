@@ -54,7 +54,7 @@ describe("a link", () => {
     expect(told).toEqual(["up"]);
   });
 
-  it("tries again in steps that double up to two seconds, with one line a minute in the log", async () => {
+  it("retries with a backoff that doubles up to two seconds, and logs one line a minute", async () => {
     const { link, opened, last, ports, told } = setup();
     link.start();
     const pauses: number[] = [];
@@ -74,7 +74,7 @@ describe("a link", () => {
     expect(told).toEqual([]);
   });
 
-  it("begins the steps anew after a session that was up", async () => {
+  it("resets the backoff after a successful session", async () => {
     const { link, last, rise, ports, opened, told } = setup();
     link.start();
     for (let attempt = 0; attempt < 6; attempt++) {
@@ -90,7 +90,7 @@ describe("a link", () => {
     expect(ports.logger.messages("info")).toEqual(["Connected to valkey://here again."]);
   });
 
-  it("gives up a socket that does not open, and one whose preparation fails, and tries again", async () => {
+  it("retries if a socket does not open or its setup fails", async () => {
     const failing = { prepare: () => Promise.reject(new EchoMQError("server_busy", "LOADING")) };
     const { link, last, rise, ports, opened } = setup(failing);
     link.start();
@@ -107,7 +107,7 @@ describe("a link", () => {
     expect(ports.logger.messages("warn").at(-1)).toContain("LOADING");
   });
 
-  it("ends for good on a refusal that no waiting mends", async () => {
+  it("fails permanently on a non-retryable error", async () => {
     const refused = { prepare: () => Promise.reject(new EchoMQError("fence", "another wire")) };
     const { link, last, rise, ports, told, opened } = setup(refused);
     link.start();
@@ -119,7 +119,7 @@ describe("a link", () => {
     expect(ports.clock.timerCount).toBe(0);
   });
 
-  it("ends for good when the server refuses the login", async () => {
+  it("fails permanently if the server rejects the login", async () => {
     const { link, last, told, ports } = setup();
     link.start();
     last().events.onEnd(new EchoMQError("auth", "WRONGPASS"));
@@ -127,7 +127,7 @@ describe("a link", () => {
     expect(told).toEqual(["final: auth"]);
   });
 
-  it("asks for a sign of life and ends a session that gives none within fifteen seconds", async () => {
+  it("pings, and ends a session that does not reply within fifteen seconds", async () => {
     const { link, last, rise, ports } = setup();
     link.start();
     await rise();
@@ -156,7 +156,7 @@ describe("a link", () => {
     expect(last().session.texts).toEqual(["PING"]);
   });
 
-  it("waits as long as it takes for a client that belongs to somebody else", async () => {
+  it("waits indefinitely for a supplied client", async () => {
     const { link, last, rise, ports, told } = setup({ isBorrowed: true });
     link.start();
     await ports.clock.advance(3_600_000);
@@ -165,7 +165,7 @@ describe("a link", () => {
     expect(told).toEqual(["up"]);
   });
 
-  it("renews a session that takes no writes, seldom", async () => {
+  it("reconnects a session that rejects writes, at a limited rate", async () => {
     const { link, last, rise, ports, told } = setup();
     link.start();
     link.renew();
@@ -183,7 +183,7 @@ describe("a link", () => {
     expect(last().session.ends).toContain("closing");
   });
 
-  it("closes in every state, without a timer left, and waits for the end of its socket", async () => {
+  it("closes in every state without leaving a timer, and waits for its socket to end", async () => {
     const idle = setup();
     await idle.link.close();
     idle.link.start();
@@ -219,7 +219,7 @@ describe("a link", () => {
     expect(up.told).toEqual(["up"]);
   });
 
-  it("ends for good by a fault of TLS that comes first, and goes on trying after a session that was up", async () => {
+  it("fails permanently on an initial TLS error, but retries after a successful session", async () => {
     const fault = () => tlsFault(Object.assign(new Error("expired"), { code: "CERT_HAS_EXPIRED" }));
     const first = setup();
     first.link.start();
@@ -235,7 +235,7 @@ describe("a link", () => {
     expect(later.opened).toHaveLength(2);
   });
 
-  it("opens a session anew elsewhere without a line in the log", async () => {
+  it("reconnects to another address without logging", async () => {
     const { link, opened, told, rise, last, ports } = setup();
     link.start();
     await rise();
@@ -249,7 +249,7 @@ describe("a link", () => {
     expect(ports.logger.lines).toEqual([]);
   });
 
-  it("leaves it to the socket for commands to tell what both share, and tells what is its own", async () => {
+  it("leaves shared errors to the command socket, and reports its own", async () => {
     let isUp = false;
     const { link, last, ports, rise } = setup({ isServerUp: () => isUp });
     link.start();
@@ -271,7 +271,7 @@ describe("a link", () => {
     expect(ports.logger.messages("info")).toEqual(["Connected to valkey://here again."]);
   });
 
-  it("writes a few reasons of one outage and no more, however often they change", async () => {
+  it("logs a bounded number of reasons per outage", async () => {
     const { link, last, ports } = setup();
     link.start();
     for (let attempt = 0; attempt < 20; attempt++) {
@@ -281,7 +281,7 @@ describe("a link", () => {
     expect(ports.logger.messages("warn")).toHaveLength(5);
   });
 
-  it("guesses that a port speaks TLS when it only ever hangs up", () => {
+  it("suggests TLS if a port always hangs up", () => {
     const { link, last } = setup();
     link.start();
     last().events.onEnd(Object.assign(new Error("read ECONNRESET"), { code: "ECONNRESET" }));

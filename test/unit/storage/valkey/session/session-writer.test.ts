@@ -37,7 +37,7 @@ function setup() {
 }
 
 describe("the writer of a session", () => {
-  it("sends small calls of one step together when the step ends", () => {
+  it("sends the small calls of one tick together at its end", () => {
     const { steps, write, endStep } = setup();
     write(100);
     write(100);
@@ -46,7 +46,7 @@ describe("the writer of a session", () => {
     expect(steps.at(-1)).toBe("uncork");
   });
 
-  it("sends a large act at once, so that the server works while the host builds the next", () => {
+  it("sends a large command at once, so that the server works while the client builds the next", () => {
     const { steps, write, endStep } = setup();
     write(5000);
     write(5000);
