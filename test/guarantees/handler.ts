@@ -54,7 +54,7 @@ export function flowJobOf(
 
 export function createHandlers(host: HandlerHost) {
   // Sandboxes share a worker's name, so a counter alone would not be unique.
-  const salt = Math.random().toString(36).slice(2, 6);
+  const salt = crypto.randomUUID().slice(0, 8);
   let count = 0;
   const begin = (job: Job, context: Api.Context) => start({ run: `${salt}${++count}`, job, context, host });
   return {

@@ -23,9 +23,10 @@ export const INDEX_PAGE = `# API reference
 
 ## What is stable
 
-A program written against a release keeps working in every later one. That covers everything on these pages, including
-low-level and deprecated names, as well as CLI flags and JSON output, dashboard routes, error codes and protocol commands.
+A program written against a release keeps working in every later one. That covers everything on these pages,
+including low-level and deprecated names, as well as CLI flags and JSON output, dashboard routes, error codes and
+protocol commands.
 
-A release may add options, result fields, events and error codes, and may correct a wrong result. The wording of messages
-and of the CLI's text output, protected members, and files that \`exports\` in \`package.json\` does not list can change.
+A release may add options, result fields, events and error codes, and may correct a wrong result. The wording of
+messages and of the CLI's text output can change, and so can files that the package does not export.
 `;

@@ -7,9 +7,9 @@ use std::panic::{AssertUnwindSafe, catch_unwind};
 use bumpalo::Bump;
 use valkey_module::raw;
 
-use crate::generated::verbs::{REVISION, VERBS};
 use crate::block::{self, Kind, Wait};
 use crate::fence;
+use crate::generated::verbs::{REVISION, VERBS};
 use crate::register;
 use crate::runtime::{Act, List, Text, Value, whole};
 use crate::server::{Server, argument};

@@ -60,8 +60,8 @@ describe.each([
       // An act that the event loop was late for is followed by one in time, and the edges may cut one off.
       expect(acts).toBeLessThanOrEqual(beats + 3);
       expect(parks).toBeLessThanOrEqual(beats / 15 + 2);
-      // Nobody opens a socket meanwhile, and nothing else is sent but the signs of life. The server counts what a script
-      // calls as well, so that shows with the native half only.
+      // No socket is opened meanwhile, and nothing else is sent but pings. The server also counts a script's own
+      // calls, so only the native module can show that.
       expect(after.sockets).toBe(before.sockets);
       expect(commands).toBeGreaterThanOrEqual(acts + parks);
       if (args.length > 0) {
