@@ -23,11 +23,13 @@ export async function readParents(engine: Engine, queue: string, id: string): Pr
   const [parent, of] = listOf(first);
   const parents: ParentName[] = [];
   if (parent !== null && parent !== undefined) parents.push({ id: bytesReply(parent), queueName: nameOf(of, queue) });
-  for (const [other, entry] of pairsOf(further)) {
+  for (const [field, entry] of pairsOf(further)) {
+    // A parent that joined this job by jobId or deduplication appends the ID under which it knows the child.
+    const [other = ""] = field.split("\0");
     const [, name] = entry.split("\0");
     parents.push({ id: other, queueName: nameOf(name, queue) });
   }
-  return parents;
+  return [...new Map(parents.map((each) => [`${each.id}${each.queueName}`, each])).values()];
 }
 
 /** A job's stored state; `undefined` if it does not exist. */

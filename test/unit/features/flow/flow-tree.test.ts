@@ -119,6 +119,22 @@ describe("removal", () => {
     expect(await world.violations("p", "c")).toEqual([]);
   });
 
+  it.each([{ jobId: "base" }, { deduplication: { id: "base" } }])(
+    "keeps a child that another flow shares through %j",
+    async (opts) => {
+      const world = setup();
+      const flows = world.producer();
+      const add = () =>
+        flows.add({ ...node("top", "p"), children: [{ ...node("shared", "c"), opts }, node("own", "c")] });
+      const first = await add();
+      await add();
+      const { removed } = await flows.removeFlow({ id: first.job.id, queueName: "p" });
+      expect(removed.map(({ id }) => id)).toEqual([first.job.id, first.children[1]?.job.id]);
+      expect(await first.children[0]?.job.getState()).toBe("pending");
+      expect(await world.violations("p", "c")).toEqual([]);
+    },
+  );
+
   it("of one child releases its parent", async () => {
     const world = setup();
     const flows = world.producer();
