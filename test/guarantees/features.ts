@@ -326,6 +326,11 @@ const OPERATOR: Record<string, Feature> = {
     covers: "DrainOptions.lanes DrainOptions.schedule",
     acts: (t) => [t.call("drain", { lanes: t.chance(), schedule: t.chance() })],
   },
+  "drain scheduled": {
+    since: "0.3.0",
+    covers: "DrainOptions.scheduled",
+    acts: (t) => [t.call("drain", { lanes: t.chance(), scheduled: true })],
+  },
   "drain lane": { acts: (t) => [{ ...t.call("drain"), lane: t.oneOf(...LANES) }] },
   clean: {
     covers: "CleanOptions.state CleanOptions.olderThan CleanOptions.limit",

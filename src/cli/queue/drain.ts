@@ -70,7 +70,7 @@ function queueRemoval({ queue }: QueueCall, options: DrainCommandOptions): Remov
         ...(stays.length === 0 ? {} : { stays: `${stays.map(partText).join(" and ")} stay` }),
       };
     },
-    remove: async (core, _doomed, onProgress) => await core.drain({ lanes, schedule, onProgress }),
+    remove: async (core, _doomed, onProgress) => await core.drain({ lanes, scheduled: schedule, onProgress }),
     successText: (removed) => `removed ${jobCount(removed)}`,
   };
 }

@@ -42,8 +42,8 @@ const PURGE_KEYS = 500;
 /** Known `drain` options, with hints for names from other libraries. */
 const DRAIN_HELP = {
   owner: "drain",
-  example: "drain({ schedule: true })",
-  foreign: { delayed: "use schedule: true to remove delayed jobs" },
+  example: "drain({ scheduled: true })",
+  foreign: { delayed: "use scheduled: true to remove delayed jobs" },
 } as const;
 
 /** Which jobs to remove in addition to pending jobs without a lane. */
@@ -51,6 +51,8 @@ export interface DrainOptions extends SliceOptions {
   /** Also removes jobs waiting in lanes. Default false. */
   readonly lanes?: boolean;
   /** Also removes delayed jobs and scheduled retries. Default false. */
+  readonly scheduled?: boolean;
+  /** @deprecated Use `scheduled`. */
   readonly schedule?: boolean;
 }
 
@@ -92,11 +94,12 @@ export class Operator {
 
   /** Removes pending jobs without a lane, plus those the options select. Returns the number removed. */
   async drain(options: DrainOptions = {}): Promise<number> {
-    assertKnownOptions(options, { ...DRAIN_HELP, known: ["lanes", "schedule", "onProgress"] });
-    const { lanes = false, schedule = false } = options;
+    assertKnownOptions(options, { ...DRAIN_HELP, known: ["lanes", "scheduled", "schedule", "onProgress"] });
+    const { lanes = false, schedule: released = false, scheduled: schedule = released } = options;
     const onProgress = progressHook(options);
     assertBoolean(lanes, "lanes");
-    assertBoolean(schedule, "schedule");
+    assertBoolean(released, "schedule");
+    assertBoolean(schedule, "scheduled");
     const counts = await this.#jobs.getCounts(this.#queue, ["pending", "schedule", "lanes"]);
     // One call is needed even if nothing waits, to mark the jobs that workers have prefetched.
     const most = Math.max(1, counts.pending + (schedule ? counts.schedule : 0) + (lanes ? counts.lanes : 0));

@@ -152,7 +152,7 @@ export function* drainOverlooksNoJob(facts: Facts): Iterable<string> {
 }
 
 function drains({ step, args }: Call, job: JobSpec, state: string): boolean {
-  const { lanes, schedule } = (args[0] ?? {}) as Options;
+  const { lanes, scheduled, schedule = scheduled } = (args[0] ?? {}) as Options;
   const lane = step.do === "call" ? step.lane : undefined;
   const own = job.opts?.["lane"] ?? job.opts?.["concurrencyKey"];
   const isTarget = lane === undefined ? own === undefined || lanes === true : own === lane;

@@ -72,6 +72,13 @@ describe("drain", () => {
     expect(await checkInvariants(engine, "q")).toEqual([]);
   });
 
+  it("accepts the state name scheduled, which wins over the released schedule", async () => {
+    const { queue } = setup();
+    await queue.add("a", 1, { delay: "1h" });
+    expect(await queue.drain({ scheduled: false, schedule: true })).toBe(0);
+    expect(await queue.drain({ scheduled: true })).toBe(1);
+  });
+
   it("keeps active and dead jobs, pauses and limits", async () => {
     const { queue, jobs, addMany, kill, engine } = setup();
     await addMany(5);
@@ -329,8 +336,8 @@ describe("clean", () => {
     ["clean of failed", (queue) => queue.clean({ state: "failed" } as never), "use dead"],
     ["clean of delayed", (queue) => queue.clean({ state: "delayed" } as never), "use scheduled"],
     ["clean with count", (queue) => queue.clean({ state: "dead", count: 5 } as never), "use limit"],
-    ["drain(true)", (queue) => queue.drain(true as never), "write drain({ schedule: true })"],
-    ["drain with delayed", (queue) => queue.drain({ delayed: true } as never), "use schedule: true"],
+    ["drain(true)", (queue) => queue.drain(true as never), "write drain({ scheduled: true })"],
+    ["drain with delayed", (queue) => queue.drain({ delayed: true } as never), "use scheduled: true"],
     ["throughput(60)", (queue) => queue.throughput(60 as never), "write throughput({ minutes: 60 })"],
     ["counts of paused", (queue) => queue.getJobCounts("paused" as never), "use pending"],
     ["jobs of delayed", (queue) => queue.getJobs("delayed" as never), "use scheduled"],
