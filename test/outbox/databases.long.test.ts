@@ -337,6 +337,28 @@ it("warns in shared mode about options that protocol 3 ignores", async () => {
   expect(logger.warn).toHaveBeenCalledExactlyOnceWith(expect.any(String), { feature: "attempts" });
 });
 
+it("migrates concurrently, and drops the trigger with notify: false", async () => {
+  await pool.query("CREATE SCHEMA quiet");
+  const own = new pg.Pool({ connectionString: postgres.url, options: "-c search_path=quiet" });
+  onTestFinished(() => own.end());
+  const triggersAfter = async (notify) => {
+    await Promise.all([1, 2, 3, 4].map(() => own.query(outboxMigration("postgres", { notify }))));
+    return (await own.query("SELECT FROM pg_trigger WHERE tgrelid = 'echomq_outbox'::regclass")).rowCount;
+  };
+  expect([await triggersAfter(true), await triggersAfter(true), await triggersAfter(false)]).toEqual([1, 1, 0]);
+});
+
+it("stores any job ID in a database that is not UTF-8", async () => {
+  const { outbox, queue } = setUp();
+  await pool.query("CREATE DATABASE western ENCODING 'WIN1252' TEMPLATE template0");
+  const own = new pg.Pool({ connectionString: postgres.url.replace(/postgres$/, "western") });
+  onTestFinished(() => own.end());
+  await own.query(outboxMigration("postgres", { notify: false }));
+  await outbox.add({ query: own.query.bind(own) }, "a", 1, { jobId: "Á" });
+  await drained(startRelay(own, { listen: false }));
+  expect(await queue.getJob("Á")).toMatchObject({ data: 1 });
+});
+
 it("rejects clients that would break the guarantee", async () => {
   for (const wrong of [pool, kyselySql, drizzleSql, drizzle(pool), undefined]) {
     await expect(new Outbox("q").add(wrong, "a", 1)).rejects.toMatchObject({ code: "invalid_option" });

@@ -37,6 +37,7 @@ const RELAY: ServerCommandSpec = {
 interface Flags extends ServerOptions, Pick<RelayOptions, "pollInterval"> {
   readonly database?: string;
   readonly listen: boolean;
+  readonly notify: boolean;
   readonly metrics?: HealthAddress;
   readonly retryFailed?: boolean;
   readonly printMigration?: "postgres" | "sqlite";
@@ -53,6 +54,7 @@ export function relayCommand(context: CommandContext): Command {
       durationOption("--poll-interval"),
     )
     .option("--no-listen", "only poll, without LISTEN")
+    .option("--no-notify", "with --print-migration, omit the trigger that serializes commits")
     .option("--metrics <[host:]port>", "serve Prometheus metrics at /metrics (default host: 127.0.0.1)", parseAddress)
     .option("--retry-failed", "at startup, retry the rows that were set aside")
     .addOption(
@@ -63,7 +65,7 @@ export function relayCommand(context: CommandContext): Command {
     )
     .action(async (flags: Flags) => {
       if (flags.printMigration === undefined) return await openAndRun(context, flags);
-      const sql = outboxMigration(flags.printMigration);
+      const sql = outboxMigration(flags.printMigration, { notify: flags.notify });
       if (flags.json === true) writeJson(host, { sql });
       else host.out.write(sql);
     });

@@ -7,7 +7,7 @@ export interface PostgresClient {
 
 /** A `pg.Pool`. */
 export interface PostgresPool extends PostgresClient {
-  readonly options: { readonly max?: number };
+  readonly options: { readonly max?: number; readonly query_timeout?: number | undefined };
   readonly ending?: boolean;
   connect(): Promise<PooledClient>;
   on(event: "error", listener: (error: unknown) => void): unknown;

@@ -3,6 +3,7 @@
  * the batch being relayed. `ticket` identifies a row whose job is still being encoded (insert-row.ts).
  */
 
+import { assertBoolean, assertKnownOptions } from "../../core/support/option-check.ts";
 import { EchoMQError } from "../../protocol/errors.ts";
 import { quote } from "../../protocol/quote.ts";
 
@@ -10,7 +11,8 @@ import { quote } from "../../protocol/quote.ts";
  * An outbox is usually analyzed while it is nearly empty, and plans that expect no pending rows read the whole backlog
  * for every batch. So `echomq_outbox_oldest` may not sort, and only it matches the predicate of the pending index.
  */
-const POSTGRES = `CREATE TABLE IF NOT EXISTS echomq_outbox (
+const POSTGRES = `SELECT pg_advisory_xact_lock(hashtext('echomq_outbox_migration'));
+CREATE TABLE IF NOT EXISTS echomq_outbox (
   id bigint GENERATED ALWAYS AS IDENTITY PRIMARY KEY,
   queue text NOT NULL,
   options text NOT NULL,
@@ -29,11 +31,16 @@ CREATE TABLE IF NOT EXISTS echomq_outbox_batch (
 CREATE OR REPLACE FUNCTION echomq_outbox_oldest(integer) RETURNS TABLE (id bigint, size integer)
   LANGUAGE sql STABLE SET enable_sort = off
   AS $$ SELECT id, octet_length(payload) FROM echomq_outbox WHERE num_nulls(error) <> 0 ORDER BY id LIMIT $1 $$;
-CREATE OR REPLACE FUNCTION echomq_outbox_notify() RETURNS trigger LANGUAGE plpgsql
+`;
+
+/** A transaction that ran `NOTIFY` holds a server-wide lock while it commits, so such commits cannot share a flush. */
+const TRIGGER = `CREATE OR REPLACE FUNCTION echomq_outbox_notify() RETURNS trigger LANGUAGE plpgsql
   AS $$ BEGIN NOTIFY echomq_outbox; RETURN NULL; END $$;
 CREATE OR REPLACE TRIGGER echomq_outbox_notify AFTER INSERT OR UPDATE ON echomq_outbox
   FOR EACH STATEMENT EXECUTE FUNCTION echomq_outbox_notify();
 `;
+
+const NO_TRIGGER = "DROP TRIGGER IF EXISTS echomq_outbox_notify ON echomq_outbox;\n";
 
 /** The payload comes last, because SQLite reads through it to reach any later column. */
 const SQLITE = `CREATE TABLE IF NOT EXISTS echomq_outbox (
@@ -54,9 +61,20 @@ CREATE TABLE IF NOT EXISTS echomq_outbox_batch (
 );
 `;
 
-/** Returns the SQL that creates the outbox tables. It is safe to run again. */
-export function outboxMigration(dialect: "postgres" | "postgresql" | "sqlite"): string {
-  if (dialect === "postgres" || dialect === "postgresql") return POSTGRES;
+/**
+ * Returns the SQL that creates the outbox tables. It is safe to run again, and concurrently if it runs as one query or
+ * transaction.
+ *
+ * @param options `notify: false` omits or drops the PostgreSQL trigger that wakes relays but serializes commits.
+ */
+export function outboxMigration(
+  dialect: "postgres" | "postgresql" | "sqlite",
+  options: { readonly notify?: boolean } = {},
+): string {
+  assertKnownOptions(options, { owner: "outboxMigration", known: ["notify"], foreign: {} });
+  const { notify = true } = options;
+  assertBoolean(notify, "notify");
+  if (dialect === "postgres" || dialect === "postgresql") return POSTGRES + (notify ? TRIGGER : NO_TRIGGER);
   if (dialect === "sqlite") return SQLITE;
   throw new EchoMQError("invalid_option", `The dialect must be "postgres" or "sqlite", not ${quote(dialect)}`);
 }

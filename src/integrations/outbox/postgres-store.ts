@@ -4,7 +4,7 @@
  * They avoid joins, whose plans depend on statistics that are out of date whenever a backlog forms.
  */
 
-import type { PostgresClient } from "./clients.ts";
+import { isPool, type PostgresClient } from "./clients.ts";
 import { BATCH_BYTES_MAX, BATCH_ROWS_MAX, backlogOf, batchOf, type OutboxStore } from "./store.ts";
 
 const OPEN = `INSERT INTO echomq_outbox_batch (slot, ids)
@@ -35,8 +35,17 @@ const RETRY = `WITH retried AS (
 const BACKLOG = `SELECT count(*) - count(error) AS pending, count(error) AS failed,
   extract(epoch FROM clock_timestamp() - min(created_at) FILTER (WHERE error IS NULL)) * 1000 AS lag FROM echomq_outbox`;
 
+/** `pg` has no default timeout. When one expires, the pool destroys the connection, which may be half-open. */
+const QUERY_MS_MAX = 30_000;
+
+function send(client: PostgresClient, text: string, values: unknown[]): ReturnType<PostgresClient["query"]> {
+  if (!isPool(client) || client.options.query_timeout) return client.query(text, values);
+  // A pool also takes a query object, which the minimal client type leaves out.
+  return client.query({ text, query_timeout: QUERY_MS_MAX } as unknown as string, values);
+}
+
 export function postgresStore(client: PostgresClient): OutboxStore {
-  const query = async (text: string, ...values: unknown[]) => (await client.query(text, values)).rows;
+  const query = async (text: string, ...values: unknown[]) => (await send(client, text, values)).rows;
   const countOf = ([row]: unknown[]) => Number((row as { count: unknown }).count);
   return {
     pollMs: 1000,

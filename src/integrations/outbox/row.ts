@@ -29,7 +29,12 @@ export interface OutboxJob extends Omit<AdmitBytesRow, "id"> {
 
 export function encodeRow(draft: Draft, payload: Bytes): Columns {
   const { shape, values } = rowOf(draft, "", payload);
-  return [JSON.stringify([shape, ...values]), arrayOf(payload)];
+  // Only ASCII is valid in every database encoding.
+  const options = JSON.stringify([shape, ...values]).replaceAll(
+    /[\u0080-\u00ff]/g,
+    (byte) => `\\u00${byte.charCodeAt(0).toString(16)}`,
+  );
+  return [options, arrayOf(payload)];
 }
 
 /** Throws if the row is malformed. The server validates the option values. */

@@ -21,10 +21,11 @@ async function produce(pool, lane) {
 
 function relay(pool, connection, diesBeforeDelete) {
   const query = pool.query.bind(pool);
-  pool.query = async (text, values) => {
+  pool.query = async (statement, values) => {
+    const { text } = statement;
     if (text.includes("DELETE")) process.emit("warm");
     if (diesBeforeDelete && text.includes("DELETE")) process.kill(process.pid, "SIGKILL");
-    const result = await query(text, values);
+    const result = await query(statement, values);
     if (!diesBeforeDelete && result.rows.length > 0) writeSync(1, ".");
     return result;
   };
