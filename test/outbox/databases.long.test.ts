@@ -359,6 +359,26 @@ it("stores any job ID in a database that is not UTF-8", async () => {
   expect(await queue.getJob("Á")).toMatchObject({ data: 1 });
 });
 
+it.each([
+  [undefined, 30_000],
+  [20_000, 20_000],
+])("discards a silent connection of a pool whose query_timeout is %s after %i ms", async (configured, timeoutMs) => {
+  const own = new pg.Pool({ connectionString: postgres.url, max: 1, query_timeout: configured });
+  onTestFinished(() => own.end());
+  onTestFinished(() => void vi.useRealTimers());
+  const store = postgresStore(own);
+  const silent = await own.connect();
+  silent.connection.stream.pause();
+  silent.release();
+  vi.useFakeTimers({ toFake: ["setTimeout", "clearTimeout"] });
+  const failure = store.backlog().catch((error) => error);
+  await once(own, "acquire");
+  await vi.advanceTimersByTimeAsync(timeoutMs);
+  vi.useRealTimers();
+  expect(await failure).toMatchObject({ message: "Query read timeout" });
+  expect(await store.backlog()).toHaveProperty("pending");
+});
+
 it("rejects clients that would break the guarantee", async () => {
   for (const wrong of [pool, kyselySql, drizzleSql, drizzle(pool), undefined]) {
     await expect(new Outbox("q").add(wrong, "a", 1)).rejects.toMatchObject({ code: "invalid_option" });
