@@ -57,7 +57,7 @@ const PACKAGES: Readonly<Record<string, RegExp>> = {
   sandbox: /^(?:@opentelemetry\/api|node:.+)$/,
   codec: /^node:zlib$/,
   server: /^node:.+$/,
-  cli: /^(?:bullmq|commander|node:.+)$/,
+  cli: /^(?:bullmq|commander|csv-parse(?:\/sync)?|node:.+)$/,
 };
 
 const groupOf = (folder: string) => Object.keys(GROUPS).find((name) => GROUPS[name]?.flat().includes(folder)) ?? folder;

@@ -32,6 +32,8 @@ export interface EngineRequest {
   readonly isReadonly: boolean;
   /** Reads a snapshot of a folder, even while another process has it open. Default false. */
   readonly isCopy?: boolean;
+  /** Rejects a folder without a store, even for writing. Default false. */
+  readonly needsStore?: boolean;
   /** The expected value of `{emq}:version`. Defaults to this package's protocol version. */
   readonly wireVersion: string | undefined;
   /** Receives connection logs. */
@@ -57,13 +59,14 @@ export const openServer: OpenEngine = (request) => {
 };
 
 /** Reads require an existing store. Otherwise a mistyped path would be created and appear empty. */
-function openFolder({ url, isReadonly, isCopy = false, wireVersion, logger }: EngineRequest): Engine {
+function openFolder(request: EngineRequest): Engine {
+  const { url, isReadonly, isCopy = false, needsStore = false, wireVersion, logger } = request;
   const { path, fsync } = parseFileConnection(url);
   const folder = truePath(path);
   if (wireVersion !== undefined && wireVersion !== WIRE_VERSION) {
     throw new EchoMQError("unsupported", `File storage supports only ${WIRE_VERSION}: omit --wire-version`);
   }
-  if (isReadonly && !hasStore(nodeFileLayer(), folder)) {
+  if ((isReadonly || needsStore) && !hasStore(nodeFileLayer(), folder)) {
     throw new EchoMQError("invalid_folder", `There is no store in ${folder}: check the path`, {
       details: { folder },
     });

@@ -34,6 +34,8 @@ export interface ServerCommandSpec {
   readonly mayBeAbsent?: boolean;
   /** Reads a snapshot of a folder, even while another process has it open. Default false. */
   readonly isCopy?: boolean;
+  /** Rejects a folder without a store, although the command writes. Default false. */
+  readonly needsStore?: boolean;
 }
 
 /** Options shared by all server commands. */
@@ -58,7 +60,7 @@ export interface QueueCall extends ServerCall {
 }
 
 /** Time allowed for in-flight adds at exit, in ms. */
-const CLOSE_MS_MAX = 5000;
+export const CLOSE_MS_MAX = 5000;
 
 /** A command with the common options and its example. */
 export function serverCommand(spec: ServerCommandSpec): Command {
@@ -134,8 +136,16 @@ export async function firstContact(engine: Engine): Promise<void> {
 export function openCallEngine(call: ServerCall): Engine {
   const { context, spec, options, logger = SILENT_LOGGER } = call;
   const url = serverUrl(call);
-  const { isReadonly, isCopy = false } = spec;
-  return context.openEngine({ url, tls: options, isReadonly, isCopy, wireVersion: options.wireVersion, logger });
+  const { isReadonly, isCopy = false, needsStore = false } = spec;
+  return context.openEngine({
+    url,
+    tls: options,
+    isReadonly,
+    isCopy,
+    needsStore,
+    wireVersion: options.wireVersion,
+    logger,
+  });
 }
 
 /** Writes the `--json` document. */

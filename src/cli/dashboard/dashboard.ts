@@ -29,6 +29,7 @@ const SPEC: ServerCommandSpec = {
   example: "dashboard --port 4100",
   memory: "blind",
   isReadonly: false,
+  needsStore: true,
 };
 
 interface Options extends ServerOptions {

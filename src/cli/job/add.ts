@@ -1,9 +1,4 @@
-/**
- * `echomq add`: adds one job, or one per line of a file.
- *
- * A file is validated and counted first, so a bad line stores nothing. A pipe can be read only once, so lines before a
- * bad one are added.
- */
+/** `echomq add`: adds one job, or the jobs of a file. */
 
 import { Argument, type Command } from "commander";
 import {
@@ -13,7 +8,6 @@ import {
   RESULT_TIMEOUT_MS_DEFAULT,
 } from "../../core/support/defaults.ts";
 import { RATE_CLAIMS_MAX } from "../../core/support/rate.ts";
-import { EXPORT_FORMAT } from "../../features/admin/transfer/export-line.ts";
 import type { AddedJob } from "../../features/job/job.ts";
 import type { JobOptions } from "../../features/job/job-options.ts";
 import { durationOption } from "../argument/duration-option.ts";
@@ -31,20 +25,17 @@ import {
   withQueue,
   writeJson,
 } from "../connection/server-command.ts";
-import { EXIT } from "../exit-codes.ts";
 import { type Host, paint } from "../host.ts";
-import { canReread, textChunks } from "../input/text-input.ts";
-import { watchInterrupt } from "../terminal/interrupt-watch.ts";
-import { printable } from "../terminal/printable.ts";
-import { type Progress, ProgressDisplay } from "../terminal/progress-display.ts";
-import { bulkAdd } from "./bulk-add.ts";
-import { assertStorable, type JsonLine, parseJson, readJsonDocument, readJsonLines } from "./json-lines.ts";
+import { parseJson, readJsonDocument } from "../input/json-document.ts";
+import { textChunks } from "../input/text-input.ts";
+import { addFile } from "./add-file.ts";
+import { FILE_OPTIONS, type FileFlags, fileOptions } from "./file-options.ts";
 import { printResult, resultReport } from "./result.ts";
 
 const ADD: ServerCommandSpec = {
   name: "add",
-  summary: "add a job, or one for each line of a file",
-  description: "Add a job, or with --file one for each line of a file.",
+  summary: "add a job, or the jobs of a file",
+  description: "Add a job, or with --file one for each line, row or array item of a file.",
   example: `add mail welcome '{"to":"ada@example.com"}'`,
   memory: "loses",
   isReadonly: false,
@@ -52,16 +43,14 @@ const ADD: ServerCommandSpec = {
 };
 
 const ADD_HELP = `  echomq add mail welcome --file addresses.ndjson --url valkey://localhost:6379
+  echomq add mail welcome --file customers.csv
+  echomq add mail welcome --file list.json --format json
   cat one.json | echomq add mail welcome - --delay 5m
 
 If the job ID already exists, nothing is added. The command reports duplicate and succeeds.`;
 
-/** Maximum for `--from-line`. */
-const LINE_MAX = 10 ** 12;
-
-interface AddOptions extends ServerOptions {
+interface AddOptions extends ServerOptions, FileFlags {
   readonly file?: string;
-  readonly fromLine?: number;
   readonly delay?: number;
   readonly expireIn?: number;
   readonly priority?: number;
@@ -78,12 +67,13 @@ interface AddOptions extends ServerOptions {
 
 /** Creates the `echomq add` command. */
 export function addCommand(context: CommandContext): Command {
-  return serverCommand(ADD)
+  const command = serverCommand(ADD)
     .argument("<queue>", "queue name")
     .argument("<name>", "job name")
     .addArgument(new Argument("[data]", "JSON payload, or - for stdin (default: {})"))
-    .option("--file <path>", "add one job per line of this JSON Lines file; - for stdin")
-    .option("--from-line <n>", "start at this line of the file", wholeNumber({ min: 1, max: LINE_MAX }))
+    .option("--file <path>", "add the jobs of this JSON Lines, JSON or CSV file; - for stdin");
+  for (const option of fileOptions()) command.addOption(option);
+  return command
     .option("--delay <duration>", "delay before the job can run, such as 500ms, 30s, 5m", durationOption("--delay"))
     .option("--priority <n>", "0 runs first and is the default", wholeNumber({ min: 0, max: PRIORITY_MAX }))
     .option(
@@ -113,11 +103,10 @@ export function addCommand(context: CommandContext): Command {
       const call = { context, spec: ADD, options, queue };
       // Validate before reading stdin, so the user does not type a payload in vain.
       serverUrl(call);
-      if (options.timeout !== undefined && options.wait !== true) {
-        throw new CliError("usage", "--timeout requires --wait");
+      assertConsistent({ name, data, options });
+      if (options.file !== undefined) {
+        return await addFile(call, { name, options: jobOptions(options), file: { ...options, path: options.file } });
       }
-      if (options.file !== undefined) return await addFile(call, { name, data, options, path: options.file });
-      if (options.fromLine !== undefined) throw new CliError("usage", "--from-line requires --file");
       if (options.wait === true) return await addAndWait(call, { name, data, options });
       await addOne(call, { name, data, options });
     });
@@ -167,7 +156,7 @@ function addedText({ id, outcome, existing }: AddedJob, { out }: Host): string {
 async function payloadOf(data: string | undefined, host: Host): Promise<unknown> {
   if (data === undefined) return {};
   if (data === "-") return await readJsonDocument(textChunks("-", host));
-  return parseJson(data, "the payload", "bad_json");
+  return parseJson(Buffer.from(data), "the payload", "bad_json");
 }
 
 /** Converts flags to job options, omitting unset ones. */
@@ -179,95 +168,18 @@ function jobOptions(options: AddOptions): JobOptions {
   return withoutAbsent({ delay, expireIn, priority, attempts, lane, cost, id, jobId, deduplication });
 }
 
-/** Options that identify a single job and cannot apply to a bulk add. */
-const ONE_JOB_OPTIONS = ["id", "jobId", "dedupId"] as const satisfies readonly (keyof AddOptions)[];
+/** Options that apply to a single job. */
+const ONE_JOB_OPTIONS = ["wait", "id", "jobId", "dedupId"] as const satisfies readonly (keyof AddOptions)[];
 
-const ARRAY_WARNING =
-  "warning: the input is one JSON array, which was added as one job. For one job per item, convert it with jq -c '.[]'\n";
-
-/** Bulk add progress. */
-interface BulkState {
-  /** The number of jobs in the file; `undefined` if the input can be read only once. */
-  total: number | undefined;
-  added: number;
-}
-
-async function addFile(call: QueueCall, request: AddRequest & { readonly path: string }): Promise<void> {
-  const { context, options, queue } = call;
-  const { name, path } = request;
-  const { host } = context;
-  if (request.data !== undefined) throw new CliError("usage", "pass a payload or --file, not both");
-  if (request.options.wait === true)
-    throw new CliError("usage", "--wait applies to one job and cannot be used with --file");
-  for (const [option, value] of ONE_JOB_OPTIONS.map((name) => [name, request.options[name]] as const)) {
-    const flag = `--${option.replace(/[A-Z]/g, (letter) => `-${letter.toLowerCase()}`)}`;
-    if (value !== undefined) throw new CliError("usage", `${flag} applies to one job and cannot be used with --file`);
-  }
-  const fromLine = request.options.fromLine ?? 1;
-  let isArray = false;
-  const lines = async function* () {
-    for await (const line of readJsonLines(textChunks(path, host))) {
-      if (line.line < fromLine) continue;
-      assertNoExport(line);
-      isArray = Array.isArray(line.value);
-      yield line;
-    }
+/** Rejects options that would be ignored. */
+function assertConsistent({ data, options }: AddRequest): void {
+  const reject = (names: readonly (keyof AddOptions)[], reason: string) => {
+    const name = names.find((one) => options[one] !== undefined);
+    if (name === undefined) return;
+    throw new CliError("usage", `--${name.replace(/[A-Z]/g, (letter) => `-${letter.toLowerCase()}`)} ${reason}`);
   };
-  const watch = watchInterrupt(host);
-  const state: BulkState = { total: canReread(path) ? await countOf(lines(), watch.signal) : undefined, added: 0 };
-  const display = options.json === true ? undefined : new ProgressDisplay(host, () => progressOf(state));
-  try {
-    await withQueue(call, async (core, engine) => {
-      await firstContact(engine);
-      await bulkAdd(lines(), {
-        queue: core,
-        name,
-        options: jobOptions(request.options),
-        host,
-        signal: watch.signal,
-        onAdded: (jobs) => {
-          state.added += jobs;
-        },
-      });
-    });
-  } finally {
-    display?.end();
-    watch.end();
-  }
-  const isInterrupted = watch.signal.aborted;
-  if (state.added === 0 && !isInterrupted) warnOfNoJobs(host, path, fromLine);
-  if (state.added === 1 && isArray) host.error.write(ARRAY_WARNING);
-  if (options.json === true) writeJson(host, { queue, name, added: state.added, isInterrupted });
-  else if (isInterrupted) host.out.write(`interrupted: ${state.added} jobs were added\n`);
-  else host.out.write(`${paint(host.out, "good", "added")}  ${state.added} jobs to ${printable(queue)}\n`);
-  context.setExitCode(isInterrupted ? EXIT.interrupted : EXIT.ok);
-}
-
-/** Not an error, because a scheduled script may have nothing to add. */
-function warnOfNoJobs(host: Host, path: string, fromLine: number): void {
-  const why = fromLine > 1 ? `has no jobs from line ${fromLine} on` : "is empty";
-  host.error.write(`warning: ${path === "-" ? "the input" : printable(path)} ${why}, so nothing was added\n`);
-}
-
-/** Reads and checks every line. */
-async function countOf(lines: AsyncIterable<JsonLine>, signal: AbortSignal): Promise<number> {
-  let count = 0;
-  for await (const line of lines) {
-    if (signal.aborted) break;
-    assertStorable(line);
-    count++;
-  }
-  return count;
-}
-
-/** An export is JSON Lines too, but its lines are not payloads. */
-function assertNoExport({ line, value }: JsonLine): void {
-  if (line === 1 && (value as { readonly format?: unknown } | null)?.format === EXPORT_FORMAT) {
-    throw new CliError("usage", "the input is an export: load it with echomq import", { code: "bad_line" });
-  }
-}
-
-function progressOf({ total, added }: BulkState): Progress {
-  if (total === undefined) return { share: undefined, text: `${added} jobs` };
-  return { share: total === 0 ? 1 : added / total, text: `${added} of ${total} jobs` };
+  if (options.wait !== true) reject(["timeout"], "requires --wait");
+  if (options.file === undefined) return reject(FILE_OPTIONS, "requires --file");
+  if (data !== undefined) throw new CliError("usage", "pass a payload or --file, not both");
+  reject(ONE_JOB_OPTIONS, "applies to one job and cannot be used with --file");
 }

@@ -1,8 +1,8 @@
 /**
- * Adds one job per line, in batches.
+ * Adds one job per record, in batches.
  *
  * Jobs whose reply was lost are resent with the same IDs. Acknowledged jobs are not, since they may have finished. On a
- * final failure, the error names the line to resume from.
+ * final failure, the error names the record to resume from.
  */
 
 import type { JobOptions } from "../../features/job/job-options.ts";
@@ -10,18 +10,19 @@ import type { QueueCore } from "../../features/queue/queue.ts";
 import { isEchoMQError } from "../../protocol/errors.ts";
 import { CliError } from "../cli-error.ts";
 import type { Host } from "../host.ts";
-import type { JsonLine } from "./json-lines.ts";
+import type { JobRecord } from "../input/job-record.ts";
 
 /** Batch limits, balancing throughput and memory. A single job may exceed the byte limit. */
 const SLICE_JOBS = 1000;
 const SLICE_BYTES = 4 * 2 ** 20;
 
 /** Retries per batch, and the delay before each in ms. */
-const REPEATS_MAX = 5;
-const REPEAT_WAIT_MS = 1000;
+const RETRIES_MAX = 5;
+const RETRY_DELAY_MS = 1000;
 
 /** Bulk add options. */
 export interface BulkAddOptions {
+  /** It must store payloads as they are. */
   readonly queue: QueueCore;
   /** Name and options of every job. */
   readonly name: string;
@@ -33,26 +34,26 @@ export interface BulkAddOptions {
   readonly onAdded: (jobs: number) => void;
 }
 
-/** Adds all `lines`. Throws on a server error or bad line; lines before a bad one are added. */
-export async function bulkAdd(lines: AsyncIterable<JsonLine>, options: BulkAddOptions): Promise<void> {
-  for await (const slice of slicesOf(lines)) {
+/** Adds all `records`. Throws on a server error or bad record; records before a bad one are added. */
+export async function bulkAdd(records: AsyncIterable<JobRecord>, options: BulkAddOptions): Promise<void> {
+  for await (const slice of slicesOf(records)) {
     if (options.signal.aborted) return;
     await addSlice(slice, options);
   }
 }
 
-async function* slicesOf(lines: AsyncIterable<JsonLine>): AsyncGenerator<readonly JsonLine[]> {
-  let slice: JsonLine[] = [];
+async function* slicesOf(records: AsyncIterable<JobRecord>): AsyncGenerator<readonly JobRecord[]> {
+  let slice: JobRecord[] = [];
   let bytes = 0;
   try {
-    for await (const line of lines) {
-      if (slice.length > 0 && (slice.length >= SLICE_JOBS || bytes + line.bytes > SLICE_BYTES)) {
+    for await (const record of records) {
+      if (slice.length > 0 && (slice.length >= SLICE_JOBS || bytes + record.payload.length > SLICE_BYTES)) {
         yield slice;
         slice = [];
         bytes = 0;
       }
-      slice.push(line);
-      bytes += line.bytes;
+      slice.push(record);
+      bytes += record.payload.length;
     }
   } catch (error) {
     if (slice.length > 0) yield slice;
@@ -61,44 +62,48 @@ async function* slicesOf(lines: AsyncIterable<JsonLine>): AsyncGenerator<readonl
   if (slice.length > 0) yield slice;
 }
 
-/** A line whose add is unconfirmed. */
-interface OpenLine extends JsonLine {
-  /** Set once the line has been sent. */
+/** A record whose add is unconfirmed. */
+interface UnconfirmedRecord extends JobRecord {
+  /** Set once the record has been sent. */
   readonly id?: string;
 }
 
-async function addSlice(slice: readonly JsonLine[], bulk: BulkAddOptions): Promise<void> {
-  let open: readonly OpenLine[] = slice;
-  for (let repeats = 0; ; repeats++) {
+async function addSlice(slice: readonly JobRecord[], bulk: BulkAddOptions): Promise<void> {
+  let open: readonly UnconfirmedRecord[] = slice;
+  for (let retries = 0; ; retries++) {
     try {
       await bulk.queue.addBulk(
-        open.map(({ value, id }) => {
-          return { name: bulk.name, data: value, opts: id === undefined ? bulk.options : { ...bulk.options, id } };
+        open.map(({ payload, id }) => {
+          return { name: bulk.name, data: payload, opts: id === undefined ? bulk.options : { ...bulk.options, id } };
         }),
       );
       return bulk.onAdded(slice.length);
     } catch (error) {
-      if (isEchoMQError(error)) open = stillOpen(open, error.details);
-      if (!isEchoMQError(error) || !error.retryable || repeats === REPEATS_MAX || bulk.signal.aborted) {
+      if (isEchoMQError(error)) open = unconfirmedOf(open, error.details);
+      if (!isEchoMQError(error) || !error.retryable || retries === RETRIES_MAX || bulk.signal.aborted) {
         throw stoppedAt(open, error);
       }
-      await bulk.host.wait(REPEAT_WAIT_MS, bulk.signal);
+      await bulk.host.wait(RETRY_DELAY_MS, bulk.signal);
     }
   }
 }
 
-/** Returns a failed batch's unconfirmed lines with their IDs, or all lines if none were sent. */
-function stillOpen(open: readonly OpenLine[], { ids, failed }: Readonly<Record<string, unknown>>): readonly OpenLine[] {
+/** Returns a failed batch's unconfirmed records with their IDs, or all records if none were sent. */
+function unconfirmedOf(
+  open: readonly UnconfirmedRecord[],
+  { ids, failed }: Readonly<Record<string, unknown>>,
+): readonly UnconfirmedRecord[] {
   if (!Array.isArray(ids) || !Array.isArray(failed)) return open;
   const places = new Set<unknown>(failed);
-  return open.map((line, at) => ({ ...line, id: String(ids[at]) })).filter((_, at) => places.has(at));
+  return open.map((record, at) => ({ ...record, id: String(ids[at]) })).filter((_, at) => places.has(at));
 }
 
-function stoppedAt(slice: readonly JsonLine[], error: unknown): unknown {
+function stoppedAt(slice: readonly JobRecord[], error: unknown): unknown {
   if (!isEchoMQError(error)) return error;
-  const [first, last] = [slice[0]?.line, slice.at(-1)?.line];
+  const [first, last] = [slice[0]?.position, slice.at(-1)?.position];
+  const units = `${slice[0]?.unit}s`;
   const text =
-    `lines ${first} to ${last} may not all have been added; earlier lines were: ${error.message} Resume with ` +
+    `${units} ${first} to ${last} may not all have been added; earlier ${units} were: ${error.message} Resume with ` +
     `--from-line ${first}.`;
   return new CliError("failed", text, { code: error.code, cause: error });
 }

@@ -29,7 +29,7 @@ import {
 } from "../connection/server-command.ts";
 import { EXIT } from "../exit-codes.ts";
 import { type Host, type Output, paint } from "../host.ts";
-import { parseJson } from "../job/json-lines.ts";
+import { parseJson } from "../input/json-document.ts";
 import { printable, shellWord } from "../terminal/printable.ts";
 
 const LIST: ServerCommandSpec = {
@@ -180,7 +180,7 @@ function addCommand(context: CommandContext): Command {
     .option("--immediately", "also run now if the scheduler is new or its schedule changes")
     .action(async (queue: string, id: string, data: string | undefined, options: AddOptions) => {
       const { host } = context;
-      const payload = data === undefined ? {} : parseJson(data, "the data", "bad_json");
+      const payload = data === undefined ? {} : parseJson(Buffer.from(data), "the data", "bad_json");
       const repeat = repeatOf(options);
       const scheduler = await withQueue({ context, spec: ADD, options, queue }, async (core, engine) => {
         await firstContact(engine);

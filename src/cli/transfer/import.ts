@@ -6,8 +6,10 @@
  */
 
 import type { Command } from "commander";
+import { EXPORT_FORMAT } from "../../features/admin/transfer/export-line.ts";
 import { type ImportReport, importChunks, verifyExport } from "../../features/admin/transfer/import-queues.ts";
 import { WIRE_VERSION } from "../../protocol/wire-version.ts";
+import { CliError } from "../cli-error.ts";
 import type { CommandContext } from "../command-context.ts";
 import {
   type ServerCommandSpec,
@@ -18,8 +20,8 @@ import {
 } from "../connection/server-command.ts";
 import { EXIT } from "../exit-codes.ts";
 import { type Host, paint } from "../host.ts";
-import { withinHeap } from "../input/line-limit.ts";
-import { canReread, textChunks } from "../input/text-input.ts";
+import { withinHeap } from "../input/heap-limit.ts";
+import { canReread, peek, textChunks } from "../input/text-input.ts";
 import { jobCount, printable, queueCount } from "../terminal/printable.ts";
 import { untilInterrupted } from "../terminal/until-interrupted.ts";
 
@@ -47,10 +49,27 @@ export function importCommand(context: CommandContext): Command {
     .option("--dry-run", "validate and summarize the export without connecting to a server")
     .action(async (file: string, options: ImportCommandOptions) => {
       const { host } = context;
-      const chunks = () => withinHeap(textChunks(file, host));
+      const chunks = () => withinHeap(unlessJobList(textChunks(file, host)));
       if (options.dryRun === true) await printContent(host, chunks(), options);
       else await runImport(context, canReread(file) ? chunks : chunks(), options);
     });
+}
+
+/** Enough to hold the format name, however an export was reformatted. */
+const HEAD_BYTES = 256;
+
+/** Points to the right command for input that is not an export at all. The reader reports damaged exports. */
+async function* unlessJobList(source: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
+  const { head, chunks } = await peek(source, HEAD_BYTES);
+  const text = head.toString("utf8", 0, 64 * 1024).trim();
+  const isExport = text.includes(EXPORT_FORMAT) || `{"format":"${EXPORT_FORMAT}`.startsWith(text);
+  for await (const chunk of chunks) {
+    if (isExport) yield chunk;
+    else {
+      const advice = "To add a list of jobs, use echomq add <queue> <name> --file <path>";
+      throw new CliError("failed", `the input does not start like an export. ${advice}`, { code: "bad_export" });
+    }
+  }
 }
 
 async function printContent(

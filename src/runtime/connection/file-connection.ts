@@ -67,7 +67,7 @@ export function parseFileConnection(
   const options = typeof connection === "string" ? { url: connection } : definedOptions(connection);
   assertKnownOptions(options, OPTION_TABLE);
   const [place = "", ...queries] = options.url.slice("file:".length).split("?");
-  const query = Object.fromEntries(new URLSearchParams(queries.join("?")));
+  const query = Object.fromEntries(new URLSearchParams(queries.join("?").trimEnd()));
   assertKnownOptions(query, QUERY_TABLE);
   const fsync = modeOf(options.fsync ?? query["fsync"]);
   const path = pathOf(options.url, place);
@@ -98,7 +98,7 @@ function pathOf(url: string, place: string): string {
     }
     path = end < 0 ? "" : place.slice(end);
   }
-  if (path === "" || path === "/") throw invalid(url, "the path is empty or the root folder: write file:./data");
+  if (/^\s*\/?\s*$/.test(path)) throw invalid(url, "the path is empty or the root folder: write file:./data");
   if (path.includes("#")) throw invalid(url, "a # in a path is written %23");
   if (path.startsWith("~")) throw invalid(url, "~ is not expanded: use the full path");
   const decoded = decode(url, path);

@@ -7,7 +7,7 @@ import { EchoMQError } from "../../protocol/errors.ts";
 
 /** The required subset of `node:fs` and `node:path`. */
 interface Modules {
-  getBuiltinModule?(name: "node:fs"): { realpathSync(path: string): string };
+  getBuiltinModule?(name: "node:fs"): { realpathSync(path: string): string; existsSync(path: string): boolean };
   getBuiltinModule?(name: "node:path"): {
     resolve(path: string): string;
     dirname(path: string): string;
@@ -16,7 +16,11 @@ interface Modules {
   };
 }
 
-/** @throws EchoMQError `unsupported` on platforms without a file system. */
+/**
+ * Ignores whitespace around the path, such as a line end from a `.env` file, unless a folder has that exact name.
+ *
+ * @throws EchoMQError `unsupported` on platforms without a file system.
+ */
 export function truePath(path: string): string {
   const modules = (globalThis as { readonly process?: Modules }).process;
   const fs = modules?.getBuiltinModule?.("node:fs");
@@ -33,5 +37,5 @@ export function truePath(path: string): string {
       return parent === from ? from : join(find(parent), basename(from));
     }
   };
-  return find(paths.resolve(path));
+  return find(paths.resolve(fs.existsSync(path) ? path : path.trim() || path));
 }

@@ -1,7 +1,7 @@
 /** Files as editors and other programs save them. */
 
 import { execFileSync } from "node:child_process";
-import { mkdtempSync, rmSync } from "node:fs";
+import { existsSync, mkdirSync, mkdtempSync, readdirSync, rmSync } from "node:fs";
 import { readFile, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -9,10 +9,11 @@ import { Readable } from "node:stream";
 import { gzipSync } from "node:zlib";
 import { afterAll, describe, expect, it } from "vitest";
 import type { Host } from "../../../src/cli/host.ts";
-import { withinHeap } from "../../../src/cli/input/line-limit.ts";
+import { exceededHeap, withinHeap } from "../../../src/cli/input/heap-limit.ts";
 import { readPassword, readPasswordFile } from "../../../src/cli/input/password-file.ts";
 import { readPemFile } from "../../../src/cli/input/pem-file.ts";
 import { fakeHost } from "./fake-host.ts";
+import { run } from "./run.ts";
 import { setupStore } from "./store.ts";
 
 const folder = mkdtempSync(join(tmpdir(), "echomq-input-"));
@@ -121,4 +122,31 @@ it("stops reading an export at a line that is too long for the heap", async () =
   };
   await expect(read()).rejects.toThrow("line 2 is longer than 16 MiB");
   expect(passed).toBe(3 + 16 * mib.length);
+});
+
+it("rejects a document that would exhaust the heap, and names a heap that is enough", () => {
+  const keys = Buffer.from(`{${Array.from({ length: 100_000 }, (_, at) => `"${at}k":0`).join(",")}}`);
+  const mib = Number(/--max-old-space-size=(\d+)/.exec(exceededHeap(keys, 32 * 2 ** 20) ?? "")?.[1]);
+  expect(mib).toBeGreaterThan(32);
+  expect(exceededHeap(keys, mib * 2 ** 20)).toBeUndefined();
+  expect(exceededHeap(Buffer.from(JSON.stringify(keys.toString())), 32 * 2 ** 20)).toBeUndefined();
+});
+
+it.each(['{"to":"ada"}\n', '[{"to":"ada"}]', "to\nada\n"])("points from import to add --file for %j", async (list) => {
+  const { code, err } = await setupStore().run(["import"], { input: [list] });
+  expect({ code, err }).toEqual({ code: 1, err: expect.stringMatching(/echomq add .* --file .*\[bad_export]/) });
+});
+
+it("rejects a dashboard for a folder without a store, and creates nothing", async () => {
+  const { code, err } = await run(["dashboard", "--port", "0", "--url", `file:${folder}/typo`]);
+  expect({ code, err }).toEqual({ code: 2, err: expect.stringContaining("There is no store") });
+  expect(existsSync(join(folder, "typo"))).toBe(false);
+});
+
+it("ignores whitespace after a folder's path, unless a folder has that name", async () => {
+  const addTo = (path: string) => run(["add", "mail", "n", "--url", `file:${folder}/spaces/${path}`]);
+  mkdirSync(join(folder, "spaces", "old "), { recursive: true });
+  for (const path of ["jobs\r", "jobs ", "jobs?fsync=no\n", "old "]) expect((await addTo(path)).code).toBe(0);
+  expect(readdirSync(join(folder, "spaces"))).toEqual(["jobs", "old "]);
+  expect((await run(["add", "mail", "n", "--url", "file: "])).code).toBe(2);
 });

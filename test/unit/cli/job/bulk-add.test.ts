@@ -1,8 +1,8 @@
 /** A bulk through an outage. */
 
 import { describe, expect, it } from "vitest";
+import { type JobRecord, jobRecord } from "../../../../src/cli/input/job-record.ts";
 import { bulkAdd } from "../../../../src/cli/job/bulk-add.ts";
-import type { JsonLine } from "../../../../src/cli/job/json-lines.ts";
 import type { QueueCore } from "../../../../src/features/queue/queue.ts";
 import type { ErrorCode } from "../../../../src/protocol/error-codes.generated.ts";
 import { EchoMQError } from "../../../../src/protocol/errors.ts";
@@ -25,7 +25,7 @@ function setup(options: { losses?: number; code?: ErrorCode; count?: number; ans
     addBulk(items: readonly Item[]) {
       state.calls++;
       const ids = items.map(({ opts }) => opts.id ?? `id ${state.mints++}`);
-      ids.forEach((id, at) => stored.set(id, items[at]?.data));
+      ids.forEach((id, at) => stored.set(id, Number(String(items[at]?.data))));
       if (state.losses-- > 0) {
         for (const id of ids.slice(0, answered)) {
           state.runs.push(stored.get(id));
@@ -37,8 +37,8 @@ function setup(options: { losses?: number; code?: ErrorCode; count?: number; ans
       return Promise.resolve([]);
     },
   } as unknown as QueueCore;
-  async function* lines(): AsyncGenerator<JsonLine> {
-    for (let line = 1; line <= count; line++) yield { line, value: line, bytes: 4 };
+  async function* lines(): AsyncGenerator<JobRecord> {
+    for (let line = 1; line <= count; line++) yield jobRecord("line", line, line);
   }
   const host = { ...fakeHost(), wait: () => Promise.resolve() };
   const stopping = new AbortController();

@@ -2,7 +2,7 @@
 
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
-import { readJsonLines } from "../../../../src/cli/job/json-lines.ts";
+import { readJsonLines } from "../../../../src/cli/input/json-lines.ts";
 import { PAYLOAD_BYTES_MAX_DEFAULT } from "../../../../src/core/support/defaults.ts";
 
 async function* inChunks(bytes: Uint8Array, sizes: readonly number[]): AsyncGenerator<Uint8Array> {
@@ -16,7 +16,8 @@ async function* inChunks(bytes: Uint8Array, sizes: readonly number[]): AsyncGene
 
 async function read(chunks: AsyncIterable<Uint8Array>): Promise<unknown[]> {
   const values: unknown[] = [];
-  for await (const { line, value } of readJsonLines(chunks)) values.push([line, value]);
+  for await (const { position, payload } of readJsonLines(chunks))
+    values.push([position, JSON.parse(Buffer.from(payload).toString())]);
   return values;
 }
 

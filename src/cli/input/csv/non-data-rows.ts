@@ -1,0 +1,39 @@
+/** Warns of rows that reports put among their data. They still become jobs, because each sign is only a guess. */
+
+import { quote } from "../../../protocol/quote.ts";
+import type { CsvRow } from "./csv-rows.ts";
+
+const TOTAL = /^(?:(?:grand |sub[- ]?)?totals?|sum|summe|gesamt|totale|totaal)(?: ?:| \(.*\))?$/i;
+const RULE = /^:?[-=]{3,}:?$/;
+const NUMBER = /^[-+$€£]?\d[\d\s.,]*%?$/;
+
+/** Longer cells are neither labels nor numbers. */
+const CELL_LENGTH_MAX = 60;
+
+const matches = (form: RegExp, cell = "") => cell.length <= CELL_LENGTH_MAX && form.test(cell);
+
+/** Returns a function to call with each data row in order. It warns once of each kind of row. */
+export function watchForNonData(warn: (text: string) => void): (row: CsvRow) => void {
+  const reported = new Set<string>();
+  let first: CsvRow | undefined;
+  let count = 0;
+  function report(kind: string, { row, cells }: CsvRow): void {
+    if (reported.has(kind)) return;
+    reported.add(kind);
+    warn(`row ${row} looks like ${kind} (${quote(cells.find(Boolean))}), but becomes a job like any other row`);
+  }
+  return (row) => {
+    count++;
+    const label = row.cells.find(Boolean);
+    if (matches(RULE, label)) report("a divider", row);
+    else if (count === 1) first = row;
+    else if (count === 2 && first !== undefined && holdsUnits(first, row)) report("a row of units", first);
+    if (matches(TOTAL, label)) report("a total", row);
+  };
+}
+
+/** Whether a row has no numbers, and has text above a number. */
+function holdsUnits({ cells }: CsvRow, next: CsvRow): boolean {
+  if (cells.some((cell) => matches(NUMBER, cell))) return false;
+  return cells.some((cell, at) => cell !== "" && matches(NUMBER, next.cells[at]));
+}

@@ -1,0 +1,91 @@
+/**
+ * `echomq add --file`: adds one job per record of a file.
+ *
+ * A file is validated and counted first, so a bad record stores nothing. A pipe can be read only once, so records
+ * before a bad one are added.
+ */
+
+import { borrowed } from "../../core/support/engine-lease.ts";
+import type { JobOptions } from "../../features/job/job-options.ts";
+import { bytes } from "../../features/payload/payload-codec.ts";
+import { QueueCore } from "../../features/queue/queue.ts";
+import { CLOSE_MS_MAX, firstContact, type QueueCall, withEngine, writeJson } from "../connection/server-command.ts";
+import { EXIT } from "../exit-codes.ts";
+import { paint } from "../host.ts";
+import { type JobFile, readJobFile } from "../input/job-file.ts";
+import type { JobRecord } from "../input/job-record.ts";
+import { canReread } from "../input/text-input.ts";
+import { watchInterrupt } from "../terminal/interrupt-watch.ts";
+import { printable } from "../terminal/printable.ts";
+import { type Progress, ProgressDisplay } from "../terminal/progress-display.ts";
+import { bulkAdd } from "./bulk-add.ts";
+
+/** A file, and the name and options of its jobs. */
+export interface FileRequest {
+  readonly name: string;
+  readonly options: JobOptions;
+  readonly file: JobFile;
+}
+
+/** Adds the jobs and prints how many. */
+export async function addFile(call: QueueCall, { name, options, file }: FileRequest): Promise<void> {
+  const { context, queue } = call;
+  const { host } = context;
+  const isJson = call.options.json === true;
+  const warned = new Set<string>();
+  const warn = (text: string) => {
+    if (!warned.has(text)) host.error.write(`warning: ${printable(text)}\n`);
+    warned.add(text);
+  };
+  const records = () => readJobFile(file, host, warn);
+  const watch = watchInterrupt(host);
+  const { signal } = watch;
+  let added = 0;
+  let display: ProgressDisplay | undefined;
+  try {
+    const total = canReread(file.path) ? await countOf(records(), signal) : undefined;
+    display = isJson ? undefined : new ProgressDisplay(host, () => progressOf(added, total));
+    await withEngine(call, async (engine) => {
+      const core = new QueueCore(queue, borrowed(engine), { codec: bytes });
+      const onAdded = (jobs: number) => {
+        added += jobs;
+      };
+      try {
+        await firstContact(engine);
+        await bulkAdd(records(), { queue: core, name, options, host, signal, onAdded });
+      } finally {
+        await core.close({ timeout: CLOSE_MS_MAX });
+      }
+    });
+  } finally {
+    display?.end();
+    watch.end();
+  }
+  const isInterrupted = signal.aborted;
+  // Not an error, because a scheduled script may have nothing to add.
+  if (added === 0 && !isInterrupted) warn(noJobsText(file));
+  if (isJson) writeJson(host, { queue, name, added, isInterrupted });
+  else if (isInterrupted) host.out.write(`interrupted: ${added} jobs were added\n`);
+  else host.out.write(`${paint(host.out, "good", "added")}  ${added} jobs to ${printable(queue)}\n`);
+  context.setExitCode(isInterrupted ? EXIT.interrupted : EXIT.ok);
+}
+
+function noJobsText({ path, fromLine = 1 }: JobFile): string {
+  const why = fromLine > 1 ? `has no jobs from line ${fromLine} on` : "is empty";
+  return `${path === "-" ? "the input" : path} ${why}, so nothing was added`;
+}
+
+/** Reads, and so checks, every record. */
+async function countOf(records: AsyncIterable<JobRecord>, signal: AbortSignal): Promise<number> {
+  let count = 0;
+  for await (const _ of records) {
+    if (signal.aborted) break;
+    count++;
+  }
+  return count;
+}
+
+function progressOf(added: number, total: number | undefined): Progress {
+  if (total === undefined) return { share: undefined, text: `${added} jobs` };
+  return { share: total === 0 ? 1 : added / total, text: `${added} of ${total} jobs` };
+}

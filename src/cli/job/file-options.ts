@@ -1,0 +1,52 @@
+/** The options of `echomq add` that say how to read its file. */
+
+import { InvalidArgumentError, Option } from "commander";
+import { wholeNumber } from "../argument/whole-number.ts";
+import { FORMAT_NAMES, type JobFile } from "../input/job-file.ts";
+
+/** The parsed options. */
+export type FileFlags = Omit<JobFile, "path">;
+
+/** Their names. */
+export const FILE_OPTIONS = [
+  "format",
+  "fromLine",
+  "encoding",
+  "delimiter",
+  "headerLine",
+  "columns",
+] as const satisfies readonly (keyof FileFlags)[];
+
+const LINE_MAX = 10 ** 12;
+
+/** Creates the options. */
+export function fileOptions(): Option[] {
+  const lineNumber = wholeNumber({ min: 1, max: LINE_MAX });
+  return [
+    new Option(
+      "--format <format>",
+      "json is one array (default: csv for a .csv or .tsv file, otherwise jsonl)",
+    ).choices(FORMAT_NAMES),
+    new Option("--from-line <n>", "start at this line, CSV row or array item").argParser(lineNumber),
+    new Option("--encoding <name>", "such as windows-1251 or shift_jis (default: detected)").argParser(encodingName),
+    new Option("--delimiter <char>", "CSV separator, or tab (default: detected)").argParser(delimiter),
+    new Option("--header-line <n>", "the CSV row with the column names (default: detected)").argParser(lineNumber),
+    new Option("--columns <names>", "comma-separated column names, for CSV without a header row")
+      .argParser((text) => text.split(","))
+      .conflicts("headerLine"),
+  ];
+}
+
+function encodingName(text: string): string {
+  try {
+    return new TextDecoder(text).encoding;
+  } catch {
+    throw new InvalidArgumentError("Expected an encoding, such as utf-8, windows-1252, macintosh or shift_jis.");
+  }
+}
+
+function delimiter(text: string): string {
+  if (/^(?:tab|\\t)$/i.test(text)) return "\t";
+  if (/^[^"\r\n]$/u.test(text)) return text;
+  throw new InvalidArgumentError("Expected one character, or tab.");
+}

@@ -1,0 +1,164 @@
+/** `echomq add --file` with CSV and JSON arrays. */
+
+import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import fc from "fast-check";
+import { afterAll, describe, expect, it } from "vitest";
+import { setupStore } from "../store.ts";
+
+const folder = mkdtempSync(join(tmpdir(), "echomq-job-file-"));
+afterAll(() => rmSync(folder, { recursive: true }));
+
+async function run(args: string[], input: (string | Uint8Array)[] = []) {
+  const store = setupStore();
+  const { code, err } = await store.run(["add", "mail", "n", "--file", ...args], { input });
+  return { code, err, data: (await store.queue.getJobs("pending")).map((job) => job.data).toReversed() };
+}
+
+function add(name: string, content: string | Uint8Array, ...flags: string[]) {
+  writeFileSync(join(folder, name), content);
+  return run([join(folder, name), ...flags]);
+}
+
+const byteByByte = (text: string) => [...Buffer.from(text)].map((byte) => Uint8Array.of(byte));
+
+describe("a CSV file", () => {
+  const CSV = "name,zip\nZoë,01234\nAda,\n";
+  const DATA = [
+    { name: "Zoë", zip: "01234" },
+    { name: "Ada", zip: "" },
+  ];
+
+  it.each([
+    ["commas", CSV],
+    ["semicolons", CSV.replaceAll(",", ";")],
+    ["tabs", CSV.replaceAll(",", "\t")],
+    ["pipes", CSV.replaceAll(",", "|")],
+    ["a sep= line", `sep=;\r\n${CSV.replaceAll(",", ";")}`],
+    ["CR line endings", CSV.replaceAll("\n", "\r")],
+    ["a byte order mark and quotes", '\uFEFF"name","zip"\r\n"Zoë","01234"\r\n"Ada",""'],
+    ["UTF-16", Buffer.from(`\uFEFF${CSV.replaceAll(",", "\t")}`, "utf16le")],
+    ["spaces around values", CSV.replaceAll(",", " , ")],
+    ["empty rows and columns", ",,\nname,zip,\n\nZoë,01234,\n,,\nAda,,\n"],
+  ])("with %s becomes one job per row", async (_, content) => {
+    expect(await add("list.CSV", content)).toEqual({ code: 0, err: "", data: DATA });
+  });
+
+  it.each([
+    ["windows-1252", Buffer.from(CSV, "latin1")],
+    ["starts at row 2", `Customers,\n${CSV}`],
+    ["starts at row 3", `Customers\n\n${CSV}`],
+    ["repeat the column names", CSV.replace("Ada", "name,zip\nAda")],
+  ])("is read with the one warning %j", async (warning, content) => {
+    const { err, data } = await add("list.csv", content);
+    expect(data).toEqual(DATA);
+    expect(err.trim().split("\n")).toEqual([expect.stringContaining(warning)]);
+  });
+
+  it.each([
+    ["row 4 looks like a total", "item,n\nnut,1\nbolt,2\nTotal,3\n,\nGrand total:,3\n", 4],
+    ["row 2 looks like a row of units", "item,weight\n,kg\nnut,1.5\n", 2],
+    ["row 2 looks like a divider", "| a | b |\n|---|---|\n| 1 | 2 |\n", 2],
+    ["read as one column", "note\nyes\nno, thanks\nmaybe\n", 3],
+  ])("keeps every row, with the one warning %j", async (warning, content, count) => {
+    const { err, data } = await add("list.csv", content);
+    expect(data).toHaveLength(count);
+    expect(err.trim().split("\n")).toEqual([expect.stringContaining(warning)]);
+  });
+
+  it.each<[string | Uint8Array, unknown[], ...string[]]>([
+    ['"email"\r\n"a@b.example"\r\n', [{ email: "a@b.example" }]],
+    ["name\nLovelace, Ada\n", [{ name: "Lovelace, Ada" }]],
+    ["price, net;n\n1,5;2\n", [{ "price, net": "1,5", n: "2" }]],
+    ['a,b\n5" disk," x\r\n""y"""\n', [{ a: '5" disk', b: ' x\r\n"y"' }]],
+    [
+      "a\tb\tc\n\t\tz\nx\ty",
+      [
+        { a: "", b: "", c: "z" },
+        { a: "x", b: "y", c: "" },
+      ],
+    ],
+    [",__proto__\n0,x\n", [JSON.parse('{"column1":"0","__proto__":"x"}')]],
+    [Buffer.from("a\n5 \x80\n", "latin1"), [{ a: "5 €" }]],
+    [Buffer.from("a\n\xc8\xe2\xe0\xed\n", "latin1"), [{ a: "Иван" }], "--encoding", "windows-1251"],
+    ["1,2\n", [{ a: "1", b: "2" }], "--columns", "a,b"],
+    ["id,2024\n1,2\n", [{ id: "1", 2024: "2" }], "--header-line", "1"],
+    ["Customers\na,b\n1,2\n", [{ a: "1", b: "2" }], "--header-line", "2"],
+    ["name\nA, B\nC, D\n", [{ name: "A, B" }, { name: "C, D" }], "--header-line", "1"],
+    ["Customers\n\n,name\nx,Ada\n", [{ column1: "x", name: "Ada" }]],
+    ["a:b\n1:2\n", [{ a: "1", b: "2" }], "--delimiter", ":"],
+    ['a,b\n"1\n1",1\n1,2,3\n3,4\n', [{ a: "3", b: "4" }], "--from-line", "4"],
+    ['{"a":1}\n{"a":2}\n', [{ a: 1 }, { a: 2 }]],
+    ["1\n2\n", [1, 2]],
+    ['"a"\n"b"\n', ["a", "b"], "--format", "jsonl"],
+  ])("reads %j", async (content, data, ...flags) => {
+    expect(await add("list.csv", content, ...flags)).toMatchObject({ code: 0, data });
+  });
+
+  it.each([
+    ["row 3 has 3 values", "a,b\n1,2\n1,2,3\n"],
+    ["row 3 has one value", "a,b\n1,2\nEnd of report\n"],
+    ["row 3 has a quote that is never closed", 'a,b\n1,2\n1,"2\n'],
+    ["row 2 has a stray quote", 'a,b\n1,"2\n3,"4"\n'],
+    ["two columns named", "a,a\n1,2\n"],
+    ["--columns", "ada@example.com,Ada\nbob@example.com,Bob\n"],
+    ["--header-line", "Customers\na,b\n1,2\n3,4\n"],
+    ["--header-line 3", "Customers\nMarch\na;b\n1;2\n3;4\n"],
+    ["Markdown code fence", "```csv\na,b\n1,2\n```\n"],
+    ["Markdown code fence", "```\nname\nAda\n```\n"],
+    ["--encoding", Buffer.from("a\n\xc8\xe2\xe0\xed\n", "latin1")],
+    ["16384 columns", `a,b\n${",".repeat(20_000)}\n`],
+    ["save the sheet as CSV", Buffer.from("504b03040000", "hex")],
+  ])("adds nothing and reports %j", async (cause, content) => {
+    expect(await add("list.csv", content)).toMatchObject({ data: [], err: expect.stringContaining(cause) });
+  });
+
+  it("keeps the rows of a pipe before a bad one, however it is chunked", async () => {
+    const ran = await run(["-", "--format", "csv"], byteByByte(`${CSV}"x`));
+    expect(ran).toEqual({ code: 2, data: DATA, err: expect.stringContaining("row 4") });
+  });
+});
+
+describe("a JSON array", () => {
+  it("becomes one job per item, however it is indented and chunked", async () => {
+    await fc.assert(
+      fc.asyncProperty(fc.array(fc.jsonValue({ maxDepth: 2 }), { maxLength: 5 }), fc.nat(2), async (items, indent) => {
+        const text = JSON.stringify(['],\\"', ...items], undefined, indent);
+        expect((await run(["-", "--format", "json"], byteByByte(text))).data).toEqual(JSON.parse(text));
+      }),
+      { numRuns: 25 },
+    );
+  });
+
+  it("resumes at an item", async () => {
+    expect((await add("list.json", "\uFEFF[bad, 2, 3]", "--format", "json", "--from-line", "2")).data).toEqual([2, 3]);
+  });
+
+  it.each([
+    ["item 2 is not valid JSON", "[1,,2]"],
+    ["item 2 has a number", "[1,12345678901234567891]"],
+    ["does not end", '[{"a":1},{"a":'],
+    ["continues after the array", "[1]\n[2]"],
+    ["an object, not an array", '{"jobs":[1]}'],
+    ["is empty", "[ ]"],
+  ])("adds nothing and reports %j", async (cause, content) => {
+    const ran = await add("list.json", content, "--format", "json");
+    expect(ran).toMatchObject({ data: [], err: expect.stringContaining(cause) });
+  });
+
+  it("stays one job without --format", async () => {
+    expect(await add("list.json", "[1,2]")).toMatchObject({
+      data: [[1, 2]],
+      err: expect.stringContaining("--format json"),
+    });
+  });
+});
+
+it("does not parse the JSON lines that --from-line skips", async () => {
+  expect((await run(["-", "--from-line", "3"], ["title\n", Uint8Array.of(0xff, 0x0a), "1\n"])).data).toEqual([1]);
+});
+
+it("warns of a quoted CSV column that is read as JSON Lines", async () => {
+  expect((await run(["-"], ['"email"\n"a@b.example"\n'])).err).toContain("--format csv");
+});
