@@ -9,7 +9,7 @@ export { Scheduler, type SchedulerOptions } from "./api/scheduler.ts";
 export { EventStream, type EventStreamOptions, StreamConsumer, type StreamConsumerOptions } from "./api/stream.ts";
 export { copyQueues, type ExportOptions, exportQueues, type ImportOptions, importQueues } from "./api/transfer.ts";
 export { BatchWorker, type BatchWorkerOptions, Worker, type WorkerOptions } from "./api/worker.ts";
-export type { Engine, EngineState, OutdatedRelease } from "./core/engine/engine.ts";
+export type { Engine, EngineState } from "./core/engine/engine.ts";
 export type { Clock, Logger, Ports, Timer } from "./core/engine/ports.ts";
 export type { Duration } from "./core/support/duration.ts";
 export type { EngineLease } from "./core/support/engine-lease.ts";

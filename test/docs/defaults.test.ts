@@ -60,7 +60,6 @@ const PAGES: Readonly<Record<string, readonly (readonly [name: string, cell: str
   "docs/guide/adding-jobs.md": [
     ["`attempts`", attempts],
     ["`backoff`", backoff],
-    ["`sizeLimit`", sizeLimit],
     ["`keepLogs`", count(KEEP_LOGS_DEFAULT)],
     ["`retryOnDisconnect`", "`false`"],
     ["`priority`", "0"],
