@@ -9,8 +9,9 @@ const server = useServer();
 
 async function send(line: string): Promise<unknown> {
   const [command = "", ...args] = [...line.matchAll(/'([^']*)'|\S+/g)].map(([word, quoted]) => quoted ?? word);
+  const folder = command === "EMQ.FLOW" ? "flow" : "job";
   const head = command.startsWith("EMQ.")
-    ? ["EVAL", readText(`lua/job/${command.slice(4).toLowerCase()}.lua`)]
+    ? ["EVAL", readText(`lua/${folder}/${command.slice(4).toLowerCase()}.lua`)]
     : [command];
   return await server()
     .command(...head, ...args)
