@@ -10,10 +10,11 @@ import { subscribe, unsubscribe } from "node:diagnostics_channel";
 import type { Counter, Gauge, Histogram, Registry } from "prom-client";
 import { assertKnownOptions, assertWhole } from "../../core/support/option-check.ts";
 import { COUNT_WORDS, type CountWord } from "../../features/command/state-names.ts";
-import { EchoMQError } from "../../protocol/errors.ts";
+import { EchoMQError, isEchoMQError } from "../../protocol/errors.ts";
 import { quote } from "../../protocol/quote.ts";
 import { nodePorts } from "../platform/node-ports.ts";
 import { peerPackage } from "../platform/peer-package.ts";
+import { ClosedQueues } from "./closed-queues.ts";
 import type { DiagnosticsMessages } from "./node-diagnostics.ts";
 
 /** The subset of `Queue` that each scrape reads. */
@@ -131,7 +132,7 @@ function countProcess(
   const registers = [registry];
   const buckets = [...bounds];
   const counter = <Label extends string>(name: string, help: string, labelNames: Label[]): Counter<Label> =>
-    new client.Counter({ name, help, labelNames, registers });
+    new client.Counter({ name, help, labelNames, registers, collect: () => removeExpired() });
   const histogram = <Label extends string>(name: string, help: string, labelNames: Label[]): Histogram<Label> =>
     new client.Histogram({ name, help, labelNames, buckets, registers });
   const [addedName, completedName, failedName, lostName, handlerName, waitName] = PROCESS_NAMES;
@@ -149,11 +150,34 @@ function countProcess(
     for (const total of [completed, lost]) total.inc({ queue }, 0);
     for (const outcome of ["scheduled", "dead"]) failed.inc({ queue, outcome }, 0);
   };
-  for (const { name } of queues) startAtZero(name);
+  const closed = new ClosedQueues();
+  const outcomes = new Set(["scheduled", "dead", "completed", "failed"]);
+  const removeExpired = (): void => {
+    for (const queue of closed.takeExpired(nodePorts().clock.now())) {
+      known.delete(queue);
+      for (const metric of [completed, lost, wait]) metric.remove({ queue });
+      for (const metric of [added, failed, handler]) for (const outcome of outcomes) metric.remove({ queue, outcome });
+    }
+  };
+  for (const { name } of queues) {
+    closed.open(name);
+    startAtZero(name);
+  }
   return listenTo({
-    "emq:worker:start": ({ queue }) => startAtZero(queue),
-    "emq:job:add": ({ queue, outcome }) => added.inc({ queue, outcome }),
-    "emq:job:start": ({ queue, waitMs }) => {
+    "emq:queue:open": ({ queue }) => closed.open(queue),
+    "emq:queue:close": ({ queue }) => closed.close(queue),
+    "emq:worker:start": ({ queue, worker }) => {
+      closed.open(queue, worker);
+      startAtZero(queue);
+    },
+    "emq:worker:stop": ({ queue, worker }) => closed.close(queue, worker),
+    "emq:job:add": ({ queue, outcome }) => {
+      closed.touch(queue);
+      outcomes.add(outcome);
+      added.inc({ queue, outcome });
+    },
+    "emq:job:start": ({ queue, worker, waitMs }) => {
+      closed.open(queue, worker);
       startAtZero(queue);
       if (waitMs !== undefined) wait.observe({ queue }, waitMs / 1000);
     },
@@ -218,9 +242,11 @@ function measureQueues({ client, registry, queues, timeoutMs }: Measuring): void
   // A scrape collects its metrics concurrently, so they share one read.
   let reading: Promise<readonly QueueReading[]> | undefined;
   const read = () => {
-    reading ??= Promise.all(queues.map((queue) => readQueue(queue, timeoutMs))).finally(() => {
-      reading = undefined;
-    });
+    reading ??= Promise.all(queues.map((queue) => readQueue(queue, timeoutMs)))
+      .then((readings) => readings.filter((one) => one !== undefined))
+      .finally(() => {
+        reading = undefined;
+      });
     return reading;
   };
   type Fill = (gauge: Gauge, reading: QueueReading) => void;
@@ -230,6 +256,7 @@ function measureQueues({ client, registry, queues, timeoutMs }: Measuring): void
       name,
       help,
       labelNames,
+      aggregator: "max",
       registers: [registry],
       collect: async () => {
         const readings = await read();
@@ -263,6 +290,7 @@ function measureQueues({ client, registry, queues, timeoutMs }: Measuring): void
       name,
       help,
       labelNames: ["queue"],
+      aggregator: "max",
       registers: [registry],
       collect: async () => {
         const readings = await read();
@@ -275,7 +303,8 @@ function measureQueues({ client, registry, queues, timeoutMs }: Measuring): void
   total(diedTotal, "Jobs that failed permanently, across all workers.", "failed");
 }
 
-async function readQueue(queue: MeasuredQueue, timeoutMs: number): Promise<QueueReading> {
+/** Resolves to `undefined` for a closed queue, which is not an outage. */
+async function readQueue(queue: MeasuredQueue, timeoutMs: number): Promise<QueueReading | undefined> {
   let giveUp = () => {};
   const late = new Promise<undefined>((resolve) => {
     giveUp = () => resolve(undefined);
@@ -289,9 +318,11 @@ async function readQueue(queue: MeasuredQueue, timeoutMs: number): Promise<Queue
       queue.workers(),
     ]);
     return { counts, oldestMs, isPaused, workerCount: workers.length };
-  })().catch(() => undefined);
+  })();
   try {
     return { queue: queue.name, found: await Promise.race([found, late]) };
+  } catch (error) {
+    return isEchoMQError(error) && error.code === "closed" ? undefined : { queue: queue.name, found: undefined };
   } finally {
     timer.cancel();
   }

@@ -1,7 +1,7 @@
 /** Metrics of Prometheus, with the real client: what a scrape reads of a process and of a queue. */
 
-import { Registry } from "prom-client";
-import { expect, it, onTestFinished } from "vitest";
+import { AggregatorRegistry, Registry } from "prom-client";
+import { expect, it, onTestFinished, vi } from "vitest";
 import { queueMetrics } from "../../../../src/cli/work/queue-metrics.ts";
 import { connect, Queue, Worker } from "../../../../src/index.ts";
 import { peerPackage } from "../../../../src/runtime/platform/peer-package.ts";
@@ -187,4 +187,54 @@ it("starts failure counters at zero, and exports lifetime totals as counters", a
   await worker.close();
   expect(await metrics.text()).toContain("# TYPE echomq_queue_died_jobs_total counter");
   expect(samples(await metrics.text(), "echomq_queue_completed_jobs_total", "zero")).toEqual({ "": 1 });
+});
+
+it("a cluster registry sums process metrics, but not queue metrics", async () => {
+  const { connection, queue, metrics } = setup("cluster");
+  await queue.add("a", 1);
+  const worker = new Worker("cluster", () => {}, { connection });
+  await new Promise((resolve) => worker.on("completed", resolve));
+  await worker.close();
+  await queue.add("a", 1);
+  const one = await metrics.registry.getMetricsAsJSON();
+  const text = await AggregatorRegistry.aggregate([one, one, one]).metrics();
+  expect(samples(text, "echomq_process_jobs_completed_total", "cluster")).toEqual({ "": 3 });
+  expect(samples(text, "echomq_queue_completed_jobs_total", "cluster")).toEqual({ "": 1 });
+  expect(samples(text, "echomq_queue_jobs", "cluster")).toMatchObject({ 'state="pending"': 1 });
+});
+
+it("removes a queue's series five minutes after the first scrape that follows its last close", async () => {
+  const { connection, queue, metrics } = setup("gone");
+  const scrapeAfter = async (minutes: number) => {
+    vi.setSystemTime(Date.now() + minutes * 60_000);
+    return await metrics.text();
+  };
+  onTestFinished(() => void vi.useRealTimers());
+  await queue.add("bad", 1, { attempts: 1 });
+  await queue.add("good", 1);
+  const worker = new Worker("gone", { good() {}, bad: () => Promise.reject(new Error("no")) }, { connection });
+  await new Promise((resolve) => worker.on("completed", resolve));
+  await queue.close();
+  expect(await metrics.text()).not.toContain("echomq_queue_up{");
+  await scrapeAfter(10);
+  vi.useRealTimers();
+  await worker.close();
+  for (const minutes of [10, 4]) {
+    expect(samples(await scrapeAfter(minutes), "echomq_process_jobs_completed_total", "gone")).toEqual({ "": 1 });
+  }
+  expect(await scrapeAfter(1)).not.toContain('queue="gone"');
+});
+
+it("keeps the series of a queue that is opened again", async () => {
+  const { connection, queue, metrics } = setup("again");
+  await queue.add("a", 1);
+  await queue.close();
+  await metrics.text();
+  const again = new Queue("again", { connection });
+  onTestFinished(() => again.close());
+  await new Queue("again", { connection }).close();
+  await metrics.text();
+  vi.setSystemTime(Date.now() + 600_000);
+  onTestFinished(() => void vi.useRealTimers());
+  expect(samples(await metrics.text(), "echomq_process_jobs_added_total", "again")).toEqual({ 'outcome="added"': 1 });
 });
