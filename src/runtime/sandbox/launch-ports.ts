@@ -5,11 +5,16 @@
  */
 
 import { existsSync } from "node:fs";
+import type { Socket } from "node:net";
 import { dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
+import type { Timer } from "../../core/engine/ports.ts";
 import { causeText } from "../../protocol/cause-text.ts";
 import { EchoMQError } from "../../protocol/errors.ts";
+import { nodePorts } from "../platform/node-ports.ts";
+import { forwardOutput } from "./forward-output.ts";
 import type { FromSandbox, ToSandbox } from "./messages.ts";
+import { inheritedFlags, withHeapLimit } from "./node-flags.ts";
 import type { SandboxSettings } from "./sandbox-options.ts";
 
 /** A running process or thread. */
@@ -26,8 +31,8 @@ export interface LaunchListener {
   readonly onExit: (how: string) => void;
 }
 
-/** Flags that select the parent's program or debugger port. */
-const PARENT_ONLY = /^(?:-e|-p|-pe|--eval|--print|--input-type|--(?:inspect|test|watch)[\w-]*)(?:=|$)/;
+/** How long to wait for an exited process's pipes, which a detached subprocess may hold open. */
+const DRAIN_MS_MAX = 1000;
 
 /** Starts the sandbox's main script. */
 export function launch(settings: SandboxSettings, listener: LaunchListener): Launched {
@@ -35,14 +40,15 @@ export function launch(settings: SandboxSettings, listener: LaunchListener): Lau
 }
 
 function launchProcess(settings: SandboxSettings, { onMessage, onExit }: LaunchListener): Launched {
-  const { execArgv = inheritedFlags(), heapLimitMb } = settings;
+  const { execArgv = inheritedFlags(process.execArgv), heapLimitMb } = settings;
   const { fork } = process.getBuiltinModule("node:child_process");
   const child = fork(mainScript(), [String(process.pid)], {
-    execArgv: [...execArgv, ...(heapLimitMb === undefined ? [] : [`--max-old-space-size=${heapLimitMb}`])],
+    ...withHeapLimit(execArgv, process.env, heapLimitMb),
     // Its own process group lets its subprocesses end with it, and keeps Ctrl-C away from them.
     detached: process.platform !== "win32",
     serialization: "advanced",
-    stdio: ["ignore", "inherit", "inherit", "ipc"],
+    // A terminal is shared, so that the handler keeps its colours.
+    stdio: ["ignore", process.stdout.isTTY ? "inherit" : "pipe", process.stderr.isTTY ? "inherit" : "pipe", "ipc"],
   });
   let failure: string | undefined;
   child.on("message", (message) => onMessage(message as FromSandbox));
@@ -50,17 +56,25 @@ function launchProcess(settings: SandboxSettings, { onMessage, onExit }: LaunchL
     // Otherwise a write to a dying child failed, and its exit status is the better reason.
     if (child.pid === undefined) failure = `could not start: ${error.message}`;
   });
-  child.on("exit", () => {
+  if (child.stdout) forwardOutput(child.stdout, process.stdout);
+  if (child.stderr) forwardOutput(child.stderr, process.stderr);
+  let drainTimer: Timer | undefined;
+  const report = (code: number | null, signal: string | null): void => {
+    drainTimer?.cancel();
+    child.off("close", report);
+    for (const pipe of [child.stdout, child.stderr]) if (pipe?.destroyed === false) (pipe as Socket).unref();
+    const hint = signal === "SIGABRT" || signal === "SIGKILL" ? " and may have run out of memory" : "";
+    onExit(failure ?? (signal === null ? `exited with code ${code}` : `was killed by ${signal}${hint}`));
+  };
+  child.on("exit", (code, signal) => {
     try {
       if (child.pid !== undefined) process.kill(-child.pid, "SIGKILL");
     } catch {
       // The group is empty, or this is Windows.
     }
+    drainTimer = nodePorts().clock.after(DRAIN_MS_MAX, () => report(code, signal));
   });
-  child.on("close", (code, signal) => {
-    const hint = signal === "SIGABRT" || signal === "SIGKILL" ? " and may have run out of memory" : "";
-    onExit(failure ?? (signal === null ? `exited with code ${code}` : `was killed by ${signal}${hint}`));
-  });
+  child.on("close", report);
   return {
     send(message) {
       if (child.connected) child.send(message);
@@ -70,14 +84,18 @@ function launchProcess(settings: SandboxSettings, { onMessage, onExit }: LaunchL
 }
 
 function launchThread(settings: SandboxSettings, { onMessage, onExit }: LaunchListener): Launched {
-  const { execArgv = inheritedFlags(), heapLimitMb } = settings;
+  const { execArgv = inheritedFlags(process.execArgv), heapLimitMb } = settings;
   // A thread can inherit process-wide flags, but rejects them in an explicit list. It cannot inherit --input-type.
   const inherits = settings.execArgv === undefined && !process.execArgv.some((flag) => flag.startsWith("--input-type"));
   const { Worker: Thread } = process.getBuiltinModule("node:worker_threads");
   const thread = new Thread(mainScript(), {
     ...(inherits ? {} : { execArgv: [...execArgv] }),
     resourceLimits: heapLimitMb === undefined ? {} : { maxOldGenerationSizeMb: heapLimitMb },
+    stdout: true,
+    stderr: true,
   });
+  forwardOutput(thread.stdout, process.stdout);
+  forwardOutput(thread.stderr, process.stderr);
   let failure: string | undefined;
   thread.on("message", onMessage);
   thread.on("error", (error) => {
@@ -85,15 +103,6 @@ function launchThread(settings: SandboxSettings, { onMessage, onExit }: LaunchLi
   });
   thread.on("exit", (code) => onExit(failure ?? `exited with code ${code}`));
   return { send: (message) => thread.postMessage(message, []), kill: () => void thread.terminate() };
-}
-
-function inheritedFlags(): string[] {
-  let isKept = true;
-  return process.execArgv.filter((word) => {
-    // Any other word is the value of the preceding flag.
-    if (word.startsWith("-")) isKept = !PARENT_ONLY.test(word);
-    return isKept;
-  });
 }
 
 /** Avoids `new URL`, which bundlers follow. An application's bundle may have no module URL at all. */

@@ -2,6 +2,7 @@
 
 import { execFile, spawn } from "node:child_process";
 import { once } from "node:events";
+import { createReadStream } from "node:fs";
 import { join } from "node:path";
 import { promisify } from "node:util";
 import { beforeAll, describe, expect, it, onTestFinished } from "vitest";
@@ -35,7 +36,20 @@ function program(file: string, mode: string, options = "{}"): string {
       .finally(() => Promise.all([worker.close(), queue.close()]));`;
 }
 
+const LOG_LINES = `for (let n = 0; n < 5000; n++) console.log("line", "x".repeat(100));`;
+
 describe.each(MODES)("a sandbox %s", (mode) => {
+  it.each(["stdout", "stderr"])("passes all output to the worker's process.%s before it closes", async (stream) => {
+    const file = writeModule(
+      `export default () => { ${LOG_LINES.replace("log", stream === "stdout" ? "log" : "error")} };`,
+    );
+    // A collector that never reports progress.
+    const collect = `let text = "";
+      process.${stream}.write = (chunk) => { text += chunk; return false; };
+      process.on("exit", () => require("fs").writeSync(1, "lines: " + text.match(/^line /gm)?.length));`;
+    expect(await node(["--eval", collect + program(file, mode)])).toMatch(/lines: 5000$/);
+  });
+
   it("loads compiled CommonJS from the CommonJS build, under --eval", async () => {
     const file = writeModule(`exports.__esModule = true; exports.default = () => "ok";`, "handler.cjs");
     expect(await node(["--input-type=commonjs", "--eval", program(file, mode)])).toBe("ok\n");
@@ -87,20 +101,29 @@ it("echomq work --sandbox reports a missing module once", async () => {
   await expect(work).rejects.toMatchObject({ code: 1, stderr: expect.stringMatching(/^.*does not exist.*\n$/) });
 });
 
+/** A named pipe, which ends only when every process that holds it has. */
+async function namedPipe(): Promise<string> {
+  const path = `${writeModule("")}.pipe`;
+  await exec("mkfifo", [path]);
+  return path;
+}
+
 it("a blocked sandbox process ends when its parent is killed", async () => {
-  const file = writeModule(`export default () => {
-    console.log("blocked");
-    for (const end = Date.now() + 30_000; Date.now() < end; );
-    console.log("survived");
-  };`);
+  const pipe = await namedPipe();
+  const file = writeModule(`import { openSync, writeSync } from "node:fs";
+    export default () => {
+      const pipe = openSync(${JSON.stringify(pipe)}, "w");
+      writeSync(pipe, "blocked");
+      for (const end = Date.now() + 30_000; Date.now() < end; );
+      writeSync(pipe, "survived");
+    };`);
   const parent = start(["--eval", program(file, "process")]);
   let output = "";
-  // The sandbox shares this pipe, so it ends only when both processes have.
-  for await (const chunk of parent.stdout) {
+  for await (const chunk of createReadStream(pipe)) {
     output += String(chunk);
     parent.kill("SIGKILL");
   }
-  expect(output).toBe("blocked\n");
+  expect(output).toBe("blocked");
 });
 
 it.each([
@@ -108,18 +131,33 @@ it.each([
   ["spawn", "parent"],
   ["execSync", "sandbox"],
 ])("a subprocess from %s ends when the %s is killed", async (method, victim) => {
+  const pipe = await namedPipe();
   const file = writeModule(`import { ${method} } from "node:child_process";
     export default () => new Promise(() => {
-      ${method}("echo " + process.pid + "; sleep 30; echo survived", { shell: true, stdio: "inherit" });
+      ${method}("exec >'${pipe}'; echo " + process.pid + "; sleep 30; echo survived", { shell: true, stdio: "inherit" });
     });`);
   const parent = start(["--eval", `process.on("unhandledRejection", () => {}); ${program(file, "process")}`]);
   let output = "";
-  for await (const chunk of parent.stdout) {
+  for await (const chunk of createReadStream(pipe)) {
     if (victim === "parent") parent.kill("SIGKILL");
     else if (output === "") process.kill(Number.parseInt(String(chunk), 10), "SIGKILL");
     output += String(chunk);
   }
   expect(output).toMatch(/^\d+\n$/);
+});
+
+it("a sandbox process that is killed loses no output", async () => {
+  const file = writeModule(`export default () => { ${LOG_LINES} process.kill(process.pid, "SIGKILL"); };`);
+  const output = await node(["--eval", `process.on("unhandledRejection", () => {}); ${program(file, "process")}`]);
+  expect(output.match(/^line /gm)).toHaveLength(5000);
+});
+
+it("a program ends while a detached subprocess holds its sandbox's output", async () => {
+  const file = writeModule(`import { spawn } from "node:child_process";
+    export default () => spawn("sleep", ["100"], { detached: true, stdio: "inherit" }).pid;`);
+  const pid = Number(await node(["--eval", program(file, "process")]));
+  expect(pid).toBeGreaterThan(1);
+  expect(process.kill(pid)).toBe(true);
 });
 
 it("the example stops one job and completes the next", async () => {

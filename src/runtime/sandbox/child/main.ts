@@ -8,6 +8,7 @@ import { thisThread } from "../this-thread.ts";
 import { JobRunner } from "./job-runner.ts";
 import { killGroup } from "./kill-group.ts";
 import { loadHandlers } from "./load-handlers.ts";
+import { flushOutput, unbufferOutput } from "./output.ts";
 
 let runner: JobRunner | undefined;
 
@@ -32,13 +33,14 @@ async function load(message: Load): Promise<void> {
 
 function receive(message: ToSandbox): void {
   if (message.emq === "load") load(message).catch(reportFatal);
-  else if (message.emq === "exit") process.exit(0);
+  else if (message.emq === "exit") void flushOutput().then(() => process.exit(0));
   else runner?.receive(message);
 }
 
 thisThread().isSandbox = true;
 process.on("uncaughtException", reportFatal);
 if (parentPort === null) {
+  unbufferOutput();
   const options = { workerData: Number(process.argv[2]), execArgv: [], env: {} };
   new Thread(new URL("./watchdog.js", import.meta.url), options).unref();
   // Service managers signal every process, but the worker decides when its jobs stop.
