@@ -10,6 +10,7 @@ import { onKeyDown } from "./keyboard.tsx";
 import { skewMs } from "./parts.tsx";
 import { isJobId, useView, useViewPath } from "./route.ts";
 import { Sidebar } from "./sidebar.tsx";
+import { containTextDirection, escapeDirection } from "./text-direction.ts";
 import { Activity } from "./view/activity.tsx";
 import { Failures } from "./view/failures.tsx";
 import { FindJob } from "./view/find-job.tsx";
@@ -72,7 +73,7 @@ function App() {
   useLayoutEffect(() => access && viewer.set(access), [access]);
   useLayoutEffect(() => overview.data && skewMs.set(overview.data.now - Date.now()), [overview.data]);
   useEffect(() => {
-    document.title = [params["queue"], view, "EchoMQ"].filter(Boolean).join(" · ");
+    document.title = escapeDirection([params["queue"], view, "EchoMQ"].filter(Boolean).join(" · "));
   }, [view, params]);
   useLayoutEffect(() => {
     // On a phone, the current tab may be out of sight.
@@ -92,6 +93,7 @@ function App() {
   );
 }
 
+containTextDirection();
 addEventListener("hashchange", closeDialog);
 addEventListener("keydown", onKeyDown);
 render(

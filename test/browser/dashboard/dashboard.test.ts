@@ -93,6 +93,23 @@ describe.skipIf(whyNoChromium() !== undefined).each(["embedded", "Valkey behind 
       await expectAccessible(page);
     });
 
+    it("keeps the direction of its own text beside job text, and edits the exact payload", async () => {
+      const { page, open, see, press, fail } = await setup();
+      const [id] = await fail(["bad \u202Efile", "שלום"]);
+      for (const [view, params] of [
+        ["jobs", { state: "dead" }],
+        ["failures", {}],
+        ["job", { id }],
+      ] as const) {
+        await open(view, params);
+        await see("bad \\u202efile");
+        if (view === "jobs") await page.locator("bdi", { hasText: "שלום" }).first().waitFor();
+        expect(await page.locator("body").textContent()).not.toContain("\u202E");
+      }
+      await press("Edit and retry");
+      expect(JSON.parse(await page.locator("textarea").inputValue())).toEqual({ message: "bad \u202Efile" });
+    });
+
     it("adds, explains, promotes, edits, retries and removes a job without rounding its numbers", async () => {
       const { page, open, see, press, submit, queue, count, fail } = await setup();
       const [id, other] = await fail(["first", "second"]);

@@ -51,9 +51,13 @@ function Drawing({ flow, id }: { flow: Flow; id: string }) {
     [JSON.stringify([flow.edges, flow.nodes.length])],
   );
   const canvas = useRef<HTMLDivElement>(null);
-  // In a large flow, the current job may be out of sight.
+  // In a large flow, the current job, or the first job that it waits for, may be out of sight.
   useLayoutEffect(() => {
-    const { x, y } = centreOf(flow.nodes.find((node) => node.id === id)?.key ?? "");
+    const current = flow.nodes.find((node) => node.id === id);
+    const isChild = (key: string) => flow.edges.some(([from, to]) => from === key && to === current?.key);
+    const blocker = flow.nodes.find(({ key, state }) => state !== "completed" && isChild(key));
+    const { x } = centreOf(current?.key ?? "");
+    const { y } = centreOf((blocker ?? current)?.key ?? "");
     canvas.current?.scrollTo(x - canvas.current.clientWidth / 2, y - canvas.current.clientHeight / 2);
   }, [id]);
   const paths = flow.edges.map(([from, to]) => {
@@ -96,6 +100,8 @@ function Drawing({ flow, id }: { flow: Flow; id: string }) {
 
 const countOf = ({ nodes }: Flow, state: string) => nodes.filter((node) => node.state === state).length;
 
+const collapsedIn = ({ nodes }: Flow) => nodes.reduce((sum, { collapsed }) => sum + collapsed, 0);
+
 export function FlowGraph(place: { queue: string; id: string }) {
   return (
     <Loaded of={useRead("flow", place)}>
@@ -105,8 +111,9 @@ export function FlowGraph(place: { queue: string; id: string }) {
           tools={
             <small>
               {countOf(flow, "dead") > 0 && <strong class="toned bad">{countOf(flow, "dead")} dead · </strong>}
-              {countOf(flow, "completed")} of {flow.isTruncated && "the nearest "}
-              {plural(flow.nodes.length, "job")} completed
+              {countOf(flow, "completed") + collapsedIn(flow)} of {flow.isTruncated && "the nearest "}
+              {plural(flow.nodes.length + collapsedIn(flow), "job")} completed
+              {collapsedIn(flow) > 0 && ` · ${plural(collapsedIn(flow), "completed job")} not shown`}
             </small>
           }
         >

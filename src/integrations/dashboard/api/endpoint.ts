@@ -2,6 +2,7 @@
 
 import * as v from "valibot";
 import type { Engine } from "../../../core/engine/engine.ts";
+import { lacksUnit } from "../../../core/support/duration.ts";
 import type { QueueCore } from "../../../features/queue/queue.ts";
 import { EchoMQError, isEchoMQError } from "../../../protocol/errors.ts";
 import type { ActionLog } from "../action-log.ts";
@@ -36,6 +37,15 @@ export type InputOf<Entries extends v.ObjectEntries> = v.InferOutput<v.StrictObj
 export const TEXT = v.pipe(v.string(), v.maxLength(4096));
 export const WHOLE = v.pipe(v.number(), v.safeInteger(), v.minValue(0));
 export const OPTIONAL_TEXT = v.exactOptional(TEXT);
+
+/** People who type a bare number usually mean seconds, but the library would read milliseconds. */
+export const DURATION = v.pipe(
+  TEXT,
+  v.check(
+    (text) => !lacksUnit(text) || Number(text) === 0,
+    ({ input }) => `Add a unit, such as ${Number(input)}s or ${Number(input)}m.`,
+  ),
+);
 
 /** Defines an endpoint. */
 export function endpoint<Entries extends v.ObjectEntries, Output>(

@@ -1,6 +1,6 @@
 /** Lists unfinished flows and reads one as a graph. */
 
-import { readChildren } from "../../../features/flow/flow-children.ts";
+import { readBlockersFirst } from "../../../features/flow/flow-children.ts";
 import { type ParentName, readParents } from "../../../features/flow/flow-parents.ts";
 import { endpoint, queueEndpoint, type Services, TEXT } from "./endpoint.ts";
 import { readHead } from "./job-details.ts";
@@ -10,6 +10,9 @@ const QUEUES_MAX = 20;
 const JOBS_PER_QUEUE = 50;
 const NODES_MAX = 150;
 const EDGES_MAX = 400;
+
+/** A parent with unfinished children shows at most this many completed ones. */
+const COMPLETED_MAX = 8;
 
 const CHILD_STATES = { open: "absent", done: "completed", failed: "dead", ignored: "dead", forgotten: "dead" };
 
@@ -34,44 +37,70 @@ export const flows = endpoint({}, async (services) => {
   return { roots: roots.sort((a, b) => a.createdAt - b.createdAt), isTruncated };
 });
 
-/** The jobs connected to one job, nearest first. Edges lead from a child to the parent that waits for it. */
+type Place = ParentName & { state?: string; key?: string | undefined };
+
+/**
+ * The jobs connected to one job: unfinished ones first, then the nearest. Edges lead from a child to the parent that
+ * waits for it. A node's `collapsed` counts its completed children that are left out.
+ */
 export const flow = queueEndpoint({ id: TEXT }, async (queue, { id }, services) => {
-  const start = { id, queueName: queue.name };
-  const found = new Map<string, ParentName & { state?: string; key?: string | undefined }>([[keyOf(start), start]]);
-  const nodes = [];
-  const edges: [from: string, to: string][] = [];
+  const unfinished: Place[] = [{ id, queueName: queue.name }];
+  const finished: Place[] = [];
+  const nodes = new Map<string, Awaited<ReturnType<typeof readNode>>>();
+  const links = new Map<string, [from: string, to: string]>();
+  const link = (from: string, to: string) => links.set(JSON.stringify([from, to]), [from, to]);
   let isTruncated = false;
-  for (const [key, place] of found) {
-    const { head, parents, children } = await readNode(services, place);
-    // The parent's record describes a child that has been deleted.
-    nodes.push({
-      key,
-      id: place.id,
-      queue: place.queueName,
-      name: head?.name ?? place.key ?? place.id,
-      state: head?.state ?? place.state ?? "absent",
-      durationMs: head?.durationMs,
-    });
-    for (const next of [...parents, ...children]) {
-      if (found.has(keyOf(next)) || !services.directory.isShown(next.queueName)) continue;
-      if (found.size < NODES_MAX) found.set(keyOf(next), next);
-      else isTruncated = true;
+  for (let place = unfinished.shift(); place !== undefined; place = unfinished.shift() ?? finished.shift()) {
+    const key = keyOf(place);
+    if (nodes.has(key) || !services.directory.isShown(place.queueName)) continue;
+    if (nodes.size === NODES_MAX) {
+      isTruncated = true;
+      break;
     }
-    for (const child of children) if (found.has(keyOf(child))) edges.push([keyOf(child), key]);
+    const read = await readNode(services, place);
+    nodes.set(key, read);
+    isTruncated ||= read.isTruncated;
+    unfinished.push(...read.parents);
+    for (const child of read.children) (child.state === "completed" ? finished : unfinished).push(child);
+    for (const parent of read.parents) link(key, keyOf(parent));
+    for (const child of read.children) link(keyOf(child), key);
   }
-  return { nodes, edges: edges.slice(0, EDGES_MAX), isTruncated: isTruncated || edges.length > EDGES_MAX };
+  const edges = [...links.values()].filter((ends) => ends.every((end) => nodes.has(end)));
+  const shownUnder = (key: string) =>
+    edges.filter(([from, to]) => to === key && nodes.get(from)?.node.state === "completed").length;
+  return {
+    nodes: [...nodes].map(([key, { node, completed }]) => ({
+      ...node,
+      collapsed: completed > COMPLETED_MAX ? Math.max(0, completed - shownUnder(key)) : 0,
+    })),
+    edges: edges.slice(0, EDGES_MAX),
+    isTruncated: isTruncated || edges.length > EDGES_MAX,
+  };
 });
 
-async function readNode({ engine, directory }: Services, { id, queueName }: ParentName) {
-  const queue = directory.open(queueName);
-  const [head, parents, children] = await Promise.all([
-    readHead(engine, queue, id),
+async function readNode({ engine, directory }: Services, place: Place) {
+  const { id, queueName } = place;
+  const [head, parents, { children, total, completed }] = await Promise.all([
+    readHead(engine, directory.open(queueName), id),
     readParents(engine, queueName, id),
-    readChildren(engine, queueName, id, ({ length }) => length > NODES_MAX),
+    readBlockersFirst(engine, queueName, id, NODES_MAX),
   ]);
+  const blockers = total - completed;
   return {
-    head,
+    // The parent's record describes a child that has been deleted.
+    node: {
+      key: keyOf(place),
+      id,
+      queue: queueName,
+      name: head?.name ?? place.key ?? id,
+      state: head?.state ?? place.state ?? "absent",
+      durationMs: head?.durationMs,
+    },
     parents,
-    children: children.map((child) => ({ ...child, id: child.standIn ?? child.id, state: CHILD_STATES[child.state] })),
+    children: children
+      .slice(0, blockers > 0 ? blockers + COMPLETED_MAX : undefined)
+      .map((child) => ({ ...child, id: child.standIn ?? child.id, state: CHILD_STATES[child.state] })),
+    completed,
+    isTruncated: blockers > NODES_MAX,
   };
 }

@@ -8,7 +8,7 @@ import { QueueCore } from "../../../features/queue/queue.ts";
 import { arrayOf } from "../../../protocol/bytes.ts";
 import { EchoMQError } from "../../../protocol/errors.ts";
 import { encodeText } from "../payload-text.ts";
-import { assertApplied, assertUnredacted, OPTIONAL_TEXT, queueEndpoint, TEXT, WHOLE } from "./endpoint.ts";
+import { assertApplied, assertUnredacted, DURATION, OPTIONAL_TEXT, queueEndpoint, TEXT, WHOLE } from "./endpoint.ts";
 import { codecOf } from "./job-details.ts";
 
 /** Adds a job from JSON text. */
@@ -17,7 +17,7 @@ export const addJob = queueEndpoint(
     name: TEXT,
     payload: v.string(),
     lane: OPTIONAL_TEXT,
-    delay: OPTIONAL_TEXT,
+    delay: v.exactOptional(DURATION),
     jobId: OPTIONAL_TEXT,
     priority: v.exactOptional(v.number()),
     attempts: v.exactOptional(WHOLE),

@@ -11,8 +11,7 @@ import { download } from "../api/job-details.ts";
 import { ReadCache } from "../read-cache.ts";
 import { assetResponse } from "./asset-response.ts";
 import { type Environment, guard } from "./guard.ts";
-
-const BODY_BYTES_MAX = 1024 * 1024;
+import { readBody } from "./request-body.ts";
 
 /** Just under the time that the page waits between a response and its next request. */
 const CACHE_MS = 1980;
@@ -65,7 +64,7 @@ export function createApp(services: Services): Hono<Environment> {
     app.post(`/_api/${name}`, async (context) => {
       const { user, isReadOnly } = context.var.viewer;
       if (isReadOnly) throw new EchoMQError("forbidden", "This dashboard is read-only.");
-      const input = action.parse(await readBody(context.req.raw));
+      const input = action.parse(await readBody(context.req.raw, context.env.native));
       const entry = { user, action: name, input, count: undefined };
       try {
         const result = ((await action.run(services, input)) ?? {}) as { count?: number };
@@ -91,21 +90,4 @@ export function createApp(services: Services): Hono<Environment> {
     return context.json({ code: "internal", message: "The request failed. See the dashboard's log." }, 500);
   });
   return app;
-}
-
-async function readBody({ body }: Request): Promise<string> {
-  const decoder = new TextDecoder();
-  let text = "";
-  let bytes = 0;
-  // Cancelling the stream would close the socket before the error is sent.
-  for await (const chunk of (body as ReadableStream<Uint8Array> | null)?.values({ preventCancel: true }) ?? []) {
-    bytes += chunk.length;
-    if (bytes > BODY_BYTES_MAX)
-      throw new EchoMQError(
-        "payload_too_large",
-        "The request is over 1 MiB. Use the library or the CLI for larger payloads.",
-      );
-    text += decoder.decode(chunk, { stream: true });
-  }
-  return text;
 }

@@ -22,7 +22,7 @@ export interface Environment {
   Variables: { viewer: Viewer };
 }
 
-/** Another site cannot send this type without a preflight, and the application's JSON parser leaves it unread. */
+/** Another site cannot send this type without a preflight, and most JSON parsers leave it unread. */
 const ACTION_TYPE = "application/vnd.echomq+json";
 
 const HEADERS = {

@@ -1,7 +1,7 @@
 import { Hono } from "hono";
 import { describe, expect, it, onTestFinished, vi } from "vitest";
 import { errorText } from "../../../../src/core/support/error-text.ts";
-import { EchoMQError, Queue } from "../../../../src/index.ts";
+import { EchoMQError, FlowProducer, Queue, Worker } from "../../../../src/index.ts";
 import { ACTIONS } from "../../../../src/integrations/dashboard/api/endpoints.ts";
 import { createDashboard, type DashboardOptions } from "../../../../src/integrations/dashboard/index.ts";
 import { VirtualClock } from "../../../../src/integrations/testing/virtual-clock.ts";
@@ -231,4 +231,48 @@ it("starts the live chart from the averages of the last minutes", async () => {
   await clock.advance("1m");
   const { live } = (await (await get("overview", { queue: undefined })).json()) as { live: { dead: number }[] };
   expect(live.at(-1)?.dead).toBe(1 / 60);
+});
+
+it("rejects a duration without a unit in every form", async () => {
+  const { post, queue } = await setup();
+  const rate = { max: 100, duration: " 60 ", way: "window" };
+  for (const [name, input] of [
+    ["setLimits", { rate }],
+    ["setLimits", { name: "sms", rate }],
+    ["setLane", { lane: "a", concurrency: null, weight: null, isOrdered: false, rate }],
+    ["addJob", { name: "a", payload: "1", delay: "60" }],
+  ] as const) {
+    expect(await (await post(name, input)).json()).toEqual({
+      code: "invalid_option",
+      message: expect.stringContaining("such as 60s"),
+    });
+  }
+  expect((await queue.limits()).rate).toBeUndefined();
+  expect((await post("addJob", { name: "a", payload: "1", delay: "0" })).status).toBe(200);
+});
+
+it("shows the unfinished child of a wide flow, and counts the completed ones that it leaves out", async () => {
+  const { get, connection } = await setup();
+  const producer = new FlowProducer({ connection });
+  const children = Array.from({ length: 220 }, () => ({ name: "part", queueName: "parts", data: {} }));
+  const { job } = await producer.add({
+    name: "report",
+    queueName: "mail",
+    data: {},
+    children: [...children, { name: "stuck", queueName: "pdf", data: {} }],
+  });
+  const worker = new Worker("parts", () => 1, { connection, concurrency: 20 });
+  let left = children.length;
+  await new Promise((resolve) => worker.on("completed", () => --left === 0 && resolve(0)));
+  await worker.close();
+  await producer.close();
+  expect(await (await get("flow", { id: job.id })).json()).toMatchObject({
+    nodes: [
+      { name: "report", collapsed: 212 },
+      { name: "stuck" },
+      ...Array.from({ length: 8 }, () => ({ state: "completed" })),
+    ],
+    edges: { length: 9 },
+    isTruncated: false,
+  });
 });
