@@ -6,6 +6,7 @@
 
 import { createInterface } from "node:readline";
 import { styleText } from "node:util";
+import { onShutdownSignal } from "../runtime/platform/shutdown-signals.ts";
 import { EXIT } from "./exit-codes.ts";
 
 /** Stdout or stderr. */
@@ -49,7 +50,7 @@ export interface Host {
   every(ms: number, action: () => void): () => void;
   /** Resolves after `ms` milliseconds, or at once when the signal fires. Never rejects. */
   wait(ms: number, signal?: AbortSignal): Promise<void>;
-  /** Calls `listener` on each Ctrl-C or SIGTERM. Returns an unsubscribe function. */
+  /** Calls `listener` on each Ctrl-C or SIGTERM, except a forwarded copy. Returns an unsubscribe function. */
   onInterrupt(listener: (signal: InterruptSignal) => void): () => void;
   /**
    * Calls `listener` when stdout becomes unwritable, and returns an unsubscribe function. Without a listener the
@@ -93,14 +94,7 @@ export function processHost(): Host {
     input: inputOf(process.stdin),
     env: process.env,
     ...PROCESS_TIME,
-    onInterrupt(listener) {
-      process.on("SIGINT", listener);
-      process.on("SIGTERM", listener);
-      return () => {
-        process.off("SIGINT", listener);
-        process.off("SIGTERM", listener);
-      };
-    },
+    onInterrupt: (listener) => onShutdownSignal<InterruptSignal>(["SIGINT", "SIGTERM"], listener),
     onOutputLost,
     abandon: (code) => process.exit(code),
     abandonAfter(ms, code) {

@@ -66,17 +66,6 @@ export interface Subscription {
   close(): Promise<void>;
 }
 
-/** A reply whose writes may not be durable yet. */
-export interface UnconfirmedReply {
-  readonly reply: Reply;
-  /**
-   * Resolves once the server that replied has made its writes durable.
-   *
-   * @throws EchoMQError `not_durable`, after which it may be called again; any other code if that server was lost.
-   */
-  readonly confirm: () => Promise<void>;
-}
-
 export interface Engine {
   /** The engine type, for messages and capability checks. */
   readonly kind: "embedded" | "valkey";
@@ -126,13 +115,8 @@ export interface Engine {
    */
   confirmDurable?(key: Bytes): Promise<void>;
 
-  /**
-   * Like `act`, for a caller that must know the reply while it waits for durability. Present only with
-   * `durability.claims`, and only once the engine is ready.
-   */
-  readonly actAndConfirm?:
-    | ((verb: Verb, keys: readonly Bytes[], args: readonly Bytes[]) => Promise<UnconfirmedReply>)
-    | undefined;
+  /** With `durability.claims`, how long the reply to a claim may wait for confirmation, in ms. */
+  readonly claimTimeoutMs?: number | undefined;
 
   /** Registers on the wake list `key`. Waiting starts when the handle is armed. */
   listenForWake(key: Bytes, listener: WakeListener): WakeHandle;

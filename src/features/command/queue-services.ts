@@ -5,7 +5,8 @@
  */
 
 import type { Engine, Subscription } from "../../core/engine/engine.ts";
-import type { Logger } from "../../core/engine/ports.ts";
+import { onFatalError } from "../../core/engine/fatal-error.ts";
+import type { Logger, Timer } from "../../core/engine/ports.ts";
 import { BEAT_MS_MAX, BEAT_MS_MIN } from "../../core/support/defaults.ts";
 import { type Duration, durationMs } from "../../core/support/duration.ts";
 import type { EngineLease } from "../../core/support/engine-lease.ts";
@@ -19,6 +20,9 @@ import { QueueKeys } from "./queue-keys.ts";
 
 /** Minimum interval between warnings per queue. */
 const LINE_EVERY_MS = 60_000;
+
+/** A timer that never fires keeps the process alive. */
+const NEVER_MS = Number.MAX_SAFE_INTEGER;
 
 /** Dependencies of one queue's service. */
 export interface QueueServiceOptions extends PeriodicOptions {
@@ -45,6 +49,8 @@ export interface QueueServiceKind<S extends PeriodicService> {
   readonly deafText: string;
   /** The log message prefix for a failed round. */
   readonly failureText: string;
+  /** Whether the process stays alive until the services stop. */
+  readonly keepsProcessAlive?: boolean;
   /** Runs before a service stops. */
   readonly beforeStop?: (service: S) => Promise<void>;
 }
@@ -64,6 +70,11 @@ export class QueueServices<S extends PeriodicService> {
   readonly #subscriptions: Promise<Subscription | undefined>[] = [];
   readonly #stopWatching: () => void;
   readonly #loggedAt = new Map<string, number>();
+  readonly #stopWatchingFatal: () => void;
+  readonly #life: Timer | undefined;
+  /** Whether a pending `waitUntilReady` will deliver a fatal error to the application. */
+  #isAwaited = false;
+  #fatal: { readonly error: unknown } | undefined;
   #closing: Promise<void> | undefined;
 
   /**
@@ -86,11 +97,16 @@ export class QueueServices<S extends PeriodicService> {
     this.#stopWatching = engine.onState((state) => {
       if (state === "ready") for (const service of this.#services) service.kick();
     });
+    this.#stopWatchingFatal = onFatalError(engine, (error) => this.#giveUp(error));
+    this.#life = kind.keepsProcessAlive === true ? engine.ports.clock.after(NEVER_MS, () => {}) : undefined;
   }
 
   /** Resolves when the connection is ready. Rejects if it fails permanently. */
-  waitUntilReady(): Promise<void> {
-    return this.#lease.engine.ready();
+  async waitUntilReady(): Promise<void> {
+    if (this.#fatal !== undefined) throw this.#fatal.error;
+    this.#isAwaited = true;
+    await this.#lease.engine.ready();
+    this.#isAwaited = false;
   }
 
   /** Stops all services and releases the engine. Idempotent. */
@@ -121,7 +137,20 @@ export class QueueServices<S extends PeriodicService> {
     return service;
   }
 
+  /** Stops after a fatal error, so that the process can exit. */
+  #giveUp(error: unknown): void {
+    this.#fatal = { error };
+    if (!this.#isAwaited) {
+      this.#logger.error(`${this.#kind.owner} stopped after a fatal error: ${causeText(error)}`);
+      this.#lease.engine.ports.markFailed?.();
+    }
+    // A later call of `close` reports a failed disconnect.
+    this.close().catch(() => undefined);
+  }
+
   async #close(): Promise<void> {
+    this.#life?.cancel();
+    this.#stopWatchingFatal();
     this.#stopWatching();
     const { beforeStop } = this.#kind;
     if (beforeStop !== undefined) await Promise.allSettled(this.#services.map(beforeStop));

@@ -8,6 +8,7 @@
  */
 
 import type { Engine, Subscription } from "../../core/engine/engine.ts";
+import { onFatalError } from "../../core/engine/fatal-error.ts";
 import type { Logger, Timer } from "../../core/engine/ports.ts";
 import { warnIfShared } from "../../core/engine/shared-mode-warnings.ts";
 import { Emitter } from "../../core/support/emitter.ts";
@@ -72,6 +73,9 @@ export class QueueEventsCore implements AsyncDisposable {
   readonly #ofJobs: Map<string, Set<(event: AnyQueueEvent) => unknown>> = new Map();
   readonly #ready: Promise<void>;
   readonly #stopWatching: () => void;
+  #stopWatchingFatal: () => void = () => {};
+  /** Whether a pending `waitUntilReady` will deliver a fatal error to the application. */
+  #isAwaited = false;
   #subscription: Promise<Subscription> | undefined;
   #timer: Timer | undefined;
   #closing: Promise<void> | undefined;
@@ -97,7 +101,7 @@ export class QueueEventsCore implements AsyncDisposable {
     this.#listening = new ListenerMarker(engine, name, results);
     this.#ready = this.#begin();
     // Emit `error` for callers that do not await readiness.
-    this.#ready.catch((error: unknown) => this.#report(error));
+    this.#ready.catch((error: unknown) => this.#reportFatal(error));
     this.#stopWatching = engine.onState((state) => {
       if (state === "ready") this.#renew();
     });
@@ -110,7 +114,9 @@ export class QueueEventsCore implements AsyncDisposable {
    *   errors.
    */
   async waitUntilReady(): Promise<void> {
+    this.#isAwaited = true;
     await this.#ready;
+    this.#isAwaited = false;
   }
 
   /**
@@ -174,6 +180,8 @@ export class QueueEventsCore implements AsyncDisposable {
       }
     }
     this.#keepRenewing();
+    if (this.#closing !== undefined) return;
+    this.#stopWatchingFatal = onFatalError(this.#engine, (error) => this.#reportFatal(error));
   }
 
   async #subscribe(): Promise<Subscription> {
@@ -236,6 +244,13 @@ export class QueueEventsCore implements AsyncDisposable {
     if (!this.#emitter.emit("error", error)) this.#warn("Could not subscribe to events", error);
   }
 
+  /** Reports an error after which no event will arrive. */
+  #reportFatal(error: unknown): void {
+    const isHandled = this.#isAwaited || this.#emitter.has("error") || isEchoMQError(error, "closed");
+    if (!isHandled && this.#closing === undefined) this.#engine.ports.markFailed?.();
+    this.#report(error);
+  }
+
   #warn(text: string, error: unknown): void {
     this.#logger.warn(text, { queue: this.name, error });
   }
@@ -243,6 +258,7 @@ export class QueueEventsCore implements AsyncDisposable {
   async #close(): Promise<void> {
     this.#timer?.cancel();
     this.#stopWatching();
+    this.#stopWatchingFatal();
     // Not awaited: during an outage, a pending subscription ends with the engine.
     void this.#subscription?.then(
       (subscription) => subscription.close(),

@@ -25,6 +25,7 @@ import { AddSequence } from "./add-sequence.ts";
 import type { AddedJob, JobVerbs } from "./job.ts";
 import { Bulk, BulkAdd, type Draft, DraftAdd, Drafter, isReady, type OwnPart, type ReadyDraft } from "./job-draft.ts";
 import { type JobOptions, JobPlanner, type SharedJobOptions } from "./job-options.ts";
+import { assertValidUpdate } from "./job-schema.ts";
 import { askBehind } from "./local-workers.ts";
 import { ResultMarks } from "./result-marks.ts";
 import { type AddSpan, beginAdd, checkedTelemetry, type Telemetry, tracedAdd, tracedDraft } from "./telemetry.ts";
@@ -296,6 +297,12 @@ export class JobAdder {
     ]);
     this.#names.note(this.#options.queue);
     return { draft, payload };
+  }
+
+  /** Validates new data for a stored job. Throws `invalid_payload`. */
+  assertValidUpdate(id: string, data: unknown): Promise<void> {
+    const { engine, queue } = this.#options;
+    return assertValidUpdate({ engine, queue, schemas: this.#schemas }, id, data);
   }
 
   /** Generates an ID for a job that a scheduler creates. `collisions` is how many IDs for it were already taken. */

@@ -566,14 +566,16 @@ export class QueueCore<Payloads extends PayloadMap<Payloads> = Record<string, un
   }
 
   /**
-   * Replaces a job's data in any state. A running handler keeps the old data.
+   * Replaces a job's data in any state, if it matches its schema. A running handler keeps the old data.
    *
    * @throws EchoMQError `invalid_payload` or `payload_too_large`, and nothing is changed.
    */
   async updateData(id: string, data: unknown): Promise<"ok" | "gone"> {
     this.#assertOpen();
     const payload = arrayOf(await this.#codec.encode(data, this.#payloadBytesMax));
-    return unfenced(await this.#jobs.updateData(this.name, await this.#idOf(id), payload));
+    const own = await this.#idOf(id);
+    await this.#adder.assertValidUpdate(own, data);
+    return unfenced(await this.#jobs.updateData(this.name, own, payload));
   }
 
   /**

@@ -5,7 +5,7 @@
  * You only need it if no worker is running or workers set `schedulers: false`. Any number may run.
  */
 
-import type { Logger, Timer } from "../../core/engine/ports.ts";
+import type { Logger } from "../../core/engine/ports.ts";
 import { SCHEDULER_BEAT_MS_DEFAULT, SCHEDULER_QUEUES_MAX } from "../../core/support/defaults.ts";
 import type { Duration } from "../../core/support/duration.ts";
 import type { EngineLease } from "../../core/support/engine-lease.ts";
@@ -29,16 +29,13 @@ const KIND: QueueServiceKind<SchedulerLoop> = {
   cue: "r",
   deafText: "Could not subscribe to scheduler changes; polling instead",
   failureText: "could not fire schedulers",
+  keepsProcessAlive: true,
 };
-
-/** A timer that never fires keeps the process alive. */
-const NEVER_MS = Number.MAX_SAFE_INTEGER;
 
 /** Fires the schedulers of the given queues. */
 export class SchedulerCore implements AsyncDisposable {
   readonly queueNames: readonly string[];
   readonly #keepers: QueueServices<SchedulerLoop>;
-  readonly #life: Timer;
 
   /**
    * Starts firing and keeps the process alive until closed.
@@ -50,7 +47,6 @@ export class SchedulerCore implements AsyncDisposable {
   constructor(queueNames: readonly string[], lease: EngineLease, options: SchedulerOptions = {}) {
     this.#keepers = new QueueServices(queueNames, lease, options, KIND);
     this.queueNames = this.#keepers.queueNames;
-    this.#life = lease.engine.ports.clock.after(NEVER_MS, () => {});
   }
 
   /** Resolves when the connection is ready. Rejects on a permanent connection error. */
@@ -60,7 +56,6 @@ export class SchedulerCore implements AsyncDisposable {
 
   /** Stops after any firing in progress. Idempotent. */
   close(): Promise<void> {
-    this.#life.cancel();
     return this.#keepers.close();
   }
 

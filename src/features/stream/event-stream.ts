@@ -10,6 +10,7 @@ import type { Logger } from "../../core/engine/ports.ts";
 import { type Duration, durationMs } from "../../core/support/duration.ts";
 import type { EngineLease } from "../../core/support/engine-lease.ts";
 import { assertKnownOptions, assertWhole, checkedLogger } from "../../core/support/option-check.ts";
+import { within } from "../../core/support/with-deadline.ts";
 import { textOf } from "../../protocol/bytes.ts";
 import { EchoMQError, isEchoMQError } from "../../protocol/errors.ts";
 import { assertQueueName } from "../../protocol/key.ts";
@@ -48,6 +49,9 @@ const TABLE = {
 /** Appends between automatic trims. */
 const TRIM_EVERY = 100;
 
+/** How long the first append waits for its trim, in ms. */
+const FIRST_TRIM_MS_MAX = 1000;
+
 /** Maximum tries when another writer's clock is ahead. */
 const APPEND_TRIES_MAX = 6;
 const APPEND_PAUSE_MS = 1;
@@ -67,7 +71,8 @@ export class EventStreamCore implements AsyncDisposable {
   readonly #maxLength: number | undefined;
   readonly #maxAgeMs: number | undefined;
   readonly #closers = new Set<() => void>();
-  #sinceTrim = 0;
+  /** `undefined` before the first trim. */
+  #sinceTrim: number | undefined;
   #closing: Promise<void> | undefined;
 
   /**
@@ -106,7 +111,7 @@ export class EventStreamCore implements AsyncDisposable {
     for (let tries = 1; ; tries++) {
       const id = await this.#nextId();
       if ((await this.#streams.append(this.queueName, this.name, { id, fields })) === "appended") {
-        this.#appended(1);
+        await this.#appended(1);
         return id;
       }
       if (tries === APPEND_TRIES_MAX) throw this.#behind(id);
@@ -125,7 +130,7 @@ export class EventStreamCore implements AsyncDisposable {
     const drafts: { id: string; fields: RecordFields }[] = [];
     for (const fields of records) drafts.push({ id: await this.#nextId(), fields });
     const outcomes = await this.#streams.appendMany(this.queueName, this.name, drafts);
-    this.#appended(outcomes.filter((outcome) => outcome === "appended").length);
+    await this.#appended(outcomes.filter((outcome) => outcome === "appended").length);
     return drafts.map(({ id }, at) => {
       const outcome = outcomes[at];
       if (outcome === "appended") return { id };
@@ -241,15 +246,17 @@ export class EventStreamCore implements AsyncDisposable {
     return new EchoMQError("nonmonotonic", text, { details: { id } });
   }
 
-  /** Trims in the background. */
-  #appended(count: number): void {
+  /** Trims in the background. The first append waits for its trim, because the process may end right after it. */
+  async #appended(count: number): Promise<void> {
     if (this.#maxLength === undefined && this.#maxAgeMs === undefined) return;
-    this.#sinceTrim += count;
-    if (this.#sinceTrim < TRIM_EVERY) return;
+    const isFirst = this.#sinceTrim === undefined;
+    this.#sinceTrim = (this.#sinceTrim ?? 0) + count;
+    if (!isFirst && this.#sinceTrim < TRIM_EVERY) return;
     this.#sinceTrim = 0;
-    this.#trimToBounds().catch((error: unknown) => {
+    const trimming = this.#trimToBounds().catch((error: unknown) => {
       if (this.#closing === undefined) this.#warn(`The stream ${this.name} could not be trimmed`, error);
     });
+    if (isFirst) await within(this.#engine.ports.clock, trimming, FIRST_TRIM_MS_MAX);
   }
 
   async #trimToBounds(): Promise<void> {

@@ -8,6 +8,7 @@
  */
 
 import type { Engine } from "../../core/engine/engine.ts";
+import { onFatalError } from "../../core/engine/fatal-error.ts";
 import { Waits } from "../../core/support/condition-waits.ts";
 import { WORKER_CLOSE_MS_DEFAULT } from "../../core/support/defaults.ts";
 import { type Duration, durationMs } from "../../core/support/duration.ts";
@@ -15,6 +16,7 @@ import { Emitter } from "../../core/support/emitter.ts";
 import type { EngineLease } from "../../core/support/engine-lease.ts";
 import { assertKnownOptions } from "../../core/support/option-check.ts";
 import { within } from "../../core/support/with-deadline.ts";
+import { causeText } from "../../protocol/cause-text.ts";
 import { EchoMQError, isEchoMQError } from "../../protocol/errors.ts";
 import { assertQueueName } from "../../protocol/key.ts";
 import { quote } from "../../protocol/quote.ts";
@@ -51,6 +53,7 @@ export class StreamConsumerCore implements AsyncDisposable {
   readonly #waits = new Waits();
   readonly #ready: Promise<void>;
   #readyNow: () => void = () => undefined;
+  #stopWatching: () => void = () => undefined;
   #loop: Promise<void> | undefined;
   /** The last clock reading, to detect backward jumps. */
   #readAt = 0;
@@ -113,6 +116,7 @@ export class StreamConsumerCore implements AsyncDisposable {
   /** Starts consuming. Idempotent. */
   run(): void {
     if (this.#loop !== undefined || this.#isClosing) return;
+    this.#stopWatching = onFatalError(this.#engine, (error) => this.#giveUp(error));
     this.#loop = this.#reader.run();
     this.#renewer.start();
   }
@@ -198,6 +202,7 @@ export class StreamConsumerCore implements AsyncDisposable {
     const { clock } = this.#engine.ports;
     const deadlineAt = this.#now() + timeoutMs;
     this.#isClosing = true;
+    this.#stopWatching();
     this.#readyNow();
     this.#runner.stop();
     await this.#reader.stop();
@@ -227,6 +232,16 @@ export class StreamConsumerCore implements AsyncDisposable {
     } catch (error) {
       this.#settings.logger.debug("Could not release records; other consumers will claim them once idle", { error });
     }
+  }
+
+  /** Closes after a fatal error, so that the process can exit. */
+  #giveUp(error: unknown): void {
+    // A later call of `close` reports a failed disconnect.
+    this.close({ timeout: 0 }).catch(() => undefined);
+    if (this.#emitter.emit("error", error)) return;
+    const fields = { queue: this.queueName, stream: this.streamName };
+    this.#settings.logger.error(`StreamConsumer stopped after a fatal error: ${causeText(error)}`, fields);
+    this.#engine.ports.markFailed?.();
   }
 
   #report(error: unknown): void {

@@ -20,8 +20,10 @@ import {
   type RetryState,
   removesChildren,
 } from "../job/job-arguments.ts";
+import { assertValidUpdate } from "../job/job-schema.ts";
 import { encodePayload } from "../payload/json-codec.ts";
 import type { PayloadCodec } from "../payload/payload-codec.ts";
+import type { CheckedSchemas } from "../payload/schema.ts";
 
 /** The job commands of one worker. */
 export class WorkerCommands implements JobVerbs {
@@ -30,17 +32,23 @@ export class WorkerCommands implements JobVerbs {
   readonly #queue: string;
   readonly #codec: PayloadCodec;
   readonly #payloadBytesMax: number;
+  readonly #schemas: CheckedSchemas | undefined;
 
   constructor(
     engine: Engine,
     queue: string,
-    encoding: { readonly codec: PayloadCodec; readonly payloadBytesMax: number },
+    encoding: {
+      readonly codec: PayloadCodec;
+      readonly payloadBytesMax: number;
+      readonly schemas: CheckedSchemas | undefined;
+    },
   ) {
     this.#engine = engine;
     this.#jobs = new Jobs(engine);
     this.#queue = queue;
     this.#codec = encoding.codec;
     this.#payloadBytesMax = encoding.payloadBytesMax;
+    this.#schemas = encoding.schemas;
   }
 
   getState(id: string): Promise<StateAnswer> {
@@ -83,6 +91,7 @@ export class WorkerCommands implements JobVerbs {
 
   async updateData(id: string, data: unknown, token?: number): Promise<"ok" | "gone"> {
     const payload = arrayOf(await this.#codec.encode(data, this.#payloadBytesMax));
+    await assertValidUpdate({ engine: this.#engine, queue: this.#queue, schemas: this.#schemas }, id, data);
     return unlessStale(await this.#jobs.updateData(this.#queue, id, payload, token));
   }
 

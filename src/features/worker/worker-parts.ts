@@ -20,6 +20,8 @@ import type { AddedFlowJob } from "../flow/flow-writer.ts";
 import { OutboxPump } from "../flow/outbox-pump.ts";
 import { Drafter } from "../job/job-draft.ts";
 import { JobPlanner } from "../job/job-options.ts";
+import { schemasForWrites } from "../job/job-schema.ts";
+import type { CheckedSchemas } from "../payload/schema.ts";
 import { SchedulerLoop } from "../scheduler/scheduler-loop.ts";
 import { StatsRecorder } from "../stats/stats-recorder.ts";
 import type { Attempt } from "./attempt.ts";
@@ -109,10 +111,12 @@ export class WorkerParts {
       },
     });
     const jobs = new Jobs(engine);
-    const verbs = new WorkerCommands(engine, name, { codec: settings.codec, payloadBytesMax: settings.resultBytesMax });
+    const { codec, resultBytesMax: payloadBytesMax } = settings;
+    const schemas = schemasForWrites(settings.schemas, codec, payloadBytesMax);
+    const verbs = new WorkerCommands(engine, name, { codec, payloadBytesMax, schemas });
     this.poison =
       settings.onPoison === undefined ? undefined : this.#createPoisonReporter(settings.onPoison, jobs, verbs);
-    this.adder = this.#createChildAdder();
+    this.adder = this.#createChildAdder(schemas);
     const runner = this.#createRunner(handlers, verbs, lookAhead);
     this.loop = new TurnLoop({
       engine,
@@ -229,13 +233,13 @@ export class WorkerParts {
     return runner;
   }
 
-  /** Child jobs use this worker's codec and the default queue settings. */
-  #createChildAdder(): ChildAdder {
+  /** Child jobs use this worker's codec and the default queue settings. Its schemas apply to its own queue. */
+  #createChildAdder(schemas: CheckedSchemas | undefined): ChildAdder {
     const { codec, telemetry, logger } = this.#settings;
-    const queue = { drafter: new Drafter(new JobPlanner({}, false, { logger }), codec), schemas: undefined };
+    const drafter = new Drafter(new JobPlanner({}, false, { logger }), codec);
     return new ChildAdder({
       engine: this.#engine,
-      queueOf: () => queue,
+      queueOf: (name) => ({ drafter, schemas: name === this.#options.queue ? schemas : undefined }),
       logger,
       maxDepth: FLOW_DEPTH_DEFAULT,
       telemetry,

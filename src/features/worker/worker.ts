@@ -15,6 +15,7 @@ import { assertBoolean, assertKnownOptions } from "../../core/support/option-che
 import { assertQueueName } from "../../protocol/key.ts";
 import type { AddedFlowJob } from "../flow/flow-writer.ts";
 import { warnOfBareAge } from "../retention/bare-age-warning.ts";
+import { assertLeaseOutlastsConfirmation } from "./claim/claim-recovery.ts";
 import type { HandlerHost } from "./handler/handler-host.ts";
 import { HandlerTable } from "./handler/handler-table.ts";
 import { WorkerLifecycle } from "./shutdown/worker-lifecycle.ts";
@@ -50,6 +51,7 @@ export class WorkerCore<Payloads = Record<string, unknown>, Result = unknown> im
     const { engine } = lease;
     const { ports } = engine;
     const settings = workerSettings(options, engine);
+    assertLeaseOutlastsConfirmation(engine, settings.leaseMs);
     warnOfBareAge(options, settings.logger);
     this.name = name;
     this.id = `${ports.processName}:${Math.floor(ports.random() * 36 ** 6).toString(36)}`;

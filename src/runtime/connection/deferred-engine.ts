@@ -28,6 +28,7 @@ export class DeferredEngine implements Engine {
   readonly wireVersion: string;
   readonly ports: Ports;
   readonly server: Engine["server"];
+  readonly claimTimeoutMs: number | undefined;
   readonly #load: () => Promise<Engine>;
   /** The latest attempt to load. */
   #loading: Promise<Engine>;
@@ -45,11 +46,15 @@ export class DeferredEngine implements Engine {
   #failure: { readonly cause: unknown } | undefined;
 
   /** @param load opens the engine. If it rejects, calls reject with its error. */
-  constructor(place: Pick<Engine, "kind" | "ports" | "wireVersion" | "server">, load: () => Promise<Engine>) {
+  constructor(
+    place: Pick<Engine, "kind" | "ports" | "wireVersion" | "server" | "claimTimeoutMs">,
+    load: () => Promise<Engine>,
+  ) {
     this.kind = place.kind;
     this.ports = place.ports;
     this.wireVersion = place.wireVersion;
     this.server = place.server;
+    this.claimTimeoutMs = place.claimTimeoutMs;
     this.#load = load;
     this.#loading = this.#attempt();
   }
@@ -96,10 +101,6 @@ export class DeferredEngine implements Engine {
 
   async confirmDurable(key: Bytes): Promise<void> {
     await (await this.#loaded()).confirmDurable?.(key);
-  }
-
-  get actAndConfirm(): Engine["actAndConfirm"] {
-    return this.#engine?.actAndConfirm;
   }
 
   listenForWake(key: Bytes, listener: WakeListener): WakeHandle {

@@ -258,6 +258,7 @@ export class EngineRegistry {
       kind: "valkey",
       ports: { ...ports, logger: log.forUsers },
       wireVersion: options.wireVersion ?? WIRE_VERSION,
+      claimTimeoutMs: options.durability?.claims ? options.durability.timeoutMs : undefined,
     } as const;
     const engine = new DeferredEngine({ ...place, server: serverOf(options.connection) }, () =>
       openServer({ ...options, ports: { ...ports, logger: log } }),

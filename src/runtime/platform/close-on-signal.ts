@@ -10,6 +10,8 @@ import { type Duration, durationMs } from "../../core/support/duration.ts";
 import { assertKnownOptions } from "../../core/support/option-check.ts";
 import { EchoMQError } from "../../protocol/errors.ts";
 import { quote } from "../../protocol/quote.ts";
+import { nodePorts } from "./node-ports.ts";
+import { onShutdownSignal } from "./shutdown-signals.ts";
 
 /** A worker (recognised by `isRunning`), a queue, or any object with a compatible `close`. */
 export interface Closable {
@@ -19,7 +21,7 @@ export interface Closable {
 
 /** Options of {@link closeOnSignal}. */
 export interface CloseOnSignalOptions {
-  /** How long handlers may take; default 25 s. Keep it below your platform's termination grace period. */
+  /** The total time for closing; default 25 s. Keep it below your platform's termination grace period. */
   readonly timeout?: Duration;
   /** Signals to handle. Default `SIGTERM` and `SIGINT`. */
   readonly signals?: readonly `SIG${string}`[];
@@ -27,11 +29,11 @@ export interface CloseOnSignalOptions {
   readonly onClosed?: (faults: readonly unknown[]) => void;
 }
 
-/** A repeat within this many ms is the same signal, forwarded by a launcher such as npm or `node --watch`. */
-const FORWARDED_SIGNAL_MS = 1000;
+/** Time that queues get even if the workers used the whole timeout, to send the adds of the last handlers. */
+const QUEUE_CLOSE_MS_MIN = 1000;
 
 /** Conventional exit codes: 128 plus the signal number. */
-const EXIT_CODES: Readonly<Partial<Record<NodeJS.Signals, number>>> = { SIGHUP: 129, SIGINT: 130, SIGTERM: 143 };
+const EXIT_CODES: Readonly<Partial<Record<string, number>>> = { SIGHUP: 129, SIGINT: 130, SIGTERM: 143 };
 
 /**
  * Shuts down gracefully on the first signal. Closes workers first, then queues, so running handlers can still add jobs.
@@ -46,20 +48,15 @@ export function closeOnSignal(what: Closable | readonly Closable[], options: Clo
   const { signals = ["SIGTERM", "SIGINT"], onClosed } = options;
   const timeoutMs = durationMs(options.timeout ?? WORKER_CLOSE_MS_DEFAULT, "timeout");
   const all = checked(what);
-  let firstAt: number | undefined;
-  const onSignal = (signal: NodeJS.Signals): void => {
-    if (firstAt !== undefined && performance.now() - firstAt < FORWARDED_SIGNAL_MS) return;
-    if (firstAt !== undefined) process.exit(EXIT_CODES[signal] ?? 1);
-    firstAt = performance.now();
+  let isClosing = false;
+  const stop = onShutdownSignal(signals, (signal) => {
+    if (isClosing) process.exit(EXIT_CODES[signal] ?? 1);
+    isClosing = true;
     void closeAll(all, timeoutMs).then((faults) => {
       stop();
       onClosed?.(faults);
     });
-  };
-  const stop = (): void => {
-    for (const signal of signals) process.off(signal, onSignal);
-  };
-  for (const signal of signals) process.on(signal, onSignal);
+  });
   return stop;
 }
 
@@ -75,10 +72,14 @@ function checked(what: Closable | readonly Closable[]): readonly Closable[] {
 /** Returns the close errors. */
 async function closeAll(all: readonly Closable[], timeoutMs: number): Promise<unknown[]> {
   const faults: unknown[] = [];
+  const { clock } = nodePorts();
+  const deadlineAt = clock.now() + timeoutMs;
   for (const isWorkers of [true, false]) {
+    const leftMs = Math.max(deadlineAt - clock.now(), QUEUE_CLOSE_MS_MIN);
+    const timeout = isWorkers ? timeoutMs : Math.min(timeoutMs, leftMs);
     const some = all.filter((one) => (typeof one.isRunning === "function") === isWorkers);
     // Async, so that a synchronous throw does not prevent closing the others.
-    const ends = some.map(async (one) => await one.close({ timeout: timeoutMs }));
+    const ends = some.map(async (one) => await one.close({ timeout }));
     for (const end of await Promise.allSettled(ends)) if (end.status === "rejected") faults.push(end.reason);
   }
   return faults;

@@ -11,7 +11,6 @@ import type {
   OutdatedRelease,
   Reply,
   Subscription,
-  UnconfirmedReply,
   WakeHandle,
   WakeListener,
 } from "../../core/engine/engine.ts";
@@ -24,7 +23,6 @@ import { STREAM_READS, streamReadOf } from "./blocking/stream-read.ts";
 import { commandHead } from "./call/call.ts";
 import { Dispatcher, type Route } from "./call/dispatch.ts";
 import { NativeForm, type NativeMode } from "./call/native-form.ts";
-import type { Operation } from "./call/pending-call.ts";
 import { loadClient, loadNodes } from "./client.ts";
 import type { CallerClient } from "./client-types.ts";
 import { ClusterMap } from "./cluster/cluster-map.ts";
@@ -96,7 +94,7 @@ export class ValkeyEngine implements Engine {
   readonly kind = "valkey";
   readonly ports: Ports;
   readonly wireVersion: string;
-  readonly actAndConfirm: Engine["actAndConfirm"];
+  readonly claimTimeoutMs: number | undefined;
   readonly #isReadonly: boolean;
   readonly #dispatcher: Dispatcher;
   readonly #subscriber: Subscriber;
@@ -131,11 +129,8 @@ export class ValkeyEngine implements Engine {
       logger: ports.logger,
       isCluster: route !== undefined,
     });
-    const writes = durability === undefined ? undefined : new DurableWrites(durability, ports);
-    this.#durableWrites = writes;
-    if (writes?.requirement.claims) {
-      this.actAndConfirm = (verb, keys, args) => this.#actAndConfirm(writes, { verb, keys, args });
-    }
+    this.#durableWrites = durability === undefined ? undefined : new DurableWrites(durability, ports);
+    this.claimTimeoutMs = durability?.claims ? durability.timeoutMs : undefined;
     this.#dispatcher = new Dispatcher({
       ports,
       name,
@@ -232,15 +227,6 @@ export class ValkeyEngine implements Engine {
     return new Promise((resolve, onFailed) => {
       const end = writes.unconfirmed(key, { onReply: ({ confirm }) => resolve(confirm), onFailed });
       this.#dispatcher.start({ head: commandHead("EXISTS"), args: [key] }, end);
-    });
-  }
-
-  #actAndConfirm(writes: DurableWrites, operation: Operation): Promise<UnconfirmedReply> {
-    return new Promise((onReply, onFailed) => {
-      if (this.#refusal !== undefined) return onFailed(this.#refusal);
-      if (this.#isReadonly) return onFailed(onlyReads(operation.verb));
-      const end = writes.unconfirmed(operation.keys[0] ?? "", { onReply, onFailed });
-      this.#dispatcher.start(this.#native.contentOf(operation), end);
     });
   }
 

@@ -73,8 +73,21 @@ describe("SIGTERM", () => {
     await tool.untilSays(/begins/);
     tool.signal("SIGTERM");
     await until(async () => (await (await fetch(url)).text()).includes("the worker is closing"));
+    // Repeats count only after the first second.
+    const repeat = setInterval(() => tool.signal("SIGTERM"), 200);
+    expect(await tool.ended.finally(() => clearInterval(repeat))).toEqual({ code: 130, signal: null });
+  });
+
+  it("counts once if a launcher forwards it", async () => {
+    const { queue, work } = setup("forwarded");
+    await queue.add("slow", { ms: 60_000 });
+    const tool = work("--timeout", "2s");
+    await tool.untilSays(/begins/);
+    // The system would merge two pending signals of one kind.
     tool.signal("SIGTERM");
-    expect(await tool.ended).toEqual({ code: 130, signal: null });
+    tool.signal("SIGINT");
+    await tool.ended;
+    expect(await queue.getJobCounts("pending", "active")).toEqual({ pending: 1, active: 0 });
   });
 });
 

@@ -6,8 +6,30 @@
 
 import type { Engine } from "../../../core/engine/engine.ts";
 import { bytesOf } from "../../../protocol/bytes.ts";
+import { EchoMQError } from "../../../protocol/errors.ts";
 import type { QueueKeys } from "../../command/queue-keys.ts";
 import { type TurnJob, turnJobs } from "../../command/turn-call.ts";
+import { OUTAGE_DELAY_MS_MAX } from "./outage.ts";
+
+/**
+ * Rejects a lease that could expire while its claim waits for durability. Only a recovery extends such a lease, and it
+ * starts after both TURNs in flight have timed out and the retry delay has passed.
+ *
+ * @throws EchoMQError `invalid_option`.
+ */
+export function assertLeaseOutlastsConfirmation({ claimTimeoutMs }: Engine, leaseMs: number): void {
+  if (claimTimeoutMs === undefined) return;
+  const leaseMsMin = 2 * (claimTimeoutMs + OUTAGE_DELAY_MS_MAX);
+  if (leaseMs >= leaseMsMin) return;
+  const rule = `With durability.claims and a durability.timeout of ${claimTimeoutMs} ms, lease must be at least`;
+  throw new EchoMQError(
+    "invalid_option",
+    `${rule} ${leaseMsMin} ms, not ${leaseMs}: raise lease or lower the timeout`,
+    {
+      details: { option: "lease" },
+    },
+  );
+}
 
 /** Dependencies and callbacks of a {@link ClaimRecovery}. */
 export interface ClaimRecoveryOptions {

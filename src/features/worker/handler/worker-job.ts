@@ -102,7 +102,8 @@ export class WorkerJob<Data = unknown, Name extends string = string> extends Job
   /**
    * Updates the stored data, then {@link WorkerJob.data}. Waits until the server can store it.
    *
-   * @throws EchoMQError `lease_lost` if the lease has ended; the abort reason if the handler is aborted while waiting.
+   * @throws EchoMQError `invalid_payload` if the worker's schema rejects it; `lease_lost` if the lease has ended;
+   *   the abort reason if the handler is aborted while waiting.
    */
   override async updateData(data: Data): Promise<"ok" | "gone"> {
     const write = () => this.#retrying(() => this.#verbs.updateData(this.id, data, this.token));

@@ -3,6 +3,7 @@
  */
 
 import type { Engine, EngineState } from "../../../core/engine/engine.ts";
+import { FOLDER_RETRY_MS } from "../../../core/engine/fatal-error.ts";
 import type { Ports } from "../../../core/engine/ports.ts";
 import type { EngineLease } from "../../../core/support/engine-lease.ts";
 import { within } from "../../../core/support/with-deadline.ts";
@@ -18,9 +19,6 @@ import { CloseDeadline } from "./close-deadline.ts";
  * server or a hook hangs.
  */
 export const CLOSE_FLUSH_MS_MAX = 1000;
-
-/** Delay between attempts to open a folder that another process holds. */
-const FOLDER_RETRY_MS = 250;
 
 /** Starts, pauses and closes one worker. */
 export class WorkerLifecycle {

@@ -25,7 +25,7 @@ const ADDS: ReadonlySet<string> = new Set<Verb | "XADD">([
 /** Commands that store something whose only other copy the caller deletes next. */
 const HANDOVERS: ReadonlySet<string> = new Set<Verb>(["FDELIVER", "FFAIL"]);
 
-/** Commands that claim or finish jobs. A worker sends its own through `Engine.actAndConfirm` instead. */
+/** Commands that claim or finish jobs. A worker treats an unconfirmed reply like a lost one. */
 const CLAIMS: ReadonlySet<string> = new Set<Verb>([
   "TURN",
   "OWNED",

@@ -4,7 +4,7 @@
  * Those commands still travel on the shared command socket, so they keep their order relative to other calls.
  */
 
-import type { UnconfirmedReply } from "../../../core/engine/engine.ts";
+import type { Reply } from "../../../core/engine/engine.ts";
 import type { Ports } from "../../../core/engine/ports.ts";
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { EchoMQError } from "../../../protocol/errors.ts";
@@ -13,6 +13,17 @@ import type { Client, Session } from "../client-types.ts";
 import { confirmedReplies } from "./confirmed-commands.ts";
 import { Confirmer, lostBeforeConfirmation } from "./confirmer.ts";
 import type { Durability } from "./requirement.ts";
+
+/** A reply whose writes may not be durable yet. */
+interface UnconfirmedReply {
+  readonly reply: Reply;
+  /**
+   * Resolves once the server that replied has made its writes durable.
+   *
+   * @throws EchoMQError `not_durable`, after which it may be called again; any other code if that server was lost.
+   */
+  readonly confirm: () => Promise<void>;
+}
 
 /** One {@link Confirmer} for each command session of an engine. */
 export class DurableWrites {

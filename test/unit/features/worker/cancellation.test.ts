@@ -55,6 +55,18 @@ describe("a cancelled job", () => {
     await world.closeAll();
   });
 
+  test("is told as soon as a new worker has subscribed", async () => {
+    const { world, reasons, cancel } = setup(({ signal }) => obey(signal));
+    const subscribe = world.engine.subscribe.bind(world.engine);
+    world.engine.subscribe = (...args) => world.pause(200).then(() => subscribe(...args));
+    const [id = ""] = await world.add();
+    await world.advance(100);
+    expect(await cancel(id)).toBe("marked");
+    await world.advance(200);
+    expect(reasons).toMatchObject([{ code: "cancelled", at: 200 }]);
+    await world.closeAll();
+  });
+
   test("is aborted within one lease renewal if the message is lost", async () => {
     const { world, reasons, failures, cancel } = setup(({ signal }) => obey(signal));
     world.engine.losesMessages = true;

@@ -1,0 +1,48 @@
+/** Tells a long-running class that its engine has failed permanently, for example because of a wrong password. */
+
+import { isEchoMQError } from "../../protocol/errors.ts";
+import type { Engine } from "./engine.ts";
+import type { Timer } from "./ports.ts";
+
+/** Delay between attempts to open a folder that another process holds. */
+export const FOLDER_RETRY_MS = 250;
+
+/**
+ * Calls `listener` at most once. An outage, a locked folder and a deliberate close are not fatal.
+ *
+ * @returns a function that stops watching.
+ */
+export function onFatalError(engine: Engine, listener: (error: unknown) => void): () => void {
+  let isStopped = false;
+  let isWaiting = false;
+  let retry: Timer | undefined;
+  const check = (): void => {
+    if (isStopped || isWaiting) return;
+    isWaiting = true;
+    engine.ready().then(
+      () => {
+        isWaiting = false;
+      },
+      (error: unknown) => {
+        isWaiting = false;
+        if (isStopped || isEchoMQError(error, "closed")) return;
+        if (isEchoMQError(error, "folder_in_use")) {
+          retry = engine.ports.clock.after(FOLDER_RETRY_MS, check, { background: true });
+          return;
+        }
+        stop();
+        listener(error);
+      },
+    );
+  };
+  const stopListening = engine.onState((state) => {
+    if (state === "down") check();
+  });
+  const stop = (): void => {
+    isStopped = true;
+    retry?.cancel();
+    stopListening();
+  };
+  check();
+  return stop;
+}

@@ -1,0 +1,50 @@
+/** Applies the `schemas` option to data that is written after the add, or by a handler. */
+
+import type { Engine } from "../../core/engine/engine.ts";
+import { NAME_DEFAULT } from "../../core/support/defaults.ts";
+import { textOf } from "../../protocol/bytes.ts";
+import { listOf } from "../command/command-reply.ts";
+import { QueueKeys } from "../command/queue-keys.ts";
+import type { PayloadCodec } from "../payload/payload-codec.ts";
+import { type CheckedSchemas, checkedSchemas, type StandardSchema, validated } from "../payload/schema.ts";
+
+/** A queue and its validators. */
+export interface SchemaSource {
+  readonly engine: Engine;
+  readonly queue: string;
+  readonly schemas: CheckedSchemas | undefined;
+}
+
+/**
+ * Validates new data against the schema of a stored job's name. A missing job passes, so that the write reports it.
+ *
+ * @throws EchoMQError `invalid_payload`.
+ */
+export async function assertValidUpdate(source: SchemaSource, id: string, data: unknown): Promise<void> {
+  const { engine, queue, schemas } = source;
+  if (schemas === undefined) return;
+  const [state, name] = listOf(await engine.command(["HMGET", new QueueKeys(queue).row(id), "state", "name"]));
+  if (state === null) return;
+  const schema = schemas[typeof name === "string" && name !== "" ? textOf(name) : NAME_DEFAULT];
+  if (schema !== undefined) await validated(schema, data);
+}
+
+/**
+ * Adapts a worker's schemas to data that its handlers write. They describe decoded payloads, so they check what the
+ * next run would read: a `Date` that a schema parsed from a string passes, because it is stored as a string again.
+ */
+export function schemasForWrites(
+  schemas: CheckedSchemas | undefined,
+  codec: PayloadCodec,
+  bytesMax: number,
+): CheckedSchemas | undefined {
+  if (schemas === undefined) return undefined;
+  const adapted: [string, StandardSchema][] = [];
+  for (const [name, schema] of Object.entries(schemas)) {
+    if (schema === undefined) continue;
+    const validate = async (data: unknown) =>
+      await schema["~standard"].validate(await codec.decode(await codec.encode(data, bytesMax), bytesMax));
+    adapted.push([name, { "~standard": { version: 1, vendor: "echomq", validate } }]);
+  }
+  return checkedSchemas(Object.fromEntries(adapted));
+}

@@ -1,0 +1,64 @@
+/** A fatal error that the application does not handle fails the process, in every long-running class. */
+
+import { describe, expect, it, onTestFinished, vi } from "vitest";
+import type { EngineLease } from "../../../src/core/support/engine-lease.ts";
+import { QueueEventsCore } from "../../../src/features/event/queue-events.ts";
+import { FlowPumpCore } from "../../../src/features/flow/flow-pump.ts";
+import { SchedulerCore } from "../../../src/features/scheduler/scheduler.ts";
+import { StreamConsumerCore } from "../../../src/features/stream/stream-consumer.ts";
+import { WorkerCore } from "../../../src/features/worker/worker.ts";
+import { createTestPorts } from "../../../src/integrations/testing/test-ports.ts";
+import { EchoMQError } from "../../../src/protocol/errors.ts";
+import { RemoteEngine } from "./worker/remote-engine.ts";
+
+const CLASSES = {
+  Worker: (lease: EngineLease) => new WorkerCore("q", () => {}, lease),
+  StreamConsumer: (lease: EngineLease) =>
+    new StreamConsumerCore("q", "s", () => {}, lease, { group: "g", from: "end" }),
+  QueueEvents: (lease: EngineLease) => new QueueEventsCore("q", lease),
+  Scheduler: (lease: EngineLease) => new SchedulerCore(["q"], lease),
+  FlowPump: (lease: EngineLease) => new FlowPumpCore(["q"], lease),
+};
+
+describe.each(Object.keys(CLASSES) as (keyof typeof CLASSES)[])("%s", (name) => {
+  async function duringOutage() {
+    const markFailed = vi.fn();
+    const ports = { ...createTestPorts(), markFailed };
+    const engine = new RemoteEngine(ports);
+    const service = CLASSES[name]({ engine, release: async () => {} });
+    const close = async () => void (await Promise.all([service.close(), ports.clock.advance(30_000)]));
+    onTestFinished(close);
+    await ports.clock.advance(100);
+    engine.goDown();
+    await ports.clock.advance(5000);
+    const refuse = async () => {
+      engine.refuse(new EchoMQError("permission", "the password has changed"));
+      await ports.clock.advance(5000);
+    };
+    return { service, markFailed, refuse, close };
+  }
+
+  it("fails the process after a fatal error, but not during an outage", async () => {
+    const { markFailed, refuse } = await duringOutage();
+    expect(markFailed).not.toHaveBeenCalled();
+    await refuse();
+    expect(markFailed).toHaveBeenCalledOnce();
+  });
+
+  it("leaves the exit code to an application that receives the error", async () => {
+    const { service, markFailed, refuse } = await duringOutage();
+    const listener = vi.fn();
+    if ("on" in service) (service as WorkerCore).on("error", listener);
+    else service.waitUntilReady().catch(listener);
+    await refuse();
+    expect(listener).toHaveBeenCalledWith(expect.objectContaining({ code: "permission" }));
+    expect(markFailed).not.toHaveBeenCalled();
+  });
+
+  it("ignores a fatal error after close", async () => {
+    const { markFailed, refuse, close } = await duringOutage();
+    await close();
+    await refuse();
+    expect(markFailed).not.toHaveBeenCalled();
+  });
+});

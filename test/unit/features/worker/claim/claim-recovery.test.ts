@@ -1,0 +1,27 @@
+/** Jobs that a worker finds again after a lost reply. */
+
+import { expect, it } from "vitest";
+import { broken } from "../remote-engine.ts";
+import { WorkerWorld } from "../worker-world.ts";
+
+it("does not restart a run that was aborted during an outage with the same token", async () => {
+  const world = new WorkerWorld();
+  const tokens: number[] = [];
+  world.worker(
+    async (_job, { token, signal }) => {
+      if (tokens.push(token) > 1) return;
+      await new Promise((_resolve, reject) => signal.addEventListener("abort", () => reject(signal.reason as Error)));
+    },
+    { concurrency: 2, lease: 2000, beat: 200 },
+  );
+  await world.add();
+  await world.advance(100);
+  // Lost replies start a recovery. Without a sweep, the server still lists the job as this worker's.
+  world.engine.faultOf = ({ verb }) => ({ error: broken(), when: verb === "TURN" ? "after" : "before" });
+  await world.advance(5000);
+  world.engine.faultOf = ({ verb }) => (verb === "MAINTAIN" ? { error: broken(), when: "before" } : undefined);
+  await world.advance(3000);
+  expect(world.engine.sent("OWNED").length).toBeGreaterThan(0);
+  expect(tokens).toEqual([1, 2]);
+  await world.closeAll();
+});
