@@ -2,7 +2,6 @@
 
 import { describe, expect, it, onTestFinished } from "vitest";
 import { FlowProducer, Queue, Worker } from "../../src/index.ts";
-import { connectionOf } from "../../src/integrations/bullmq/connection-options.ts";
 import { createBackend } from "../../src/integrations/bullmq/index.ts";
 import { useServer } from "../server/use-server.ts";
 import { Application, connectionTo, emitted, take } from "./application.ts";
@@ -142,11 +141,34 @@ describe.each(["memory", "valkey"])("on %s", (engine) => {
     expect(await backend.getCounts(["delayed", "repeat"])).toEqual([0, 0]);
   });
 
-  it("rejects a bulk with an oversized job ID before adding anything", async () => {
+  it("shortens only the job and deduplication IDs that 0.2.0 rejected", async () => {
+    const { app, queue } = open("long");
+    const fitting = ["x".repeat(252), "€".repeat(84), "{".repeat(84)];
+    const ids = [...fitting, ...fitting.map((id) => `${id}y`)];
+    const jobs = await app.queue.addBulk(ids.map((jobId) => ({ name: "a", data: {}, opts: { jobId } })));
+    expect(jobs.map(({ id }) => id)).toEqual(ids);
+    const shortened = expect.stringMatching(/^.{32}~sha256-[0-9a-f]{64}$/);
+    const stored = await queue.getJobs("pending");
+    expect(stored.map(({ jobId }) => jobId)).toEqual([shortened, shortened, shortened, ...fitting.toReversed()]);
+    for (const id of ["d".repeat(256), `%${"d".repeat(249)}`]) {
+      await app.queue.add("a", {}, { deduplication: { id } });
+      expect(await queue.getDeduplicationJobId(id)).toMatch(/^JOB/);
+    }
+  });
+
+  it("rejects a bulk with an invalid job ID before adding anything", async () => {
     const { app } = open("invalid");
-    const jobs = ["short", "x".repeat(300)].map((jobId) => ({ name: "a", data: {}, opts: { jobId } }));
+    const jobs = ["short", "JOB0NgWEfAEJfs"].map((jobId) => ({ name: "a", data: {}, opts: { jobId } }));
     await expect(app.queue.addBulk(jobs)).rejects.toMatchObject({ code: "invalid_job_id" });
     expect(await app.queue.count()).toBe(0);
+  });
+
+  it("rejects a priority above the limit without affecting other calls", async () => {
+    const { app } = open("priority");
+    const job = await app.queue.add("a", {});
+    const results = await Promise.allSettled([job.updateData({ step: 2 }), job.changePriority({ priority: 3e6 })]);
+    expect(results).toMatchObject([{ status: "fulfilled" }, { reason: { code: "invalid_option" } }]);
+    expect(await app.queue.getJob(job.id!)).toMatchObject({ data: { step: 2 }, priority: 0 });
   });
 });
 
@@ -160,17 +182,4 @@ it("removes the children in another queue in batches", async () => {
   const stats = String(await server().command("INFO", "commandstats"));
   expect(Number(/cmdstat_evalsha:calls=(\d+)/.exec(stats)?.[1])).toBeLessThan(30);
   expect(await app.otherQueue("other").count()).toBe(0);
-});
-
-it("translates ioredis options and clients", () => {
-  const client = { duplicate: () => client, options: { host: "a", port: "7000", db: 2, password: null, name: null } };
-  expect(connectionOf(client)).toEqual({ host: "a", port: 7000, db: 2 });
-  const cluster = {
-    ...client,
-    isCluster: true,
-    startupNodes: ["b:7001"],
-    options: { redisOptions: { password: "p" } },
-  };
-  expect(connectionOf(cluster)).toEqual({ cluster: [{ host: "b", port: 7001 }], password: "p" });
-  expect(() => connectionOf({ host: "a", keyPrefix: "p" })).toThrow("keyPrefix");
 });

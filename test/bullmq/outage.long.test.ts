@@ -1,6 +1,7 @@
-/** The backend through lost replies, a server restart and a full server. */
+/** The backend through lost replies, a paused server, a restart and a full server. */
 
-import { expect, it, onTestFinished, vi } from "vitest";
+import { EventEmitter } from "node:events";
+import { expect, it, onTestFinished } from "vitest";
 import { Queue } from "../../src/index.ts";
 import { createBackend } from "../../src/integrations/bullmq/index.ts";
 import { startFaultProxy } from "../server/fault-proxy.ts";
@@ -58,16 +59,107 @@ it("does not fail a job when the reply to its progress is lost", async () => {
   expect([fault.struck, (await app.queue.getJob("1"))?.progress]).toEqual([1, 50]);
 });
 
-it("runs every job when the reply to a finish and claim is lost", async () => {
+it("runs every job once, without a stall, when the reply to a finish and claim is lost", async () => {
   const { app, quiet, loseReply } = await open("cycle");
   await app.queue.addBulk(["a", "b", "c"].map((name) => ({ name, data: {} })));
   const fault = loseReply("CYCLE", "done");
-  const ran = new Set<string>();
-  const options = { ...NO_RETRY, lockDuration: 500, stalledInterval: 100, maxStalledCount: 100 };
-  quiet(app.worker(async ({ name }) => void ran.add(name), options));
-  await vi.waitUntil(async () => (await app.queue.getCompletedCount()) === 3, { timeout: 60_000 });
-  expect([fault.struck, ...[...ran].sort()]).toEqual([1, "a", "b", "c"]);
+  const ran: string[] = [];
+  const worker = app.worker(async ({ name }) => void ran.push(name), { ...NO_RETRY, skipStalledCheck: true });
+  await emitted(quiet(worker), "completed", 3);
+  expect([fault.struck, ...ran]).toEqual([1, "a", "b", "c"]);
+  expect(await app.queue.getJob("2")).toMatchObject({ attemptsMade: 1, stalledCounter: 0 });
 });
+
+it("neither fails nor stalls a job when the server pauses for longer than its lock", async () => {
+  const { app, quiet } = await open("pause");
+  await app.queue.add("a", {});
+  const options = { ...NO_RETRY, lockDuration: 4000, stalledInterval: 100 };
+  const worker = app.worker(async (job) => {
+    await server().command("CLIENT", "PAUSE", "6000", "ALL");
+    await Promise.all([job.updateProgress(50), app.otherQueue("other").add("b", {})]);
+  }, options);
+  await Promise.race([emitted(quiet(worker), "completed"), emitted(worker, "failed"), emitted(worker, "stalled")]);
+  expect(await app.queue.getCompleted()).toMatchObject([{ progress: 50, attemptsStarted: 1, stalledCounter: 0 }]);
+});
+
+it("gives other workers time to renew their locks after an outage", async () => {
+  const { app, quiet, loseReply } = await open("grace");
+  await app.queue.addBulk(["a", "b"].map((name) => ({ name, data: {} })));
+  const checker = quiet(app.worker(null, { skipStalledCheck: true }));
+  const own = await take(checker);
+  await own.log("loads the script");
+  const other = await take(quiet(app.worker(null, { lockDuration: 1, skipStalledCheck: true })));
+  loseReply("EDIT", "progress");
+  await own.updateProgress(1);
+  expect(await checker.getBackend().moveStalledJobsToWait()).toEqual([]);
+  const newcomer = quiet(app.worker(null, { skipStalledCheck: true }));
+  expect(await newcomer.getBackend().moveStalledJobsToWait()).toEqual([other.id]);
+});
+
+it("leaves a job to run again when its worker closes during an outage", async () => {
+  const { app, proxy, quiet } = await open("abandon");
+  await app.queue.add("a", {});
+  const outage = new EventEmitter();
+  const worker = app.worker(async (job) => {
+    const down = emitted(worker, "error");
+    const fault = proxy.inject({ does: "refuse" });
+    proxy.cut();
+    await down;
+    outage.emit("began");
+    await job.updateProgress(1).catch(async (error: unknown) => {
+      fault.lift();
+      await emitted(worker.getBackend(), "ready");
+      throw error;
+    });
+  }, NO_RETRY);
+  quiet(worker);
+  await emitted(outage, "began");
+  await worker.close();
+  expect(await app.queue.getJobCounts()).toMatchObject({ active: 1, failed: 0 });
+});
+
+it("keeps a child's result in its queue until the parent's server meets the durability setting", async () => {
+  const { app, quiet } = await open("durable");
+  await app.flows.add({ name: "root", queueName: "main", children: [{ name: "leaf", queueName: "other" }] });
+  const connection = { url: server().url, durability: { replicas: 1, timeout: 100 } };
+  const durable = app.own(new Application(createBackend({ connection }), { prefix: "durable", connection: {} }));
+  const job = await take(quiet(durable.worker(null, { skipStalledCheck: true }, "other")));
+  await job.moveToCompleted(1, "token", false);
+  const outbox = () => server().command("LLEN", "emq:{durable:other}:flow:outbox");
+  expect(await outbox()).toBe(1);
+  await app.worker(null, {}, "other").getBackend().moveStalledJobsToWait();
+  expect([await outbox(), await app.queue.getWaitingCount()]).toEqual([0, 1]);
+});
+
+it("rejects calls and closes when the server is unreachable from the start", async () => {
+  const proxy = await startFaultProxy({ port: connectionTo(server()).port });
+  onTestFinished(() => proxy.close());
+  proxy.inject({ does: "refuse" });
+  const settings = [{ enableOfflineQueue: false }, { commandTimeout: 100 }, { commandTimeout: 3_600_000 }];
+  const messages = settings.map(async (options) => {
+    const app = new Application(createBackend(), { connection: { ...connectionTo(proxy), ...options } });
+    const worker = app.worker(async () => 1);
+    for (const emitter of [app.queue, app.flows, worker] as EventEmitter[]) emitter.on("error", () => undefined);
+    const message = app.queue.add("a", {}).catch((error: Error) => error.message);
+    // Only closing ends the call with the long timeout.
+    if (options !== settings.at(-1)) await message;
+    await app.close();
+    return await message;
+  });
+  expect(await Promise.all(messages)).toEqual(settings.map(() => "Connection is closed."));
+}, 60_000);
+
+it("closes a producer while the server is unreachable", async () => {
+  const { app, proxy } = await open("producer");
+  await app.queue.add("a", {});
+  proxy.inject({ does: "refuse" });
+  const down = emitted(app.queue, "error");
+  proxy.cut();
+  await down;
+  const waiting = app.queue.add("b", {}).catch((error: Error) => error.message);
+  await app.close();
+  expect(await waiting).toBe("Connection is closed.");
+}, 60_000);
 
 it("finishes jobs and delivers their events after a restart", async () => {
   const { app, quiet } = await open("restart", { enableOfflineQueue: false });

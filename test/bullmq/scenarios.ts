@@ -248,6 +248,52 @@ const SCENARIOS: Record<string, Scenario> = {
     await job.remove();
     return [whileLocked, await contents(app.otherQueue("other"))];
   },
+
+  async "job and deduplication IDs that are too long for a key"(app) {
+    const [a, b, c] = ["a", "b", "c"].map((end) => `${"é{%".repeat(100)}${end}`) as [string, string, string];
+    const added = [
+      await app.queue.add("first", {}, { jobId: a, deduplication: { id: c } }),
+      await app.queue.add("same ID", {}, { jobId: a }),
+      await app.queue.add("same key", {}, { jobId: "short", deduplication: { id: c } }),
+      ...(await app.queue.addBulk([b, c].map((jobId) => ({ name: "bulk", data: {}, opts: { jobId } })))),
+    ];
+    const holder = await app.queue.getDeduplicationJobId(c);
+    const job = await take(app.worker());
+    await job.updateProgress(5);
+    await complete(job);
+    return [ids(added), holder, job.id, await app.queue.remove(b), await app.queue.getRanges(["waiting"], 0, -1)];
+  },
+
+  async "a flow with long job IDs"(app) {
+    const long = (end: string) => "x".repeat(300) + end;
+    const { job } = await app.flows.add({
+      ...node(long("root")),
+      children: [node(long("near")), node(long("far"), "other", { removeOnComplete: true })],
+    });
+    const before = await contents(app.queue);
+    const children = [await take(app.worker()), await take(app.worker(null, {}, "other"))];
+    for (const child of children) await complete(child);
+    const tree = await app.flows.getFlow({ id: job.id!, queueName: "main", prefix: app.queue.opts.prefix });
+    const listed = tree.children?.map((child) => child?.job.id).sort();
+    return [before, children.map(({ parentKey }) => parentKey), await job.getChildrenValues(), listed];
+  },
+
+  async "a scheduler with a long ID"(app) {
+    const id = "s".repeat(300);
+    const job = await app.queue.upsertJobScheduler(id, { pattern: "0 0 1 1 *", startDate: FUTURE, tz: "UTC" });
+    return [job.id, ids(await app.queue.getDelayed()), await app.queue.removeJobScheduler(id)];
+  },
+
+  async "listing, retrying and cleaning more jobs than one page"(app) {
+    await app.queue.addBulk(Array.from({ length: 12 }, (_, at) => node(`job${at + 10}`)));
+    const worker = app.worker();
+    for (let left = 12; left > 0; left--) await fail(await take(worker));
+    const listed = [await app.queue.getJobs(["failed"], "1" as never, "3" as never), await app.queue.getFailed(-1, -1)];
+    await app.queue.retryJobs({ timestamp: 1 });
+    const tooNew = [await app.queue.clean(HOUR, 0, "failed"), await app.queue.getFailedCount()];
+    await app.queue.retryJobs({ timestamp: FUTURE });
+    return [listed.map(ids), tooNew, (await app.queue.clean(-HOUR, 0, "wait")).sort()];
+  },
 };
 
 /** Each scenario's name, with a prefix for its queues. */

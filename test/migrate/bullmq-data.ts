@@ -34,6 +34,7 @@ export async function fill(library: typeof BullMQ, options: BullMQ.WorkerOptions
     await (await take(worker)).moveToFailed(new Error("refusé"), "token", false);
   }
   await queue.add("custom", null, { jobId: "ü{1}%" });
+  await queue.add("long", null, { jobId: "x".repeat(300) });
   await queue.add("unique", {}, { deduplication: { id: "a:{b}" } });
   await queue.add("lifo", {}, { lifo: true });
   await queue.add("low", {}, { priority: 9 });

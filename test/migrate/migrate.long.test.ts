@@ -105,8 +105,8 @@ it.each([
     ran.push(name);
     if (name === "retried") throw new Error("again");
   });
-  await emitted(worker, "completed", 8);
-  expect(ran).toEqual(["lifo", "retried", "custom", "unique", "new", "high", "raised", "low", "tick"]);
+  await emitted(worker, "completed", 9);
+  expect(ran).toEqual(["lifo", "retried", "custom", "long", "unique", "new", "high", "raised", "low", "tick"]);
   expect(await after.queue.getJobState("retried")).toBe("failed");
   expect(await after.queue.getDeduplicationJobId("a:{b}")).toBeNull();
   expect(await after.queue.getJobScheduler("hourly")).toMatchObject({ iterationCount: 2 });

@@ -39,7 +39,7 @@ function stepsOf({ json, at }: SourceJob, id: string, state: State): Steps {
 }
 
 export async function copyJobs(pair: QueuePair, state: State, jobs: readonly SourceJob[]): Promise<void> {
-  const ids = await pair.store.session.mint(jobs.length);
+  const ids = await pair.store.session.generateIds(jobs.length);
   const outcomes = await pair.store.put(jobs.map((job, at) => stepsOf(job, ids[at] ?? "", state)));
   const logs = jobs.map(async ({ key, json, logCount }, at) => {
     const [verdict, , id] = outcomes[at] ?? [];

@@ -49,7 +49,7 @@ export async function* dedupPages(
 export async function copyDedupKey(store: QueueStore, { name, holder, ttlMs }: DedupKey): Promise<void> {
   const job = await store.job(holder);
   if (ttlMs > 0) {
-    const [id = ""] = job === undefined ? await store.session.mint(1) : [job.id];
+    const [id = ""] = job === undefined ? await store.session.generateIds(1) : [job.id];
     await store.command("SET", `de:${name}`, id, "PX", ttlMs);
     await store.command("SET", `de:%of:${name}`, id + holder, "PX", ttlMs);
   } else if (job !== undefined) {

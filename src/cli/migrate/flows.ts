@@ -41,7 +41,7 @@ async function findRelative(store: QueueStore, relative: { queueKey: string; id:
   const home = store.other(queueNameOf(relative.queueKey));
   const ref = refOf(relative.id);
   const job = await home.job(ref);
-  const [id = ""] = job === undefined ? await store.session.mint(1) : [job.id];
+  const [id = ""] = job === undefined ? await store.session.generateIds(1) : [job.id];
   return { id, job, queue: home === store ? "" : bytesOf(home.name), key: `${bytesOf(home.name)}:${ref}` };
 }
 

@@ -127,9 +127,9 @@ async function run(call: MigrateCall, observer: Observer): Promise<Result> {
   return await withEngine(call, async (engine) => {
     await firstContact(engine);
     const surveys = await surveyQueues(from, sources, observer);
-    const session = new Session(borrowed(engine), (error) =>
-      call.context.host.error.write(`${printable(String(error))}\n`),
-    );
+    const session = new Session(() => borrowed(engine), {
+      report: (error) => call.context.host.error.write(`${printable(String(error))}\n`),
+    });
     try {
       return { outcome: await migrate({ ...observer, from, session, surveys }), surveys };
     } finally {

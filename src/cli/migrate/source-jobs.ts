@@ -2,7 +2,7 @@
 
 import type { JobsOptions } from "bullmq";
 import { PRIORITY_MAX } from "../../core/support/defaults.ts";
-import { aliasName } from "../../features/deduplication/dedup-name.ts";
+import { aliasOf } from "../../integrations/bullmq/names.ts";
 import { whole } from "../../integrations/bullmq/queue-store.ts";
 import { type Bytes, textOf } from "../../protocol/bytes.ts";
 import { type OnProblem, orSkip, Unreadable } from "./problems.ts";
@@ -132,7 +132,7 @@ async function readJob(source: SourceQueue, [key, score]: Entry, state: State): 
   const time = state.set === "pending" ? json.timestamp : Number(score) / (state.name === "delayed" ? DELAY_SCALE : 1);
   return {
     key,
-    ref: aliasName(json.id),
+    ref: aliasOf(json.id),
     at: Number(whole(time)),
     json,
     logCount,

@@ -8,6 +8,7 @@ import { type Bytes, bytesOf, textOf } from "../../protocol/bytes.ts";
 import { EchoMQError } from "../../protocol/errors.ts";
 import { jobError } from "./errors.ts";
 import { addStep, dedupStep, policyOf } from "./job-record.ts";
+import { fullIdOf, isShortened, rememberLongId, shortJobId } from "./long-ids.ts";
 import { jobIdOf, qualifiedNameOf, queueNameOf, refOf } from "./names.ts";
 import type { Outcome, QueueStore, Steps } from "./queue-store.ts";
 
@@ -105,9 +106,9 @@ async function write(entries: readonly Entry[], seals: boolean): Promise<void> {
 }
 
 /** Removes the obstacle to an add if possible: a generated ID that is taken, or a link to a parent that is gone. */
-async function clearWay({ store, outcome: [verdict, , id = ""], add }: Entry): Promise<boolean> {
+async function removeObstacle({ store, outcome: [verdict, , id = ""], add }: Entry): Promise<boolean> {
   if (verdict === "collision") {
-    [add[1] = ""] = await store.session.mint(1);
+    [add[1] = ""] = await store.session.generateIds(1);
     return true;
   }
   const { parent, parent_queue = "" } = (await store.job(id)) ?? {};
@@ -121,7 +122,7 @@ async function retryBlocked(entries: readonly Entry[]): Promise<boolean> {
   for (let round = 0; round < RETRIES_MAX; round++) {
     const blocked = entries.filter(({ outcome }) => outcome[0] === "collision" || outcome[0] === "other_parent");
     if (blocked.length === 0) return round > 0;
-    const cleared = await Promise.all(blocked.map(clearWay));
+    const cleared = await Promise.all(blocked.map(removeObstacle));
     if (!cleared.includes(true)) return round > 0;
     await write(
       entries.filter((entry) => cleared[blocked.indexOf(entry)] || entry.outcome[0] === "no_parent"),
@@ -150,6 +151,7 @@ async function link(entries: readonly Entry[]): Promise<void> {
 }
 
 async function writeWaves(entries: readonly Entry[]): Promise<AddResult[]> {
+  for (const { store, job, jobId } of entries) rememberLongIds(store, job, jobId);
   const spansQueues = entries.some(isRemote);
   let needsLinking = spansQueues;
   for (let wave = 0; ; wave++) {
@@ -160,11 +162,27 @@ async function writeWaves(entries: readonly Entry[]): Promise<AddResult[]> {
     if (await retryBlocked(current)) needsLinking = true;
   }
   if (needsLinking) await link(entries);
-  return entries.map((entry) =>
-    hasFailed(entry)
-      ? jobError(entry.outcome[0], { command: "addJob", parentKey: entry.job.parentKey })
-      : jobIdOf(entry.outcome[1] ?? ""),
-  );
+  const results: AddResult[] = [];
+  for (const entry of entries) {
+    const { store, outcome, job, jobId } = entry;
+    const result = hasFailed(entry)
+      ? jobError(outcome[0], { command: "addJob", parentKey: job.parentKey })
+      : addedId(store, outcome, jobId);
+    results.push(result instanceof Promise ? await result : result);
+  }
+  return results;
+}
+
+/** The BullMQ ID in the outcome of an add. After deduplication, it is that of another job. */
+function addedId(store: QueueStore, [, ref = ""]: Outcome, jobId: string | undefined): string | Promise<string> {
+  const id = jobIdOf(ref);
+  if (!isShortened(id)) return id;
+  return jobId !== undefined && shortJobId(jobId) === id ? jobId : fullIdOf(store, id);
+}
+
+function rememberLongIds(store: QueueStore, job: JobJson, jobId: string | undefined): void {
+  rememberLongId(store, jobId, { isChild: Boolean(job.parent) });
+  rememberLongId(store, job.opts.deduplication?.id);
 }
 
 /** Returns each job's BullMQ ID, or the reason why it was not added. Parents must come before their children. */
@@ -177,9 +195,10 @@ export function addAll(home: QueueStore, additions: readonly Addition[]): Promis
 export function addAlone(store: QueueStore, job: JobJson, jobId: string | undefined): Promise<string> {
   const put = ([id = ""]: string[]) => store.putOne(["job", "", ...dedupStep(job.opts), ...addStep(id, jobId, job)]);
   return store.session.run(async () => {
+    rememberLongIds(store, job, jobId);
     for (let round = 0; round < RETRIES_MAX; round++) {
       const outcome = await store.session.withIds(1, put);
-      if (outcome[0] !== "collision") return jobIdOf(outcome[1] ?? "");
+      if (outcome[0] !== "collision") return await addedId(store, outcome, jobId);
     }
     throw noFreeId();
   });

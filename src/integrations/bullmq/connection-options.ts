@@ -1,7 +1,9 @@
 /** Turns the `connection` option of a BullMQ class into an EchoMQ connection. */
 
 import { EchoMQError } from "../../protocol/errors.ts";
+import { normalizeConnection } from "../../runtime/connection/connection-forms.ts";
 import type { ConnectionInput } from "../../runtime/connection/engine-registry.ts";
+import { isFileConnection } from "../../runtime/connection/file-connection.ts";
 
 type Options = Readonly<Record<string, unknown>>;
 
@@ -9,11 +11,26 @@ interface ClientInstance {
   readonly options?: Options;
   readonly isCluster?: boolean;
   readonly startupNodes?: readonly (string | number | { host?: string; port?: number })[];
+  /** Where ioredis keeps the database after `select()`. */
+  readonly condition?: { readonly select?: unknown } | null;
+  readonly status?: string;
+  readonly isOpen?: boolean;
   disconnect(): void;
 }
 
+/** Long enough for a failover or a paused server. A call from a handler that timed out would fail its job. */
+const COMMAND_TIMEOUT_MS = 120_000;
+
+/** What each of ioredis's `maxRetriesPerRequest` stands for. */
+const RETRY_MS = 5000;
+
 export function isClientInstance(connection: unknown): connection is ClientInstance {
   return typeof (connection as { duplicate?: unknown } | undefined)?.duplicate === "function";
+}
+
+/** Whether the connection is a client that the application has not closed. */
+export function isClientOpen(connection: unknown): boolean {
+  return isClientInstance(connection) && connection.status !== "end" && connection.isOpen !== false;
 }
 
 function unsupported(what: string): EchoMQError {
@@ -42,13 +59,19 @@ function placeOf(options: Options): Options {
   return { ...pick(options, ["sentinels", "name", "sentinelUsername", "sentinelPassword"]), sentinelTls };
 }
 
+function retryTimeoutOf(retries: unknown): number | undefined {
+  return Number.isInteger(retries)
+    ? Math.min(Math.max(retries as number, 1) * RETRY_MS, COMMAND_TIMEOUT_MS)
+    : undefined;
+}
+
 function settingsOf(options: Options): Options {
   for (const name of ["keyPrefix", "Connector"]) if (options[name]) throw unsupported(`the option ${name}`);
   return {
     ...pick(options, ["username", "password", "tls", "natMap"]),
     db: Number(options["db"]) || undefined,
     connectTimeoutMs: options["connectTimeout"] || undefined,
-    commandTimeoutMs: options["commandTimeout"] || undefined,
+    commandTimeoutMs: options["commandTimeout"] || retryTimeoutOf(options["maxRetriesPerRequest"]),
     offline: options["enableOfflineQueue"] === false ? "fail" : undefined,
   };
 }
@@ -58,7 +81,7 @@ export function connectionOf(connection: unknown): ConnectionInput {
   if (typeof connection === "string") return connection;
   let options = (connection ?? {}) as Options;
   if (isClientInstance(connection)) {
-    options = connection.options ?? {};
+    options = { ...connection.options, db: connection.condition?.select ?? connection.options?.["db"] };
     if (connection.isCluster === true && connection.startupNodes !== undefined) {
       const own = { ...(options["redisOptions"] as Options), ...pick(options, ["natMap", "enableOfflineQueue"]) };
       return { ...settingsOf(own), cluster: connection.startupNodes.map(addressOf) };
@@ -66,4 +89,17 @@ export function connectionOf(connection: unknown): ConnectionInput {
     if (Object.keys(pick(options, ["url", "host", "path"])).length === 0) throw unsupported("this kind of client");
   }
   return { ...settingsOf(options), ...placeOf(options) };
+}
+
+/**
+ * Sets the default command timeout of a server connection. A worker repeats a call that fails, so a shorter timeout or
+ * failing fast would only make it send calls twice.
+ */
+export function withTimeouts(connection: ConnectionInput, { isWorker }: { isWorker: boolean }): ConnectionInput {
+  if (isClientInstance(connection) || typeof (connection as { act?: unknown }).act === "function") return connection;
+  const options = normalizeConnection(connection) as Options | string;
+  if (typeof options !== "object" || Array.isArray(options) || isFileConnection(options)) return connection;
+  if (!isWorker) return { commandTimeoutMs: COMMAND_TIMEOUT_MS, ...options };
+  const { commandTimeoutMs: _timeout, offline: _offline, ...rest } = options;
+  return { commandTimeoutMs: COMMAND_TIMEOUT_MS, ...rest };
 }

@@ -7,6 +7,7 @@ import type { JobJson, WorkerOptions } from "bullmq";
 import { type Bytes, bytesOf } from "../../protocol/bytes.ts";
 import type { HeldJobs } from "./held-jobs.ts";
 import { jobJsonOf } from "./job-record.ts";
+import { requeueLostClaims, wasFinished } from "./lost-cycle.ts";
 import { type QueueStore, recordOf, whole } from "./queue-store.ts";
 
 /** BullMQ's reply to a fetch: the job, its ID, how long a rate limit lasts, and when the next delayed job is due. */
@@ -35,10 +36,15 @@ interface Waiter {
 type ClaimedJob = [id: Bytes, ref: Bytes, payload: Bytes, name: Bytes, opts: Bytes, more: Bytes[] | ""];
 type CycleReply = [signalled: number, verdicts: string[], jobs: (Bytes | Bytes[])[], limitedMs: number, nextAt: number];
 
+/** Positions in a `done` or `fail` step. */
+export const FINISH_REF = 1;
+export const FINISH_TOKEN = 2;
+
+const CLAIMED_JOB_WIDTH = 6;
 const REQUESTS_MAX = 128;
 const REQUESTS_MIN = 8;
 const CALLS_IN_FLIGHT = 3;
-const LOCK_MS_DEFAULT = 30_000;
+export const LOCK_MS_DEFAULT = 30_000;
 
 export class CycleBatcher {
   readonly #store: QueueStore;
@@ -47,6 +53,8 @@ export class CycleBatcher {
   readonly #held: HeldJobs;
   /** Requests that were sent and have no result yet. */
   #inFlight = 0;
+  /** The requests of each call that has no result yet. */
+  readonly #calls = new Set<readonly Waiter[]>();
   /** Resolves when the jobs of the latest large reply have had their turn of the event loop. */
   #turn: Promise<void> | undefined;
 
@@ -54,6 +62,10 @@ export class CycleBatcher {
     this.#store = store;
     this.#opts = opts;
     this.#held = held;
+  }
+
+  get isFinishing(): boolean {
+    return this.#finishingRefs().length > 0;
   }
 
   send(request: CycleRequest): Promise<CycleResult> {
@@ -71,6 +83,7 @@ export class CycleBatcher {
     if (waiters.length === 0) return;
     this.#store.flush();
     this.#inFlight += waiters.length;
+    this.#calls.add(waiters);
     void this.#store.session
       .run(() => this.#cycle(waiters))
       .catch((error: unknown) => {
@@ -78,6 +91,7 @@ export class CycleBatcher {
       })
       .then(() => {
         this.#inFlight -= waiters.length;
+        this.#calls.delete(waiters);
       });
   }
 
@@ -92,6 +106,10 @@ export class CycleBatcher {
     });
     this.#turn = turn;
     return ahead;
+  }
+
+  #finishingRefs(): Bytes[] {
+    return [this.#waiters, ...this.#calls].flat().flatMap(({ request }) => request.finish?.[FINISH_REF] ?? []);
   }
 
   #argsOf(waiters: readonly Waiter[], now: number): Bytes[] {
@@ -120,25 +138,44 @@ export class CycleBatcher {
   async #cycle(waiters: readonly Waiter[]): Promise<void> {
     const { session, keys } = this.#store;
     let now = 0;
-    const [signalled, verdicts, jobs, limitedMs, nextAt] = (await session.call(() => {
+    let isResent = false;
+    const [signalled, verdicts, jobs, limitedMs, nextAt] = (await session.call(async (mayHaveRun) => {
+      if (mayHaveRun) {
+        isResent = true;
+        const tokens = new Set(waiters.map(({ request }) => request.token));
+        const known = new Set([...this.#held.ids(), ...this.#finishingRefs()]);
+        await requeueLostClaims(this.#store, { tokens, startedAt: whole(now), known });
+      }
       now = session.now();
-      return session.engine.act("CYCLE", keys, this.#argsOf(waiters, now));
+      return await session.engine.act("CYCLE", keys, this.#argsOf(waiters, now));
     })) as CycleReply;
+    const finishedEarlier = isResent ? await this.#finishedEarlier(waiters, verdicts) : undefined;
     if (waiters.length >= REQUESTS_MIN || this.#turn !== undefined) await this.#takeTurn();
-    if (signalled === 1) await this.#store.deliverSignals();
+    if (signalled === 1 || isResent) await this.#store.deliverSignals();
     const startedAt = session.now();
     let [finished, at] = [0, 0];
     for (const { request, resolve } of waiters) {
       const verdict = request.finish === undefined ? "ok" : (verdicts[finished++] ?? "");
-      if (verdict !== "ok" || request.token === undefined) resolve({ verdict, next: undefined, now });
+      if (finishedEarlier?.has(request)) resolve({ verdict: "ok", next: undefined, now });
+      else if (verdict !== "ok" || request.token === undefined) resolve({ verdict, next: undefined, now });
       else if (at === jobs.length) resolve({ verdict, next: [null, 0, limitedMs, limitedMs > 0 ? 0 : nextAt], now });
       else {
-        const job = this.#jobOf(jobs.slice(at, at + 6) as ClaimedJob, now);
+        const job = this.#jobOf(jobs.slice(at, at + CLAIMED_JOB_WIDTH) as ClaimedJob, now);
         this.#held.hold(jobs[at] as Bytes, job, request.token, startedAt);
-        at += 6;
+        at += CLAIMED_JOB_WIDTH;
         resolve({ verdict, next: [job, job.id, 0, 0], now });
       }
     }
+  }
+
+  async #finishedEarlier(waiters: readonly Waiter[], verdicts: readonly string[]): Promise<Set<CycleRequest>> {
+    const requests = waiters.map(({ request }) => request).filter(({ finish }) => finish !== undefined);
+    const checks = requests.map(
+      async ({ finish = [] }, at) => verdicts[at] !== "ok" && (await wasFinished(this.#store, finish)),
+    );
+    // The jobs that the resent call claimed must reach the worker even if this check fails.
+    const results = await Promise.all(checks).catch((): boolean[] => []);
+    return new Set(requests.filter((_, at) => results[at]));
   }
 
   #jobOf([id, alias, payload, name, opts, more]: ClaimedJob, now: number): JobJson {

@@ -3,7 +3,7 @@
 import { isOutage } from "../../core/engine/connection-errors.ts";
 import { EchoMQError, isEchoMQError } from "../../protocol/errors.ts";
 
-interface Subject {
+export interface Subject {
   readonly command: string;
   readonly jobId?: string | undefined;
   readonly parentKey?: string | undefined;
@@ -38,8 +38,10 @@ export function jobError(
 }
 
 /** BullMQ recognises an outage by this exact message, and then retries the call instead of failing the job. */
+export const CONNECTION_CLOSED = "Connection is closed.";
+
 export function connectionClosed(cause?: EchoMQError): EchoMQError {
-  return new EchoMQError(cause?.code ?? "closed", "Connection is closed.", { cause });
+  return new EchoMQError(cause?.code ?? "closed", CONNECTION_CLOSED, { cause });
 }
 
 export function translateError(error: unknown): unknown {

@@ -3,8 +3,11 @@
 import type { EntryHandle } from "../../core/engine/engine.ts";
 import { CHANGES, entryIdOf, eventsOf, lastEventIdOf, readChanges, type StreamEntry } from "./change-log.ts";
 import { LiveEvents } from "./live-events.ts";
+import { fullIdOf, isShortened } from "./long-ids.ts";
 import type { QueueStore } from "./queue-store.ts";
 import { Wakeup } from "./wakeup.ts";
+
+const ID_FIELDS = new Set(["jobId", "deduplicatedJobId", "deduplicationId"]);
 
 export class EventReader {
   /** Resolves once no later event can be missed. */
@@ -37,7 +40,7 @@ export class EventReader {
       const position = entries.at(-1)?.[0] ?? after;
       for (const fields of this.#live.take(live).flatMap(eventsOf)) entries.push([position, fields]);
       if (this.#isClosed) break;
-      if (entries.length > 0) return entries;
+      if (entries.length > 0) return await this.#withFullIds(entries);
       if (!(await this.#wakeup.wait(timeoutMs || Number.MAX_SAFE_INTEGER, () => this.#handle.arm(entryIdOf(after)))))
         break;
     }
@@ -49,6 +52,19 @@ export class EventReader {
     this.#wakeup.signal();
     this.#live.close();
     await this.#handle.close();
+  }
+
+  async #withFullIds(entries: StreamEntry[]): Promise<StreamEntry[]> {
+    const lookups: Promise<unknown>[] = [];
+    for (const [, fields] of entries) {
+      for (let at = 1; at < fields.length; at += 2) {
+        const id = fields[at] ?? "";
+        if (ID_FIELDS.has(fields[at - 1] ?? "") && isShortened(id))
+          lookups.push(fullIdOf(this.#store, id).then((full) => fields.splice(at, 1, full)));
+      }
+    }
+    await Promise.all(lookups);
+    return entries;
   }
 
   async #findStart(): Promise<string> {

@@ -1,25 +1,35 @@
-/** Repeats a task in the background. The pause starts when a run ends, so runs never pile up. */
+/** Repeats a task in the background, starting at once. */
 
-import type { Timer } from "../../core/engine/ports.ts";
+import { PeriodicService } from "../../core/support/service.ts";
 import type { Session } from "./session.ts";
 
-export class Heartbeat {
+export class Heartbeat extends PeriodicService {
   /** Resolves after the first run. */
   readonly ready: Promise<void>;
-  #timer: Timer | undefined;
-  #isStopped = false;
+  readonly #intervalMs: number;
+  readonly #task: () => Promise<unknown>;
+  #onRun = (): void => undefined;
 
-  constructor(session: Session, pauseMs: number, task: () => Promise<unknown>) {
-    const beat = async (): Promise<void> => {
-      await task().catch(session.report);
-      if (!this.#isStopped)
-        this.#timer = session.engine.ports.clock.after(pauseMs, () => void beat(), { background: true });
-    };
-    this.ready = beat();
+  constructor(session: Session, intervalMs: number, task: () => Promise<unknown>) {
+    super({ clock: session.engine.ports.clock, onError: session.report });
+    this.#intervalMs = intervalMs;
+    this.#task = task;
+    this.ready = new Promise((resolve) => {
+      this.#onRun = resolve;
+    });
+    this.start();
+    this.kick();
   }
 
-  stop(): void {
-    this.#isStopped = true;
-    this.#timer?.cancel();
+  protected firstDelayMs(): number {
+    return this.#intervalMs;
+  }
+
+  protected nextDelayMs(): number {
+    return this.#intervalMs;
+  }
+
+  protected async round(): Promise<void> {
+    await this.#task().finally(this.#onRun);
   }
 }

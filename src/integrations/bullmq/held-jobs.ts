@@ -33,6 +33,11 @@ export class HeldJobs {
     return this.#byJobId.size;
   }
 
+  /** The EchoMQ IDs of the jobs. */
+  ids(): string[] {
+    return [...this.#byJobId.values()].map(({ id }) => id);
+  }
+
   hold(id: string, json: JobJson, owner: Bytes, startedAt: number): void {
     if (this.#byJobId.size >= HELD_MAX) this.#byJobId.clear();
     const job = { name: json.name, delayMs: json.opts.delay ?? 0 };

@@ -4,8 +4,9 @@ import type { BackendFactory } from "bullmq";
 import { assertKnownOptions } from "../../core/support/option-check.ts";
 import type { ConnectionInput } from "../../runtime/connection/engine-registry.ts";
 import { connectWithRealClock } from "../../runtime/connection/real-clock.ts";
-import { EchoMQBackend } from "./backend/echomq-backend.ts";
-import { connectionOf, isClientInstance } from "./connection-options.ts";
+import { assembleBackend } from "./backend/echomq-backend.ts";
+import { warnOfOtherCopies } from "./bypass-warnings.ts";
+import { connectionOf, isClientInstance, isClientOpen, withTimeouts } from "./connection-options.ts";
 
 export interface BackendOptions {
   /** Where all queues are stored, such as `"memory:"`. By default each queue uses its own `connection` option. */
@@ -20,10 +21,22 @@ export interface BackendOptions {
  */
 export function createBackend(options: BackendOptions = {}): BackendFactory {
   assertKnownOptions(options, { owner: "createBackend", known: ["connection"] });
+  let hasCheckedCopies = false;
   return (name, opts, { blocking = false, withBlockingConnection = false } = {}) => {
     // QueueEvents duplicates a client for its backend to own. EchoMQ does not use that copy.
     if (blocking && isClientInstance(opts.connection)) opts.connection.disconnect();
-    const session = () => connectWithRealClock(options.connection ?? connectionOf(opts.connection));
-    return new EchoMQBackend({ name, opts, session, isWorker: withBlockingConnection });
+    const isWorker = withBlockingConnection;
+    const connection = withTimeouts(options.connection ?? connectionOf(opts.connection), { isWorker });
+    const backend = assembleBackend({
+      name,
+      opts,
+      isWorker,
+      failsFast: (connection as { offline?: unknown }).offline === "fail",
+      source: () => connectWithRealClock(connection),
+      mayReconnect: () => !blocking && isClientOpen(opts.connection),
+    });
+    if (!hasCheckedCopies) warnOfOtherCopies(backend.store.session.engine.ports);
+    hasCheckedCopies = true;
+    return backend;
   };
 }

@@ -1,11 +1,13 @@
 /** Translates between BullMQ's job JSON and an EchoMQ job hash. */
 
 import type { JobJson, JobsOptions } from "bullmq";
-import { ATTEMPTS_DEFAULT, BACKOFF_MS_DEFAULT } from "../../core/support/defaults.ts";
-import { aliasName, dedupName } from "../../features/deduplication/dedup-name.ts";
+import { ATTEMPTS_DEFAULT, BACKOFF_MS_DEFAULT, PRIORITY_MAX } from "../../core/support/defaults.ts";
+import { dedupName } from "../../features/deduplication/dedup-name.ts";
 import { type Bytes, bytesOf, textOf } from "../../protocol/bytes.ts";
+import { EchoMQError } from "../../protocol/errors.ts";
 import { idParts } from "../../protocol/id.ts";
-import { childKeyOf, jobIdOf } from "./names.ts";
+import { isShortened, shortDedupId } from "./long-ids.ts";
+import { aliasOf, childKeyOf, jobIdOf } from "./names.ts";
 import { type StoredJob, whole } from "./queue-store.ts";
 
 /** What is needed to add a job. */
@@ -62,6 +64,13 @@ function impliedOptions(stored: StoredOptions): Record<string, unknown> {
   return opts;
 }
 
+/** The server would reject a priority above the limit together with every other step of the same call. */
+export function priorityOf(priority: number | undefined): Bytes {
+  if (Number(priority) >= PRIORITY_MAX + 1)
+    throw new EchoMQError("invalid_option", `Priority should be between 0 and ${PRIORITY_MAX}`);
+  return whole(priority);
+}
+
 /** The `add` step. Without a `jobId`, the server numbers the job. `target` defaults to where the options put it. */
 export function addStep(id: string, jobId: string | undefined, job: NewJob, target?: string): Bytes[] {
   const { delay, priority, lifo } = job.opts;
@@ -69,11 +78,11 @@ export function addStep(id: string, jobId: string | undefined, job: NewJob, targ
   return [
     "add",
     id,
-    jobId ? aliasName(`${jobId as string | number}`) : "",
+    jobId ? aliasOf(`${jobId as string | number}`) : "",
     bytesOf(`${(job.name as string | number | undefined) ?? ""}`),
     bytesOf(job.data),
     bytesOf(JSON.stringify(storedOptions(job))),
-    whole(priority),
+    priorityOf(priority),
     whole(job.timestamp),
     whole(delay),
     target ?? (whole(delay) === "0" ? ready : "scheduled"),
@@ -87,7 +96,7 @@ export function dedupStep({ deduplication: rule }: JobsOptions): Bytes[] {
 }
 
 export function dedupNameOf(id: string | number): Bytes {
-  return dedupName(String(id));
+  return dedupName(shortDedupId(String(id)));
 }
 
 /** What a child's failure means to its parent. By default the parent keeps waiting. */
@@ -143,8 +152,9 @@ export function jobJsonOf(job: StoredJob, queue: string): JobJson {
   const claims = Number(job.attempts ?? 0);
   const stalledCounter = Number(job.stalled ?? 0);
   const isReadable = stored.bullmq !== undefined || !job.payload || parseOr(job.payload, undefined) !== undefined;
+  const id = jobIdOf(job.alias ?? job.id);
   return {
-    id: jobIdOf(job.alias ?? job.id),
+    id: isShortened(id) ? (opts.jobId ?? id) : id,
     name: textOf(job.name || (stored.bullmq === undefined ? "default" : "")),
     data: isReadable ? textOf(job.payload || "{}") : "{}",
     opts,

@@ -34,7 +34,7 @@ export class LiveEvents {
   constructor(store: QueueStore, onEvent: () => void) {
     this.#store = store;
     this.#onEvent = onEvent;
-    this.#heartbeat = new Heartbeat(store.session, LISTENERS_BEAT_MS, () => this.#listen());
+    this.#heartbeat = new Heartbeat(store.session, LISTENERS_BEAT_MS, () => store.session.call(() => this.#listen()));
     this.ready = this.#heartbeat.ready;
   }
 
@@ -48,7 +48,7 @@ export class LiveEvents {
   }
 
   close(): void {
-    this.#heartbeat.stop();
+    void this.#heartbeat.stop();
     this.#subscription?.then((subscription) => subscription.close()).catch(this.#store.session.report);
   }
 

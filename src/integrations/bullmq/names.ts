@@ -3,6 +3,7 @@
 import type { JobState } from "bullmq";
 import { aliasName, aliasText, isJobId } from "../../features/deduplication/dedup-name.ts";
 import { type Bytes, bytesOf, textOf } from "../../protocol/bytes.ts";
+import { shortJobId } from "./long-ids.ts";
 
 export const DEFAULT_PREFIX = "bull";
 
@@ -18,13 +19,18 @@ export function qualifiedNameOf(queue: string): string {
   return name.includes(":") ? name : `${DEFAULT_PREFIX}:${name}`;
 }
 
+/** Throws `invalid_job_id` for an ID that no job can have. */
+export function aliasOf(jobId: string): Bytes {
+  return aliasName(shortJobId(jobId));
+}
+
 /** A job's alias, or its EchoMQ ID if it has none. An ID that no job can have gives a reference to no job. */
 export function refOf(jobId: string | undefined): Bytes {
   const id = String(jobId);
   if (/^\d{1,16}$/.test(id)) return `%id:${id}`;
   if (isJobId(id)) return id;
   try {
-    return aliasName(id);
+    return aliasOf(id);
   } catch {
     return "-";
   }

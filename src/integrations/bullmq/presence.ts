@@ -7,8 +7,8 @@ import { type Bytes, bytesOf, textOf } from "../../protocol/bytes.ts";
 import { Heartbeat } from "./heartbeat.ts";
 import { type QueueStore, whole } from "./queue-store.ts";
 
-const BEAT_MS = 5000;
-const SILENT_MS = 3 * BEAT_MS;
+const HEARTBEAT_MS = 5000;
+const EXPIRY_MS = 3 * HEARTBEAT_MS;
 
 export class Presence {
   /** Whether an operator has paused this worker. */
@@ -25,40 +25,48 @@ export class Presence {
     this.#store = store;
     this.#id = bytesOf(`${processName}:${Math.floor(random() * 2 ** 32).toString(36)}/${clientName}`);
     this.#concurrency = concurrency;
-    this.#heartbeat = new Heartbeat(store.session, BEAT_MS, () => this.#beat());
+    this.#heartbeat = new Heartbeat(store.session, HEARTBEAT_MS, () => this.#renew());
     this.ready = this.#heartbeat.ready;
   }
 
   async close(): Promise<void> {
-    this.#heartbeat.stop();
+    void this.#heartbeat.stop();
     if (this.#concurrency === undefined) await this.#store.command("ZREM", "readers", this.#id);
     else await this.#register(0);
   }
 
   async #register(concurrency: number): Promise<void> {
-    const [verdict] = await this.#store.edit("", "worker", this.#id, "1", String(BEAT_MS), whole(concurrency), "null");
+    const [verdict] = await this.#store.edit(
+      "",
+      "worker",
+      this.#id,
+      "1",
+      String(HEARTBEAT_MS),
+      whole(concurrency),
+      "null",
+    );
     this.isPaused = verdict === "paused";
   }
 
-  async #beat(): Promise<void> {
+  async #renew(): Promise<void> {
     const { session } = this.#store;
     if (this.#concurrency !== undefined) return await this.#register(Math.min(this.#concurrency, 1_000_000));
     await Promise.all([
       this.#store.command("ZREMRANGEBYSCORE", "readers", "-inf", session.now()),
-      this.#store.command("ZADD", "readers", session.now() + SILENT_MS, this.#id),
+      this.#store.command("ZADD", "readers", session.now() + EXPIRY_MS, this.#id),
     ]);
   }
 }
 
 /** Lists workers and readers in the format of `CLIENT LIST`. EchoMQ's own workers get `workerName`. */
 export async function readClientList(store: QueueStore, workerName: string): Promise<string> {
-  const { engine } = store.session;
+  const { session } = store;
   const [readers, workers, now] = await Promise.all([
     store.command<Bytes[]>("ZRANGEBYSCORE", "readers", store.session.now(), "+inf"),
-    readWorkers({ engine, keys: new QueueKeys(store.name) }),
-    readServerNow(engine),
+    session.call(() => readWorkers({ engine: session.engine, keys: new QueueKeys(store.name) })),
+    session.call(() => readServerNow(session.engine)),
   ]);
-  const live = workers.filter(({ askedAt, beatMs }) => now - askedAt <= Math.max(SILENT_MS, 3 * beatMs)).reverse();
+  const live = workers.filter(({ askedAt, beatMs }) => now - askedAt <= Math.max(EXPIRY_MS, 3 * beatMs)).reverse();
   const lines = [...live.map(({ id }) => id), ...readers.map(textOf)].map((entry) => {
     const [id, ...name] = entry.replace(/\s/g, "_").split("/");
     return `id=${id} name=${name.join("/") || workerName}`;

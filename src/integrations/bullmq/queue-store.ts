@@ -45,7 +45,7 @@ export type StoredJob = { readonly id: string } & {
 type Replies = readonly (Outcome | Bytes)[];
 
 interface Call {
-  readonly verb: "PUT" | "EDIT";
+  readonly command: "PUT" | "EDIT";
   readonly args: Bytes[];
   readonly outcomes: Promise<Replies>;
   readonly send: () => void;
@@ -56,6 +56,7 @@ interface Call {
 export const GROUPS_MAX = 1000;
 export const CALL_BYTES_MAX = 4 * 1024 * 1024;
 const SIGNALS_MAX = 200;
+const SIBLINGS_MAX = 1000;
 
 /** Independent adds are sent in calls of this size, so that the server stores one while the next is encoded. */
 const ADDS_MAX = 25;
@@ -77,20 +78,27 @@ export class QueueStore {
   readonly base: Bytes;
   /** The declared keys of `PUT`, `EDIT` and `CYCLE`. */
   readonly keys: readonly Bytes[];
+  /** The stores of one session by queue name. Sharing them lets calls to the same queue be batched. */
+  readonly #siblings: Map<string, QueueStore>;
   #call: Call | undefined;
   #delivery: Promise<void> = Promise.resolve();
+  /** Whether the last delivery has yet to start, and so will see every signal that exists now. */
+  #isDeliveryQueued = false;
 
-  constructor(session: Session, name: string) {
+  constructor(session: Session, name: string, siblings = new Map<string, QueueStore>()) {
     assertQueueName(name);
     this.session = session;
     this.name = name;
+    this.#siblings = siblings.set(name, this);
     this.base = baseKey(bytesOf(name));
     this.keys = [this.base, `${this.base}pending`];
   }
 
   /** The store of another EchoMQ queue on the same connection. */
   other(name: string): QueueStore {
-    return name === this.name || name === "" ? this : new QueueStore(this.session, name);
+    if (name === this.name || name === "") return this;
+    if (this.#siblings.size >= SIBLINGS_MAX) this.#siblings.clear();
+    return this.#siblings.get(name) ?? new QueueStore(this.session, name, this.#siblings);
   }
 
   /** Runs a plain command on one of the queue's keys. */
@@ -114,7 +122,7 @@ export class QueueStore {
 
   /** Runs one group that need not share a call with any other. */
   putOne(steps: Steps): Promise<Outcome> {
-    if (this.#call?.verb !== "PUT") this.session.names.note(this.name);
+    if (this.#call?.command !== "PUT") this.session.names.note(this.name);
     return this.#enqueue("PUT", steps, ADDS_MAX);
   }
 
@@ -137,38 +145,46 @@ export class QueueStore {
 
   /** Delivers the outbox to parents in other queues. After an error the signals stay for the next stalled check. */
   deliverSignals(): Promise<void> {
+    if (this.#isDeliveryQueued) return this.#delivery;
+    this.#isDeliveryQueued = true;
     this.#delivery = this.#delivery.then(() => this.#deliver()).catch(this.session.report);
     return this.#delivery;
   }
 
   async #deliver(): Promise<void> {
+    const { session } = this;
+    this.#isDeliveryQueued = false;
     for (;;) {
       const entries = await this.command<Bytes[]>("LRANGE", "flow:outbox", 0, SIGNALS_MAX - 1);
-      const stores = new Map<Bytes, QueueStore>();
+      const stores = new Set<QueueStore>();
       const cleared = { done: [] as Bytes[], bad: [] as Bytes[] };
       const deliveries = entries.map(async (entry) => {
         const signal = outboxEntry(entry);
         cleared[signal === undefined ? "bad" : "done"].push(entry);
         if (signal === undefined) return;
-        const store = stores.get(signal.queue) ?? new QueueStore(this.session, textOf(signal.queue));
-        stores.set(signal.queue, store);
+        const store = this.other(textOf(signal.queue));
+        stores.add(store);
         const isRemoval = signal.kind === "ended" && signal.policy === "id" && signal.error === "removed";
         const news =
           signal.kind === "done" ? ["done", signal.result] : [isRemoval ? "removed" : "failed", signal.error];
         await store.edit(signal.parent, "signal", signal.child, ...news);
       });
       await Promise.all(deliveries);
+      // The outbox has the only copy until the parents' servers meet `durability`. Without replicas, it keeps it.
+      await Promise.all([...stores].map(async ({ base }) => await session.engine.confirmDurable?.(`${base}meta`)));
       for (const [mode, signals] of Object.entries(cleared)) {
         if (signals.length > 0)
-          await this.session.engine.act("FCLEAR", [`${this.base}flow:outbox`, this.base], [mode, ...signals]);
+          await session.call(() =>
+            session.engine.act("FCLEAR", [`${this.base}flow:outbox`, this.base], [mode, ...signals]),
+          );
       }
       if (entries.length < SIGNALS_MAX) return;
     }
   }
 
-  #enqueue(verb: Call["verb"], steps: Steps, groupsMax = GROUPS_MAX): Promise<Outcome> {
-    if (this.#call?.verb !== verb) this.flush();
-    this.#call ??= this.#open(verb);
+  #enqueue(command: Call["command"], steps: Steps, groupsMax = GROUPS_MAX): Promise<Outcome> {
+    if (this.#call?.command !== command) this.flush();
+    this.#call ??= this.#open(command);
     const call = this.#call;
     const index = call.groups++;
     for (const arg of steps) {
@@ -182,22 +198,25 @@ export class QueueStore {
     });
   }
 
-  #open(verb: Call["verb"]): Call {
+  #open(command: Call["command"]): Call {
     const args = [whole(this.session.now())];
     let send = (): void => undefined;
     const outcomes = this.session.run(
       () =>
         new Promise<Replies>((resolve) => {
-          send = () => resolve(this.#send(verb, args));
+          send = () => resolve(this.#send(command, args));
         }),
     );
     this.session.defer(() => this.flush());
-    return { verb, args, outcomes, send, groups: 0, bytes: 0 };
+    return { command, args, outcomes, send, groups: 0, bytes: 0 };
   }
 
-  async #send(verb: Call["verb"], args: readonly Bytes[]): Promise<Replies> {
+  async #send(command: Call["command"], args: readonly Bytes[]): Promise<Replies> {
     const { session, keys } = this;
-    const [signalled, outcomes] = (await session.call(() => session.engine.act(verb, keys, args))) as [number, Replies];
+    const [signalled, outcomes] = (await session.call(() => session.engine.act(command, keys, args))) as [
+      number,
+      Replies,
+    ];
     if (signalled === 1) await this.deliverSignals();
     return outcomes;
   }

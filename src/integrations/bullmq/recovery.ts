@@ -1,8 +1,9 @@
 /** The work of a worker's stalled check: expired leases, and schedulers that no BullMQ worker advanced. */
 
-import type { JobScheduler, RepeatOptions } from "bullmq";
+import type { JobScheduler, RepeatOptions, WorkerOptions } from "bullmq";
 import { readServerNow } from "../../features/command/server-clock.ts";
 import { type Bytes, textOf } from "../../protocol/bytes.ts";
+import { LOCK_MS_DEFAULT } from "./cycle-batcher.ts";
 import type { HeldJobs } from "./held-jobs.ts";
 import { jobJsonOf } from "./job-record.ts";
 import { refOf } from "./names.ts";
@@ -35,11 +36,21 @@ async function requeue(store: QueueStore, job: StoredJob, maxStalledCount: numbe
 }
 
 /** Requeues jobs whose lease has expired, and returns their BullMQ IDs. */
-export async function requeueStalled(store: QueueStore, maxStalledCount: number, held: HeldJobs): Promise<string[]> {
-  const now = await store.session.run(() => readServerNow(store.session.engine));
+export async function requeueStalled(
+  store: QueueStore,
+  opts: Partial<WorkerOptions>,
+  held: HeldJobs,
+): Promise<string[]> {
+  const { maxStalledCount = 1, lockDuration = LOCK_MS_DEFAULT } = opts;
+  const { session } = store;
+  const now = await session.call(() => readServerNow(session.engine));
+  // No worker could renew its locks while the server was unavailable, so they all get time to do that first.
+  const isRecovering = () =>
+    session.engine.ports.clock.now() - session.sender.troubleAt < Math.min(lockDuration, LOCK_MS_DEFAULT);
   const stalled: string[] = [];
   for (;;) {
     const ids = await store.command<Bytes[]>("ZRANGEBYSCORE", "active", "-inf", now, "LIMIT", 0, GROUPS_MAX);
+    if (isRecovering()) return stalled;
     // Each job goes to the front, so the oldest has to go last.
     const jobs = await store.jobs(ids.reverse());
     const moved = (await Promise.all(jobs.map((job) => requeue(store, job, maxStalledCount, held)))).flat();

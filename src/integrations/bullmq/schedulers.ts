@@ -9,6 +9,7 @@ import { EchoMQError } from "../../protocol/errors.ts";
 import { quote } from "../../protocol/quote.ts";
 import { jobError } from "./errors.ts";
 import { addStep, jobJsonOf, parseOr } from "./job-record.ts";
+import { rememberLongId } from "./long-ids.ts";
 import { refOf } from "./names.ts";
 import { type QueueStore, type StoredJob, whole } from "./queue-store.ts";
 
@@ -61,12 +62,13 @@ async function stepsFor(store: QueueStore, id: string, stored: Bytes, record: Sc
   const jobId = schedulerJobId(id, next);
   const opts = { ...jobOpts, jobId, delay: Math.max(0, next - now) };
   const job = { name: fields["name"] ?? "", data: fields["data"] ?? "{}", opts, timestamp: now, repeatJobKey: id };
-  const [minted = ""] = await store.session.mint(1);
+  rememberLongId(store, jobId);
+  const [newId = ""] = await store.session.generateIds(1);
   return {
     jobId,
     delay: opts.delay,
     swap: ["series", bytesOf(id), stored, bytesOf(JSON.stringify(record)), whole(next)],
-    add: addStep(minted, jobId, job),
+    add: addStep(newId, jobId, job),
   };
 }
 
@@ -87,7 +89,7 @@ async function freeSlot(
 }
 
 /** Repeats `attempt` while it returns `undefined` because another client changed the scheduler first. */
-function untilSettled<Result>(
+function retryConflicts<Result>(
   store: QueueStore,
   id: string,
   attempt: () => Promise<Result | undefined>,
@@ -110,7 +112,7 @@ export function upsertScheduler(
   const { id, jobOpts } = change;
   const now = store.session.now();
   const every = Number(given["every"] ?? 0);
-  return untilSettled(store, id, async (): Promise<[string, number] | undefined> => {
+  return retryConflicts(store, id, async (): Promise<[string, number] | undefined> => {
     const [old, stored] = await readScheduler(store, id);
     const oldJob = old && (await store.job(refOf(schedulerJobId(id, old.next))));
     const replaced = oldJob?.state === "scheduled" || oldJob?.state === "pending" ? oldJob : undefined;
@@ -137,7 +139,7 @@ export function advanceScheduler(
 ): Promise<string | null> {
   const { id, jobOpts } = change;
   const now = store.session.now();
-  return untilSettled(store, id, async () => {
+  return retryConflicts(store, id, async () => {
     const [old, stored] = await readScheduler(store, id);
     if (old === undefined || producerId !== schedulerJobId(id, old.next)) return null;
     const next = old.fields["every"] === undefined ? change.next : nextInterval(old.fields, old.next, now);
@@ -152,7 +154,7 @@ export function advanceScheduler(
 
 /** Removes a scheduler, and its next job if that is delayed. Returns whether the scheduler existed. */
 export function removeScheduler(store: QueueStore, id: string): Promise<boolean> {
-  return untilSettled(store, id, async () => {
+  return retryConflicts(store, id, async () => {
     const [old, stored] = await readScheduler(store, id);
     if (old === undefined) return false;
     const swap = ["series", bytesOf(id), stored, "", "0"];

@@ -1,47 +1,67 @@
 /** One BullMQ object's share of an engine. */
 
-import { isCut, isOutage, isUncertain } from "../../core/engine/connection-errors.ts";
 import type { Engine } from "../../core/engine/engine.ts";
-import type { Clock } from "../../core/engine/ports.ts";
+import type { Clock, Timer } from "../../core/engine/ports.ts";
 import type { EngineLease } from "../../core/support/engine-lease.ts";
 import { NamedQueues } from "../../features/command/queue-names.ts";
 import { type MintSource, mintAll, openMint } from "../../features/id/id-source.ts";
-import { isEchoMQError } from "../../protocol/errors.ts";
 import { nodePorts } from "../../runtime/platform/node-ports.ts";
+import { CallSender, FIRST_CONNECTION_MS, type SenderOptions } from "./call-sender.ts";
 import { connectionClosed, translateError } from "./errors.ts";
 
-/**
- * Which failed calls are sent again. `cut`: those whose connection broke, as ioredis does. `unsent`: also those that
- * never ran, for as long as an outage lasts, as with `maxRetriesPerRequest: null`.
- */
-type Resending = "none" | "cut" | "unsent";
-
-const CUTS_MAX = 3;
-const OUTAGE_PAUSE_MS = 100;
-
-export class Session {
-  readonly engine: Engine;
-  readonly names: NamedQueues;
+export interface SessionOptions extends SenderOptions {
   /** Receives the errors of work that no caller awaits. */
   readonly report: (error: unknown) => void;
-  readonly #lease: EngineLease;
+  /** Whether calls after `close` may connect again. Jobs outlive their `Queue` while a shared client is open. */
+  readonly mayReconnect?: (() => boolean) | undefined;
+}
+
+/** Everything that belongs to one engine lease. */
+interface Connection {
+  readonly lease: EngineLease;
+  readonly sender: CallSender;
+  readonly names: NamedQueues;
+  ids?: MintSource;
+  isReleased?: boolean;
+}
+
+/** How long a connection that was opened after `close` waits for the next call. */
+const LINGER_MS = 100;
+
+export class Session {
+  readonly report: (error: unknown) => void;
+  readonly #open: () => EngineLease;
+  readonly #mayReconnect: (() => boolean) | undefined;
+  readonly #failsFast: boolean | undefined;
   readonly #clock: Clock;
-  readonly #resending: () => Resending;
   /** The last unfinished work of each key of {@link Session.inOrder}. */
   readonly #lastOf = new Map<string, Promise<unknown>>();
+  #connection: Connection;
   #running = 0;
   #onIdle: (() => void) | undefined;
-  #mint: MintSource | undefined;
-  #minting: Promise<unknown> | undefined;
+  #generating: Promise<unknown> | undefined;
+  #linger: Timer | undefined;
   #isClosed = false;
 
-  constructor(lease: EngineLease, report: (error: unknown) => void, resending: () => Resending = () => "none") {
-    this.#lease = lease;
-    this.#resending = resending;
-    this.#clock = (lease.engine.kind === "embedded" ? lease.engine.ports : nodePorts()).clock;
-    this.engine = lease.engine;
-    this.names = new NamedQueues(lease.engine);
+  constructor(open: () => EngineLease, { report, outageWait, failsFast, mayReconnect }: SessionOptions) {
     this.report = report;
+    this.#open = open;
+    this.#mayReconnect = mayReconnect;
+    this.#failsFast = failsFast;
+    this.#connection = connectionOver(open(), { outageWait, failsFast });
+    this.#clock = (this.engine.kind === "embedded" ? this.engine.ports : nodePorts()).clock;
+  }
+
+  get engine(): Engine {
+    return this.#connection.lease.engine;
+  }
+
+  get names(): NamedQueues {
+    return this.#connection.names;
+  }
+
+  get sender(): CallSender {
+    return this.#connection.sender;
   }
 
   get isClosed(): boolean {
@@ -61,7 +81,7 @@ export class Session {
 
   /** Runs work that `close` waits for. */
   async run<Result>(work: () => Promise<Result>): Promise<Result> {
-    if (this.#isClosed) throw connectionClosed();
+    if (this.#isClosed) this.#reconnect();
     this.#running++;
     try {
       return await work();
@@ -84,56 +104,78 @@ export class Session {
   }
 
   /** Runs one engine call like {@link Session.run}, and sends it again after a connection failure. */
-  call<Result>(send: () => Promise<Result>): Promise<Result> {
-    return this.run(async () => {
-      for (let cuts = 0; ; ) {
-        try {
-          return await send();
-        } catch (error) {
-          const resending = this.#isClosed ? "none" : this.#resending();
-          if (resending === "unsent" && isOutage(error) && !isUncertain(error)) {
-            await new Promise<void>((resolve) => this.engine.ports.clock.after(OUTAGE_PAUSE_MS, resolve));
-          } else if (resending === "none" || !isEchoMQError(error) || !isCut(error) || ++cuts > CUTS_MAX) throw error;
-        }
-      }
-    });
+  call<Result>(send: (mayHaveRun: boolean) => Promise<Result>): Promise<Result> {
+    return this.run(() => this.sender.call(send));
   }
 
-  mint(count: number): Promise<string[]> {
-    return mintAll(this.#idSource(), count);
+  generateIds(count: number): Promise<string[]> {
+    return this.call(() => mintAll(this.#idSource(), count));
   }
 
   /** Calls `use` with new job IDs, at once if possible. Callers are served in order, so jobs are added in order. */
   withIds<Result>(count: number, use: (ids: string[]) => Promise<Result>): Promise<Result> {
-    const id = count === 1 && this.#minting === undefined ? this.#idSource().tryMint("JOB") : undefined;
+    const isNext = count === 1 && this.#generating === undefined && !this.sender.mustWait;
+    const id = isNext ? this.#idSource().tryMint("JOB") : undefined;
     if (id !== undefined) return use([id]);
     // If the IDs ahead time out, so do these. Otherwise each waiting add would take another timeout.
-    const minting = this.#minting?.then(() => this.mint(count)) ?? this.mint(count);
+    const generating = this.#generating?.then(() => this.generateIds(count)) ?? this.generateIds(count);
     const leave = () => {
-      if (this.#minting === minting) this.#minting = undefined;
+      if (this.#generating === generating) this.#generating = undefined;
     };
-    this.#minting = minting;
-    minting.then(leave, leave);
-    return minting.then(use);
-  }
-
-  #idSource(): MintSource {
-    this.#mint ??= openMint(this.engine, undefined, this.report);
-    return this.#mint;
+    this.#generating = generating;
+    generating.then(leave, leave);
+    return generating.then(use);
   }
 
   async close(force: boolean): Promise<void> {
-    const mustWait = () => this.#running > 0 && !force && this.engine.state !== "down";
-    while (mustWait()) {
-      let stop = (): void => undefined;
-      await new Promise<void>((resolve) => {
-        this.#onIdle = resolve;
-        stop = this.engine.onState(() => resolve());
-      });
-      stop();
-    }
+    let isUnreachable = false;
+    const mustWait = () => this.#running > 0 && !force && !isUnreachable && this.engine.state !== "down";
+    while (mustWait()) isUnreachable = await this.#nextChange();
     this.#isClosed = true;
-    await this.#mint?.release();
-    await this.#lease.release();
+    await release(this.#connection);
   }
+
+  /** Waits until the work is done or the engine's state changes. Resolves to true if it did not connect in time. */
+  async #nextChange(): Promise<boolean> {
+    const { engine } = this;
+    let stop = (): void => undefined;
+    let timer: Timer | undefined;
+    const hasTimedOut = await new Promise<boolean>((resolve) => {
+      this.#onIdle = () => resolve(false);
+      stop = engine.onState(() => resolve(false));
+      if (engine.kind !== "embedded" && engine.state === "connecting")
+        timer = engine.ports.clock.after(FIRST_CONNECTION_MS, () => resolve(true));
+    });
+    stop();
+    timer?.cancel();
+    return hasTimedOut;
+  }
+
+  #idSource(): MintSource {
+    this.#connection.ids ??= openMint(this.engine, undefined, this.report);
+    return this.#connection.ids;
+  }
+
+  /** Nothing will close this connection, so it closes itself once it is idle. */
+  #reconnect(): void {
+    if (this.#mayReconnect?.() !== true) throw connectionClosed();
+    this.#linger?.cancel();
+    if (this.#connection.isReleased !== true) return;
+    const connection = connectionOver(this.#open(), { failsFast: this.#failsFast });
+    this.#connection = connection;
+    this.#onIdle = () => {
+      this.#linger = this.engine.ports.clock.after(LINGER_MS, () => void release(connection).catch(this.report));
+    };
+  }
+}
+
+function connectionOver(lease: EngineLease, options: SenderOptions): Connection {
+  return { lease, sender: new CallSender(lease.engine, options), names: new NamedQueues(lease.engine) };
+}
+
+async function release(connection: Connection): Promise<void> {
+  connection.isReleased = true;
+  connection.sender.stop();
+  await connection.ids?.release();
+  await connection.lease.release();
 }

@@ -1,9 +1,19 @@
 /** Counts and lists the jobs of a BullMQ state, which is a score range of one of the queue's sorted sets. */
 
 import type { Bytes } from "../../protocol/bytes.ts";
-import { GROUPS_MAX, type QueueStore, type StoredJob } from "./queue-store.ts";
+import type { QueueStore, StoredJob } from "./queue-store.ts";
 
 type Range = readonly [key: string, min: string, max: string];
+
+/** A sweep starts small, so that it is cheap if it finds nothing to do. No page keeps the server busy for long. */
+const PAGE_MIN = 8;
+const PAGE_MAX = 250;
+
+export interface SweepOptions {
+  readonly limit?: number | undefined;
+  /** Ends a sweep of finished jobs at the first that finished later. */
+  readonly finishedBy?: number;
+}
 
 const RANGES = new Map<string, Range>([
   ["wait", ["pending", "-inf", "(0.5"]],
@@ -37,6 +47,12 @@ export async function listState(
   const size = start < 0 || end < -1 ? await countState(store, type) : 0;
   const first = start < 0 ? Math.max(0, size + start) : start;
   const count = end === -1 ? -1 : Math.max(0, (end < 0 ? size + end : end) - first + 1);
+  if (count === 0) return [];
+  // Older servers walk to an offset by score, but not to a rank.
+  if (min === "-inf" && max === "+inf") {
+    const ranks = [first, count < 0 ? -1 : first + count - 1, ...(asc ? [] : ["REV"])];
+    return await store.jobs(await store.command<Bytes[]>("ZRANGE", key, ...ranks));
+  }
   const bounds = asc ? [min, max, "BYSCORE"] : [max, min, "BYSCORE", "REV"];
   return await store.jobs(await store.command<Bytes[]>("ZRANGE", key, ...bounds, "LIMIT", first, count));
 }
@@ -49,14 +65,16 @@ export async function sweepState(
   store: QueueStore,
   type: string,
   visit: (job: StoredJob) => Promise<boolean>,
-  limit = Number.POSITIVE_INFINITY,
+  { limit = Number.POSITIVE_INFINITY, finishedBy = Number.POSITIVE_INFINITY }: SweepOptions = {},
 ): Promise<void> {
   let unseen = await countState(store, type);
   let [kept, left] = [0, 0];
-  while (unseen > 0 && left < limit) {
-    const size = Math.min(unseen, GROUPS_MAX, limit - left);
-    const jobs = await listState(store, type, kept, kept + size - 1, true);
+  for (let pageSize = PAGE_MIN; unseen > 0 && left < limit; pageSize = Math.min(pageSize * 4, PAGE_MAX)) {
+    const size = Math.min(unseen, pageSize, limit - left);
+    const page = await listState(store, type, kept, kept + size - 1, true);
+    const jobs = page.filter((job) => !(Number(job.finished_at) > finishedBy));
     const gone = (await Promise.all(jobs.map(visit))).filter(Boolean).length;
+    if (jobs.length < page.length) return;
     unseen -= size;
     kept += jobs.length - gone;
     left += gone;

@@ -3,9 +3,8 @@
 import { assertWhole } from "../../../core/support/option-check.ts";
 import { Jobs } from "../../../features/command/job-commands.ts";
 import { type Bytes, bytesOf, textOf } from "../../../protocol/bytes.ts";
-import { recordOf, whole } from "../queue-store.ts";
+import { type QueueStore, recordOf, whole } from "../queue-store.ts";
 import { countState } from "../state-ranges.ts";
-import { ConnectionBackend } from "./connection-backend.ts";
 
 /** BullMQ's `paused`, `concurrency`, `max` and `duration` are EchoMQ's own settings. */
 const fieldOf = (name: string): Bytes => (name === "opts.maxLenEvents" ? "changes_max" : bytesOf(name));
@@ -13,7 +12,13 @@ const fieldOf = (name: string): Bytes => (name === "opts.maxLenEvents" ? "change
 const INTERNAL = new Set(["serial", "order", "migration", "changes_left", "changes_since"]);
 const LIMITS = new Set(["concurrency", "max", "duration"]);
 
-export class SettingsBackend extends ConnectionBackend {
+export class SettingsMethods {
+  readonly #store: QueueStore;
+
+  constructor(store: QueueStore) {
+    this.#store = store;
+  }
+
   async setQueueMeta(values: Record<string, string | number>): Promise<number> {
     const pairs = Object.entries(values).flatMap(([name, value]) => [
       fieldOf(name),
@@ -27,16 +32,16 @@ export class SettingsBackend extends ConnectionBackend {
     ] as const) {
       if (name in values) assertWhole(Math.floor(Number(values[name])), name, { min: 1, max });
     }
-    return await this.store.command<number>("HSET", "meta", ...pairs);
+    return await this.#store.command<number>("HSET", "meta", ...pairs);
   }
 
   async removeQueueMetaFields(fields: string[]): Promise<number> {
-    if (fields.includes("max")) await this.store.command("ZREM", "rest", "");
-    return await this.store.command<number>("HDEL", "meta", ...fields.map(fieldOf));
+    if (fields.includes("max")) await this.#store.command("ZREM", "rest", "");
+    return await this.#store.command<number>("HDEL", "meta", ...fields.map(fieldOf));
   }
 
   async getQueueMetaFields(fields: string[]): Promise<(string | null)[]> {
-    const values = await this.store.command<(Bytes | null)[]>("HMGET", "meta", ...fields.map(fieldOf));
+    const values = await this.#store.command<(Bytes | null)[]>("HMGET", "meta", ...fields.map(fieldOf));
     return values.map((value) => value && textOf(value));
   }
 
@@ -49,39 +54,38 @@ export class SettingsBackend extends ConnectionBackend {
   }
 
   async getQueueMeta(): Promise<Record<string, string>> {
-    const pairs = await this.store.command<Bytes[]>("HGETALL", "meta");
+    const pairs = await this.#store.command<Bytes[]>("HGETALL", "meta");
     const fields = Object.entries(recordOf(pairs.map(textOf))).filter(([name]) => !INTERNAL.has(name));
     const { changes_max, ...meta } = Object.fromEntries(fields);
     return changes_max === undefined ? meta : { ...meta, "opts.maxLenEvents": changes_max };
   }
 
   async pause(pause: boolean): Promise<void> {
-    const { session, name } = this.store;
-    const jobs = new Jobs(session.engine);
-    this.store.flush();
+    const { session, name } = this.#store;
+    this.#store.flush();
     await Promise.all([
-      session.call(() => (pause ? jobs.pause(name) : jobs.resume(name))),
-      this.store.edit("", "emit", pause ? "paused" : "resumed", ""),
+      session.call(() => new Jobs(session.engine)[pause ? "pause" : "resume"](name)),
+      this.#store.edit("", "emit", pause ? "paused" : "resumed", ""),
     ]);
   }
 
   async isMaxed(): Promise<boolean> {
     const [limit, active] = await Promise.all([
       this.getQueueMetaField("concurrency"),
-      countState(this.store, "active"),
+      countState(this.#store, "active"),
     ]);
     return limit !== null && active >= Number(limit);
   }
 
   async setRateLimit(expireTimeMs: number): Promise<void> {
-    await this.store.command("SET", "limiter", Number.MAX_SAFE_INTEGER, "PX", Math.ceil(expireTimeMs));
+    await this.#store.command("SET", "limiter", Number.MAX_SAFE_INTEGER, "PX", Math.ceil(expireTimeMs));
   }
 
   async removeRateLimitKey(): Promise<number> {
     const [removed] = await Promise.all([
-      this.store.command<number>("DEL", "limiter"),
-      this.store.command("HDEL", "rate", "a", "l", "p"),
-      this.store.command("ZREM", "rest", ""),
+      this.#store.command<number>("DEL", "limiter"),
+      this.#store.command("HDEL", "rate", "a", "l", "p"),
+      this.#store.command("ZREM", "rest", ""),
     ]);
     return removed;
   }
@@ -89,8 +93,8 @@ export class SettingsBackend extends ConnectionBackend {
   async getRateLimitTtl(maxJobs?: number): Promise<number> {
     const [global, used, ttl] = await Promise.all([
       this.getQueueMetaField("max"),
-      this.store.command("GET", "limiter"),
-      this.store.command<number>("PTTL", "limiter"),
+      this.#store.command("GET", "limiter"),
+      this.#store.command<number>("PTTL", "limiter"),
     ]);
     const max = maxJobs || Number(global);
     if (max === 0) return ttl;

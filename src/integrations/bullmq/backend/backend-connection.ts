@@ -1,7 +1,4 @@
-/**
- * The backend's identity, lifecycle, blocking waits and events. `IQueueBackend` is one flat interface, so each file in
- * this folder adds one group of its methods to the class before it.
- */
+/** The backend's identity, lifecycle, blocking waits and events, and the parts that its other methods share. */
 
 import { EventEmitter } from "node:events";
 import type { KeysMap, StreamReadRaw, WorkerOptions } from "bullmq";
@@ -10,6 +7,7 @@ import type { EngineLease } from "../../../core/support/engine-lease.ts";
 import { bytesOf } from "../../../protocol/bytes.ts";
 import { EchoMQError } from "../../../protocol/errors.ts";
 import { assertQueueName } from "../../../protocol/key.ts";
+import { KeyNames } from "../bypass-warnings.ts";
 import { CHANGES, lastEventIdOf, trimChanges } from "../change-log.ts";
 import { CycleBatcher } from "../cycle-batcher.ts";
 import { connectionClosed, translateError } from "../errors.ts";
@@ -24,72 +22,62 @@ import { Wakeup } from "../wakeup.ts";
 export interface BackendSetup {
   readonly name: string;
   readonly opts: Partial<WorkerOptions>;
-  /** Opens the connection. A backend from `forQueue` borrows a session instead. */
-  readonly session: Session | (() => EngineLease);
+  /** Opens the connection. A backend from `forQueue` shares that of another store instead. */
+  readonly source: QueueStore | (() => EngineLease);
+  readonly mayReconnect?: (() => boolean) | undefined;
+  readonly failsFast?: boolean;
   readonly isWorker?: boolean;
 }
 
-const KEY_NAMES = [
-  "",
-  "active",
-  "wait",
-  "waiting-children",
-  "delayed",
-  "prioritized",
-  "completed",
-  "failed",
-  "repeat",
-  "limiter",
-  "meta",
-  "events",
-  "de",
-];
+/** How long a closing worker that still has jobs waits for a lost connection. */
+const CLOSING_WAIT_MS = 5000;
 
-export class ConnectionBackend extends EventEmitter {
+export class BackendConnection extends EventEmitter {
   readonly minimumBlockTimeout = 0.001;
   readonly qualifiedName: string;
-  /** The names by which BullMQ refers to things. They are not keys on the server. */
+  readonly keyNames: KeyNames;
   readonly keys: KeysMap;
   closing: Promise<void> | undefined;
-  protected readonly name: string;
-  protected readonly prefix: string;
-  protected readonly opts: Partial<WorkerOptions>;
-  protected readonly store: QueueStore;
-  protected readonly cycles: CycleBatcher;
-  protected readonly held: HeldJobs;
-  protected presence: Presence | undefined;
-  protected readonly wakeup: Wakeup;
+  readonly name: string;
+  readonly prefix: string;
+  readonly opts: Partial<WorkerOptions>;
+  readonly store: QueueStore;
+  readonly cycles: CycleBatcher;
+  readonly held: HeldJobs;
+  presence: Presence | undefined;
+  readonly wakeup: Wakeup;
   readonly #stopWatching: (() => void) | undefined;
   #wake: WakeHandle | undefined;
   #reader: EventReader | undefined;
   #isInterrupted = false;
   #hasStarted = false;
 
-  constructor({ name, opts, session, isWorker }: BackendSetup) {
+  constructor({ name, opts, source, mayReconnect, failsFast, isWorker }: BackendSetup) {
     super();
     this.name = name;
     this.opts = opts;
     this.prefix = opts.prefix ?? DEFAULT_PREFIX;
     this.qualifiedName = `${this.prefix}:${name}`;
-    this.keys = Object.fromEntries(KEY_NAMES.map((key) => [key, this.toKey(key)]));
     const queue = queueNameOf(this.qualifiedName);
     assertQueueName(queue);
-    const own =
-      session instanceof Session
-        ? session
-        : new Session(
-            session(),
-            (error) => this.#report(error),
-            () => (isWorker && !this.#isInterrupted ? "unsent" : "cut"),
+    const outageWait = isWorker ? () => this.#outageWaitMs() : undefined;
+    this.store =
+      source instanceof QueueStore
+        ? source.other(queue)
+        : new QueueStore(
+            new Session(source, { report: (error) => this.#report(error), outageWait, failsFast, mayReconnect }),
+            queue,
           );
-    this.store = new QueueStore(own, queue);
+    const { engine } = this.store.session;
+    this.keyNames = new KeyNames(this.qualifiedName, engine.ports);
+    this.keys = this.keyNames.keys;
     this.held = new HeldJobs(this.store);
     this.cycles = new CycleBatcher(this.store, opts, this.held);
-    this.wakeup = new Wakeup(own.engine.ports.clock);
-    if (own === session) return;
-    this.#stopWatching = own.engine.onState((state) => {
+    this.wakeup = new Wakeup(engine.ports.clock);
+    if (source instanceof QueueStore) return;
+    this.#stopWatching = engine.onState((state) => {
       if (state === "ready") this.emit("ready");
-      if (state === "down") this.#report(own.engine.whyDown ?? connectionClosed());
+      if (state === "down") this.#report(engine.whyDown ?? connectionClosed());
     });
     if (isWorker)
       this.presence = new Presence(
@@ -99,8 +87,13 @@ export class ConnectionBackend extends EventEmitter {
       );
   }
 
+  /** Whether this worker has given up on a call because it is closing. */
+  get hasAbandonedCall(): boolean {
+    return this.#isInterrupted && this.store.session.sender.hasGivenUp;
+  }
+
   toKey(type: string): string {
-    return `${this.qualifiedName}:${type}`;
+    return this.keyNames.toKey(type);
   }
 
   parseNodeKey(key: string): { prefix: string; queueName: string; id: string } {
@@ -117,7 +110,8 @@ export class ConnectionBackend extends EventEmitter {
     // A worker asks before it finishes each job.
     if (this.#hasStarted && this.#reader === undefined && engine.state === "ready") return;
     await engine.ready().catch((error: unknown) => {
-      throw translateError(error);
+      // `waitUntilFinished` cannot pass this rejection on to its caller.
+      if (this.closing === undefined) throw translateError(error);
     });
     if (engine.isLegacyServer === true)
       throw new EchoMQError("unsupported", "echomq/bullmq cannot run on echomq serve 0.1.0. Upgrade the server.");
@@ -169,6 +163,7 @@ export class ConnectionBackend extends EventEmitter {
     const wake = this.#wake;
     this.#isInterrupted = true;
     this.#wake = undefined;
+    this.store.session.sender.recheck();
     this.wakeup.signal();
     if (wake === undefined) return;
     await wake.close();
@@ -186,7 +181,7 @@ export class ConnectionBackend extends EventEmitter {
     if (this.closing !== undefined) throw connectionClosed();
     this.#reader ??= new EventReader(this.store);
     const entries = await this.#reader.read(id, blockTimeout);
-    return entries.length === 0 ? null : [[this.toKey("events"), entries]];
+    return entries.length === 0 ? null : [[`${this.qualifiedName}:events`, entries]];
   }
 
   publishEvent(fields: Record<string, string | number>, maxEvents: number): Promise<string> {
@@ -198,6 +193,11 @@ export class ConnectionBackend extends EventEmitter {
 
   trimEvents(maxLength: number): Promise<number> {
     return trimChanges(this.store, maxLength);
+  }
+
+  #outageWaitMs(): number {
+    if (!this.#isInterrupted) return Number.POSITIVE_INFINITY;
+    return this.held.count > 0 || this.cycles.isFinishing ? CLOSING_WAIT_MS : 0;
   }
 
   #report(error: unknown): void {

@@ -2,14 +2,18 @@
 
 import type { KeepJobs, MinimalJob, MoveToDelayedOpts, MoveToWaitingChildrenOpts, RetryJobOpts } from "bullmq";
 import { type Bytes, bytesOf } from "../../../protocol/bytes.ts";
-import type { NextJob } from "../cycle-batcher.ts";
-import { jobError } from "../errors.ts";
+import { FINISH_REF, FINISH_TOKEN, type NextJob } from "../cycle-batcher.ts";
+import { CONNECTION_CLOSED, connectionClosed, jobError } from "../errors.ts";
+import type { HeldJobs } from "../held-jobs.ts";
+import { changeJob } from "../job-changes.ts";
+import { rememberLongId } from "../long-ids.ts";
 import { queueNameOf, refOf } from "../names.ts";
-import { whole } from "../queue-store.ts";
-import { JobBackend } from "./job-backend.ts";
+import { type QueueStore, whole } from "../queue-store.ts";
+import type { BackendConnection } from "./backend-connection.ts";
 
 type Retention = boolean | number | KeepJobs | undefined;
 type Failure = { readonly failedReason?: string; readonly stacktrace?: string } | undefined;
+type FinishingJob = Pick<MinimalJob, "id" | "parentKey">;
 interface Finished {
   result: NextJob | [];
   finishedOn: number;
@@ -28,27 +32,39 @@ function failureSteps(fields: Failure): Bytes[] {
   return ["failure", messageOf(fields.failedReason), "set", "stacktrace", messageOf(fields.stacktrace)];
 }
 
-export class WorkerBackend extends JobBackend {
+export class WorkerMethods {
+  readonly #store: QueueStore;
+  readonly #connection: BackendConnection;
+  readonly #held: HeldJobs;
+
+  constructor(connection: BackendConnection) {
+    this.#store = connection.store;
+    this.#connection = connection;
+    this.#held = connection.held;
+  }
+
   async moveToActive(token: string): Promise<NextJob> {
-    const claim = this.presence?.isPaused === true ? undefined : tokenOf(token);
-    return (await this.cycles.send({ token: claim })).next ?? [null, 0, 0, 0];
+    const claim = this.#connection.presence?.isPaused === true ? undefined : tokenOf(token);
+    return (await this.#connection.cycles.send({ token: claim })).next ?? [null, 0, 0, 0];
   }
 
   moveToCompleted(
-    job: { id?: string },
+    job: FinishingJob,
     returnValue: unknown,
     retention: Retention,
     token: string,
     fetchNext: boolean,
   ): Promise<Finished> {
     const step = ["done", "", tokenOf(token), bytesOf(JSON.stringify(returnValue) ?? "null")];
-    return this.#finish(job.id, step, retention ?? this.opts.removeOnComplete, fetchNext);
+    return this.#finish(job, step, retention ?? this.#connection.opts.removeOnComplete, fetchNext);
   }
 
   moveToFailed(
-    job: Pick<MinimalJob, "id" | "opts">,
+    job: FinishingJob & Pick<MinimalJob, "opts">,
     ...[reason, retention, token, fetchNext, fields]: [string, Retention, string, boolean, Failure?]
   ): Promise<Finished> {
+    // A closing worker stops waiting for the server. That is not the job's fault, so the job is left to run again.
+    if (reason === CONNECTION_CLOSED && this.#connection.hasAbandonedCall) return Promise.reject(connectionClosed());
     const step = [
       "fail",
       "",
@@ -57,7 +73,7 @@ export class WorkerBackend extends JobBackend {
       messageOf(fields?.stacktrace),
       whole(job.opts.attempts),
     ];
-    return this.#finish(job.id, step, retention ?? this.opts.removeOnFail, fetchNext);
+    return this.#finish(job, step, retention ?? this.#connection.opts.removeOnFail, fetchNext);
   }
 
   async moveToDelayed(
@@ -77,17 +93,17 @@ export class WorkerBackend extends JobBackend {
       "delay",
       whole(delay),
     ];
-    const held = this.held.release(jobId, tokenOf(token));
-    await this.change("moveToDelayed", jobId, [
+    const held = this.#held.release(jobId, tokenOf(token));
+    await changeJob(this.#store, { command: "moveToDelayed", jobId }, [
       ...steps,
       ...failureSteps(opts.fieldsToUpdate),
       ...(opts.skipAttempt ? NO_ATTEMPT : []),
     ]);
-    if (opts.fieldsToUpdate !== undefined) this.held.record(held, "scheduled");
-    const next = opts.fetchNext && this.closing === undefined ? await this.moveToActive(token) : undefined;
+    if (opts.fieldsToUpdate !== undefined) this.#held.record(held, "scheduled");
+    const next = opts.fetchNext && this.#connection.closing === undefined ? await this.moveToActive(token) : undefined;
     if (next?.[0]) return next;
     // An empty reply carries no due time, so the worker has to ask again.
-    this.wakeup.signal();
+    this.#connection.wakeup.signal();
     return [];
   }
 
@@ -96,27 +112,27 @@ export class WorkerBackend extends JobBackend {
     token: string,
     { child }: MoveToWaitingChildrenOpts = {},
   ): Promise<boolean> {
-    const childId = child ? ((await this.store.other(queueNameOf(child.queue)).job(refOf(child.id)))?.id ?? "-") : "";
-    const move = ["move", "awaiting_children", whole(this.store.session.now()), ...NO_ATTEMPT];
-    const [verdict] = await this.store.edit(refOf(jobId), "waits", childId, "owner", tokenOf(token), ...move);
-    if (verdict === "ok") this.held.release(jobId, tokenOf(token));
+    const childId = child ? ((await this.#store.other(queueNameOf(child.queue)).job(refOf(child.id)))?.id ?? "-") : "";
+    const move = ["move", "awaiting_children", whole(this.#store.session.now()), ...NO_ATTEMPT];
+    const [verdict] = await this.#store.edit(refOf(jobId), "waits", childId, "owner", tokenOf(token), ...move);
+    if (verdict === "ok") this.#held.release(jobId, tokenOf(token));
     if (verdict === "ok" || verdict === "no_children") return verdict === "ok";
     throw jobError(verdict, { command: "moveToWaitingChildren", jobId });
   }
 
   async moveJobFromActiveToWait(jobId: string, token = "0"): Promise<number> {
-    this.held.release(jobId, tokenOf(token));
+    this.#held.release(jobId, tokenOf(token));
     const [[verdict], ttl] = await Promise.all([
-      this.store.edit(refOf(jobId), "owner", tokenOf(token), "move", "front", "0", ...NO_ATTEMPT),
-      this.store.command<number>("PTTL", "limiter"),
+      this.#store.edit(refOf(jobId), "owner", tokenOf(token), "move", "front", "0", ...NO_ATTEMPT),
+      this.#store.command<number>("PTTL", "limiter"),
     ]);
     if (verdict !== "ok" && verdict !== "state") throw jobError(verdict, { command: "moveJobFromActiveToWait", jobId });
     return Math.max(ttl, 0);
   }
 
   async retryJob(jobId: string, lifo: boolean, token = "0", opts: RetryJobOpts = {}): Promise<void> {
-    const held = this.held.release(jobId, tokenOf(token));
-    await this.change("retryJob", jobId, [
+    const held = this.#held.release(jobId, tokenOf(token));
+    await changeJob(this.#store, { command: "retryJob", jobId }, [
       "owner",
       tokenOf(token),
       "promote",
@@ -125,11 +141,11 @@ export class WorkerBackend extends JobBackend {
       "0",
       ...failureSteps(opts.fieldsToUpdate),
     ]);
-    this.held.record(held, "scheduled");
+    this.#held.record(held, "scheduled");
   }
 
   async extendLock(jobId: string, token: string, duration: number): Promise<number> {
-    const [verdict] = await this.store.edit(refOf(jobId), "owner", tokenOf(token), "extend", whole(duration));
+    const [verdict] = await this.#store.edit(refOf(jobId), "owner", tokenOf(token), "extend", whole(duration));
     return verdict === "ok" ? 1 : 0;
   }
 
@@ -144,27 +160,29 @@ export class WorkerBackend extends JobBackend {
     const rule: { count?: number; age?: number; limit?: number } =
       typeof retention === "number" ? { count: retention } : retention || {};
     const { count = -1, age, limit = 1000 } = rule;
-    const cutoff = age === undefined ? 0 : this.store.session.now() - age * 1000;
+    const cutoff = age === undefined ? 0 : this.#store.session.now() - age * 1000;
     return ["keep", count < 0 ? KEEP_EVERY_JOB : whole(count), whole(cutoff), whole(limit)];
   }
 
   /** Fills in the job reference of the step `finish`, and sends it. */
   async #finish(
-    jobId: string | undefined,
+    { id: jobId, parentKey }: FinishingJob,
     finish: Bytes[],
     retention: Retention,
     fetchNext: boolean,
   ): Promise<Finished> {
-    const held = this.held.release(jobId, finish[2] ?? "");
-    finish[1] = held?.id ?? refOf(jobId);
-    const fetches = fetchNext && this.closing === undefined && this.presence?.isPaused !== true;
-    const { verdict, next, now } = await this.cycles.send({
+    const token = finish[FINISH_TOKEN] ?? "";
+    const held = this.#held.release(jobId, token);
+    finish[FINISH_REF] = held?.id ?? refOf(jobId);
+    rememberLongId(this.#store, jobId, { isChild: Boolean(parentKey) });
+    const fetches = fetchNext && this.#connection.closing === undefined && this.#connection.presence?.isPaused !== true;
+    const { verdict, next, now } = await this.#connection.cycles.send({
       finish,
       keep: this.#keepStep(retention),
-      token: fetches ? finish[2] : undefined,
+      token: fetches ? token : undefined,
     });
     if (verdict !== "ok") throw jobError(verdict, { command: "moveToFinished", jobId });
-    this.held.record(held, finish[0] === "done" ? "completed" : "dead");
+    this.#held.record(held, finish[0] === "done" ? "completed" : "dead");
     return { result: next?.some(Boolean) ? next : [], finishedOn: now };
   }
 }

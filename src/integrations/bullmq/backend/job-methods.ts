@@ -3,19 +3,28 @@
 import type { IQueueBackend, JobJson, JobProgress, MinimalJob, ParentKeyOpts, RetryOptions } from "bullmq";
 import { type Bytes, bytesOf } from "../../../protocol/bytes.ts";
 import { addAll, addAlone } from "../add-jobs.ts";
-import { hasLockedDescendant, readChildren, removeChildren, removeSteps, reopenRemoteParent } from "../children.ts";
+import { hasLockedDescendant, readChildren, removeChildren, removeJob } from "../children.ts";
+import { Dependencies } from "../dependencies.ts";
 import { jobError } from "../errors.ts";
-import { dedupNameOf } from "../job-record.ts";
-import { queueNameOf, refOf, splitJobKey } from "../names.ts";
-import { type Steps, type StoredJob, whole } from "../queue-store.ts";
+import { changeJob, PROMOTE_STEPS, rerunJob } from "../job-changes.ts";
+import { dedupNameOf, priorityOf } from "../job-record.ts";
+import { fullIdOf } from "../long-ids.ts";
+import { jobIdOf, queueNameOf, refOf, splitJobKey } from "../names.ts";
+import { type QueueStore, whole } from "../queue-store.ts";
 import { isNextRun } from "../schedulers.ts";
-import { QueryBackend } from "./query-backend.ts";
+import type { BackendConnection } from "./backend-connection.ts";
 
-export const PROMOTE_STEPS: Steps = ["state", "scheduled", "set", "delay", "", "move", "back", "0"];
+export class JobMethods {
+  readonly #store: QueueStore;
+  readonly #connection: BackendConnection;
 
-export class JobBackend extends QueryBackend {
+  constructor(connection: BackendConnection) {
+    this.#store = connection.store;
+    this.#connection = connection;
+  }
+
   addJob(job: JobJson, jobId: string, parentKeyOpts: ParentKeyOpts = {}): Promise<string> {
-    if (!job.parent && !parentKeyOpts.addToWaitingChildren) return addAlone(this.store, job, jobId);
+    if (!job.parent && !parentKeyOpts.addToWaitingChildren) return addAlone(this.#store, job, jobId);
     return this.addJobs([{ job, jobId, parentKeyOpts }]).then(([id = ""]) => id);
   }
 
@@ -23,9 +32,9 @@ export class JobBackend extends QueryBackend {
     entries: Parameters<IQueueBackend["addJobs"]>[0],
     onJobAdded?: (index: number, id: string) => void,
   ): Promise<string[]> {
-    const queue = this.store.name;
+    const queue = this.#store.name;
     const results = await addAll(
-      this.store,
+      this.#store,
       entries.map(({ job, jobId, parentKeyOpts }) => ({
         queue,
         job,
@@ -42,52 +51,73 @@ export class JobBackend extends QueryBackend {
 
   async addFlow(entries: Parameters<IQueueBackend["addFlow"]>[0]): Promise<[Error | null, string | number][]> {
     const additions = entries.map(({ jobData, jobId, parentKeyOpts, prefix, queueName }) => ({
-      queue: queueNameOf(`${prefix ?? this.prefix}:${queueName}`),
+      queue: queueNameOf(`${prefix ?? this.#connection.prefix}:${queueName}`),
       job: jobData,
       jobId,
       isParent: parentKeyOpts.addToWaitingChildren === true,
     }));
-    return (await addAll(this.store, additions)).map((result) => [
+    return (await addAll(this.#store, additions)).map((result) => [
       null,
       typeof result === "string" ? result : result.code,
     ]);
   }
 
   async updateData(job: { id?: string }, data: unknown): Promise<void> {
-    await this.change("updateData", job.id, ["set", "payload", bytesOf(JSON.stringify(data) ?? "{}")]);
+    await changeJob(this.#store, { command: "updateData", jobId: job.id }, [
+      "set",
+      "payload",
+      bytesOf(JSON.stringify(data) ?? "{}"),
+    ]);
   }
 
   async updateProgress(jobId: string, progress: JobProgress): Promise<void> {
     const json = bytesOf(JSON.stringify(progress) ?? "0");
-    await this.change("updateProgress", jobId, ["set", "progress", json, "emit", "progress", json]);
+    await changeJob(this.#store, { command: "updateProgress", jobId }, [
+      "set",
+      "progress",
+      json,
+      "emit",
+      "progress",
+      json,
+    ]);
   }
 
   async addLog(jobId: string, logRow: unknown, keepLogs?: number): Promise<number> {
-    return Number(await this.change("addLog", jobId, ["log", bytesOf(String(logRow)), whole(keepLogs)]));
-  }
-
-  async clearLogs(jobId: string, keepLogs?: number): Promise<void> {
-    const job = await this.store.job(refOf(jobId));
-    if (job !== undefined)
-      await this.store.command("LTRIM", `job:${job.id}:logs`, ...(keepLogs ? [-keepLogs, -1] : [1, 0]));
-  }
-
-  async changeDelay(jobId: string, delay: number): Promise<void> {
-    const due = whole(this.store.session.now() + Math.max(delay, 0));
-    await this.change(
-      "changeDelay",
-      jobId,
-      ["state", "scheduled", "set", "delay", whole(delay), "move", "scheduled", due],
-      "delayed",
+    return Number(
+      await changeJob(this.#store, { command: "addLog", jobId }, ["log", bytesOf(String(logRow)), whole(keepLogs)]),
     );
   }
 
+  async clearLogs(jobId: string, keepLogs?: number): Promise<void> {
+    const job = await this.#store.job(refOf(jobId));
+    if (job !== undefined)
+      await this.#store.command("LTRIM", `job:${job.id}:logs`, ...(keepLogs ? [-keepLogs, -1] : [1, 0]));
+  }
+
+  async changeDelay(jobId: string, delay: number): Promise<void> {
+    const due = whole(this.#store.session.now() + Math.max(delay, 0));
+    await changeJob(this.#store, { command: "changeDelay", jobId, state: "delayed" }, [
+      "state",
+      "scheduled",
+      "set",
+      "delay",
+      whole(delay),
+      "move",
+      "scheduled",
+      due,
+    ]);
+  }
+
   async changePriority(jobId: string, priority = 0, lifo = false): Promise<void> {
-    await this.change("changePriority", jobId, ["priority", whole(priority), lifo ? "front" : "back"]);
+    await changeJob(this.#store, { command: "changePriority", jobId }, [
+      "priority",
+      priorityOf(priority),
+      lifo ? "front" : "back",
+    ]);
   }
 
   async promote(jobId: string): Promise<void> {
-    const [verdict] = await this.store.edit(refOf(jobId), ...PROMOTE_STEPS);
+    const [verdict] = await this.#store.edit(refOf(jobId), ...PROMOTE_STEPS, "set", "delay", "");
     if (verdict !== "ok") throw jobError("state", { command: "promote", jobId, state: "delayed" });
   }
 
@@ -96,44 +126,57 @@ export class JobBackend extends QueryBackend {
     state: "failed" | "completed",
     opts: RetryOptions = {},
   ): Promise<void> {
-    const stored = await this.store.job(refOf(job.id));
+    const stored = await this.#store.job(refOf(job.id));
     const verdict =
-      stored === undefined ? "gone" : await this.rerun(stored, state, { ...opts, lifo: job.opts.lifo === true });
+      stored === undefined
+        ? "gone"
+        : await rerunJob(this.#store, stored, { ...opts, from: state, lifo: job.opts.lifo === true });
     if (verdict !== "ok") throw jobError(verdict, { command: "reprocessJob", jobId: job.id, state });
   }
 
   async remove(jobId: string, withChildren: boolean): Promise<number> {
-    const { store } = this;
+    const store = this.#store;
     const job = await store.job(refOf(jobId));
     if (job === undefined) return 1;
     if (await isNextRun(store, job)) throw jobError("scheduler", { command: "removeJob", jobId });
-    const children = withChildren ? await readChildren(store, job.id) : [];
-    if (await hasLockedDescendant(children)) return 0;
-    const [verdict] = await store.edit(job.id, "idle", ...removeSteps(job, "logged"));
+    const children = withChildren ? await readChildren(store, job.id, "all") : [];
+    if (children.length > 0 && (await hasLockedDescendant(await readChildren(store, job.id, "unprocessed")))) return 0;
+    const [verdict] = await removeJob(store, job, "logged");
     if (verdict === "locked") return 0;
-    await removeChildren(children, false);
+    await removeChildren(children, "all");
     return 1;
   }
 
   async removeUnprocessedChildren(jobId: string): Promise<void> {
-    await removeChildren(await readChildren(this.store, refOf(jobId)), true);
+    const dependencies = await Dependencies.of(this.#store, refOf(jobId));
+    await removeChildren(await dependencies.list("unprocessed"), "unprocessed");
   }
 
   async removeChildDependency(jobId: string, parentKey: string): Promise<boolean> {
     const subject = { command: "removeChildDependency", jobId, parentKey };
-    const job = await this.store.job(refOf(jobId));
+    const job = await this.#store.job(refOf(jobId));
     if (job === undefined) throw jobError("gone", subject);
     const { prefix, queueName, id } = splitJobKey(parentKey);
-    const [verdict] = await this.store
+    const [verdict] = await this.#store
       .other(queueNameOf(`${prefix}:${queueName}`))
       .edit(refOf(id), "signal", job.id, "removed", "");
     if (verdict === "gone") throw jobError("no_parent", subject);
-    if (verdict === "ok") await this.store.edit(job.id, "detach");
+    if (verdict === "ok") await this.#store.edit(job.id, "detach");
     return verdict === "ok";
   }
 
+  async getDeduplicationJobId(deduplicationId: string): Promise<string | null> {
+    const name = dedupNameOf(deduplicationId);
+    const [id, noted] = await Promise.all(
+      [name, `%of:${name}`].map((key) => this.#store.command<Bytes | null>("GET", `de:${key}`)),
+    );
+    if (!id) return null;
+    const ref = noted?.startsWith(id) ? noted.slice(id.length) : ((await this.#store.job(id))?.alias ?? id);
+    return await fullIdOf(this.#store, jobIdOf(ref));
+  }
+
   async removeDeduplicationKey(deduplicationId: string, jobId: string): Promise<number> {
-    const [verdict, removed] = await this.store.edit(refOf(jobId), "undedup", dedupNameOf(deduplicationId));
+    const [verdict, removed] = await this.#store.edit(refOf(jobId), "undedup", dedupNameOf(deduplicationId));
     if (verdict === "ok") return Number(removed);
     // A key with a time to live can outlast its job.
     return (await this.getDeduplicationJobId(deduplicationId)) === jobId
@@ -142,41 +185,6 @@ export class JobBackend extends QueryBackend {
   }
 
   async deleteDeduplicationKey(deduplicationId: string): Promise<number> {
-    return await this.store.command<number>("DEL", `de:${dedupNameOf(deduplicationId)}`);
-  }
-
-  /** Runs steps on a job and returns their value. Throws BullMQ's error if a condition fails. */
-  protected async change(
-    command: string,
-    jobId: string | undefined,
-    steps: Steps,
-    state = "active",
-  ): Promise<Bytes | undefined> {
-    const [verdict, value] = await this.store.edit(refOf(jobId), ...steps);
-    if (verdict !== "ok") throw jobError(verdict, { command, jobId, state });
-    return value;
-  }
-
-  /** Requeues a finished job. Returns `ok` or the failed condition. */
-  protected async rerun(job: StoredJob, from: string, opts: RetryOptions & { lifo?: boolean }): Promise<string> {
-    const [state, outcome] = from === "failed" ? ["dead", "last_error"] : ["completed", "result"];
-    if (job.state !== state) return "state";
-    await reopenRemoteParent(this.store, job);
-    const steps = [
-      "state",
-      state,
-      "move",
-      opts.lifo ? "front" : "back",
-      "0",
-      "set",
-      outcome,
-      "",
-      "set",
-      "started_at",
-      "",
-    ];
-    if (opts.resetAttemptsMade) steps.push("reset", "failures");
-    if (opts.resetAttemptsStarted) steps.push("reset", "starts");
-    return (await this.store.edit(job.id, ...steps))[0];
+    return await this.#store.command<number>("DEL", `de:${dedupNameOf(deduplicationId)}`);
   }
 }

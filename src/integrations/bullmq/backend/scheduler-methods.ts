@@ -2,18 +2,24 @@
 
 import type { IQueueBackend, JobsOptions } from "bullmq";
 import { type Bytes, textOf } from "../../../protocol/bytes.ts";
+import type { QueueStore } from "../queue-store.ts";
 import { advanceScheduler, readScheduler, removeScheduler, upsertScheduler } from "../schedulers.ts";
 import { countState } from "../state-ranges.ts";
-import { BulkBackend } from "./bulk-backend.ts";
 
-export class SchedulerBackend extends BulkBackend {
+export class SchedulerMethods {
+  readonly #store: QueueStore;
+
+  constructor(store: QueueStore) {
+    this.#store = store;
+  }
+
   addJobScheduler(
     ...[id, next, data, templateOpts, repeat, jobOpts]: Parameters<IQueueBackend["addJobScheduler"]>
   ): Promise<[string, number]> {
     const given = Object.entries({ ...repeat, data, opts: JSON.stringify(templateOpts) });
     const fields = given.filter(([, value]) => value !== undefined && value !== null && value !== "{}");
     return upsertScheduler(
-      this.store,
+      this.#store,
       { id, next, jobOpts },
       Object.fromEntries(fields.map(([name, value]) => [name, String(value)])),
     );
@@ -26,29 +32,29 @@ export class SchedulerBackend extends BulkBackend {
     jobOpts: JobsOptions,
     producerId?: string,
   ): Promise<string | null> {
-    return advanceScheduler(this.store, { id, next, jobOpts }, producerId);
+    return advanceScheduler(this.#store, { id, next, jobOpts }, producerId);
   }
 
   /** Returns 0 if the scheduler was removed, as BullMQ expects. */
   async removeJobScheduler(id: string): Promise<number> {
-    return (await removeScheduler(this.store, id)) ? 0 : 1;
+    return (await removeScheduler(this.#store, id)) ? 0 : 1;
   }
 
   async getJobScheduler(id: string): Promise<[string[] | null, string | null]> {
-    const [record] = await readScheduler(this.store, id);
+    const [record] = await readScheduler(this.#store, id);
     return record === undefined ? [null, null] : [Object.entries(record.fields).flat(), String(record.next)];
   }
 
   async isJobScheduler(id: string): Promise<boolean> {
-    return (await readScheduler(this.store, id))[0] !== undefined;
+    return (await readScheduler(this.#store, id))[0] !== undefined;
   }
 
   async getJobSchedulerData(id: string): Promise<Record<string, string>> {
-    return (await readScheduler(this.store, id))[0]?.fields ?? {};
+    return (await readScheduler(this.#store, id))[0]?.fields ?? {};
   }
 
   async getJobSchedulersRange(start: number, end: number, asc: boolean): Promise<string[]> {
-    const pairs = await this.store.command<Bytes[]>(
+    const pairs = await this.#store.command<Bytes[]>(
       "ZRANGE",
       "series",
       start,
@@ -60,6 +66,6 @@ export class SchedulerBackend extends BulkBackend {
   }
 
   getJobSchedulersCount(): Promise<number> {
-    return countState(this.store, "repeat");
+    return countState(this.#store, "repeat");
   }
 }

@@ -1,0 +1,76 @@
+/** Warns about application code that bypasses the backend, and so sees BullMQ's empty Redis keys. */
+
+import type { KeysMap } from "bullmq";
+import type { Ports } from "../../core/engine/ports.ts";
+import { loadedModules } from "../../runtime/platform/loaded-modules.ts";
+
+const KEY_NAMES = [
+  "active",
+  "wait",
+  "waiting-children",
+  "delayed",
+  "prioritized",
+  "completed",
+  "failed",
+  "repeat",
+  "limiter",
+  "meta",
+  "events",
+  "de",
+];
+
+/** The names by which BullMQ refers to things. They are not keys on the server, so using one logs a warning once. */
+export class KeyNames {
+  readonly keys: KeysMap;
+  readonly #qualifiedName: string;
+  readonly #ports: Ports;
+  /** The key that was asked for in this tick. */
+  #asked: string | undefined;
+  #hasWarned = false;
+
+  constructor(qualifiedName: string, ports: Ports) {
+    this.#qualifiedName = qualifiedName;
+    this.#ports = ports;
+    this.keys = { "": this.toKey("") };
+    for (const name of KEY_NAMES)
+      Object.defineProperty(this.keys, name, { enumerable: true, get: () => this.toKey(name) });
+  }
+
+  toKey(type: string): string {
+    const key = `${this.#qualifiedName}:${type}`;
+    if (this.#hasWarned || !KEY_NAMES.includes(type)) return key;
+    if (this.#asked === undefined) this.#ports.soon(() => this.#warn());
+    this.#asked = key;
+    return key;
+  }
+
+  /** BullMQ's own `getRanges` asks for key names just before it calls the backend. */
+  excuse(): void {
+    this.#asked = undefined;
+  }
+
+  #warn(): void {
+    if (this.#asked === undefined || this.#hasWarned) return;
+    this.#hasWarned = true;
+    this.#ports.logger.warn("queue.keys and queue.toKey() name Redis keys that are empty on the EchoMQ backend", {
+      code: "bullmq_keys_unused",
+      key: this.#asked,
+      action: "use BullMQ's methods, such as getWaitingCount() and getJobSchedulers()",
+    });
+  }
+}
+
+/** `setDefaultBackendFactory` reaches one copy of BullMQ. Only copies that were loaded as CommonJS can be found. */
+export function warnOfOtherCopies({ logger }: Ports): void {
+  const copies = loadedModules(/[\\/]bullmq[\\/]dist[\\/]cjs[\\/]index\.js$/);
+  const onRedis = copies.filter(([, loaded]) => {
+    const bullmq = (loaded ?? {}) as Partial<typeof import("bullmq")>;
+    return bullmq.getDefaultBackendFactory?.() === bullmq.createRedisBackend;
+  });
+  if (onRedis.length === 0 || onRedis.length === copies.length) return;
+  logger.warn("Another copy of bullmq is loaded, and its queues still use BullMQ's Redis keys", {
+    code: "bullmq_second_copy",
+    paths: onRedis.map(([path]) => path).join(", "),
+    action: "install one version of bullmq; npm ls bullmq lists them",
+  });
+}

@@ -1,0 +1,186 @@
+/**
+ * Counts and lists a parent's children. Results and errors are read only for the children that are returned.
+ *
+ * A cursor below `SCAN_BASE` is a position among the children in the order in which they were added, which takes all
+ * their IDs to find. Large sets are therefore paged by `HSCAN`, as on the Redis backend, with `SCAN_BASE` added.
+ */
+
+import type { Reply } from "../../core/engine/engine.ts";
+import { type Bytes, textOf } from "../../protocol/bytes.ts";
+import { fullIdOf, isShortened } from "./long-ids.ts";
+import { childKeyOf, qualifiedNameOf } from "./names.ts";
+import { type QueueStore, recordOf } from "./queue-store.ts";
+
+export type ChildStatus = "processed" | "unprocessed" | "ignored" | "failed";
+
+export interface Child {
+  readonly id: string;
+  /** BullMQ's `prefix:queue:id`. */
+  readonly key: string;
+  readonly store: QueueStore;
+  /** The result as JSON, or the error of an ignored child. */
+  readonly value: string;
+}
+
+export interface ChildPage {
+  readonly children: Child[];
+  /** 0 after the last page. */
+  readonly cursor: number;
+}
+
+/** The hash that holds each kind of finished child. */
+const OUTCOME_KEYS = { processed: "processed", ignored: "unsuccessful", failed: "failed" } as const;
+
+/** The placeholder child of a parent that is still being added. */
+const UNSEALED = "JOB00000000000";
+
+const SCAN_BASE = 2 ** 32;
+
+/** The most IDs that are read at once to find a page, and the most values in one command. */
+const READ_MAX = 500;
+
+const isRegistered = (id: Bytes, entry: Bytes | null | undefined): entry is Bytes =>
+  typeof entry === "string" && id !== UNSEALED && !entry.startsWith("-");
+
+export class Dependencies {
+  readonly #store: QueueStore;
+  readonly #jobKey: Bytes;
+
+  /** `parent` is an EchoMQ ID. */
+  constructor(store: QueueStore, parent: Bytes) {
+    this.#store = store;
+    this.#jobKey = `job:${parent}`;
+  }
+
+  /** A job that does not exist has no children. */
+  static async of(store: QueueStore, ref: Bytes): Promise<Dependencies> {
+    const parent = ref.startsWith("%") ? await store.command<Bytes | null>("GET", `de:${ref}`) : ref;
+    return new Dependencies(store, parent ?? UNSEALED);
+  }
+
+  async count(status: ChildStatus): Promise<number> {
+    if (status !== "unprocessed") return await this.#read<number>("HLEN", OUTCOME_KEYS[status]);
+    const [blocking, failed, unsealed] = await Promise.all([
+      this.#read<Bytes | null>("GET", "dependencies"),
+      this.count("failed"),
+      this.#read<number>("HEXISTS", "children", UNSEALED),
+    ]);
+    return Math.max(0, Number(blocking) - failed - unsealed);
+  }
+
+  /** Returns the children of a status in the order in which they were added. */
+  async list(status: ChildStatus): Promise<Child[]> {
+    return await this.#load(status, await this.#ids(status));
+  }
+
+  /** Returns the children of every status, without their values. */
+  async all(): Promise<Child[]> {
+    const entries = Object.entries(recordOf(await this.#read<Bytes[]>("HGETALL", "children")));
+    return entries
+      .filter(([id, entry]) => isRegistered(id, entry))
+      .sort(([a], [b]) => (a < b ? -1 : 1))
+      .map(([id, entry]) => this.#childOf(id, entry, ""));
+  }
+
+  async page(status: ChildStatus, cursor: number, count: number): Promise<ChildPage> {
+    if (cursor >= SCAN_BASE || (cursor === 0 && (await this.#isScanned(status))))
+      return await this.#scan(status, Math.max(0, cursor - SCAN_BASE), count);
+    const ids = await this.#ids(status);
+    const children = await this.#load(status, ids.slice(cursor, cursor + count));
+    return { children, cursor: cursor + count < ids.length ? cursor + count : 0 };
+  }
+
+  /** `end` is inclusive, or negative for the last child. A large set is scanned up to `end`, as on Redis. */
+  async range(status: ChildStatus, start: number, end: number): Promise<Child[]> {
+    if (end < 0 || !(await this.#isScanned(status)))
+      return await this.#load(status, (await this.#ids(status)).slice(start, end < 0 ? undefined : end + 1));
+    return (await this.#scan(status, 0, end + 1)).children.slice(start, end + 1);
+  }
+
+  /** Unprocessed children have no key of their own. If they are rare, a scan would take many calls to find them. */
+  async #isScanned(status: ChildStatus): Promise<boolean> {
+    const size = await this.count(status);
+    return size > READ_MAX && (status !== "unprocessed" || size * 10 >= (await this.#read<number>("HLEN", "children")));
+  }
+
+  #read<Result extends Reply>(command: string, suffix: string, ...args: (Bytes | number)[]): Promise<Result> {
+    return this.#store.command<Result>(command, `${this.#jobKey}:${suffix}`, ...args);
+  }
+
+  async #ids(status: ChildStatus): Promise<Bytes[]> {
+    if (status !== "unprocessed") return (await this.#read<Bytes[]>("HKEYS", OUTCOME_KEYS[status])).sort();
+    if ((await this.count(status)) === 0) return [];
+    const [ids, ...finished] = await Promise.all(
+      ["children", ...Object.values(OUTCOME_KEYS)].map((suffix) => this.#read<Bytes[]>("HKEYS", suffix)),
+    );
+    const ended = new Set(finished.flat());
+    const open = (ids ?? []).filter((id) => !ended.has(id)).sort();
+    const entries = await this.#values("children", open);
+    return open.filter((id, at) => isRegistered(id, entries[at]));
+  }
+
+  async #scan(status: ChildStatus, from: number, count: number): Promise<ChildPage> {
+    const found: Record<string, Bytes> = {};
+    const suffix = status === "unprocessed" ? "children" : OUTCOME_KEYS[status];
+    let cursor = String(from);
+    let ids: Bytes[] = [];
+    do {
+      const size = Math.min(Math.max(1, count - ids.length), READ_MAX);
+      const [next, pairs] = await this.#read<[Bytes, Bytes[]]>("HSCAN", suffix, cursor, "COUNT", size);
+      const page = recordOf(pairs);
+      const fresh = Object.keys(page).filter((id) => !(id in found));
+      Object.assign(found, page);
+      ids = ids.concat(status === "unprocessed" ? await this.#withoutFinished(fresh, page) : fresh);
+      cursor = next;
+    } while (cursor !== "0" && ids.length < count);
+    const children = await this.#load(status, ids, status === "unprocessed" ? undefined : found);
+    return { children, cursor: cursor === "0" ? 0 : SCAN_BASE + Number(cursor) };
+  }
+
+  async #withoutFinished(ids: readonly Bytes[], entries: Record<string, Bytes>): Promise<Bytes[]> {
+    const registered = ids.filter((id) => isRegistered(id, entries[id]));
+    const outcomes = await Promise.all(
+      registered.map((id) =>
+        Promise.all(Object.values(OUTCOME_KEYS).map((suffix) => this.#read<number>("HEXISTS", suffix, id))),
+      ),
+    );
+    return registered.filter((_, at) => !outcomes[at]?.includes(1));
+  }
+
+  async #values(suffix: string, ids: readonly Bytes[]): Promise<(Bytes | null)[]> {
+    const reads: Promise<(Bytes | null)[]>[] = [];
+    for (let at = 0; at < ids.length; at += READ_MAX)
+      reads.push(this.#read("HMGET", suffix, ...ids.slice(at, at + READ_MAX)));
+    return (await Promise.all(reads)).flat();
+  }
+
+  /** `scanned` has the values if they were read already. */
+  async #load(status: ChildStatus, ids: readonly Bytes[], scanned?: Record<string, Bytes>): Promise<Child[]> {
+    const readsValues = scanned === undefined && (status === "processed" || status === "ignored");
+    const [entries, values] = await Promise.all([
+      this.#values("children", ids),
+      readsValues ? this.#values(OUTCOME_KEYS[status], ids) : ids.map((id) => scanned?.[id]),
+    ]);
+    const children = ids.flatMap((id, at) => {
+      const entry = entries[at];
+      return isRegistered(id, entry) ? [this.#childOf(id, entry, values[at] ?? "")] : [];
+    });
+    return children.some(({ key }) => isShortened(key)) ? await Promise.all(children.map(withFullKey)) : children;
+  }
+
+  #childOf(id: Bytes, entry: Bytes, value: Bytes): Child {
+    const [, queue = "", standIn] = entry.split("\0");
+    return {
+      id: standIn || id,
+      key: childKeyOf(entry, id, this.#store.name),
+      store: this.#store.other(textOf(queue)),
+      // An EchoMQ worker stores the child's ID when the handler returns nothing.
+      value: value === id ? "null" : textOf(value),
+    };
+  }
+}
+
+async function withFullKey(child: Child): Promise<Child> {
+  const prefix = `${qualifiedNameOf(child.store.name)}:`;
+  return { ...child, key: prefix + (await fullIdOf(child.store, child.key.slice(prefix.length))) };
+}

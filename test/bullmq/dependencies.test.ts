@@ -1,0 +1,64 @@
+/** Reading the children of a wide flow. */
+
+import type { Job } from "bullmq";
+import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import { createBackend } from "../../src/integrations/bullmq/index.ts";
+import { useServer } from "../server/use-server.ts";
+import { Application, connectionTo, emitted } from "./application.ts";
+
+const server = useServer({ tcp: true });
+
+/** More than the backend lists at once. */
+const HALF = 510;
+const RESULT = "r".repeat(1000);
+
+describe.each(["memory", "valkey"])("on %s", (engine) => {
+  let app: Application;
+  let parent: Job;
+  const keysOf = (queue: string) => Array.from({ length: HALF }, (_, at) => `wide:${queue}:${queue}${at}`).sort();
+
+  beforeAll(async () => {
+    const connection = engine === "memory" ? "memory:bullmq-wide" : server().url;
+    app = new Application(createBackend({ connection }), { prefix: "wide", connection: connectionTo(server()) });
+    const children = ["done", "open"].flatMap((queueName) =>
+      Array.from({ length: HALF }, (_, at) => ({ name: "leaf", queueName, opts: { jobId: `${queueName}${at}` } })),
+    );
+    parent = (await app.flows.add({ name: "root", queueName: "main", children })).job;
+    const worker = app.worker(async () => RESULT, { concurrency: 100 }, "done");
+    await emitted(worker, "completed", HALF);
+    await worker.close();
+  });
+  afterAll(() => app.close());
+
+  it("pages through each child once", async () => {
+    const seen = { processed: [] as string[], unprocessed: [] as string[] };
+    let cursor = 0;
+    do {
+      const page = await parent.getDependencies({ processed: { cursor, count: 100 } });
+      expect(Object.values(page.processed!).every((value) => value === RESULT)).toBe(true);
+      seen.processed.push(...Object.keys(page.processed!));
+      cursor = page.nextProcessedCursor!;
+    } while (cursor !== 0);
+    do {
+      const page = await parent.getDependencies({ unprocessed: { cursor, count: 100 } });
+      seen.unprocessed.push(...page.unprocessed!);
+      cursor = page.nextUnprocessedCursor!;
+    } while (cursor !== 0);
+    expect([seen.processed.sort(), seen.unprocessed.sort()]).toEqual([keysOf("done"), keysOf("open")]);
+  });
+
+  it("returns ranges that do not overlap", async () => {
+    const ranges = [0, 200, 400].map((start) => app.queue.getDependencies(parent.id!, "processed", start, start + 199));
+    const ids = (await Promise.all(ranges)).flatMap(({ items }) => items.map(({ id }) => id));
+    expect(ids.sort()).toEqual(keysOf("done"));
+  });
+
+  it.runIf(engine === "valkey")("reads only the results that it returns", async () => {
+    await server().command("CONFIG", "RESETSTAT");
+    expect(await parent.getDependenciesCount()).toMatchObject({ processed: HALF, unprocessed: HALF });
+    await parent.getDependencies({ processed: { count: 20 } });
+    await app.flows.getFlow({ id: parent.id!, queueName: "main", prefix: "wide", maxChildren: 10 });
+    const stats = String(await server().command("INFO", "stats"));
+    expect(Number(/total_net_output_bytes:(\d+)/.exec(stats)?.[1])).toBeLessThan((HALF * RESULT.length) / 4);
+  });
+});
