@@ -64,10 +64,11 @@ it("holds the first calls until it has connected, even without an offline queue"
   expect([one.id, two.id, await queue.getGlobalConcurrency()]).toEqual(["1", "2", 1]);
 });
 
-it("uses the database that a shared client has selected", async () => {
+it("stores jobs in the database of a shared client's options, as released, even after select()", async () => {
   const client = sharedClient(server());
   await client.select(5);
   await open("select", client).queue.add("a", {});
+  await client.select(0);
   expect(await client.zcard("emq:{select:main}:pending")).toBe(1);
 });
 

@@ -11,8 +11,6 @@ interface ClientInstance {
   readonly options?: Options;
   readonly isCluster?: boolean;
   readonly startupNodes?: readonly (string | number | { host?: string; port?: number })[];
-  /** Where ioredis keeps the database after `select()`. */
-  readonly condition?: { readonly select?: unknown } | null;
   readonly status?: string;
   readonly isOpen?: boolean;
   disconnect(): void;
@@ -81,7 +79,8 @@ export function connectionOf(connection: unknown): ConnectionInput {
   if (typeof connection === "string") return connection;
   let options = (connection ?? {}) as Options;
   if (isClientInstance(connection)) {
-    options = { ...connection.options, db: connection.condition?.select ?? connection.options?.["db"] };
+    // Following `select()` would hide the jobs that 0.2.0 stored in the database of these options.
+    options = connection.options ?? {};
     if (connection.isCluster === true && connection.startupNodes !== undefined) {
       const own = { ...(options["redisOptions"] as Options), ...pick(options, ["natMap", "enableOfflineQueue"]) };
       return { ...settingsOf(own), cluster: connection.startupNodes.map(addressOf) };
