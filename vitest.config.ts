@@ -41,7 +41,8 @@ class SlowFirst extends BaseSequencer {
 export default defineConfig({
   test: {
     include: long && !all ? LONG : ["test/**/*.test.ts"],
-    exclude: long ? [] : LONG,
+    // The long suite installs libraries below test/, and some ship their own tests.
+    exclude: ["**/node_modules/**", ...(long ? [] : LONG)],
     pool: "threads",
     isolate: false,
     sequence: { sequencer: SlowFirst },
