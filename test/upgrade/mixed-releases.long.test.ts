@@ -12,6 +12,8 @@ const BUILD_MS_MAX = 600_000;
 const hasNoModule = whyNoNative() !== undefined;
 const current = currentBuild();
 
+/** From 0.2.0 on, a client uses only a module of its own revision. */
+const OLD_CLIENT_SENDS = { "0.1.0": "emq.admit", "0.2.0": "evalsha" };
 const SCRIPT_COUNTS = { "0.1.0": 73, "0.2.0": 84 };
 
 /** Prints each job that it finishes, and dies in the 200th, when it also holds prefetched jobs. */
@@ -65,7 +67,7 @@ describe.each(RELEASES)("beside release %s", (release) => {
       { client: "new", server: "the old module", native: "auto", command: "evalsha" },
       { client: "new", server: "the old module", native: "require", command: "evalsha" },
       { client: "new", server: "the new module", native: "auto", command: "emq.admit" },
-      { client: "old", server: "the new module", native: "require", command: "emq.admit" },
+      { client: "old", server: "the new module", native: "require", command: OLD_CLIENT_SENDS[release] },
     ] as const)(
       "$client client, $server, native: $native sends $command",
       async ({ client, server, native, command }) => {
