@@ -2,8 +2,8 @@
  * A program with a queue and workers that ends by itself once they are closed. It runs on the built package.
  *
  * Arguments: URL, and what it does: `idle` closes after a moment of its own; `signal` hears signals by `closeOnSignal`;
- * `stuck` does so as well, with a handler that never ends. It prints `ready` when they are heard, and at its end what
- * keeps the process, in a line `left <kinds>`.
+ * `stuck` does so as well, with a handler that never ends; `patient` is `stuck` with a long timeout. It prints `ready`
+ * when they are heard, and at its end what keeps the process, in a line `left <kinds>`.
  */
 
 import { setTimeout as pause } from "node:timers/promises";
@@ -11,7 +11,7 @@ import { closeOnSignal, Queue, Worker } from "../../../dist/index.js";
 
 const [url, does] = process.argv.slice(2);
 const queue = new Queue("close", { connection: url });
-const handler = does === "stuck" ? () => new Promise(() => {}) : () => pause(300);
+const handler = does === "stuck" || does === "patient" ? () => new Promise(() => {}) : () => pause(300);
 const workers = ["close", "close", "other"].map((name) => new Worker(name, handler, { connection: url }));
 for (const one of [queue, ...workers]) one.on("error", () => {});
 

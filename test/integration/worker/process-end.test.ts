@@ -66,7 +66,7 @@ describe("a process with a queue and workers", () => {
   }, 120_000);
 
   it("exits at once on a second signal", async () => {
-    const { child, ready, ended } = start(server().url, "signal");
+    const { child, ready, ended } = start(server().url, "patient");
     await ready;
     child.kill("SIGINT");
     // Repeats count only after the first second.
