@@ -66,6 +66,10 @@ describe("a process with a queue and workers", () => {
   }, 120_000);
 
   it("exits at once on a second signal", async () => {
+    // A job left by an earlier test would occupy the worker before the child listens for it.
+    const queue = new Queue("close", { connection: server().url });
+    onTestFinished(() => queue.close());
+    await queue.drain();
     const { child, ready, ended } = start(server().url, "patient");
     await ready;
     child.kill("SIGINT");
