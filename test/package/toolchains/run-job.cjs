@@ -8,6 +8,8 @@ exports.runJob = async ({ Queue, Worker }, options) => {
     return job.data.n * 2;
   };
   const worker = new Worker(name, handler, options);
+  // The add rejects with the same fatal error. Left unhandled on the worker, it would set the exit code.
+  worker.on("error", (error) => console.error(error.message));
   const completed = new Promise((resolve) => worker.once("completed", (_job, result) => resolve(result)));
   try {
     await queue.add("double", { n: 21, secret: "payload-text" }, { attempts: 2, backoff: 0 });
