@@ -14,27 +14,15 @@ const long = all || process.env["ECHOMQ_LONG"] === "1";
  * The long suite: stress runs, the native module, every server but a standalone Valkey, and tests that start many
  * processes.
  */
-const LONG = [
-  "test/**/*.long.test.ts",
-  "test/{browser,cluster,crash,fault}/**/*.test.ts",
-  "test/integration/native/**/*.test.ts",
-  "test/integration/worker/{idle,process-end,scale}.test.ts",
-  "test/integration/connection/{bad-connection,replica,sentinel,tls}.test.ts",
-  "test/integration/cli/{connection,output,server,work}.test.ts",
-  "test/integration/{doctor/under-load,serve/bounds}.test.ts",
-  "test/{conformance,differential}/{driver,file,native,redis,serve,served}.test.ts",
-  "test/{docs/pages,examples/examples,server/start-server}.test.ts",
-  "test/unit/features/admin/operator-races.test.ts",
-  "test/unit/storage/embedded/journal/{fault,power-cut}.test.ts",
-  "test/simulation/*.test.ts",
-  "test/package/{entry-point,installed,surface}.test.ts",
-  "test/unit/cli/server/conformance.test.ts",
-];
+const LONG = ["test/**/*.long.test.ts"];
+
+/** Files that take minutes. */
+const SLOWEST = /(?:toolchains|outage|outage-minutes|release|mixed-releases|rejected-writes|network|million)\.long\./;
 
 /** Vitest starts large files first, but the slowest ones here are small and would end up running alone. */
 class SlowFirst extends BaseSequencer {
   override async sort(files: TestSpecification[]): Promise<TestSpecification[]> {
-    const rank = ({ moduleId }: TestSpecification): number => (moduleId.endsWith(".long.test.ts") ? 0 : 1);
+    const rank = ({ moduleId }: TestSpecification): number => (SLOWEST.test(moduleId) ? 0 : 1);
     return (await super.sort(files)).sort((one, other) => rank(one) - rank(other));
   }
 }

@@ -1,5 +1,6 @@
 /**
- * Runs `npm test`, `npm run test:long` (`--long`) and `npm run test:explore` (`--explore`, with a new random seed).
+ * Runs `npm test`, `npm run test:long` (`--long`), `npm run test:stress` (`--stress`, the long suite with every round)
+ * and `npm run test:explore` (`--explore`, with a new random seed).
  *
  * Every step runs even if an earlier one fails. Each step and each test counts once in the last line,
  * `N passed, N failed[, N skipped]`. `--only=name,name` selects steps.
@@ -53,7 +54,9 @@ async function main(args) {
     ?.slice("--only=".length)
     .split(",");
   const seed = args.includes("--explore") ? freshSeed() : undefined;
-  const isLong = args.includes("--long") || seed !== undefined;
+  const isStress = args.includes("--stress");
+  const isLong = args.includes("--long") || isStress || seed !== undefined;
+  const env = isStress ? { ECHOMQ_STRESS: "1" } : {};
   const total = { passed: 0, failed: 0, skipped: 0, failures: [], skips: [] };
   // The long suite leaves the static checks to `npm test`, but its tests need the build.
   const steps = STEPS.filter(([name]) => only?.includes(name) ?? (!isLong || name === "build" || name === "server"));
@@ -65,9 +68,10 @@ async function main(args) {
   const server = runGroup("server");
   await runGroup("build");
   await Promise.all([server, runGroup("style"), runGroup("other")]);
-  for (const result of await native) add(total, result);
+  await native.built;
   if (seed !== undefined) add(total, await explore(seed));
-  else if (only === undefined || only.includes("vitest")) add(total, await runVitest({ root, isLong }));
+  else if (only === undefined || only.includes("vitest")) add(total, await runVitest({ root, isLong, env }));
+  for (const result of await native.results) add(total, result);
   for (const line of listed("skip", total.skips)) console.log(line);
   for (const line of listed("FAIL", total.failures)) console.log(line);
   console.log(closingLine(total));

@@ -19,13 +19,18 @@ const CHECKS = [
   ["native-units", "the unit tests of the native module pass", "tools/rust/check.mjs", "units"],
 ];
 
-/** Runs the steps that `isWanted` accepts, in order, and returns their results. */
-export async function runNativeSteps({ isWanted, runStep }) {
-  const results = [];
-  for (const step of [BUILD, ...CHECKS]) {
-    if (isWanted(step[0])) results.push(await runStep(step, { limitMs: STEP_MS, lacking }));
-  }
-  return results;
+/**
+ * Runs the steps that `isWanted` accepts, in order. Tests can start once `built` resolves, while the checks, which use
+ * one core, go on until `results` resolves.
+ */
+export function runNativeSteps({ isWanted, runStep }) {
+  const runAll = async (steps) => {
+    const results = [];
+    for (const step of steps) if (isWanted(step[0])) results.push(await runStep(step, { limitMs: STEP_MS, lacking }));
+    return results;
+  };
+  const built = runAll([BUILD]);
+  return { built, results: built.then(async (first) => [...first, ...(await runAll(CHECKS))]) };
 }
 
 /** Returns the result for a step whose exit code means that a tool is missing, otherwise `undefined`. */

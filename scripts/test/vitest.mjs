@@ -12,6 +12,7 @@ import { join, relative } from "node:path";
 /** Time limits that end a hung run. They are below the limits in `.ci/run`, so that the failure is still reported. */
 const RUN_MS = 900_000;
 const LONG_RUN_MS = 4_300_000;
+const STRESS_RUN_MS = 10_800_000;
 
 /** The maximum length of a failure reason, in characters. */
 const REASON_MAX = 500;
@@ -44,7 +45,8 @@ function run({ root, isLong, report, files, env }) {
     // Tests provoke warnings on purpose, so standard error is shown only if the run fails.
     const errors = [];
     child.stderr.on("data", (chunk) => errors.push(chunk));
-    const limit = isLong ? LONG_RUN_MS : RUN_MS;
+    const longMs = env.ECHOMQ_STRESS === "1" ? STRESS_RUN_MS : LONG_RUN_MS;
+    const limit = isLong ? longMs : RUN_MS;
     const timer = setTimeout(() => {
       console.log(`FAIL vitest: ended after ${limit / 1000} s without a result`);
       child.kill("SIGKILL");

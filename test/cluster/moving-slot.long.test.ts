@@ -1,80 +1,126 @@
-/** A loaded slot that goes round all primaries, many times, key by key, under producers and workers that never stop. */
+/** A slot that moves from one primary to another while its queue is worked on: nothing is lost or runs twice. */
 
-import { expect, it, onTestFinished } from "vitest";
+import { describe, expect, it, onTestFinished } from "vitest";
+import { Jobs } from "../../src/features/command/job-commands.ts";
 import { Queue, Worker } from "../../src/index.ts";
 import { checkInvariants } from "../../src/integrations/testing/invariants.ts";
 import { slot } from "../../src/protocol/slot.ts";
-import { openEngine } from "../integration/valkey/setup-engine.ts";
-import { startCluster } from "../server/start-cluster.ts";
+import { newIds } from "../integration/connection/whole-api.ts";
+import { openEngine, recordingPorts, until } from "../integration/valkey/setup-engine.ts";
+import type { TestCluster } from "../server/start-cluster.ts";
 import type { TestServer } from "../server/start-server.ts";
+import { useCluster } from "../server/use-server.ts";
 
-const QUEUE = "round";
-const SLOT = String(slot(`emq:{${QUEUE}}:`));
-const MOVES = 60;
-const KEYS_PER_MIGRATE = 10;
-/** Jobs that may wait, so that a move takes less than a lease. */
-const BACKLOG_MAX = 300;
+const QUEUE = "moving";
+const SLOT = slot(`emq:{${QUEUE}}:`);
+/** Keys that one MIGRATE takes. */
+const KEYS_PER_MOVE = 4;
 
-it("loses no job and runs none twice in sixty moves", async () => {
-  const cluster = await startCluster({ hasReplicas: false });
-  onTestFinished(() => cluster.stop());
-  let movedCount = 0;
-  const move = async (from: TestServer, to: TestServer) => {
-    const [fromId, toId] = [await cluster.idOf(from), await cluster.idOf(to)];
-    await to.command("CLUSTER", "SETSLOT", SLOT, "IMPORTING", fromId);
-    await from.command("CLUSTER", "SETSLOT", SLOT, "MIGRATING", toId);
-    for (;;) {
-      const keys = (await from.command("CLUSTER", "GETKEYSINSLOT", SLOT, String(KEYS_PER_MIGRATE))) as string[];
-      if (keys.length === 0) break;
-      movedCount += keys.length;
-      await from.command("MIGRATE", "127.0.0.1", String(to.port), "", "0", "5000", "KEYS", ...keys);
-    }
-    for (const node of [to, ...cluster.primaries.filter((each) => each !== to)]) {
-      await node.command("CLUSTER", "SETSLOT", SLOT, "NODE", toId);
-    }
-    // The next move must not begin while an older view of a node is still on its way to another: servers give a slot
-    // away by such a view, with its keys.
-    await cluster.untilHeard();
-    for (const viewer of cluster.primaries) {
-      await expect.poll(() => cluster.ownerOf(Number(SLOT), viewer), { timeout: 10_000, interval: 5 }).toBe(to);
-    }
+/** Opens the move: from now on keys may lie on either node. */
+async function beginMove(cluster: TestCluster, from: TestServer, to: TestServer): Promise<void> {
+  await to.command("CLUSTER", "SETSLOT", String(SLOT), "IMPORTING", await cluster.idOf(from));
+  await from.command("CLUSTER", "SETSLOT", String(SLOT), "MIGRATING", await cluster.idOf(to));
+}
+
+/** Moves some keys; false when there are none left. */
+async function moveSome(from: TestServer, to: TestServer): Promise<boolean> {
+  const keys = (await from.command("CLUSTER", "GETKEYSINSLOT", String(SLOT), String(KEYS_PER_MOVE))) as string[];
+  if (keys.length === 0) return false;
+  await from.command("MIGRATE", "127.0.0.1", String(to.port), "", "0", "5000", "KEYS", ...keys);
+  return true;
+}
+
+/** Moves the rest; more may come into being meanwhile. Answers how many moves it took. */
+async function moveRest(from: TestServer, to: TestServer): Promise<number> {
+  let moves = 0;
+  while (await moveSome(from, to)) moves += 1;
+  return moves;
+}
+
+async function endMove(cluster: TestCluster, to: TestServer): Promise<void> {
+  const id = await cluster.idOf(to);
+  const others = cluster.primaries.filter((node) => node !== to);
+  for (const node of [to, ...others]) await node.command("CLUSTER", "SETSLOT", String(SLOT), "NODE", id);
+  await cluster.untilHeard();
+}
+
+/** How often a node gave a refusal of a class so far. */
+async function refusalCount(node: TestServer, word: string): Promise<number> {
+  const info = String(await node.command("INFO", "errorstats"));
+  return Number(new RegExp(`errorstat_${word}:count=(\\d+)`).exec(info)?.[1] ?? 0);
+}
+
+describe("a slot migration under load", () => {
+  const cluster = useCluster({ hasReplicas: false });
+  const setup = async () => {
+    const from = await cluster().ownerOf(SLOT);
+    const to = cluster().primaries.find((node) => node !== from) as TestServer;
+    return { from, to, url: cluster().url };
   };
 
-  // Views of others may lag behind; a node knows best whether it owns the slot itself.
-  const holder = async (): Promise<TestServer> => {
-    for (;;) {
-      for (const node of cluster.primaries) if ((await cluster.ownerOf(Number(SLOT), node)) === node) return node;
-    }
-  };
+  it("loses no job and runs none twice while producers and workers continue", async () => {
+    const { from, to, url } = await setup();
+    const queue = new Queue(QUEUE, { connection: url });
+    const runs = new Map<string, number>();
+    const problems: unknown[] = [];
+    const handler = async (job: { id: string }) => void runs.set(job.id, (runs.get(job.id) ?? 0) + 1);
+    const workers = [1, 2].map(() => new Worker(QUEUE, handler, { connection: url, concurrency: 4, beat: "1s" }));
+    for (const worker of workers) worker.on("error", (error) => problems.push(error));
+    onTestFinished(async () => void (await Promise.all([...workers, queue].map((each) => each.close()))));
+    const added: string[] = [];
+    const flow = { isOn: true };
+    const produce = async () => {
+      while (flow.isOn) {
+        const jobs = await queue.addBulk(Array.from({ length: 5 }, () => ({ name: "job", data: { text: "x" } })));
+        added.push(...jobs.map((job) => job.id));
+        added.push((await queue.add("later", {}, { delay: 50 })).id);
+      }
+    };
+    const producers = [produce(), produce()];
+    await until(() => runs.size > 50);
 
-  // A move may take longer than a call has time by default.
-  const connection = { url: cluster.url, commandTimeoutMs: 60_000 };
-  const queue = new Queue(QUEUE, { connection });
-  const runs = new Map<string, number>();
-  const handler = async (job: { id: string }) => void runs.set(job.id, (runs.get(job.id) ?? 0) + 1);
-  const workers = [1, 2, 3].map(() => new Worker(QUEUE, handler, { connection, concurrency: 10, beat: "1s" }));
-  onTestFinished(async () => void (await Promise.all([...workers, queue].map((each) => each.close()))));
-  const added: string[] = [];
-  const flow = { isOn: true };
-  const produce = async () => {
-    while (flow.isOn) {
-      await expect.poll(() => added.length - runs.size, { timeout: 60_000 }).toBeLessThan(BACKLOG_MAX);
-      const items = Array.from({ length: 10 }, (_, n) => ({ name: "job", data: { n }, opts: { delay: n * 10 } }));
-      added.push(...(await queue.addBulk(items)).map((job) => job.id));
-    }
-  };
-  const producers = [produce(), produce(), produce()];
-  for (let count = 0; count < MOVES; count++) {
-    const from = await holder();
-    const others = cluster.primaries.filter((node) => node !== from);
-    await move(from, others[count % others.length] as TestServer);
-  }
-  flow.isOn = false;
-  await Promise.all(producers);
-  await expect.poll(() => runs.size, { timeout: 120_000 }).toBe(added.length);
-  // More keys than moves: the queue was loaded while it moved.
-  expect(movedCount).toBeGreaterThan(MOVES * 10);
-  expect([...runs.values()].filter((count) => count !== 1)).toEqual([]);
-  await Promise.all(workers.map((worker) => worker.close()));
-  expect(await checkInvariants(openEngine({ connection: cluster.url }), QUEUE)).toEqual([]);
+    await beginMove(cluster(), from, to);
+    expect(await moveRest(from, to)).toBeGreaterThan(2);
+    await endMove(cluster(), to);
+    const moved = added.length;
+    await until(() => added.length > moved + 50);
+    flow.isOn = false;
+    await Promise.all(producers);
+    await until(() => runs.size === added.length || `${runs.size} of ${added.length}`);
+
+    expect(new Set(added).size).toBe(added.length);
+    expect([...runs.values()].every((count) => count === 1)).toBe(true);
+    expect(problems).toEqual([]);
+    expect(await cluster().ownerOf(SLOT)).toBe(to);
+    await Promise.all(workers.map((worker) => worker.close()));
+    expect(await checkInvariants(openEngine({ connection: url }), QUEUE)).toEqual([]);
+    expect(await from.command("CLUSTER", "COUNTKEYSINSLOT", String(SLOT))).toBe(0);
+  });
+
+  it("suspends writes while a queue's keys are split between nodes, then resumes", async () => {
+    const { from, to, url } = await setup();
+    const ports = recordingPorts();
+    const engine = openEngine({ connection: url, ports });
+    const jobs = new Jobs(engine);
+    const newId = newIds();
+    const items = Array.from({ length: 60 }, () => ({ id: newId(), payload: "x" }));
+    await jobs.enqueueMany(QUEUE, items);
+    await beginMove(cluster(), from, to);
+    await moveSome(from, to);
+    const before = [await refusalCount(from, "TRYAGAIN"), await refusalCount(from, "ASK")] as const;
+    // Its keys are apart now: neither node can do it, and both say that nothing happened.
+    const claims = jobs.claimBatch(QUEUE, 60, 30_000);
+    const rows = await Promise.all(items.map(({ id }) => jobs.getRow(QUEUE, id)));
+    expect(rows.every((row) => row?.get("payload") === "x")).toBe(true);
+    await until(
+      async () => (await refusalCount(from, "TRYAGAIN")) > before[0] || (await refusalCount(to, "TRYAGAIN")) > 0,
+    );
+    expect(await refusalCount(from, "ASK")).toBeGreaterThan(before[1]);
+    await moveRest(from, to);
+    await endMove(cluster(), to);
+    expect(await claims).toHaveLength(60);
+    for (const { id } of items) expect(await jobs.complete(QUEUE, id, 1)).toBe("ok");
+    expect(await checkInvariants(engine, QUEUE)).toEqual([]);
+    expect(ports.logger.lines).toEqual([]);
+  });
 });

@@ -1,17 +1,18 @@
 /**
- * Processes that come and go by the hundred while others work: a boot must take nothing that has a live owner.
+ * Processes that start and stop while others work: a boot must take nothing that has a live owner.
  */
 
 import { describe, expect, it } from "vitest";
+import { rounds } from "../random/rounds.ts";
 import { useServer } from "../server/use-server.ts";
 import { CrashSetup } from "./setup-crash.ts";
 
 const server = useServer();
 
-const BOOTS = 100;
+const BOOTS = rounds(100);
 const BOOTS_AT_ONCE = 4;
 
-describe("a hundred process starts", () => {
+describe(`${BOOTS} process starts`, () => {
   it("never rerun a job whose lease another process renews", async () => {
     const test = new CrashSetup(server().url, "boots", { lease: 15_000, beat: 100 });
     const held = await test.add(20, { ms: 10 * 60_000 });

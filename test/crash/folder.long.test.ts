@@ -1,4 +1,6 @@
-/** As folder.test.ts, for two thousand lives. */
+/**
+ * Processes that work on a folder with `fsync: always` are killed at random instants, and nothing acknowledged is lost.
+ */
 
 import { afterAll, beforeAll, expect, it } from "vitest";
 import { type BuiltChild, buildChild } from "./build-child.ts";
@@ -12,9 +14,16 @@ beforeAll(async () => {
 
 afterAll(() => child?.remove());
 
-it("folders survive two thousand kills during writes", async () => {
-  const { killed, added, ended } = await liveAndDie({ child, lives: 2000, seed: 1000 });
-  expect(killed).toBe(2000);
-  expect(added).toBeGreaterThan(20_000);
-  expect(ended).toBeGreaterThan(10_000);
-}, 1_800_000);
+it("folders survive three hundred kills during writes", async () => {
+  const { killed, killedOpening, added, ended } = await liveAndDie({ child, lives: 300, seed: 11 });
+  expect(killed).toBe(300);
+  // Most of them got to work, and not all.
+  expect(killedOpening).toBeGreaterThan(0);
+  expect(killedOpening).toBeLessThan(100);
+  expect(added).toBeGreaterThan(2000);
+  expect(ended).toBeGreaterThan(1000);
+}, 600_000);
+
+it("the kill test detects a store that acknowledges before it writes", async () => {
+  await expect(liveAndDie({ child, lives: 30, seed: 5, lies: true })).rejects.toThrow(/fault JOB\w+ is \w+, not/u);
+});

@@ -3,10 +3,11 @@
  */
 
 import { describe, it } from "vitest";
+import { rounds } from "../random/rounds.ts";
 import { useServer } from "../server/use-server.ts";
 import { compareRandomCalls } from "./plain-commands.ts";
 
-const RUNS = 5000;
+const RUNS = rounds(5000);
 const TIMEOUT_MS = 600_000;
 
 describe("plain commands", () => {

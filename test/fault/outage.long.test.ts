@@ -1,76 +1,142 @@
-/** The outages of their full length, as the cases name them. */
+/** A server that is away for a while, in every way in which a server can be away. */
 
 import { describe, expect, it, onTestFinished } from "vitest";
+import { isEchoMQError } from "../../src/protocol/errors.ts";
+import { WAYS } from "../integration/valkey/setup-engine.ts";
 import { startServer } from "../server/start-server.ts";
-import { useCluster } from "../server/use-server.ts";
-import { cutFromAll } from "./cluster-case.ts";
-import { last, openWorld, PATIENCE } from "./fault-world.ts";
-import { freezeAndRestart, halfOpen, pauseServer, startWithout, stopAndStart } from "./outage-case.ts";
+import { useServer } from "../server/use-server.ts";
+import { openWorld, PATIENCE } from "./fault-world.ts";
+import { LoneProcess } from "./lone-process.ts";
+import { freezeAndRestart, pauseServer, startWithout, stopAndStart } from "./outage-case.ts";
 
-describe("a long outage", () => {
-  const setup = async () => {
-    const server = await startServer({ tcp: true, config: { appendonly: "yes" } });
-    onTestFinished(() => server.stop());
-    return server;
-  };
+describe.each(WAYS)("a server outage, with %s", (_name, way) => {
+  const server = useServer({ tcp: true, config: { appendonly: "yes" } });
 
-  it.each([1000, 6000, 20_000, 60_000])("of %d ms: all jobs complete afterwards", async (outageMs) => {
-    await stopAndStart(await setup(), { outageMs });
-  });
+  it("jobs added before, during and after a restart all complete", async () => {
+    await stopAndStart(server(), { way, outageMs: 300 });
+  }, 120_000);
 
-  it("of a 15 s freeze and five restarts 2 s apart: all 60 jobs complete", async () => {
-    await freezeAndRestart(await setup(), { outageMs: 15_000, pauseMs: 2000 });
-  });
+  it("repeated freezes and restarts lose no job and leak no socket", async () => {
+    await freezeAndRestart(server(), { way, outageMs: 500, pauseMs: 50 });
+  }, 120_000);
 
-  it("of a 10 s pause: all 20 jobs complete", async () => {
-    await pauseServer(await setup(), { outageMs: 10_000 });
-  });
-
-  it("of 10 s at worker startup: jobs complete afterwards", async () => {
-    await startWithout(await setup(), 10_000);
-  });
-
-  it("of 5 min on a half-open connection: the worker recovers", async () => {
-    await halfOpen(await setup(), { outageMs: 300_000 });
-  });
-
-  it("of 60 s without wake-up signals: each of 100 jobs runs at the next heartbeat", async () => {
-    const world = await openWorld(await setup());
-    world.proxy.inject({ does: "mute", what: "wakes" });
-    const ids: string[] = [];
-    let lateMs = 0;
-    for (let jobs = 1; jobs <= 100; jobs++) {
-      const addedAt = performance.now();
-      ids.push(...(await world.addElsewhere(1)));
-      await world.untilCompleted(jobs);
-      lateMs = Math.max(lateMs, performance.now() - addedAt);
-      await last(Math.max(0, 600 - (performance.now() - addedAt)));
-    }
-    console.info(`measured: the latest of 100 jobs without a wake is done after ${Math.round(lateMs)} ms (beat 1000)`);
-    await world.expectAllDone(ids);
-  });
-
-  it("of 10 s with too few replicas: writes are rejected, then succeed", async () => {
-    const server = await setup();
-    const world = await openWorld(server, { worker: { concurrency: 5 }, handler: () => last(1000) });
-    const ids = await world.add(5);
-    await expect.poll(() => world.runs.size, PATIENCE).toBe(5);
-    await server.command("CONFIG", "SET", "min-replicas-to-write", "1");
-    const refused = await world.queue.add("letter", 1).catch((error: unknown) => error);
-    expect(refused).toMatchObject({ retryable: true, message: expect.stringContaining("NOREPLICAS") });
-    const repeated = world.queue.add("letter", 2, { retryOnDisconnect: true });
-    await last(10_000);
-    await server.command("CONFIG", "SET", "min-replicas-to-write", "0");
-    ids.push((await repeated).id);
-    await world.expectAllDone(ids);
-    world.expectFewLines();
-  });
+  it("pending jobs complete after a client pause", async () => {
+    await pauseServer(server(), { way, outageMs: 500 });
+  }, 120_000);
 });
 
-describe("a cluster client in a long outage", () => {
-  const cluster = useCluster();
+describe("an unreachable server", () => {
+  const server = useServer({ tcp: true, config: { appendonly: "yes" } });
 
-  it("recovers after 30 s without any of six nodes", async () => {
-    await cutFromAll(cluster(), 30_000);
-  });
+  it("costs a waiting worker little CPU and few log lines", async () => {
+    await server().command("FLUSHALL");
+    await startWithout(server(), 2500);
+  }, 120_000);
+
+  it("does not end a program without an error listener, and jobs resume later", async () => {
+    await server().command("FLUSHALL");
+    const program = await LoneProcess.start(server().url);
+    expect(await program.tell("add")).toBe("added");
+    await expect.poll(() => program.tell("completed"), PATIENCE).toBe(1);
+    expect(program.lines).toEqual([]);
+    await server().kill();
+    await expect.poll(() => program.tell("health"), PATIENCE).toBe(false);
+    const added = program.tell("add");
+    await expect.poll(() => program.lines.length, PATIENCE).toBeGreaterThan(0);
+    await server().start();
+    expect(await added).toBe("added");
+    await expect.poll(() => program.tell("completed"), PATIENCE).toBe(2);
+    console.info(`measured: an outage without listeners shows\n${program.lines.join("\n")}`);
+    // One line when the connection goes, one for each new reason why there is none, and one when it is back.
+    const warnings = program.lines.filter((line) => line.startsWith("echomq warn: "));
+    const reasons = new Set(warnings.map((line) => line.replace(/ pauseMs=.*$/, "")));
+    expect(reasons.size, program.lines.join("\n")).toBe(warnings.length);
+    expect(warnings.length).toBeLessThanOrEqual(5);
+    expect(await program.tell("close")).toBe(0);
+  }, 120_000);
+
+  it("makes adds time out, and none of them is stored later", async () => {
+    const world = await openWorld(server(), { commandTimeoutMs: 2000 });
+    await server().kill();
+    await expect.poll(() => world.engine.state, PATIENCE).toBe("down");
+    const ids = Array.from({ length: 950 }, () => world.newId());
+    const calledAt = performance.now();
+    const ends = await Promise.allSettled(ids.map((id) => world.queue.add("letter", 1, { id })));
+    console.info(
+      `measured: 950 adds of 2000 ms without a server end in ${Math.round(performance.now() - calledAt)} ms`,
+    );
+    for (const [at, end] of ends.entries()) {
+      expect(end.status).toBe("rejected");
+      const error: unknown = end.status === "rejected" ? end.reason : undefined;
+      expect(isEchoMQError(error, "disconnected") && error.details).toMatchObject({ sent: false, id: ids[at] });
+    }
+    await server().start();
+    await world.awake();
+    expect([world.runs.size, await server().command("ZCARD", "emq:{mail}:pending")]).toEqual([0, 0]);
+    await world.worker.pause();
+    const [first = ""] = ids;
+    const options = { id: first, retryOnDisconnect: true };
+    const again = await Promise.all([1, 2].map(() => world.queue.add("letter", 1, options)));
+    expect(again.map(({ id }) => id)).toEqual([first, first]);
+    expect(await server().command("ZCARD", "emq:{mail}:pending")).toBe(1);
+    world.worker.resume();
+    await world.expectAllDone([first]);
+  }, 120_000);
+});
+
+describe("a server that loses its data or scripts", () => {
+  const setup = async () => {
+    const server = await startServer({ tcp: true });
+    onTestFinished(() => server.stop());
+    return { server, world: await openWorld(server) };
+  };
+
+  it.each(["SCRIPT FLUSH", "FUNCTION FLUSH", "restart"])(
+    "after %s between two adds, the second is stored once",
+    async (what) => {
+      const { server, world } = await setup();
+      await world.worker.pause();
+      const first = await world.queue.add("letter", 1);
+      if (what === "restart") await server.restart();
+      else await server.command(...what.split(" "));
+      const second = await world.queue.add("letter", 2, { retryOnDisconnect: true });
+      expect([second.outcome, second.existing]).toEqual(["added", undefined]);
+      const stored = what === "restart" ? [second.id] : [first.id, second.id];
+      expect(await world.queue.count()).toBe(stored.length);
+      world.worker.resume();
+      await world.expectAllDone(stored);
+      world.expectFewLines();
+    },
+    120_000,
+  );
+
+  it("running handlers lose their leases, and new jobs are processed", async () => {
+    const server = await startServer({ tcp: true });
+    onTestFinished(() => server.stop());
+    const stopped: unknown[] = [];
+    let isFirst = true;
+    const world = await openWorld(server, {
+      worker: { concurrency: 2, lease: 4000 },
+      handler: async (_job, { signal }) => {
+        if (!isFirst) return;
+        await new Promise<void>((resolve) => {
+          signal.addEventListener("abort", () => {
+            stopped.push(signal.reason);
+            resolve();
+          });
+        });
+      },
+    });
+    const before = await world.footprint();
+    await world.add(2);
+    await expect.poll(() => world.runs.size, PATIENCE).toBe(2);
+    await server.restart();
+    await expect.poll(() => stopped.length, PATIENCE).toBe(2);
+    expect(stopped.every((reason) => isEchoMQError(reason, "lease_lost"))).toBe(true);
+    isFirst = false;
+    const jobs = await Promise.all([1, 2, 3].map((at) => world.queue.add("letter", at, { retryOnDisconnect: true })));
+    await world.expectAllDone(jobs.map(({ id }) => id));
+    await world.expectFootprint(before);
+    world.expectFewLines();
+  }, 120_000);
 });

@@ -11,10 +11,11 @@ import { startPostgres } from "../../scripts/server/start-postgres.mjs";
 import { Queue, Worker } from "../../src/index.ts";
 import { OutboxRelay, outboxMigration } from "../../src/integrations/outbox/index.ts";
 import { buildChild } from "../crash/build-child.ts";
+import { rounds } from "../random/rounds.ts";
 import { startServer } from "../server/start-server.ts";
 import { loadLibraries } from "./libraries.ts";
 
-const KILLS = Number(process.env["ECHOMQ_KILLS"] ?? 1000);
+const KILLS = Number(process.env["ECHOMQ_KILLS"] ?? rounds(1000));
 const OUTAGES = 6;
 const RUN_CACHED = join(import.meta.dirname, "run-cached.cjs");
 const { pg } = await loadLibraries();

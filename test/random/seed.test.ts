@@ -56,7 +56,7 @@ describe("the files of npm run test:explore", () => {
   it("are those that use randomness, directly or through an import", () => {
     const files = randomFiles(root);
     expect(files).toContain("test/unit/protocol/id.prop.test.ts");
-    expect(files).toContain("test/differential/served.long.test.ts");
+    expect(files).toContain("test/differential/served-stress.long.test.ts");
     expect(files).toContain("test/integration/serve/fuzz.test.ts");
     expect(files).not.toContain("test/tidy/port.test.ts");
     expect(files).not.toContain("test/unit/features/lane/lanes.test.ts");

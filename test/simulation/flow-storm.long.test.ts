@@ -1,14 +1,18 @@
-/** Many storms over flows, each longer than those of every run. */
+/** Flows keep their promise through storms, a few seeds at every run; the long test has many. */
 
-import { expect, test } from "vitest";
+import { describe, expect, it } from "vitest";
 import { CALM, flowStorm } from "./flow-storm.ts";
 
-const SEEDS = Array.from({ length: 300 }, (_, index) => index + 1001);
+const SEEDS = Array.from({ length: 12 }, (_, index) => index + 1);
 
-test.each(SEEDS)(
-  "flows end in the state that their children imply under random faults (seed %i)",
-  async (seed) => {
-    expect(await flowStorm(seed, 300)).toMatchObject(CALM);
-  },
-  120_000,
-);
+describe("flows under random faults", () => {
+  it.each(SEEDS)(
+    "end in the state that their children imply (seed %i)",
+    async (seed) => {
+      const report = await flowStorm(seed, 120);
+      expect(report).toMatchObject(CALM);
+      expect(report.flows).toBeGreaterThan(15);
+    },
+    120_000,
+  );
+});

@@ -1,9 +1,11 @@
-import { test } from "vitest";
+import { expect, test } from "vitest";
 import { expectCalm } from "./expect-calm.ts";
 import { storm } from "./worker-storm.ts";
 
-const SEEDS = Array.from({ length: 400 }, (_, index) => index + 1001);
+const SEEDS = Array.from({ length: 12 }, (_, index) => index + 1);
 
 test.each(SEEDS)("every job runs, and completes at most once, under random faults (seed %i)", async (seed) => {
-  expectCalm(await storm(seed, 600));
+  const report = await storm(seed, 250);
+  expect(report.jobs).toBeGreaterThan(150);
+  expectCalm(report);
 });

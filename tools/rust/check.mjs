@@ -3,7 +3,7 @@
  * libclang or a cargo component is missing.
  *
  * Lint and unit tests use the module's build profile to share the server bindings, which take longest to build. Unit
- * tests run outside a server, so they use their own allocator.
+ * tests run outside a server, so they use their own allocator. They skip optimising the crate, which takes minutes.
  */
 
 import { cargo, LACKING } from "./cargo.mjs";
@@ -17,7 +17,7 @@ const CHECKS = {
     ["clippy", ...OUTSIDE, "--all-targets"],
     ["--", "-D", "warnings"],
   ],
-  units: [["test", ...OUTSIDE, "--lib"]],
+  units: [["test", ...OUTSIDE, "--lib", "--config", "profile.release.package.trafikey.opt-level=0"]],
 };
 
 const check = CHECKS[process.argv[2]];

@@ -1,15 +1,16 @@
 /** Random and mutated commands into the project's own server, in many rounds, and what it holds afterwards. */
 
 import { expect, it, onTestFinished } from "vitest";
+import { rounds } from "../../random/rounds.ts";
 import { SEED } from "../../random/seed.ts";
 import { startServed } from "../../server/start-served.ts";
 import { everyCommand, expectSound, fuzzRound } from "./serve-fuzz.ts";
 
-const ROUNDS = 3000;
+const ROUNDS = rounds(3000);
 /** What the heap may have grown by, in bytes, after the store was emptied: caches that fill once, and no more. */
 const GROWTH_BYTES_MAX = 64 * 1024 * 1024;
 
-it("minutes of random input get complete replies and leak no memory", async () => {
+it("long runs of random input get complete replies and leak no memory", async () => {
   const served = await startServed();
   onTestFinished(() => served.stop());
   const commands = await everyCommand(served);

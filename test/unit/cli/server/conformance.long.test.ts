@@ -1,29 +1,32 @@
-/** `echomq conformance` with all scenarios on a real server. */
+/** `echomq conformance`: the report of a run; what the scenarios demand is tested elsewhere. */
 
-import { expect, it } from "vitest";
+import { describe, expect, it } from "vitest";
+import { runCli } from "../../../../src/cli/cli.ts";
 import { SCENARIOS } from "../../../../src/conformance/scenarios.ts";
-import type { TestServer } from "../../../server/start-server.ts";
-import { useServer } from "../../../server/use-server.ts";
-import { runJson } from "../run.ts";
+import { type FakeHost, fakeHost } from "../fake-host.ts";
+import { run } from "../run.ts";
 
-/** The scenarios that need a command which the server does not have. */
-async function lackingScenarios(server: TestServer): Promise<string[]> {
-  const known = async (command: string) =>
-    ((await server.command("COMMAND", "INFO", command)) as unknown[])[0] !== null;
-  const lacking: string[] = [];
-  for (const { name, needs = [] } of SCENARIOS) {
-    const has = await Promise.all(needs.map(known));
-    if (has.includes(false)) lacking.push(name);
-  }
-  return lacking;
-}
+/** All scenarios on a machine that has much to do. */
+const SUITE_MS_MAX = 300_000;
 
-const server = useServer();
+describe("on the embedded engine", () => {
+  it(
+    "prints one line per scenario and then the totals",
+    async () => {
+      const { code, out, err } = await run(["conformance", "--url", "memory:conformance"]);
+      expect(err).toBe("");
+      const lines = out.trimEnd().split("\n");
+      expect(lines.filter((line) => / FAIL /.test(line))).toEqual([]);
+      expect(lines.slice(0, -1).map((line) => line.split(" ")[1])).toEqual(SCENARIOS.map(({ name }) => name));
+      expect(lines.at(-1)).toBe(`CONFORMANCE ${SCENARIOS.length}/${SCENARIOS.length}`);
+      expect(code).toBe(0);
+    },
+    SUITE_MS_MAX,
+  );
+});
 
-it("reports in one JSON document and leaves no key behind", async () => {
-  const { code, json } = await runJson(["conformance", "--url", server().url, "--queue", "held"]);
-  const lacking = await lackingScenarios(server());
-  expect(json).toMatchObject({ url: server().url, failed: [], skipped: lacking.length });
-  expect(code).toBe(0);
-  expect(await server().command("KEYS", "emq:*")).toEqual([]);
+it("reports an unreachable server", async () => {
+  const host: FakeHost = { ...fakeHost(), wait: () => Promise.resolve() };
+  expect(await runCli(["conformance", "--url", "unix:/nonexistent/socket"], host)).toBe(1);
+  expect(host.stderr()).toContain("no server responded at unix:/nonexistent/socket within 10 s");
 });

@@ -1,37 +1,21 @@
 /**
- * As fault.test.ts and power-cut.test.ts, at every single operation, for rows of any length, and in all of the ways
- * that a cut may end.
+ * A disk refuses an operation, any one of them and some in a row: the calls that it could not take are refused with a
+ * code and leave nothing, all others are there, and memory and disk never part.
  */
 
-import { describe, expect, it } from "vitest";
-import { createRandom } from "../../../../../src/integrations/testing/test-ports.ts";
-import { breakEverywhere } from "./broken-runs.ts";
-import { COURSE } from "./course.ts";
+import { describe, it } from "vitest";
 import { REFUSALS, sweepFaults } from "./fault-sweep.ts";
 
 describe.each(["always", "everysec", "no"] as const)("with %s", (fsync) => {
   it.each(REFUSALS)(
-    "%s at any operation, or at several in a row, keeps memory and disk consistent",
+    "%s at single operations, or at several in a row, keeps memory and disk consistent",
     async (_, refuse) => {
-      const rows = [1, 2, 3, 7, 20].map((length) => ({ length, step: length < 4 ? 1 : 2 }));
-      await sweepFaults(fsync, refuse, rows);
+      await sweepFaults(fsync, refuse, [
+        { length: 1, step: 9 },
+        { length: 3, step: 4 },
+        { length: 7, step: 20 },
+      ]);
     },
-    600_000,
+    60_000,
   );
-
-  it("loses nothing in random power cuts during snapshots", async () => {
-    for (let seed = 1; seed <= 10; seed++) {
-      const random = createRandom(seed);
-      const course = [...COURSE, ...COURSE.slice(2)];
-      const report = await breakEverywhere({ course, fsync, compactBytesMin: 300 * seed, cutsMax: 20, random });
-      expect(report.operations, `seed ${seed}`).toBeGreaterThan(30);
-    }
-  }, 600_000);
 });
-
-it("loses nothing with fsync always, for every possible outcome of a power cut", async () => {
-  // A job is added; it is claimed beside another write. More blocks would have more ways than can be gone through.
-  const course = [COURSE[0], COURSE[2]].filter((step) => step !== undefined);
-  const plan = { course, fsync: "always", compactBytesMin: 2 ** 40, cutsMax: 20_000 } as const;
-  expect((await breakEverywhere(plan)).isExhaustive).toBe(true);
-}, 1_200_000);

@@ -2,7 +2,7 @@
  * The public surface: every name of every entry point and what it is, beside the list that is checked in.
  *
  * A name that is gone or has become something else breaks somebody's program, and one that came by accident has to be
- * kept. So a change of the list is a decision: `npx vitest run test/package/surface.test.ts -u` writes it anew.
+ * kept. So a change of the list is a decision: `npx vitest run test/package/surface.long.test.ts -u` writes it anew.
  */
 
 import { readFileSync } from "node:fs";

@@ -1,4 +1,4 @@
-/** The native half under the suite, over RESP3; `native.long.test.ts` has RESP2. */
+/** The native half under the suite, the way that `native.long.test.ts` leaves out. */
 
 import { nativeModule, whyNoNative } from "../server/native-module.ts";
 import { describeSuite } from "./describe-suite.ts";
@@ -7,7 +7,7 @@ import { serverTarget } from "./server-target.ts";
 const args = ["--loadmodule", nativeModule()];
 
 describeSuite(
-  "the native half by ioredis on RESP3 conforms",
-  async () => await serverTarget({ client: "ioredis", protocol: 3, native: "require", args }),
+  "the native half by iovalkey conforms",
+  async () => await serverTarget({ client: "iovalkey", protocol: 2, native: "require", args }),
   whyNoNative(),
 );

@@ -1,0 +1,22 @@
+/** Many flows over three primaries whose workers and pumps are killed; the test of every run has one seed. */
+
+import { expect, test } from "vitest";
+import { rounds } from "../random/rounds.ts";
+import { useCluster } from "../server/use-server.ts";
+import { KilledFlows } from "./killed-flows.ts";
+import { queueNames } from "./queue-names.ts";
+
+const SEEDS = Array.from({ length: rounds(10) }, (_, index) => index + 103);
+
+const cluster = useCluster();
+
+test.each(SEEDS)(
+  "flows end in the state that their children imply when processes are killed (seed %i)",
+  async (seed) => {
+    const queues = queueNames(`flow-${seed}`);
+    const killed = new KilledFlows({ connection: cluster().url, queues, seed, flows: 40, kills: 12 });
+    await killed.run();
+    expect(killed.kills).toBe(12);
+    expect(await killed.clean()).toEqual([]);
+  },
+);

@@ -1,0 +1,37 @@
+/**
+ * Faults and power cuts at every single operation, for any number in a row, and with every possible outcome of a cut.
+ */
+
+import { describe, expect, it } from "vitest";
+import { createRandom } from "../../../../../src/integrations/testing/test-ports.ts";
+import { rounds } from "../../../../random/rounds.ts";
+import { breakEverywhere } from "./broken-runs.ts";
+import { COURSE } from "./course.ts";
+import { REFUSALS, sweepFaults } from "./fault-sweep.ts";
+
+describe.each(["always", "everysec", "no"] as const)("with %s", (fsync) => {
+  it.each(REFUSALS)(
+    "%s at any operation, or at several in a row, keeps memory and disk consistent",
+    async (_, refuse) => {
+      const rows = [1, 2, 3, 7, 20].map((length) => ({ length, step: length < 4 ? 1 : 2 }));
+      await sweepFaults(fsync, refuse, rows);
+    },
+    600_000,
+  );
+
+  it("loses nothing in random power cuts during snapshots", async () => {
+    for (let seed = 1; seed <= rounds(10); seed++) {
+      const random = createRandom(seed);
+      const course = [...COURSE, ...COURSE.slice(2)];
+      const report = await breakEverywhere({ course, fsync, compactBytesMin: 300 * seed, cutsMax: 20, random });
+      expect(report.operations, `seed ${seed}`).toBeGreaterThan(30);
+    }
+  }, 600_000);
+});
+
+it("loses nothing with fsync always, for every possible outcome of a power cut", async () => {
+  // A job is added; it is claimed beside another write. More blocks would have more ways than can be gone through.
+  const course = [COURSE[0], COURSE[2]].filter((step) => step !== undefined);
+  const plan = { course, fsync: "always", compactBytesMin: 2 ** 40, cutsMax: 20_000 } as const;
+  expect((await breakEverywhere(plan)).isExhaustive).toBe(true);
+}, 1_200_000);
