@@ -87,6 +87,7 @@ export type { RemoveOptions, RetryOutcome, RetryState } from "./features/job/job
 export type { JobError } from "./features/job/job-error.ts";
 export type { JobAttempt } from "./features/job/job-history.ts";
 export type { JobOptions, SharedJobOptions } from "./features/job/job-options.ts";
+export type { AddAndWaitOptions } from "./features/job/job-results.ts";
 export type { LogEntry } from "./features/job/log-entries.ts";
 export type { ResultOptions } from "./features/job/result-value.ts";
 export type { Telemetry } from "./features/job/telemetry.ts";
@@ -95,7 +96,7 @@ export type { LanePage, LanePageOptions } from "./features/lane/lane-page.ts";
 export type { Codec, CodecOption, Layer, LayerContext, LayeredBytes } from "./features/payload/payload-codec.ts";
 export type { SchemaIssue, SchemaResult, StandardSchema } from "./features/payload/schema.ts";
 export type { AddedBatch, AddedFlow, AddedGraph, FlowPlace, FlowQueueOptions } from "./features/queue/flow-producer.ts";
-export type { AddAndWaitOptions, AddedJobOf, BulkItem, StoredJobOf } from "./features/queue/queue.ts";
+export type { AddedJobOf, BulkItem, StoredJobOf } from "./features/queue/queue.ts";
 export type { LocalQueueEvents } from "./features/queue/queue-reporter.ts";
 export type { LimitsChange, QueueLimits } from "./features/rate-limit/limits.ts";
 export type { QueueRetention, RetentionChange } from "./features/retention/queue-retention.ts";

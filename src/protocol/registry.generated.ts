@@ -167,6 +167,7 @@ export const RECORD_FIELDS = [
   "held",
   "due",
   "wait",
+  "waiters",
   "failed_child",
   "wait_until",
   "delay",

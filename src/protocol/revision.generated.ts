@@ -3,4 +3,4 @@
  */
 
 /** A digest of all transitions. `EMQ.REVISION` returns the server's. */
-export const REVISION: string = "93d63c8fa095dfea";
+export const REVISION: string = "538acb61f805dbfc";

@@ -1551,7 +1551,7 @@ export const VERBS: Readonly<Record<Verb, VerbShape>> = {
       { name: "id", kind: "bytes" },
       { name: "wait_ms", kind: "integer", min: 0, max: 2147483648 },
     ],
-    optional: [],
+    optional: [{ name: "join", kind: "word", words: ["join"] }],
     uses: ["job:<id>", "job:<id>:result"],
   },
   RETRY: {

@@ -65,6 +65,20 @@ export const resultScenarios: readonly ScenarioDraft[] = [
     },
   },
   {
+    name: "result_joined",
+    contract: "A job that callers joined, also through `ADMIT`, publishes their number and its outcome.",
+    async run(t) {
+      const messages = await t.messages(t.key("results"));
+      const { id } = await t.active();
+      same(await t.act("RESULT", [id, String(WAIT_MS), "join"]), ["active", ""], "the reply while it runs");
+      same(await t.act("ADMIT", ["r", "1", id, "p", String(WAIT_MS)]), [0, [0, "active"]], "the duplicate add");
+      await t.jobs.complete(t.queue, id, 1, "{}");
+      await t.until(() => messages.length >= 2, "both messages");
+      same(messages, [`${id} 2 0 r{}`, id], "the messages");
+      same(await look(t, id), ["absent", "r{}"], "the stored outcome");
+    },
+  },
+  {
     name: "result_unasked",
     contract: "A job with no current waiter publishes nothing and stores no outcome.",
     async run(t) {

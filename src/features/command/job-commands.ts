@@ -323,11 +323,18 @@ export class Jobs extends OperatorVerbs {
 
   /**
    * Returns a job's outcome, or `undefined` if unfinished. A positive `waitMs` (up to 2^31) marks it, so that its
-   * outcome is kept that long and its ID is published on `results`.
+   * outcome is kept that long and its ID is published on `results`. `join` also counts the caller as a waiter.
    */
-  async outcome(queue: string, id: string, waitMs = 0): Promise<Outcome | undefined> {
+  async outcome(
+    queue: string,
+    id: string,
+    waitMs = 0,
+    options?: { readonly join?: boolean },
+  ): Promise<Outcome | undefined> {
     const { base, row } = this.#rowKeys(queue, id);
-    return outcomeOf(await this.engine.act("RESULT", [row, base], [id, decimal(waitMs, "waitMs")]));
+    const args = [id, decimal(waitMs, "waitMs")];
+    if (options?.join === true) args.push("join");
+    return outcomeOf(await this.engine.act("RESULT", [row, base], args));
   }
 
   /** Renews a lease. `cancel`: renewed, but the job was asked to stop. */

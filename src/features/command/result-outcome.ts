@@ -1,5 +1,5 @@
 /**
- * Parses the `RESULT` reply (spec/job/result.json).
+ * Parses the `RESULT` reply (spec/job/result.json) and the messages of the `results` channel.
  */
 
 import type { Reply } from "../../core/engine/engine.ts";
@@ -18,12 +18,33 @@ export type Outcome =
 
 /** Parses a `RESULT` reply. Returns `undefined` for an unfinished job. */
 export function outcomeOf(reply: Reply): Outcome | undefined {
-  const parts = listOf(reply);
-  const state = bytesReply(parts[0]);
-  const outcome = bytesReply(parts[1]);
+  const [state, outcome] = listOf(reply);
+  return decodeOutcome(bytesReply(outcome)) ?? (bytesReply(state) === "absent" ? { kind: "absent" } : undefined);
+}
+
+/** A message of the `results` channel. Only a completion of a job with counted waiters has more than the ID. */
+export interface ResultMessage {
+  readonly id: string;
+  /** Absent if it must be fetched. */
+  readonly outcome?: Outcome | undefined;
+  /** How many callers joined the wait. */
+  readonly waiters?: number;
+  /** The job's `keepResult`. */
+  readonly keepMs?: number;
+}
+
+/** Parses `<id>` or `<id> <waiters> <keep_ms> <outcome>`. Any client can publish, so nothing throws. */
+export function resultMessage(message: Bytes): ResultMessage {
+  const match = /^(\S+) (\d+) (\d+) (?=[cr]|$)/.exec(message);
+  if (match === null) return { id: message };
+  const [head, id = "", waiters, keepMs] = match;
+  return { id, outcome: decodeOutcome(message.slice(head.length)), waiters: Number(waiters), keepMs: Number(keepMs) };
+}
+
+function decodeOutcome(outcome: Bytes): Outcome | undefined {
   switch (outcome.slice(0, 1)) {
     case "":
-      return state === "absent" ? { kind: "absent" } : undefined;
+      return undefined;
     case "c":
       return { kind: "completed", result: undefined };
     case "r":
@@ -33,6 +54,6 @@ export function outcomeOf(reply: Reply): Outcome | undefined {
     case "k":
       return { kind: "dead", error: outcome.slice(1) };
     default:
-      throw unexpected(reply);
+      throw unexpected(outcome);
   }
 }

@@ -23,7 +23,17 @@ import { type CheckedSchemas, checkedSchemas, type StandardSchema, validated } f
 import { AddBatcher, type WaitingAdd } from "./add-batcher.ts";
 import { AddSequence } from "./add-sequence.ts";
 import type { AddedJob, JobVerbs } from "./job.ts";
-import { Bulk, BulkAdd, type Draft, DraftAdd, Drafter, isReady, type OwnPart, type ReadyDraft } from "./job-draft.ts";
+import {
+  awaitedDraft,
+  Bulk,
+  BulkAdd,
+  type Draft,
+  DraftAdd,
+  Drafter,
+  isReady,
+  type OwnPart,
+  type ReadyDraft,
+} from "./job-draft.ts";
 import { type JobOptions, JobPlanner, type SharedJobOptions } from "./job-options.ts";
 import { assertValidUpdate } from "./job-schema.ts";
 import { askBehind } from "./local-workers.ts";
@@ -115,11 +125,16 @@ export class JobAdder {
     this.#names = new NamedQueues(engine);
   }
 
-  /** Adds a job. Rejects instead of throwing. Not `async`, so that this hot path allocates one promise per add. */
-  add(name: string, data: unknown, options: JobOptions | undefined): Promise<AddedJob> {
+  /**
+   * Adds a job. Rejects instead of throwing. Not `async`, so that this hot path allocates one promise per add.
+   *
+   * @param waitMs how long the caller waits for the result; 0 if it does not.
+   */
+  add(name: string, data: unknown, options: JobOptions | undefined, waitMs = 0): Promise<AddedJob> {
     try {
       this.#batcher.assertRoom(this.#sequence.count + 1);
-      const draft = this.#drafter.draft(name, data, options);
+      const plain = this.#drafter.draft(name, data, options);
+      const draft = waitMs === 0 ? plain : awaitedDraft(plain, waitMs);
       const span = this.#telemetry === undefined ? undefined : this.#beginSpan([draft]);
       if (span === undefined) return this.#send(draft);
       return tracedAdd(span, this.#send(tracedDraft(draft, span.carrier)), isEmitted);

@@ -66,6 +66,13 @@ export function isReady(draft: Draft): draft is ReadyDraft {
   return typeof draft.payload === "string";
 }
 
+/** Returns the draft of a job whose caller waits `waitMs` for the result. */
+export function awaitedDraft(draft: Draft, waitMs: number): Draft {
+  const { plan } = draft;
+  const values = [...plan.values, String(waitMs)];
+  return { ...draft, plan: { ...plan, shape: `${plan.shape}r`, namedShape: `${plan.namedShape}r`, values } };
+}
+
 /** Converts a draft to an `ADMIT` entry. */
 export function rowOf(draft: Draft, id: string, payload: Bytes): AdmitBytesRow {
   return { id, payload, shape: shapeOf(draft), values: valuesOf(draft) };

@@ -31,9 +31,10 @@ export class ResultMarks {
   }
 
   /** Marks jobs whose add has just been sent. */
-  mark(adds: readonly { readonly id: string }[]): void {
-    for (const { id } of adds) {
+  mark(adds: readonly { readonly id: string; readonly shape: string }[]): void {
+    for (const { id, shape } of adds) {
       if (this.#left === 0) return;
+      if (shape.endsWith("r")) continue;
       this.#left--;
       // `result()` sends the same command and reports its errors.
       this.#jobs.outcome(this.#queue, id, MARK_MS).catch(() => undefined);

@@ -2,18 +2,21 @@
  * Waits for job results of one queue.
  *
  * A job is marked first, so that its outcome survives deletion. Pub/sub wakes waiters, with polling as a fallback.
- * Callers waiting for one job share its requests. The subscription lingers after the last wait to avoid resubscribing.
+ * A completion's message carries a small result, and the number of callers: if all of them are here, the stored
+ * outcome has been delivered and expires early. Callers waiting for one job share its requests. The subscription lingers after the last wait to avoid resubscribing.
  *
  * Bounds: {@link RESULT_WAITS_MAX} waits; per job, one request in flight and one poll every 1 to 10 seconds.
  */
 
 import type { Engine, Subscription } from "../../core/engine/engine.ts";
 import type { Timer } from "../../core/engine/ports.ts";
-import { RESULT_WAITS_MAX } from "../../core/support/defaults.ts";
+import { RESULT_KEPT_MS_DEFAULT, RESULT_WAITS_MAX } from "../../core/support/defaults.ts";
 import { EchoMQError, isEchoMQError } from "../../protocol/errors.ts";
 import type { Jobs } from "../command/job-commands.ts";
 import { QueueKeys } from "../command/queue-keys.ts";
-import type { Outcome } from "../command/result-outcome.ts";
+import { type Outcome, type ResultMessage, resultMessage } from "../command/result-outcome.ts";
+import { EarlyResults } from "./early-results.ts";
+import type { AddedJob } from "./job.ts";
 
 /** Bounds of the exponential polling interval. */
 export const POLL_MS_MIN = 1000;
@@ -46,18 +49,26 @@ interface Wait {
   pollMs: number;
   timer: Timer | undefined;
   /** A request is in flight. */
-  isAsking: boolean;
+  isRequesting: boolean;
   /** Another request is needed after the current one. */
-  mustAsk: boolean;
+  mustRequest: boolean;
+  /** How many of the job's `waiters` are known to be this wait's. */
+  joins: number;
+  /** The latest deadline that this wait has stored, in local time. */
+  markedUntil: number;
+  /** The message that announced the job's completion. */
+  completion: ResultMessage | undefined;
 }
 
 /** The pending `result` calls of one queue. */
 export class ResultWaits {
   readonly #options: ResultWaitsOptions;
   readonly #waits: Map<string, Wait> = new Map();
+  readonly #early = new EarlyResults();
+  readonly #keys: QueueKeys;
   #waiterCount = 0;
-  /** `refused` is permanent; `away` (unreachable) is retried. */
-  #subscription: Promise<Subscription | "refused" | "away"> | undefined;
+  /** `refused` is permanent; `unreachable` is retried. */
+  #subscription: Promise<Subscription | "refused" | "unreachable"> | undefined;
   #linger: Timer | undefined;
   #stopWatching: (() => void) | undefined;
   #isListening = false;
@@ -65,6 +76,7 @@ export class ResultWaits {
 
   constructor(options: ResultWaitsOptions) {
     this.#options = options;
+    this.#keys = new QueueKeys(options.queue);
   }
 
   /**
@@ -77,10 +89,62 @@ export class ResultWaits {
     // The queue may have closed during the ID lookup.
     if (this.#isClosed) throw this.#closedError();
     if (timeoutMs === 0) return await jobs.outcome(queue, id);
-    if (this.#waiterCount >= RESULT_WAITS_MAX) {
-      throw new EchoMQError("overloaded", `Queue ${queue} is already waiting for ${RESULT_WAITS_MAX} results`);
+    this.#assertRoom();
+    return await new Promise((resolve, reject) => {
+      // Mark the job at once: a fast job would finish, and its result be lost, while the subscription is set up.
+      this.#request(this.#add(id, timeoutMs, { resolve, reject }));
+    });
+  }
+
+  /**
+   * Adds a job and waits for it, or for the job that took its place. `add` marks the job for the given time.
+   *
+   * @throws EchoMQError `overloaded` before the add, what `add` throws, and what {@link wait} throws, with `details.id`.
+   */
+  async waitForAdd(
+    add: (waitMs: number) => Promise<AddedJob>,
+    timeoutMs: number,
+  ): Promise<{ readonly id: string; readonly outcome: Outcome | undefined }> {
+    this.#assertRoom();
+    const since = this.#early.begin();
+    void this.#listen();
+    let job: AddedJob;
+    try {
+      job = await add(timeoutMs === 0 ? 0 : timeoutMs + GRACE_MS);
+    } catch (error) {
+      this.#early.end(since, "");
+      this.#lingerIfIdle();
+      throw error;
     }
-    return await new Promise((resolve, reject) => this.#add(id, timeoutMs, { resolve, reject }));
+    const { id } = job;
+    const early = this.#early.end(since, id);
+    try {
+      if (timeoutMs > 0 && !this.#isClosed) return { id, outcome: await this.#waitMarked(job, timeoutMs, early) };
+      this.#lingerIfIdle();
+      return { id, outcome: await this.wait(id, timeoutMs) };
+    } catch (error) {
+      if (!isEchoMQError(error)) throw error;
+      const message = `Job ${id} was added, but waiting for it failed: ${error.message}`;
+      throw new EchoMQError(error.code, message, { cause: error, details: { ...error.details, id, added: true } });
+    }
+  }
+
+  /** Waits for a job that its add has marked. Sends a request only if a message may be missing. */
+  #waitMarked(job: AddedJob, timeoutMs: number, early: ReturnType<EarlyResults["end"]>): Promise<Outcome | undefined> {
+    return new Promise((resolve, reject) => {
+      const wait = this.#add(job.id, timeoutMs, { resolve, reject });
+      const isMarked = this.#options.engine.outdatedServer === undefined;
+      if (isMarked) wait.joins++;
+      if (typeof early === "object") this.#receive(wait, early);
+      // Another job may have finished before the add.
+      else if (early === "unknown" || !isMarked || job.outcome !== "added") this.#request(wait);
+    });
+  }
+
+  #assertRoom(): void {
+    if (this.#waiterCount + this.#early.addsInFlight < RESULT_WAITS_MAX) return;
+    const { queue } = this.#options;
+    throw new EchoMQError("overloaded", `Queue ${queue} is already waiting for ${RESULT_WAITS_MAX} results`);
   }
 
   close(): void {
@@ -94,7 +158,7 @@ export class ResultWaits {
     return new EchoMQError("closed", `The queue ${this.#options.queue} was closed while waiting for a result`);
   }
 
-  #add(id: string, timeoutMs: number, settle: Pick<Waiter, "resolve" | "reject">): void {
+  #add(id: string, timeoutMs: number, settle: Pick<Waiter, "resolve" | "reject">): Wait {
     const { clock } = this.#options.engine.ports;
     const waiter: Waiter = { ...settle, deadlineAt: clock.now() + timeoutMs, timer: undefined };
     const known = this.#waits.get(id);
@@ -103,14 +167,9 @@ export class ResultWaits {
     this.#waiterCount++;
     // This timer keeps the process alive during the wait.
     waiter.timer = clock.after(timeoutMs, () => this.#giveUp(wait, waiter));
-    // Mark the job at once: a fast job would finish, and its result be lost, while the subscription is set up.
-    this.#ask(wait);
-    if (known !== undefined) return;
-    const wasListening = this.#isListening;
-    void this.#listen().then(() => {
-      // The job may have finished before messages could arrive.
-      if (!wasListening && this.#isListening) this.#ask(wait);
-    });
+    wait.markedUntil = Math.max(wait.markedUntil, waiter.deadlineAt);
+    if (known === undefined) void this.#listen();
+    return wait;
   }
 
   #create(id: string): Wait {
@@ -119,8 +178,11 @@ export class ResultWaits {
       waiters: new Set(),
       pollMs: POLL_MS_MIN,
       timer: undefined,
-      isAsking: false,
-      mustAsk: false,
+      isRequesting: false,
+      mustRequest: false,
+      joins: 0,
+      markedUntil: 0,
+      completion: undefined,
     };
     this.#waits.set(id, wait);
     // Poll from the start: subscribing can take as long as an outage.
@@ -142,8 +204,13 @@ export class ResultWaits {
   #forget(wait: Wait): void {
     wait.timer?.cancel();
     if (this.#waits.get(wait.id) === wait) this.#waits.delete(wait.id);
-    if (this.#waits.size > 0 || this.#isClosed) return;
+    this.#lingerIfIdle();
+  }
+
+  #lingerIfIdle(): void {
+    if (this.#waits.size + this.#early.addsInFlight > 0 || this.#isClosed) return;
     const { clock } = this.#options.engine.ports;
+    this.#linger?.cancel();
     this.#linger = clock.after(LINGER_MS, () => this.#unsubscribe(), { background: true });
   }
 
@@ -154,78 +221,108 @@ export class ResultWaits {
     for (const waiter of waiters) notify(waiter);
   }
 
-  #ask(wait: Wait): void {
+  #request(wait: Wait): void {
     if (wait.waiters.size === 0 || this.#waits.get(wait.id) !== wait) return;
-    if (wait.isAsking) {
-      wait.mustAsk = true;
+    if (wait.isRequesting) {
+      wait.mustRequest = true;
       return;
     }
-    wait.isAsking = true;
-    wait.mustAsk = false;
+    wait.isRequesting = true;
+    wait.mustRequest = false;
     const { jobs, queue, engine } = this.#options;
-    const lastAt = Math.max(...[...wait.waiters].map(({ deadlineAt }) => deadlineAt));
-    const waitMs = Math.max(1, lastAt - engine.ports.clock.now()) + GRACE_MS;
-    jobs.outcome(queue, wait.id, waitMs).then(
-      (outcome) => this.#answered(wait, outcome),
+    const waitMs = Math.max(1, wait.markedUntil - engine.ports.clock.now()) + GRACE_MS;
+    const join = wait.joins === 0;
+    jobs.outcome(queue, wait.id, waitMs, { join }).then(
+      (outcome) => {
+        if (join && outcome === undefined) wait.joins++;
+        this.#onReply(wait, outcome);
+      },
       (error: unknown) => this.#failed(wait, error),
     );
   }
 
-  #answered(wait: Wait, outcome: Outcome | undefined): void {
-    wait.isAsking = false;
-    if (outcome !== undefined) this.#end(wait, (waiter) => waiter.resolve(outcome));
-    else if (wait.mustAsk) this.#ask(wait);
+  #onReply(wait: Wait, outcome: Outcome | undefined): void {
+    wait.isRequesting = false;
+    if (outcome !== undefined) this.#deliver(wait, outcome);
+    else if (wait.mustRequest) this.#request(wait);
+  }
+
+  #receive(wait: Wait, message: ResultMessage): void {
+    if (message.waiters !== undefined) wait.completion = message;
+    if (message.outcome === undefined) this.#request(wait);
+    else this.#deliver(wait, message.outcome);
+  }
+
+  #deliver(wait: Wait, outcome: Outcome): void {
+    if (wait.waiters.size === 0) return;
+    const { engine } = this.#options;
+    const { waiters = Number.POSITIVE_INFINITY, keepMs = 0 } = wait.completion ?? {};
+    // Never below the default, because clients of earlier releases wait without being counted.
+    const leftMs = Math.max(keepMs, RESULT_KEPT_MS_DEFAULT);
+    if (waiters <= wait.joins && wait.markedUntil > engine.ports.clock.now() + leftMs) {
+      // If this fails, the outcome expires with the wait's deadline.
+      engine.command(["PEXPIRE", `${this.#keys.row(wait.id)}:result`, String(leftMs)]).catch(() => undefined);
+    }
+    this.#end(wait, (waiter) => waiter.resolve(outcome));
   }
 
   /** Only permanent errors reach the waiters. */
   #failed(wait: Wait, error: unknown): void {
-    wait.isAsking = false;
+    wait.isRequesting = false;
     if (!isEchoMQError(error) || !error.retryable) this.#end(wait, (waiter) => waiter.reject(error));
   }
 
   /** Polls with backoff, starting after `ms`. */
   #poll(wait: Wait, ms: number): void {
     const { clock } = this.#options.engine.ports;
-    const look = () => {
+    const poll = () => {
       wait.pollMs = Math.min(wait.pollMs * 2, POLL_MS_MAX);
       this.#poll(wait, wait.pollMs);
-      this.#ask(wait);
+      this.#request(wait);
     };
     wait.timer?.cancel();
-    wait.timer = clock.after(ms, look, { background: true });
+    wait.timer = clock.after(ms, poll, { background: true });
   }
 
   /** Resolves once subscribing has succeeded or failed. */
   async #listen(): Promise<void> {
     this.#linger?.cancel();
     this.#linger = undefined;
+    if (this.#isListening) return;
     this.#subscription ??= this.#subscribe();
     const attempt = this.#subscription;
     const held = await attempt;
-    if (this.#subscription !== attempt) return;
-    this.#isListening = typeof held === "object";
-    if (held === "away") this.#subscription = undefined;
+    if (this.#subscription !== attempt || this.#isListening) return;
+    if (held === "unreachable") this.#subscription = undefined;
+    if (typeof held !== "object") return;
+    this.#isListening = true;
+    // Jobs may have finished before messages could arrive.
+    this.#early.noteGap();
+    for (const wait of this.#waits.values()) this.#request(wait);
   }
 
-  async #subscribe(): Promise<Subscription | "refused" | "away"> {
+  async #subscribe(): Promise<Subscription | "refused" | "unreachable"> {
     const { engine, queue } = this.#options;
     this.#stopWatching ??= engine.onState((state) => {
-      if (state === "ready") this.#lookAtAll();
+      if (state === "ready") this.#pollAll();
     });
     try {
-      return await engine.subscribe(new QueueKeys(queue).results, (id) => {
-        const wait = this.#waits.get(id);
-        if (wait !== undefined) this.#ask(wait);
+      return await engine.subscribe(this.#keys.results, (text) => {
+        const message = resultMessage(text);
+        const wait = this.#waits.get(message.id);
+        this.#early.hold(message);
+        if (wait !== undefined) this.#receive(wait, message);
       });
     } catch (error) {
       engine.ports.logger.debug("Could not subscribe to job results; polling instead", { queue, error });
-      return isEchoMQError(error) && error.retryable ? "away" : "refused";
+      return isEchoMQError(error) && error.retryable ? "unreachable" : "refused";
     }
   }
 
   /** After a reconnect, resubscribes and polls every job, with jitter, because messages may have been lost. */
-  #lookAtAll(): void {
+  #pollAll(): void {
     if (this.#waits.size > 0) void this.#listen();
+    this.#early.noteGap();
     const { ports } = this.#options.engine;
     const spreadMs = Math.min(this.#waits.size, POLL_MS_MIN);
     for (const wait of this.#waits.values()) {

@@ -14,7 +14,6 @@ import {
   KEEP_LOGS_MAX,
   PAYLOAD_BYTES_MAX_DEFAULT,
   PRIORITY_MAX,
-  RESULT_KEPT_MS_DEFAULT,
 } from "../../core/support/defaults.ts";
 import { checkedDelayMs, type Duration, durationMs } from "../../core/support/duration.ts";
 import type { EngineLease } from "../../core/support/engine-lease.ts";
@@ -27,7 +26,6 @@ import {
 } from "../../core/support/option-check.ts";
 import type { SliceOptions } from "../../core/support/slice-options.ts";
 import { within } from "../../core/support/with-deadline.ts";
-import { withDefaults } from "../../core/support/with-defaults.ts";
 import { arrayOf, bytesFrom, textOf } from "../../protocol/bytes.ts";
 import { EchoMQError } from "../../protocol/errors.ts";
 import { assertQueueName } from "../../protocol/key.ts";
@@ -62,9 +60,9 @@ import {
 } from "../job/job-arguments.ts";
 import type { JobOptions } from "../job/job-options.ts";
 import { readJobPage, readJobs } from "../job/job-page.ts";
+import { type AddAndWaitOptions, JobResults } from "../job/job-results.ts";
 import { type LogEntry, readLogEntries } from "../job/log-entries.ts";
-import { checkedTimeoutMs, type ResultOptions, resultTimeoutMs, resultValue } from "../job/result-value.ts";
-import { ResultWaits } from "../job/result-waits.ts";
+import type { ResultOptions } from "../job/result-value.ts";
 import { readOverrides } from "../job/stored-options.ts";
 import { Lane } from "../lane/lane.ts";
 import { type LanePage, type LanePageOptions, readLanePage } from "../lane/lane-page.ts";
@@ -122,18 +120,6 @@ export type StoredJobOf<Payloads> = {
   [Name in keyof Payloads & string]: StoredJob<Payloads[Name], Name>;
 }[keyof Payloads & string];
 
-/** Options of {@link QueueCore.addAndWait}. */
-export interface AddAndWaitOptions extends ResultOptions {
-  /** The options of the job. */
-  readonly opts?: JobOptions;
-}
-
-const ADD_AND_WAIT_TABLE = {
-  owner: "addAndWait",
-  known: ["timeout", "opts"],
-  foreign: { ttl: "use timeout", attempts: "put job options in opts" },
-};
-
 /** The producer API of a queue. */
 export class QueueCore<Payloads extends PayloadMap<Payloads> = Record<string, unknown>>
   implements JobVerbs, AsyncDisposable
@@ -149,10 +135,8 @@ export class QueueCore<Payloads extends PayloadMap<Payloads> = Record<string, un
   readonly #reporter: QueueReporter;
   readonly #codec: PayloadCodec;
   readonly #payloadBytesMax: number;
-  readonly #results: ResultWaits;
+  readonly #results: JobResults;
   readonly #schedulers: JobSchedulers;
-  /** Default job options for `addAndWait`. */
-  readonly #waited: JobOptions;
   #closing: Promise<void> | undefined;
 
   /**
@@ -173,8 +157,6 @@ export class QueueCore<Payloads extends PayloadMap<Payloads> = Record<string, un
     this.#queries = new QueueQueries(lease.engine, this.#jobs, name);
     this.#operator = new Operator(lease.engine, this.#jobs, name);
     this.#lanes = new Lanes(lease.engine);
-    this.#waited = options.defaultJobOptions?.keepResult === undefined ? { keepResult: RESULT_KEPT_MS_DEFAULT } : {};
-    this.#results = new ResultWaits({ engine: lease.engine, jobs: this.#jobs, queue: name });
     this.#adder = new JobAdder({
       queue: name,
       engine: lease.engine,
@@ -185,14 +167,16 @@ export class QueueCore<Payloads extends PayloadMap<Payloads> = Record<string, un
       codec: this.#codec,
       onError: (error) => this.#reporter.report(error),
     });
-    this.#schedulers = new JobSchedulers({
+    const parts = {
       engine: lease.engine,
       queue: name,
       adder: this.#adder,
       codec: this.#codec,
       payloadBytesMax: this.#payloadBytesMax,
       logger: this.#logger,
-    });
+    };
+    this.#results = new JobResults({ ...parts, jobs: this.#jobs, defaults: options.defaultJobOptions });
+    this.#schedulers = new JobSchedulers(parts);
     const keeping = checkedEventsOption(options.events);
     if (keeping !== undefined)
       setEventKeeping(this.#limitsPlace, keeping).catch((error) => this.#reporter.report(error));
@@ -624,15 +608,7 @@ export class QueueCore<Payloads extends PayloadMap<Payloads> = Record<string, un
    */
   async result<Result = unknown>(id: string, options?: ResultOptions): Promise<Result> {
     this.#assertOpen();
-    const timeoutMs = resultTimeoutMs(options);
-    if (timeoutMs > 0) this.#adder.resultMarks.noteWait();
-    return await this.#result<Result>(id, timeoutMs);
-  }
-
-  async #result<Result>(id: string, timeoutMs: number): Promise<Result> {
-    warnIfShared(this.#lease.engine, this.#logger, "addAndWait() and result()");
-    const own = await this.#idOf(id);
-    return (await resultValue(id, await this.#results.wait(own, timeoutMs), this.#pageSource())) as Result;
+    return (await this.#results.result(id, options)) as Result;
   }
 
   /**
@@ -647,10 +623,8 @@ export class QueueCore<Payloads extends PayloadMap<Payloads> = Record<string, un
     data: Payloads[Name],
     options: AddAndWaitOptions = {},
   ): Promise<Result> {
-    assertKnownOptions(options, ADD_AND_WAIT_TABLE);
-    const timeoutMs = checkedTimeoutMs(options.timeout);
-    const job = await this.add(name, data, withDefaults(options.opts, this.#waited));
-    return await this.#result<Result>(job.existing?.id ?? job.id, timeoutMs);
+    this.#assertOpen();
+    return (await this.#results.addAndWait(name, data, options)) as Result;
   }
 
   /**

@@ -7,27 +7,37 @@
 
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkResult } from "../check/job/result.generated.ts";
-import { waitedUntil } from "../logic/finish/result.ts";
+import { addWaiter, waitedUntil } from "../logic/finish/result.ts";
 import type { Server, TransitionReply } from "../server.ts";
 
-/** Keys: row, base. Arguments: id, wait_ms. Returns the state and the outcome, empty where there is none. */
+/** Positions of the job's fields, as they are read below. */
+const STATE = 0;
+const WAIT = 1;
+const RESULT = 2;
+const LAST_ERROR = 3;
+const WAITERS = 4;
+
+/**
+ * Keys: row, base. Arguments: id, wait_ms and optionally `join`. Returns the state and the outcome, empty where there
+ * is none.
+ */
 export function result(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
   const refusal = checkResult(s, keys, args);
   if (refusal !== "") return s.error(refusal);
   const call = s.call;
-  const fields = call("HMGET", keys[0], "state", "wait", "result", "last_error");
-  const state = fields[0];
+  const fields = call("HMGET", keys[0], "state", "wait", "result", "last_error", "waiters");
+  const state = fields[STATE];
   if (state === false) {
     const left = call("GET", `${keys[1]}job:${args[0]}:result`);
     return ["absent", left === false ? "" : left];
   }
-  if (state === "completed") return [state, fields[2] === false ? "c" : `r${fields[2]}`];
-  if (state === "dead") return [state, `k${fields[3] === false ? "" : fields[3]}`];
+  if (state === "completed") return [state, fields[RESULT] === false ? "c" : `r${fields[RESULT]}`];
+  if (state === "dead") return [state, `k${fields[LAST_ERROR] === false ? "" : fields[LAST_ERROR]}`];
   const ms = s.num(args[1]);
   if (ms > 0) {
-    const until = waitedUntil(s, fields[1], ms);
     call("HDEL", keys[0], "wait");
-    call("HSET", keys[0], "wait", until);
+    if (args.length > 2) addWaiter(s, keys[0], fields[WAIT], fields[WAITERS], ms);
+    else call("HSET", keys[0], "wait", waitedUntil(s, fields[WAIT], ms));
   }
   return [state, ""];
 }

@@ -101,7 +101,10 @@ describe.each(WAYS)("results with %s", (_name, way) => {
     await until(() => isMarked(waited.id));
     await queue.resume();
     expect(await wait).toBe("unasked");
-    await until(() => heard.length > 0);
-    expect([heard, await keys()]).toEqual([[waited.id], [`emq:{q}:job:${waited.id}:result`]]);
+    await until(() => heard.length > 1);
+    expect([heard, await keys()]).toEqual([
+      [`${waited.id} 1 0 r"unasked"`, waited.id],
+      [`emq:{q}:job:${waited.id}:result`],
+    ]);
   });
 });

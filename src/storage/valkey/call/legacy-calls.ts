@@ -42,10 +42,25 @@ const unlessLifo: Downgrade = (args) => {
   return args;
 };
 
+/** Drops the letter `r` (a waiting caller), which is the last of a shape. */
+const withoutWaits: Downgrade = (args) => {
+  const plain: Bytes[] = [];
+  for (let at = 0; at < args.length; ) {
+    const shape = args[at] ?? "";
+    const kept = shape.replace(/r$/, "");
+    const past = Math.min(at + 2 + Math.max(0, Number(args[at + 1])) * (2 + shape.length), args.length);
+    plain.push(kept, args[at + 1] ?? "");
+    for (at += 2; at < past; at += 2 + shape.length) plain.push(...args.slice(at, at + 2 + kept.length));
+  }
+  return plain;
+};
+
 /** For each release, how to turn the calls of the next release into its own. */
 export const DOWNGRADES: Record<OutdatedRelease, Partial<Record<Verb, Downgrade>>> = {
   "0.2.0": {
     // One line per command, in alphabetical order.
+    ADMIT: withoutWaits,
+    RESULT: dropAfter(2),
   },
   "0.1.0": {
     ADMIT: unlessLifo,

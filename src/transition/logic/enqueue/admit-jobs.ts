@@ -29,6 +29,7 @@ import {
 import { emitAddEvents } from "./admit-event.ts";
 import { placeArrivals } from "./admit-order.ts";
 import { isNamedShape } from "./admit-rows.ts";
+import { markAwaited } from "./admit-waiters.ts";
 
 /** Keys or members per call, well below Lua's unpack limit. */
 const SPREAD_MAX = 400;
@@ -286,20 +287,30 @@ export function startAdmission(base: Bytes): Admission {
  * `exceptions`.
  */
 export function admitRuns(s: Server, admission: Admission, pending: Bytes, args: Bytes[]): Bytes {
-  const base = admission.base;
   const stop = args.length;
   let at = 0;
   let position = 0;
+  let isAwaited = false;
   const hasSettings = readFeatures(s, admission);
   while (at < stop) {
+    if (args[at].indexOf("r") >= 0) isAwaited = true;
     const verdict = judgeRun(s, admission, args, at, position);
     if (verdict !== "") return verdict;
     const count = s.num(args[at + 1]);
     position += count;
     at += 2 + count * (2 + args[at].length);
   }
+  if (admission.named !== false || admission.exceptions.length < position * 2) {
+    writeRuns(s, admission, pending, args, hasSettings);
+  }
+  if (isAwaited) markAwaited(s, admission, args);
+  return "";
+}
+
+/** Writes the planned jobs and wakes a worker. */
+function writeRuns(s: Server, admission: Admission, pending: Bytes, args: Bytes[], hasSettings: boolean): void {
+  const base = admission.base;
   const named = admission.named !== false;
-  if (!named && admission.exceptions.length === position * 2) return "";
   if (named) placeNamed(s, admission, args);
   const open = !hasSettings || isOpen(s, base);
   for (const run of admission.runs) if (run.expire > 0) s.call("ZCARD", `${base}ttl`);
@@ -317,5 +328,4 @@ export function admitRuns(s: Server, admission: Admission, pending: Bytes, args:
     const head = s.call("ZRANGE", `${base}schedule`, 0, 0);
     if (head.length > 0 && admission.admitted[head[0]] === "scheduled") push(s, `${base}wake`);
   }
-  return "";
 }

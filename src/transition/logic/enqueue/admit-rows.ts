@@ -19,7 +19,7 @@ const NAMED_MAX = 250;
 const PAYLOAD_MAX = 1048576;
 
 /** The letters of a shape in their order; `a` and `i` exclude each other, and so do `j` and `k`. */
-const LETTERS = "npgoaidmtwjklxcf";
+const LETTERS = "npgoaidmtwjklxcfr";
 
 /** The space-delimited values of the letter `m`. */
 const MODES = " keep extend replace throttle slide debounce short follow latest ";
@@ -29,6 +29,9 @@ const TIMED_MODES = " extend throttle slide ";
 
 /** The largest limit of a lane, 2^31. */
 const LIMIT_MAX = 2147483648;
+
+/** The longest wait for a result, 2^31 ms. */
+const WAIT_MS_MAX = 2147483648;
 
 /** The longest name of a lane or job, in bytes. */
 const NAME_MAX = 256;
@@ -57,16 +60,17 @@ function isWord(words: Bytes, word: Bytes): boolean {
 }
 
 /**
- * Validates a deduplication or alias value. Returns its argument name if invalid, otherwise an empty string.
+ * Validates the value of a less common letter. Returns its argument name if invalid, otherwise an empty string.
  *
  * @cold
  */
-function badName(s: Server, letter: Bytes, value: Bytes): Bytes {
+function badRareValue(s: Server, letter: Bytes, value: Bytes): Bytes {
   if (letter === "d") return s.name(value) ? "" : "dedup";
   if (letter === "m") return isWord(MODES, value) ? "" : "mode";
   if (letter === "t") return s.int(value, 1, NUMBER_MAX) ? "" : "dedup_ms";
   if (letter === "w") return s.int(value, 0, NUMBER_MAX) ? "" : "max_wait_ms";
   if (letter === "l") return s.int(value, 1, LIMIT_MAX) ? "" : "limit";
+  if (letter === "r") return s.int(value, 1, WAIT_MS_MAX) ? "" : "wait_ms";
   return s.name(value) ? "" : "alias";
 }
 
@@ -80,7 +84,7 @@ export function badValue(s: Server, letter: Bytes, value: Bytes): Bytes {
   if (letter === "x") return s.int(value, 1, NUMBER_MAX) ? "" : "expire_ms";
   if (letter === "c") return s.int(value, 1, RATE_MAX) ? "" : "cost";
   if (letter === "f") return value === "1" ? "" : "lifo";
-  return badName(s, letter, value);
+  return badRareValue(s, letter, value);
 }
 
 /** Whether the rows have a deduplication ID, an alias or a lane limit. */

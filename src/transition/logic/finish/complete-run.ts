@@ -21,7 +21,7 @@ import { deleteRow, deleteRows } from "../row.ts";
 import { readTally, tally } from "./counters.ts";
 import { JOB_DEDUP, JOB_LANE, JOB_OWNER, JOB_PARENT, JOB_STARTED_AT, JOB_WAIT } from "./job-fields.ts";
 import { evictCompleted, listCompleted, markCompleted } from "./keep-completed.ts";
-import { doneOutcome, leaveOutcome, notifyWaiters, waitedUntil } from "./result.ts";
+import { doneOutcome, leaveOutcome, notifyResult, waitedUntil } from "./result.ts";
 import { keep, type Terms } from "./retention.ts";
 import { endLease, judge, leavePlace, readHolder } from "./settle.ts";
 import { defaultTerms, except, type Settled } from "./settled.ts";
@@ -54,7 +54,7 @@ export function completeOne(
     call("ZCARD", `${base}expiry`);
   }
   const until = waitedUntil(s, holder[JOB_WAIT], terms.resultMs);
-  if (until > 0) notifyWaiters(s, base, id);
+  if (until > 0) notifyResult(s, base, id, result, terms.resultMs);
   const notice = noteEnd(s, base, id, holder[JOB_PARENT], "done", "", terms.wakes, false);
   if (terms.audience > 0) emitCompleted(s, base, terms.audience, id, token, holder[JOB_DEDUP], result);
   if (isKept) {

@@ -3,6 +3,7 @@
  *
  * A caller stores its deadline in the `wait` field. Finishing that job publishes on `results` and stores the outcome in
  * `job:<id>:result` until the deadline, so it outlives the job hash. Nothing happens unless a result was requested.
+ * Callers that count themselves in `waiters` also get a small outcome in the message, which saves them a request.
  * Publishing precedes the job's writes, so a missing channel permission loses nothing.
  */
 
@@ -12,6 +13,9 @@ import { NUMBER_MAX } from "../bound.ts";
 
 /** Maximum stored result size. Larger results are recorded only as too large. */
 export const RESULT_BYTES_MAX = 1048576;
+
+/** Maximum outcome size in a message. Every process that waits for a result of the queue receives it. */
+const PUBLISHED_BYTES_MAX = 4096;
 
 /**
  * Returns when a stored outcome expires; 0 if not requested. A positive `resultMs` stores it even without a waiting
@@ -28,6 +32,22 @@ export function waitedUntil(s: Server, wait: Bytes | false, resultMs: number): n
 /** Notifies waiting callers that a job finished. */
 export function notifyWaiters(s: Server, base: Bytes, id: Bytes): void {
   s.call("PUBLISH", `${base}results`, id);
+}
+
+/** Records a caller that waits `ms` for an unfinished job. `wait` and `waiters` are the job's stored fields. */
+export function addWaiter(s: Server, row: Bytes, wait: Bytes | false, waiters: Bytes | false, ms: number): void {
+  const count = waiters !== false && s.int(waiters, 1, NUMBER_MAX - 1) ? s.num(waiters) : 0;
+  s.call("HSET", row, "wait", waitedUntil(s, wait, ms), "waiters", count + 1);
+}
+
+/** Notifies waiting callers that a job completed. Call it before the job's hash is deleted. */
+export function notifyResult(s: Server, base: Bytes, id: Bytes, result: Bytes | false, resultMs: number): void {
+  const waiters = s.call("HGET", `${base}job:${id}`, "waiters");
+  if (waiters !== false) {
+    const outcome = result !== false && result.length > PUBLISHED_BYTES_MAX ? "" : doneOutcome(result);
+    s.call("PUBLISH", `${base}results`, `${id} ${waiters} ${s.text(resultMs)} ${outcome}`);
+  }
+  notifyWaiters(s, base, id);
 }
 
 /** The outcome of a completed job: `c` without a result, `r` and the result, `l` for a result that is too large. */

@@ -1,5 +1,6 @@
 /**
- * The fast path of `ADMIT`: one run of new jobs with at most a name and options, on a queue without settings.
+ * The fast path of `ADMIT`: one run of new jobs with at most a name, options and a waiting caller, on a queue
+ * without settings.
  *
  * Like the fast path of `TURN`, it gives up before its first write if anything is unusual.
  */
@@ -19,8 +20,9 @@ const JOBS_MAX = 250;
 export function plainAdmit(s: Server, base: Bytes, pending: Bytes, args: Bytes[]): boolean {
   const shape = args[0];
   const width = 2 + shape.length;
+  const isAwaited = shape === "nor" || shape === "or";
   const count = s.num(args[1]);
-  if (!isPlainShape(shape) || count > JOBS_MAX || args.length !== 2 + count * width) return false;
+  if (!(isAwaited || isPlainShape(shape)) || count > JOBS_MAX || args.length !== 2 + count * width) return false;
   const call = s.call;
   const ids: Bytes[] = [""];
   const rows: Bytes[] = [""];
@@ -37,8 +39,8 @@ export function plainAdmit(s: Server, base: Bytes, pending: Bytes, args: Bytes[]
   const listeners = `${base}listeners`;
   const found = call("EXISTS", `${base}meta`, `${base}rest`, listeners, listeners, listeners);
   if ((found !== 0 && found !== 3) || call("EXISTS", ...rows) > 0 || !areDistinct(ids)) return false;
-  const hasName = shape === "n" || shape === "no";
-  const hasOptions = shape === "o" || shape === "no";
+  const hasName = shape.indexOf("n") === 0;
+  const optionsAt = shape.indexOf("o");
   if (found > 0) {
     for (let i = 0; i < count; i += 1) {
       const name = hasName ? eventField(s, "name", args[4 + i * width]) : "";
@@ -48,7 +50,14 @@ export function plainAdmit(s: Server, base: Bytes, pending: Bytes, args: Bytes[]
   call("ZADD", pending, ...members);
   for (let i = 0; i < count; i += 1) {
     const at = 2 + i * width;
-    writePlainRow(s, rows[i], args[at + 1], hasName ? args[at + 2] : "", hasOptions ? args[at + width - 1] : "");
+    writePlainRow(
+      s,
+      rows[i],
+      args[at + 1],
+      hasName ? args[at + 2] : "",
+      optionsAt >= 0 ? args[at + 2 + optionsAt] : "",
+    );
+    if (isAwaited) call("HSET", rows[i], "wait", s.now() + s.num(args[at + width - 1]), "waiters", "1");
   }
   const wake = `${base}wake`;
   if (call("EXISTS", wake) === 0) call("LPUSH", wake, "1");

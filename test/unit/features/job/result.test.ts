@@ -26,6 +26,7 @@ class WatchedEngine {
   isAway = false;
   /** How long a question about a result is on its way, in ms. */
   lookDelayMs = 0;
+  addReplyDelayMs = 0;
   /** How long a command is on its way, in ms. */
   commandDelayMs = 0;
   readonly #listeners = new Set<(state: EngineState) => void>();
@@ -53,7 +54,9 @@ class WatchedEngine {
           if (this.lookDelayMs > 0) await later(inner.ports.clock, this.lookDelayMs);
         }
         if (this.isAway) throw away();
-        return await inner.act(verb, keys, args);
+        const reply = await inner.act(verb, keys, args);
+        if (verb === "ADMIT" && this.addReplyDelayMs > 0) await later(inner.ports.clock, this.addReplyDelayMs);
+        return reply;
       },
       command: async (parts) => {
         if (this.commandDelayMs > 0) await later(inner.ports.clock, this.commandDelayMs);
@@ -320,6 +323,111 @@ describe("addAndWait", () => {
   });
 });
 
+describe("addAndWait requests", () => {
+  it.each([
+    ["a deduplication ID", { deduplication: { id: "a" } }],
+    ["a jobId", { jobId: "a" }],
+    ["an ID", { id: "JOB0JZGkP8smKu" }],
+  ])("gets the result of a job with %s that finishes right after the add", async (_, opts) => {
+    const { clock, queue, other, watched, worker } = setup();
+    worker((job) => later(clock, 100).then(() => job.data));
+    await other.add("a", "first", opts);
+    watched.lookDelayMs = 200;
+    watched.refusesMessages = true;
+    const wait = followed(queue.addAndWait("a", "second", { opts }));
+    await clock.advance(2000);
+    expect(wait).toEqual({ value: "first", isOver: true });
+  });
+
+  it("returns the new job's result when it replaces a finished job", async () => {
+    const { clock, queue, worker } = setup();
+    worker((job) => job.data);
+    await queue.add("a", "old", { jobId: "a", removeOnComplete: false });
+    await clock.advance(10);
+    const wait = followed(queue.addAndWait("a", "new", { opts: { jobId: "a", replaceFinished: true } }));
+    await clock.advance(10);
+    expect(wait.value).toBe("new");
+  });
+
+  it.each([0, 50])("sends no RESULT for a small result when the add's reply takes %i ms", async (ms) => {
+    const { clock, queue, watched, worker } = setup();
+    worker((job) => job.data);
+    followed(queue.addAndWait("a", 0));
+    await clock.advance(10);
+    Object.assign(watched, { looks: 0, addReplyDelayMs: ms });
+    const waits = followed(Promise.all(["a b", undefined, 3].map((data) => queue.addAndWait("a", data))));
+    await clock.advance(100);
+    expect([waits.value, watched.looks]).toEqual([["a b", {}, 3], 0]);
+  });
+
+  it("fetches the results whose messages overflowed before the add's reply", async () => {
+    const { clock, queue, watched, worker } = setup();
+    worker((job) => job.data, { concurrency: 100 });
+    followed(queue.addAndWait("a", 0));
+    await clock.advance(10);
+    watched.addReplyDelayMs = 500;
+    const wait = followed(queue.addAndWait("a", "early"));
+    await clock.advance(10);
+    await Promise.all(
+      Array.from({ length: 1001 }, (_, n) => watched.inner.command(["PUBLISH", "emq:{q}:results", `${n}`])),
+    );
+    await clock.advance(500);
+    expect(wait.value).toBe("early");
+  });
+
+  it("stores nothing when too many callers wait, and names the job when the wait fails later", async () => {
+    const { clock, queue } = setup();
+    const first = followed(queue.addAndWait("a", 1));
+    const job = await queue.add("a", 2);
+    for (let n = 1; n < RESULT_WAITS_MAX; n++) followed(job.result());
+    await clock.settle();
+    expect(await errorOf(() => queue.addAndWait("a", 3))).toMatchObject({ code: "overloaded" });
+    expect(await queue.count()).toBe(2);
+    followed(queue.close());
+    await clock.advance(10);
+    expect(first.error).toMatchObject({ code: "closed", details: { id: expect.stringMatching(/^JOB/), added: true } });
+  });
+});
+
+describe("a delivered result", () => {
+  const HOUR = { timeout: "1h" } as const;
+  const stored = (store: EmbeddedEngine) => store.command(["KEYS", "emq:{q}:job:*"]);
+
+  it.each([10, 100_000])("of %i bytes expires after a minute, not with the timeout", async (size) => {
+    const { clock, queue, worker, store } = setup();
+    worker(() => later(clock, 100).then(() => "x".repeat(size)));
+    const job = await queue.add("a", 1);
+    const waits = followed(Promise.all([queue.addAndWait("a", 1, HOUR), job.result(HOUR)]));
+    await clock.advance(1000);
+    expect([waits.value, await stored(store)]).toMatchObject([{ length: 2 }, { length: 2 }]);
+    await clock.advance(60_000);
+    expect(await stored(store)).toEqual([]);
+  });
+
+  it("stays for the job's keepResult", async () => {
+    const { clock, queue, worker, store } = setup();
+    worker(() => later(clock, 100));
+    followed(queue.addAndWait("a", 1, { ...HOUR, opts: { keepResult: "10m" } }));
+    await clock.advance("9m");
+    expect(await stored(store)).toHaveLength(1);
+    await clock.advance("2m");
+    expect(await stored(store)).toEqual([]);
+  });
+
+  it("stays for another caller that is disconnected", async () => {
+    const { clock, queue, other, watched, worker } = setup();
+    const options = { ...HOUR, opts: { jobId: "a" } };
+    const waits = [followed(queue.addAndWait("a", 1, options)), followed(other.addAndWait("a", 1, options))];
+    await clock.advance(10);
+    watched.isAway = true;
+    worker(() => "shared");
+    await clock.advance("10m");
+    watched.comeBack();
+    await clock.advance(1000);
+    expect(waits.map(({ value }) => value)).toEqual(["shared", "shared"]);
+  });
+});
+
 describe("a wait", () => {
   it("is woken by the message and does not poll meanwhile", async () => {
     const { clock, queue, watched, worker } = setup();
@@ -327,8 +435,8 @@ describe("a wait", () => {
     await clock.settle();
     worker(() => 1);
     await clock.settle();
-    // One call marks the job, one covers the time until the subscription was ready, and one reads the result.
-    expect([wait.value, watched.looks]).toEqual([1, 3]);
+    // One call marks the job, and one covers the time until the subscription was ready.
+    expect([wait.value, watched.looks]).toEqual([1, 2]);
   });
 
   it("finds the results of later jobs that finished first, but keeps only 1,000 and for 5 seconds", async () => {

@@ -1,0 +1,79 @@
+/** `result` and `addAndWait` of one queue: validates their options, waits, and decodes the return value. */
+
+import type { Engine } from "../../core/engine/engine.ts";
+import type { Logger } from "../../core/engine/ports.ts";
+import { warnIfShared } from "../../core/engine/shared-mode-warnings.ts";
+import { RESULT_KEPT_MS_DEFAULT } from "../../core/support/defaults.ts";
+import { assertKnownOptions } from "../../core/support/option-check.ts";
+import { withDefaults } from "../../core/support/with-defaults.ts";
+import { findId } from "../command/id-lookup.ts";
+import type { Jobs } from "../command/job-commands.ts";
+import type { JobAdder } from "./job-adder.ts";
+import type { JobOptions, SharedJobOptions } from "./job-options.ts";
+import {
+  checkedTimeoutMs,
+  type ResultOptions,
+  resultTimeoutMs,
+  resultValue,
+  type ValueReader,
+} from "./result-value.ts";
+import { ResultWaits } from "./result-waits.ts";
+
+/** Options of `addAndWait`. */
+export interface AddAndWaitOptions extends ResultOptions {
+  /** The options of the job. */
+  readonly opts?: JobOptions;
+}
+
+const ADD_AND_WAIT_TABLE = {
+  owner: "addAndWait",
+  known: ["timeout", "opts"],
+  foreign: { ttl: "use timeout", attempts: "put job options in opts" },
+};
+
+interface JobResultsOptions extends ValueReader {
+  readonly engine: Engine;
+  readonly jobs: Jobs;
+  readonly queue: string;
+  readonly adder: JobAdder;
+  readonly logger: Logger;
+  readonly defaults: SharedJobOptions | undefined;
+}
+
+/** Returns the results of one queue's jobs. `Queue` documents the methods. */
+export class JobResults {
+  readonly #options: JobResultsOptions;
+  readonly #waits: ResultWaits;
+  /** Default job options for `addAndWait`. */
+  readonly #awaited: JobOptions;
+
+  constructor(options: JobResultsOptions) {
+    this.#options = options;
+    this.#waits = new ResultWaits(options);
+    this.#awaited = options.defaults?.keepResult === undefined ? { keepResult: RESULT_KEPT_MS_DEFAULT } : {};
+  }
+
+  async result(id: string, options: ResultOptions | undefined): Promise<unknown> {
+    const { engine, jobs, queue, adder, logger } = this.#options;
+    const timeoutMs = resultTimeoutMs(options);
+    if (timeoutMs > 0) adder.resultMarks.noteWait();
+    warnIfShared(engine, logger, "addAndWait() and result()");
+    const outcome = await this.#waits.wait(await findId(jobs, queue, id), timeoutMs);
+    return await resultValue(id, outcome, this.#options);
+  }
+
+  async addAndWait(name: string, data: unknown, options: AddAndWaitOptions): Promise<unknown> {
+    const { engine, adder, logger } = this.#options;
+    assertKnownOptions(options, ADD_AND_WAIT_TABLE);
+    const timeoutMs = checkedTimeoutMs(options.timeout);
+    const opts = withDefaults(options.opts, this.#awaited);
+    warnIfShared(engine, logger, "addAndWait() and result()");
+    const { id, outcome } = await this.#waits.waitForAdd((waitMs) => adder.add(name, data, opts, waitMs), timeoutMs);
+    return await resultValue(id, outcome, this.#options);
+  }
+
+  /** Rejects the pending waits with `closed`. */
+  close(): void {
+    this.#waits.close();
+  }
+}

@@ -1,0 +1,56 @@
+/**
+ * Records the callers that wait for the rows of an `ADMIT` with the letter `r`.
+ *
+ * A row that added no job waits for the job that took its place. Marking it in the same operation leaves that job no
+ * time to finish unnoticed.
+ */
+
+import type { Bytes } from "../../../protocol/bytes.ts";
+import type { Server } from "../../server.ts";
+import { addWaiter } from "../finish/result.ts";
+import { type Admission, offsetOf } from "./admission.ts";
+
+/** Positions of the job's fields, as they are read below. */
+const STATE = 0;
+const WAIT = 1;
+const WAITERS = 2;
+
+/** The verdicts from this code up to the next one name the job that stands for the row. */
+const ALIAS_TAKEN = 1;
+const REPLACED = 3;
+
+function markUnfinished(s: Server, row: Bytes, ms: number): void {
+  const fields = s.call("HMGET", row, "state", "wait", "waiters");
+  const state = fields[STATE];
+  if (state !== false && state !== "completed" && state !== "dead")
+    addWaiter(s, row, fields[WAIT], fields[WAITERS], ms);
+}
+
+/**
+ * Marks the awaited jobs, after all other writes. Exceptions are sorted by position.
+ *
+ * @cold
+ */
+export function markAwaited(s: Server, admission: Admission, args: Bytes[]): void {
+  const exceptions = admission.exceptions;
+  let next = 0;
+  let position = 0;
+  let at = 0;
+  while (at < args.length) {
+    const waitAt = offsetOf(args[at], "r");
+    const width = 2 + args[at].length;
+    const past = at + 2 + s.num(args[at + 1]) * width;
+    for (let row = at + 2; row < past; row += width) {
+      let id = args[row];
+      if (next < exceptions.length && (exceptions[next] as number) === position) {
+        const verdict = exceptions[next + 1] as (Bytes | number)[];
+        const code = verdict[0] as number;
+        if (code >= ALIAS_TAKEN && code <= REPLACED) id = verdict[1] as Bytes;
+        next += 2;
+      }
+      if (waitAt > 0) markUnfinished(s, `${admission.base}job:${id}`, s.num(args[row + waitAt]));
+      position += 1;
+    }
+    at = past;
+  }
+}
