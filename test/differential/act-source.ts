@@ -362,7 +362,7 @@ export class ActSource {
 
   #result(): Step {
     const id = this.#chance(0.7) ? this.#claimed() : this.#id();
-    return this.#act("RESULT", [id, this.#one(["0", "1", "400", "60000"])]);
+    return this.#act("RESULT", [id, this.#one(["0", "1", "400", "60000"]), ...(this.#chance(0.5) ? ["join"] : [])]);
   }
 
   #laneDraws(): [number, Draw][] {
@@ -510,6 +510,7 @@ export class ActSource {
       if (this.#chance(0.2)) shape += "x";
       if (this.#chance(0.2)) shape += "c";
       if (this.#chance(0.15)) shape += "f";
+      if (this.#chance(0.15)) shape += "r";
       const rows = this.#some(5, () => [this.#id(), this.#text(), ...[...shape].map((letter) => this.#value(letter))]);
       if (rows.length > 0) args.push(shape, String(rows.length), ...rows.flat());
     }
@@ -547,6 +548,8 @@ export class ActSource {
         return this.#one(["1", "2", "5", "1048576"]);
       case "f":
         return "1";
+      case "r":
+        return this.#one(["1", "400", "60000"]);
       case "x":
         return this.#one(["1", "100", "5000", "9007199254740991"]);
       case "j":
