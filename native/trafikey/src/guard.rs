@@ -1,9 +1,9 @@
-//! Applies the server's write checks: read-only replica, too few replicas, disk errors and, for operations that grow
-//! the keyspace, `maxmemory`.
+//! Applies the server's write checks: read-only replica, too few replicas, disk errors, a cluster that is down and, for
+//! operations that grow the keyspace, `maxmemory`.
 //!
 //! The check is a dry-run write, which costs more than the rest of a small operation. Success is therefore cached until
 //! the configuration, role or replicas change, or a snapshot ends. It is not cached when the result can change without
-//! an event: required replicas may lag, and AOF writes may fail at any time.
+//! an event: required replicas may lag, AOF writes may fail, and a cluster may go down at any time.
 
 use std::ffi::c_void;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -63,15 +63,18 @@ pub fn pass(s: &Server, grows: bool, anchor: Text) -> Act<()> {
     } else {
         s.dry_run(c"DEL", &[Arg::Text(anchor)])?;
     }
-    IS_KNOWN.store(!demands_replicas(s), Ordering::Relaxed);
+    // Unless it may serve reads, a node whose cluster is down rejects the command before the module sees it.
+    let is_stable = has_setting(s, text!(b"min-replicas-to-write"), text!(b"0"))
+        && (flags & raw::REDISMODULE_CTX_FLAGS_CLUSTER == 0
+            || has_setting(s, text!(b"cluster-allow-reads-when-down"), text!(b"no")));
+    IS_KNOWN.store(is_stable, Ordering::Relaxed);
     Ok(())
 }
 
-/// Whether writes require a minimum number of up-to-date replicas.
-fn demands_replicas(s: &Server) -> bool {
-    let asked = [Arg::Text(text!(b"GET")), Arg::Text(text!(b"min-replicas-to-write"))];
-    match s.ask_apart(c"CONFIG", &asked) {
-        Ok(Value::List(pair)) if pair.len() == 2 => pair.get(1) != Value::Text(text!(b"0")),
-        _ => true,
+/// Whether a server setting is readable and has the given value.
+fn has_setting(s: &Server, name: Text, value: Text) -> bool {
+    match s.ask_apart(c"CONFIG", &[Arg::Text(text!(b"GET")), Arg::Text(name)]) {
+        Ok(Value::List(pair)) if pair.len() == 2 => matches!(pair.get(1), Value::Text(found) if found.0 == value.0),
+        _ => false,
     }
 }

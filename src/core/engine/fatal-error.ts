@@ -4,11 +4,16 @@ import { isEchoMQError } from "../../protocol/errors.ts";
 import type { Engine } from "./engine.ts";
 import type { Timer } from "./ports.ts";
 
-/** Delay between attempts to open a folder that another process holds. */
+/** Delay between attempts to open a folder that is unavailable. */
 export const FOLDER_RETRY_MS = 250;
 
+/** Whether a folder could not be opened for a reason that passes: another process holds it, or the disk is full. */
+export function isFolderUnavailable(error: unknown): boolean {
+  return isEchoMQError(error, "folder_in_use") || isEchoMQError(error, "not_stored");
+}
+
 /**
- * Calls `listener` at most once. An outage, a locked folder and a deliberate close are not fatal.
+ * Calls `listener` at most once. An outage, an unavailable folder and a deliberate close are not fatal.
  *
  * @returns a function that stops watching.
  */
@@ -26,7 +31,7 @@ export function onFatalError(engine: Engine, listener: (error: unknown) => void)
       (error: unknown) => {
         isWaiting = false;
         if (isStopped || isEchoMQError(error, "closed")) return;
-        if (isEchoMQError(error, "folder_in_use")) {
+        if (isFolderUnavailable(error)) {
           retry = engine.ports.clock.after(FOLDER_RETRY_MS, check, { background: true });
           return;
         }

@@ -7,6 +7,7 @@
 
 import type { Engine, Reply } from "../../core/engine/engine.ts";
 import { refusalWord } from "../../core/engine/refusal.ts";
+import { type Confirmation, confirmationOf } from "../../core/engine/unconfirmed-writes.ts";
 import { assertName } from "../../core/support/option-check.ts";
 import { type Bytes, bytesOf } from "../../protocol/bytes.ts";
 import { isEchoMQError } from "../../protocol/errors.ts";
@@ -55,12 +56,17 @@ export interface GroupState {
   readonly lag: number | undefined;
 }
 
+/** Beyond this many unconfirmed copies, a retry copies its record again. */
+const UNCONFIRMED_MAX = 10_000;
+
 /** Group commands bound to one stream, group and consumer. */
 export class StreamGroup {
   readonly #engine: Engine;
   readonly #key: Bytes;
   readonly #group: Bytes;
   readonly #consumer: Bytes;
+  /** Copies in the dead stream that are not durable yet, by the entry ID of their original. */
+  readonly #unconfirmed = new Map<string, Confirmation>();
 
   /** @throws EchoMQError `invalid_queue`, `invalid_stream`, `invalid_name`. */
   constructor(engine: Engine, place: GroupPlace) {
@@ -147,7 +153,7 @@ export class StreamGroup {
 
   /**
    * Copies a record to the dead stream, which keeps about `keep` records, then acknowledges it. A crash in between
-   * duplicates the record but cannot lose it.
+   * duplicates the record but cannot lose it. After `not_durable`, the next call waits for the same copy.
    */
   async bury(
     record: StreamRecord,
@@ -156,7 +162,17 @@ export class StreamGroup {
     const receipt = record.id === undefined ? [] : ["id", record.id];
     const fields = Object.entries(record.fields).flatMap(([name, value]) => [bytesOf(name), bytesOf(value)]);
     const trim = ["MAXLEN", "~", String(note.keep)];
-    await this.#engine.command(["XADD", note.key, ...trim, "*", ...receipt, ...note.why, ...fields]);
+    const copy = () => this.#engine.command(["XADD", note.key, ...trim, "*", ...receipt, ...note.why, ...fields]);
+    const earlier = this.#unconfirmed.get(record.entryId);
+    this.#unconfirmed.delete(record.entryId);
+    try {
+      await (earlier ?? copy)();
+    } catch (error) {
+      const confirm = isEchoMQError(error, "not_durable") ? (earlier ?? confirmationOf(error)) : undefined;
+      if (confirm !== undefined && this.#unconfirmed.size < UNCONFIRMED_MAX)
+        this.#unconfirmed.set(record.entryId, confirm);
+      throw error;
+    }
     await this.acknowledge([record.entryId]);
   }
 

@@ -3,7 +3,7 @@
  *
  * The server engine is imported lazily because of its client library and scripts, but `new Queue()` is synchronous.
  * Calls wait in order for the few milliseconds of the import. A load failure is final, except that the next call
- * retries a folder that was locked or inaccessible.
+ * retries a folder that was locked, full or inaccessible.
  */
 
 import type {
@@ -17,6 +17,7 @@ import type {
   WakeHandle,
   WakeListener,
 } from "../../core/engine/engine.ts";
+import { isFolderUnavailable } from "../../core/engine/fatal-error.ts";
 import type { Ports } from "../../core/engine/ports.ts";
 import type { Bytes } from "../../protocol/bytes.ts";
 import { EchoMQError, isEchoMQError } from "../../protocol/errors.ts";
@@ -147,7 +148,7 @@ export class DeferredEngine implements Engine {
     loading.catch((cause: unknown) => {
       const isFirst = this.#failure === undefined;
       this.#failure = { cause };
-      this.#mayRetry = isEchoMQError(cause, "folder_in_use") || isEchoMQError(cause, "invalid_folder");
+      this.#mayRetry = isFolderUnavailable(cause) || isEchoMQError(cause, "invalid_folder");
       if (isFirst) for (const listener of this.#early) listener(this.state);
     });
     return loading;

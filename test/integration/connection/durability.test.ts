@@ -5,7 +5,8 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { Redis } from "iovalkey";
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from "vitest";
-import { EventStream, FlowProducer, Queue, type QueueOptions } from "../../../src/index.ts";
+import { StreamGroup } from "../../../src/features/stream/stream-group.ts";
+import { connect, EventStream, FlowProducer, Queue, type QueueOptions } from "../../../src/index.ts";
 import { createServer } from "../../../src/integrations/server/index.ts";
 import { openFileEngine } from "../../../src/runtime/platform/node-file-engine.ts";
 import { startFaultProxy } from "../../server/fault-proxy.ts";
@@ -58,6 +59,24 @@ describe("durability.replicas", () => {
     replica.thaw();
     expect(await replica.command("EXISTS", `emq:{held}:job:${(await adding).id}`)).toBe(1);
     expect(await primary.command("KEYS", "*durable*")).toEqual([]);
+  });
+
+  it("acknowledges a dead record only once its copy is confirmed, and copies it once", async () => {
+    const connection = { url: primary.url, durability: { replicas: 1, timeout: 100 } };
+    const { engine, release } = connect(connection);
+    onTestFinished(release);
+    const group = new StreamGroup(engine, { queue: "bury", stream: "s", group: "g", consumer: "c" });
+    await group.create("start");
+    await primary.command("XADD", "emq:{bury}:stream:s", "*", "a", "1");
+    const [record] = await group.readNew(1);
+    const key = "emq:{bury}:stream:dead";
+    const bury = () => group.bury(record, { key, keep: 100, why: [] }).catch(({ code }: { code: string }) => code);
+    const pending = async () => ((await primary.command("XPENDING", "emq:{bury}:stream:s", "g")) as unknown[])[0];
+    freezeReplica();
+    expect([await bury(), await bury(), await pending()]).toEqual(["not_durable", "not_durable", 1]);
+    replica.thaw();
+    await until(async () => (await bury()) === undefined);
+    expect([await replica.command("XLEN", key), await pending()]).toEqual([1, 0]);
   });
 
   it("rejects every kind of add that the replica does not confirm", async () => {

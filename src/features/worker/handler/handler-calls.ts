@@ -9,9 +9,10 @@ import type { Engine } from "../../../core/engine/engine.ts";
 import { isServerTrouble } from "../../../core/support/server-trouble.ts";
 import type { ThrottledLog } from "../../../core/support/throttled-log.ts";
 import { within } from "../../../core/support/with-deadline.ts";
-import { isEchoMQError } from "../../../protocol/errors.ts";
+import { EchoMQError, isEchoMQError } from "../../../protocol/errors.ts";
 import type { Attempt } from "../attempt.ts";
 import { OUTAGE_DELAY_MS_MAX, OUTAGE_DELAY_MS_MIN } from "../claim/outage.ts";
+import { safeToIgnore } from "./safe-to-ignore.ts";
 
 /** A best-effort write without a reply after this long is overdue, and the handler continues. */
 const OVERDUE_MS = 1000;
@@ -40,17 +41,12 @@ export class HandlerCalls {
 
   /**
    * Sends a best-effort write. Resolves to `fallback` if the server cannot store it or it is overdue. An overdue write
-   * continues in the background. Handlers often do not await these writes, so `lease_lost` never becomes an unhandled
-   * rejection, which would end the process and interrupt its other jobs.
+   * continues in the background.
    *
    * @throws EchoMQError `lease_lost`, and input validation errors.
    */
   bestEffort<Reply>(attempt: Attempt, write: () => Promise<Reply>, fallback: Reply): Promise<Reply> {
-    const reply: Promise<Reply> = this.#write(attempt, write, fallback).catch((error: unknown) => {
-      if (isEchoMQError(error, "lease_lost")) reply.catch(() => {});
-      throw error;
-    });
-    return reply;
+    return safeToIgnore(this.#write(attempt, write, fallback));
   }
 
   async #write<Reply>(attempt: Attempt, write: () => Promise<Reply>, fallback: Reply): Promise<Reply> {
@@ -60,6 +56,7 @@ export class HandlerCalls {
       log.warn("dropped-write", message, { error });
       return fallback;
     };
+    assertNotLost(attempt);
     if (this.#overdueWrites >= OVERDUE_WRITES_MAX) return drop("too many writes are waiting for the server");
     const reply = this.#send(attempt, write).catch((error: unknown) => {
       if (isTransient(error)) return drop(error);
@@ -103,6 +100,7 @@ export class HandlerCalls {
   /** Makes one call, and records on the attempt what it reveals about the server and the lease. */
   async #send<Reply>(attempt: Attempt, call: () => Promise<Reply>): Promise<Reply> {
     const { engine, onLost } = this.#options;
+    assertNotLost(attempt);
     const noteWait = (): void => {
       attempt.hasWaitedForServer = true;
     };
@@ -112,7 +110,10 @@ export class HandlerCalls {
     try {
       const reply = await call();
       this.#isStalled = false;
-      if (reply === "gone" && attempt.phase === "running") onLost(attempt, "the job no longer exists");
+      if ((reply === "gone" || reply === "absent") && attempt.phase === "running") {
+        onLost(attempt, "the job no longer exists");
+        assertNotLost(attempt);
+      }
       return reply;
     } catch (error) {
       if (isEchoMQError(error, "lease_lost") && attempt.phase === "running")
@@ -122,6 +123,12 @@ export class HandlerCalls {
       stopWatching?.();
     }
   }
+}
+
+/** Listeners receive the same job object after the run, and may still use it. */
+function assertNotLost({ isLost, phase }: Attempt): void {
+  if (!isLost || phase !== "running") return;
+  throw new EchoMQError("lease_lost", "This job's lease was lost; another worker may be running it or has finished it");
 }
 
 function isTransient(error: unknown): boolean {

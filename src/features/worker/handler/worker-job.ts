@@ -1,15 +1,19 @@
 /**
  * The job passed to a handler.
  *
- * Writes carry the fencing token and throw `lease_lost` once another worker may own the job.
+ * Writes carry the fencing token, and every call throws `lease_lost` once another worker may own the job.
  */
 
 import { NAME_DEFAULT } from "../../../core/support/defaults.ts";
+import type { Duration } from "../../../core/support/duration.ts";
 import type { StateAnswer } from "../../../protocol/registry.generated.ts";
+import type { PriorityOptions } from "../../command/queue-order.ts";
 import type { TurnJob } from "../../command/turn-call.ts";
 import { Job } from "../../job/job.ts";
+import type { RemoveOptions, RetryOutcome, RetryState } from "../../job/job-arguments.ts";
 import { type JobOverrides, type Occurrence, readOverrides } from "../../job/stored-options.ts";
 import type { WorkerCommands } from "../worker-commands.ts";
+import { safeToIgnore } from "./safe-to-ignore.ts";
 
 /** The part of an attempt that its job reads. */
 interface JobAttempt {
@@ -105,7 +109,11 @@ export class WorkerJob<Data = unknown, Name extends string = string> extends Job
    * @throws EchoMQError `invalid_payload` if the worker's schema rejects it; `lease_lost` if the lease has ended;
    *   the abort reason if the handler is aborted while waiting.
    */
-  override async updateData(data: Data): Promise<"ok" | "gone"> {
+  override updateData(data: Data): Promise<"ok" | "gone"> {
+    return safeToIgnore(this.#updateData(data));
+  }
+
+  async #updateData(data: Data): Promise<"ok" | "gone"> {
     const write = () => this.#retrying(() => this.#verbs.updateData(this.id, data, this.token));
     // One at a time, or the retry of an older checkpoint could overwrite a newer one.
     const updating = this.#updating?.then(write, write) ?? write();
@@ -145,6 +153,28 @@ export class WorkerJob<Data = unknown, Name extends string = string> extends Job
   /** The log lines, oldest first. Waits while the server is unreachable. */
   override getLogs(): Promise<string[] | "gone"> {
     return this.#retrying(() => super.getLogs());
+  }
+
+  override remove(options?: RemoveOptions): Promise<"ok" | "gone" | "locked"> {
+    return this.#retrying(() => super.remove(options));
+  }
+
+  override retry(state: RetryState | undefined): Promise<RetryOutcome>;
+  override retry(): Promise<"ok" | "gone" | "not_dead">;
+  override retry(state?: RetryState): Promise<RetryOutcome> {
+    return this.#retrying(() => super.retry(state));
+  }
+
+  override promote(): Promise<"ok" | "gone" | "not_scheduled"> {
+    return this.#retrying(() => super.promote());
+  }
+
+  override changeDelay(delay: Duration): Promise<"ok" | "gone" | "not_scheduled"> {
+    return this.#retrying(() => super.changeDelay(delay));
+  }
+
+  override changePriority(priority: number, options?: PriorityOptions): Promise<"ok" | "gone" | "not_waiting"> {
+    return this.#retrying(() => super.changePriority(priority, options));
   }
 
   /** The job's fields for `JSON.stringify`, including the computed ones. */

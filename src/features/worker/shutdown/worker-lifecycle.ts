@@ -3,12 +3,12 @@
  */
 
 import type { Engine, EngineState } from "../../../core/engine/engine.ts";
-import { FOLDER_RETRY_MS } from "../../../core/engine/fatal-error.ts";
+import { FOLDER_RETRY_MS, isFolderUnavailable } from "../../../core/engine/fatal-error.ts";
 import type { Ports } from "../../../core/engine/ports.ts";
 import type { EngineLease } from "../../../core/support/engine-lease.ts";
 import { within } from "../../../core/support/with-deadline.ts";
 import { causeText } from "../../../protocol/cause-text.ts";
-import { EchoMQError, isEchoMQError } from "../../../protocol/errors.ts";
+import { EchoMQError } from "../../../protocol/errors.ts";
 import type { WorkerParts } from "../worker-parts.ts";
 import type { WorkerReporter } from "../worker-reporter.ts";
 import type { WorkerState } from "../worker-state.ts";
@@ -109,13 +109,13 @@ export class WorkerLifecycle {
     return this.#closing;
   }
 
-  /** Waits for a locked folder, because a restart may overlap the previous process. */
+  /** Waits for a folder that is full or locked: a restart may overlap the previous process. */
   #beginWhenReady(isFirstTry: boolean): void {
     if (this.#closing !== undefined) return;
     this.ready().then(
       () => this.#begin(),
       (error) => {
-        if (!isEchoMQError(error, "folder_in_use") || this.#closing !== undefined) return this.#giveUp(error);
+        if (!isFolderUnavailable(error) || this.#closing !== undefined) return this.#giveUp(error);
         this.#ports.clock.after(FOLDER_RETRY_MS, () => this.#beginWhenReady(false), { background: true });
         if (isFirstTry && !this.#reporter.events.emit("error", error)) {
           this.#reporter.logger.warn(`${this.#reporter.subject}: waiting for the folder: ${causeText(error)}`);

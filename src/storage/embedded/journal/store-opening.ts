@@ -37,7 +37,8 @@ export interface StoreOptions {
 }
 
 /**
- * @throws EchoMQError `invalid_folder`, `folder_in_use`, `folder_format` or `folder_damaged`.
+ * @throws EchoMQError `invalid_folder`, `folder_in_use`, `folder_format`, `folder_damaged`, or `not_stored` for a full
+ *   disk.
  */
 export async function openStore(options: StoreOptions, target: StoreTarget): Promise<Journal> {
   const folder = prepareFolder(options.layer, options.folder);
@@ -197,6 +198,11 @@ async function guarded<Result>(folder: string, work: () => Promise<Result>): Pro
 }
 
 function unusable(folder: string, cause: unknown): EchoMQError {
+  const { code } = cause as { code?: unknown };
+  if (code === "ENOSPC" || code === "EDQUOT") {
+    const text = `Could not open ${folder} because the disk is full (${causeText(cause)}). Free up space, then retry.`;
+    return new EchoMQError("not_stored", text, { cause, details: { folder } });
+  }
   return new EchoMQError(
     "invalid_folder",
     `${folder} cannot be used as a data folder (${causeText(cause)}). Use a folder that this process ` +

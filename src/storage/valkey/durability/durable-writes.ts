@@ -6,6 +6,7 @@
 
 import type { Reply } from "../../../core/engine/engine.ts";
 import type { Ports } from "../../../core/engine/ports.ts";
+import { noteUnconfirmed } from "../../../core/engine/unconfirmed-writes.ts";
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { EchoMQError } from "../../../protocol/errors.ts";
 import type { CallEnd } from "../call/pending-call.ts";
@@ -58,8 +59,14 @@ export class DurableWrites {
     return this.unconfirmed(key, {
       onFailed,
       onReply: ({ reply, confirm }) => {
-        if (mustWait(reply)) confirm().then(() => end.onDone(reply), onFailed);
-        else end.onDone(reply);
+        if (!mustWait(reply)) return end.onDone(reply);
+        confirm().then(
+          () => end.onDone(reply),
+          (error: EchoMQError) => {
+            if (error.code === "not_durable") noteUnconfirmed(error, confirm);
+            onFailed(error);
+          },
+        );
       },
     });
   }

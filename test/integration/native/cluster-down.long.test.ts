@@ -1,0 +1,31 @@
+/** A node whose cluster is down rejects the module's writes, as it rejects those of a script. */
+
+import { expect, it, onTestFinished } from "vitest";
+import { nativeModule, whyNoNative } from "../../server/native-module.ts";
+import { startCluster } from "../../server/start-cluster.ts";
+import { answerOf, claimOf, enqueueOf } from "./native-world.ts";
+
+it.skipIf(whyNoNative() !== undefined).each(["yes", "no"])(
+  "writes nothing while the cluster is down, with cluster-allow-reads-when-down %s",
+  async (allowsReads) => {
+    const server = { args: ["--loadmodule", nativeModule()], config: { "cluster-announce-ip": "127.0.0.1" } };
+    const cluster = await startCluster({ primaries: 1, hasReplicas: false, server });
+    onTestFinished(() => cluster.stop());
+    const client = await cluster.primaries[0].client();
+    onTestFinished(() => client.close());
+    const untilState = (state) =>
+      expect.poll(() => client.command("CLUSTER", "INFO"), { timeout: 30_000 }).toContain(`cluster_state:${state}`);
+    expect(await answerOf(client, enqueueOf("a"))).toBe(1);
+    await client.command("CONFIG", "SET", "cluster-allow-reads-when-down", allowsReads);
+    expect(await answerOf(client, enqueueOf("b"))).toBe(1);
+    await client.command("CLUSTER", "DELSLOTS", "1");
+    await untilState("fail");
+    const keys = await client.command("DBSIZE");
+    expect(await answerOf(client, enqueueOf("c"))).toMatch(/^CLUSTERDOWN /);
+    expect(await answerOf(client, claimOf("a"))).toMatch(/^CLUSTERDOWN /);
+    expect(await client.command("DBSIZE")).toBe(keys);
+    await client.command("CLUSTER", "ADDSLOTS", "1");
+    await untilState("ok");
+    expect(await answerOf(client, enqueueOf("c"))).toBe(1);
+  },
+);
