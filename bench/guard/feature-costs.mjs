@@ -22,9 +22,7 @@ const CONCURRENCY = 10;
 const PREFETCH = 190;
 
 /** Retries and flows need a real worker. */
-export const COUNTED_FEATURES = Object.keys(FEATURES).filter(
-  (name) => !FEATURES[name].failsOnce && !FEATURES[name].children,
-);
+const COUNTED_FEATURES = Object.keys(FEATURES).filter((name) => !FEATURES[name].failsOnce && !FEATURES[name].children);
 
 /** Returns the figures by baseline key. `column` is `lua` or `native`. */
 export async function featureCosts(column, { names = COUNTED_FEATURES, countsInstructions = false } = {}) {

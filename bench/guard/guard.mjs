@@ -7,10 +7,12 @@
 
 import { spawnSync } from "node:child_process";
 import { readFileSync, writeFileSync } from "node:fs";
+import { COLUMNS, skipReason } from "../columns.mjs";
 import { ROWS } from "../rows.mjs";
 import { selectRows } from "../runner/options.mjs";
 import { runRows } from "../runner/run-rows.mjs";
 import { compare, guardTable } from "./compare.mjs";
+import { featureCosts } from "./feature-costs.mjs";
 
 const BASELINE = new URL("baseline.json", import.meta.url);
 const SERVERS = ["lua", "native"];
@@ -42,6 +44,10 @@ export async function guard(options) {
   const { rows, lacking, hasFailed } = await runRows(selected, options);
   if (options.instructions && !usesValgrind) lacking.push("Instructions were not counted: Valgrind is not installed.");
   const measured = Object.fromEntries([...costsOf(rows)].filter(([, value]) => Number.isFinite(value)));
+  for (const column of COLUMNS.filter(({ name }) => SERVERS.includes(name) && options.row === undefined)) {
+    if (skipReason(column) !== undefined || options.column?.includes(column.name) === false) continue;
+    Object.assign(measured, await featureCosts(column.name, { countsInstructions: usesValgrind }));
+  }
   const baseline = JSON.parse(readFileSync(BASELINE, "utf8"));
   if (options.save) {
     const round = (_, value) => (typeof value === "number" ? Number(value.toPrecision(4)) : value);

@@ -22,7 +22,7 @@ function(a,b,c)local d=c[3+1]s.call("ZCARD",a.."schedule")if d~=false then s[22]
 function()if s.instant==false then local a=redis.call("TIME")s.instant=a[1]*1000+math.floor(a[2]/1000)end return s.instant end,
 function(a)local b=s.call("GET",a.."listeners")if b==false then return 0 end return s[13](b,1,9007199254740991)and tonumber(b)>s[19]()and 2 or 1 end,
 function(a)local b=s.call if b("EXISTS",a)==0 then b("LTRIM",a,0,62)b("LPUSH",a,"1")end end,
-function(a,b,c)local d=s.call local e=#b if e==0 then return end local f={}d("LLEN",a.."ring")d("ZCARD",a.."rest")for g=0,e-1,c do local h=b[g+1]local i=s[26](a,h)if f[i]~=true then f[i]=true d("SISMEMBER",a.."paused",h)d("HGET",a.."glimit",h)d("HGET",a.."gactive",h)d("ZCARD",i)end end end,
+function(a,b,c)local d=s.call local e=#b if e==0 then return end local f={nil,nil,nil,nil}d("LLEN",a.."ring")d("ZCARD",a.."rest")for g=0,e-1,c do local h=b[g+1]local i=s[26](a,h)if f[i]~=true then f[i]=true d("SISMEMBER",a.."paused",h)d("HGET",a.."glimit",h)d("HGET",a.."gactive",h)d("ZCARD",i)end end end,
 function(a,b)return b~=false and s.call("SISMEMBER",a.."gordered",b)==1 end,
 function(a,b,c,d)if c[1+1]=="active"then s.call("ZREM",a.."active",b)else s[27](a,b,c)s[28](a,d)end s.call("HDEL",a.."job:"..b,"owner")s.call("HSET",a.."job:"..b,"held","1")end,
 function(a,b,c)local d=c[3+1]local e=a.."job:"..b s[29](a,b,c)if d==false then s.call("HDEL",e,"owner")else s.call("HDEL",e,"owner","held")end if c[11+1]~=false then s.call("HDEL",e,"reserved","drained")end end,

@@ -18,7 +18,7 @@ function(a,b,c)local d=c[3+1]local e=a.."job:"..b s[19](a,b,c)if d==false then s
 function(a,b,c)s.call("HSET",a.."job:"..b,"held","1")s[20](a,c,b,(-1))end,
 function(a,b,c,d)local e=s[21](a,c)==""and s.call("HEXISTS",a.."job:"..b,"lifo")==0 s[22](a,b,c,s[23](d),e and 0 or 1)end,
 function(a)local b=s.call if b("EXISTS",a)==0 then b("LTRIM",a,0,62)b("LPUSH",a,"1")end end,
-function(a,b,c)local d=s.call local e=#b if e==0 then return end local f={}d("LLEN",a.."ring")d("ZCARD",a.."rest")for g=0,e-1,c do local h=b[g+1]local i=s[24](a,h)if f[i]~=true then f[i]=true d("SISMEMBER",a.."paused",h)d("HGET",a.."glimit",h)d("HGET",a.."gactive",h)d("ZCARD",i)end end end,
+function(a,b,c)local d=s.call local e=#b if e==0 then return end local f={nil,nil,nil,nil}d("LLEN",a.."ring")d("ZCARD",a.."rest")for g=0,e-1,c do local h=b[g+1]local i=s[24](a,h)if f[i]~=true then f[i]=true d("SISMEMBER",a.."paused",h)d("HGET",a.."glimit",h)d("HGET",a.."gactive",h)d("ZCARD",i)end end end,
 function(a,b,c)local d=c[3+1]if c[1+1]=="active"then s.call("ZREM",a.."active",b)if d~=false then s[25](a,d)end else s[26](a,b,c)end end,
 function(a,b,c,d)local e=s.call local f=s[24](a,b)local g=e("ZADD",f,d,c)s[35](a,b)if g==1 and e("ZCARD",f)==1 and s[27](a,b)then e("RPUSH",a.."ring",b)end end,
 function(a,b)if b~=false and s[28](a.."gordered")=="set"and s[13](a,b)then return"fifo"end local c if s[28](a.."meta")=="hash"then c=s.call("HGET",a.."meta","order")else c=false end local d=c return d=="fifo"and"fifo"or(d=="lifo"and"lifo"or"")end,
@@ -50,10 +50,10 @@ f=function(a,b)local c=s.call("ZSCORE",a.."rest",b)return c==false and 0 or tonu
 f=function()if s.instant==false then local a=redis.call("TIME")s.instant=a[1]*1000+math.floor(a[2]/1000)end return s.instant end else if k<=47 then
 f=function(a,b,c)return a~=false and s[8](a,0,b)and tonumber(a)or c end else
 f=function(a,b)local c=s.call("ZSCORE",a.."gindex:depths",b)return c~=false and s[8](c,0,9007199254740991)and tonumber(c)or 0 end end end end else if k<=51 then if k<=49 then
-f=function(a,b,c,d)local e={}local f=s[53](a,c)local g=#b for h=0,g-1 do if h>0 and d~=0 then f=s[53](a,c+h*d)end e[#e+1]=f e[#e+1]=b[h+1]if#e>=400 or h==g-1 then s.call("ZADD",a.key,unpack(e))e={}end end end else if k<=50 then
+f=function(a,b,c,d)local e={nil,nil,nil,nil}local f=s[53](a,c)local g=#b for h=0,g-1 do if h>0 and d~=0 then f=s[53](a,c+h*d)end e[#e+1]=f e[#e+1]=b[h+1]if#e>=400 or h==g-1 then s.call("ZADD",a.key,unpack(e))e={nil,nil,nil,nil}end end end else if k<=50 then
 f=function(a,b,c,d)local e=s[53](a,b)local f=s[53](a,c)local g=b<c and s.call("ZRANGE",a.key,e,f,"BYSCORE","LIMIT",0,1,"WITHSCORES")or s.call("ZRANGE",a.key,e,f,"BYSCORE","REV","LIMIT",0,1,"WITHSCORES")return#g==0 and d or s[54](g[2],a.steps)-a.priority*a.steps end else
 f=function(a,b)local c=#b local d=s[53](a,a.edge)local e=s.call("ZRANGE",a.key,d,a.priority,"BYSCORE","REV","LIMIT",0,c)for f=0,c-1 do if e[f+1]~=b[c-1-f+1]then return false end end return true end end end else if k<=52 then
-f=function(a,b)local c=128+#b local d=s.call("ZRANGE",a.key,a.priority,a.priority,"BYSCORE","LIMIT",0,c+1)local e=s[50](a,-1,-a.edge,-(a.steps/4))if#d>c or e+#d>=0 then return false end local f={}for g,h in ipairs(b)do f["#"..h]=true end local i={}for g,h in ipairs(d)do if f["#"..h]~=true then i[#i+1]=h end end for g,h in ipairs(b)do i[#i+1]=h end s[49](a,i,e+1,1)return true end else if k<=53 then
+f=function(a,b)local c=128+#b local d=s.call("ZRANGE",a.key,a.priority,a.priority,"BYSCORE","LIMIT",0,c+1)local e=s[50](a,-1,-a.edge,-(a.steps/4))if#d>c or e+#d>=0 then return false end local f={nil,nil,nil,nil}for g,h in ipairs(b)do f["#"..h]=true end local i={nil,nil,nil,nil}for g,h in ipairs(d)do if f["#"..h]~=true then i[#i+1]=h end end for g,h in ipairs(b)do i[#i+1]=h end s[49](a,i,e+1,1)return true end else if k<=53 then
 f=function(a,b)if b==0 then return s[10](a.priority)end local c=a.priority*a.steps+math.max(-a.edge,math.min(a.edge,b))return c<0 and"-"..s[10](-c)..a.exponent or s[10](c)..a.exponent end else
 f=function(a,b)return math.floor(tonumber(a)*b+0.5)end end end end end end s[k]=f return f end})
 if math.type then

@@ -12,7 +12,7 @@ function(a)return string.find(a,"^emq:{[^{}%z]*}:$")~=nil end,
 function(a)return redis.call("TYPE",a).ok end,
 function(a,b,c)local d if a=="0"then d=0 elseif a=="1"then d=1 elseif#a>16 or not string.find(a,"^[1-9]%d*$")then return false else d=a+0 end return d>=b and d<=c end,
 function(a,b,c)local d=b and s.call("LLEN",a)or s.call("ZCARD",a)local e=c==0 and d or math.min(c,d)local f=math.max(0,e-100)local g=b and s.call("LRANGE",a,f,e-1)or s.call("ZRANGE",a,f,e-1)return{cursor=s[13](f),lanes=g,entries=g}end,
-function(a,b,c)local d=s.call local e=a..b local f=b=="paused"local g=f and d("SSCAN",e,c,"COUNT",100)or d("HSCAN",e,c,"COUNT",100)local h=g[2]local i=#h local j=f and 1 or 2 local k={}local l={}for m=0,i-1,j do local n=b=="rate"and s[14](h[m+1])or h[m+1]if n~=""then k[#k+1]=n l[#l+1]=h[m+1]end end return{cursor=g[1],lanes=k,entries=l}end,
+function(a,b,c)local d=s.call local e=a..b local f=b=="paused"local g=f and d("SSCAN",e,c,"COUNT",100)or d("HSCAN",e,c,"COUNT",100)local h=g[2]local i=#h local j=f and 1 or 2 local k={nil,nil,nil,nil}local l={nil,nil,nil,nil}for m=0,i-1,j do local n=b=="rate"and s[14](h[m+1])or h[m+1]if n~=""then k[#k+1]=n l[#l+1]=h[m+1]end end return{cursor=g[1],lanes=k,entries=l}end,
 function(a)return string.format("%.0f",a)end,
 function(a)return s[15](a,0)=="m"and string.sub(a,2)or""end,
 function(a,b)return string.sub(a,b+1,b+1)end}

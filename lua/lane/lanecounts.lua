@@ -1,7 +1,7 @@
 --!df flags=allow-undeclared-keys
 -- EMQ.LANECOUNTS. Generated from src/transition/. Keys, arguments and replies are in spec/.
 local s s={call=redis.call,instant=false,
-function(a,b)local c=s[2](a,b)if c~=""then return redis.error_reply(c)end local d=s.call local e=a[2]local f={}for g,h in ipairs(b)do local i=d("HGET",e.."gweight",h)f[#f+1]=d("ZCARD",s[3](e,h))f[#f+1]=s[4](d("HGET",e.."gactive",h))f[#f+1]=s[4](d("HGET",e.."glimit",h))f[#f+1]=i==false and 1 or tonumber(i)f[#f+1]=d("SISMEMBER",e.."paused",h)f[#f+1]=s[5](e,h)and 1 or 0 local j=s[6](e,h)f[#f+1]=j==0 and 0 or math.max(1,j-s[7]())end return f end,
+function(a,b)local c=s[2](a,b)if c~=""then return redis.error_reply(c)end local d=s.call local e=a[2]local f={nil,nil,nil,nil}for g,h in ipairs(b)do local i=d("HGET",e.."gweight",h)f[#f+1]=d("ZCARD",s[3](e,h))f[#f+1]=s[4](d("HGET",e.."gactive",h))f[#f+1]=s[4](d("HGET",e.."glimit",h))f[#f+1]=i==false and 1 or tonumber(i)f[#f+1]=d("SISMEMBER",e.."paused",h)f[#f+1]=s[5](e,h)and 1 or 0 local j=s[6](e,h)f[#f+1]=j==0 and 0 or math.max(1,j-s[7]())end return f end,
 function(a,b)if#a~=2 then return"ERR EMQ.LANECOUNTS takes 2 keys"end if#b>1000 then return"ERR EMQ.LANECOUNTS bad argument group"end do local c=0 while c<#b do if not s[8](b[c+1])then return"ERR EMQ.LANECOUNTS bad argument group"end c=c+1 end end local d=a[2]if not s[9](d)or a[1]~=d.."ring"then return"ERR EMQ.LANECOUNTS keys do not match the wire-4 layout"end return""end,
 function(a,b)return a.."g:"..b..":pending"end,
 function(a)return a==false and 0 or tonumber(a)end,

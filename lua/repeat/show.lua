@@ -1,7 +1,7 @@
 --!df flags=allow-undeclared-keys
 -- EMQ.SHOW. Generated from src/transition/. Keys, arguments and replies are in spec/.
 local s s={call=redis.call,instant=false,
-function(a,b)local c=s[2](a,b)if c~=""then return redis.error_reply(c)end local d=s.call local e={}for f,g in ipairs(b)do local h=d("ZSCORE",a[1],g)local i={h==false and""or h}if s[3](g)then for f,j in ipairs(d("HGETALL",a[1]..":"..g))do i[#i+1]=j end end e[#e+1]=i end return e end,
+function(a,b)local c=s[2](a,b)if c~=""then return redis.error_reply(c)end local d=s.call local e={nil,nil,nil,nil}for f,g in ipairs(b)do local h=d("ZSCORE",a[1],g)local i={h==false and""or h}if s[3](g)then for f,j in ipairs(d("HGETALL",a[1]..":"..g))do i[#i+1]=j end end e[#e+1]=i end return e end,
 function(a,b)if#a~=2 then return"ERR EMQ.SHOW takes 2 keys"end if#b>100 then return"ERR EMQ.SHOW bad argument name"end local c=a[2]local d=a[1]==c.."cron"and"cron"or"repeat"if not s[4](c)or a[1]~=c..d then return"ERR EMQ.SHOW keys do not match the wire-4 layout"end return""end,
 function(a)return#a>=1 and#a<=256 and not string.find(a,"[{}%z]")end,
 function(a)return string.find(a,"^emq:{[^{}%z]*}:$")~=nil end}

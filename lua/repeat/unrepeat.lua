@@ -8,7 +8,7 @@ function(a,b,c)local d=s.call if b~="queue"or c==false then return false end s[8
 function(a,b)s[10](a,b,0)s.call("SREM",a.."gordered",b)end,
 function(a)return#a>=1 and#a<=256 and not string.find(a,"[{}%z]")end,
 function(a)return string.find(a,"^emq:{[^{}%z]*}:$")~=nil end,
-function(a,b,c)local d=s.call local e=#b if e==0 then return end local f={}d("LLEN",a.."ring")d("ZCARD",a.."rest")for g=0,e-1,c do local h=b[g+1]local i=s[9](a,h)if f[i]~=true then f[i]=true d("SISMEMBER",a.."paused",h)d("HGET",a.."glimit",h)d("HGET",a.."gactive",h)d("ZCARD",i)end end end,
+function(a,b,c)local d=s.call local e=#b if e==0 then return end local f={nil,nil,nil,nil}d("LLEN",a.."ring")d("ZCARD",a.."rest")for g=0,e-1,c do local h=b[g+1]local i=s[9](a,h)if f[i]~=true then f[i]=true d("SISMEMBER",a.."paused",h)d("HGET",a.."glimit",h)d("HGET",a.."gactive",h)d("ZCARD",i)end end end,
 function(a,b)return a.."g:"..b..":pending"end,
 function(a,b,c)local d=s.call local e=d("HGET",a.."glimit",b)local f=s[11](d("HGET",a.."gactive",b))local g=d("SISMEMBER",a.."paused",b)==0 and not s[12](a,b)local h=g and d("ZCARD",s[9](a,b))>0 d("LLEN",a.."ring")local i=h and(e==false or f<tonumber(e))local j=h and(c==0 or f<c)d("HDEL",a.."glimit",b)if c>0 then d("HSET",a.."glimit",b,c)end if i and not j then d("LREM",a.."ring",1,b)end if j and not i then d("RPUSH",a.."ring",b)end end,
 function(a)return a==false and 0 or tonumber(a)end,

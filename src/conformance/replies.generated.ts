@@ -174,6 +174,18 @@ export const REPLIES: Readonly<Record<Verb, ReplySchema>> = {
           { enum: [0, 1, 2] },
         ],
       },
+      {
+        type: "array",
+        prefixItems: [
+          { type: "array", items: { type: ["string", "integer"] } },
+          { type: "integer" },
+          { type: "integer" },
+          { type: "array", items: { type: ["string", "integer"] } },
+          { enum: [-1, 0, 1] },
+          { enum: [0, 1, 2] },
+          { type: "array", items: { type: ["string", "integer"] } },
+        ],
+      },
     ],
   },
   UPDATE: { enum: [1, -1] },

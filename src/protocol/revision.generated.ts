@@ -3,4 +3,4 @@
  */
 
 /** A digest of all transitions. `EMQ.REVISION` returns the server's. */
-export const REVISION: string = "538acb61f805dbfc";
+export const REVISION: string = "339d0e98318dc8e1";

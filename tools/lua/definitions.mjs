@@ -43,7 +43,7 @@ function parse(text) {
       const head = /^(?:local )?function (\w+)/m.exec(source);
       if (head === null) throw new Error(`Unsupported top-level statement:\n${source}`);
       const body = tokensOf(source.slice(head.index + head[0].length));
-      scope.set(head[1], { name: head[1], body, scope, mark: MARKS[/^--.*@(\w+)$/m.exec(source)?.[1]] ?? "" });
+      scope.set(head[1], { name: head[1], body, scope, mark: MARKS[/^--.*@(\w+)\s*$/m.exec(source)?.[1]] ?? "" });
     } else {
       lines.push(line);
       continue;

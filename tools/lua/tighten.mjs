@@ -110,7 +110,14 @@ function coerced(text) {
   );
 }
 
+/** Gives an empty table inside a function room for four items. Lua would otherwise rebuild it three times. */
+function presized(text) {
+  return text.replace(/^ .*$/gm, (line) =>
+    line.replace(/--.*|"(?:[^"\\]|\\.)*"|\{\}/g, (piece) => (piece === "{}" ? "{nil, nil, nil, nil}" : piece)),
+  );
+}
+
 /** Optimizes compiled Lua. Strings and comments are unchanged. */
 export function tightened(text) {
-  return coerced(counted(folded(joined(text))));
+  return presized(coerced(counted(folded(joined(text)))));
 }

@@ -6,16 +6,13 @@
 
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkClaim } from "../check/job/claim.generated.ts";
-import { plainJobs, startClaim } from "../logic/claim/claim.ts";
-import { claimFlat, gateOf } from "../logic/lane/lane-claim.ts";
+import { claimPending } from "../logic/lane/lane-claim.ts";
 import type { Server, TransitionReply } from "../server.ts";
 
 /** Keys: pending, active, base. Arguments: lease_ms. Returns id, payload, attempts, or an empty list. */
 export function claim(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
   const refusal = checkClaim(s, keys, args);
   if (refusal !== "") return s.error(refusal);
-  const taken = startClaim(keys[2], keys[1], "", s.num(args[0]));
-  claimFlat(s, taken, gateOf(s, taken, 1), keys[0]);
-  const jobs = plainJobs(taken);
+  const jobs = claimPending(s, keys[2], s.num(args[0]), 1);
   return jobs.length > 0 ? jobs[0] : [];
 }

@@ -7,7 +7,7 @@
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkExtendm } from "../check/job/extendm.generated.ts";
 import { removeMembers } from "../logic/bulk.ts";
-import { writeLeases } from "../logic/claim/claim.ts";
+import { writeLeases } from "../logic/claim/lease.ts";
 import { isCurrent } from "../logic/finish/settle.ts";
 import type { Server, TransitionReply } from "../server.ts";
 

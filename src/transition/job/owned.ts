@@ -8,14 +8,24 @@
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkOwned } from "../check/job/owned.generated.ts";
 import { removeMembers } from "../logic/bulk.ts";
-import { writeLeases } from "../logic/claim/claim.ts";
+import { PAYLOAD_MAX } from "../logic/claim/claim-state.ts";
+import { writeLeases } from "../logic/claim/lease.ts";
 import type { Server, TransitionReply } from "../server.ts";
 
 /** Maximum leases examined from either end. */
 const FROM_EITHER_END = 500;
 
-/** Maximum payload bytes per reply, unless a single job is larger. */
-const PAYLOAD_MAX = 1048576;
+/** Positions in a job's fields, and their number. */
+const ATTEMPTS = 0;
+const PAYLOAD = 1;
+const FIELDS = 7;
+
+function appendFields(jobs: (Bytes | number)[], fields: (Bytes | false)[]): void {
+  for (let i = PAYLOAD; i < FIELDS; i += 1) {
+    const field = fields[i];
+    jobs[jobs.length] = field === false ? "" : field;
+  }
+}
 
 /** Keys: active, base. Arguments: worker, lease_ms, then known ids. Returns jobs in the form of TURN. */
 export function owned(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
@@ -33,25 +43,22 @@ export function owned(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply 
   const jobs: (Bytes | number)[] = [];
   let bytes = 0;
   for (const id of ids) {
-    if (known[`s:${id}`] !== true) {
-      // The two ranges may overlap.
-      known[`s:${id}`] = true;
-      const row = `${keys[1]}job:${id}`;
-      const fields = call("HMGET", row, "owner", "attempts", "payload", "name", "opts", "group", "stalled", "deferred");
-      const payload = fields[2] === false ? "" : fields[2];
-      const fits = bytes === 0 || bytes + payload.length <= PAYLOAD_MAX;
-      if (fields[0] === args[0] && fields[1] !== false && fits) {
+    const row = `${keys[1]}job:${id}`;
+    // The owner is read first, so that other workers' payloads are not copied.
+    if (known[`s:${id}`] !== true && bytes < PAYLOAD_MAX && call("HGET", row, "owner") === args[0]) {
+      const fields = call("HMGET", row, "attempts", "payload", "name", "opts", "group", "stalled", "deferred");
+      const attempts = fields[ATTEMPTS];
+      const payload = fields[PAYLOAD] === false ? "" : fields[PAYLOAD];
+      if (attempts !== false && (bytes === 0 || bytes + payload.length <= PAYLOAD_MAX)) {
         bytes += payload.length;
         found[found.length] = id;
         jobs[jobs.length] = id;
-        jobs[jobs.length] = s.num(fields[1]);
-        jobs[jobs.length] = payload;
-        for (let i = 3; i < 8; i += 1) {
-          const field = fields[i];
-          jobs[jobs.length] = field === false ? "" : field;
-        }
+        jobs[jobs.length] = s.num(attempts);
+        appendFields(jobs, fields);
       }
     }
+    // The two ranges may overlap.
+    known[`s:${id}`] = true;
   }
   removeMembers(s, keys[0], found);
   writeLeases(s, keys[0], found, s.num(args[1]));

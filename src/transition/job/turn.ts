@@ -7,165 +7,160 @@
 
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkTurn } from "../check/job/turn.generated.ts";
-import { NUMBER_MAX } from "../logic/bound.ts";
-import { type Claim, startClaim } from "../logic/claim/claim.ts";
+import { claimFrom, PASS_MAX } from "../logic/claim/claim.ts";
+import {
+  BUDGET_SPENT,
+  CLAIMED_WIDTH,
+  type Claim,
+  effectsOf,
+  LOOKS_MAX,
+  startClaim,
+} from "../logic/claim/claim-state.ts";
+import { allowedJobs, endClaim } from "../logic/claim/feature-hooks.ts";
+import { readFeatures, readSchedule } from "../logic/claim/features.ts";
+import { unpackLeases } from "../logic/claim/lease-encoding.ts";
 import { prefetch } from "../logic/claim/prefetch.ts";
 import { notePresence, PRESENCE_WIDTH } from "../logic/claim/presence.ts";
 import { promoteDue } from "../logic/claim/promote-due.ts";
 import { reserveSuspects } from "../logic/claim/reservation.ts";
-import { isOpen, push, pushIfClaimable } from "../logic/claim/wake.ts";
-import { emitIfDrained, LIVE_ONLY, NO_AUDIENCE, readAudience } from "../logic/event/event.ts";
+import { push, pushIfClaimable } from "../logic/claim/wake.ts";
+import { emitIfDrained } from "../logic/event/claim-event.ts";
+import { NO_AUDIENCE } from "../logic/event/event.ts";
 import type { Settled } from "../logic/finish/settled.ts";
 import { settleAll } from "../logic/finish/settlements.ts";
 import { claimRound } from "../logic/lane/round-robin.ts";
-import { plainTurn } from "../logic/plain/plain-turn.ts";
-import { endRests, restAfter } from "../logic/rate-limit/lane-cooldown.ts";
-import { openGate, readGate, spend } from "../logic/rate-limit/limit.ts";
+import { endCooldowns } from "../logic/rate-limit/lane-cooldown.ts";
 import type { Server, TransitionReply } from "../server.ts";
+
+/** Positions of the keys and of the fixed arguments. */
+const PENDING = 0;
+const ACTIVE = 1;
+const SCHEDULE = 2;
+const WAKE = 3;
+const BASE = 4;
+const WORKER = 0;
+const LEASE_MS = 1;
+const WANT = 2;
+const RUNS = 3;
+
+/** The position of the concurrency in a `w` run. */
+const CONCURRENCY = 6;
 
 /** Maximum due jobs promoted per call. */
 const PROMOTE_MAX = 100;
 
-/** The combined limit on acknowledgements, members examined and claims per call. */
-const UNITS_MAX = 1000;
+/** From this many leases, claims in one of every `UNPACK_MS` milliseconds convert the set. Asking would cost more. */
+const UNPACK_MIN = 24;
+const UNPACK_MS = 61;
 
-function isAmong(ids: Bytes[], id: Bytes): boolean {
-  for (const one of ids) if (one === id) return true;
-  return false;
-}
-
-/** Returns the ms until the first scheduled job is due, or -1. Wakes a worker if this call scheduled that job. */
-function dueAfter(s: Server, head: Bytes[], wake: Bytes, scheduled: Bytes[], late: Bytes[]): number {
-  if (head.length === 0) return -1;
-  if (isAmong(scheduled, head[0]) || isAmong(late, head[0])) push(s, wake);
-  return Math.max(0, Math.min(s.num(head[1]), NUMBER_MAX) - s.now());
-}
-
-/**
- * Milliseconds until a scheduled job is due or a cooldown ends; -1 for neither.
- *
- * @cold
- */
-function endLimited(s: Server, taken: Claim, due: number): number {
-  const gate = taken.gate;
-  const rests = restAfter(s, taken.base, gate.rested);
-  if (rests < 0) return due;
-  return due < 0 ? rests : Math.min(due, rests);
-}
-
-/** Reserves the claims of crash suspects and builds the reply. Only a caller that sent `p` gets the prefetch state. */
-function replyOf(
-  s: Server,
-  settled: Settled,
-  taken: Claim,
-  due: number,
-  moved: number,
-  granted: number,
-): TransitionReply[] {
-  if (settled.ahead < 0) return [settled.exceptions, due, moved, taken.jobs];
-  if (settled.suspectAt > 0 && taken.stalled.length > 0)
-    reserveSuspects(s, taken.base, taken.stalled, settled.suspectAt);
-  return [settled.exceptions, due, moved, taken.jobs, -1, granted];
-}
-
-/** Promotes due jobs, claims round-robin and computes the next poll time. */
-function goRound(
-  s: Server,
-  keys: Bytes[],
-  settled: Settled,
-  taken: Claim,
-  want: number,
-  open: boolean,
-  wasSet: boolean,
-): TransitionReply[] {
-  const base = keys[4];
-  const isSet = wasSet || settled.rested;
-  const before = s.call("ZRANGE", keys[2], 0, 0, "WITHSCORES");
-  const isEarly = before.length === 0 || s.num(before[1]) > s.now();
-  const promoted = promoteDue(s, keys[2], base, isEarly ? 0 : PROMOTE_MAX, UNITS_MAX - settled.count);
-  const back = isSet ? endRests(s, base) : 0;
-  taken.looks += promoted.looks + back;
-  const gate = isSet ? readGate(s, base, want) : openGate(want);
-  taken.gate = gate;
-  if (gate.room > 0) claimRound(s, taken, gate.room);
-  const granted = prefetch(s, taken, want, settled.ahead);
-  if (gate.rate !== false && gate.rate.spent + gate.rate.lacks > 0) spend(s, base, gate, gate.rate);
-  if (settled.rested) gate.rested[gate.rested.length] = "";
-  const isUnchanged = isEarly && taken.late.length + taken.overdue === 0;
-  const head = isUnchanged ? before : s.call("ZRANGE", keys[2], 0, 0, "WITHSCORES");
-  const due = dueAfter(s, head, keys[3], settled.scheduled, taken.late);
-  pushIfClaimable(s, base, open && (taken.full || taken.sorted > 0 || taken.taken >= gate.room));
-  const next = gate.limited ? endLimited(s, taken, due) : due;
-  return replyOf(s, settled, taken, next, promoted.moved + back, granted);
-}
-
-/** Type-checks the keys of the features in use. Returns whether the queue may have settings or limits. */
-function readFeatures(s: Server, base: Bytes, taken: Claim): boolean {
-  const call = s.call;
-  taken.tokens = call("ZCARD", `${base}tokens`);
-  taken.timed = call("ZCARD", `${base}ttl`);
-  call("ZCARD", `${base}schedule`);
-  if (call("EXISTS", `${base}meta`, `${base}rest`, `${base}rate`) === 0) return false;
-  call("ZCARD", `${base}rest`);
-  call("HLEN", `${base}rate`);
-  return true;
-}
-
-/**
- * Runs any validated `TURN`.
- *
- * @fallback
- */
-export function generalTurn(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply[] {
-  const call = s.call;
-  const base = keys[4];
-  let want = s.num(args[2]);
-  const taken = startClaim(base, keys[1], args[0], s.num(args[1]));
-  // Type-check before the first write.
-  call("ZCARD", keys[0]);
-  call("ZCARD", keys[1]);
-  const found = call(
-    "EXISTS",
-    `${base}meta`,
-    `${base}rest`,
-    `${base}rate`,
-    `${base}tokens`,
-    `${base}ttl`,
-    `${base}listeners`,
-    keys[2],
-  );
-  const level = found === 0 ? NO_AUDIENCE : readAudience(s, base);
-  const isSet = found > (level === NO_AUDIENCE ? 0 : 1) && readFeatures(s, base, taken);
-  // The event stream is a setting.
-  const audience = level === NO_AUDIENCE || isSet ? level : level + LIVE_ONLY;
-  taken.audience = audience;
-  const open = !isSet || isOpen(s, base);
-  let from = 3;
-  let leaves = false;
-  let presence = -1;
-  if (args.length > 3 && args[3] === "w") {
-    presence = notePresence(s, base, args[0], args, 3);
-    if (presence === 1) want = 0;
-    from += PRESENCE_WIDTH;
-    leaves = args[6] === "0";
+/** Promotes due jobs and ends due cooldowns. Returns how many. @cold */
+function releaseDue(s: Server, claim: Claim, schedule: Bytes): number {
+  const base = claim.base;
+  const features = claim.features;
+  let moved = 0;
+  if (features.firstScheduled !== "" && features.firstDueAt <= s.now()) {
+    const promoted = promoteDue(s, schedule, base, PROMOTE_MAX, LOOKS_MAX - claim.looks);
+    claim.looks += promoted.looks;
+    claim.head = false;
+    moved = promoted.moved;
+    readSchedule(s, base, features);
+    features.lanes = s.call("LLEN", `${base}ring`);
+    if (features.lanes > 0) features.restrictsClaims = true;
   }
-  const settled = settleAll(s, base, args, from, !isSet, audience);
-  taken.looks = settled.count;
-  // Callers without a `p` run keep the job hash of 0.1.0.
-  taken.stamps = settled.ahead >= 0;
-  if (presence === 1) settled.ahead = Math.min(settled.ahead, 0);
-  const reply: TransitionReply[] = goRound(s, keys, settled, taken, want, open, isSet);
-  if (audience !== NO_AUDIENCE) emitIfDrained(s, base, taken.taken);
-  // This worker may have held the schedule timer, so wake another to take over.
-  if (leaves && call("EXISTS", keys[2]) === 1) push(s, keys[3]);
-  if (presence >= 0) reply[4] = presence;
+  const ended = features.hasCooldowns ? endCooldowns(s, base, features) : 0;
+  claim.looks += ended;
+  return moved + ended;
+}
+
+/** Returns the ms until the first scheduled job is due, or -1. Wakes a worker if this call scheduled that job. @cold */
+function untilDue(s: Server, claim: Claim, wake: Bytes, scheduled: Bytes[] | false): number {
+  const features = claim.features;
+  const effects = claim.effects;
+  if (effects !== false && effects.scheduled.length + effects.expired > 0) readSchedule(s, claim.base, features);
+  const first = features.firstScheduled;
+  if (first === "") return -1;
+  if (scheduled !== false) for (const id of scheduled) if (id === first) push(s, wake);
+  if (effects !== false) for (const id of effects.scheduled) if (id === first) push(s, wake);
+  return Math.max(0, features.firstDueAt - s.now());
+}
+
+/** Wakes another worker if more jobs may be claimable, and tells subscribers if none is. */
+function announce(s: Server, claim: Claim, wake: Bytes, isSatisfied: boolean, want: number): void {
+  const features = claim.features;
+  const effects = claim.effects;
+  const hasMovedJobs = effects !== false && effects.routed + effects.expired > 0;
+  const isEmpty = !claim.hasMore && !hasMovedJobs && features.lanes === 0;
+  if (!isEmpty && !features.isPaused && (isSatisfied || hasMovedJobs)) {
+    if (features.restrictsClaims || want === 0) pushIfClaimable(s, claim.base, true);
+    else push(s, wake);
+  }
+  if (features.audience !== NO_AUDIENCE && (isEmpty || features.restrictsClaims)) emitIfDrained(s, claim, isEmpty);
+}
+
+/** Claims up to `want` jobs, wakes another worker if more may be claimable, and builds the reply. */
+function claimAndReply(s: Server, keys: Bytes[], claim: Claim, settled: Settled, want: number): TransitionReply[] {
+  const features = claim.features;
+  const moved = features.firstScheduled !== "" || features.hasCooldowns ? releaseDue(s, claim, keys[SCHEDULE]) : 0;
+  const room = allowedJobs(s, claim, want);
+  const hasLanes = features.lanes > 0;
+  if (claim.head !== false && claim.head.length === 0 && !hasLanes) claim.hasMore = false;
+  else if (room > 0 && hasLanes) claimRound(s, claim, room);
+  else claimFrom(s, claim, keys[PENDING], "", room);
+  const isSatisfied = claim.jobs.length >= room * CLAIMED_WIDTH || claim.stop === BUDGET_SPENT;
+  const granted = settled.ahead < 0 ? 0 : prefetch(s, claim, keys[PENDING], settled.ahead);
+  if (settled.startedCooldown) noteQueueCooldown(claim);
+  const limitedMs = endClaim(s, claim);
+  const effects = claim.effects;
+  let due =
+    features.firstScheduled === "" && effects === false ? -1 : untilDue(s, claim, keys[WAKE], settled.scheduled);
+  if (limitedMs >= 0 && (due < 0 || limitedMs < due)) due = limitedMs;
+  announce(s, claim, keys[WAKE], isSatisfied, want);
+  if (settled.ahead < 0) return [settled.exceptions, due, moved, claim.jobs];
+  const reply: TransitionReply[] = [settled.exceptions, due, moved, claim.jobs, -1, granted];
+  if (effects === false) return reply;
+  if (settled.suspectAt > 0 && effects.stalled.length > 0)
+    reserveSuspects(s, claim.base, effects.stalled, settled.suspectAt);
+  if (settled.wantsDeadlines && effects.deadlines.length > 0) reply[6] = effects.deadlines;
   return reply;
+}
+
+/** @cold */
+function noteQueueCooldown(claim: Claim): void {
+  const cooldowns = effectsOf(claim).cooldowns;
+  cooldowns[cooldowns.length] = "";
 }
 
 /** Keys: pending, active, schedule, wake, base. Arguments: worker, lease_ms, want, presence, settlements. */
 export function turn(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
   const refusal = checkTurn(s, keys, args);
   if (refusal !== "") return s.error(refusal);
-  const reply = plainTurn(s, keys, args);
-  return reply === false ? generalTurn(s, keys, args) : reply;
+  const base = keys[BASE];
+  const want = s.num(args[WANT]);
+  // These reads also type-check the keys before the first write.
+  const features = readFeatures(s, base);
+  const head = s.call("ZRANGE", keys[PENDING], "0", Math.min(want, PASS_MAX));
+  const leases = s.call("ZCARD", keys[ACTIVE]);
+  const registers = args.length > RUNS && args[RUNS] === "w";
+  const presence = registers ? notePresence(s, base, args[WORKER], args, RUNS) : -1;
+  const settled = settleAll(s, base, features, args, registers ? RUNS + PRESENCE_WIDTH : RUNS);
+  const claim = startClaim(
+    base,
+    settled.hasMovedJobs ? readFeatures(s, base) : features,
+    args[WORKER],
+    s.num(args[LEASE_MS]),
+  );
+  if (!settled.hasMovedJobs) claim.head = head;
+  claim.looks = settled.count;
+  // Callers without a `p` run keep the job hash of 0.1.0.
+  claim.recordsStart = settled.ahead >= 0;
+  if (presence === 1) settled.ahead = Math.min(settled.ahead, 0);
+  const reply = claimAndReply(s, keys, claim, settled, presence === 1 ? 0 : want);
+  if (leases >= UNPACK_MIN && claim.jobs.length > 0 && Math.floor(s.now() / UNPACK_MS) * UNPACK_MS === s.now()) {
+    unpackLeases(s, keys[ACTIVE]);
+  }
+  if (!registers) return reply;
+  // A worker that leaves may have held the schedule timer, so wake another to take over.
+  if (args[CONCURRENCY] === "0" && claim.features.firstScheduled !== "") push(s, keys[WAKE]);
+  reply[4] = presence;
+  return reply;
 }

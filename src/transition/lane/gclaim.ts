@@ -4,17 +4,13 @@
 
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkGclaim } from "../check/lane/gclaim.generated.ts";
-import { startClaim } from "../logic/claim/claim.ts";
-import { claimLane, gateOf, LANE_JOBS_MAX, laneJobs, ONE_JOB } from "../logic/lane/lane-claim.ts";
+import { claimLane } from "../logic/lane/lane-claim.ts";
 import type { Server, TransitionReply } from "../server.ts";
 
 /** Keys: ring, active, base. Arguments: lease_ms. Returns id, payload, attempts, group, or an empty list. */
 export function gclaim(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
   const refusal = checkGclaim(s, keys, args);
   if (refusal !== "") return s.error(refusal);
-  const taken = startClaim(keys[2], keys[1], "", s.num(args[0]));
-  const gate = gateOf(s, taken, LANE_JOBS_MAX);
-  claimLane(s, taken, gate, ONE_JOB);
-  const jobs = laneJobs(taken);
+  const jobs = claimLane(s, keys[2], s.num(args[0]), 1);
   return jobs.length > 0 ? jobs[0] : [];
 }

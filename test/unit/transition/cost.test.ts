@@ -13,18 +13,18 @@ const names = (calls: readonly Call[]): string[] => calls.map(({ command }) => c
 const widest = (calls: readonly Call[]): number => Math.max(0, ...calls.map(({ parts }) => parts.length));
 
 describe("a single-job command on a queue without settings", () => {
-  it("claims it with eight commands, the last of which looks for yielding jobs", async () => {
+  it("claims it with nine commands, the last of which looks for yielding jobs", async () => {
     const { jobs, rows, take } = countedEngine();
     await jobs.admit("q", rows(3));
-    const eight = ["EXISTS", "ZCARD", "ZRANGE", "HMGET", "ZREMRANGEBYRANK", "HSET", "ZADD", "ZCOUNT"];
+    const nine = ["EXISTS", "ZCARD", "ZRANGE", "HMGET", "ZREMRANGEBYRANK", "HDEL", "HSET", "ZADD", "ZCOUNT"];
     take();
     await jobs.claim("q", 1000);
-    expect(names(take())).toEqual(eight);
+    expect(names(take())).toEqual(nine);
     await jobs.claimBatch("q", 1, 1000);
-    expect(names(take())).toEqual(eight);
+    expect(names(take())).toEqual(nine);
   });
 
-  it("claims a lane job with one check for other features", async () => {
+  it("claims a lane job with one check for features and one for lane settings", async () => {
     const { jobs, lanes, rows, take } = countedEngine();
     await jobs.admit(
       "q",
@@ -32,7 +32,7 @@ describe("a single-job command on a queue without settings", () => {
     );
     take();
     await lanes.claim("q", 1000);
-    expect(names(take()).filter((command) => command === "EXISTS")).toEqual(["EXISTS"]);
+    expect(names(take()).filter((command) => command === "EXISTS")).toEqual(["EXISTS", "EXISTS"]);
   });
 
   it("completes it with ten commands, the first of which reads its keepResult option", async () => {
@@ -143,7 +143,7 @@ describe("a TURN that claims", () => {
     take();
     const claimed = await jobs.turn("q", TURN);
     const reads = take().filter(({ command }) => command === "HMGET");
-    expect(reads.map(({ parts }) => parts.length)).toEqual([7, 7, 3, 7, 3, 7, 7, 3, 7]);
+    expect(reads.map(({ parts }) => parts.length)).toEqual([8, 8, 3, 8, 3, 8, 8, 3, 8]);
     expect(claimed.jobs.map(({ token, stalled, deferred }) => [token, stalled, deferred])).toEqual([
       [1, 0, 0],
       [4, 1, 1],

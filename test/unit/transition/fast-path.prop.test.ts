@@ -1,4 +1,4 @@
-/** The fast paths of `ADMIT` and `TURN` give the same replies, events and keys as the general paths. */
+/** The fast path of `ADMIT` gives the same replies, events and keys as the general path. */
 
 import { expect, it } from "vitest";
 import { dumpQueue } from "../../../src/integrations/testing/dump.ts";
@@ -6,9 +6,7 @@ import { createRandom, createTestPorts } from "../../../src/integrations/testing
 import { createMinter } from "../../../src/protocol/mint.ts";
 import { EmbeddedEngine } from "../../../src/storage/embedded/embedded-engine.ts";
 import { generalAdmit } from "../../../src/transition/job/admit.ts";
-import { generalTurn } from "../../../src/transition/job/turn.ts";
 import { plainAdmit } from "../../../src/transition/logic/plain/plain-admit.ts";
-import { plainTurn } from "../../../src/transition/logic/plain/plain-turn.ts";
 import { TRANSITIONS } from "../../../src/transition/transitions.generated.ts";
 
 const BASE = "emq:{q}:";
@@ -22,13 +20,8 @@ async function openPair(paths: Record<string, number>) {
       paths[isPlain ? "fastAdds" : "generalAdds"] += 1;
       return isPlain ? [] : generalAdmit(s, keys, args);
     },
-    TURN: (s, keys, args) => {
-      const reply = plainTurn(s, keys, args);
-      paths[reply === false ? "generalTurns" : "fastTurns"] += 1;
-      return reply === false ? generalTurn(s, keys, args) : reply;
-    },
   };
-  const engines = [fast, { ADMIT: generalAdmit, TURN: generalTurn }].map(
+  const engines = [fast, { ADMIT: generalAdmit }].map(
     (own) => new EmbeddedEngine({ ports, transitions: { ...TRANSITIONS, ...own } }),
   );
   const events: string[][] = [[], []];
@@ -95,7 +88,7 @@ function workload(seed: number, clock: { now(): number }) {
 }
 
 it("matches the general path on random workloads", async () => {
-  const paths = { fastAdds: 0, generalAdds: 0, fastTurns: 0, generalTurns: 0 };
+  const paths = { fastAdds: 0, generalAdds: 0 };
   for (let seed = 1; seed <= 120; seed++) {
     const { clock, events, both } = await openPair(paths);
     const { one, held, add, turn, command } = workload(seed, clock);

@@ -3,16 +3,57 @@
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server, TransitionReply } from "../../server.ts";
 import { dueIn, NUMBER_MAX } from "../bound.ts";
-import { type Claim, startClaim, writeLeases } from "../claim/claim.ts";
+import { claimFrom } from "../claim/claim.ts";
+import {
+  CLAIMED_NAME,
+  CLAIMED_OPTIONS,
+  CLAIMED_PAYLOAD,
+  CLAIMED_TOKEN,
+  CLAIMED_WIDTH,
+  type Claim,
+  effectsOf,
+  PAYLOAD_MAX,
+  startClaim,
+} from "../claim/claim-state.ts";
+import { allowedJobs, endClaim } from "../claim/feature-hooks.ts";
+import { type Features, META_RATE_MAX, readFeatures } from "../claim/features.ts";
+import { writeLeases } from "../claim/lease.ts";
 import { unpackLeases } from "../claim/lease-encoding.ts";
 import { push } from "../claim/wake.ts";
+import { NO_AUDIENCE } from "../event/event.ts";
 import { claimRound } from "../lane/round-robin.ts";
-import { endRests, restAfter } from "../rate-limit/lane-cooldown.ts";
-import { readGate, spend } from "../rate-limit/limit.ts";
+import { endCooldowns } from "../rate-limit/lane-cooldown.ts";
 import { type Batch, logChange, publishByRef, wholeOr } from "./batch.ts";
 import { promoteByCaller } from "./move-job.ts";
 
-const FRESH_BYTES_MAX = 1048576;
+/** Positions in the arguments of `CYCLE`. */
+const NOW = 0;
+const WORKER = 1;
+const LEASE_MS = 2;
+const RATE_MAX = 3;
+const RATE_MS = 4;
+
+/** Positions in a job's entry in {@link Taking.jobs}, after its ID. */
+const TAKEN_REFERENCE = 1;
+const TAKEN_PAYLOAD = 2;
+const TAKEN_NAME = 3;
+const TAKEN_OPTIONS = 4;
+const TAKEN_FIELDS = 5;
+const TAKEN_WIDTH = 6;
+
+/** Positions in the fields that {@link takeFresh} reads, and their number. */
+const STATE = 0;
+const ATTEMPTS = 1;
+const ALIAS = 2;
+const PAYLOAD = 3;
+const NAME = 4;
+const OPTIONS = 5;
+const DEDUP = 6;
+const FRESH_FIELDS = 7;
+
+/** Positions in the fields that {@link assignTokens} reads. */
+const USUAL_ALIAS = 0;
+const USUAL_DOOMED = 1;
 
 /** Claims per call from which {@link unpackLeases} pays off. */
 const UNPACK_MIN = 16;
@@ -25,11 +66,6 @@ export interface Taking {
   limitedMs: number;
   /** The next poll time on the caller's clock, or 0. */
   nextAt: number;
-}
-
-function firstDue(s: Server, base: Bytes): number {
-  const head = s.call("ZRANGE", `${base}schedule`, 0, 0, "WITHSCORES");
-  return head.length === 0 ? NUMBER_MAX : Math.min(s.num(head[1]), NUMBER_MAX);
 }
 
 function gatherFields(into: Bytes[], names: Bytes[], values: (Bytes | false)[], from: number): void {
@@ -49,65 +85,72 @@ function assignTokens(s: Server, batch: Batch, taking: Taking, claim: Claim, arg
   const jobs = taking.jobs;
   const usual: Bytes[] = ["alias", "doomed", "priority", "progress", "parent_info", "delay"];
   const history: Bytes[] = ["attempts", "stalled", "deferred", "starts_from", "last_error", "stacktrace"];
-  const stop = claim.taken;
+  const stop = claim.jobs.length / CLAIMED_WIDTH;
   let charged = 0;
   for (let i = 0; i < stop; i += 1) {
-    const id = claim.jobs[i * 8] as Bytes;
+    const id = claim.jobs[i * CLAIMED_WIDTH] as Bytes;
     const row = `${batch.base}job:${id}`;
     const fields = call("HMGET", row, ...usual);
-    const ref = fields[0] === false ? id : fields[0];
+    const ref = fields[USUAL_ALIAS] === false ? id : fields[USUAL_ALIAS];
     const more: Bytes[] = [];
     gatherFields(more, usual, fields, 1);
-    if (claim.jobs[i * 8 + 1] !== 1) gatherFields(more, history, call("HMGET", row, ...history), 0);
-    if (fields[1] === false) charged += 1;
-    call("HSET", row, "owner", taking.tokens[i], "started_at", args[0], "worker", args[1]);
+    if (claim.jobs[i * CLAIMED_WIDTH + CLAIMED_TOKEN] !== 1)
+      gatherFields(more, history, call("HMGET", row, ...history), 0);
+    if (fields[USUAL_DOOMED] === false) charged += 1;
+    call("HSET", row, "owner", taking.tokens[i], "started_at", args[NOW], "worker", args[WORKER]);
     logChange(batch, "active", ref, "pending", "");
     if (batch.audience > 0)
-      publishByRef(s, batch, "active", id, ref, ["name", claim.jobs[i * 8 + 3] as Bytes, "worker", args[1]]);
-    jobs[i * 6] = id;
-    jobs[i * 6 + 1] = ref;
-    jobs[i * 6 + 2] = claim.jobs[i * 8 + 2] as Bytes;
-    jobs[i * 6 + 3] = claim.jobs[i * 8 + 3] as Bytes;
-    jobs[i * 6 + 4] = claim.jobs[i * 8 + 4] as Bytes;
-    if (more.length > 0) jobs[i * 6 + 5] = more;
-    else jobs[i * 6 + 5] = "";
+      publishByRef(s, batch, "active", id, ref, [
+        "name",
+        claim.jobs[i * CLAIMED_WIDTH + CLAIMED_NAME] as Bytes,
+        "worker",
+        args[WORKER],
+      ]);
+    jobs[i * TAKEN_WIDTH] = id;
+    jobs[i * TAKEN_WIDTH + TAKEN_REFERENCE] = ref;
+    jobs[i * TAKEN_WIDTH + TAKEN_PAYLOAD] = claim.jobs[i * CLAIMED_WIDTH + CLAIMED_PAYLOAD] as Bytes;
+    jobs[i * TAKEN_WIDTH + TAKEN_NAME] = claim.jobs[i * CLAIMED_WIDTH + CLAIMED_NAME] as Bytes;
+    jobs[i * TAKEN_WIDTH + TAKEN_OPTIONS] = claim.jobs[i * CLAIMED_WIDTH + CLAIMED_OPTIONS] as Bytes;
+    if (more.length > 0) jobs[i * TAKEN_WIDTH + TAKEN_FIELDS] = more;
+    else jobs[i * TAKEN_WIDTH + TAKEN_FIELDS] = "";
   }
   return charged;
 }
 
-/** Claims with lanes, limits and delayed jobs. The queue's rate limit takes precedence over the caller's. @cold */
-function takeAny(s: Server, batch: Batch, taking: Taking, args: Bytes[]): void {
+/** Claims with every feature. The queue's rate limit takes precedence over the caller's. @cold */
+function takeAny(s: Server, batch: Batch, taking: Taking, args: Bytes[], found: Features): void {
   const call = s.call;
   const base = batch.base;
   const limiter = `${base}limiter`;
-  promoteByCaller(s, batch);
-  let due = firstDue(s, base);
-  const settings = call("HMGET", `${base}meta`, "max", "paused", "concurrency");
-  const max = wholeOr(s, settings[0], s.num(args[3]));
+  const isDue = found.firstScheduled !== "" && found.firstDueAt <= batch.now;
+  if (isDue) promoteByCaller(s, batch);
+  const features = isDue ? readFeatures(s, base) : found;
+  let due = features.firstScheduled === "" ? NUMBER_MAX : features.firstDueAt;
+  const queueMax = features.settings === false ? false : features.settings[META_RATE_MAX];
+  const max = wholeOr(s, queueMax, s.num(args[RATE_MAX]));
   const used = max > 0 && call("PTTL", limiter) > 0 ? wholeOr(s, call("GET", limiter), 0) : 0;
   const want = max > 0 ? Math.max(0, Math.min(taking.tokens.length, max - used)) : taking.tokens.length;
-  const claim = startClaim(base, `${base}active`, "-", s.num(args[2]));
-  claim.tokens = call("ZCARD", `${base}tokens`);
-  claim.timed = call("ZCARD", `${base}ttl`);
-  claim.takesDoomed = true;
-  endRests(s, base);
-  const gate = readGate(s, base, want);
-  claim.gate = gate;
-  if (gate.room > 0) claimRound(s, claim, gate.room);
-  if (gate.rate !== false && gate.rate.spent + gate.rate.lacks > 0) spend(s, base, gate, gate.rate);
+  // The events are published below, by reference.
+  features.audience = NO_AUDIENCE;
+  const claim = startClaim(base, features, "-", s.num(args[LEASE_MS]));
+  if (features.hasExpiry) effectsOf(claim).takesDoomed = true;
+  if (features.hasCooldowns) endCooldowns(s, base, features);
+  const room = allowedJobs(s, claim, want);
+  if (room > 0 && features.lanes > 0) claimRound(s, claim, room);
+  else claimFrom(s, claim, `${base}pending`, "", room);
+  const limitedMs = endClaim(s, claim);
   const charged = assignTokens(s, batch, taking, claim, args);
-  if (max > 0 && settings[0] === false && charged > 0) {
+  if (max > 0 && queueMax === false && charged > 0) {
     call(
       "SET",
       limiter,
       used + charged,
       "PXAT",
-      dueIn(s, Math.max(1, used > 0 ? call("PTTL", limiter) : s.num(args[4]))),
+      dueIn(s, Math.max(1, used > 0 ? call("PTTL", limiter) : s.num(args[RATE_MS]))),
     );
   }
   if (max > 0 && used + charged >= max) taking.limitedMs = Math.max(0, call("PTTL", limiter));
-  const rests = gate.limited ? restAfter(s, base, gate.rested) : -1;
-  if (rests >= 0) due = Math.min(due, batch.now + rests);
+  if (limitedMs >= 0) due = Math.min(due, batch.now + limitedMs);
   if (due < NUMBER_MAX) taking.nextAt = due;
 }
 
@@ -120,48 +163,64 @@ function readOptional(s: Server, row: Bytes): Bytes[] {
 }
 
 /**
- * Claims jobs on their first attempt. Returns false, unchanged, if it meets others.
+ * A shortcut for jobs on their first attempt, which reads and writes each hash once instead of twice. Returns false,
+ * unchanged, if it meets others. test/unit/transition/claim-features.test.ts compares it with {@link takeAny}.
  */
 function takeFresh(s: Server, batch: Batch, taking: Taking, args: Bytes[]): boolean {
   const call = s.call;
   const base = batch.base;
   const jobs: TransitionReply[] = [];
   const ids = call("ZRANGE", `${base}pending`, "0", taking.tokens.length - 1);
-  const stop = ids.length;
-  if (stop === 0) return true;
+  if (ids.length === 0) return true;
   const rows: Bytes[] = [];
   const none: Bytes[] = [];
+  const taken: Bytes[] = [];
   let bytes = 0;
-  for (let i = 0; i < stop; i += 1) {
-    const row = `${base}job:${ids[i]}`;
+  for (const id of ids) {
+    const i = taken.length;
+    const row = `${base}job:${id}`;
     const fields = call("HMGET", row, "state", "attempts", "alias", "payload", "name", "opts", "dedup");
-    const ref = fields[2];
-    const payload = fields[3];
-    const name = fields[4];
-    const opts = fields[5];
-    if (fields[0] !== "pending" || fields[1] !== "0" || fields[6] === false || bytes > FRESH_BYTES_MAX) return false;
+    const ref = fields[ALIAS];
+    const payload = fields[PAYLOAD];
+    const name = fields[NAME];
+    const opts = fields[OPTIONS];
+    if (fields[STATE] !== "pending" || fields[ATTEMPTS] !== "0" || fields[DEDUP] === false) return false;
     if (ref === false || payload === false || name === false || opts === false) return false;
+    if (bytes > 0 && bytes + payload.length > PAYLOAD_MAX) break;
     // Counting the fields is cheaper than looking for each one that is usually absent.
-    const more = call("HLEN", row) === 7 ? none : readOptional(s, row);
+    const more = call("HLEN", row) === FRESH_FIELDS ? none : readOptional(s, row);
     if (more.length > 0 && more[0] === "group") return false;
     bytes += payload.length;
     rows[i] = row;
-    jobs[i * 6] = ids[i];
-    jobs[i * 6 + 1] = ref;
-    jobs[i * 6 + 2] = payload;
-    jobs[i * 6 + 3] = name;
-    jobs[i * 6 + 4] = opts;
-    if (more.length > 0) jobs[i * 6 + 5] = more;
-    else jobs[i * 6 + 5] = "";
+    taken[i] = id;
+    jobs[i * TAKEN_WIDTH] = id;
+    jobs[i * TAKEN_WIDTH + TAKEN_REFERENCE] = ref;
+    jobs[i * TAKEN_WIDTH + TAKEN_PAYLOAD] = payload;
+    jobs[i * TAKEN_WIDTH + TAKEN_NAME] = name;
+    jobs[i * TAKEN_WIDTH + TAKEN_OPTIONS] = opts;
+    if (more.length > 0) jobs[i * TAKEN_WIDTH + TAKEN_FIELDS] = more;
+    else jobs[i * TAKEN_WIDTH + TAKEN_FIELDS] = "";
+    if (bytes + payload.length > PAYLOAD_MAX) break;
   }
+  taking.jobs = jobs;
+  leaseFresh(s, batch, taking, args, taken, rows);
+  return true;
+}
+
+/** Leases the jobs that {@link takeFresh} read. */
+function leaseFresh(s: Server, batch: Batch, taking: Taking, args: Bytes[], ids: Bytes[], rows: Bytes[]): void {
+  const call = s.call;
+  const base = batch.base;
+  const jobs = taking.jobs;
+  const stop = ids.length;
   call("ZREMRANGEBYRANK", `${base}pending`, "0", stop - 1);
   if (stop >= UNPACK_MIN) unpackLeases(s, `${base}active`);
-  writeLeases(s, `${base}active`, ids, s.num(args[2]));
+  writeLeases(s, `${base}active`, ids, s.num(args[LEASE_MS]));
   for (let i = 0; i < stop; i += 1) {
-    const ref = jobs[i * 6 + 1] as Bytes;
+    const ref = jobs[i * TAKEN_WIDTH + TAKEN_REFERENCE] as Bytes;
     const token = taking.tokens[i];
-    if (args[1] === "")
-      call("HSET", rows[i], "state", "active", "attempts", "1", "owner", token, "started_at", args[0]);
+    if (args[WORKER] === "")
+      call("HSET", rows[i], "state", "active", "attempts", "1", "owner", token, "started_at", args[NOW]);
     else
       call(
         "HSET",
@@ -173,30 +232,29 @@ function takeFresh(s: Server, batch: Batch, taking: Taking, args: Bytes[]): bool
         "owner",
         token,
         "started_at",
-        args[0],
+        args[NOW],
         "worker",
-        args[1],
+        args[WORKER],
       );
     logChange(batch, "active", ref, "pending", "");
     if (batch.audience > 0)
-      publishByRef(s, batch, "active", ids[i], ref, ["name", jobs[i * 6 + 3] as Bytes, "worker", args[1]]);
+      publishByRef(s, batch, "active", ids[i], ref, [
+        "name",
+        jobs[i * TAKEN_WIDTH + TAKEN_NAME] as Bytes,
+        "worker",
+        args[WORKER],
+      ]);
   }
-  taking.jobs = jobs;
-  return true;
 }
 
 /** `args` are those of `CYCLE`. */
 export function takeJobs(s: Server, batch: Batch, taking: Taking, args: Bytes[]): void {
   const base = batch.base;
-  const due = firstDue(s, base);
+  const features = readFeatures(s, base);
   s.call("ZCARD", `${base}active`);
-  const settings = s.call("HMGET", `${base}meta`, "max", "paused", "concurrency");
-  const isFree = args[3] === "0" && settings[0] === false && settings[1] === false && settings[2] === false;
-  const isSimple =
-    isFree &&
-    due > batch.now &&
-    s.call("EXISTS", `${base}ring`, `${base}rest`, `${base}rate`, `${base}tokens`, `${base}ttl`) === 0;
-  if (!isSimple || !takeFresh(s, batch, taking, args)) takeAny(s, batch, taking, args);
+  const due = features.firstScheduled === "" ? NUMBER_MAX : features.firstDueAt;
+  const isSimple = args[RATE_MAX] === "0" && due > batch.now && !features.restrictsClaims && !features.hasTokens;
+  if (!isSimple || !takeFresh(s, batch, taking, args)) takeAny(s, batch, taking, args, features);
   else if (due < NUMBER_MAX) taking.nextAt = due;
   // This worker may be busy by then, so wake an idle one to set a timer too.
   if (taking.nextAt > 0 && taking.jobs.length > 0) push(s, `${base}wake`);

@@ -7,37 +7,28 @@
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
-import { type Claim, claimFrom } from "./claim.ts";
+import { NO_AUDIENCE } from "../event/event.ts";
+import { claimFrom } from "./claim.ts";
+import { CLAIMED_LANE, type Claim, JOB_BLOCKED } from "./claim-state.ts";
 
 /** The queue must not be prefetched, and the worker requeues what it has prefetched. */
-export const PREFETCH_DENIED = 0;
+const PREFETCH_DENIED = 0;
 
 /** The worker got what it asked for, or all there is. */
-export const PREFETCH_GRANTED = 1;
+const PREFETCH_GRANTED = 1;
 
 /** The next job can only be claimed for a free slot. */
 const PREFETCH_BLOCKED = 2;
 
-/** Whether the queue uses no feature that takes effect at claim time. */
-function isPlainQueue(s: Server, base: Bytes): boolean {
-  const call = s.call;
-  if (call("EXISTS", `${base}ring`, `${base}gactive`, `${base}ttl`, `${base}rest`, `${base}rate`) > 0) return false;
-  const settings = call("HMGET", `${base}meta`, "paused", "concurrency", "max", "order");
-  return settings[0] === false && settings[1] === false && settings[2] === false && settings[3] === false;
-}
-
-/**
- * Prefetches up to `ahead` jobs (-1 if the caller did not ask) after `want` jobs were claimed for free slots. Returns
- * one of the states above.
- */
-export function prefetch(s: Server, claim: Claim, want: number, ahead: number): number {
-  if (ahead < 0 || claim.audience > 0) return PREFETCH_DENIED;
-  // A lane job that was just claimed is counted in `gactive`, which rules out prefetch without a read.
-  if (claim.taken > 0 && claim.jobs[5] !== "") return PREFETCH_DENIED;
-  // The claim may just have removed the last entry of `ttl`.
-  if (claim.timed > 0 || !isPlainQueue(s, claim.base)) return PREFETCH_DENIED;
-  if (ahead === 0 || claim.taken < want) return PREFETCH_GRANTED;
-  claim.prefetches = true;
-  claimFrom(s, claim, `${claim.base}pending`, "", ahead);
-  return claim.short ? PREFETCH_BLOCKED : PREFETCH_GRANTED;
+/** Prefetches up to `ahead` jobs after the claims for free slots. Returns one of the states above. */
+export function prefetch(s: Server, claim: Claim, pending: Bytes, ahead: number): number {
+  const features = claim.features;
+  if (features.restrictsClaims || features.hasOrder || features.audience !== NO_AUDIENCE) return PREFETCH_DENIED;
+  // A lane job that was in `pending` has just made its lane active.
+  if (claim.jobs.length > 0 && claim.jobs[CLAIMED_LANE] !== "") return PREFETCH_DENIED;
+  if (ahead === 0 || !claim.hasMore) return PREFETCH_GRANTED;
+  claim.isPrefetch = true;
+  claim.head = false;
+  claimFrom(s, claim, pending, "", ahead);
+  return claim.stop === JOB_BLOCKED ? PREFETCH_BLOCKED : PREFETCH_GRANTED;
 }

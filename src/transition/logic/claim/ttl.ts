@@ -2,8 +2,8 @@
  * Expires jobs that do not start within their TTL.
  *
  * The deadline is stored in the `expires` field and indexed in `ttl`, so idle queues find it too. The field is
- * authoritative: a stale index entry is dropped when due. The first claim deletes both, so a started job never expires.
- * Queues without TTLs pay one read per call. A parent's TTL runs while it waits for children.
+ * authoritative: a stale index entry is dropped when due. A lease deletes both (claim-ttl.ts), so a started job
+ * never expires. A parent's TTL runs while it waits for children.
  *
  * An expired job is dead with the error `expired`. Claims do not know the retention policy, so they leave the `ttl`
  * entry for the next sweep to apply it. Parents failed by a child are handled the same way.
@@ -15,12 +15,11 @@ import { dueIn, NUMBER_MAX } from "../bound.ts";
 import { removeMembers } from "../bulk.ts";
 import { aliasesOf, type Names, readNames, releaseNames } from "../deduplication/dedup.ts";
 import { emitJobEvent, findAudience } from "../event/event.ts";
-import { readTally } from "../finish/counters.ts";
 import { notifyWaiters, waitedUntil } from "../finish/result.ts";
-import { dropOldest, type Leavers, plainTerms, type Terms } from "../finish/retention.ts";
+import { dropOldest, type Leavers, type Terms } from "../finish/retention.ts";
 import { type Notice, noteEnd, notifyDead } from "../flow/notify-parents.ts";
 import { type Notified, startNotified } from "../flow/parent-links.ts";
-import { readLanes } from "../lane/lane.ts";
+import { readLanes, releaseLane } from "../lane/lane.ts";
 import { lastToken, rememberTokens } from "../remove/tokens.ts";
 import { bury, readDeaths } from "../retry/dead-letter.ts";
 import { deleteKept } from "../row.ts";
@@ -83,6 +82,8 @@ export interface Overdue {
   readonly state: Bytes | false;
   readonly group: Bytes | false;
   readonly dedup: Bytes | false;
+  /** Whether it is first in an ordered lane, which it blocks while it is scheduled. */
+  readonly isHeld: boolean;
   readonly names: Names | false;
   /** Its pending parent notification. */
   readonly notice: Notice | false;
@@ -98,8 +99,39 @@ function errorOf(doomed: Bytes | false): Bytes {
   return doomed.indexOf("\0") >= 0 ? CHILD_ERROR : doomed;
 }
 
-/** Reads an expired job and notifies waiting callers. `parent` is the sixth field. */
-function readOverdue(
+/** Positions in the fields that {@link readTimed} returns. */
+const STATE = 0;
+const LANE = 1;
+const DEDUP = 2;
+const WAIT = 3;
+const EXPIRES = 4;
+const PARENT = 5;
+const LAST_ERROR = 6;
+const FAILED_CHILD = 7;
+const DOOMED = 8;
+const HELD = 9;
+
+/** Reads a job that has an entry in `ttl`. */
+export function readTimed(s: Server, base: Bytes, id: Bytes): (Bytes | false)[] {
+  const row = `${base}job:${id}`;
+  return s.call(
+    "HMGET",
+    row,
+    "state",
+    "group",
+    "dedup",
+    "wait",
+    "expires",
+    "parent",
+    "last_error",
+    "failed_child",
+    "doomed",
+    "held",
+  );
+}
+
+/** Describes an expired job and notifies waiting callers. `fields` come from {@link readTimed}. */
+export function readOverdue(
   s: Server,
   base: Bytes,
   id: Bytes,
@@ -107,78 +139,38 @@ function readOverdue(
   terms: Terms,
   notified: Notified,
 ): Overdue {
-  const names = readNames(s, base, id, fields[2], terms.deadCount === 0);
-  const until = waitedUntil(s, fields[3], terms.resultMs);
-  const error = errorOf(s.call("HGET", `${base}job:${id}`, "doomed"));
-  const notice = noteEnd(s, base, id, fields[5], "failed", error, true, notified);
+  const names = readNames(s, base, id, fields[DEDUP], terms.deadCount === 0);
+  const until = waitedUntil(s, fields[WAIT], terms.resultMs);
+  const error = errorOf(fields[DOOMED]);
+  const notice = noteEnd(s, base, id, fields[PARENT], "failed", error, true, notified);
   if (until > 0) notifyWaiters(s, base, id);
   if (findAudience(s, base) > 0) {
-    if (error === EXPIRED_ERROR) emitJobEvent(s, base, "expired", id, fields[2], []);
-    emitJobEvent(s, base, "dead", id, fields[2], ["error", error]);
+    if (error === EXPIRED_ERROR) emitJobEvent(s, base, "expired", id, fields[DEDUP], []);
+    emitJobEvent(s, base, "dead", id, fields[DEDUP], ["error", error]);
   }
-  return { id, state: fields[0], group: fields[1], dedup: fields[2], names, notice, notified, until, error };
+  return {
+    id,
+    state: fields[STATE],
+    group: fields[LANE],
+    dedup: fields[DEDUP],
+    isHeld: fields[HELD] !== false,
+    names,
+    notice,
+    notified,
+    until,
+    error,
+  };
 }
 
 /** Fails an expired job that has left its set, and releases its names. */
-function endOverdue(s: Server, base: Bytes, job: Overdue, names: Names | false, terms: Terms): void {
-  s.call("HDEL", `${base}job:${job.id}`, "expires", "owner", "doomed");
+export function endOverdue(s: Server, base: Bytes, job: Overdue, names: Names | false, terms: Terms): void {
+  s.call("HDEL", `${base}job:${job.id}`, "expires", "owner", "doomed", "held");
+  if (job.isHeld && job.state === "scheduled" && job.group !== false) releaseLane(s, base, job.group);
   if (job.state === "awaiting_children" || job.error === CHILD_ERROR)
     s.call("HSET", `${base}job:${job.id}`, "failed_child", "");
   bury(s, base, job.id, job.error, terms, job.until);
   notifyDead(s, base, job.notice, job.error);
   releaseNames(s, base, names);
-}
-
-/** The jobs with a TTL that a claim encountered. */
-export interface Timed {
-  /** Jobs that start before their deadline. */
-  begun: Bytes[];
-  overdue: Overdue[];
-}
-
-/**
- * Returns whether a job's TTL expired, and records it after type-checking the affected keys. With `begins`, an
- * unexpired job is recorded as starting. With `takesDoomed`, a doomed job counts as unexpired.
- *
- * @cold
- */
-export function noteTimed(
-  s: Server,
-  base: Bytes,
-  timed: Timed,
-  id: Bytes,
-  begins: boolean,
-  takesDoomed: boolean,
-): boolean {
-  const call = s.call;
-  const fields = call("HMGET", `${base}job:${id}`, "state", "group", "dedup", "wait", "expires", "parent", "doomed");
-  if (fields[4] === false) return false;
-  if (!isOver(s, fields[4]) || (takesDoomed && fields[6] !== false)) {
-    if (!begins) return false;
-    if (timed.begun.length === 0) timed.begun = [];
-    timed.begun[timed.begun.length] = id;
-    return false;
-  }
-  if (timed.overdue.length === 0) {
-    readTally(s, base, "failed");
-    call("ZCARD", `${base}dead`);
-    timed.overdue = [];
-  }
-  const notified = timed.overdue.length > 0 ? timed.overdue[0].notified : startNotified();
-  timed.overdue[timed.overdue.length] = readOverdue(s, base, id, fields, plainTerms(), notified);
-  return true;
-}
-
-/**
- * Applies a claim's TTL changes, after the expired jobs have left their waiting sets.
- *
- * @cold
- */
-export function endTimed(s: Server, base: Bytes, timed: Timed): void {
-  for (const id of timed.begun) s.call("HDEL", `${base}job:${id}`, "expires");
-  removeMembers(s, `${base}ttl`, timed.begun);
-  const terms = plainTerms();
-  for (const job of timed.overdue) endOverdue(s, base, job, job.names, terms);
 }
 
 /** The due `ttl` entries that a sweep found. */
@@ -209,29 +201,19 @@ export function findUntimely(s: Server, base: Bytes, limit: number, terms: Terms
   const waiting: Bytes[] = [];
   const rows: (Bytes | false)[][] = [];
   for (const id of ids) {
-    const fields = call(
-      "HMGET",
-      `${base}job:${id}`,
-      "state",
-      "group",
-      "dedup",
-      "wait",
-      "expires",
-      "parent",
-      "last_error",
-      "failed_child",
-    );
-    const state = fields[0];
+    const fields = readTimed(s, base, id);
+    const state = fields[STATE];
     if (state === "pending" || state === "scheduled" || state === "awaiting_children") {
-      if (isOver(s, fields[4])) {
+      if (isOver(s, fields[EXPIRES])) {
         waiting[waiting.length] = id;
         rows[rows.length] = fields;
-        if (fields[1] !== false) readLanes(s, base, [fields[1]], 1);
-      } else if (fields[4] !== false && s.int(fields[4], 0, NUMBER_MAX)) {
+        if (fields[LANE] !== false) readLanes(s, base, [fields[LANE]], 1);
+      } else if (fields[EXPIRES] !== false && s.int(fields[EXPIRES], 0, NUMBER_MAX)) {
         later[later.length] = id;
-        untils[untils.length] = fields[4];
+        untils[untils.length] = fields[EXPIRES];
       }
-    } else if (state === "dead" && (fields[6] === EXPIRED_ERROR || fields[7] !== false)) ended[ended.length] = id;
+    } else if (state === "dead" && (fields[LAST_ERROR] === EXPIRED_ERROR || fields[FAILED_CHILD] !== false))
+      ended[ended.length] = id;
   }
   if (waiting.length + ended.length === 0) {
     return { ids, overdue, ended, aliases: [], later, untils, oldest: { ids: [], aliases: [] } };

@@ -130,14 +130,12 @@ export function moveToLanes(s: Server, base: Bytes, ids: Bytes[], lanes: Bytes[]
 }
 
 /**
- * Recalls one yielding job for each first claim among `tokens`, so that new jobs cannot starve snoozing ones either.
+ * Recalls one yielding job for each of `count` first claims, so that new jobs cannot starve snoozing ones either.
  *
  * @cold
  */
-export function takeTurns(s: Server, base: Bytes, lane: Bytes, tokens: number[]): void {
+export function takeTurns(s: Server, base: Bytes, lane: Bytes, count: number): void {
   const group = lane === "" ? false : lane;
-  let count = 0;
-  for (const token of tokens) if (token === 1) count += 1;
   if (count === 0 || orderOf(s, base, group) !== "") return;
   const key = waitingKey(base, group);
   const head = s.call("ZRANGE", key, 0, 0, "WITHSCORES");

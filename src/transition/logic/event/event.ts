@@ -71,7 +71,7 @@ export function emitEvent(s: Server, base: Bytes, event: Bytes, id: Bytes, more:
 }
 
 /** Returns a job's alias, or an empty string. A job without the `dedup` field has none. */
-function aliasOfRow(s: Server, base: Bytes, id: Bytes, dedup: Bytes | false): Bytes {
+export function aliasOfRow(s: Server, base: Bytes, id: Bytes, dedup: Bytes | false): Bytes {
   if (dedup === false) return "";
   const alias = s.call("HGET", `${base}job:${id}`, "alias");
   return alias === false ? "" : alias;
@@ -102,24 +102,15 @@ export function emitCompleted(
   audience: number,
   id: Bytes,
   token: Bytes,
-  dedup: Bytes | false,
+  alias: Bytes,
   result: Bytes | false,
 ): void {
   const wanted = result !== false && (audience === WITH_RESULTS || audience === WITH_RESULTS + LIVE_ONLY) ? result : "";
   const isLarge = wanted.length > EVENT_RESULT_BYTES_MAX;
   const name = isLarge ? "resultBytes" : "result";
   const value = isLarge ? s.text(wanted.length) : wanted;
-  if (audience > LIVE_ONLY && dedup === false) {
-    publishEvent(s, base, "completed", id, `,"attempts":"${token}"${eventField(s, name, value)}`);
-  } else emitJobEvent(s, base, "completed", id, dedup, ["attempts", token, name, value]);
-}
-
-/**
- * Notifies subscribers if this call, which claimed `taken` jobs, took the last claimable one.
- *
- * @cold
- */
-export function emitIfDrained(s: Server, base: Bytes, taken: number): void {
-  if (taken === 0) return;
-  if (s.call("EXISTS", `${base}pending`, `${base}ring`) === 0) emitEvent(s, base, "drained", "", []);
+  if (audience > LIVE_ONLY) {
+    const aliasField = alias === "" ? "" : eventField(s, "alias", alias);
+    publishEvent(s, base, "completed", id, `,"attempts":"${token}"${eventField(s, name, value)}${aliasField}`);
+  } else emitEvent(s, base, "completed", id, ["attempts", token, name, value, "alias", alias]);
 }

@@ -4,10 +4,10 @@
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
-import { removeMembers } from "../bulk.ts";
+import { areDistinct } from "../bulk.ts";
 import { readPlace } from "../claim/waiting.ts";
 import { readNames, releaseNames } from "../deduplication/dedup.ts";
-import { emitCompleted } from "../event/event.ts";
+import { aliasOfRow, emitCompleted } from "../event/event.ts";
 import {
   type Completions,
   noCompletions,
@@ -19,12 +19,12 @@ import {
 import { planReleases, releaseLanes } from "../lane/lane-release.ts";
 import { deleteRow, deleteRows } from "../row.ts";
 import { readTally, tally } from "./counters.ts";
-import { JOB_DEDUP, JOB_LANE, JOB_OWNER, JOB_PARENT, JOB_STARTED_AT, JOB_WAIT } from "./job-fields.ts";
+import { JOB_DEDUP, JOB_LANE, JOB_OWNER, JOB_PARENT, JOB_STARTED_AT, JOB_STATE, JOB_WAIT } from "./job-fields.ts";
 import { evictCompleted, listCompleted, markCompleted } from "./keep-completed.ts";
 import { doneOutcome, leaveOutcome, notifyResult, waitedUntil } from "./result.ts";
 import { keep, type Terms } from "./retention.ts";
 import { endLease, judge, leavePlace, readHolder } from "./settle.ts";
-import { defaultTerms, except, type Settled } from "./settled.ts";
+import { except, type Settled, termsOf } from "./settled.ts";
 
 /**
  * Completes one job and applies retention. `holder` comes from `readHolder`. Returns the verdict, or an empty string on
@@ -56,7 +56,8 @@ export function completeOne(
   const until = waitedUntil(s, holder[JOB_WAIT], terms.resultMs);
   if (until > 0) notifyResult(s, base, id, result, terms.resultMs);
   const notice = noteEnd(s, base, id, holder[JOB_PARENT], "done", "", terms.wakes, false);
-  if (terms.audience > 0) emitCompleted(s, base, terms.audience, id, token, holder[JOB_DEDUP], result);
+  if (terms.audience > 0)
+    emitCompleted(s, base, terms.audience, id, token, aliasOfRow(s, base, id, holder[JOB_DEDUP]), result);
   if (isKept) {
     endLease(s, base, id, holder);
     const owner = holder[JOB_OWNER];
@@ -76,168 +77,214 @@ export function completeOne(
   return "";
 }
 
-/**
- * Slow path for completing a job that is stalled, named, awaited or missing. Returns
- * the verdict, and adds it to the exceptions unless empty.
- *
- * @cold
- */
-function completeOther(
-  s: Server,
-  base: Bytes,
-  settled: Settled,
-  args: Bytes[],
-  at: number,
-  width: number,
-  position: number,
-): Bytes {
-  const terms = settled.terms === false ? defaultTerms(settled) : settled.terms;
-  const result = width > 2 ? args[at + 2] : false;
-  const holder = readHolder(s, `${base}job:${args[at]}`);
-  const verdict = completeOne(s, base, args[at], args[at + 1], holder, result, terms);
-  if (verdict !== "") except(settled, position, verdict);
-  return verdict;
-}
+/** Maximum jobs completed together, so that each list fits in one command. */
+const BATCH_MAX = 200;
 
-/** An active job that is about to be completed. */
-interface Kept {
-  readonly id: Bytes;
-  readonly token: Bytes;
-  readonly row: Bytes;
-  /** The worker to record; empty for a job without history. */
-  readonly worker: Bytes;
-  readonly result: Bytes | false;
-}
+/** Positions in the fields of a job that a run completes. The last two are read only if it is retained. */
+const TOKEN = 0;
+const STATE = 1;
+const LANE = 2;
+const DEDUP = 3;
+const WAIT = 4;
+const PARENT = 5;
+const OWNER = 6;
+const STARTED_AT = 7;
 
-/** Stores jobs that have left `active` as completed. Returns how many are new in `completed`. */
-function keepAll(s: Server, base: Bytes, jobs: Kept[], keepMs: number): number {
-  const ids: Bytes[] = [];
-  for (const job of jobs) {
-    markCompleted(s, job.row, job.worker, job.result);
-    ids[ids.length] = job.id;
-  }
-  return listCompleted(s, base, ids, keepMs);
-}
+/** Positions in the further fields of a job that has a deduplication ID or an alias. */
+const ALIAS = 0;
+const SUCCESSOR = 1;
 
-/** A run's completions, collected before any is written. */
-interface Ending {
-  /** Ids that leave `active`. */
-  readonly members: Bytes[];
-  /** The hash keys of the completed jobs. */
+/** The jobs that are completed together, collected before any is written. The lists of features exist on demand. */
+interface Completing {
+  readonly args: Bytes[];
+  readonly hasResults: boolean;
+  readonly ids: Bytes[];
   readonly rows: Bytes[];
-  readonly groups: Bytes[];
-  /** The jobs' details, gathered only if they are retained or have subscribers. */
-  readonly jobs: Kept[];
-  /** Jobs with parents; a shared empty list until needed. */
+  /** Each job's position in `args`, if the jobs are retained or have subscribers. */
+  readonly positions: number[];
+  /** The worker to record for each retained job; empty for one without history. */
+  readonly workers: Bytes[];
+  lanes: Bytes[] | false;
   children: Completions | false;
-}
-
-/** Collects the lane and parent updates of one completion. */
-function gatherLinks(ending: Ending, holder: (Bytes | false)[], args: Bytes[], at: number, width: number): void {
-  const group = holder[2];
-  const parent = holder[5];
-  if (group !== false) ending.groups[ending.groups.length] = group;
-  if (parent === false) return;
-  const kids = ending.children === false ? noCompletions() : ending.children;
-  const next = kids.ids.length;
-  kids.ids[next] = args[at];
-  kids.parents[next] = parent;
-  kids.results[next] = width > 2 ? args[at + 2] : false;
-  ending.children = kids;
+  /** The deduplication and alias keys to delete. */
+  names: Bytes[] | false;
+  /** The aliases by hash key. */
+  aliases: Record<Bytes, Bytes> | false;
 }
 
 /**
- * Deletes these jobs' parent links.
+ * Completes a job that is stalled, awaited, missing or repeated in its run, or has a successor.
  *
  * @cold
  */
-function deleteParents(s: Server, base: Bytes, ids: Bytes[]): void {
-  const call = s.call;
-  for (const id of ids) call("DEL", `${base}job:${id}:parents`);
+function completeAlone(s: Server, base: Bytes, settled: Settled, run: Completing, at: number, position: number): void {
+  const id = run.args[at];
+  const result = run.hasResults ? run.args[at + 2] : false;
+  const holder = readHolder(s, `${base}job:${id}`);
+  const verdict = completeOne(s, base, id, run.args[at + 1], holder, result, termsOf(s, settled));
+  if (verdict !== "") except(settled, position, verdict);
+  // A missing job may have left a member in `active`.
+  if (verdict === "0") s.call("ZREM", `${base}active`, id);
+  const isLinked = holder[JOB_LANE] !== false || holder[JOB_DEDUP] !== false || holder[JOB_PARENT] !== false;
+  if (isLinked || holder[JOB_STATE] !== "active") settled.hasMovedJobs = true;
 }
 
-/**
- * Completes the gathered jobs of a run of `count` acknowledgements: leases, hashes, counters, then eviction.
- * `retention` is `false` if completed jobs are deleted.
- */
-function endRun(
+/** Collects the names that a job releases. Returns false if it has a successor, which takes them over. @cold */
+function gatherNames(
   s: Server,
   base: Bytes,
-  audience: number,
-  ending: Ending,
-  retention: Terms | false,
-  count: number,
-): void {
-  const completed = ending.rows.length;
-  const releases = ending.groups.length > 0 ? planReleases(s, base, ending.groups) : false;
-  if (completed > 0) readTally(s, base, "completed");
-  let size = retention === false ? 0 : s.call("ZCARD", `${base}completed`);
-  const hasExpiry = retention !== false && s.call("ZCARD", `${base}expiry`) + retention.doneMs > 0;
-  const children = ending.children;
-  const allLinks = children === false ? [] : noteRun(s, base, children);
-  if (audience > 0)
-    for (const job of ending.jobs) emitCompleted(s, base, audience, job.id, job.token, false, job.result);
-  removeMembers(s, `${base}active`, ending.members);
-  if (completed > 0) {
-    if (retention === false) deleteRows(s, ending.rows, true);
-    else size += keepAll(s, base, ending.jobs, retention.doneMs);
-    if (children !== false) deleteParents(s, base, children.ids);
-    if (releases !== false) releaseLanes(s, base, ending.groups, releases);
-    tally(s, base, "completed", completed);
-    if (children !== false) notifyRunCompleted(s, base, allLinks, children.results);
+  run: Completing,
+  id: Bytes,
+  row: Bytes,
+  dedup: Bytes,
+  terms: Terms,
+): boolean {
+  const fields = s.call("HMGET", row, "alias", "next");
+  if (fields[SUCCESSOR] !== false) return false;
+  const names: Bytes[] = run.names === false ? [] : run.names;
+  run.names = names;
+  const key = dedup === "" ? "" : `${base}de:${dedup}`;
+  if (key !== "" && s.call("GET", key) === id) names[names.length] = key;
+  const alias = fields[ALIAS];
+  if (alias === false) return true;
+  // The alias lasts as long as the job hash.
+  const aliasKey = terms.doneCount > 0 ? "" : `${base}de:${alias}`;
+  if (aliasKey !== "" && s.call("GET", aliasKey) === id) names[names.length] = aliasKey;
+  if (terms.audience > 0) {
+    const aliases: Record<Bytes, Bytes> = run.aliases === false ? {} : run.aliases;
+    aliases[row] = alias;
+    run.aliases = aliases;
   }
-  if (retention !== false) evictCompleted(s, base, size - retention.doneCount, count, hasExpiry);
+  return true;
 }
 
-/**
- * Builds the ID lookup table once IDs stop ascending.
- *
- * @cold
- */
-function tabulateRows(seen: Record<string, boolean>, rows: Bytes[]): void {
-  for (const row of rows) seen[row] = true;
+/** Collects the lane and parent updates of the completion at `at`. @cold */
+function gatherLinks(run: Completing, lane: Bytes | false, parent: Bytes | false, at: number): void {
+  if (lane !== false) {
+    const lanes: Bytes[] = run.lanes === false ? [] : run.lanes;
+    lanes[lanes.length] = lane;
+    run.lanes = lanes;
+  }
+  if (parent === false) return;
+  const children = run.children === false ? noCompletions() : run.children;
+  const next = children.ids.length;
+  children.ids[next] = run.args[at];
+  children.parents[next] = parent;
+  children.results[next] = run.hasResults ? run.args[at + 2] : false;
+  run.children = children;
 }
 
-/** Reads the fields needed to complete a job. A retained job also needs its owner and start time. */
+/** @cold */
+function emitRun(s: Server, base: Bytes, run: Completing, audience: number): void {
+  const args = run.args;
+  const aliases = run.aliases;
+  const stop = run.positions.length;
+  for (let i = 0; i < stop; i += 1) {
+    const at = run.positions[i];
+    const alias = aliases === false ? "" : aliases[run.rows[i]];
+    const result = run.hasResults ? args[at + 2] : false;
+    emitCompleted(s, base, audience, args[at], args[at + 1], alias === undefined ? "" : alias, result);
+  }
+}
+
+/** Writes the collected completions: leases, hashes, lanes, counters and parents. */
+function writeCompletions(s: Server, base: Bytes, settled: Settled, run: Completing, terms: Terms): void {
+  const count = run.ids.length;
+  const children = run.children;
+  const releases = run.lanes === false ? false : planReleases(s, base, settled.features, run.lanes);
+  readTally(s, base, "completed");
+  const allLinks = children === false ? false : noteRun(s, base, children);
+  if (terms.audience > 0) emitRun(s, base, run, terms.audience);
+  s.call("ZREM", `${base}active`, ...run.ids);
+  if (terms.doneCount > 0) {
+    for (let i = 0; i < count; i += 1) {
+      markCompleted(s, run.rows[i], run.workers[i], run.hasResults ? run.args[run.positions[i] + 2] : false);
+    }
+    listCompleted(s, base, run.ids, terms.doneMs);
+  } else deleteRows(s, run.rows, true);
+  if (run.names !== false && run.names.length > 0) s.call("DEL", ...run.names);
+  if (releases !== false) releaseLanes(s, base, settled.features, releases);
+  tally(s, base, "completed", count);
+  if (children === false || allLinks === false) return;
+  for (const id of children.ids) s.call("DEL", `${base}job:${id}:parents`);
+  notifyRunCompleted(s, base, allLinks, children.results);
+  settled.hasMovedJobs = true;
+}
+
 function readCompleting(s: Server, row: Bytes, keeps: boolean): (Bytes | false)[] {
   if (keeps)
     return s.call("HMGET", row, "attempts", "state", "group", "dedup", "wait", "parent", "owner", "started_at");
   return s.call("HMGET", row, "attempts", "state", "group", "dedup", "wait", "parent");
 }
 
-/** Whether a job can be completed together with others: it is active under this token, unnamed and not awaited. */
-function isOrdinary(holder: (Bytes | false)[], token: Bytes, terms: Terms | false): boolean {
-  if (holder[0] !== token || token === "0" || holder[1] !== "active") return false;
-  if (holder[3] !== false || holder[4] !== false) return false;
-  return terms === false || (terms.resultMs === 0 && (terms.doneCount <= 0 || holder[5] === false));
+/** Collects what retention and events need. @cold */
+function gatherDetails(run: Completing, job: (Bytes | false)[], at: number, keeps: boolean): void {
+  const next = run.positions.length;
+  run.positions[next] = at;
+  if (keeps) run.workers[next] = job[OWNER] === false || job[STARTED_AT] === false ? "" : job[OWNER];
 }
 
-/** Describes the completion at `at`. `holder` has the owner and start time only if the job is retained. */
-function detailsOf(row: Bytes, holder: (Bytes | false)[], args: Bytes[], at: number, width: number): Kept {
-  const owner = holder.length > 6 && holder[7] !== false ? holder[6] : false;
-  return {
-    id: args[at],
-    token: args[at + 1],
-    row,
-    worker: owner === false ? "" : owner,
-    result: width > 2 ? args[at + 2] : false,
+/** Completes the jobs in `args` from `from` to `past`. The first has the reply position `position`. */
+function completeBatch(
+  s: Server,
+  base: Bytes,
+  settled: Settled,
+  args: Bytes[],
+  from: number,
+  past: number,
+  width: number,
+  position: number,
+): void {
+  const prefix = `${base}job:`;
+  const terms = termsOf(s, settled);
+  const keeps = terms.doneCount > 0;
+  const needsDetails = keeps || terms.audience > 0;
+  const goesTogether = terms.resultMs === 0 && (past - from === width || areDistinctAt(args, from, past, width));
+  const ids: Bytes[] = [];
+  const rows: Bytes[] = [];
+  const run: Completing = {
+    args,
+    hasResults: width > 2,
+    ids,
+    rows,
+    positions: [],
+    workers: [],
+    lanes: false,
+    children: false,
+    names: false,
+    aliases: false,
   };
+  let count = 0;
+  for (let at = from; at < past; at += width) {
+    const id = args[at];
+    const token = args[at + 1];
+    const row = `${prefix}${id}`;
+    const job = readCompleting(s, row, keeps);
+    const dedup = job[DEDUP];
+    const isActive = job[TOKEN] === token && token !== "0" && job[STATE] === "active";
+    const isOrdinary = goesTogether && isActive && job[WAIT] === false && (!keeps || job[PARENT] === false);
+    if (isOrdinary && (dedup === false || gatherNames(s, base, run, id, row, dedup, terms))) {
+      ids[count] = id;
+      rows[count] = row;
+      if (needsDetails) gatherDetails(run, job, at, keeps);
+      if (job[LANE] !== false || job[PARENT] !== false) gatherLinks(run, job[LANE], job[PARENT], at);
+      count += 1;
+    } else completeAlone(s, base, settled, run, at, position + (at - from) / width);
+  }
+  if (count > 0) writeCompletions(s, base, settled, run, terms);
 }
 
-/**
- * The verdict on a job that this run has already completed.
- *
- * @cold
- */
-function repeatVerdict(attempts: Bytes | false, token: Bytes, keeps: boolean): Bytes {
-  if (!keeps) return "0";
-  return attempts === token ? "EMQSTATE job is not active" : "EMQSTALE complete token mismatch";
+/** Whether no ID occurs twice in a run. Ascending IDs, the usual case, need no lookup table. @cold */
+function areDistinctAt(args: Bytes[], from: number, past: number, width: number): boolean {
+  let at = from + width;
+  while (at < past && args[at - width] < args[at]) at += width;
+  if (at >= past) return true;
+  const ids: Bytes[] = [];
+  for (let row = from; row < past; row += width) ids[ids.length] = args[row];
+  return areDistinct(ids);
 }
 
-/**
- * Completes a run of jobs. A repeated ID is reported as missing or finished. Ascending IDs are unique, so a lookup
- * table is built only when the order breaks.
- */
+/** Completes a run of jobs, then evicts retained ones. A repeated ID is reported as missing or finished. */
 export function completeRun(
   s: Server,
   base: Bytes,
@@ -247,46 +294,15 @@ export function completeRun(
   width: number,
   position: number,
 ): void {
-  const past = from + s.num(args[from - 1]) * width;
-  const prefix = `${base}job:`;
-  const members: Bytes[] = [];
-  const rows: Bytes[] = [];
-  const ending: Ending = { members, rows, groups: [], jobs: [], children: false };
-  const seen: Record<string, boolean> = {};
-  let ascends = true;
-  let last = "";
-  const terms = settled.terms;
-  const keeps = terms !== false && terms.doneCount > 0;
-  const audience = settled.audience;
-  let place = position;
-  let leaving = 0;
-  let completed = 0;
-  for (let at = from; at < past; at += width) {
-    const id = args[at];
-    const row = `${prefix}${id}`;
-    const token = args[at + 1];
-    const holder = readCompleting(s, row, keeps);
-    if (ascends && id <= last) {
-      tabulateRows(seen, rows);
-      ascends = false;
-    }
-    if (!ascends && seen[row] === true) {
-      except(settled, place, repeatVerdict(holder[0], token, keeps));
-    } else if (isOrdinary(holder, token, terms)) {
-      if (!ascends) seen[row] = true;
-      last = id;
-      members[leaving] = id;
-      rows[completed] = row;
-      leaving += 1;
-      completed += 1;
-      if (keeps || audience > 0) ending.jobs[completed - 1] = detailsOf(row, holder, args, at, width);
-      gatherLinks(ending, holder, args, at, width);
-    } else if (completeOther(s, base, settled, args, at, width, place) === "0") {
-      // A missing job may have left a member in `active`, so remove that too.
-      members[leaving] = id;
-      leaving += 1;
-    }
-    place += 1;
+  const count = s.num(args[from - 1]);
+  const terms = termsOf(s, settled);
+  const keeps = terms.doneCount > 0;
+  // These reads also type-check the sets.
+  const before = keeps ? s.call("ZCARD", `${base}completed`) : 0;
+  const hasExpiry = keeps && s.call("ZCARD", `${base}expiry`) + terms.doneMs > 0;
+  for (let done = 0; done < count; done += BATCH_MAX) {
+    const past = from + Math.min(count, done + BATCH_MAX) * width;
+    completeBatch(s, base, settled, args, from + done * width, past, width, position + done);
   }
-  endRun(s, base, audience, ending, keeps ? terms : false, place - position);
+  if (keeps && before + count > terms.doneCount) evictCompleted(s, base, terms.doneCount, count, hasExpiry);
 }

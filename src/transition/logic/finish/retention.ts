@@ -71,8 +71,11 @@ export function deadTerms(s: Server, args: Bytes[], at: number): Terms {
 export function askQueue(s: Server, base: Bytes, terms: Terms): void {
   if (terms.doneCount >= 0) return;
   const settings = s.call("HMGET", `${base}meta`, "keep_n", "keep_ms");
-  const count = settings[0];
-  const ms = settings[1];
+  applyRetention(s, terms, settings[0], settings[1]);
+}
+
+/** Applies the `meta` fields `keep_n` and `keep_ms`. @cold */
+export function applyRetention(s: Server, terms: Terms, count: Bytes | false, ms: Bytes | false): void {
   if (ms !== false && s.int(ms, 0, ALL)) {
     terms.doneMs = s.num(ms);
     if (terms.doneMs > 0) terms.doneCount = ALL;

@@ -3,43 +3,56 @@
  */
 
 import type { Bytes } from "../../../protocol/bytes.ts";
-import { plainTerms, type Terms } from "./retention.ts";
+import type { Server } from "../../server.ts";
+import { type Features, META_KEEP_COUNT, META_KEEP_MS } from "../claim/features.ts";
+import { applyRetention, plainTerms, type Terms } from "./retention.ts";
 
 /** The results of a call's acknowledgements. */
 export interface Settled {
   /** Zero-based position and verdict of each unexpected outcome. */
   readonly exceptions: (Bytes | number)[];
   /** The jobs that this operation scheduled. */
-  readonly scheduled: Bytes[];
+  scheduled: Bytes[] | false;
   /** The number of acknowledgements processed. */
   count: number;
   /** Whether this call rate-limited the queue. */
-  rested: boolean;
-  /** The retention policy; `false` for the default, which deletes completed jobs and keeps dead ones. */
+  startedCooldown: boolean;
+  /** Whether a job may have become waiting or scheduled, which outdates what the call has read about the queue. */
+  hasMovedJobs: boolean;
+  /** The retention policy; `false` until {@link termsOf} or a `t` run sets it. */
   terms: Terms | false;
-  /** Whether there are event subscribers. */
-  readonly audience: number;
+  readonly features: Features;
   /** How many jobs the worker asks to prefetch; -1 without a `p` run. */
   ahead: number;
   /** The number of stalls from which a claim is reserved; 0 for never. */
   suspectAt: number;
+  /** Whether the reply lists the deadlines that the claim cleared. */
+  wantsDeadlines: boolean;
 }
 
-/** Records an unexpected outcome. */
+/** Records an unexpected outcome. @cold */
 export function except(settled: Settled, position: number, verdict: Bytes): void {
   const exceptions = settled.exceptions;
   exceptions[exceptions.length] = position;
   exceptions[exceptions.length] = verdict;
 }
 
-/**
- * The default policy for a turn.
- *
- * @cold
- */
-export function defaultTerms(settled: Settled): Terms {
+/** Fills unspecified retention of completed jobs from the queue's settings. */
+export function applyQueueTerms(s: Server, features: Features, terms: Terms): void {
+  const meta = features.settings;
+  if (meta === false || terms.doneCount >= 0) return;
+  if (meta[META_KEEP_COUNT] !== false || meta[META_KEEP_MS] !== false) {
+    applyRetention(s, terms, meta[META_KEEP_COUNT], meta[META_KEEP_MS]);
+  }
+}
+
+/** The policy of the last `t` run, or else the queue's. */
+export function termsOf(s: Server, settled: Settled): Terms {
+  if (settled.terms !== false) return settled.terms;
   const terms = plainTerms();
-  terms.audience = settled.audience;
+  terms.audience = settled.features.audience;
   terms.wakes = false;
+  applyQueueTerms(s, settled.features, terms);
+  settled.terms = terms;
   return terms;
 }

@@ -6,14 +6,16 @@
  * token: requeue · `l` id, token, ms: requeue and rate-limit the queue · `u` id, token: undo a reserved claim. Each is
  * validated separately, and a rejection is reported as the standalone command would report it.
  *
- * Three ops have no reply position. `t` keep_n, keep_ms, dead_n, dead_ms, result_ms sets retention for the jobs that
- * follow (step/finish/retention.ts). `s` id, token reports a start, and `p` ahead, suspect_at requests prefetch
- * (docs/protocol/prefetch.md).
+ * The other ops have no reply position. `t` keep_n, keep_ms, dead_n, dead_ms, result_ms sets retention for the jobs
+ * that follow (retention.ts). `s` id, token reports a start, and `p` or `q` ahead, suspect_at requests prefetch
+ * (docs/protocol/prefetch.md). `x` id, token, deadline restores a TTL.
  */
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
 import { dueIn } from "../bound.ts";
+import { restoreDeadlines } from "../claim/claim-ttl.ts";
+import type { Features } from "../claim/features.ts";
 import { confirmStarts, unclaim } from "../claim/reservation.ts";
 import { handOver, type Routing, startRouting } from "../claim/routing.ts";
 import { restoreOrder } from "../claim/waiting.ts";
@@ -22,9 +24,9 @@ import { defer, fail, kill, requeueHeld } from "../retry/requeue.ts";
 import { isJobId, NO_JOB_ID } from "../row.ts";
 import { completeRun } from "./complete-run.ts";
 import { JOB_LANE } from "./job-fields.ts";
-import { askQueue, type Terms } from "./retention.ts";
+import type { Terms } from "./retention.ts";
 import { judge, readHolder } from "./settle.ts";
-import { defaultTerms, except, type Settled } from "./settled.ts";
+import { applyQueueTerms, except, type Settled, termsOf } from "./settled.ts";
 import { widthOf } from "./settlement-syntax.ts";
 
 /** The token mismatch error of an op's standalone command. */
@@ -65,7 +67,7 @@ function settleOne(s: Server, base: Bytes, settled: Settled, run: Requeue, args:
     requeueHeld(s, base, id, holder);
     run.returned[run.returned.length] = id;
     startCooldown(s, base, "", dueIn(s, s.num(args[at + 2])));
-    settled.rested = true;
+    settled.startedCooldown = true;
     return "";
   }
   const routing = run.routing;
@@ -74,18 +76,20 @@ function settleOne(s: Server, base: Bytes, settled: Settled, run: Requeue, args:
     return "";
   }
   if (op === "k") {
-    kill(s, base, id, holder, args[at + 2], settled.terms === false ? defaultTerms(settled) : settled.terms);
+    kill(s, base, id, holder, args[at + 2], termsOf(s, settled));
     return "";
   }
   if (op === "f") {
-    const terms = settled.terms === false ? defaultTerms(settled) : settled.terms;
+    const terms = termsOf(s, settled);
     const word = fail(s, base, id, holder, s.num(args[at + 2]), s.num(args[at + 3]), args[at + 4], terms);
     if (word === "dead") return word;
   } else {
     const ms = s.num(args[at + 2]);
-    defer(s, base, id, holder, op === "d" ? dueIn(s, ms) : ms, settled.audience);
+    defer(s, base, id, holder, op === "d" ? dueIn(s, ms) : ms, settled.features.audience);
   }
-  settled.scheduled[settled.scheduled.length] = id;
+  const scheduled: Bytes[] = settled.scheduled === false ? [] : settled.scheduled;
+  scheduled[scheduled.length] = id;
+  settled.scheduled = scheduled;
   return "";
 }
 
@@ -106,6 +110,7 @@ function settleRun(
   const op = args[from - 2];
   const past = from + s.num(args[from - 1]) * width;
   const run: Requeue = { op, routing: op === "d" ? startRouting(s, base, args[0]) : false, returned: [] };
+  settled.hasMovedJobs = true;
   let place = position;
   for (let at = from; at < past; at += width) {
     const verdict = settleOne(s, base, settled, run, args, at);
@@ -116,54 +121,34 @@ function settleRun(
 }
 
 /** Applies the retention policy at position `at` to later runs. */
-function takeTerms(s: Server, base: Bytes, settled: Settled, args: Bytes[], at: number, isBare: boolean): void {
+function takeTerms(s: Server, settled: Settled, args: Bytes[], at: number): void {
   const terms: Terms = {
     doneCount: args[at] === "" ? -1 : s.num(args[at]),
     doneMs: s.num(args[at + 1]),
     deadCount: s.num(args[at + 2]),
     deadMs: s.num(args[at + 3]),
     resultMs: s.num(args[at + 4]),
-    audience: settled.audience,
+    audience: settled.features.audience,
     wakes: false,
   };
-  if (!isBare) askQueue(s, base, terms);
+  if (settled.features.settings !== false) applyQueueTerms(s, settled.features, terms);
   settled.terms = terms;
 }
 
-/**
- * Loads the queue's retention policy.
- *
- * @cold
- */
-function takeQueueTerms(s: Server, base: Bytes, settled: Settled): void {
-  const terms = defaultTerms(settled);
-  askQueue(s, base, terms);
-  settled.terms = terms;
-}
-
-/**
- * Applies every run from position `from`. `isBare` means the queue has no `meta`, and so no retention settings.
- * `audience` comes from `findAudience`.
- */
-export function settleAll(
-  s: Server,
-  base: Bytes,
-  args: Bytes[],
-  from: number,
-  isBare: boolean,
-  audience: number,
-): Settled {
+/** Applies every run from position `from`. */
+export function settleAll(s: Server, base: Bytes, features: Features, args: Bytes[], from: number): Settled {
   const settled: Settled = {
     exceptions: [],
-    scheduled: [],
+    scheduled: false,
     count: 0,
-    rested: false,
+    startedCooldown: false,
+    hasMovedJobs: false,
     terms: false,
-    audience,
+    features,
     ahead: -1,
     suspectAt: 0,
+    wantsDeadlines: false,
   };
-  if (!isBare && from < args.length) takeQueueTerms(s, base, settled);
   const stop = args.length;
   let at = from;
   while (at < stop) {
@@ -171,10 +156,14 @@ export function settleAll(
     const count = s.num(args[at + 1]);
     const width = widthOf(op);
     if (op === "t") {
-      takeTerms(s, base, settled, args, at + 2, isBare);
-    } else if (op === "p") {
+      takeTerms(s, settled, args, at + 2);
+    } else if (op === "p" || op === "q") {
+      settled.wantsDeadlines = op === "q";
       settled.ahead = s.num(args[at + 2]);
       settled.suspectAt = s.num(args[at + 3]);
+    } else if (op === "x") {
+      restoreDeadlines(s, base, args, at + 2, count);
+      settled.hasMovedJobs = true;
     } else if (op === "s") {
       confirmStarts(s, base, args, at + 2, count);
     } else {

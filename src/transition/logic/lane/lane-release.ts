@@ -1,54 +1,60 @@
 /**
- * Frees the lane slots of a run of finished jobs.
- *
- * Usually a job is the only active one of its lane. The reads that type-check the lane then also decide what to write,
- * which saves five of its eleven commands.
+ * Frees the lane slots of a run of finished jobs, with a few commands for all lanes that have no limit.
  */
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
+import type { Features } from "../claim/features.ts";
 import { isResting } from "../rate-limit/limit.ts";
-import { laneKey, releaseLane } from "./lane.ts";
+import { laneKey } from "./lane.ts";
 
-/** The lane has other active jobs. */
-const SHARED = 0;
+/** The writes that free the slots. */
+export interface Releases {
+  /** Lanes without other active jobs. */
+  readonly idle: Bytes[];
+  /** The other lanes, alternating with their new active counts. */
+  readonly counts: (Bytes | number)[];
+  /** Lanes that drop below their limit and rejoin the ring. */
+  readonly reopened: Bytes[];
+}
 
-/** The lane has no other active job, and its place on the ring does not change. */
-const LAST = 1;
-
-/** The job blocked its lane, which rejoins the ring. */
-const BLOCKING = 2;
-
-/** Type-checks the jobs' lanes and returns the plan for {@link releaseLanes}. Call before the first write. */
-export function planReleases(s: Server, base: Bytes, groups: Bytes[]): number[] {
+/** Plans the release of one slot for each of `groups`, and type-checks their keys before the first write. @cold */
+export function planReleases(s: Server, base: Bytes, features: Features, groups: Bytes[]): Releases {
   const call = s.call;
-  const plan: number[] = [SHARED];
-  const seen: Record<string, boolean> = {};
-  call("LLEN", `${base}ring`);
-  const mayRest = call("ZCARD", `${base}rest`) > 0;
-  const stop = groups.length;
+  const lanes: Bytes[] = [];
+  const finished: Record<string, number> = {};
+  for (const group of groups) {
+    const key = `s:${group}`;
+    const count = finished[key];
+    if (count === undefined) lanes[lanes.length] = group;
+    finished[key] = count === undefined ? 1 : count + 1;
+  }
+  const actives = call("HMGET", `${base}gactive`, ...lanes);
+  const limits = call("HMGET", `${base}glimit`, ...lanes);
+  const plan: Releases = { idle: [], counts: [], reopened: [] };
+  const stop = lanes.length;
   for (let i = 0; i < stop; i += 1) {
-    const group = groups[i];
-    const lane = laneKey(base, group);
-    plan[i] = SHARED;
-    if (seen[lane] !== true) {
-      seen[lane] = true;
-      const isPaused = call("SISMEMBER", `${base}paused`, group) === 1;
-      const limit = call("HGET", `${base}glimit`, group);
-      const active = call("HGET", `${base}gactive`, group);
-      const isBlocked = call("ZCARD", lane) > 0 && limit !== false && s.num(limit) === 1 && !isPaused;
-      if (active === "1") plan[i] = isBlocked && !(mayRest && isResting(s, base, group)) ? BLOCKING : LAST;
+    const lane = lanes[i];
+    const active = actives[i];
+    const limit = limits[i];
+    const before = active === false ? 0 : s.num(active);
+    const after = before - finished[`s:${lane}`];
+    if (after <= 0) plan.idle[plan.idle.length] = lane;
+    else {
+      plan.counts[plan.counts.length] = lane;
+      plan.counts[plan.counts.length] = after;
+    }
+    if (limit !== false && before >= s.num(limit) && after < s.num(limit) && call("ZCARD", laneKey(base, lane)) > 0) {
+      const isCooling = features.hasCooldowns && isResting(s, base, lane);
+      if (!isCooling && call("SISMEMBER", `${base}paused`, lane) === 0) plan.reopened[plan.reopened.length] = lane;
     }
   }
   return plan;
 }
 
-/** Applies a plan from {@link planReleases}. The lanes must not have changed since. */
-export function releaseLanes(s: Server, base: Bytes, groups: Bytes[], plan: number[]): void {
-  const stop = groups.length;
-  for (let i = 0; i < stop; i += 1) {
-    if (plan[i] === SHARED) releaseLane(s, base, groups[i]);
-    else s.call("HDEL", `${base}gactive`, groups[i]);
-    if (plan[i] === BLOCKING) s.call("RPUSH", `${base}ring`, groups[i]);
-  }
+/** Applies a plan from {@link planReleases}. The lanes must not have changed since. @cold */
+export function releaseLanes(s: Server, base: Bytes, features: Features, plan: Releases): void {
+  if (plan.idle.length > 0) s.call("HDEL", `${base}gactive`, ...plan.idle);
+  if (plan.counts.length > 0) s.call("HSET", `${base}gactive`, ...plan.counts);
+  if (plan.reopened.length > 0) features.lanes = s.call("RPUSH", `${base}ring`, ...plan.reopened);
 }

@@ -6,6 +6,7 @@
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
+import type { Features } from "../claim/features.ts";
 import { push } from "../claim/wake.ts";
 import { isServable, laneKey, readLanes } from "../lane/lane.ts";
 
@@ -26,7 +27,7 @@ export function offerLane(s: Server, base: Bytes, lane: Bytes): void {
  *
  * @cold
  */
-export function endRests(s: Server, base: Bytes): number {
+export function endCooldowns(s: Server, base: Bytes, features: Features): number {
   const call = s.call;
   const rest = `${base}rest`;
   const due = call("ZRANGEBYSCORE", rest, "-inf", s.now(), "LIMIT", 0, RETURNS_MAX);
@@ -37,6 +38,7 @@ export function endRests(s: Server, base: Bytes): number {
   for (const lane of due) {
     if (lane !== "" && call("ZCARD", laneKey(base, lane)) > 0 && isServable(s, base, lane)) offerLane(s, base, lane);
   }
+  features.lanes = call("LLEN", `${base}ring`);
   return stop;
 }
 
@@ -45,10 +47,10 @@ export function endRests(s: Server, base: Bytes): number {
  *
  * @cold
  */
-export function restAfter(s: Server, base: Bytes, rested: Bytes[]): number {
+export function untilCooldownEnds(s: Server, base: Bytes, started: Bytes[]): number {
   const head = s.call("ZRANGE", `${base}rest`, 0, 0, "WITHSCORES");
   if (head.length === 0) return -1;
-  for (const subject of rested) {
+  for (const subject of started) {
     if (subject === head[0]) push(s, `${base}wake`);
   }
   return Math.max(0, s.num(head[1]) - s.now());

@@ -32,6 +32,14 @@ export const RATE_MS_MAX = 2147483648;
 /** The `burst` value that selects a fixed window. */
 const WINDOW = -1;
 
+/** Positions in the fields of `rate` that are read for the queue or a lane. */
+const USAGE_AT = 0;
+const USAGE_LEVEL = 1;
+const USAGE_BEFORE = 2;
+const LANE_MAX = 3;
+const LANE_DURATION = 4;
+const LANE_BURST = 5;
+
 /** A rate limit and its usage during one call. */
 export interface Rate {
   /** A lane, or empty for the queue. */
@@ -47,10 +55,12 @@ export interface Rate {
   spent: number;
   /** The next job's cost if it exceeds the remaining capacity, otherwise 0. */
   lacks: number;
+  /** Whether the stored usage lies in the future, because the clock moved backwards. */
+  isRewound: boolean;
 }
 
 /** Parses an integer field that another client may have written. Returns `other` if it is invalid. */
-function numberIn(s: Server, field: Bytes | false, most: number, other: number): number {
+export function numberIn(s: Server, field: Bytes | false, most: number, other: number): number {
   return field !== false && s.int(field, 0, most) ? s.num(field) : other;
 }
 
@@ -58,8 +68,9 @@ function numberIn(s: Server, field: Bytes | false, most: number, other: number):
 function age(s: Server, rate: Rate): void {
   const now = s.now();
   const duration = rate.duration;
+  rate.isRewound = rate.at > (rate.burst === WINDOW ? now + duration : now);
   if (rate.burst === WINDOW) {
-    if (rate.at <= now || rate.at > now + duration) {
+    if (rate.at <= now || rate.isRewound) {
       rate.at = now + duration;
       rate.level = 0;
     }
@@ -128,47 +139,60 @@ export function startCooldown(s: Server, base: Bytes, subject: Bytes, until: num
   s.call("ZADD", `${base}rest`, until, subject);
 }
 
-/** Parses max, duration, burst, at, level and before, starting at index `from`. */
-function rateOf(s: Server, subject: Bytes, fields: (Bytes | false)[], from: number): Rate | false {
-  const max = numberIn(s, fields[from], RATE_MAX, 0);
-  const duration = numberIn(s, fields[from + 1], RATE_MS_MAX, 0);
+/** Parses a rate limit, whose usage (`at`, `level` and `before`) starts the list `usage`. */
+function rateOf(
+  s: Server,
+  subject: Bytes,
+  maxField: Bytes | false,
+  durationField: Bytes | false,
+  burstField: Bytes | false,
+  usage: (Bytes | false)[],
+): Rate | false {
+  if (maxField === false) return false;
+  const max = numberIn(s, maxField, RATE_MAX, 0);
+  const duration = numberIn(s, durationField, RATE_MS_MAX, 0);
   if (max === 0 || duration === 0) return false;
   const rate: Rate = {
     subject,
     max,
     duration,
-    burst: numberIn(s, fields[from + 2], RATE_MAX, WINDOW),
-    at: numberIn(s, fields[from + 3], NUMBER_MAX, 0),
-    level: numberIn(s, fields[from + 4], NUMBER_MAX, 0),
-    before: numberIn(s, fields[from + 5], RATE_MAX, 0),
+    burst: numberIn(s, burstField, RATE_MAX, WINDOW),
+    at: numberIn(s, usage[USAGE_AT], NUMBER_MAX, 0),
+    level: numberIn(s, usage[USAGE_LEVEL], NUMBER_MAX, 0),
+    before: numberIn(s, usage[USAGE_BEFORE], RATE_MAX, 0),
     left: 0,
     spent: 0,
     lacks: 0,
+    isRewound: false,
   };
   age(s, rate);
   rate.left = allowance(s, rate);
   return rate;
 }
 
-/** Returns a lane's rate limit and remaining capacity, or `false`. */
+/** Returns a lane's rate limit and remaining capacity, or `false`. @cold */
 export function readLaneRate(s: Server, base: Bytes, lane: Bytes): Rate | false {
-  const fields = s.call("HMGET", `${base}rate`, `m${lane}`, `d${lane}`, `b${lane}`, `a${lane}`, `l${lane}`, `p${lane}`);
-  return rateOf(s, lane, fields, 0);
+  const fields = s.call("HMGET", `${base}rate`, `a${lane}`, `l${lane}`, `p${lane}`, `m${lane}`, `d${lane}`, `b${lane}`);
+  return rateOf(s, lane, fields[LANE_MAX], fields[LANE_DURATION], fields[LANE_BURST], fields);
 }
 
 /**
  * The queue's rate limit, or `false`. An externally written `limiter` counter applies while no EchoMQ window is open.
  */
-function readQueueRate(s: Server, base: Bytes, settings: (Bytes | false)[]): Rate | false {
-  const call = s.call;
-  const spent = call("HMGET", `${base}rate`, "a", "l", "p");
-  const fields = [settings[2], settings[3], settings[4], spent[0], spent[1], spent[2]];
-  const rate = rateOf(s, "", fields, 0);
+export function readQueueRate(
+  s: Server,
+  base: Bytes,
+  max: Bytes | false,
+  duration: Bytes | false,
+  burst: Bytes | false,
+  usage: (Bytes | false)[],
+): Rate | false {
+  const rate = rateOf(s, "", max, duration, burst, usage);
   if (rate === false || rate.burst !== WINDOW || rate.level > 0) return rate;
   if (s.holds(`${base}limiter`) !== "string") return rate;
-  const count = numberIn(s, call("GET", `${base}limiter`), RATE_MAX, 0);
+  const count = numberIn(s, s.call("GET", `${base}limiter`), RATE_MAX, 0);
   if (count === 0) return rate;
-  const left = call("PTTL", `${base}limiter`);
+  const left = s.call("PTTL", `${base}limiter`);
   if (left <= 0 || left > rate.duration) return rate;
   rate.at = s.now() + left;
   rate.level = count;
@@ -176,110 +200,30 @@ function readQueueRate(s: Server, base: Bytes, settings: (Bytes | false)[]): Rat
   return rate;
 }
 
-/** The queue limits that apply to a claim. */
-export interface Gate {
-  /** The number of jobs allowed, up to the requested count. */
-  room: number;
-  /** The rate of the queue, `false` for none. */
-  rate: Rate | false;
-  /** Whether any limit other than a pause applies, so that this call must check and update it. */
-  limited: boolean;
-  /** Whether lanes have rates. */
-  rated: boolean;
-  /** Whether any job name has a limit, which routes matching jobs from `pending` to lanes. */
-  named: boolean;
-  /** Cooldowns started by this call: lanes, or an empty name for the queue. */
-  readonly rested: Bytes[];
-}
-
-/** Starts a cooldown until the limit allows the next job's known cost. */
-function sendToRest(s: Server, base: Bytes, gate: Gate, rate: Rate): void {
-  const until = freeAt(s, rate, Math.max(1, rate.lacks));
-  startCooldown(s, base, rate.subject, until);
-  gate.rested[gate.rested.length] = rate.subject;
-  if (rate.subject === "") {
-    // Protocol 3 clients see an exhausted counter that expires when claims resume.
-    s.call("SET", `${base}limiter`, Math.max(rate.max, rate.level));
-    s.call("PEXPIREAT", `${base}limiter`, until);
-  }
-}
-
-/** The gate of a queue without any limit. */
-export function openGate(want: number): Gate {
-  return { room: want, rate: false, limited: false, rated: false, named: false, rested: [] };
-}
-
-/**
- * Reads the claim allowance of a queue with settings or cooldowns, and type-checks all limit keys.
- *
- * @cold
- */
-export function readGate(s: Server, base: Bytes, want: number): Gate {
-  const call = s.call;
-  const gate = openGate(want);
-  const settings = call("HMGET", `${base}meta`, "paused", "concurrency", "max", "duration", "burst");
-  gate.limited = call("ZCARD", `${base}rest`) > 0 || settings[2] !== false;
-  if (call("HLEN", `${base}rate`) > 0) {
-    gate.limited = true;
-    gate.rated = true;
-    gate.named = call("HEXISTS", `${base}rate`, "n") === 1;
-  }
-  if (settings[0] !== false || want === 0 || restsUntil(s, base, "") > s.now()) {
-    gate.room = 0;
-    return gate;
-  }
-  const ceiling = numberIn(s, settings[1], NUMBER_MAX, 0);
-  if (ceiling > 0) gate.room = Math.min(want, Math.max(0, ceiling - call("ZCARD", `${base}active`)));
-  if (settings[2] === false || gate.room === 0) return gate;
-  const rate = readQueueRate(s, base, settings);
-  if (rate === false) return gate;
-  gate.rate = rate;
-  if (rate.left === 0) sendToRest(s, base, gate, rate);
-  gate.room = Math.min(gate.room, rate.left);
-  return gate;
-}
-
 /** Returns the rate limit capacity that a job's `cost` consumes. */
-function priceOf(s: Server, rate: Rate, cost: Bytes | false): number {
+export function priceOf(s: Server, rate: Rate, cost: Bytes): number {
   return Math.min(Math.max(1, numberIn(s, cost, RATE_MAX, 1)), capacity(rate));
 }
 
-/** Whether a rate limit allows a job's `cost`. Sets `lacks` if not. */
-export function affords(s: Server, rate: Rate, cost: Bytes | false): boolean {
-  const price = priceOf(s, rate, cost);
-  rate.lacks = price > rate.left ? price : 0;
-  return rate.lacks === 0;
+/** Stores what a call has spent. */
+export function saveUsage(s: Server, base: Bytes, rate: Rate): void {
+  const subject = rate.subject;
+  rate.level += rate.burst > 0 ? rate.spent * rate.duration : rate.spent;
+  rate.spent = 0;
+  rate.isRewound = false;
+  s.call("HSET", `${base}rate`, `a${subject}`, rate.at, `l${subject}`, rate.level);
+  if (rate.burst === 0) s.call("HSET", `${base}rate`, `p${subject}`, rate.before);
+  if (subject === "" && rate.burst === WINDOW) s.call("SET", `${base}limiter`, rate.level, "PXAT", rate.at);
 }
 
-/** Charges a job's `cost` to a rate limit. */
-export function charge(s: Server, rate: Rate, cost: Bytes | false): void {
-  const price = priceOf(s, rate, cost);
-  rate.left -= price;
-  rate.spent += price;
-}
-
-/**
- * Saves usage and starts a cooldown if too little remains. Returns whether it did.
- *
- * @cold
- */
-export function spend(s: Server, base: Bytes, gate: Gate, rate: Rate): boolean {
-  const call = s.call;
-  const spent = rate.spent;
-  if (spent > 0) {
-    const subject = rate.subject;
-    rate.level += rate.burst > 0 ? spent * rate.duration : spent;
-    rate.spent = 0;
-    call("HSET", `${base}rate`, `a${subject}`, rate.at, `l${subject}`, rate.level);
-    if (rate.burst === 0) call("HSET", `${base}rate`, `p${subject}`, rate.before);
-    if (subject === "" && rate.burst === WINDOW) {
-      call("SET", `${base}limiter`, rate.level);
-      call("PEXPIREAT", `${base}limiter`, rate.at);
-    }
-  }
-  if (rate.lacks === 0 && rate.left > 0) return false;
-  sendToRest(s, base, gate, rate);
-  return true;
+/** Starts a cooldown until the limit allows the next job's known cost. @cold */
+export function coolDown(s: Server, base: Bytes, rate: Rate): void {
+  const until = freeAt(s, rate, Math.max(1, rate.lacks));
+  startCooldown(s, base, rate.subject, until);
+  // A bucket refills only from a time that has passed.
+  if (rate.isRewound) saveUsage(s, base, rate);
+  // Protocol 3 clients see an exhausted counter that expires when claims resume.
+  if (rate.subject === "") s.call("SET", `${base}limiter`, Math.max(rate.max, rate.level), "PXAT", until);
 }
 
 /** Whether limits block claims. Runs after writes, so it tolerates keys of the wrong type. */

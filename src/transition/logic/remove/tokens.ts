@@ -25,7 +25,7 @@ const TOKENS_MS = 86400000;
 const TOKENS_TRIM_MAX = 1000;
 
 /** The token range per minute in a score: 2^27. With minutes below 2^26 (until 2097), scores stay below 2^53. */
-const TOKEN_SPAN = 134217728;
+export const TOKEN_SPAN = 134217728;
 
 const MINUTE_MS = 60000;
 
@@ -67,46 +67,4 @@ export function rememberTokens(s: Server, base: Bytes, ids: Bytes[], tokens: num
   const over = call("ZCARD", key) - TOKENS_MAX;
   if (over > 0) call("ZREMRANGEBYRANK", key, 0, over - 1);
   call("PEXPIRE", key, TOKENS_MS);
-}
-
-/**
- * Raises first-claim tokens by the saved tokens of reused IDs. Returns those by position, 0 for none. Read-only.
- *
- * @cold
- */
-export function recallTokens(s: Server, base: Bytes, ids: Bytes[], tokens: number[]): number[] {
-  const formers: number[] = [];
-  const stop = ids.length;
-  for (let i = 0; i < stop; i += 1) {
-    const score = tokens[i] === 1 ? s.call("ZSCORE", `${base}tokens`, ids[i]) : false;
-    const packed = score === false ? 0 : s.num(score);
-    const former = packed - Math.floor(packed / TOKEN_SPAN) * TOKEN_SPAN;
-    tokens[i] += former;
-    formers[i] = former;
-  }
-  return formers;
-}
-
-/**
- * Counts saved tokens as interruptions in the hashes and the reply (eight items per job, starting at `from`), then
- * deletes them.
- *
- * @cold
- */
-export function bookTokens(
-  s: Server,
-  base: Bytes,
-  ids: Bytes[],
-  formers: number[],
-  jobs: (Bytes | number)[],
-  from: number,
-): void {
-  const stop = ids.length;
-  for (let i = 0; i < stop; i += 1) {
-    if (formers[i] > 0) {
-      s.call("ZREM", `${base}tokens`, ids[i]);
-      s.call("HSET", `${base}job:${ids[i]}`, "deferred", formers[i]);
-      jobs[from + i * 8 + 7] = formers[i];
-    }
-  }
 }

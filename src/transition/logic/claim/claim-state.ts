@@ -1,0 +1,154 @@
+/**
+ * The working state of one claim, which the claim loop shares with the features.
+ */
+
+import type { Bytes } from "../../../protocol/bytes.ts";
+import type { Rate } from "../rate-limit/limit.ts";
+import type { Features } from "./features.ts";
+import type { Overdue } from "./ttl.ts";
+
+/** Maximum IDs examined, and so claimed, per call. */
+export const LOOKS_MAX = 1000;
+
+/** Maximum payload bytes per reply, unless a single job is larger. */
+export const PAYLOAD_MAX = 1048576;
+
+/** Positions in the fields of a waiting job, as `readJob` (claim.ts) returns them. */
+export const WAITING_STATE = 0;
+export const WAITING_ATTEMPTS = 1;
+export const WAITING_PAYLOAD = 2;
+export const WAITING_NAME = 3;
+export const WAITING_OPTIONS = 4;
+export const WAITING_LANE = 5;
+/** These follow for a free slot. All but the alias are read only if a feature checks the job. */
+export const WAITING_ALIAS = 6;
+export const WAITING_DUE = 7;
+export const WAITING_COST = 8;
+export const WAITING_EXPIRES = 9;
+export const WAITING_STALLED = 10;
+export const WAITING_DEFERRED = 11;
+/** These follow for a prefetch. */
+export const PREFETCHED_PRIORITY = 6;
+export const PREFETCHED_DEDUP = 7;
+
+/** Positions in a job's entry in {@link Claim.jobs}, after its ID. */
+export const CLAIMED_TOKEN = 1;
+export const CLAIMED_PAYLOAD = 2;
+export const CLAIMED_NAME = 3;
+export const CLAIMED_OPTIONS = 4;
+export const CLAIMED_LANE = 5;
+export const CLAIMED_STALLED = 6;
+export const CLAIMED_DEFERRED = 7;
+export const CLAIMED_WIDTH = 8;
+
+export interface Claim {
+  readonly base: Bytes;
+  readonly active: Bytes;
+  /** Written to `owner`. If empty, the claimed jobs have no owner. */
+  readonly worker: Bytes;
+  readonly leaseMs: number;
+  readonly features: Features;
+  /** The claimed jobs, in the form of `TURN`'s reply. */
+  readonly jobs: (Bytes | number)[];
+  /** The first IDs of `pending`, one more than the claim can take, if the caller has read them. Used once. */
+  head: Bytes[] | false;
+  looks: number;
+  payloadBytes: number;
+  /** Whether the set that was last served may have more members. */
+  hasMore: boolean;
+  /** Why the claim stopped early; `RUNNING` otherwise. */
+  stop: number;
+  /** Whether further claims are prefetched, and so reserved. */
+  isPrefetch: boolean;
+  /** Whether claims write `started_at`, which turns on the job's history. */
+  recordsStart: boolean;
+  /** The rate limits of the queue and of the lane being served. */
+  queueRate: Rate | false;
+  laneRate: Rate | false;
+  /** Rare results; created by {@link effectsOf}. */
+  effects: Effects | false;
+}
+
+export const RUNNING = 0;
+
+/** The call's budget ran out with work remaining. */
+export const BUDGET_SPENT = 1;
+
+/** The next job stays where it is: it costs more than a rate limit has left, or cannot be prefetched. */
+export const JOB_BLOCKED = 2;
+
+/** An ordered lane's head moved to the schedule and blocks the lane. Other lanes can still be served. */
+export const LANE_HELD = 3;
+
+/** What a claim did besides leasing jobs. */
+export interface Effects {
+  /** Whether the caller fails doomed jobs itself, so that the claim must not expire them. */
+  takesDoomed: boolean;
+  /** IDs moved to the schedule. */
+  readonly scheduled: Bytes[];
+  /** The numbers of jobs routed to name lanes, and of jobs that expired. */
+  routed: number;
+  expired: number;
+  /** The claimed jobs that have stalled before. */
+  readonly stalled: Bytes[];
+  /** The cooldowns that started: lanes, or an empty name for the queue. */
+  readonly cooldowns: Bytes[];
+  /** ID, deadline and remaining ms of each claimed job that had a TTL. */
+  readonly deadlines: (Bytes | number)[];
+}
+
+/** The jobs that one read of a waiting set takes out of it. */
+export interface Pass {
+  /** The lane; empty for `pending`. */
+  readonly lane: Bytes;
+  /** The position of the first job's entry in {@link Claim.jobs}. */
+  readonly from: number;
+  /** The hash keys of the jobs to lease, and their aliases if there are subscribers. */
+  readonly rows: Bytes[];
+  readonly aliases: Bytes[];
+  /** The lanes of lane jobs that were found in `pending`. */
+  misplaced: Bytes[] | false;
+  /** Jobs to lease that had a TTL. */
+  started: Bytes[] | false;
+  /** Jobs that leave the set without a lease. */
+  expired: Overdue[] | false;
+  delayed: Bytes[] | false;
+  routed: Bytes[] | false;
+}
+
+export function startClaim(base: Bytes, features: Features, worker: Bytes, leaseMs: number): Claim {
+  return {
+    base,
+    active: `${base}active`,
+    worker,
+    leaseMs,
+    features,
+    jobs: [],
+    head: false,
+    looks: 0,
+    payloadBytes: 0,
+    hasMore: true,
+    stop: RUNNING,
+    isPrefetch: false,
+    recordsStart: false,
+    queueRate: false,
+    laneRate: false,
+    effects: false,
+  };
+}
+
+/** @cold */
+export function effectsOf(claim: Claim): Effects {
+  if (claim.effects !== false) return claim.effects;
+  const effects: Effects = {
+    takesDoomed: false,
+    scheduled: [],
+    routed: 0,
+    expired: 0,
+    stalled: [],
+    cooldowns: [],
+    deadlines: [],
+  };
+  claim.effects = effects;
+  return effects;
+}

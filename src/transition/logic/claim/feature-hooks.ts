@@ -1,0 +1,53 @@
+/**
+ * Where the features of features.ts act on a claim. Every claim command goes through these hooks, in this order.
+ *
+ * They run only on a queue whose features restrict claims, and for lane jobs.
+ */
+
+import type { Bytes } from "../../../protocol/bytes.ts";
+import type { Server } from "../../server.ts";
+import { delayJobs, noteDelayed } from "../lane/delayed-job.ts";
+import { chargeJob, endRateLimits, roomUnderLimits } from "../rate-limit/claim-limits.ts";
+import { noteRouted, routeJobs } from "../rate-limit/name-limit.ts";
+import { type Claim, type Pass, WAITING_COST, WAITING_DUE, WAITING_EXPIRES } from "./claim-state.ts";
+import { clearDeadlines, expireJobs, noteExpired, noteStart } from "./claim-ttl.ts";
+import { RATE_LIMITED_NAMES } from "./features.ts";
+
+/** Returns how many of `want` jobs the queue allows. */
+export function allowedJobs(s: Server, claim: Claim, want: number): number {
+  const features = claim.features;
+  if (features.isPaused || want === 0) return 0;
+  const isLimited = features.settings !== false || features.hasCooldowns;
+  return features.restrictsClaims && isLimited ? roomUnderLimits(s, claim, want) : want;
+}
+
+/**
+ * Returns whether a job may start. It writes nothing. A feature that objects either records the job in `pass`, and it
+ * leaves its set, or sets `claim.stop` to `JOB_BLOCKED`, and it stays.
+ *
+ * @cold
+ */
+export function mayStart(s: Server, claim: Claim, pass: Pass, id: Bytes, job: (Bytes | false)[]): boolean {
+  const rates = claim.features.rates;
+  const expires = claim.features.hasExpiry ? job[WAITING_EXPIRES] : false;
+  if (expires !== false && noteExpired(s, claim, pass, id, expires)) return false;
+  if (rates !== false && rates[RATE_LIMITED_NAMES] !== false && noteRouted(s, claim, pass, id, job)) return false;
+  if (job[WAITING_DUE] !== false && noteDelayed(s, claim, pass, id, job[WAITING_DUE])) return false;
+  if (rates !== false && !chargeJob(s, claim, job[WAITING_COST])) return false;
+  // Last, so that the TTL keeps running for a job that does not start.
+  if (expires !== false) noteStart(s, claim, pass, id, expires);
+  return true;
+}
+
+/** Writes what {@link mayStart} recorded, after the jobs have left their set. @cold */
+export function endPass(s: Server, claim: Claim, pass: Pass): void {
+  if (pass.delayed !== false) delayJobs(s, claim, pass.lane, pass.delayed);
+  if (pass.routed !== false) routeJobs(s, claim.base, pass.routed);
+  if (pass.started !== false) clearDeadlines(s, claim.base, pass.started);
+  if (pass.expired !== false) expireJobs(s, claim.base, pass.expired);
+}
+
+/** Saves what the claim used. Returns the ms until a feature allows more claims, or -1. */
+export function endClaim(s: Server, claim: Claim): number {
+  return claim.features.rates !== false || claim.features.hasCooldowns ? endRateLimits(s, claim) : -1;
+}

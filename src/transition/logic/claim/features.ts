@@ -1,0 +1,146 @@
+/**
+ * The list of features that act when jobs are claimed or completed, and how a call finds out which are in use.
+ *
+ * One `EXISTS` counts the features' keys. Each feature is then read in turn, until all existing keys are accounted for,
+ * so a queue without features pays one command. Nothing is cached in the keyspace, because clients of earlier releases
+ * would not maintain it. The reads also type-check the keys, so call {@link readFeatures} before the first write.
+ *
+ * A new feature adds its key or `meta` field here, and its hooks to feature-hooks.ts.
+ */
+
+import type { Bytes } from "../../../protocol/bytes.ts";
+import type { Server } from "../../server.ts";
+import { NUMBER_MAX } from "../bound.ts";
+import { LIVE_ONLY, NO_AUDIENCE, readAudience } from "../event/event.ts";
+
+/** Positions in {@link Features.settings}. */
+export const META_PAUSED = 0;
+export const META_CONCURRENCY = 1;
+export const META_RATE_MAX = 2;
+export const META_RATE_DURATION = 3;
+export const META_RATE_BURST = 4;
+export const META_ORDER = 5;
+export const META_KEEP_COUNT = 6;
+export const META_KEEP_MS = 7;
+const META_EVENT_STREAM = 8;
+const META_FIELDS = 9;
+
+/** Positions in {@link Features.rates}, after the three that hold the queue's usage. */
+export const RATE_LIMITED_NAMES = 3;
+
+/** What a queue uses. */
+export interface Features {
+  /** Whether a feature can hold back, redirect or expire a job. If not, jobs may be claimed early or by a shortcut. */
+  restrictsClaims: boolean;
+  /** Fields of `meta`; `false` if none is set. */
+  settings: (Bytes | false)[] | false;
+  isPaused: boolean;
+  /** Whether jobs wait in another order than by ID. */
+  hasOrder: boolean;
+  /** The subscription level (event/event.ts). */
+  audience: number;
+  /** Fields of `rate`; `false` if neither the queue nor a lane has a rate limit. */
+  rates: (Bytes | false)[] | false;
+  /** The number of lanes on the ring. */
+  lanes: number;
+  /** The first scheduled job and its due time; empty for none. */
+  firstScheduled: Bytes;
+  firstDueAt: number;
+  /** Whether a job has a TTL. */
+  hasExpiry: boolean;
+  /** Whether removed jobs left fencing tokens. */
+  hasTokens: boolean;
+  hasCooldowns: boolean;
+}
+
+/** Reads the first scheduled job. Returns 1 if there is one. @cold */
+export function readSchedule(s: Server, base: Bytes, features: Features): number {
+  const head = s.call("ZRANGE", `${base}schedule`, "0", "0", "WITHSCORES");
+  features.firstScheduled = head.length === 0 ? "" : head[0];
+  if (head.length === 0) return 0;
+  features.firstDueAt = Math.min(s.num(head[1]), NUMBER_MAX);
+  return 1;
+}
+
+/** Reads the features of a queue on which `found` of their keys exist. The most common come first. @cold */
+function readEach(s: Server, base: Bytes, features: Features, found: number): void {
+  const call = s.call;
+  let left = found;
+  const meta = call(
+    "HMGET",
+    `${base}meta`,
+    "paused",
+    "concurrency",
+    "max",
+    "duration",
+    "burst",
+    "order",
+    "keep_n",
+    "keep_ms",
+    "events_bytes",
+  );
+  for (let i = 0; i < META_FIELDS; i += 1) if (meta[i] !== false) features.settings = meta;
+  if (features.settings !== false) left -= 1;
+  features.isPaused = meta[META_PAUSED] !== false;
+  features.hasOrder = meta[META_ORDER] !== false;
+  let restricts = features.isPaused || meta[META_CONCURRENCY] !== false;
+  if (meta[META_RATE_MAX] !== false) {
+    const rates = call("HMGET", `${base}rate`, "a", "l", "p", "n");
+    if (rates[0] !== false) left -= 1;
+    features.rates = rates;
+    restricts = true;
+  }
+  const level = left > 0 ? readAudience(s, base) : NO_AUDIENCE;
+  if (level !== NO_AUDIENCE) {
+    features.audience = meta[META_EVENT_STREAM] === false ? level + LIVE_ONLY : level;
+    left -= 1;
+  }
+  if (left > 0) left -= readSchedule(s, base, features);
+  // Every key from here on restricts claims.
+  const others = left;
+  if (left > 0) features.lanes = call("LLEN", `${base}ring`);
+  if (features.lanes > 0) left -= 1;
+  if (left > 0 && call("HLEN", `${base}gactive`) > 0) left -= 1;
+  features.hasExpiry = left > 0 && call("ZCARD", `${base}ttl`) > 0;
+  if (features.hasExpiry) left -= 1;
+  features.hasCooldowns = left > 0 && call("ZCARD", `${base}rest`) > 0;
+  if (features.hasCooldowns) left -= 1;
+  if (left > 0 && features.rates === false && call("HLEN", `${base}rate`) > 0) {
+    features.rates = call("HMGET", `${base}rate`, "a", "l", "p", "n");
+    left -= 1;
+  }
+  features.restrictsClaims = restricts || left < others;
+  features.hasTokens = left > 0 && call("ZCARD", `${base}tokens`) > 0;
+}
+
+/** Finds out which features a queue uses. */
+export function readFeatures(s: Server, base: Bytes): Features {
+  const features: Features = {
+    restrictsClaims: false,
+    settings: false,
+    isPaused: false,
+    hasOrder: false,
+    audience: NO_AUDIENCE,
+    rates: false,
+    lanes: 0,
+    firstScheduled: "",
+    firstDueAt: 0,
+    hasExpiry: false,
+    hasTokens: false,
+    hasCooldowns: false,
+  };
+  const found = s.call(
+    "EXISTS",
+    `${base}meta`,
+    `${base}listeners`,
+    `${base}schedule`,
+    `${base}ring`,
+    `${base}gactive`,
+    `${base}ttl`,
+    `${base}rest`,
+    `${base}rate`,
+    `${base}tokens`,
+  );
+  if (found > 0) readEach(s, base, features, found);
+  return features;
+}

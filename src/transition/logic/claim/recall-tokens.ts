@@ -1,0 +1,30 @@
+/**
+ * Continues the fencing tokens of removed jobs (remove/tokens.ts) when their IDs are claimed again.
+ */
+
+import type { Bytes } from "../../../protocol/bytes.ts";
+import type { Server } from "../../server.ts";
+import { TOKEN_SPAN } from "../remove/tokens.ts";
+import { CLAIMED_DEFERRED, CLAIMED_TOKEN, CLAIMED_WIDTH } from "./claim-state.ts";
+
+/**
+ * Raises the first-claim tokens among a claim's `jobs`, from position `from`, by the saved tokens of reused IDs. Counts
+ * those as interruptions, and deletes them.
+ *
+ * @cold
+ */
+export function recallTokens(s: Server, base: Bytes, jobs: (Bytes | number)[], from: number): void {
+  const stop = jobs.length;
+  for (let at = from; at < stop; at += CLAIMED_WIDTH) {
+    const id = jobs[at] as Bytes;
+    const score = jobs[at + CLAIMED_TOKEN] === 1 ? s.call("ZSCORE", `${base}tokens`, id) : false;
+    const packed = score === false ? 0 : s.num(score);
+    const former = packed - Math.floor(packed / TOKEN_SPAN) * TOKEN_SPAN;
+    if (former > 0) {
+      s.call("ZREM", `${base}tokens`, id);
+      s.call("HSET", `${base}job:${id}`, "deferred", former);
+      jobs[at + CLAIMED_TOKEN] = former + 1;
+      jobs[at + CLAIMED_DEFERRED] = former;
+    }
+  }
+}

@@ -1,0 +1,39 @@
+/**
+ * Emits the events of a claim.
+ */
+
+import type { Bytes } from "../../../protocol/bytes.ts";
+import type { Server } from "../../server.ts";
+import { CLAIMED_LANE, CLAIMED_NAME, CLAIMED_WIDTH, type Claim, type Pass } from "../claim/claim-state.ts";
+import { emitEvent, eventField, LIVE_ONLY, publishEvent } from "./event.ts";
+
+/** Emits `active` for the jobs of a pass, before they leave their set. @cold */
+export function emitActive(s: Server, claim: Claim, pass: Pass): void {
+  const jobs = claim.jobs;
+  const isLive = claim.features.audience > LIVE_ONLY;
+  const worker = eventField(s, "worker", claim.worker);
+  let at = pass.from;
+  let lastName = "";
+  let nameField = "";
+  for (const alias of pass.aliases) {
+    const id = jobs[at] as Bytes;
+    const name = jobs[at + CLAIMED_NAME] as Bytes;
+    const lane = jobs[at + CLAIMED_LANE] as Bytes;
+    if (name !== lastName) nameField = eventField(s, "name", name);
+    lastName = name;
+    if (isLive) {
+      const laneField = lane === "" ? "" : eventField(s, "lane", lane);
+      const aliasField = alias === "" ? "" : eventField(s, "alias", alias);
+      publishEvent(s, claim.base, "active", id, `${nameField}${laneField}${worker}${aliasField}`);
+    } else emitEvent(s, claim.base, "active", id, ["name", name, "lane", lane, "worker", claim.worker, "alias", alias]);
+    at += CLAIMED_WIDTH;
+  }
+}
+
+/** Emits `drained` if the claim took the last claimable job. `isEmpty` means that this is already known. @cold */
+export function emitIfDrained(s: Server, claim: Claim, isEmpty: boolean): void {
+  const base = claim.base;
+  if (claim.jobs.length === 0 || (!isEmpty && s.call("EXISTS", `${base}pending`, `${base}ring`) > 0)) return;
+  if (claim.features.audience > LIVE_ONLY) publishEvent(s, base, "drained", "", "");
+  else emitEvent(s, base, "drained", "", []);
+}

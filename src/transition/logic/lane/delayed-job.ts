@@ -1,0 +1,40 @@
+/**
+ * Delayed jobs that wait in an ordered lane. One moves to the schedule when it reaches the head, and then blocks the
+ * lane if it is still ordered.
+ */
+
+import type { Bytes } from "../../../protocol/bytes.ts";
+import type { Server } from "../../server.ts";
+import { NUMBER_MAX } from "../bound.ts";
+import { type Claim, effectsOf, LANE_HELD, type Pass } from "../claim/claim-state.ts";
+import { isOrdered } from "./lane.ts";
+
+/** Returns whether a lane job is not yet due. If so, records it and type-checks the schedule. @cold */
+export function noteDelayed(s: Server, claim: Claim, pass: Pass, id: Bytes, due: Bytes): boolean {
+  if (pass.lane === "" || !s.int(due, s.now() + 1, NUMBER_MAX)) return false;
+  const delayed: Bytes[] = pass.delayed === false ? [] : pass.delayed;
+  if (delayed.length === 0) s.call("ZCARD", `${claim.base}schedule`);
+  delayed[delayed.length] = id;
+  delayed[delayed.length] = due;
+  pass.delayed = delayed;
+  if (isOrdered(s, claim.base, pass.lane)) claim.stop = LANE_HELD;
+  return true;
+}
+
+/** Schedules the jobs that {@link noteDelayed} recorded. An ordered lane has only one. @cold */
+export function delayJobs(s: Server, claim: Claim, lane: Bytes, delayed: Bytes[]): void {
+  const call = s.call;
+  const scheduled = effectsOf(claim).scheduled;
+  const stop = delayed.length;
+  for (let i = 0; i < stop; i += 2) {
+    const id = delayed[i];
+    const row = `${claim.base}job:${id}`;
+    if (claim.stop === LANE_HELD) {
+      call("HSET", row, "state", "scheduled", "held", "1");
+      call("HINCRBY", `${claim.base}gactive`, lane, 1);
+    } else call("HSET", row, "state", "scheduled");
+    call("HDEL", row, "owner");
+    call("ZADD", `${claim.base}schedule`, delayed[i + 1], id);
+    scheduled[scheduled.length] = id;
+  }
+}

@@ -1,0 +1,38 @@
+/**
+ * Ends the cooldowns of rate limits after the server's clock has moved backwards.
+ *
+ * Such a limit's usage lies in the future, and its cooldown would last as long as the correction. Claims do not look at
+ * limits in cooldown, so sweeps do: the queue's limit, and a different page of lanes each second.
+ */
+
+import type { Bytes } from "../../../protocol/bytes.ts";
+import type { Server } from "../../server.ts";
+import { type Rate, readLaneRate, readQueueRate, restsUntil } from "./limit.ts";
+
+/** Lanes examined per sweep. */
+const PAGE = 100;
+
+/** Makes a cooldown due if its limit was last used in the future. Returns whether it did. */
+function endIfRewound(s: Server, base: Bytes, rate: Rate | false): boolean {
+  if (rate === false || !rate.isRewound || restsUntil(s, base, rate.subject) <= s.now()) return false;
+  // A server at maxmemory accepts the write only after a deletion.
+  s.call("ZREM", `${base}rest`, rate.subject);
+  s.call("ZADD", `${base}rest`, s.now(), rate.subject);
+  return true;
+}
+
+/** Returns whether a cooldown became due. `meta` and `rest` must be type-checked. @cold */
+export function endRewoundCooldowns(s: Server, base: Bytes): boolean {
+  const call = s.call;
+  if (s.holds(`${base}rate`) !== "hash") return false;
+  const settings = call("HMGET", `${base}meta`, "max", "duration", "burst");
+  const usage = call("HMGET", `${base}rate`, "a", "l", "p");
+  let hasEnded = endIfRewound(s, base, readQueueRate(s, base, settings[0], settings[1], settings[2], usage));
+  const pages = Math.max(1, Math.ceil(call("ZCARD", `${base}rest`) / PAGE));
+  const second = Math.floor(s.now() / 1000);
+  const from = (second - Math.floor(second / pages) * pages) * PAGE;
+  for (const lane of call("ZRANGE", `${base}rest`, from, from + PAGE - 1)) {
+    if (lane !== "" && endIfRewound(s, base, readLaneRate(s, base, lane))) hasEnded = true;
+  }
+  return hasEnded;
+}

@@ -1,0 +1,47 @@
+/**
+ * Limits by job name: a claim moves a job with such a name from `pending` to the lane `@<name>`, which has the limit.
+ */
+
+import type { Bytes } from "../../../protocol/bytes.ts";
+import type { Server } from "../../server.ts";
+import { BUDGET_SPENT, type Claim, effectsOf, type Pass, WAITING_LANE, WAITING_NAME } from "../claim/claim-state.ts";
+import { moveToLanes } from "../claim/waiting.ts";
+import { readLanes } from "../lane/lane.ts";
+import { scoreOf } from "../row.ts";
+
+/** Maximum jobs routed per call. Each costs as much as an add. */
+const ROUTED_MAX = 200;
+
+/** Returns whether a job belongs in the lane of its name. If so, records it and type-checks the lane. @cold */
+export function noteRouted(s: Server, claim: Claim, pass: Pass, id: Bytes, job: (Bytes | false)[]): boolean {
+  if (job[WAITING_LANE] !== false) return false;
+  const base = claim.base;
+  const name = job[WAITING_NAME];
+  const lane = name === false ? "@default" : `@${name}`;
+  if (s.call("HEXISTS", `${base}rate`, `m${lane}`) === 0) return false;
+  readLanes(s, base, [lane], 1);
+  const routed: Bytes[] = pass.routed === false ? [] : pass.routed;
+  routed[routed.length] = id;
+  routed[routed.length] = lane;
+  // Parsed now, because an invalid priority must abort before the ID leaves the set.
+  routed[routed.length] = s.text(scoreOf(s, s.call("HGET", `${base}job:${id}`, "priority")));
+  pass.routed = routed;
+  const effects = effectsOf(claim);
+  effects.routed += 1;
+  if (effects.routed >= ROUTED_MAX) claim.stop = BUDGET_SPENT;
+  return true;
+}
+
+/** Moves the jobs that {@link noteRouted} recorded. New lanes miss this call's round, so work remains. @cold */
+export function routeJobs(s: Server, base: Bytes, routed: Bytes[]): void {
+  const ids: Bytes[] = [];
+  const lanes: Bytes[] = [];
+  const priorities: number[] = [];
+  const stop = routed.length;
+  for (let i = 0; i < stop; i += 3) {
+    ids[ids.length] = routed[i];
+    lanes[lanes.length] = routed[i + 1];
+    priorities[priorities.length] = s.num(routed[i + 2]);
+  }
+  moveToLanes(s, base, ids, lanes, priorities);
+}
