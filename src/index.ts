@@ -18,7 +18,7 @@ export type { SliceOptions } from "./core/support/slice-options.ts";
 export type { DoctorOptions } from "./features/admin/doctor-options.ts";
 export type { Explanation } from "./features/admin/explain.ts";
 export type { Reason } from "./features/admin/explain-reasons.ts";
-export type { CleanOptions, DrainOptions, ObliterateOptions } from "./features/admin/operator.ts";
+export type { CleanOptions, DrainOptions, ObliterateOptions, RetryDeadOptions } from "./features/admin/operator.ts";
 export type { MinuteCount, PageOptions } from "./features/admin/queue-queries.ts";
 export type { ExportedQueue, ExportReport } from "./features/admin/transfer/export-queues.ts";
 export type { ExportChunks } from "./features/admin/transfer/export-reader.ts";
@@ -81,9 +81,16 @@ export type {
 } from "./features/flow/flow-literal.ts";
 export type { FlowProgress } from "./features/flow/flow-progress.ts";
 export type { FlowRemoval } from "./features/flow/flow-removal.ts";
+export type { FlowRetry } from "./features/flow/flow-retry.ts";
 export type { FlowTree, FlowTreeOptions } from "./features/flow/flow-tree.ts";
 export { AddedJob, type AddOutcome, type ExistingJob, Job, StoredJob } from "./features/job/job.ts";
-export type { RemoveOptions, RetryOutcome, RetryState } from "./features/job/job-arguments.ts";
+export type {
+  RemoveOptions,
+  RetryFlowOptions,
+  RetryOptions,
+  RetryOutcome,
+  RetryState,
+} from "./features/job/job-arguments.ts";
 export type { JobError } from "./features/job/job-error.ts";
 export type { JobAttempt } from "./features/job/job-history.ts";
 export type { JobOptions, SharedJobOptions } from "./features/job/job-options.ts";
@@ -140,7 +147,7 @@ export {
   type SchedulerPageOptions,
   scheduleSlots,
 } from "./features/scheduler/scheduler-registry.ts";
-export type { BulkOptions } from "./features/search/bulk-actions.ts";
+export type { BulkOptions, RetryJobsOptions } from "./features/search/bulk-actions.ts";
 export type { JobFilter } from "./features/search/job-filter.ts";
 export type { JobSummary } from "./features/search/job-summary.ts";
 export type { SearchOptions, SearchPage } from "./features/search/search-jobs.ts";

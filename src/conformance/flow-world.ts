@@ -1,7 +1,9 @@
 /** Helpers for flow scenarios: add job trees and inspect parents. */
 
+import type { Reply } from "../core/engine/engine.ts";
 import { Flows } from "../features/flow/flow-commands.ts";
 import { deliverSignals } from "../features/flow/flow-delivery.ts";
+import { type FlowStep, stepArguments } from "../features/flow/flow-steps.ts";
 import type { Bytes } from "../protocol/bytes.ts";
 import { bytesOf } from "../protocol/bytes.ts";
 import { baseKey } from "../protocol/key.ts";
@@ -77,6 +79,11 @@ export class FlowWorld {
   async child(node: Tree, parent: string, queue: string = this.#t.queue, parentQueue = ""): Promise<string> {
     const link = { id: parent, queue: bytesOf(parentQueue), policy: node.policy ?? "fp" };
     return (await this.flows.child(queue, rowOf(node), [link])).outcome;
+  }
+
+  /** Sends `FEDIT` steps and returns their replies. */
+  async edit(...steps: FlowStep[]): Promise<Reply> {
+    return await this.#t.act("FEDIT", stepArguments(...steps));
   }
 
   /** One pass over the outbox of a queue; returns how many signals were delivered. */

@@ -6,8 +6,10 @@ import { poolScenarios } from "./connection/pool.ts";
 import { subscriptionScenarios } from "./connection/subscription.ts";
 import { childScenarios } from "./flow/child.ts";
 import { expectScenarios } from "./flow/expect.ts";
+import { faddScenarios } from "./flow/fadd.ts";
 import { fclearScenarios } from "./flow/fclear.ts";
 import { fdeliverScenarios } from "./flow/fdeliver.ts";
+import { feditScenarios } from "./flow/fedit.ts";
 import { ffailScenarios } from "./flow/ffail.ts";
 import { flowScenarios } from "./flow/flow.ts";
 import { holdScenarios } from "./flow/hold.ts";
@@ -90,10 +92,12 @@ import { skipScenarios } from "./repeat/skip.ts";
 import { unrepeatScenarios } from "./repeat/unrepeat.ts";
 import { bytesScenarios } from "./rule/bytes.ts";
 import { dedupScenarios } from "./rule/dedup.ts";
+import { discardScenarios } from "./rule/discards.ts";
 import { eventScenarios } from "./rule/events.ts";
 import { fieldExpiryScenarios } from "./rule/field-expiry.ts";
 import { foreignTypeScenarios } from "./rule/foreign-types.ts";
 import { historyScenarios } from "./rule/history.ts";
+import { laneHoldScenarios } from "./rule/lane-holds.ts";
 import { laneScenarios } from "./rule/lanes.ts";
 import { limitScenarios } from "./rule/limits.ts";
 import { orderScenarios } from "./rule/order.ts";
@@ -184,6 +188,10 @@ const FILES: Readonly<Record<ScenarioPlane, readonly (readonly ScenarioDraft[])[
     fdeliverScenarios,
     ffailScenarios,
     fclearScenarios,
+    faddScenarios,
+    feditScenarios,
+    discardScenarios,
+    laneHoldScenarios,
   ],
   operator: [
     qpauseScenarios,

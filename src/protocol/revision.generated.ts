@@ -3,4 +3,4 @@
  */
 
 /** A digest of all transitions. `EMQ.REVISION` returns the server's. */
-export const REVISION: string = "339d0e98318dc8e1";
+export const REVISION: string = "1104911fe3910bc2";

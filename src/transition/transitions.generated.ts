@@ -5,8 +5,10 @@
 import type { Verb } from "../protocol/verbs.generated.ts";
 import { child } from "./flow/child.ts";
 import { expect } from "./flow/expect.ts";
+import { fadd } from "./flow/fadd.ts";
 import { fclear } from "./flow/fclear.ts";
 import { fdeliver } from "./flow/fdeliver.ts";
+import { fedit } from "./flow/fedit.ts";
 import { ffail } from "./flow/ffail.ts";
 import { flow } from "./flow/flow.ts";
 import { hold } from "./flow/hold.ts";
@@ -93,8 +95,10 @@ import type { Transition } from "./server.ts";
 export const TRANSITIONS: Readonly<Record<Verb, Transition>> = {
   CHILD: child,
   EXPECT: expect,
+  FADD: fadd,
   FCLEAR: fclear,
   FDELIVER: fdeliver,
+  FEDIT: fedit,
   FFAIL: ffail,
   FLOW: flow,
   HOLD: hold,

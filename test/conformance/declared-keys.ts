@@ -40,6 +40,7 @@ const MEMBER_SOURCES = [
   "expiry",
   "ttl",
   "awaiting",
+  "g:<group>:hold",
   "g:<group>:pending",
   "ring",
   "paused",
@@ -53,7 +54,7 @@ const MEMBER_SOURCES = [
 ];
 
 /** Fields of a row that may become part of a key. */
-const ROW_FIELDS: ReadonlySet<string> = new Set(["group", "dedup", "alias", "next", "follows", "parent"]);
+const ROW_FIELDS: ReadonlySet<string> = new Set(["group", "dedup", "alias", "next", "follows", "parent", "awaited_by"]);
 
 /** Fields of the record of a repeat that may become part of a key. */
 const REPEAT_FIELDS: ReadonlySet<string> = new Set(["group", "dedup", "last"]);
@@ -108,6 +109,8 @@ class Watch {
     if (command === "HMGET" && isRepeat) this.#add(values.filter((_, at) => REPEAT_FIELDS.has(rest[at] ?? "")));
     if ((command === "HMGET" || command === "HGET") && fits("job:<id>", suffix)) {
       this.#add(values.filter((_, at) => ROW_FIELDS.has(rest[at] ?? "")));
+      // The scheduler that created the job.
+      this.#add([/^\{"repeat":"(.*)","slot":/s.exec(String(values[rest.indexOf("opts")]))?.[1]]);
       // The lane of a job name that has a limit.
       const name = values[rest.indexOf("name")];
       if (rest.includes("name")) this.#names.add(typeof name === "string" ? `@${name}` : "@default");

@@ -8,6 +8,7 @@
 
 import { callKeys } from "../../src/conformance/call-keys.ts";
 import type { Reply } from "../../src/core/engine/engine.ts";
+import { type FlowStep, stepArguments } from "../../src/features/flow/flow-steps.ts";
 import { createMinter } from "../../src/protocol/mint.ts";
 import type { Verb } from "../../src/protocol/verbs.generated.ts";
 
@@ -296,14 +297,14 @@ export class ActSource {
             ...this.#some(4, () => this.#claimed()).flatMap((id) => [id, this.#token(id)]),
           ]),
       ],
-      [4, () => this.#act("CANCEL", [this.#chance(0.4) ? this.#claimed() : this.#id(), text()])],
+      [4, () => this.#act("CANCEL", [this.#chance(0.4) ? this.#claimed() : this.#id(), text(), ...this.#flag("fail")])],
       [2, () => this.#rowAct("UPDATE", [text()])],
       [2, () => this.#rowAct("LOG", [text(), String(this.#whole(0, 3))])],
       [2, () => this.#act("PROGRESS", [text(), this.#id()])],
       [3, () => this.#act("REMOVE", [this.#id(), this.#one(["", "d1"]), ...(this.#chance(0.3) ? ["force"] : [])])],
       [5, () => this.#act("REPROCESS", [this.#id()])],
       [2, () => this.#act("REPROCESS", [this.#id(), "completed"])],
-      [3, () => this.#act("RELEASE", [this.#id()])],
+      [3, () => this.#act("RELEASE", [this.#id(), ...this.#flag("keep")])],
       [0.7, () => this.#drain()],
       [
         2,
@@ -311,6 +312,7 @@ export class ActSource {
           this.#act("CLEAN", [
             this.#one(["pending", "scheduled", "awaiting_children", "dead", "completed"]),
             ...this.#someIds(),
+            ...this.#flag("fail"),
           ]),
       ],
       [2, () => this.#act("REVIVE", this.#someIds())],
@@ -381,7 +383,7 @@ export class ActSource {
       [0.5, () => this.#act("GLIMIT", ["@default", this.#one(["0", "2"])])],
       [1, () => this.#act("GORDER", [lane(), this.#one(["on", "off"])])],
       [3, () => this.#act("GREASSIGN", [this.#id(), lane()])],
-      [1, () => this.#act("GDRAIN", [lane(), String(this.#whole(1, 3))])],
+      [1, () => this.#act("GDRAIN", [lane(), String(this.#whole(1, 3)), ...this.#flag("fail")])],
       [2, () => this.#act("GREAP", [lane(), String(this.#whole(0, 4))])],
       [1, () => this.#act("LANES", [this.#chance(0.4) ? "" : lane(), String(this.#whole(1, 4))])],
       [2, () => this.#act("GINDEX", [])],
@@ -392,10 +394,12 @@ export class ActSource {
   #flowDraws(): [number, Draw][] {
     return [
       [4, () => this.#flow()],
-      [2, () => this.#hold()],
-      [4, () => this.#child()],
+      [2, () => this.#act("HOLD", this.#holdArguments())],
+      [4, () => this.#act("CHILD", this.#childArguments())],
       [2, () => this.#expect()],
-      [2, () => this.#park()],
+      [3, () => this.#park()],
+      [2, () => this.#fadd()],
+      [5, () => this.#act("FEDIT", stepArguments(this.#editStep(), ...this.#some(2, () => this.#editStep())))],
       [3, () => this.#act("FDELIVER", [this.#id(), this.#text(), this.#id()])],
       [3, () => this.#act("FFAIL", [this.#id(), this.#one(["boom", "removed"]), this.#one(["fp", "id"]), this.#id()])],
       [1, () => this.#command("LPOP", "flow:outbox")],
@@ -419,20 +423,46 @@ export class ActSource {
     return this.#act("FLOW", args, { more: children.map((id) => `job:${id}`) });
   }
 
-  #hold(): Step {
+  #fadd(): Step {
+    const step = (): FlowStep =>
+      this.#chance(0.3) ? ["hold", ...this.#holdArguments()] : ["child", ...this.#childArguments()];
+    return this.#act("FADD", stepArguments(step(), ...this.#some(2, step)));
+  }
+
+  #editStep(): FlowStep {
+    const [id = "", other = ""] = this.#distinct(2);
+    const outcomes = [other, this.#text(), ...this.#some(2, () => [this.#id(), this.#text()]).flat()];
+    return this.#one<FlowStep>([
+      ["done", id, ...outcomes],
+      ["skip", id, ...outcomes],
+      ["fail", id, other, this.#one(["fp", "id"]), this.#one(["boom", "removed"])],
+      ["retry", "leaf", ...this.#someIds()],
+      ["retry", this.#one(["wait", "run", "completed"]), ...this.#someIds()],
+      ["link", id, this.#id(), other, this.#one(QUEUES), this.#one(POLICIES)],
+      ["await", id + this.#one(QUEUES), ...this.#someIds()],
+      ["resume", id],
+      ["lane", this.#one(LANES)],
+    ]);
+  }
+
+  /** An optional last argument. */
+  #flag(word: string): string[] {
+    return this.#chance(0.5) ? [word] : [];
+  }
+
+  #holdArguments(): string[] {
     const [id = "", ...children] = this.#distinct(this.#whole(2, 4));
     const groups = children.flatMap((child) => ["c", child, this.#one(QUEUES), this.#one(POLICIES), this.#key()]);
     const link = this.#chance(0.5) ? this.#link() : ["", "", ""];
     const job = this.#job(id, "npgoixcf");
     // A parent that is told of no children counts whatever ends, so its count says nothing of its list.
     const isPlain = this.#isForeign && this.#chance(0.2);
-    const args = [String(children.length), ...job, ...(isPlain ? [] : [...link, ...this.#furtherLinks(), ...groups])];
-    return this.#act("HOLD", args);
+    return [String(children.length), ...job, ...(isPlain ? [] : [...link, ...this.#furtherLinks(), ...groups])];
   }
 
-  #child(): Step {
+  #childArguments(): string[] {
     const job = this.#job(this.#id(), "npgoaidtjxcf");
-    return this.#act("CHILD", [...this.#link(), ...job, ...this.#furtherLinks()]);
+    return [...this.#link(), ...job, ...this.#furtherLinks()];
   }
 
   #expect(): Step {
@@ -449,7 +479,7 @@ export class ActSource {
 
   #park(): Step {
     const id = this.#claimed();
-    const terms = this.#chance(0.3) ? this.#terms().map((draw) => draw()) : [];
+    const terms = this.#chance(0.7) ? [...this.#terms().map((draw) => draw()), ...this.#flag("hold")] : [];
     return this.#act("PARK", [id, this.#token(id), this.#one(["0", "200", "5000"]), ...terms]);
   }
 
@@ -483,11 +513,12 @@ export class ActSource {
 
   #reschedule(): Step {
     const mode = this.#one(["in", "at"]);
-    return this.#act("RESCHEDULE", [this.#id(), mode, mode === "in" ? this.#delay() : this.#instant()]);
+    const when = mode === "in" ? this.#delay() : this.#instant();
+    return this.#act("RESCHEDULE", [this.#id(), mode, when, ...this.#flag("keep")]);
   }
 
   #drain(): Step {
-    const args = [String(this.#whole(0, 4)), this.#one(["0", "1"])];
+    const args = [String(this.#whole(0, 4)), this.#one(["0", "1"]), ...this.#flag("fail")];
     return this.#act("DRAIN", args, this.#chance(0.3) ? { more: ["schedule"] } : {});
   }
 
@@ -753,7 +784,11 @@ export class ActSource {
       [0.3, () => this.#command("LPUSH", "wake", "1", "1", "1")],
       [0.3, () => this.#command("SET", `job:${this.#id()}:lock`, "w")],
       [0.4, () => this.#flood()],
-      [0.5, () => this.#act("OBLITERATE", [this.#one(["", "force"]), String(this.#one([1, 3, 1000]))])],
+      [
+        0.5,
+        () =>
+          this.#act("OBLITERATE", [this.#one(["", "force"]), String(this.#one([1, 3, 1000])), ...this.#flag("fail")]),
+      ],
       [0.3, () => this.#act("PURGE", [], { more: [place(), row(), this.#one(["ring", "paused", "glimit", "meta"])] })],
     ];
   }

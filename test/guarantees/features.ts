@@ -301,6 +301,17 @@ const WORKERS: Record<string, Feature> = {
 const OPERATOR: Record<string, Feature> = {
   retry: { weight: 3, acts: (t) => [t.callOn("dead", "retry", "$id")] },
   "retry completed": { needs: ["keep completed"], acts: (t) => [t.callOn("completed", "retry", "$id", "completed")] },
+  "retry flow": { since: "0.3.0", weight: 2, acts: (t) => [t.callOn("dead", "retryFlow", "$id")] },
+  "skip failed children": {
+    since: "0.3.0",
+    covers: "RetryOptions.state RetryOptions.skipFailedChildren RetryDeadOptions.skipFailedChildren",
+    acts: (t) => [
+      t.oneOf(
+        t.callOn("dead", "retry", "$id", { state: "dead", skipFailedChildren: true }),
+        t.call("retryDead", { skipFailedChildren: true }),
+      ),
+    ],
+  },
   "retry in bulk": {
     covers: "BulkOptions.limit",
     weight: 2,

@@ -18,6 +18,8 @@ const REST = {
   hold: { module: "../../logic/flow/flow-args.ts", name: "badHold" },
   child: { module: "../../logic/flow/flow-args.ts", name: "badChild" },
   expect: { module: "../../logic/flow/flow-args.ts", name: "badExpect" },
+  fadd: { module: "../../logic/flow/flow-steps.ts", name: "badAddSteps" },
+  fedit: { module: "../../logic/flow/flow-steps.ts", name: "badEditSteps" },
   repeat: { module: "../../logic/scheduler/repeat-pairs.ts", name: "badRepeat" },
 };
 

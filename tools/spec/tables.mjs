@@ -40,7 +40,7 @@ export interface ArgumentShape {
 
 /** What may follow the fixed arguments of a command, any number of times. */
 export interface RestShape {
-  readonly kind: "admit" | "settle" | "ids" | "pairs" | "words" | "names" | "repeat" | "flow" | "hold" | "child" | "expect" | "put" | "edit" | "cycle";
+  readonly kind: "admit" | "settle" | "ids" | "pairs" | "words" | "names" | "repeat" | "flow" | "hold" | "child" | "expect" | "fadd" | "fedit" | "put" | "edit" | "cycle";
   readonly words?: readonly string[];
 }
 
@@ -91,7 +91,9 @@ function verbRow(verb) {
   // A command that changes a lane also updates the lane index (docs/protocol/lanes.md).
   const types = [...verb.keys.map(({ type }) => type), ...verb.uses];
   const changesLanes = verb.access === "write" && types.includes("") && types.includes("g:<group>:pending");
-  row.uses = [...new Set([...verb.uses, ...kept, ...(changesLanes ? ["gindex:<part>"] : [])])];
+  // Whatever places or removes a lane's job may also end or pass a hold on that lane.
+  const holds = changesLanes ? ["g:<group>:hold", "gheld"] : [];
+  row.uses = [...new Set([...verb.uses, ...kept, ...holds, ...(changesLanes ? ["gindex:<part>"] : [])])];
   return row;
 }
 

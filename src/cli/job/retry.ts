@@ -49,6 +49,7 @@ export function retryCommand(context: CommandContext): Command {
         meanings: {
           ok: { isGood: true, text: "was requeued" },
           gone: GONE,
+          child_missing: { isGood: false, text: "requires a child job that is gone, so nothing was changed" },
           not_dead: { isGood: false, text: "is not dead, so nothing was changed" },
         },
       });

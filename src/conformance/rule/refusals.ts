@@ -391,6 +391,9 @@ function badRests({ rest, args: fixed }: VerbShape, args: readonly Bytes[]): [By
         [...args, ...steps],
         "step",
       ]);
+    case "fadd":
+    case "fedit":
+      return [["nope"], ["nope", "1", "x"], ["child", "9", "x"]].map((steps) => [[...args, ...steps], "step"]);
     case "ids":
     case undefined:
       return [];

@@ -23,7 +23,10 @@ import { QueueKeys } from "../command/queue-keys.ts";
 import { QUEUES_KEY } from "../command/queue-names.ts";
 import { readServerNow } from "../command/server-clock.ts";
 import { listedWordFor } from "../command/state-names.ts";
-import { deliverSignals } from "../flow/flow-delivery.ts";
+import { deliverSignals, flushSignals } from "../flow/flow-delivery.ts";
+import { BulkRetry } from "../flow/flow-retry.ts";
+import { discardJobs, FAIL_PARENTS } from "../flow/job-actions.ts";
+import { type RetryFlowOptions, skipsFailedChildren } from "../job/job-arguments.ts";
 import { laneKey, listKey } from "./list-key.ts";
 import { recallPrefetched } from "./prefetch-recall.ts";
 
@@ -61,6 +64,9 @@ export interface ObliterateOptions extends SliceOptions {
   /** Pauses the queue and removes active jobs too. Default false: the queue must already be paused and idle. */
   readonly force?: boolean;
 }
+
+/** Options for retrying all dead jobs. */
+export interface RetryDeadOptions extends SliceOptions, RetryFlowOptions {}
 
 /** Selects the jobs to clean. */
 export interface CleanOptions extends SliceOptions {
@@ -103,16 +109,19 @@ export class Operator {
     const counts = await this.#jobs.getCounts(this.#queue, ["pending", "schedule", "lanes"]);
     // One call is needed even if nothing waits, to mark the jobs that workers have prefetched.
     const most = Math.max(1, counts.pending + (schedule ? counts.schedule : 0) + (lanes ? counts.lanes : 0));
+    const keys = [this.#keys.pending, this.#keys.base, ...(schedule ? [this.#keys.schedule] : [])];
+    const args = [String(OPERATOR_BUDGET_DEFAULT), lanes ? "1" : "0", FAIL_PARENTS];
     let drained = 0;
     while (drained < most) {
-      const removed = await this.#jobs.drain(this.#queue, { lanes, schedule });
+      const removed = numberReply(await this.#engine.act("DRAIN", keys, args));
       drained += removed;
       onProgress(drained);
       if (removed < OPERATOR_BUDGET_DEFAULT) break;
     }
-    if (!lanes) return drained;
     const before = drained;
-    return before + (await this.#drainHidden(most - before, (hidden) => onProgress(before + hidden)));
+    if (lanes) drained += await this.#drainHidden(most - before, (hidden) => onProgress(before + hidden));
+    if (drained > 0) await flushSignals(this.#engine, this.#queue);
+    return drained;
   }
 
   /** Deletes all of the queue's data. See docs/guide/managing-queues.md for the effect on running workers. */
@@ -158,7 +167,7 @@ export class Operator {
       const page = await readIdPage(this.#engine, { ...slice, cursor, rank: dryRun ? looked : looked - removed });
       looked += page.ids.length;
       const old = (await this.#olderIn(state, page.ids, bornBefore)).slice(0, limit - removed);
-      if (old.length > 0) removed += dryRun ? old.length : await this.#jobs.clean(this.#queue, state, old);
+      if (old.length > 0) removed += dryRun ? old.length : await discardJobs(this.#engine, this.#queue, state, old);
       onProgress(removed);
       cursor = page.cursor;
     } while (cursor !== undefined && removed < limit);
@@ -166,13 +175,15 @@ export class Operator {
   }
 
   /** Requeues all dead jobs and returns the count. */
-  async retryDead(options: SliceOptions = {}): Promise<number> {
+  async retryDead(options: RetryDeadOptions = {}): Promise<number> {
     assertKnownOptions(options, {
       owner: "retryDead",
-      known: ["onProgress"],
+      known: ["onProgress", "skipFailedChildren"],
       foreign: { filter: "use retryJobs(filter)", limit: "use retryJobs({}, { limit })" },
     });
     const onProgress = progressHook(options);
+    const { skipFailedChildren } = options;
+    const retry = new BulkRetry(this.#engine, this.#queue, skipsFailedChildren({ skipFailedChildren }));
     const key = this.#keys.dead;
     // Stop at the initial count, so that jobs that keep dying cannot cause an infinite loop.
     let left = (await this.#jobs.getCounts(this.#queue, ["dead"])).dead;
@@ -184,12 +195,12 @@ export class Operator {
       looked += page.ids.length;
       // Invalid IDs have no job hash. Leave them to the doctor.
       const ids = page.ids.filter((id) => isValidId(id));
-      if (ids.length > 0) revived += await this.#jobs.revive(this.#queue, ids);
+      revived += await retry.add(ids);
       onProgress(revived);
       cursor = page.cursor;
       left = cursor === undefined ? 0 : left - limit;
     }
-    return revived;
+    return revived + (await retry.finish((parents) => onProgress(revived + parents)));
   }
 
   // Draining.
@@ -205,7 +216,7 @@ export class Operator {
         let left = numberReply(sizes[at]);
         while (left > 0 && drained < most) {
           const keys = [laneKey(this.#keys, name), `${base}ring`, base];
-          const args = [name, String(OPERATOR_BUDGET_DEFAULT)];
+          const args = [name, String(OPERATOR_BUDGET_DEFAULT), FAIL_PARENTS];
           const removed = numberReply(await this.#engine.act("GDRAIN", keys, args));
           drained += removed;
           onProgress(drained);
@@ -232,6 +243,7 @@ export class Operator {
     for (let left = 1; left > 0; ) {
       const pass = await deliverSignals(this.#engine, this.#queue, FLOW_DELIVERY_MAX);
       if (pass.error !== undefined) throw pass.error;
+      for (const further of pass.further) await flushSignals(this.#engine, further);
       left = pass.left;
     }
   }
@@ -287,8 +299,10 @@ export class Operator {
 
   async #obliterateSlice(force: boolean): Promise<"ok" | "more" | "not_paused" | "active"> {
     try {
-      return await this.#jobs.obliterate(this.#queue, { force });
+      const args = [force ? "force" : "", String(OPERATOR_BUDGET_DEFAULT), FAIL_PARENTS];
+      return (await this.#engine.act("OBLITERATE", [this.#keys.meta, this.#keys.base], args)) === 0 ? "ok" : "more";
     } catch (error) {
+      if (isEchoMQError(error, "state")) return error.message.startsWith("EMQSTATE active") ? "active" : "not_paused";
       // Keys of the wrong type are handled by unlinking, which ignores types.
       if (force && isEchoMQError(error) && error.message.startsWith("WRONGTYPE ")) return "ok";
       throw error;

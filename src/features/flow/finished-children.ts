@@ -9,12 +9,7 @@ import { isOutage } from "../../core/engine/connection-errors.ts";
 import type { Engine } from "../../core/engine/engine.ts";
 import type { Jobs } from "../command/job-commands.ts";
 import { deliverSignals } from "./flow-delivery.ts";
-
-/** Identifies a job that may have finished. */
-export interface JobPlace {
-  readonly id: string;
-  readonly queueName: string;
-}
+import type { JobPlace } from "./job-place.ts";
 
 /**
  * Delivers the outbox of each queue in which one of these jobs is missing, and returns the jobs' prior states. Entries
@@ -22,7 +17,7 @@ export interface JobPlace {
  *
  * @throws EchoMQError `disconnected`, `timeout`, `server_busy`, even for one entry, since the outcome is then unknown.
  */
-export async function carryEnds(
+export async function flushFinished(
   engine: Engine,
   jobs: Jobs,
   places: readonly JobPlace[],

@@ -7,22 +7,24 @@
 
 import type { Engine } from "../../core/engine/engine.ts";
 import type { Logger } from "../../core/engine/ports.ts";
-import { FLOW_JOBS_MAX } from "../../core/support/defaults.ts";
+import { FLOW_ACTS_AT_ONCE, FLOW_JOBS_MAX } from "../../core/support/defaults.ts";
 import { assertName } from "../../core/support/option-check.ts";
 import { bytesOf } from "../../protocol/bytes.ts";
 import { EchoMQError } from "../../protocol/errors.ts";
 import { quote } from "../../protocol/quote.ts";
 import { Jobs } from "../command/job-commands.ts";
+import { QueueKeys } from "../command/queue-keys.ts";
 import { NamedQueues } from "../command/queue-names.ts";
 import { type MintSource, mintAll, openMint } from "../id/id-source.ts";
 import type { Telemetry } from "../job/telemetry.ts";
-import { carryEnds } from "./finished-children.ts";
-import { type Child, readChildren } from "./flow-children.ts";
-import { Flows, type KnownChild, POLICY_WORDS } from "./flow-commands.ts";
+import { BatchingFlows } from "./batching-flows.ts";
+import { flushFinished } from "./finished-children.ts";
+import { byKey, type Child, placeOf, readChildStates } from "./flow-children.ts";
+import { type Flows, type KnownChild, POLICY_WORDS } from "./flow-commands.ts";
 import { FlowIds } from "./flow-ids.ts";
 import { type FlowItem, type FlowPlan, FlowPlanner, type FlowQueue } from "./flow-plan.ts";
 import { warnOfIgnoredFlowOptions } from "./flow-shared-mode.ts";
-import { type AddedFlowJob, childExists, FlowLanding } from "./flow-writer.ts";
+import { type AddedFlowJob, childExists, FlowWriter } from "./flow-writer.ts";
 
 /** Dependencies of {@link ChildAdder}. */
 export interface ChildAdderOptions {
@@ -57,6 +59,12 @@ interface Planned {
   readonly known: Child | undefined;
 }
 
+/** A parent's children by key, and the IDs of those that had no job hash. */
+interface CurrentChildren {
+  readonly known: ReadonlyMap<string, Child>;
+  readonly absent: ReadonlySet<string>;
+}
+
 /** Adds children to the jobs that one worker runs. */
 export class ChildAdder {
   readonly #options: ChildAdderOptions;
@@ -71,60 +79,63 @@ export class ChildAdder {
     this.#options = options;
     this.#planner = new FlowPlanner(options);
     this.#jobs = new Jobs(options.engine);
-    this.#flows = new Flows(options.engine);
+    this.#flows = new BatchingFlows(options.engine);
     this.#names = new NamedQueues(options.engine);
   }
 
   /** @throws EchoMQError validation errors (before any write), `flow_child_exists`, and other write errors. */
   async add(addition: ChildAddition): Promise<void> {
     const literals = await this.#plan(addition);
-    const known = await this.#currentChildren(addition);
+    const { known, absent } = await this.#currentChildren(addition);
     const planned = literals.map(({ key, plan }) => ({ key, plan, known: known.get(key) }));
     const open = planned.filter(({ known: one }) => one === undefined || one.state === "open");
     if (open.length === 0) return;
     const ids = await this.#idsOf(open);
-    const isNew = open.filter(({ known: one }) => one === undefined);
-    for (const { plan } of isNew) await this.#refuseExisting(plan.root);
-    if (isNew.length > 0) await addition.expect(isNew.map(({ key, plan }) => knownOf(addition, key, plan.root, ids)));
-    for (const { key, plan, known: one } of open) {
-      const lacks = one === undefined ? "all" : await this.#lacks(addition, key, plan);
-      if (lacks === "nothing") continue;
-      for (const { queue } of plan.items) this.#names.note(queue);
-      const { engine, telemetry, onAdded, logger = engine.ports.logger } = this.#options;
-      warnOfIgnoredFlowOptions(engine, logger, plan);
-      const onMoved = () =>
-        addition.expect([{ ...knownOf(addition, key, plan.root, ids), stands: ids.jobId(plan.root) }]);
-      const anchor = { id: addition.id, queue: addition.queue, onMoved };
-      const place = { ids, anchor, isRootStored: lacks === "below", retryUntil: 0 };
-      const means = { engine, jobs: this.#jobs, flows: this.#flows, telemetry, onAdded };
-      await new FlowLanding({ ...means, ...place }).land(plan);
+    for (const { plan, known: one } of open) if (one === undefined) await this.#rejectExisting(plan.root);
+    const isStored = ({ known: one }: Planned) => one !== undefined && !absent.has(one.id);
+    // An earlier record may be unconfirmed. If a failover lost it, a rerun would add the child under another ID.
+    const unstored = open.filter((child) => !isStored(child));
+    if (unstored.length > 0)
+      await addition.expect(unstored.map(({ key, plan }) => knownOf(addition, key, plan.root, ids)));
+    const incomplete = open.filter((child) => !isStored(child) || child.plan.root.children.length > 0);
+    for (let at = 0; at < incomplete.length; at += FLOW_ACTS_AT_ONCE) {
+      const writes = incomplete
+        .slice(at, at + FLOW_ACTS_AT_ONCE)
+        .map((child) => this.#write(addition, child, { ids, isRootStored: isStored(child) }));
+      // No write may still be in flight when the caller retries.
+      for (const write of await Promise.allSettled(writes)) if (write.status === "rejected") throw write.reason;
+    }
+    // The parent must not wait for a child that an earlier try stored without confirmation.
+    for (const queue of new Set(open.filter(isStored).map(({ plan }) => plan.root.queue))) {
+      await this.#options.engine.confirmDurable?.(new QueueKeys(queue).pending);
     }
   }
 
-  /** Reads the children after delivering pending results, so that finished ones are not stored again. */
-  async #currentChildren({ id, queue, children, known }: ChildAddition): Promise<ReadonlyMap<string, Child>> {
-    const { engine } = this.#options;
-    const open = [...known.values()].filter(({ key = "", state }) => state === "open" && Object.hasOwn(children, key));
-    const places = open.map(({ id: own, standIn, queueName }) => ({ id: standIn ?? own, queueName }));
-    const states = await carryEnds(engine, this.#jobs, places);
-    if (![...states.values()].includes("absent")) return known;
-    const current = await readChildren(engine, queue, id);
-    return new Map(current.flatMap((child) => (child.key === undefined ? [] : [[child.key, child]])));
+  async #write(
+    addition: ChildAddition,
+    { key, plan }: Planned,
+    progress: { readonly ids: FlowIds; readonly isRootStored: boolean },
+  ): Promise<void> {
+    const { engine, telemetry, onAdded, logger = engine.ports.logger } = this.#options;
+    for (const { queue } of plan.items) this.#names.note(queue);
+    warnOfIgnoredFlowOptions(engine, logger, plan);
+    const onSubstitute = (stands: string) =>
+      addition.expect([{ ...knownOf(addition, key, plan.root, progress.ids), stands }]);
+    const anchor = { id: addition.id, queue: addition.queue, onSubstitute };
+    const dependencies = { engine, jobs: this.#jobs, flows: this.#flows, telemetry, onAdded };
+    await new FlowWriter({ ...dependencies, ...progress, anchor, retryUntil: 0 }).write(plan);
   }
 
   /**
-   * What is missing of a previously recorded child: `all`, possibly jobs `below` it, or `nothing`. Checked right before
-   * each write, because a child that finishes meanwhile must not run again.
+   * Reads the children after delivering pending results. One that is `absent` and still open was never stored; any
+   * other must not be stored again, because it may have finished.
    */
-  async #lacks(addition: ChildAddition, key: string, plan: FlowPlan): Promise<"all" | "below" | "nothing"> {
+  async #currentChildren({ id, queue, children, known }: ChildAddition): Promise<CurrentChildren> {
     const { engine } = this.#options;
-    const find = async () => (await readChildren(engine, addition.queue, addition.id)).find((one) => one.key === key);
-    const child = await find();
-    if (child?.state !== "open") return "nothing";
-    const { id, standIn, queueName } = child;
-    const states = await carryEnds(engine, this.#jobs, [{ id: standIn ?? id, queueName }]);
-    if (![...states.values()].includes("absent")) return plan.root.children.length > 0 ? "below" : "nothing";
-    return (await find())?.state === "open" ? "all" : "nothing";
+    const open = [...known.values()].filter(({ key = "", state }) => state === "open" && Object.hasOwn(children, key));
+    const states = await flushFinished(engine, this.#jobs, open.map(placeOf));
+    const absent = new Set(open.filter((child) => states.get(placeOf(child).id) === "absent").map((child) => child.id));
+    return { known: absent.size === 0 ? known : byKey(await readChildStates(engine, queue, id)), absent };
   }
 
   /** Closes the ID source. */
@@ -176,7 +187,7 @@ export class ChildAdder {
   async #recognize(item: FlowItem, ids: FlowIds): Promise<void> {
     const id = ids.jobId(item);
     if (id === "" || item.children.length === 0) return;
-    const children = await readChildren(this.#options.engine, item.queue, id);
+    const children = await readChildStates(this.#options.engine, item.queue, id);
     const given = new Set(item.children.map((child) => ids.knownId(child)));
     const known = new Map<string, Child[]>();
     for (const child of children) {
@@ -192,7 +203,7 @@ export class ChildAdder {
     }
   }
 
-  async #refuseExisting({ queue, draft, at }: FlowItem): Promise<void> {
+  async #rejectExisting({ queue, draft, at }: FlowItem): Promise<void> {
     const { id } = draft.plan;
     if (id !== undefined && (await this.#jobs.getState(queue, id)) !== "absent") throw childExists(id, at);
   }

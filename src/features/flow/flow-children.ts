@@ -13,6 +13,7 @@ import { QueueKeys } from "../command/queue-keys.ts";
 import type { PayloadCodec } from "../payload/payload-codec.ts";
 import { POLICY_WORDS } from "./flow-commands.ts";
 import type { ChildPolicy } from "./flow-literal.ts";
+import type { JobPlace } from "./job-place.ts";
 
 /** One child of a parent. */
 export interface Child {
@@ -24,6 +25,8 @@ export interface Child {
   /** The existing job that replaced it through deduplication or `jobId`, if any. */
   readonly standIn: string | undefined;
   readonly policy: ChildPolicy;
+  /** Whether the parent keeps waiting if the child dies, as is the default in the BullMQ backend. */
+  readonly isAwaitedWhenDead: boolean;
   /**
    * `open`: unfinished. `done`: completed. `failed`: it failed its parent. `ignored`: it failed and the parent
    * continued. `forgotten`: like `ignored`, with no details kept.
@@ -101,6 +104,50 @@ async function readListed(
   return children;
 }
 
+/** Like {@link readChildren}, but downloads no results: `result` is always `undefined`. */
+export async function readChildStates(engine: Engine, queue: string, id: string): Promise<Child[]> {
+  const row = new QueueKeys(queue).row(id);
+  const entries = await knownChildren(engine, row);
+  if (entries.size === 0) return [];
+  // Failures come first, because a child can only move from there to the results.
+  const [failed, ignored, done] = await Promise.all([
+    engine.command(["HGETALL", `${row}:failed`]).then(pairsOf),
+    engine.command(["HGETALL", `${row}:unsuccessful`]).then(pairsOf),
+    engine.command(["HKEYS", `${row}:processed`]).then((ids) => new Set(listOf(ids))),
+  ]);
+  return [...entries.keys()].sort().map((child) => {
+    const ends = done.has(child)
+      ? { done: "", failed: undefined, ignored: undefined }
+      : { done: undefined, failed: failed.get(child), ignored: ignored.get(child) };
+    return { ...childOf(queue, child, entries.get(child) ?? "", ends), result: undefined };
+  });
+}
+
+/** Reads the encoded results of completed children, in the given order. */
+export async function readResults(
+  engine: Engine,
+  parent: JobPlace,
+  ids: readonly string[],
+): Promise<(Bytes | undefined)[]> {
+  const key = `${new QueueKeys(parent.queueName).row(parent.id)}:processed`;
+  const results: (Bytes | undefined)[] = [];
+  for (let at = 0; at < ids.length; at += FLOW_CHILDREN_AT_ONCE) {
+    const page = await engine.command(["HMGET", key, ...ids.slice(at, at + FLOW_CHILDREN_AT_ONCE)]);
+    for (const result of listOf(page)) results.push(result === null ? undefined : bytesReply(result));
+  }
+  return results;
+}
+
+/** Indexes the children that have a key. */
+export function byKey(children: readonly Child[]): Map<string, Child> {
+  return new Map(children.flatMap((child) => (child.key === undefined ? [] : [[child.key, child]])));
+}
+
+/** The location of a child's job, or of its substitute. */
+export function placeOf({ id, standIn, queueName }: Child): JobPlace {
+  return { id: standIn ?? id, queueName };
+}
+
 /** Counts a job's pending children; 0 if it has none. */
 export async function openChildren(engine: Engine, queue: string, id: string): Promise<number> {
   const count = await engine.command(["GET", `${new QueueKeys(queue).row(id)}:dependencies`]);
@@ -132,6 +179,7 @@ function childOf(
     key: key === "" ? undefined : textOf(key),
     standIn: standIn === "" ? undefined : standIn,
     policy: POLICY_OF_WORD.get(word) ?? "fail-parent",
+    isAwaitedWhenDead: word === "wt",
   };
   if (word === FORGOTTEN) return { ...own, policy: "remove", state: "forgotten", result: undefined, error: undefined };
   for (const state of ["failed", "ignored", "done"] as const) {

@@ -69,9 +69,19 @@ export type Parked = "parked" | "open" | "dead" | "gone" | "stale" | "state";
 /** The outcome of {@link Flows.deliver} or {@link Flows.fail}. */
 export type Delivered = (typeof DELIVERIES)[number];
 
+/** A call that stores one flow job. */
+export interface FlowAdd {
+  readonly verb: "CHILD" | "HOLD";
+  readonly queue: string;
+  readonly id: string;
+  readonly args: readonly Bytes[];
+}
+
 /** Flow commands. Owns no connection and needs no closing. */
 export class Flows {
   readonly #engine: Engine;
+  /** Optional arguments of `PARK` that follow the retention. @internal */
+  protected readonly parkFlags: readonly Bytes[] = [];
 
   constructor(engine: Engine) {
     this.#engine = engine;
@@ -104,14 +114,13 @@ export class Flows {
   /** With `knownAs`, as in {@link Flows.child}. */
   async hold(queue: string, row: AdmitBytesRow, kin: HeldLinks, knownAs?: string): Promise<boolean | "taken">;
   async hold(queue: string, row: AdmitBytesRow, kin: HeldLinks, knownAs?: string): Promise<boolean | "taken"> {
-    const keys = new QueueKeys(queue);
     const [first, ...further] = kin.parents;
     const args = [String(kin.children.length), ...jobArguments(row)];
     args.push(first?.id ?? "", first?.queue ?? "", first?.policy ?? "");
     for (const { id, queue: of, policy } of further) args.push("p", id, of, policy, "");
     for (const { id, queue: of, policy, key } of kin.children) args.push("c", id, of, policy, key);
     if (knownAs !== undefined) args.push("new", knownAs, "", "", "");
-    const reply = await this.#engine.act("HOLD", [keys.row(row.id), keys.pending, keys.base], args);
+    const reply = await this.sendAdd({ verb: "HOLD", queue, id: row.id, args });
     return reply === -1 ? "taken" : numberReply(reply) === 1;
   }
 
@@ -135,13 +144,12 @@ export class Flows {
     parents: readonly ParentLink[],
     knownAs?: string,
   ): Promise<ChildOutcome | "taken"> {
-    const keys = new QueueKeys(queue);
     const [first, ...further] = parents;
     if (first === undefined) throw new TypeError("A child job needs at least one parent");
     const args = [first.id, first.queue, first.policy, ...jobArguments(row)];
     for (const { id, queue: of, policy } of further) args.push("p", id, of, policy, "");
     if (knownAs !== undefined) args.push("new", knownAs, "", "", "");
-    const reply = await this.#engine.act("CHILD", [keys.row(row.id), keys.pending, keys.base], args);
+    const reply = await this.sendAdd({ verb: "CHILD", queue, id: row.id, args });
     if (reply === -1) return "taken";
     if (reply === 1) return { outcome: "added" };
     if (reply === 0) return { outcome: "duplicate" };
@@ -176,7 +184,7 @@ export class Flows {
     const keys = new QueueKeys(queue);
     const args = [assertValidId(id), decimal(token, "token"), decimal(timeoutMs, "timeoutMs")];
     // The first two values only apply to completed jobs.
-    if (terms !== undefined) args.push(...terms.args.slice(2));
+    if (terms !== undefined) args.push(...terms.args.slice(2), ...this.parkFlags);
     const call = { verb: "PARK", keys: [keys.active, keys.row(id), keys.base], args } as const;
     const reply = await actOrRefusal(this.#engine, call, PARK_REFUSALS);
     if (reply === 1) return "parked";
@@ -216,6 +224,12 @@ export class Flows {
   async clear(queue: string, kind: "done" | "bad", entries: readonly Bytes[]): Promise<number> {
     const { base } = new QueueKeys(queue);
     return numberReply(await this.#engine.act("FCLEAR", [`${base}flow:outbox`, base], [kind, ...entries]));
+  }
+
+  /** Sends a `CHILD` or `HOLD` call. @internal */
+  protected sendAdd({ verb, queue, id, args }: FlowAdd): Promise<Reply> {
+    const keys = new QueueKeys(queue);
+    return this.#engine.act(verb, [keys.row(id), keys.pending, keys.base], args);
   }
 }
 

@@ -2,17 +2,20 @@
  * Delivers child outcomes (signals) from a queue's outbox to parents in other queues.
  *
  * Delivery is idempotent and entries are removed by value afterwards, so crashes and concurrent relays are safe.
+ * With `durability`, a delivery resolves only once it is confirmed, so the entry is never the only copy when it goes.
  * Malformed entries are set aside. Undeliverable ones stay without blocking other queues.
  */
 
 import { isOutage } from "../../core/engine/connection-errors.ts";
 import type { Engine } from "../../core/engine/engine.ts";
+import { FLOW_JOBS_MAX } from "../../core/support/defaults.ts";
 import { type Bytes, textOf } from "../../protocol/bytes.ts";
 import { causeText } from "../../protocol/cause-text.ts";
 import { EchoMQError, isEchoMQError } from "../../protocol/errors.ts";
 import { bytesReply, listOf, numberReply } from "../command/command-reply.ts";
 import { QueueKeys } from "../command/queue-keys.ts";
 import { Flows } from "./flow-commands.ts";
+import { type FlowStep, groupsOfSteps, sendSteps } from "./flow-steps.ts";
 import { type OutboxEntry, outboxEntry } from "./outbox-entry.ts";
 
 /** The result of one pass over an outbox. */
@@ -27,6 +30,12 @@ export interface DeliveryPass {
   readonly error: Error | undefined;
   /** Queues that gained outbox entries because this pass failed a parent that has parents of its own. */
   readonly further: readonly string[];
+}
+
+/** A valid entry and its content. */
+interface Signal {
+  readonly entry: Bytes;
+  readonly signal: OutboxEntry;
 }
 
 /** The outcome for one entry. */
@@ -59,6 +68,28 @@ export async function deliverSignals(engine: Engine, queue: string, limit: numbe
   return { delivered, bad, left, error, further: [...pass.further].map((name) => textOf(name)) };
 }
 
+/**
+ * Delivers what an operator's action left in an outbox, and the failures that follow from it, because the queue may
+ * have no worker. Never throws: the entries stay for a relay.
+ */
+export async function flushSignals(engine: Engine, queue: string): Promise<void> {
+  const queues = new Set([queue]);
+  let passes = 0;
+  for (const name of queues) {
+    queues.delete(name);
+    const pass = await deliverSignals(engine, name, FLOW_JOBS_MAX).catch(() => NOTHING);
+    if (++passes === FLUSH_PASSES_MAX) return;
+    for (const further of pass.further) queues.add(further);
+    if (pass.delivered >= FLOW_JOBS_MAX && pass.error === undefined) queues.add(name);
+  }
+}
+
+/** Enough for a failure to climb the deepest flow. */
+const FLUSH_PASSES_MAX = 1000;
+
+/** The reply for a failure that killed a parent with parents of its own. */
+const PARENT_SIGNALLED = 2;
+
 /** A pass over an empty outbox. */
 const NOTHING: DeliveryPass = Object.freeze({ delivered: 0, bad: 0, left: 0, error: undefined, further: [] });
 
@@ -71,18 +102,30 @@ class Pass {
   stays = 0;
   error: Error | undefined;
   readonly further = new Set<Bytes>();
+  readonly #engine: Engine;
   readonly #flows: Flows;
   readonly #queue: string;
   /** Unreachable queues, skipped for the remainder of the pass. */
   readonly #away = new Set<Bytes>();
 
   constructor(engine: Engine, queue: string) {
+    this.#engine = engine;
     this.#flows = new Flows(engine);
     this.#queue = queue;
   }
 
   async deliver(entries: readonly Bytes[]): Promise<void> {
-    const deliveries = await Promise.all(entries.map((entry) => this.#deliverOne(entry)));
+    const malformed: Delivery[] = [];
+    const byQueue = new Map<Bytes, Signal[]>();
+    for (const entry of entries) {
+      const signal = outboxEntry(entry);
+      if (signal === undefined) malformed.push(this.#setAside(entry));
+      else byQueue.set(signal.queue, [...(byQueue.get(signal.queue) ?? []), { entry, signal }]);
+    }
+    const sent = [...byQueue].flatMap(([queue, signals]) =>
+      groupsOfSteps(signals, ({ signal }) => stepOf(signal)).map((group) => this.#deliverGroup(queue, group)),
+    );
+    const deliveries = [...malformed, ...(await Promise.all(sent)).flat()];
     await this.#clear("done", deliveries);
     await this.#clear("bad", deliveries);
   }
@@ -92,21 +135,41 @@ class Pass {
     if (entries.length > 0) await this.#flows.clear(this.#queue, outcome, entries);
   }
 
-  async #deliverOne(entry: Bytes): Promise<Delivery> {
-    const signal = outboxEntry(entry);
-    if (signal === undefined) return this.#setAside(entry);
+  /** Delivers the signals for one queue in one call. If the server rejects it, single calls isolate the cause. */
+  async #deliverGroup(queue: Bytes, signals: readonly Signal[]): Promise<Delivery[]> {
+    if (signals.length > 1 && !this.#away.has(queue)) {
+      const steps = mergedSteps(signals);
+      try {
+        const replies = await sendSteps(this.#engine, { verb: "FEDIT", queue: textOf(queue) }, steps);
+        if (replies !== undefined) {
+          if (replies.some((reply, at) => reply === PARENT_SIGNALLED && steps[at]?.[0] === "fail"))
+            this.further.add(queue);
+          this.delivered += signals.length;
+          return signals.map(({ entry }) => ({ entry, outcome: "done" }));
+        }
+      } catch (error) {
+        if (!isDamaged(error)) return signals.map((signal) => this.#postpone(signal, error));
+        this.further.add(queue);
+      }
+    }
+    return await Promise.all(signals.map((signal) => this.#deliverOne(signal)));
+  }
+
+  async #deliverOne({ entry, signal }: Signal): Promise<Delivery> {
     if (this.#away.has(signal.queue)) return this.#leave(entry);
     try {
       if ((await this.#send(signal)) === "further") this.further.add(signal.queue);
       this.delivered += 1;
       return { entry, outcome: "done" };
     } catch (error) {
-      // Retrying cannot fix damaged parent keys.
-      if (isEchoMQError(error, "refused") || isEchoMQError(error, "kind")) return this.#setAside(entry);
-      this.error ??= error instanceof Error ? error : new EchoMQError("internal", causeText(error));
-      if (isOutage(error)) this.#away.add(signal.queue);
-      return this.#leave(entry);
+      return isDamaged(error) ? this.#setAside(entry) : this.#postpone({ entry, signal }, error);
     }
+  }
+
+  #postpone({ entry, signal }: Signal, error: unknown): Delivery {
+    this.error ??= error instanceof Error ? error : new EchoMQError("internal", causeText(error));
+    if (isOutage(error) || isEchoMQError(error, "not_durable")) this.#away.add(signal.queue);
+    return this.#leave(entry);
   }
 
   async #send(signal: OutboxEntry): Promise<"counted" | "idle" | "further"> {
@@ -125,4 +188,28 @@ class Pass {
     this.stays += 1;
     return { entry, outcome: "stays" };
   }
+}
+
+/** Whether the server rejected a delivery because of the parent's keys, which a retry cannot fix. */
+function isDamaged(error: unknown): boolean {
+  return isEchoMQError(error, "refused") || isEchoMQError(error, "kind");
+}
+
+function stepOf(signal: OutboxEntry): FlowStep {
+  const { parent, child } = signal;
+  return signal.kind === "done"
+    ? ["done", parent, child, signal.result]
+    : ["fail", parent, child, signal.policy, signal.error];
+}
+
+/** Returns the signals' steps. Consecutive completions for one parent share a step. */
+function mergedSteps(signals: readonly Signal[]): FlowStep[] {
+  const steps: [string, ...Bytes[]][] = [];
+  for (const { signal } of signals) {
+    const last = steps.at(-1);
+    if (signal.kind === "done" && last?.[0] === "done" && last[1] === signal.parent)
+      last.push(signal.child, signal.result);
+    else steps.push([...stepOf(signal)]);
+  }
+  return steps;
 }

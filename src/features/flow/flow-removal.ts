@@ -1,18 +1,24 @@
 /**
  * Removes a flow from the top down.
  *
- * Parents go first, so that removing a child cannot start them. A shared child is removed with its last parent.
+ * Parents go first, so that removing a child cannot start them. A shared child is removed with its last parent, and
+ * an existing job that the flow only adopted is never removed.
  */
 
 import type { Engine } from "../../core/engine/engine.ts";
 import { FLOW_JOBS_MAX } from "../../core/support/defaults.ts";
 import { assertKnownOptions } from "../../core/support/option-check.ts";
+import { idTime } from "../../protocol/id.ts";
 import { assertQueueName } from "../../protocol/key.ts";
 import { findId } from "../command/id-lookup.ts";
 import { Jobs } from "../command/job-commands.ts";
-import { readChildren } from "./flow-children.ts";
-import { deliverSignals } from "./flow-delivery.ts";
+import { CLEANED_STATES } from "../command/operator-commands.ts";
+import { QueueKeys } from "../command/queue-keys.ts";
+import { type Child, placeOf, readChildStates } from "./flow-children.ts";
+import { flushSignals } from "./flow-delivery.ts";
 import { readParents, rowState } from "./flow-parents.ts";
+import { batchesByQueue } from "./flow-steps.ts";
+import { keyOf, readEach, readFields } from "./job-place.ts";
 
 /** Identifies a job in a flow. */
 interface Place {
@@ -38,47 +44,95 @@ export async function removeFlow(engine: Engine, place: Place): Promise<FlowRemo
   return await removeLevels(engine, place, FLOW_JOBS_MAX);
 }
 
-/** Removes a job and all its descendants that no other job waits for. Returns what happened to the job itself. */
-export async function removeWithDescendants(engine: Engine, place: Place): Promise<"ok" | "gone" | "locked"> {
+/** Removes a job, which releases its parents. With `removeChildren`, also removes the descendants that it created. */
+export async function removeJob(
+  engine: Engine,
+  place: Place,
+  removeChildren: boolean,
+): Promise<"ok" | "gone" | "locked"> {
+  if (!removeChildren) {
+    const outcome = await new Jobs(engine).removeJob(place.queueName, place.id);
+    if (outcome === "ok") await flushSignals(engine, place.queueName);
+    return outcome;
+  }
   // Stopping early would let the remaining descendants run, and the caller could no longer find them.
   const { removed, kept } = await removeLevels(engine, place, Number.POSITIVE_INFINITY);
   if (removed.length > 0) return "ok";
   return kept.length > 0 ? "locked" : "gone";
 }
 
-async function removeLevels(engine: Engine, place: Place, removedMax: number): Promise<FlowRemoval> {
+/** A stored job of the flow. */
+interface Member extends Place {
+  readonly state: string | undefined;
+  readonly children: readonly Place[];
+}
+
+async function removeLevels(engine: Engine, root: Place, removedMax: number): Promise<FlowRemoval> {
   const jobs = new Jobs(engine);
   const removed: Place[] = [];
   const kept: Place[] = [];
-  const seen = new Set<string>();
-  let level: Place[] = [place];
+  const gone = new Set<string>();
+  let level: Place[] = [{ id: await findId(jobs, root.queueName, root.id), queueName: root.queueName }];
   while (level.length > 0 && removed.length < removedMax) {
-    const next: Place[] = [];
-    for (const each of level) {
-      const name = `${each.queueName}\0${each.id}`;
-      if (seen.has(name)) continue;
-      const job = { id: await findId(jobs, each.queueName, each.id), queueName: each.queueName };
-      if (each !== place && (await isAwaited(engine, each))) continue;
-      seen.add(name);
-      const children = await readChildren(engine, each.queueName, job.id);
-      const answer = await jobs.removeJob(job.queueName, job.id);
-      if (answer === "locked") kept.push(job);
-      if (answer !== "ok") continue;
-      removed.push(job);
-      for (const { id, standIn, queueName } of children) next.push({ id: standIn ?? id, queueName });
+    const next = new Map<string, Place>();
+    for (const [queueName, batch] of batchesByQueue(level)) {
+      const isRoot = gone.size === 0;
+      const free = await readEach(batch, async (job) =>
+        isRoot || !(await isNeeded(engine, job, gone)) ? [await readMember(engine, job)] : [],
+      );
+      for (const [member, outcome] of await removeBatch(jobs, queueName, free.flat())) {
+        const job = { id: member.id, queueName };
+        if (outcome === "locked") kept.push(job);
+        if (outcome !== "ok") continue;
+        removed.push(job);
+        gone.add(keyOf(job));
+        for (const child of member.children) next.set(keyOf(child), child);
+      }
     }
-    level = next;
+    level = [...next.values()].filter((job) => !gone.has(keyOf(job)));
   }
-  // Try to clear the orphaned outbox entries now; otherwise a relay will.
-  for (const queue of new Set(removed.map(({ queueName }) => queueName))) {
-    await deliverSignals(engine, queue, FLOW_JOBS_MAX).catch(() => undefined);
-  }
+  for (const queue of new Set(removed.map(({ queueName }) => queueName))) await flushSignals(engine, queue);
   return { removed, kept };
 }
 
-/** Whether an existing parent still needs this job. */
-async function isAwaited(engine: Engine, place: Place): Promise<boolean> {
-  const parents = await readParents(engine, place.queueName, place.id);
+/** Removes jobs of one queue: one call for each state, and single calls for jobs that run or have moved on. */
+async function removeBatch(
+  jobs: Jobs,
+  queue: string,
+  members: readonly Member[],
+): Promise<(readonly [Member, "ok" | "gone" | "locked"])[]> {
+  const cleaned = new Set<string | undefined>();
+  const tried = new Set<string | undefined>();
+  for (const state of members.length > 1 ? CLEANED_STATES : []) {
+    const ids = members.filter((member) => member.state === state).map(({ id }) => id);
+    const count = ids.length === 0 ? 0 : await jobs.clean(queue, state, ids);
+    if (count > 0) (count === ids.length ? cleaned : tried).add(state);
+  }
+  return await readEach(members, async (member) => {
+    if (member.state === undefined && members.length > 1) return [member, "gone"] as const;
+    const outcome = cleaned.has(member.state) ? "ok" : await jobs.removeJob(queue, member.id);
+    return [member, outcome === "gone" && tried.has(member.state) ? "ok" : outcome] as const;
+  });
+}
+
+async function readMember(engine: Engine, job: Place): Promise<Member> {
+  const hasChildren = engine.command(["EXISTS", `${new QueueKeys(job.queueName).row(job.id)}:dependencies`]);
+  const [state, isParent] = await Promise.all([rowState(engine, job), hasChildren]);
+  const children = isParent === 1 ? await readChildStates(engine, job.queueName, job.id) : [];
+  const own = await readEach(children, async (child) => ((await isCreatedAs(engine, child)) ? [placeOf(child)] : []));
+  return { ...job, state, children: own.flat() };
+}
+
+/** Whether the flow stored this child. It did store a substitute that only replaces a generated ID that was taken. */
+async function isCreatedAs(engine: Engine, child: Child): Promise<boolean> {
+  if (child.standIn === undefined) return true;
+  const [dedup, knownAs] = await readFields(engine, placeOf(child), "dedup", "parent_as");
+  return dedup === undefined && knownAs === child.id && idTime(child.standIn) >= idTime(child.id);
+}
+
+/** Whether a parent outside the removed ones needs this job, now or when it is retried. */
+async function isNeeded(engine: Engine, job: Place, removed: ReadonlySet<string>): Promise<boolean> {
+  const parents = (await readParents(engine, job.queueName, job.id)).filter((parent) => !removed.has(keyOf(parent)));
   const states = await Promise.all(parents.map((parent) => rowState(engine, parent)));
-  return states.some((state) => state !== undefined && state !== "dead" && state !== "completed");
+  return states.some((state) => state !== undefined && state !== "completed");
 }

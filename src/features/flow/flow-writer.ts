@@ -9,7 +9,7 @@ import { isOutage, isUncertain } from "../../core/engine/connection-errors.ts";
 import type { Engine } from "../../core/engine/engine.ts";
 import { FLOW_ACT_BYTES_MAX, FLOW_ACT_CHILDREN_MAX, FLOW_ACTS_AT_ONCE } from "../../core/support/defaults.ts";
 import type { Bytes } from "../../protocol/bytes.ts";
-import { bytesOf } from "../../protocol/bytes.ts";
+import { bytesOf, textOf } from "../../protocol/bytes.ts";
 import { EchoMQError, isEchoMQError } from "../../protocol/errors.ts";
 import type { AdmitBytesRow, AdmitOutcome } from "../command/admit-rows.ts";
 import type { Jobs } from "../command/job-commands.ts";
@@ -18,8 +18,8 @@ import { isOtherJob } from "../id/id-collision.ts";
 import { rowOf } from "../job/job-draft.ts";
 import { beginAdd, type Telemetry, tracedDraft, unlessThrown } from "../job/telemetry.ts";
 import type { TraceCarrier } from "../job/trace-carrier.ts";
-import { carryEnds } from "./finished-children.ts";
-import { readChildren } from "./flow-children.ts";
+import { flushFinished } from "./finished-children.ts";
+import { readChildStates } from "./flow-children.ts";
 import {
   type ChildOutcome,
   type Flows,
@@ -31,10 +31,12 @@ import {
 } from "./flow-commands.ts";
 import type { FlowIds } from "./flow-ids.ts";
 import type { ChildPolicy } from "./flow-literal.ts";
+import { waitsFor } from "./flow-parents.ts";
 import type { FlowItem, FlowLink, FlowPlan } from "./flow-plan.ts";
+import { CYCLE_ERROR } from "./stranded-children.ts";
 
 /** Dependencies and options for writing a flow. */
-export interface FlowLandingOptions {
+export interface FlowWriterOptions {
   readonly engine: Engine;
   readonly jobs: Jobs;
   readonly flows: Flows;
@@ -43,8 +45,8 @@ export interface FlowLandingOptions {
   readonly anchor?: {
     readonly id: string;
     readonly queue: string;
-    /** Records in that parent that the root of the plan has moved to a new ID. */
-    readonly onMoved: () => Promise<void>;
+    /** Records in that parent the ID of the job that stands for the root of the plan. */
+    readonly onSubstitute: (id: string) => Promise<void>;
   };
   /** An earlier run stored the root, so only descendants can be missing. */
   readonly isRootStored?: boolean;
@@ -65,34 +67,34 @@ export interface AddedFlowJob {
 }
 
 /** The outcome of storing one flow job. */
-export interface Landed {
+export interface WriteOutcome {
   readonly outcome: AdmitOutcome["outcome"];
   /** The existing job, unless the outcome is `added`. */
   readonly existing: { readonly id: string; readonly state: string | undefined } | undefined;
 }
 
 /** The initial retry delay. It doubles up to the maximum. */
-const REST_MS_MIN = 50;
-const REST_MS_MAX = 1000;
+const RETRY_MS_MIN = 50;
+const RETRY_MS_MAX = 1000;
 
-const ADDED: Landed = Object.freeze({ outcome: "added", existing: undefined });
+const ADDED: WriteOutcome = Object.freeze({ outcome: "added", existing: undefined });
 
 /** Shape letters of jobs that can be stored atomically with their parent (docs/protocol/flows.md). */
-const FLAT_LETTERS = /^[npgoaixcf]*$/;
+const ATOMIC_LETTERS = /^[npgoaixcf]*$/;
 
 /** Writes one flow. */
-export class FlowLanding {
-  readonly #options: FlowLandingOptions;
-  readonly #landed = new Map<FlowItem, Landed>();
+export class FlowWriter {
+  readonly #options: FlowWriterOptions;
+  readonly #outcomes = new Map<FlowItem, WriteOutcome>();
   /** The parents still waiting for each job. Jobs without an entry are not sent. */
   readonly #wanted = new Map<FlowItem, FlowLink[]>();
   /** Jobs stored by an earlier try. Resending one could rerun it if it has just finished. */
   readonly #stored = new Set<FlowItem>();
   #carrier: TraceCarrier | undefined;
   /** A reply was lost, so existing jobs may be our own. */
-  #mayHaveLanded = false;
+  #mayBeStored = false;
 
-  constructor(options: FlowLandingOptions) {
+  constructor(options: FlowWriterOptions) {
     this.#options = options;
   }
 
@@ -101,13 +103,13 @@ export class FlowLanding {
    *
    * @throws EchoMQError `flow_child_exists` before any write; server and connection errors.
    */
-  async land(plan: FlowPlan): Promise<ReadonlyMap<FlowItem, Landed>> {
+  async write(plan: FlowPlan): Promise<ReadonlyMap<FlowItem, WriteOutcome>> {
     const { telemetry, onAdded } = this.#options;
     const drafts = plan.items.map(({ draft }) => draft);
     const span = beginAdd(telemetry, plan.root.queue, drafts);
     this.#carrier = span?.carrier;
     try {
-      await this.#landAll(plan);
+      await this.#writeAll(plan);
       await this.#confirmFound(plan);
     } catch (error) {
       unlessThrown(() => span?.end({ jobs: [], error }));
@@ -116,45 +118,45 @@ export class FlowLanding {
     const jobs = plan.items.map((item) => this.#addedOf(item));
     unlessThrown(() => span?.end({ jobs, error: undefined }));
     onAdded(jobs);
-    return this.#landed;
+    return this.#outcomes;
   }
 
   /** A repeated flow skips the jobs that it finds stored, so no add has confirmed their durability. */
   async #confirmFound({ items }: FlowPlan): Promise<void> {
-    if (!this.#mayHaveLanded && items.every((item) => this.#landed.get(item) === ADDED)) return;
+    if (!this.#mayBeStored && items.every((item) => this.#outcomes.get(item) === ADDED)) return;
     for (const queue of new Set(items.map((item) => item.queue))) {
       await this.#options.engine.confirmDurable?.(new QueueKeys(queue).pending);
     }
   }
 
   #addedOf(item: FlowItem): AddedFlowJob {
-    const { outcome, existing } = this.#landed.get(item) ?? ADDED;
+    const { outcome, existing } = this.#outcomes.get(item) ?? ADDED;
     const { queue, draft } = item;
     return { queue, id: existing?.id ?? this.#options.ids.jobId(item), name: draft.name, outcome };
   }
 
-  async #landAll(plan: FlowPlan): Promise<void> {
+  async #writeAll(plan: FlowPlan): Promise<void> {
     if (this.#options.anchor === undefined) {
-      const isOneAct = isFlat(plan);
-      if (!isOneAct) await this.#refuseExisting(plan);
-      else if (await this.#landFlat(plan)) return;
+      const isAtomic = fitsOneCall(plan);
+      if (!isAtomic) await this.#rejectExisting(plan);
+      else if (await this.#writeAtomically(plan)) return;
     }
     if (this.#options.isRootStored === true) this.#markStored(plan.root);
-    await this.#landLevels(plan.items);
+    await this.#writeLevels(plan.items);
   }
 
   /** Stores one level at a time, parents first. Order within a level does not matter. */
-  async #landLevels(items: readonly FlowItem[]): Promise<void> {
+  async #writeLevels(items: readonly FlowItem[]): Promise<void> {
     for (const item of items) if (item.parents.length === 0) this.#wanted.set(item, []);
     for (const level of levelsOf(items)) {
       for (let at = 0; at < level.length; at += FLOW_ACTS_AT_ONCE) {
-        await Promise.all(level.slice(at, at + FLOW_ACTS_AT_ONCE).map((item) => this.#landItem(item)));
+        await Promise.all(level.slice(at, at + FLOW_ACTS_AT_ONCE).map((item) => this.#writeItem(item)));
       }
     }
   }
 
   /** Throws if a job with an explicit ID exists but none of its parents does. */
-  async #refuseExisting({ items }: FlowPlan): Promise<void> {
+  async #rejectExisting({ items }: FlowPlan): Promise<void> {
     const named = items.filter(({ draft, parents }) => draft.plan.id !== undefined && parents.length > 0);
     if (named.length === 0) return;
     for (const root of items.filter(({ parents }) => parents.length === 0)) if (await this.#exists(root)) return;
@@ -174,7 +176,7 @@ export class FlowLanding {
    * Stores a parent and its children atomically. Returns false if the parent exists, a generated ID is taken, or the
    * server rejects a request of this size.
    */
-  async #landFlat(plan: FlowPlan): Promise<boolean> {
+  async #writeAtomically(plan: FlowPlan): Promise<boolean> {
     const { root } = plan;
     const children = root.children.map((child) => ({
       policy: policyOf(child, root),
@@ -185,29 +187,29 @@ export class FlowLanding {
       isNew = (await this.#withRetries(() => this.#options.flows.flow(root.queue, this.#rowOf(root), children))) > 0;
     } catch (error) {
       if (isTooLarge(error, [this.#rowOf(root), ...children.map(({ row }) => row)])) {
-        await this.#refuseExisting(plan);
+        await this.#rejectExisting(plan);
         return false;
       }
       const id = /^EMQSTATE child exists (.+)$/.exec(isEchoMQError(error, "state") ? error.message : "")?.[1];
       if (id === undefined) throw error;
       const child = root.children.find((one) => this.#options.ids.jobId(one) === id);
-      if (child === undefined || !isMinted(child)) throw childExists(id, child?.at ?? "");
+      if (child === undefined || !hasGeneratedId(child)) throw childExists(id, child?.at ?? "");
       // After a lost reply, the flow may have run already and left this child behind.
       if (!(await this.#isTaken(child))) throw childExists(id, child.at);
       return false;
     }
-    if (isNew) for (const item of [root, ...root.children]) this.#landed.set(item, ADDED);
+    if (isNew) for (const item of [root, ...root.children]) this.#outcomes.set(item, ADDED);
     return isNew;
   }
 
-  async #landItem(item: FlowItem): Promise<void> {
+  async #writeItem(item: FlowItem): Promise<void> {
     const links = this.#wanted.get(item);
     if (links === undefined) {
       // It finished after an earlier try.
-      this.#landed.set(item, await this.#found(item));
+      this.#outcomes.set(item, await this.#found(item));
     } else if (this.#stored.has(item)) await this.#resume(item);
     else if (item.children.length > 0) await this.#hold(item, links);
-    else if (this.#linksOf(item, links).length > 0) await this.#landChild(item, links);
+    else if (this.#linksOf(item, links).length > 0) await this.#writeChild(item, links);
     else await this.#admit(item);
   }
 
@@ -228,7 +230,7 @@ export class FlowLanding {
       await this.#resume(item);
       return;
     }
-    this.#landed.set(item, ADDED);
+    this.#outcomes.set(item, ADDED);
     const wanted = new Set(first.map(({ id }) => id));
     for (let at = first.length; at < known.length; at += LINKS_PER_CALL) {
       for (const id of await this.#expected(item, known.slice(at, at + LINKS_PER_CALL))) wanted.add(id);
@@ -238,8 +240,8 @@ export class FlowLanding {
 
   /** Whether the existing job with an item's generated ID is an unrelated one. */
   async #isTaken(item: FlowItem): Promise<boolean> {
-    if (!isMinted(item)) return false;
-    if (!this.#mayHaveLanded) return true;
+    if (!hasGeneratedId(item)) return false;
+    if (!this.#mayBeStored) return true;
     return await this.#withRetries(() => isOtherJob(this.#options.engine, item.queue, this.#rowOf(item)));
   }
 
@@ -249,17 +251,17 @@ export class FlowLanding {
     await ids.move(item);
     const stands = ids.jobId(item);
     for (const { parent } of links) await this.#expected(parent, [{ ...this.#knownOf(item, parent), stands }]);
-    if (item.parents.length === 0) await anchor?.onMoved();
-    await this.#landItem(item);
+    if (item.parents.length === 0) await anchor?.onSubstitute(stands);
+    await this.#writeItem(item);
   }
 
   #knownAs(item: FlowItem): string | undefined {
-    return isMinted(item) ? this.#options.ids.knownId(item) : undefined;
+    return hasGeneratedId(item) ? this.#options.ids.knownId(item) : undefined;
   }
 
   /** Continues with the children of a previously stored parent. */
   async #resume(item: FlowItem): Promise<void> {
-    this.#landed.set(item, await this.#found(item));
+    this.#outcomes.set(item, await this.#found(item));
     if (item.children.length === 0) return;
     const known = item.children.map((child) => this.#knownOf(child, item));
     const wanted = new Set<string>();
@@ -296,7 +298,7 @@ export class FlowLanding {
       return asked.has(id) && (open.has(id) || child.children.length > 0);
     });
     const places = items.map((child) => ({ id: ids.jobId(child), queueName: child.queue }));
-    const states = await this.#withRetries(() => carryEnds(engine, jobs, places));
+    const states = await this.#withRetries(() => flushFinished(engine, jobs, places));
     const wanted: string[] = [];
     const absent = new Set<string>();
     for (const child of items) {
@@ -315,31 +317,51 @@ export class FlowLanding {
   /** The children that a parent still awaits; none if it is finished or missing. */
   async #expected(item: FlowItem, children: readonly KnownChild[]): Promise<readonly string[]> {
     const { flows, ids } = this.#options;
-    const answer = await this.#withRetries(() => flows.expect(item.queue, ids.jobId(item), children));
-    return typeof answer === "string" ? [] : answer;
+    const reply = await this.#withRetries(() => flows.expect(item.queue, ids.jobId(item), children));
+    return typeof reply === "string" ? [] : reply;
   }
 
-  async #landChild(item: FlowItem, links: readonly FlowLink[]): Promise<void> {
+  async #writeChild(item: FlowItem, links: readonly FlowLink[]): Promise<void> {
     const { flows } = this.#options;
     const parents = this.#linksOf(item, links);
     const outcome = await this.#withRetries(
       () => flows.child(item.queue, this.#rowOf(item), parents, this.#knownAs(item)),
       // After a lost reply it may have finished already, and storing it would rerun it.
       async () => await this.#isNeeded(item, links),
-    );
+    ).catch(async (error: unknown) => {
+      if (!isEchoMQError(error, "state") || !error.message.includes("its own parent")) throw error;
+      return await this.#failCycle(item, links);
+    });
     if (outcome === "taken") {
       await this.#move(item, links);
       return;
     }
     if (outcome === undefined) {
-      this.#landed.set(item, ADDED);
+      this.#outcomes.set(item, ADDED);
       return;
     }
-    this.#landed.set(item, outcome.outcome === "added" ? ADDED : await this.#found(item, outcome));
+    this.#outcomes.set(item, outcome.outcome === "added" ? ADDED : await this.#found(item, outcome));
     if (outcome.id === undefined) return;
     // Record the substitute job, so that tree readers can find it.
     const stands = outcome.id;
     for (const { parent } of links) await this.#expected(parent, [{ ...this.#knownOf(item, parent), stands }]);
+    const { anchor, engine } = this.#options;
+    if (anchor === undefined) return;
+    if (item.parents.length === 0) await anchor.onSubstitute(stands);
+    // Checked after linking, so that of two jobs that adopt each other at once, at least one notices.
+    const running = { id: anchor.id, queueName: anchor.queue };
+    if (await waitsFor(engine, { id: stands, queueName: item.queue }, running)) await this.#failCycle(item, links);
+  }
+
+  /** Fails a child whose substitute waits for it, so that no parent waits even if the handler catches the error. */
+  async #failCycle(item: FlowItem, links: readonly FlowLink[]): Promise<never> {
+    const { flows, ids } = this.#options;
+    const failure = { child: ids.knownId(item), policy: "fp", error: CYCLE_ERROR };
+    for (const { id, queue } of this.#linksOf(item, links)) {
+      await flows.fail(queue === "" ? item.queue : textOf(queue), { parent: id, ...failure });
+    }
+    const message = `The child ${item.at} has the jobId or deduplication ID of a job that waits for it`;
+    throw new EchoMQError("flow_cycle", message, { details: { at: item.at } });
   }
 
   /**
@@ -350,11 +372,11 @@ export class FlowLanding {
     const { engine, jobs, ids } = this.#options;
     if (links.length === 0) return true;
     const id = ids.jobId(item);
-    const states = await this.#withRetries(() => carryEnds(engine, jobs, [{ id, queueName: item.queue }]));
+    const states = await this.#withRetries(() => flushFinished(engine, jobs, [{ id, queueName: item.queue }]));
     // Another producer may have stored this ID without the parent links.
     if (states.get(id) !== "absent") return item.draft.plan.id !== undefined;
     for (const { parent } of links) {
-      const children = await this.#withRetries(() => readChildren(engine, parent.queue, ids.jobId(parent)));
+      const children = await this.#withRetries(() => readChildStates(engine, parent.queue, ids.jobId(parent)));
       if (children.some((child) => child.id === ids.knownId(item) && child.state === "open")) return true;
     }
     return false;
@@ -368,15 +390,15 @@ export class FlowLanding {
       return;
     }
     const isNew = outcome === undefined || outcome.outcome === "added";
-    this.#landed.set(item, isNew ? ADDED : await this.#found(item, outcome));
+    this.#outcomes.set(item, isNew ? ADDED : await this.#found(item, outcome));
   }
 
   /** The outcome for a job that matched an existing one. */
-  async #found(item: FlowItem, met?: AdmitOutcome | ChildOutcome): Promise<Landed> {
+  async #found(item: FlowItem, met?: AdmitOutcome | ChildOutcome): Promise<WriteOutcome> {
     const own = this.#options.ids.jobId(item);
     const id = met?.id ?? own;
     // A collision has been ruled out, so an earlier try stored the job under this generated ID.
-    if (this.#mayHaveLanded && item.draft.plan.id === undefined && id === own) return ADDED;
+    if (this.#mayBeStored && item.draft.plan.id === undefined && id === own) return ADDED;
     const state = met?.state ?? (await this.#stateOf(item.queue, id));
     return { outcome: met?.outcome ?? "duplicate", existing: { id, state } };
   }
@@ -388,23 +410,23 @@ export class FlowLanding {
   }
 
   /** Retries a command until the deadline. After a lost reply, returns `undefined` once `isNeeded` is false. */
-  async #withRetries<Answer>(act: () => Promise<Answer>): Promise<Answer>;
-  async #withRetries<Answer>(act: () => Promise<Answer>, isNeeded: () => Promise<boolean>): Promise<Answer | undefined>;
-  async #withRetries<Answer>(
-    act: () => Promise<Answer>,
+  async #withRetries<Result>(act: () => Promise<Result>): Promise<Result>;
+  async #withRetries<Result>(act: () => Promise<Result>, isNeeded: () => Promise<boolean>): Promise<Result | undefined>;
+  async #withRetries<Result>(
+    act: () => Promise<Result>,
     isNeeded?: () => Promise<boolean>,
-  ): Promise<Answer | undefined> {
+  ): Promise<Result | undefined> {
     const { clock } = this.#options.engine.ports;
     let mayBeDone = false;
-    for (let restMs = REST_MS_MIN; ; restMs = Math.min(restMs * 2, REST_MS_MAX)) {
+    for (let delayMs = RETRY_MS_MIN; ; delayMs = Math.min(delayMs * 2, RETRY_MS_MAX)) {
       try {
         return await act();
       } catch (error) {
-        this.#mayHaveLanded ||= isOutage(error);
+        this.#mayBeStored ||= isOutage(error);
         mayBeDone ||= isUncertain(error);
         if (!isOutage(error) || clock.now() >= this.#options.retryUntil) throw error;
       }
-      await new Promise<void>((resolve) => clock.after(restMs, resolve));
+      await new Promise<void>((resolve) => clock.after(delayMs, resolve));
       if (mayBeDone && isNeeded !== undefined && !(await isNeeded())) return undefined;
     }
   }
@@ -437,7 +459,7 @@ export class FlowLanding {
   }
 }
 
-function isMinted(item: FlowItem): boolean {
+function hasGeneratedId(item: FlowItem): boolean {
   return item.draft.plan.id === undefined;
 }
 
@@ -452,10 +474,10 @@ function policyOf(child: FlowItem, parent: FlowItem): Bytes {
 }
 
 /** Whether one command can store the flow: one parent, with children in its queue that have no aliases or keys. */
-function isFlat({ items, root }: FlowPlan): boolean {
+function fitsOneCall({ items, root }: FlowPlan): boolean {
   if (root.children.length === 0 || root.children.length > FLOW_ACT_CHILDREN_MAX) return false;
   if (items.length !== root.children.length + 1) return false;
-  const isPlain = ({ queue, draft }: FlowItem) => queue === root.queue && FLAT_LETTERS.test(draft.plan.shape);
+  const isPlain = ({ queue, draft }: FlowItem) => queue === root.queue && ATOMIC_LETTERS.test(draft.plan.shape);
   if (!items.every(isPlain) || root.children.some(({ key }) => key !== "")) return false;
   return items.reduce((bytes, { payload }) => bytes + payload.length, 0) <= FLOW_ACT_BYTES_MAX;
 }

@@ -77,16 +77,16 @@ export class OutboxPump extends PeriodicService {
 
   /** Drains this outbox, then those of ancestors that failed as a result. Returns the first error. */
   async #pumpAll(): Promise<{ readonly error: unknown } | undefined> {
-    const queues = [this.#options.queue];
-    const seen = new Set(queues);
+    const queues = new Set([this.#options.queue]);
     let failure: { readonly error: unknown } | undefined;
-    for (let queue = queues.shift(); queue !== undefined; queue = queues.shift()) {
+    let visits = 0;
+    for (const queue of queues) {
       const done = await this.#pump(queue);
       failure ??= done.failure;
-      for (const further of done.further) {
-        if (seen.size < FURTHER_MAX && !seen.has(further)) queues.push(further);
-        seen.add(further);
-      }
+      if (++visits === FURTHER_MAX) break;
+      // A failure can climb back into a queue that was already drained.
+      for (const further of done.further) queues.add(further);
+      queues.delete(queue);
     }
     return failure;
   }

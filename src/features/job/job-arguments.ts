@@ -11,8 +11,31 @@ import { quote } from "../../protocol/quote.ts";
 /** The state from which a job is retried. `failed` is BullMQ's name for `dead`. */
 export type RetryState = "dead" | "failed" | "completed";
 
-/** The result of `retry`. `not_dead` and `not_completed` mean that the job is in another state and was not changed. */
-export type RetryOutcome = "ok" | "gone" | "not_dead" | "not_completed";
+/**
+ * The result of `retry`. `not_dead` and `not_completed` mean that the job is in another state, and `child_missing` that
+ * a job that it requires is gone. Nothing was changed then.
+ */
+export type RetryOutcome = "ok" | "gone" | "not_dead" | "not_completed" | "child_missing";
+
+/** Options of `retryFlow`. */
+export interface RetryFlowOptions {
+  /** Lets parents run without required children that are gone. Default `false`. */
+  readonly skipFailedChildren?: boolean | undefined;
+}
+
+/** Options of `retry`. */
+export interface RetryOptions {
+  /** The state to retry from. Default `dead`. */
+  readonly state?: RetryState | undefined;
+  /** Runs a parent without its required children that are dead or gone, and lists them as failures. Default `false`. */
+  readonly skipFailedChildren?: boolean | undefined;
+}
+
+/** The validated argument of `retry`. */
+export interface RetryRequest {
+  readonly state: "dead" | "completed";
+  readonly skipFailedChildren: boolean;
+}
 
 /** Options of `remove`. */
 export interface RemoveOptions {
@@ -25,8 +48,23 @@ export interface RemoveOptions {
 
 const REMOVE_TABLE = { owner: "remove", known: ["removeChildren"], example: "{ removeChildren: true }" };
 
-/** Returns the state to retry from. Throws `invalid_option` for anything but a {@link RetryState}. */
-export function checkedRetryState(state: unknown = "dead"): "dead" | "completed" {
+/** Validates the argument of `retry`. Throws `unknown_option` or `invalid_option`. */
+export function checkedRetry(how: RetryState | RetryOptions | undefined): RetryRequest {
+  if (typeof how !== "object" || how === null) return { state: checkedRetryState(how), skipFailedChildren: false };
+  assertKnownOptions(how, { owner: "retry", known: ["state", "skipFailedChildren"] });
+  const { state, ...rest } = how;
+  return { state: checkedRetryState(state), skipFailedChildren: skipsFailedChildren(rest) };
+}
+
+/** Validates the options of `retryFlow`. Throws `unknown_option` or `invalid_option`. */
+export function skipsFailedChildren(options: RetryFlowOptions): boolean {
+  assertKnownOptions(options, { owner: "retryFlow", known: ["skipFailedChildren"] });
+  const { skipFailedChildren = false } = options;
+  assertBoolean(skipFailedChildren, "skipFailedChildren");
+  return skipFailedChildren;
+}
+
+function checkedRetryState(state: unknown = "dead"): "dead" | "completed" {
   if (state === "completed") return state;
   if (state === "dead" || state === "failed" || typeof state === "number") return "dead";
   throw new EchoMQError("invalid_option", `Cannot retry from state ${quote(state)}. Use "dead" or "completed".`, {

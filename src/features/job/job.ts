@@ -15,7 +15,7 @@ import type { PriorityOptions } from "../command/queue-order.ts";
 import { aliasText, dedupText } from "../deduplication/dedup-name.ts";
 import { decodePayload, encodePayload } from "../payload/json-codec.ts";
 import type { PayloadCodec } from "../payload/payload-codec.ts";
-import type { RemoveOptions, RetryOutcome, RetryState } from "./job-arguments.ts";
+import type { RemoveOptions, RetryOptions, RetryOutcome, RetryState } from "./job-arguments.ts";
 import type { JobError } from "./job-error.ts";
 import { type JobAttempt, lastRun, readHistory, readLastError } from "./job-history.ts";
 import type { ResultOptions } from "./result-value.ts";
@@ -29,7 +29,7 @@ export interface JobVerbs {
   log(id: string, line: string, keep?: number): Promise<number | "gone">;
   getLogs(id: string): Promise<string[] | "gone">;
   remove(id: string, options?: RemoveOptions): Promise<"ok" | "gone" | "locked">;
-  retry(id: string, state?: RetryState): Promise<RetryOutcome>;
+  retry(id: string, state?: RetryState | RetryOptions): Promise<RetryOutcome>;
   promote(id: string): Promise<"ok" | "gone" | "not_scheduled">;
   changeDelay(id: string, delay: Duration): Promise<"ok" | "gone" | "not_scheduled">;
   changePriority(id: string, priority: number, options?: PriorityOptions): Promise<"ok" | "gone" | "not_waiting">;
@@ -86,10 +86,10 @@ export abstract class Job<Data = unknown, Name extends string = string> {
   }
 
   /** Requeues the job and resets its retry count, if it is in `state`. Pass `completed` to rerun a retained job. */
-  retry(state: RetryState | undefined): Promise<RetryOutcome>;
+  retry(state: RetryState | RetryOptions | undefined): Promise<RetryOutcome>;
   /** Requeues the job and resets its retry count, if it is dead. */
-  retry(): Promise<"ok" | "gone" | "not_dead">;
-  retry(state?: RetryState): Promise<RetryOutcome> {
+  retry(): Promise<"ok" | "gone" | "not_dead" | "child_missing">;
+  retry(state?: RetryState | RetryOptions): Promise<RetryOutcome> {
     return this.#verbs.retry(this.id, state);
   }
 

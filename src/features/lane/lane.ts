@@ -16,6 +16,7 @@ import { progressHook, type SliceOptions } from "../../core/support/slice-option
 import { isEchoMQError } from "../../protocol/errors.ts";
 import type { LaneCounts, Lanes } from "../command/lane-commands.ts";
 import { OPERATOR_BUDGET_DEFAULT } from "../command/operator-commands.ts";
+import { drainLane } from "../flow/job-actions.ts";
 import { NAME_LANE } from "../rate-limit/limits.ts";
 
 /** Dependencies of a {@link Lane}. */
@@ -105,14 +106,14 @@ export class Lane {
    * than were waiting at the start.
    */
   async drain(options: SliceOptions = {}): Promise<number> {
-    const { lanes, queue } = this.#open();
+    const { engine, lanes, queue } = this.#open();
     assertKnownOptions(options, { owner: "drain", known: ["onProgress"] });
     const onProgress = progressHook(options);
     let left = await lanes.depth(queue, this.name);
     let drained = 0;
     while (left > 0) {
       const budget = Math.min(left, OPERATOR_BUDGET_DEFAULT);
-      const gone = await lanes.drain(queue, this.name, budget);
+      const gone = await drainLane(engine, queue, this.name, budget);
       drained += gone;
       onProgress(drained);
       left = gone < budget ? 0 : left - gone;

@@ -17,19 +17,23 @@ import { assertValidId } from "../../protocol/id.ts";
 import { assertQueueName } from "../../protocol/key.ts";
 import { NODE_MAX } from "../../protocol/mint.ts";
 import { quote } from "../../protocol/quote.ts";
+import { findId } from "../command/id-lookup.ts";
 import { Jobs } from "../command/job-commands.ts";
 import { NamedQueues } from "../command/queue-names.ts";
-import { Flows } from "../flow/flow-commands.ts";
+import { BatchingFlows } from "../flow/batching-flows.ts";
+import type { Flows } from "../flow/flow-commands.ts";
 import { FlowIds } from "../flow/flow-ids.ts";
 import type { AnyQueues, BatchCallback, FlowBatch, FlowGraph, FlowJob, FlowNodeLiteral } from "../flow/flow-literal.ts";
 import { type FlowItem, type FlowPlan, FlowPlanner, type FlowQueue, withIds } from "../flow/flow-plan.ts";
 import { type FlowProgress, readProgress } from "../flow/flow-progress.ts";
 import { type FlowRemoval, removeFlow } from "../flow/flow-removal.ts";
+import { type FlowRetry, retryFlow } from "../flow/flow-retry.ts";
 import { warnOfIgnoredFlowOptions } from "../flow/flow-shared-mode.ts";
 import { type FlowReader, type FlowSource, type FlowTree, type FlowTreeOptions, readFlow } from "../flow/flow-tree.ts";
-import { type AddedFlowJob, FlowLanding, type Landed } from "../flow/flow-writer.ts";
+import { type AddedFlowJob, FlowWriter, type WriteOutcome } from "../flow/flow-writer.ts";
 import { type MintSource, mintThroughOutage, openMint } from "../id/id-source.ts";
 import { AddedJob } from "../job/job.ts";
+import { type RetryFlowOptions, skipsFailedChildren } from "../job/job-arguments.ts";
 import { Drafter } from "../job/job-draft.ts";
 import { JobPlanner, type SharedJobOptions } from "../job/job-options.ts";
 import { checkedTelemetry, type Telemetry } from "../job/telemetry.ts";
@@ -143,7 +147,7 @@ export class FlowProducerCore<Queues = AnyQueues> implements AsyncDisposable {
     this.#telemetry = checkedTelemetry(options.telemetry, engine);
     this.#logger = checkedLogger(options.logger, engine.ports.logger);
     this.#jobs = new Jobs(engine);
-    this.#flows = new Flows(engine);
+    this.#flows = new BatchingFlows(engine);
     this.#names = new NamedQueues(engine);
     this.#planner = new FlowPlanner({ queueOf: (name) => this.#queueOf(name), maxDepth });
     assertKnownOptions(queues, { owner: "queues of FlowProducer", known: Object.keys(queues) });
@@ -171,7 +175,7 @@ export class FlowProducerCore<Queues = AnyQueues> implements AsyncDisposable {
   async add(flow: FlowJob<Queues>): Promise<AddedFlow> {
     return await this.#track(async (retryUntil) => {
       const plan = await this.#planner.tree(flow);
-      return this.#addedFlow(plan.root, await this.#land(plan, flow, retryUntil));
+      return this.#addedFlow(plan.root, await this.#write(plan, flow, retryUntil));
     });
   }
 
@@ -192,13 +196,11 @@ export class FlowProducerCore<Queues = AnyQueues> implements AsyncDisposable {
       const added: AddedFlow[] = [];
       for (let at = 0; at < plans.length; at += FLOWS_AT_ONCE) {
         const slice = plans.slice(at, at + FLOWS_AT_ONCE);
-        const landings = await Promise.allSettled(
-          slice.map((plan, of) => this.#land(plan, flows[at + of], retryUntil)),
-        );
-        for (const [of, landing] of landings.entries()) {
-          if (landing.status === "rejected") throw atIndex(landing.reason, at + of);
+        const writes = await Promise.allSettled(slice.map((plan, of) => this.#write(plan, flows[at + of], retryUntil)));
+        for (const [of, written] of writes.entries()) {
+          if (written.status === "rejected") throw atIndex(written.reason, at + of);
           const plan = slice[of];
-          if (plan !== undefined) added.push(this.#addedFlow(plan.root, landing.value));
+          if (plan !== undefined) added.push(this.#addedFlow(plan.root, written.value));
         }
       }
       return added;
@@ -224,8 +226,8 @@ export class FlowProducerCore<Queues = AnyQueues> implements AsyncDisposable {
   async addDAG<const Key extends string>(graph: FlowGraph<Queues, Key>): Promise<AddedGraph<Key>> {
     return await this.#track(async (retryUntil) => {
       const plan = await this.#planner.graph(graph);
-      const landed = await this.#land(plan, graph, retryUntil);
-      const jobs = plan.items.map((item) => [item.at, this.#jobOf(item, landed)]);
+      const outcomes = await this.#write(plan, graph, retryUntil);
+      const jobs = plan.items.map((item) => [item.at, this.#jobOf(item, outcomes)]);
       return Object.fromEntries(jobs) as AddedGraph<Key>;
     });
   }
@@ -273,13 +275,13 @@ export class FlowProducerCore<Queues = AnyQueues> implements AsyncDisposable {
       const plan = await this.#planner.batch(batch);
       // Protocol 3 clients would run a callback regardless of the batch's outcome.
       assertOwnWire(this.#lease.engine, "Batches with callbacks");
-      const landing = await this.#land(plan, batch, retryUntil);
+      const written = await this.#write(plan, batch, retryUntil);
       const isCallback = ({ at }: FlowItem) => Object.hasOwn(batch, at);
       const callbacks = Object.fromEntries(
-        plan.items.filter(isCallback).map((item) => [item.at, this.#jobOf(item, landing)]),
+        plan.items.filter(isCallback).map((item) => [item.at, this.#jobOf(item, written)]),
       ) as Partial<Record<BatchCallback, AddedJob>>;
-      const jobs = plan.items.filter((item) => !isCallback(item)).map((item) => this.#jobOf(item, landing));
-      const place = { id: landing.ids.jobId(plan.root), queueName: plan.root.queue };
+      const jobs = plan.items.filter((item) => !isCallback(item)).map((item) => this.#jobOf(item, written));
+      const place = { id: written.ids.jobId(plan.root), queueName: plan.root.queue };
       return { ...callbacks, jobs, progress: () => this.getProgress(place) };
     });
   }
@@ -309,14 +311,29 @@ export class FlowProducerCore<Queues = AnyQueues> implements AsyncDisposable {
   }
 
   /**
-   * Removes a job and the descendants that no other job waits for. It works top down, so that none are missed. Running
-   * handlers are aborted and locked jobs are kept. Returns the removed and the locked jobs.
+   * Removes a job and the descendants that it created, unless another job needs them. It works top down, so that none
+   * are missed. Running handlers are aborted and locked jobs are kept. Returns the removed and the locked jobs.
    *
    * @throws EchoMQError `invalid_id`, `invalid_queue`, `unknown_option`.
    */
   async removeFlow(place: FlowPlace): Promise<FlowRemoval> {
     this.#assertOpen();
     return await removeFlow(this.#lease.engine, place);
+  }
+
+  /**
+   * Retries the flow that contains a job: its dead ancestors, and all their dead required descendants. Each parent
+   * waits for its children again. If a required job is gone, nothing changes and the outcome is `child_missing`.
+   *
+   * @throws EchoMQError `invalid_id`, `invalid_queue`, `unknown_option`, `invalid_option`.
+   */
+  async retryFlow(place: FlowPlace, options: RetryFlowOptions = {}): Promise<FlowRetry> {
+    this.#assertOpen();
+    assertKnownOptions(place, { owner: "retryFlow", known: ["id", "queueName"] });
+    const skips = skipsFailedChildren(options);
+    const { queueName } = place;
+    assertQueueName(queueName);
+    return await retryFlow(this.#lease.engine, { id: await findId(this.#jobs, queueName, place.id), queueName }, skips);
   }
 
   /** Resolves when the connection is ready. Rejects if it fails permanently. */
@@ -345,7 +362,7 @@ export class FlowProducerCore<Queues = AnyQueues> implements AsyncDisposable {
     await this.#lease.release();
   }
 
-  async #track<Answer>(call: (retryUntil: number) => Promise<Answer>): Promise<Answer> {
+  async #track<Result>(call: (retryUntil: number) => Promise<Result>): Promise<Result> {
     this.#assertOpen();
     const now = this.#lease.engine.ports.clock.now();
     const running = call(this.#retryMs === 0 ? 0 : now + this.#retryMs);
@@ -371,7 +388,7 @@ export class FlowProducerCore<Queues = AnyQueues> implements AsyncDisposable {
     }
   }
 
-  async #land(plan: FlowPlan, literal: unknown, retryUntil: number): Promise<Landing> {
+  async #write(plan: FlowPlan, literal: unknown, retryUntil: number): Promise<WrittenFlow> {
     if (plan.items.some(({ parents }) => parents.length > 1)) {
       assertOwnWire(this.#lease.engine, "Jobs with multiple parents");
     }
@@ -384,20 +401,20 @@ export class FlowProducerCore<Queues = AnyQueues> implements AsyncDisposable {
     try {
       const onAdded = (jobs: readonly AddedFlowJob[]) => this.tellAdded(jobs);
       const means = { engine, jobs: this.#jobs, flows: this.#flows, telemetry: this.#telemetry, onAdded };
-      return { ids, landed: await new FlowLanding({ ...means, ids, retryUntil }).land(plan) };
+      return { ids, outcomes: await new FlowWriter({ ...means, ids, retryUntil }).write(plan) };
     } catch (error) {
       throw isEchoMQError(error) ? resumable(error, withIds(literal, plan, idOf)) : error;
     }
   }
 
-  #addedFlow(item: FlowItem, landing: Landing): AddedFlow {
-    return { job: this.#jobOf(item, landing), children: item.children.map((child) => this.#addedFlow(child, landing)) };
+  #addedFlow(item: FlowItem, written: WrittenFlow): AddedFlow {
+    return { job: this.#jobOf(item, written), children: item.children.map((child) => this.#addedFlow(child, written)) };
   }
 
-  #jobOf(item: FlowItem, { ids, landed }: Landing): AddedJob {
+  #jobOf(item: FlowItem, { ids, outcomes }: WrittenFlow): AddedJob {
     const own = ids.jobId(item);
     const { name, data } = item.draft;
-    const { outcome = "added", existing } = landed.get(item) ?? {};
+    const { outcome = "added", existing } = outcomes.get(item) ?? {};
     const met = existing === undefined ? undefined : { id: existing.id, state: existing.state ?? "unknown" };
     const job = { id: met?.id ?? own, name, data, outcome, existing: met };
     return new AddedJob(this.#queueOf(item.queue).core, job);
@@ -434,9 +451,9 @@ export class FlowProducerCore<Queues = AnyQueues> implements AsyncDisposable {
   }
 }
 
-interface Landing {
+interface WrittenFlow {
   readonly ids: FlowIds;
-  readonly landed: ReadonlyMap<FlowItem, Landed>;
+  readonly outcomes: ReadonlyMap<FlowItem, WriteOutcome>;
 }
 
 function retryMsOf(option: boolean | Duration): number {

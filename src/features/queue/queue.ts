@@ -24,7 +24,6 @@ import {
   assertWhole,
   checkedLogger,
 } from "../../core/support/option-check.ts";
-import type { SliceOptions } from "../../core/support/slice-options.ts";
 import { within } from "../../core/support/with-deadline.ts";
 import { arrayOf, bytesFrom, textOf } from "../../protocol/bytes.ts";
 import { EchoMQError } from "../../protocol/errors.ts";
@@ -33,7 +32,13 @@ import type { StateAnswer } from "../../protocol/registry.generated.ts";
 import { assertReason, assertWorkerId } from "../admin/control-arguments.ts";
 import { type DoctorOptions, inspectOptions } from "../admin/doctor-options.ts";
 import { type Explanation, explainJob } from "../admin/explain.ts";
-import { type CleanOptions, type DrainOptions, type ObliterateOptions, Operator } from "../admin/operator.ts";
+import {
+  type CleanOptions,
+  type DrainOptions,
+  type ObliterateOptions,
+  Operator,
+  type RetryDeadOptions,
+} from "../admin/operator.ts";
 import type { MinuteCount, PageOptions } from "../admin/queue-queries.ts";
 import { QueueQueries } from "../admin/queue-queries.ts";
 import { readWorkers, type WorkerInfo } from "../admin/worker-registry.ts";
@@ -48,15 +53,21 @@ import { COUNT_WORDS, type CountWord, type ListedState } from "../command/state-
 import { dedupName } from "../deduplication/dedup-name.ts";
 import { type DoctorReport, inspectQueue } from "../doctor/doctor.ts";
 import { checkedEventsOption, type EventKeeping, readEventKeeping, setEventKeeping } from "../event/event-storage.ts";
-import { removeWithDescendants } from "../flow/flow-removal.ts";
+import { removeJob } from "../flow/flow-removal.ts";
+import { type FlowRetry, retryFlow, retryJob } from "../flow/flow-retry.ts";
+import { cancelJob, delayJob, promoteJob } from "../flow/job-actions.ts";
+import type { JobPlace } from "../flow/job-place.ts";
 import { type AddedJob, type JobVerbs, type StoredJob, storedJob } from "../job/job.ts";
 import { JobAdder, type UncheckedItem } from "../job/job-adder.ts";
 import {
-  checkedRetryState,
+  checkedRetry,
   type RemoveOptions,
+  type RetryFlowOptions,
+  type RetryOptions,
   type RetryOutcome,
   type RetryState,
   removesChildren,
+  skipsFailedChildren,
 } from "../job/job-arguments.ts";
 import type { JobOptions } from "../job/job-options.ts";
 import { readJobPage, readJobs } from "../job/job-page.ts";
@@ -85,7 +96,7 @@ import {
 import type { JobScheduler, RunNowResult } from "../scheduler/job-scheduler.ts";
 import type { RepeatOptions, SchedulerTemplate } from "../scheduler/scheduler-options.ts";
 import { JobSchedulers, type SchedulerPage, type SchedulerPageOptions } from "../scheduler/scheduler-registry.ts";
-import { applyToJobs, type BulkOptions } from "../search/bulk-actions.ts";
+import { applyToJobs, type BulkOptions, type RetryJobsOptions } from "../search/bulk-actions.ts";
 import type { JobFilter } from "../search/job-filter.ts";
 import type { ScanSource } from "../search/job-scan.ts";
 import { type SearchOptions, type SearchPage, searchJobs } from "../search/search-jobs.ts";
@@ -423,7 +434,7 @@ export class QueueCore<Payloads extends PayloadMap<Payloads> = Record<string, un
   async cancel(id: string, reason = ""): Promise<"marked" | "removed" | "gone"> {
     this.#assertOpen();
     assertReason(reason);
-    const outcome = await this.#jobs.cancel(this.name, await this.#idOf(id), reason);
+    const outcome = await cancelJob(this.#lease.engine, await this.#placeOf(id), reason);
     if (outcome === "marked") warnIfShared(this.#lease.engine, this.#logger, "cancel() of an active job");
     return outcome;
   }
@@ -438,8 +449,8 @@ export class QueueCore<Payloads extends PayloadMap<Payloads> = Record<string, un
   remove(id: string): Promise<"ok" | "gone" | "locked">;
   async remove(id: string, options?: RemoveOptions): Promise<"ok" | "gone" | "locked"> {
     this.#assertOpen();
-    if (removesChildren(options)) return await removeWithDescendants(this.#lease.engine, { id, queueName: this.name });
-    return await this.#jobs.removeJob(this.name, await this.#idOf(id));
+    const removeChildren = removesChildren(options);
+    return await removeJob(this.#lease.engine, await this.#placeOf(id), removeChildren);
   }
 
   /**
@@ -448,33 +459,43 @@ export class QueueCore<Payloads extends PayloadMap<Payloads> = Record<string, un
    *
    * @throws EchoMQError `invalid_option` for an invalid state.
    */
-  retry(id: string, state: RetryState | undefined): Promise<RetryOutcome>;
-  /** Requeues a dead job and resets its retry count. */
-  retry(id: string): Promise<"ok" | "gone" | "not_dead">;
-  async retry(id: string, state?: RetryState): Promise<RetryOutcome> {
+  retry(id: string, state: RetryState | RetryOptions | undefined): Promise<RetryOutcome>;
+  /** Requeues a dead job and resets its retry count. A parent first waits for its dead required descendants. */
+  retry(id: string): Promise<"ok" | "gone" | "not_dead" | "child_missing">;
+  async retry(id: string, state?: RetryState | RetryOptions): Promise<RetryOutcome> {
     this.#assertOpen();
-    if (checkedRetryState(state) === "completed")
-      return await this.#jobs.reprocessCompleted(this.name, await this.#idOf(id));
-    return await this.#jobs.reprocessJob(this.name, await this.#idOf(id));
+    const request = checkedRetry(state);
+    return await retryJob(this.#lease.engine, await this.#placeOf(id), request);
+  }
+
+  /** Retries the flow that contains a job: its dead ancestors, and all their dead required descendants. */
+  async retryFlow(id: string, options: RetryFlowOptions = {}): Promise<FlowRetry> {
+    this.#assertOpen();
+    const skips = skipsFailedChildren(options);
+    return await retryFlow(this.#lease.engine, await this.#placeOf(id), skips);
+  }
+
+  async #placeOf(id: string): Promise<JobPlace> {
+    return { id: await this.#idOf(id), queueName: this.name };
   }
 
   /** Makes a scheduled job ready to run now. */
   async promote(id: string): Promise<"ok" | "gone" | "not_scheduled"> {
     this.#assertOpen();
-    return await this.#jobs.release(this.name, await this.#idOf(id));
+    return await promoteJob(this.#lease.engine, await this.#placeOf(id));
   }
 
   /**
    * Requeues dead jobs in batches of 100, resets their retry counts and returns the number requeued. Stops at the
    * number that were dead when it started.
    */
-  async retryDead(options: SliceOptions = {}): Promise<number> {
+  async retryDead(options: RetryDeadOptions = {}): Promise<number> {
     this.#assertOpen();
     return await this.#operator.retryDead(options);
   }
 
   /** Requeues the dead jobs that match a filter and returns the count. */
-  async retryJobs(filter: JobFilter, options: BulkOptions = {}): Promise<number> {
+  async retryJobs(filter: JobFilter, options: RetryJobsOptions = {}): Promise<number> {
     this.#assertOpen();
     return await applyToJobs(this.#pageSource(), "retryJobs", filter, options);
   }
@@ -498,7 +519,7 @@ export class QueueCore<Payloads extends PayloadMap<Payloads> = Record<string, un
    */
   async changeDelay(id: string, delay: Duration): Promise<"ok" | "gone" | "not_scheduled"> {
     this.#assertOpen();
-    return await this.#jobs.changeDelay(this.name, await this.#idOf(id), checkedDelayMs(delay, "delay"));
+    return await delayJob(this.#lease.engine, await this.#placeOf(id), checkedDelayMs(delay, "delay"));
   }
 
   /**

@@ -9,6 +9,9 @@ import { assertBoolean, assertKnownOptions, assertWhole } from "../../core/suppo
 import { progressHook, type SliceOptions } from "../../core/support/slice-options.ts";
 import { badOption } from "../admin/list-key.ts";
 import { CLEANED_STATES, type CleanedState } from "../command/operator-commands.ts";
+import { BulkRetry } from "../flow/flow-retry.ts";
+import { discardJobs, promoteJob } from "../flow/job-actions.ts";
+import { type RetryFlowOptions, skipsFailedChildren } from "../job/job-arguments.ts";
 import { checkFilter, type JobFilter } from "./job-filter.ts";
 import { JobScan, type ScanSource } from "./job-scan.ts";
 import { walkAllLanes } from "./lane-walk.ts";
@@ -21,19 +24,25 @@ export interface BulkOptions extends SliceOptions {
   readonly dryRun?: boolean | undefined;
 }
 
+/** Options of `retryJobs`. */
+export interface RetryJobsOptions extends BulkOptions, RetryFlowOptions {}
+
 interface Action {
   readonly states: readonly CleanedState[];
   /** Returns the number of jobs changed. */
-  apply(source: ScanSource, ids: string[], state: CleanedState): Promise<number>;
+  apply(source: ScanSource, ids: string[], state: CleanedState, retry: BulkRetry): Promise<number>;
 }
 
 const ACTIONS = {
-  retryJobs: { states: ["dead"], apply: ({ jobs, queue }, ids) => jobs.revive(queue, ids) },
-  removeJobs: { states: CLEANED_STATES, apply: ({ jobs, queue }, ids, state) => jobs.clean(queue, state, ids) },
+  retryJobs: { states: ["dead"], apply: (_source, ids, _state, retry) => retry.add(ids) },
+  removeJobs: {
+    states: CLEANED_STATES,
+    apply: ({ engine, queue }, ids, state) => discardJobs(engine, queue, state, ids),
+  },
   promoteJobs: {
     states: ["scheduled"],
-    async apply({ jobs, queue }, ids) {
-      const outcomes = await Promise.all(ids.map((id) => jobs.release(queue, id)));
+    async apply({ engine, queue }, ids) {
+      const outcomes = await Promise.all(ids.map((id) => promoteJob(engine, { id, queueName: queue })));
       return outcomes.filter((outcome) => outcome === "ok").length;
     },
   },
@@ -46,11 +55,13 @@ export async function applyToJobs(
   source: ScanSource,
   name: ActionName,
   filter: JobFilter,
-  options: BulkOptions,
+  options: RetryJobsOptions,
 ): Promise<number> {
   const states = statesOf(name, filter);
-  assertKnownOptions(options, { owner: name, known: ["limit", "dryRun", "onProgress"] });
-  const { limit = Number.MAX_SAFE_INTEGER, dryRun = false } = options;
+  const own = name === "retryJobs" ? ["skipFailedChildren"] : [];
+  assertKnownOptions(options, { owner: name, known: ["limit", "dryRun", "onProgress", ...own] });
+  const { limit = Number.MAX_SAFE_INTEGER, dryRun = false, skipFailedChildren } = options;
+  const retry = new BulkRetry(source.engine, source.queue, skipsFailedChildren({ skipFailedChildren }));
   assertWhole(limit, "limit", { min: 1, max: Number.MAX_SAFE_INTEGER });
   assertBoolean(dryRun, "dryRun");
   const report = progressHook(options);
@@ -61,14 +72,16 @@ export async function applyToJobs(
     const scan = new JobScan(source, { ...filter, state }, { walk: walkAllLanes, ascending: true });
     // A retried or promoted job can fail again and reappear ahead of the cursor.
     const changed = new Set<string>();
-    while (scan.cursor !== undefined && done < most) {
-      const ids = (await scan.step(most - done)).map(({ id }) => id).filter((id) => !changed.has(id));
-      if (ids.length > 0) done += await apply(source, ids, state);
+    while (scan.cursor !== undefined && done + retry.deferredCount < most) {
+      const ids = (await scan.step(most - done - retry.deferredCount))
+        .map(({ id }) => id)
+        .filter((id) => !changed.has(id));
+      if (ids.length > 0) done += await apply(source, ids, state, retry);
       for (const id of ids) changed.add(id);
       report(done);
     }
   }
-  return done;
+  return done + (await retry.finish((parents) => report(done + parents)));
 }
 
 function statesOf(name: ActionName, filter: JobFilter): CleanedState[] {

@@ -11,11 +11,13 @@ import { EchoMQError } from "../../protocol/errors.ts";
 import type { StateAnswer } from "../../protocol/registry.generated.ts";
 import { Jobs } from "../command/job-commands.ts";
 import type { PriorityOptions } from "../command/queue-order.ts";
-import { removeWithDescendants } from "../flow/flow-removal.ts";
+import { removeJob } from "../flow/flow-removal.ts";
+import { retryJob } from "../flow/flow-retry.ts";
 import type { JobVerbs } from "../job/job.ts";
 import {
-  checkedRetryState,
+  checkedRetry,
   type RemoveOptions,
+  type RetryOptions,
   type RetryOutcome,
   type RetryState,
   removesChildren,
@@ -61,13 +63,11 @@ export class WorkerCommands implements JobVerbs {
   }
 
   async remove(id: string, options?: RemoveOptions): Promise<"ok" | "gone" | "locked"> {
-    if (removesChildren(options)) return await removeWithDescendants(this.#engine, { id, queueName: this.#queue });
-    return await this.#jobs.removeJob(this.#queue, id);
+    return await removeJob(this.#engine, { id, queueName: this.#queue }, removesChildren(options));
   }
 
-  async retry(id: string, state?: RetryState): Promise<RetryOutcome> {
-    if (checkedRetryState(state) === "completed") return await this.#jobs.reprocessCompleted(this.#queue, id);
-    return await this.#jobs.reprocessJob(this.#queue, id);
+  async retry(id: string, state?: RetryState | RetryOptions): Promise<RetryOutcome> {
+    return await retryJob(this.#engine, { id, queueName: this.#queue }, checkedRetry(state));
   }
 
   /** Always throws: a handler that awaits its own result would deadlock. */

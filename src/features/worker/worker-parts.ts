@@ -13,8 +13,8 @@ import { Jobs } from "../command/job-commands.ts";
 import { QueueKeys } from "../command/queue-keys.ts";
 import { NamedQueues } from "../command/queue-names.ts";
 import { KEEP_ALL, type Keep, Terms } from "../command/retention-terms.ts";
+import { BatchingFlows } from "../flow/batching-flows.ts";
 import { ChildAdder } from "../flow/flow-child-adder.ts";
-import { Flows } from "../flow/flow-commands.ts";
 import { isBatchDone } from "../flow/flow-progress.ts";
 import type { AddedFlowJob } from "../flow/flow-writer.ts";
 import { OutboxPump } from "../flow/outbox-pump.ts";
@@ -198,7 +198,7 @@ export class WorkerParts {
     const family: ChildrenSource = {
       calls,
       engine: this.#engine,
-      flows: new Flows(this.#engine),
+      flows: new BatchingFlows(this.#engine),
       queue: this.#options.queue,
       adder: this.adder,
       codec,

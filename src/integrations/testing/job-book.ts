@@ -19,6 +19,7 @@ const ADDING: ReadonlySet<Verb> = new Set([
   "ADMIT",
   "CHILD",
   "ENQUEUE",
+  "FADD",
   "FIRE",
   "FIRENOW",
   "FLOW",

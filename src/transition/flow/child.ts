@@ -12,6 +12,7 @@ import { isOpen, pushIfClaimable, pushIfHead } from "../logic/claim/wake.ts";
 import { findAudience } from "../logic/event/event.ts";
 import { knownAs } from "../logic/flow/flow-args.ts";
 import { emitAdded, readJobPlace, stateOf, valueOf, widthOfJob, writeJob } from "../logic/flow/flow-job.ts";
+import { rejection } from "../logic/flow/flow-steps.ts";
 import { addParent, isLinked, linkExisting, linkFields } from "../logic/flow/link.ts";
 import { isJobId, NO_JOB_ID } from "../logic/row.ts";
 import type { Server, TransitionReply } from "../server.ts";
@@ -45,33 +46,45 @@ function writeNames(s: Server, base: Bytes, id: Bytes, dedup: Bytes, ms: Bytes, 
 }
 
 /** Substitutes job `id` for the child. Returns `reply` or an error. */
-function standIn(s: Server, base: Bytes, id: Bytes, args: Bytes[], reply: TransitionReply): TransitionReply {
+function standIn(
+  s: Server,
+  base: Bytes,
+  id: Bytes,
+  args: Bytes[],
+  reply: TransitionReply,
+  isStep: boolean,
+): TransitionReply {
   const links = linksOf(args);
-  for (const at of links) if (args[at] === id) return s.error("EMQSTATE job is its own parent");
+  for (const at of links) if (args[at] === id) return rejection(s, "EMQSTATE job is its own parent", isStep);
   const known = knownAs(args, JOB_AT + widthOfJob(args[JOB_AT]));
   const full = linkExisting(s, base, id, args, links, known === "" ? args[JOB_AT + 1] : known);
-  return full === "" ? reply : s.error(full);
+  return full === "" ? reply : rejection(s, full, isStep);
 }
 
 /** Keys: row, pending, base. Arguments: link, job, groups. Returns 1, 0, -1, or the deduplication result. */
 export function child(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
   const refusal = checkChild(s, keys, args);
   if (refusal !== "") return s.error(refusal);
-  const base = keys[2];
+  return addChild(s, keys[2], args, false);
+}
+
+/** Adds a child, given the validated arguments of `CHILD`. */
+export function addChild(s: Server, base: Bytes, args: Bytes[], isStep: boolean): TransitionReply {
   const id = args[JOB_AT + 1];
-  if (!isJobId(id)) return s.error(NO_JOB_ID);
+  const row = `${base}job:${id}`;
+  if (!isJobId(id)) return rejection(s, NO_JOB_ID, isStep);
   const known = knownAs(args, JOB_AT + widthOfJob(args[JOB_AT]));
-  if (s.call("EXISTS", keys[0]) === 1) {
+  if (s.call("EXISTS", row) === 1) {
     if (known !== "" && !isLinked(s, base, id, args, 0, known)) return -1;
-    return standIn(s, base, id, args, 0);
+    return standIn(s, base, id, args, 0, isStep);
   }
   const alias = valueOf(args, JOB_AT, "j");
   const named = alias === "" ? [] : holderOf(s, base, alias);
-  if (named.length > 0) return standIn(s, base, named[0], args, [1, named[0], named[1]]);
+  if (named.length > 0) return standIn(s, base, named[0], args, [1, named[0], named[1]], isStep);
   const dedup = valueOf(args, JOB_AT, "d");
   const held = dedup === "" ? [] : holderOf(s, base, dedup);
   if (held.length > 0 && held[1] !== "dead" && held[1] !== "completed") {
-    return standIn(s, base, held[0], args, [2, held[0]]);
+    return standIn(s, base, held[0], args, [2, held[0]], isStep);
   }
   const open = isOpen(s, base);
   readJobPlace(s, base, args, JOB_AT);
@@ -79,7 +92,7 @@ export function child(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply 
   const links = linksOf(args);
   const childId = known === id ? "" : known;
   const state = writeJob(s, base, args, JOB_AT, linkFields(base, args, 0, childId));
-  for (let i = 1; i < links.length; i += 1) addParent(s, base, keys[0], args, links[i], childId);
+  for (let i = 1; i < links.length; i += 1) addParent(s, base, row, args, links[i], childId);
   writeNames(s, base, id, dedup, valueOf(args, JOB_AT, "t"), alias);
   pushIfClaimable(s, base, open);
   if (state === "scheduled") pushIfHead(s, base, id);

@@ -7,8 +7,8 @@
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkFfail } from "../check/flow/ffail.generated.ts";
 import { isOpen } from "../logic/claim/wake.ts";
-import { childFailed, REMOVED_ERROR, readParent } from "../logic/flow/parent.ts";
-import { IGNORE, startNotified } from "../logic/flow/parent-links.ts";
+import { childFailed, readParent } from "../logic/flow/parent.ts";
+import { IGNORE, REMOVED_ERROR, startNotified } from "../logic/flow/parent-links.ts";
 import type { Server, TransitionReply } from "../server.ts";
 
 /**
@@ -18,12 +18,20 @@ import type { Server, TransitionReply } from "../server.ts";
 export function ffail(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
   const refusal = checkFfail(s, keys, args);
   if (refusal !== "") return s.error(refusal);
-  const base = keys[4];
-  const error = args[1];
-  const policy = args[2];
-  const parent = args[3];
+  return deliverFailure(s, keys[4], args[3], args[0], args[2], args[1]);
+}
+
+/** Applies one failure signal, and returns the reply of `FFAIL`. */
+export function deliverFailure(
+  s: Server,
+  base: Bytes,
+  parent: Bytes,
+  child: Bytes,
+  policy: Bytes,
+  error: Bytes,
+): number {
   const open = isOpen(s, base);
   const isRemoved = policy === IGNORE && error === REMOVED_ERROR;
-  readParent(s, base, parent, args[0], isRemoved ? "removed" : "failed", policy, error, startNotified());
-  return childFailed(s, base, parent, args[0], error, policy, isRemoved, open);
+  readParent(s, base, parent, child, isRemoved ? "removed" : "failed", policy, error, startNotified());
+  return childFailed(s, base, parent, child, error, policy, isRemoved, open);
 }

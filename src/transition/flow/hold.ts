@@ -12,6 +12,7 @@ import { findAudience } from "../logic/event/event.ts";
 import { childEntry } from "../logic/flow/child-list.ts";
 import { knownAs } from "../logic/flow/flow-args.ts";
 import { emitAdded, widthOfJob, writeParent } from "../logic/flow/flow-job.ts";
+import { rejection } from "../logic/flow/flow-steps.ts";
 import { addParent, isLinked, linkExisting, linkFields } from "../logic/flow/link.ts";
 import { isJobId, NO_JOB_ID } from "../logic/row.ts";
 import type { Server, TransitionReply } from "../server.ts";
@@ -42,17 +43,22 @@ function childrenOf(base: Bytes, args: Bytes[], from: number): Bytes[] {
 export function hold(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
   const refusal = checkHold(s, keys, args);
   if (refusal !== "") return s.error(refusal);
+  return addParentJob(s, keys[2], args, false);
+}
+
+/** Adds a waiting parent, given the validated arguments of `HOLD`. */
+export function addParentJob(s: Server, base: Bytes, args: Bytes[], isStep: boolean): TransitionReply {
   const call = s.call;
-  const base = keys[2];
   const id = args[2];
-  if (!isJobId(id)) return s.error(NO_JOB_ID);
+  const row = `${base}job:${id}`;
+  if (!isJobId(id)) return rejection(s, NO_JOB_ID, isStep);
   const from = 1 + widthOfJob(args[1]);
   const links = linksOf(args, from);
   const known = knownAs(args, from + 3);
-  if (call("EXISTS", keys[0]) === 1) {
+  if (call("EXISTS", row) === 1) {
     if (known !== "" && links.length > 0 && !isLinked(s, base, id, args, links[0], known)) return -1;
     const full = links.length > 0 ? linkExisting(s, base, id, args, links, known === "" ? id : known) : "";
-    return full === "" ? 0 : s.error(full);
+    return full === "" ? 0 : rejection(s, full, isStep);
   }
   call("ZCARD", `${base}awaiting`);
   call("ZCARD", `${base}ttl`);
@@ -60,7 +66,7 @@ export function hold(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
   const childId = known === id ? "" : known;
   const first: Bytes[] = links.length > 0 ? linkFields(base, args, links[0], childId) : [];
   writeParent(s, base, args, 1, first, s.num(args[0]));
-  for (let i = 1; i < links.length; i += 1) addParent(s, base, keys[0], args, links[i], childId);
-  writePairs(s, `${keys[0]}:children`, childrenOf(base, args, from));
+  for (let i = 1; i < links.length; i += 1) addParent(s, base, row, args, links[i], childId);
+  writePairs(s, `${row}:children`, childrenOf(base, args, from));
   return 1;
 }

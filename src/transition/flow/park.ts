@@ -12,6 +12,7 @@ import { JOB_DEFERRED, JOB_LANE } from "../logic/finish/job-fields.ts";
 import { deadTerms } from "../logic/finish/retention.ts";
 import { endLease, judge, readHolder } from "../logic/finish/settle.ts";
 import { openIn } from "../logic/flow/parent.ts";
+import { holdLane } from "../logic/lane/lane-hold.ts";
 import { hasCeiling } from "../logic/rate-limit/limit.ts";
 import { kill } from "../logic/retry/requeue.ts";
 import { countOf } from "../logic/row.ts";
@@ -41,8 +42,8 @@ function waitForChildren(s: Server, base: Bytes, id: Bytes, holder: (Bytes | fal
 }
 
 /**
- * Keys: active, row, base. Arguments: id, token, timeout_ms, optionally dead_n, dead_ms and result_ms. Returns 1
- * parked, 0 nothing to wait for, or `dead`.
+ * Keys: active, row, base. Arguments: id, token, timeout_ms, optionally dead_n, dead_ms, result_ms and `hold`. Returns
+ * 1 parked, 0 nothing to wait for, or `dead`.
  */
 export function park(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
   const refusal = checkPark(s, keys, args);
@@ -73,6 +74,11 @@ export function park(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
     return 0;
   }
   waitForChildren(s, base, id, holder, s.num(args[2]));
+  if (args.length > 6) {
+    const group = holder[JOB_LANE];
+    call("HSET", row, "suspended", "1");
+    if (group !== false) holdLane(s, base, id, group);
+  }
   if (frees) pushIfClaimable(s, base, open);
   pushIfHead(s, base, id);
   return 1;

@@ -10,20 +10,26 @@ import { checkCancel } from "../check/job/cancel.generated.ts";
 import { isOpen, pushIfClaimable } from "../logic/claim/wake.ts";
 import { notifyWorkers } from "../logic/event/control.ts";
 import { emitJobEvent, findAudience } from "../logic/event/event.ts";
-import { erase } from "../logic/remove/erase.ts";
+import { DISCARDED_PREFIX } from "../logic/flow/parent.ts";
+import { discard } from "../logic/remove/erase.ts";
 import type { Server, TransitionReply } from "../server.ts";
 
-/** Keys: row, active, base. Arguments: id, reason. Returns 1 marked, 2 removed, -1 missing or finished. */
+/** Positions in the job's fields. */
+const STATE = 0;
+const LANE = 1;
+const DEDUP = 2;
+
+/** Keys: row, active, base. Arguments: id, reason, optionally `fail`. Returns 1 marked, 2 removed, -1 otherwise. */
 export function cancel(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
   const refusal = checkCancel(s, keys, args);
   if (refusal !== "") return s.error(refusal);
   const call = s.call;
   const fields = call("HMGET", keys[0], "state", "group", "dedup");
-  const state = fields[0];
+  const state = fields[STATE];
   const waits = state === "pending" || state === "scheduled" || state === "awaiting_children";
   if (state !== "active" && !waits) return -1;
   if (findAudience(s, keys[2]) > 0) {
-    emitJobEvent(s, keys[2], "cancelled", args[0], fields[2], ["state", state, "reason", args[1]]);
+    emitJobEvent(s, keys[2], "cancelled", args[0], fields[DEDUP], ["state", state, "reason", args[1]]);
   }
   if (state === "active") {
     notifyWorkers(s, keys[2], "c", args[0]);
@@ -32,7 +38,8 @@ export function cancel(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply
     return 1;
   }
   const open = isOpen(s, keys[2]);
-  erase(s, keys[2], args[0], fields[1], fields[2]);
-  if (fields[1] !== false) pushIfClaimable(s, keys[2], open);
+  const failure = args[1] === "" ? `${DISCARDED_PREFIX}cancelled` : `${DISCARDED_PREFIX}cancelled: ${args[1]}`;
+  discard(s, keys[2], args[0], fields[LANE], fields[DEDUP], args.length > 2 ? failure : "");
+  if (fields[LANE] !== false) pushIfClaimable(s, keys[2], open);
   return 2;
 }

@@ -7,9 +7,10 @@ import { checkRelease } from "../check/job/release.generated.ts";
 import { promoteJob } from "../logic/claim/promote-due.ts";
 import { readPlace } from "../logic/claim/waiting.ts";
 import { isOpen, pushIfClaimable } from "../logic/claim/wake.ts";
+import { isSuccessor } from "../logic/deduplication/successor.ts";
 import type { Server, TransitionReply } from "../server.ts";
 
-/** Keys: row, schedule, pending, base. Arguments: id. Returns 1, or -1 when the job is gone. */
+/** Keys: row, schedule, pending, base. Arguments: id, optionally `keep`. Returns 1, or -1 when the job is gone. */
 export function release(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
   const refusal = checkRelease(s, keys, args);
   if (refusal !== "") return s.error(refusal);
@@ -19,6 +20,10 @@ export function release(s: Server, keys: Bytes[], args: Bytes[]): TransitionRepl
   // A delayed job in an ordered lane is already in position; only its due time blocks it.
   if (fields[0] === "pending" && call("HDEL", keys[0], "due") === 1) return 1;
   if (fields[0] !== "scheduled") return s.error("EMQSTATE not scheduled");
+  if (args.length > 1 && isSuccessor(s, keys[3], args[0])) {
+    call("HDEL", keys[0], "follow_at");
+    return 1;
+  }
   const open = isOpen(s, keys[3]);
   readPlace(s, keys[3], fields[1]);
   call("ZREM", keys[1], args[0]);

@@ -14,6 +14,12 @@ import { erase } from "../logic/remove/erase.ts";
 import { heldDedup } from "../logic/row.ts";
 import type { Server, TransitionReply } from "../server.ts";
 
+/** Positions in the job's fields. */
+const STATE = 0;
+const LANE = 1;
+const DEDUP = 2;
+const LOCK = 3;
+
 /**
  * Keys: row, pending, active, schedule, dead, base. Arguments: id, dedup or empty, optionally force. Returns 1 or -1.
  */
@@ -23,17 +29,17 @@ export function remove(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply
   const call = s.call;
   const base = keys[5];
   const fields = call("HMGET", keys[0], "state", "group", "dedup", "lock");
-  if (fields[0] === false && call("EXISTS", keys[0]) === 0) return -1;
-  const locked = fields[3] !== false || call("EXISTS", `${keys[0]}:lock`) === 1;
+  if (fields[STATE] === false && call("EXISTS", keys[0]) === 0) return -1;
+  const locked = fields[LOCK] !== false || call("EXISTS", `${keys[0]}:lock`) === 1;
   if (locked && args.length < 3) return s.error("EMQLOCK job is locked");
   const open = isOpen(s, base);
-  const frees = fields[1] !== false || hasCeiling(s, base);
+  const frees = fields[LANE] !== false || hasCeiling(s, base);
   const held = heldDedup(s, base, args[1], args[0]);
-  if (fields[0] === "active") notifyWorkers(s, base, "c", args[0]);
+  if (fields[STATE] === "active") notifyWorkers(s, base, "c", args[0]);
   if (findAudience(s, base) > 0) {
-    emitJobEvent(s, base, "removed", args[0], fields[2], ["state", fields[0] === false ? "" : fields[0]]);
+    emitJobEvent(s, base, "removed", args[0], fields[DEDUP], ["state", fields[STATE] === false ? "" : fields[STATE]]);
   }
-  erase(s, base, args[0], fields[1], fields[2]);
+  erase(s, base, args[0], fields[LANE], fields[DEDUP]);
   if (held !== "") call("DEL", held);
   if (frees) pushIfClaimable(s, base, open);
   return 1;

@@ -5,7 +5,7 @@
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkReprocess } from "../check/job/reprocess.generated.ts";
 import { isOpen, pushIfClaimable } from "../logic/claim/wake.ts";
-import { reviveDead } from "../logic/retry/revive.ts";
+import { FINISHED_ATTEMPTS, readFinished, reviveDead } from "../logic/retry/revive.ts";
 import type { Server, TransitionReply } from "../server.ts";
 
 /** Keys: row, dead, pending, base. Arguments: id, optionally `completed`. Returns 1, or -1 when the job is gone. */
@@ -14,8 +14,8 @@ export function reprocess(s: Server, keys: Bytes[], args: Bytes[]): TransitionRe
   if (refusal !== "") return s.error(refusal);
   const call = s.call;
   const id = args[0];
-  const fields = call("HMGET", keys[0], "attempts", "group", "priority", "state", "parent", "failed_child");
-  if (fields[0] === false) return -1;
+  const fields = readFinished(s, keys[0]);
+  if (fields[FINISHED_ATTEMPTS] === false) return -1;
   const isRerun = args.length > 1;
   if (isRerun && call("ZSCORE", `${keys[3]}completed`, id) === false) return s.error("EMQSTATE not completed");
   if (!isRerun && call("ZSCORE", keys[1], id) === false) return s.error("EMQSTATE not dead");

@@ -8,8 +8,8 @@ import { removeMembers } from "../logic/bulk.ts";
 import { type Names, readNames, releaseNames } from "../logic/deduplication/dedup.ts";
 import { emitJobEvent, findAudience } from "../logic/event/event.ts";
 import { notifyWaiters, waitedUntil } from "../logic/finish/result.ts";
-import { type Notice, noteEnd, notifyRemoved } from "../logic/flow/notify-parents.ts";
-import { REMOVED_ERROR } from "../logic/flow/parent.ts";
+import { type Notice, noteRemoval, notifyRemoved } from "../logic/flow/notify-parents.ts";
+import { DISCARDED_ERROR } from "../logic/flow/parent.ts";
 import { startNotified } from "../logic/flow/parent-links.ts";
 import { isUnderLimit } from "../logic/lane/lane.ts";
 import { laneChanged } from "../logic/lane/lane-index.ts";
@@ -17,7 +17,17 @@ import { lastToken, rememberTokens } from "../logic/remove/tokens.ts";
 import { deleteRow } from "../logic/row.ts";
 import type { Server, TransitionReply } from "../server.ts";
 
-/** Keys: lane, ring, base. Arguments: group, budget. Returns the number removed; at the budget, more may remain. */
+/** Positions in a job's fields. */
+const STATE = 0;
+const LANE = 1;
+const DEDUP = 2;
+const WAIT = 3;
+const ATTEMPTS = 4;
+const PARENT = 5;
+
+/**
+ * Keys: lane, ring, base. Arguments: group, budget, optionally `fail`. Returns the number removed, up to the budget.
+ */
 export function gdrain(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
   const refusal = checkGdrain(s, keys, args);
   if (refusal !== "") return s.error(refusal);
@@ -30,7 +40,7 @@ export function gdrain(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply
   call("LLEN", keys[1]);
   const servable = isUnderLimit(s, base, group);
   const audience = findAudience(s, base);
-  const doomed: Bytes[] = [];
+  const failure = args.length > 2 ? DISCARDED_ERROR : "";
   const gone: Bytes[] = [];
   const tokens: number[] = [];
   const held: Names[] = [];
@@ -39,25 +49,24 @@ export function gdrain(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply
   const notified = startNotified();
   for (const id of ids) {
     const fields = call("HMGET", `${base}job:${id}`, "state", "group", "dedup", "wait", "attempts", "parent");
-    if (fields[0] === "pending" && fields[1] === group) {
-      doomed[doomed.length] = `${base}job:${id}`;
+    if (fields[STATE] === "pending" && fields[LANE] === group) {
       gone[gone.length] = id;
-      tokens[tokens.length] = lastToken(s, base, fields[4]);
-      const notice = noteEnd(s, base, id, fields[5], "removed", REMOVED_ERROR, true, notified);
+      tokens[tokens.length] = lastToken(s, base, fields[ATTEMPTS]);
+      const notice = noteRemoval(s, base, id, fields[PARENT], failure, notified);
       if (notice !== false) notices[notices.length] = notice;
-      if (audience > 0) emitJobEvent(s, base, "removed", id, fields[2], ["state", "pending"]);
-      const names = readNames(s, base, id, fields[2], true);
+      if (audience > 0) emitJobEvent(s, base, "removed", id, fields[DEDUP], ["state", "pending"]);
+      const names = readNames(s, base, id, fields[DEDUP], true);
       if (names !== false) held[held.length] = names;
-      if (waitedUntil(s, fields[3], 0) > 0) waited[waited.length] = id;
+      if (waitedUntil(s, fields[WAIT], 0) > 0) waited[waited.length] = id;
     }
   }
-  const timed = call("ZCARD", `${base}ttl`);
+  call("ZCARD", `${base}ttl`);
   for (const id of waited) notifyWaiters(s, base, id);
   // Remove by member: the operator ACL omits removal by rank to prevent claiming.
   removeMembers(s, keys[0], ids);
   laneChanged(s, base, group);
-  if (timed > 0) removeMembers(s, `${base}ttl`, ids);
-  for (const row of doomed) deleteRow(s, row);
+  removeMembers(s, `${base}ttl`, ids);
+  for (const id of gone) deleteRow(s, `${base}job:${id}`);
   rememberTokens(s, base, gone, tokens);
   for (const notice of notices) notifyRemoved(s, base, notice);
   for (const names of held) releaseNames(s, base, names);

@@ -8,6 +8,7 @@ import type { Bytes } from "../../protocol/bytes.ts";
 import { checkGorder } from "../check/lane/gorder.generated.ts";
 import { isOpen, pushIfClaimable } from "../logic/claim/wake.ts";
 import { isOrdered, LANE_SETTINGS_MAX, SETTINGS_FULL, setLimit } from "../logic/lane/lane.ts";
+import { reopenLane, verifyHold } from "../logic/lane/lane-hold.ts";
 import type { Server, TransitionReply } from "../server.ts";
 
 /** Keys: gordered, glimit, gactive, ring, paused, wake, base. Arguments: group, on or off. Returns 1. */
@@ -28,6 +29,7 @@ export function gorder(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply
   setLimit(s, base, group, wanted ? 1 : 0);
   if (wanted) call("SADD", keys[0], group);
   else call("SREM", keys[0], group);
+  if (call("ZSCORE", `${base}gheld`, group) !== false && !verifyHold(s, base, group)) reopenLane(s, base, group);
   pushIfClaimable(s, base, open);
   return 1;
 }

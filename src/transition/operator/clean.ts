@@ -9,9 +9,16 @@ import type { Bytes } from "../../protocol/bytes.ts";
 import { checkClean } from "../check/operator/clean.generated.ts";
 import { isOpen, pushIfClaimable } from "../logic/claim/wake.ts";
 import { emitJobEvent, findAudience } from "../logic/event/event.ts";
+import { DISCARDED_ERROR } from "../logic/flow/parent.ts";
 import { laneKey } from "../logic/lane/lane.ts";
-import { erase } from "../logic/remove/erase.ts";
+import { discard } from "../logic/remove/erase.ts";
 import type { Server, TransitionReply } from "../server.ts";
+
+/** Positions in a job's fields. */
+const STATE = 0;
+const LANE = 1;
+const DEDUP = 2;
+const LOCK = 3;
 
 /** Returns the set that holds jobs with this state and lane. */
 function placeOf(base: Bytes, state: Bytes, group: Bytes | false): Bytes {
@@ -21,7 +28,7 @@ function placeOf(base: Bytes, state: Bytes, group: Bytes | false): Bytes {
   return group === false ? `${base}pending` : laneKey(base, group);
 }
 
-/** Keys: pending, schedule, dead, base. Arguments: state, ids. Returns how many were removed. */
+/** Keys: pending, schedule, dead, base. Arguments: state, ids, optionally `fail`. Returns how many were removed. */
 export function clean(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
   const refusal = checkClean(s, keys, args);
   if (refusal !== "") return s.error(refusal);
@@ -30,16 +37,17 @@ export function clean(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply 
   const state = args[0];
   const open = isOpen(s, base);
   const audience = findAudience(s, base);
-  const stop = args.length;
+  const fails = args.length > 1 && args[args.length - 1] === "fail";
+  const stop = fails ? args.length - 1 : args.length;
   let removed = 0;
   for (let i = 1; i < stop; i += 1) {
     const id = args[i];
     const row = `${base}job:${id}`;
     const fields = call("HMGET", row, "state", "group", "dedup", "lock");
-    if (fields[0] === state && fields[3] === false && call("EXISTS", `${row}:lock`) === 0) {
-      if (call("ZSCORE", placeOf(base, state, fields[1]), id) !== false) {
-        if (audience > 0) emitJobEvent(s, base, "removed", id, fields[2], ["state", state]);
-        erase(s, base, id, fields[1], fields[2]);
+    if (fields[STATE] === state && fields[LOCK] === false && call("EXISTS", `${row}:lock`) === 0) {
+      if (call("ZSCORE", placeOf(base, state, fields[LANE]), id) !== false) {
+        if (audience > 0) emitJobEvent(s, base, "removed", id, fields[DEDUP], ["state", state]);
+        discard(s, base, id, fields[LANE], fields[DEDUP], fails ? DISCARDED_ERROR : "");
         removed += 1;
       }
     }

@@ -10,14 +10,15 @@ import { checkDrain } from "../check/operator/drain.generated.ts";
 import { markDrained } from "../logic/claim/reservation.ts";
 import { isOpen, pushIfClaimable } from "../logic/claim/wake.ts";
 import { findAudience } from "../logic/event/event.ts";
+import { DISCARDED_ERROR } from "../logic/flow/parent.ts";
 import { laneKey } from "../logic/lane/lane.ts";
 import { laneChanged } from "../logic/lane/lane-index.ts";
 import { type LaneSettings, scanLanes } from "../logic/lane/lane-scan.ts";
-import { drainScheduled, drainWaiting } from "../logic/remove/drain.ts";
+import { type Drain, drainScheduled, drainWaiting } from "../logic/remove/drain.ts";
 import type { Server, TransitionReply } from "../server.ts";
 
 /** Drains lanes from the head of the ring and drops the emptied ones. Returns the number of jobs removed. */
-function drainRing(s: Server, base: Bytes, budget: number, audience: number): number {
+function drainRing(s: Server, base: Bytes, budget: number, how: Drain): number {
   const call = s.call;
   const ring = `${base}ring`;
   let drained = 0;
@@ -26,7 +27,7 @@ function drainRing(s: Server, base: Bytes, budget: number, audience: number): nu
     const group = call("LINDEX", ring, 0);
     if (group === false) return drained;
     const lane = laneKey(base, group);
-    const removed = drainWaiting(s, base, lane, budget - drained, audience);
+    const removed = drainWaiting(s, base, lane, budget - drained, how);
     if (removed === 0) empty += 1;
     else laneChanged(s, base, group);
     drained += removed;
@@ -36,7 +37,7 @@ function drainRing(s: Server, base: Bytes, budget: number, audience: number): nu
 }
 
 /** Drains the lanes in a settings key, which must all be off the ring. Returns the number of jobs removed. */
-function drainNamed(s: Server, base: Bytes, settings: LaneSettings, budget: number, audience: number): number {
+function drainNamed(s: Server, base: Bytes, settings: LaneSettings, budget: number, how: Drain): number {
   let drained = 0;
   let looks = 0;
   let cursor = "0";
@@ -44,7 +45,7 @@ function drainNamed(s: Server, base: Bytes, settings: LaneSettings, budget: numb
     const page = scanLanes(s, base, settings, cursor);
     for (const lane of page.lanes) {
       looks += 1;
-      const removed = drainWaiting(s, base, laneKey(base, lane), budget - drained, audience);
+      const removed = drainWaiting(s, base, laneKey(base, lane), budget - drained, how);
       if (removed > 0) laneChanged(s, base, lane);
       drained += removed;
     }
@@ -54,24 +55,26 @@ function drainNamed(s: Server, base: Bytes, settings: LaneSettings, budget: numb
   return drained;
 }
 
-/** Keys: pending, base and optionally schedule. Arguments: budget, lanes. Returns how many jobs were removed. */
+/**
+ * Keys: pending, base, optionally schedule. Arguments: budget, lanes, optionally `fail`. Returns the number removed.
+ */
 export function drain(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
   const refusal = checkDrain(s, keys, args);
   if (refusal !== "") return s.error(refusal);
   const base = keys[1];
   const budget = s.num(args[0]);
   const open = isOpen(s, base);
-  const audience = findAudience(s, base);
-  let drained = drainWaiting(s, base, keys[0], budget, audience);
-  if (keys.length > 2) drained += drainScheduled(s, base, keys[2], budget - drained, audience);
+  const how: Drain = { audience: findAudience(s, base), failure: args.length > 2 ? DISCARDED_ERROR : "" };
+  let drained = drainWaiting(s, base, keys[0], budget, how);
+  if (keys.length > 2) drained += drainScheduled(s, base, keys[2], budget - drained, how);
   if (args[1] === "1") {
-    drained += drainRing(s, base, budget - drained, audience);
+    drained += drainRing(s, base, budget - drained, how);
     // Lanes on the ring must be drained through it, so that their ring entries are removed too.
     if (s.call("LLEN", `${base}ring`) === 0) {
-      drained += drainNamed(s, base, "paused", budget - drained, audience);
-      drained += drainNamed(s, base, "glimit", budget - drained, audience);
+      drained += drainNamed(s, base, "paused", budget - drained, how);
+      drained += drainNamed(s, base, "glimit", budget - drained, how);
       // Lanes with a rate limit may be in cooldown.
-      drained += drainNamed(s, base, "rate", budget - drained, audience);
+      drained += drainNamed(s, base, "rate", budget - drained, how);
     }
   }
   if (s.call("EXISTS", keys[0]) === 0) markDrained(s, base);

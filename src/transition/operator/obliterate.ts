@@ -11,6 +11,7 @@ import { checkObliterate } from "../check/operator/obliterate.generated.ts";
 import { deleteKeys, removeMembers } from "../logic/bulk.ts";
 import { isOpen } from "../logic/claim/wake.ts";
 import { type Notice, noteLast, notifyRemoved } from "../logic/flow/notify-parents.ts";
+import { DISCARDED_ERROR } from "../logic/flow/parent.ts";
 import { startNotified } from "../logic/flow/parent-links.ts";
 import { laneKey } from "../logic/lane/lane.ts";
 import { type LaneSettings, scanLanes } from "../logic/lane/lane-scan.ts";
@@ -21,7 +22,7 @@ import type { Server, TransitionReply } from "../server.ts";
 const LANE_SETTINGS: LaneSettings[] = ["paused", "glimit", "gweight", "gactive", "rate"];
 
 /** Prepares signals to an unfinished job's parents in other queues. */
-function noteGone(s: Server, base: Bytes, ids: Bytes[]): Notice[] {
+function noteGone(s: Server, base: Bytes, ids: Bytes[], failure: Bytes): Notice[] {
   const notices: Notice[] = [];
   const notified = startNotified();
   for (const id of ids) {
@@ -31,7 +32,7 @@ function noteGone(s: Server, base: Bytes, ids: Bytes[]): Notice[] {
     const state = fields[0];
     const parent = fields[1];
     if (parent !== false && state !== "dead" && state !== "completed") {
-      const notice = noteLast(s, base, id, parent, notified);
+      const notice = noteLast(s, base, id, parent, failure, notified);
       if (notice !== false) notices[notices.length] = notice;
     }
   }
@@ -39,11 +40,11 @@ function noteGone(s: Server, base: Bytes, ids: Bytes[]): Notice[] {
 }
 
 /** Unlinks up to `most` jobs of a set with their related keys. Returns the count. */
-function wipe(s: Server, base: Bytes, set: Bytes, most: number): number {
+function wipe(s: Server, base: Bytes, set: Bytes, most: number, failure: Bytes): number {
   if (most <= 0) return 0;
   const ids = s.call("ZRANGE", set, 0, most - 1);
   const doomed: Bytes[] = [];
-  const notices = noteGone(s, base, ids);
+  const notices = noteGone(s, base, ids, failure);
   for (const id of ids) gatherRow(doomed, `${base}job:${id}`);
   deleteKeys(s, "UNLINK", doomed);
   removeMembers(s, set, ids);
@@ -52,7 +53,7 @@ function wipe(s: Server, base: Bytes, set: Bytes, most: number): number {
 }
 
 /** Empties lanes from the head of the ring. Returns the remaining budget. */
-function wipeRing(s: Server, base: Bytes, budget: number): number {
+function wipeRing(s: Server, base: Bytes, budget: number, failure: Bytes): number {
   const call = s.call;
   const ring = `${base}ring`;
   let left = budget;
@@ -60,14 +61,14 @@ function wipeRing(s: Server, base: Bytes, budget: number): number {
     const group = call("LINDEX", ring, 0);
     if (group === false) return left;
     const lane = laneKey(base, group);
-    left -= wipe(s, base, lane, left) + 1;
+    left -= wipe(s, base, lane, left, failure) + 1;
     if (call("EXISTS", lane) === 0) call("LPOP", ring);
   }
   return left;
 }
 
 /** Empties the lanes in a settings key and deletes their settings. Returns the remaining budget. */
-function wipeNamed(s: Server, base: Bytes, settings: LaneSettings, budget: number): number {
+function wipeNamed(s: Server, base: Bytes, settings: LaneSettings, budget: number, failure: Bytes): number {
   const call = s.call;
   const key = base + settings;
   let left = budget;
@@ -77,7 +78,7 @@ function wipeNamed(s: Server, base: Bytes, settings: LaneSettings, budget: numbe
     const stop = page.lanes.length;
     for (let i = 0; i < stop && left > 0; i += 1) {
       const lane = laneKey(base, page.lanes[i]);
-      left -= wipe(s, base, lane, left) + 1;
+      left -= wipe(s, base, lane, left, failure) + 1;
       if (call("EXISTS", lane) === 0) {
         if (settings === "paused") call("SREM", key, page.entries[i]);
         else call("HDEL", key, page.entries[i]);
@@ -89,18 +90,21 @@ function wipeNamed(s: Server, base: Bytes, settings: LaneSettings, budget: numbe
   return left;
 }
 
-/** Keys: meta, base. Arguments: force or empty, budget. Returns 1 if more may remain, otherwise 0. */
+/**
+ * Keys: meta, base. Arguments: force or empty, budget, optionally `fail`. Returns 1 if more may remain, otherwise 0.
+ */
 export function obliterate(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
   const refusal = checkObliterate(s, keys, args);
   if (refusal !== "") return s.error(refusal);
   const base = keys[1];
   if (isOpen(s, base)) return s.error("EMQSTATE not paused");
   if (args[0] === "" && s.call("ZCARD", `${base}active`) > 0) return s.error("EMQSTATE active jobs present");
+  const failure = args.length > 2 ? DISCARDED_ERROR : "";
   let left = s.num(args[1]);
   for (const set of ["active", "pending", "schedule", "awaiting", "dead", "completed"])
-    left -= wipe(s, base, `${base}${set}`, left);
+    left -= wipe(s, base, `${base}${set}`, left, failure);
   s.call("UNLINK", `${base}gindex:depths`, `${base}gindex:names`);
-  left = wipeRing(s, base, left);
-  for (const settings of LANE_SETTINGS) left = wipeNamed(s, base, settings, left);
+  left = wipeRing(s, base, left, failure);
+  for (const settings of LANE_SETTINGS) left = wipeNamed(s, base, settings, left, failure);
   return left > 0 ? 0 : 1;
 }

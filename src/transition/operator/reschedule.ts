@@ -7,26 +7,52 @@
 
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkReschedule } from "../check/operator/reschedule.generated.ts";
-import { dueIn } from "../logic/bound.ts";
+import { dueIn, NUMBER_MAX } from "../logic/bound.ts";
 import { moveTime } from "../logic/claim/ttl.ts";
 import { pushIfHead } from "../logic/claim/wake.ts";
+import { isSuccessor } from "../logic/deduplication/successor.ts";
 import type { Server, TransitionReply } from "../server.ts";
 
-/** Keys: row, schedule, base. Arguments: id, mode, ms. Returns 1, or -1 when the job is gone. */
+/** Positions in the job's fields. */
+const STATE = 0;
+const EXPIRES = 1;
+const DUE = 2;
+const FOLLOW_AT = 3;
+
+/** Changes the earliest start of a job that also waits for its turn. `field` stores that time. */
+function moveStart(s: Server, base: Bytes, id: Bytes, fields: (Bytes | false)[], field: Bytes, due: number): number {
+  const before = fields[field === "due" ? DUE : FOLLOW_AT];
+  const expires = fields[EXPIRES];
+  const from = before !== false && s.int(before, 0, NUMBER_MAX) ? s.num(before) : s.now();
+  s.call("ZCARD", `${base}ttl`);
+  s.call("HDEL", `${base}job:${id}`, field);
+  s.call("HSET", `${base}job:${id}`, field, due);
+  if (expires !== false) moveTime(s, base, id, expires, due - from);
+  return 1;
+}
+
+/** Keys: row, schedule, base. Arguments: id, mode, ms, optionally `keep`. Returns 1, or -1 when the job is gone. */
 export function reschedule(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
   const refusal = checkReschedule(s, keys, args);
   if (refusal !== "") return s.error(refusal);
   const call = s.call;
-  const fields = call("HMGET", keys[0], "state", "expires");
-  if (fields[0] === false) return -1;
-  const before = call("ZSCORE", keys[1], args[0]);
-  if (fields[0] !== "scheduled" || before === false) return s.error("EMQSTATE not scheduled");
+  const base = keys[2];
+  const id = args[0];
+  const fields = call("HMGET", keys[0], "state", "expires", "due", "follow_at");
+  const state = fields[STATE];
+  const expires = fields[EXPIRES];
+  if (state === false) return -1;
   const ms = s.num(args[2]);
   const due = args[1] === "in" ? dueIn(s, ms) : ms;
-  if (fields[1] !== false) call("ZCARD", `${keys[2]}ttl`);
-  call("ZREM", keys[1], args[0]);
-  call("ZADD", keys[1], due, args[0]);
-  if (fields[1] !== false) moveTime(s, keys[2], args[0], fields[1], due - s.num(before));
-  pushIfHead(s, keys[2], args[0]);
+  const keepsTurn = args.length > 3;
+  if (keepsTurn && state === "pending" && fields[DUE] !== false) return moveStart(s, base, id, fields, "due", due);
+  const before = call("ZSCORE", keys[1], id);
+  if (state !== "scheduled" || before === false) return s.error("EMQSTATE not scheduled");
+  if (keepsTurn && isSuccessor(s, base, id)) return moveStart(s, base, id, fields, "follow_at", due);
+  if (expires !== false) call("ZCARD", `${base}ttl`);
+  call("ZREM", keys[1], id);
+  call("ZADD", keys[1], due, id);
+  if (expires !== false) moveTime(s, base, id, expires, due - s.num(before));
+  pushIfHead(s, base, id);
   return 1;
 }

@@ -8,7 +8,7 @@
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkRevive } from "../check/operator/revive.generated.ts";
 import { isOpen, pushIfClaimable } from "../logic/claim/wake.ts";
-import { reviveDead } from "../logic/retry/revive.ts";
+import { FINISHED_ATTEMPTS, FINISHED_STATE, readFinished, reviveDead } from "../logic/retry/revive.ts";
 import type { Server, TransitionReply } from "../server.ts";
 
 /** Keys: dead, pending, base. Arguments: ids. Returns the number of jobs requeued. */
@@ -21,17 +21,8 @@ export function revive(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply
   let revived = 0;
   for (const id of args) {
     if (call("ZSCORE", keys[0], id) !== false) {
-      const fields = call(
-        "HMGET",
-        `${base}job:${id}`,
-        "attempts",
-        "group",
-        "priority",
-        "state",
-        "parent",
-        "failed_child",
-      );
-      if (fields[0] !== false && fields[3] === "dead") {
+      const fields = readFinished(s, `${base}job:${id}`);
+      if (fields[FINISHED_ATTEMPTS] !== false && fields[FINISHED_STATE] === "dead") {
         reviveDead(s, base, id, fields);
         revived += 1;
       } else {

@@ -149,7 +149,7 @@ describe("retry --all", () => {
     // Whatever is brought back is claimed and dies within the same step.
     dying.act = async (verb, keys, args) => {
       const reply = await act(verb, keys, args);
-      if (verb === "REVIVE") {
+      if (verb === "FEDIT") {
         const failure = { delayMs: 0, maxAttempts: 1, error: "no" };
         for (const { id, attempts } of await jobs.claimBatch("mail", 700, 30_000)) {
           await jobs.retry("mail", id, attempts, failure);
@@ -168,7 +168,7 @@ describe("retry --all", () => {
     const engine = openEngine({ url: "", isReadonly: false, wireVersion: undefined, logger: console });
     const act = engine.act.bind(engine);
     engine.act = (verb, keys, args) => {
-      if (verb === "REVIVE") host.interrupt();
+      if (verb === "FEDIT") host.interrupt();
       return act(verb, keys, args);
     };
     const once = { ...host, abandon: () => {} };

@@ -18,15 +18,17 @@ import { Jobs } from "../../command/job-commands.ts";
 import { QueueKeys } from "../../command/queue-keys.ts";
 import type { Terms } from "../../command/retention-terms.ts";
 import { readServerNow } from "../../command/server-clock.ts";
-import { carryEnds, type JobPlace } from "../../flow/finished-children.ts";
+import { markIfHolding } from "../../flow/awaited-jobs.ts";
+import { flushFinished } from "../../flow/finished-children.ts";
 import type { ChildAdder } from "../../flow/flow-child-adder.ts";
-import { type Child, childResult, openChildren, readChildren } from "../../flow/flow-children.ts";
+import { byKey, type Child, childResult, openChildren, placeOf, readChildStates } from "../../flow/flow-children.ts";
 import type { Flows, KnownChild } from "../../flow/flow-commands.ts";
 import { LINKS_PER_CALL } from "../../flow/flow-commands.ts";
 import type { ChildPolicy, FlowJob } from "../../flow/flow-literal.ts";
 import type { PayloadCodec } from "../../payload/payload-codec.ts";
 import { ParkedError } from "../../retry/control-error.ts";
 import type { Attempt } from "../attempt.ts";
+import { ChildReader, leaseLost } from "./child-reader.ts";
 import type { HandlerCalls } from "./handler-calls.ts";
 
 /** Identifies a child job. */
@@ -72,7 +74,8 @@ export interface Children {
   add(children: Readonly<Record<string, FlowJob>>): Promise<void>;
   /**
    * Suspends the job until its children finish, then reruns the handler from the start. It suspends by throwing, so do
-   * not swallow that error. Waiting uses no slot or attempt and keeps the lane and priority.
+   * not swallow that error. Waiting uses no slot or attempt and keeps the lane and priority. An ordered lane stays
+   * closed meanwhile, except to the jobs that this one waits for.
    *
    * Returns immediately if no child is pending, once after a `continue` child fails, or if a crash left a child of a
    * later `add` call unstored.
@@ -113,7 +116,7 @@ export interface ChildrenSource {
 }
 
 /** Retry delay for suspending a job during an outage. The lease bounds the retries. */
-const OUTAGE_REST_MS = 100;
+const OUTAGE_RETRY_MS = 100;
 
 /** States in which a job no longer waits for children. */
 const OVER: ReadonlySet<string> = new Set(["absent", "completed", "dead"]);
@@ -125,6 +128,7 @@ export class AttemptChildren implements Children {
   readonly #source: ChildrenSource;
   readonly #attempt: Attempt;
   readonly #jobs: Jobs;
+  readonly #reader: ChildReader;
   /** Keys of the children that this run stored or found already stored. */
   readonly #added = new Set<string>();
 
@@ -132,13 +136,11 @@ export class AttemptChildren implements Children {
     this.#source = source;
     this.#attempt = attempt;
     this.#jobs = new Jobs(source.engine);
+    this.#reader = new ChildReader(source.engine, { id: attempt.id, queueName: source.queue }, attempt.claimed.token);
   }
 
   async results<Result = unknown>(): Promise<ChildResult<Result>[]> {
-    const done = (await this.#read()).filter(({ state }) => state === "done");
-    return await Promise.all(
-      done.map(async (child) => ({ ...nameOf(child), result: await this.#decoded<Result>(child) })),
-    );
+    return await this.#resultsOf<Result>(() => true);
   }
 
   async failures(): Promise<ChildFailure[]> {
@@ -157,9 +159,7 @@ export class AttemptChildren implements Children {
 
   async #add(children: Readonly<Record<string, FlowJob>>): Promise<void> {
     const { adder, queue } = this.#source;
-    const known = new Map(
-      (await this.#read()).flatMap((child) => (child.key === undefined ? [] : [[child.key, child]])),
-    );
+    const known = byKey(await this.#read());
     const { id } = this.#attempt;
     await adder.add({ id, queue, children, known, expect: (links) => this.#expect(links) });
     for (const key of Object.keys(children)) this.#added.add(key);
@@ -174,6 +174,8 @@ export class AttemptChildren implements Children {
     const answer = await this.#retrying(() => this.#park(timeoutMs));
     if (answer === "open") return;
     this.#source.onParked(this.#attempt, answer);
+    const { engine, queue } = this.#source;
+    if (answer === "parked") await markIfHolding(engine, { id: this.#attempt.id, queueName: queue }).catch(() => {});
     throw new ParkedError();
   }
 
@@ -184,14 +186,22 @@ export class AttemptChildren implements Children {
     timeoutOf(options);
     await this.add(children);
     await this.wait(options);
-    const byKey = new Map((await this.results()).map(({ key, result }) => [key, result]));
-    const results = Object.keys(children).map((key) => [key, byKey.get(key)]);
+    const own = await this.#resultsOf(({ key }) => key !== undefined && Object.hasOwn(children, key));
+    const resultOf = new Map(own.map(({ key, result }) => [key, result]));
+    const results = Object.keys(children).map((key) => [key, resultOf.get(key)]);
     return Object.fromEntries(results) as { readonly [Key in keyof Results]: Results[Key] | undefined };
   }
 
-  async #read(): Promise<Child[]> {
-    const { engine, queue } = this.#source;
-    return await this.#retrying(() => readChildren(engine, queue, this.#attempt.id));
+  #read(): Promise<Child[]> {
+    return this.#retrying(() => this.#reader.list());
+  }
+
+  async #resultsOf<Result>(isWanted: (child: Child) => boolean): Promise<ChildResult<Result>[]> {
+    const wanted = (await this.#read()).filter((child) => child.state === "done" && isWanted(child));
+    const done = await this.#retrying(() => this.#reader.withResults(wanted));
+    return await Promise.all(
+      done.map(async (child) => ({ ...nameOf(child), result: await this.#decoded<Result>(child) })),
+    );
   }
 
   #retrying<Reply>(call: () => Promise<Reply>): Promise<Reply> {
@@ -208,7 +218,9 @@ export class AttemptChildren implements Children {
     const { flows, queue } = this.#source;
     const { id, claimed } = this.#attempt;
     for (let at = 0; at < children.length; at += LINKS_PER_CALL) {
-      const answer = await flows.expect(queue, id, children.slice(at, at + LINKS_PER_CALL), claimed.token);
+      const answer = await flows
+        .expect(queue, id, children.slice(at, at + LINKS_PER_CALL), claimed.token)
+        .finally(() => this.#reader.invalidate());
       if (typeof answer === "string") throw leaseLost();
     }
   }
@@ -243,14 +255,14 @@ export class AttemptChildren implements Children {
       const state = await this.#jobs.getState(queueName, id);
       if (state === "absent") {
         // It was never stored, or its result is still in the outbox.
-        await carryEnds(engine, this.#jobs, [{ id, queueName }]);
+        await flushFinished(engine, this.#jobs, [{ id, queueName }]);
         if ((await read()).some((open) => open.id === child.id)) return true;
       }
       if (OVER.has(state)) continue;
       // A child that resumed early may wait for its remaining children. It stores keyed ones itself.
       const isMeant = ({ key }: Child) => state === "awaiting_children" || key === undefined;
       const below = async () =>
-        (await readChildren(engine, queueName, id)).filter((one) => one.state === "open" && isMeant(one));
+        (await readChildStates(engine, queueName, id)).filter((one) => one.state === "open" && isMeant(one));
       if (await this.#isOneLacking(below)) return true;
     }
     return false;
@@ -293,7 +305,7 @@ export class AttemptChildren implements Children {
         this.#attempt.hasWaitedForServer = true;
       }
       if (engine.ports.clock.now() >= this.#attempt.leaseUntil) break;
-      await new Promise<void>((resolve) => engine.ports.clock.after(OUTAGE_REST_MS, resolve));
+      await new Promise<void>((resolve) => engine.ports.clock.after(OUTAGE_RETRY_MS, resolve));
     }
     throw leaseLost();
   }
@@ -303,19 +315,10 @@ function nameOf({ id, queueName, key }: Child): ChildName {
   return { id, queueName, key };
 }
 
-/** The location of a child or its substitute. */
-function placeOf({ id, standIn, queueName }: Child): JobPlace {
-  return { id: standIn ?? id, queueName };
-}
-
 /** The time to wait in ms, 0 for no limit. */
 function timeoutOf({ timeout }: WaitOptions): number {
   if (timeout === undefined) return 0;
   const ms = durationMs(timeout, "timeout");
   assertWhole(ms, "timeout", { min: 1, max: MS_MAX });
   return ms;
-}
-
-function leaseLost(): EchoMQError {
-  return new EchoMQError("lease_lost", "This job's lease was lost; another worker may be running it");
 }

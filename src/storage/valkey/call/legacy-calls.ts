@@ -60,6 +60,14 @@ export const DOWNGRADES: Record<OutdatedRelease, Partial<Record<Verb, Downgrade>
   "0.2.0": {
     // One line per command, in alphabetical order.
     ADMIT: withoutWaits,
+    CANCEL: dropAfter(2),
+    CLEAN: (args) => (args.at(-1) === "fail" ? args.slice(0, -1) : args),
+    DRAIN: dropAfter(2),
+    GDRAIN: dropAfter(2),
+    OBLITERATE: dropAfter(2),
+    PARK: dropAfter(6),
+    RELEASE: dropAfter(1),
+    RESCHEDULE: dropAfter(3),
     RESULT: dropAfter(2),
   },
   "0.1.0": {

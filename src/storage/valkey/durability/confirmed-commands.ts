@@ -16,6 +16,7 @@ const ADDS: ReadonlySet<string> = new Set<Verb | "XADD">([
   "FLOW",
   "HOLD",
   "CHILD",
+  "FADD",
   "EXPECT",
   "REPEAT",
   "FIRENOW",
@@ -23,7 +24,7 @@ const ADDS: ReadonlySet<string> = new Set<Verb | "XADD">([
 ]);
 
 /** Commands that store something whose only other copy the caller deletes next. */
-const HANDOVERS: ReadonlySet<string> = new Set<Verb>(["FDELIVER", "FFAIL"]);
+const HANDOVERS: ReadonlySet<string> = new Set<Verb>(["FDELIVER", "FFAIL", "FEDIT"]);
 
 /** Commands that claim or finish jobs. A worker treats an unconfirmed reply like a lost one. */
 const CLAIMS: ReadonlySet<string> = new Set<Verb>([

@@ -7,7 +7,7 @@ import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
 import { doomJob } from "../claim/ttl.ts";
 import { isForgotten } from "../flow/parent.ts";
-import { queueOf, readParentLinks, signalDone, signalFailed } from "../flow/parent-links.ts";
+import { queueOf, readParentLinks, signalDone, signalFailed, signalRemoved } from "../flow/parent-links.ts";
 import { erase } from "../remove/erase.ts";
 import { type Batch, logChange, orEmpty, publishChange, refOf, wholeOr } from "./batch.ts";
 import { moveJob, startOrDelay } from "./move-job.ts";
@@ -127,7 +127,8 @@ export function reportToParents(s: Server, batch: Batch, id: Bytes, how: Bytes, 
   const links = readParentLinks(s, base, id, parent, true);
   if (links.far.length > 0 && how !== "reopened") {
     if (how === "done") signalDone(s, base, links, value);
-    else signalFailed(s, base, links, how === "removed" ? "removed" : value, how === "removed");
+    else if (how === "removed") signalRemoved(s, base, links, "");
+    else signalFailed(s, base, links, value);
     batch.signalled = 1;
   }
   return links.parent !== "" && recordChild(s, batch, links.parent, links.child, how, value) ? links.parent : "";

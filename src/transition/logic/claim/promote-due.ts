@@ -9,6 +9,7 @@ import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
 import { removeMembers } from "../bulk.ts";
 import { readLanes, releaseLane } from "../lane/lane.ts";
+import { resumeHolder } from "../lane/lane-hold.ts";
 import { placeAtLaneFront, placeDue } from "./waiting.ts";
 
 /** A promotion's result and the budget it used. */
@@ -63,7 +64,9 @@ export function promoteJob(s: Server, base: Bytes, id: Bytes, fields: (Bytes | f
   if (fields[3] !== false) s.call("HDEL", row, "owner");
   const group = fields[1];
   if (group === false) placeDue(s, base, id, group, fields[2]);
-  else enterAgain(s, base, id, group, fields[2]);
+  else if (fields[0] !== "awaiting_children" || !resumeHolder(s, base, id, group)) {
+    enterAgain(s, base, id, group, fields[2]);
+  }
 }
 
 /** Promotes up to `batch` due jobs, examining at most `most` members. */

@@ -16,7 +16,8 @@ import {
   JOB_RESERVED,
   JOB_TOKEN,
 } from "../finish/job-fields.ts";
-import { erase } from "../remove/erase.ts";
+import { DISCARDED_ERROR } from "../flow/parent.ts";
+import { discard } from "../remove/erase.ts";
 import { requeueHeld } from "../retry/requeue.ts";
 import { countOf, setCount } from "../row.ts";
 
@@ -61,7 +62,7 @@ export function unclaim(s: Server, base: Bytes, id: Bytes, holder: (Bytes | fals
   const isOwner = holder[JOB_OWNER] === worker || holder[JOB_OWNER] === "";
   if (!isOwner || holder[JOB_RESERVED] !== token) return "EMQSTATE job is not reserved";
   if (holder[JOB_CANCEL] !== false || s.call("HGET", row, "drained") === token) {
-    erase(s, base, id, holder[JOB_LANE], holder[JOB_DEDUP]);
+    discard(s, base, id, holder[JOB_LANE], holder[JOB_DEDUP], DISCARDED_ERROR);
     return "";
   }
   requeueHeld(s, base, id, holder);

@@ -6,6 +6,7 @@ import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
 import { PRIORITY_MAX } from "../bound.ts";
 import { BEGUN_SCORE, enterLane, isOrdered, isServable, laneKey, leaveLane, readLanes } from "../lane/lane.ts";
+import { allowPass } from "../lane/lane-hold.ts";
 import { laneChanged } from "../lane/lane-index.ts";
 import { scoreOf } from "../row.ts";
 import { appendJobs, bandOf, prependJobs, recallYielded, yieldToOthers } from "./position.ts";
@@ -84,17 +85,21 @@ export function placeOne(
 
 /** Places a stored job that becomes ready: it is due, retried, moved, or its children have finished. */
 export function placeReady(s: Server, base: Bytes, id: Bytes, group: Bytes | false, priority: Bytes | false): void {
-  const fields = s.call("HMGET", `${base}job:${id}`, "attempts", "lifo");
+  const fields = s.call("HMGET", `${base}job:${id}`, "attempts", "lifo", "awaited_by");
   const side = sideOf(orderOf(s, base, group), fields[0] === "0", fields[1] !== false);
+  const awaitedBy = fields[2];
   placeOne(s, base, id, group, scoreOf(s, priority), side);
+  if (group !== false && awaitedBy !== false) allowPass(s, base, id, group, awaitedBy);
 }
 
 /** Places a job that leaves the schedule. In ID order, one that keeps snoozing yields to the jobs that wait. */
 export function placeDue(s: Server, base: Bytes, id: Bytes, group: Bytes | false, priority: Bytes | false): void {
-  const fields = s.call("HMGET", `${base}job:${id}`, "attempts", "lifo", "deferred");
+  const fields = s.call("HMGET", `${base}job:${id}`, "attempts", "lifo", "deferred", "awaited_by");
   const side = sideOf(orderOf(s, base, group), fields[0] === "0", fields[1] !== false);
   const keepsSnoozing = fields[2] !== false && fields[2] !== "1";
   placeOne(s, base, id, group, scoreOf(s, priority), side === BY_ID && keepsSnoozing ? YIELDING : side);
+  const awaitedBy = fields[3];
+  if (group !== false && awaitedBy !== false) allowPass(s, base, id, group, awaitedBy);
 }
 
 /** Returns a claimed job to its place: by ID, or to the front from which it was taken. The caller sets its state. */

@@ -38,6 +38,7 @@ const NEXT = 4;
 const ATTEMPTS = 5;
 const LATEST = 6;
 const HELD = 7;
+const SUSPENDED = 8;
 
 /** The possible actions for a row with a deduplication ID. */
 const FRESH = 0;
@@ -46,7 +47,7 @@ const REPLACE = 2;
 const FOLLOW = 3;
 
 function readRow(s: Server, row: Bytes): (Bytes | false)[] {
-  return s.call("HMGET", row, "state", "group", "dedup", "alias", "next", "attempts", "latest", "held");
+  return s.call("HMGET", row, "state", "group", "dedup", "alias", "next", "attempts", "latest", "held", "suspended");
 }
 
 /** Returns a name's cache slot. */
@@ -86,8 +87,9 @@ function holderState(s: Server, slot: Slot, args: Bytes[]): Bytes | false {
 /** Chooses a row's action from its mode and the holder's `state`. */
 function decide(slot: Slot, mode: Bytes, state: Bytes | false): number {
   if (mode === "throttle" || mode === "slide") return slot.id === "" ? FRESH : HELD_BACK;
-  const begun = state === "active" || (slot.entry === false && slot.fields[HELD] === "1");
-  if (begun && (state === "active" || state === "scheduled" || state === "pending")) {
+  const begun =
+    state === "active" || (slot.entry === false && (slot.fields[HELD] === "1" || slot.fields[SUSPENDED] === "1"));
+  if (begun && state !== "dead" && state !== "completed") {
     if (mode === "debounce" || mode === "short") return FRESH;
     return mode === "follow" || mode === "latest" ? FOLLOW : HELD_BACK;
   }

@@ -88,8 +88,13 @@ function missingLinks(s: Server, base: Bytes, id: Bytes, args: Bytes[], links: n
   return missing;
 }
 
+/** Positions in the fields of an existing job. */
+const STATE = 0;
+const RESULT = 1;
+const LAST_ERROR = 2;
+
 /** Sends a finished job's outcome to these parents. */
-function answerFor(
+function signalOutcome(
   s: Server,
   base: Bytes,
   fields: (Bytes | false)[],
@@ -108,8 +113,9 @@ function answerFor(
   }
   const related: ParentLinks = { parent: "", child: childId, policy: IGNORE, far };
   callDeliverer(s, base, startNotified());
-  if (fields[0] === "completed") signalDone(s, base, related, fields[1]);
-  else signalFailed(s, base, related, fields[2] === false ? "" : fields[2], false);
+  const error = fields[LAST_ERROR];
+  if (fields[STATE] === "completed") signalDone(s, base, related, fields[RESULT]);
+  else signalFailed(s, base, related, error === false ? "" : error);
 }
 
 /**
@@ -118,17 +124,20 @@ function answerFor(
  * @cold
  */
 export function linkExisting(s: Server, base: Bytes, id: Bytes, args: Bytes[], links: number[], childId: Bytes): Bytes {
-  const row = `${base}job:${id}`;
   const missing = missingLinks(s, base, id, args, links, childId);
   if (missing.length === 0) return "";
-  const fields = s.call("HMGET", row, "state", "result", "last_error", "parent");
-  if (fields[0] === "completed" || fields[0] === "dead") {
-    answerFor(s, base, fields, args, missing, childId);
-    return "";
-  }
+  const fields = s.call("HMGET", `${base}job:${id}`, "state", "result", "last_error");
+  if (fields[STATE] !== "completed" && fields[STATE] !== "dead") return storeLinks(s, base, id, args, missing, childId);
+  signalOutcome(s, base, fields, args, missing, childId);
+  return "";
+}
+
+/** Stores the links at these positions, which the job lacks. Returns an error or an empty string. */
+export function storeLinks(s: Server, base: Bytes, id: Bytes, args: Bytes[], missing: number[], childId: Bytes): Bytes {
+  const row = `${base}job:${id}`;
   if (s.call("HLEN", `${row}:parents`) + missing.length > PARENTS_MAX) return PARENTS_FULL;
   const name = childId === id ? "" : childId;
-  let hasFirst = fields[3] !== false;
+  let hasFirst = s.call("HEXISTS", row, "parent") === 1;
   for (const at of missing) {
     if (hasFirst) addParent(s, base, row, args, at, name);
     else s.call("HSET", row, ...linkFields(base, args, at, name));

@@ -7,15 +7,18 @@
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
 import { isOpen } from "../claim/wake.ts";
-import { childDone, childFailed, childrenDone, REMOVED_ERROR, readParent } from "./parent.ts";
+import { childDone, childFailed, childrenDone, readParent } from "./parent.ts";
 import {
   callDeliverer,
+  FAIL_PARENT,
   type Notified,
   type ParentLinks,
   queueOf,
+  REMOVED_ERROR,
   readParentLinks,
   signalDone,
   signalFailed,
+  signalRemoved,
   startNotified,
 } from "./parent-links.ts";
 
@@ -23,6 +26,8 @@ import {
 export interface Notice {
   readonly links: ParentLinks;
   readonly open: boolean;
+  /** For a removal: the error that fails the parents that require the job; empty if it releases them. */
+  readonly failure: Bytes;
 }
 
 /**
@@ -45,10 +50,11 @@ function noteParentLinks(
   let open = false;
   if (links.parent !== "") {
     open = wakes && isOpen(s, base);
-    readParent(s, base, links.parent, links.child, how, links.policy, error, notified);
+    const outcome = how !== "discarded" ? how : links.policy === FAIL_PARENT ? "failed" : "removed";
+    readParent(s, base, links.parent, links.child, outcome, links.policy, error, notified);
   }
   if (links.far.length > 0) callDeliverer(s, base, notified);
-  return { links, open };
+  return { links, open, failure: how === "discarded" ? error : "" };
 }
 
 /**
@@ -69,11 +75,32 @@ export function noteEnd(
 }
 
 /**
+ * Like {@link noteEnd}, for a removal. `failure` fails the parents that require the job; if empty, they are released.
+ */
+export function noteRemoval(
+  s: Server,
+  base: Bytes,
+  id: Bytes,
+  parent: Bytes | false,
+  failure: Bytes,
+  notified: Notified | false,
+): Notice | false {
+  return noteEnd(s, base, id, parent, failure === "" ? "removed" : "discarded", failure, true, notified);
+}
+
+/**
  * Prepares to notify parents in other queues that a job is being obliterated; `false` if there are none.
  *
  * @cold
  */
-export function noteLast(s: Server, base: Bytes, id: Bytes, parent: Bytes, notified: Notified): Notice | false {
+export function noteLast(
+  s: Server,
+  base: Bytes,
+  id: Bytes,
+  parent: Bytes,
+  failure: Bytes,
+  notified: Notified,
+): Notice | false {
   const links = readParentLinks(s, base, id, parent, true);
   const own = queueOf(base);
   const others: Bytes[] = [];
@@ -84,7 +111,7 @@ export function noteLast(s: Server, base: Bytes, id: Bytes, parent: Bytes, notif
   }
   if (others.length === 0) return false;
   callDeliverer(s, base, notified);
-  return { links: { parent: "", child: links.child, policy: links.policy, far: others }, open: false };
+  return { links: { parent: "", child: links.child, policy: links.policy, far: others }, open: false, failure };
 }
 
 /** Parallel lists of completed children: IDs, parents and results. */
@@ -165,14 +192,15 @@ export function notifyDead(s: Server, base: Bytes, ending: Notice | false, error
   if (ending === false) return;
   const links = ending.links;
   if (links.parent !== "") childFailed(s, base, links.parent, links.child, error, links.policy, false, ending.open);
-  signalFailed(s, base, links, error, false);
+  signalFailed(s, base, links, error);
 }
 
 /** Notifies parents that an unfinished job was removed. */
 export function notifyRemoved(s: Server, base: Bytes, ending: Notice | false): void {
   if (ending === false) return;
   const links = ending.links;
-  if (links.parent !== "")
-    childFailed(s, base, links.parent, links.child, REMOVED_ERROR, links.policy, true, ending.open);
-  signalFailed(s, base, links, REMOVED_ERROR, true);
+  const isIgnored = ending.failure === "" || links.policy !== FAIL_PARENT;
+  const error = isIgnored ? REMOVED_ERROR : ending.failure;
+  if (links.parent !== "") childFailed(s, base, links.parent, links.child, error, links.policy, isIgnored, ending.open);
+  signalRemoved(s, base, links, ending.failure);
 }

@@ -2,7 +2,7 @@
  * Reads a job's parents and signals them.
  *
  * The job hash names the first parent (`parent`, `parent_queue`, `parent_policy`), and `job:<id>:parents` the rest. A
- * job without `parent` has none. A first parent in the same queue is updated atomically (step/flow/parent.ts). Others
+ * job without `parent` has none. A first parent in the same queue is updated atomically (parent.ts). Others
  * are signalled through `flow:outbox`, because no operation touches two queues.
  *
  * A substitute for a deduplicated child uses that child's ID, stored in `parent_as` or after the parent's ID in
@@ -18,6 +18,9 @@ export const FAIL_PARENT = "fp";
 export const IGNORE = "id";
 export const CONTINUE = "co";
 export const FORGET = "rm";
+
+/** The ignored-failure error recorded for a removed child. */
+export const REMOVED_ERROR = "removed";
 
 /** Maximum additional parents per job. */
 export const PARENTS_MAX = 1000;
@@ -121,17 +124,33 @@ export function signalDone(s: Server, base: Bytes, links: ParentLinks, result: B
   }
 }
 
+/** Writes a failure signal for the link at `at`. */
+function signalOne(s: Server, base: Bytes, far: Bytes[], at: number, policy: Bytes, error: Bytes): void {
+  const head = `\0fail\0${far[at]}\0${far[at + 1]}\0${far[at + 2]}`;
+  s.call("RPUSH", `${base}flow:outbox`, `${head}\0${policy}\0${error}`);
+}
+
 /**
- * Writes failure signals to the outbox. A removal is ignored under any policy.
+ * Writes failure signals to the outbox.
  *
  * @cold
  */
-export function signalFailed(s: Server, base: Bytes, links: ParentLinks, error: Bytes, isRemoved: boolean): void {
+export function signalFailed(s: Server, base: Bytes, links: ParentLinks, error: Bytes): void {
+  const far = links.far;
+  const stop = far.length;
+  for (let i = 0; i < stop; i += 4) signalOne(s, base, far, i, far[i + 3], error);
+}
+
+/**
+ * Writes removal signals to the outbox. Unless it is empty, `failure` fails the parents that require the job.
+ *
+ * @cold
+ */
+export function signalRemoved(s: Server, base: Bytes, links: ParentLinks, failure: Bytes): void {
   const far = links.far;
   const stop = far.length;
   for (let i = 0; i < stop; i += 4) {
-    const policy = isRemoved ? IGNORE : far[i + 3];
-    const head = `\0fail\0${far[i]}\0${far[i + 1]}\0${far[i + 2]}`;
-    s.call("RPUSH", `${base}flow:outbox`, `${head}\0${policy}\0${error}`);
+    if (failure !== "" && far[i + 3] === FAIL_PARENT) signalOne(s, base, far, i, FAIL_PARENT, failure);
+    else signalOne(s, base, far, i, IGNORE, REMOVED_ERROR);
   }
 }

@@ -13,12 +13,13 @@ import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
 import { dueIn, NUMBER_MAX } from "../bound.ts";
 import { placeReady, readPlace } from "../claim/waiting.ts";
-import { pushIfClaimable, pushIfHead } from "../claim/wake.ts";
+import { isOpen, pushIfClaimable, pushIfHead } from "../claim/wake.ts";
 import { readNames, releaseNames } from "../deduplication/dedup.ts";
 import { emitJobEvent, findAudience } from "../event/event.ts";
 import { readTally } from "../finish/counters.ts";
 import { notifyWaiters, waitedUntil } from "../finish/result.ts";
 import { plainTerms } from "../finish/retention.ts";
+import { endHold, resumeHolder } from "../lane/lane-hold.ts";
 import { bury } from "../retry/dead-letter.ts";
 import {
   CONTINUE,
@@ -39,8 +40,29 @@ export function isForgotten(s: Server, known: Bytes | false): boolean {
   return known !== false && s.char(known, 0) === FORGOTTEN;
 }
 
-/** The ignored-failure error recorded for a removed child. */
-export const REMOVED_ERROR = "removed";
+/** Starts the error of a parent whose required child was cancelled or discarded. */
+export const DISCARDED_PREFIX = "a required child was ";
+
+/** The error of a parent whose required child was drained, cleaned or obliterated. */
+export const DISCARDED_ERROR = "a required child was removed";
+
+/** The BullMQ backend's default policy: the parent waits until a dead child is retried or removed. */
+const KEEP_WAITING = "wt";
+
+/** Positions in the fields that {@link readParent} reads. */
+const READ_STATE = 0;
+const READ_LANE = 1;
+const READ_DEDUP = 2;
+const READ_WAIT = 3;
+const READ_PARENT = 4;
+
+/** Positions in `RELEASE_FIELDS`. */
+const STATE = 0;
+const LANE = 1;
+const PRIORITY = 2;
+const WAIT_UNTIL = 3;
+const ATTEMPTS = 4;
+const DELAY = 5;
 
 /** Parses the unfinished child count; 0 if invalid. */
 export function openIn(s: Server, count: Bytes | false): number {
@@ -48,8 +70,9 @@ export function openIn(s: Server, count: Bytes | false): number {
 }
 
 /** A failed child's registered policy, or else the signal's. */
-function policyFor(known: Bytes | false, notified: Bytes, isRemoved: boolean): Bytes {
+function policyFor(known: Bytes | false, notified: Bytes, isRemoved: boolean, error: Bytes): Bytes {
   const word = known === false ? notified : known.slice(0, 2);
+  if (word === KEEP_WAITING && error.indexOf(DISCARDED_PREFIX) === 0) return IGNORE;
   return isRemoved && word !== FORGET ? IGNORE : word;
 }
 
@@ -66,13 +89,13 @@ function readKill(
   call("ZCARD", `${base}dead`);
   call("ZCARD", `${base}ttl`);
   readTally(s, base, "failed");
-  readNames(s, base, parent, fields[2], false);
-  if (fields[4] !== false) {
+  readNames(s, base, parent, fields[READ_DEDUP], false);
+  if (fields[READ_PARENT] !== false) {
     call("HLEN", `${base}job:${parent}:parents`);
     callDeliverer(s, base, notified);
   }
-  if (waitedUntil(s, fields[3], 0) > 0) notifyWaiters(s, base, parent);
-  if (findAudience(s, base) > 0) emitJobEvent(s, base, "dead", parent, fields[2], ["error", error]);
+  if (waitedUntil(s, fields[READ_WAIT], 0) > 0) notifyWaiters(s, base, parent);
+  if (findAudience(s, base) > 0) emitJobEvent(s, base, "dead", parent, fields[READ_DEDUP], ["error", error]);
 }
 
 /**
@@ -97,18 +120,18 @@ export function readParent(
   if (how !== "failed" && notified.read[`p:${parent}`] === true) return;
   notified.read[`p:${parent}`] = true;
   const fields = call("HMGET", row, "state", "group", "dedup", "wait", "parent");
-  if (fields[0] === false) return;
+  if (fields[READ_STATE] === false) return;
   const known = call("HGET", `${row}:children`, child);
   const isDone = call("HEXISTS", `${row}:processed`, child) === 1;
   const isIgnored = call("HEXISTS", `${row}:unsuccessful`, child) === 1;
   const isFailed = call("HEXISTS", `${row}:failed`, child) === 1;
   call("GET", `${row}:dependencies`);
-  if (fields[0] !== "awaiting_children") return;
+  if (fields[READ_STATE] !== "awaiting_children") return;
   call("ZCARD", `${base}awaiting`);
   call("ZCARD", `${base}schedule`);
-  readPlace(s, base, fields[1]);
+  readPlace(s, base, fields[READ_LANE]);
   if (how === "done" || isDone || isIgnored || isForgotten(s, known)) return;
-  const word = policyFor(known, policy, how === "removed");
+  const word = policyFor(known, policy, how === "removed", error);
   if (word !== FAIL_PARENT && word !== CONTINUE) return;
   if (word === FAIL_PARENT && !isFailed && notified.decided[`p:${parent}`] !== true) {
     readKill(s, base, parent, fields, error, notified);
@@ -138,14 +161,15 @@ function delayParent(s: Server, base: Bytes, parent: Bytes, delay: Bytes): void 
  */
 function releaseParent(s: Server, base: Bytes, parent: Bytes, fields: (Bytes | false)[], open: boolean): void {
   stopAwaiting(s, base, parent);
-  const delay = fields[5];
-  if (delay !== false && fields[4] === "0" && s.int(delay, 1, NUMBER_MAX)) {
+  const delay = fields[DELAY];
+  if (delay !== false && fields[ATTEMPTS] === "0" && s.int(delay, 1, NUMBER_MAX)) {
     delayParent(s, base, parent, delay);
     return;
   }
-  if (fields[3] !== false) s.call("HDEL", `${base}job:${parent}`, "wait_until");
+  if (fields[WAIT_UNTIL] !== false) s.call("HDEL", `${base}job:${parent}`, "wait_until");
   s.call("HSET", `${base}job:${parent}`, "state", "pending");
-  placeReady(s, base, parent, fields[1], fields[2]);
+  const group = fields[LANE];
+  if (group === false || !resumeHolder(s, base, parent, group)) placeReady(s, base, parent, group, fields[PRIORITY]);
   if (open) pushIfClaimable(s, base, true);
 }
 
@@ -158,15 +182,17 @@ function releaseParent(s: Server, base: Bytes, parent: Bytes, fields: (Bytes | f
 function killParent(s: Server, base: Bytes, parent: Bytes, child: Bytes, error: Bytes): boolean {
   const call = s.call;
   const row = `${base}job:${parent}`;
-  const fields = call("HMGET", row, "dedup", "wait", "parent");
-  const names = readNames(s, base, parent, fields[0], false);
+  const fields = call("HMGET", row, "state", "group", "dedup", "wait", "parent");
+  const names = readNames(s, base, parent, fields[READ_DEDUP], false);
+  const group = fields[READ_LANE];
   stopAwaiting(s, base, parent);
+  if (group !== false && endHold(s, base, parent, group)) pushIfClaimable(s, base, isOpen(s, base));
   call("HDEL", row, "expires");
   call("HSET", row, "failed_child", child);
   call("ZADD", `${base}ttl`, s.now(), parent);
-  bury(s, base, parent, error, plainTerms(), waitedUntil(s, fields[1], 0));
-  const own = fields[2];
-  if (own !== false) signalFailed(s, base, readParentLinks(s, base, parent, own, false), error, false);
+  bury(s, base, parent, error, plainTerms(), waitedUntil(s, fields[READ_WAIT], 0));
+  const own = fields[READ_PARENT];
+  if (own !== false) signalFailed(s, base, readParentLinks(s, base, parent, own, false), error);
   releaseNames(s, base, names);
   return own !== false;
 }
@@ -233,7 +259,7 @@ export function childrenDone(
   const call = s.call;
   const row = `${base}job:${parent}`;
   const fields = call("HMGET", row, ...RELEASE_FIELDS);
-  if (fields[0] === false) return 0;
+  if (fields[STATE] === false) return 0;
   let news = 0;
   let counted = 0;
   let part: Bytes[] = [];
@@ -257,7 +283,7 @@ export function childrenDone(
   }
   if (news === 0) return 0;
   const left = countDown(s, row, counted);
-  if (left === 0 && fields[0] === "awaiting_children") releaseParent(s, base, parent, fields, open);
+  if (left === 0 && fields[STATE] === "awaiting_children") releaseParent(s, base, parent, fields, open);
   return news;
 }
 
@@ -298,14 +324,13 @@ export function childFailed(
   const call = s.call;
   const row = `${base}job:${parent}`;
   const fields = call("HMGET", row, ...RELEASE_FIELDS);
-  const state = fields[0];
+  const state = fields[STATE];
   if (state === false || call("HEXISTS", `${row}:processed`, child) === 1) return 0;
   if (call("HEXISTS", `${row}:unsuccessful`, child) === 1) return 0;
   const known = call("HGET", `${row}:children`, child);
   if (isForgotten(s, known)) return 0;
-  const word = policyFor(known, policy, isRemoved);
-  // With the policy `wt`, the parent keeps waiting until the child is retried or removed.
-  if (word === "wt") return 0;
+  const word = policyFor(known, policy, isRemoved, error);
+  if (word === KEEP_WAITING) return 0;
   if (word === FAIL_PARENT) {
     if (call("HEXISTS", `${row}:failed`, child) === 1) return 0;
     call("HDEL", `${row}:processed`, child);
@@ -318,7 +343,7 @@ export function childFailed(
   const mayRun = ignoreFailure(s, row, child, error, known, word);
   const isWaiting = state === "awaiting_children";
   // A delayed parent that has run will check again whether to wait; one that never ran has not checked yet.
-  const asks = state === "active" || (isWaiting && fields[4] !== "0");
+  const asks = state === "active" || (isWaiting && fields[ATTEMPTS] !== "0");
   if (word === CONTINUE && asks) call("HSET", row, "eager", "1");
   if (mayRun && isWaiting) releaseParent(s, base, parent, fields, open);
   return 1;

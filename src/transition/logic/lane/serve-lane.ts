@@ -10,6 +10,7 @@ import { spend } from "../rate-limit/claim-limits.ts";
 import { readLaneRate } from "../rate-limit/limit.ts";
 import { countOf } from "../row.ts";
 import { laneKey } from "./lane.ts";
+import { isLaneHeld } from "./lane-hold.ts";
 import { hasLaneIndex, indexLane } from "./lane-index.ts";
 
 /** Which lane settings a queue has, and the result of serving the last lane. */
@@ -49,8 +50,8 @@ export function serveLane(s: Server, claim: Claim, service: LaneService, lane: B
   const base = claim.base;
   const key = laneKey(base, lane);
   const limit = service.hasLimits ? s.call("HGET", `${base}glimit`, lane) : false;
-  const headroom =
-    limit === false ? want : Math.max(0, s.num(limit) - countOf(s, s.call("HGET", `${base}gactive`, lane)));
+  const free = limit === false ? want : Math.max(0, s.num(limit) - countOf(s, s.call("HGET", `${base}gactive`, lane)));
+  const headroom = limit === "1" && free === 1 && isLaneHeld(s, base, lane) ? 0 : free;
   const rate = claim.features.rates === false ? false : readLaneRate(s, base, lane);
   const looks = claim.looks;
   claim.laneRate = rate;

@@ -11,12 +11,25 @@ import { deleteKeys, removeMembers } from "../bulk.ts";
 import { type Names, readNames, releaseNames } from "../deduplication/dedup.ts";
 import { emitJobEvent } from "../event/event.ts";
 import { notifyWaiters, waitedUntil } from "../finish/result.ts";
-import { type Notice, noteEnd, notifyRemoved } from "../flow/notify-parents.ts";
-import { REMOVED_ERROR } from "../flow/parent.ts";
+import { type Notice, noteRemoval, notifyRemoved } from "../flow/notify-parents.ts";
 import { startNotified } from "../flow/parent-links.ts";
 import { gatherRow } from "../row.ts";
-import { erase } from "./erase.ts";
+import { discard } from "./erase.ts";
 import { lastToken, rememberTokens } from "./tokens.ts";
+
+/** Positions in the fields of a drained job. */
+const DEDUP = 0;
+const LANE = 1;
+const WAIT = 2;
+const ATTEMPTS = 3;
+const PARENT = 4;
+
+/** How a call drains. */
+export interface Drain {
+  readonly audience: number;
+  /** The error for parents that require a drained job; empty to release them. */
+  readonly failure: Bytes;
+}
 
 /** Emits the removal of a waiting job. */
 function emitRemoved(s: Server, base: Bytes, id: Bytes, dedup: Bytes | false, state: Bytes): void {
@@ -24,7 +37,7 @@ function emitRemoved(s: Server, base: Bytes, id: Bytes, dedup: Bytes | false, st
 }
 
 /** Removes up to `most` jobs from `pending` or a lane and returns the count. */
-export function drainWaiting(s: Server, base: Bytes, set: Bytes, most: number, audience: number): number {
+export function drainWaiting(s: Server, base: Bytes, set: Bytes, most: number, drain: Drain): number {
   if (most <= 0) return 0;
   const ids = s.call("ZRANGE", set, 0, most - 1);
   const doomed: Bytes[] = [];
@@ -35,13 +48,13 @@ export function drainWaiting(s: Server, base: Bytes, set: Bytes, most: number, a
   const notified = startNotified();
   for (const id of ids) {
     const row = `${base}job:${id}`;
-    const fields = s.call("HMGET", row, "dedup", "wait", "attempts", "parent");
-    tokens[tokens.length] = lastToken(s, base, fields[2]);
-    const names = readNames(s, base, id, fields[0], true);
-    if (waitedUntil(s, fields[1], 0) > 0) waited[waited.length] = id;
-    const notice = noteEnd(s, base, id, fields[3], "removed", REMOVED_ERROR, true, notified);
+    const fields = s.call("HMGET", row, "dedup", "group", "wait", "attempts", "parent");
+    tokens[tokens.length] = lastToken(s, base, fields[ATTEMPTS]);
+    const names = readNames(s, base, id, fields[DEDUP], true);
+    if (waitedUntil(s, fields[WAIT], 0) > 0) waited[waited.length] = id;
+    const notice = noteRemoval(s, base, id, fields[PARENT], drain.failure, notified);
     if (notice !== false) notices[notices.length] = notice;
-    if (audience > 0) emitRemoved(s, base, id, fields[0], "pending");
+    if (drain.audience > 0) emitRemoved(s, base, id, fields[DEDUP], "pending");
     gatherRow(doomed, row);
     if (names !== false) held[held.length] = names;
   }
@@ -57,14 +70,14 @@ export function drainWaiting(s: Server, base: Bytes, set: Bytes, most: number, a
 }
 
 /** Removes up to `most` jobs from the schedule, the next due first; returns the count. */
-export function drainScheduled(s: Server, base: Bytes, schedule: Bytes, most: number, audience: number): number {
+export function drainScheduled(s: Server, base: Bytes, schedule: Bytes, most: number, drain: Drain): number {
   if (most <= 0) return 0;
   const call = s.call;
   const ids = call("ZRANGE", schedule, 0, most - 1);
   for (const id of ids) {
-    const fields = call("HMGET", `${base}job:${id}`, "group", "dedup");
-    if (audience > 0) emitRemoved(s, base, id, fields[1], "scheduled");
-    erase(s, base, id, fields[0], fields[1]);
+    const fields = call("HMGET", `${base}job:${id}`, "dedup", "group");
+    if (drain.audience > 0) emitRemoved(s, base, id, fields[DEDUP], "scheduled");
+    discard(s, base, id, fields[LANE], fields[DEDUP], drain.failure);
   }
   return ids.length;
 }

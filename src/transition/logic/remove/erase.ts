@@ -7,14 +7,35 @@ import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
 import { readNames, releaseNames } from "../deduplication/dedup.ts";
 import { notifyWaiters, waitedUntil } from "../finish/result.ts";
-import { noteEnd, notifyRemoved } from "../flow/notify-parents.ts";
-import { REMOVED_ERROR } from "../flow/parent.ts";
+import { noteRemoval, notifyRemoved } from "../flow/notify-parents.ts";
 import { leaveLane, readLanes, releaseLane } from "../lane/lane.ts";
+import { endHold } from "../lane/lane-hold.ts";
 import { deleteRow } from "../row.ts";
 import { lastToken, rememberTokens } from "./tokens.ts";
 
-/** Removes an ID from all sets and its lane regardless of `state`, which also clears strays, then deletes the hash. */
+/** Positions in the fields that {@link discard} reads. */
+const WAIT = 0;
+const ATTEMPTS = 1;
+const STATE = 2;
+const PARENT = 3;
+
+/** Deletes a job and releases the parents that wait for it. */
 export function erase(s: Server, base: Bytes, id: Bytes, group: Bytes | false, dedup: Bytes | false): void {
+  discard(s, base, id, group, dedup, "");
+}
+
+/**
+ * Removes an ID from all sets and its lane regardless of `state`, which also clears strays, then deletes the hash.
+ * Unless it is empty, `failure` fails the parents that require the job.
+ */
+export function discard(
+  s: Server,
+  base: Bytes,
+  id: Bytes,
+  group: Bytes | false,
+  dedup: Bytes | false,
+  failure: Bytes,
+): void {
   const call = s.call;
   call("ZCARD", `${base}active`);
   call("ZCARD", `${base}schedule`);
@@ -26,13 +47,13 @@ export function erase(s: Server, base: Bytes, id: Bytes, group: Bytes | false, d
   const holds = group !== false && call("HEXISTS", `${base}job:${id}`, "held") === 1;
   const names = readNames(s, base, id, dedup, true);
   const fields = call("HMGET", `${base}job:${id}`, "wait", "attempts", "state", "parent");
-  const token = lastToken(s, base, fields[1]);
-  const state = fields[2];
+  const token = lastToken(s, base, fields[ATTEMPTS]);
+  const state = fields[STATE];
   const isAwaiting = state === "awaiting_children";
   if (isAwaiting) call("ZCARD", `${base}awaiting`);
-  if (state === "dead" || state === "completed") fields[3] = false;
-  const notice = noteEnd(s, base, id, fields[3], "removed", REMOVED_ERROR, true, false);
-  if (waitedUntil(s, fields[0], 0) > 0) notifyWaiters(s, base, id);
+  if (state === "dead" || state === "completed") fields[PARENT] = false;
+  const notice = noteRemoval(s, base, id, fields[PARENT], failure, false);
+  if (waitedUntil(s, fields[WAIT], 0) > 0) notifyWaiters(s, base, id);
   call("ZREM", `${base}pending`, id);
   const wasActive = call("ZREM", `${base}active`, id);
   const wasScheduled = call("ZREM", `${base}schedule`, id);
@@ -44,6 +65,7 @@ export function erase(s: Server, base: Bytes, id: Bytes, group: Bytes | false, d
   if (group !== false) {
     leaveLane(s, base, group, id);
     if (wasActive === 1 || (wasScheduled === 1 && holds)) releaseLane(s, base, group);
+    if (isAwaiting) endHold(s, base, id, group);
   }
   deleteRow(s, `${base}job:${id}`);
   rememberTokens(s, base, [id], [token]);

@@ -76,25 +76,43 @@ function readFamily(s: Server, base: Bytes, id: Bytes, parent: Bytes | false, is
   s.call("ZCARD", `${base}ttl`);
 }
 
-/**
- * Revives a member of `dead`, whose hash must exist. `fields` are its `attempts`, `group`, `priority`, `state`,
- * `parent` and `failed_child`.
- */
-export function reviveDead(s: Server, base: Bytes, id: Bytes, fields: (Bytes | false)[]): void {
+/** Positions in the fields that {@link readFinished} returns. */
+export const FINISHED_ATTEMPTS = 0;
+export const FINISHED_LANE = 1;
+export const FINISHED_PRIORITY = 2;
+export const FINISHED_STATE = 3;
+export const FINISHED_PARENT = 4;
+export const FINISHED_FAILED_CHILD = 5;
+export const FINISHED_DEDUP = 6;
+export const FINISHED_OPTS = 7;
+
+/** Reads the fields needed to requeue a finished job. */
+export function readFinished(s: Server, row: Bytes): (Bytes | false)[] {
+  return s.call("HMGET", row, "attempts", "group", "priority", "state", "parent", "failed_child", "dedup", "opts");
+}
+
+/** Takes a job out of `dead` and resets its retry count. The caller places it. */
+export function resetFinished(s: Server, base: Bytes, id: Bytes, fields: (Bytes | false)[]): void {
   const call = s.call;
   const row = `${base}job:${id}`;
-  const attempts = fields[0];
-  readPlace(s, base, fields[1]);
+  const attempts = fields[FINISHED_ATTEMPTS];
+  readPlace(s, base, fields[FINISHED_LANE]);
   call("ZCARD", `${base}expiry`);
-  const parent = fields[4];
-  const isParent = fields[5] !== false;
+  const parent = fields[FINISHED_PARENT];
+  const isParent = fields[FINISHED_FAILED_CHILD] !== false;
   if (isParent || parent !== false) readFamily(s, base, id, parent, isParent);
   call("ZREM", `${base}dead`, id);
   call("ZREM", `${base}expiry`, id);
-  call("HDEL", row, "last_error", "stalled", "cancel", "owner", "finished_at");
+  call("HDEL", row, "last_error", "stalled", "cancel", "owner", "finished_at", "suspended");
   if (attempts !== false) call("HSET", row, "state", "pending", "deferred", attempts);
   if (attempts !== false && call("HDEL", row, "started_at") === 1) call("HSET", row, "retried_after", attempts);
   if (attempts === "0") call("HDEL", row, "deferred");
   if (parent !== false) reopenChild(s, base, id, parent);
-  if (!isParent || !awaitAgain(s, base, id)) placeReady(s, base, id, fields[1], fields[2]);
+}
+
+/** Revives a member of `dead`, whose hash must exist. */
+export function reviveDead(s: Server, base: Bytes, id: Bytes, fields: (Bytes | false)[]): void {
+  resetFinished(s, base, id, fields);
+  if (fields[FINISHED_FAILED_CHILD] !== false && awaitAgain(s, base, id)) return;
+  placeReady(s, base, id, fields[FINISHED_LANE], fields[FINISHED_PRIORITY]);
 }

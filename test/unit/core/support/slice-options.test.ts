@@ -94,7 +94,7 @@ describe("retryDead", () => {
     const act = engine.act.bind(engine);
     engine.act = async (verb, keys, args) => {
       const reply = await act(verb, keys, args);
-      if (verb !== "REVIVE") return reply;
+      if (verb !== "FEDIT") return reply;
       // As many as the act revived, new ones among them, are dead at once, behind those that are walked over.
       await queue.addBulk(Array.from({ length: 250 }, (_, data) => ({ name: "a", data, opts: { priority: 0 } })));
       for (const { id, attempts } of await queue.jobs.claimBatch("q", 1000, 60_000)) {

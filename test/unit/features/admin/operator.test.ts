@@ -359,8 +359,8 @@ describe("retryDead", () => {
     await kill(600);
     expect(await queue.retryDead()).toBe(600);
     expect(await queue.getJobCounts("pending", "dead")).toEqual({ pending: 700, dead: 0 });
-    // Each leaves two sets: the dead and those that go after a time.
-    expect(most.get("REVIVE")).toBe(200);
+    // Each job takes three removals from `dead` and `expiry`.
+    expect(most.get("FEDIT")).toBe(300);
     expect(await checkInvariants(engine, "q")).toEqual([]);
     expect(await queue.retryDead()).toBe(0);
   });

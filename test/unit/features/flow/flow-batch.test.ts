@@ -275,15 +275,15 @@ describe("a batch", () => {
     for (const queue of ["work", "calls"]) expect(await world.flowKeys(queue)).toEqual([]);
   });
 
-  // Three callbacks wait and two jobs do not; each is one act.
-  const places = [1, 2, 3, 4, 5].flatMap((n) => [[n, "before"] as const, [n, "after"] as const]);
+  // Three callbacks wait and two jobs do not; each of the two levels is one call.
+  const places = [1, 2].flatMap((n) => [[n, "before"] as const, [n, "after"] as const]);
 
   it.each(places)("whose command %i failed %s it ran is resumed by details.flow, each job once", async (n, when) => {
     const world = setup();
     const seen = runAll(world);
     let sent = 0;
     world.engine.faultOf = ({ verb }) => {
-      if (!["FLOW", "HOLD", "CHILD", "ADMIT"].includes(verb)) return undefined;
+      if (!["FLOW", "HOLD", "CHILD", "FADD", "ADMIT"].includes(verb)) return undefined;
       sent += 1;
       return sent === n ? { error: new EchoMQError("disconnected", "cut"), when } : undefined;
     };

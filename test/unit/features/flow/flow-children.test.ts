@@ -217,7 +217,7 @@ describe("children.run", () => {
     const children = name === "below" ? [{ name, queueName: "c" }] : [];
     let isCut = true;
     world.engine.faultOf = ({ verb, args }) => {
-      if (verb !== "CHILD" || !isCut || !args.some((arg) => arg === name)) return undefined;
+      if ((verb !== "CHILD" && verb !== "FADD") || !isCut || !args.some((arg) => arg === name)) return undefined;
       isCut = false;
       return { error: new EchoMQError("disconnected", "cut"), when: "before" };
     };
@@ -264,7 +264,7 @@ describe("children.run", () => {
     const ran: string[] = [];
     let refusals = 1;
     world.engine.faultOf = ({ verb }) => {
-      if (verb !== "CHILD" || refusals === 0) return undefined;
+      if ((verb !== "CHILD" && verb !== "FADD") || refusals === 0) return undefined;
       refusals -= 1;
       return { error: Object.assign(new Error("cut"), {}) as EchoMQError, when: "before" };
     };
@@ -324,7 +324,7 @@ describe("children.run", () => {
     let runs = 0;
     let refusals = 6;
     world.engine.faultOf = ({ verb }) => {
-      if (verb !== "FDELIVER" || refusals === 0) return undefined;
+      if ((verb !== "FDELIVER" && verb !== "FEDIT") || refusals === 0) return undefined;
       refusals -= 1;
       return { error: new EchoMQError("server_busy", "BUSY"), when: "before" };
     };
@@ -357,7 +357,7 @@ describe("children.run", () => {
     });
     const again: string[] = [];
     far.faultOf = ({ verb }) => {
-      if (runs !== 2 || (verb !== "HOLD" && verb !== "CHILD")) return undefined;
+      if (runs !== 2 || !["HOLD", "CHILD", "FADD"].includes(verb)) return undefined;
       again.push(verb);
       // The leaf ends while the act is on its way.
       if (verb === "CHILD") endLeaf();
@@ -392,7 +392,7 @@ describe("children.run", () => {
     const tree = { top: { name: "top", queueName: "t", children: [bad, { name: "late", queueName: "d" }] } };
     let isCut = false;
     world.engine.faultOf = ({ verb, args }) => {
-      if (verb !== "CHILD" || !args.includes("late") || isCut) return undefined;
+      if ((verb !== "CHILD" && verb !== "FADD") || !args.includes("late") || isCut) return undefined;
       isCut = true;
       return { error: new EchoMQError("disconnected", "cut"), when: "before" };
     };
@@ -427,7 +427,7 @@ describe("children.run", () => {
     const tree = { top: { name: "top", queueName: "t", children: [bad, mid] } };
     let isCut = false;
     world.engine.faultOf = ({ verb, args }) => {
-      if (verb !== "CHILD" || !args.includes("leaf") || isCut) return undefined;
+      if ((verb !== "CHILD" && verb !== "FADD") || !args.includes("leaf") || isCut) return undefined;
       isCut = true;
       return { error: new EchoMQError("disconnected", "cut"), when: "before" };
     };
@@ -559,17 +559,11 @@ describe("children.run", () => {
       await expectNoKeys(world);
     });
 
-    it.each([
-      ["HOLD", 1],
-      ["HOLD", 2],
-      ["CHILD", 1],
-      ["CHILD", 2],
-      ["CHILD", 3],
-    ])("is stored completely, although %s number %i was lost", async (cut, number) => {
+    it.each([1, 2, 3, 4])("is stored completely, although add number %i was lost", async (number) => {
       const world = setup();
       let sent = 0;
       world.engine.faultOf = ({ verb }) => {
-        if (verb !== cut) return undefined;
+        if (!["HOLD", "CHILD", "FADD"].includes(verb)) return undefined;
         sent += 1;
         return sent === number ? { error: new Error("cut") as EchoMQError, when: "before" } : undefined;
       };

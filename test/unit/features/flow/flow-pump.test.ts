@@ -100,7 +100,7 @@ describe("a worker", () => {
     const tries: number[] = [];
     const engine = world.otherEngine();
     engine.faultOf = ({ verb }) => {
-      if (verb !== "FDELIVER") return undefined;
+      if (verb !== "FEDIT") return undefined;
       tries.push(world.elapsedMs);
       return { error: new EchoMQError("server_busy", "BUSY"), when: "before" };
     };

@@ -17,7 +17,7 @@ function setup(): FlowWorld {
 
 /** Lets the n-th act of flows fail, before or after it is done. */
 function breakAt(world: FlowWorld, n: number, when: "before" | "after"): void {
-  const verbs: readonly Verb[] = ["FLOW", "HOLD", "CHILD", "EXPECT"];
+  const verbs: readonly Verb[] = ["FLOW", "HOLD", "CHILD", "FADD", "EXPECT"];
   let acts = 0;
   world.engine.faultOf = ({ verb }) => {
     if (!verbs.includes(verb)) return undefined;
@@ -196,7 +196,7 @@ describe("a child stored by a command whose reply was lost", () => {
     await world.settle();
     let isCut = false;
     world.engine.faultOf = ({ verb }) => {
-      if (verb !== "CHILD" || isCut) return undefined;
+      if ((verb !== "CHILD" && verb !== "FADD") || isCut) return undefined;
       isCut = true;
       return { error: new EchoMQError("timeout", "late"), when: "after" };
     };

@@ -163,13 +163,13 @@ describe("removal", () => {
     expect(await world.violations("p", "c")).toEqual([]);
   });
 
-  it("of a child by drain, clean or obliterate of its own queue reaches the parent", async () => {
+  it("of a child by drain, clean or obliterate of its own queue reaches a parent that ignores it", async () => {
     const world = setup();
     const flows = world.producer();
     const ran: string[] = [];
     world.worker("p", async (job) => void ran.push(job.name));
     for (const name of ["drained", "cleaned", "obliterated"]) {
-      await flows.add({ name, queueName: "p", children: [node("a", "c")] });
+      await flows.add({ name, queueName: "p", children: [{ ...node("a", "c"), opts: { onFailure: "ignore" } }] });
       const queue = world.queue("c");
       if (name === "drained") await queue.drain();
       else if (name === "cleaned") await queue.clean({ state: "pending" });

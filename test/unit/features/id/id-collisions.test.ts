@@ -110,7 +110,7 @@ describe("a flow whose generated IDs are taken", () => {
 
   it("runs the children that a handler adds once each, also if the handler adds them again", async () => {
     const { world, steal } = setup();
-    const stolen = [steal("HOLD", 2), steal("CHILD", 4)];
+    const stolen = [steal("HOLD", 2), steal("FADD", 6)];
     let results: unknown;
     world.worker("p", async (_, { children }) => {
       await children.add({ only: flat("a") });

@@ -1,0 +1,80 @@
+/** `FEDIT` scenarios: batched deliveries, and retries that keep a job's dependencies and exclusivity. */
+
+import { same } from "../expectation.ts";
+import { FlowWorld } from "../flow-world.ts";
+import type { ScenarioDraft } from "../scenario.ts";
+
+export const feditScenarios: readonly ScenarioDraft[] = [
+  {
+    name: "fedit_deliver",
+    contract: "Batched outcomes count once each, and the last one releases the parent.",
+    async run(t) {
+      const world = new FlowWorld(t);
+      const [parent, one, two, three] = t.ids(4);
+      await world.hold({ id: parent, children: [{ id: one }, { id: two }, { id: three, policy: "id" }] });
+      const done = ["done", parent, one, "1", two, "2", one, "again"] as const;
+      same(await world.edit(done, done), [2, 0], "new completions");
+      same([await world.open(parent), await world.state(parent)], ["1", "awaiting_children"], "the parent");
+      same(await world.edit(["fail", parent, three, "id", "no"]), [1], "the failure");
+      same(await world.said(parent, "processed"), { [one]: "1", [two]: "2" }, "its results");
+      await world.complete(parent, "r");
+    },
+  },
+  {
+    name: "fedit_retry_parent",
+    contract: "A retried parent waits for its required child, and mode `leaf` leaves it dead.",
+    async run(t) {
+      const world = new FlowWorld(t);
+      const [parent, child, gone] = t.ids(3);
+      await world.land({ id: parent, children: [{ id: child }] });
+      await world.die(child, "boom");
+      same(await world.edit(["retry", "leaf", parent, child, child, gone]), [[2, 1, 0, -1]], "the outcomes");
+      same(await world.state(parent), "dead", "the parent in mode leaf");
+      same(await world.edit(["retry", "wait", parent]), [[1]], "the outcome in mode wait");
+      same([await world.state(parent), await world.said(parent, "failed")], ["awaiting_children", {}], "the parent");
+      await world.complete(child, "r");
+      await world.complete(parent, "r");
+    },
+  },
+  {
+    name: "fedit_skip",
+    contract: "A dead parent's skipped children become ignored failures, so that its retry runs it.",
+    async run(t) {
+      const world = new FlowWorld(t);
+      const [parent, child] = t.ids(2);
+      await world.land({ id: parent, children: [{ id: child }] });
+      same(await world.edit(["skip", parent, child, "early"]), [0], "skipped while the parent waits");
+      await world.die(child, "boom");
+      same(await world.edit(["skip", parent, child, "boom"], ["retry", "wait", parent]), [1, [1]], "the replies");
+      same(await world.said(parent, "unsuccessful"), { [child]: "boom" }, "ignored failures");
+      await world.complete(parent, "r");
+    },
+  },
+  {
+    name: "fedit_link",
+    contract: "A dead job can be linked to a parent, which gets the outcome of its retry.",
+    async run(t) {
+      const world = new FlowWorld(t);
+      const job = await t.dead();
+      const [parent, known, gone] = t.ids(3);
+      await world.hold({ id: parent, children: [{ id: known }] });
+      const links = [job, job, gone].map((id) => ["link", id, known, parent, "", "fp"] as const);
+      same(await world.edit(...links, ["retry", "leaf", job]), [1, 1, 0, [1]], "the replies");
+      await world.complete(job, "r");
+      same(await world.said(parent, "processed"), { [known]: "r" }, "the parent's results");
+      await world.complete(parent, "r");
+    },
+  },
+  {
+    name: "fedit_resume",
+    contract: "A resumed parent becomes due although a child is open.",
+    async run(t) {
+      const world = new FlowWorld(t);
+      const [parent, child] = t.ids(2);
+      await world.hold({ id: parent, children: [{ id: child }] });
+      same(await world.edit(["resume", parent], ["resume", child]), [1, 0], "the replies");
+      same(await t.jobs.promote(t.queue, 10), 1, "promoted");
+      await world.complete(parent, "r");
+    },
+  },
+];

@@ -1,0 +1,169 @@
+/**
+ * Retries dead jobs so that none starts before its required children have completed.
+ *
+ * Children are retried before their parents, so an interruption leaves a dead parent that can be retried again. A child
+ * that fails again in between is found by a check after the parent's retry.
+ */
+
+import type { Engine } from "../../core/engine/engine.ts";
+import { FLOW_JOBS_MAX } from "../../core/support/defaults.ts";
+import { bytesOf } from "../../protocol/bytes.ts";
+import { assertValidId } from "../../protocol/id.ts";
+import { listOf } from "../command/command-reply.ts";
+import { Jobs } from "../command/job-commands.ts";
+import type { RetryOutcome, RetryRequest } from "../job/job-arguments.ts";
+import { openChildren, placeOf } from "./flow-children.ts";
+import { flushSignals } from "./flow-delivery.ts";
+import { readParents, rowState } from "./flow-parents.ts";
+import { batchesByQueue, editFlow, JOBS_PER_CALL } from "./flow-steps.ts";
+import { type JobPlace, keyOf, readEach } from "./job-place.ts";
+import { type PlannedRetry, RetryPlan, type Skipping } from "./retry-plan.ts";
+import { findStranded, resolveStranded } from "./stranded-children.ts";
+
+/** The result of `retryFlow`. */
+export interface FlowRetry {
+  /** `not_dead`: the flow has nothing to retry. `child_missing`: a required job is gone, and nothing was changed. */
+  readonly outcome: "ok" | "gone" | "not_dead" | "child_missing";
+  /** The retried jobs, children first. */
+  readonly retried: readonly { readonly id: string; readonly queueName: string }[];
+  /** For `child_missing`: the required jobs that are gone. */
+  readonly missing: readonly { readonly id: string; readonly queueName: string }[];
+}
+
+/** The modes of the `retry` step. */
+type RetryMode = "leaf" | "wait" | "run" | "completed";
+
+/** The outcomes of the `retry` step, from -1 on. */
+const STEP_OUTCOMES = ["gone", "wrong_state", "ok", "has_children"] as const;
+type StepOutcome = (typeof STEP_OUTCOMES)[number];
+
+/** Retries one job, after its dead required descendants. */
+export async function retryJob(engine: Engine, job: JobPlace, request: RetryRequest): Promise<RetryOutcome> {
+  const isRerun = request.state === "completed";
+  const [outcome] = await sendRetries(engine, job.queueName, { mode: isRerun ? "completed" : "leaf", ids: [job.id] });
+  if (outcome === "wrong_state") return isRerun ? "not_completed" : "not_dead";
+  if (outcome !== "has_children") return outcome ?? "gone";
+  return (await retryWithDescendants(engine, [job], request.skipFailedChildren ? "failed" : "none")).outcome;
+}
+
+/** Retries a job's dead ancestors, the job itself, and all their dead required descendants. */
+export async function retryFlow(engine: Engine, job: JobPlace, skipFailedChildren: boolean): Promise<FlowRetry> {
+  // A failure that is still climbing would kill an ancestor after the retry.
+  await flushSignals(engine, job.queueName);
+  const family = new Map([[keyOf(job), job]]);
+  for (const { id, queueName } of family.values()) {
+    if (family.size > FLOW_JOBS_MAX) break;
+    for (const parent of await readParents(engine, queueName, id)) {
+      const state = await rowState(engine, parent);
+      if (state === "dead" || state === "awaiting_children") family.set(keyOf(parent), parent);
+    }
+  }
+  return await retryWithDescendants(engine, [...family.values()], skipFailedChildren ? "gone" : "none");
+}
+
+/** Retries the given dead jobs of one queue, skipping parents that lack a required child. Returns the count. */
+export async function retryDeadJobs(engine: Engine, queue: string, ids: readonly string[]): Promise<number> {
+  const retry = new BulkRetry(engine, queue, false);
+  return (await retry.add(ids)) + (await retry.finish());
+}
+
+/** Retries many dead jobs of one queue. Parents come last, when their selected children are no longer dead. */
+export class BulkRetry {
+  readonly #engine: Engine;
+  readonly #queue: string;
+  readonly #skipping: Skipping;
+  readonly #parents = new Set<string>();
+
+  constructor(engine: Engine, queue: string, skipFailedChildren: boolean) {
+    this.#engine = engine;
+    this.#queue = queue;
+    this.#skipping = skipFailedChildren ? "gone" : "none";
+  }
+
+  /** The number of parents that wait for {@link BulkRetry.finish}. */
+  get deferredCount(): number {
+    return this.#parents.size;
+  }
+
+  /** Retries the jobs that have no unfinished children, and returns their number. */
+  async add(ids: readonly string[]): Promise<number> {
+    let retried = 0;
+    for (let at = 0; at < ids.length; at += JOBS_PER_CALL) {
+      const batch = ids.slice(at, at + JOBS_PER_CALL);
+      const outcomes = await sendRetries(this.#engine, this.#queue, { mode: "leaf", ids: batch });
+      for (const [index, id] of batch.entries()) if (outcomes[index] === "has_children") this.#parents.add(id);
+      retried += outcomes.filter((outcome) => outcome === "ok").length;
+    }
+    return retried;
+  }
+
+  /** Retries the parents and returns their number. `onProgress` gets the count so far. */
+  async finish(onProgress?: (retried: number) => void): Promise<number> {
+    let count = 0;
+    for (const id of this.#parents) {
+      const { retried } = await retryWithDescendants(this.#engine, [{ id, queueName: this.#queue }], this.#skipping);
+      for (const job of retried) if (job.queueName === this.#queue && this.#parents.delete(job.id)) count += 1;
+      onProgress?.(count);
+    }
+    return count;
+  }
+}
+
+/** The first job decides between `gone` and `not_dead` if nothing is retried. */
+async function retryWithDescendants(engine: Engine, jobs: readonly JobPlace[], skipping: Skipping): Promise<FlowRetry> {
+  const plan = new RetryPlan(engine, skipping);
+  const states: (string | undefined)[] = [];
+  for (const job of jobs) states.push(await plan.add(job));
+  if (plan.missing.length > 0) return { outcome: "child_missing", retried: [], missing: plan.missing };
+  for (const retry of plan.retries) await prepare(engine, retry);
+  const retried: JobPlace[] = [];
+  for (const height of [...new Set(plan.retries.map((retry) => retry.height))].sort((a, b) => a - b)) {
+    const level = plan.retries.filter((retry) => retry.height === height);
+    for (const mode of ["wait", "run"] as const) {
+      for (const [queueName, batch] of batchesByQueue(level.filter((retry) => retry.mode === mode))) {
+        const ids = batch.map(({ id }) => id);
+        const outcomes = await sendRetries(engine, queueName, { mode, ids });
+        retried.push(...ids.filter((_, at) => outcomes[at] === "ok").map((id) => ({ id, queueName })));
+      }
+    }
+    if (height > 0) await readEach(level, (parent) => recheck(engine, parent));
+  }
+  const outcome = retried.length > 0 ? "ok" : states[0] === undefined ? "gone" : "not_dead";
+  return { outcome, retried, missing: [] };
+}
+
+/** Records skipped children in a parent, and links its substitutes to it. */
+async function prepare(engine: Engine, { id, queueName, skipped, substitutes }: PlannedRetry): Promise<void> {
+  for (let at = 0; at < skipped.length; at += JOBS_PER_CALL) {
+    const pairs = skipped
+      .slice(at, at + JOBS_PER_CALL)
+      .flatMap((child) => [child.id, bytesOf(child.error ?? "removed")]);
+    await editFlow(engine, queueName, ["skip", id, ...pairs]);
+  }
+  await readEach(substitutes, (child) =>
+    editFlow(engine, child.queueName, ["link", placeOf(child).id, child.id, id, bytesOf(queueName), "fp"]),
+  );
+}
+
+/** Delivers the outcomes that reached a parent while it was still dead, which its retry has erased. */
+async function recheck(engine: Engine, parent: PlannedRetry): Promise<void> {
+  for (const queue of new Set(parent.substitutes.map(({ queueName }) => queueName))) await flushSignals(engine, queue);
+  await resolveStranded(engine, parent, (await findStranded(engine, parent)).stranded);
+}
+
+async function sendRetries(
+  engine: Engine,
+  queue: string,
+  { mode, ids }: { readonly mode: RetryMode; readonly ids: readonly string[] },
+): Promise<(StepOutcome | undefined)[]> {
+  const reply = await editFlow(engine, queue, ["retry", mode, ...ids.map((id) => assertValidId(id))]);
+  if (reply !== undefined) return listOf(reply).map((code) => STEP_OUTCOMES[Number(code) + 1]);
+  // An older `echomq serve` has only the released command, which counts children that are still failed as finished.
+  const jobs = new Jobs(engine);
+  return await readEach(ids, async (id) => {
+    const isParent = mode === "leaf" && (await openChildren(engine, queue, id)) > 0;
+    if (isParent && (await jobs.getState(queue, id)) === "dead") return "has_children";
+    const outcome = await (mode === "completed" ? jobs.reprocessCompleted(queue, id) : jobs.reprocessJob(queue, id));
+    return outcome === "ok" || outcome === "gone" ? outcome : "wrong_state";
+  });
+}

@@ -1,0 +1,82 @@
+/**
+ * Operator actions on single jobs that respect flows and exclusivity.
+ *
+ * The released commands release the parent of a removed child and let a successor overtake its predecessor, so these
+ * pass the optional arguments that prevent both.
+ */
+
+import type { Engine } from "../../core/engine/engine.ts";
+import { bytesOf } from "../../protocol/bytes.ts";
+import { assertValidId } from "../../protocol/id.ts";
+import { actOrRefusal } from "../command/command-call.ts";
+import { numberReply } from "../command/command-reply.ts";
+import type { CleanedState } from "../command/operator-commands.ts";
+import { QueueKeys } from "../command/queue-keys.ts";
+import { flushSignals } from "./flow-delivery.ts";
+import type { JobPlace } from "./job-place.ts";
+
+/** The argument that makes a removal fail the parents that require the job. */
+export const FAIL_PARENTS = "fail";
+
+/** The argument that keeps a job waiting for its turn. */
+const KEEP_TURN = "keep";
+
+/** Removes a waiting job and fails the parents that require it, or marks an active one. */
+export async function cancelJob(engine: Engine, job: JobPlace, reason: string): Promise<"marked" | "removed" | "gone"> {
+  const keys = new QueueKeys(job.queueName);
+  const id = assertValidId(job.id);
+  const reply = await engine.act("CANCEL", [keys.row(id), keys.active, keys.base], [id, bytesOf(reason), FAIL_PARENTS]);
+  if (reply !== 2) return reply === 1 ? "marked" : "gone";
+  await flushSignals(engine, job.queueName);
+  return "removed";
+}
+
+/** Removes the given jobs (up to 999) that are unlocked and in `state`, and fails the parents that require them. */
+export async function discardJobs(
+  engine: Engine,
+  queue: string,
+  state: CleanedState,
+  ids: readonly string[],
+): Promise<number> {
+  const { pending, schedule, dead, base } = new QueueKeys(queue);
+  const args = [state, ...ids.map((id) => assertValidId(id)), FAIL_PARENTS];
+  const removed = numberReply(await engine.act("CLEAN", [pending, schedule, dead, base], args));
+  if (removed > 0 && state !== "dead" && state !== "completed") await flushSignals(engine, queue);
+  return removed;
+}
+
+/** Removes one batch of a lane's waiting jobs, fails the parents that require them, and returns the count. */
+export async function drainLane(engine: Engine, queue: string, lane: string, budget: number): Promise<number> {
+  const { base } = new QueueKeys(queue);
+  const group = bytesOf(lane);
+  const keys = [`${base}g:${group}:pending`, `${base}ring`, base];
+  const removed = numberReply(await engine.act("GDRAIN", keys, [group, String(budget), FAIL_PARENTS]));
+  if (removed > 0) await flushSignals(engine, queue);
+  return removed;
+}
+
+/** Ends a job's delay. It still waits for its predecessor or its turn in an ordered lane. */
+export async function promoteJob(
+  engine: Engine,
+  { id, queueName }: JobPlace,
+): Promise<"ok" | "gone" | "not_scheduled"> {
+  const own = new QueueKeys(queueName);
+  const keys = [own.row(assertValidId(id)), own.schedule, own.pending, own.base];
+  return outcomeOf(await actOrRefusal(engine, { verb: "RELEASE", keys, args: [id, KEEP_TURN] }, ["state"]));
+}
+
+/** Sets a job's delay to `ms` from now. It still waits for its predecessor or its turn in an ordered lane. */
+export async function delayJob(
+  engine: Engine,
+  { id, queueName }: JobPlace,
+  ms: number,
+): Promise<"ok" | "gone" | "not_scheduled"> {
+  const own = new QueueKeys(queueName);
+  const keys = [own.row(assertValidId(id)), own.schedule, own.base];
+  const args = [id, "in", String(ms), KEEP_TURN];
+  return outcomeOf(await actOrRefusal(engine, { verb: "RESCHEDULE", keys, args }, ["state"]));
+}
+
+function outcomeOf(reply: unknown): "ok" | "gone" | "not_scheduled" {
+  return reply === "state" ? "not_scheduled" : reply === 1 ? "ok" : "gone";
+}

@@ -1,0 +1,114 @@
+/**
+ * Works out what retrying a parent involves, before anything changes: its dead required descendants, and those that
+ * are gone.
+ */
+
+import type { Engine } from "../../core/engine/engine.ts";
+import { type Child, openChildren, placeOf, readChildStates } from "./flow-children.ts";
+import { flushSignals } from "./flow-delivery.ts";
+import { type JobPlace, keyOf, readEach, readFields } from "./job-place.ts";
+
+/** A dead job to retry. */
+export interface PlannedRetry extends JobPlace {
+  /** 0 for a job without unfinished children, otherwise one more than its highest planned child. */
+  readonly height: number;
+  /** `wait`: it waits for its unfinished children first. */
+  readonly mode: "wait" | "run";
+  /** Required children to count as ignored failures. */
+  readonly skipped: readonly Child[];
+  /** Required substitutes. One that was dead when it was adopted has no link to this parent yet. */
+  readonly substitutes: readonly Child[];
+}
+
+/** What to do about required children: retry all, skip those that are gone, or also skip those that are dead. */
+export type Skipping = "none" | "gone" | "failed";
+
+/** What the plan needs to know of a job. */
+interface Snapshot extends JobPlace {
+  readonly state: string | undefined;
+  readonly hasRun: boolean;
+  readonly diedWaiting: boolean;
+  readonly openCount: number;
+}
+
+/** The retry of one or more related jobs. Planning only delivers pending signals. */
+export class RetryPlan {
+  readonly retries: PlannedRetry[] = [];
+  /** Required children that are gone or wait for their own ancestor, and that may not be skipped. */
+  readonly missing: JobPlace[] = [];
+  readonly #engine: Engine;
+  readonly #skipping: Skipping;
+  /** Heights of the visited jobs; `undefined` while a job's descendants are being visited. */
+  readonly #heights = new Map<string, number | undefined>();
+
+  constructor(engine: Engine, skipping: Skipping) {
+    this.#engine = engine;
+    this.#skipping = skipping;
+  }
+
+  /** Adds a job and its required descendants, and returns the job's state. */
+  async add(job: JobPlace): Promise<string | undefined> {
+    const snapshot = await this.#read(job);
+    await this.#visit(snapshot);
+    return snapshot.state;
+  }
+
+  async #read({ id, queueName }: JobPlace): Promise<Snapshot> {
+    const [[state, attempts, failedChild], openCount] = await Promise.all([
+      readFields(this.#engine, { id, queueName }, "state", "attempts", "failed_child"),
+      openChildren(this.#engine, queueName, id),
+    ]);
+    return { id, queueName, state, hasRun: attempts !== "0", diedWaiting: failedChild !== undefined, openCount };
+  }
+
+  /** Plans a job and returns its height. */
+  async #visit(job: Snapshot): Promise<number> {
+    const { id, queueName, state } = job;
+    if (state !== "dead" && state !== "awaiting_children") return 0;
+    if (this.#heights.has(keyOf(job))) return this.#heights.get(keyOf(job)) ?? 0;
+    this.#heights.set(keyOf(job), undefined);
+    const skipped: Child[] = [];
+    const awaited: Child[] = [];
+    let height = job.openCount > 0 ? 1 : 0;
+    let addsChildAgain = false;
+    for (const [child, below] of job.openCount > 0 ? await this.#requiredOf(job) : []) {
+      const isCycle = this.#heights.has(keyOf(below)) && this.#heights.get(keyOf(below)) === undefined;
+      const isGone = below.state === undefined || isCycle;
+      if (below.state === undefined && child.state === "open" && child.key !== undefined && job.hasRun) {
+        // The handler recorded this child and stopped before storing it.
+        addsChildAgain = true;
+      } else if (isGone && this.#skipping === "none") this.missing.push(placeOf(child));
+      else if (isGone || (below.state === "dead" && this.#skipping === "failed")) skipped.push(child);
+      else {
+        awaited.push(child);
+        height = Math.max(height, 1 + (await this.#visit(below)));
+      }
+    }
+    this.#heights.set(keyOf(job), height);
+    const mode = !addsChildAgain && (job.diedWaiting || awaited.length > 0) ? "wait" : "run";
+    const substitutes = awaited.filter(({ standIn }) => standIn !== undefined);
+    if (state === "dead") this.retries.push({ id, queueName, height, mode, skipped, substitutes });
+    return height;
+  }
+
+  /**
+   * Reads the required children that have not completed. Their outboxes are delivered in between, so that a completed
+   * child is not taken for a missing one, and an old failure cannot arrive after the retry.
+   */
+  async #requiredOf({ id, queueName }: JobPlace): Promise<[Child, Snapshot][]> {
+    const read = async () => (await readChildStates(this.#engine, queueName, id)).filter(isRequired);
+    const before = await read();
+    const jobs = new Map(
+      await readEach(before, async (child) => [child.id, await this.#read(placeOf(child))] as const),
+    );
+    for (const queue of new Set(before.map((child) => child.queueName))) await flushSignals(this.#engine, queue);
+    return (await read()).flatMap((child): [Child, Snapshot][] => {
+      const job = jobs.get(child.id);
+      return job === undefined ? [] : [[child, job]];
+    });
+  }
+}
+
+function isRequired({ policy, state }: Child): boolean {
+  return policy === "fail-parent" && (state === "open" || state === "failed");
+}

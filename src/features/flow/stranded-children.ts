@@ -1,0 +1,121 @@
+/**
+ * Finds the children whose outcome will never reach their parent, and delivers one in their place.
+ *
+ * A job is deleted and its signal written atomically, and a signal is removed only after delivery. Reading the job,
+ * then the outbox, then the parent therefore never misses an outcome in transit. A child that is still being added
+ * looks missing too, so callers must allow for that.
+ */
+
+import type { Engine } from "../../core/engine/engine.ts";
+import { bytesOf } from "../../protocol/bytes.ts";
+import { bytesReply, listOf } from "../command/command-reply.ts";
+import { QueueKeys } from "../command/queue-keys.ts";
+import { type Child, placeOf, readChildStates } from "./flow-children.ts";
+import { Flows } from "./flow-commands.ts";
+import { flushSignals } from "./flow-delivery.ts";
+import { waitsFor } from "./flow-parents.ts";
+import { editFlow } from "./flow-steps.ts";
+import { type JobPlace, readEach, readFields } from "./job-place.ts";
+import { outboxEntry } from "./outbox-entry.ts";
+
+/** An unfinished child that its parent waits for in vain. */
+export interface StrandedChild {
+  readonly child: Child;
+  /** `missing`: it exists nowhere. `dead`, `completed`: its outcome was lost. `cycle`: it waits for the parent. */
+  readonly reason: "missing" | "dead" | "completed" | "cycle";
+}
+
+/** The error recorded for a child that would wait for its own parent. */
+export const CYCLE_ERROR = "dependency cycle: the child job waits for its parent";
+
+const MISSING_ERROR = "the child job does not exist";
+
+/** With a longer outbox, a relay is behind, and nothing in that queue counts as stranded. */
+const OUTBOX_READ_MAX = 1000;
+
+/** Returns a parent's stranded children, and how many children it has. Only reads. */
+export async function findStranded(
+  engine: Engine,
+  parent: JobPlace,
+): Promise<{ readonly stranded: StrandedChild[]; readonly childCount: number }> {
+  const children = await readChildStates(engine, parent.queueName, parent.id);
+  const open = children.filter(({ state }) => state === "open");
+  const suspects = (await readEach(open, (child) => suspicionOf(engine, parent, child))).flat();
+  if (suspects.length === 0) return { stranded: [], childCount: children.length };
+  const inTransit = new Map<string, ReadonlySet<string> | undefined>();
+  for (const { child } of suspects) {
+    if (!inTransit.has(child.queueName))
+      inTransit.set(child.queueName, await signalled(engine, child.queueName, parent));
+  }
+  const current = await readChildStates(engine, parent.queueName, parent.id);
+  const stillOpen = new Map(current.filter(({ state }) => state === "open").map((child) => [child.id, child]));
+  const stranded = await readEach(suspects, async ({ child, reason }) => {
+    const now = stillOpen.get(child.id);
+    if (now === undefined || inTransit.get(child.queueName)?.has(child.id) !== false) return [];
+    // It may have been stored or retried meanwhile.
+    return (await suspicionOf(engine, parent, now)).filter((again) => again.reason === reason);
+  });
+  return { stranded: stranded.flat(), childCount: children.length };
+}
+
+/** Describes stranded children for an operator. */
+export function describeStranded(stranded: readonly StrandedChild[]): string {
+  const [first] = stranded;
+  if (first === undefined) return "";
+  const { id, queueName } = placeOf(first.child);
+  const why = {
+    missing: "does not exist",
+    dead: "is dead",
+    completed: "has completed",
+    cycle: "waits for it in turn",
+  }[first.reason];
+  const more = stranded.length === 1 ? "" : ` (and ${stranded.length - 1} more)`;
+  return `waits for job ${id} of queue ${queueName}, which ${why}${more}`;
+}
+
+/**
+ * Delivers the lost outcome of each child. A missing one fails under its policy, unless the parent's handler added it:
+ * then the handler reruns and adds it again.
+ */
+export async function resolveStranded(
+  engine: Engine,
+  parent: JobPlace,
+  stranded: readonly StrandedChild[],
+): Promise<void> {
+  if (stranded.length === 0) return;
+  const flows = new Flows(engine);
+  const [attempts] = await readFields(engine, parent, "attempts");
+  const isAddedAgain = ({ child, reason }: StrandedChild) =>
+    reason === "missing" && child.key !== undefined && attempts !== "0";
+  await readEach(stranded, async (each) => {
+    const { child, reason } = each;
+    if (isAddedAgain(each)) return;
+    const [result = child.id, lastError = ""] = await readFields(engine, placeOf(child), "result", "last_error");
+    const link = { parent: parent.id, child: child.id };
+    const error = reason === "dead" ? lastError : bytesOf(reason === "cycle" ? CYCLE_ERROR : MISSING_ERROR);
+    if (reason === "completed") await flows.deliver(parent.queueName, { ...link, result });
+    else await flows.fail(parent.queueName, { ...link, policy: "fp", error });
+  });
+  if (stranded.some(isAddedAgain)) await editFlow(engine, parent.queueName, ["resume", parent.id]);
+  await flushSignals(engine, parent.queueName);
+}
+
+async function suspicionOf(engine: Engine, parent: JobPlace, child: Child): Promise<StrandedChild[]> {
+  const place = placeOf(child);
+  const [state = "missing"] = await readFields(engine, place, "state");
+  if (state === "missing" || state === "completed" || (state === "dead" && !child.isAwaitedWhenDead)) {
+    return [{ child, reason: state }];
+  }
+  // Only a substitute can close a cycle.
+  const mayCycle = state === "awaiting_children" && child.standIn !== undefined;
+  return mayCycle && (await waitsFor(engine, place, parent)) ? [{ child, reason: "cycle" }] : [];
+}
+
+/** The children of a parent that have a signal in a queue's outbox; `undefined` if it is too long to read. */
+async function signalled(engine: Engine, queue: string, parent: JobPlace): Promise<Set<string> | undefined> {
+  const outbox = `${new QueueKeys(queue).base}flow:outbox`;
+  const entries = listOf(await engine.command(["LRANGE", outbox, "0", String(OUTBOX_READ_MAX)]));
+  if (entries.length > OUTBOX_READ_MAX) return undefined;
+  const signals = entries.map((entry) => outboxEntry(bytesReply(entry)));
+  return new Set(signals.flatMap((signal) => (signal?.parent === parent.id ? [signal.child] : [])));
+}

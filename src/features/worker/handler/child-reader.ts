@@ -1,0 +1,70 @@
+/**
+ * Reads the children of a running job for one attempt.
+ *
+ * Each result is downloaded once, and the list is kept while it cannot change. The claim is checked around every read:
+ * after a failover or a removal, the job's keys may hold fewer results than the handler was started with.
+ */
+
+import type { Engine } from "../../../core/engine/engine.ts";
+import type { Bytes } from "../../../protocol/bytes.ts";
+import { EchoMQError } from "../../../protocol/errors.ts";
+import { type Child, readChildStates, readResults } from "../../flow/flow-children.ts";
+import { type JobPlace, readFields } from "../../flow/job-place.ts";
+
+/** The children of one claim. Every method throws `lease_lost` once the claim has ended. */
+export class ChildReader {
+  readonly #engine: Engine;
+  readonly #job: JobPlace;
+  readonly #token: string;
+  readonly #results = new Map<string, Bytes | undefined>();
+  /** The list, while all children have finished and none was added since. */
+  #settled: Child[] | undefined;
+  #changes = 0;
+
+  constructor(engine: Engine, job: JobPlace, token: number) {
+    this.#engine = engine;
+    this.#job = job;
+    this.#token = String(token);
+  }
+
+  /** Call after recording children in the job. */
+  invalidate(): void {
+    this.#settled = undefined;
+    this.#changes += 1;
+  }
+
+  /** Lists the children, without their results. */
+  async list(): Promise<Child[]> {
+    const [settled, changes] = [this.#settled, this.#changes];
+    const read = async () => settled ?? (await readChildStates(this.#engine, this.#job.queueName, this.#job.id));
+    const [, children] = await Promise.all([this.#assertClaimed(), read()]);
+    if (settled !== undefined) return settled;
+    await this.#assertClaimed();
+    const isSettled = children.every(({ state }) => state !== "open" && state !== "failed");
+    if (isSettled && changes === this.#changes) this.#settled = children;
+    return children;
+  }
+
+  /** Returns completed children with their results. */
+  async withResults(children: readonly Child[]): Promise<Child[]> {
+    const unread = children.map(({ id }) => id).filter((id) => !this.#results.has(id));
+    if (unread.length > 0) {
+      const results = await readResults(this.#engine, this.#job, unread);
+      if (results.includes(undefined)) throw leaseLost();
+      for (const [at, id] of unread.entries()) this.#results.set(id, results[at]);
+    }
+    return children.map((child) => ({ ...child, result: this.#results.get(child.id) }));
+  }
+
+  /** A stalled job, which has an empty owner, still belongs to its worker until it is claimed again. */
+  async #assertClaimed(): Promise<void> {
+    const [token, state, owner] = await readFields(this.#engine, this.#job, "attempts", "state", "owner");
+    if (token !== this.#token || (state !== "active" && (state !== "pending" || owner === undefined)))
+      throw leaseLost();
+  }
+}
+
+/** The error for a call from an attempt that no longer holds its job. */
+export function leaseLost(): EchoMQError {
+  return new EchoMQError("lease_lost", "This job's lease was lost; another worker may be running it");
+}

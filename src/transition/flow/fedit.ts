@@ -1,0 +1,159 @@
+/**
+ * `FEDIT`: applies a batch of changes to the flow jobs of one queue (docs/protocol/flows.md).
+ */
+
+import type { Bytes } from "../../protocol/bytes.ts";
+import { checkFedit } from "../check/flow/fedit.generated.ts";
+import { isOpen, pushIfClaimable, pushIfHead } from "../logic/claim/wake.ts";
+import { stepValues } from "../logic/flow/flow-steps.ts";
+import { isLinked, linkExisting, storeLinks } from "../logic/flow/link.ts";
+import { childFailed, childrenDone, openIn, readParent } from "../logic/flow/parent.ts";
+import { IGNORE, startNotified } from "../logic/flow/parent-links.ts";
+import { allowPass, reopenLane, verifyHold } from "../logic/lane/lane-hold.ts";
+import { retryFinished } from "../logic/retry/retry-finished.ts";
+import type { Server, TransitionReply } from "../server.ts";
+import { deliverFailure } from "./ffail.ts";
+
+/** Positions in the fields of an awaited job. */
+const STATE = 0;
+const LANE = 1;
+
+/** Values: parent, then each child and its result. Returns how many completions were new. */
+function deliverResults(s: Server, base: Bytes, values: Bytes[], open: boolean): number {
+  const children: Bytes[] = [];
+  const results: Bytes[] = [];
+  const seen: Record<string, boolean> = {};
+  const stop = values.length;
+  for (let i = 1; i < stop; i += 2) {
+    if (seen[`c:${values[i]}`] !== true) {
+      seen[`c:${values[i]}`] = true;
+      children[children.length] = values[i];
+      results[results.length] = values[i + 1];
+    }
+  }
+  readParent(s, base, values[0], values[1], "done", "fp", "", startNotified());
+  return childrenDone(s, base, values[0], children, results, open);
+}
+
+/**
+ * Values: a dead parent, then each child and its error. Counts them as ignored failures, and returns how many were new.
+ *
+ * @cold
+ */
+function skipChildren(s: Server, base: Bytes, values: Bytes[]): number {
+  const parent = values[0];
+  if (s.call("HGET", `${base}job:${parent}`, "state") !== "dead") return 0;
+  let skipped = 0;
+  const stop = values.length;
+  for (let i = 1; i < stop; i += 2)
+    skipped += childFailed(s, base, parent, values[i], values[i + 1], IGNORE, true, false);
+  return skipped;
+}
+
+/**
+ * Values: a mode, then IDs. Returns the outcome for each job.
+ *
+ * @cold
+ */
+function retryAll(s: Server, base: Bytes, values: Bytes[], open: boolean): number[] {
+  const outcomes: number[] = [];
+  const tails: Record<string, Bytes> = {};
+  const stop = values.length;
+  for (let i = 1; i < stop; i += 1) outcomes[i - 1] = retryFinished(s, base, values[i], values[0], tails);
+  pushIfClaimable(s, base, open);
+  return outcomes;
+}
+
+/**
+ * Values: a job, the ID that its parent knows, and the link. Returns 1, or 0 if the job is gone or has too many
+ * parents.
+ *
+ * @cold
+ */
+function linkJob(s: Server, base: Bytes, values: Bytes[]): number {
+  const id = values[0];
+  const state = s.call("HGET", `${base}job:${id}`, "state");
+  if (state === false) return 0;
+  if (isLinked(s, base, id, values, 2, values[1])) return 1;
+  // The parent already knows of a dead job's failure, and needs the outcome of its retry.
+  if (state === "dead") return storeLinks(s, base, id, values, [2], values[1]) === "" ? 1 : 0;
+  return linkExisting(s, base, id, values, [2], values[1]) === "" ? 1 : 0;
+}
+
+/**
+ * Values: a lane's holder, then IDs of jobs that it waits for. Returns those that have unfinished children.
+ *
+ * @cold
+ */
+function markAwaited(s: Server, base: Bytes, values: Bytes[], open: boolean): Bytes[] {
+  const call = s.call;
+  const parents: Bytes[] = [];
+  const stop = values.length;
+  for (let i = 1; i < stop; i += 1) {
+    const row = `${base}job:${values[i]}`;
+    const fields = call("HMGET", row, "state", "group");
+    const group = fields[LANE];
+    if (fields[STATE] !== false && fields[STATE] !== "completed") {
+      if (openIn(s, call("GET", `${row}:dependencies`)) > 0) parents[parents.length] = values[i];
+      // Deletes before writing, so that it works at `maxmemory`.
+      call("HDEL", row, "awaited_by");
+      call("HSET", row, "awaited_by", values[0]);
+      if (fields[STATE] === "pending" && group !== false) allowPass(s, base, values[i], group, values[0]);
+    }
+  }
+  pushIfClaimable(s, base, open);
+  return parents;
+}
+
+/**
+ * Ends a stale hold and reopens its lane. Returns 1 if the lane is still held.
+ *
+ * @cold
+ */
+function checkHeldLane(s: Server, base: Bytes, group: Bytes, open: boolean): number {
+  const isHeld = verifyHold(s, base, group);
+  // An older script may have resumed one of several holders.
+  reopenLane(s, base, group);
+  pushIfClaimable(s, base, open);
+  return isHeld ? 1 : 0;
+}
+
+/**
+ * Ends a suspended job's wait, like a timeout but without its error. Returns 1, or 0 if the job is not waiting.
+ *
+ * @cold
+ */
+function resumeJob(s: Server, base: Bytes, id: Bytes): number {
+  if (s.call("HGET", `${base}job:${id}`, "state") !== "awaiting_children") return 0;
+  s.call("ZREM", `${base}schedule`, id);
+  s.call("ZADD", `${base}schedule`, s.now(), id);
+  pushIfHead(s, base, id);
+  return 1;
+}
+
+function applyStep(s: Server, base: Bytes, name: Bytes, values: Bytes[], open: boolean): TransitionReply {
+  if (name === "done") return deliverResults(s, base, values, open);
+  if (name === "fail") return deliverFailure(s, base, values[0], values[1], values[2], values[3]);
+  if (name === "skip") return skipChildren(s, base, values);
+  if (name === "retry") return retryAll(s, base, values, open);
+  if (name === "link") return linkJob(s, base, values);
+  if (name === "resume") return resumeJob(s, base, values[0]);
+  if (name === "await") return markAwaited(s, base, values, open);
+  return checkHeldLane(s, base, values[0], open);
+}
+
+/** Keys: pending, base. Arguments: steps. Returns the reply of each step. */
+export function fedit(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
+  const refusal = checkFedit(s, keys, args);
+  if (refusal !== "") return s.error(refusal);
+  const base = keys[1];
+  const open = isOpen(s, base);
+  const replies: TransitionReply[] = [];
+  let at = 0;
+  while (at < args.length) {
+    const values = stepValues(s, args, at);
+    replies[replies.length] = applyStep(s, base, args[at], values, open);
+    at += 2 + values.length;
+  }
+  return replies;
+}

@@ -1,0 +1,85 @@
+/**
+ * The syntax of `FADD` and `FEDIT`: a list of steps, each a name, a count and that many values.
+ */
+
+import type { Bytes } from "../../../protocol/bytes.ts";
+import type { Server, TransitionReply } from "../../server.ts";
+import { badChild, badHold } from "./flow-args.ts";
+import { badLink } from "./link.ts";
+
+/** Maximum arguments per call. */
+const ARGUMENTS_MAX = 4000;
+
+/** Maximum children that `HOLD` counts. */
+const OPEN_MAX = 1000;
+
+/** Returns the values of the step at `at`. */
+export function stepValues(s: Server, args: Bytes[], at: number): Bytes[] {
+  const values: Bytes[] = [];
+  const stop = s.num(args[at + 1]);
+  for (let i = 0; i < stop; i += 1) values[i] = args[at + 2 + i];
+  return values;
+}
+
+/** Returns an error as a call's reply, or as plain text in the reply of a batch, whose other steps continue. */
+export function rejection(s: Server, text: Bytes, isStep: boolean): TransitionReply {
+  if (isStep) return text;
+  return s.error(text);
+}
+
+/** Whether the step at `at` has a valid count. */
+function isFramed(s: Server, args: Bytes[], at: number): boolean {
+  return args.length <= ARGUMENTS_MAX && at + 2 < args.length && s.int(args[at + 1], 1, args.length - at - 2);
+}
+
+function badAddStep(s: Server, name: Bytes, values: Bytes[]): Bytes {
+  if (name === "child") return values.length < 6 ? "step" : badChild(s, values, 6);
+  if (name !== "hold" || values.length < 4) return "step";
+  return s.int(values[0], 1, OPEN_MAX) ? badHold(s, values, 4) : "n";
+}
+
+/** The name of the first invalid argument of `FADD`, or an empty string. */
+export function badAddSteps(s: Server, args: Bytes[], from: number): Bytes {
+  let at = from;
+  while (at < args.length) {
+    const bad = isFramed(s, args, at) ? badAddStep(s, args[at], stepValues(s, args, at)) : "step";
+    if (bad !== "") return bad;
+    at += 2 + s.num(args[at + 1]);
+  }
+  return "";
+}
+
+/** Whether every `step`-th value from `from` on is a job ID. */
+function areIds(s: Server, values: Bytes[], from: number, step: number): boolean {
+  const stop = values.length;
+  for (let i = from; i < stop; i += step) if (!s.branded(values[i])) return false;
+  return true;
+}
+
+function isEditStep(s: Server, name: Bytes, values: Bytes[]): boolean {
+  const count = values.length;
+  const first = values[0];
+  if (name === "lane") return count === 1 && s.name(first);
+  if (name === "resume") return count === 1 && s.branded(first);
+  if (name === "await") return s.branded(first.slice(0, 14)) && areIds(s, values, 1, 1);
+  if (name === "retry") {
+    return (
+      (first === "leaf" || first === "wait" || first === "run" || first === "completed") && areIds(s, values, 1, 1)
+    );
+  }
+  if (count < 3 || !s.branded(first) || !s.branded(values[1])) return false;
+  if (name === "link") return count === 5 && badLink(s, values, 2) === "" && values[2] !== first;
+  if (name === "fail") return count === 4 && (values[2] === "fp" || values[2] === "id");
+  const isPaired = Math.floor(count / 2) * 2 + 1 === count;
+  return (name === "done" || name === "skip") && isPaired && areIds(s, values, 1, 2);
+}
+
+/** The name of the first invalid argument of `FEDIT`, or an empty string. */
+export function badEditSteps(s: Server, args: Bytes[], from: number): Bytes {
+  let at = from;
+  while (at < args.length) {
+    if (!isFramed(s, args, at) || !isEditStep(s, args[at], stepValues(s, args, at))) return "step";
+    at += 2 + s.num(args[at + 1]);
+  }
+  return "";
+}

@@ -1,0 +1,158 @@
+/**
+ * Keeps an ordered lane closed while a started job is suspended.
+ *
+ * `g:<lane>:hold` lists the suspended jobs (score 0) and the ready jobs that may pass them (1 + priority), and `gheld`
+ * lists the held lanes. A hold is not counted in `gactive`, so the lane's limit of 1 lets passing jobs run one at a
+ * time. A claim takes a held lane off the ring, and whatever makes a job claimable there puts it back.
+ *
+ * To suspend a job, end its lease and call `holdLane`. Call `resumeHolder` when it becomes pending again, or `endHold`
+ * when it finishes without running. Older scripts do neither, so holders are verified before they block anything.
+ */
+
+import type { Bytes } from "../../../protocol/bytes.ts";
+import type { Server } from "../../server.ts";
+import { NUMBER_MAX } from "../bound.ts";
+import { removeMembers } from "../bulk.ts";
+import { scoreOf } from "../row.ts";
+import { BEGUN_SCORE, enterLane, isOrdered, isServable, laneKey } from "./lane.ts";
+
+/** Maximum stale entries that one call drops. */
+const STALE_MAX = 1000;
+
+/** Bytes in a job ID. */
+const ID_BYTES = 14;
+
+function holdKey(base: Bytes, group: Bytes): Bytes {
+  return `${base}g:${group}:hold`;
+}
+
+/**
+ * Puts a lane that a claim found held back on the ring.
+ *
+ * @cold
+ */
+export function reopenLane(s: Server, base: Bytes, group: Bytes): void {
+  if (s.call("ZCARD", laneKey(base, group)) === 0 || !isServable(s, base, group)) return;
+  s.call("LREM", `${base}ring`, 0, group);
+  s.call("RPUSH", `${base}ring`, group);
+}
+
+/** Returns the first holder of a lane, or an empty list. */
+function firstHolder(s: Server, key: Bytes): Bytes[] {
+  return s.call("ZRANGEBYSCORE", key, 0, 0, "LIMIT", 0, 1);
+}
+
+/** Deletes what is left of a hold without holders. */
+function clearHold(s: Server, base: Bytes, group: Bytes): void {
+  const key = holdKey(base, group);
+  s.call("ZREM", `${base}gheld`, group);
+  removeMembers(s, key, s.call("ZRANGE", key, 0, -1));
+}
+
+/**
+ * Whether a suspended job holds the lane. Drops stale holders.
+ *
+ * @cold
+ */
+export function verifyHold(s: Server, base: Bytes, group: Bytes): boolean {
+  const key = holdKey(base, group);
+  let looks = isOrdered(s, base, group) ? 0 : STALE_MAX;
+  while (looks < STALE_MAX) {
+    const first = firstHolder(s, key);
+    looks = first.length === 0 ? STALE_MAX : looks + 1;
+    if (first.length > 0) {
+      if (s.call("HGET", `${base}job:${first[0]}`, "state") === "awaiting_children") return true;
+      s.call("ZREM", key, first[0]);
+    }
+  }
+  clearHold(s, base, group);
+  return false;
+}
+
+/** Makes a suspended job hold its lane, if the lane is ordered. */
+export function holdLane(s: Server, base: Bytes, id: Bytes, group: Bytes): void {
+  if (!isOrdered(s, base, group)) return;
+  s.call("ZADD", holdKey(base, group), 0, id);
+  s.call("ZADD", `${base}gheld`, s.now(), group);
+}
+
+/**
+ * Ends a job's hold on its lane, and returns whether it had one.
+ *
+ * @cold
+ */
+export function endHold(s: Server, base: Bytes, id: Bytes, group: Bytes): boolean {
+  const key = holdKey(base, group);
+  if (s.call("ZSCORE", key, id) !== "0") return false;
+  s.call("ZREM", key, id);
+  if (firstHolder(s, key).length === 0) clearHold(s, base, group);
+  reopenLane(s, base, group);
+  return true;
+}
+
+/** Makes a pending job the next of its lane. */
+function moveToFront(s: Server, base: Bytes, id: Bytes, group: Bytes): void {
+  s.call("HSET", `${base}job:${id}`, "held", "1");
+  enterLane(s, base, group, id, BEGUN_SCORE);
+}
+
+/**
+ * Places a resumed job first in the lane that it held. Returns false, and places nothing, if it held none.
+ *
+ * @cold
+ */
+export function resumeHolder(s: Server, base: Bytes, id: Bytes, group: Bytes): boolean {
+  if (!endHold(s, base, id, group)) return false;
+  moveToFront(s, base, id, group);
+  return true;
+}
+
+/**
+ * Lets a ready job pass the holders of its lane. `awaitedBy` is the ID of the job that waits for it, followed by that
+ * job's queue name if it differs.
+ *
+ * @cold
+ */
+export function allowPass(s: Server, base: Bytes, id: Bytes, group: Bytes, awaitedBy: Bytes): void {
+  const call = s.call;
+  const key = holdKey(base, group);
+  if (call("ZCARD", key) === 0) return;
+  if (awaitedBy.length === ID_BYTES && call("HGET", `${base}job:${awaitedBy}`, "state") !== "awaiting_children") return;
+  const score = 1 + scoreOf(s, call("HGET", `${base}job:${id}`, "priority"));
+  if (call("ZADD", key, score, id) === 1) reopenLane(s, base, group);
+}
+
+/** Whether a job waits in its lane and a claim would not expire it, which would let the next job through. */
+function canStart(s: Server, base: Bytes, id: Bytes, group: Bytes): boolean {
+  if (s.call("ZSCORE", laneKey(base, group), id) === false) return false;
+  const expires = s.call("HGET", `${base}job:${id}`, "expires");
+  return expires === false || !s.int(expires, 0, NUMBER_MAX) || s.num(expires) > s.now();
+}
+
+/**
+ * Puts a job that may run first in a held lane, and returns whether there is one.
+ *
+ * @cold
+ */
+function advancePassing(s: Server, base: Bytes, group: Bytes): boolean {
+  const call = s.call;
+  const key = holdKey(base, group);
+  const started = call("ZRANGEBYSCORE", laneKey(base, group), BEGUN_SCORE, BEGUN_SCORE, "LIMIT", 0, 1);
+  if (started.length > 0) return canStart(s, base, started[0], group);
+  for (let i = 0; i < STALE_MAX; i += 1) {
+    const next = call("ZRANGEBYSCORE", key, 1, "+inf", "LIMIT", 0, 1);
+    if (next.length === 0) return false;
+    call("ZREM", key, next[0]);
+    if (canStart(s, base, next[0], group)) {
+      moveToFront(s, base, next[0], group);
+      return true;
+    }
+  }
+  return false;
+}
+
+/** Whether a claim must skip a lane with limit 1. If not, the job at its head may run. */
+export function isLaneHeld(s: Server, base: Bytes, group: Bytes): boolean {
+  if (s.call("ZCARD", `${base}g:${group}:hold`) === 0) return false;
+  return verifyHold(s, base, group) && !advancePassing(s, base, group);
+}

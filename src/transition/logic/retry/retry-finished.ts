@@ -1,0 +1,63 @@
+/**
+ * Requeues a finished job without bypassing its required children, its deduplication ID or its scheduler's overlap
+ * rule.
+ *
+ * Children may be in other queues, so the client decides whether a parent can be retried and retries the children.
+ */
+
+import type { Bytes } from "../../../protocol/bytes.ts";
+import type { Server } from "../../server.ts";
+import { placeReady } from "../claim/waiting.ts";
+import { followJob, reclaimExclusivity } from "../deduplication/successor.ts";
+import { openIn } from "../flow/parent.ts";
+import {
+  FINISHED_ATTEMPTS,
+  FINISHED_DEDUP,
+  FINISHED_FAILED_CHILD,
+  FINISHED_LANE,
+  FINISHED_OPTS,
+  FINISHED_PRIORITY,
+  FINISHED_STATE,
+  readFinished,
+  resetFinished,
+} from "./revive.ts";
+
+/** Outcomes of a retry. */
+const GONE = -1;
+const WRONG_STATE = 0;
+const RETRIED = 1;
+const HAS_CHILDREN = 2;
+
+/**
+ * Retries one job. Modes: `leaf` leaves a job with unfinished children alone, `wait` makes it wait for them, `run`
+ * queues it at once, and `completed` reruns a retained job. `tails` is shared by the jobs of a call.
+ */
+export function retryFinished(s: Server, base: Bytes, id: Bytes, mode: Bytes, tails: Record<string, Bytes>): number {
+  const call = s.call;
+  const row = `${base}job:${id}`;
+  const from = mode === "completed" ? mode : "dead";
+  const fields = readFinished(s, row);
+  const attempts = fields[FINISHED_ATTEMPTS];
+  if (attempts === false || fields[FINISHED_STATE] !== from) {
+    call("ZREM", `${base}${from}`, id);
+    return attempts === false ? GONE : WRONG_STATE;
+  }
+  const count = call("GET", `${row}:dependencies`);
+  const hasOpen = openIn(s, count) > 0;
+  if (mode === "leaf" && hasOpen) return HAS_CHILDREN;
+  call("ZREM", `${base}${from}`, id);
+  const first = reclaimExclusivity(s, base, id, fields[FINISHED_DEDUP], fields[FINISHED_OPTS]);
+  resetFinished(s, base, id, fields);
+  // Otherwise `RESULT` could report the previous outcome once the job is gone.
+  call("DEL", `${row}:result`, `${row}:failed`);
+  call("HDEL", row, "result", "failed_child", "wait_until");
+  if (fields[FINISHED_FAILED_CHILD] !== false) call("ZREM", `${base}ttl`, id);
+  // A handler that has added children waits for them again when it reruns.
+  if (first !== "" && (attempts !== "0" || !hasOpen)) followJob(s, base, id, first, tails);
+  else if (mode === "wait" && hasOpen) {
+    call("HSET", row, "state", "awaiting_children");
+    if (attempts !== "0") call("HSET", row, "suspended", "1");
+    call("ZADD", `${base}awaiting`, s.now(), id);
+  } else placeReady(s, base, id, fields[FINISHED_LANE], fields[FINISHED_PRIORITY]);
+  return RETRIED;
+}
