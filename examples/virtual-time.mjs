@@ -20,7 +20,7 @@ const worker = new Worker(
     console.log(`hour ${hours()}: attempt ${job.attempt}`);
     if (job.attempt < 4) throw new Error("the disk is full");
   },
-  { connection: engine, attempts: 5, backoff: { type: "exponential", delay: "2h" }, beat: "1m" },
+  { connection: engine, attempts: 5, backoff: { type: "exponential", delay: "2h" }, heartbeatInterval: "1m" },
 );
 
 await backups.add("nightly", {}, { delay: "8h" });

@@ -1,7 +1,19 @@
 /** The public exports of `echomq`. */
 
 export type { Connected } from "./api/connected.ts";
-export { FlowProducer, type FlowProducerOptions, FlowPump, type FlowPumpOptions } from "./api/flow.ts";
+export {
+  type CountWord,
+  createMinter,
+  type FlowPlace,
+  FlowPump,
+  type FlowPumpOptions,
+  type JobSchedulerFacts,
+  type Minter,
+  type RateWay,
+  type SamenessOptions,
+  type StateAnswer,
+} from "./api/deprecated.ts";
+export { FlowProducer, type FlowProducerOptions, FlowRelay, type FlowRelayOptions } from "./api/flow.ts";
 export { type ListQueuesOptions, listQueues } from "./api/list-queues.ts";
 export { Queue, type QueueOptions } from "./api/queue.ts";
 export { QueueEvents, type QueueEventsOptions } from "./api/queue-events.ts";
@@ -13,7 +25,7 @@ export type { Engine, EngineState } from "./core/engine/engine.ts";
 export type { Clock, Logger, Ports, Timer } from "./core/engine/ports.ts";
 export type { Duration } from "./core/support/duration.ts";
 export type { EngineLease } from "./core/support/engine-lease.ts";
-export type { Rate, RateWay } from "./core/support/rate.ts";
+export type { Rate, RateLimitAlgorithm } from "./core/support/rate.ts";
 export type { SliceOptions } from "./core/support/slice-options.ts";
 export type { DoctorOptions } from "./features/admin/doctor-options.ts";
 export type { Explanation } from "./features/admin/explain.ts";
@@ -40,13 +52,13 @@ export type { CleanedState } from "./features/command/operator-commands.ts";
 export type { QueueNamesOptions } from "./features/command/queue-names.ts";
 export type { PriorityOptions, QueueOrder } from "./features/command/queue-order.ts";
 export type { Keep, Retention, TermsSource } from "./features/command/retention-terms.ts";
-export type { CountWord, ListedState } from "./features/command/state-names.ts";
+export type { CountName, ListedState } from "./features/command/state-names.ts";
 export type { Presence, Settlement, TurnJob, TurnReply } from "./features/command/turn-call.ts";
 export type {
   DebounceOptions,
   DeduplicationOptions,
   DedupPolicy,
-  SamenessOptions,
+  UniqueOptions,
 } from "./features/deduplication/dedup-options.ts";
 export { type DoctorReport, type InspectOptions, inspectQueue } from "./features/doctor/doctor.ts";
 export {
@@ -102,7 +114,7 @@ export type { Lane } from "./features/lane/lane.ts";
 export type { LanePage, LanePageOptions } from "./features/lane/lane-page.ts";
 export type { Codec, CodecOption, Layer, LayerContext, LayeredBytes } from "./features/payload/payload-codec.ts";
 export type { SchemaIssue, SchemaResult, StandardSchema } from "./features/payload/schema.ts";
-export type { AddedBatch, AddedFlow, AddedGraph, FlowPlace, FlowQueueOptions } from "./features/queue/flow-producer.ts";
+export type { AddedBatch, AddedFlow, AddedGraph, FlowQueueOptions, JobRef } from "./features/queue/flow-producer.ts";
 export type { AddedJobOf, BulkItem, StoredJobOf } from "./features/queue/queue.ts";
 export type { LocalQueueEvents } from "./features/queue/queue-reporter.ts";
 export type { LimitsChange, QueueLimits } from "./features/rate-limit/limits.ts";
@@ -112,12 +124,13 @@ export {
   DelayedError,
   GiveBackError,
   RateLimitError,
+  RequeueError,
   snooze,
   UnrecoverableError,
 } from "./features/retry/control-error.ts";
 export {
   JobScheduler,
-  type JobSchedulerFacts,
+  type JobSchedulerInfo,
   type RunNowResult,
   type SkippedSlots,
   type UpsertOutcome,
@@ -195,8 +208,8 @@ export type { NotConsuming, WorkerHealth } from "./features/worker/worker-health
 export type { WorkerState } from "./features/worker/worker-state.ts";
 export type { ErrorCode } from "./protocol/error-codes.generated.ts";
 export { EchoMQError, isEchoMQError } from "./protocol/errors.ts";
-export { createMinter, type Minter } from "./protocol/mint.ts";
-export type { StateAnswer } from "./protocol/registry.generated.ts";
+export { createIdGenerator, type IdGenerator } from "./protocol/mint.ts";
+export type { StateAnswer as JobState } from "./protocol/registry.generated.ts";
 export { connect } from "./runtime/connection/connect.ts";
 export type { DurabilityOptions } from "./runtime/connection/durability-option.ts";
 export type {

@@ -1,6 +1,6 @@
 /** EchoMQ, from the built package. Without a URL it is embedded: in a folder if `fsync` is set, otherwise in memory. */
 
-import { createMinter, FlowProducer, Queue, QueueEvents, Worker } from "../../dist/index.js";
+import { createIdGenerator, FlowProducer, Queue, QueueEvents, Worker } from "../../dist/index.js";
 import { JOB_NAME, PAYLOAD } from "../rows.mjs";
 import { trafficOf } from "./traffic.mjs";
 
@@ -63,7 +63,7 @@ export async function open(url, { native, fsync, folder } = {}) {
 
 /** Calls that send one protocol command each. `turn` completes the given jobs and returns those it claimed. */
 function protocolOf(jobs) {
-  const mint = createMinter({ node: 1023, clock: Date.now });
+  const mint = createIdGenerator({ node: 1023, clock: Date.now });
   const payload = JSON.stringify(PAYLOAD);
   return {
     newId: () => mint("JOB"),

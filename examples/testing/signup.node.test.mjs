@@ -45,7 +45,7 @@ test("the tips are sent after three days", async () => {
 });
 
 test("a sign-up can be retried when its reply is lost", async () => {
-  world.faults.loseNextAnswer({ verb: "ADMIT" });
+  world.faults.dropNextReply({ command: "ADMIT" });
   await assert.rejects(signup.signUp(ada), { code: "disconnected" });
   await signup.signUp(ada);
   await world.drain();

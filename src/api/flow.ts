@@ -1,7 +1,7 @@
 /** The public flow classes, bound to a connection. */
 
 import type { AnyQueues } from "../features/flow/flow-literal.ts";
-import { FlowPumpCore, type FlowPumpOptions as FlowPumpCoreOptions } from "../features/flow/flow-pump.ts";
+import { FlowRelayCore, type FlowRelayOptions as FlowRelayCoreOptions } from "../features/flow/flow-pump.ts";
 import type { AddedFlowJob } from "../features/flow/flow-writer.ts";
 import {
   FlowProducerCore,
@@ -19,10 +19,10 @@ import { constructorLease } from "./constructor-lease.ts";
 export type FlowProducerOptions = FlowProducerCoreOptions & Connected & Durable;
 
 /**
- * Options of {@link FlowPump}.
+ * Options of {@link FlowRelay}.
  * @interface
  */
-export type FlowPumpOptions = FlowPumpCoreOptions & Connected;
+export type FlowRelayOptions = FlowRelayCoreOptions & Connected;
 
 /**
  * A flow producer: adds jobs that wait for other jobs, in one queue or across several.
@@ -52,11 +52,11 @@ export class FlowProducer<Queues = AnyQueues> extends FlowProducerCore<Queues> {
  * Relays finished children to their parents in other queues. Use it when no EchoMQ worker runs the children.
  *
  * @example
- * const pump = new FlowPump(["files", "images"], { connection: "valkey://localhost:6379" });
+ * const relay = new FlowRelay(["files", "images"], { connection: "valkey://localhost:6379" });
  */
-export class FlowPump extends FlowPumpCore {
+export class FlowRelay extends FlowRelayCore {
   /** @throws EchoMQError `invalid_queue`, `invalid_connection`, `unknown_option`, `invalid_option`, `unsupported`. */
-  constructor(queueNames: readonly string[], options: FlowPumpOptions = {}) {
+  constructor(queueNames: readonly string[], options: FlowRelayOptions = {}) {
     const { lease, keep } = constructorLease(options);
     super(queueNames, lease, options);
     keep();

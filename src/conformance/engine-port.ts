@@ -6,7 +6,7 @@
 import type { Engine, Reply } from "../core/engine/engine.ts";
 import { isUnknownCommand } from "../core/engine/refusal.ts";
 import { readServerNow } from "../features/command/server-clock.ts";
-import { createMinter, type Minter } from "../protocol/mint.ts";
+import { createIdGenerator, type IdGenerator } from "../protocol/mint.ts";
 import { WIRE_VERSION } from "../protocol/wire-version.ts";
 import type { ConformanceConnection, ConformancePort } from "./port.ts";
 
@@ -34,14 +34,14 @@ export interface EnginePortOptions {
 export class EnginePort implements ConformancePort {
   readonly engine: Engine;
   readonly wireVersion: string;
-  readonly mint: Minter;
+  readonly mint: IdGenerator;
   readonly #options: EnginePortOptions;
 
   constructor(options: EnginePortOptions) {
     const { clock, random } = options.engine.ports;
     this.engine = options.engine;
     this.wireVersion = options.wireVersion ?? WIRE_VERSION;
-    this.mint = createMinter({ node: Math.floor(random() * NODES), clock: () => clock.now() });
+    this.mint = createIdGenerator({ node: Math.floor(random() * NODES), clock: () => clock.now() });
     this.#options = options;
   }
 

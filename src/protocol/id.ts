@@ -114,7 +114,7 @@ export function assertValidId(id: unknown): string {
   const text = idText(id);
   const fault = faultOf(text);
   if (fault === undefined) return text;
-  throw refusal(id, fault, `${quote(id)} is not a valid ID: ${FAULTS[fault]}; generate IDs with createMinter`);
+  throw refusal(id, fault, `${quote(id)} is not a valid ID: ${FAULTS[fault]}; generate IDs with createIdGenerator`);
 }
 
 /** Returns an ID's creation time. Throws `invalid_id`. */

@@ -3,6 +3,7 @@
  * another client, a dashboard or a proxy.
  */
 
+export { createMinter, type Minter, type MinterOptions } from "./deprecated.ts";
 export { ERROR_CODES, type ErrorCode, WIRE_ERRORS, type WireErrorWord } from "./error-codes.generated.ts";
 export { EchoMQError, type EchoMQErrorOptions, isEchoMQError } from "./errors.ts";
 export {
@@ -32,7 +33,7 @@ export {
   splitQueueKey,
 } from "./key.ts";
 export { checkLayout } from "./layout.ts";
-export { createMinter, type Minter, type MinterOptions } from "./mint.ts";
+export { createIdGenerator, type IdGenerator, type IdGeneratorOptions } from "./mint.ts";
 export { ENTRY_TAIL_MAX, entryIdOf, firstRecordIdAt, RECORD_NAMESPACE, recordIdOf } from "./record-id.ts";
 export {
   BIRTH_FIELDS,

@@ -25,9 +25,9 @@ const TIMESTAMP_MAX = 2 ** 41 - 1;
 const ID_BYTES = 14;
 
 /** Returns the next ID. Throws `invalid_id` unless the namespace is three capitals A-Z. */
-export type Minter = (namespace: string) => string;
+export type IdGenerator = (namespace: string) => string;
 
-export interface MinterOptions {
+export interface IdGeneratorOptions {
   /** The node number, 0 to 1023. Generators that may run in the same millisecond need different numbers. */
   readonly node: number;
   /** Returns the current Unix time in ms. Fractions are truncated. */
@@ -39,7 +39,7 @@ export interface MinterOptions {
  * for other options. The generator throws `invalid_option` if the clock returns a non-number, a time after 2093, or a
  * time before 2024 for the first ID.
  */
-export function createMinter(options: MinterOptions): Minter {
+export function createIdGenerator(options: IdGeneratorOptions): IdGenerator {
   assertOptions(options);
   const { node, clock } = options;
   const counter = new IdCounter({ node, first: 0, last: SEQUENCES - 1 });
@@ -82,7 +82,7 @@ export class IdCounter {
     return this.#sequence - this.#range.first + 1;
   }
 
-  /** Returns the next ID, dated `unixMs` or later. Throws like a {@link Minter}. */
+  /** Returns the next ID, dated `unixMs` or later. Throws like a {@link IdGenerator}. */
   next(namespace: string, unixMs: number): string {
     if (namespace !== this.#namespace) {
       put(this.#codes, checkedNamespace(namespace));
@@ -133,10 +133,13 @@ function idOf(c: Uint8Array): string {
   );
 }
 
-function assertOptions(options: MinterOptions): void {
+function assertOptions(options: IdGeneratorOptions): void {
   for (const name of Object.keys(options)) {
     if (name !== "node" && name !== "clock") {
-      throw new EchoMQError("unknown_option", `createMinter has no option ${quote(name)}: it takes node and clock`);
+      throw new EchoMQError(
+        "unknown_option",
+        `createIdGenerator has no option ${quote(name)}: it takes node and clock`,
+      );
     }
   }
   const { node, clock } = options;

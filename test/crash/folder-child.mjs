@@ -17,7 +17,7 @@ import { readFileSync, writeSync } from "node:fs";
 import { startupSnapshot } from "node:v8";
 import { Jobs } from "../../dist/features/command/job-commands.js";
 import { checkInvariants } from "../../dist/integrations/testing/invariants.js";
-import { createMinter } from "../../dist/protocol/mint.js";
+import { createIdGenerator } from "../../dist/protocol/mint.js";
 import { nodeFileLayer } from "../../dist/runtime/platform/node-file-layer.js";
 import { nodePorts } from "../../dist/runtime/platform/node-ports.js";
 import { EmbeddedEngine } from "../../dist/storage/embedded/embedded-engine.js";
@@ -73,7 +73,7 @@ async function judge(engine, jobs, ledger) {
 }
 
 async function work(jobs, life) {
-  const mint = createMinter({ node: life % 1024, clock: Date.now });
+  const mint = createIdGenerator({ node: life % 1024, clock: Date.now });
   const add = async () => {
     for (let at = 0; ; at++) {
       const id = mint("JOB");

@@ -9,7 +9,7 @@
 import { callKeys } from "../../src/conformance/call-keys.ts";
 import type { Reply } from "../../src/core/engine/engine.ts";
 import { type FlowStep, stepArguments } from "../../src/features/flow/flow-steps.ts";
-import { createMinter } from "../../src/protocol/mint.ts";
+import { createIdGenerator } from "../../src/protocol/mint.ts";
 import type { Verb } from "../../src/protocol/verbs.generated.ts";
 
 /** One step of a run. */
@@ -89,7 +89,7 @@ export class ActSource {
   #elapsedMs = 0;
 
   constructor(options: ActSourceOptions) {
-    const mint = createMinter({ node: 1, clock: () => options.now });
+    const mint = createIdGenerator({ node: 1, clock: () => options.now });
     this.#random = options.random;
     this.#queue = options.queue;
     this.#base = `emq:{${options.queue}}:`;

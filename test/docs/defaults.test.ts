@@ -68,7 +68,7 @@ const PAGES: Readonly<Record<string, readonly (readonly [name: string, cell: str
   "docs/guide/error-handling.md": [["`true`", seconds(ADD_RETRY_MS_DEFAULT)]],
   "docs/guide/workers.md": [
     ["`lease`", seconds(LEASE_MS_DEFAULT)],
-    ["`beat`", seconds(BEAT_MS_DEFAULT)],
+    ["`heartbeatInterval`", seconds(BEAT_MS_DEFAULT)],
     ["`crashLimit`", count(CRASH_LIMIT_DEFAULT)],
   ],
   "docs/operate/sizing.md": [
@@ -76,7 +76,7 @@ const PAGES: Readonly<Record<string, readonly (readonly [name: string, cell: str
     ["worker `sizeLimit`", sizeLimit],
     ["queue `maxPending`", maxPending],
     ["`concurrency`", `${concurrency}, at most ${count(CONCURRENCY_MAX)}`],
-    ["`lookAhead`", `at most ${count(LOOK_AHEAD_MAX)}`],
+    ["`prefetch`", `at most ${count(LOOK_AHEAD_MAX)}`],
     ["Jobs or lanes per page", `${count(PAGE_JOBS_DEFAULT)}, at most ${count(PAGE_JOBS_MAX)}`],
     ["Queue, job or lane name", `${count(NAME_BYTES_MAX)} bytes`],
     ["Jobs per atomic add", `${count(ADMIT_ROWS_MAX)}, and 1 MiB unless one job is larger`],
@@ -113,11 +113,11 @@ const DOCSTRINGS: Readonly<Record<string, readonly (readonly [member: string, wo
   "src/features/worker/worker-options.ts": [
     ["concurrency?", `1 to ${count(CONCURRENCY_MAX)}. Default ${concurrency}.`],
     ["lease?", `${LEASE_MS_MIN} ms to 2^31 ms. Default ${seconds(LEASE_MS_DEFAULT)}.`],
-    ["beat?", `${BEAT_MS_MIN} ms to ${seconds(BEAT_MS_MAX)}. Default ${seconds(BEAT_MS_DEFAULT)}.`],
+    ["heartbeatInterval?", `${BEAT_MS_MIN} ms to ${seconds(BEAT_MS_MAX)}. Default ${seconds(BEAT_MS_DEFAULT)}.`],
     ["crashLimit?", `Default ${count(CRASH_LIMIT_DEFAULT)}.`],
     ["attempts?", `Default ${attempts}.`],
     ["backoff?", `Default ${seconds(BACKOFF_MS_DEFAULT)}.`],
-    ["lookAhead?", `0 to ${LOOK_AHEAD_MAX}. Default ${LOOK_AHEAD_MAX},`],
+    ["prefetch?", `0 to ${LOOK_AHEAD_MAX}. Default ${LOOK_AHEAD_MAX},`],
     ["sizeLimit?", `1 to ${mebibytes(PAYLOAD_BYTES_MAX)}. Default ${sizeLimit}.`],
   ],
   "src/features/job/job-options.ts": [

@@ -19,7 +19,7 @@ import { checkInvariants } from "../../src/integrations/testing/invariants.ts";
 import type { RecordingLogger } from "../../src/integrations/testing/test-ports.ts";
 import { bytesOf } from "../../src/protocol/bytes.ts";
 import type { EchoMQError } from "../../src/protocol/errors.ts";
-import { createMinter } from "../../src/protocol/mint.ts";
+import { createIdGenerator } from "../../src/protocol/mint.ts";
 import type { ValkeyConnectionOptions } from "../../src/storage/valkey/connection.ts";
 import { SCRIPTS } from "../../src/storage/valkey/scripts.generated.ts";
 import type { ValkeyEngine } from "../../src/storage/valkey/valkey-engine.ts";
@@ -87,7 +87,7 @@ export class FaultWorld {
   /** Ids of adds that ended without an answer, so that their jobs may exist. */
   readonly doubtful = new Set<string>();
   readonly #timers = new Set<object>();
-  readonly #mint = createMinter({ node: 1, clock: Date.now });
+  readonly #mint = createIdGenerator({ node: 1, clock: Date.now });
 
   /** Use {@link openWorld}. */
   constructor(server: TestServer, proxy: FaultProxy, options: WorldOptions) {

@@ -15,6 +15,8 @@ export const UNRELATED_OPTIONS: Readonly<Record<string, string>> = {
     RepeatOptions.startDate RepeatOptions.endDate RepeatOptions.offset DeduplicationOptions.maxWait`,
   "is another spelling of onFailure": `*.failParentOnFailure *.ignoreDependencyOnFailure *.continueParentOnFailure
     *.removeDependencyOnFailure`,
+  "is set by its released name, so that programs also run on 0.2.0": `Rate.algorithm
+    WorkerOptions.prefetch *.heartbeatInterval *.flowRelay`,
   "chooses a job's ID, which the rules treat as opaque": "*.node JobOptions.id",
   "is the same as constructing the object later": "*.autorun",
   "turns data that the queue accepted into an ordinary failed attempt": "WorkerOptions.schemas",

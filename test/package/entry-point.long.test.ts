@@ -22,7 +22,7 @@ const manifest = JSON.parse(readFileSync(join(root, "package.json"), "utf8")) as
 const ENTRY_POINTS: readonly (readonly [string, readonly string[]])[] = [
   ["echomq", ["Queue", "Worker"]],
   ["echomq/codec", ["json", "bytes", "withCompression", "withEncryption"]],
-  ["echomq/protocol", ["queueKey", "createMinter", "parseId", "checkLayout", "WIRE_VERSION"]],
+  ["echomq/protocol", ["queueKey", "createIdGenerator", "parseId", "checkLayout", "WIRE_VERSION"]],
   ["echomq/server", ["createServer"]],
   ["echomq/testing", ["VirtualClock", "createTestPorts", "checkInvariants", "dumpQueue", "Signal"]],
 ];

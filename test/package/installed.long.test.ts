@@ -68,11 +68,11 @@ export async function work(): Promise<StoredJobOf<Mails> | undefined> {
 
 /** What holds for a browser as well: no types of any platform are there. */
 const PORTABLE = `
-import { createMinter, type EchoMQError, jobKey, parseId } from "echomq/protocol";
+import { createIdGenerator, type EchoMQError, jobKey, parseId } from "echomq/protocol";
 import { createTestPorts, VirtualClock } from "echomq/testing";
 
 export const clock: VirtualClock = createTestPorts().clock;
-export const key: string = jobKey("mail", createMinter({ node: 1, clock: () => clock.now() })("JOB"));
+export const key: string = jobKey("mail", createIdGenerator({ node: 1, clock: () => clock.now() })("JOB"));
 export const code = (error: EchoMQError): string => error.code + parseId("JOB00000000001").namespace;
 `;
 

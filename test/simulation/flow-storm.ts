@@ -8,7 +8,7 @@
  * none may have run again after its end, and no key of a flow may be left.
  */
 
-import { FlowPumpCore } from "../../src/features/flow/flow-pump.ts";
+import { FlowRelayCore } from "../../src/features/flow/flow-pump.ts";
 import { FlowProducerCore } from "../../src/features/queue/flow-producer.ts";
 import { ParkedError, UnrecoverableError } from "../../src/features/retry/control-error.ts";
 import type { Context } from "../../src/features/worker/handler/context.ts";
@@ -74,7 +74,7 @@ class FlowStorm {
   readonly #first = new RemoteEngine(this.#ports);
   readonly #processes: Process[] = [];
   readonly #all: WorkerCore[] = [];
-  readonly #pump: FlowPumpCore;
+  readonly #pump: FlowRelayCore;
   readonly #producer: FlowProducerCore;
   readonly #drawer: FlowDrawer;
   readonly #nodes = new Map<string, Node>();
@@ -105,7 +105,7 @@ class FlowStorm {
     this.#first.faultOf = (act) => this.#producerFault(act);
     const lease = { engine: this.#first, release: async () => {} };
     this.#producer = new FlowProducerCore(lease, { retryOnDisconnect: "1h" });
-    this.#pump = new FlowPumpCore(["red"], lease, { beat: 300 });
+    this.#pump = new FlowRelayCore(["red"], lease, { beat: 300 });
   }
 
   async run(steps: number): Promise<FlowStormReport> {

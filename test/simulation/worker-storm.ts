@@ -14,7 +14,7 @@ import { WorkerCore } from "../../src/features/worker/worker.ts";
 import { checkInvariants } from "../../src/integrations/testing/invariants.ts";
 import { createRandom, createTestPorts } from "../../src/integrations/testing/test-ports.ts";
 import { EchoMQError } from "../../src/protocol/errors.ts";
-import { createMinter } from "../../src/protocol/mint.ts";
+import { createIdGenerator } from "../../src/protocol/mint.ts";
 import { RemoteEngine } from "../unit/features/worker/remote-engine.ts";
 
 const QUEUE = "storm";
@@ -52,7 +52,7 @@ class Storm {
   readonly #first = new RemoteEngine(this.#ports);
   readonly #jobs = new Jobs(this.#first.store);
   readonly #lanes = new Lanes(this.#first.store);
-  readonly #mint = createMinter({ node: 3, clock: () => this.#ports.clock.now() });
+  readonly #mint = createIdGenerator({ node: 3, clock: () => this.#ports.clock.now() });
   readonly #processes: Process[] = [];
   readonly #everyWorker: WorkerCore[] = [];
   readonly #ids: string[] = [];

@@ -103,7 +103,7 @@ export class SampleShop {
       concurrency: 6,
       attempts: 3,
       backoff: "30s",
-      beat: "8s",
+      heartbeatInterval: "8s",
       removeOnFail: 500,
     });
     worker.on("error", () => {});

@@ -5,7 +5,7 @@
  * scanning process, and as a late joiner.
  */
 
-import { type Context, GiveBackError, Queue, UnrecoverableError, Worker, type WorkerJob } from "../../index.ts";
+import { type Context, Queue, RequeueError, UnrecoverableError, Worker, type WorkerJob } from "../../index.ts";
 import { causeText } from "../../protocol/cause-text.ts";
 import { isEchoMQError } from "../../protocol/errors.ts";
 import type { ConnectionOptions } from "../../runtime/connection/engine-registry.ts";
@@ -203,7 +203,7 @@ export class DemoRun {
   /** Throws if the scan must stop. After Ctrl-C the job is requeued for another process. */
   #assertGoingOn({ signal }: Context): void {
     signal.throwIfAborted();
-    if (this.#options.signal.aborted) throw new GiveBackError("interrupted");
+    if (this.#options.signal.aborted) throw new RequeueError("interrupted");
   }
 
   /** A memory store belongs to one process. */

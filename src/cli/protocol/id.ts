@@ -5,7 +5,7 @@
 import { randomInt } from "node:crypto";
 import { Command, InvalidArgumentError } from "commander";
 import { hash32, type IdFault, idParts, idTime, isNamespace, parseId } from "../../protocol/id.ts";
-import { createMinter, NODE_MAX } from "../../protocol/mint.ts";
+import { createIdGenerator, NODE_MAX } from "../../protocol/mint.ts";
 import { wholeNumber } from "../argument/whole-number.ts";
 import type { CommandContext } from "../command-context.ts";
 import { EXIT } from "../exit-codes.ts";
@@ -81,7 +81,7 @@ function mintCommand(context: CommandContext): Command {
     .option("--json", "print one JSON document")
     .addHelpText("after", "\nExample:\n  echomq id mint JOB --count 3 --node 7")
     .action((namespace: string, options: { count: number; node?: number; json?: boolean }) => {
-      const mint = createMinter({ node: options.node ?? randomInt(NODE_MAX + 1), clock: context.host.unixMs });
+      const mint = createIdGenerator({ node: options.node ?? randomInt(NODE_MAX + 1), clock: context.host.unixMs });
       const ids = Array.from({ length: options.count }, () => mint(namespace));
       const { out } = context.host;
       if (options.json === true) return out.write(`${JSON.stringify({ ids })}\n`);

@@ -123,10 +123,10 @@ function reportText(report: DoctorReport, out: Output): string {
   return `${lines.join("\n")}\n`;
 }
 
-function findingText({ code, key, member, detail, mend, outcome, destroys }: Finding, out: Output): string {
+function findingText({ code, key, member, detail, repair, outcome, destroys }: Finding, out: Output): string {
   const style = outcome === "left" ? "bad" : "good";
   const what = [key, member, detail].filter((text) => text !== "").map(printable);
-  const cure = outcome === "left" ? `${destroys ? "deletes" : "repair"}: ${mend}` : `done: ${mend}`;
+  const cure = outcome === "left" ? `${destroys ? "deletes" : "repair"}: ${repair}` : `done: ${repair}`;
   const head = `${paint(out, style, (outcome === "mended" ? "fixed" : outcome).padEnd(6))}  ${code.padEnd(14)}  ${what.join(" ")}`;
   return `${head}\n${" ".repeat(24)}${paint(out, "faint", cure)}\n`;
 }

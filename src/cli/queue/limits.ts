@@ -2,7 +2,7 @@
 
 import { type Command, InvalidArgumentError, Option } from "commander";
 import { LANE_LIMIT_MAX } from "../../core/support/defaults.ts";
-import { RATE_CLAIMS_MAX, RATE_WAYS, type Rate, type RateWay } from "../../core/support/rate.ts";
+import { RATE_CLAIMS_MAX, RATE_LIMIT_ALGORITHMS, type Rate, type RateLimitAlgorithm } from "../../core/support/rate.ts";
 import type { QueueLimits } from "../../features/rate-limit/limits.ts";
 import { durationOption } from "../argument/duration-option.ts";
 import { wholeNumber } from "../argument/whole-number.ts";
@@ -34,7 +34,9 @@ const NONE = "none";
 interface LimitsOptions extends ServerOptions {
   readonly concurrency?: number | typeof NONE;
   readonly rate?: Rate | typeof NONE;
-  readonly way?: RateWay;
+  readonly algorithm?: RateLimitAlgorithm;
+  /** The released name of `algorithm`. */
+  readonly way?: RateLimitAlgorithm;
   readonly burst?: number;
   readonly lane?: string;
   readonly jobName?: string;
@@ -46,7 +48,8 @@ export function limitsCommand(context: CommandContext): Command {
     .argument("<queue>", "queue name")
     .option("--concurrency <number>", `jobs that run at once, 1 to ${LANE_LIMIT_MAX}, or ${NONE}`, ceiling)
     .option("--rate <rate>", `rate limit, such as 100/1s, or ${NONE}`, rateText)
-    .addOption(new Option("--way <way>", "rate limit algorithm").choices([...RATE_WAYS]))
+    .addOption(new Option("--algorithm <name>", "rate limit algorithm").choices(RATE_LIMIT_ALGORITHMS))
+    .addOption(new Option("--way <name>").choices(RATE_LIMIT_ALGORITHMS).hideHelp())
     .option("--burst <number>", "token bucket size", wholeNumber({ min: 1, max: RATE_CLAIMS_MAX }))
     .option("--lane <name>", "set the rate of this lane")
     .option("--job-name <name>", "set the rate of this job name")
@@ -67,13 +70,13 @@ export function limitsCommand(context: CommandContext): Command {
 }
 
 /** The requested rate; `undefined` leaves it unchanged. */
-function wantedRate({ rate, way, burst, lane, jobName }: LimitsOptions): Rate | null | undefined {
+function wantedRate({ rate, way, algorithm = way, burst, lane, jobName }: LimitsOptions): Rate | null | undefined {
   if (lane !== undefined && jobName !== undefined) throw new CliError("usage", "Use --lane or --job-name, not both.");
-  const isLost = rate === undefined && (way ?? burst ?? lane ?? jobName) !== undefined;
-  if (isLost) throw new CliError("usage", "--way, --burst, --lane and --job-name need --rate.");
+  const isLost = rate === undefined && (algorithm ?? burst ?? lane ?? jobName) !== undefined;
+  if (isLost) throw new CliError("usage", "--algorithm, --burst, --lane and --job-name need --rate.");
   if (rate === undefined) return undefined;
   if (rate === NONE) return null;
-  return { ...rate, ...(way === undefined ? {} : { way }), ...(burst === undefined ? {} : { burst }) };
+  return { ...rate, ...(algorithm === undefined ? {} : { algorithm }), ...(burst === undefined ? {} : { burst }) };
 }
 
 function ceiling(text: string): number | typeof NONE {
@@ -103,7 +106,7 @@ function linesOf({ concurrency, rate, names, restsUntil }: QueueLimits): string[
   return restsUntil === 0 ? lines : [...lines, `rate-limited until ${new Date(restsUntil).toISOString()}`];
 }
 
-function wordsOf({ max, duration, way = "window", burst }: Rate): string {
+function wordsOf({ max, duration, algorithm = "window", burst }: Rate): string {
   const size = burst === undefined ? "" : ` of ${burst}`;
-  return `${max} in ${duration} ms, ${way}${size}`;
+  return `${max} in ${duration} ms, ${algorithm}${size}`;
 }

@@ -4,7 +4,7 @@
 
 import { Argument, Command } from "commander";
 import type { QueueCore } from "../../features/queue/queue.ts";
-import type { JobScheduler, JobSchedulerFacts, RunNowResult } from "../../features/scheduler/job-scheduler.ts";
+import type { JobScheduler, JobSchedulerInfo, RunNowResult } from "../../features/scheduler/job-scheduler.ts";
 import type { MissedPolicy, OverlapPolicy, RepeatOptions } from "../../features/scheduler/scheduler-options.ts";
 import {
   PAGE_SCHEDULERS_DEFAULT,
@@ -312,11 +312,11 @@ function missedOf(text: string): MissedPolicy {
 }
 
 /** A scheduler as JSON. Unset fields are `null`. */
-function report(facts: JobSchedulerFacts): Record<string, unknown> {
+function report(facts: JobSchedulerInfo): Record<string, unknown> {
   return Object.fromEntries(Object.entries(facts).map(([name, value]) => [name, value ?? null]));
 }
 
-function schedulerLine(facts: JobSchedulerFacts, out: Output): string {
+function schedulerLine(facts: JobSchedulerInfo, out: Output): string {
   const { id, name, every, pattern, tz, nextAt, fired, skipped, limit } = facts;
   const when = pattern === undefined ? `every ${every ?? 0} ms` : `${pattern} ${tz ?? "UTC"}`;
   const parts = [when, nextAt === undefined ? "ended" : `next ${nextAt.toISOString()}`];

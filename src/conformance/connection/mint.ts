@@ -1,7 +1,7 @@
 /** Scenarios for ID generation: IDs are unique and increasing regardless of the clock. */
 
 import { idParts } from "../../protocol/id.ts";
-import { createMinter } from "../../protocol/mint.ts";
+import { createIdGenerator } from "../../protocol/mint.ts";
 import { holds, same } from "../expectation.ts";
 import type { ScenarioDraft } from "../scenario.ts";
 
@@ -15,8 +15,8 @@ export const mintScenarios: readonly ScenarioDraft[] = [
     async run(t) {
       const start = 1_750_000_000_000;
       let now = start;
-      const mint = createMinter({ node: 1023, clock: () => now });
-      const neighbour = createMinter({ node: 0, clock: () => now });
+      const mint = createIdGenerator({ node: 1023, clock: () => now });
+      const neighbour = createIdGenerator({ node: 0, clock: () => now });
       const ids = Array.from({ length: SEQUENCES * 2 + 10 }, () => mint("JOB"));
       now = start - 5000;
       ids.push(mint("JOB"), mint("JOB"));

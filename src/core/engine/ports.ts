@@ -43,7 +43,10 @@ export interface Ports {
   readonly logger: Logger;
   /** Makes the process exit with a non-zero code when it ends, after a fatal error that nobody handles. */
   readonly markFailed?: () => void;
-  /** The default worker polling interval in ms, unless `beat` is set. Default 1 s. Intended for simulations. */
+  /**
+   * The default worker polling interval in ms, unless `heartbeatInterval` is set. Default 1 s. Intended for
+   * simulations.
+   */
   readonly beatMs?: number;
   /** Identifies this process in `owner` fields and logs: `host:pid:boot`, unique per process start. */
   readonly processName: string;

@@ -193,7 +193,7 @@ export const RECORD_FIELDS_MAX = 1000;
 /** Maximum total size of a record's field names and values. */
 export const RECORD_BYTES_MAX = 2 ** 24;
 
-/** Maximum queues per `FlowPump`. */
+/** Maximum queues per `FlowRelay`. */
 export const FLOW_PUMP_QUEUES_MAX = 1000;
 
 /** Default polling interval of a standalone scheduler. */

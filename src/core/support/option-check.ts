@@ -17,6 +17,8 @@ export interface OptionTable {
   /** The method or class name, for messages. */
   readonly owner: string;
   readonly known: readonly string[];
+  /** Released names that still work, but that messages do not suggest. */
+  readonly deprecated?: readonly string[];
   /** Advice for option names from other libraries. */
   readonly foreign?: Readonly<Record<string, string>>;
   /** A correct call, shown if the options are not an object. */
@@ -42,7 +44,8 @@ export function assertKnownOptions(options: unknown, table: OptionTable): void {
   // Avoids the array that `Object.keys` would allocate.
   for (const name in options) {
     if (!Object.hasOwn(options, name)) continue;
-    if (!table.known.includes(name) && Reflect.get(options, name) !== undefined) throw unknownOption(name, table);
+    const isKnown = table.known.includes(name) || table.deprecated?.includes(name) === true;
+    if (!isKnown && Reflect.get(options, name) !== undefined) throw unknownOption(name, table);
     isEmpty = false;
   }
   // A Date or Map has no enumerable properties, so it would pass as empty options.

@@ -7,12 +7,13 @@ import { EchoMQError } from "../../protocol/errors.ts";
 import { quote } from "../../protocol/quote.ts";
 import { type Duration, durationMs } from "./duration.ts";
 import { assertKnownOptions } from "./option-check.ts";
+import { releasedNames, renamedOption, withAliases } from "./renamed.ts";
 
 /** The rate limit algorithms. */
-export const RATE_WAYS = ["window", "sliding", "bucket"] as const;
+export const RATE_LIMIT_ALGORITHMS: readonly RateLimitAlgorithm[] = ["window", "sliding", "bucket"];
 
 /** A rate limit algorithm. */
-export type RateWay = (typeof RATE_WAYS)[number];
+export type RateLimitAlgorithm = "window" | "sliding" | "bucket";
 
 /**
  * A rate limit on job starts across all workers.
@@ -29,7 +30,9 @@ export interface Rate {
    * The algorithm. `window` (default): a fixed window from the first job. `sliding`: about `max` in any `duration`.
    * `bucket`: a token bucket of size `burst`, refilled at `max` per `duration`.
    */
-  readonly way?: RateWay;
+  readonly algorithm?: RateLimitAlgorithm;
+  /** @deprecated Use `algorithm`. */
+  readonly way?: RateLimitAlgorithm;
   /** The bucket size, 1 to 1,048,576, default `max`. 1 spaces jobs evenly. For `bucket` only. */
   readonly burst?: number;
 }
@@ -45,19 +48,26 @@ export const RATE_DURATION_MS_MAX = 2_147_483_648;
  *
  * @throws EchoMQError `invalid_rate`, `unknown_option`, `invalid_option`.
  */
-export function rateArguments(rate: Rate | null): [max: Bytes, duration: Bytes, way: Bytes, burst: Bytes] {
+export function rateArguments(rate: Rate | null): [max: Bytes, duration: Bytes, algorithm: Bytes, burst: Bytes] {
   if (rate === null) return ["0", "1", "window", "0"];
   if (typeof rate !== "object") throw invalid("A rate limit must be { max, duration } or null", rate);
-  assertKnownOptions(rate, { owner: "rate", known: ["max", "duration", "way", "burst"] });
-  const { max, duration, way = "window", burst } = rate;
+  assertKnownOptions(rate, {
+    owner: "rate",
+    known: ["max", "duration", "algorithm", "burst"],
+    deprecated: releasedNames("algorithm"),
+  });
+  const { max, duration, burst } = rate;
+  const [algorithm = "window", option] = renamedOption(rate, "algorithm");
   assertClaims(max, "max");
   if (duration === undefined) throw invalid('rate.duration must be a duration such as "1s"', duration);
   const ms = durationMs(duration, "duration");
   if (ms < 1 || ms > RATE_DURATION_MS_MAX) throw invalid("rate.duration must be from 1 ms to 24 days", duration);
-  if (!RATE_WAYS.includes(way)) throw invalid(`rate.way must be one of ${RATE_WAYS.join(", ")}`, way);
-  if (burst !== undefined && way !== "bucket") throw invalid('rate.burst requires way "bucket"', way);
+  if (!RATE_LIMIT_ALGORITHMS.includes(algorithm)) {
+    throw invalid(`rate.${option} must be one of ${RATE_LIMIT_ALGORITHMS.join(", ")}`, algorithm);
+  }
+  if (burst !== undefined && algorithm !== "bucket") throw invalid(`rate.burst requires ${option} "bucket"`, algorithm);
   if (burst !== undefined) assertClaims(burst, "burst");
-  return [String(max), String(ms), way, String(burst ?? 0)];
+  return [String(max), String(ms), algorithm, String(burst ?? 0)];
 }
 
 /** Parses a stored rate limit. Returns `undefined` if it is missing or invalid. */
@@ -66,10 +76,10 @@ export function rateOf(max: Bytes | null, duration: Bytes | null, burst: Bytes |
   const ms = Number(duration ?? 0);
   if (!Number.isSafeInteger(claims) || claims < 1 || !Number.isSafeInteger(ms) || ms < 1) return undefined;
   const size = burst === null ? Number.NaN : Number(burst);
-  if (!Number.isSafeInteger(size)) return { max: claims, duration: ms, way: "window" };
-  return size === 0
-    ? { max: claims, duration: ms, way: "sliding" }
-    : { max: claims, duration: ms, way: "bucket", burst: size };
+  const withBurst = size === 0 ? "sliding" : "bucket";
+  const algorithm: RateLimitAlgorithm = Number.isSafeInteger(size) ? withBurst : "window";
+  const rate = { max: claims, duration: ms, way: algorithm, ...(algorithm === "bucket" ? { burst: size } : {}) };
+  return withAliases(rate, { algorithm });
 }
 
 function assertClaims(value: unknown, name: string): void {

@@ -11,6 +11,7 @@ import { BEAT_MS_MAX, BEAT_MS_MIN } from "../../core/support/defaults.ts";
 import { type Duration, durationMs } from "../../core/support/duration.ts";
 import type { EngineLease } from "../../core/support/engine-lease.ts";
 import { assertKnownOptions, assertWhole, checkedLogger } from "../../core/support/option-check.ts";
+import { releasedNames, renamedOption } from "../../core/support/renamed.ts";
 import type { PeriodicOptions, PeriodicService } from "../../core/support/service.ts";
 import { causeText } from "../../protocol/cause-text.ts";
 import { EchoMQError } from "../../protocol/errors.ts";
@@ -56,7 +57,7 @@ export interface QueueServiceKind<S extends PeriodicService> {
 }
 
 interface Choices {
-  readonly beat?: Duration;
+  readonly heartbeatInterval?: Duration;
   readonly logger?: Logger;
 }
 
@@ -85,10 +86,16 @@ export class QueueServices<S extends PeriodicService> {
    */
   constructor(queueNames: readonly string[], lease: EngineLease, options: Choices, kind: QueueServiceKind<S>) {
     const { owner, example } = kind;
-    assertKnownOptions(options, { owner, known: ["connection", "beat", "logger"], example });
+    assertKnownOptions(options, {
+      owner,
+      known: ["connection", "heartbeatInterval", "logger"],
+      deprecated: releasedNames("heartbeatInterval"),
+      example,
+    });
     this.queueNames = checkedNames(queueNames, kind);
-    const beatMs = durationMs(options.beat ?? kind.beatMsDefault, "beat");
-    assertWhole(beatMs, "beat", { min: BEAT_MS_MIN, max: BEAT_MS_MAX });
+    const [interval, intervalName] = renamedOption(options, "heartbeatInterval");
+    const beatMs = durationMs(interval ?? kind.beatMsDefault, intervalName);
+    assertWhole(beatMs, intervalName, { min: BEAT_MS_MIN, max: BEAT_MS_MAX });
     const { engine } = lease;
     this.#kind = kind;
     this.#lease = lease;

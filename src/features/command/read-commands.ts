@@ -12,7 +12,14 @@ import { actOrRefusal } from "./command-call.ts";
 import { bytesReply, listOf, numberReply, pairsOf } from "./command-reply.ts";
 import { laneNamePages } from "./lane-names.ts";
 import { QueueKeys } from "./queue-keys.ts";
-import { assertCountWord, assertListedState, type CountWord, LISTED, type ListedState } from "./state-names.ts";
+import {
+  assertListedState,
+  type CountName,
+  type CountWord,
+  countWordOf,
+  LISTED,
+  type ListedState,
+} from "./state-names.ts";
 
 /** Counts backed by sets, in protocol order. */
 const SET_WORDS = ["pending", "active", "schedule", "awaiting", "dead"] as const;
@@ -58,10 +65,9 @@ export class ReadVerbs {
    *
    * @throws EchoMQError `unknown_state`, with a suggested name.
    */
-  async getCounts<W extends CountWord>(queue: string, words: readonly W[]): Promise<Record<W, number>> {
+  async getCounts<W extends CountName>(queue: string, words: readonly W[]): Promise<Record<W, number>> {
     const keys = this.keysOf(queue);
-    for (const word of words) assertCountWord(word);
-    const asked = new Set<CountWord>(words);
+    const asked = new Set(words.map(countWordOf));
     const counts: Partial<Record<CountWord, number>> = {};
     if (asked.size > 0) {
       // `pending` is always declared, so its size is read whether or not it was asked for.
@@ -74,7 +80,9 @@ export class ReadVerbs {
       }
       if (counts.lanes === -1) counts.lanes = await this.#sumLanes(keys);
     }
-    return counts as Record<W, number>;
+    // The released spellings come first, in the order of the reply.
+    const names = [...Object.keys(counts).filter((word) => words.includes(word as W)), ...words];
+    return Object.fromEntries(names.map((name) => [name, counts[countWordOf(name)]])) as Record<W, number>;
   }
 
   /** Sums lane depths when there are too many lanes for one command. */

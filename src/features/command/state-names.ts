@@ -21,16 +21,21 @@ export const COUNT_WORDS = [
 /** One of {@link COUNT_WORDS}. */
 export type CountWord = (typeof COUNT_WORDS)[number];
 
+/** A name that counts accept. `schedule` and `awaiting` are the released spellings of the last two. */
+export type CountName = CountWord | "scheduled" | "awaiting_children";
+
+/** The names that messages suggest. */
+const COUNT_NAMES = "pending, lanes, active, scheduled, awaiting_children, dead, completed, failed";
+
 /** Suggested replacements for unsupported names. */
-const COUNT_WORD_FOR: Readonly<Record<string, CountWord>> = {
+const COUNT_NAME_FOR: Readonly<Record<string, CountName>> = {
   wait: "pending",
   waiting: "pending",
   prioritized: "pending",
   // Jobs stay pending while their queue is paused.
   paused: "pending",
-  delayed: "schedule",
-  scheduled: "schedule",
-  awaiting_children: "awaiting",
+  delayed: "scheduled",
+  "waiting-children": "awaiting_children",
 };
 
 /** Maps each listable state to its set. */
@@ -61,11 +66,12 @@ const LISTED_WORD_FOR: Readonly<Record<string, ListedState>> = {
   failed: "dead",
 };
 
-/** Throws `unknown_state`, with a suggestion, for an invalid count name. */
-export function assertCountWord(word: unknown): asserts word is CountWord {
-  if ((COUNT_WORDS as readonly unknown[]).includes(word)) return;
-  const better = betterWord(word, COUNT_WORD_FOR);
-  const advice = better === undefined ? `use ${COUNT_WORDS.join(", ")}` : `use ${better}`;
+/** Returns the protocol's name for a count. Throws `unknown_state`, with a suggestion, for an invalid one. */
+export function countWordOf(word: unknown): CountWord {
+  if (word === "scheduled" || word === "awaiting_children") return LISTED[word];
+  if ((COUNT_WORDS as readonly unknown[]).includes(word)) return word as CountWord;
+  const better = betterWord(word, COUNT_NAME_FOR);
+  const advice = better === undefined ? `use ${COUNT_NAMES}` : `use ${better}`;
   throw new EchoMQError("unknown_state", `There is no count ${quote(word)}: ${advice}`, {
     details: { word, ...(better === undefined ? {} : { use: better }) },
   });

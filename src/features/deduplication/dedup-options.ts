@@ -55,7 +55,7 @@ export interface DebounceOptions {
 }
 
 /** The deduplication options of `add`. */
-export interface SamenessOptions {
+export interface UniqueOptions {
   /** Controls what happens when another job holds the same deduplication ID. */
   readonly deduplication?: DeduplicationOptions;
   /** Runs the last job of a burst. Cannot be combined with `deduplication` or `delay`. */
@@ -75,7 +75,7 @@ export interface SamenessOptions {
   readonly concurrencyKey?: string;
 }
 
-/** The names of {@link SamenessOptions}. */
+/** The names of {@link UniqueOptions}. */
 export const UNIQUENESS_OPTIONS = [
   "deduplication",
   "debounce",
@@ -84,7 +84,7 @@ export const UNIQUENESS_OPTIONS = [
   "idempotencyKey",
   "idempotencyKeyTTL",
   "concurrencyKey",
-] as const satisfies readonly (keyof SamenessOptions)[];
+] as const satisfies readonly (keyof UniqueOptions)[];
 
 /** Deduplication options encoded for `ADMIT`. */
 export interface UniquenessPlan {
@@ -130,7 +130,7 @@ const NOTHING: UniquenessPlan = Object.freeze({ letters: [] });
  * @throws EchoMQError `invalid_deduplication`, `invalid_job_id`, `invalid_lane`, `invalid_option`, `unknown_option`.
  */
 export function uniquenessPlan(
-  options: SamenessOptions & { readonly delay?: Duration; readonly lane?: string },
+  options: UniqueOptions & { readonly delay?: Duration; readonly lane?: string },
 ): UniquenessPlan {
   const { deduplication, debounce, jobId, replaceFinished, idempotencyKey, idempotencyKeyTTL, concurrencyKey } =
     options;
@@ -149,7 +149,7 @@ export function uniquenessPlan(
   return { ...plan, ...(lane === undefined ? {} : { lane }), letters: [...first, ...alias, ...limit] };
 }
 
-function dedupPlan(options: SamenessOptions & { readonly delay?: Duration; readonly lane?: string }): UniquenessPlan {
+function dedupPlan(options: UniqueOptions & { readonly delay?: Duration; readonly lane?: string }): UniquenessPlan {
   const { deduplication, debounce, idempotencyKey, idempotencyKeyTTL, delay, lane, concurrencyKey } = options;
   if (idempotencyKey === undefined && idempotencyKeyTTL !== undefined) {
     throw bad("idempotencyKeyTTL", "requires idempotencyKey");
@@ -161,14 +161,14 @@ function dedupPlan(options: SamenessOptions & { readonly delay?: Duration; reado
   return { letters: dedupLetters(idempotencyKey, "throttle", ttlMs, undefined) };
 }
 
-function concurrencyLane({ concurrencyKey, lane }: SamenessOptions & { readonly lane?: string }): string | undefined {
+function concurrencyLane({ concurrencyKey, lane }: UniqueOptions & { readonly lane?: string }): string | undefined {
   if (concurrencyKey === undefined) return undefined;
   if (lane !== undefined) throw bad("concurrencyKey", "and lane are aliases: pass only one");
   assertLane(concurrencyKey);
   return concurrencyKey;
 }
 
-function aliasLetters({ jobId, replaceFinished }: SamenessOptions): (readonly [string, Bytes])[] {
+function aliasLetters({ jobId, replaceFinished }: UniqueOptions): (readonly [string, Bytes])[] {
   if (replaceFinished !== undefined) assertBoolean(replaceFinished, "replaceFinished");
   if (jobId === undefined) {
     if (replaceFinished !== undefined) throw bad("replaceFinished", "requires jobId");

@@ -53,7 +53,9 @@ export interface DoctorReport {
   /** Descriptions of anything that could not be checked. */
   readonly unchecked: readonly string[];
   /** Items checked in the last pass. A job is checked both as a hash and as a set member. */
-  readonly looked: { readonly keys: number; readonly jobs: number; readonly lanes: number };
+  readonly scanned: { readonly keys: number; readonly jobs: number; readonly lanes: number };
+  /** @deprecated Use `scanned`. */
+  readonly looked: DoctorReport["scanned"];
   /** The number of passes. */
   readonly passes: number;
 }
@@ -109,6 +111,7 @@ class Summary {
     addCounts(counts, left);
     const total = [...counts.values()].reduce((sum, count) => sum + count, 0);
     const { keys = 0, inspector } = this.#last ?? {};
+    const scanned = { keys, jobs: inspector?.scanned.jobs ?? 0, lanes: inspector?.scanned.lanes ?? 0 };
     return {
       queue: this.#queue,
       isClean: left.size === 0,
@@ -116,7 +119,8 @@ class Summary {
       counts: Object.fromEntries(counts),
       omitted: total - findings.length,
       unchecked: [...(inspector?.unchecked ?? [])],
-      looked: { keys, jobs: inspector?.looked.jobs ?? 0, lanes: inspector?.looked.lanes ?? 0 },
+      scanned,
+      looked: scanned,
       passes: this.#passes,
     };
   }

@@ -46,9 +46,11 @@ export class FaultList {
       key: textOf(this.#base + suffix),
       member: textOf(member),
       detail: textOf(detail),
+      repair: FINDINGS[code].mend,
       mend: FINDINGS[code].mend,
       destroys,
       outcome,
+      repaired: outcome === "mended",
     });
   }
 }

@@ -141,10 +141,14 @@ export interface Finding {
   /** A description of the problem. */
   readonly detail: string;
   /** A description of the repair. */
+  readonly repair: string;
+  /** @deprecated Use `repair`. */
   readonly mend: string;
   /** Whether the repair may delete user data. */
   readonly destroys: boolean;
   readonly outcome: FindingOutcome;
+  /** Whether this run repaired it. */
+  readonly repaired: boolean;
 }
 
 /** The target of a `REPAIR` command. */

@@ -30,7 +30,7 @@ export class Inspector {
   /** Descriptions of the items that could not be checked. */
   readonly unchecked: Set<string> = new Set();
   /** Counts of checked jobs and lanes, including repeats. */
-  readonly looked = { jobs: 0, lanes: 0 };
+  readonly scanned = { jobs: 0, lanes: 0 };
   /** The server time of the latest read in Unix ms, initially 0. */
   nowMs = 0;
 
@@ -67,7 +67,7 @@ export class Inspector {
     const count = options.isCounted === true ? "1" : "0";
     try {
       const evidence = await this.#ask({ lane, dedup: "", ids }, count);
-      this.looked.lanes += 1;
+      this.scanned.lanes += 1;
       return evidence.lane;
     } catch (error) {
       this.#skip(error, `lane ${lane}`);
@@ -138,7 +138,7 @@ export class Inspector {
   async #examineSlice(ids: readonly Bytes[], lane: Bytes): Promise<JobEvidence[]> {
     try {
       const { jobs } = await this.#ask({ lane, dedup: "", ids }, "0");
-      this.looked.jobs += jobs.length;
+      this.scanned.jobs += jobs.length;
       return [...jobs];
     } catch (error) {
       if (!isForeignType(error) || ids.length <= 1) {

@@ -5,6 +5,7 @@
  * ignored.
  */
 
+import { withAliases } from "../../core/support/renamed.ts";
 import { type Bytes, bytesOf, textOf } from "../../protocol/bytes.ts";
 import { aliasText, dedupText } from "../deduplication/dedup-name.ts";
 
@@ -66,6 +67,8 @@ export interface QueueEventMap {
     event: {
       readonly schedulerId: string;
       /** The last skipped occurrence, in server ms. */
+      readonly scheduledAt: number;
+      /** @deprecated Use `scheduledAt`. */
       readonly slotAt: number;
       readonly count: number;
       /**
@@ -184,7 +187,7 @@ const READERS: Readonly<Record<Exclude<QueueEventName, "drained" | "skipped">, (
 function skippedEvent({ repeat = "", slot, count, why = "missed" }: Texts): AnyQueueEvent | undefined {
   if (repeat === "") return undefined;
   const event = { event: "skipped", schedulerId: repeat, slotAt: numberOf(slot), count: numberOf(count), why };
-  return event as AnyQueueEvent;
+  return withAliases(event, { scheduledAt: event.slotAt }) as AnyQueueEvent;
 }
 
 function numberOf(text: string | undefined): number {

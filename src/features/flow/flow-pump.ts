@@ -1,6 +1,6 @@
 /// <reference lib="esnext.disposable" preserve="true" />
 /**
- * A standalone outbox relay. The public `FlowPump` adds connection handling.
+ * A standalone outbox relay. The public `FlowRelay` adds connection handling.
  *
  * Workers relay their own queue's outbox, so you only need this when low-level commands or other clients finish
  * children.
@@ -13,17 +13,19 @@ import type { EngineLease } from "../../core/support/engine-lease.ts";
 import { type QueueServiceKind, QueueServices } from "../command/queue-services.ts";
 import { OutboxPump } from "./outbox-pump.ts";
 
-/** Options of a flow pump. */
-export interface FlowPumpOptions {
+/** Options of a flow relay. */
+export interface FlowRelayOptions {
   /** Outbox polling interval, 10 ms to 60 s. Default 1 s. */
+  readonly heartbeatInterval?: Duration;
+  /** @deprecated Use `heartbeatInterval`. */
   readonly beat?: Duration;
   /** Receives warnings. Default: one line each on stderr. */
   readonly logger?: Logger;
 }
 
 const KIND: QueueServiceKind<OutboxPump> = {
-  owner: "FlowPump",
-  example: 'new FlowPump(["files"], { connection })',
+  owner: "FlowRelay",
+  example: 'new FlowRelay(["files"], { connection })',
   queuesMax: FLOW_PUMP_QUEUES_MAX,
   beatMsDefault: BEAT_MS_DEFAULT,
   make: (options) => new OutboxPump(options),
@@ -34,7 +36,7 @@ const KIND: QueueServiceKind<OutboxPump> = {
 };
 
 /** Delivers child outcomes to parents in other queues. */
-export class FlowPumpCore implements AsyncDisposable {
+export class FlowRelayCore implements AsyncDisposable {
   readonly queueNames: readonly string[];
   readonly #pumps: QueueServices<OutboxPump>;
 
@@ -45,7 +47,7 @@ export class FlowPumpCore implements AsyncDisposable {
    * @param lease the engine reference. `close` releases it; the caller must if this throws.
    * @throws EchoMQError `invalid_queue`, `unknown_option`, `invalid_option`.
    */
-  constructor(queueNames: readonly string[], lease: EngineLease, options: FlowPumpOptions = {}) {
+  constructor(queueNames: readonly string[], lease: EngineLease, options: FlowRelayOptions = {}) {
     this.#pumps = new QueueServices(queueNames, lease, options, KIND);
     this.queueNames = this.#pumps.queueNames;
   }
@@ -60,7 +62,7 @@ export class FlowPumpCore implements AsyncDisposable {
     return this.#pumps.close();
   }
 
-  /** Calls {@link FlowPumpCore.close} when an `await using` scope ends. */
+  /** Calls {@link FlowRelayCore.close} when an `await using` scope ends. */
   [Symbol.asyncDispose](): Promise<void> {
     return this.close();
   }

@@ -124,8 +124,13 @@ export abstract class Job<Data = unknown, Name extends string = string> {
   }
 
   /** The scheduled occurrence time, even if the job runs late; `undefined` unless a scheduler created the job. */
-  get slotAt(): Date | undefined {
+  get scheduledAt(): Date | undefined {
     return this.occurrence === undefined ? undefined : new Date(this.occurrence.slotMs);
+  }
+
+  /** @deprecated Use `scheduledAt`. */
+  get slotAt(): Date | undefined {
+    return this.scheduledAt;
   }
 
   protected get occurrence(): Occurrence | undefined {

@@ -87,7 +87,7 @@ export interface AddedBatch extends Readonly<Partial<Record<BatchCallback, Added
 }
 
 /** Identifies a job. */
-export interface FlowPlace {
+export interface JobRef {
   readonly id: string;
   readonly queueName: string;
 }
@@ -291,7 +291,7 @@ export class FlowProducerCore<Queues = AnyQueues> implements AsyncDisposable {
    *
    * @throws EchoMQError `invalid_id`, `invalid_queue`, `unknown_option`.
    */
-  async getProgress(place: FlowPlace): Promise<FlowProgress | undefined> {
+  async getProgress(place: JobRef): Promise<FlowProgress | undefined> {
     this.#assertOpen();
     assertKnownOptions(place, { owner: "getProgress", known: ["id", "queueName"] });
     const { id, queueName } = place;
@@ -305,7 +305,7 @@ export class FlowProducerCore<Queues = AnyQueues> implements AsyncDisposable {
    *
    * @throws EchoMQError `invalid_id`, `invalid_queue`, `unknown_option`, `invalid_option`.
    */
-  async getFlow(place: FlowPlace & FlowTreeOptions): Promise<FlowTree | undefined> {
+  async getFlow(place: JobRef & FlowTreeOptions): Promise<FlowTree | undefined> {
     this.#assertOpen();
     return await readFlow(this.#source, place);
   }
@@ -316,7 +316,7 @@ export class FlowProducerCore<Queues = AnyQueues> implements AsyncDisposable {
    *
    * @throws EchoMQError `invalid_id`, `invalid_queue`, `unknown_option`.
    */
-  async removeFlow(place: FlowPlace): Promise<FlowRemoval> {
+  async removeFlow(place: JobRef): Promise<FlowRemoval> {
     this.#assertOpen();
     return await removeFlow(this.#lease.engine, place);
   }
@@ -327,7 +327,7 @@ export class FlowProducerCore<Queues = AnyQueues> implements AsyncDisposable {
    *
    * @throws EchoMQError `invalid_id`, `invalid_queue`, `unknown_option`, `invalid_option`.
    */
-  async retryFlow(place: FlowPlace, options: RetryFlowOptions = {}): Promise<FlowRetry> {
+  async retryFlow(place: JobRef, options: RetryFlowOptions = {}): Promise<FlowRetry> {
     this.#assertOpen();
     assertKnownOptions(place, { owner: "retryFlow", known: ["id", "queueName"] });
     const skips = skipsFailedChildren(options);

@@ -82,7 +82,7 @@ const QUEUE_TABLE = {
     streams: "events: { stream: true, maxBytes, maxAge } keeps them in a stream",
     skipVersionCheck: "the protocol version check cannot be disabled",
     limiter: "await queue.setLimits({ rate: { max, duration } })",
-    settings: "set attempts and backoff in defaultJobOptions, and lease and beat on the Worker",
+    settings: "set attempts and backoff in defaultJobOptions, and lease and heartbeatInterval on the Worker",
     redis: "use connection",
     blockingConnection: "remove it: blocking connections are opened automatically",
     forceDisconnectOnShutdown: "remove it: close times out even if the server is unresponsive",

@@ -24,6 +24,7 @@ import {
   assertWhole,
   checkedLogger,
 } from "../../core/support/option-check.ts";
+import { withAliases } from "../../core/support/renamed.ts";
 import { within } from "../../core/support/with-deadline.ts";
 import { arrayOf, bytesFrom, textOf } from "../../protocol/bytes.ts";
 import { EchoMQError } from "../../protocol/errors.ts";
@@ -49,7 +50,7 @@ import { Lanes } from "../command/lane-commands.ts";
 import { QueueKeys } from "../command/queue-keys.ts";
 import type { QueueNamesOptions } from "../command/queue-names.ts";
 import { type PriorityOptions, type QueueOrder, readQueueOrder, setQueueOrder } from "../command/queue-order.ts";
-import { COUNT_WORDS, type CountWord, type ListedState } from "../command/state-names.ts";
+import { COUNT_WORDS, type CountName, type ListedState } from "../command/state-names.ts";
 import { dedupName } from "../deduplication/dedup-name.ts";
 import { type DoctorReport, inspectQueue } from "../doctor/doctor.ts";
 import { checkedEventsOption, type EventKeeping, readEventKeeping, setEventKeeping } from "../event/event-storage.ts";
@@ -275,17 +276,16 @@ export class QueueCore<Payloads extends PayloadMap<Payloads> = Record<string, un
   }
 
   /**
-   * Returns the named counts, by default all of `pending lanes active schedule awaiting dead completed failed`.
-   * `pending` excludes jobs in `lanes`. `awaiting` jobs wait for children.
+   * Returns the named counts, by default all of `pending lanes active scheduled awaiting_children dead completed
+   * failed`. `pending` excludes jobs in `lanes`.
    *
    * @throws EchoMQError `unknown_state` with a suggested name.
    */
-  async getJobCounts<Word extends CountWord = CountWord>(...words: readonly Word[]): Promise<Record<Word, number>> {
+  async getJobCounts<Word extends CountName = CountName>(...words: readonly Word[]): Promise<Record<Word, number>> {
     this.#assertOpen();
-    return await this.#jobs.getCounts(
-      this.name,
-      words.length === 0 ? (COUNT_WORDS as readonly CountWord[] as Word[]) : words,
-    );
+    if (words.length > 0) return await this.#jobs.getCounts(this.name, words);
+    const counts = await this.#jobs.getCounts(this.name, COUNT_WORDS);
+    return withAliases(counts, { scheduled: counts.schedule, awaiting_children: counts.awaiting });
   }
 
   /**

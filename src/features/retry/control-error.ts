@@ -40,7 +40,7 @@ export function controlOf(error: unknown): Control | undefined {
 
 /** Restores the action and class of a control error received from another thread or process. */
 export function restoreControl(error: Error, control: Control): void {
-  const types = { UnrecoverableError, DelayedError, RateLimitError, GiveBackError, ParkedError };
+  const types = { UnrecoverableError, DelayedError, RateLimitError, RequeueError, GiveBackError, ParkedError };
   if (Object.hasOwn(types, error.name)) Object.setPrototypeOf(error, types[error.name as keyof typeof types].prototype);
   Object.defineProperty(error, BRAND, { value: control });
 }
@@ -131,16 +131,25 @@ export class RateLimitError extends ControlError {
 }
 
 /** Requeues the job at its original position, without using an attempt. */
-export class GiveBackError extends ControlError {
+export class RequeueError extends ControlError {
+  static {
+    shareClass(RequeueError, "RequeueError");
+  }
+
+  override readonly name: string = "RequeueError";
+
+  constructor(message = "requeued by the handler") {
+    super(message, { kind: "giveBack" });
+  }
+}
+
+/** @deprecated Use {@link RequeueError}. */
+export class GiveBackError extends RequeueError {
   static {
     shareClass(GiveBackError, "GiveBackError");
   }
 
   override readonly name = "GiveBackError";
-
-  constructor(message = "requeued by the handler") {
-    super(message, { kind: "giveBack" });
-  }
 }
 
 /**

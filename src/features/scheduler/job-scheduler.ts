@@ -24,7 +24,7 @@ export interface SkippedSlots {
 }
 
 /** A scheduler's settings and statistics. */
-export interface JobSchedulerFacts {
+export interface JobSchedulerInfo {
   readonly id: string;
   /** The name of its jobs. */
   readonly name: string;
@@ -65,22 +65,27 @@ export interface SchedulerVerbs {
 /** A snapshot of a scheduler. */
 export class JobScheduler {
   readonly id: string;
-  /** Settings and statistics. */
-  readonly facts: JobSchedulerFacts;
+  /** @deprecated Use `info`. */
+  readonly facts: JobSchedulerInfo;
   /** The upsert's outcome; `undefined` if the scheduler was only read. */
   readonly outcome: UpsertOutcome | undefined;
   readonly #verbs: SchedulerVerbs;
 
-  constructor(verbs: SchedulerVerbs, facts: JobSchedulerFacts, outcome: UpsertOutcome | undefined) {
+  constructor(verbs: SchedulerVerbs, info: JobSchedulerInfo, outcome: UpsertOutcome | undefined) {
     this.#verbs = verbs;
-    this.id = facts.id;
-    this.facts = facts;
+    this.id = info.id;
+    this.facts = info;
     this.outcome = outcome;
+  }
+
+  /** Settings and statistics. */
+  get info(): JobSchedulerInfo {
+    return this.facts;
   }
 
   /** The next run time; `undefined` once the schedule has ended. */
   get nextAt(): Date | undefined {
-    return this.facts.nextAt;
+    return this.info.nextAt;
   }
 
   /** Adds a job now, subject to `overlap`. It does not affect the schedule or count toward `limit`. */

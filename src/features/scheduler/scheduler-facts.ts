@@ -7,14 +7,14 @@ import { NAME_DEFAULT } from "../../core/support/defaults.ts";
 import { type Bytes, textOf } from "../../protocol/bytes.ts";
 import type { Draft } from "../job/job-draft.ts";
 import type { FiringPolicy } from "./firing-plan.ts";
-import type { JobSchedulerFacts } from "./job-scheduler.ts";
+import type { JobSchedulerInfo } from "./job-scheduler.ts";
 import { Recurrence, type RecurrenceRule } from "./recurrence.ts";
 import { ENDED_AT, wholeOf } from "./repeat-commands.ts";
 import type { OverlapPolicy, RepeatPlan } from "./scheduler-options.ts";
 
 /** The fields derived from the rule and policy. */
 type ScheduleFacts = Pick<
-  JobSchedulerFacts,
+  JobSchedulerInfo,
   "every" | "pattern" | "tz" | "dst" | "offset" | "startDate" | "missed" | "jitter"
 >;
 
@@ -37,7 +37,7 @@ function scheduleFacts(rule: RecurrenceRule, policy: FiringPolicy): ScheduleFact
 export function storedFacts(
   id: string,
   stored: { readonly record: ReadonlyMap<string, Bytes>; readonly nextAtMs: number; readonly data: unknown },
-): JobSchedulerFacts {
+): JobSchedulerInfo {
   const { record, nextAtMs, data } = stored;
   const text = (field: string) => {
     const bytes = record.get(field);
@@ -64,7 +64,7 @@ export function storedFacts(
 export function freshFacts(
   id: string,
   made: { readonly plan: RepeatPlan; readonly draft: Draft; readonly firstAtMs: number },
-): JobSchedulerFacts {
+): JobSchedulerInfo {
   const { plan, draft, firstAtMs } = made;
   return {
     id,

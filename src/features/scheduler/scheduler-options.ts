@@ -11,7 +11,7 @@ import { assertBoolean, assertKnownOptions, assertWhole } from "../../core/suppo
 import { bytesOf } from "../../protocol/bytes.ts";
 import { EchoMQError } from "../../protocol/errors.ts";
 import { quote } from "../../protocol/quote.ts";
-import type { SamenessOptions } from "../deduplication/dedup-options.ts";
+import type { UniqueOptions } from "../deduplication/dedup-options.ts";
 import type { SharedJobOptions } from "../job/job-options.ts";
 import { CALENDAR_END_MS } from "./cron/civil-time.ts";
 import { portablePattern } from "./cron/cron-pattern.ts";
@@ -69,7 +69,7 @@ export interface RepeatOptions {
 /** Options for every job of a scheduler. */
 export interface SchedulerJobOptions extends SharedJobOptions {
   /** As in `add`. A deduplicated occurrence counts as skipped. */
-  readonly deduplication?: SamenessOptions["deduplication"];
+  readonly deduplication?: UniqueOptions["deduplication"];
 }
 
 /** The template for a scheduler's jobs. */

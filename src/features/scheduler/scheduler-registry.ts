@@ -17,7 +17,7 @@ import type { JobAdder } from "../job/job-adder.ts";
 import type { Draft } from "../job/job-draft.ts";
 import type { JobOptions } from "../job/job-options.ts";
 import type { PayloadCodec } from "../payload/payload-codec.ts";
-import { JobScheduler, type JobSchedulerFacts, type RunNowResult, type SchedulerVerbs } from "./job-scheduler.ts";
+import { JobScheduler, type JobSchedulerInfo, type RunNowResult, type SchedulerVerbs } from "./job-scheduler.ts";
 import { type Recurrence, recurrenceOf } from "./recurrence.ts";
 import { ENDED_AT, Repeats, type ShownRepeat, wholeOf } from "./repeat-commands.ts";
 import { scheduleDateMs, warnOfSeconds } from "./schedule-date.ts";
@@ -211,12 +211,12 @@ export class JobSchedulers implements SchedulerVerbs {
     return readScheduler(this.#options.engine, this.#options.queue, name);
   }
 
-  async #read(name: Bytes): Promise<JobSchedulerFacts | undefined> {
+  async #read(name: Bytes): Promise<JobSchedulerInfo | undefined> {
     const shown = await this.#record(name);
     return shown === undefined ? undefined : await this.#factsOf(name, shown);
   }
 
-  async #factsOf(name: Bytes, shown: ShownRepeat): Promise<JobSchedulerFacts> {
+  async #factsOf(name: Bytes, shown: ShownRepeat): Promise<JobSchedulerInfo> {
     const { codec, payloadBytesMax } = this.#options;
     const data = await decoded(() => codec.decode(shown.record.get("template") ?? "", payloadBytesMax));
     return storedFacts(textOf(name), { ...shown, data });

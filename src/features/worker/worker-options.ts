@@ -28,6 +28,7 @@ import {
 import { type Duration, durationMs } from "../../core/support/duration.ts";
 import { WARN_AFTER_MS_DEFAULT } from "../../core/support/long-run-watch.ts";
 import { assertBoolean, assertKnownOptions, assertWhole, checkedLogger } from "../../core/support/option-check.ts";
+import { releasedNames, renamedOption } from "../../core/support/renamed.ts";
 import { EchoMQError } from "../../protocol/errors.ts";
 import { quote } from "../../protocol/quote.ts";
 import {
@@ -61,6 +62,8 @@ export interface WorkerOptions<Payloads = Record<string, unknown>> {
    * Heartbeat and polling interval, 10 ms to 60 s. Default 1 s. Every second heartbeat checks for stalled jobs. If you
    * omit it, an idle worker on a server polls only every 6 s.
    */
+  readonly heartbeatInterval?: Duration;
+  /** @deprecated Use `heartbeatInterval`. */
   readonly beat?: Duration;
   /** Stalls after which a job is dead, at least 1. Default 3. */
   readonly crashLimit?: number;
@@ -83,6 +86,8 @@ export interface WorkerOptions<Payloads = Record<string, unknown>> {
    * Maximum prefetched jobs, 0 to 256. Default 256, but slow handlers prefetch far fewer. 0 also disables delayed
    * acknowledgements.
    */
+  readonly prefetch?: number;
+  /** @deprecated Use `prefetch`. */
   readonly lookAhead?: number;
   /** Whether to start without a call to `run()`. Default true. */
   readonly autorun?: boolean;
@@ -108,13 +113,15 @@ export interface WorkerOptions<Payloads = Record<string, unknown>> {
   readonly onPoison?: PoisonHook;
   /**
    * Whether this worker runs the queue's schedulers. Default true. In shared mode it defaults to false, because the
-   * protocol 3 pump runs them, unless you set `pump: true`.
+   * protocol 3 pump runs them, unless you set `flowRelay: true`.
    */
   readonly schedulers?: boolean;
   /**
    * Whether this worker delivers child results to parents in other queues. Default true, but false when sharing with
    * protocol 3 clients. Turn their pump off before enabling it, or results can be lost.
    */
+  readonly flowRelay?: boolean;
+  /** @deprecated Use `flowRelay`. */
   readonly pump?: boolean;
   /**
    * Traces handlers and the children that they add. Pass `openTelemetry()` from `echomq/opentelemetry`. Default: no
@@ -164,7 +171,7 @@ const WORKER_TABLE = {
     "connection",
     "concurrency",
     "lease",
-    "beat",
+    "heartbeatInterval",
     "crashLimit",
     "attempts",
     "backoff",
@@ -172,7 +179,7 @@ const WORKER_TABLE = {
     "timeouts",
     "stopGrace",
     "warnAfter",
-    "lookAhead",
+    "prefetch",
     "autorun",
     "schemas",
     "codec",
@@ -181,19 +188,20 @@ const WORKER_TABLE = {
     "removeOnFail",
     "onPoison",
     "schedulers",
-    "pump",
+    "flowRelay",
     "telemetry",
     "logger",
   ],
+  deprecated: releasedNames("heartbeatInterval", "prefetch", "flowRelay"),
   foreign: {
     prefix: "the key prefix is always emq:; use another database or queue name",
     lockDuration: "it is called lease",
     lockRenewTime: "set lease instead; it is renewed three times per lease period",
     skipLockRenewal: "leases are always renewed; set a longer lease to renew less often",
-    stalledInterval: "it is called beat",
+    stalledInterval: "it is called heartbeatInterval",
     skipStalledCheck: "every worker recovers stalled jobs",
     maxStalledCount: "it is called crashLimit; set it to maxStalledCount + 1",
-    drainDelay: "it is called beat",
+    drainDelay: "it is called heartbeatInterval",
     useWorkerThreads: 'use sandbox: "thread"',
     limiter: "limits apply to the whole queue: await queue.setLimits({ rate: { max, duration } })",
     group: "a group is called lane: set queue.lane(name).limit(n)",
@@ -223,29 +231,32 @@ export function workerSettings(
     concurrency = CONCURRENCY_DEFAULT,
     attempts = ATTEMPTS_DEFAULT,
     crashLimit = CRASH_LIMIT_DEFAULT,
-    lookAhead: lookAheadMax = LOOK_AHEAD_MAX,
     sizeLimit: resultBytesMax = PAYLOAD_BYTES_MAX_DEFAULT,
     autorun = true,
     lease = LEASE_MS_DEFAULT,
-    beat = engine.ports.beatMs ?? BEAT_MS_DEFAULT,
     timeout = 0,
     stopGrace = STOP_GRACE_MS_DEFAULT,
     warnAfter = WARN_AFTER_MS_DEFAULT,
   } = options;
+  const [lookAheadMax = LOOK_AHEAD_MAX, prefetchName] = renamedOption(options, "prefetch");
+  const [heartbeat = engine.ports.beatMs, heartbeatName] = renamedOption(options, "heartbeatInterval");
+  const [carriesSignals = !isSharedMode(engine), flowRelayName] = renamedOption(options, "flowRelay");
   assertConcurrency(concurrency);
   assertWhole(attempts, "attempts", { min: 1, max: ATTEMPTS_MAX });
   assertWhole(crashLimit, "crashLimit", { min: 1, max: ATTEMPTS_MAX });
-  assertWhole(lookAheadMax, "lookAhead", { min: 0, max: LOOK_AHEAD_MAX });
+  assertWhole(lookAheadMax, prefetchName, { min: 0, max: LOOK_AHEAD_MAX });
   assertWhole(resultBytesMax, "sizeLimit", { min: 1, max: PAYLOAD_BYTES_MAX });
   assertBoolean(autorun, "autorun");
-  const { schedulers: firesRepeats = !isSharedMode(engine) || options.pump === true } = options;
+  const { schedulers: firesRepeats = !isSharedMode(engine) || carriesSignals === true } = options;
   assertBoolean(firesRepeats, "schedulers");
-  const { pump: carriesSignals = !isSharedMode(engine) } = options;
-  assertBoolean(carriesSignals, "pump");
+  assertBoolean(carriesSignals, flowRelayName);
   const leaseMs = boundedMs(lease, "lease", { min: LEASE_MS_MIN, max: LEASE_MS_MAX });
-  const beatMs = boundedMs(beat, "beat", { min: BEAT_MS_MIN, max: BEAT_MS_MAX });
+  const beatMs = boundedMs(heartbeat === undefined ? BEAT_MS_DEFAULT : heartbeat, heartbeatName, {
+    min: BEAT_MS_MIN,
+    max: BEAT_MS_MAX,
+  });
   // Protocol 3 producers send no wake tokens.
-  const slowsDown = (options.beat ?? engine.ports.beatMs) === undefined && !isSharedMode(engine);
+  const slowsDown = heartbeat === undefined && !isSharedMode(engine);
   return {
     concurrency,
     attempts,

@@ -7,6 +7,7 @@ import type { EngineState } from "../../core/engine/engine.ts";
 import type { Clock, Timer } from "../../core/engine/ports.ts";
 import { type Duration, durationMs } from "../../core/support/duration.ts";
 import { assertKnownOptions, assertWhole, nearestName } from "../../core/support/option-check.ts";
+import { releasedNames, renamedOption } from "../../core/support/renamed.ts";
 import { ERROR_CODES, type ErrorCode } from "../../protocol/error-codes.generated.ts";
 import { EchoMQError } from "../../protocol/errors.ts";
 import { quote } from "../../protocol/quote.ts";
@@ -21,6 +22,8 @@ const ARMED_MAX = 1000;
 /** Selects the calls that a fault affects. */
 export interface FaultOptions {
   /** The command to affect: `"ADMIT"` adds jobs, `"TURN"` acknowledges and claims them. Default: any command. */
+  readonly command?: Verb;
+  /** @deprecated Use `command`. */
   readonly verb?: Verb;
   /** The number of calls to affect, 1 to 1000. Default 1. */
   readonly times?: number;
@@ -69,13 +72,23 @@ export class Faults {
   }
 
   /** Rejects the next operation without running it. The default `code` is `server_busy`. */
-  refuseNext(options: FaultOptions = {}): void {
+  rejectNext(options: FaultOptions = {}): void {
     this.#arm("before", options, "server_busy");
   }
 
   /** Runs the next operation but drops its reply, so it rejects with `disconnected`. */
-  loseNextAnswer(options: FaultOptions = {}): void {
+  dropNextReply(options: FaultOptions = {}): void {
     this.#arm("after", options, "disconnected");
+  }
+
+  /** @deprecated Use {@link Faults.rejectNext}. */
+  refuseNext(options: FaultOptions = {}): void {
+    this.rejectNext(options);
+  }
+
+  /** @deprecated Use {@link Faults.dropNextReply}. */
+  loseNextAnswer(options: FaultOptions = {}): void {
+    this.dropNextReply(options);
   }
 
   /**
@@ -139,10 +152,15 @@ export class Faults {
   }
 
   #arm(when: Fault["when"], options: FaultOptions, codeDefault: ErrorCode): void {
-    assertKnownOptions(options, { owner: "a fault", known: ["verb", "times", "code"] });
-    const { verb, times = 1, code = codeDefault } = options;
+    assertKnownOptions(options, {
+      owner: "a fault",
+      known: ["command", "times", "code"],
+      deprecated: releasedNames("command"),
+    });
+    const { times = 1, code = codeDefault } = options;
+    const [verb, optionName] = renamedOption(options, "command");
     assertWhole(times, "times", { min: 1, max: 1000 });
-    if (verb !== undefined) assertOneOf(verb, "verb", VERBS);
+    if (verb !== undefined) assertOneOf(verb, optionName, VERBS);
     assertOneOf(code, "code", ERROR_CODES);
     if (this.#armed.length === ARMED_MAX)
       throw new Error(`${ARMED_MAX} faults are already pending, which is the limit`);

@@ -219,8 +219,8 @@ export class TestWorld implements AsyncDisposable {
   }
 
   /**
-   * Creates a worker that closes with the world. Accepts `Worker` options; `beat` defaults to one minute on the world's
-   * connection. With `autorun: false`, it runs only during {@link TestWorld.drain}.
+   * Creates a worker that closes with the world. Accepts `Worker` options; `heartbeatInterval` defaults to one minute
+   * on the world's connection. With `autorun: false`, it runs only during {@link TestWorld.drain}.
    */
   worker<Payloads = Record<string, unknown>, Result = unknown>(
     name: string,

@@ -7,7 +7,7 @@
 
 import { availableParallelism } from "node:os";
 import { pathToFileURL } from "node:url";
-import { DelayedError, GiveBackError } from "../../features/retry/control-error.ts";
+import { DelayedError, RequeueError } from "../../features/retry/control-error.ts";
 import type { JobContext } from "../../features/worker/handler/context.ts";
 import type { HostedRun, HostedWorker } from "../../features/worker/handler/handler-host.ts";
 import { causeText } from "../../protocol/cause-text.ts";
@@ -83,7 +83,7 @@ export class SandboxPool {
 
   /** Requeues the jobs that wait for a sandbox. */
   requeueWaiting(): void {
-    this.#rejectWaiting(new GiveBackError());
+    this.#rejectWaiting(new RequeueError());
   }
 
   /** Resolves when every sandbox has exited. */

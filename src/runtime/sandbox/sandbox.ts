@@ -1,7 +1,7 @@
 /** The worker's side of one process or thread. It runs one job at a time, so killing it affects no other job. */
 
 import type { Clock, Timer } from "../../core/engine/ports.ts";
-import { GiveBackError, ParkedError } from "../../features/retry/control-error.ts";
+import { ParkedError, RequeueError } from "../../features/retry/control-error.ts";
 import type { HostedRun, HostedWorker } from "../../features/worker/handler/handler-host.ts";
 import { causeText } from "../../protocol/cause-text.ts";
 import { EchoMQError } from "../../protocol/errors.ts";
@@ -132,7 +132,7 @@ export class Sandbox {
     if (run === 0 && this.#loading === undefined) this.#owner.onBroken(cause);
     if (task !== undefined && (run === 0 || (run < this.#runCount && task.run.job.interruptions < INTERRUPTIONS_MAX))) {
       this.#task = undefined;
-      task.reject(new GiveBackError());
+      task.reject(new RequeueError());
     }
     this.#kill(`failed: ${causeText(cause)}`, cause);
   }

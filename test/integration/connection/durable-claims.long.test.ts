@@ -2,7 +2,7 @@
 
 import { setTimeout as sleep } from "node:timers/promises";
 import { afterAll, afterEach, beforeAll, describe, expect, it, vi } from "vitest";
-import { BatchWorker, FlowProducer, FlowPump, Queue, QueueEvents, Worker } from "../../../src/index.ts";
+import { BatchWorker, FlowProducer, FlowRelay, Queue, QueueEvents, Worker } from "../../../src/index.ts";
 import { startReplica, startServer, type TestServer } from "../../server/start-server.ts";
 import { recordingPorts, until } from "../valkey/setup-engine.ts";
 import { closing } from "./everyday-use.ts";
@@ -95,7 +95,7 @@ it.each([
   closing(new Worker(name, handler, { ...durable(false), attempts: 1 }));
   const logger = recordingPorts().logger;
   const warn = vi.spyOn(logger, "warn");
-  closing(new FlowPump([name], { ...durable(false), logger, beat: 100 }));
+  closing(new FlowRelay([name], { ...durable(false), logger, beat: 100 }));
   await until(async () => (await job.getState()) !== "awaiting_children");
   await until(async () => warn.mock.calls.length > 0 || (await outboxLength()) === 0);
   expect(await outboxLength()).toBe(1);

@@ -11,7 +11,7 @@ import { QueueQueries } from "../../../src/features/admin/queue-queries.ts";
 import { Jobs } from "../../../src/features/command/job-commands.ts";
 import { QueueKeys } from "../../../src/features/command/queue-keys.ts";
 import { Queue, Worker } from "../../../src/index.ts";
-import { createMinter } from "../../../src/protocol/mint.ts";
+import { createIdGenerator } from "../../../src/protocol/mint.ts";
 import type { ConnectionInput } from "../../../src/runtime/connection/engine-registry.ts";
 
 const LEASE_MS = 30_000;
@@ -28,7 +28,7 @@ function jobsOn(target: Target): Jobs {
 
 /** Mints ids of jobs; two of these may collide, so use one for a queue at a time. */
 export function newIds(): () => string {
-  const mint = createMinter({ clock: () => Date.now(), node: Math.floor(Math.random() * 1024) });
+  const mint = createIdGenerator({ clock: () => Date.now(), node: Math.floor(Math.random() * 1024) });
   return () => mint("JOB");
 }
 

@@ -7,7 +7,7 @@ import { expect, it } from "vitest";
 import { Jobs } from "../../../src/features/command/job-commands.ts";
 import { inspectQueue } from "../../../src/features/doctor/doctor.ts";
 import { WorkerCore } from "../../../src/features/worker/worker.ts";
-import { createMinter } from "../../../src/protocol/mint.ts";
+import { createIdGenerator } from "../../../src/protocol/mint.ts";
 import { nodePorts } from "../../../src/runtime/platform/node-ports.ts";
 import { ValkeyEngine } from "../../../src/storage/valkey/valkey-engine.ts";
 import { useServer } from "../../server/use-server.ts";
@@ -29,7 +29,7 @@ async function openEngine(): Promise<ValkeyEngine> {
 it("finds and repairs damage among 200,000 jobs in 5,000 lanes while workers run", async () => {
   const [engine, working] = await Promise.all([openEngine(), openEngine()]);
   const jobs = new Jobs(engine);
-  const mint = createMinter({ node: 1, clock: () => Date.now() });
+  const mint = createIdGenerator({ node: 1, clock: () => Date.now() });
   for (let at = 0; at < JOBS; at += 1000) {
     const rows = Array.from({ length: 1000 }, (_, index) => ({
       id: mint("JOB"),

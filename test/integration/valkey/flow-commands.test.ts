@@ -8,7 +8,7 @@ import { Jobs } from "../../../src/features/command/job-commands.ts";
 import { Flows } from "../../../src/features/flow/flow-commands.ts";
 import { deliverSignals } from "../../../src/features/flow/flow-delivery.ts";
 import { checkInvariants, violationText } from "../../../src/integrations/testing/invariants.ts";
-import { createMinter } from "../../../src/protocol/mint.ts";
+import { createIdGenerator } from "../../../src/protocol/mint.ts";
 import { useServer } from "../../server/use-server.ts";
 import { errorOf, openOnEmpty } from "./setup-engine.ts";
 
@@ -22,7 +22,7 @@ describe("flows on a server", () => {
 
   async function setup() {
     const engine = await openOnEmpty(server());
-    const mint = createMinter({ node: 1, clock: () => engine.ports.clock.now() });
+    const mint = createIdGenerator({ node: 1, clock: () => engine.ports.clock.now() });
     const jobs = new Jobs(engine);
     const flows = new Flows(engine);
     const row = (id: string) => ({ id, payload: "p", shape: "", values: [] });

@@ -19,7 +19,7 @@ it.each([
   ['StreamConsumer("q", "s", () => {}, { ...options, group: "g", from: "end" })', 1],
   ['QueueEvents("q", options)', 1],
   ['Scheduler(["q"], options)', 1],
-  ['FlowPump(["q"], options)', 1],
+  ['FlowRelay(["q"], options)', 1],
   ['StreamConsumer("q", "s", () => {}, { ...options, group: "g", from: "end" }).on("error", () => {})', 0],
   ['QueueEvents("q", options).waitUntilReady().catch(() => {})', 0],
   ['Scheduler(["q"], options).waitUntilReady().catch(() => {})', 0],

@@ -3,7 +3,7 @@
 import { describe, expect, it, onTestFinished, vi } from "vitest";
 import type { EngineLease } from "../../../src/core/support/engine-lease.ts";
 import { QueueEventsCore } from "../../../src/features/event/queue-events.ts";
-import { FlowPumpCore } from "../../../src/features/flow/flow-pump.ts";
+import { FlowRelayCore } from "../../../src/features/flow/flow-pump.ts";
 import { SchedulerCore } from "../../../src/features/scheduler/scheduler.ts";
 import { StreamConsumerCore } from "../../../src/features/stream/stream-consumer.ts";
 import { WorkerCore } from "../../../src/features/worker/worker.ts";
@@ -17,7 +17,7 @@ const CLASSES = {
     new StreamConsumerCore("q", "s", () => {}, lease, { group: "g", from: "end" }),
   QueueEvents: (lease: EngineLease) => new QueueEventsCore("q", lease),
   Scheduler: (lease: EngineLease) => new SchedulerCore(["q"], lease),
-  FlowPump: (lease: EngineLease) => new FlowPumpCore(["q"], lease),
+  FlowRelay: (lease: EngineLease) => new FlowRelayCore(["q"], lease),
 };
 
 describe.each(Object.keys(CLASSES) as (keyof typeof CLASSES)[])("%s", (name) => {

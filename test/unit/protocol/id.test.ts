@@ -141,7 +141,7 @@ describe("an invalid ID", () => {
       retryable: false,
       details: { id, fault },
     });
-    expect(refusalOf(() => assertValidId(id)).message).toContain("generate IDs with createMinter");
+    expect(refusalOf(() => assertValidId(id)).message).toContain("generate IDs with createIdGenerator");
   });
 
   it("fails by length when it is neither text nor bytes", () => {

@@ -3,7 +3,7 @@
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { decodeId, idParts } from "../../../src/protocol/id.ts";
-import { createMinter } from "../../../src/protocol/mint.ts";
+import { createIdGenerator } from "../../../src/protocol/mint.ts";
 
 const START = 1769526697641;
 
@@ -19,7 +19,7 @@ describe("an ID generator", () => {
     fc.assert(
       fc.property(fc.nat(1023), fc.array(step, { minLength: 1, maxLength: 12 }), (node, steps) => {
         let now = START;
-        const mint = createMinter({ node, clock: () => now });
+        const mint = createIdGenerator({ node, clock: () => now });
         let last = -1n;
         let highest = 0;
         for (const { ms, burst, namespace } of steps) {
@@ -46,7 +46,7 @@ describe("an ID generator", () => {
         fc.pre(a !== b);
         const ids = new Set<string>();
         for (const node of [a, b]) {
-          const mint = createMinter({ node, clock: () => START });
+          const mint = createIdGenerator({ node, clock: () => START });
           for (let minted = 0; minted < 5000; minted++) ids.add(mint("JOB"));
         }
         expect(ids.size).toBe(10_000);

@@ -2,7 +2,7 @@
 
 import { describe, expect, it } from "vitest";
 import { ID_EPOCH_MS, idParts, isValidId } from "../../../src/protocol/id.ts";
-import { createMinter } from "../../../src/protocol/mint.ts";
+import { createIdGenerator } from "../../../src/protocol/mint.ts";
 import { refusalOf } from "./refusal.ts";
 
 const NOW = 1769526697641;
@@ -10,7 +10,7 @@ const NOW = 1769526697641;
 /** A minter whose clock stands still until it is set. */
 function setup({ node = 5, now = NOW } = {}) {
   const clock = { now };
-  return { clock, mint: createMinter({ node, clock: () => clock.now }) };
+  return { clock, mint: createIdGenerator({ node, clock: () => clock.now }) };
 }
 
 /** How many of the payloads are not above the one before. */
@@ -137,15 +137,15 @@ describe("an ID generator", () => {
   );
 
   it.each([-1, 1024, 1.5, Number.NaN, "5", undefined, null])("rejects the node %j", (node) => {
-    const refusal = refusalOf(() => createMinter({ node: node as number, clock: () => NOW }));
+    const refusal = refusalOf(() => createIdGenerator({ node: node as number, clock: () => NOW }));
     expect(refusal.code).toBe("invalid_option");
     expect(refusal.message).toContain("0 to 1023");
   });
 
   it("rejects a clock that is not a function, and an unknown option", () => {
-    expect(refusalOf(() => createMinter({ node: 1, clock: NOW as never })).code).toBe("invalid_option");
+    expect(refusalOf(() => createIdGenerator({ node: 1, clock: NOW as never })).code).toBe("invalid_option");
     const options = { node: 1, clock: () => NOW, nodes: 2 };
-    const refusal = refusalOf(() => createMinter(options));
+    const refusal = refusalOf(() => createIdGenerator(options));
     expect(refusal.code).toBe("unknown_option");
     expect(refusal.message).toContain('"nodes"');
   });

@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
 import { encodeId } from "../../../src/protocol/id.ts";
-import { createMinter } from "../../../src/protocol/mint.ts";
+import { createIdGenerator } from "../../../src/protocol/mint.ts";
 import { entryIdOf, firstRecordIdAt, recordIdOf } from "../../../src/protocol/record-id.ts";
 
 describe("a record ID", () => {
@@ -27,7 +27,7 @@ describe("a record ID", () => {
   });
 
   it("preserves generation order in numeric entry order", () => {
-    const mint = createMinter({ node: 7, clock: () => 1_750_000_000_000 });
+    const mint = createIdGenerator({ node: 7, clock: () => 1_750_000_000_000 });
     const entries = Array.from({ length: 5000 }, () => entryIdOf(mint("EVT")).split("-").map(Number));
     const isRising = ([ms = 0, tail = 0]: number[], [laterMs = 0, laterTail = 0]: number[]) =>
       laterMs > ms || (laterMs === ms && laterTail > tail);

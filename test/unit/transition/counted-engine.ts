@@ -3,7 +3,7 @@
 import { Jobs } from "../../../src/features/command/job-commands.ts";
 import { Lanes } from "../../../src/features/command/lane-commands.ts";
 import { createTestPorts } from "../../../src/integrations/testing/test-ports.ts";
-import { createMinter } from "../../../src/protocol/mint.ts";
+import { createIdGenerator } from "../../../src/protocol/mint.ts";
 import type { Verb } from "../../../src/protocol/verbs.generated.ts";
 import { EmbeddedEngine } from "../../../src/storage/embedded/embedded-engine.ts";
 import type { Argument, Command, Server, Transition } from "../../../src/transition/server.ts";
@@ -34,7 +34,7 @@ export function countedEngine() {
   const calls: Call[] = [];
   const ports = createTestPorts();
   const engine = new EmbeddedEngine({ ports, transitions: counted(calls) });
-  const mint = createMinter({ node: 1, clock: () => ports.clock.now() });
+  const mint = createIdGenerator({ node: 1, clock: () => ports.clock.now() });
   const rows = (count: number) => Array.from({ length: count }, () => ({ id: mint("JOB"), payload: "p" }));
   const take = () => calls.splice(0);
   return { engine, jobs: new Jobs(engine), lanes: new Lanes(engine), rows, take, clock: ports.clock };

@@ -3,7 +3,7 @@
 import { expect, it } from "vitest";
 import { dumpQueue } from "../../../src/integrations/testing/dump.ts";
 import { createRandom, createTestPorts } from "../../../src/integrations/testing/test-ports.ts";
-import { createMinter } from "../../../src/protocol/mint.ts";
+import { createIdGenerator } from "../../../src/protocol/mint.ts";
 import { EmbeddedEngine } from "../../../src/storage/embedded/embedded-engine.ts";
 import { generalAdmit } from "../../../src/transition/job/admit.ts";
 import { plainAdmit } from "../../../src/transition/logic/plain/plain-admit.ts";
@@ -40,7 +40,7 @@ function workload(seed: number, clock: { now(): number }) {
   const random = createRandom(seed);
   const one = <Item>(...list: Item[]) => list[Math.floor(random() * list.length)];
   const rarely = <Item>(usual: Item, ...others: Item[]) => (random() < 0.04 ? one(...others) : usual);
-  const mint = createMinter({ node: 1, clock: () => clock.now() });
+  const mint = createIdGenerator({ node: 1, clock: () => clock.now() });
   const held: string[][] = [];
   let lastId = mint("JOB");
   const valueOf = (letter: string) =>

@@ -11,7 +11,7 @@ import { Flows } from "../../../src/features/flow/flow-commands.ts";
 import { deliverSignals } from "../../../src/features/flow/flow-delivery.ts";
 import { checkInvariants, violationText } from "../../../src/integrations/testing/invariants.ts";
 import { createRandom, createTestPorts } from "../../../src/integrations/testing/test-ports.ts";
-import { createMinter } from "../../../src/protocol/mint.ts";
+import { createIdGenerator } from "../../../src/protocol/mint.ts";
 import { EmbeddedEngine } from "../../../src/storage/embedded/embedded-engine.ts";
 
 const QUEUES = ["north", "south", "west"] as const;
@@ -50,7 +50,7 @@ class World {
     this.engine = new EmbeddedEngine({ ports: this.ports });
     this.jobs = new Jobs(this.engine);
     this.flows = new Flows(this.engine);
-    const mint = createMinter({ node: 1, clock: () => this.ports.clock.now() });
+    const mint = createIdGenerator({ node: 1, clock: () => this.ports.clock.now() });
     const count = this.whole(2, 12);
     this.nodes = Array.from({ length: count }, (_, at) => ({
       id: mint("JOB"),

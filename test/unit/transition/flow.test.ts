@@ -4,7 +4,7 @@ import { describe, expect, it } from "vitest";
 import { Jobs } from "../../../src/features/command/job-commands.ts";
 import { Flows } from "../../../src/features/flow/flow-commands.ts";
 import { createTestPorts } from "../../../src/integrations/testing/test-ports.ts";
-import { createMinter } from "../../../src/protocol/mint.ts";
+import { createIdGenerator } from "../../../src/protocol/mint.ts";
 import type { Verb } from "../../../src/protocol/verbs.generated.ts";
 import { EmbeddedEngine } from "../../../src/storage/embedded/embedded-engine.ts";
 import type { Argument, Command, Server, Transition } from "../../../src/transition/server.ts";
@@ -38,7 +38,7 @@ function setup() {
   const ports = createTestPorts();
   const engine = new EmbeddedEngine({ ports, transitions });
   const jobs = new Jobs(engine);
-  const mint = createMinter({ node: 1, clock: () => ports.clock.now() });
+  const mint = createIdGenerator({ node: 1, clock: () => ports.clock.now() });
   const added = async () => {
     const id = mint("JOB");
     await jobs.admit("q", [{ id, payload: "p" }]);

@@ -10,7 +10,7 @@ import { Loaded } from "../parts.tsx";
 type Report = Output<"doctor">;
 
 function Findings({ report, onRepair }: { report: Report; onRepair: (report: Report) => void }) {
-  const { queue, findings, looked, omitted, unchecked } = report;
+  const { queue, findings, scanned, omitted, unchecked } = report;
   const open = findings.filter(({ outcome }) => outcome === "left");
   const problems = plural(open.length + omitted, "problem");
   const destructive = open.filter(({ destroys }) => destroys).length;
@@ -46,7 +46,7 @@ function Findings({ report, onRepair }: { report: Report; onRepair: (report: Rep
             )
           }
         >
-          Checked {plural(looked.keys, "key")}. {unchecked.length > 0 && `Not checked: ${unchecked.join(", ")}.`}
+          Checked {plural(scanned.keys, "key")}. {unchecked.length > 0 && `Not checked: ${unchecked.join(", ")}.`}
         </Notice>
       </div>
       {findings.map((finding, at) => (
@@ -62,7 +62,7 @@ function Findings({ report, onRepair }: { report: Report; onRepair: (report: Rep
             {finding.destroys && <Badge tone="bad">Deletes data</Badge>}
             {finding.outcome !== "left" && <Badge tone="good">Repaired</Badge>}
           </div>
-          <p class="muted">Repair: {finding.mend}</p>
+          <p class="muted">Repair: {finding.repair}</p>
         </div>
       ))}
     </>

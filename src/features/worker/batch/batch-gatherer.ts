@@ -12,7 +12,7 @@ import type { Duration } from "../../../core/support/duration.ts";
 import { isServerTrouble } from "../../../core/support/server-trouble.ts";
 import { EchoMQError } from "../../../protocol/errors.ts";
 import { quote } from "../../../protocol/quote.ts";
-import { DelayedError, GiveBackError } from "../../retry/control-error.ts";
+import { DelayedError, RequeueError } from "../../retry/control-error.ts";
 import type { Context } from "../handler/context.ts";
 import { HandlerHost, type HostedRun, type HostedWorker } from "../handler/handler-host.ts";
 import { controlOfThrown } from "../handler/settlement.ts";
@@ -134,7 +134,7 @@ export class BatchGatherer extends HandlerHost {
 
   /** The per-job handler. Resolves or rejects with the job's verdict. */
   run({ job, context, onBegin }: HostedRun): Promise<unknown> {
-    if (this.#isClosed) return Promise.reject(new GiveBackError());
+    if (this.#isClosed) return Promise.reject(new RequeueError());
     const ending = new Promise((resolve, reject) => {
       const member: Member = { job, context, onBegin, resolve, reject };
       const gathering = this.#gatheringFor(this.#options.byLane ? job.lane : undefined);
@@ -169,7 +169,7 @@ export class BatchGatherer extends HandlerHost {
   requeueWaiting(): void {
     for (const gathering of [...this.#gatherings.values(), ...this.#full]) {
       gathering.timer?.cancel();
-      for (const { reject } of gathering.members.splice(0)) reject(new GiveBackError());
+      for (const { reject } of gathering.members.splice(0)) reject(new RequeueError());
     }
     this.#gatherings.clear();
     this.#full.length = 0;

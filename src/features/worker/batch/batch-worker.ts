@@ -31,7 +31,7 @@ export type BatchHandler<Payloads = Record<string, unknown>, Result = unknown> =
 
 /** Worker options plus batching options. */
 export interface BatchWorkerOptions<Payloads = Record<string, unknown>>
-  extends Omit<WorkerOptions<Payloads>, "timeout" | "timeouts" | "lookAhead" | "concurrency"> {
+  extends Omit<WorkerOptions<Payloads>, "timeout" | "timeouts" | "prefetch" | "lookAhead" | "concurrency"> {
   /** Jobs needed to start a batch before `timeout`, 1 to `maxSize`. Default 1. */
   readonly minSize?: number;
   /** Maximum jobs per batch, 1 to 1000. Default 100. */
@@ -155,7 +155,7 @@ function split<Payloads>(options: BatchWorkerOptions<Payloads>): {
   return {
     batch: { minSize, maxSize, timeoutMs, concurrency, oneLane, onBatch },
     // The waiting batch already serves as prefetch.
-    worker: { ...rest, concurrency: maxSize * concurrency, lookAhead: 0 },
+    worker: { ...rest, concurrency: maxSize * concurrency, prefetch: 0 },
   };
 }
 
@@ -166,6 +166,7 @@ function assertBatchConcurrency(value: number, maxSize: number): void {
 /** Hints for unsupported options. */
 const FOREIGN: Readonly<Record<string, string>> = {
   timeouts: "timeout only limits how long a batch waits to fill; enforce time limits in your handler",
+  prefetch: "a batch worker already prefetches its next batch",
   lookAhead: "a batch worker already prefetches its next batch",
   size: "it is called maxSize",
   batch: "pass minSize, maxSize and timeout as top-level options",

@@ -16,7 +16,7 @@ const POLLS_PER_LEASE = 5;
 /** How long polling stays fast after work appeared without a token, in ms. */
 const ALERT_MS = 60_000;
 
-/** The idle polling interval of a worker whose `beat` is not set. */
+/** The idle polling interval of a worker whose `heartbeatInterval` is not set. */
 export function idleIntervalMs(beatMs: number, leaseMs: number): number {
   return Math.max(beatMs, Math.min(IDLE_MS_MAX, Math.floor(leaseMs / POLLS_PER_LEASE)));
 }

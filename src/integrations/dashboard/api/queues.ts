@@ -1,7 +1,7 @@
 /** A queue's status, metrics, settings, lanes and integrity. */
 
 import * as v from "valibot";
-import { RATE_WAYS, type Rate, rateArguments } from "../../../core/support/rate.ts";
+import { RATE_LIMIT_ALGORITHMS, type Rate, rateArguments } from "../../../core/support/rate.ts";
 import { type LimitsChange, readLaneRate } from "../../../features/rate-limit/limits.ts";
 import { DURATION, OPTIONAL_TEXT, queueEndpoint, TEXT, WHOLE } from "./endpoint.ts";
 import { summaryOf } from "./overview.ts";
@@ -11,7 +11,12 @@ const LANE_READS_MAX = 12;
 const FINDINGS_MAX = 200;
 
 const RATE = v.nullable(
-  v.strictObject({ max: WHOLE, duration: DURATION, way: v.picklist(RATE_WAYS), burst: v.exactOptional(WHOLE) }),
+  v.strictObject({
+    max: WHOLE,
+    duration: DURATION,
+    way: v.picklist(RATE_LIMIT_ALGORITHMS),
+    burst: v.exactOptional(WHOLE),
+  }),
 );
 const LIMIT = v.nullable(v.pipe(WHOLE, v.minValue(1)));
 

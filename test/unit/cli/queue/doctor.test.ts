@@ -56,6 +56,8 @@ describe("an inspection", () => {
       key: orphan,
       member: "",
       detail: "has no job hash",
+      repair: "delete the key",
+      repaired: false,
       mend: "delete the key",
       destroys: true,
       outcome: "left",

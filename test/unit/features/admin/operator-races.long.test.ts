@@ -6,7 +6,7 @@ import { describe, expect, it } from "vitest";
 import { Jobs } from "../../../../src/features/command/job-commands.ts";
 import { checkInvariants } from "../../../../src/integrations/testing/invariants.ts";
 import { createRandom, createTestPorts } from "../../../../src/integrations/testing/test-ports.ts";
-import { createMinter } from "../../../../src/protocol/mint.ts";
+import { createIdGenerator } from "../../../../src/protocol/mint.ts";
 import { EmbeddedEngine } from "../../../../src/storage/embedded/embedded-engine.ts";
 
 const QUEUE = "q";
@@ -20,7 +20,7 @@ class Race {
   readonly jobs = new Jobs(this.engine);
   readonly random = createRandom(196);
   readonly truth = { completed: 0, failed: 0 };
-  readonly #mint = createMinter({ node: 1, clock: () => this.ports.clock.now() });
+  readonly #mint = createIdGenerator({ node: 1, clock: () => this.ports.clock.now() });
   /** Every lease that was ever given out, by id: its tokens, the old ones too. */
   readonly #leases: { readonly id: string; readonly token: number }[] = [];
 

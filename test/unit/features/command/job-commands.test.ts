@@ -1,7 +1,7 @@
 import { describe, expect, it } from "vitest";
 import { Jobs } from "../../../../src/features/command/job-commands.ts";
 import { createTestPorts } from "../../../../src/integrations/testing/test-ports.ts";
-import { createMinter } from "../../../../src/protocol/mint.ts";
+import { createIdGenerator } from "../../../../src/protocol/mint.ts";
 import { EmbeddedEngine } from "../../../../src/storage/embedded/embedded-engine.ts";
 import { errorOf, ScriptedEngine } from "../queue/scripted-engine.ts";
 
@@ -10,7 +10,7 @@ const LEASE_MS = 60_000;
 function setup() {
   const ports = createTestPorts();
   const engine = new EmbeddedEngine({ ports });
-  const mint = createMinter({ node: 1, clock: () => ports.clock.now() });
+  const mint = createIdGenerator({ node: 1, clock: () => ports.clock.now() });
   return { ports, engine, clock: ports.clock, jobs: new Jobs(engine), newId: (namespace = "JOB") => mint(namespace) };
 }
 
@@ -402,8 +402,8 @@ describe("reading", () => {
   it.each([
     ["wait", "pending"],
     ["waiting", "pending"],
-    ["delayed", "schedule"],
-    ["scheduled", "schedule"],
+    ["delayed", "scheduled"],
+    ["waiting-children", "awaiting_children"],
     ["constructor", undefined],
   ])("rejects the count name %s with %s", async (word, right) => {
     const error = await errorOf(() => setup().jobs.getCounts("q", [word as "pending"]));

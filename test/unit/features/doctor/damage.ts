@@ -7,7 +7,7 @@
 
 import type { Engine, Reply } from "../../../../src/core/engine/engine.ts";
 import type { FindingCode } from "../../../../src/features/doctor/finding.ts";
-import { createMinter } from "../../../../src/protocol/mint.ts";
+import { createIdGenerator } from "../../../../src/protocol/mint.ts";
 
 /** A queue that can be hurt. */
 export class Patient {
@@ -18,7 +18,7 @@ export class Patient {
   constructor(engine: Engine, queue: string) {
     this.engine = engine;
     this.queue = queue;
-    this.#mint = createMinter({ node: 1, clock: () => engine.ports.clock.now() });
+    this.#mint = createIdGenerator({ node: 1, clock: () => engine.ports.clock.now() });
   }
 
   key(suffix: string): string {

@@ -3,7 +3,7 @@
 import { describe, expect, it, onTestFinished } from "vitest";
 import { deliverSignals } from "../../../../src/features/flow/flow-delivery.ts";
 import type { FlowJob } from "../../../../src/features/flow/flow-literal.ts";
-import { FlowPumpCore, type FlowPumpOptions } from "../../../../src/features/flow/flow-pump.ts";
+import { FlowRelayCore, type FlowRelayOptions } from "../../../../src/features/flow/flow-pump.ts";
 import { PUMP_REST_MS_MAX } from "../../../../src/features/flow/outbox-pump.ts";
 import { EchoMQError } from "../../../../src/protocol/errors.ts";
 import type { RemoteEngine } from "../worker/remote-engine.ts";
@@ -15,8 +15,8 @@ function setup(): FlowWorld {
   return world;
 }
 
-function pumpOn(world: FlowWorld, engine: RemoteEngine, options: FlowPumpOptions = {}): FlowPumpCore {
-  const pump = new FlowPumpCore(["c"], { engine, release: async () => {} }, options);
+function pumpOn(world: FlowWorld, engine: RemoteEngine, options: FlowRelayOptions = {}): FlowRelayCore {
+  const pump = new FlowRelayCore(["c"], { engine, release: async () => {} }, options);
   onTestFinished(async () => {
     const end = pump.close();
     await world.advance(1000);
@@ -236,13 +236,13 @@ describe("a flow relay", () => {
   ])("rejects %s", (_, names) => {
     const world = setup();
     const lease = { engine: world.engine, release: async () => {} };
-    expect(() => new FlowPumpCore(names as string[], lease)).toThrow(EchoMQError);
+    expect(() => new FlowRelayCore(names as string[], lease)).toThrow(EchoMQError);
   });
 
   it("rejects unknown options", () => {
     const world = setup();
     const lease = { engine: world.engine, release: async () => {} };
-    expect(() => new FlowPumpCore(["c"], lease, { every: 5 } as never)).toThrow(/no option "every"/);
-    expect(() => new FlowPumpCore(["c"], lease, { beat: 0 })).toThrow(EchoMQError);
+    expect(() => new FlowRelayCore(["c"], lease, { every: 5 } as never)).toThrow(/no option "every"/);
+    expect(() => new FlowRelayCore(["c"], lease, { beat: 0 })).toThrow(EchoMQError);
   });
 });

@@ -4,7 +4,7 @@ import type { AdmitBytesRow } from "../../../../src/features/command/admit-rows.
 import { Jobs } from "../../../../src/features/command/job-commands.ts";
 import { AddBatcher } from "../../../../src/features/job/add-batcher.ts";
 import { EchoMQError } from "../../../../src/protocol/errors.ts";
-import { createMinter } from "../../../../src/protocol/mint.ts";
+import { createIdGenerator } from "../../../../src/protocol/mint.ts";
 import { type Ask, away, errorOf, later, ScriptedEngine } from "../queue/scripted-engine.ts";
 
 function setup(pendingMax = 10_000) {
@@ -17,7 +17,7 @@ function setup(pendingMax = 10_000) {
     pendingMax,
     onError: (error) => errors.push(error),
   });
-  const mint = createMinter({ node: 1, clock: () => engine.ports.clock.now() });
+  const mint = createIdGenerator({ node: 1, clock: () => engine.ports.clock.now() });
   const settled: string[] = [];
   const failed: EchoMQError[] = [];
   const add = (row: Partial<AdmitBytesRow> = {}, retryUntil = 0) => {

@@ -6,7 +6,7 @@ import { Jobs } from "../../../../src/features/command/job-commands.ts";
 import { Lanes } from "../../../../src/features/command/lane-commands.ts";
 import { checkInvariants } from "../../../../src/integrations/testing/invariants.ts";
 import { createTestPorts } from "../../../../src/integrations/testing/test-ports.ts";
-import { createMinter } from "../../../../src/protocol/mint.ts";
+import { createIdGenerator } from "../../../../src/protocol/mint.ts";
 import { EmbeddedEngine } from "../../../../src/storage/embedded/embedded-engine.ts";
 
 const QUEUE = "q";
@@ -28,7 +28,7 @@ const line = fc.record({
 function setup() {
   const ports = createTestPorts();
   const engine = new EmbeddedEngine({ ports });
-  const mint = createMinter({ node: 1, clock: () => ports.clock.now() });
+  const mint = createIdGenerator({ node: 1, clock: () => ports.clock.now() });
   const jobs = new Jobs(engine);
   const lanes = new Lanes(engine);
   const add = async (lane: string, count: number) => {

@@ -6,7 +6,7 @@ import { type BulkItem, QueueCore } from "../../../../src/features/queue/queue.t
 import type { QueueOptions } from "../../../../src/features/queue/queue-options.ts";
 import { createTestPorts } from "../../../../src/integrations/testing/test-ports.ts";
 import { EchoMQError } from "../../../../src/protocol/errors.ts";
-import { createMinter } from "../../../../src/protocol/mint.ts";
+import { createIdGenerator } from "../../../../src/protocol/mint.ts";
 import { EmbeddedEngine } from "../../../../src/storage/embedded/embedded-engine.ts";
 import { away, errorOf, later, ScriptedEngine } from "./scripted-engine.ts";
 
@@ -888,7 +888,7 @@ describe("close", () => {
 
   it("accepts an ID from another generator", async () => {
     const { queue, clock } = setup();
-    const mint = createMinter({ node: 1000, clock: () => clock.now() });
+    const mint = createIdGenerator({ node: 1000, clock: () => clock.now() });
     const id = mint("JOB");
     expect((await queue.add("a", 1, { id })).id).toBe(id);
   });

@@ -6,7 +6,7 @@ import { Streams } from "../../../../src/features/stream/stream-commands.ts";
 import type { StreamRecord } from "../../../../src/features/stream/stream-record.ts";
 import type { TailOptions } from "../../../../src/features/stream/stream-tail.ts";
 import { createTestPorts } from "../../../../src/integrations/testing/test-ports.ts";
-import { createMinter } from "../../../../src/protocol/mint.ts";
+import { createIdGenerator } from "../../../../src/protocol/mint.ts";
 import { RemoteEngine } from "../worker/remote-engine.ts";
 
 const NOW = 1_750_000_000_000;
@@ -61,7 +61,7 @@ describe("appending", () => {
 
   it("succeeds if another writer's clock is slightly ahead", async () => {
     const { ports, engine, stream, add } = setup();
-    const other = createMinter({ node: 9, clock: () => ports.clock.now() + 3 });
+    const other = createIdGenerator({ node: 9, clock: () => ports.clock.now() + 3 });
     await new Streams(engine.store).append("q", "s", { id: other("EVT"), fields: { n: "theirs" } });
     const added = add("ours");
     await ports.clock.advance(10);
@@ -72,7 +72,7 @@ describe("appending", () => {
 
   it("says so when the other writer stays ahead, and writes nothing", async () => {
     const { ports, engine, stream, add } = setup();
-    const other = createMinter({ node: 9, clock: () => ports.clock.now() + 60_000 });
+    const other = createIdGenerator({ node: 9, clock: () => ports.clock.now() + 60_000 });
     await new Streams(engine.store).append("q", "s", { id: other("EVT"), fields: { n: "theirs" } });
     const added = add("ours");
     const refused = expect(added).rejects.toMatchObject({ code: "nonmonotonic", retryable: true });
@@ -212,7 +212,7 @@ describe("following", () => {
     await ports.clock.advance(0);
     engine.goDown();
     const streams = new Streams(engine.store);
-    const mint = createMinter({ node: 5, clock: () => ports.clock.now() });
+    const mint = createIdGenerator({ node: 5, clock: () => ports.clock.now() });
     await ports.clock.advance(1);
     for (const n of ["b", "c"]) await streams.append("q", "s", { id: mint("EVT"), fields: { n } });
     await ports.clock.advance(20_000);

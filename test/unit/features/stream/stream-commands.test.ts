@@ -4,7 +4,7 @@ import { describe, expect, it } from "vitest";
 import { READ_COUNT_MAX, Streams } from "../../../../src/features/stream/stream-commands.ts";
 import { createTestPorts } from "../../../../src/integrations/testing/test-ports.ts";
 import { bytesOf } from "../../../../src/protocol/bytes.ts";
-import { createMinter } from "../../../../src/protocol/mint.ts";
+import { createIdGenerator } from "../../../../src/protocol/mint.ts";
 import { entryIdOf } from "../../../../src/protocol/record-id.ts";
 import { EmbeddedEngine } from "../../../../src/storage/embedded/embedded-engine.ts";
 
@@ -14,7 +14,7 @@ function setup() {
   const ports = createTestPorts({ now: NOW });
   const engine = new EmbeddedEngine({ ports });
   const streams = new Streams(engine);
-  const mint = createMinter({ node: 1, clock: () => ports.clock.now() });
+  const mint = createIdGenerator({ node: 1, clock: () => ports.clock.now() });
   const append = (fields: Record<string, string>) => streams.append("q", "s", { id: mint("EVT"), fields });
   const isEmpty = async () => (await engine.command(["KEYS", "emq:{q}:*"])) as readonly unknown[];
   return { engine, streams, mint, append, isEmpty };

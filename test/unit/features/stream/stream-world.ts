@@ -5,7 +5,7 @@ import { StreamConsumerCore } from "../../../../src/features/stream/stream-consu
 import type { StreamHandler } from "../../../../src/features/stream/stream-events.ts";
 import type { StreamConsumerOptions } from "../../../../src/features/stream/stream-options.ts";
 import { createTestPorts } from "../../../../src/integrations/testing/test-ports.ts";
-import { createMinter } from "../../../../src/protocol/mint.ts";
+import { createIdGenerator } from "../../../../src/protocol/mint.ts";
 import { RemoteEngine } from "../worker/remote-engine.ts";
 
 export const KEY = "emq:{q}:stream:s";
@@ -14,7 +14,7 @@ export class StreamWorld {
   readonly ports = createTestPorts({ now: 1_750_000_000_000 });
   readonly engine = new RemoteEngine(this.ports);
   readonly streams = new Streams(this.engine.store);
-  readonly #mint = createMinter({ node: 1, clock: () => this.ports.clock.now() });
+  readonly #mint = createIdGenerator({ node: 1, clock: () => this.ports.clock.now() });
   #seed = 1;
 
   /** An engine of a host whose clock is set apart from the server's, by as much as `skew` says at the time. */

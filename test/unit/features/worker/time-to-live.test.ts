@@ -1,12 +1,12 @@
 /** Jobs that have not begun in their time to live: no worker runs them, and silence ends them too. */
 
 import { expect, test } from "vitest";
-import { createMinter } from "../../../../src/protocol/mint.ts";
+import { createIdGenerator } from "../../../../src/protocol/mint.ts";
 import { QUEUE, WorkerWorld } from "./worker-world.ts";
 
 function setup() {
   const world = new WorkerWorld();
-  const mint = createMinter({ node: 2, clock: () => world.ports.clock.now() });
+  const mint = createIdGenerator({ node: 2, clock: () => world.ports.clock.now() });
   /** Adds so many jobs that must begin within `expireInMs`. */
   const add = async (count: number, expireInMs: number, lane?: string): Promise<string[]> => {
     const rows = Array.from({ length: count }, () => ({

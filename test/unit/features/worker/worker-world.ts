@@ -5,7 +5,7 @@ import { WorkerCore } from "../../../../src/features/worker/worker.ts";
 import type { Handler, Handlers } from "../../../../src/features/worker/worker-events.ts";
 import type { WorkerOptions } from "../../../../src/features/worker/worker-options.ts";
 import { checkInvariants } from "../../../../src/integrations/testing/invariants.ts";
-import { createMinter } from "../../../../src/protocol/mint.ts";
+import { createIdGenerator } from "../../../../src/protocol/mint.ts";
 import type { RemoteEngine } from "./remote-engine.ts";
 import { VirtualWorld } from "./virtual-world.ts";
 
@@ -25,7 +25,7 @@ export interface Added {
 export class WorkerWorld extends VirtualWorld {
   readonly jobs = new Jobs(this.engine.store);
   releases = 0;
-  readonly #mint = createMinter({ node: 1, clock: () => this.ports.clock.now() });
+  readonly #mint = createIdGenerator({ node: 1, clock: () => this.ports.clock.now() });
 
   /** A worker of its own process on the same store. */
   worker(handler: Handler | Handlers, options: WorkerOptions = {}): WorkerCore {

@@ -8,7 +8,7 @@ import { expect, it } from "vitest";
 import { Jobs } from "../../../../src/features/command/job-commands.ts";
 import { checkInvariants, violationText } from "../../../../src/integrations/testing/invariants.ts";
 import { createTestPorts } from "../../../../src/integrations/testing/test-ports.ts";
-import { createMinter } from "../../../../src/protocol/mint.ts";
+import { createIdGenerator } from "../../../../src/protocol/mint.ts";
 import { EmbeddedEngine } from "../../../../src/storage/embedded/embedded-engine.ts";
 
 const QUEUE = "q";
@@ -23,7 +23,7 @@ class Play {
   readonly #engine = new EmbeddedEngine({ ports: createTestPorts() });
   readonly #ports = this.#engine.ports as ReturnType<typeof createTestPorts>;
   readonly #jobs = new Jobs(this.#engine);
-  readonly #mint = createMinter({ node: 1, clock: () => this.#ports.clock.now() });
+  readonly #mint = createIdGenerator({ node: 1, clock: () => this.#ports.clock.now() });
   readonly #ids: string[] = [];
   readonly #held: Held[] = [];
 

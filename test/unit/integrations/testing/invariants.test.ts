@@ -5,7 +5,7 @@
 import { describe, expect, it } from "vitest";
 import { checkInvariants, type InvariantOptions } from "../../../../src/integrations/testing/invariants.ts";
 import { createTestPorts } from "../../../../src/integrations/testing/test-ports.ts";
-import { createMinter } from "../../../../src/protocol/mint.ts";
+import { createIdGenerator } from "../../../../src/protocol/mint.ts";
 import { EmbeddedEngine } from "../../../../src/storage/embedded/embedded-engine.ts";
 
 const key = (suffix: string) => `emq:{q}:${suffix}`;
@@ -13,7 +13,7 @@ const key = (suffix: string) => `emq:{q}:${suffix}`;
 function setup() {
   const ports = createTestPorts();
   const engine = new EmbeddedEngine({ ports });
-  const mint = createMinter({ node: 1, clock: () => ports.clock.now() });
+  const mint = createIdGenerator({ node: 1, clock: () => ports.clock.now() });
   const run = (...parts: string[]) => engine.command(parts);
   const bundle = {
     ports,

@@ -408,7 +408,7 @@ describe("added jobs", () => {
 describe("faults", () => {
   it("reject a fault that can never trigger", async () => {
     const { world } = setup();
-    const arm = (options: object) => refusal((async () => world.faults.refuseNext(options))());
+    const arm = (options: object) => refusal((async () => world.faults.rejectNext(options))());
     expect(await arm({ verb: "ADMTI" })).toContain('Unknown fault verb: "ADMTI": did you mean ADMIT?');
     expect(await arm({ verb: "toString" })).toContain("invalid_option");
     expect(await arm({ code: "server_bussy" })).toContain("did you mean server_busy?");
@@ -417,11 +417,11 @@ describe("faults", () => {
 
   it("reject the next operation without executing it", async () => {
     const { world, mail } = setup();
-    world.faults.refuseNext({ verb: "ADMIT" });
+    world.faults.rejectNext({ verb: "ADMIT" });
     expect(await refusal(mail.add("digest", { day: 1 }))).toMatch(/^server_busy: /);
     expect(await mail.count()).toBe(0);
     await mail.add("digest", { day: 1 });
-    world.faults.refuseNext({ verb: "ADMIT", code: "out_of_memory", times: 2 });
+    world.faults.rejectNext({ verb: "ADMIT", code: "out_of_memory", times: 2 });
     expect(await refusal(mail.add("digest", { day: 1 }))).toMatch(/^out_of_memory: /);
     expect(await refusal(mail.add("digest", { day: 1 }))).toMatch(/^out_of_memory: /);
     expect(await mail.count()).toBe(1);
@@ -430,7 +430,7 @@ describe("faults", () => {
 
   it("lose the reply of the next operation after executing it", async () => {
     const { world, mail } = setup();
-    world.faults.loseNextAnswer({ verb: "ADMIT" });
+    world.faults.dropNextReply({ verb: "ADMIT" });
     expect(await refusal(mail.add("digest", { day: 1 }))).toMatch(/^disconnected: /);
     expect(await mail.count()).toBe(1);
     await world.close();
@@ -444,7 +444,7 @@ describe("faults", () => {
     const job = await mail.add("digest", { day: 1 });
     await world.clock.settle();
     expect(runs).toBe(1);
-    worker.on("active", () => world.faults.loseNextAnswer({ verb: "TURN" }));
+    worker.on("active", () => world.faults.dropNextReply({ verb: "TURN" }));
     const second = await mail.add("digest", { day: 2 });
     await world.waitForState(job, "completed");
     await world.waitForState(second, "completed");

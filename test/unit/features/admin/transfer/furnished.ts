@@ -13,7 +13,7 @@ import { StreamGroup } from "../../../../../src/features/stream/stream-group.ts"
 import { dumpQueue } from "../../../../../src/integrations/testing/dump.ts";
 import { bytesOf } from "../../../../../src/protocol/bytes.ts";
 import { baseKey } from "../../../../../src/protocol/key.ts";
-import { createMinter } from "../../../../../src/protocol/mint.ts";
+import { createIdGenerator } from "../../../../../src/protocol/mint.ts";
 
 const LEASE_MS = 60_000;
 
@@ -59,7 +59,7 @@ export async function furnish(engine: Engine, names: readonly [string, string] =
   await queue.add("once", 1, { deduplication: { id: "for-ever" } });
   await queue.add("throttled", 1, { deduplication: { id: "a while", ttl: 3_600_000 } });
   await queue.upsertJobScheduler("nightly", { pattern: "0 3 * * *" }, { name: "report", data: { deep: [1, 2] } });
-  const mint = createMinter({ node: 7, clock: () => engine.ports.clock.now() });
+  const mint = createIdGenerator({ node: 7, clock: () => engine.ports.clock.now() });
   await jobs.enqueue(name, mint("JOB"), BINARY);
   await furnishFlows(engine, [name, partner]);
   await furnishStreams(engine, name);

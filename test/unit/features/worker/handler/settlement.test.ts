@@ -3,8 +3,8 @@ import { STOP_GRACE_MS_DEFAULT } from "../../../../../src/core/support/defaults.
 import type { StandardSchema } from "../../../../../src/features/payload/schema.ts";
 import {
   DelayedError,
-  GiveBackError,
   RateLimitError,
+  RequeueError,
   snooze,
   UnrecoverableError,
 } from "../../../../../src/features/retry/control-error.ts";
@@ -395,7 +395,7 @@ describe("control errors", () => {
     const { world } = await setup(
       (job) => {
         runs.push([job.attempt, job.token]);
-        if (runs.length < 3) throw new GiveBackError();
+        if (runs.length < 3) throw new RequeueError();
       },
       { attempts: 1 },
     );

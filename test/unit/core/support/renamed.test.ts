@@ -1,0 +1,78 @@
+/** Released names work like the names that replaced them. */
+
+import { describe, expect, it, onTestFinished } from "vitest";
+import { workerSettings } from "../../../../src/features/worker/worker-options.ts";
+import { createMinter, FlowPump, FlowRelay, GiveBackError, RequeueError } from "../../../../src/index.ts";
+import { createTestWorld } from "../../../../src/integrations/testing/index.ts";
+
+function setup() {
+  const world = createTestWorld();
+  onTestFinished(() => world.close());
+  return { world, queue: world.queue("mail") };
+}
+
+describe.each([
+  { current: "prefetch", released: "lookAhead", value: 7, bad: -1 },
+  { current: "heartbeatInterval", released: "beat", value: "3s", bad: null },
+  { current: "flowRelay", released: "pump", value: false, bad: "no" },
+])("the worker option $current", ({ current, released, value, bad }) => {
+  it(`has the same effect as ${released}`, () => {
+    const { connection } = setup().world;
+    const settings = workerSettings({ [current]: value }, connection);
+    expect(settings).toEqual(workerSettings({ [released]: value }, connection));
+    expect(settings).not.toEqual(workerSettings({}, connection));
+  });
+
+  it.each([current, released])("is reported as %s if it was given so", (option) => {
+    const { connection } = setup().world;
+    const error = expect.objectContaining({ code: "invalid_option", details: expect.objectContaining({ option }) });
+    expect(() => workerSettings({ [option]: bad }, connection)).toThrow(error);
+  });
+});
+
+it.each(["algorithm", "way"])("a copy of a stored rate can be changed through %s", async (option) => {
+  const { queue } = setup();
+  await queue.setLimits({ rate: { max: 5, duration: "1s", algorithm: "sliding" } });
+  const { rate } = await queue.limits();
+  expect(rate).toEqual({ max: 5, duration: 1000, way: "sliding" });
+  await queue.setLimits({ rate: { ...rate!, [option]: "window" } });
+  expect((await queue.limits()).rate?.algorithm).toBe("window");
+});
+
+it("counts accept state names, and all counts still add up", async () => {
+  const { queue } = setup();
+  await queue.add("later", {}, { delay: "1h" });
+  const counts = await queue.getJobCounts("scheduled", "awaiting_children", "schedule");
+  expect(counts).toEqual({ scheduled: 1, awaiting_children: 0, schedule: 1 });
+  const all = await queue.getJobCounts();
+  expect(all.scheduled).toBe(1);
+  expect(Object.values(all).filter(Boolean)).toEqual([1]);
+});
+
+it.each([RequeueError, GiveBackError])("throwing %o reruns the job without a failure", async (Requeue) => {
+  const { world, queue } = setup();
+  const failures: number[] = [];
+  world.worker("mail", (job) => {
+    if (failures.push(job.failures) === 1) throw new Requeue();
+  });
+  await queue.add("welcome", {}, { attempts: 1 });
+  await world.drain();
+  expect(failures).toEqual([0, 0]);
+  expect(new Requeue().name).toBe(Requeue.name);
+});
+
+it("the released fault methods inject faults", async () => {
+  const { world, queue } = setup();
+  world.faults.refuseNext({ verb: "ADMIT", code: "out_of_memory" });
+  await expect(queue.add("rejected", {})).rejects.toMatchObject({ code: "out_of_memory" });
+  world.faults.loseNextAnswer({ verb: "ADMIT" });
+  await expect(queue.add("stored", {})).rejects.toMatchObject({ code: "disconnected" });
+  expect(await queue.getJobCounts("pending")).toEqual({ pending: 1 });
+});
+
+it("FlowPump and createMinter remain", async () => {
+  const relay = new FlowPump(["mail"], { connection: setup().world.connection, beat: "5s" });
+  expect(relay).toBeInstanceOf(FlowRelay);
+  await relay.close();
+  expect(createMinter({ node: 1, clock: () => Date.UTC(2026, 0) })("JOB")).toMatch(/^JOB\w{11}$/);
+});
