@@ -16,7 +16,9 @@ const WIDTHS: Readonly<Record<string, number>> = {
   w: 3,
   t: 5,
   p: 2,
+  q: 2,
   s: 2,
+  x: 3,
 };
 
 /** Index of the first run, after worker, lease and want. */
@@ -43,6 +45,16 @@ export function turnRuns(args: readonly Bytes[]): TurnRun[] {
     from = past;
   }
   return runs;
+}
+
+/** Rewrites a `TURN` for a server that cannot restore TTLs: drops the run `x`, and turns `q` into `p`. */
+export function withoutDeadlines(args: readonly Bytes[]): Bytes[] {
+  const plain = [...args];
+  for (const { op, from, past } of turnRuns(args).reverse()) {
+    if (op === "x") plain.splice(from, past - from);
+    else if (op === "q") plain[from] = "p";
+  }
+  return plain;
 }
 
 /** Rewrites a `TURN` for a server without reservations: drops the runs `p` and `s`, and turns `u` into `b`. */

@@ -613,11 +613,12 @@ export class ActSource {
         const [count, ms, resultMs] = this.#terms().map((draw) => draw()) as [string, string, string];
         args.push("t", "1", this.#chance(0.3) ? "" : count, ms, this.#one(["0", "1", "3", count]), ms, resultMs);
       }
-      const op = this.#one(["c", "c", "c", "r", "f", "f", "k", "d", "a", "b", "l", "u", "s"]);
+      const op = this.#one(["c", "c", "c", "r", "f", "f", "k", "d", "a", "b", "l", "u", "s", "x"]);
       const rows = this.#some(4, () => this.#settlement(op));
       if (rows.length > 0) args.push(op, String(rows.length), ...rows.flat());
     }
-    if (this.#chance(0.5)) args.push("p", "1", this.#one(["0", "2", "20"]), this.#one(["0", "1", "2"]));
+    if (this.#chance(0.5))
+      args.push(this.#one(["p", "q"]), "1", this.#one(["0", "2", "20"]), this.#one(["0", "1", "2"]));
     return this.#act("TURN", args);
   }
 
@@ -634,6 +635,7 @@ export class ActSource {
       case "l":
         return [...row, this.#delay()];
       case "a":
+      case "x":
         return [...row, this.#instant()];
       default:
         return row;

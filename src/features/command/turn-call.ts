@@ -86,6 +86,8 @@ export interface TurnReply {
   readonly isPaused: boolean | undefined;
   /** Absent unless the call had a `p` run and the server supports it. */
   readonly prefetch?: PrefetchState | undefined;
+  /** The TTLs that the claim ended, by job ID. Absent unless there are any and the call had a `q` run. */
+  readonly deadlines?: ReadonlyMap<string, { readonly at: number; readonly leftMs: number }> | undefined;
 }
 
 /** A worker's registration, sent at most once per heartbeat. */
@@ -172,6 +174,7 @@ export function turnReply(reply: Reply): TurnReply {
     jobs: turnJobs(parts[3] ?? null),
     isPaused: parts[4] === undefined || parts[4] === -1 ? undefined : parts[4] === 1,
     ...(parts[5] === undefined ? undefined : { prefetch: PREFETCH_STATES[numberReply(parts[5])] }),
+    ...(parts[6] === undefined ? undefined : { deadlines: deadlinesOf(listOf(parts[6])) }),
   };
 }
 
@@ -181,6 +184,14 @@ export function turnJobs(reply: Reply): TurnJob[] {
   const jobs: TurnJob[] = [];
   for (let at = 0; at + JOB_PARTS <= parts.length; at += JOB_PARTS) jobs.push(new TurnJob(parts, at));
   return jobs;
+}
+
+function deadlinesOf(parts: readonly Reply[]): TurnReply["deadlines"] {
+  const deadlines = new Map<string, { at: number; leftMs: number }>();
+  for (let at = 0; at + 2 < parts.length; at += 3) {
+    deadlines.set(bytesReply(parts[at]), { at: numberReply(parts[at + 1]), leftMs: numberReply(parts[at + 2]) });
+  }
+  return deadlines;
 }
 
 function exceptionsOf(parts: readonly Reply[]): Map<number, string> {

@@ -36,7 +36,7 @@ import {
 } from "./job-draft.ts";
 import { type JobOptions, JobPlanner, type SharedJobOptions } from "./job-options.ts";
 import { assertValidUpdate } from "./job-schema.ts";
-import { askBehind } from "./local-workers.ts";
+import { claimAfterAdd } from "./local-workers.ts";
 import { ResultMarks } from "./result-marks.ts";
 import { type AddSpan, beginAdd, checkedTelemetry, type Telemetry, tracedAdd, tracedDraft } from "./telemetry.ts";
 
@@ -108,7 +108,7 @@ export class JobAdder {
     const pendingMax = maxPending ?? PENDING_ADDS_MAX_DEFAULT;
     const onGather = (): void => this.#names.note(queue);
     const { wake } = new QueueKeys(queue);
-    const onSent = (): void => askBehind(engine, wake);
+    const onSent = (): void => claimAfterAdd(engine, wake);
     this.resultMarks = new ResultMarks(jobs, queue);
     this.#batcher = new AddBatcher({
       renameCollided: (adds) => this.#renameCollided(adds),

@@ -10,23 +10,23 @@ import type { Engine } from "../../core/engine/engine.ts";
 import type { Bytes } from "../../protocol/bytes.ts";
 
 /** A worker on the producer's connection. */
-export interface NearWorker {
+export interface LocalWorker {
   readonly holdsNothing: boolean;
   /** Claims directly behind an add if the worker is idle. Returns whether it did. */
-  askBehind(): boolean;
+  claimAfterAdd(): boolean;
   /** Takes over a wake-up signal if the worker is about to send a `TURN` anyway. Returns whether it did. */
   adoptToken(): boolean;
   noteArrival(now: number): void;
 }
 
 /** Workers by engine and wake key. Empty sets are removed. */
-const NEAR = new WeakMap<Engine, Map<Bytes, Set<NearWorker>>>();
+const LOCAL_WORKERS = new WeakMap<Engine, Map<Bytes, Set<LocalWorker>>>();
 
 /** Registers a worker and returns an idempotent function that unregisters it. */
-export function joinNear(engine: Engine, wakeKey: Bytes, worker: NearWorker): () => void {
+export function addLocalWorker(engine: Engine, wakeKey: Bytes, worker: LocalWorker): () => void {
   if (engine.kind === "embedded") return () => {};
-  const lists = NEAR.get(engine) ?? new Map<Bytes, Set<NearWorker>>();
-  NEAR.set(engine, lists);
+  const lists = LOCAL_WORKERS.get(engine) ?? new Map<Bytes, Set<LocalWorker>>();
+  LOCAL_WORKERS.set(engine, lists);
   const workers = lists.get(wakeKey) ?? new Set();
   lists.set(wakeKey, workers);
   workers.add(worker);
@@ -36,13 +36,13 @@ export function joinNear(engine: Engine, wakeKey: Bytes, worker: NearWorker): ()
 }
 
 /** Makes one worker claim behind the add that was just sent, if all are idle. */
-export function askBehind(engine: Engine, wakeKey: Bytes): void {
-  const workers = NEAR.get(engine)?.get(wakeKey);
+export function claimAfterAdd(engine: Engine, wakeKey: Bytes): void {
+  const workers = LOCAL_WORKERS.get(engine)?.get(wakeKey);
   if (workers === undefined) return;
   // The early claim costs an extra call, which a queue with steady traffic would pay for most jobs.
   for (const worker of workers) if (!worker.holdsNothing) return;
   for (const worker of workers) {
-    if (!worker.askBehind()) continue;
+    if (!worker.claimAfterAdd()) continue;
     // Rotate, so that workers take turns.
     workers.delete(worker);
     workers.add(worker);
@@ -52,11 +52,11 @@ export function askBehind(engine: Engine, wakeKey: Bytes): void {
 
 /** Offers a wake-up signal to the workers on this connection. Returns whether one of them handles it. */
 export function passToken(engine: Engine, wakeKey: Bytes): boolean {
-  for (const worker of NEAR.get(engine)?.get(wakeKey) ?? []) if (worker.adoptToken()) return true;
+  for (const worker of LOCAL_WORKERS.get(engine)?.get(wakeKey) ?? []) if (worker.adoptToken()) return true;
   return false;
 }
 
 /** Reports to the workers on this connection that a wake-up signal brought one of them a job. */
 export function shareArrival(engine: Engine, wakeKey: Bytes, now: number): void {
-  for (const worker of NEAR.get(engine)?.get(wakeKey) ?? []) worker.noteArrival(now);
+  for (const worker of LOCAL_WORKERS.get(engine)?.get(wakeKey) ?? []) worker.noteArrival(now);
 }

@@ -18,6 +18,12 @@ export type Phase = "buffered" | "running" | "settled" | "over";
 /** The protocol letter of a settlement (docs/protocol/jobs.md). */
 export type SettlementOp = "c" | "r" | "f" | "k" | "d" | "a" | "b" | "l" | "u";
 
+/** When a job's TTL ends: on the server's clock, and at the earliest on the client's. */
+export interface Expiry {
+  readonly serverAt: number;
+  readonly at: number;
+}
+
 /** One claim of a job. */
 export class Attempt {
   readonly claimed: TurnJob;
@@ -28,6 +34,8 @@ export class Attempt {
   isPrefetched = false;
   /** The start deadline of a prefetched job, in client time. */
   startBy = 0;
+  /** The TTL that the claim ended, until the handler starts. It is restored if the job is returned before that. */
+  expiry: Expiry | undefined;
   /** The earliest client time at which the lease can expire. */
   leaseUntil: number;
   startedAt = 0;
@@ -42,7 +50,7 @@ export class Attempt {
   stopReason: EchoMQError | undefined;
   job: WorkerJob | undefined;
   context: { abort(reason: EchoMQError): void } | undefined;
-  /** The timer for the handler's timeout or the grace period after it. */
+  /** The timer for the job's expiry, the handler's timeout or the grace period after it. */
   timer: Timer | undefined;
 
   op: SettlementOp | undefined;

@@ -98,6 +98,7 @@ export class SandboxPool {
     for (const task of this.#waiting) {
       const [sandbox] = this.#idle;
       if (sandbox === undefined) break;
+      if (task.run.abortIfExpired()) continue;
       this.#waiting.delete(task);
       if (sandbox.start(task)) this.#idle.delete(sandbox);
     }

@@ -68,6 +68,7 @@ interface Member {
   readonly job: WorkerJob;
   readonly context: Context;
   readonly onBegin: () => void;
+  readonly abortIfExpired: () => boolean;
   readonly resolve: (result: unknown) => void;
   readonly reject: (error: unknown) => void;
 }
@@ -133,10 +134,10 @@ export class BatchGatherer extends HandlerHost {
   }
 
   /** The per-job handler. Resolves or rejects with the job's verdict. */
-  run({ job, context, onBegin }: HostedRun): Promise<unknown> {
+  run({ job, context, onBegin, abortIfExpired }: HostedRun): Promise<unknown> {
     if (this.#isClosed) return Promise.reject(new RequeueError());
     const ending = new Promise((resolve, reject) => {
-      const member: Member = { job, context, onBegin, resolve, reject };
+      const member: Member = { job, context, onBegin, abortIfExpired, resolve, reject };
       const gathering = this.#gatheringFor(this.#options.byLane ? job.lane : undefined);
       gathering.members.push(member);
       context.signal.addEventListener("abort", () => this.#leave(gathering, member), { once: true });
@@ -221,6 +222,8 @@ export class BatchGatherer extends HandlerHost {
     while (this.#runningCount < this.#concurrency) {
       const gathering = this.#full.shift();
       if (gathering === undefined) return;
+      // An aborted job leaves `members`.
+      for (const { abortIfExpired } of gathering.members.slice()) abortIfExpired();
       if (gathering.members.length > 0) void this.#run(gathering);
     }
   }

@@ -47,6 +47,7 @@ export class ClaimRecovery {
   readonly #options: ClaimRecoveryOptions;
   #isNeeded = false;
   #isRunning = false;
+  #mayStartJobs = true;
 
   constructor(options: ClaimRecoveryOptions) {
     this.#options = options;
@@ -58,6 +59,16 @@ export class ClaimRecovery {
 
   get isRunning(): boolean {
     return this.#isRunning;
+  }
+
+  /** Whether recovered jobs may start. Otherwise they are requeued. */
+  get mayStartJobs(): boolean {
+    return this.#mayStartJobs;
+  }
+
+  /** A started run was dropped, so a recovered job may carry a token that a handler has already used. */
+  noteAbandonedRun(): void {
+    this.#mayStartJobs = false;
   }
 
   /** Records that the worker may own jobs that it does not know about. */

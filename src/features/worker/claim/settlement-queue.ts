@@ -16,6 +16,17 @@ export const SETTLEMENTS_PER_TURN_MAX = 128;
 /** Result and error bytes per TURN. A single settlement may exceed it (docs/protocol/calls.md). */
 export const SETTLEMENT_BYTES_MAX = 2 ** 20;
 
+/** Whether a job with a TTL returns to the queue although its handler never started. */
+function keepsExpiry({ expiry, op }: Attempt): boolean {
+  return expiry !== undefined && (op === "b" || op === "d");
+}
+
+/** Encodes the `x` run, which restores TTLs and must precede the jobs' settlements. */
+function expiryRun(attempts: readonly Attempt[]): Bytes[] {
+  const rows = attempts.flatMap(({ claimed, expiry }) => [claimed.id, String(claimed.token), String(expiry?.serverAt)]);
+  return ["x", String(attempts.length), ...rows];
+}
+
 /** A worker's unsent settlements. */
 export class SettlementQueue {
   readonly #terms: Terms;
@@ -37,6 +48,7 @@ export class SettlementQueue {
   /** Moves one TURN's worth of settlements into `args` and returns them. Retention is only sent when it changes. */
   take(args: Bytes[]): Attempt[] {
     const attempts: Attempt[] = [];
+    const from = args.length;
     let op: SettlementOp | undefined;
     let sent: Terms | undefined;
     let countAt = 0;
@@ -64,6 +76,7 @@ export class SettlementQueue {
       attempts.push(next);
     }
     if (op !== undefined) args[countAt] = String(count);
+    if (attempts.some(keepsExpiry)) args.splice(from, 0, ...expiryRun(attempts.filter(keepsExpiry)));
     return attempts;
   }
 

@@ -17,7 +17,7 @@ import { type Bytes, bytesOf } from "../../../protocol/bytes.ts";
 import type { QueueKeys } from "../../command/queue-keys.ts";
 import type { Terms } from "../../command/retention-terms.ts";
 import { type TurnJob, type TurnReply, turnReply } from "../../command/turn-call.ts";
-import { joinNear, shareArrival } from "../../job/local-workers.ts";
+import { addLocalWorker, shareArrival } from "../../job/local-workers.ts";
 import { Attempt, type SettlementOp } from "../attempt.ts";
 import { settleGivenBack } from "../handler/settlement.ts";
 import { HeldAttempts } from "../lease/held-attempts.ts";
@@ -25,21 +25,23 @@ import { Presence } from "../presence.ts";
 import { AckDelay } from "./ack-delay.ts";
 import { ClaimRecovery } from "./claim-recovery.ts";
 import { CrashSuspects } from "./crash-suspects.ts";
+import { type LoopEvent, type LoopState, NEXT_STATE, type QueueState } from "./loop-state.ts";
 import type { Outage } from "./outage.ts";
 import type { PollPace } from "./poll-pace.ts";
 import type { LookAhead } from "./prefetch-size.ts";
 import { RemotePause } from "./remote-pause.ts";
+import { RequestTimes } from "./request-times.ts";
 import { SettlementQueue } from "./settlement-queue.ts";
 import { inSharedTick } from "./shared-tick.ts";
 import { afterMicrotasks, BURST_MAX, StartBuffer } from "./start-buffer.ts";
 import { StartReports } from "./start-reports.ts";
-import type { Debt, WakeKeeper } from "./wake-keeper.ts";
+import type { WakeKeeper, WakeUps } from "./wake-keeper.ts";
 
 /** With as many settlements, this takes about 0.6 ms of server time. */
 export const CLAIMS_PER_TURN_MAX = 128;
 
 /** Heartbeat intervals between a busy worker's presence updates: half the presence timeout. */
-const BUSY_BEATS = 5;
+const BUSY_HEARTBEATS = 5;
 
 export const TURNS_IN_FLIGHT_MAX = 2;
 
@@ -88,7 +90,7 @@ interface SentTurn {
   readonly startBy: number;
   readonly recalls: number;
   readonly starts: readonly Attempt[];
-  readonly debt: Debt;
+  readonly wakeUps: WakeUps;
   readonly attempts: readonly Attempt[];
   readonly sentAt: number;
   /** Whether the TURN included a presence update. */
@@ -121,25 +123,13 @@ export class TurnLoop {
   #inFlight = 0;
   #wantInFlight = 0;
   #settlementsInFlight = 0;
-  /** Whether the last claim returned fewer jobs than requested. */
-  #isDry = false;
-  /** Whether claiming is stopped because the worker is paused or closing. */
-  #isHolding = false;
-  #isStarted = false;
-  #isStopped = false;
-  #isPumpQueued = false;
-  /** Defers a wake token's TURN until the job claimed after a local add has started. */
-  #isTokenEarly = false;
-  #leaveNear: () => void = () => {};
-  #hasWorked = false;
-  /** A started run was dropped, so a recovered job may carry a token that a handler has already used. */
-  #hasAbandonedRun = false;
-  /** The next reply is for a poll, so its jobs arrived without a wake token. */
-  #isPolling = false;
-  /** Client time of the last TURN or sweep. */
-  #lookedAt = 0;
-  #lastAskedAt = 0;
-  #lastAnsweredAt = 0;
+  #state: LoopState = "new";
+  #queue: QueueState = "backlog";
+  /** Handlers started since the worker last reported that it is idle. */
+  #startsSinceIdle = 0;
+  #isStepQueued = false;
+  #removeLocalWorker: () => void = () => {};
+  readonly #times: RequestTimes;
   readonly #presence: Presence;
   readonly #waits: Waits = new Waits();
 
@@ -149,7 +139,8 @@ export class TurnLoop {
     this.#clock = options.engine.ports.clock;
     this.#concurrency = options.concurrency;
     this.#settled = new SettlementQueue(options.terms);
-    this.#ackDelay = new AckDelay(this.#clock, this.#pump);
+    this.#ackDelay = new AckDelay(this.#clock, this.#step);
+    this.#times = new RequestTimes(this.#clock, options.wake.beatMs);
     const { names } = options;
     this.#presence = new Presence({
       clock: this.#clock,
@@ -167,11 +158,11 @@ export class TurnLoop {
       concurrency: () => this.#concurrency,
       lookAhead: options.lookAhead,
       onStart: (attempt) => {
-        this.#hasWorked = true;
+        this.#startsSinceIdle += 1;
         options.onStart(attempt);
       },
       onRequeued: (attempt) => this.settle(attempt),
-      onReady: this.#pump,
+      onReady: this.#step,
     });
     this.#suspects = new CrashSuspects({ clock: this.#clock, held: this.#held, crashLimit: options.crashLimit, names });
     this.#remotePause = new RemotePause(options.wake, this.#buffer);
@@ -179,7 +170,7 @@ export class TurnLoop {
       ...options,
       onFound: (jobs, sentAt) => this.#onRecovered(jobs, sentAt),
       onError: (error) => {
-        if (!this.#isStopped) options.outage.failed(error);
+        if (this.#state !== "stopped") options.outage.failed(error);
       },
     });
   }
@@ -210,16 +201,13 @@ export class TurnLoop {
     return this.#concurrency;
   }
 
-  /**
-   * Client time of the last request for work; 0 for never. Sweeps count unless a TURN is in flight, so that they cannot
-   * hide a hung TURN.
-   */
+  /** Client time of the last request for work; 0 for never. */
   get lastAskedAt(): number {
-    return this.#lastAskedAt;
+    return this.#times.sentAt;
   }
 
   get lastAnsweredAt(): number {
-    return this.#lastAnsweredAt;
+    return this.#times.repliedAt;
   }
 
   held(): Iterable<Attempt> {
@@ -232,9 +220,8 @@ export class TurnLoop {
 
   /** Starts claiming. Idempotent. */
   start(): void {
-    if (this.#isStarted || this.#isStopped) return;
-    this.#isStarted = true;
-    this.#leaveNear = joinNear(this.#engine, this.#options.keys.wake, this);
+    if (!this.#changeState("start")) return;
+    this.#removeLocalWorker = addLocalWorker(this.#engine, this.#options.keys.wake, this);
     this.#options.wake.ask();
   }
 
@@ -245,19 +232,20 @@ export class TurnLoop {
    * nothing, so this is not repeated until a token arrives here. It is disabled after an unknown job name, because this
    * worker would claim and delay every such job.
    */
-  askBehind(): boolean {
+  claimAfterAdd(): boolean {
     const { wake } = this.#options;
-    if (!this.#isDry || this.#takesNothing() || this.#held.size > 0 || this.#inFlight > 0) return false;
-    if (wake.owes || wake.lacksToken || this.#recovery.isNeeded || !this.#mayAsk()) return false;
+    if (this.#queue === "backlog" || this.#isClaimingPaused() || this.#held.size > 0 || this.#inFlight > 0)
+      return false;
+    if (wake.isTurnRequired || wake.isTokenMissing || this.#recovery.isNeeded || !this.#maySend()) return false;
     wake.expectToken();
     this.#sendTurn(this.#want());
-    this.#isTokenEarly = true;
+    wake.defer();
     return true;
   }
 
   /** Handles another worker's wake token if delayed completions need a TURN anyway. Returns whether it does. */
   adoptToken(): boolean {
-    if (!this.#ackDelay.isOn || this.#takesNothing() || this.#hasNoSlot() || !this.#mayAsk()) return false;
+    if (!this.#ackDelay.isOn || this.#isClaimingPaused() || this.#hasNoSlot() || !this.#maySend()) return false;
     this.#options.wake.owe();
     return true;
   }
@@ -273,7 +261,7 @@ export class TurnLoop {
 
   /** Sends a presence update now to learn whether the worker is paused. */
   sendPresence(): void {
-    if (this.#isHolding || !this.#isStarted || this.#isStopped) return;
+    if (this.#state !== "claiming") return;
     this.#buffer.recall();
     this.#presence.forget();
     this.#options.wake.ask();
@@ -293,14 +281,13 @@ export class TurnLoop {
   setConcurrency(concurrency: number): void {
     this.#concurrency = concurrency;
     // The last reply predates the new capacity.
-    this.#isDry = false;
+    this.#queue = "backlog";
     this.wakeUp();
   }
 
   /** Stops claiming and requeues unstarted jobs. */
   hold(): void {
-    if (this.#isHolding) return;
-    this.#isHolding = true;
+    if (!this.#changeState("pause")) return;
     this.#ackDelay.cancel();
     this.#options.wake.disarm();
     this.#buffer.requeueAll();
@@ -311,20 +298,19 @@ export class TurnLoop {
 
   /** Resumes claiming. */
   release(): void {
-    if (!this.#isHolding) return;
-    this.#isHolding = false;
-    this.#isDry = false;
+    if (!this.#changeState("resume")) return;
+    this.#queue = "backlog";
     this.#presence.forget();
     this.#options.wake.ask();
   }
 
   /** Schedules a check for anything to send or start. */
   wakeUp(): void {
-    if (this.#isPumpQueued || this.#isStopped) return;
-    this.#isPumpQueued = true;
+    if (this.#isStepQueued || this.#state === "stopped") return;
+    this.#isStepQueued = true;
     this.#engine.ports.soon(() => {
-      this.#isPumpQueued = false;
-      this.#pump();
+      this.#isStepQueued = false;
+      this.#step();
     });
   }
 
@@ -332,51 +318,51 @@ export class TurnLoop {
   onBeat(beatMs: number): number {
     this.#starts.addRunning(this.#held);
     if (!this.#starts.isEmpty || !this.#suspects.isEmpty) this.wakeUp();
-    if (this.#isHolding || this.#inFlight > 0) return beatMs;
+    if (this.#isPaused() || this.#inFlight > 0) return beatMs;
     if (this.#remotePause.isOn) {
       this.#options.wake.ask();
       return beatMs;
     }
     if (this.#hasNoSlot()) {
-      if (this.#presence.isDue(BUSY_BEATS)) this.#options.wake.ask();
+      if (this.#presence.isDue(BUSY_HEARTBEATS)) this.#options.wake.ask();
       return beatMs;
     }
     // A negative age means that the clock was set back, so poll now.
-    const sinceMs = this.#clock.now() - this.#lookedAt;
+    const sinceMs = this.#clock.now() - this.#times.checkedAt;
     const pollMs = this.#options.pace.intervalMs();
     const mustRegister = pollMs > beatMs && this.#presence.isOverdue;
     if (sinceMs >= 0 && sinceMs < pollMs && !mustRegister) return Math.min(beatMs, pollMs - sinceMs);
-    if (mustRegister || !this.#mayAsk() || this.#options.outage.isOn || !this.#options.sweepInstead()) {
-      this.#notePoll();
+    if (mustRegister || !this.#maySend() || this.#options.outage.isOn || !this.#options.sweepInstead()) {
+      this.#times.notePoll();
       this.#options.wake.ask();
     }
     return beatMs;
   }
 
   sweepSent(): void {
-    this.#lookedAt = this.#clock.now();
+    this.#times.checkedAt = this.#clock.now();
   }
 
   /** Claims if the sweep found work, because a wake token may never arrive. */
   sweepAnswered(sentAt: number, mayHaveWork: boolean): void {
     // The sweep's own token may have arrived first.
-    if (mayHaveWork) this.#notePoll();
-    if (this.#isHolding || !this.#isStarted || this.#isStopped || this.#inFlight > 0) return;
+    if (mayHaveWork) this.#times.notePoll();
+    if (this.#state !== "claiming" || this.#inFlight > 0) return;
     // A successful sweep does not end an outage, which has its own retries.
     if (this.#options.outage.isOn) return;
-    this.#lastAskedAt = Math.max(this.#lastAskedAt, sentAt);
-    this.#lastAnsweredAt = this.#clock.now();
+    this.#times.sentAt = Math.max(this.#times.sentAt, sentAt);
+    this.#times.repliedAt = this.#clock.now();
     if (mayHaveWork && !this.#hasNoSlot()) this.#options.wake.ask();
   }
 
   sweepFailed(): void {
-    if (this.#isHolding || !this.#isStarted || this.#hasNoSlot()) return;
+    if (this.#state !== "claiming" || this.#hasNoSlot()) return;
     this.#options.wake.ask();
   }
 
   /** Stops pipelining claims after local adds, because the queue has jobs that this worker cannot handle. */
   expectOtherNames(): void {
-    this.#leaveNear();
+    this.#removeLocalWorker();
   }
 
   /** Queues the settlement recorded on an attempt. */
@@ -388,12 +374,12 @@ export class TurnLoop {
     this.#ackDelay.cancel();
     if (this.#held.running === 0 || this.#held.buffered > 0 || this.#engine.kind === "embedded") this.wakeUp();
     // Handlers that finish in the same turn of the event loop share one TURN.
-    else inSharedTick(this.#engine.ports, this.#pump);
+    else inSharedTick(this.#engine.ports, this.#step);
   }
 
   /** Forgets an attempt whose lease has ended. */
   drop(attempt: Attempt): void {
-    if (attempt.isLost && attempt.phase === "running") this.#hasAbandonedRun = true;
+    if (attempt.isLost && attempt.phase === "running") this.#recovery.noteAbandonedRun();
     this.#held.end(attempt);
     this.wakeUp();
   }
@@ -412,7 +398,7 @@ export class TurnLoop {
   }
 
   /**
-   * Resolves when no handler, settlement or owed TURN remains. Only waits for an unreachable server if jobs are
+   * Resolves when no handler, settlement or required TURN remains. Only waits for an unreachable server if jobs are
    * affected.
    */
   quiet(): Promise<void> {
@@ -425,8 +411,8 @@ export class TurnLoop {
   }
 
   stop(): void {
-    this.#isStopped = true;
-    this.#leaveNear();
+    this.#changeState("stop");
+    this.#removeLocalWorker();
     this.#buffer.stop();
     this.#ackDelay.cancel();
     for (const attempt of this.#held.atWork()) attempt.timer?.cancel();
@@ -435,7 +421,7 @@ export class TurnLoop {
 
   /** Whether no job waits for a free slot and no earlier settlement is due. */
   #mayDelay(): boolean {
-    if (!this.#isDry || this.#held.buffered > 0 || this.#takesNothing()) return false;
+    if (this.#queue === "backlog" || this.#held.buffered > 0 || this.#isClaimingPaused()) return false;
     return this.#options.lookAhead.isEnabled && !this.#hasDueSettlements();
   }
 
@@ -443,31 +429,43 @@ export class TurnLoop {
     return this.#settled.length > 0 && !this.#ackDelay.isOn;
   }
 
-  /** Counts only polls after an idle period. On a busy worker, a poll may simply arrive before the wake token. */
-  #notePoll(): void {
-    this.#isPolling = this.#clock.now() - this.#lastAnsweredAt >= this.#options.wake.beatMs / 2;
+  /** Returns whether the event changed the state. */
+  #changeState(event: LoopEvent): boolean {
+    const next = NEXT_STATE[this.#state][event];
+    if (next !== undefined) this.#state = next;
+    return next !== undefined;
   }
 
-  readonly #pump = (): void => {
-    if (this.#isStopped) return;
+  /** Whether the worker is paused locally or closing. */
+  #isPaused(): boolean {
+    return this.#state !== "claiming" && this.#state !== "new";
+  }
+
+  /** Whether the loop has started and not stopped. */
+  #isActive(): boolean {
+    return this.#state === "claiming" || this.#state === "paused";
+  }
+
+  readonly #step = (): void => {
+    if (this.#state === "stopped") return;
     // Send first, so that the server works while the next handlers run.
     this.#send();
     this.#buffer.startHandlers();
-    if (this.#isTokenEarly && this.#inFlight === 0) this.#answerTokenSoon();
-    this.#rest();
+    if (this.#options.wake.isDeferred && this.#inFlight === 0) this.#endDeferralSoon();
+    this.#waitIfIdle();
   };
 
-  /** Sends the owed TURN after the new handlers' microtasks have drained. */
-  #answerTokenSoon(): void {
+  /** Sends the deferred TURN after the new handlers' microtasks have drained. */
+  #endDeferralSoon(): void {
     afterMicrotasks(this.#engine.ports, () => {
-      this.#isTokenEarly = false;
-      this.#pump();
+      this.#options.wake.endDeferral();
+      this.#step();
     });
   }
 
-  #mayAsk(): boolean {
+  #maySend(): boolean {
     return (
-      this.#isStarted &&
+      this.#isActive() &&
       !this.#recovery.isRunning &&
       this.#inFlight < TURNS_IN_FLIGHT_MAX &&
       !this.#options.outage.isWaiting &&
@@ -476,7 +474,7 @@ export class TurnLoop {
   }
 
   #send(): void {
-    if (!this.#mayAsk()) return;
+    if (!this.#maySend()) return;
     if (this.#recovery.isNeeded) {
       // Wait for TURNs in flight, or their jobs would look lost.
       if (this.#inFlight === 0) this.#recovery.run(this.#held.ids());
@@ -484,12 +482,12 @@ export class TurnLoop {
     }
     const suspect = this.#wantInFlight === 0 ? this.#suspects.next() : undefined;
     if (suspect !== undefined) this.#starts.add(suspect);
-    const isHungry = !this.#isDry && !this.#takesNothing() && !this.#hasNoSlot();
-    const owes = (this.#options.wake.owes && !this.#isTokenEarly) || !this.#starts.isEmpty;
-    if (!isHungry && !owes && (!this.#hasDueSettlements() || this.#gathers())) return;
+    const wantsJobs = this.#queue === "backlog" && !this.#isClaimingPaused() && !this.#hasNoSlot();
+    const isRequired = (this.#options.wake.isTurnRequired && !this.#options.wake.isDeferred) || !this.#starts.isEmpty;
+    if (!wantsJobs && !isRequired && (!this.#hasDueSettlements() || this.#waitsForMoreSettlements())) return;
     this.#sendTurn(this.#want());
     // Send the remainder later: TURNs sent together return together.
-    if (this.#settled.length > 0 || (isHungry && !this.#hasNoSlot())) this.wakeUp();
+    if (this.#settled.length > 0 || (wantsJobs && !this.#hasNoSlot())) this.wakeUp();
   }
 
   /** Whether running, buffered and requested jobs fill every slot. */
@@ -502,26 +500,26 @@ export class TurnLoop {
   }
 
   /** Whether claiming is stopped, locally or remotely. */
-  #takesNothing(): boolean {
-    return this.#isHolding || this.#remotePause.isOn;
+  #isClaimingPaused(): boolean {
+    return this.#isPaused() || this.#remotePause.isOn;
   }
 
   /** Whether to collect more settlements, because jobs are buffered and a reply is due. */
-  #gathers(): boolean {
+  #waitsForMoreSettlements(): boolean {
     if (this.#inFlight === 0 || this.#held.buffered === 0) return false;
-    return this.#settled.length < Math.min(BURST_MAX, this.#heldMost() * SECOND_TURN_SHARE);
+    return this.#settled.length < Math.min(BURST_MAX, this.#capacity() * SECOND_TURN_SHARE);
   }
 
   /** Capacity, including requested jobs. */
-  #heldMost(): number {
+  #capacity(): number {
     // The first crash of a prefetched job is not counted, so it would run again although the limit forbids that.
     if (this.#options.crashLimit === 1) return this.#concurrency;
     return this.#concurrency + this.#options.lookAhead.size(this.#concurrency);
   }
 
   #want(): number {
-    if (this.#takesNothing() || this.#suspects.blocksClaims) return 0;
-    const room = this.#heldMost() - this.#held.running - this.#held.buffered - this.#wantInFlight;
+    if (this.#isClaimingPaused() || this.#suspects.blocksClaims) return 0;
+    const room = this.#capacity() - this.#held.running - this.#held.buffered - this.#wantInFlight;
     return Math.min(Math.max(0, room), CLAIMS_PER_TURN_MAX);
   }
 
@@ -529,22 +527,20 @@ export class TurnLoop {
     const want = Math.min(claims, this.#freeSlots());
     const ahead = claims - want;
     const args: Bytes[] = [this.#workerBytes, this.#leaseText, String(want)];
-    const isPresence = this.#presence.appendTo(args, this.#isHolding ? 0 : this.#concurrency, this.running);
+    const isPresence = this.#presence.appendTo(args, this.#isPaused() ? 0 : this.#concurrency, this.running);
     this.#ackDelay.cancel();
     const attempts = this.#settled.take(args);
     const starts = this.#starts.take(args);
-    args.push("p", "1", String(ahead), String(this.#suspects.threshold));
+    args.push("q", "1", String(ahead), String(this.#suspects.threshold));
     const sentAt = this.#clock.now();
     const startBy = sentAt + this.#options.lookAhead.windowMs;
-    const debt = this.#options.wake.takeDebt();
-    const turn = { want, ahead, startBy, recalls: this.#buffer.recalls, starts, attempts, debt, sentAt, isPresence };
-    // A TURN is being sent anyway, so stop deferring wake tokens.
-    this.#isTokenEarly = false;
+    const wakeUps = this.#options.wake.takeWakeUps();
+    const turn = { want, ahead, startBy, recalls: this.#buffer.recalls, starts, attempts, wakeUps, sentAt, isPresence };
     this.#inFlight += 1;
     this.#wantInFlight += claims;
     this.#settlementsInFlight += attempts.length;
-    this.#lastAskedAt = turn.sentAt;
-    this.#lookedAt = turn.sentAt;
+    this.#times.sentAt = turn.sentAt;
+    this.#times.checkedAt = turn.sentAt;
     this.#engine.act("TURN", this.#turnKeys, args).then(
       (reply) => this.#onReply(turn, reply),
       (error) => this.#onFailure(turn, error),
@@ -552,17 +548,17 @@ export class TurnLoop {
   }
 
   #onReply(turn: SentTurn, reply: Reply): void {
-    let news: TurnReply;
+    let result: TurnReply;
     try {
-      news = turnReply(reply);
+      result = turnReply(reply);
     } catch (error) {
       this.#onFailure(turn, error);
       return;
     }
-    this.#landed(turn);
-    this.#noteAnswer();
-    if (this.#isStopped) return;
-    const { exceptions, moved, dueMs } = news;
+    this.#endFlight(turn);
+    this.#noteReply();
+    if (this.#state === "stopped") return;
+    const { exceptions, moved, dueMs } = result;
     let scheduled = false;
     let position = 0;
     for (const attempt of turn.attempts) {
@@ -573,19 +569,18 @@ export class TurnLoop {
       if (attempt.wasSent && verdict?.startsWith("EMQSTALE") === true) this.#recovery.request();
       this.#acknowledge(attempt, verdict);
     }
-    if (!this.#isHolding && this.#remotePause.update(news.isPaused)) this.#isDry = false;
-    if (this.#isPolling && news.jobs.length > 0) this.#options.pace.alert();
-    this.#isPolling = false;
-    if (turn.debt.forToken && news.jobs.length > 0) {
-      shareArrival(this.#engine, this.#options.keys.wake, this.#lastAnsweredAt);
+    if (!this.#isPaused() && this.#remotePause.update(result.isPaused)) this.#queue = "backlog";
+    if (this.#times.takePoll() && result.jobs.length > 0) this.#options.pace.alert();
+    if (turn.wakeUps.forToken && result.jobs.length > 0) {
+      shareArrival(this.#engine, this.#options.keys.wake, this.#times.repliedAt);
     }
-    this.#takeClaims(turn, news);
-    this.#options.wake.keepTime(turn.debt, { moved, dueMs, scheduled });
+    this.#takeClaims(turn, result);
+    this.#options.wake.keepTime(turn.wakeUps, { moved, dueMs, scheduled });
     this.wakeUp();
   }
 
-  #takeClaims(turn: SentTurn, { jobs, prefetch = "denied" }: TurnReply): void {
-    this.#options.lookAhead.noteReply(prefetch, this.#lastAnsweredAt - turn.sentAt);
+  #takeClaims(turn: SentTurn, { jobs, prefetch = "denied", deadlines }: TurnReply): void {
+    this.#options.lookAhead.noteReply(prefetch, this.#times.repliedAt - turn.sentAt);
     // A crash suspect waits for this reply before it starts.
     for (const attempt of turn.starts) if (attempt.phase === "buffered") this.#buffer.push(attempt);
     let position = 0;
@@ -593,26 +588,28 @@ export class TurnLoop {
       const attempt = this.#adopt(job, turn.sentAt);
       attempt.isPrefetched = position >= turn.want;
       attempt.startBy = turn.startBy;
+      const deadline = deadlines?.get(job.id);
+      if (deadline !== undefined) attempt.expiry = { serverAt: deadline.at, at: turn.sentAt + deadline.leftMs };
       position += 1;
     }
     const isRecalled = jobs.length > turn.want && turn.recalls !== this.#buffer.recalls;
     // The worker may have been paused or closed while the request was in flight.
-    if (this.#takesNothing()) this.#buffer.requeueAll();
+    if (this.#isClaimingPaused()) this.#buffer.requeueAll();
     else if (isRecalled || prefetch === "denied") this.#buffer.recall();
     // Otherwise two overlapping TURNs would keep recalling each other's jobs.
     if (isRecalled) this.#options.lookAhead.tooSlow();
-    if (turn.want + turn.ahead > 0) this.#isDry = jobs.length < turn.want + (prefetch === "granted" ? turn.ahead : 0);
+    if (turn.want + turn.ahead === 0) return;
+    this.#queue = jobs.length < turn.want + (prefetch === "granted" ? turn.ahead : 0) ? "drained" : "backlog";
   }
 
-  #landed(turn: SentTurn): void {
+  #endFlight(turn: SentTurn): void {
     this.#inFlight -= 1;
     this.#wantInFlight -= turn.want + turn.ahead;
     this.#settlementsInFlight -= turn.attempts.length;
   }
 
   #onFailure(turn: SentTurn, error: unknown): void {
-    this.#landed(turn);
-    this.#isTokenEarly = false;
+    this.#endFlight(turn);
     const mayHaveHappened = isUncertain(error);
     if (turn.isPresence) this.#presence.failed();
     for (const attempt of turn.attempts) {
@@ -625,23 +622,23 @@ export class TurnLoop {
     }
     for (const attempt of turn.starts) this.#starts.add(attempt);
     if (mayHaveHappened && turn.want + turn.ahead > 0) this.#recovery.request();
-    this.#options.wake.returnDebt();
-    if (!this.#isStopped) this.#options.outage.failed(error);
+    this.#options.wake.restoreWakeUps();
+    if (this.#state !== "stopped") this.#options.outage.failed(error);
   }
 
   #onRecovered(jobs: readonly TurnJob[], sentAt: number): void {
-    this.#noteAnswer();
-    if (this.#isStopped) return;
+    this.#noteReply();
+    if (this.#state === "stopped") return;
     for (const job of jobs) {
-      const mayStart = !this.#hasAbandonedRun && !this.#takesNothing() && this.#freeSlots() > 0;
+      const mayStart = this.#recovery.mayStartJobs && !this.#isClaimingPaused() && this.#freeSlots() > 0;
       const attempt = this.#adopt(job, sentAt);
       if (!mayStart) this.#buffer.requeue(attempt);
     }
     this.wakeUp();
   }
 
-  #noteAnswer(): void {
-    this.#lastAnsweredAt = this.#clock.now();
+  #noteReply(): void {
+    this.#times.repliedAt = this.#clock.now();
     this.#options.outage.ended();
   }
 
@@ -649,7 +646,7 @@ export class TurnLoop {
     const older = this.#held.under(job.id);
     // Claims are unique, so the older attempt must have lost its lease.
     if (older !== undefined && older.op !== "u") this.#options.onSuperseded(older);
-    const attempt = new Attempt(job, this.#lastAnsweredAt, sentAt + this.#options.leaseMs);
+    const attempt = new Attempt(job, this.#times.repliedAt, sentAt + this.#options.leaseMs);
     this.#held.add(attempt, older);
     if (this.#suspects.matches(job)) this.#suspects.add(attempt);
     else this.#buffer.push(attempt);
@@ -661,13 +658,19 @@ export class TurnLoop {
     this.#options.onAcknowledged(attempt, verdict);
   }
 
-  #rest(): void {
+  #waitIfIdle(): void {
     this.#waits.check();
-    if (this.#takesNothing() || this.#inFlight > 0 || !this.#mayAsk() || this.#recovery.isNeeded) return;
-    if (!this.#isDry || this.#hasNoSlot() || this.#options.wake.owes || this.#hasDueSettlements()) return;
+    if (this.#isClaimingPaused() || this.#inFlight > 0 || !this.#maySend() || this.#recovery.isNeeded) return;
+    if (
+      this.#queue === "backlog" ||
+      this.#hasNoSlot() ||
+      this.#options.wake.isTurnRequired ||
+      this.#hasDueSettlements()
+    )
+      return;
     this.#options.wake.arm();
-    if (this.#hasWorked && this.#held.size === 0) {
-      this.#hasWorked = false;
+    if (this.#startsSinceIdle > 0 && this.#held.size === 0) {
+      this.#startsSinceIdle = 0;
       this.#options.onIdle();
     }
   }
@@ -675,7 +678,12 @@ export class TurnLoop {
   #isQuiet(): boolean {
     if (this.#held.size > 0 || this.#held.running > 0 || this.#settled.length > 0) return false;
     // Only wait for an unreachable server if jobs are affected.
-    if (!this.#isStarted || this.#engine.state !== "ready") return true;
-    return this.#inFlight === 0 && !this.#recovery.isRunning && !this.#recovery.isNeeded && !this.#options.wake.owes;
+    if (!this.#isActive() || this.#engine.state !== "ready") return true;
+    return (
+      this.#inFlight === 0 &&
+      !this.#recovery.isRunning &&
+      !this.#recovery.isNeeded &&
+      !this.#options.wake.isTurnRequired
+    );
   }
 }

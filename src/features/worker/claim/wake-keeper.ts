@@ -1,7 +1,7 @@
 /**
  * Wakes a worker on wake tokens, due jobs and heartbeats (docs/protocol/wake.md).
  *
- * Rule 3: a worker that takes a token owes a TURN, even when full. Rule 4: a worker with a free slot waits for a token
+ * Rule 3: a worker that takes a token must send a TURN, even when full. Rule 4: a worker with a free slot waits for a token
  * and polls after one heartbeat interval. Rule 5: a worker becomes the schedule's timekeeper when its TURN handles a
  * token, promotes jobs or schedules one. It steps down only when its timer's TURN promotes nothing and the next due job
  * has changed.
@@ -21,14 +21,14 @@ const EARLY_MS = 2;
 const SAME_TIME_MS = 1;
 
 /** The wake-ups that a TURN handles. They are restored if it fails. */
-export interface Debt {
+export interface WakeUps {
   readonly forToken: boolean;
   /** The number of the triggering timer; 0 for none. */
   readonly timer: number;
 }
 
 /** Schedule information from a reply. */
-export interface ScheduleNews {
+export interface ScheduleState {
   readonly moved: number;
   /** Milliseconds to the next due job; `undefined` when there is none. */
   readonly dueMs: number | undefined;
@@ -59,9 +59,10 @@ export class WakeKeeper {
   #scheduleAt = 0;
   #timerNumber = 0;
   #keepsTime = false;
-  #owesToken = false;
-  #owesAsk = false;
+  #hasToken = false;
+  #isTurnRequested = false;
   #isTokenExpected = false;
+  #isDeferred = false;
   #firedTimer = 0;
   #isStopped = false;
 
@@ -93,8 +94,8 @@ export class WakeKeeper {
   }
 
   /** Whether a TURN is required even if no slot is free. */
-  get owes(): boolean {
-    return this.#owesToken || this.#owesAsk || this.#firedTimer > 0;
+  get isTurnRequired(): boolean {
+    return this.#hasToken || this.#isTurnRequested || this.#firedTimer > 0;
   }
 
   /** Starts the heartbeat timer, which keeps the process alive. */
@@ -104,7 +105,7 @@ export class WakeKeeper {
   }
 
   /** Whether an expected token is missing. Another worker may have taken it. */
-  get lacksToken(): boolean {
+  get isTokenMissing(): boolean {
     return this.#isTokenExpected;
   }
 
@@ -113,15 +114,29 @@ export class WakeKeeper {
     this.#isTokenExpected = true;
   }
 
+  /** Whether the required TURN waits until the job that was claimed after a local add has started. */
+  get isDeferred(): boolean {
+    return this.#isDeferred;
+  }
+
+  /** Defers the required TURN until {@link endDeferral}, or until a TURN is sent or fails. */
+  defer(): void {
+    this.#isDeferred = true;
+  }
+
+  endDeferral(): void {
+    this.#isDeferred = false;
+  }
+
   /** Requires a TURN for a token that was taken or possibly lost. */
   owe(): void {
-    this.#owesToken = true;
+    this.#hasToken = true;
     this.#options.onDebt();
   }
 
   /** Requests one TURN after a capacity change. */
   ask(): void {
-    this.#owesAsk = true;
+    this.#isTurnRequested = true;
     this.#options.onDebt();
   }
 
@@ -136,27 +151,29 @@ export class WakeKeeper {
   }
 
   /** Assigns the pending wake-ups to a TURN. */
-  takeDebt(): Debt {
-    const debt = { forToken: this.#owesToken, timer: this.#firedTimer };
-    this.#owesToken = false;
-    this.#owesAsk = false;
+  takeWakeUps(): WakeUps {
+    const wakeUps = { forToken: this.#hasToken, timer: this.#firedTimer };
+    this.#hasToken = false;
+    this.#isTurnRequested = false;
     this.#firedTimer = 0;
-    return debt;
+    this.#isDeferred = false;
+    return wakeUps;
   }
 
   /** Restores a failed TURN's wake-ups as a token, so that the retry also keeps time. */
-  returnDebt(): void {
-    this.#owesToken = true;
+  restoreWakeUps(): void {
+    this.#isDeferred = false;
+    this.#hasToken = true;
   }
 
   /** Takes, keeps or gives up the timekeeper role, based on a reply. */
-  keepTime(debt: Debt, news: ScheduleNews): void {
-    const called = debt.forToken || news.moved > 0 || news.scheduled;
-    const ownTimer = debt.timer > 0 && debt.timer === this.#timerNumber;
-    const isEarly = news.dueMs !== undefined && news.dueMs <= EARLY_MS;
-    const stepsDown = ownTimer && news.moved === 0 && !isEarly;
-    this.#keepsTime = news.dueMs !== undefined && (called || (this.#keepsTime && !stepsDown));
-    if (this.#keepsTime && !this.#isStopped) this.#setScheduleTimer(news.dueMs ?? 0);
+  keepTime(wakeUps: WakeUps, schedule: ScheduleState): void {
+    const called = wakeUps.forToken || schedule.moved > 0 || schedule.scheduled;
+    const ownTimer = wakeUps.timer > 0 && wakeUps.timer === this.#timerNumber;
+    const isEarly = schedule.dueMs !== undefined && schedule.dueMs <= EARLY_MS;
+    const stepsDown = ownTimer && schedule.moved === 0 && !isEarly;
+    this.#keepsTime = schedule.dueMs !== undefined && (called || (this.#keepsTime && !stepsDown));
+    if (this.#keepsTime && !this.#isStopped) this.#setScheduleTimer(schedule.dueMs ?? 0);
     else this.#dropScheduleTimer();
   }
 

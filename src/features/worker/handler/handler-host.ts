@@ -21,6 +21,8 @@ export interface HostedRun {
   readonly claimed: TurnJob;
   /** Starts the job's timeout, which excludes the time that the host needs to get ready. */
   readonly onBegin: () => void;
+  /** Aborts the job if it expired while it waited, and returns whether it did. Call it right before the start. */
+  readonly abortIfExpired: () => boolean;
 }
 
 /** Runs the handlers of one worker. */

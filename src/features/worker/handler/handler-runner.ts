@@ -35,6 +35,7 @@ import {
   settleControlled,
   settleDelayed,
   settleFailed,
+  settleGivenBack,
   settleReturned,
 } from "./settlement.ts";
 import { tracedRun } from "./traced-run.ts";
@@ -208,13 +209,19 @@ export class HandlerRunner {
       this.#threw(attempt, attempt.stopReason);
       return;
     }
+    if (this.#hasExpired(attempt)) {
+      // The settlement restores the TTL, so the server expires the job.
+      settleGivenBack(attempt);
+      this.#end(attempt);
+      return;
+    }
     const context = new JobContext(job, attempt, this.#options.childrenOf);
     attempt.context = context;
     const { timeoutMs: ofAll, timeoutsMs: ofNames } = this.#options.settings;
     const timeoutMs = overrides.timeoutMs ?? ofNames?.get(job.name) ?? ofAll;
     const { handlers } = this.#options;
     const handler = handlers.host === undefined ? handlers : this.#hosted(handlers.host, attempt, timeoutMs);
-    if (timeoutMs > 0 && handlers.host === undefined) this.#limit(attempt, timeoutMs);
+    if (handlers.host === undefined) this.#noteStart(attempt, timeoutMs);
     this.#options.onActive(job);
     let result: unknown;
     let ending: Promise<unknown> | undefined;
@@ -234,12 +241,31 @@ export class HandlerRunner {
     else this.#follow(attempt, ending);
   }
 
-  /** Lets the host start the timeout, so that a sandbox's startup does not count. */
+  #hasExpired({ expiry }: Attempt): boolean {
+    return expiry !== undefined && expiry.at <= this.#options.ports.clock.now();
+  }
+
+  /** Ends the TTL and starts the timeout, when the handler really starts. */
+  #noteStart(attempt: Attempt, timeoutMs: number): void {
+    if (attempt.expiry !== undefined && attempt.stopReason === undefined) this.#cancelTimer(attempt);
+    attempt.expiry = undefined;
+    if (timeoutMs > 0) this.#limit(attempt, timeoutMs);
+  }
+
+  /** Lets the host report the start, because waiting for a batch or sandbox counts toward the TTL, not the timeout. */
   #hosted(host: HandlerHost, attempt: Attempt, timeoutMs: number): Pick<HandlerTable, "run"> {
-    const onBegin = () => {
-      if (timeoutMs > 0) this.#limit(attempt, timeoutMs);
+    const { clock } = this.#options.ports;
+    const { claimed, expiry } = attempt;
+    // A host rejects a waiting job with the reason for its abort, and `closing` requeues it.
+    const abort = () => attempt.stop(new EchoMQError("closing", "The job expired before its handler started"));
+    if (expiry !== undefined) attempt.timer = clock.after(expiry.at - clock.now(), abort);
+    const abortIfExpired = () => {
+      const hasExpired = this.#hasExpired(attempt);
+      if (hasExpired) abort();
+      return hasExpired;
     };
-    return { run: (job, context) => host.run({ job, context, claimed: attempt.claimed, onBegin }) };
+    const onBegin = () => this.#noteStart(attempt, timeoutMs);
+    return { run: (job, context) => host.run({ job, context, claimed, onBegin, abortIfExpired }) };
   }
 
   /** A separate method, so that the closures retain only the attempt. */
@@ -403,9 +429,13 @@ export class HandlerRunner {
     this.#options.onSettled(attempt);
   }
 
-  #clear(attempt: Attempt): void {
+  #cancelTimer(attempt: Attempt): void {
     attempt.timer?.cancel();
     attempt.timer = undefined;
+  }
+
+  #clear(attempt: Attempt): void {
+    this.#cancelTimer(attempt);
     attempt.runMs = this.#options.ports.clock.now() - attempt.startedAt;
     this.#options.lookAhead.note(attempt.runMs);
   }

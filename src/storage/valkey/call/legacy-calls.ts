@@ -8,7 +8,7 @@
 
 import type { OutdatedRelease } from "../../../core/engine/engine.ts";
 import type { Bytes } from "../../../protocol/bytes.ts";
-import { withoutReservations } from "../../../protocol/turn-runs.ts";
+import { withoutDeadlines, withoutReservations } from "../../../protocol/turn-runs.ts";
 import type { Verb } from "../../../protocol/verbs.generated.ts";
 import type { Operation } from "./pending-call.ts";
 
@@ -69,6 +69,7 @@ export const DOWNGRADES: Record<OutdatedRelease, Partial<Record<Verb, Downgrade>
     RELEASE: dropAfter(1),
     RESCHEDULE: dropAfter(3),
     RESULT: dropAfter(2),
+    TURN: withoutDeadlines,
   },
   "0.1.0": {
     ADMIT: unlessLifo,

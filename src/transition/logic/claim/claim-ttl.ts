@@ -72,7 +72,9 @@ export function restoreDeadlines(s: Server, base: Bytes, args: Bytes[], from: nu
   const past = from + count * 3;
   for (let at = from; at < past; at += 3) {
     const row = `${base}job:${args[at]}`;
-    if (call("HGET", row, "attempts") === args[at + 1] && call("HGET", row, "state") === "active") {
+    const isHeld = call("HGET", row, "attempts") === args[at + 1] && call("HGET", row, "state") === "active";
+    // A cancelled job is not requeued, and a later retry must not find its old deadline.
+    if (isHeld && call("HEXISTS", row, "cancel") === 0) {
       // A server at maxmemory accepts the writes only after a deletion.
       call("ZREM", `${base}ttl`, args[at]);
       call("HSET", row, "expires", args[at + 2]);

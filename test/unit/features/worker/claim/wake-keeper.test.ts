@@ -1,5 +1,5 @@
 import { describe, expect, test } from "vitest";
-import { type Debt, type ScheduleNews, WakeKeeper } from "../../../../../src/features/worker/claim/wake-keeper.ts";
+import { type ScheduleState, WakeKeeper, type WakeUps } from "../../../../../src/features/worker/claim/wake-keeper.ts";
 import { createTestPorts } from "../../../../../src/integrations/testing/test-ports.ts";
 import { EmbeddedEngine } from "../../../../../src/storage/embedded/embedded-engine.ts";
 
@@ -11,7 +11,7 @@ function setup() {
   let debts = 0;
   const keeper = new WakeKeeper({ engine, key: KEY, beatMs: 1000, onDebt: () => debts++, onBeat: () => 1000 });
   const push = async () => await engine.command(["LPUSH", KEY, "1"]);
-  const news = (dueMs: number | undefined, more: Partial<ScheduleNews> = {}) => ({
+  const news = (dueMs: number | undefined, more: Partial<ScheduleState> = {}) => ({
     moved: 0,
     scheduled: false,
     dueMs,
@@ -20,8 +20,8 @@ function setup() {
   return { clock: ports.clock, engine, keeper, push, news, debts: () => debts };
 }
 
-const NOTHING: Debt = { forToken: false, timer: 0 };
-const TOKEN: Debt = { forToken: true, timer: 0 };
+const NOTHING: WakeUps = { forToken: false, timer: 0 };
+const TOKEN: WakeUps = { forToken: true, timer: 0 };
 
 describe("the wake keeper", () => {
   test("records a wake-up signal once, and passes it to the next TURN", async () => {
@@ -29,12 +29,12 @@ describe("the wake keeper", () => {
     keeper.arm();
     await push();
     await clock.settle();
-    expect(keeper.owes).toBe(true);
+    expect(keeper.isTurnRequired).toBe(true);
     expect(debts()).toBe(1);
-    expect(keeper.takeDebt()).toEqual({ forToken: true, timer: 0 });
-    expect(keeper.owes).toBe(false);
-    keeper.returnDebt();
-    expect(keeper.owes).toBe(true);
+    expect(keeper.takeWakeUps()).toEqual({ forToken: true, timer: 0 });
+    expect(keeper.isTurnRequired).toBe(false);
+    keeper.restoreWakeUps();
+    expect(keeper.isTurnRequired).toBe(true);
     await keeper.stop();
   });
 
@@ -45,19 +45,19 @@ describe("the wake keeper", () => {
     expect(clock.timerCount).toBe(0);
   });
 
-  test.each<[string, Debt, Partial<ScheduleNews>]>([
+  test.each<[string, WakeUps, Partial<ScheduleState>]>([
     ["answered a token", TOKEN, {}],
     ["moved due jobs", NOTHING, { moved: 1 }],
     ["scheduled a job itself", NOTHING, { scheduled: true }],
-  ])("sets the schedule timer if it %s", async (_name, debt, more) => {
+  ])("sets the schedule timer if it %s", async (_name, wakeUps, more) => {
     const { keeper, news, clock } = setup();
-    keeper.keepTime(debt, news(50, more));
+    keeper.keepTime(wakeUps, news(50, more));
     expect(keeper.keepsTime).toBe(true);
     await clock.advance(49);
-    expect(keeper.owes).toBe(false);
+    expect(keeper.isTurnRequired).toBe(false);
     await clock.advance(1);
-    expect(keeper.owes).toBe(true);
-    expect(keeper.takeDebt().timer).toBeGreaterThan(0);
+    expect(keeper.isTurnRequired).toBe(true);
+    expect(keeper.takeWakeUps().timer).toBeGreaterThan(0);
     await keeper.stop();
   });
 
@@ -71,7 +71,7 @@ describe("the wake keeper", () => {
     const { keeper, news, clock } = setup();
     keeper.keepTime(TOKEN, news(50));
     await clock.advance(50);
-    keeper.keepTime(keeper.takeDebt(), news(700));
+    keeper.keepTime(keeper.takeWakeUps(), news(700));
     expect(keeper.keepsTime).toBe(false);
     expect(clock.timerCount).toBe(0);
   });
@@ -80,10 +80,10 @@ describe("the wake keeper", () => {
     const { keeper, news, clock } = setup();
     keeper.keepTime(TOKEN, news(50));
     await clock.advance(50);
-    keeper.keepTime(keeper.takeDebt(), news(2));
+    keeper.keepTime(keeper.takeWakeUps(), news(2));
     expect(keeper.keepsTime).toBe(true);
     await clock.advance(2);
-    expect(keeper.owes).toBe(true);
+    expect(keeper.isTurnRequired).toBe(true);
     await keeper.stop();
   });
 
@@ -91,13 +91,13 @@ describe("the wake keeper", () => {
     const { keeper, news, clock } = setup();
     keeper.keepTime(TOKEN, news(50));
     await clock.advance(50);
-    const own = keeper.takeDebt();
+    const own = keeper.takeWakeUps();
     // The reply to another TURN comes first, and knows a later head.
     keeper.keepTime(NOTHING, news(400));
     keeper.keepTime(own, news(400));
     expect(keeper.keepsTime).toBe(true);
     await clock.advance(400);
-    expect(keeper.owes).toBe(true);
+    expect(keeper.isTurnRequired).toBe(true);
     await keeper.stop();
   });
 
@@ -110,7 +110,7 @@ describe("the wake keeper", () => {
       expect(clock.timerCount).toBe(1);
     }
     await clock.advance(10);
-    expect(keeper.takeDebt().timer).toBeGreaterThan(0);
+    expect(keeper.takeWakeUps().timer).toBeGreaterThan(0);
     await keeper.stop();
   });
 
@@ -120,7 +120,7 @@ describe("the wake keeper", () => {
     keeper.arm();
     await push();
     await keeper.stop();
-    expect(keeper.owes).toBe(true);
+    expect(keeper.isTurnRequired).toBe(true);
     expect(clock.timerCount).toBe(0);
     keeper.start();
     expect(clock.timerCount).toBe(0);

@@ -1,0 +1,75 @@
+/** A claimed job still expires until its handler starts, without using an attempt. */
+
+import { expect, test } from "vitest";
+import { QueueCore } from "../../../../src/features/queue/queue.ts";
+import { RequeueError } from "../../../../src/features/retry/control-error.ts";
+import { BatchWorkerCore, type BatchWorkerOptions } from "../../../../src/features/worker/batch/batch-worker.ts";
+import { withoutDeadlines } from "../../../../src/protocol/turn-runs.ts";
+import { QUEUE, WorkerWorld } from "./worker-world.ts";
+
+function setup() {
+  const world = new WorkerWorld();
+  const link = { engine: world.engine, release: () => Promise.resolve() };
+  const queue = new QueueCore(QUEUE, link, {});
+  const started: string[] = [];
+  const batchWorker = (options: BatchWorkerOptions) => {
+    const worker = new BatchWorkerCore(QUEUE, (jobs) => void started.push(...jobs.map(({ id }) => id)), link, options);
+    world.workers.push(worker);
+    return worker;
+  };
+  const add = async (expireIn: number) => (await queue.add("sms", {}, { expireIn })).id;
+  const expectExpired = async (id: string) => {
+    expect(await queue.getJob(id)).toMatchObject({ state: "dead", deathReason: "expired" });
+    expect(await world.violations()).toEqual([]);
+    await world.closeAll();
+  };
+  return { world, started, batchWorker, add, expectExpired };
+}
+
+test("a job expires while it waits for a batch, and the others run", async () => {
+  const { world, started, batchWorker, add, expectExpired } = setup();
+  batchWorker({ minSize: 5, maxSize: 5, timeout: 2000 });
+  const [late, timely] = [await add(500), await add(60_000)];
+  await world.advance(3000);
+  expect(started).toEqual([timely]);
+  await expectExpired(late);
+});
+
+test("a job that a pausing worker returns from an open batch keeps its deadline", async () => {
+  const { world, started, batchWorker, add, expectExpired } = setup();
+  const worker = batchWorker({ minSize: 5, maxSize: 5, timeout: 2000 });
+  const id = await add(500);
+  await world.advance(100);
+  void worker.pause();
+  await world.advance(1000);
+  world.worker((job) => void started.push(job.id));
+  await world.advance(100);
+  expect(started).toEqual([]);
+  await expectExpired(id);
+});
+
+test("a job keeps its deadline while workers without its handler pass it on", async () => {
+  const { world, add, expectExpired } = setup();
+  world.worker({ mail: () => {} });
+  const id = await add(500);
+  await world.advance(20_000);
+  await expectExpired(id);
+});
+
+test("a job whose handler has started does not expire after it is requeued", async () => {
+  const { world, started, add } = setup();
+  world.worker(async (job) => {
+    if (started.push(job.id) > 1) return;
+    await world.pause(1000);
+    throw new RequeueError();
+  });
+  const id = await add(500);
+  await world.advance(2000);
+  expect(started).toEqual([id, id]);
+  await world.closeAll();
+});
+
+test("a released server gets the TURN without deadlines", () => {
+  const args = ["w", "1000", "1", "x", "1", "id", "1", "99", "b", "1", "id", "1", "q", "1", "0", "2"];
+  expect(withoutDeadlines(args)).toEqual(["w", "1000", "1", "b", "1", "id", "1", "p", "1", "0", "2"]);
+});
