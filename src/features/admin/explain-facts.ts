@@ -30,6 +30,8 @@ export interface Facts {
   readonly isCancelled: boolean;
   /** How many times the job's lease expired. */
   readonly crashes: number;
+  /** How many claims ended with a delay or requeue. */
+  readonly deferred: number;
 }
 
 /** The state of the queue's limits. */
@@ -139,7 +141,8 @@ async function readLane({ engine, keys }: ExplainSource, id: string, facts: Fact
 
 /** Parses the reply of `EXPLAIN`. */
 export function factsOf(parts: readonly Reply[]): Facts {
-  const [now, state, score, rank, paused, active, attempts, name, group, owner, error, stalled, , cancel] = parts;
+  const [now, state, score, rank, paused, active, attempts, name, group, owner, error, stalled, deferred, cancel] =
+    parts;
   return {
     now: numberReply(now),
     state: bytesReply(state) as StateAnswer,
@@ -154,6 +157,7 @@ export function factsOf(parts: readonly Reply[]): Facts {
     lastError: textReply(error),
     isCancelled: cancel !== "",
     crashes: stalled === "" ? 0 : numberReply(stalled),
+    deferred: deferred === "" ? 0 : numberReply(deferred),
   };
 }
 

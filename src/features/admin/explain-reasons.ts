@@ -112,9 +112,9 @@ const CRASHED_ERROR = "stalled";
 /** The protocol's error text for a job that expired before its first attempt. */
 const EXPIRED_ERROR = "expired";
 
-function deathOf({ lastError = "", crashes, isCancelled, attempts }: Facts): Reason {
+function deathOf({ lastError = "", crashes, isCancelled, attempts, deferred }: Facts): Reason {
   const isCrash = lastError === CRASHED_ERROR && crashes > 0;
-  const isLate = lastError === EXPIRED_ERROR && attempts === 0;
+  const isLate = lastError === EXPIRED_ERROR && attempts <= deferred;
   const cause = isCancelled ? "cancelled" : isCrash ? "crashed" : isLate ? "expired" : "failed";
   return { kind: "dead", cause, error: lastError };
 }

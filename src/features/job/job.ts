@@ -482,7 +482,8 @@ function deathReason(row: ReadonlyMap<string, Bytes>): StoredJob["deathReason"] 
   if (row.has("cancel")) return "cancelled";
   const error = row.get("last_error");
   if (error === LAPSED && row.has("stalled")) return "crashed";
-  return error === EXPIRED && row.get("attempts") === "0" ? "expired" : "failed";
+  // A handler can throw the same text, but then one claim was not an interruption.
+  return error === EXPIRED && count(row, "attempts") <= count(row, "deferred") ? "expired" : "failed";
 }
 
 /** A decimal field; 0 when it is absent. */
