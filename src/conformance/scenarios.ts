@@ -86,6 +86,7 @@ import { advanceScenarios } from "./repeat/advance.ts";
 import { dueScenarios } from "./repeat/due.ts";
 import { fireScenarios } from "./repeat/fire.ts";
 import { firenowScenarios } from "./repeat/firenow.ts";
+import { idsuffixScenarios } from "./repeat/idsuffix.ts";
 import { repeatScenarios } from "./repeat/repeat.ts";
 import { showScenarios } from "./repeat/show.ts";
 import { skipScenarios } from "./repeat/skip.ts";
@@ -175,6 +176,7 @@ const FILES: Readonly<Record<ScenarioPlane, readonly (readonly ScenarioDraft[])[
     advanceScenarios,
     fireScenarios,
     firenowScenarios,
+    idsuffixScenarios,
     skipScenarios,
     dueScenarios,
     showScenarios,

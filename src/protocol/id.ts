@@ -92,6 +92,14 @@ export function encodeId(namespace: string, value: bigint | number): string {
   return namespace + high + base62(Number(whole % LOW_RANGE), LOW_DIGITS);
 }
 
+/** The inverse of {@link idParts}. Throws `invalid_id` for a time outside the range of IDs. */
+export function idFromParts(namespace: string, { ms, node, sequence }: IdParts): string {
+  return encodeId(
+    namespace,
+    (BigInt(ms - ID_EPOCH_MS) << TIMESTAMP_SHIFT) | BigInt((node << SEQUENCE_BITS) | sequence),
+  );
+}
+
 /** Returns an ID's numeric value. Throws `invalid_id` for a malformed ID. */
 export function decodeId(id: string | Uint8Array): bigint {
   return valueOf(assertValidId(id));

@@ -176,6 +176,15 @@ export class ActSource {
       [1, () => this.#repeatAct("ADVANCE", [this.#one(REPEATS), this.#occurrenceAt()])],
       [8, () => this.#fire()],
       [1, () => this.#repeatAct("FIRENOW", [this.#one(REPEATS), this.#id()])],
+      [
+        1,
+        () =>
+          this.#repeatAct("IDSUFFIX", [
+            this.#one(REPEATS),
+            this.#one(["create", "replace"]),
+            String(this.#whole(0, 9)),
+          ]),
+      ],
       [2, () => this.#skip()],
       [6, () => this.#due()],
     ];

@@ -1,4 +1,4 @@
-/** Lets a caller keep waiting for a write that failed with `not_durable`, where writing again would make a duplicate. */
+/** Lets a caller keep waiting for a write that failed with `not_durable`, instead of writing a duplicate. */
 
 /** Resolves once the write is durable. Rejects with `not_durable` again, or another code if its server was lost. */
 export type Confirmation = () => Promise<void>;

@@ -163,6 +163,20 @@ export class Repeats {
     return wordOf(reply, { 1: "advanced", 0: "absent" });
   }
 
+  /** Stores the suffix of a repeat's job IDs. Returns the one that it now has; `undefined` if the repeat is gone. */
+  async storeSuffix(
+    queue: string,
+    name: string,
+    { mode, suffix }: { readonly mode: "create" | "replace"; readonly suffix: number },
+    set: RepeatSet = "cron",
+  ): Promise<number | undefined> {
+    const { keys, name: bytes } = this.#place(queue, name, set);
+    const stored = numberReply(
+      await this.#engine.act("IDSUFFIX", keys.slice(0, 2), [bytes, mode, decimal(suffix, "suffix")]),
+    );
+    return stored < 0 ? undefined : stored;
+  }
+
   /** Adds the due occurrence's job and advances the schedule. */
   async fire(queue: string, name: string, firing: Firing, set: RepeatSet = "repeat"): Promise<FiringOutcome | "kind"> {
     const { id, dueAtMs, nextAtMs, plan } = firing;

@@ -18,7 +18,9 @@ import { quote } from "../../protocol/quote.ts";
 import { QueueKeys } from "../command/queue-keys.ts";
 import { COLLISIONS_MAX, idCollision } from "../id/id-collision.ts";
 import { type MintSource, mintAll, openMint } from "../id/id-source.ts";
+import { ClockCorrection } from "./clock-correction.ts";
 import { type FiringDecision, type FiringPolicy, firingDecision } from "./firing-plan.ts";
+import { OccurrenceIds } from "./occurrence-ids.ts";
 import { type Recurrence, recurrenceOf } from "./recurrence.ts";
 import { type DueRepeat, type DueRepeats, type FiringOutcome, Repeats } from "./repeat-commands.ts";
 
@@ -66,6 +68,8 @@ interface Round {
 export class SchedulerLoop extends PeriodicService {
   readonly #options: SchedulerLoopOptions;
   readonly #repeats: Repeats;
+  readonly #ids: OccurrenceIds;
+  readonly #correction: ClockCorrection;
   /** Parsed rules or parse errors, by rule text. */
   readonly #rules: Map<string, Recurrence | EchoMQError> = new Map();
   /** When each failing scheduler was last logged. */
@@ -82,6 +86,8 @@ export class SchedulerLoop extends PeriodicService {
     super(options);
     this.#options = options;
     this.#repeats = new Repeats(options.engine);
+    this.#ids = new OccurrenceIds(options.engine, options.queue);
+    this.#correction = new ClockCorrection(options.engine, options.queue, options.logger);
   }
 
   /** Applies a sweep's hint that the next occurrence is in `ms`; negative for none. */
@@ -123,6 +129,7 @@ export class SchedulerLoop extends PeriodicService {
       const found = await this.#repeats.due(this.#options.queue, { limit: DUE_LIMIT, offsets: round.offsets });
       const fresh = this.#untried(round, found);
       if (fresh.length === 0 && !isFull(found)) {
+        if (await this.#correction.check(found)) continue;
         const nextInMs = found.nextAtMs === undefined ? Number.POSITIVE_INFINITY : found.nextAtMs - found.nowMs;
         this.#isStuck = found.entries.length > 0 || round.offsets.repeat + round.offsets.cron > 0;
         return this.#isStuck ? Math.min(nextInMs, STUCK_MS) : nextInMs;
@@ -169,7 +176,11 @@ export class SchedulerLoop extends PeriodicService {
     const name = textOf(entry.name);
     const { set, dueAtMs } = entry;
     // Protocol 3 repeats need no plan. This also removes entries that have no record.
-    if (entry.rule === "") return await this.#withFreeId((id) => this.#repeats.fire(queue, name, { id, dueAtMs }, set));
+    if (entry.rule === "") {
+      const lateMs = entry.everyMs ? (nowMs - dueAtMs) % entry.everyMs : nowMs - dueAtMs;
+      const ownId = await this.#ids.idOf(entry, nowMs - lateMs);
+      return await this.#withFreeId(ownId, (id) => this.#repeats.fire(queue, name, { id, dueAtMs }, set));
+    }
     const recurrence = this.#recurrenceOf(entry.rule);
     const policy = policyOf(entry);
     const decision = firingDecision(entry, { recurrence, policy, nowMs });
@@ -181,7 +192,8 @@ export class SchedulerLoop extends PeriodicService {
     const { slotAtMs, nextAtMs, skipped } = decision;
     const delayMs = Math.floor(this.#options.engine.ports.random() * ((policy.jitter ?? 0) + 1));
     const plan = { rev: entry.rev, slotAtMs, delayMs, ...(skipped === undefined ? {} : { skipped }) };
-    return await this.#withFreeId((id) => this.#repeats.fire(queue, name, { id, dueAtMs, nextAtMs, plan }, set));
+    const ownId = await this.#ids.idOf(entry, slotAtMs);
+    return await this.#withFreeId(ownId, (id) => this.#repeats.fire(queue, name, { id, dueAtMs, nextAtMs, plan }, set));
   }
 
   /** Caches rules by text, because parsing costs more than firing. */
@@ -193,18 +205,21 @@ export class SchedulerLoop extends PeriodicService {
     return made;
   }
 
-  /** Fires with a generated ID, and again with a new one if that ID belongs to another job. */
-  async #withFreeId(fire: (id: string) => Promise<FiringOutcome | "kind">): Promise<FiringOutcome | "kind"> {
+  /** Fires with the occurrence's own ID, or with a generated one if it has none or that ID belongs to another job. */
+  async #withFreeId(
+    ownId: string | undefined,
+    fire: (id: string) => Promise<FiringOutcome | "kind">,
+  ): Promise<FiringOutcome | "kind"> {
     const { engine, queue, logger } = this.#options;
     this.#mint ??= openMint(engine, undefined, (error) => logger.debug("Could not reserve new IDs", { error }));
     for (let collisions = 1; ; collisions++) {
-      const [id = ""] = await mintAll(this.#mint, 1);
+      const [id = ""] = collisions === 1 && ownId !== undefined ? [ownId] : await mintAll(this.#mint, 1);
       const outcome = await fire(id);
       // The reply is the same as when another worker fired first.
       if (outcome !== "not_due" || (await engine.command(["EXISTS", new QueueKeys(queue).row(id)])) === 0)
         return outcome;
       if (collisions > COLLISIONS_MAX) throw idCollision(id);
-      this.#mint.noteCollision(collisions);
+      if (id !== ownId) this.#mint.noteCollision(collisions);
     }
   }
 

@@ -18,6 +18,7 @@ import type { Draft } from "../job/job-draft.ts";
 import type { JobOptions } from "../job/job-options.ts";
 import type { PayloadCodec } from "../payload/payload-codec.ts";
 import { JobScheduler, type JobSchedulerInfo, type RunNowResult, type SchedulerVerbs } from "./job-scheduler.ts";
+import { OccurrenceIds } from "./occurrence-ids.ts";
 import { type Recurrence, recurrenceOf } from "./recurrence.ts";
 import { ENDED_AT, Repeats, type ShownRepeat, wholeOf } from "./repeat-commands.ts";
 import { scheduleDateMs, warnOfSeconds } from "./schedule-date.ts";
@@ -133,7 +134,9 @@ export class JobSchedulers implements SchedulerVerbs {
       firstAtMs,
       pairs: [...jobPairs(draft, lane), ...repeatPairs(plan)],
     });
-    const facts = await this.#read(bytesOf(id));
+    const stored = await this.#record(bytesOf(id));
+    if (stored !== undefined) await new OccurrenceIds(engine, queue).prepare(stored);
+    const facts = stored && (await this.#factsOf(stored.name, stored));
     // It was removed concurrently, so return it as created.
     return new JobScheduler(this, facts ?? freshFacts(id, { plan, draft, firstAtMs }), outcome);
   }

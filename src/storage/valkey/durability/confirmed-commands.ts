@@ -19,11 +19,15 @@ const ADDS: ReadonlySet<string> = new Set<Verb | "XADD">([
   "FADD",
   "EXPECT",
   "REPEAT",
+  "IDSUFFIX",
   "FIRENOW",
   "XADD",
 ]);
 
-/** Commands that store something whose only other copy the caller deletes next. */
+/**
+ * Commands that store something whose only other copy the caller deletes next. `FIRE` is not one: it adds the job and
+ * advances the scheduler atomically, so a failover undoes both, and the occurrence fires again under the same ID.
+ */
 const HANDOVERS: ReadonlySet<string> = new Set<Verb>(["FDELIVER", "FFAIL", "FEDIT"]);
 
 /** Commands that claim or finish jobs. A worker treats an unconfirmed reply like a lost one. */

@@ -1,0 +1,107 @@
+/**
+ * Brings schedulers back after the server's clock was corrected backwards, which leaves their next occurrences too far
+ * in the future (docs/protocol/repeats.md, Clock corrections).
+ *
+ * A late next occurrence alone proves nothing, because a user can skip occurrences. The proof is a record that was
+ * written at a time that has not come yet.
+ */
+
+import type { Engine } from "../../core/engine/engine.ts";
+import type { Logger } from "../../core/engine/ports.ts";
+import { textOf } from "../../protocol/bytes.ts";
+import { isEchoMQError } from "../../protocol/errors.ts";
+import { recurrenceOf } from "./recurrence.ts";
+import { ENDED_AT, Repeats, wholeOf } from "./repeat-commands.ts";
+import { readSchedulerPage, type StoredScheduler } from "./stored-schedulers.ts";
+
+/** Smaller steps, such as the skew between a primary and its replica, only delay schedulers. */
+const STEP_MS_MIN = 60_000;
+
+/** A scheduler that runs less often than hourly repeats an occurrence only after a step above three hours. */
+const FREQUENT_MS_MAX = 3_600_000;
+const REPEAT_STEP_MS_MIN = 3 * 3_600_000;
+
+const PAGE = 100;
+
+/** Watches the server's clock for one queue. */
+export class ClockCorrection {
+  readonly #engine: Engine;
+  readonly #queue: string;
+  readonly #logger: Logger;
+  /** The latest server time seen since the last correction. */
+  #latestMs: number | undefined;
+
+  constructor(engine: Engine, queue: string, logger: Logger) {
+    this.#engine = engine;
+    this.#queue = queue;
+    this.#logger = logger;
+  }
+
+  /**
+   * Notes the server's time, and returns whether it moved any scheduler. The clock may also have been corrected before
+   * this process started, so the first call checks the schedulers that are due soonest.
+   */
+  async check({
+    nowMs,
+    nextAtMs = nowMs,
+  }: {
+    readonly nowMs: number;
+    readonly nextAtMs: number | undefined;
+  }): Promise<boolean> {
+    const latestMs = this.#latestMs;
+    const hasStepped = latestMs !== undefined && nowMs < latestMs - STEP_MS_MIN;
+    const isSuspect = hasStepped || (latestMs === undefined && nextAtMs > nowMs + STEP_MS_MIN);
+    const count = isSuspect ? await this.#rewindAll(nowMs, { hasStepped }) : 0;
+    this.#latestMs = hasStepped ? nowMs : Math.max(latestMs ?? 0, nowMs);
+    if (count > 0)
+      this.#logger.warn(`queue ${this.#queue}: the server's clock went back; rescheduled ${count} schedulers`);
+    return count > 0;
+  }
+
+  async #rewindAll(nowMs: number, { hasStepped }: { readonly hasStepped: boolean }): Promise<number> {
+    let count = 0;
+    let cursor: string | undefined;
+    do {
+      const page = await readSchedulerPage(this.#engine, this.#queue, { cursor, limit: PAGE });
+      const moved = await Promise.all(page.stored.map((stored) => this.#rewind(stored, nowMs)));
+      count += moved.filter(Boolean).length;
+      cursor = hasStepped || count > 0 ? page.cursor : undefined;
+    } while (cursor !== undefined);
+    return count;
+  }
+
+  async #rewind(stored: StoredScheduler, nowMs: number): Promise<boolean> {
+    const nextAtMs = correctedNext(stored, nowMs);
+    if (nextAtMs === undefined) return false;
+    // Skipping no occurrence moves the scheduler only if no other process has done so.
+    const skipped = { count: 0, slotAtMs: 0, why: "missed" } as const;
+    const move = { dueAtMs: stored.nextAtMs, rev: wholeOf(stored.record.get("rev")) ?? 0, nextAtMs, skipped };
+    return (await new Repeats(this.#engine).skip(this.#queue, textOf(stored.name), move, stored.set)) === "skipped";
+  }
+}
+
+/** Returns a scheduler's next occurrence by the corrected clock; `undefined` if it should stay as it is. */
+function correctedNext({ record, nextAtMs }: StoredScheduler, nowMs: number): number | undefined {
+  const timeOf = (field: string): number => wholeOf(record.get(field)) ?? 0;
+  const isSkippedByUser = record.get("skip_why") === "hand";
+  const occurredAtMs = Math.max(
+    timeOf("last_slot"),
+    record.get("skip_why") === "dst" || isSkippedByUser ? 0 : timeOf("skip_slot"),
+  );
+  const writtenAtMs = Math.max(timeOf("rev"), occurredAtMs);
+  if (nextAtMs === ENDED_AT || writtenAtMs <= nowMs + STEP_MS_MIN) return undefined;
+  // The user has skipped an occurrence since the correction.
+  if (isSkippedByUser && timeOf("skip_slot") > nowMs && timeOf("skip_slot") < writtenAtMs) return undefined;
+  try {
+    const recurrence = recurrenceOf(textOf(record.get("rule") ?? ""));
+    const first = recurrence.next(nowMs) ?? ENDED_AT;
+    if (first >= nextAtMs) return undefined;
+    const isFrequent = (recurrence.next(first) ?? ENDED_AT) - first <= FREQUENT_MS_MAX;
+    const isRepeat = first <= Math.max(occurredAtMs, isSkippedByUser ? timeOf("skip_slot") : 0);
+    return isRepeat && !isFrequent && writtenAtMs - nowMs <= REPEAT_STEP_MS_MIN ? undefined : first;
+  } catch (error) {
+    // The loop reports a rule that it cannot read once it is due.
+    if (isEchoMQError(error)) return undefined;
+    throw error;
+  }
+}

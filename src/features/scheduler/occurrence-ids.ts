@@ -1,0 +1,82 @@
+/**
+ * Gives each occurrence of a scheduler one job ID, however often a failover makes it fire (docs/protocol/ids.md).
+ *
+ * The ID is the occurrence's time and a suffix that belongs to the scheduler. The suffix comes from a counter: with a
+ * hash of the name, some of a few thousand schedulers that fire at midnight would share an ID, and a handler that uses
+ * it as an idempotency key would drop their work.
+ */
+
+import type { Engine } from "../../core/engine/engine.ts";
+import { type Bytes, textOf } from "../../protocol/bytes.ts";
+import { idFromParts } from "../../protocol/id.ts";
+import { encodableMs, NODE_MAX, SEQUENCES } from "../../protocol/mint.ts";
+import { bytesReply, listOf, numberReply } from "../command/command-reply.ts";
+import { QueueKeys } from "../command/queue-keys.ts";
+import { type DueRepeat, Repeats, wholeOf } from "./repeat-commands.ts";
+import type { StoredScheduler } from "./stored-schedulers.ts";
+
+/** Suffixes take the second quarter of each node's sequences, below those of reserved blocks. */
+const PER_NODE = SEQUENCES / 4;
+const SUFFIXES = (NODE_MAX + 1) * PER_NODE;
+
+/** The job IDs of one queue's schedulers. */
+export class OccurrenceIds {
+  readonly #engine: Engine;
+  readonly #queue: string;
+
+  constructor(engine: Engine, queue: string) {
+    this.#engine = engine;
+    this.#queue = queue;
+  }
+
+  /** Gives a scheduler its suffix ahead of the first occurrence, so that it is as durable as the scheduler. */
+  async prepare(scheduler: StoredScheduler): Promise<void> {
+    if (suffixOf(scheduler.record.get("id_suffix")) === undefined) await this.#assign(scheduler, "create");
+  }
+
+  /** Returns the ID of a due occurrence; `undefined` if the caller must generate one. */
+  async idOf(entry: DueRepeat, slotAtMs: number): Promise<string | undefined> {
+    if (encodableMs(slotAtMs) !== slotAtMs) return undefined;
+    const suffix = await this.#suffixFor(entry, slotAtMs);
+    if (suffix === undefined) return undefined;
+    const node = Math.floor(suffix / PER_NODE);
+    return idFromParts("JOB", { ms: slotAtMs, node, sequence: PER_NODE + (suffix % PER_NODE) });
+  }
+
+  async #suffixFor(entry: DueRepeat, slotAtMs: number): Promise<number | undefined> {
+    const set = new QueueKeys(this.#queue).base + entry.set;
+    const fields = await this.#engine.command(["HMGET", `${set}:${entry.name}`, "id_suffix", "last_slot"]);
+    const [stored, lastSlot] = listOf(fields).map((field) => (field === null ? undefined : bytesReply(field)));
+    const suffix = suffixOf(stored);
+    if (suffix === undefined) return await this.#assign(entry, "create");
+    if (slotAtMs > (wholeOf(lastSlot) ?? -1)) return suffix;
+    // Either another worker has just fired it, or the time recurs after a clock correction and needs new IDs.
+    const isStillDue = Number(await this.#engine.command(["ZSCORE", set, entry.name])) === entry.dueAtMs;
+    return isStillDue ? await this.#assign(entry, "replace") : suffix;
+  }
+
+  async #assign(
+    { set, name }: Pick<DueRepeat, "set" | "name">,
+    mode: "create" | "replace",
+  ): Promise<number | undefined> {
+    if (this.#engine.outdatedServer !== undefined) return undefined;
+    let count = await this.#advance(1);
+    // A new counter jumps to a random position, because imported schedulers keep the suffixes of another one.
+    if (count === 1) count = await this.#advance(1 + Math.floor(this.#engine.ports.random() * SUFFIXES));
+    return await new Repeats(this.#engine).storeSuffix(
+      this.#queue,
+      textOf(name),
+      { mode, suffix: count % SUFFIXES },
+      set,
+    );
+  }
+
+  async #advance(count: number): Promise<number> {
+    return numberReply(await this.#engine.command(["HINCRBY", "{emq}:ids", "schedulers", String(count)]));
+  }
+}
+
+function suffixOf(field: Bytes | undefined): number | undefined {
+  const suffix = wholeOf(field);
+  return suffix !== undefined && suffix < SUFFIXES ? suffix : undefined;
+}
