@@ -89,6 +89,7 @@ export type Verb =
   | "DUE"
   | "FIRE"
   | "FIRENOW"
+  | "IDSUFFIX"
   | "REPEAT"
   | "SHOW"
   | "SKIP"
@@ -3178,6 +3179,23 @@ export const VERBS: Readonly<Record<Verb, VerbShape>> = {
       "gheld",
       "gindex:<part>",
     ],
+  },
+  IDSUFFIX: {
+    plane: "repeat",
+    access: "write",
+    grows: true,
+    keys: [
+      { name: "set", type: "repeat", or: "cron" },
+      { name: "record", type: "repeat:<name>", id: 0, or: "cron:<name>" },
+    ],
+    moreKeys: [],
+    args: [
+      { name: "name", kind: "name" },
+      { name: "mode", kind: "word", words: ["create", "replace"] },
+      { name: "suffix", kind: "integer", min: 0, max: 1048575 },
+    ],
+    optional: [],
+    uses: [],
   },
   REPEAT: {
     plane: "repeat",

@@ -85,6 +85,7 @@ import { advance } from "./repeat/advance.ts";
 import { due } from "./repeat/due.ts";
 import { fire } from "./repeat/fire.ts";
 import { firenow } from "./repeat/firenow.ts";
+import { idsuffix } from "./repeat/idsuffix.ts";
 import { repeatAct } from "./repeat/repeat.ts";
 import { show } from "./repeat/show.ts";
 import { skip } from "./repeat/skip.ts";
@@ -175,6 +176,7 @@ export const TRANSITIONS: Readonly<Record<Verb, Transition>> = {
   DUE: due,
   FIRE: fire,
   FIRENOW: firenow,
+  IDSUFFIX: idsuffix,
   REPEAT: repeatAct,
   SHOW: show,
   SKIP: skip,

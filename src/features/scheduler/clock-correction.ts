@@ -10,9 +10,11 @@ import type { Engine } from "../../core/engine/engine.ts";
 import type { Logger } from "../../core/engine/ports.ts";
 import { textOf } from "../../protocol/bytes.ts";
 import { isEchoMQError } from "../../protocol/errors.ts";
+import { bytesReply, listOf } from "../command/command-reply.ts";
+import { QueueKeys } from "../command/queue-keys.ts";
 import { recurrenceOf } from "./recurrence.ts";
 import { ENDED_AT, Repeats, wholeOf } from "./repeat-commands.ts";
-import { readSchedulerPage, type StoredScheduler } from "./stored-schedulers.ts";
+import { readRecords, type StoredScheduler } from "./stored-schedulers.ts";
 
 /** Smaller steps, such as the skew between a primary and its replica, only delay schedulers. */
 const STEP_MS_MIN = 60_000;
@@ -22,6 +24,9 @@ const FREQUENT_MS_MAX = 3_600_000;
 const REPEAT_STEP_MS_MIN = 3 * 3_600_000;
 
 const PAGE = 100;
+
+/** The most that a set holds. */
+const SCHEDULERS_MAX = 100_000;
 
 /** Watches the server's clock for one queue. */
 export class ClockCorrection {
@@ -59,14 +64,21 @@ export class ClockCorrection {
   }
 
   async #rewindAll(nowMs: number, { hasStepped }: { readonly hasStepped: boolean }): Promise<number> {
+    const sample = hasStepped ? 0 : await this.#rewindFirst(PAGE, nowMs);
+    return hasStepped || sample > 0 ? sample + (await this.#rewindFirst(SCHEDULERS_MAX, nowMs)) : 0;
+  }
+
+  /** Reads the names in one call, because ranks shift while schedulers move. */
+  async #rewindFirst(limit: number, nowMs: number): Promise<number> {
     let count = 0;
-    let cursor: string | undefined;
-    do {
-      const page = await readSchedulerPage(this.#engine, this.#queue, { cursor, limit: PAGE });
-      const moved = await Promise.all(page.stored.map((stored) => this.#rewind(stored, nowMs)));
-      count += moved.filter(Boolean).length;
-      cursor = hasStepped || count > 0 ? page.cursor : undefined;
-    } while (cursor !== undefined);
+    for (const set of ["cron", "repeat"] as const) {
+      const range = [new QueueKeys(this.#queue).base + set, String(nowMs + STEP_MS_MIN), `(${ENDED_AT}`];
+      const names = listOf(await this.#engine.command(["ZRANGEBYSCORE", ...range, "LIMIT", "0", String(limit)]));
+      for (let at = 0; at < names.length; at += PAGE) {
+        const page = await readRecords(this.#engine, this.#queue, set, names.slice(at, at + PAGE).map(bytesReply));
+        count += (await Promise.all(page.map((stored) => this.#rewind(stored, nowMs)))).filter(Boolean).length;
+      }
+    }
     return count;
   }
 

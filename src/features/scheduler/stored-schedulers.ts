@@ -54,7 +54,13 @@ export async function readSchedulerPage(
   };
 }
 
-async function readRecords(engine: Engine, queue: string, set: RepeatSet, names: Bytes[]): Promise<StoredScheduler[]> {
+/** Reads the named schedulers of one set, leaving out those that are gone. */
+export async function readRecords(
+  engine: Engine,
+  queue: string,
+  set: RepeatSet,
+  names: Bytes[],
+): Promise<StoredScheduler[]> {
   const stored: StoredScheduler[] = [];
   for (let at = 0; at < names.length; at += RECORDS_AT_ONCE) {
     const shown = await new Repeats(engine).show(queue, names.slice(at, at + RECORDS_AT_ONCE), set);
