@@ -88,6 +88,7 @@ export const SCRIPT_VERBS: ReadonlyMap<string, Verb> = new Map<string, Verb>([
   ["7a8f96031018758e87c27913c9438a9e10be605f", "DUE"],
   ["1c88a3374cfc6de71e4fa50c081f5f467c25bbc7", "FIRE"],
   ["2234c1dcf5016aa77944e91e3bb8811536dfe1f4", "FIRENOW"],
+  ["a6d5634ee5379fd3babcfe262a15b79ef7b4f4f8", "IDSUFFIX"],
   ["eb36916c5ebe6685ddb4e583f99e8ed0818c9612", "REPEAT"],
   ["fd22f516ae74e883dd3d4d2a54310e2943eb59f2", "SHOW"],
   ["8a9f0e457991ebe7c39802c6575ace02a476e0a7", "SKIP"],

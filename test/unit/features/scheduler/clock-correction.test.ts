@@ -48,7 +48,7 @@ it.each([
   world.clock.shift(-hours * HOUR);
   startWorker();
   await world.clock.advance("1s");
-  const { nextAt, lastSlotAt } = (await queue.getJobScheduler("s")).facts;
+  const { nextAt, lastSlotAt } = (await queue.getJobScheduler("s")).info;
   expect([ids.length, Number(nextAt) - Number(lastSlotAt)]).toEqual([1, dueHours * HOUR]);
 });
 
