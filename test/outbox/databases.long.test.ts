@@ -1,15 +1,14 @@
-/** The outbox with real database libraries, PostgreSQL, SQLite and Valkey. */
+/** The outbox with real PostgreSQL, SQLite and Valkey. */
 
 /* oxlint-disable typescript/no-unsafe-argument, typescript/no-unsafe-assignment, typescript/no-unsafe-call */
 /* oxlint-disable typescript/no-unsafe-member-access, typescript/no-unsafe-return -- libraries load untyped */
 
-import { execFileSync, spawn, spawnSync } from "node:child_process";
+import { execFileSync, spawn } from "node:child_process";
 import { once } from "node:events";
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, describe, expect, it, onTestFinished, vi } from "vitest";
-import { z } from "zod";
 import { startPostgres } from "../../scripts/server/start-postgres.mjs";
 import { Queue, Worker } from "../../src/index.ts";
 import { Outbox, OutboxRelay, outboxMigration } from "../../src/integrations/outbox/index.ts";
@@ -18,8 +17,7 @@ import { startServer } from "../server/start-server.ts";
 import { readText, root } from "../tidy/repository.ts";
 import { LIBRARIES, loadLibraries } from "./libraries.ts";
 
-const { pg, Database, Kysely, PostgresDialect, SqliteDialect, kyselySql, drizzle, drizzleSqlite, drizzleSql } =
-  await loadLibraries();
+const { pg, Database } = await loadLibraries();
 const postgres = await startPostgres();
 const valkey = await startServer({ tcp: true });
 const connection = valkey.url;
@@ -51,85 +49,8 @@ let queueCount = 0;
 function setUp(name = `q${queueCount++}`) {
   const queue = closing(new Queue(name, { connection }));
   const waiting = async () => (await queue.getJobs("pending", 0, 999, true)).map((job) => job.data);
-  return { queue, outbox: new Outbox(name), waiting };
+  return { queue, outbox: new Outbox(name, { logger: { ...console, warn() {} } }), waiting };
 }
-
-const withKysely = (dialect) => (add, end) =>
-  new Kysely({ dialect }).transaction().execute((trx) => add((...query) => kyselySql(...query).execute(trx)).then(end));
-const drizzled = drizzleSqlite(sqlite);
-
-const ASYNC_RECIPES = [
-  [
-    "pg",
-    pool,
-    async (add, end) => {
-      await client.query("BEGIN");
-      try {
-        await add(client).then(end);
-        await client.query("COMMIT");
-      } catch (error) {
-        await client.query("ROLLBACK");
-        throw error;
-      }
-    },
-  ],
-  ["Kysely on PostgreSQL", pool, withKysely(new PostgresDialect({ pool }))],
-  ["Kysely on SQLite", sqlite, withKysely(new SqliteDialect({ database: sqlite }))],
-  [
-    "Drizzle on PostgreSQL",
-    pool,
-    (add, end) => drizzle(pool).transaction((tx) => add((...query) => tx.execute(drizzleSql(...query))).then(end)),
-  ],
-];
-
-it.each([
-  ...ASYNC_RECIPES,
-  ["Drizzle on SQLite", sqlite, async (add, end) => drizzled.transaction(() => end(add(drizzled.$client)))],
-  ["better-sqlite3", sqlite, async (add, end) => sqlite.transaction(() => end(add(sqlite))).immediate()],
-])("%s enqueues a committed job and no rolled-back one", async (_, database, transact) => {
-  const { outbox, queue, waiting } = setUp();
-  const data = { text: "O'Brien $1 ? \\ \0 😀" };
-  const fail = () => {
-    throw new Error("undo");
-  };
-  await expect(transact((tx) => outbox.add(tx, "a", "undone"), fail)).rejects.toThrow("undo");
-  await transact(
-    (tx) => outbox.add(tx, "café", data, { jobId: "é:1", priority: 3 }),
-    () => undefined,
-  );
-  await drained(startRelay(database));
-  expect(await waiting()).toEqual([data]);
-  expect(await queue.getJob("é:1")).toMatchObject({ name: "café", priority: 3 });
-});
-
-it.each(ASYNC_RECIPES)(
-  "%s keeps concurrent adds with an async schema in order and in their transaction",
-  async (_, database, transact) => {
-    const { queue, waiting } = setUp();
-    let release: () => void;
-    const slow = z.any().refine(
-      () =>
-        new Promise((resolve) => {
-          release = () => resolve(true);
-        }),
-    );
-    const outbox = new Outbox(queue.name, { schemas: { slow, bad: z.any().refine(async () => false) } });
-    let late: Promise<void>;
-    const failing = (tx) => {
-      late = outbox.add(tx, "slow", "undone");
-      return Promise.all([late, outbox.add(tx, "a", "undone"), outbox.add(tx, "a", 1n)]);
-    };
-    await expect(transact(failing)).rejects.toMatchObject({ code: "invalid_payload" });
-    release();
-    await Promise.allSettled([late]);
-    await transact((tx) =>
-      Promise.allSettled([outbox.add(tx, "slow", 1), outbox.add(tx, "bad", 0), outbox.add(tx, "a", 2).then(release)]),
-    );
-    const relay = startRelay(database);
-    await eventually(() => relay.stats()).toMatchObject({ pending: 0, failed: 0 });
-    expect(await waiting()).toEqual([1, 2]);
-  },
-);
 
 /** Databases on which the relay never manages to delete a row. */
 const noDelete = (text) => text.replace("DELETE", "BROKEN");
@@ -348,6 +269,21 @@ it("migrates concurrently, and drops the trigger with notify: false", async () =
   expect([await triggersAfter(true), await triggersAfter(true), await triggersAfter(false)]).toEqual([1, 1, 0]);
 });
 
+it.each([
+  ["--database-schema", "apart", ["--database-schema", "apart"], ""],
+  ["?schema=", "shop", [], "?schema=shop&connection_limit=5"],
+  ["the search_path if ?schema= has none", undefined, [], "?schema=absent"],
+])("echomq relay finds the tables through %s", async (_, databaseSchema, flags, query) => {
+  const { queue, waiting } = setUp();
+  await pool.query(outboxMigration("postgres", { databaseSchema }));
+  await new Outbox(queue.name, { databaseSchema }).add({ query: pool.query.bind(pool) }, "a", 1);
+  const args = [join(root, "dist/cli/main.js"), "relay", "--database", postgres.url + query, "--url", connection];
+  const child = spawn(process.execPath, [...args, ...flags], { cwd: LIBRARIES, stdio: "ignore" });
+  const exit = once(child, "exit");
+  onTestFinished(async () => void (child.kill("SIGTERM") && (await exit)));
+  await eventually(waiting).toEqual([1]);
+});
+
 it("stores any job ID in a database that is not UTF-8", async () => {
   const { outbox, queue } = setUp();
   await pool.query("CREATE DATABASE western ENCODING 'WIN1252' TEMPLATE template0");
@@ -377,19 +313,6 @@ it.each([
   vi.useRealTimers();
   expect(await failure).toMatchObject({ message: "Query read timeout" });
   expect(await store.backlog()).toHaveProperty("pending");
-});
-
-it("rejects clients that would break the guarantee", async () => {
-  for (const wrong of [pool, kyselySql, drizzleSql, drizzle(pool), undefined]) {
-    await expect(new Outbox("q").add(wrong, "a", 1)).rejects.toMatchObject({ code: "invalid_option" });
-  }
-  expect(() => startRelay(client)).toThrow("pg.Pool");
-});
-
-it("the recipes type-check", () => {
-  const flags = "--ignoreConfig --noEmit --strict --skipLibCheck --module nodenext --target esnext".split(" ");
-  const result = spawnSync("npx", ["tsc", ...flags, join(LIBRARIES, "recipes.mts")], { cwd: root, encoding: "utf8" });
-  expect([result.stdout, result.status]).toEqual(["", 0]);
 });
 
 it("the example runs only the committed job", () => {

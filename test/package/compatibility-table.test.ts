@@ -7,13 +7,14 @@ import { readJson, readText, trackedFiles } from "../tidy/repository.ts";
 /** The manifest that pins the packages of each test file. */
 const MANIFESTS: Readonly<Record<string, string>> = {
   "test/package/toolchains.long.test.ts": "test/package/toolchains/package.json",
-  "test/outbox/databases.long.test.ts": "test/outbox/libraries/package.json",
+  "test/outbox/recipes.long.test.ts": "test/outbox/libraries/package.json",
 };
 
 /** The npm package of each tool whose name differs from it. */
 const PACKAGES: Readonly<Record<string, string>> = {
   Drizzle: "drizzle-orm",
   "Next.js": "next",
+  "postgres.js": "postgres",
   "OpenTelemetry ioredis instrumentation": "@opentelemetry/instrumentation-ioredis",
 };
 

@@ -1,4 +1,4 @@
-/** Installs further server versions from conda-forge for the long suite. Requires `micromamba`. */
+/** Installs further versions of servers and Node.js from conda-forge for the long suite. Requires `micromamba`. */
 
 import { execFile } from "node:child_process";
 import { existsSync, mkdirSync, mkdtempSync, renameSync, rmSync } from "node:fs";
@@ -18,14 +18,20 @@ export const CONDA_SERVERS = {
 /** Returns the options that start this server, installing it on first use. */
 export async function condaServer(name: keyof typeof CONDA_SERVERS): Promise<ServerOptions> {
   const { kind, version } = CONDA_SERVERS[name];
-  const folder = join(CACHE, `${kind}-${version}`);
-  const program = join(folder, "bin", `${kind}-server`);
-  if (existsSync(program)) return { kind, program };
+  return { kind, program: await condaProgram({ name: `${kind}-server`, version }) };
+}
+
+/** Returns the path of a package's program, installing it on first use. */
+export async function condaProgram(wanted: { name: string; version: string; program?: string }): Promise<string> {
+  const { name, version } = wanted;
+  const folder = join(CACHE, `${name.replace(/-server$/, "")}-${version}`);
+  const program = join(folder, "bin", wanted.program ?? name);
+  if (existsSync(program)) return program;
   mkdirSync(CACHE, { recursive: true });
   const staging = mkdtempSync(`${folder}-`);
   try {
     const prefix = join(staging, "env");
-    const spec = `${kind}-server=${version}`;
+    const spec = `${name}=${version}`;
     await promisify(execFile)("micromamba", ["create", "-qy", "-p", prefix, "-c", "conda-forge", spec]);
     renameSync(prefix, folder);
   } catch (cause) {
@@ -34,5 +40,5 @@ export async function condaServer(name: keyof typeof CONDA_SERVERS): Promise<Ser
   } finally {
     rmSync(staging, { recursive: true, force: true });
   }
-  return { kind, program };
+  return program;
 }

@@ -14,7 +14,13 @@ export function readDatabaseUrl(given: string): DatabaseLocation {
   if (postgres !== undefined) return { connectionString: `postgres://${postgres}` };
   // Prisma appends its own options to the path.
   const path = /^(?:sqlite3?|file):(?:\/\/)?([^?]+)/i.exec(text)?.[1];
-  if (path !== undefined) return { path };
+  // In a URL, a slash comes before the drive letter.
+  if (path !== undefined) return { path: path.replace(/^\/(?=[a-z]:[\\/])/i, "") };
   if (/^(?!\w{2,}:).+\.(?:db|sqlite3?)$/i.test(text)) return { path: text };
   throw new CliError("usage", "set --database or DATABASE_URL to postgres://... or sqlite:<path>");
+}
+
+/** The value of Prisma's `?schema=` parameter. */
+export function schemaParameter(connectionString: string): string | undefined {
+  return new URLSearchParams(/\?([^#]*)/.exec(connectionString)?.[1]).get("schema") ?? undefined;
 }

@@ -3,11 +3,14 @@
 import { createRequire } from "node:module";
 import { resolve } from "node:path";
 import type { PostgresPool, SqliteDatabase } from "../../integrations/outbox/clients.ts";
+import { isSchemaName } from "../../integrations/outbox/database-schema.ts";
 import { EchoMQError } from "../../protocol/errors.ts";
-import { readDatabaseUrl } from "./database-url.ts";
+import { readDatabaseUrl, schemaParameter } from "./database-url.ts";
 
 export interface OpenDatabase {
   readonly database: PostgresPool | SqliteDatabase;
+  /** The schema that the URL names, if the outbox tables are there. */
+  findSchema?(): Promise<string | undefined>;
   close(): unknown;
 }
 
@@ -26,7 +29,7 @@ export function openDatabase(url: string): OpenDatabase {
     });
     // The relay reports these errors while it runs. One during shutdown must not crash the process.
     pool.on("error", () => undefined);
-    return { database: pool, close: () => pool.end() };
+    return { database: pool, findSchema: () => findSchema(pool, location.connectionString), close: () => pool.end() };
   }
   const { path } = location;
   const Database = loadDriver("better-sqlite3") as new (
@@ -41,6 +44,14 @@ export function openDatabase(url: string): OpenDatabase {
       cause,
     });
   }
+}
+
+/** The parameter names the application's schema, and the outbox may well be on the `search_path` instead. */
+async function findSchema(pool: PostgresPool, connectionString: string): Promise<string | undefined> {
+  const schema = schemaParameter(connectionString);
+  if (!isSchemaName(schema)) return undefined;
+  const text = "SELECT FROM pg_tables WHERE schemaname = $1 AND tablename = 'echomq_outbox'";
+  return (await pool.query(text, [schema])).rows.length > 0 ? schema : undefined;
 }
 
 function loadDriver(name: string): unknown {

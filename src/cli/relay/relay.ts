@@ -36,6 +36,7 @@ const RELAY: ServerCommandSpec = {
 
 interface Flags extends ServerOptions, Pick<RelayOptions, "pollInterval"> {
   readonly database?: string;
+  readonly databaseSchema?: string;
   readonly listen: boolean;
   readonly notify: boolean;
   readonly metrics?: HealthAddress;
@@ -48,6 +49,7 @@ export function relayCommand(context: CommandContext): Command {
   const { host } = context;
   return serverCommand(RELAY)
     .option("--database <url>", "postgres://... or sqlite:<path> (default: DATABASE_URL)")
+    .option("--database-schema <name>", "PostgreSQL schema of the tables (default: the URL's ?schema=, or search_path)")
     .option(
       "--poll-interval <duration>",
       "idle polling interval (default: 1s, or 50ms on SQLite)",
@@ -65,7 +67,7 @@ export function relayCommand(context: CommandContext): Command {
     )
     .action(async (flags: Flags) => {
       if (flags.printMigration === undefined) return await openAndRun(context, flags);
-      const sql = outboxMigration(flags.printMigration, { notify: flags.notify });
+      const sql = outboxMigration(flags.printMigration, { notify: flags.notify, databaseSchema: flags.databaseSchema });
       if (flags.json === true) writeJson(host, { sql });
       else host.out.write(sql);
     });
@@ -86,6 +88,7 @@ async function openAndRun(context: CommandContext, flags: Flags): Promise<void> 
     try {
       const relay = new RelayCore(borrowed(engine), {
         database: opened.database,
+        databaseSchema: flags.databaseSchema ?? (await opened.findSchema?.().catch(throwUnreadable)),
         listen,
         ...(pollInterval === undefined ? {} : { pollInterval }),
       });
@@ -100,6 +103,11 @@ async function openAndRun(context: CommandContext, flags: Flags): Promise<void> 
   });
 }
 
+function throwUnreadable(cause: unknown): never {
+  const advice = "Check --database and --database-schema, and create the tables with the SQL from --print-migration.";
+  throw new EchoMQError("invalid_connection", `Could not read the outbox: ${causeText(cause)}. ${advice}`, { cause });
+}
+
 async function untilSignal(context: CommandContext, relay: RelayCore, flags: Flags): Promise<void> {
   const { host } = context;
   const say = (text: string) => (flags.json === true ? undefined : host.out.write(`${text}\n`));
@@ -107,10 +115,7 @@ async function untilSignal(context: CommandContext, relay: RelayCore, flags: Fla
   relay.on("relayed", (count) => {
     relayed += count;
   });
-  await relay.stats().catch((cause: unknown) => {
-    const advice = "Check --database, and create the tables with the SQL from --print-migration.";
-    throw new EchoMQError("invalid_connection", `Could not read the outbox: ${causeText(cause)}. ${advice}`, { cause });
-  });
+  await relay.stats().catch(throwUnreadable);
   if (flags.retryFailed === true) say(`retrying ${await relay.retryFailed()} rows`);
   const server = flags.metrics === undefined ? undefined : await serveMetrics(flags.metrics, () => relay.stats());
   const signal = await new Promise<InterruptSignal>((resolve) => {

@@ -29,15 +29,56 @@ export interface SqliteDatabase {
   };
 }
 
+/** A `DatabaseSync` of `node:sqlite`, in Node.js 22.16 or later. */
+export interface NodeSqliteDatabase {
+  readonly isTransaction: boolean;
+  prepare(text: string): {
+    run(...values: unknown[]): { readonly changes: number | bigint };
+    all(...values: unknown[]): unknown[];
+  };
+}
+
+export type SqliteClient = SqliteDatabase | NodeSqliteDatabase;
+
 /** Executes a statement given as the arguments of a tagged template, such as `sql` of Kysely or Drizzle. */
 export type SqlTag = (strings: TemplateStringsArray, ...values: unknown[]) => PromiseLike<unknown>;
 
-export function hasMethod(value: unknown, name: string): boolean {
-  return typeof value === "object" && value !== null && typeof Reflect.get(value, name) === "function";
+/** A Knex transaction. */
+export interface KnexTransaction {
+  raw(text: string, values: readonly unknown[]): PromiseLike<unknown>;
 }
 
-export function isSqlite(value: unknown): value is SqliteDatabase {
-  return hasMethod(value, "prepare") && "inTransaction" in (value as object);
+/** The client of a Prisma interactive transaction. */
+export interface PrismaTransaction {
+  $queryRaw(strings: TemplateStringsArray, ...values: unknown[]): PromiseLike<unknown>;
+}
+
+/** The `sql` tag of a postgres.js transaction. A call signature here would keep TypeScript from inferring `SqlTag`. */
+export interface PostgresJsTransaction {
+  readonly savepoint: unknown;
+  readonly unsafe: unknown;
+}
+
+/** What `Outbox.add` awaits a statement on. */
+export type OutboxTransaction = PostgresClient | SqlTag | KnexTransaction | PrismaTransaction | PostgresJsTransaction;
+
+export function hasMethod(value: unknown, name: string): boolean {
+  const isObject = (typeof value === "object" && value !== null) || typeof value === "function";
+  return isObject && typeof Reflect.get(value, name) === "function";
+}
+
+/** Clients return either the rows or a result that has them. Anything else counts as no rows. */
+export function rowsOf<Row = unknown>(result: unknown): Row[] {
+  const rows: unknown = Array.isArray(result) ? result : (result as { rows?: unknown } | undefined)?.rows;
+  return Array.isArray(rows) ? (rows as Row[]) : [];
+}
+
+export function isSqlite(value: unknown): value is SqliteClient {
+  return hasMethod(value, "prepare") && ["inTransaction", "isTransaction"].some((name) => name in (value as object));
+}
+
+export function isInSqliteTransaction(database: SqliteClient): boolean {
+  return "inTransaction" in database ? database.inTransaction : database.isTransaction;
 }
 
 export function isPool(value: unknown): value is PostgresPool {

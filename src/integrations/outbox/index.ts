@@ -1,6 +1,15 @@
 /** `echomq/outbox`: adds jobs inside your own PostgreSQL or SQLite transaction. */
 
-export type { PostgresClient, SqliteDatabase, SqlTag } from "./clients.ts";
+export type {
+  KnexTransaction,
+  NodeSqliteDatabase,
+  OutboxTransaction,
+  PostgresClient,
+  PostgresJsTransaction,
+  PrismaTransaction,
+  SqliteDatabase,
+  SqlTag,
+} from "./clients.ts";
 export { outboxMigration } from "./migration.ts";
 export { Outbox, type OutboxJobOptions, type OutboxOptions } from "./outbox.ts";
 export { OutboxRelay, type OutboxRelayOptions } from "./outbox-relay.ts";

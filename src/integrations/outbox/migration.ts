@@ -1,18 +1,20 @@
 /**
  * The outbox tables. `echomq_outbox` holds jobs and never reuses an ID. `echomq_outbox_batch` holds at most one row:
- * the batch being relayed. `ticket` identifies a row whose job is still being encoded (insert-row.ts).
+ * the batch being relayed. `ticket` identifies a row whose job is still being encoded (row-inserter.ts).
  */
 
 import { assertBoolean, assertKnownOptions } from "../../core/support/option-check.ts";
 import { EchoMQError } from "../../protocol/errors.ts";
 import { quote } from "../../protocol/quote.ts";
+import { assertNoSchema, type DatabaseSchemaOption, schemaPrefix } from "./database-schema.ts";
+
+const LOCK = "SELECT pg_advisory_xact_lock(hashtext('echomq_outbox_migration'));\n";
 
 /**
  * An outbox is usually analyzed while it is nearly empty, and plans that expect no pending rows read the whole backlog
  * for every batch. So `echomq_outbox_oldest` may not sort, and only it matches the predicate of the pending index.
  */
-const POSTGRES = `SELECT pg_advisory_xact_lock(hashtext('echomq_outbox_migration'));
-CREATE TABLE IF NOT EXISTS echomq_outbox (
+const tables = (prefix: string) => `CREATE TABLE IF NOT EXISTS ${prefix}echomq_outbox (
   id bigint GENERATED ALWAYS AS IDENTITY PRIMARY KEY,
   queue text NOT NULL,
   options text NOT NULL,
@@ -21,26 +23,29 @@ CREATE TABLE IF NOT EXISTS echomq_outbox (
   error text,
   ticket text
 );
-CREATE INDEX IF NOT EXISTS echomq_outbox_pending ON echomq_outbox (id) WHERE num_nulls(error) <> 0;
-CREATE INDEX IF NOT EXISTS echomq_outbox_ticket ON echomq_outbox (ticket) WHERE ticket IS NOT NULL;
-CREATE TABLE IF NOT EXISTS echomq_outbox_batch (
+CREATE INDEX IF NOT EXISTS echomq_outbox_pending ON ${prefix}echomq_outbox (id) WHERE num_nulls(error) <> 0;
+CREATE INDEX IF NOT EXISTS echomq_outbox_ticket ON ${prefix}echomq_outbox (ticket) WHERE ticket IS NOT NULL;
+CREATE TABLE IF NOT EXISTS ${prefix}echomq_outbox_batch (
   slot integer PRIMARY KEY CHECK (slot = 1),
   token uuid NOT NULL DEFAULT gen_random_uuid(),
   ids bigint[] NOT NULL
 );
-CREATE OR REPLACE FUNCTION echomq_outbox_oldest(integer) RETURNS TABLE (id bigint, size integer)
+CREATE OR REPLACE FUNCTION ${prefix}echomq_outbox_oldest(integer) RETURNS TABLE (id bigint, size integer)
   LANGUAGE sql STABLE SET enable_sort = off
-  AS $$ SELECT id, octet_length(payload) FROM echomq_outbox WHERE num_nulls(error) <> 0 ORDER BY id LIMIT $1 $$;
+  AS $$ SELECT id, octet_length(payload) FROM ${prefix}echomq_outbox
+    WHERE num_nulls(error) <> 0 ORDER BY id LIMIT $1 $$;
 `;
 
 /** A transaction that ran `NOTIFY` holds a server-wide lock while it commits, so such commits cannot share a flush. */
-const TRIGGER = `CREATE OR REPLACE FUNCTION echomq_outbox_notify() RETURNS trigger LANGUAGE plpgsql
+const trigger = (
+  prefix: string,
+) => `CREATE OR REPLACE FUNCTION ${prefix}echomq_outbox_notify() RETURNS trigger LANGUAGE plpgsql
   AS $$ BEGIN NOTIFY echomq_outbox; RETURN NULL; END $$;
-CREATE OR REPLACE TRIGGER echomq_outbox_notify AFTER INSERT OR UPDATE ON echomq_outbox
-  FOR EACH STATEMENT EXECUTE FUNCTION echomq_outbox_notify();
+CREATE OR REPLACE TRIGGER echomq_outbox_notify AFTER INSERT OR UPDATE ON ${prefix}echomq_outbox
+  FOR EACH STATEMENT EXECUTE FUNCTION ${prefix}echomq_outbox_notify();
 `;
 
-const NO_TRIGGER = "DROP TRIGGER IF EXISTS echomq_outbox_notify ON echomq_outbox;\n";
+const noTrigger = (prefix: string) => `DROP TRIGGER IF EXISTS echomq_outbox_notify ON ${prefix}echomq_outbox;\n`;
 
 /** The payload comes last, because SQLite reads through it to reach any later column. */
 const SQLITE = `CREATE TABLE IF NOT EXISTS echomq_outbox (
@@ -69,12 +74,22 @@ CREATE TABLE IF NOT EXISTS echomq_outbox_batch (
  */
 export function outboxMigration(
   dialect: "postgres" | "postgresql" | "sqlite",
-  options: { readonly notify?: boolean } = {},
+  options: { readonly notify?: boolean } & DatabaseSchemaOption = {},
 ): string {
-  assertKnownOptions(options, { owner: "outboxMigration", known: ["notify"], foreign: {} });
+  assertKnownOptions(options, {
+    owner: "outboxMigration",
+    known: ["notify", "databaseSchema"],
+    foreign: { schema: "use databaseSchema" },
+  });
   const { notify = true } = options;
   assertBoolean(notify, "notify");
-  if (dialect === "postgres" || dialect === "postgresql") return POSTGRES + (notify ? TRIGGER : NO_TRIGGER);
-  if (dialect === "sqlite") return SQLITE;
-  throw new EchoMQError("invalid_option", `The dialect must be "postgres" or "sqlite", not ${quote(dialect)}`);
+  const prefix = schemaPrefix(options.databaseSchema);
+  if (dialect === "postgres" || dialect === "postgresql") {
+    const schema = prefix === "" ? "" : `CREATE SCHEMA IF NOT EXISTS "${options.databaseSchema}";\n`;
+    return LOCK + schema + tables(prefix) + (notify ? trigger : noTrigger)(prefix);
+  }
+  if (dialect !== "sqlite")
+    throw new EchoMQError("invalid_option", `The dialect must be "postgres" or "sqlite", not ${quote(dialect)}`);
+  assertNoSchema(prefix);
+  return SQLITE;
 }

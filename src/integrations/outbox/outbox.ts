@@ -1,6 +1,7 @@
 /** The producer side of the outbox: validates a job and inserts it through the caller's transaction. */
 
-import { assertKnownOptions } from "../../core/support/option-check.ts";
+import type { Logger } from "../../core/engine/ports.ts";
+import { assertKnownOptions, checkedLogger } from "../../core/support/option-check.ts";
 import { isThenable } from "../../core/support/thenable.ts";
 import { type Draft, Drafter } from "../../features/job/job-draft.ts";
 import { type JobOptions, JobPlanner } from "../../features/job/job-options.ts";
@@ -11,23 +12,37 @@ import type { PayloadMap, QueueOptions } from "../../features/queue/queue-option
 import type { Bytes } from "../../protocol/bytes.ts";
 import { EchoMQError } from "../../protocol/errors.ts";
 import { assertQueueName } from "../../protocol/key.ts";
-import { isSqlite, type PostgresClient, type SqliteDatabase, type SqlTag } from "./clients.ts";
-import { insertRow, insertRowSync } from "./insert-row.ts";
+import { nodePorts } from "../../runtime/platform/node-ports.ts";
+import {
+  isSqlite,
+  type NodeSqliteDatabase,
+  type OutboxTransaction,
+  type SqliteClient,
+  type SqliteDatabase,
+} from "./clients.ts";
+import { type DatabaseSchemaOption, schemaPrefix } from "./database-schema.ts";
 import { type Columns, encodeRow } from "./row.ts";
+import { RowInserter } from "./row-inserter.ts";
+import { isOutsideTransaction, tagOf } from "./transaction-handle.ts";
 
-/** Options of an {@link Outbox}. They mean the same as on a `Queue`. */
+/** Options of an {@link Outbox}. All but `databaseSchema` mean the same as on a `Queue`. */
 export type OutboxOptions<Payloads extends PayloadMap<Payloads> = Record<string, unknown>> = Pick<
   QueueOptions<Payloads>,
-  "defaultJobOptions" | "schemas" | "codec" | "telemetry"
->;
+  "defaultJobOptions" | "schemas" | "codec" | "telemetry" | "logger"
+> &
+  DatabaseSchemaOption;
 
 /** Options of {@link Outbox.add}. The relay assigns the ID, so set `jobId` to find the job later. */
 export type OutboxJobOptions = Omit<JobOptions, "id" | "retryOnDisconnect">;
 
 const OPTIONS = {
   owner: "Outbox",
-  known: ["defaultJobOptions", "schemas", "codec", "telemetry"],
-  foreign: { connection: "pass it to OutboxRelay", database: "pass your transaction to add" },
+  known: ["defaultJobOptions", "schemas", "codec", "telemetry", "logger", "databaseSchema"],
+  foreign: {
+    connection: "pass it to OutboxRelay",
+    database: "pass your transaction to add",
+    schema: "use databaseSchema or schemas",
+  },
 };
 
 /**
@@ -42,6 +57,9 @@ export class Outbox<Payloads extends PayloadMap<Payloads> = Record<string, unkno
   readonly #drafter: Drafter;
   readonly #schemas: CheckedSchemas | undefined;
   readonly #telemetry: Telemetry | undefined;
+  readonly #logger: Logger;
+  readonly #inserter: RowInserter;
+  #hasWarned = false;
 
   /** @throws EchoMQError `invalid_queue`, `unknown_option`, `invalid_option`. */
   constructor(name: string, options: OutboxOptions<Payloads> = {}) {
@@ -51,32 +69,52 @@ export class Outbox<Payloads extends PayloadMap<Payloads> = Record<string, unkno
     this.#drafter = new Drafter(new JobPlanner(options.defaultJobOptions), new PayloadCodec(options.codec));
     this.#schemas = checkedSchemas(options.schemas);
     this.#telemetry = checkedTelemetry(options.telemetry, {});
+    this.#logger = checkedLogger(options.logger, nodePorts().logger);
+    this.#inserter = new RowInserter(name, schemaPrefix(options.databaseSchema));
   }
 
   /** Inserts a job. Await it before you commit. Rejects with the validation errors of `Queue.add`. */
   add<Name extends keyof Payloads & string>(
-    transaction: PostgresClient | SqlTag,
+    transaction: OutboxTransaction,
     name: Name,
     data: Payloads[Name],
     options?: OutboxJobOptions,
   ): Promise<void>;
-  /** Inserts a job synchronously, so that a validation error rolls back a `better-sqlite3` transaction. */
+  /** Inserts a job synchronously, so that a validation error rolls back a SQLite transaction. */
   add<Name extends keyof Payloads & string>(
-    transaction: SqliteDatabase,
+    transaction: SqliteDatabase | NodeSqliteDatabase,
     name: Name,
     data: Payloads[Name],
     options?: OutboxJobOptions,
   ): void;
   add(
-    transaction: SqliteDatabase | PostgresClient | SqlTag,
+    transaction: SqliteClient | OutboxTransaction,
     name: string,
     data: unknown,
     options?: JobOptions,
   ): Promise<void> | void {
     const encode = () => this.#encode(name, data, options);
-    return isSqlite(transaction)
-      ? insertRowSync(transaction, this.name, encode())
-      : insertRow(transaction, this.name, encode);
+    if (!isSqlite(transaction)) return this.#insert(transaction, encode);
+    this.#inserter.insertSync(transaction, encode);
+    if (isOutsideTransaction(transaction)) this.#warnOfNoTransaction();
+  }
+
+  async #insert(transaction: OutboxTransaction, encode: () => Columns | Promise<Columns>): Promise<void> {
+    const sql = tagOf(transaction);
+    const wasOutside = isOutsideTransaction(transaction);
+    await this.#inserter.insert(sql, encode());
+    // `BEGIN` may have been queued before the call, or `COMMIT` right after it.
+    if (wasOutside && isOutsideTransaction(transaction)) this.#warnOfNoTransaction();
+  }
+
+  #warnOfNoTransaction(): void {
+    if (this.#hasWarned) return;
+    this.#hasWarned = true;
+    this.#logger.warn("Outbox.add ran outside a transaction, so a rollback cannot undo its job", {
+      code: "outbox_no_transaction",
+      queue: this.name,
+      action: "pass the handle of your transaction, not the database client",
+    });
   }
 
   #encode(name: string, data: unknown, options: JobOptions | undefined): Columns | Promise<Columns> {

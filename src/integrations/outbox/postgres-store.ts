@@ -4,7 +4,7 @@
  * They avoid joins, whose plans depend on statistics that are out of date whenever a backlog forms.
  */
 
-import { isPool, type PostgresClient } from "./clients.ts";
+import { isPool, type PostgresClient, rowsOf } from "./clients.ts";
 import { BATCH_BYTES_MAX, BATCH_ROWS_MAX, backlogOf, batchOf, type OutboxStore } from "./store.ts";
 
 const OPEN = `INSERT INTO echomq_outbox_batch (slot, ids)
@@ -44,8 +44,10 @@ function send(client: PostgresClient, text: string, values: unknown[]): ReturnTy
   return client.query({ text, query_timeout: QUERY_MS_MAX } as unknown as string, values);
 }
 
-export function postgresStore(client: PostgresClient): OutboxStore {
-  const query = async (text: string, ...values: unknown[]) => (await send(client, text, values)).rows;
+/** @param prefix from `schemaPrefix`. */
+export function postgresStore(client: PostgresClient, prefix = ""): OutboxStore {
+  const query = async (text: string, ...values: unknown[]) =>
+    rowsOf(await send(client, text.replaceAll("echomq_outbox", `${prefix}echomq_outbox`), values));
   const countOf = ([row]: unknown[]) => Number((row as { count: unknown }).count);
   return {
     pollMs: 1000,

@@ -12,16 +12,25 @@ import { within } from "../../core/support/with-deadline.ts";
 import { causeText } from "../../protocol/cause-text.ts";
 import { EchoMQError } from "../../protocol/errors.ts";
 import { BatchSender } from "./batch-sender.ts";
-import { hasMethod, isPool, isSqlite, type PostgresClient, type PostgresPool, type SqliteDatabase } from "./clients.ts";
+import {
+  hasMethod,
+  isPool,
+  isSqlite,
+  type NodeSqliteDatabase,
+  type PostgresClient,
+  type PostgresPool,
+  type SqliteDatabase,
+} from "./clients.ts";
 import { CommitListener } from "./commit-listener.ts";
+import { assertNoSchema, type DatabaseSchemaOption, schemaPrefix } from "./database-schema.ts";
 import { postgresStore } from "./postgres-store.ts";
 import { sqliteStore } from "./sqlite-store.ts";
 import type { Backlog, OutboxStore } from "./store.ts";
 
 /** Options of a relay. */
-export interface RelayOptions {
-  /** A `pg.Pool`, a PGlite instance or a `better-sqlite3` database. Close it after the relay. */
-  readonly database: PostgresClient | SqliteDatabase;
+export interface RelayOptions extends DatabaseSchemaOption {
+  /** A `pg.Pool`, PGlite, or a database of `better-sqlite3` or `node:sqlite`. Close it after the relay. */
+  readonly database: PostgresClient | SqliteDatabase | NodeSqliteDatabase;
   /** How often an idle relay checks the table, up to an hour. Default: 1 s on PostgreSQL, 50 ms on SQLite. */
   readonly pollInterval?: Duration;
   /** Holds one connection of a `pg.Pool` for `LISTEN`. Default `true`. */
@@ -48,8 +57,8 @@ export interface RelayEvents {
 
 const OPTIONS = {
   owner: "OutboxRelay",
-  known: ["database", "connection", "durability", "pollInterval", "listen", "logger"],
-  foreign: { pool: "use database", db: "use database" },
+  known: ["database", "databaseSchema", "connection", "durability", "pollInterval", "listen", "logger"],
+  foreign: { pool: "use database", db: "use database", schema: "use databaseSchema" },
 };
 
 const RETRY_MS_MIN = 50;
@@ -81,7 +90,7 @@ export class RelayCore implements AsyncDisposable {
     assertKnownOptions(options, OPTIONS);
     const { clock } = lease.engine.ports;
     const logger = checkedLogger(options?.logger, lease.engine.ports.logger);
-    this.#store = openStore(options?.database, clock);
+    this.#store = openStore(options?.database, schemaPrefix(options?.databaseSchema), clock);
     const { database, listen = true, pollInterval = this.#store.pollMs } = options;
     const pollMs = durationMs(pollInterval, "pollInterval");
     assertWhole(pollMs, "pollInterval", { min: 1, max: 3_600_000 });
@@ -210,14 +219,17 @@ export class RelayCore implements AsyncDisposable {
   };
 }
 
-function openStore(database: RelayOptions["database"], clock: Clock): OutboxStore {
-  if (isSqlite(database)) return sqliteStore(database, clock);
+function openStore(database: RelayOptions["database"], prefix: string, clock: Clock): OutboxStore {
+  if (isSqlite(database)) {
+    assertNoSchema(prefix);
+    return sqliteStore(database, clock);
+  }
   // A single pg client cannot reconnect, and would show the relay its own uncommitted rows.
   if (isPool(database) || (hasMethod(database, "query") && !hasMethod(database, "connect")))
-    return postgresStore(database);
+    return postgresStore(database, prefix);
   throw new EchoMQError(
     "invalid_option",
-    "database must be a pg.Pool (not a single client or URL) or a better-sqlite3 database",
+    "database must be a pg.Pool (not a single client or URL) or a database of better-sqlite3 or node:sqlite",
     { details: { option: "database" } },
   );
 }

@@ -19,7 +19,8 @@ export interface OutboxRow {
   readonly id: number | bigint | string;
   readonly queue: string;
   readonly options: string;
-  readonly payload: Uint8Array;
+  /** Hexadecimal text if the pool's parser for `bytea` is disabled. */
+  readonly payload: Uint8Array | string;
 }
 
 /** A decoded row. It gets its job ID when it is sent. */
@@ -44,14 +45,16 @@ export function decodeRow({ id, queue, options, payload }: OutboxRow): OutboxJob
   if (shape?.length !== values.length) {
     throw new EchoMQError("invalid_option", `Invalid options column ${quote(options)}: insert rows with Outbox.add`);
   }
-  if (!ArrayBuffer.isView(payload)) {
-    throw new EchoMQError("invalid_payload", "The payload column is not binary: insert rows with Outbox.add");
-  }
   return { rowId: Number(id), shape, values, payload: bytesOfColumn(payload) };
 }
 
 /** Drivers return a `Buffer` where there is one, and it converts many times faster. */
-function bytesOfColumn(payload: Uint8Array): Bytes {
+function bytesOfColumn(payload: OutboxRow["payload"]): Bytes {
+  if (typeof payload === "string" && /^\\x[\da-f]*$/.test(payload))
+    return payload.slice(2).replaceAll(/../g, (hex) => String.fromCharCode(Number.parseInt(hex, 16)));
+  if (!ArrayBuffer.isView(payload)) {
+    throw new EchoMQError("invalid_payload", "The payload column is not binary: insert rows with Outbox.add");
+  }
   return globalThis.Buffer?.isBuffer(payload) ? payload.toString("latin1") : bytesFrom(payload);
 }
 

@@ -2,7 +2,7 @@
 
 import type { Clock } from "../../core/engine/ports.ts";
 import { EchoMQError } from "../../protocol/errors.ts";
-import type { SqliteDatabase } from "./clients.ts";
+import { isInSqliteTransaction, type SqliteClient } from "./clients.ts";
 import { BATCH_BYTES_MAX, BATCH_ROWS_MAX, backlogOf, batchOf, type OutboxStore } from "./store.ts";
 
 const PEEK = "SELECT 1 FROM echomq_outbox WHERE error IS NULL LIMIT 1";
@@ -33,11 +33,18 @@ const BACKLOG = `SELECT (SELECT count(*) FROM echomq_outbox WHERE error IS NULL)
   (SELECT (julianday('now') - julianday(created_at)) * 86400000 FROM echomq_outbox
     WHERE error IS NULL ORDER BY id LIMIT 1) AS lag`;
 
+const SQLITE_BUSY = 5;
 const BUSY_RETRY_MS = 5;
 const BUSY_MS_MAX = 5000;
 
-export function sqliteStore(database: SqliteDatabase, clock: Clock): OutboxStore {
-  const run = (text: string, ...values: unknown[]) => database.prepare(text).run(...values).changes;
+/** better-sqlite3 reports the name of a result code, and `node:sqlite` its number. */
+function isBusy(error: unknown): boolean {
+  const { code, errcode } = error as { code?: unknown; errcode?: unknown };
+  return String(code).startsWith("SQLITE_BUSY") || (Number(errcode) & 0xff) === SQLITE_BUSY;
+}
+
+export function sqliteStore(database: SqliteClient, clock: Clock): OutboxStore {
+  const run = (text: string, ...values: unknown[]) => Number(database.prepare(text).run(...values).changes);
   const all = (text: string) => database.prepare(text).all();
 
   /** SQLite waits for a lock by blocking the event loop, which the lock's holder may need in order to commit. */
@@ -56,9 +63,9 @@ export function sqliteStore(database: SqliteDatabase, clock: Clock): OutboxStore
   async function betweenTransactions<Result>(work: () => Result): Promise<Result> {
     for (let waited = 0; waited < BUSY_MS_MAX; waited += BUSY_RETRY_MS) {
       try {
-        if (!database.inTransaction) return withShortLockWait(work);
+        if (!isInSqliteTransaction(database)) return withShortLockWait(work);
       } catch (error) {
-        if (!String((error as { code?: unknown }).code).startsWith("SQLITE_BUSY")) throw error;
+        if (!isBusy(error)) throw error;
       }
       await new Promise<void>((resolve) => clock.after(BUSY_RETRY_MS, resolve));
     }

@@ -30,6 +30,7 @@ it.each([
   ['"postgresql://db.test/app"\r', { connectionString: "postgres://db.test/app" }],
   ["DATABASE_URL=postgresql+psycopg://db.test/app # local", { connectionString: "postgres://db.test/app" }],
   ["file:./dev.db?connection_limit=1", { path: "./dev.db" }],
+  ["file:///C:/data/app.db", { path: "C:/data/app.db" }],
   ["sqlite:///var/app.db", { path: "/var/app.db" }],
   ["C:\\data\\app.sqlite", { path: "C:\\data\\app.sqlite" }],
 ])("reads the database URL %j", (text, location) => {

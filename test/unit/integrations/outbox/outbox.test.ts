@@ -2,7 +2,7 @@
 
 import { expect, it, vi } from "vitest";
 import { z } from "zod";
-import { Outbox, OutboxRelay } from "../../../../src/integrations/outbox/index.ts";
+import { Outbox, OutboxRelay, outboxMigration } from "../../../../src/integrations/outbox/index.ts";
 
 const withCode = (code: string): unknown => expect.objectContaining({ code });
 
@@ -34,6 +34,22 @@ it("awaits an async schema, except in a synchronous transaction", async () => {
     "INSERT",
     "UPDATE",
   ]);
+});
+
+it.each(["", 'a"b', "a.b", "a?", "$$", "x".repeat(64), 1])("rejects the databaseSchema %j", (name) => {
+  const options = { databaseSchema: name as string };
+  expect(() => new Outbox("mail", options)).toThrow(withCode("invalid_option"));
+  expect(() => outboxMigration("postgres", options)).toThrow(withCode("invalid_option"));
+  expect(() => new OutboxRelay({ ...options, database: { query: vi.fn() }, connection: "memory:" })).toThrow(
+    withCode("invalid_option"),
+  );
+});
+
+it("rejects a databaseSchema on SQLite", () => {
+  const [options, database] = [{ databaseSchema: "echomq" }, { inTransaction: true, prepare: vi.fn() }];
+  expect(() => new Outbox("mail", options).add(database, "a", 1)).toThrow("SQLite has no schemas");
+  expect(() => outboxMigration("sqlite", options)).toThrow("SQLite has no schemas");
+  expect(() => new OutboxRelay({ ...options, database, connection: "memory:" })).toThrow("SQLite has no schemas");
 });
 
 it("stores the caller's trace context", async () => {

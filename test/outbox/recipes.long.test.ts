@@ -1,0 +1,268 @@
+/** The guide's recipes, with the real database libraries and migration tools. */
+
+/* oxlint-disable typescript/no-unsafe-argument, typescript/no-unsafe-assignment, typescript/no-unsafe-call */
+/* oxlint-disable typescript/no-unsafe-member-access, typescript/no-unsafe-return -- libraries load untyped */
+
+import { execFile, spawnSync } from "node:child_process";
+import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { promisify } from "node:util";
+import { afterAll, describe, expect, it, onTestFinished, vi } from "vitest";
+import { z } from "zod";
+import { startPostgres } from "../../scripts/server/start-postgres.mjs";
+import { Queue } from "../../src/index.ts";
+import { Outbox, OutboxRelay, outboxMigration } from "../../src/integrations/outbox/index.ts";
+import { condaProgram } from "../server/conda-server.ts";
+import { root } from "../tidy/repository.ts";
+import { LIBRARIES, loadLibraries, loadOrms } from "./libraries.ts";
+
+const { pg, Database, Kysely, PostgresDialect, SqliteDialect, kyselySql, drizzle, drizzleSqlite, drizzleSql } =
+  await loadLibraries();
+const { PrismaClient, PrismaPg, knex, postgresJs, DataSource } = await loadOrms();
+const run = promisify(execFile);
+const postgres = await startPostgres();
+const connectionString = postgres.url;
+const connection = "memory:outbox-recipes";
+const folder = mkdtempSync(join(tmpdir(), "echomq-outbox-"));
+const pool = new pg.Pool({ connectionString });
+const client = await pool.connect();
+const sqlite = new Database(join(folder, "app.db"));
+const prisma = new PrismaClient({ adapter: new PrismaPg({ connectionString }) });
+const knexPostgres = knex({ client: "pg", connection: { connectionString } });
+const knexSqlite = knex({ client: "better-sqlite3", connection: { filename: sqlite.name }, useNullAsDefault: true });
+const typeorm = await new DataSource({ type: "postgres", extra: { connectionString } }).initialize();
+const sql = postgresJs({ host: decodeURIComponent(new URL(connectionString).hostname), user: "postgres" });
+const drizzled = drizzleSqlite(sqlite);
+
+const POSTGRES = { database: pool, databaseSchema: "Echo-mq" };
+const SQLITE = { database: sqlite, databaseSchema: undefined };
+await pool.query(outboxMigration("postgres", { notify: false, databaseSchema: POSTGRES.databaseSchema }).repeat(2));
+sqlite.exec(outboxMigration("sqlite"));
+
+afterAll(async () => {
+  client.release();
+  sqlite.close();
+  const ended = pool.on("error", () => undefined).end();
+  await Promise.all([ended, prisma.$disconnect(), knexPostgres.destroy(), knexSqlite.destroy(), typeorm.destroy()]);
+  await sql.end();
+  await postgres.stop();
+  rmSync(folder, { recursive: true });
+});
+
+let queueCount = 0;
+function setUp({ database, databaseSchema }: typeof POSTGRES | typeof SQLITE, schemas = {}) {
+  const queue = new Queue(`q${queueCount++}`, { connection });
+  onTestFinished(() => queue.close());
+  const logger = { ...console, warn: vi.fn() };
+  /** Relays every row, and returns the data of the queue's jobs. */
+  async function relayed() {
+    const relay = new OutboxRelay({ database, databaseSchema, connection });
+    try {
+      await expect.poll(() => relay.stats(), { timeout: 30_000, interval: 5 }).toMatchObject({ pending: 0, failed: 0 });
+    } finally {
+      await relay.close();
+    }
+    return (await queue.getJobs("pending", 0, 999, true)).map((job) => job.data);
+  }
+  return { queue, relayed, warn: logger.warn, outbox: new Outbox(queue.name, { databaseSchema, schemas, logger }) };
+}
+
+async function withPg(work) {
+  await client.query("BEGIN");
+  try {
+    await work(client);
+    await client.query("COMMIT");
+  } catch (error) {
+    await client.query("ROLLBACK");
+    throw error;
+  }
+}
+
+const withKysely = (dialect) => (work) =>
+  new Kysely({ dialect }).transaction().execute((trx) => work((...query) => kyselySql(...query).execute(trx)));
+const withDrizzle = (work) => drizzle(pool).transaction((tx) => work((...query) => tx.execute(drizzleSql(...query))));
+
+/** Each runs `work` with the handle that the guide passes to `Outbox.add`. */
+const ON_POSTGRES = [
+  ["pg", withPg],
+  ["Kysely", withKysely(new PostgresDialect({ pool }))],
+  ["Drizzle", withDrizzle],
+  ["Prisma", (work) => prisma.$transaction(work, { timeout: 60_000, maxWait: 60_000 })],
+  ["Knex", (work) => knexPostgres.transaction(work)],
+  ["TypeORM", (work) => typeorm.transaction(work)],
+  ["postgres.js", (work) => sql.begin(work)],
+];
+
+const ASYNC_RECIPES = [
+  ...ON_POSTGRES.map(([name, transact]) => [name, POSTGRES, transact]),
+  [
+    "Prisma with $executeRaw",
+    POSTGRES,
+    (work) => prisma.$transaction((tx) => work((...query) => tx.$executeRaw(...query)), { timeout: 60_000 }),
+  ],
+  ["Kysely on SQLite", SQLITE, withKysely(new SqliteDialect({ database: sqlite }))],
+  ["Knex on SQLite", SQLITE, (work) => knexSqlite.transaction(work)],
+];
+
+const SYNC_RECIPES = [
+  ["Drizzle on SQLite", SQLITE, async (work) => drizzled.transaction(() => work(drizzled.$client))],
+  ["better-sqlite3", SQLITE, async (work) => sqlite.transaction(() => work(sqlite)).immediate()],
+];
+
+it.each([...ASYNC_RECIPES, ...SYNC_RECIPES])(
+  "%s enqueues a committed job and no rolled-back one",
+  async (_, store, transact) => {
+    const { outbox, queue, relayed, warn } = setUp(store);
+    const data = { text: "O'Brien $1 ? \\ \0 😀" };
+    const fail = () => {
+      throw new Error("undo");
+    };
+    await expect(transact((tx) => outbox.add(tx, "a", "undone")?.then(fail) ?? fail())).rejects.toThrow("undo");
+    await transact((tx) => outbox.add(tx, "café", data, { jobId: "é:1", priority: 3 }));
+    expect(await relayed()).toEqual([data]);
+    expect(await queue.getJob("é:1")).toMatchObject({ name: "café", priority: 3 });
+    expect(warn).not.toHaveBeenCalled();
+  },
+);
+
+it.each(ASYNC_RECIPES)(
+  "%s keeps concurrent adds with an async schema in order and in their transaction",
+  async (_, store, transact) => {
+    let release: () => void;
+    const slow = z.any().refine(
+      () =>
+        new Promise((resolve) => {
+          release = () => resolve(true);
+        }),
+    );
+    const { outbox, relayed, warn } = setUp(store, { slow, bad: z.any().refine(async () => false) });
+    let late: Promise<void>;
+    const failing = (tx) => {
+      late = outbox.add(tx, "slow", "undone");
+      return Promise.all([late, outbox.add(tx, "a", "undone"), outbox.add(tx, "a", 1n)]);
+    };
+    await expect(transact(failing)).rejects.toMatchObject({ code: "invalid_payload" });
+    release();
+    await Promise.allSettled([late]);
+    await transact((tx) =>
+      Promise.allSettled([outbox.add(tx, "slow", 1), outbox.add(tx, "bad", 0), outbox.add(tx, "a", 2).then(release)]),
+    );
+    expect(await relayed()).toEqual([1, 2]);
+    expect(warn).not.toHaveBeenCalled();
+  },
+);
+
+describe("with an async schema", () => {
+  const schemas = { a: z.any().refine(async () => true) };
+
+  it.each(ON_POSTGRES)(
+    "%s takes no predicate lock that could abort a SERIALIZABLE transaction",
+    async (_, transact) => {
+      const { outbox, relayed } = setUp(POSTGRES, schemas);
+      const other = await pool.connect();
+      onTestFinished(() => other.release(true));
+      // An overlapping transaction keeps the locks of a committed one alive.
+      await other.query("BEGIN ISOLATION LEVEL SERIALIZABLE; SELECT 1");
+      await transact(async (tx) => {
+        const text = "SET TRANSACTION ISOLATION LEVEL SERIALIZABLE";
+        const strings = Object.assign([text], { raw: [text] });
+        await (tx.$executeRaw?.(strings) ?? tx.raw?.(text) ?? tx.query?.(text) ?? tx(strings));
+        await outbox.add(tx, "a", 1);
+      });
+      const { rows } = await pool.query("SELECT relation::regclass FROM pg_locks WHERE mode = 'SIReadLock'");
+      await other.query("COMMIT");
+      expect([rows, await relayed()]).toEqual([[], [1]]);
+    },
+  );
+
+  it("a job that is rolled back to a savepoint stays undone", async () => {
+    const { outbox, relayed } = setUp(POSTGRES, schemas);
+    await withPg(async () => {
+      await client.query("SAVEPOINT before");
+      await Promise.all([outbox.add(client, "a", "undone"), client.query("ROLLBACK TO before")]);
+      await outbox.add(client, "a", 1);
+    });
+    expect(await relayed()).toEqual([1]);
+  });
+});
+
+it.each([
+  ["a pg client without BEGIN", POSTGRES, () => client],
+  ["the Prisma client", POSTGRES, () => prisma],
+  ["the Knex instance", POSTGRES, () => knexPostgres],
+  ["a TypeORM data source", POSTGRES, () => typeorm],
+  ["TypeORM's global manager", POSTGRES, () => typeorm.manager],
+  ["the top-level sql of postgres.js", POSTGRES, () => sql],
+  ["an idle SQLite database", SQLITE, () => sqlite],
+])("warns once about %s, and still adds the jobs", async (_, store, handle) => {
+  const { outbox, queue, relayed, warn } = setUp(store);
+  for (const data of [1, 2]) await outbox.add(handle(), "a", data);
+  expect(warn.mock.calls).toMatchObject([[expect.any(String), { code: "outbox_no_transaction", queue: queue.name }]]);
+  expect(await relayed()).toEqual([1, 2]);
+});
+
+it("warns about a TypeORM query runner only outside its transaction", async () => {
+  const { outbox, warn } = setUp(POSTGRES);
+  const runner = typeorm.createQueryRunner();
+  onTestFinished(() => runner.release());
+  await runner.startTransaction();
+  await outbox.add(runner, "a", 1);
+  await runner.commitTransaction();
+  expect(warn).not.toHaveBeenCalled();
+  await outbox.add(runner, "a", 1);
+  expect(warn).toHaveBeenCalledOnce();
+});
+
+it("rejects clients that would break the guarantee", async () => {
+  for (const wrong of [pool, kyselySql, drizzleSql, drizzle(pool), undefined]) {
+    await expect(new Outbox("q").add(wrong, "a", 1)).rejects.toMatchObject({ code: "invalid_option" });
+  }
+  expect(() => new OutboxRelay({ database: client, connection })).toThrow("pg.Pool");
+});
+
+it("relays through a TypeORM data source, and through a pool without type parsers", async () => {
+  const unparsed = new pg.Pool({ connectionString, types: { getTypeParser: () => String } });
+  onTestFinished(() => unparsed.end());
+  for (const database of [typeorm, unparsed]) {
+    const { outbox, relayed } = setUp({ ...POSTGRES, database });
+    await withPg((tx) => outbox.add(tx, "a", "é"));
+    expect(await relayed()).toEqual(["é"]);
+  }
+});
+
+it("node:sqlite adds, rolls back and relays", async () => {
+  const node = await condaProgram({ name: "nodejs", version: "24.16.0", program: "node" });
+  const { stdout } = await run(node, [join(LIBRARIES, "node-sqlite.mjs"), folder], { timeout: 60_000 });
+  expect(JSON.parse(stdout)).toEqual({
+    jobs: ["COMMIT", "outside"],
+    warnedInside: 0,
+    problems: ["outbox_no_transaction"],
+    stats: { pending: 0, failed: 0, lagMs: 0, relayed: 2 },
+  });
+});
+
+it.each([
+  ["postgresql", POSTGRES, { dbCredentials: { url: connectionString } }, () => pool.query("SELECT FROM users")],
+  [
+    "sqlite",
+    SQLITE,
+    { dbCredentials: { url: sqlite.name }, tablesFilter: ["!echomq_*"] },
+    () => sqlite.exec("SELECT * FROM users"),
+  ],
+])("the tables survive drizzle-kit push on %s", async (dialect, store, settings, readUsers) => {
+  const config = join(folder, `drizzle.${dialect}.json`);
+  writeFileSync(config, JSON.stringify({ dialect, schema: "drizzle-tables.mjs", ...settings }));
+  const program = join(LIBRARIES, "node_modules/drizzle-kit/bin.cjs");
+  await run(process.execPath, [program, "push", "--force", "--config", config], { cwd: LIBRARIES, timeout: 120_000 });
+  await readUsers();
+  const { outbox, relayed } = setUp(store);
+  await outbox.add(store === SQLITE ? sqlite : client, "a", 1);
+  expect(await relayed()).toEqual([1]);
+});
+
+it("the recipes type-check", () => {
+  const flags = "--ignoreConfig --noEmit --strict --skipLibCheck --module nodenext --target esnext".split(" ");
+  const result = spawnSync("npx", ["tsc", ...flags, join(LIBRARIES, "recipes.mts")], { cwd: root, encoding: "utf8" });
+  expect([result.stdout, result.status]).toEqual(["", 0]);
+});
