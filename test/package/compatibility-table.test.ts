@@ -18,17 +18,32 @@ const PACKAGES: Readonly<Record<string, string>> = {
   "OpenTelemetry ioredis instrumentation": "@opentelemetry/instrumentation-ioredis",
 };
 
-const rows = readText("docs/operate/compatibility.md")
-  .split("\n")
-  .filter((line) => line.startsWith("| ") && !/\| (?:Test|---) \|$/.test(line))
-  .map((line) => line.slice(2, -2).split(" | "))
-  .map((cells) => ({
-    name: cells[0]!,
-    version: cells[1]!,
-    files: [...(cells.at(-1)!.match(/test\/[\w./-]+\.test\.ts/g) ?? [])],
-  }));
+/** The test of each row, by the first pattern that matches `section: row`. */
+const TESTS: readonly (readonly [RegExp, string])[] = [
+  [/^Runtimes and tools: \| Node\.js/, "test/package/installed.long.test.ts"],
+  [/^Runtimes and tools:/, "test/package/toolchains.long.test.ts"],
+  [/^Outbox:/, "test/outbox/databases.long.test.ts"],
+  [/^Servers: \| Valkey \| the test server/, "test/conformance/valkey.test.ts"],
+  [/^Servers: \| Redis \| the test server/, "test/conformance/redis.long.test.ts"],
+  [/^Servers: \| Valkey Cluster/, "test/integration/connection/server-versions.long.test.ts"],
+  [/^Servers: \| \[Managed services/, "test/integration/connection/managed-services.long.test.ts"],
+  [/^Servers: \| (?:Valkey|Redis) \|/, "test/conformance/server-versions.long.test.ts"],
+];
 
-it("every row names test files that exist", () => {
+const rows = readText("docs/operate/compatibility.md")
+  .split("\n## ")
+  .flatMap((section) => {
+    const [title, ...lines] = section.split("\n");
+    // The first two lines of a table are its header.
+    const table = lines.filter((line) => line.startsWith("| ")).slice(2);
+    return table.map((line) => {
+      const [name, version] = line.slice(2, -2).split(" | ");
+      const file = TESTS.find(([pattern]) => pattern.test(`${title}: ${line}`))?.[1];
+      return { name: name!, version: version!, files: file === undefined ? [] : [file] };
+    });
+  });
+
+it("every row has a test file", () => {
   const tracked = new Set(trackedFiles());
   expect(rows).not.toEqual([]);
   expect(rows.filter(({ files }) => files.length === 0 || files.some((file) => !tracked.has(file)))).toEqual([]);
