@@ -16,8 +16,8 @@ pub fn set_key(key: &[u8]) {
 
 /// The time in Unix milliseconds.
 pub fn now(s: &Server) -> i64 {
-    let told = KEY.get().and_then(|key| s.plain_text_at(Text(key)));
-    if let Some(instant) = told.and_then(|text| whole(text.0)) {
+    let configured = KEY.get().and_then(|key| s.plain_text_at(Text(key)));
+    if let Some(instant) = configured.and_then(|text| whole(text.0)) {
         return instant;
     }
     // SAFETY: takes no arguments and only reads the current command's start time.

@@ -39,9 +39,9 @@ static CLAIMS: AtomicBool = AtomicBool::new(false);
 
 /// Cluster only: when the last check was scheduled, and the check intervals. An unverified node checks often because it
 /// may own the key. It checks rarely once a client confirms that the version is stored elsewhere.
-static LAST_LOOK_AT: AtomicI64 = AtomicI64::new(0);
-const LOOK_MS: i64 = 1000;
-const LOOK_VERIFIED_MS: i64 = 60_000;
+static LAST_CHECK_AT: AtomicI64 = AtomicI64::new(0);
+const CHECK_MS: i64 = 1000;
+const CHECK_VERIFIED_MS: i64 = 60_000;
 
 /// Detects cluster mode.
 ///
@@ -64,7 +64,7 @@ pub fn own() -> &'static [u8] {
 /// Returns the version mismatch error, or an empty string.
 pub fn compare<'a>(s: &Server<'a>) -> Text<'a> {
     if IS_CLUSTER.load(Ordering::Relaxed) {
-        look_soon(s);
+        check_soon(s);
         return other().map_or(Text(&[]), |other| refusal(s, &other));
     }
     match s.plain_text_at(KEY) {
@@ -103,21 +103,21 @@ fn flags_of(ctx: *mut raw::RedisModuleCtx) -> u32 {
 }
 
 /// Schedules a check of the version key, unless one was scheduled recently.
-fn look_soon(s: &Server) {
-    let rest_ms = if IS_VERIFIED.load(Ordering::Relaxed) { LOOK_VERIFIED_MS } else { LOOK_MS };
+fn check_soon(s: &Server) {
+    let rest_ms = if IS_VERIFIED.load(Ordering::Relaxed) { CHECK_VERIFIED_MS } else { CHECK_MS };
     let now = s.now();
     // A clock that moved backwards must not suppress the check.
-    if (0..rest_ms).contains(&(now - LAST_LOOK_AT.load(Ordering::Relaxed))) {
+    if (0..rest_ms).contains(&(now - LAST_CHECK_AT.load(Ordering::Relaxed))) {
         return;
     }
-    LAST_LOOK_AT.store(now, Ordering::Relaxed);
+    LAST_CHECK_AT.store(now, Ordering::Relaxed);
     // SAFETY: the timer fires once, outside any command, and the module cannot be unloaded before then.
-    unsafe { raw::RedisModule_CreateTimer.unwrap()(s.ctx, 0, Some(look), ptr::null_mut()) };
+    unsafe { raw::RedisModule_CreateTimer.unwrap()(s.ctx, 0, Some(check_version), ptr::null_mut()) };
 }
 
 /// Reads the version key, and sets it if it is missing and an operation has written. On a node that does not own the
 /// key, the read finds nothing and the write fails harmlessly.
-unsafe extern "C" fn look(ctx: *mut raw::RedisModuleCtx, _: *mut c_void) {
+unsafe extern "C" fn check_version(ctx: *mut raw::RedisModuleCtx, _: *mut c_void) {
     let arena = Bump::new();
     let s = Server::new(ctx, &arena, false, Text(b""));
     let stored = s.plain_text_at(KEY);

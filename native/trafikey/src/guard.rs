@@ -17,7 +17,7 @@ use crate::server::Server;
 static IS_KNOWN: AtomicBool = AtomicBool::new(false);
 
 /// Context flags that bypass the cache.
-const ASK_ALWAYS: u32 = raw::REDISMODULE_CTX_FLAGS_SLAVE
+const CHECK_ALWAYS: u32 = raw::REDISMODULE_CTX_FLAGS_SLAVE
     | raw::REDISMODULE_CTX_FLAGS_READONLY
     | raw::REDISMODULE_CTX_FLAGS_AOF
     | raw::REDISMODULE_CTX_FLAGS_OOM
@@ -55,7 +55,7 @@ unsafe extern "C" fn forget(_: *mut raw::RedisModuleCtx, _: raw::RedisModuleEven
 pub fn pass(s: &Server, grows: bool, anchor: Text) -> Act<()> {
     // SAFETY: `ctx` is the current command's context.
     let flags = unsafe { raw::RedisModule_GetContextFlags.unwrap()(s.ctx) } as u32;
-    if flags & ASK_ALWAYS == 0 && IS_KNOWN.load(Ordering::Relaxed) {
+    if flags & CHECK_ALWAYS == 0 && IS_KNOWN.load(Ordering::Relaxed) {
         return Ok(());
     }
     if grows {
@@ -73,7 +73,7 @@ pub fn pass(s: &Server, grows: bool, anchor: Text) -> Act<()> {
 
 /// Whether a server setting is readable and has the given value.
 fn has_setting(s: &Server, name: Text, value: Text) -> bool {
-    match s.ask_apart(c"CONFIG", &[Arg::Text(text!(b"GET")), Arg::Text(name)]) {
+    match s.query_apart(c"CONFIG", &[Arg::Text(text!(b"GET")), Arg::Text(name)]) {
         Ok(Value::List(pair)) if pair.len() == 2 => matches!(pair.get(1), Value::Text(found) if found.0 == value.0),
         _ => false,
     }

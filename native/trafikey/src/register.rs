@@ -123,7 +123,7 @@ unsafe fn keys_by_number(reads: bool) -> raw::RedisModuleCommandKeySpec {
 /// # Safety
 ///
 /// Call only from the handler of a command with keys, with the handler's context and arguments.
-pub unsafe fn told_keys(ctx: *mut raw::RedisModuleCtx, given: &[*mut raw::RedisModuleString], reads: bool) -> bool {
+pub unsafe fn reported_keys(ctx: *mut raw::RedisModuleCtx, given: &[*mut raw::RedisModuleString], reads: bool) -> bool {
     // SAFETY: `ctx` is a command context, and every reported position is within the arguments.
     unsafe {
         if raw::RedisModule_IsKeysPositionRequest.unwrap()(ctx) == 0 {

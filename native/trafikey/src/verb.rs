@@ -61,10 +61,10 @@ pub unsafe extern "C" fn handle<const AT: usize>(
     let given = unsafe { std::slice::from_raw_parts(argv, argc as usize) };
     let verb = &VERBS[AT];
     // SAFETY: guaranteed by the caller.
-    if unsafe { register::told_keys(ctx, given, verb.reads) } {
+    if unsafe { register::reported_keys(ctx, given, verb.reads) } {
         return raw::REDISMODULE_OK as c_int;
     }
-    with_arena(|arena| answer(ctx, verb, arena, given));
+    with_arena(|arena| dispatch(ctx, verb, arena, given));
     raw::REDISMODULE_OK as c_int
 }
 
@@ -84,7 +84,7 @@ pub fn with_arena<T>(run: impl FnOnce(&Bump) -> T) -> T {
     })
 }
 
-fn answer(ctx: *mut raw::RedisModuleCtx, verb: &'static Verb, arena: &Bump, given: &[*mut raw::RedisModuleString]) {
+fn dispatch(ctx: *mut raw::RedisModuleCtx, verb: &'static Verb, arena: &Bump, given: &[*mut raw::RedisModuleString]) {
     // A panic is a module bug. It must abort only the operation, not the server.
     let outcome = catch_unwind(AssertUnwindSafe(|| run(ctx, verb, arena, given)));
     if outcome.is_err() {
@@ -152,7 +152,9 @@ fn run(ctx: *mut raw::RedisModuleCtx, verb: &'static Verb, arena: &Bump, given: 
     match block::split(verb, keys, args) {
         Wait::No => finish(ctx, act(ctx, arena, verb, keys, args)),
         Wait::Unreadable => reply_error(ctx, format!("ERR EMQ.{} bad argument block_ms", verb.verb).as_bytes()),
-        Wait::Most(kind, args, most_ms) => block::answer(ctx, arena, verb, &block::Call { kind, keys, args, most_ms }),
+        Wait::Most(kind, args, most_ms) => {
+            block::run_or_block(ctx, arena, verb, &block::Call { kind, keys, args, most_ms })
+        }
     }
 }
 

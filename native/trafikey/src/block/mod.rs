@@ -4,20 +4,20 @@
 //! client when the queue changes or the reported due time arrives. Blocked clients cost nothing until then: they
 //! neither poll nor pop from `wake`.
 //!
-//! - Keyspace notifications report changes from any client (`stir.rs`).
+//! - Keyspace notifications report changes from any client (`changes.rs`).
 //! - Each client blocks on its own nonexistent key, prefixed with the queue's base key. It shares the queue's hash
 //!   slot, so the server redirects the client if the slot moves or the node becomes a replica. Signalling the key
 //!   retries the claim after the current operation, script or transaction ends (`wake.rs`).
 //! - One client per queue is woken at a time. If it claims a job, it wakes the next. Otherwise it stays blocked, and
 //!   the first client waiting for the other kind of work is woken.
 
-mod places;
-mod stir;
+mod changes;
+mod waiters;
 mod wake;
 
-pub use places::Kind;
-pub use stir::begin;
-pub use wake::{Call, answer};
+pub use changes::begin;
+pub use waiters::Kind;
+pub use wake::{Call, run_or_block};
 
 use crate::keyspace;
 use crate::runtime::{Text, Value, whole};

@@ -9,9 +9,9 @@ use std::panic::{AssertUnwindSafe, catch_unwind};
 use bumpalo::Bump;
 use valkey_module::raw;
 
+use super::changes::{WAITERS, clock, key_of, listen, on_change, set_timer, signal, stop, trying};
 use super::is_idle;
-use super::places::{Kind, Places, Spot, Ticket};
-use super::stir::{PLACES, clock, keep_time, key_of, listen, signal, stir, stop, trying};
+use super::waiters::{Kind, QueueKey, Ticket, Waiters};
 use crate::guard;
 use crate::keyspace;
 use crate::runtime::{Act, Arg, Text, Value, text};
@@ -46,17 +46,17 @@ pub struct Call<'b, 'a> {
 struct Parked {
     verb: &'static Verb,
     kind: Kind,
-    spot: Spot,
+    queue_key: QueueKey,
     ticket: Ticket,
     keys: Vec<Vec<u8>>,
     /// The arguments without the acknowledgements, which the first run already applied.
     args: Vec<Vec<u8>>,
     /// Whether the call registered its worker, in which case the reply includes the pause flag.
-    is_told: bool,
+    has_pause_flag: bool,
 }
 
 /// Runs a blocking call, then replies or blocks the client.
-pub fn answer(ctx: *mut raw::RedisModuleCtx, arena: &Bump, verb: &'static Verb, call: &Call) {
+pub fn run_or_block(ctx: *mut raw::RedisModuleCtx, arena: &Bump, verb: &'static Verb, call: &Call) {
     let base = call.keys.last().copied().unwrap_or(text!(b""));
     let before = amounts(ctx, arena, base);
     match act(ctx, arena, verb, call.keys, call.args) {
@@ -100,19 +100,19 @@ fn park(ctx: *mut raw::RedisModuleCtx, arena: &Bump, verb: &'static Verb, call: 
     let due_ms = due_after(&server, call.kind, base_of(call), value);
     server.end();
     let parked = enter(ctx, verb, call, value);
-    let spot = parked.spot.clone();
+    let queue_key = parked.queue_key.clone();
     note_due(&parked, due_ms);
-    let key = key_of(&spot.base, parked.ticket);
+    let key = key_of(&queue_key.base, parked.ticket);
     // SAFETY: `ctx` is a command context. The key is valid until the server retains it, and the server passes the
     // private data to `on_free` exactly once.
     unsafe {
         let blocked = block(ctx, &key, call.most_ms, parked);
         raw::RedisModule_SetDisconnectCallback.unwrap()(blocked, Some(on_gone));
         if has_moved {
-            stir(ctx, spot.db, &spot.base, true);
+            on_change(ctx, queue_key.db, &queue_key.base, true);
         }
     }
-    keep_time(ctx, &spot);
+    set_timer(ctx, &queue_key);
 }
 
 /// # Safety
@@ -150,14 +150,22 @@ fn enter(ctx: *mut raw::RedisModuleCtx, verb: &'static Verb, call: &Call, value:
     let copy = |texts: &[Text]| texts.iter().map(|text| text.0.to_vec()).collect();
     // SAFETY: `ctx` is the current command's context.
     let db = unsafe { raw::RedisModule_GetSelectedDb.unwrap()(ctx) };
-    let spot = Spot { db, base: base_of(call).0.to_vec() };
-    let ticket = PLACES.with_borrow_mut(|places| places.enter(&spot, call.kind));
+    let queue_key = QueueKey { db, base: base_of(call).0.to_vec() };
+    let ticket = WAITERS.with_borrow_mut(|waiters| waiters.enter(&queue_key, call.kind));
     let own = match call.kind {
         Kind::Whole => &call.args[..TURN_ARGS],
         Kind::Flat => call.args,
     };
-    let is_told = matches!(value, Value::List(parts) if call.kind == Kind::Whole && parts.len() > 4);
-    Box::new(Parked { verb, kind: call.kind, spot, ticket, keys: copy(call.keys), args: copy(own), is_told })
+    let has_pause_flag = matches!(value, Value::List(parts) if call.kind == Kind::Whole && parts.len() > 4);
+    Box::new(Parked {
+        verb,
+        kind: call.kind,
+        queue_key,
+        ticket,
+        keys: copy(call.keys),
+        args: copy(own),
+        has_pause_flag,
+    })
 }
 
 /// Returns the ms until a claim should be retried, or `None`. `TURN` reports this in its reply. `CLAIM` never promotes
@@ -165,12 +173,12 @@ fn enter(ctx: *mut raw::RedisModuleCtx, verb: &'static Verb, call: &Call, value:
 fn due_after(s: &Server, kind: Kind, base: Text, value: Value) -> Option<i64> {
     let due_ms = match (kind, value) {
         (Kind::Whole, Value::List(parts)) => parts.get(1).int(),
-        _ => rest_after(s, base).unwrap_or(-1),
+        _ => cooldown_left(s, base).unwrap_or(-1),
     };
     (due_ms >= 0).then_some(due_ms)
 }
 
-fn rest_after(s: &Server, base: Text) -> Act<i64> {
+fn cooldown_left(s: &Server, base: Text) -> Act<i64> {
     let rest = s.concat(&[base, text!(b"rest")]);
     if s.exists(&[Arg::Text(rest)])? == 0 {
         return Ok(-1);
@@ -181,7 +189,7 @@ fn rest_after(s: &Server, base: Text) -> Act<i64> {
 
 fn note_due(parked: &Parked, due_ms: Option<i64>) {
     let at = due_ms.map(|ms| clock() + ms);
-    PLACES.with_borrow_mut(|places| places.note_due(&parked.spot, parked.kind, at));
+    WAITERS.with_borrow_mut(|waiters| waiters.note_due(&parked.queue_key, parked.kind, at));
 }
 
 /// Removes a client from its queue and passes any pending wake-up to the next client.
@@ -190,12 +198,12 @@ fn note_due(parked: &Parked, due_ms: Option<i64>) {
 ///
 /// `ctx` must be a callback context with a client. This also applies to the functions below.
 unsafe fn leave(ctx: *mut raw::RedisModuleCtx, parked: &Parked) {
-    let leave = |places: &mut Places<_>| places.leave(&parked.spot, parked.kind, parked.ticket);
-    let (was_called, timer) = PLACES.with_borrow_mut(leave);
+    let leave = |waiters: &mut Waiters<_>| waiters.leave(&parked.queue_key, parked.kind, parked.ticket);
+    let (was_called, timer) = WAITERS.with_borrow_mut(leave);
     stop(ctx, timer);
     if was_called {
         // SAFETY: the caller guarantees a valid context.
-        unsafe { stir(ctx, parked.spot.db, &parked.spot.base, true) };
+        unsafe { on_change(ctx, parked.queue_key.db, &parked.queue_key.base, true) };
     }
 }
 
@@ -217,15 +225,15 @@ unsafe extern "C" fn on_call(ctx: *mut raw::RedisModuleCtx, _: *mut *mut raw::Re
     // SAFETY: as above.
     unsafe {
         if outcome == Outcome::Nothing {
-            keep_time(ctx, &parked.spot);
-            let next = PLACES.with_borrow_mut(|places| places.pass(&parked.spot, parked.kind));
-            signal(ctx, &parked.spot.base, next);
+            set_timer(ctx, &parked.queue_key);
+            let next = WAITERS.with_borrow_mut(|waiters| waiters.pass(&parked.queue_key, parked.kind));
+            signal(ctx, &parked.queue_key.base, next);
             return STAYS;
         }
         leave(ctx, parked);
-        keep_time(ctx, &parked.spot);
+        set_timer(ctx, &parked.queue_key);
         // Wake the next client for any remaining work. An error may affect all clients, so it forces a retry.
-        stir(ctx, parked.spot.db, &parked.spot.base, outcome == Outcome::Refused);
+        on_change(ctx, parked.queue_key.db, &parked.queue_key.base, outcome == Outcome::Refused);
     }
     SERVED
 }
@@ -240,8 +248,8 @@ enum Outcome {
 
 /// Reruns a blocked client's operation.
 fn attempt<'a>(ctx: *mut raw::RedisModuleCtx, arena: &'a Bump, parked: &'a Parked) -> Outcome {
-    let answer = |places: &mut Places<_>| places.answer(&parked.spot, parked.kind);
-    let must_look = PLACES.with_borrow_mut(answer);
+    let take_wake = |waiters: &mut Waiters<_>| waiters.take_wake(&parked.queue_key, parked.kind);
+    let must_retry = WAITERS.with_borrow_mut(take_wake);
     // SAFETY: takes no arguments and only reports whether writes are paused.
     if unsafe { raw::RedisModule_AvoidReplicaTraffic.unwrap()() } != 0 {
         note_due(parked, Some(PAUSED_MS));
@@ -250,8 +258,8 @@ fn attempt<'a>(ctx: *mut raw::RedisModuleCtx, arena: &'a Bump, parked: &'a Parke
     let keys: Vec<Text<'a>> = parked.keys.iter().map(|key| Text(key)).collect();
     let args: Vec<Text<'a>> = parked.args.iter().map(|arg| Text(arg)).collect();
     let server = Server::new(ctx, arena, false, keys[0]);
-    let base = Text(&parked.spot.base);
-    if !must_look && !has_work(&server, parked.kind, base) {
+    let base = Text(&parked.queue_key.base);
+    if !must_retry && !has_work(&server, parked.kind, base) {
         return Outcome::Nothing;
     }
     if let Err(fault) = is_here(&server, &keys) {
@@ -307,7 +315,7 @@ fn is_here(s: &Server, keys: &[Text]) -> Act<()> {
 
 /// Sends a reply, including the pause flag for a `TURN` that registered its worker.
 fn send(ctx: *mut raw::RedisModuleCtx, parked: &Parked, value: Value) {
-    if let (true, Value::List(parts)) = (parked.is_told, value) {
+    if let (true, Value::List(parts)) = (parked.has_pause_flag, value) {
         parts.push(Value::Int(0));
     }
     reply(ctx, value);
@@ -317,10 +325,10 @@ fn send(ctx: *mut raw::RedisModuleCtx, parked: &Parked, value: Value) {
 unsafe extern "C" fn on_timeout(ctx: *mut raw::RedisModuleCtx, _: *mut *mut raw::RedisModuleString, _: c_int) -> c_int {
     // SAFETY: the server passes the blocked client's context.
     let parked = unsafe { parked_of(ctx) };
-    let due_at = PLACES.with_borrow_mut(|places| places.due_of(&parked.spot, parked.kind));
+    let due_at = WAITERS.with_borrow_mut(|waiters| waiters.due_of(&parked.queue_key, parked.kind));
     // SAFETY: as above.
     unsafe { leave(ctx, parked) };
-    let told = catch_unwind(AssertUnwindSafe(|| {
+    let outcome = catch_unwind(AssertUnwindSafe(|| {
         with_arena(|arena| {
             let server = Server::new(ctx, arena, false, text!(b""));
             let nothing = || Value::List(server.list(&[]));
@@ -334,7 +342,7 @@ unsafe extern "C" fn on_timeout(ctx: *mut raw::RedisModuleCtx, _: *mut *mut raw:
             }
         });
     }));
-    if told.is_err() {
+    if outcome.is_err() {
         reply_error(ctx, b"ERR a wait ended by a fault of the module");
     }
     SERVED

@@ -64,7 +64,7 @@ mod tests {
     }
 
     #[test]
-    fn numbers_and_their_texts_stand_for_one_another() {
+    fn numbers_convert_to_text_and_back() {
         for number in [0, 7, -7, 9_007_199_254_740_993, i64::MIN] {
             assert_eq!(decimal(number, &mut [0; DECIMAL_MAX]), number.to_string().as_bytes());
         }

@@ -34,16 +34,16 @@ impl<'a> Server<'a> {
                 self.keys.borrow_mut().close(self.ctx, *name);
             }
         }
-        self.ask_apart(command, args)
+        self.query_apart(command, args)
     }
 
     /// Runs a command on a key outside the queue, without closing any handles.
     pub(crate) fn run_apart(&self, command: &CStr, args: &[Arg]) -> Act<()> {
-        self.ask_apart(command, args).map(|_| ())
+        self.query_apart(command, args).map(|_| ())
     }
 
     /// Like `run_apart`, but returns the reply.
-    pub(crate) fn ask_apart(&self, command: &CStr, args: &[Arg]) -> Act<Value<'a>> {
+    pub(crate) fn query_apart(&self, command: &CStr, args: &[Arg]) -> Act<Value<'a>> {
         self.invoke(command, RUN, args).map(|reply| reply.unwrap_or(Value::Nil))
     }
 

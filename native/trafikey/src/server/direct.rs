@@ -84,7 +84,7 @@ impl<'a> Server<'a> {
     }
 
     /// Propagates a change to `WATCH`, keyspace notifications, replicas and the AOF.
-    pub(super) fn tell(&self, open: Open, class: c_int, event: &CStr, command: &CStr, strings: &Strings) {
+    pub(super) fn propagate(&self, open: Open, class: c_int, event: &CStr, command: &CStr, strings: &Strings) {
         self.note(open, class, event);
         self.replicate(command, strings);
     }

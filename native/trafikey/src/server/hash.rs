@@ -123,7 +123,7 @@ impl<'a> Server<'a> {
             };
             added += (pairs.len() / 2) as i64 - i64::from(updated);
         }
-        self.tell(open, raw::REDISMODULE_NOTIFY_HASH, c"hset", c"HSET", &strings);
+        self.propagate(open, raw::REDISMODULE_NOTIFY_HASH, c"hset", c"HSET", &strings);
         Ok(added)
     }
 
@@ -141,7 +141,7 @@ impl<'a> Server<'a> {
                 i64::from(unsafe { raw::RedisModule_HashSet.unwrap()(open.handle.key, NONE, *field, DELETE, END) });
         }
         if deleted > 0 {
-            self.tell(open, raw::REDISMODULE_NOTIFY_HASH, c"hdel", c"HDEL", &strings);
+            self.propagate(open, raw::REDISMODULE_NOTIFY_HASH, c"hdel", c"HDEL", &strings);
             self.notify_if_deleted(open);
         }
         Ok(deleted)
@@ -158,7 +158,7 @@ impl<'a> Server<'a> {
         let value = OwnedString::of(&Arg::Int(sum));
         // SAFETY: the key is open and is a hash or empty. The varargs are one pair and the terminator.
         unsafe { raw::RedisModule_HashSet.unwrap()(open.handle.key, NONE, strings.pointers()[1], value.0, END) };
-        self.tell(open, raw::REDISMODULE_NOTIFY_HASH, c"hincrby", c"HINCRBY", &strings);
+        self.propagate(open, raw::REDISMODULE_NOTIFY_HASH, c"hincrby", c"HINCRBY", &strings);
         Ok(sum)
     }
 

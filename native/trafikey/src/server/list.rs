@@ -31,7 +31,7 @@ impl<'a> Server<'a> {
             // SAFETY: the key is open and is a list or empty.
             unsafe { raw::RedisModule_ListPush.unwrap()(open.handle.key, end, *item) };
         }
-        self.tell(open, raw::REDISMODULE_NOTIFY_LIST, event, command, &strings);
+        self.propagate(open, raw::REDISMODULE_NOTIFY_LIST, event, command, &strings);
         self.llen(&args[..1])
     }
 }

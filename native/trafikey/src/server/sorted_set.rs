@@ -56,7 +56,7 @@ impl<'a> Server<'a> {
             unsafe { raw::RedisModule_ZsetAdd.unwrap()(open.handle.key, *score, pair[1], &mut flags) };
             added += i64::from(flags & raw::REDISMODULE_ZADD_ADDED as c_int != 0);
         }
-        self.tell(open, raw::REDISMODULE_NOTIFY_ZSET, c"zadd", c"ZADD", &strings);
+        self.propagate(open, raw::REDISMODULE_NOTIFY_ZSET, c"zadd", c"ZADD", &strings);
         Ok(added)
     }
 
@@ -72,7 +72,7 @@ impl<'a> Server<'a> {
             removed += i64::from(remove(open, *member));
         }
         if removed > 0 {
-            self.tell(open, raw::REDISMODULE_NOTIFY_ZSET, c"zrem", c"ZREM", &strings);
+            self.propagate(open, raw::REDISMODULE_NOTIFY_ZSET, c"zrem", c"ZREM", &strings);
             self.notify_if_deleted(open);
         }
         Ok(removed)
@@ -98,7 +98,7 @@ impl<'a> Server<'a> {
             OwnedString(first)
         };
         remove(open, first.0);
-        self.tell(open, raw::REDISMODULE_NOTIFY_ZSET, c"zremrangebyrank", c"ZREMRANGEBYRANK", &strings);
+        self.propagate(open, raw::REDISMODULE_NOTIFY_ZSET, c"zremrangebyrank", c"ZREMRANGEBYRANK", &strings);
         self.notify_if_deleted(open);
         Ok(1)
     }

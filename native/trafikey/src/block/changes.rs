@@ -8,7 +8,7 @@ use std::ffi::{CStr, c_char, c_int, c_void};
 
 use valkey_module::raw;
 
-use super::places::{Places, Spot, Ticket};
+use super::waiters::{QueueKey, Ticket, Waiters};
 use crate::keyspace;
 use crate::server::{OwnedString, bytes_of};
 
@@ -16,7 +16,7 @@ type Timer = raw::RedisModuleTimerID;
 
 thread_local! {
     /// All blocked clients. The server runs modules on a single thread.
-    pub static PLACES: RefCell<Places<Timer>> = RefCell::new(Places::new());
+    pub static WAITERS: RefCell<Waiters<Timer>> = RefCell::new(Waiters::new());
 
     /// Set while a blocked client retries, so that its own writes wake no other client.
     static IS_TRYING: Cell<bool> = const { Cell::new(false) };
@@ -36,7 +36,7 @@ const CLASSES: c_int = raw::REDISMODULE_NOTIFY_GENERIC
 /// Resets state on load. Statics may survive an unload, but subscriptions do not.
 pub fn begin() {
     IS_LISTENING.set(false);
-    PLACES.set(Places::new());
+    WAITERS.set(Waiters::new());
 }
 
 /// Subscribes once. Returns false if the server rejects the subscription.
@@ -46,12 +46,12 @@ pub fn listen(ctx: *mut raw::RedisModuleCtx) -> bool {
     }
     let swap = raw::RedisModuleEvent { id: raw::REDISMODULE_EVENT_SWAPDB, dataver: 1 };
     // SAFETY: `ctx` is a command context, and the handlers live as long as the module.
-    let is_told = unsafe {
-        raw::RedisModule_SubscribeToKeyspaceEvents.unwrap()(ctx, CLASSES, Some(on_change)) == OK
+    let is_subscribed = unsafe {
+        raw::RedisModule_SubscribeToKeyspaceEvents.unwrap()(ctx, CLASSES, Some(on_notification)) == OK
             && raw::RedisModule_SubscribeToServerEvent.unwrap()(ctx, swap, Some(on_swap)) == OK
     };
-    IS_LISTENING.set(is_told);
-    is_told
+    IS_LISTENING.set(is_subscribed);
+    is_subscribed
 }
 
 const OK: c_int = raw::REDISMODULE_OK as c_int;
@@ -74,8 +74,8 @@ pub fn trying<T>(run: impl FnOnce() -> T) -> T {
 /// # Safety
 ///
 /// `ctx` must be a callback context with the queue's database selected. This applies to every function in this file.
-pub unsafe fn stir(ctx: *mut raw::RedisModuleCtx, db: i32, base: &[u8], must_look: bool) {
-    let ticket = PLACES.with_borrow_mut(|places| places.call(db, base, must_look));
+pub unsafe fn on_change(ctx: *mut raw::RedisModuleCtx, db: i32, base: &[u8], must_retry: bool) {
+    let ticket = WAITERS.with_borrow_mut(|waiters| waiters.call(db, base, must_retry));
     // SAFETY: the caller guarantees a valid context.
     unsafe { signal(ctx, base, ticket) };
 }
@@ -84,7 +84,7 @@ pub unsafe fn stir(ctx: *mut raw::RedisModuleCtx, db: i32, base: &[u8], must_loo
 ///
 /// # Safety
 ///
-/// See [`stir`].
+/// See [`on_change`].
 pub unsafe fn signal(ctx: *mut raw::RedisModuleCtx, base: &[u8], ticket: Option<Ticket>) {
     if let Some(ticket) = ticket {
         let key = key_of(base, ticket);
@@ -111,22 +111,22 @@ fn is_news(key_type: &[u8], event: &CStr) -> Option<bool> {
     }
 }
 
-unsafe extern "C" fn on_change(
+unsafe extern "C" fn on_notification(
     ctx: *mut raw::RedisModuleCtx,
     _: c_int,
     event: *const c_char,
     key: *mut raw::RedisModuleString,
 ) -> c_int {
-    if IS_TRYING.get() || PLACES.with_borrow(Places::is_empty) {
+    if IS_TRYING.get() || WAITERS.with_borrow(Waiters::is_empty) {
         return OK;
     }
     // SAFETY: the server's strings are valid until this returns, and the database is selected.
     unsafe {
         let name = bytes_of(key);
         if let Some((_, key_type)) = keyspace::split_queue_key(name) {
-            if let Some(must_look) = is_news(key_type, CStr::from_ptr(event)) {
+            if let Some(must_retry) = is_news(key_type, CStr::from_ptr(event)) {
                 let db = raw::RedisModule_GetSelectedDb.unwrap()(ctx);
-                stir(ctx, db, &name[..name.len() - key_type.len()], must_look);
+                on_change(ctx, db, &name[..name.len() - key_type.len()], must_retry);
             }
         }
     }
@@ -139,9 +139,9 @@ unsafe extern "C" fn on_swap(ctx: *mut raw::RedisModuleCtx, _: raw::RedisModuleE
     unsafe {
         let swap = &*data.cast::<raw::RedisModuleSwapDbInfo>();
         for db in [swap.dbnum_first, swap.dbnum_second] {
-            for spot in PLACES.with_borrow(|places| places.spots_of(db)) {
+            for queue_key in WAITERS.with_borrow(|waiters| waiters.queue_keys_of(db)) {
                 raw::RedisModule_SelectDb.unwrap()(ctx, db);
-                stir(ctx, db, &spot.base, true);
+                on_change(ctx, db, &queue_key.base, true);
             }
         }
     }
@@ -154,15 +154,15 @@ pub fn clock() -> i64 {
 }
 
 /// Sets the queue's timer to its earliest retry time.
-pub fn keep_time(ctx: *mut raw::RedisModuleCtx, spot: &Spot) {
-    let change = PLACES.with_borrow_mut(|places| places.retime(spot));
+pub fn set_timer(ctx: *mut raw::RedisModuleCtx, queue_key: &QueueKey) {
+    let change = WAITERS.with_borrow_mut(|waiters| waiters.retime(queue_key));
     stop(ctx, change.stop);
     if let Some((number, at)) = change.start {
         let wait_ms = (at - clock()).max(1);
         // SAFETY: `ctx` is a callback context. The timer data is an integer and needs no freeing.
         let timer =
             unsafe { raw::RedisModule_CreateTimer.unwrap()(ctx, wait_ms, Some(on_time), number as *mut c_void) };
-        PLACES.with_borrow_mut(|places| places.timed(spot, timer, at));
+        WAITERS.with_borrow_mut(|waiters| waiters.timed(queue_key, timer, at));
     }
 }
 
@@ -175,13 +175,13 @@ pub fn stop(ctx: *mut raw::RedisModuleCtx, timer: Option<Timer>) {
 }
 
 unsafe extern "C" fn on_time(ctx: *mut raw::RedisModuleCtx, data: *mut c_void) {
-    let Some(spot) = PLACES.with_borrow(|places| places.spot_of(data as usize)) else {
+    let Some(queue_key) = WAITERS.with_borrow(|waiters| waiters.queue_key_of(data as usize)) else {
         return;
     };
-    PLACES.with_borrow_mut(|places| places.rang(&spot));
+    WAITERS.with_borrow_mut(|waiters| waiters.clear_timer(&queue_key));
     // SAFETY: a timer context has its own client.
     unsafe {
-        raw::RedisModule_SelectDb.unwrap()(ctx, spot.db);
-        stir(ctx, spot.db, &spot.base, true);
+        raw::RedisModule_SelectDb.unwrap()(ctx, queue_key.db);
+        on_change(ctx, queue_key.db, &queue_key.base, true);
     }
 }

@@ -27,7 +27,7 @@ pub type Ticket = u64;
 
 /// Identifies a queue by database and base key.
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub struct Spot {
+pub struct QueueKey {
     pub db: i32,
     pub base: Vec<u8>,
 }
@@ -57,7 +57,7 @@ struct Queue<T> {
     /// Whether one line's first client has retried unsuccessfully since the last change.
     is_passed: bool,
     /// Forces a retry even without waiting jobs, because the schedule changed or time passed.
-    must_look: bool,
+    must_retry: bool,
     alarm: Option<Alarm<T>>,
     /// Identifies the queue in timer callbacks.
     number: usize,
@@ -86,24 +86,24 @@ pub struct Change<T> {
 }
 
 /// All blocked clients. `T` is the server's timer ID type.
-pub struct Places<T> {
+pub struct Waiters<T> {
     queues: HashMap<i32, HashMap<Vec<u8>, Queue<T>>>,
-    spots: HashMap<usize, Spot>,
+    queue_keys: HashMap<usize, QueueKey>,
     last_ticket: Ticket,
     last_number: usize,
 }
 
-impl<T: Copy> Places<T> {
+impl<T: Copy> Waiters<T> {
     pub fn new() -> Self {
-        Places { queues: HashMap::new(), spots: HashMap::new(), last_ticket: 0, last_number: 0 }
+        Waiters { queues: HashMap::new(), queue_keys: HashMap::new(), last_ticket: 0, last_number: 0 }
     }
 
     pub fn is_empty(&self) -> bool {
-        self.spots.is_empty()
+        self.queue_keys.is_empty()
     }
 
-    fn queue(&mut self, spot: &Spot) -> Option<&mut Queue<T>> {
-        self.queue_at(spot.db, &spot.base)
+    fn queue(&mut self, queue_key: &QueueKey) -> Option<&mut Queue<T>> {
+        self.queue_at(queue_key.db, &queue_key.base)
     }
 
     fn queue_at(&mut self, db: i32, base: &[u8]) -> Option<&mut Queue<T>> {
@@ -111,20 +111,20 @@ impl<T: Copy> Places<T> {
     }
 
     /// Returns a database's queues that have blocked clients.
-    pub fn spots_of(&self, db: i32) -> Vec<Spot> {
-        self.spots.values().filter(|spot| spot.db == db).cloned().collect()
+    pub fn queue_keys_of(&self, db: i32) -> Vec<QueueKey> {
+        self.queue_keys.values().filter(|queue_key| queue_key.db == db).cloned().collect()
     }
 
     /// The queue that a timer is for.
-    pub fn spot_of(&self, number: usize) -> Option<Spot> {
-        self.spots.get(&number).cloned()
+    pub fn queue_key_of(&self, number: usize) -> Option<QueueKey> {
+        self.queue_keys.get(&number).cloned()
     }
 
     /// Adds a client to the end of its line.
-    pub fn enter(&mut self, spot: &Spot, kind: Kind) -> Ticket {
+    pub fn enter(&mut self, queue_key: &QueueKey, kind: Kind) -> Ticket {
         self.last_ticket += 1;
         let ticket = self.last_ticket;
-        if self.queue(spot).is_none() {
+        if self.queue(queue_key).is_none() {
             self.last_number += 1;
             let number = self.last_number;
             let queue = Queue {
@@ -132,14 +132,14 @@ impl<T: Copy> Places<T> {
                 called: None,
                 has_news: false,
                 is_passed: false,
-                must_look: false,
+                must_retry: false,
                 alarm: None,
                 number,
             };
-            self.queues.entry(spot.db).or_default().insert(spot.base.clone(), queue);
-            self.spots.insert(number, spot.clone());
+            self.queues.entry(queue_key.db).or_default().insert(queue_key.base.clone(), queue);
+            self.queue_keys.insert(number, queue_key.clone());
         }
-        if let Some(queue) = self.queue(spot) {
+        if let Some(queue) = self.queue(queue_key) {
             queue.line(kind).tickets.insert(ticket);
         }
         ticket
@@ -147,8 +147,8 @@ impl<T: Copy> Places<T> {
 
     /// Removes a client and returns whether it had a pending wake-up, which must be passed on. Removing the last client
     /// drops the queue, and the caller must stop its timer.
-    pub fn leave(&mut self, spot: &Spot, kind: Kind, ticket: Ticket) -> (bool, Option<T>) {
-        let Some(queue) = self.queue(spot) else {
+    pub fn leave(&mut self, queue_key: &QueueKey, kind: Kind, ticket: Ticket) -> (bool, Option<T>) {
+        let Some(queue) = self.queue(queue_key) else {
             return (false, None);
         };
         queue.line(kind).tickets.remove(&ticket);
@@ -157,34 +157,34 @@ impl<T: Copy> Places<T> {
             return (was_called, None);
         }
         let (number, timer) = (queue.number, queue.alarm.map(|alarm| alarm.timer));
-        self.spots.remove(&number);
-        if let Some(queues) = self.queues.get_mut(&spot.db) {
-            queues.remove(&spot.base);
+        self.queue_keys.remove(&number);
+        if let Some(queues) = self.queues.get_mut(&queue_key.db) {
+            queues.remove(&queue_key.base);
         }
         (false, timer)
     }
 
     /// Handles a queue change by selecting the longest-waiting client, unless a wake-up is already pending.
-    pub fn call(&mut self, db: i32, base: &[u8], must_look: bool) -> Option<Ticket> {
+    pub fn call(&mut self, db: i32, base: &[u8], must_retry: bool) -> Option<Ticket> {
         let queue = self.queue_at(db, base)?;
-        queue.must_look |= must_look;
+        queue.must_retry |= must_retry;
         queue.has_news = true;
         if queue.called.is_some() { None } else { queue.call_oldest() }
     }
 
     /// Consumes a client's wake-up. Returns whether it must retry even if no job is waiting.
-    pub fn answer(&mut self, spot: &Spot, kind: Kind) -> bool {
-        let Some(queue) = self.queue(spot) else {
+    pub fn take_wake(&mut self, queue_key: &QueueKey, kind: Kind) -> bool {
+        let Some(queue) = self.queue(queue_key) else {
             return false;
         };
         queue.called = None;
         // `CLAIM` does not promote, so schedule changes and timers cannot give it work if `pending` is empty.
-        kind == Kind::Whole && std::mem::take(&mut queue.must_look)
+        kind == Kind::Whole && std::mem::take(&mut queue.must_retry)
     }
 
     /// Passes an unsuccessful wake-up to the other line's first client, which may be able to use it.
-    pub fn pass(&mut self, spot: &Spot, kind: Kind) -> Option<Ticket> {
-        let queue = self.queue(spot)?;
+    pub fn pass(&mut self, queue_key: &QueueKey, kind: Kind) -> Option<Ticket> {
+        let queue = self.queue(queue_key)?;
         if queue.has_news {
             return queue.call_oldest();
         }
@@ -195,20 +195,20 @@ impl<T: Copy> Places<T> {
     }
 
     /// Sets a line's retry time, in ms.
-    pub fn note_due(&mut self, spot: &Spot, kind: Kind, at: Option<i64>) {
-        if let Some(queue) = self.queue(spot) {
+    pub fn note_due(&mut self, queue_key: &QueueKey, kind: Kind, at: Option<i64>) {
+        if let Some(queue) = self.queue(queue_key) {
             queue.line(kind).due_at = at;
         }
     }
 
     /// Returns a line's retry time, in ms.
-    pub fn due_of(&mut self, spot: &Spot, kind: Kind) -> Option<i64> {
-        self.queue(spot).and_then(|queue| queue.line(kind).due_at)
+    pub fn due_of(&mut self, queue_key: &QueueKey, kind: Kind) -> Option<i64> {
+        self.queue(queue_key).and_then(|queue| queue.line(kind).due_at)
     }
 
     /// Returns the changes needed to run one timer for the earliest retry time, or none if there is no such time.
-    pub fn retime(&mut self, spot: &Spot) -> Change<T> {
-        let Some(queue) = self.queue(spot) else {
+    pub fn retime(&mut self, queue_key: &QueueKey) -> Change<T> {
+        let Some(queue) = self.queue(queue_key) else {
             return Change { stop: None, start: None };
         };
         let waited = queue.lines.iter().filter(|line| !line.tickets.is_empty());
@@ -221,15 +221,15 @@ impl<T: Copy> Places<T> {
         Change { stop, start: due.map(|at| (number, at)) }
     }
 
-    pub fn timed(&mut self, spot: &Spot, timer: T, at: i64) {
-        if let Some(queue) = self.queue(spot) {
+    pub fn timed(&mut self, queue_key: &QueueKey, timer: T, at: i64) {
+        if let Some(queue) = self.queue(queue_key) {
             queue.alarm = Some(Alarm { timer, at });
         }
     }
 
     /// Clears a fired timer. The clients that retry compute the next due time.
-    pub fn rang(&mut self, spot: &Spot) {
-        if let Some(queue) = self.queue(spot) {
+    pub fn clear_timer(&mut self, queue_key: &QueueKey) {
+        if let Some(queue) = self.queue(queue_key) {
             queue.alarm = None;
             for line in &mut queue.lines {
                 line.due_at = None;
@@ -242,81 +242,81 @@ impl<T: Copy> Places<T> {
 mod tests {
     use super::*;
 
-    fn spot() -> Spot {
-        Spot { db: 0, base: b"emq:{q}:".to_vec() }
+    fn queue_key() -> QueueKey {
+        QueueKey { db: 0, base: b"emq:{q}:".to_vec() }
     }
 
-    fn call(places: &mut Places<u64>) -> Option<Ticket> {
-        places.call(0, b"emq:{q}:", false)
+    fn call(waiters: &mut Waiters<u64>) -> Option<Ticket> {
+        waiters.call(0, b"emq:{q}:", false)
     }
 
     #[test]
-    fn who_has_waited_longest_is_called_and_nobody_else_until_it_answers() {
-        let mut places = Places::new();
-        let [first, flat, last] = [Kind::Whole, Kind::Flat, Kind::Whole].map(|kind| places.enter(&spot(), kind));
-        assert_eq!(call(&mut places), Some(first));
-        assert_eq!(call(&mut places), None);
-        assert_eq!(places.leave(&spot(), Kind::Whole, first), (true, None));
-        assert_eq!(call(&mut places), Some(flat));
-        places.answer(&spot(), Kind::Flat);
-        assert_eq!(places.leave(&spot(), Kind::Flat, flat), (false, None));
-        assert_eq!(call(&mut places), Some(last));
+    fn wakes_only_the_longest_waiting_client_until_it_has_retried() {
+        let mut waiters = Waiters::new();
+        let [first, flat, last] = [Kind::Whole, Kind::Flat, Kind::Whole].map(|kind| waiters.enter(&queue_key(), kind));
+        assert_eq!(call(&mut waiters), Some(first));
+        assert_eq!(call(&mut waiters), None);
+        assert_eq!(waiters.leave(&queue_key(), Kind::Whole, first), (true, None));
+        assert_eq!(call(&mut waiters), Some(flat));
+        waiters.take_wake(&queue_key(), Kind::Flat);
+        assert_eq!(waiters.leave(&queue_key(), Kind::Flat, flat), (false, None));
+        assert_eq!(call(&mut waiters), Some(last));
     }
 
     #[test]
     fn what_one_line_cannot_take_is_offered_to_the_other_once() {
-        let mut places = Places::new();
-        let [flat, whole] = [Kind::Flat, Kind::Whole].map(|kind| places.enter(&spot(), kind));
-        assert_eq!(call(&mut places), Some(flat));
-        places.answer(&spot(), Kind::Flat);
-        assert_eq!(places.pass(&spot(), Kind::Flat), Some(whole));
-        places.answer(&spot(), Kind::Whole);
-        assert_eq!(places.pass(&spot(), Kind::Whole), None);
-        assert_eq!(call(&mut places), Some(flat));
-        assert_eq!(call(&mut places), None);
-        places.answer(&spot(), Kind::Flat);
+        let mut waiters = Waiters::new();
+        let [flat, whole] = [Kind::Flat, Kind::Whole].map(|kind| waiters.enter(&queue_key(), kind));
+        assert_eq!(call(&mut waiters), Some(flat));
+        waiters.take_wake(&queue_key(), Kind::Flat);
+        assert_eq!(waiters.pass(&queue_key(), Kind::Flat), Some(whole));
+        waiters.take_wake(&queue_key(), Kind::Whole);
+        assert_eq!(waiters.pass(&queue_key(), Kind::Whole), None);
+        assert_eq!(call(&mut waiters), Some(flat));
+        assert_eq!(call(&mut waiters), None);
+        waiters.take_wake(&queue_key(), Kind::Flat);
         // The queue changed in the meantime, so the longest-waiting client retries.
-        assert_eq!(places.pass(&spot(), Kind::Flat), Some(flat));
+        assert_eq!(waiters.pass(&queue_key(), Kind::Flat), Some(flat));
     }
 
     #[test]
     fn who_leaves_twice_has_left_once_and_the_last_takes_the_timer_along() {
-        let mut places = Places::new();
-        let ticket = places.enter(&spot(), Kind::Flat);
-        places.note_due(&spot(), Kind::Flat, Some(70));
-        assert_eq!(places.retime(&spot()), Change { stop: None, start: Some((1, 70)) });
-        places.timed(&spot(), 9, 70);
-        assert_eq!(places.leave(&spot(), Kind::Flat, ticket), (false, Some(9)));
-        assert_eq!(places.leave(&spot(), Kind::Flat, ticket), (false, None));
-        assert!(places.is_empty() && places.spot_of(1).is_none());
+        let mut waiters = Waiters::new();
+        let ticket = waiters.enter(&queue_key(), Kind::Flat);
+        waiters.note_due(&queue_key(), Kind::Flat, Some(70));
+        assert_eq!(waiters.retime(&queue_key()), Change { stop: None, start: Some((1, 70)) });
+        waiters.timed(&queue_key(), 9, 70);
+        assert_eq!(waiters.leave(&queue_key(), Kind::Flat, ticket), (false, Some(9)));
+        assert_eq!(waiters.leave(&queue_key(), Kind::Flat, ticket), (false, None));
+        assert!(waiters.is_empty() && waiters.queue_key_of(1).is_none());
     }
 
     #[test]
     fn the_timer_is_that_of_the_earliest_time_that_anybody_waits_for() {
-        let mut places = Places::new();
-        let whole = places.enter(&spot(), Kind::Whole);
-        places.enter(&spot(), Kind::Flat);
-        places.note_due(&spot(), Kind::Whole, Some(50));
-        places.note_due(&spot(), Kind::Flat, Some(60));
-        assert_eq!(places.retime(&spot()).start, Some((1, 50)));
-        places.timed(&spot(), 5, 50);
-        assert_eq!(places.retime(&spot()), Change { stop: None, start: None });
-        places.leave(&spot(), Kind::Whole, whole);
-        assert_eq!(places.retime(&spot()), Change { stop: Some(5), start: Some((1, 60)) });
-        places.timed(&spot(), 6, 60);
-        places.rang(&spot());
-        assert_eq!((places.due_of(&spot(), Kind::Flat), places.spot_of(1)), (None, Some(spot())));
+        let mut waiters = Waiters::new();
+        let whole = waiters.enter(&queue_key(), Kind::Whole);
+        waiters.enter(&queue_key(), Kind::Flat);
+        waiters.note_due(&queue_key(), Kind::Whole, Some(50));
+        waiters.note_due(&queue_key(), Kind::Flat, Some(60));
+        assert_eq!(waiters.retime(&queue_key()).start, Some((1, 50)));
+        waiters.timed(&queue_key(), 5, 50);
+        assert_eq!(waiters.retime(&queue_key()), Change { stop: None, start: None });
+        waiters.leave(&queue_key(), Kind::Whole, whole);
+        assert_eq!(waiters.retime(&queue_key()), Change { stop: Some(5), start: Some((1, 60)) });
+        waiters.timed(&queue_key(), 6, 60);
+        waiters.clear_timer(&queue_key());
+        assert_eq!((waiters.due_of(&queue_key(), Kind::Flat), waiters.queue_key_of(1)), (None, Some(queue_key())));
     }
 
     #[test]
-    fn a_change_that_only_a_look_can_find_is_looked_for_once() {
-        let mut places = Places::<u64>::new();
-        places.enter(&spot(), Kind::Whole);
-        places.enter(&spot(), Kind::Flat);
-        places.call(0, b"emq:{q}:", true);
-        assert!(!places.answer(&spot(), Kind::Flat));
-        assert!(places.answer(&spot(), Kind::Whole));
-        assert!(!places.answer(&spot(), Kind::Whole));
-        assert_eq!(places.call(1, b"emq:{q}:", true), None);
+    fn a_schedule_change_forces_one_retry() {
+        let mut waiters = Waiters::<u64>::new();
+        waiters.enter(&queue_key(), Kind::Whole);
+        waiters.enter(&queue_key(), Kind::Flat);
+        waiters.call(0, b"emq:{q}:", true);
+        assert!(!waiters.take_wake(&queue_key(), Kind::Flat));
+        assert!(waiters.take_wake(&queue_key(), Kind::Whole));
+        assert!(!waiters.take_wake(&queue_key(), Kind::Whole));
+        assert_eq!(waiters.call(1, b"emq:{q}:", true), None);
     }
 }
