@@ -99,12 +99,16 @@ function editsBetween(a: string, b: string): number {
   return row[to.length] ?? 0;
 }
 
+/** Returns the `invalid_option` error that says what an option must be. */
+export function invalidOption(option: string, what: string, value: unknown): EchoMQError {
+  const details = { option, value };
+  return new EchoMQError("invalid_option", `${option} must be ${what}, not ${quote(value)}`, { details });
+}
+
 /** Throws `invalid_option` unless the value is a boolean. */
 export function assertBoolean(value: unknown, name: string): asserts value is boolean {
   if (typeof value === "boolean") return;
-  throw new EchoMQError("invalid_option", `${name} must be true or false, not ${quote(value)}`, {
-    details: { option: name, value },
-  });
+  throw invalidOption(name, "true or false", value);
 }
 
 /**
@@ -147,11 +151,7 @@ const LEVELS = ["debug", "info", "warn", "error"] as const satisfies readonly (k
 /** Throws `invalid_option` unless the value is an integer from `min` to `max`. */
 export function assertWhole(value: unknown, name: string, range: { readonly min: number; readonly max: number }): void {
   if (typeof value === "number" && Number.isInteger(value) && value >= range.min && value <= range.max) return;
-  throw new EchoMQError(
-    "invalid_option",
-    `${name} must be a whole number from ${range.min} to ${range.max}, not ${quote(value)}`,
-    { details: { option: name, value } },
-  );
+  throw invalidOption(name, `a whole number from ${range.min} to ${range.max}`, value);
 }
 
 /**

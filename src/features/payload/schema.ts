@@ -4,8 +4,8 @@
  * Producers store the original data. Workers validate again and use the output, so transformations apply only once.
  */
 
+import { invalidOption } from "../../core/support/option-check.ts";
 import { EchoMQError } from "../../protocol/errors.ts";
-import { quote } from "../../protocol/quote.ts";
 
 /** The part of the Standard Schema interface (version 1) that is used. */
 export interface StandardSchema<Input = unknown, Output = Input> {
@@ -64,11 +64,11 @@ export type CheckedSchemas = Readonly<Record<string, StandardSchema | undefined>
 export function checkedSchemas(schemas: unknown): CheckedSchemas | undefined {
   if (schemas === undefined) return undefined;
   if (typeof schemas !== "object" || schemas === null || Array.isArray(schemas)) {
-    throw invalid("schemas", "an object of validators by job name", schemas);
+    throw invalidOption("schemas", "an object of validators by job name", schemas);
   }
   for (const [name, schema] of Object.entries(schemas)) {
     if (schema !== undefined && !isStandardSchema(schema)) {
-      throw invalid(`schemas.${name}`, "a validator that implements Standard Schema", schema);
+      throw invalidOption(`schemas.${name}`, "a validator that implements Standard Schema", schema);
     }
   }
   return Object.assign(Object.create(null) as Record<string, StandardSchema | undefined>, schemas);
@@ -79,12 +79,6 @@ export function isStandardSchema(value: unknown): value is StandardSchema {
   if ((typeof value !== "object" && typeof value !== "function") || value === null) return false;
   const standard: unknown = (value as Record<string, unknown>)["~standard"];
   return typeof standard === "object" && standard !== null && "validate" in standard;
-}
-
-function invalid(option: string, what: string, value: unknown): EchoMQError {
-  return new EchoMQError("invalid_option", `${option} must be ${what}, not ${quote(value)}`, {
-    details: { option, value },
-  });
 }
 
 function issueText(issue: SchemaIssue): string {

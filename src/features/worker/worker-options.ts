@@ -27,10 +27,14 @@ import {
 } from "../../core/support/defaults.ts";
 import { type Duration, durationMs } from "../../core/support/duration.ts";
 import { WARN_AFTER_MS_DEFAULT } from "../../core/support/long-run-watch.ts";
-import { assertBoolean, assertKnownOptions, assertWhole, checkedLogger } from "../../core/support/option-check.ts";
+import {
+  assertBoolean,
+  assertKnownOptions,
+  assertWhole,
+  checkedLogger,
+  invalidOption,
+} from "../../core/support/option-check.ts";
 import { releasedNames, renamedOption } from "../../core/support/renamed.ts";
-import { EchoMQError } from "../../protocol/errors.ts";
-import { quote } from "../../protocol/quote.ts";
 import {
   assertKeptByAll,
   checkedRetention,
@@ -302,10 +306,11 @@ function checkedWorkerBackoff(backoff: Backoff | undefined): CheckedBackoff | Ba
 function checkedTimeouts(timeouts: unknown): ReadonlyMap<string, number> | undefined {
   if (timeouts === undefined) return undefined;
   if (typeof timeouts !== "object" || timeouts === null || Array.isArray(timeouts)) {
-    throw invalid("timeouts", "an object of durations keyed by job name", timeouts);
+    throw invalidOption("timeouts", "an object of durations keyed by job name", timeouts);
   }
   const entries = Object.entries(timeouts as Readonly<Record<string, Duration | undefined>>);
-  if (entries.length > TIMEOUT_NAMES_MAX) throw invalid("timeouts", `at most ${TIMEOUT_NAMES_MAX} entries`, timeouts);
+  if (entries.length > TIMEOUT_NAMES_MAX)
+    throw invalidOption("timeouts", `at most ${TIMEOUT_NAMES_MAX} entries`, timeouts);
   const ms = new Map<string, number>();
   for (const [name, timeout] of entries) {
     if (timeout !== undefined) ms.set(name, durationMs(timeout, `timeouts.${name}`));
@@ -315,18 +320,12 @@ function checkedTimeouts(timeouts: unknown): ReadonlyMap<string, number> | undef
 
 function checkedHook(hook: PoisonHook | undefined): PoisonHook | undefined {
   if (hook === undefined) return undefined;
-  if (typeof hook !== "function") throw invalid("onPoison", "a function", hook);
+  if (typeof hook !== "function") throw invalidOption("onPoison", "a function", hook);
   return (job, details) => runInCleanContext(hook, job, details);
 }
 
 function boundedMs(value: Duration, name: string, range: { readonly min: number; readonly max: number }): number {
   const ms = durationMs(value, name);
-  if (ms < range.min || ms > range.max) throw invalid(name, `from ${range.min} ms to ${range.max} ms`, value);
+  if (ms < range.min || ms > range.max) throw invalidOption(name, `from ${range.min} ms to ${range.max} ms`, value);
   return ms;
-}
-
-function invalid(option: string, what: string, value: unknown): EchoMQError {
-  return new EchoMQError("invalid_option", `${option} must be ${what}, not ${quote(value)}`, {
-    details: { option, value },
-  });
 }

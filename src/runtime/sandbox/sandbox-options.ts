@@ -1,7 +1,7 @@
 /** The `sandbox` option of a worker, and its validation. */
 
 import { type Duration, durationMs } from "../../core/support/duration.ts";
-import { assertKnownOptions, assertWhole } from "../../core/support/option-check.ts";
+import { assertKnownOptions, assertWhole, invalidOption } from "../../core/support/option-check.ts";
 import { EchoMQError } from "../../protocol/errors.ts";
 import { quote } from "../../protocol/quote.ts";
 
@@ -50,13 +50,13 @@ export function sandboxSettings(module: unknown, option: SandboxMode | SandboxOp
   const known = ["mode", ...Object.keys(MINIMUMS), "startTimeout", "execArgv"];
   assertKnownOptions(options, { owner: "sandbox", known });
   const { mode = "process", startTimeout = "1m", execArgv = [] } = options;
-  if (!SANDBOX_MODES.includes(mode)) throw invalid("sandbox", '"process" or "thread"', mode);
+  if (!SANDBOX_MODES.includes(mode)) throw invalidOption("sandbox", '"process" or "thread"', mode);
   for (const [name, min] of Object.entries(MINIMUMS)) {
     const value: unknown = Reflect.get(options, name);
     if (value !== undefined) assertWhole(value, `sandbox.${name}`, { min, max: LIMIT_MAX });
   }
   if (!Array.isArray(execArgv) || execArgv.some((flag) => typeof flag !== "string")) {
-    throw invalid("sandbox.execArgv", "an array of strings", execArgv);
+    throw invalidOption("sandbox.execArgv", "an array of strings", execArgv);
   }
   const startTimeoutMs = durationMs(startTimeout, "sandbox.startTimeout");
   assertWhole(startTimeoutMs, "sandbox.startTimeout", { min: 1, max: LIMIT_MAX });
@@ -71,9 +71,4 @@ function checkedModule(module: unknown): string {
     "invalid_handler",
     `A sandboxed worker needs the path or file: URL of a handler module, not ${quote(href ?? module)}`,
   );
-}
-
-function invalid(option: string, what: string, value: unknown): EchoMQError {
-  const details = { option, value };
-  return new EchoMQError("invalid_option", `${option} must be ${what}, not ${quote(value)}`, { details });
 }

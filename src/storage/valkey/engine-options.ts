@@ -2,8 +2,7 @@
  * Validates server engine options. This is separate from the lazily loaded engine so that constructors throw at once.
  */
 
-import { EchoMQError } from "../../protocol/errors.ts";
-import { quote } from "../../protocol/quote.ts";
+import { invalidOption } from "../../core/support/option-check.ts";
 
 const NUMBER_MAX = 2 ** 31 - 1;
 
@@ -28,26 +27,20 @@ export function assertEngineOptions(options: UncheckedEngineOptions): void {
   assertNumber("maxPending", options.maxPending, NUMBER_MAX);
   assertNumber("beatMs", options.beatMs, BEAT_MS_MAX);
   if (offline !== undefined && offline !== "wait" && offline !== "fail") {
-    throw invalid("offline", '"wait" or "fail"', offline);
+    throw invalidOption("offline", '"wait" or "fail"', offline);
   }
   if (wireVersion !== undefined && (typeof wireVersion !== "string" || wireVersion === "")) {
-    throw invalid("wireVersion", "a string such as echomq:4.0.0", wireVersion);
+    throw invalidOption("wireVersion", "a string such as echomq:4.0.0", wireVersion);
   }
   if (native !== undefined && native !== "auto" && native !== "require" && native !== "off") {
-    throw invalid("native", '"auto", "require" or "off"', native);
+    throw invalidOption("native", '"auto", "require" or "off"', native);
   }
   if (isReadonly !== undefined && typeof isReadonly !== "boolean") {
-    throw invalid("isReadonly", "true or false", isReadonly);
+    throw invalidOption("isReadonly", "true or false", isReadonly);
   }
 }
 
 function assertNumber(option: string, value: unknown, max: number): void {
   if (value === undefined || (Number.isInteger(value) && (value as number) >= 1 && (value as number) <= max)) return;
-  throw invalid(option, `a whole number from 1 to ${max}`, value);
-}
-
-function invalid(option: string, what: string, value: unknown): EchoMQError {
-  return new EchoMQError("invalid_option", `The option ${option} must be ${what}, not ${quote(value)}.`, {
-    details: { option, value },
-  });
+  throw invalidOption(option, `a whole number from 1 to ${max}`, value);
 }

@@ -15,14 +15,11 @@ import { textOf } from "../../../protocol/bytes.ts";
 import { Call, type CallOwner, commandHead } from "../call/call.ts";
 import type { Session } from "../client-types.ts";
 import type { Ask } from "../fence.ts";
+import { BlockingSocket } from "./blocking-socket.ts";
 import { RefusedKeys } from "./refused-keys.ts";
-import { Unblocker } from "./unblocker.ts";
 
 /** How long a wait continues without armed readers, in ms. Rearming within it avoids an `UNBLOCK`. */
 const DISARM_MS = 10;
-
-/** How long closing waits for `XREAD` to return, in ms. */
-const CLOSE_MS_MAX = 300;
 
 const XREAD = commandHead("XREAD");
 
@@ -41,110 +38,84 @@ export interface EntryHubOptions {
   readonly separate?: () => boolean;
 }
 
-/** The `XREAD` in flight, with its start ID for each stream. */
-interface Flight {
-  readonly afters: ReadonlyMap<Bytes, Bytes>;
-  isInterrupted: boolean;
-}
-
 /** One blocking socket for all streams. */
 export class EntryHub implements CallOwner {
   readonly #options: EntryHubOptions;
-  readonly #armed = new Map<Bytes, Set<Place>>();
-  readonly #places = new Set<Place>();
+  readonly #armed = new Map<Bytes, Set<Registration>>();
+  readonly #registrations = new Set<Registration>();
   readonly #refused: RefusedKeys;
-  readonly #unblocker: Unblocker;
+  /** Its wait holds the start ID of each stream. */
+  readonly #socket: BlockingSocket<ReadonlyMap<Bytes, Bytes>>;
   readonly #logThrottle: LogThrottle;
-  #session: Session | undefined;
-  #id: Bytes | undefined;
-  #flight: Flight | undefined;
-  #isStepPlanned = false;
   #disarmTimer: Timer | undefined;
-  #pauseTimer: Timer | undefined;
-  #isClosed = false;
-  #onIdle: (() => void) | undefined;
 
   constructor(options: EntryHubOptions) {
     const { run, ports } = options;
     const { clock } = ports;
     this.#options = options;
     this.#logThrottle = new LogThrottle(clock);
-    this.#refused = new RefusedKeys({ clock, run, probe: "XLEN", onOver: () => this.#plan() });
-    this.#unblocker = new Unblocker({ clock, run, idOf: () => this.#id, onForbidden: () => options.separate?.() });
+    this.#refused = new RefusedKeys({ clock, run, probe: "XLEN", onOver: () => this.#socket.planUpdate() });
+    this.#socket = new BlockingSocket({
+      ports,
+      run,
+      backoffMs: options.beatMs,
+      update: () => this.#update(),
+      onForbidden: () => options.separate?.(),
+    });
   }
 
   /** Registers a stream listener; see `Engine.listenForEntries`. */
   listen(key: Bytes, listener: EntryListener): EntryHandle {
-    const place = new Place(key, listener);
-    this.#places.add(place);
+    const registration = new Registration(key, listener);
+    this.#registrations.add(registration);
     return {
-      arm: (after) => this.#arm(place, after),
-      disarm: () => this.#disarm(place),
+      arm: (after) => this.#arm(registration, after),
+      disarm: () => this.#disarm(registration),
       close: () => {
-        place.isClosed = true;
-        this.#disarm(place);
-        this.#places.delete(place);
+        registration.isClosed = true;
+        this.#disarm(registration);
+        this.#registrations.delete(registration);
         return Promise.resolve();
       },
     };
   }
 
   /** Reads a new session's client ID, if the server permits it. */
-  async prepare(ask: Ask): Promise<void> {
-    const name = `echomq:${this.#options.ports.processName}:streams`.replace(/[^\x21-\x7e]/g, "_");
-    const [, id] = await Promise.all([
-      ask(["CLIENT", "SETNAME", name]).catch(() => null),
-      ask(["CLIENT", "ID"]).catch(() => null),
-    ]);
-    this.#id = id === null ? undefined : String(id);
+  prepare(ask: Ask): Promise<void> {
+    return this.#socket.identify(ask, "streams");
   }
 
   onUp(session: Session): void {
-    this.#session = session;
-    if (this.#id === undefined) this.#options.separate?.();
-    this.#pauseTimer?.cancel();
-    this.#pauseTimer = undefined;
-    this.#plan();
+    if (this.#socket.identity === undefined) this.#options.separate?.();
+    this.#socket.onUp(session);
   }
 
   onDown(): void {
-    this.#session = undefined;
-    this.#flightOver();
-    if (this.#isClosed) return;
-    for (const place of this.#places) this.#notify(() => place.listener.onLost());
+    this.#socket.onDown();
+    if (this.#socket.isClosed) return;
+    for (const registration of this.#registrations) this.#notify(() => registration.listener.onLost());
   }
 
-  /** Stops waiting. Resolves when `XREAD` returns, or after {@link CLOSE_MS_MAX}. */
-  async close(): Promise<void> {
-    this.#isClosed = true;
+  /** Stops waiting. Resolves when `XREAD` returns, or after a short timeout. */
+  close(): Promise<void> {
     this.#armed.clear();
     this.#disarmTimer?.cancel();
-    this.#pauseTimer?.cancel();
-    if (this.#flight === undefined) return;
-    await new Promise<void>((resolve) => {
-      const timer = this.#options.ports.clock.after(CLOSE_MS_MAX, resolve);
-      this.#onIdle = () => {
-        timer.cancel();
-        resolve();
-      };
-      this.#interrupt();
-    });
-    this.#flightOver();
+    return this.#socket.close();
   }
 
   onReply(_call: Call, reply: Reply): void {
     const grown = keysOf(reply);
-    this.#flightOver();
+    this.#socket.endWait();
     for (const key of grown) this.#deliver(key);
-    this.#plan();
+    this.#socket.planUpdate();
   }
 
   onRefusal(_call: Call, text: Bytes): void {
-    const keys = [...(this.#flight?.afters.keys() ?? [])];
-    this.#flightOver();
+    const keys = [...(this.#socket.wait?.keys() ?? [])];
+    this.#socket.endWait();
     const word = refusalWord(text);
-    if (word === "CROSSSLOT" && this.#options.separate?.() === true) return this.#plan();
-    this.#pause();
+    if (word === "CROSSSLOT" && this.#options.separate?.() === true) return this.#socket.planUpdate();
+    this.#socket.fail();
     if (this.#options.onRedirect !== undefined && isBusyWord(word)) return this.#options.onRedirect(text);
     if (this.#logThrottle.shouldLog(word)) {
       const code = refusalError(text).code;
@@ -155,105 +126,68 @@ export class EntryHub implements CallOwner {
 
   onLost(): void {
     // Listeners are notified when the link reports the session's end.
-    this.#flightOver();
-    this.#pause();
+    this.#socket.fail();
   }
 
-  #arm(place: Place, after: Bytes): void {
-    if (this.#isClosed || place.isClosed) return;
-    place.after = after;
-    const others = this.#armed.get(place.key);
-    if (others === undefined) this.#armed.set(place.key, new Set([place]));
-    else others.add(place);
+  #arm(registration: Registration, after: Bytes): void {
+    if (this.#socket.isClosed || registration.isClosed) return;
+    registration.after = after;
+    const others = this.#armed.get(registration.key);
+    if (others === undefined) this.#armed.set(registration.key, new Set([registration]));
+    else others.add(registration);
     this.#options.start();
-    this.#plan();
+    this.#socket.planUpdate();
   }
 
-  #disarm(place: Place): void {
-    const others = this.#armed.get(place.key);
-    if (others?.delete(place) !== true || others.size > 0) return;
-    this.#armed.delete(place.key);
-    if (this.#flight?.afters.has(place.key) !== true || this.#disarmTimer !== undefined) return;
+  #disarm(registration: Registration): void {
+    const others = this.#armed.get(registration.key);
+    if (others?.delete(registration) !== true || others.size > 0) return;
+    this.#armed.delete(registration.key);
+    if (this.#socket.wait?.has(registration.key) !== true || this.#disarmTimer !== undefined) return;
     const over = (): void => {
       this.#disarmTimer = undefined;
-      const flight = this.#flight;
-      if (flight !== undefined && [...flight.afters.keys()].some((key) => !this.#armed.has(key))) this.#interrupt();
+      if ([...(this.#socket.wait?.keys() ?? [])].some((key) => !this.#armed.has(key))) this.#socket.interrupt();
     };
     this.#disarmTimer = this.#options.ports.clock.after(DISARM_MS, over, { background: true });
   }
 
-  /** Schedules one coalesced update of the wait. */
-  #plan(): void {
-    if (this.#isStepPlanned) return;
-    this.#isStepPlanned = true;
-    this.#options.ports.soon(() => {
-      this.#isStepPlanned = false;
-      this.#step();
-    });
-  }
-
-  #step(): void {
-    if (this.#isClosed) return;
-    if (this.#flight !== undefined) {
-      if (this.#mustInterrupt(this.#flight)) this.#interrupt();
+  #update(): void {
+    const { wait, isClosed, isUsable } = this.#socket;
+    if (isClosed) return;
+    if (wait !== undefined) {
+      if (this.#mustInterrupt(wait)) this.#socket.interrupt();
       return;
     }
-    if (this.#session === undefined || this.#pauseTimer !== undefined) return;
-    const afters = this.#goodStreams();
-    if (afters.size > 0) this.#fly(afters, this.#session);
+    if (!isUsable) return;
+    const afters = this.#usableStreams();
+    if (afters.size === 0) return;
+    const blockMs = String(Math.max(1, Math.round(this.#options.beatMs)));
+    const args = ["COUNT", "1", "BLOCK", blockMs, "STREAMS", ...afters.keys(), ...afters.values()];
+    this.#socket.send(afters, new Call(this, { head: XREAD, args }));
   }
 
   /** Whether the running command misses an armed stream or ID. */
-  #mustInterrupt({ afters }: Flight): boolean {
-    for (const [key, places] of this.#armed) {
+  #mustInterrupt(afters: ReadonlyMap<Bytes, Bytes>): boolean {
+    for (const [key, registrations] of this.#armed) {
       if (this.#refused.has(key)) continue;
       const after = afters.get(key);
-      if (after === undefined || isAbove(after, lowest(places))) return true;
+      if (after === undefined || isAbove(after, lowest(registrations))) return true;
     }
     return false;
   }
 
-  #goodStreams(): Map<Bytes, Bytes> {
+  #usableStreams(): Map<Bytes, Bytes> {
     this.#refused.review();
     const afters = new Map<Bytes, Bytes>();
-    for (const [key, places] of this.#armed) if (!this.#refused.has(key)) afters.set(key, lowest(places));
+    for (const [key, registrations] of this.#armed) if (!this.#refused.has(key)) afters.set(key, lowest(registrations));
     return afters;
   }
 
-  #fly(afters: ReadonlyMap<Bytes, Bytes>, session: Session): void {
-    this.#flight = { afters, isInterrupted: false };
-    const beat = String(Math.max(1, Math.round(this.#options.beatMs)));
-    const args = ["COUNT", "1", "BLOCK", beat, "STREAMS", ...afters.keys(), ...afters.values()];
-    if (!session.send(new Call(this, { head: XREAD, args }))) this.onLost();
-  }
-
-  #flightOver(): void {
-    this.#flight = undefined;
-    this.#onIdle?.();
-    this.#onIdle = undefined;
-  }
-
   #deliver(key: Bytes): void {
-    const places = this.#armed.get(key);
+    const registrations = this.#armed.get(key);
     this.#armed.delete(key);
-    for (const place of places ?? []) if (!place.isClosed) this.#notify(() => place.listener.onEntry());
-  }
-
-  #interrupt(): void {
-    const flight = this.#flight;
-    if (flight === undefined || flight.isInterrupted || !this.#unblocker.isAllowed) return;
-    flight.isInterrupted = true;
-    this.#unblocker.unblock(() => this.#flight === flight);
-  }
-
-  /** Backs off for one heartbeat to avoid a hot loop. */
-  #pause(): void {
-    if (this.#pauseTimer !== undefined || this.#isClosed) return;
-    const over = (): void => {
-      this.#pauseTimer = undefined;
-      this.#plan();
-    };
-    this.#pauseTimer = this.#options.ports.clock.after(this.#options.beatMs, over, { background: true });
+    for (const registration of registrations ?? [])
+      if (!registration.isClosed) this.#notify(() => registration.listener.onEntry());
   }
 
   #notify(action: () => void): void {
@@ -266,7 +200,7 @@ export class EntryHub implements CallOwner {
 }
 
 /** A reader's registration on a stream. Only the hub writes its fields. */
-class Place {
+class Registration {
   readonly key: Bytes;
   readonly listener: EntryListener;
   after: Bytes = "0-0";
@@ -286,9 +220,9 @@ function keysOf(reply: Reply): Bytes[] {
   return parts.filter((_, at) => at % 2 === 0).map(String);
 }
 
-function lowest(places: Iterable<Place>): Bytes {
+function lowest(registrations: Iterable<Registration>): Bytes {
   let low: Bytes | undefined;
-  for (const { after } of places) if (low === undefined || isAbove(low, after)) low = after;
+  for (const { after } of registrations) if (low === undefined || isAbove(low, after)) low = after;
   return low ?? "0-0";
 }
 
