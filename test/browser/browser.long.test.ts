@@ -10,6 +10,7 @@ import { gzipSync } from "node:zlib";
 import { type Browser, chromium, type Page } from "playwright-core";
 import { build, type Rolldown } from "vite";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import { withReason } from "../support/skip-reason.ts";
 import { findChromium, whyNoChromium } from "./find-chromium.ts";
 
 /** An address that no name server knows: the test answers for it. */
@@ -58,7 +59,7 @@ describe("a bundle for browsers", () => {
 
 const why = whyNoChromium();
 
-describe.skipIf(why !== undefined)(`in Chromium${why === undefined ? "" : ` (${why})`}`, { timeout: 60_000 }, () => {
+describe.skipIf(why !== undefined)(withReason("in Chromium", why), { timeout: 60_000 }, () => {
   let browser: Browser;
   let page: Page;
   const faults: string[] = [];

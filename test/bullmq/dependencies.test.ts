@@ -4,6 +4,7 @@ import type { Job } from "bullmq";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { createBackend } from "../../src/integrations/bullmq/index.ts";
 import { useServer } from "../server/use-server.ts";
+import { withReason } from "../support/skip-reason.ts";
 import { Application, connectionTo, emitted } from "./application.ts";
 
 const server = useServer({ tcp: true });
@@ -53,12 +54,15 @@ describe.each(["memory", "valkey"])("on %s", (engine) => {
     expect(ids.sort()).toEqual(keysOf("done"));
   });
 
-  it.runIf(engine === "valkey")("reads only the results that it returns", async () => {
-    await server().command("CONFIG", "RESETSTAT");
-    expect(await parent.getDependenciesCount()).toMatchObject({ processed: HALF, unprocessed: HALF });
-    await parent.getDependencies({ processed: { count: 20 } });
-    await app.flows.getFlow({ id: parent.id!, queueName: "main", prefix: "wide", maxChildren: 10 });
-    const stats = String(await server().command("INFO", "stats"));
-    expect(Number(/total_net_output_bytes:(\d+)/.exec(stats)?.[1])).toBeLessThan((HALF * RESULT.length) / 4);
-  });
+  it.skipIf(engine !== "valkey" && "needs command statistics")(
+    withReason("reads only the results that it returns", engine !== "valkey" && "needs command statistics"),
+    async () => {
+      await server().command("CONFIG", "RESETSTAT");
+      expect(await parent.getDependenciesCount()).toMatchObject({ processed: HALF, unprocessed: HALF });
+      await parent.getDependencies({ processed: { count: 20 } });
+      await app.flows.getFlow({ id: parent.id!, queueName: "main", prefix: "wide", maxChildren: 10 });
+      const stats = String(await server().command("INFO", "stats"));
+      expect(Number(/total_net_output_bytes:(\d+)/.exec(stats)?.[1])).toBeLessThan((HALF * RESULT.length) / 4);
+    },
+  );
 });

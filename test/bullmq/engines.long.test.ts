@@ -8,6 +8,7 @@ import { afterAll, describe, expect, it } from "vitest";
 import { createBackend } from "../../src/integrations/bullmq/index.ts";
 import { nativeModule, whyNoNative } from "../server/native-module.ts";
 import { useCluster, useServer, whyNoRedis } from "../server/use-server.ts";
+import { withReason } from "../support/skip-reason.ts";
 import { Application, connectionTo } from "./application.ts";
 import { CASES, observe } from "./scenarios.ts";
 
@@ -20,11 +21,11 @@ function compareOn(target: () => { readonly url: string }): void {
   });
 }
 
-describe.skipIf(whyNoNative())("with the native module", () =>
+describe.skipIf(whyNoNative())(withReason("with the native module", whyNoNative()), () =>
   compareOn(useServer({ args: ["--loadmodule", nativeModule()] })),
 );
 
-describe.skipIf(whyNoRedis())("on Redis", () => compareOn(useServer({ kind: "redis" })));
+describe.skipIf(whyNoRedis())(withReason("on Redis", whyNoRedis()), () => compareOn(useServer({ kind: "redis" })));
 
 describe("on a cluster", () => compareOn(useCluster()));
 

@@ -4,10 +4,11 @@ import { describe, expect, it } from "vitest";
 import { slot } from "../../src/protocol/slot.ts";
 import { Calls, Crowd, idOf, idsOf, LONG_MS } from "../integration/native/blocking-world.ts";
 import { answerOf } from "../integration/native/native-world.ts";
-import { until } from "../integration/valkey/setup-engine.ts";
 import { nativeModule, whyNoNative } from "../server/native-module.ts";
 import type { TestServer } from "../server/start-server.ts";
 import { useCluster } from "../server/use-server.ts";
+import { withReason } from "../support/skip-reason.ts";
+import { until } from "../support/until.ts";
 
 const q = new Calls("moves");
 const SLOT = String(slot(q.base));
@@ -15,7 +16,7 @@ const turn = q.turn(1, "BLOCK", LONG_MS);
 
 const why = whyNoNative();
 
-describe.skipIf(why !== undefined)(`a slot migration${why === undefined ? "" : ` (${why})`}`, () => {
+describe.skipIf(why !== undefined)(withReason("a slot migration", why), () => {
   const cluster = useCluster({ hasReplicas: false, server: { args: ["--loadmodule", nativeModule()] } });
 
   it("redirects blocked clients from the source node without serving them", async () => {

@@ -11,10 +11,11 @@ import type { LibraryClient } from "../../src/storage/valkey/client-types.ts";
 import { WAKE_LINES_MAX } from "../../src/storage/valkey/cluster/cluster-site.ts";
 import { accessCommands, PASSWORD } from "../integration/connection/access-lines.ts";
 import { newIds, operate, produce, read, runClasses, work } from "../integration/connection/whole-api.ts";
-import { errorOf, openEngine, recordingPorts, until } from "../integration/valkey/setup-engine.ts";
+import { errorOf, openEngine, recordingPorts } from "../integration/valkey/setup-engine.ts";
 import type { TestCluster } from "../server/start-cluster.ts";
 import { startServer, type TestServer } from "../server/start-server.ts";
 import { useCluster } from "../server/use-server.ts";
+import { until } from "../support/until.ts";
 
 const NAMES = Array.from({ length: 20 }, (_, at) => `queue-${at}`);
 

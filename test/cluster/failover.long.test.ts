@@ -6,8 +6,9 @@ import { Queue, Worker } from "../../src/index.ts";
 import { checkInvariants } from "../../src/integrations/testing/invariants.ts";
 import { slot } from "../../src/protocol/slot.ts";
 import { newIds } from "../integration/connection/whole-api.ts";
-import { errorOf, openEngine, recordingPorts, until } from "../integration/valkey/setup-engine.ts";
+import { errorOf, openEngine, recordingPorts } from "../integration/valkey/setup-engine.ts";
 import { startCluster } from "../server/start-cluster.ts";
+import { until } from "../support/until.ts";
 
 const NAMES = Array.from({ length: 20 }, (_, at) => `queue-${at}`);
 const FAILOVER = { timeout: 60_000, interval: 20 };

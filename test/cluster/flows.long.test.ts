@@ -8,8 +8,9 @@ import { type Context, FlowProducer, Queue, Worker, type WorkerJob } from "../..
 import { dumpQueue } from "../../src/integrations/testing/dump.ts";
 import { checkInvariants } from "../../src/integrations/testing/invariants.ts";
 import { createRandom } from "../../src/integrations/testing/test-ports.ts";
-import { openEngine, until } from "../integration/valkey/setup-engine.ts";
+import { openEngine } from "../integration/valkey/setup-engine.ts";
 import { useCluster } from "../server/use-server.ts";
+import { until } from "../support/until.ts";
 import { KilledFlows } from "./killed-flows.ts";
 import { queueNames } from "./queue-names.ts";
 

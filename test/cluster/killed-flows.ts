@@ -11,10 +11,10 @@ import type { CleanedState } from "../../src/features/command/operator-commands.
 import { FlowProducer, Queue } from "../../src/index.ts";
 import { dumpQueue, type KeyDump } from "../../src/integrations/testing/dump.ts";
 import { createRandom } from "../../src/integrations/testing/test-ports.ts";
-import { until } from "../crash/setup-crash.ts";
 import { openEngine } from "../integration/valkey/setup-engine.ts";
 import { abandonedJobs } from "../simulation/abandoned-jobs.ts";
 import { allOf, type End, endsOf, FlowDrawer, graphOf, literalOf, type Node } from "../simulation/drawn-flow.ts";
+import { until } from "../support/until.ts";
 import { type FlowLine, FlowProcess } from "./flow-process.ts";
 
 /** Processes that are alive at once, each with a worker and a pump on every queue. */

@@ -6,10 +6,11 @@ import { Queue, Worker } from "../../src/index.ts";
 import { checkInvariants } from "../../src/integrations/testing/invariants.ts";
 import { slot } from "../../src/protocol/slot.ts";
 import { newIds } from "../integration/connection/whole-api.ts";
-import { openEngine, recordingPorts, until } from "../integration/valkey/setup-engine.ts";
+import { openEngine, recordingPorts } from "../integration/valkey/setup-engine.ts";
 import type { TestCluster } from "../server/start-cluster.ts";
 import type { TestServer } from "../server/start-server.ts";
 import { useCluster } from "../server/use-server.ts";
+import { until } from "../support/until.ts";
 
 const QUEUE = "moving";
 const SLOT = slot(`emq:{${QUEUE}}:`);

@@ -17,10 +17,11 @@ import { slot } from "../../src/protocol/slot.ts";
 import type { ConnectionInput } from "../../src/runtime/connection/engine-registry.ts";
 import type { LibraryClient } from "../../src/storage/valkey/client-types.ts";
 import { newIds, operate, produce, read, work } from "../integration/connection/whole-api.ts";
-import { openEngine, recordingPorts, until } from "../integration/valkey/setup-engine.ts";
+import { openEngine, recordingPorts } from "../integration/valkey/setup-engine.ts";
 import type { TestCluster } from "../server/start-cluster.ts";
 import type { TestServer } from "../server/start-server.ts";
 import { useCluster } from "../server/use-server.ts";
+import { until } from "../support/until.ts";
 
 const NAMES = Array.from({ length: 20 }, (_, at) => `queue-${at}`);
 
@@ -193,7 +194,7 @@ async function operateQueue(queue: Queue, name: string, usage: Usage): Promise<v
   expect((await queue.listIds("pending", { lane: "l" })).ids).toEqual([now.id]);
   expect((await queue.listJobs("scheduled")).jobs.map(({ id }) => id)).toEqual([later.id]);
   await useLane(queue, now.id, usage);
-  expect(await queue.oldestPendingAge()).toBeGreaterThanOrEqual(0);
+  await expect.poll(() => queue.oldestPendingAge(), { timeout: 30_000 }).toBeGreaterThan(0);
   expect(await queue.throughput()).toHaveLength(60);
   await queue.setLimits({ concurrency: 5 });
   expect((await queue.limits()).concurrency).toBe(5);

@@ -2,23 +2,20 @@
 
 import { execFileSync, spawn } from "node:child_process";
 import { once } from "node:events";
-import { chmodSync, chownSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
+import { chmodSync, chownSync, readFileSync } from "node:fs";
 import { Worker as Thread } from "node:worker_threads";
 import { expect, it, onTestFinished } from "vitest";
 import { Queue, Worker } from "../../src/index.ts";
 import { closing } from "../integration/connection/everyday-use.ts";
-import { until } from "../integration/valkey/setup-engine.ts";
+import { withReason } from "../support/skip-reason.ts";
+import { tempFolder } from "../support/temp-folder.ts";
+import { until } from "../support/until.ts";
 
 const DIST = new URL("../../dist/", import.meta.url).href;
 const STAY = "console.log(String(process.pid)); setTimeout(() => {}, 120_000);";
 
-function tempFolder(): string {
-  const folder = mkdtempSync(join(tmpdir(), "echomq-handover-"));
-  onTestFinished(() => rmSync(folder, { recursive: true }));
-  return folder;
-}
+const whyNotLinux = process.platform !== "linux" && "needs Linux";
+const whyNotRoot = process.getuid?.() !== 0 && "needs root, to change users";
 
 /** A program that adds one job, with code to run before and after. */
 function program(folder: string, after: string, before = ""): string {
@@ -55,7 +52,7 @@ it("resumes a queue and a worker that started while the folder was locked", asyn
   expect([ran, errors]).toMatchObject([["a", "b"], [{ code: "folder_in_use" }]]);
 });
 
-it.runIf(process.platform === "linux")("opens after a terminated worker thread", async () => {
+it.skipIf(whyNotLinux)(withReason("opens after a terminated worker thread", whyNotLinux), async () => {
   const folder = tempFolder();
   const thread = new Thread(program(folder, STAY), { eval: true, stdout: true, execArgv: [] });
   await once(thread.stdout, "data");
@@ -64,7 +61,7 @@ it.runIf(process.platform === "linux")("opens after a terminated worker thread",
   await until(async () => (await pendingIn(folder).catch(() => 0)) === 1);
 });
 
-it.runIf(process.platform === "linux")("opens after a killed process that was not reaped", async () => {
+it.skipIf(whyNotLinux)(withReason("opens after a killed process that was not reaped", whyNotLinux), async () => {
   const folder = tempFolder();
   const parent = spawn("sh", ["-c", '"$0" -e "$1" & exec sleep 120', process.execPath, program(folder, STAY)]);
   onTestFinished(() => void parent.kill("SIGKILL"));
@@ -74,11 +71,11 @@ it.runIf(process.platform === "linux")("opens after a killed process that was no
   expect(await pendingIn(folder)).toBe(1);
 });
 
-it.runIf(process.getuid?.() === 0).each([
+it.skipIf(whyNotRoot).each([
   ["root, in the service's folder", 65_534, 0o700, 0],
   ["root, in a volume that belongs to root", 0, 0o777, 0],
   ["another member of the folder's group", 0, 0o2770, 65_533],
-])("opens after %s", async (_, owner, mode, visitor) => {
+])(withReason("opens after %s", whyNotRoot), async (_, owner, mode, visitor) => {
   const folder = tempFolder();
   chownSync(folder, owner, 65_534);
   chmodSync(folder, mode);

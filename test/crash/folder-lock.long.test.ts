@@ -22,12 +22,15 @@ import { nodeFileLayer } from "../../src/runtime/platform/node-file-layer.ts";
 import { nodePorts } from "../../src/runtime/platform/node-ports.ts";
 import { EmbeddedEngine } from "../../src/storage/embedded/embedded-engine.ts";
 import { NAMING_MS, SILENCE_MS } from "../../src/storage/embedded/journal/folder-lock.ts";
+import { withReason } from "../support/skip-reason.ts";
 import { everything } from "../unit/storage/embedded/journal/open-store.ts";
 import { raceForFolder } from "./folder-races.ts";
 import { ELSEWHERE, LockProcess, temporaryFolder } from "./lock-process.ts";
 
 /** Where the system tells which process is which, and which of them stands still. */
-const isTold = existsSync("/proc/self/stat");
+const whyNoProc = !existsSync("/proc/self/stat") && "needs /proc";
+const whyNoShm = whyNoProc || (!existsSync("/dev/shm") && "needs /dev/shm");
+const whyNoFlock = whyNoProc || (!existsSync("/usr/bin/flock") && "needs flock");
 
 /** What this process opens, and how long it waited by its clock. */
 interface Taken {
@@ -107,24 +110,27 @@ describe("a folder with competing processes", () => {
 });
 
 describe("the lock of a dead owner", () => {
-  it.skipIf(!isTold)("is taken over at once, even if another process reuses its PID", async () => {
-    const folder = temporaryFolder();
-    const owner = await LockProcess.start({ folder });
-    await owner.ask("open");
-    await owner.ask("write a");
-    await owner.kill();
-    // The number goes to a process that lives and began at another time: this one.
-    const lock = join(folder, readdirSync(folder).find((name) => name.startsWith("lock-")) as string);
-    const text = readFileSync(lock, "utf8");
-    writeFileSync(lock, text.replace(`"pid":${owner.pid}`, `"pid":${process.pid}`));
-    expect(readFileSync(lock, "utf8")).not.toBe(text);
-    const taken = await take(folder);
-    expect([taken.waitedMs, await taken.engine.command(["GET", "a"])]).toEqual([0, "1"]);
-    await expectToHoldOn(folder, taken);
-  });
+  it.skipIf(whyNoProc)(
+    withReason("is taken over at once, even if another process reuses its PID", whyNoProc),
+    async () => {
+      const folder = temporaryFolder();
+      const owner = await LockProcess.start({ folder });
+      await owner.ask("open");
+      await owner.ask("write a");
+      await owner.kill();
+      // The number goes to a process that lives and began at another time: this one.
+      const lock = join(folder, readdirSync(folder).find((name) => name.startsWith("lock-")) as string);
+      const text = readFileSync(lock, "utf8");
+      writeFileSync(lock, text.replace(`"pid":${owner.pid}`, `"pid":${process.pid}`));
+      expect(readFileSync(lock, "utf8")).not.toBe(text);
+      const taken = await take(folder);
+      expect([taken.waitedMs, await taken.engine.command(["GET", "a"])]).toEqual([0, "1"]);
+      await expectToHoldOn(folder, taken);
+    },
+  );
 
   // On a device that no other machine has, such as the one in memory.
-  it.skipIf(!isTold || !existsSync("/dev/shm"))("is taken over at once after a reboot", async () => {
+  it.skipIf(whyNoShm)(withReason("is taken over at once after a reboot", whyNoShm), async () => {
     const folder = temporaryFolder();
     const owner = await LockProcess.start({ folder });
     await owner.ask("open");
@@ -193,7 +199,7 @@ describe("the lock of a dead owner", () => {
   });
 });
 
-describe.skipIf(!isTold)("a frozen owner on another host whose folder was taken over", () => {
+describe.skipIf(whyNoProc)(withReason("a frozen owner on another host whose folder was taken over", whyNoProc), () => {
   it("stops writing, reports the loss, and does not damage the new owner's store on close", async () => {
     const folder = temporaryFolder();
     const owner = await LockProcess.start({ folder, space: ELSEWHERE });
@@ -247,7 +253,7 @@ describe.skipIf(!isTold)("a frozen owner on another host whose folder was taken 
   });
 });
 
-describe.skipIf(!isTold || !existsSync("/usr/bin/flock"))("an owner in another container", () => {
+describe.skipIf(whyNoFlock)(withReason("an owner in another container", whyNoFlock), () => {
   it("keeps the folder while it is paused, and frees it as soon as it is killed", async () => {
     const folder = temporaryFolder();
     const space = nodeFileLayer().process.space.replace(/pid:.*/, "pid:[1]");

@@ -12,6 +12,7 @@ import { Queue } from "../../src/index.ts";
 import { checkInvariants } from "../../src/integrations/testing/invariants.ts";
 import { connect } from "../../src/runtime/connection/connect.ts";
 import { useServer } from "../server/use-server.ts";
+import { until } from "../support/until.ts";
 import { type ChildLine, WorkerProcess } from "./worker-process.ts";
 
 const LEASE_MS = 500;
@@ -142,11 +143,3 @@ describe("a worker process that is killed", () => {
     expect(await checkInvariants(test.engine, test.queue.name, { idle: true })).toEqual([]);
   }, 200_000);
 });
-
-async function until(condition: () => boolean): Promise<void> {
-  const deadline = performance.now() + DEADLINE_MS;
-  while (!condition()) {
-    if (performance.now() > deadline) throw new Error(`nothing happened for ${DEADLINE_MS} ms`);
-    await pause(5);
-  }
-}

@@ -5,7 +5,8 @@
 import { describe, expect, it } from "vitest";
 import { checkInvariants } from "../../src/integrations/testing/invariants.ts";
 import { useServer } from "../server/use-server.ts";
-import { CrashSetup, killAll, until } from "./setup-crash.ts";
+import { until } from "../support/until.ts";
+import { CrashSetup, killAll } from "./setup-crash.ts";
 import type { ChildOptions } from "./worker-process.ts";
 
 const server = useServer();

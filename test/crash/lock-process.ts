@@ -1,7 +1,7 @@
 /** The parent's side of `lock-child.mjs`: starts it, tells it what to do, and waits for what it says. */
 
 import { type ChildProcessByStdio, spawn } from "node:child_process";
-import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
@@ -9,6 +9,7 @@ import type { Readable, Writable } from "node:stream";
 import { fileURLToPath } from "node:url";
 import { onTestFinished } from "vitest";
 import type { FsyncMode } from "../../src/storage/embedded/journal/journal-start.ts";
+import { tempFolder } from "../support/temp-folder.ts";
 
 const child = fileURLToPath(new URL("lock-child.mjs", import.meta.url));
 
@@ -31,9 +32,7 @@ export interface LockProcessOptions {
 
 /** A folder of a test, gone with it. */
 export function temporaryFolder(): string {
-  const folder = mkdtempSync(join(MEMORY, "echomq-lock-"));
-  onTestFinished(() => rmSync(folder, { recursive: true, force: true }));
-  return folder;
+  return tempFolder({}, MEMORY);
 }
 
 export class LockProcess {

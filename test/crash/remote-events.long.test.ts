@@ -4,7 +4,8 @@
 
 import { describe, expect, it } from "vitest";
 import { useServer } from "../server/use-server.ts";
-import { CrashSetup, until } from "./setup-crash.ts";
+import { until } from "../support/until.ts";
+import { CrashSetup } from "./setup-crash.ts";
 
 const server = useServer();
 

@@ -2,10 +2,10 @@
  * A queue on a real server, with worker processes that end with the test and whose lines are gathered.
  */
 
-import { setTimeout as pause } from "node:timers/promises";
 import { onTestFinished } from "vitest";
 import { Queue } from "../../src/index.ts";
 import { connect } from "../../src/runtime/connection/connect.ts";
+import { until } from "../support/until.ts";
 import { type ChildLine, type ChildOptions, WorkerProcess } from "./worker-process.ts";
 
 /** What the data of a child's job say, see `worker-child.mjs`. */
@@ -95,13 +95,4 @@ export class CrashSetup {
 export async function killAll(workers: readonly WorkerProcess[]): Promise<void> {
   for (const worker of workers) worker.signal("SIGKILL");
   await Promise.all(workers.map((worker) => worker.ended));
-}
-
-/** Resolves when `isMet`; fails with what is missing after {@link DEADLINE_MS}. */
-export async function until(isMet: () => boolean | Promise<boolean>, missing: () => string): Promise<void> {
-  const deadline = performance.now() + DEADLINE_MS;
-  while (!(await isMet())) {
-    if (performance.now() > deadline) throw new Error(`nothing happened for ${DEADLINE_MS} ms: ${missing()}`);
-    await pause(10);
-  }
 }

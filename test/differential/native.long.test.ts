@@ -2,6 +2,7 @@
 
 import { describe, expect, it } from "vitest";
 import { whyNoNative } from "../server/native-module.ts";
+import { withReason } from "../support/skip-reason.ts";
 import { BATCH_RUNS, play, type RunOptions } from "./driver.ts";
 import { useServerSide } from "./use-server-side.ts";
 
@@ -14,14 +15,11 @@ const RUNS: readonly RunOptions[] = [0, 1, 42, 312_540, 999_999]
 
 const why = whyNoNative();
 
-describe.skipIf(why !== undefined)(
-  `the embedded engine and the native module${why === undefined ? "" : ` (${why})`}`,
-  () => {
-    const side = useServerSide("native");
-    for (const run of RUNS) {
-      it(`agree over ${run.steps} ${run.mode} steps of seed ${run.seed}${run.batchShare ? " with batches" : ""}`, async () => {
-        expect(await play(side(), run)).toBeUndefined();
-      });
-    }
-  },
-);
+describe.skipIf(why !== undefined)(withReason("the embedded engine and the native module", why), () => {
+  const side = useServerSide("native");
+  for (const run of RUNS) {
+    it(`agree over ${run.steps} ${run.mode} steps of seed ${run.seed}${run.batchShare ? " with batches" : ""}`, async () => {
+      expect(await play(side(), run)).toBeUndefined();
+    });
+  }
+});

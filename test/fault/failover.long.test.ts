@@ -5,10 +5,11 @@ import { Redis } from "ioredis";
 import { describe, expect, it, onTestFinished } from "vitest";
 import { Queue, type QueueOptions, Worker } from "../../src/index.ts";
 import { slot } from "../../src/protocol/slot.ts";
-import { recordingPorts, until } from "../integration/valkey/setup-engine.ts";
+import { recordingPorts } from "../integration/valkey/setup-engine.ts";
 import { startCluster } from "../server/start-cluster.ts";
 import { startSentinel } from "../server/start-sentinel.ts";
 import type { TestServer } from "../server/start-server.ts";
+import { until } from "../support/until.ts";
 
 const QUEUE = "load";
 const PRODUCERS = 16;

@@ -17,6 +17,7 @@ import { nativeModule, whyNoNative } from "../server/native-module.ts";
 import { startServed } from "../server/start-served.ts";
 import { startServer } from "../server/start-server.ts";
 import { useServer } from "../server/use-server.ts";
+import { withReason } from "../support/skip-reason.ts";
 import { readText, root } from "../tidy/repository.ts";
 
 const run = promisify(execFile);
@@ -108,146 +109,154 @@ const SERVERS = {
 };
 
 for (const [kind, start] of Object.entries(SERVERS)) {
-  describe.skipIf(kind === "module" && whyNoNative())(`on ${kind}`, { ...PATIENT, concurrent: true }, () => {
-    let connection = "";
-    beforeAll(async () => {
-      const server = await start();
-      connection = server.url;
-      return () => server.stop();
-    }, 420_000);
+  describe.skipIf(kind === "module" && whyNoNative())(
+    withReason(`on ${kind}`, kind === "module" && whyNoNative()),
+    { ...PATIENT, concurrent: true },
+    () => {
+      let connection = "";
+      beforeAll(async () => {
+        const server = await start();
+        connection = server.url;
+        return () => server.stop();
+      }, 420_000);
 
-    it("runs jobs from Node.js according to their options", async (context) => {
-      const { queue, work } = setUp(connection, context);
-      work({ concurrency: 4 });
-      const outcome = (name: string, data: unknown, opts = {}) => queue.addAndWait(name, data, { opts }).catch(String);
-      expect(await outcome("echo", "żółw 🐢", { lane: "acme", delay: 50 })).toEqual({ data: "żółw 🐢", lane: "acme" });
-      expect(await outcome("flaky", 5, { attempts: 5, backoff: 1 })).toBe(5);
-      expect(await outcome("flaky", 2, { attempts: 1 })).toContain("ValueError: attempt 1\n    at flaky");
-      expect(await outcome("fatal", 0)).toContain("UnrecoverableError: attempt 1");
-      expect(await outcome("stoppable", 0, { attempts: 1, timeout: 50 })).toContain("TimeoutError");
-      const ones = Array<number>(100).fill(1);
-      expect(await Promise.all(ones.map((one) => outcome("flaky", one)))).toEqual(ones);
-      const retained = await queue.add("flaky", 1, { removeOnComplete: false });
-      await retained.result();
-      expect(await queue.getJob(retained.id)).toMatchObject({ state: "completed" });
-    });
-
-    it("fails undecodable jobs and leaves unknown names to other workers", async (context) => {
-      const { name, queue, work, closing } = setUp(connection, context);
-      const other = await queue.add("other", 0, { attempts: 1 });
-      work();
-      const raw = closing(new Queue(name, { connection, codec: bytes, defaultJobOptions: { attempts: 1 } }));
-      expect(await raw.addAndWait("echo", Uint8Array.of(0x80)).catch(String)).toContain("not valid JSON");
-      expect(await raw.addAndWait("echo", Buffer.from("\xffemq", "latin1")).catch(String)).toContain("unknown_codec");
-      closing(new Worker(name, { other: () => "node" }, { connection }));
-      expect(await other.result()).toBe("node");
-    });
-
-    it("adds jobs that Node.js runs", async (context) => {
-      const { name, call, closing } = setUp(connection, context);
-      const [delayed] = await call(
-        ["add", ["delayed", 0], { delay: 600 }],
-        ["add", ["low", 0], { priority: 9 }],
-        ["add", ["high", 0], { priority: 1 }],
-      );
-      const names: string[] = [];
-      closing(
-        new Worker(
-          name,
-          (job) => {
-            names.push(job.name);
-            if (job.name === "bad") throw new Error("boom");
-            return [job.data, job.lane];
-          },
-          { connection, concurrency: 1 },
-        ),
-      );
-      await vi.waitUntil(() => names.length === 2, PATIENT);
-      expect(
-        await call(
-          ["add_and_wait", ["good", "żółw"], { lane: "acme", delay: 0.05 }],
-          ["add_and_wait", ["bad", 0], { attempts: 2, backoff: 0.01 }],
-          ["result", [delayed], { wait: 0 }],
-          ["cancel", [delayed], {}],
-          ["result", [delayed], {}],
-          ["add", ["good", 0], { attempts: "1" }],
-          ["add", ["good", 0], { retries: 1 }],
-        ),
-      ).toEqual([
-        ["żółw", "acme"],
-        "job_failed",
-        "result_timeout",
-        "removed",
-        "job_removed",
-        "invalid_option",
-        "unknown_option",
-      ]);
-      expect(names).toEqual(["high", "low", "good", "bad", "bad"]);
-    });
-
-    it("runs flows across queues and skips the batch callback that does not apply", async (context) => {
-      const [parents, children] = [setUp(connection, context), setUp(connection, context)];
-      const flows = parents.closing(new FlowProducer({ connection }));
-      const parent = { name: "total", queueName: parents.name, opts: { removeOnComplete: false } };
-      const child = (name: string, data: number) => ({ name, data, queueName: children.name, opts: { backoff: 1 } });
-      await flows.add({ ...parent, children: [child("flaky", 1), child("flaky", 2)] });
-      await flows.addBatch({ jobs: [child("fatal", 0)], onSuccess: parent, onDeath: parent });
-      parents.work();
-      children.work();
-      const completed = () => parents.queue.getJobs("completed");
-      await vi.waitUntil(async () => (await completed()).length === 3, PATIENT);
-      const results = await Promise.all((await completed()).map((job) => job.result()));
-      expect(new Set(results)).toEqual(new Set([3, 0, undefined]));
-    });
-
-    it("records statistics", async (context) => {
-      const { queue, work } = setUp(connection, context);
-      const worker = work();
-      await queue.addAndWait("flaky", 2, { opts: { backoff: 1 } });
-      await queue.addAndWait("fatal", 0).catch(String);
-      worker.kill("SIGTERM");
-      await once(worker, "exit");
-      expect((await queue.getStats()).total).toMatchObject({
-        completed: 1,
-        failed: 2,
-        dead: 1,
-        run: { count: 3 },
-        wait: { count: 2 },
+      it("runs jobs from Node.js according to their options", async (context) => {
+        const { queue, work } = setUp(connection, context);
+        work({ concurrency: 4 });
+        const outcome = (name: string, data: unknown, opts = {}) =>
+          queue.addAndWait(name, data, { opts }).catch(String);
+        expect(await outcome("echo", "żółw 🐢", { lane: "acme", delay: 50 })).toEqual({
+          data: "żółw 🐢",
+          lane: "acme",
+        });
+        expect(await outcome("flaky", 5, { attempts: 5, backoff: 1 })).toBe(5);
+        expect(await outcome("flaky", 2, { attempts: 1 })).toContain("ValueError: attempt 1\n    at flaky");
+        expect(await outcome("fatal", 0)).toContain("UnrecoverableError: attempt 1");
+        expect(await outcome("stoppable", 0, { attempts: 1, timeout: 50 })).toContain("TimeoutError");
+        const ones = Array<number>(100).fill(1);
+        expect(await Promise.all(ones.map((one) => outcome("flaky", one)))).toEqual(ones);
+        const retained = await queue.add("flaky", 1, { removeOnComplete: false });
+        await retained.result();
+        expect(await queue.getJob(retained.id)).toMatchObject({ state: "completed" });
       });
-    });
 
-    it("stops a cancelled job, and requeues one at the shutdown deadline", async (context) => {
-      const { queue, work, started } = setUp(connection, context);
-      const worker = work({ shutdown_timeout: 0 });
-      const cancelled = await started("stoppable");
-      await queue.cancel(cancelled.id, "not needed");
-      expect(await cancelled.result().catch(String)).toContain("is dead: not needed");
-      const unfinished = await started("stoppable");
-      worker.kill("SIGTERM");
-      expect(await once(worker, "exit")).toEqual([0, null]);
-      expect(await queue.getJob(unfinished.id)).toMatchObject({ state: "pending" });
-    });
+      it("fails undecodable jobs and leaves unknown names to other workers", async (context) => {
+        const { name, queue, work, closing } = setUp(connection, context);
+        const other = await queue.add("other", 0, { attempts: 1 });
+        work();
+        const raw = closing(new Queue(name, { connection, codec: bytes, defaultJobOptions: { attempts: 1 } }));
+        expect(await raw.addAndWait("echo", Uint8Array.of(0x80)).catch(String)).toContain("not valid JSON");
+        expect(await raw.addAndWait("echo", Buffer.from("\xffemq", "latin1")).catch(String)).toContain("unknown_codec");
+        closing(new Worker(name, { other: () => "node" }, { connection }));
+        expect(await other.result()).toBe("node");
+      });
 
-    it("finishes a running job after SIGTERM", async (context) => {
-      const { queue, work, started } = setUp(connection, context);
-      const worker = work();
-      const job = await started("hold");
-      worker.kill("SIGTERM");
-      await vi.waitUntil(async () => (await queue.workers()).length === 0, PATIENT);
-      worker.stdin.write("\n");
-      expect(await once(worker, "exit")).toEqual([0, null]);
-      expect(await job.result()).toBe(1);
-    });
+      it("adds jobs that Node.js runs", async (context) => {
+        const { name, call, closing } = setUp(connection, context);
+        const [delayed] = await call(
+          ["add", ["delayed", 0], { delay: 600 }],
+          ["add", ["low", 0], { priority: 9 }],
+          ["add", ["high", 0], { priority: 1 }],
+        );
+        const names: string[] = [];
+        closing(
+          new Worker(
+            name,
+            (job) => {
+              names.push(job.name);
+              if (job.name === "bad") throw new Error("boom");
+              return [job.data, job.lane];
+            },
+            { connection, concurrency: 1 },
+          ),
+        );
+        await vi.waitUntil(() => names.length === 2, PATIENT);
+        expect(
+          await call(
+            ["add_and_wait", ["good", "żółw"], { lane: "acme", delay: 0.05 }],
+            ["add_and_wait", ["bad", 0], { attempts: 2, backoff: 0.01 }],
+            ["result", [delayed], { wait: 0 }],
+            ["cancel", [delayed], {}],
+            ["result", [delayed], {}],
+            ["add", ["good", 0], { attempts: "1" }],
+            ["add", ["good", 0], { retries: 1 }],
+          ),
+        ).toEqual([
+          ["żółw", "acme"],
+          "job_failed",
+          "result_timeout",
+          "removed",
+          "job_removed",
+          "invalid_option",
+          "unknown_option",
+        ]);
+        expect(names).toEqual(["high", "low", "good", "bad", "bad"]);
+      });
 
-    it("recovers a job after kill -9", async (context) => {
-      const { work, started } = setUp(connection, context);
-      const worker = work({ lease: 2 });
-      const job = await started("hold");
-      worker.kill("SIGKILL");
-      work();
-      expect(await job.result()).toBe(2);
-    });
-  });
+      it("runs flows across queues and skips the batch callback that does not apply", async (context) => {
+        const [parents, children] = [setUp(connection, context), setUp(connection, context)];
+        const flows = parents.closing(new FlowProducer({ connection }));
+        const parent = { name: "total", queueName: parents.name, opts: { removeOnComplete: false } };
+        const child = (name: string, data: number) => ({ name, data, queueName: children.name, opts: { backoff: 1 } });
+        await flows.add({ ...parent, children: [child("flaky", 1), child("flaky", 2)] });
+        await flows.addBatch({ jobs: [child("fatal", 0)], onSuccess: parent, onDeath: parent });
+        parents.work();
+        children.work();
+        const completed = () => parents.queue.getJobs("completed");
+        await vi.waitUntil(async () => (await completed()).length === 3, PATIENT);
+        const results = await Promise.all((await completed()).map((job) => job.result()));
+        expect(new Set(results)).toEqual(new Set([3, 0, undefined]));
+      });
+
+      it("records statistics", async (context) => {
+        const { queue, work } = setUp(connection, context);
+        const worker = work();
+        await queue.addAndWait("flaky", 2, { opts: { backoff: 1 } });
+        await queue.addAndWait("fatal", 0).catch(String);
+        worker.kill("SIGTERM");
+        await once(worker, "exit");
+        expect((await queue.getStats()).total).toMatchObject({
+          completed: 1,
+          failed: 2,
+          dead: 1,
+          run: { count: 3 },
+          wait: { count: 2 },
+        });
+      });
+
+      it("stops a cancelled job, and requeues one at the shutdown deadline", async (context) => {
+        const { queue, work, started } = setUp(connection, context);
+        const worker = work({ shutdown_timeout: 0 });
+        const cancelled = await started("stoppable");
+        await queue.cancel(cancelled.id, "not needed");
+        expect(await cancelled.result().catch(String)).toContain("is dead: not needed");
+        const unfinished = await started("stoppable");
+        worker.kill("SIGTERM");
+        expect(await once(worker, "exit")).toEqual([0, null]);
+        expect(await queue.getJob(unfinished.id)).toMatchObject({ state: "pending" });
+      });
+
+      it("finishes a running job after SIGTERM", async (context) => {
+        const { queue, work, started } = setUp(connection, context);
+        const worker = work();
+        const job = await started("hold");
+        worker.kill("SIGTERM");
+        await vi.waitUntil(async () => (await queue.workers()).length === 0, PATIENT);
+        worker.stdin.write("\n");
+        expect(await once(worker, "exit")).toEqual([0, null]);
+        expect(await job.result()).toBe(1);
+      });
+
+      it("recovers a job after kill -9", async (context) => {
+        const { work, started } = setUp(connection, context);
+        const worker = work({ lease: 2 });
+        const job = await started("hold");
+        worker.kill("SIGKILL");
+        work();
+        expect(await job.result()).toBe(2);
+      });
+    },
+  );
 }
 
 describe("a handler", { ...PATIENT, concurrent: true }, () => {
@@ -476,7 +485,7 @@ it("accepts a TLS certificate only for the host that it names", PATIENT, async (
   expect(await add(authority.client, "ssl_cert_reqs=none")).toBe("added");
 });
 
-describe.skipIf(whyNoNative())("the native module", PATIENT, () => {
+describe.skipIf(whyNoNative())(withReason("the native module", whyNoNative()), PATIENT, () => {
   const server = useServer({ tcp: true, args: ["--loadmodule", nativeModule()] });
 
   it("is used instead of scripts", async (context) => {

@@ -7,6 +7,7 @@ import { existsSync } from "node:fs";
 import { dirname } from "node:path";
 import { fileURLToPath } from "node:url";
 import { describe, expect, it, onTestFinished, vi } from "vitest";
+import { withReason } from "../support/skip-reason.ts";
 import { type ServerOptions, startServer } from "./start-server.ts";
 import { whyNoRedis } from "./use-server.ts";
 
@@ -123,7 +124,7 @@ describe("startServer", () => {
   });
 });
 
-describe.skipIf(whyNoRedis() !== undefined)("startServer for Redis", () => {
+describe.skipIf(whyNoRedis())(withReason("startServer for Redis", whyNoRedis()), () => {
   it("starts a Redis of version 7.0 or later", async () => {
     const server = await setup({ kind: "redis", tcp: true });
     expect(server.url).toBe(`redis://127.0.0.1:${server.port}`);

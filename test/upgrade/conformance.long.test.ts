@@ -7,6 +7,7 @@ import type * as Runner from "../../src/conformance/runner.ts";
 import type { Scenario } from "../../src/conformance/scenario.ts";
 import { inspectQueue } from "../../src/features/doctor/doctor.ts";
 import { createTestPorts } from "../../src/integrations/testing/test-ports.ts";
+import { VERBS, type VerbShape } from "../../src/protocol/verbs.generated.ts";
 import { EmbeddedEngine } from "../../src/storage/embedded/embedded-engine.ts";
 import { isNewData } from "./doctor.ts";
 import { RELEASES, releasedBuild } from "./release.ts";
@@ -35,6 +36,21 @@ function expectingNewData(scenario: Scenario, engine: EmbeddedEngine, oldInspect
   return { ...scenario, expectFindings, run };
 }
 
+/** `refuse_shape` sends one argument too many. Omits that call for a command that has gained an optional argument. */
+function allowingNewArguments(scenario: Scenario, oldVerbs: typeof VERBS): Scenario {
+  if (scenario.name !== "refuse_shape") return scenario;
+  const most = ({ args, optional, rest }: VerbShape) => (rest === undefined ? args.length + optional.length : Infinity);
+  const run: Scenario["run"] = (trial) => {
+    const refusal = trial.refusal.bind(trial);
+    trial.refusal = async (verb, keys, args) =>
+      args.length > most(oldVerbs[verb]) && args.length <= most(VERBS[verb])
+        ? `ERR wrong number of arguments for 'EMQ.${verb}' command`
+        : await refusal(verb, keys, args);
+    return scenario.run(trial);
+  };
+  return { ...scenario, run };
+}
+
 it.each(RELEASES)("the current transitions pass the conformance suite of %s", async (release) => {
   const old = await releasedBuild(release);
   const { EnginePort } = old.load("./dist/conformance/engine-port.js") as typeof Port;
@@ -42,17 +58,21 @@ it.each(RELEASES)("the current transitions pass the conformance suite of %s", as
   const { nothingExercised } = old.load("./dist/conformance/checked-engine.js") as typeof Checked;
   const { SCENARIOS } = old.load("./dist/conformance/scenarios.js") as { SCENARIOS: Scenario[] };
   const doctor = old.load("./dist/doctor/doctor.js") as { inspectQueue: typeof inspectQueue };
+  const { VERBS: oldVerbs } = old.load("echomq/protocol") as { VERBS: typeof VERBS };
   const ports = createTestPorts();
   const engine = closing(new EmbeddedEngine({ ports }));
   const port = new EnginePort({ engine, advance: (ms) => ports.clock.advance(ms) });
   const options = { queue: `conf${port.mint("JOB")}`, exercised: nothingExercised() };
   const verdicts: (Runner.Verdict & { name: string })[] = [];
   for (const scenario of SCENARIOS) {
-    const verdict = await runScenario(port, expectingNewData(scenario, engine, doctor.inspectQueue), options);
+    const verdict = await runScenario(
+      port,
+      expectingNewData(allowingNewArguments(scenario, oldVerbs), engine, doctor.inspectQueue),
+      options,
+    );
     verdicts.push({ name: scenario.name, ...verdict });
   }
-  // refuse_shape expects an arity error for one extra argument, which no longer holds once an optional one is added.
-  expect(verdicts.filter(({ name, kind }) => kind === "fail" && name !== "refuse_shape")).toEqual([]);
+  expect(verdicts.filter(({ kind }) => kind === "fail")).toEqual([]);
   expect(verdicts.filter(({ kind }) => kind === "ok").length).toBeGreaterThan(400);
   expect(neverExercised(options.exercised)).toEqual([]);
 });

@@ -2,6 +2,7 @@ import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { beforeAll, describe, expect, it } from "vitest";
 import { nativeModule, whyNoNative } from "../server/native-module.ts";
+import { withReason } from "../support/skip-reason.ts";
 import { expectJobsManageable } from "./management-workload.ts";
 import { expectFleetWorks } from "./mixed-workload.ts";
 import { type Build, currentBuild, RELEASES, releasedBuild, releasedModule, run } from "./release.ts";
@@ -62,7 +63,7 @@ describe.each(RELEASES)("beside release %s", (release) => {
     });
   });
 
-  describe.skipIf(hasNoModule)("the native module", () => {
+  describe.skipIf(whyNoNative())(withReason("the native module", whyNoNative()), () => {
     it.each([
       { client: "new", server: "the old module", native: "auto", command: "evalsha" },
       { client: "new", server: "the old module", native: "require", command: "evalsha" },

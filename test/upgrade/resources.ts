@@ -2,12 +2,12 @@
 
 import { spawn } from "node:child_process";
 import { once } from "node:events";
-import { cpSync, mkdtempSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { cpSync } from "node:fs";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
 import { onTestFinished } from "vitest";
 import { type ServerOptions, startServer, type TestServer } from "../server/start-server.ts";
+import { tempFolder as emptyFolder } from "../support/temp-folder.ts";
 import type { Build } from "./release.ts";
 
 /** For `expect.poll`. The timeout only ends a test that hangs. */
@@ -20,8 +20,7 @@ export function closing<Client extends { close(): Promise<unknown> }>(client: Cl
 
 /** A temporary folder, empty or a copy of `source`. */
 export function tempFolder(source?: string): string {
-  const folder = mkdtempSync(join(tmpdir(), "echomq-upgrade-"));
-  onTestFinished(() => rmSync(folder, { recursive: true, force: true }));
+  const folder = emptyFolder();
   if (source !== undefined) cpSync(source, folder, { recursive: true });
   return folder;
 }

@@ -4,6 +4,7 @@ import { createDashboard, type DashboardOptions } from "echomq/dashboard";
 import { describe, expect, it, onTestFinished } from "vitest";
 import { bytesOf } from "../../../src/protocol/bytes.ts";
 import { startServer } from "../../server/start-server.ts";
+import { withReason } from "../../support/skip-reason.ts";
 import { whyNoChromium } from "../find-chromium.ts";
 import { behindProxy, controls, expectAccessible, serve, useBrowser } from "./site.ts";
 
@@ -13,8 +14,8 @@ const BASE = bytesOf(`emq:{${NAME}}:`);
 
 const eventually = <Value>(read: () => Promise<Value>) => expect.poll(read, { timeout: 30_000 });
 
-describe.skipIf(whyNoChromium() !== undefined).each(["embedded", "Valkey behind a proxy"])(
-  "the dashboard (%s)",
+describe.skipIf(whyNoChromium()).each(["embedded", "Valkey behind a proxy"])(
+  withReason("the dashboard (%s)", whyNoChromium()),
   (kind) => {
     const newPage = useBrowser();
 

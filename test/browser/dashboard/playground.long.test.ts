@@ -1,6 +1,7 @@
 import { createDashboard } from "echomq/dashboard";
 import { describe, expect, it, onTestFinished } from "vitest";
 import { slot } from "../../../src/protocol/slot.ts";
+import { withReason } from "../../support/skip-reason.ts";
 import { whyNoChromium } from "../find-chromium.ts";
 import { behindProxy, controls, expectAccessible, serve, useBrowser } from "./site.ts";
 
@@ -10,7 +11,7 @@ async function served() {
   return `${await behindProxy(await serve(dashboard.node))}/playground`;
 }
 
-describe.skipIf(whyNoChromium() !== undefined)("the playground", () => {
+describe.skipIf(whyNoChromium())(withReason("the playground", whyNoChromium()), () => {
   const newPage = useBrowser();
 
   it.each(["served", "static"])("builds keys and follows a job (%s)", async (kind) => {

@@ -5,7 +5,7 @@ import { type Authority, createAuthority } from "../../server/certificates.ts";
 import { startCluster } from "../../server/start-cluster.ts";
 import { startSentinel } from "../../server/start-sentinel.ts";
 import { startServer } from "../../server/start-server.ts";
-import { until } from "../valkey/setup-engine.ts";
+import { until } from "../../support/until.ts";
 import { handlerModule, ToolProcess } from "./tool-process.ts";
 
 const HANDLER = `export default async (job) => console.log("did " + job.data.text);`;

@@ -4,6 +4,7 @@ import { closeSync, existsSync, openSync, writeFileSync } from "node:fs";
 import { describe, expect, it, onTestFinished } from "vitest";
 import { QueueCore } from "../../../src/features/queue/queue.ts";
 import { useServer } from "../../server/use-server.ts";
+import { withReason } from "../../support/skip-reason.ts";
 import { openEngine } from "../valkey/setup-engine.ts";
 import { handlerModule, ToolProcess } from "./tool-process.ts";
 
@@ -72,7 +73,9 @@ describe("a closed output pipe", () => {
   });
 });
 
-describe.skipIf(!existsSync(FULL))("a full disk", () => {
+const whyNoFull = !existsSync(FULL) && `needs ${FULL}`;
+
+describe.skipIf(whyNoFull)(withReason("a full disk", whyNoFull), () => {
   it("is reported in one line, with a failure exit code", async () => {
     const { queue, env } = setup("full");
     await queue.add("a", 1);

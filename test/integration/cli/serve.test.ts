@@ -1,18 +1,12 @@
 /** `echomq serve` as a process: what it keeps, whom it lets in, and how it ends. */
 
-import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, it, onTestFinished } from "vitest";
 import { Queue } from "../../../src/index.ts";
 import { WireClient } from "../../server/wire-client.ts";
+import { tempFolder } from "../../support/temp-folder.ts";
 import { ToolProcess } from "./tool-process.ts";
-
-function tempFolder(): string {
-  const folder = mkdtempSync(join(tmpdir(), "echomq-serve-"));
-  onTestFinished(() => rmSync(folder, { recursive: true, force: true }));
-  return folder;
-}
 
 async function serve(args: readonly string[], env: Readonly<Record<string, string>> = {}) {
   const tool = new ToolProcess(["serve", ...args], env);

@@ -6,7 +6,8 @@ import { Jobs } from "../../../src/features/command/job-commands.ts";
 import { QueueCore } from "../../../src/features/queue/queue.ts";
 import { startServer } from "../../server/start-server.ts";
 import { useServer } from "../../server/use-server.ts";
-import { openEngine, until } from "../valkey/setup-engine.ts";
+import { until } from "../../support/until.ts";
+import { openEngine } from "../valkey/setup-engine.ts";
 import { handlerModule, ToolProcess } from "./tool-process.ts";
 
 const server = useServer({ tcp: true });

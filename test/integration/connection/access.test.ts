@@ -17,8 +17,9 @@ import {
 import { dumpQueue } from "../../../src/integrations/testing/dump.ts";
 import { RecordingLogger } from "../../../src/integrations/testing/test-ports.ts";
 import { startServer } from "../../server/start-server.ts";
+import { until } from "../../support/until.ts";
 import { DAMAGE, Patient } from "../../unit/features/doctor/damage.ts";
-import { errorOf, openEngine, recordingPorts, until } from "../valkey/setup-engine.ts";
+import { errorOf, openEngine, recordingPorts } from "../valkey/setup-engine.ts";
 import { accessCommands, PASSWORD } from "./access-lines.ts";
 import { lookFromAbove, newIds, operate, produce, read, work } from "./whole-api.ts";
 

@@ -10,7 +10,8 @@ import { EchoMQError, isEchoMQError } from "../../../src/protocol/errors.ts";
 import type { ConnectionOptions } from "../../../src/runtime/connection/engine-registry.ts";
 import { freePort, startReplica, startServer } from "../../server/start-server.ts";
 import { useServer } from "../../server/use-server.ts";
-import { hastyPorts, openEngine, recordingPorts, until } from "../valkey/setup-engine.ts";
+import { until } from "../../support/until.ts";
+import { hastyPorts, openEngine, recordingPorts } from "../valkey/setup-engine.ts";
 import { bulk, startFakeServer } from "./fake-server.ts";
 import { newIds } from "./whole-api.ts";
 

@@ -2,7 +2,8 @@
 
 import { describe, expect, it, onTestFinished } from "vitest";
 import { startServer } from "../../server/start-server.ts";
-import { openEngine, until, WAYS } from "../valkey/setup-engine.ts";
+import { until } from "../../support/until.ts";
+import { openEngine, WAYS } from "../valkey/setup-engine.ts";
 
 async function setup() {
   const server = await startServer();

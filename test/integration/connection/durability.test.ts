@@ -11,7 +11,8 @@ import { createServer } from "../../../src/integrations/server/index.ts";
 import { openFileEngine } from "../../../src/runtime/platform/node-file-engine.ts";
 import { startFaultProxy } from "../../server/fault-proxy.ts";
 import { startReplica, startServer, type TestServer } from "../../server/start-server.ts";
-import { blockedLines, errorOf, recordingPorts, until } from "../valkey/setup-engine.ts";
+import { until } from "../../support/until.ts";
+import { blockedLines, errorOf, recordingPorts } from "../valkey/setup-engine.ts";
 import { accessCommands, PASSWORD } from "./access-lines.ts";
 
 const ONE_REPLICA = { replicas: 1, timeout: "40s" } as const;

@@ -4,7 +4,8 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { afterAll, afterEach, beforeAll, describe, expect, it, vi } from "vitest";
 import { BatchWorker, FlowProducer, FlowRelay, Queue, QueueEvents, Worker } from "../../../src/index.ts";
 import { startReplica, startServer, type TestServer } from "../../server/start-server.ts";
-import { recordingPorts, until } from "../valkey/setup-engine.ts";
+import { until } from "../../support/until.ts";
+import { recordingPorts } from "../valkey/setup-engine.ts";
 import { closing } from "./everyday-use.ts";
 
 let primary: TestServer;

@@ -4,7 +4,7 @@ import { expect, onTestFinished } from "vitest";
 import { type ConnectionInput, EventStream, Queue, QueueEvents, StreamConsumer, Worker } from "../../../src/index.ts";
 import { RecordingLogger } from "../../../src/integrations/testing/test-ports.ts";
 import { type ServerOptions, startServer, type TestServer } from "../../server/start-server.ts";
-import { until } from "../valkey/setup-engine.ts";
+import { until } from "../../support/until.ts";
 
 /** Closes the value when the test ends. */
 export function closing<Value extends { close(): Promise<unknown> }>(value: Value): Value {

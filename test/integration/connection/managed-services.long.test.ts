@@ -12,9 +12,10 @@ import { createAuthority } from "../../server/certificates.ts";
 import { type Restriction, restrictingProxy } from "../../server/restricting-proxy.ts";
 import { startCluster } from "../../server/start-cluster.ts";
 import { freePort, type TestServer } from "../../server/start-server.ts";
+import { until } from "../../support/until.ts";
 import { runJson } from "../../unit/cli/run.ts";
 import { ToolProcess } from "../cli/tool-process.ts";
-import { blockedLines, until } from "../valkey/setup-engine.ts";
+import { blockedLines } from "../valkey/setup-engine.ts";
 import { closing, everydayUse, ownServer } from "./everyday-use.ts";
 
 const blocking =

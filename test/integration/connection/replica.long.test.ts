@@ -4,7 +4,8 @@ import { describe, expect, it, onTestFinished } from "vitest";
 import { Jobs } from "../../../src/features/command/job-commands.ts";
 import { Queue } from "../../../src/index.ts";
 import { startReplica, startServer } from "../../server/start-server.ts";
-import { errorOf, openEngine, until } from "../valkey/setup-engine.ts";
+import { until } from "../../support/until.ts";
+import { errorOf, openEngine } from "../valkey/setup-engine.ts";
 import { newIds, read } from "./whole-api.ts";
 
 async function setup() {

@@ -5,7 +5,8 @@ import { Queue, Worker } from "../../../src/index.ts";
 import { checkInvariants } from "../../../src/integrations/testing/invariants.ts";
 import { type SentinelSet, startSentinel } from "../../server/start-sentinel.ts";
 import { freePort, type TestServer } from "../../server/start-server.ts";
-import { errorOf, openEngine, recordingPorts, until } from "../valkey/setup-engine.ts";
+import { until } from "../../support/until.ts";
+import { errorOf, openEngine, recordingPorts } from "../valkey/setup-engine.ts";
 import { accessCommands, PASSWORD } from "./access-lines.ts";
 import { produce, runClasses, work } from "./whole-api.ts";
 

@@ -7,7 +7,9 @@ import { CONDA_SERVERS, condaServer } from "../../server/conda-server.ts";
 import { nativeModule, whyNoNative } from "../../server/native-module.ts";
 import { startCluster } from "../../server/start-cluster.ts";
 import { startReplica } from "../../server/start-server.ts";
-import { openEngine, until } from "../valkey/setup-engine.ts";
+import { withReason } from "../../support/skip-reason.ts";
+import { until } from "../../support/until.ts";
+import { openEngine } from "../valkey/setup-engine.ts";
 import { closing, everydayUse, ownServer } from "./everyday-use.ts";
 
 describe.each(Object.keys(CONDA_SERVERS) as (keyof typeof CONDA_SERVERS)[])("%s", (name) => {
@@ -51,25 +53,28 @@ describe.each(Object.keys(CONDA_SERVERS) as (keyof typeof CONDA_SERVERS)[])("%s"
   });
 });
 
-it.skipIf(whyNoNative())("runs each job once while Valkey 9 migrates its slot atomically with the module", async () => {
-  const server = { ...(await condaServer("Valkey 9")), config: { loadmodule: nativeModule() } };
-  const cluster = await startCluster({ primaries: 2, hasReplicas: false, server });
-  onTestFinished(() => cluster.stop());
-  const connection = { url: cluster.url, native: "require", commandTimeoutMs: 60_000 } as const;
-  const queue = closing(new Queue("mail", { connection }));
-  const [added, ran]: [string[], string[]] = [[], []];
-  closing(new Worker("mail", (job) => void ran.push(job.id), { connection }));
-  const add = async () => added.push((await queue.add("a", {}, { delay: 50 })).id);
-  for (const tag of ["mail", "emq"]) {
-    const slot = String(await cluster.primaries[0]!.command("CLUSTER", "KEYSLOT", tag));
-    const source = await cluster.ownerOf(Number(slot));
-    const target = cluster.primaries.find((node) => node !== source)!;
-    await add();
-    await source.command("CLUSTER", "MIGRATESLOTS", "SLOTSRANGE", slot, slot, "NODE", await cluster.idOf(target));
-    await until(async () => (await add()) > 0 && (await cluster.ownerOf(Number(slot), source)) === target);
-    await add();
-  }
-  await until(async () => (await queue.getJobCounts("completed")).completed === added.length);
-  expect(ran.toSorted()).toEqual(added.toSorted());
-  for (const node of cluster.primaries) expect(await node.command("INFO", "commandstats")).toMatch(/emq\.admit/i);
-});
+it.skipIf(whyNoNative())(
+  withReason("runs each job once while Valkey 9 migrates its slot atomically with the module", whyNoNative()),
+  async () => {
+    const server = { ...(await condaServer("Valkey 9")), config: { loadmodule: nativeModule() } };
+    const cluster = await startCluster({ primaries: 2, hasReplicas: false, server });
+    onTestFinished(() => cluster.stop());
+    const connection = { url: cluster.url, native: "require", commandTimeoutMs: 60_000 } as const;
+    const queue = closing(new Queue("mail", { connection }));
+    const [added, ran]: [string[], string[]] = [[], []];
+    closing(new Worker("mail", (job) => void ran.push(job.id), { connection }));
+    const add = async () => added.push((await queue.add("a", {}, { delay: 50 })).id);
+    for (const tag of ["mail", "emq"]) {
+      const slot = String(await cluster.primaries[0]!.command("CLUSTER", "KEYSLOT", tag));
+      const source = await cluster.ownerOf(Number(slot));
+      const target = cluster.primaries.find((node) => node !== source)!;
+      await add();
+      await source.command("CLUSTER", "MIGRATESLOTS", "SLOTSRANGE", slot, slot, "NODE", await cluster.idOf(target));
+      await until(async () => (await add()) > 0 && (await cluster.ownerOf(Number(slot), source)) === target);
+      await add();
+    }
+    await until(async () => (await queue.getJobCounts("completed")).completed === added.length);
+    expect(ran.toSorted()).toEqual(added.toSorted());
+    for (const node of cluster.primaries) expect(await node.command("INFO", "commandstats")).toMatch(/emq\.admit/i);
+  },
+);

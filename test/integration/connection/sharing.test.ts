@@ -8,7 +8,8 @@ import type { ConnectionInput } from "../../../src/runtime/connection/engine-reg
 import type { LibraryClient } from "../../../src/storage/valkey/client-types.ts";
 import type { TestServer } from "../../server/start-server.ts";
 import { useServer, whyNoRedis } from "../../server/use-server.ts";
-import { until } from "../valkey/setup-engine.ts";
+import { withReason } from "../../support/skip-reason.ts";
+import { until } from "../../support/until.ts";
 import { runClasses } from "./whole-api.ts";
 
 const NAMES = Array.from({ length: 20 }, (_, at) => `shared-${at}`);
@@ -85,7 +86,7 @@ describe("a connection shared by twenty queues, workers and event listeners", ()
   });
 });
 
-describe.skipIf(whyNoRedis() !== undefined)("Redis 7.0", () => {
+describe.skipIf(whyNoRedis())(withReason("Redis 7.0", whyNoRedis()), () => {
   const server = useServer({ kind: "redis", tcp: true });
 
   it("runs twenty queues and workers on three sockets", async () => {

@@ -6,7 +6,8 @@ import type { ValkeyConnectionOptions } from "../../../src/storage/valkey/connec
 import { type Authority, createAuthority } from "../../server/certificates.ts";
 import { startServer } from "../../server/start-server.ts";
 import { useServer } from "../../server/use-server.ts";
-import { errorOf, openEngine, recordingPorts, until } from "../valkey/setup-engine.ts";
+import { until } from "../../support/until.ts";
+import { errorOf, openEngine, recordingPorts } from "../valkey/setup-engine.ts";
 import { runClasses } from "./whole-api.ts";
 
 /** Authorities that live as long as the file. */

@@ -121,7 +121,7 @@ export async function lookFromAbove(engine: Engine, queue: string): Promise<void
   expect(told.state).toBe("pending");
   if (first.cursor !== undefined) await queries.listIds("pending", { cursor: first.cursor });
   expect((await queries.listIds("pending", { from: "last" })).ids.length).toBeGreaterThan(0);
-  expect(await queries.oldestPendingAge()).toBeGreaterThanOrEqual(0);
+  await expect.poll(() => queries.oldestPendingAge(), { timeout: 30_000 }).toBeGreaterThan(0);
   expect(await queries.throughput({ minutes: 5 })).toHaveLength(5);
   expect(await queries.queues({ scan: true })).toContain(queue);
 }
@@ -206,7 +206,7 @@ export async function runClasses(connection: ConnectionInput, name: string): Pro
   expect(await queue.changeDelay(kept.id, "1m")).toBe("not_scheduled");
   expect((await queue.listIds("pending")).ids).toEqual([kept.id]);
   expect((await queue.listJobs("pending")).jobs.map(({ name: jobName }) => jobName)).toEqual(["kept"]);
-  expect(await queue.oldestPendingAge()).toBeGreaterThanOrEqual(0);
+  await expect.poll(() => queue.oldestPendingAge(), { timeout: 30_000 }).toBeGreaterThan(0);
   expect((await queue.throughput({ minutes: 240 })).reduce((sum, { completed }) => sum + completed, 0)).toBe(3);
   expect(await queue.queues()).toContain(name);
   expect(await queue.retryDead()).toBe(0);

@@ -12,6 +12,7 @@ import { ActSource, type Step } from "../../differential/act-source.ts";
 import { nativeModule, whyNoNative } from "../../server/native-module.ts";
 import { startServer } from "../../server/start-server.ts";
 import type { ReplyValue, WireClient } from "../../server/wire-client.ts";
+import { withReason } from "../../support/skip-reason.ts";
 import { act, Calls, Crowd, LONG_MS } from "./blocking-world.ts";
 import { answerOf } from "./native-world.ts";
 
@@ -22,7 +23,7 @@ const q = new Calls("q");
 
 const why = whyNoNative();
 
-describe.skipIf(why !== undefined)(`a blocked client${why === undefined ? "" : ` (${why})`}`, () => {
+describe.skipIf(why !== undefined)(withReason("a blocked client", why), () => {
   it.each([1, 2, 15])(
     "is served by every command that makes a job claimable, seed %i",
     async (seed) => {

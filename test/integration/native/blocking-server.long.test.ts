@@ -4,7 +4,8 @@ import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { nativeModule, whyNoNative } from "../../server/native-module.ts";
 import { startReplica, startServer, type TestServer } from "../../server/start-server.ts";
 import type { WireClient } from "../../server/wire-client.ts";
-import { until } from "../valkey/setup-engine.ts";
+import { withReason } from "../../support/skip-reason.ts";
+import { until } from "../../support/until.ts";
 import { Calls, Crowd, idOf, idsOf, LONG_MS } from "./blocking-world.ts";
 import { answerOf, dumpAll } from "./native-world.ts";
 
@@ -14,7 +15,7 @@ const turn = q.turn(1, "BLOCK", LONG_MS);
 
 const why = whyNoNative();
 
-describe.skipIf(why !== undefined)(`a server with blocked clients${why === undefined ? "" : ` (${why})`}`, () => {
+describe.skipIf(why !== undefined)(withReason("a server with blocked clients", why), () => {
   let server: TestServer;
   let client: WireClient;
   let crowd: Crowd;

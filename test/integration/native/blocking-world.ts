@@ -5,7 +5,7 @@ import type { Verb } from "../../../src/protocol/verbs.generated.ts";
 import { SCRIPTS } from "../../../src/storage/valkey/scripts.generated.ts";
 import type { TestServer } from "../../server/start-server.ts";
 import type { ReplyValue, WireClient } from "../../server/wire-client.ts";
-import { until } from "../valkey/setup-engine.ts";
+import { until } from "../../support/until.ts";
 import { answerOf } from "./native-world.ts";
 
 /** Longer than any test waits, in ms. */

@@ -4,7 +4,8 @@ import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from
 import { nativeModule, whyNoNative } from "../../server/native-module.ts";
 import { startReplica, startServer, type TestServer } from "../../server/start-server.ts";
 import type { ReplyValue, WireClient } from "../../server/wire-client.ts";
-import { until } from "../valkey/setup-engine.ts";
+import { withReason } from "../../support/skip-reason.ts";
+import { until } from "../../support/until.ts";
 import { act, Calls, Crowd, idOf, idsOf, LONG_MS, script } from "./blocking-world.ts";
 import { answerOf, dumpAll } from "./native-world.ts";
 
@@ -136,7 +137,7 @@ const CAUSES: Cause[] = [
 
 const why = whyNoNative();
 
-describe.skipIf(why !== undefined)(`a blocking claim${why === undefined ? "" : ` (${why})`}`, () => {
+describe.skipIf(why !== undefined)(withReason("a blocking claim", why), () => {
   let server: TestServer;
   let client: WireClient;
   let crowd: Crowd;
@@ -365,7 +366,7 @@ describe.skipIf(why !== undefined)(`a blocking claim${why === undefined ? "" : `
   });
 });
 
-describe.skipIf(why !== undefined)("the writes of a claim that blocked", () => {
+describe.skipIf(why)(withReason("the writes of a claim that blocked", why), () => {
   it("equal an immediate claim's on the primary, on a replica without the module and after a restart", async () => {
     const args = ["--loadmodule", nativeModule(), "clock-key", CLOCK];
     const config = { appendonly: "yes" };

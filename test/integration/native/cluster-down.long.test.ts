@@ -3,10 +3,11 @@
 import { expect, it, onTestFinished } from "vitest";
 import { nativeModule, whyNoNative } from "../../server/native-module.ts";
 import { startCluster } from "../../server/start-cluster.ts";
+import { withReason } from "../../support/skip-reason.ts";
 import { answerOf, claimOf, enqueueOf } from "./native-world.ts";
 
-it.skipIf(whyNoNative() !== undefined).each(["yes", "no"])(
-  "writes nothing while the cluster is down, with cluster-allow-reads-when-down %s",
+it.skipIf(whyNoNative()).each(["yes", "no"])(
+  withReason("writes nothing while the cluster is down, with cluster-allow-reads-when-down %s", whyNoNative()),
   async (allowsReads) => {
     const server = { args: ["--loadmodule", nativeModule()], config: { "cluster-announce-ip": "127.0.0.1" } };
     const cluster = await startCluster({ primaries: 1, hasReplicas: false, server });

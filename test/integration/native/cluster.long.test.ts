@@ -7,6 +7,7 @@ import { slot } from "../../../src/protocol/slot.ts";
 import { nativeModule, whyNoNative } from "../../server/native-module.ts";
 import { startCluster, type TestCluster } from "../../server/start-cluster.ts";
 import type { TestServer } from "../../server/start-server.ts";
+import { withReason } from "../../support/skip-reason.ts";
 import { openEngine } from "../valkey/setup-engine.ts";
 import { answerOf, claimOf, enqueueOf } from "./native-world.ts";
 
@@ -20,7 +21,7 @@ const BACKLOG_MAX = 100;
 
 const why = whyNoNative();
 
-describe.skipIf(why !== undefined)(`the native module on a cluster${why === undefined ? "" : ` (${why})`}`, () => {
+describe.skipIf(why !== undefined)(withReason("the native module on a cluster", why), () => {
   let cluster: TestCluster;
 
   beforeAll(async () => {

@@ -8,6 +8,7 @@ import { ValkeyEngine } from "../../../src/storage/valkey/valkey-engine.ts";
 import { nativeModule, whyNoNative } from "../../server/native-module.ts";
 import { startReplica, startServer, type TestServer } from "../../server/start-server.ts";
 import type { WireClient } from "../../server/wire-client.ts";
+import { withReason } from "../../support/skip-reason.ts";
 import { dumpAll, type Head, nativeHead, playActs, scriptHead } from "./native-world.ts";
 
 const STEPS = 1500;
@@ -61,7 +62,7 @@ const REPLICA_MS_MAX = 60_000;
 
 const why = whyNoNative();
 
-describe.skipIf(why !== undefined)(`the native module's writes${why === undefined ? "" : ` (${why})`}`, () => {
+describe.skipIf(why !== undefined)(withReason("the native module's writes", why), () => {
   const servers: TestServer[] = [];
   let primary: TestServer;
   let client: WireClient;

@@ -8,6 +8,7 @@ import { SCRIPTS } from "../../../src/storage/valkey/scripts.generated.ts";
 import { nativeModule, whyNoNative } from "../../server/native-module.ts";
 import { startReplica, startServer, type TestServer } from "../../server/start-server.ts";
 import type { ReplyValue, WireClient } from "../../server/wire-client.ts";
+import { withReason } from "../../support/skip-reason.ts";
 import { answerOf, claimOf, completeOf, dumpAll, enqueueOf, ID } from "./native-world.ts";
 
 const MODULE = ["--loadmodule", nativeModule()];
@@ -15,7 +16,7 @@ const LAYOUT = "ERR EMQ.ENQUEUE keys do not match the wire-4 layout";
 
 const why = whyNoNative();
 
-describe.skipIf(why !== undefined)(`the native module${why === undefined ? "" : ` (${why})`}`, () => {
+describe.skipIf(why !== undefined)(withReason("the native module", why), () => {
   let server: TestServer;
   let client: WireClient;
 

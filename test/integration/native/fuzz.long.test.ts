@@ -7,6 +7,7 @@ import { VERBS, type Verb } from "../../../src/protocol/verbs.generated.ts";
 import { nativeModule, whyNoNative } from "../../server/native-module.ts";
 import { startServer, type TestServer } from "../../server/start-server.ts";
 import type { WireClient } from "../../server/wire-client.ts";
+import { withReason } from "../../support/skip-reason.ts";
 
 const CALLS = 4000;
 const ANY_CALLS = 1500;
@@ -33,7 +34,7 @@ const ODD = ["\0", "{", "}", "\u00ff\u00fe", "1e9", "inf", "nan", " 1", "0x10", 
 
 const why = whyNoNative();
 
-describe.skipIf(why !== undefined)(`the native module under fuzzing${why === undefined ? "" : ` (${why})`}`, () => {
+describe.skipIf(why !== undefined)(withReason("the native module under fuzzing", why), () => {
   let server: TestServer;
   let client: WireClient;
 

@@ -1,9 +1,10 @@
 import { describe } from "vitest";
 import { nativeModule, whyNoNative } from "../../server/native-module.ts";
 import { useServer } from "../../server/use-server.ts";
+import { withReason } from "../../support/skip-reason.ts";
 import { operations } from "../worker/job-operations.ts";
 
-describe.skipIf(whyNoNative())("native module", () => {
+describe.skipIf(whyNoNative())(withReason("native module", whyNoNative()), () => {
   const server = useServer({ args: ["--loadmodule", nativeModule()] });
   operations(() => server().url);
 });

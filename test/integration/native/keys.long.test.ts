@@ -7,6 +7,7 @@ import { afterAll, beforeAll, beforeEach, describe, expect, it } from "vitest";
 import { nativeModule, whyNoNative } from "../../server/native-module.ts";
 import { startServer, type TestServer } from "../../server/start-server.ts";
 import type { ReplyValue, WireClient } from "../../server/wire-client.ts";
+import { withReason } from "../../support/skip-reason.ts";
 import { answerOf, dumpAll, type Head, ID, nativeHead, scriptHead } from "./native-world.ts";
 
 const B = "emq:{q}:";
@@ -28,7 +29,7 @@ const FIELDS: readonly (readonly [string, string])[] = [
 
 const why = whyNoNative();
 
-describe.skipIf(why !== undefined)(`the native module's key access${why === undefined ? "" : ` (${why})`}`, () => {
+describe.skipIf(why !== undefined)(withReason("the native module's key access", why), () => {
   let server: TestServer;
   let client: WireClient;
   let scripted: Head;

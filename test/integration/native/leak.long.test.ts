@@ -6,6 +6,7 @@ import { expect, it } from "vitest";
 import { nativeModule, whyNoNative } from "../../server/native-module.ts";
 import { startServer, type TestServer } from "../../server/start-server.ts";
 import { commandFrame } from "../../server/wire-frame.ts";
+import { withReason } from "../../support/skip-reason.ts";
 
 const CALLS = 10_000_000;
 /** Calls after which everything that is made once has been made. */
@@ -54,7 +55,7 @@ const ROUND: readonly (readonly [string, readonly string[], readonly string[]])[
 const why = process.platform === "linux" ? whyNoNative() : "needs /proc, which only Linux has";
 
 it.skipIf(why !== undefined)(
-  `leaks no memory over ten million calls${why === undefined ? "" : ` (${why})`}`,
+  withReason("leaks no memory over ten million calls", why),
   async () => {
     const server = await startServer({ args: ["--loadmodule", nativeModule()] });
     try {

@@ -4,6 +4,7 @@ import { describe, expect, it, onTestFinished } from "vitest";
 import { nativeModule, whyNoNative } from "../../server/native-module.ts";
 import { type ServerOptions, startReplica, startServer, type TestServer } from "../../server/start-server.ts";
 import type { WireClient } from "../../server/wire-client.ts";
+import { withReason } from "../../support/skip-reason.ts";
 import { answerOf, claimOf, dumpAll, enqueueOf, ID, playActs } from "./native-world.ts";
 
 const STEPS = 600;
@@ -11,7 +12,7 @@ const MODULE = ["--loadmodule", nativeModule()];
 
 const why = whyNoNative();
 
-describe.skipIf(why !== undefined)(`keys written by the native module${why === undefined ? "" : ` (${why})`}`, () => {
+describe.skipIf(why !== undefined)(withReason("keys written by the native module", why), () => {
   it("load from a snapshot, with and without the module", async () => {
     const { server, client } = await setup();
     const expected = await played(client, 21);

@@ -9,12 +9,13 @@ import { packageVersion } from "../../../src/cli/package-root.ts";
 import { findPrebuilt, prebuiltName } from "../../../src/cli/server/native.ts";
 import { whyNoNative } from "../../server/native-module.ts";
 import { startServer } from "../../server/start-server.ts";
+import { withReason } from "../../support/skip-reason.ts";
 import { root } from "../../tidy/repository.ts";
 import { enqueueOf } from "./native-world.ts";
 
 const why = whyNoNative();
 
-describe.skipIf(why !== undefined)(`the prebuilt module${why === undefined ? "" : ` (${why})`}`, () => {
+describe.skipIf(why !== undefined)(withReason("the prebuilt module", why), () => {
   it("is found where its tarball was installed, and loads into a server", async () => {
     const folder = mkdtempSync(join(tmpdir(), "echomq-prebuilt-"));
     onTestFinished(() => rmSync(folder, { recursive: true, force: true }));

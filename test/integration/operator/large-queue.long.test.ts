@@ -8,7 +8,7 @@ import { expect, it, onTestFinished } from "vitest";
 import { Queue, Worker } from "../../../src/index.ts";
 import { RecordingLogger } from "../../../src/integrations/testing/test-ports.ts";
 import { useServer } from "../../server/use-server.ts";
-import { until } from "../valkey/setup-engine.ts";
+import { until } from "../../support/until.ts";
 
 const JOBS = 200_000;
 const LANES = 5000;

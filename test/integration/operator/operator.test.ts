@@ -7,7 +7,7 @@ import { Queue, Worker } from "../../../src/index.ts";
 import { bytes } from "../../../src/integrations/codec/index.ts";
 import { RecordingLogger } from "../../../src/integrations/testing/test-ports.ts";
 import { useServer } from "../../server/use-server.ts";
-import { until } from "../valkey/setup-engine.ts";
+import { until } from "../../support/until.ts";
 
 const server = useServer();
 

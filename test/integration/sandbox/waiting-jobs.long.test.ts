@@ -2,7 +2,7 @@
 
 import { existsSync, writeFileSync } from "node:fs";
 import { expect, it } from "vitest";
-import { until } from "../valkey/setup-engine.ts";
+import { until } from "../../support/until.ts";
 import { sandboxed, writeModule } from "./sandboxed.ts";
 
 /** Only the first sandbox loads and starts a job. Everything else waits for the file `go`. */

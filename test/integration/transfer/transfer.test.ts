@@ -12,9 +12,10 @@ import { copyQueues, exportQueues, importQueues, Queue, Worker } from "../../../
 import { nodePorts } from "../../../src/runtime/platform/node-ports.ts";
 import { EmbeddedEngine } from "../../../src/storage/embedded/embedded-engine.ts";
 import { useServer } from "../../server/use-server.ts";
+import { until } from "../../support/until.ts";
 import { contentOf, FURNISHED, furnish } from "../../unit/features/admin/transfer/furnished.ts";
 import { accessCommands, PASSWORD } from "../connection/access-lines.ts";
-import { openEngine, until } from "../valkey/setup-engine.ts";
+import { openEngine } from "../valkey/setup-engine.ts";
 
 const source = useServer({ tcp: true });
 const target = useServer({ tcp: true });

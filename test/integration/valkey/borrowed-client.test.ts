@@ -5,8 +5,9 @@ import { Redis as IoValkey } from "iovalkey";
 import { describe, expect, it, onTestFinished } from "vitest";
 import type { LibraryClient } from "../../../src/storage/valkey/client-types.ts";
 import { useServer } from "../../server/use-server.ts";
+import { until } from "../../support/until.ts";
 import { everydayUse } from "../connection/everyday-use.ts";
-import { errorOf, openEngine, until, untilState } from "./setup-engine.ts";
+import { errorOf, openEngine, untilState } from "./setup-engine.ts";
 
 interface OwnClient extends LibraryClient {
   get(key: string): Promise<string | null>;

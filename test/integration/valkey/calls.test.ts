@@ -3,7 +3,8 @@
 import { describe, expect, it } from "vitest";
 import { WIRE_VERSION } from "../../../src/protocol/wire-version.ts";
 import { useServer } from "../../server/use-server.ts";
-import { errorOf, openEngine, until, WAYS } from "./setup-engine.ts";
+import { until } from "../../support/until.ts";
+import { errorOf, openEngine, WAYS } from "./setup-engine.ts";
 
 const ALL_BYTES = Array.from({ length: 256 }, (_, code) => String.fromCharCode(code)).join("");
 const JOB_ID = (number: number): string => `JOB${String(number).padStart(11, "0")}`;

@@ -4,7 +4,8 @@ import { describe, expect, it } from "vitest";
 import type { EntryListener } from "../../../src/core/engine/engine.ts";
 import type { ValkeyEngineOptions } from "../../../src/storage/valkey/valkey-engine.ts";
 import { useServer } from "../../server/use-server.ts";
-import { blockedLines, openOnEmpty, until, WAYS } from "./setup-engine.ts";
+import { until } from "../../support/until.ts";
+import { blockedLines, openOnEmpty, WAYS } from "./setup-engine.ts";
 
 const streamKey = (queue: string | number): string => `emq:{${queue}}:stream:s`;
 

@@ -6,7 +6,8 @@ import { QueueEventsCore, type QueueEventsOptions } from "../../../src/features/
 import { QueueCore } from "../../../src/features/queue/queue.ts";
 import { WorkerCore } from "../../../src/features/worker/worker.ts";
 import { useServer } from "../../server/use-server.ts";
-import { openEngine, until, WAYS } from "./setup-engine.ts";
+import { until } from "../../support/until.ts";
+import { openEngine, WAYS } from "./setup-engine.ts";
 
 const release = async () => {};
 

@@ -3,7 +3,8 @@
 import { describe, expect, it } from "vitest";
 import type { ValkeyEngineOptions } from "../../../src/storage/valkey/valkey-engine.ts";
 import { useServer } from "../../server/use-server.ts";
-import { errorOf, openEngine, recordingPorts, until, WAYS } from "./setup-engine.ts";
+import { until } from "../../support/until.ts";
+import { errorOf, openEngine, recordingPorts, WAYS } from "./setup-engine.ts";
 
 const KEY = "{emq}:version";
 

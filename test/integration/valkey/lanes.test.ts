@@ -12,7 +12,8 @@ import type { WorkerOptions } from "../../../src/features/worker/worker-options.
 import { checkInvariants } from "../../../src/integrations/testing/invariants.ts";
 import { createRandom } from "../../../src/integrations/testing/test-ports.ts";
 import { useServer } from "../../server/use-server.ts";
-import { errorOf, openOnEmpty, until } from "./setup-engine.ts";
+import { until } from "../../support/until.ts";
+import { errorOf, openOnEmpty } from "./setup-engine.ts";
 
 const QUEUE = "lanes";
 const LEASE_MS = 60_000;

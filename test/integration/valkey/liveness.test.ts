@@ -9,7 +9,8 @@ import { WorkerCore } from "../../../src/features/worker/worker.ts";
 import type { WorkerOptions } from "../../../src/features/worker/worker-options.ts";
 import { WorkerProcess } from "../../crash/worker-process.ts";
 import { startServer } from "../../server/start-server.ts";
-import { openEngine, until } from "./setup-engine.ts";
+import { until } from "../../support/until.ts";
+import { openEngine } from "./setup-engine.ts";
 
 const BEAT_MS = 50;
 

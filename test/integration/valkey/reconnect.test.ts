@@ -5,7 +5,8 @@ import { describe, expect, it, onTestFinished } from "vitest";
 import { EchoMQError } from "../../../src/protocol/errors.ts";
 import { freePort, startServer } from "../../server/start-server.ts";
 import { useServer } from "../../server/use-server.ts";
-import { errorOf, openEngine, recordingPorts, until, untilState, WAYS } from "./setup-engine.ts";
+import { until } from "../../support/until.ts";
+import { errorOf, openEngine, recordingPorts, untilState, WAYS } from "./setup-engine.ts";
 
 describe.each(WAYS)("connections with %s", (_name, way) => {
   const server = useServer({ tcp: true });

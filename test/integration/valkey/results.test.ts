@@ -6,7 +6,8 @@ import { WorkerCore } from "../../../src/features/worker/worker.ts";
 import type { Handler } from "../../../src/features/worker/worker-events.ts";
 import type { WorkerOptions } from "../../../src/features/worker/worker-options.ts";
 import { useServer } from "../../server/use-server.ts";
-import { openEngine, until, WAYS } from "./setup-engine.ts";
+import { until } from "../../support/until.ts";
+import { openEngine, WAYS } from "./setup-engine.ts";
 
 describe.each(WAYS)("results with %s", (_name, way) => {
   const server = useServer();

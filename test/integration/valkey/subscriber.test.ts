@@ -2,7 +2,8 @@
 
 import { describe, expect, it } from "vitest";
 import { useServer } from "../../server/use-server.ts";
-import { errorOf, openEngine, recordingPorts, until, WAYS } from "./setup-engine.ts";
+import { until } from "../../support/until.ts";
+import { errorOf, openEngine, recordingPorts, WAYS } from "./setup-engine.ts";
 
 const ALL_BYTES = Array.from({ length: 256 }, (_, code) => String.fromCharCode(code)).join("");
 

@@ -5,7 +5,8 @@ import type { WakeListener } from "../../../src/core/engine/engine.ts";
 import { QUEUES_PER_GROUP } from "../../../src/storage/valkey/blocking/wake-groups.ts";
 import type { ValkeyEngineOptions } from "../../../src/storage/valkey/valkey-engine.ts";
 import { useServer } from "../../server/use-server.ts";
-import { blockedLines, openEngine, openOnEmpty, recordingPorts, until, WAYS } from "./setup-engine.ts";
+import { until } from "../../support/until.ts";
+import { blockedLines, openEngine, openOnEmpty, recordingPorts, WAYS } from "./setup-engine.ts";
 
 const wakeKey = (queue: string | number): string => `emq:{${queue}}:wake`;
 

@@ -2,7 +2,8 @@
 
 import { describe, expect, it } from "vitest";
 import { useServer } from "../../server/use-server.ts";
-import { pause, portsOff, until, WorkerSetup } from "./setup-worker.ts";
+import { until } from "../../support/until.ts";
+import { pause, portsOff, WorkerSetup } from "./setup-worker.ts";
 
 const server = useServer();
 

@@ -3,7 +3,8 @@
 import { describe, expect, it } from "vitest";
 import { ERROR_BYTES_MAX } from "../../../src/core/support/error-text.ts";
 import { useServer } from "../../server/use-server.ts";
-import { until, WorkerSetup } from "./setup-worker.ts";
+import { until } from "../../support/until.ts";
+import { WorkerSetup } from "./setup-worker.ts";
 
 const server = useServer();
 

@@ -5,7 +5,8 @@ import { type Context, FlowProducer, Worker, type WorkerJob } from "../../../src
 import { dumpQueue } from "../../../src/integrations/testing/dump.ts";
 import { checkInvariants } from "../../../src/integrations/testing/invariants.ts";
 import { useServer } from "../../server/use-server.ts";
-import { openEngine, until } from "../valkey/setup-engine.ts";
+import { until } from "../../support/until.ts";
+import { openEngine } from "../valkey/setup-engine.ts";
 
 const server = useServer({ tcp: true });
 

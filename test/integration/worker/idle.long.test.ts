@@ -4,7 +4,9 @@ import { describe, expect, it, onTestFinished } from "vitest";
 import { Worker } from "../../../src/index.ts";
 import { nativeModule, whyNoNative } from "../../server/native-module.ts";
 import { useServer } from "../../server/use-server.ts";
-import { pause, portsOff, until, WorkerSetup } from "./setup-worker.ts";
+import { withReason } from "../../support/skip-reason.ts";
+import { until } from "../../support/until.ts";
+import { pause, portsOff, WorkerSetup } from "./setup-worker.ts";
 
 /** How often each socket asks for a sign of life, in ms. */
 const PING_MS = 5000;
@@ -32,8 +34,8 @@ describe.each([
 ])("an idle worker by $form", ({ args, lack }) => {
   const server = lack === undefined ? useServer({ args }) : undefined;
 
-  it.skipIf(lack !== undefined)(
-    "sends one command per heartbeat and one blocking wait in fifteen, whatever is scheduled",
+  it.skipIf(lack)(
+    withReason("sends one command per heartbeat and one blocking wait in fifteen, whatever is scheduled", lack),
     async () => {
       if (server === undefined) throw new Error(lack);
       const test = new WorkerSetup(server(), "idle");

@@ -4,7 +4,7 @@ import { expect, it, onTestFinished } from "vitest";
 import type { Lane } from "../../../src/features/lane/lane.ts";
 import { FlowProducer, type Handler, Queue, Worker } from "../../../src/index.ts";
 import { RecordingLogger } from "../../../src/integrations/testing/test-ports.ts";
-import { until } from "./setup-worker.ts";
+import { until } from "../../support/until.ts";
 
 let queueCount = 0;
 

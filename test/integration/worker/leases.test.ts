@@ -5,7 +5,8 @@ import { SWEEP_LIMIT_DEFAULT } from "../../../src/core/support/defaults.ts";
 import { checkInvariants } from "../../../src/integrations/testing/invariants.ts";
 import { bytesOf } from "../../../src/protocol/bytes.ts";
 import { useServer } from "../../server/use-server.ts";
-import { pause, until, WorkerSetup } from "./setup-worker.ts";
+import { until } from "../../support/until.ts";
+import { pause, WorkerSetup } from "./setup-worker.ts";
 
 const server = useServer();
 

@@ -6,7 +6,8 @@
 import { describe, expect, it } from "vitest";
 import { RateLimitError } from "../../../src/index.ts";
 import { useServer } from "../../server/use-server.ts";
-import { until, WorkerSetup } from "./setup-worker.ts";
+import { until } from "../../support/until.ts";
+import { WorkerSetup } from "./setup-worker.ts";
 
 const server = useServer();
 

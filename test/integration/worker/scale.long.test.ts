@@ -6,7 +6,8 @@ import { describe, expect, it, onTestFinished } from "vitest";
 import { Queue, Worker } from "../../../src/index.ts";
 import { QUEUES_PER_GROUP } from "../../../src/storage/valkey/blocking/wake-groups.ts";
 import { useServer } from "../../server/use-server.ts";
-import { pause, until, WorkerSetup } from "./setup-worker.ts";
+import { until } from "../../support/until.ts";
+import { pause, WorkerSetup } from "./setup-worker.ts";
 
 const server = useServer();
 /** Groups of a thousand queues. */

@@ -60,12 +60,3 @@ export class WorkerSetup {
     return Number(seconds) * 1000 + Math.floor(Number(micros) / 1000);
   }
 }
-
-/** Resolves when `isMet`; fails with what is missing after {@link DEADLINE_MS}. */
-export async function until(isMet: () => boolean | Promise<boolean>, missing: string): Promise<void> {
-  const deadline = performance.now() + DEADLINE_MS;
-  while (!(await isMet())) {
-    if (performance.now() > deadline) throw new Error(`after ${DEADLINE_MS} ms: ${missing}`);
-    await pause(5);
-  }
-}

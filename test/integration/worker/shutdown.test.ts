@@ -7,7 +7,8 @@ import { CLOSE_FLUSH_MS_MAX } from "../../../src/features/worker/shutdown/worker
 import { Worker } from "../../../src/index.ts";
 import { freePort, startServer } from "../../server/start-server.ts";
 import { useServer } from "../../server/use-server.ts";
-import { pause, until, WorkerSetup } from "./setup-worker.ts";
+import { until } from "../../support/until.ts";
+import { pause, WorkerSetup } from "./setup-worker.ts";
 
 const server = useServer();
 

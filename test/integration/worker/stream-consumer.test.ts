@@ -4,7 +4,8 @@ import { describe, expect, it, onTestFinished } from "vitest";
 import { EventStreamCore } from "../../../src/features/stream/event-stream.ts";
 import { StreamConsumerCore } from "../../../src/features/stream/stream-consumer.ts";
 import { useServer } from "../../server/use-server.ts";
-import { openEngine, until, WAYS } from "../valkey/setup-engine.ts";
+import { until } from "../../support/until.ts";
+import { openEngine, WAYS } from "../valkey/setup-engine.ts";
 
 describe.each(WAYS)("streams with %s", (_name, way) => {
   const server = useServer();

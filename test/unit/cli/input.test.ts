@@ -12,6 +12,7 @@ import type { Host } from "../../../src/cli/host.ts";
 import { exceededHeap, withinHeap } from "../../../src/cli/input/heap-limit.ts";
 import { readPassword, readPasswordFile } from "../../../src/cli/input/password-file.ts";
 import { readPemFile } from "../../../src/cli/input/pem-file.ts";
+import { withReason } from "../../support/skip-reason.ts";
 import { fakeHost } from "./fake-host.ts";
 import { run } from "./run.ts";
 import { setupStore } from "./store.ts";
@@ -105,7 +106,9 @@ it("does not apply JSON limits inside strings", async () => {
   expect((await add(JSON.stringify([`"${"[".repeat(2000)}1234567890123456789`, 1e20, 0.1 + 0.2]))).count).toBe(1);
 });
 
-it.skipIf(process.platform === "win32")("adds the lines of a named pipe", async () => {
+const whyNoPipe = process.platform === "win32" && "needs mkfifo";
+
+it.skipIf(whyNoPipe)(withReason("adds the lines of a named pipe", whyNoPipe), async () => {
   const pipe = join(folder, "pipe");
   execFileSync("mkfifo", [pipe]);
   const store = setupStore();

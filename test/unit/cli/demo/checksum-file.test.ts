@@ -6,7 +6,7 @@ import { mkdirSync, symlinkSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, it } from "vitest";
 import { checksumFile } from "../../../../src/cli/demo/checksum-file.ts";
-import { tempFolder } from "./temp-folder.ts";
+import { tempFolder } from "../../../support/temp-folder.ts";
 
 const never = new AbortController().signal;
 const sha256 = (text: string) => createHash("sha256").update(text).digest("hex");

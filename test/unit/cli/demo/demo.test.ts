@@ -7,9 +7,12 @@ import { describe, expect, it } from "vitest";
 import { runCli } from "../../../../src/cli/cli.ts";
 import type { DemoSummary } from "../../../../src/cli/demo/summary.ts";
 import { useServer } from "../../../server/use-server.ts";
+import { withReason } from "../../../support/skip-reason.ts";
+import { tempFolder } from "../../../support/temp-folder.ts";
 import { type FakeHost, fakeHost } from "../fake-host.ts";
 import { run, runJson } from "../run.ts";
-import { tempFolder } from "./temp-folder.ts";
+
+const whyReadable = process.getuid?.() === 0 && "root can read every file";
 
 const sha256 = (text: string) => createHash("sha256").update(text).digest("hex");
 
@@ -147,7 +150,7 @@ describe("an unusual folder", () => {
   });
 
   // Nothing is unreadable to root.
-  it.skipIf(process.getuid?.() === 0)("fails the jobs of unreadable files without retries", async () => {
+  it.skipIf(whyReadable)(withReason("fails the jobs of unreadable files without retries", whyReadable), async () => {
     const folder = tempFolder({ a: "", b: "", c: "", d: "", e: "", secret: "x" });
     chmodSync(join(folder, "secret"), 0);
     const { code, summary } = await demo(folder);

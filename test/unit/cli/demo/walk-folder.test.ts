@@ -7,7 +7,7 @@ import { join } from "node:path";
 import { describe, expect, it, onTestFinished } from "vitest";
 import type { SkipReason } from "../../../../src/cli/demo/skips.ts";
 import { type WalkOptions, walkFolder } from "../../../../src/cli/demo/walk-folder.ts";
-import { tempFolder } from "./temp-folder.ts";
+import { tempFolder } from "../../../support/temp-folder.ts";
 
 async function walk(folder: string, options: Partial<WalkOptions> = {}) {
   const skipped: [SkipReason, string][] = [];

@@ -7,6 +7,7 @@ import { describe, expect, it, onTestFinished } from "vitest";
 import { runCli } from "../../../../src/cli/cli.ts";
 import type { OpenEngine } from "../../../../src/cli/connection/open-server.ts";
 import { EchoMQError } from "../../../../src/protocol/errors.ts";
+import { until } from "../../../support/until.ts";
 import { type FakeHost, fakeHost } from "../fake-host.ts";
 import { setupStore } from "../store.ts";
 
@@ -29,11 +30,6 @@ function setup(options: { openEngine?: OpenEngine; text?: string } = {}) {
   const work = (...rest: readonly string[]) =>
     runCli(["work", "mail", path, ...rest], kept, options.openEngine ?? store.openEngine);
   return { ...store, host, work, ends, path };
-}
-
-/** Asks until the answer is yes; the time limit of the test is the limit. */
-async function until(isSo: () => boolean | Promise<boolean>): Promise<void> {
-  while (!(await isSo())) await new Promise((resolve) => setTimeout(resolve, 2));
 }
 
 describe("work", () => {

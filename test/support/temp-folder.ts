@@ -1,15 +1,13 @@
-/**
- * A folder of real files for one test, which removes it when the test has ended.
- */
+/** A temporary folder that is deleted when the test ends. */
 
 import { mkdirSync, mkdtempSync, realpathSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { onTestFinished } from "vitest";
 
-/** Makes a folder with files of the given contents; a path may name folders on the way. Answers its real path. */
-export function tempFolder(files: Readonly<Record<string, string>> = {}): string {
-  const folder = realpathSync(mkdtempSync(join(tmpdir(), "echomq-demo-")));
+/** Creates a folder in `parent` with the given files, by relative path. Returns its real path. */
+export function tempFolder(files: Readonly<Record<string, string>> = {}, parent = tmpdir()): string {
+  const folder = realpathSync(mkdtempSync(join(parent, "echomq-")));
   onTestFinished(() => rmSync(folder, { recursive: true, force: true }));
   for (const [path, content] of Object.entries(files)) {
     mkdirSync(dirname(join(folder, path)), { recursive: true });
