@@ -22,7 +22,7 @@ const PACKAGES: Readonly<Record<string, string>> = {
 const TESTS: readonly (readonly [RegExp, string])[] = [
   [/^Runtimes and tools: \| Node\.js/, "test/package/installed.long.test.ts"],
   [/^Runtimes and tools:/, "test/package/toolchains.long.test.ts"],
-  [/^Outbox:/, "test/outbox/databases.long.test.ts"],
+  [/^Outbox:/, "test/outbox/recipes.long.test.ts"],
   [/^Servers: \| Valkey \| the test server/, "test/conformance/valkey.test.ts"],
   [/^Servers: \| Redis \| the test server/, "test/conformance/redis.long.test.ts"],
   [/^Servers: \| Valkey Cluster/, "test/integration/connection/server-versions.long.test.ts"],
