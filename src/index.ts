@@ -168,7 +168,6 @@ export type { Timing } from "./features/stats/histogram.ts";
 export type { JobStats } from "./features/stats/job-counters.ts";
 export type { QueueOverview } from "./features/stats/queue-overview.ts";
 export type { QueueStats, StatsOptions } from "./features/stats/queue-stats.ts";
-export type { AppendVerdict } from "./features/stream/event-stream.ts";
 export {
   type AppendOutcome,
   type ReadRange,
@@ -191,6 +190,7 @@ export {
 } from "./features/stream/stream-group.ts";
 export type { RecordFields, StreamRecord } from "./features/stream/stream-record.ts";
 export type { TailOptions, TailSignal } from "./features/stream/stream-tail.ts";
+export type { AppendVerdict } from "./features/stream/stream-writer.ts";
 export type { BatchContext, BatchReport, BatchVerdict, BatchVerdicts } from "./features/worker/batch/batch-gatherer.ts";
 export type { BatchHandler } from "./features/worker/batch/batch-worker.ts";
 export type {

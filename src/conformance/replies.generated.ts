@@ -258,6 +258,8 @@ export const REPLIES: Readonly<Record<Verb, ReplySchema>> = {
   SHOW: { type: "array", items: { type: "array", items: { type: "string" } } },
   SKIP: { enum: [1, 0, -1] },
   UNREPEAT: { enum: [1, 0] },
+  SAPPEND: { type: "array", items: { type: "string" } },
+  SLEAVE: { enum: [1, 0] },
 };
 
 /** Each command's errors after argument and key validation, in the order checked. */
@@ -354,4 +356,6 @@ export const REFUSALS: Readonly<Record<Verb, readonly string[]>> = {
   SHOW: [],
   SKIP: [],
   UNREPEAT: [],
+  SAPPEND: [],
+  SLEAVE: [],
 };

@@ -112,6 +112,8 @@ import { tokenScenarios } from "./rule/tokens.ts";
 import { ttlScenarios } from "./rule/ttl.ts";
 import { wakeScenarios } from "./rule/wake.ts";
 import type { Scenario, ScenarioDraft, ScenarioPlane } from "./scenario.ts";
+import { sappendScenarios } from "./stream/sappend.ts";
+import { sleaveScenarios } from "./stream/sleave.ts";
 
 const FILES: Readonly<Record<ScenarioPlane, readonly (readonly ScenarioDraft[])[]>> = {
   connection: [fenceScenarios, mintScenarios, poolScenarios, subscriptionScenarios],
@@ -210,6 +212,7 @@ const FILES: Readonly<Record<ScenarioPlane, readonly (readonly ScenarioDraft[])[
     repairScenarios,
   ],
   read: [countsScenarios, maxedScenarios, ratettlScenarios, stateScenarios, explainScenarios, examineScenarios],
+  stream: [sappendScenarios, sleaveScenarios],
   rule: [
     laneScenarios,
     dedupScenarios,

@@ -3,4 +3,4 @@
  */
 
 /** A digest of all transitions. `EMQ.REVISION` returns the server's. */
-export const REVISION: string = "f74746e0cc0f029c";
+export const REVISION: string = "6932e63310baee5f";

@@ -3,7 +3,7 @@
  */
 
 /** The command groups, which are also the folders of `spec/`. */
-export type Plane = "flow" | "job" | "lane" | "operator" | "read" | "repeat";
+export type Plane = "flow" | "job" | "lane" | "operator" | "read" | "repeat" | "stream";
 
 /** All protocol commands. */
 export type Verb =
@@ -93,7 +93,9 @@ export type Verb =
   | "REPEAT"
   | "SHOW"
   | "SKIP"
-  | "UNREPEAT";
+  | "UNREPEAT"
+  | "SAPPEND"
+  | "SLEAVE";
 
 /** One declared key of a command. */
 export interface KeyShape {
@@ -129,6 +131,7 @@ export interface RestShape {
     | "pairs"
     | "words"
     | "names"
+    | "records"
     | "repeat"
     | "flow"
     | "hold"
@@ -3209,7 +3212,7 @@ export const VERBS: Readonly<Record<Verb, VerbShape>> = {
     moreKeys: [],
     args: [
       { name: "name", kind: "name" },
-      { name: "mode", kind: "word", words: ["create", "replace"] },
+      { name: "mode", kind: "word", words: ["create", "replace", "amend"] },
       { name: "every_ms", kind: "integer", min: 0, max: 9007199254740991 },
       { name: "template", kind: "bytes" },
       { name: "first_at", kind: "integer", min: 0, max: 9007199254740991 },
@@ -3290,5 +3293,36 @@ export const VERBS: Readonly<Record<Verb, VerbShape>> = {
       "gheld",
       "gindex:<part>",
     ],
+  },
+  SAPPEND: {
+    plane: "stream",
+    access: "write",
+    grows: true,
+    keys: [
+      { name: "stream", type: "stream:<name>", id: 0 },
+      { name: "base", type: "" },
+    ],
+    moreKeys: [],
+    args: [{ name: "name", kind: "name" }],
+    optional: [],
+    rest: { kind: "records" },
+    uses: [],
+  },
+  SLEAVE: {
+    plane: "stream",
+    access: "write",
+    grows: false,
+    keys: [
+      { name: "stream", type: "stream:<name>", id: 0 },
+      { name: "base", type: "" },
+    ],
+    moreKeys: [],
+    args: [
+      { name: "name", kind: "name" },
+      { name: "group", kind: "bytes" },
+      { name: "consumer", kind: "bytes" },
+    ],
+    optional: [],
+    uses: [],
   },
 };

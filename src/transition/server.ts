@@ -62,6 +62,10 @@ export interface CommandReply {
   UNLINK: number;
   /** The id of the entry. */
   XADD: Bytes;
+  /** Only `DELCONSUMER`. */
+  XGROUP: number;
+  /** Pending entries; always called with a range. */
+  XPENDING: TransitionReply[];
   /** Entries, each an ID with alternating fields and values. */
   XRANGE: [Bytes, Bytes[]][];
   XREVRANGE: [Bytes, Bytes[]][];

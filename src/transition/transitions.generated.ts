@@ -90,6 +90,8 @@ import { repeatAct } from "./repeat/repeat.ts";
 import { show } from "./repeat/show.ts";
 import { skip } from "./repeat/skip.ts";
 import { unrepeat } from "./repeat/unrepeat.ts";
+import { sappend } from "./stream/sappend.ts";
+import { sleave } from "./stream/sleave.ts";
 import type { Transition } from "./server.ts";
 
 /** All transitions by command name. */
@@ -181,4 +183,6 @@ export const TRANSITIONS: Readonly<Record<Verb, Transition>> = {
   SHOW: show,
   SKIP: skip,
   UNREPEAT: unrepeat,
+  SAPPEND: sappend,
+  SLEAVE: sleave,
 };

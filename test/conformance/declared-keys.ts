@@ -169,5 +169,6 @@ export function watchedTransitions(transitions: Readonly<Record<Verb, Transition
 function touchedBy(command: Command, parts: readonly Argument[]): string[] {
   const texts = parts.map(String);
   if (ALL_KEYS.has(command)) return texts;
+  if (command === "XGROUP") return texts.slice(1, 2);
   return command === "LMOVE" ? texts.slice(0, 2) : texts.slice(0, 1);
 }

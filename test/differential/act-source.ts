@@ -10,6 +10,7 @@ import { callKeys } from "../../src/conformance/call-keys.ts";
 import type { Reply } from "../../src/core/engine/engine.ts";
 import { type FlowStep, stepArguments } from "../../src/features/flow/flow-steps.ts";
 import { createIdGenerator } from "../../src/protocol/mint.ts";
+import { recordIdOf } from "../../src/protocol/record-id.ts";
 import type { Verb } from "../../src/protocol/verbs.generated.ts";
 
 /** One step of a run. */
@@ -87,6 +88,7 @@ export class ActSource {
   /** The next occurrence of each repeat that was told as due last. */
   readonly #dueAts = new Map<string, string>();
   #elapsedMs = 0;
+  #hasGroup = false;
 
   constructor(options: ActSourceOptions) {
     const mint = createIdGenerator({ node: 1, clock: () => options.now });
@@ -187,7 +189,24 @@ export class ActSource {
       ],
       [2, () => this.#skip()],
       [6, () => this.#due()],
+      [2, () => this.#appendRecords()],
+      [1, () => this.#consume()],
     ];
+  }
+
+  #appendRecords(): Step {
+    const records = this.#some(3, () => {
+      const entry = [String(this.#now + this.#elapsedMs + this.#whole(-2, 2)), this.#one(["0", "7", "4194303"])];
+      return [recordIdOf(entry.join("-")) ?? "", ...entry, "1", "n", this.#text()];
+    });
+    return this.#act("SAPPEND", ["s", ...records.flat()]);
+  }
+
+  /** The group never reads, because delivery times go by the server's own clock. */
+  #consume(): Step {
+    if (this.#hasGroup) return this.#act("SLEAVE", ["s", "g", this.#one(WORKERS)]);
+    this.#hasGroup = true;
+    return { kind: "command", parts: ["XGROUP", "CREATE", `${this.#base}stream:s`, "g", "0", "MKSTREAM"] };
   }
 
   /** An act about a repeat of either set. */
@@ -216,7 +235,7 @@ export class ActSource {
     if (overlap !== "allow") pairs.push("overlap", overlap);
     if (this.#chance(0.3)) pairs.push("rule", this.#one(["a", "b"]));
     const every = this.#one(["0", "100", "1000"]);
-    const mode = this.#one(["create", "replace", "replace"]);
+    const mode = this.#one(["create", "replace", "amend"]);
     return this.#repeatAct("REPEAT", [this.#one(REPEATS), mode, every, this.#text(), this.#occurrenceAt(), ...pairs]);
   }
 

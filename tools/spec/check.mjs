@@ -20,6 +20,7 @@ const REST = {
   expect: { module: "../../logic/flow/flow-args.ts", name: "badExpect" },
   fadd: { module: "../../logic/flow/flow-steps.ts", name: "badAddSteps" },
   fedit: { module: "../../logic/flow/flow-steps.ts", name: "badEditSteps" },
+  records: { module: "../../logic/stream/stream-records.ts", name: "badRecords" },
   repeat: { module: "../../logic/scheduler/repeat-pairs.ts", name: "badRepeat" },
 };
 

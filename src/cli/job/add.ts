@@ -1,15 +1,11 @@
 /** `echomq add`: adds one job, or the jobs of a file. */
 
 import { Argument, type Command } from "commander";
-import {
-  ATTEMPTS_MAX,
-  PRIORITY_MAX,
-  RESULT_KEPT_MS_DEFAULT,
-  RESULT_TIMEOUT_MS_DEFAULT,
-} from "../../core/support/defaults.ts";
+import { ATTEMPTS_MAX, PRIORITY_MAX, RESULT_TIMEOUT_MS_DEFAULT } from "../../core/support/defaults.ts";
 import { RATE_CLAIMS_MAX } from "../../core/support/rate.ts";
 import type { AddedJob } from "../../features/job/job.ts";
 import type { JobOptions } from "../../features/job/job-options.ts";
+import { type ObservedAddOptions, ON_JOB_ID } from "../../features/job/job-results.ts";
 import { durationOption } from "../argument/duration-option.ts";
 import { wholeNumber } from "../argument/whole-number.ts";
 import { withoutAbsent } from "../argument/without-absent.ts";
@@ -137,11 +133,15 @@ async function addAndWait(call: QueueCall, { name, data, options }: AddRequest):
   const { context, queue } = call;
   const payload = await payloadOf(data, context.host);
   const timeoutMs = options.timeout ?? RESULT_TIMEOUT_MS_DEFAULT;
-  const { id, report } = await withQueue(call, async (core, engine) => {
+  let id = "";
+  const wait: ObservedAddOptions = {
+    opts: jobOptions(options),
+    timeout: timeoutMs,
+    [ON_JOB_ID]: (jobId) => (id = jobId),
+  };
+  const report = await withQueue(call, async (core, engine) => {
     await firstContact(engine);
-    const job = await core.add(name, payload, { ...jobOptions(options), keepResult: RESULT_KEPT_MS_DEFAULT });
-    const id = job.existing?.id ?? job.id;
-    return { id, report: await resultReport(core, id, timeoutMs) };
+    return await resultReport(core.addAndWait(name, payload, wait));
   });
   printResult(context, { queue, id, report, isJson: options.json === true });
 }

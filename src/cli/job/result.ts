@@ -5,7 +5,6 @@
 import type { Command } from "commander";
 import { RESULT_TIMEOUT_MS_DEFAULT } from "../../core/support/defaults.ts";
 import { assertIdOrJobId } from "../../features/command/id-lookup.ts";
-import type { QueueCore } from "../../features/queue/queue.ts";
 import { isEchoMQError } from "../../protocol/errors.ts";
 import { durationOption } from "../argument/duration-option.ts";
 import { CliError } from "../cli-error.ts";
@@ -50,17 +49,17 @@ export function resultCommand(context: CommandContext): Command {
       }
       const timeoutMs = options.wait === true ? (options.timeout ?? RESULT_TIMEOUT_MS_DEFAULT) : 0;
       const report = await withQueue({ context, spec: RESULT, options, queue }, (core) =>
-        resultReport(core, id, timeoutMs),
+        resultReport(core.result(id, { timeout: timeoutMs })),
       );
       printResult(context, { queue, id, report, isJson: options.json === true });
     });
 }
 
 /** Waits for a job and converts failures to outcomes. */
-export async function resultReport(queue: QueueCore, id: string, timeoutMs: number): Promise<ResultReport> {
+export async function resultReport(result: Promise<unknown>): Promise<ResultReport> {
   try {
     // An undefined result becomes JSON null.
-    return { outcome: "completed", result: (await queue.result(id, { timeout: timeoutMs })) ?? null };
+    return { outcome: "completed", result: (await result) ?? null };
   } catch (error) {
     if (!isEchoMQError(error)) throw error;
     switch (error.code) {

@@ -367,6 +367,15 @@ function badRests({ rest, args: fixed }: VerbShape, args: readonly Bytes[]): [By
         [[...args, ROW_ID, "1", ROW_ID], "token"],
         [[...args, ...many(1001, ROW_ID, "1")], "id"],
       ];
+    case "records":
+      return [
+        [[...args, "EVT00000000000"], "record"],
+        [[...args, ...many(1001, "EVT00000000000", "1704067200000", "0", "0")], "record"],
+        [[...args, ROW_ID, "1704067200000", "0", "0"], "id"],
+        [[...args, "EVT00000000000", "1", "0", "0"], "ms"],
+        [[...args, "EVT00000000000", "1704067200000", "4194304", "0"], "tail"],
+        [[...args, "EVT00000000000", "1704067200000", "0", "1", "name"], "count"],
+      ];
     case "words":
       return [[[...args, "nope"], "counter"]];
     case "names":

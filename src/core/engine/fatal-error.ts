@@ -1,8 +1,9 @@
-/** Tells a long-running class that its engine has failed permanently, for example because of a wrong password. */
+/** Detects that an engine has failed permanently, for example because of a wrong password, and reports it. */
 
+import { causeText } from "../../protocol/cause-text.ts";
 import { isEchoMQError } from "../../protocol/errors.ts";
 import type { Engine } from "./engine.ts";
-import type { Timer } from "./ports.ts";
+import type { Logger, Ports, Timer } from "./ports.ts";
 
 /** Delay between attempts to open a folder that is unavailable. */
 export const FOLDER_RETRY_MS = 250;
@@ -50,4 +51,18 @@ export function onFatalError(engine: Engine, listener: (error: unknown) => void)
   };
   check();
   return stop;
+}
+
+/** A long-running object that a fatal error has stopped. */
+interface Stopped {
+  /** Names it in the log. */
+  readonly subject: string;
+  readonly logger: Logger;
+  readonly ports: Ports;
+}
+
+/** Logs a fatal error that the application does not handle, and gives the process a non-zero exit code. */
+export function reportUnhandledFatal(error: unknown, { subject, logger, ports }: Stopped): void {
+  logger.error(`${subject} stopped after a fatal error: ${causeText(error)}`);
+  ports.markFailed?.();
 }

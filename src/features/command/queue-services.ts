@@ -5,14 +5,15 @@
  */
 
 import type { Engine, Subscription } from "../../core/engine/engine.ts";
-import { onFatalError } from "../../core/engine/fatal-error.ts";
+import { onFatalError, reportUnhandledFatal } from "../../core/engine/fatal-error.ts";
 import type { Logger, Timer } from "../../core/engine/ports.ts";
-import { BEAT_MS_MAX, BEAT_MS_MIN } from "../../core/support/defaults.ts";
+import { BEAT_MS_MAX, BEAT_MS_MIN, WORKER_CLOSE_MS_DEFAULT } from "../../core/support/defaults.ts";
 import { type Duration, durationMs } from "../../core/support/duration.ts";
 import type { EngineLease } from "../../core/support/engine-lease.ts";
 import { assertKnownOptions, assertWhole, checkedLogger } from "../../core/support/option-check.ts";
 import { releasedNames, renamedOption } from "../../core/support/renamed.ts";
 import type { PeriodicOptions, PeriodicService } from "../../core/support/service.ts";
+import { within } from "../../core/support/with-deadline.ts";
 import { causeText } from "../../protocol/cause-text.ts";
 import { EchoMQError } from "../../protocol/errors.ts";
 import { assertQueueName } from "../../protocol/key.ts";
@@ -117,8 +118,10 @@ export class QueueServices<S extends PeriodicService> {
   }
 
   /** Stops all services and releases the engine. Idempotent. */
-  close(): Promise<void> {
-    this.#closing ??= this.#close();
+  close(options: { readonly timeout?: Duration } = {}): Promise<void> {
+    assertKnownOptions(options, { owner: "close", known: ["timeout"] });
+    const timeoutMs = durationMs(options.timeout ?? WORKER_CLOSE_MS_DEFAULT, "timeout");
+    this.#closing ??= this.#close(timeoutMs);
     return this.#closing;
   }
 
@@ -147,25 +150,29 @@ export class QueueServices<S extends PeriodicService> {
   /** Stops after a fatal error, so that the process can exit. */
   #giveUp(error: unknown): void {
     this.#fatal = { error };
-    if (!this.#isAwaited) {
-      this.#logger.error(`${this.#kind.owner} stopped after a fatal error: ${causeText(error)}`);
-      this.#lease.engine.ports.markFailed?.();
-    }
+    const { ports } = this.#lease.engine;
+    if (!this.#isAwaited) reportUnhandledFatal(error, { subject: this.#kind.owner, logger: this.#logger, ports });
     // A later call of `close` reports a failed disconnect.
     this.close().catch(() => undefined);
   }
 
-  async #close(): Promise<void> {
+  async #close(timeoutMs: number): Promise<void> {
     this.#life?.cancel();
     this.#stopWatchingFatal();
     this.#stopWatching();
+    const { clock } = this.#lease.engine.ports;
+    const deadlineAt = clock.now() + timeoutMs;
     const { beforeStop } = this.#kind;
-    if (beforeStop !== undefined) await Promise.allSettled(this.#services.map(beforeStop));
-    await Promise.all(this.#services.map((service) => service.stop()));
-    const { engine } = this.#lease;
-    // Do not wait out an outage: a pending subscription ends with the engine.
-    if (engine.state === "ready") for (const made of this.#subscriptions) await (await made)?.close();
+    if (beforeStop !== undefined) await within(clock, Promise.allSettled(this.#services.map(beforeStop)), timeoutMs);
+    await within(clock, this.#stop(), Math.max(0, deadlineAt - clock.now()));
     await this.#lease.release();
+  }
+
+  async #stop(): Promise<void> {
+    const stopping = this.#services.map((service) => service.stop());
+    // Do not wait out an outage: a pending subscription ends with the engine.
+    const subscriptions = this.#lease.engine.state === "ready" ? this.#subscriptions : [];
+    await Promise.all([...stopping, ...subscriptions.map(async (made) => await (await made)?.close())]);
   }
 
   /** Throttled, so that an outage does not flood the log. */

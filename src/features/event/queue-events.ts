@@ -8,7 +8,7 @@
  */
 
 import type { Engine, Subscription } from "../../core/engine/engine.ts";
-import { onFatalError } from "../../core/engine/fatal-error.ts";
+import { onFatalError, reportUnhandledFatal } from "../../core/engine/fatal-error.ts";
 import type { Logger, Timer } from "../../core/engine/ports.ts";
 import { warnIfShared } from "../../core/engine/shared-mode-warnings.ts";
 import { Emitter } from "../../core/support/emitter.ts";
@@ -247,8 +247,9 @@ export class QueueEventsCore implements AsyncDisposable {
   /** Reports an error after which no event will arrive. */
   #reportFatal(error: unknown): void {
     const isHandled = this.#isAwaited || this.#emitter.has("error") || isEchoMQError(error, "closed");
-    if (!isHandled && this.#closing === undefined) this.#engine.ports.markFailed?.();
-    this.#report(error);
+    if (isHandled || this.#closing !== undefined) return this.#report(error);
+    const subject = `QueueEvents of queue ${this.name}`;
+    reportUnhandledFatal(error, { subject, logger: this.#logger, ports: this.#engine.ports });
   }
 
   #warn(text: string, error: unknown): void {

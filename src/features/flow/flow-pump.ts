@@ -57,9 +57,13 @@ export class FlowRelayCore implements AsyncDisposable {
     return this.#pumps.waitUntilReady();
   }
 
-  /** Delivers the remaining entries where possible, then stops. Idempotent. */
-  close(): Promise<void> {
-    return this.#pumps.close();
+  /**
+   * Delivers the remaining entries where possible, then stops. Idempotent.
+   *
+   * @param options.timeout how long to wait; default 25 s.
+   */
+  close(options?: { readonly timeout?: Duration }): Promise<void> {
+    return this.#pumps.close(options);
   }
 
   /** Calls {@link FlowRelayCore.close} when an `await using` scope ends. */

@@ -24,6 +24,7 @@ import { AddBatcher, type WaitingAdd } from "./add-batcher.ts";
 import { AddSequence } from "./add-sequence.ts";
 import type { AddedJob, JobVerbs } from "./job.ts";
 import {
+  type AwaitedJobOptions,
   awaitedDraft,
   Bulk,
   BulkAdd,
@@ -33,6 +34,7 @@ import {
   isReady,
   type OwnPart,
   type ReadyDraft,
+  WAIT_MS,
 } from "./job-draft.ts";
 import { type JobOptions, JobPlanner, type SharedJobOptions } from "./job-options.ts";
 import { assertValidUpdate } from "./job-schema.ts";
@@ -125,15 +127,12 @@ export class JobAdder {
     this.#names = new NamedQueues(engine);
   }
 
-  /**
-   * Adds a job. Rejects instead of throwing. Not `async`, so that this hot path allocates one promise per add.
-   *
-   * @param waitMs how long the caller waits for the result; 0 if it does not.
-   */
-  add(name: string, data: unknown, options: JobOptions | undefined, waitMs = 0): Promise<AddedJob> {
+  /** Adds a job. Rejects instead of throwing. Not `async`, so that this hot path allocates one promise per add. */
+  add(name: string, data: unknown, options: AwaitedJobOptions | undefined): Promise<AddedJob> {
     try {
       this.#batcher.assertRoom(this.#sequence.count + 1);
       const plain = this.#drafter.draft(name, data, options);
+      const waitMs = options?.[WAIT_MS] ?? 0;
       const draft = waitMs === 0 ? plain : awaitedDraft(plain, waitMs);
       const span = this.#telemetry === undefined ? undefined : this.#beginSpan([draft]);
       if (span === undefined) return this.#send(draft);

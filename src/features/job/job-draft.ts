@@ -66,6 +66,13 @@ export function isReady(draft: Draft): draft is ReadyDraft {
   return typeof draft.payload === "string";
 }
 
+/**
+ * The internal option for how long the caller waits for the result. It survives an `add` override that copies options.
+ */
+export const WAIT_MS: unique symbol = Symbol("waitMs");
+
+export type AwaitedJobOptions = JobOptions & { readonly [WAIT_MS]?: number };
+
 /** Returns the draft of a job whose caller waits `waitMs` for the result. */
 export function awaitedDraft(draft: Draft, waitMs: number): Draft {
   const { plan } = draft;

@@ -8,7 +8,9 @@ import { assertKnownOptions } from "../../core/support/option-check.ts";
 import { withDefaults } from "../../core/support/with-defaults.ts";
 import { findId } from "../command/id-lookup.ts";
 import type { Jobs } from "../command/job-commands.ts";
+import type { AddedJob } from "./job.ts";
 import type { JobAdder } from "./job-adder.ts";
+import { type AwaitedJobOptions, WAIT_MS } from "./job-draft.ts";
 import type { JobOptions, SharedJobOptions } from "./job-options.ts";
 import {
   checkedTimeoutMs,
@@ -24,6 +26,11 @@ export interface AddAndWaitOptions extends ResultOptions {
   /** The options of the job. */
   readonly opts?: JobOptions;
 }
+
+/** The internal option of `addAndWait` that receives the ID of the awaited job. */
+export const ON_JOB_ID: unique symbol = Symbol("onJobId");
+
+export type ObservedAddOptions = AddAndWaitOptions & { readonly [ON_JOB_ID]?: (id: string) => void };
 
 const ADD_AND_WAIT_TABLE = {
   owner: "addAndWait",
@@ -62,13 +69,14 @@ export class JobResults {
     return await resultValue(id, outcome, this.#options);
   }
 
-  async addAndWait(name: string, data: unknown, options: AddAndWaitOptions): Promise<unknown> {
-    const { engine, adder, logger } = this.#options;
+  async addAndWait(add: (opts: AwaitedJobOptions) => Promise<AddedJob>, options: ObservedAddOptions): Promise<unknown> {
+    const { engine, logger } = this.#options;
     assertKnownOptions(options, ADD_AND_WAIT_TABLE);
     const timeoutMs = checkedTimeoutMs(options.timeout);
     const opts = withDefaults(options.opts, this.#awaited);
     warnIfShared(engine, logger, "addAndWait() and result()");
-    const { id, outcome } = await this.#waits.waitForAdd((waitMs) => adder.add(name, data, opts, waitMs), timeoutMs);
+    const { id, outcome } = await this.#waits.waitForAdd((waitMs) => add({ ...opts, [WAIT_MS]: waitMs }), timeoutMs);
+    options[ON_JOB_ID]?.(id);
     return await resultValue(id, outcome, this.#options);
   }
 

@@ -3,7 +3,8 @@
  *
  * A job is marked first, so that its outcome survives deletion. Pub/sub wakes waiters, with polling as a fallback.
  * A completion's message carries a small result, and the number of callers: if all of them are here, the stored
- * outcome has been delivered and expires early. Callers waiting for one job share its requests. The subscription lingers after the last wait to avoid resubscribing.
+ * outcome has been delivered and expires early. Callers waiting for one job share its requests. The subscription
+ * lingers after the last wait to avoid resubscribing.
  *
  * Bounds: {@link RESULT_WAITS_MAX} waits; per job, one request in flight and one poll every 1 to 10 seconds.
  */
@@ -99,7 +100,8 @@ export class ResultWaits {
   /**
    * Adds a job and waits for it, or for the job that took its place. `add` marks the job for the given time.
    *
-   * @throws EchoMQError `overloaded` before the add, what `add` throws, and what {@link wait} throws, with `details.id`.
+   * @throws EchoMQError `overloaded` before the add, what `add` throws, and what {@link wait} throws, with
+   *   `details.id`.
    */
   async waitForAdd(
     add: (waitMs: number) => Promise<AddedJob>,

@@ -645,7 +645,7 @@ export class QueueCore<Payloads extends PayloadMap<Payloads> = Record<string, un
     options: AddAndWaitOptions = {},
   ): Promise<Result> {
     this.#assertOpen();
-    return (await this.#results.addAndWait(name, data, options)) as Result;
+    return (await this.#results.addAndWait((opts) => this.add(name, data, opts), options)) as Result;
   }
 
   /**

@@ -52,7 +52,7 @@ interface DueSlots {
  * @param nowMs the server time.
  */
 export function firingDecision(
-  { dueAtMs }: Pick<DueRepeat, "dueAtMs">,
+  { dueAtMs, untilMs }: Pick<DueRepeat, "dueAtMs"> & Partial<Pick<DueRepeat, "untilMs">>,
   {
     recurrence,
     policy,
@@ -66,7 +66,8 @@ export function firingDecision(
   }
   const { missed = "last" } = policy;
   const most = typeof missed === "object" ? Math.min(missed.all, CATCH_UP_MAX) : 1;
-  const slots = dueSlots(recurrence, { dueAtMs, nowMs, most });
+  // Nothing is due after the end date, however late the scheduler fires.
+  const slots = dueSlots(recurrence, { dueAtMs, nowMs: Math.min(nowMs, untilMs ?? nowMs), most });
   const last = slots.newest.at(-1) ?? dueAtMs;
   if (missed === "skip" && nowMs - last > LATE_MS_MAX) {
     return { kind: "skip", nextAtMs: slots.nextAtMs, skipped: { count: slots.count, slotAtMs: last, why: "missed" } };

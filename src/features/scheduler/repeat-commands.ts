@@ -29,6 +29,8 @@ export type SkipReason = "missed" | "dst" | "hand";
 
 /** The encoded content of a `cron` entry. */
 export interface RepeatContent {
+  /** Keep the next occurrence if only the end date or the limit changes. */
+  readonly keepsNext?: boolean;
   /** The interval; 0 if the client computes the next occurrence. */
   readonly everyMs: number;
   /** The payload of each job. */
@@ -139,7 +141,13 @@ export class Repeats {
   /** Creates or updates a `cron` entry. */
   async put(queue: string, name: string, content: RepeatContent): Promise<"added" | "replaced" | "unchanged"> {
     const { everyMs, template, firstAtMs, pairs } = content;
-    const args = ["replace", String(everyMs), template, String(firstAtMs), ...pairs];
+    const args = [
+      content.keepsNext === true ? "amend" : "replace",
+      String(everyMs),
+      template,
+      String(firstAtMs),
+      ...pairs,
+    ];
     const reply = await this.#act("REPEAT", this.#place(queue, name, "cron"), args);
     return wordOf(reply, { 1: "added", 2: "replaced", 0: "unchanged" });
   }

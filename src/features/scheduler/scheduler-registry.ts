@@ -132,6 +132,7 @@ export class JobSchedulers implements SchedulerVerbs {
       everyMs: plan.recurrence.rule.every ?? 0,
       template: payload,
       firstAtMs,
+      keepsNext: !plan.isImmediate,
       pairs: [...jobPairs(draft, lane), ...repeatPairs(plan)],
     });
     const stored = await this.#record(bytesOf(id));

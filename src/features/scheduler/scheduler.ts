@@ -56,9 +56,13 @@ export class SchedulerCore implements AsyncDisposable {
     return this.#keepers.waitUntilReady();
   }
 
-  /** Stops after any firing in progress. Idempotent. */
-  close(): Promise<void> {
-    return this.#keepers.close();
+  /**
+   * Stops after any firing in progress. Idempotent.
+   *
+   * @param options.timeout how long to wait; default 25 s.
+   */
+  close(options?: { readonly timeout?: Duration }): Promise<void> {
+    return this.#keepers.close(options);
   }
 
   /** Calls {@link SchedulerCore.close} when an `await using` scope ends. */

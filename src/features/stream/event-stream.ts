@@ -11,7 +11,7 @@ import { type Duration, durationMs } from "../../core/support/duration.ts";
 import type { EngineLease } from "../../core/support/engine-lease.ts";
 import { assertKnownOptions, assertWhole, checkedLogger } from "../../core/support/option-check.ts";
 import { within } from "../../core/support/with-deadline.ts";
-import { textOf } from "../../protocol/bytes.ts";
+import { type Bytes, textOf } from "../../protocol/bytes.ts";
 import { EchoMQError, isEchoMQError } from "../../protocol/errors.ts";
 import { assertQueueName } from "../../protocol/key.ts";
 import { NODE_MAX } from "../../protocol/mint.ts";
@@ -20,6 +20,7 @@ import { type ReadRange, Streams, streamKey, type TrimWindow } from "./stream-co
 import { type GroupState, groupStates } from "./stream-group.ts";
 import { fieldBytes, type RecordFields, type StreamRecord } from "./stream-record.ts";
 import { type TailOptions, tailStream } from "./stream-tail.ts";
+import { type AppendVerdict, type EncodedRecord, StreamWriter } from "./stream-writer.ts";
 
 /** Options of {@link EventStreamCore}. */
 export interface EventStreamOptions {
@@ -35,11 +36,6 @@ export interface EventStreamOptions {
   readonly logger?: Logger;
 }
 
-/** The outcome for one record in a batch. */
-export type AppendVerdict =
-  | { readonly id: string; readonly error?: never }
-  | { readonly error: EchoMQError; readonly id?: never };
-
 const TABLE = {
   owner: "EventStream",
   known: ["connection", "maxLength", "maxAge", "node", "logger"],
@@ -52,10 +48,6 @@ const TRIM_EVERY = 100;
 /** How long the first append waits for its trim, in ms. */
 const FIRST_TRIM_MS_MAX = 1000;
 
-/** Maximum tries when another writer's clock is ahead. */
-const APPEND_TRIES_MAX = 6;
-const APPEND_PAUSE_MS = 1;
-
 /** Maximum records per batch. */
 export const APPEND_BATCH_MAX = 10_000;
 
@@ -66,6 +58,7 @@ export class EventStreamCore implements AsyncDisposable {
   readonly #lease: EngineLease;
   readonly #engine: Engine;
   readonly #streams: Streams;
+  readonly #writer: StreamWriter;
   readonly #mint: MintSource;
   readonly #logger: Logger;
   readonly #maxLength: number | undefined;
@@ -96,27 +89,19 @@ export class EventStreamCore implements AsyncDisposable {
     this.#maxAgeMs = maxAge === undefined ? undefined : durationMs(maxAge, "maxAge");
     this.#logger = checkedLogger(options.logger, this.#engine.ports.logger);
     this.#streams = new Streams(this.#engine);
+    this.#writer = new StreamWriter(this.#engine, queueName, name);
     this.#mint = openMint(this.#engine, node, (error) => this.#warn("Could not reserve new IDs", error));
   }
 
   /**
-   * Appends a record and returns its ID. A single writer's records are stored in call order. If another writer is
-   * ahead, it retries with a new ID, and later calls may overtake it.
+   * Appends a record and returns its ID. Each writer's records are stored in call order.
    *
-   * @throws EchoMQError `invalid_record`; `nonmonotonic` if the other writer stays ahead; `closed`; connection errors.
+   * @throws EchoMQError `invalid_record`, `closed`, and connection errors.
    */
   async append(fields: RecordFields): Promise<string> {
-    fieldBytes(fields);
-    const { clock } = this.#engine.ports;
-    for (let tries = 1; ; tries++) {
-      const id = await this.#nextId();
-      if ((await this.#streams.append(this.queueName, this.name, { id, fields })) === "appended") {
-        await this.#appended(1);
-        return id;
-      }
-      if (tries === APPEND_TRIES_MAX) throw this.#behind(id);
-      await new Promise<void>((resolve) => clock.after(APPEND_PAUSE_MS * 2 ** (tries - 1), resolve));
-    }
+    const [verdict] = await this.#append([fieldBytes(fields)]);
+    if (verdict?.id !== undefined) return verdict.id;
+    throw verdict?.error ?? new EchoMQError("internal", "The server returned no ID for the record");
   }
 
   /**
@@ -126,16 +111,7 @@ export class EventStreamCore implements AsyncDisposable {
    *   `invalid_option` for more than {@link APPEND_BATCH_MAX}.
    */
   async appendBatch(records: readonly RecordFields[]): Promise<AppendVerdict[]> {
-    assertBatch(records);
-    const drafts: { id: string; fields: RecordFields }[] = [];
-    for (const fields of records) drafts.push({ id: await this.#nextId(), fields });
-    const outcomes = await this.#streams.appendMany(this.queueName, this.name, drafts);
-    await this.#appended(outcomes.filter((outcome) => outcome === "appended").length);
-    return drafts.map(({ id }, at) => {
-      const outcome = outcomes[at];
-      if (outcome === "appended") return { id };
-      return { error: outcome === undefined || outcome === "nonmonotonic" ? this.#behind(id) : outcome };
-    });
+    return await this.#append(encodedBatch(records));
   }
 
   /** Reads a range in order. Throws `invalid_option` for an invalid count; the server validates the bounds. */
@@ -232,18 +208,27 @@ export class EventStreamCore implements AsyncDisposable {
     await this.#lease.release();
   }
 
-  async #nextId(): Promise<string> {
-    for (;;) {
-      if (this.#closing !== undefined) throw new EchoMQError("closed", "The stream was closed.");
-      const id = this.#mint.tryMint("EVT");
-      if (id !== undefined) return id;
-      await this.#mint.whenReady();
-    }
+  async #append(bodies: readonly Bytes[][]): Promise<AppendVerdict[]> {
+    // Without an await between records, a later call cannot overtake a batch.
+    const records: EncodedRecord[] = [];
+    for (const fields of bodies) records.push({ id: this.#tryMint() ?? (await this.#mintLater()), fields });
+    const verdicts = await this.#writer.append(records);
+    const count = verdicts.filter(({ error }) => error === undefined).length;
+    if (count > 0) await this.#appended(count);
+    return verdicts;
   }
 
-  #behind(id: string): EchoMQError {
-    const text = `The stream ${this.name} has a record newer than ${id}: another writer's clock is ahead`;
-    return new EchoMQError("nonmonotonic", text, { details: { id } });
+  #tryMint(): string | undefined {
+    if (this.#closing !== undefined) throw new EchoMQError("closed", "The stream was closed.");
+    return this.#mint.tryMint("EVT");
+  }
+
+  async #mintLater(): Promise<string> {
+    for (;;) {
+      await this.#mint.whenReady();
+      const id = this.#tryMint();
+      if (id !== undefined) return id;
+    }
   }
 
   /** Trims in the background. The first append waits for its trim, because the process may end right after it. */
@@ -271,14 +256,14 @@ export class EventStreamCore implements AsyncDisposable {
   }
 }
 
-function assertBatch(records: readonly RecordFields[]): void {
+function encodedBatch(records: readonly RecordFields[]): Bytes[][] {
   const isList: boolean = Array.isArray(records);
   if (!isList || records.length > APPEND_BATCH_MAX) {
     throw new EchoMQError("invalid_option", `A batch must be an array of at most ${APPEND_BATCH_MAX} records`);
   }
-  for (const [index, fields] of records.entries()) {
+  return Array.from(records, (fields, index) => {
     try {
-      fieldBytes(fields);
+      return fieldBytes(fields);
     } catch (cause) {
       if (!isEchoMQError(cause)) throw cause;
       throw new EchoMQError(cause.code, `Record ${index} of the batch: ${cause.message}`, {
@@ -286,5 +271,5 @@ function assertBatch(records: readonly RecordFields[]): void {
         details: { index },
       });
     }
-  }
+  });
 }

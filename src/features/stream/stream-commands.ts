@@ -45,7 +45,7 @@ const TRIM_TABLE = {
   example: "{ maxLength: 1000 }",
 };
 
-const NOT_ABOVE_TOP = "ERR The ID specified in XADD is equal or smaller than the target stream top item";
+const NOT_ABOVE_TOP = "The ID specified in XADD is equal or smaller than the target stream top item";
 
 /** Stream commands for one engine. */
 export class Streams {
@@ -170,7 +170,7 @@ export class Streams {
       await this.#engine.command(parts);
       return "appended";
     } catch (error) {
-      if (isEchoMQError(error, "refused") && error.message === NOT_ABOVE_TOP) return "nonmonotonic";
+      if (isNotAboveTop(error)) return "nonmonotonic";
       throw error;
     }
   }
@@ -189,6 +189,13 @@ export function streamKey(queue: string, stream: string): Bytes {
     throw new EchoMQError("invalid_stream", `${rule}, not ${quote(stream)}`, { details: { value: stream } });
   }
   return `${base}stream:${bytesOf(stream)}`;
+}
+
+/**
+ * Whether `XADD` rejected an ID that is not above the stream's highest. Inside a script, the server adds to the text.
+ */
+export function isNotAboveTop(error: unknown): boolean {
+  return isEchoMQError(error, "refused") && error.message.includes(NOT_ABOVE_TOP);
 }
 
 function archivedKey(queue: string, stream: string): Bytes {

@@ -8,7 +8,7 @@
  */
 
 import type { Engine } from "../../core/engine/engine.ts";
-import { onFatalError } from "../../core/engine/fatal-error.ts";
+import { onFatalError, reportUnhandledFatal } from "../../core/engine/fatal-error.ts";
 import { Waits } from "../../core/support/condition-waits.ts";
 import { WORKER_CLOSE_MS_DEFAULT } from "../../core/support/defaults.ts";
 import { type Duration, durationMs } from "../../core/support/duration.ts";
@@ -16,7 +16,6 @@ import { Emitter } from "../../core/support/emitter.ts";
 import type { EngineLease } from "../../core/support/engine-lease.ts";
 import { assertKnownOptions } from "../../core/support/option-check.ts";
 import { within } from "../../core/support/with-deadline.ts";
-import { causeText } from "../../protocol/cause-text.ts";
 import { EchoMQError, isEchoMQError } from "../../protocol/errors.ts";
 import { assertQueueName } from "../../protocol/key.ts";
 import { quote } from "../../protocol/quote.ts";
@@ -239,9 +238,8 @@ export class StreamConsumerCore implements AsyncDisposable {
     // A later call of `close` reports a failed disconnect.
     this.close({ timeout: 0 }).catch(() => undefined);
     if (this.#emitter.emit("error", error)) return;
-    const fields = { queue: this.queueName, stream: this.streamName };
-    this.#settings.logger.error(`StreamConsumer stopped after a fatal error: ${causeText(error)}`, fields);
-    this.#engine.ports.markFailed?.();
+    const subject = `StreamConsumer of ${quote(this.streamName)} in queue ${this.queueName}`;
+    reportUnhandledFatal(error, { subject, logger: this.#settings.logger, ports: this.#engine.ports });
   }
 
   #report(error: unknown): void {

@@ -12,6 +12,7 @@ import { assertName } from "../../core/support/option-check.ts";
 import { type Bytes, bytesOf } from "../../protocol/bytes.ts";
 import { isEchoMQError } from "../../protocol/errors.ts";
 import { bytesReply, listOf, numberReply } from "../command/command-reply.ts";
+import { QueueKeys } from "../command/queue-keys.ts";
 import { streamKey } from "./stream-commands.ts";
 import { entriesOf, recordIn, type StreamRecord } from "./stream-record.ts";
 
@@ -59,10 +60,14 @@ export interface GroupState {
 /** Beyond this many unconfirmed copies, a retry copies its record again. */
 const UNCONFIRMED_MAX = 10_000;
 
+/** Maximum consumers deleted at a time. */
+const DROPS_MAX = 1000;
+
 /** Group commands bound to one stream, group and consumer. */
 export class StreamGroup {
   readonly #engine: Engine;
   readonly #key: Bytes;
+  readonly #place: GroupPlace;
   readonly #group: Bytes;
   readonly #consumer: Bytes;
   /** Copies in the dead stream that are not durable yet, by the entry ID of their original. */
@@ -71,6 +76,7 @@ export class StreamGroup {
   /** @throws EchoMQError `invalid_queue`, `invalid_stream`, `invalid_name`. */
   constructor(engine: Engine, place: GroupPlace) {
     this.#engine = engine;
+    this.#place = place;
     this.#key = streamKey(place.queue, place.stream);
     assertName(place.group, "consumer group", { mayBeEmpty: false });
     assertName(place.consumer, "consumer", { mayBeEmpty: false });
@@ -189,6 +195,16 @@ export class StreamGroup {
     return true;
   }
 
+  /** Deletes the other consumers that have no pending records and have been silent for `idleMs`. */
+  async dropSilentConsumers(idleMs: number): Promise<void> {
+    const consumers = listOf(await this.#engine.command(["XINFO", "CONSUMERS", this.#key, this.#group])).map(fieldsOf);
+    const silent = consumers.filter((of) => of("pending") === 0 && numberReply(of("idle")) >= idleMs);
+    const keys = [this.#key, new QueueKeys(this.#place.queue).base];
+    const names = silent.map((of) => bytesReply(of("name"))).filter((name) => name !== this.#consumer);
+    const drop = (name: Bytes) => this.#engine.act("SLEAVE", keys, [bytesOf(this.#place.stream), this.#group, name]);
+    await Promise.all(names.slice(0, DROPS_MAX).map(drop));
+  }
+
   /** Filters the records to those pending for this consumer. */
   async #own(entryIds: readonly string[]): Promise<string[]> {
     const rows = await Promise.all(entryIds.map((id) => this.#pendingRow(id)));
@@ -233,9 +249,7 @@ export async function groupStates(
   key: Bytes,
 ): Promise<(Omit<GroupState, "group"> & { readonly name: Bytes })[]> {
   return listOf(await engine.command(["XINFO", "GROUPS", key])).map((reply) => {
-    const flat = listOf(reply);
-    // Only match field names: a group's name may equal one.
-    const of = (name: string): Reply => flat.find((_, at) => at % 2 === 1 && flat[at - 1] === name) ?? null;
+    const of = fieldsOf(reply);
     const lag = of("lag");
     return {
       name: bytesReply(of("name")),
@@ -250,6 +264,12 @@ export async function groupStates(
 /** Whether the error means that the stream or group was deleted during a read. */
 export function isGroupGone(error: unknown): boolean {
   return isEchoMQError(error, "refused") && refusalWord(error.message) === "NOGROUP";
+}
+
+/** Returns a lookup for a reply of alternating names and values. A value may equal a name. */
+function fieldsOf(reply: Reply): (name: string) => Reply {
+  const flat = listOf(reply);
+  return (name) => flat.find((_, at) => at % 2 === 1 && flat[at - 1] === name) ?? null;
 }
 
 function idOf(entry: Reply): string {

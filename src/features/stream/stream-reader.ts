@@ -8,6 +8,7 @@
 
 import type { EntryHandle } from "../../core/engine/engine.ts";
 import type { Timer } from "../../core/engine/ports.ts";
+import { isEchoMQError } from "../../protocol/errors.ts";
 import type { Origin } from "./in-flight-records.ts";
 import { streamKey } from "./stream-commands.ts";
 import { type Delivery, isGroupGone } from "./stream-group.ts";
@@ -33,6 +34,7 @@ export class StreamReader {
   readonly #entries: EntryHandle;
   #takeOverAt = 0;
   #takeOverFrom = "0-0";
+  #dropAt = 0;
   /** Whether undelivered records may exist. */
   #mayHaveNew = true;
   #wake: (() => void) | undefined;
@@ -135,6 +137,19 @@ export class StreamReader {
     this.#takeOverAt = now + idleMs / 2;
     // Poll as a fallback, in case no blocking connection is available.
     this.#mayHaveNew = true;
+    if (now >= this.#dropAt) this.#dropCrashedConsumers(now);
+  }
+
+  /** Deleting a consumer that is merely idle is harmless, because it rejoins with its next read. */
+  #dropCrashedConsumers(now: number): void {
+    const { group, settings } = this.#parts;
+    const silentMs = 2 * settings.idleMs;
+    this.#dropAt = now + 2 * silentMs;
+    group.dropSilentConsumers(silentMs).catch((error: unknown) => {
+      if (isEchoMQError(error, "permission") || isEchoMQError(error, "unsupported"))
+        this.#dropAt = Number.POSITIVE_INFINITY;
+      settings.logger.debug("Could not delete crashed consumers from the group", { error });
+    });
   }
 
   async #retryDue(): Promise<void> {

@@ -89,8 +89,10 @@ export const SCRIPT_VERBS: ReadonlyMap<string, Verb> = new Map<string, Verb>([
   ["1c88a3374cfc6de71e4fa50c081f5f467c25bbc7", "FIRE"],
   ["2234c1dcf5016aa77944e91e3bb8811536dfe1f4", "FIRENOW"],
   ["a6d5634ee5379fd3babcfe262a15b79ef7b4f4f8", "IDSUFFIX"],
-  ["eb36916c5ebe6685ddb4e583f99e8ed0818c9612", "REPEAT"],
+  ["f55bd740a9f95b1d5834072979d73de530c0358f", "REPEAT"],
   ["fd22f516ae74e883dd3d4d2a54310e2943eb59f2", "SHOW"],
   ["8a9f0e457991ebe7c39802c6575ace02a476e0a7", "SKIP"],
   ["37b8f4ecc5b9cbd6107a170845d78bcd203ba60b", "UNREPEAT"],
+  ["d07d1300b6274c39fc017051477ab5f49ae49694", "SAPPEND"],
+  ["779d3c477e2d489471cc634d13ee3bd2d9a07458", "SLEAVE"],
 ]);

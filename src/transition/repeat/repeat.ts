@@ -79,7 +79,8 @@ function nextAfterChange(
   const first = s.num(args[4]);
   const limit = pairOf(args, "limit");
   const until = pairOf(args, "until");
-  const isKept = isSameRule(before, args) && before[UNTIL_AT] === until && before[LIMIT_AT] === limit;
+  const hasSameEnd = before[UNTIL_AT] === until && before[LIMIT_AT] === limit;
+  const isKept = isSameRule(before, args) && (hasSameEnd || args[1] === "amend");
   const old = score !== false && s.int(score, 0, ENDED_AT) ? s.num(score) : ENDED_AT;
   const next = isKept && old < ENDED_AT ? old : first;
   if (limit !== false && fired >= s.num(limit)) return ENDED_AT;
@@ -136,7 +137,7 @@ export function repeatAct(s: Server, keys: Bytes[], args: Bytes[]): TransitionRe
   const before = call("HMGET", keys[1], ...fields);
   const exists = before[1] !== false;
   const score = call("ZSCORE", keys[0], name);
-  const mayReplace = args[1] === "replace";
+  const mayReplace = args[1] !== "create";
   if (exists && (!mayReplace || (score !== false && isSame(fields, before, args)))) return 0;
   if (score === false && call("ZCARD", keys[0]) >= REPEATS_MAX) return s.error("EMQFULL repeats");
   const fired = exists && isSameRule(before, args) ? numberOf(s, before[FIRED_AT]) : 0;

@@ -55,6 +55,18 @@ describe.each(Object.keys(CLASSES) as (keyof typeof CLASSES)[])("%s", (name) => 
     expect(markFailed).not.toHaveBeenCalled();
   });
 
+  it("closes within its timeout while the server does not reply", async () => {
+    const ports = createTestPorts();
+    const engine = new RemoteEngine(ports);
+    engine.act = () => new Promise(() => {});
+    const release = vi.fn(async () => {});
+    const service = CLASSES[name]({ engine, release }) as WorkerCore;
+    await ports.clock.advance(3000);
+    void service.close({ timeout: 500 });
+    await ports.clock.advance(3000);
+    expect(release).toHaveBeenCalled();
+  });
+
   it("ignores a fatal error after close", async () => {
     const { markFailed, refuse, close } = await duringOutage();
     await close();

@@ -56,6 +56,7 @@ numbers! {
     sadd c"SADD"
     srem c"SREM"
     publish c"PUBLISH"
+    xgroup c"XGROUP"
     xtrim c"XTRIM"
 }
 
@@ -155,6 +156,10 @@ impl<'a> Server<'a> {
 
     pub fn xadd(&self, args: Args<'_, 'a>) -> Act<Text<'a>> {
         Ok(self.writing(c"XADD", args)?.text())
+    }
+
+    pub fn xpending(&self, args: Args<'_, 'a>) -> Act<List<'a, Value<'a>>> {
+        self.members_of(self.run(c"XPENDING", args)?)
     }
 
     pub fn xrange(&self, args: Args<'_, 'a>) -> Act<Entries<'a>> {

@@ -1,10 +1,10 @@
 /**
  * Wakes a worker on wake tokens, due jobs and heartbeats (docs/protocol/wake.md).
  *
- * Rule 3: a worker that takes a token must send a TURN, even when full. Rule 4: a worker with a free slot waits for a token
- * and polls after one heartbeat interval. Rule 5: a worker becomes the schedule's timekeeper when its TURN handles a
- * token, promotes jobs or schedules one. It steps down only when its timer's TURN promotes nothing and the next due job
- * has changed.
+ * Rule 3: a worker that takes a token must send a TURN, even when full. Rule 4: a worker with a free slot waits for a
+ * token and polls after one heartbeat interval. Rule 5: a worker becomes the schedule's timekeeper when its TURN
+ * handles a token, promotes jobs or schedules one. It steps down only when its timer's TURN promotes nothing and the
+ * next due job has changed.
  *
  * Timers are numbered so that a reply can detect that its timer was replaced.
  */

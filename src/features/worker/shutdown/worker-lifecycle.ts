@@ -3,7 +3,7 @@
  */
 
 import type { Engine, EngineState } from "../../../core/engine/engine.ts";
-import { FOLDER_RETRY_MS, isFolderUnavailable } from "../../../core/engine/fatal-error.ts";
+import { FOLDER_RETRY_MS, isFolderUnavailable, reportUnhandledFatal } from "../../../core/engine/fatal-error.ts";
 import type { Ports } from "../../../core/engine/ports.ts";
 import type { EngineLease } from "../../../core/support/engine-lease.ts";
 import { within } from "../../../core/support/with-deadline.ts";
@@ -152,11 +152,9 @@ export class WorkerLifecycle {
     Promise.all(this.#stopServices())
       .then(() => this.#lease.release())
       .catch(() => undefined);
-    if (!this.#reporter.events.emit("error", error)) {
-      const why = causeText(error);
-      this.#reporter.logger.error(`${this.#reporter.subject}: stopped after a fatal error: ${why}`);
-      this.#ports.markFailed?.();
-    }
+    const { events, subject, logger } = this.#reporter;
+    if (!events.emit("error", error))
+      reportUnhandledFatal(error, { subject: `${subject}:`, logger, ports: this.#ports });
     this.#endRun();
   }
 

@@ -68,6 +68,7 @@ export const DOWNGRADES: Record<OutdatedRelease, Partial<Record<Verb, Downgrade>
     PARK: dropAfter(6),
     RELEASE: dropAfter(1),
     RESCHEDULE: dropAfter(3),
+    REPEAT: (args) => (args[1] === "amend" ? args.with(1, "replace") : args),
     RESULT: dropAfter(2),
     TURN: withoutDeadlines,
   },

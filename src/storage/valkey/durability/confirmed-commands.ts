@@ -21,6 +21,7 @@ const ADDS: ReadonlySet<string> = new Set<Verb | "XADD">([
   "REPEAT",
   "IDSUFFIX",
   "FIRENOW",
+  "SAPPEND",
   "XADD",
 ]);
 

@@ -339,6 +339,16 @@ describe("addAndWait requests", () => {
     expect(wait).toEqual({ value: "first", isOver: true });
   });
 
+  it("adds through an override of add", async () => {
+    const { clock, queue, worker } = setup();
+    const add = queue.add.bind(queue);
+    queue.add = (name, _data, opts) => add(name, "changed", { ...opts });
+    worker((job) => job.data);
+    const wait = followed(queue.addAndWait("a", "given"));
+    await clock.advance(10);
+    expect(wait.value).toBe("changed");
+  });
+
   it("returns the new job's result when it replaces a finished job", async () => {
     const { clock, queue, worker } = setup();
     worker((job) => job.data);

@@ -230,6 +230,34 @@ describe("a scheduler", () => {
     await world.closeAll();
   });
 
+  test.each([{ endDate: "2024-07-03T00:00:00Z" }, { limit: 9 }])(
+    "keeps a missed occurrence when %j changes",
+    async (end) => {
+      const world = new SchedulerWorld();
+      const repeat = { every: "1h", endDate: "2024-07-02T00:00:00Z", limit: 5 };
+      await world.queue.upsertJobScheduler("s", repeat);
+      await world.advance(90 * MINUTE);
+      await world.queue.upsertJobScheduler("s", { ...repeat, ...end });
+      world.worker();
+      await world.advance(MINUTE);
+      expect(slotsOf(world.runs)).toEqual([HOUR]);
+      await world.queue.skipJobScheduler("s");
+      await world.queue.upsertJobScheduler("s", repeat);
+      expect(await world.nextOf("s")).toBe(3 * HOUR);
+      await world.closeAll();
+    },
+  );
+
+  test.each([{ every: "1h" }, { pattern: "0 * * * *" }])("catches up on %j only until the end date", async (rule) => {
+    const world = new SchedulerWorld();
+    await world.queue.upsertJobScheduler("s", { ...rule, endDate: "2024-07-01T02:30:00Z" });
+    await world.advance(5 * HOUR);
+    world.worker();
+    await world.advance(2 * HOUR);
+    expect(slotsOf(world.runs)).toEqual([2 * HOUR]);
+    await world.closeAll();
+  });
+
   test("uses new job data from the next occurrence on, without moving it", async () => {
     const world = new SchedulerWorld();
     const seen: unknown[] = [];

@@ -70,17 +70,26 @@ describe("appending", () => {
     await stream.close();
   });
 
-  it("says so when the other writer stays ahead, and writes nothing", async () => {
+  it("keeps call order behind a writer whose clock is far ahead", async () => {
     const { ports, engine, stream, add } = setup();
     const other = createIdGenerator({ node: 9, clock: () => ports.clock.now() + 60_000 });
     await new Streams(engine.store).append("q", "s", { id: other("EVT"), fields: { n: "theirs" } });
-    const added = add("ours");
-    const refused = expect(added).rejects.toMatchObject({ code: "nonmonotonic", retryable: true });
-    await ports.clock.advance(1000);
-    await refused;
-    const [verdict] = await stream.appendBatch([{ n: "ours" }]);
-    expect(verdict?.error).toMatchObject({ code: "nonmonotonic" });
-    expect(await stream.length()).toBe(1);
+    const names = Array.from({ length: 600 }, (_, n) => String(n));
+    const [verdicts, ids] = await Promise.all([stream.appendBatch(names.map((n) => ({ n }))), add("last")]);
+    const records = await stream.read();
+    expect(namesOf(records)).toEqual(["theirs", ...names, "last"]);
+    expect(records.slice(1).map(({ id }) => id)).toEqual([...verdicts.map(({ id }) => id), ...ids]);
+    await stream.close();
+  });
+
+  it("appends to an emptied stream that remembers a higher ID", async () => {
+    const { ports, engine, stream, add } = setup();
+    const other = createIdGenerator({ node: 9, clock: () => ports.clock.now() + 60_000 });
+    await new Streams(engine.store).append("q", "s", { id: other("EVT"), fields: { n: "theirs" } });
+    await stream.trim({ maxLength: 0 });
+    const ids = await add("a", "b");
+    const records = await stream.read();
+    expect([namesOf(records), records.map(({ id }) => id)]).toEqual([["a", "b"], ids]);
     await stream.close();
   });
 

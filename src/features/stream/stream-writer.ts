@@ -1,0 +1,100 @@
+/**
+ * Appends records with `SAPPEND`, so that writers never reject each other and each one's records stay in order.
+ *
+ * Plain `XADD` takes over where that command cannot work: on an `echomq serve` of an earlier release, without
+ * permission to read the stream, and if the stream's highest ID belongs to a deleted record.
+ */
+
+import type { Engine } from "../../core/engine/engine.ts";
+import type { Bytes } from "../../protocol/bytes.ts";
+import { EchoMQError, isEchoMQError } from "../../protocol/errors.ts";
+import { entryIdOf, recordIdOf } from "../../protocol/record-id.ts";
+import { bytesReply, listOf } from "../command/command-reply.ts";
+import { QueueKeys } from "../command/queue-keys.ts";
+import { isNotAboveTop, streamKey } from "./stream-commands.ts";
+
+/** A record's proposed ID, and its names and values in turn. */
+export interface EncodedRecord {
+  readonly id: string;
+  readonly fields: readonly Bytes[];
+}
+
+/** The outcome for one record in a batch. */
+export type AppendVerdict =
+  | { readonly id: string; readonly error?: never }
+  | { readonly error: EchoMQError; readonly id?: never };
+
+/** Bounds of one command. A larger record is sent alone. */
+const CALL_RECORDS_MAX = 250;
+const CALL_BYTES_MAX = 1024 * 1024;
+
+/** Writes to one stream. */
+export class StreamWriter {
+  readonly #engine: Engine;
+  readonly #key: Bytes;
+  readonly #base: Bytes;
+
+  constructor(engine: Engine, queue: string, stream: string) {
+    this.#engine = engine;
+    this.#key = streamKey(queue, stream);
+    this.#base = new QueueKeys(queue).base;
+  }
+
+  /** Sends all records at once, and returns an outcome for each. */
+  async append(records: readonly EncodedRecord[]): Promise<AppendVerdict[]> {
+    return (await Promise.all(inCalls(records).map((some) => this.#send(some)))).flat();
+  }
+
+  async #send(records: readonly EncodedRecord[]): Promise<AppendVerdict[]> {
+    const args = [this.#key.slice(`${this.#base}stream:`.length)];
+    for (const { id, fields } of records) {
+      args.push(id, ...entryIdOf(id).split("-"), String(fields.length / 2), ...fields);
+    }
+    try {
+      const ids = listOf(await this.#engine.act("SAPPEND", [this.#key, this.#base], args));
+      return ids.map((id) => ({ id: bytesReply(id) }));
+    } catch (error) {
+      if (!isEchoMQError(error)) throw error;
+      if (error.code !== "unsupported" && error.code !== "permission" && !isNotAboveTop(error)) {
+        return records.map(() => ({ error }));
+      }
+      return await Promise.all(records.map((record) => this.#sendPlain(record).catch(verdictOf)));
+    }
+  }
+
+  async #sendPlain({ id, fields }: EncodedRecord): Promise<AppendVerdict> {
+    try {
+      await this.#engine.command(["XADD", this.#key, entryIdOf(id), "id", id, ...fields]);
+      return { id };
+    } catch (error) {
+      if (!isNotAboveTop(error)) throw error;
+    }
+    // Readers derive a missing `id` from the entry ID, but an entry needs at least one field.
+    if (fields.length === 0) {
+      throw new EchoMQError("nonmonotonic", `The stream has had a record newer than ${id}`, { details: { id } });
+    }
+    const entryId = bytesReply(await this.#engine.command(["XADD", this.#key, "*", ...fields]));
+    return { id: recordIdOf(entryId) ?? entryId };
+  }
+}
+
+function inCalls(records: readonly EncodedRecord[]): EncodedRecord[][] {
+  const calls: EncodedRecord[][] = [];
+  let bytes = 0;
+  for (const record of records) {
+    const size = record.fields.reduce((sum, field) => sum + field.length, 0);
+    const call = calls.at(-1);
+    bytes += size;
+    if (call !== undefined && call.length < CALL_RECORDS_MAX && bytes <= CALL_BYTES_MAX) call.push(record);
+    else {
+      calls.push([record]);
+      bytes = size;
+    }
+  }
+  return calls;
+}
+
+function verdictOf(error: unknown): AppendVerdict {
+  if (isEchoMQError(error)) return { error };
+  throw error;
+}

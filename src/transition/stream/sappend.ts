@@ -1,0 +1,64 @@
+/**
+ * `SAPPEND`: appends records to a stream that may have several writers.
+ *
+ * A writer's own IDs are unique across streams, so they are kept where possible. A client could not replace the others
+ * itself: while it retries one record, its later ones would overtake it.
+ */
+
+import type { Bytes } from "../../protocol/bytes.ts";
+import { checkSappend } from "../check/stream/sappend.generated.ts";
+import {
+  RECORD_COUNT,
+  RECORD_FIELDS_AT,
+  RECORD_MS,
+  RECORD_MS_MAX,
+  RECORD_TAIL,
+  RECORD_TAILS,
+  recordIdAt,
+} from "../logic/stream/stream-records.ts";
+import type { Server, TransitionReply } from "../server.ts";
+
+function textBetween(s: Server, text: Bytes, from: number, past: number): Bytes {
+  let part = "";
+  for (let i = from; i < past; i += 1) part = `${part}${s.char(text, i)}`;
+  return part;
+}
+
+/** Keys: stream, base. Arguments: name, records. Returns the record IDs. */
+export function sappend(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
+  const refusal = checkSappend(s, keys, args);
+  if (refusal !== "") return s.error(refusal);
+  const last = s.call("XREVRANGE", keys[0], "+", "-", "COUNT", 1);
+  const top = last.length === 0 ? "0-0" : last[0][0];
+  const dash = top.indexOf("-");
+  const topMs = textBetween(s, top, 0, dash);
+  const topTail = textBetween(s, top, dash + 1, top.length);
+  // Another client may have written any entry ID. If no record ID can follow it, `XADD` rejects the first record.
+  let ms = s.int(topMs, 0, RECORD_MS_MAX - 1) ? s.num(topMs) : 0;
+  let tail = s.int(topTail, 0, RECORD_TAILS) ? s.num(topTail) : RECORD_TAILS;
+  const ids: Bytes[] = [];
+  let at = 1;
+  while (at < args.length) {
+    const ownMs = s.num(args[at + RECORD_MS]);
+    const ownTail = s.num(args[at + RECORD_TAIL]);
+    let id = args[at];
+    if (ownMs > ms || (ownMs === ms && ownTail > tail)) {
+      ms = ownMs;
+      tail = ownTail;
+    } else {
+      tail += 1;
+      if (tail >= RECORD_TAILS) {
+        ms += 1;
+        tail = 0;
+      }
+      id = recordIdAt(s, ms, tail);
+    }
+    const fields: Bytes[] = ["id", id];
+    const past = at + RECORD_FIELDS_AT + 2 * s.num(args[at + RECORD_COUNT]);
+    for (let i = at + RECORD_FIELDS_AT; i < past; i += 1) fields[fields.length] = args[i];
+    s.call("XADD", keys[0], `${s.text(ms)}-${s.text(tail)}`, ...fields);
+    ids[ids.length] = id;
+    at = past;
+  }
+  return ids;
+}

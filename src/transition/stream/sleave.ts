@@ -1,0 +1,14 @@
+/** `SLEAVE`: deletes a consumer from its group, unless that would discard pending records. */
+
+import type { Bytes } from "../../protocol/bytes.ts";
+import { checkSleave } from "../check/stream/sleave.generated.ts";
+import type { Server, TransitionReply } from "../server.ts";
+
+/** Keys: stream, base. Arguments: name, group, consumer. Returns 1, or 0 if the consumer stays. */
+export function sleave(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
+  const refusal = checkSleave(s, keys, args);
+  if (refusal !== "") return s.error(refusal);
+  if (s.call("XPENDING", keys[0], args[1], "-", "+", 1, args[2]).length > 0) return 0;
+  s.call("XGROUP", "DELCONSUMER", keys[0], args[1], args[2]);
+  return 1;
+}

@@ -1,0 +1,19 @@
+/** Consumers that crash do not stay in their group. */
+
+import { expect, it } from "vitest";
+import { groupStates } from "../../../../src/features/stream/stream-group.ts";
+import { KEY, StreamWorld } from "./stream-world.ts";
+
+it("deletes crashed consumers after taking over their records", async () => {
+  const world = new StreamWorld();
+  await world.append("a", "b");
+  await world.run("XGROUP", "CREATE", KEY, "g", "0");
+  await world.run("XREADGROUP", "GROUP", "g", "busy", "COUNT", "1", "STREAMS", KEY, ">");
+  await world.run("XGROUP", "CREATECONSUMER", KEY, "g", "idle");
+  const seen: unknown[] = [];
+  const consumer = world.consumer(({ fields }) => void seen.push(fields["n"]));
+  await world.advance(130_000);
+  expect(seen).toEqual(["b", "a"]);
+  expect(await groupStates(world.engine.store, KEY)).toMatchObject([{ consumers: 1, pending: 0 }]);
+  await consumer.close();
+});
