@@ -14,6 +14,7 @@ export {
   type StateAnswer,
 } from "./api/deprecated.ts";
 export { FlowProducer, type FlowProducerOptions, FlowRelay, type FlowRelayOptions } from "./api/flow.ts";
+export { Limiter, type LimiterOptions } from "./api/limiter.ts";
 export { type ListQueuesOptions, listQueues } from "./api/list-queues.ts";
 export { Queue, type QueueOptions } from "./api/queue.ts";
 export { QueueEvents, type QueueEventsOptions } from "./api/queue-events.ts";
@@ -112,6 +113,7 @@ export type { ResultOptions } from "./features/job/result-value.ts";
 export type { Telemetry } from "./features/job/telemetry.ts";
 export type { Lane } from "./features/lane/lane.ts";
 export type { LanePage, LanePageOptions } from "./features/lane/lane-page.ts";
+export type { LimiterRunOptions } from "./features/limiter/limiter-options.ts";
 export type { Codec, CodecOption, Layer, LayerContext, LayeredBytes } from "./features/payload/payload-codec.ts";
 export type { SchemaIssue, SchemaResult, StandardSchema } from "./features/payload/schema.ts";
 export type { AddedBatch, AddedFlow, AddedGraph, FlowQueueOptions, JobRef } from "./features/queue/flow-producer.ts";

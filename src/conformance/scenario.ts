@@ -23,7 +23,17 @@ export interface ScenarioDraft {
 }
 
 /** Scenario folders: command groups, connection behaviour and shared rules. */
-export type ScenarioPlane = "job" | "lane" | "flow" | "repeat" | "operator" | "read" | "stream" | "connection" | "rule";
+export type ScenarioPlane =
+  | "job"
+  | "lane"
+  | "flow"
+  | "repeat"
+  | "operator"
+  | "read"
+  | "stream"
+  | "limiter"
+  | "connection"
+  | "rule";
 
 export interface Scenario extends ScenarioDraft {
   readonly plane: ScenarioPlane;

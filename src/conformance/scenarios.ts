@@ -64,6 +64,8 @@ import { gwclaimScenarios } from "./lane/gwclaim.ts";
 import { gweightScenarios } from "./lane/gweight.ts";
 import { lanecountsScenarios } from "./lane/lanecounts.ts";
 import { lanesScenarios } from "./lane/lanes.ts";
+import { acquireScenarios } from "./limiter/acquire.ts";
+import { permitScenarios } from "./limiter/permit.ts";
 import { cleanScenarios } from "./operator/clean.ts";
 import { drainScenarios } from "./operator/drain.ts";
 import { limitsScenarios } from "./operator/limits.ts";
@@ -213,6 +215,7 @@ const FILES: Readonly<Record<ScenarioPlane, readonly (readonly ScenarioDraft[])[
   ],
   read: [countsScenarios, maxedScenarios, ratettlScenarios, stateScenarios, explainScenarios, examineScenarios],
   stream: [sappendScenarios, sleaveScenarios],
+  limiter: [acquireScenarios, permitScenarios],
   rule: [
     laneScenarios,
     dedupScenarios,

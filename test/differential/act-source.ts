@@ -357,6 +357,8 @@ export class ActSource {
       [2, () => this.#act("WPAUSE", [this.#one([...WORKERS, "pruned"]), this.#one(["on", "off"])])],
       [3, () => this.#act("QRESUME", [])],
       [1, () => this.#act("COUNTS", ["completed", "failed"], { more: ["active", "schedule", "dead", "completed"] })],
+      [3, () => this.#acquire()],
+      [1, () => this.#act("PERMIT", [this.#one(WORKERS), this.#one(["0", "0", "600000"]), this.#one(["0", "40"])])],
       [1, () => this.#act("MAXED", [])],
       [3, () => this.#act("STATE", [this.#id()])],
       [2, () => this.#examine()],
@@ -384,6 +386,12 @@ export class ActSource {
   #rate(): string[] {
     const way = this.#one(["window", "sliding", "bucket"]);
     return [this.#one(["0", "1", "3", "20"]), this.#one(["1", "200", "700", "5000"]), way, this.#one(["0", "1", "9"])];
+  }
+
+  #acquire() {
+    const rates = this.#some(2, () => this.#rate().with(0, this.#one(["1", "3"]))).flat();
+    const terms = [this.#one(["0", "1", "2"]), "600000", this.#one(["0", "60000"])];
+    return this.#act("ACQUIRE", [this.#one(WORKERS), this.#one(["", "a", "b"]), ...terms, ...rates]);
   }
 
   #part(): string {

@@ -36,7 +36,7 @@ export interface Feature {
   readonly needs?: readonly string[];
   readonly needsRealTime?: boolean;
   /** Changes the whole program. */
-  readonly program?: (tools: Tools) => Pick<Program, "queueOptions" | "latencyMs">;
+  readonly program?: (tools: Tools) => Pick<Program, "queueOptions" | "latencyMs" | "limiter">;
   /** Runs for each queue before the first step. */
   readonly setup?: (tools: Tools) => Action[];
   /** Changes some of the jobs with one of these `roles` (default: all). */
@@ -150,6 +150,14 @@ const HANDLERS: Record<string, Feature> = {
   "give back": misstep("give back"),
   "rate limit error": misstep("rate limit"),
   hang: { job: ({ ms }) => ({ misstep: { does: "hang", times: 1, ms: ms(15) }, opts: { timeout: ms(2, 6) } }) },
+  limiter: {
+    since: "0.3.0",
+    covers: "LimiterOptions.* LimiterRunOptions.key",
+    program: (t) => ({
+      limiter: { concurrency: t.int(1, 2), rate: t.chance() ? [rate(t)] : [], maxWait: t.ms(0, 6), lease: t.ms(40) },
+    }),
+    job: (t) => ({ ms: t.ms(1, 8), permit: t.oneOf({}, {}, { key: "tenant" }) }),
+  },
   checkpoint: { job: () => ({ checkpoints: true }) },
 };
 

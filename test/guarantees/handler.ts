@@ -16,6 +16,7 @@ export interface HandlerHost {
   readonly worker: string;
   /** Put before `a` and `b` to get the real queue names. */
   readonly prefix: string;
+  readonly limiter?: Api.Limiter | undefined;
   readonly report: (report: Report) => void;
   readonly after: (ms: number, action: () => void) => { cancel(): void };
   /** Called when a handler starts to ignore its aborted signal. It ignores it until the promise resolves. */
@@ -127,12 +128,24 @@ async function perform(current: Run): Promise<Ending> {
     host.report({ type: "results", run, of: "children", ids });
   }
   if (checkpoints) await job.updateData({ ...job.data });
-  if (ms > 0) await sleep(current, ms);
+  if (job.data.permit !== undefined && host.limiter !== undefined) await underPermit(current, host.limiter, ms);
+  else if (ms > 0) await sleep(current, ms);
   context.signal.throwIfAborted();
   if (spawns.length > 0) await spawn(current, spawns);
   return misstep !== undefined && context.token <= misstep.times
     ? await stumble(current, misstep)
     : { outcome: "returned" };
+}
+
+function underPermit(current: Run, limiter: Api.Limiter, ms: number): Promise<void> {
+  const { run, job, context, host } = current;
+  const key = job.data.permit?.key;
+  const work = async () => {
+    host.report({ type: "permit", run, key: key ?? "" });
+    await sleep(current, ms);
+    host.report({ type: "release", run, key: key ?? "" });
+  };
+  return limiter.run(context, work, { key });
 }
 
 async function spawn({ run, job, context, host }: Run, spawns: readonly JobSpec[]): Promise<void> {
@@ -181,6 +194,7 @@ function sleep({ host, context: { signal } }: Run, ms: number): Promise<void> {
 
 function outcomeOf(error: unknown, signal: AbortSignal): Outcome {
   if ((error as Error).name === "ParkedError") return "suspended";
+  if ((error as Error).name === "DelayedError") return "postponed";
   if (signal.aborted && error === signal.reason) return "aborted";
   return /^(?:disconnected|timeout|server_busy|not_durable|lease_lost|closed)$/.test(codeOf(error) ?? "")
     ? "trouble"

@@ -62,6 +62,7 @@ export type Report =
   | CallEvent
   | ReplyEvent
   | StoredEvent
+  | { readonly type: "permit" | "release"; readonly run: string; readonly key: string }
   | { readonly type: "abort"; readonly run: string; readonly code: string }
   | { readonly type: "end"; readonly run: string; readonly outcome: Outcome; readonly code?: string | undefined }
   /** The IDs of the children whose results the handler received. */

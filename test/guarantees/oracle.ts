@@ -8,6 +8,7 @@ import * as deadlines from "./rules/deadlines.ts";
 import * as dependencies from "./rules/dependencies.ts";
 import * as exclusivity from "./rules/exclusivity.ts";
 import * as identity from "./rules/identity.ts";
+import * as sharing from "./rules/sharing.ts";
 import * as stopping from "./rules/stopping.ts";
 
 /** The rules of each guarantee, by its number on the page. 9 and 10 are those of docs/guide/fencing.md. */
@@ -18,6 +19,7 @@ const RULES: Record<number, readonly ((facts: Facts) => Iterable<string>)[]> = {
     exclusivity.exclusivityLastsBetweenRuns,
     exclusivity.orderedLanesKeepOrder,
     exclusivity.concurrencyLimitsHold,
+    sharing.limitersHold,
     exclusivity.drainOverlooksNoJob,
   ],
   3: [

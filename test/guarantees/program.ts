@@ -31,6 +31,8 @@ export interface JobSpec {
   readonly misstep?: Misstep;
   /** The handler saves its data with `job.updateData`. */
   readonly checkpoints?: boolean;
+  /** The handler works under a permit of the program's limiter, optionally of one key's copy. */
+  readonly permit?: { readonly key?: string };
   /** The data violates the queue's schema. */
   readonly isInvalid?: boolean;
   /** Children that are added with the job. */
@@ -109,6 +111,8 @@ export interface Program {
   readonly unitMs: number;
   /** Options of both queues. `schemas: true` stands for a schema that rejects invalid jobs. */
   readonly queueOptions?: Options;
+  /** Options of the limiter that all workers share. Sandboxes run without it. */
+  readonly limiter?: Options;
   /** How long replies take to reach a process. */
   readonly latencyMs?: number;
   /** The features that shaped the two settings above. */

@@ -45,7 +45,7 @@ export class WorkerFleet {
     const times = Object.entries(WORKER_UNITS).map(([option, units]) => [option, units * program.unitMs] as const);
     const options = { ...Object.fromEntries(times), ...step.options, connection: process.connection, logger: SILENT };
     if ("queues" in options) options.queues = flowQueues;
-    const handler = this.#handlerOf(step) as never;
+    const handler = this.#handlerOf(step, process) as never;
     const worker = (
       step.isBatch ? new api.BatchWorker(name, handler, options) : new api.Worker(name, handler, options)
     ) as Api.Worker;
@@ -106,8 +106,8 @@ export class WorkerFleet {
     return events;
   }
 
-  #handlerOf(step: WorkerStep): unknown {
-    const { api, stage, target, report, after } = this.#session;
+  #handlerOf(step: WorkerStep, { connection }: SimulatedProcess): unknown {
+    const { api, program, stage, target, report, after } = this.#session;
     const { worker, names } = step;
     const { prefix } = stage;
     if (step.options?.["sandbox"] !== undefined) {
@@ -115,7 +115,10 @@ export class WorkerFleet {
       return this.#sandboxes.write({ packageFolder: target.build.folder, worker, prefix });
     }
     const onHang = (run: string, _job: Job) => this.#hang(step, run);
-    const { single, batch } = createHandlers({ api, worker, prefix, report, after, onHang });
+    const limiter =
+      program.limiter && new api.Limiter(`${prefix}api`, { ...program.limiter, connection, logger: SILENT });
+    if (limiter !== undefined) this.#helpers.push(limiter);
+    const { single, batch } = createHandlers({ limiter, api, worker, prefix, report, after, onHang });
     if (step.isBatch) return batch;
     return names === undefined ? single : Object.fromEntries(names.map((name) => [name, single]));
   }

@@ -34,6 +34,7 @@ const GROUPS: Readonly<Record<string, readonly (readonly string[])[]>> = {
     ["admin"],
     ["search", "stats"],
     ["queue", "worker"],
+    ["limiter"],
   ],
   runtime: [["platform"], ["telemetry", "sandbox"], ["connection"]],
   integrations: [["bullmq", "codec", "dashboard", "outbox", "server", "testing"]],

@@ -14,6 +14,7 @@ const REST = {
   edit: { module: "../../logic/batch/step-syntax.ts", name: "badEdit" },
   cycle: { module: "../../logic/batch/step-syntax.ts", name: "badCycle" },
   pairs: { module: "../../logic/pairs.ts", name: "badPair" },
+  rates: { module: "../../logic/limiter/rate-syntax.ts", name: "badRates" },
   flow: { module: "../../logic/flow/flow-args.ts", name: "badFlow" },
   hold: { module: "../../logic/flow/flow-args.ts", name: "badHold" },
   child: { module: "../../logic/flow/flow-args.ts", name: "badChild" },

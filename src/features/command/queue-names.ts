@@ -40,7 +40,8 @@ export async function readQueueNames(engine: Engine, options: QueueNamesOptions 
   if (scan === true || (scan === false && names.size === 0)) {
     for await (const page of keyPagesEverywhere(engine, "emq:{*}:*")) {
       for (const key of page) {
-        const name = /^emq:\{([^{}\0]+)\}:/s.exec(key)?.[1];
+        // A named limiter has a hash tag too.
+        const name = /^emq:\{([^{}\0]+)\}:(?!permits(?::|$))/s.exec(key)?.[1];
         if (name !== undefined) names.add(name);
       }
     }

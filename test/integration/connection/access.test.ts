@@ -7,6 +7,7 @@ import {
   EventStream,
   FlowProducer,
   type Handler,
+  Limiter,
   Queue,
   QueueEvents,
   RateLimitError,
@@ -361,6 +362,19 @@ describe("a user with the documented ACL rules", () => {
     expect((await looker.getJobSchedulers({ limit: 2 })).cursor).toBeDefined();
     await worker.close();
     for (const id of overlaps) expect(await queue.removeJobScheduler(id)).toBe(true);
+  });
+
+  it("can take, wait for and release the permits of a limiter as a worker", async () => {
+    const { connectionOf, server } = await setup();
+    const options = { concurrency: 1, rate: { max: 2, duration: "1h" }, maxWait: "1m" } as const;
+    const limiter = new Limiter("stripe", { connection: connectionOf("worker"), ...options });
+    onTestFinished(() => limiter.close());
+    const context = { signal: new AbortController().signal } as never;
+    for (const key of [undefined, "acme"]) {
+      const ends = await Promise.allSettled([1, 2, 3].map((n) => limiter.run(context, () => n, { key })));
+      expect(ends).toMatchObject([{ value: 1 }, { value: 2 }, { reason: { name: "DelayedError" } }]);
+    }
+    expect(await server.command("KEYS", "*:permits")).toEqual([]);
   });
 
   it("can unblock a wait and kill a stale connection as a worker", async () => {

@@ -14,6 +14,9 @@ import type { WorkerJob } from "./worker-job.ts";
 
 declare const AbortController: new () => { readonly signal: Signal; abort(reason: unknown): void };
 
+/** The key under which a limiter, which may come from another copy of the package, reads the ID of a context's job. */
+export const JOB_ID: unique symbol = Symbol.for("echomq.jobId");
+
 /** The second argument of a handler. */
 export interface Context {
   /** The fencing token. It increases with each claim, so external systems can use it to reject stale writes. */
@@ -48,6 +51,10 @@ export class JobContext implements Context {
     this.#job = job;
     this.#attempt = attempt;
     this.#childrenOf = childrenOf;
+  }
+
+  get [JOB_ID](): string {
+    return this.#job.id;
   }
 
   get children(): Children {

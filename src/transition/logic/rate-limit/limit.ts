@@ -108,7 +108,7 @@ function allowance(s: Server, rate: Rate): number {
 }
 
 /** When an updated rate limit will next allow `need` claims. */
-function freeAt(s: Server, rate: Rate, need: number): number {
+export function freeAt(s: Server, rate: Rate, need: number): number {
   const duration = rate.duration;
   if (rate.burst === WINDOW) return rate.at;
   if (rate.burst > 0) return s.now() + Math.ceil((rate.level + (need - rate.burst) * duration) / rate.max);
@@ -140,7 +140,7 @@ export function startCooldown(s: Server, base: Bytes, subject: Bytes, until: num
 }
 
 /** Parses a rate limit, whose usage (`at`, `level` and `before`) starts the list `usage`. */
-function rateOf(
+export function rateOf(
   s: Server,
   subject: Bytes,
   maxField: Bytes | false,

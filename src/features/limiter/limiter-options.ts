@@ -1,0 +1,110 @@
+/** Limiter options, validation and defaults. */
+
+import type { Logger } from "../../core/engine/ports.ts";
+import { LEASE_MS_DEFAULT, LEASE_MS_MAX, LEASE_MS_MIN } from "../../core/support/defaults.ts";
+import { type Duration, durationMs } from "../../core/support/duration.ts";
+import { assertKnownOptions, assertWhole, checkedLogger } from "../../core/support/option-check.ts";
+import { type Rate, rateArguments } from "../../core/support/rate.ts";
+import type { Bytes } from "../../protocol/bytes.ts";
+import { EchoMQError } from "../../protocol/errors.ts";
+import { quote } from "../../protocol/quote.ts";
+
+/** Options of a limiter. Give every process the same limits, because the server stores only their usage. */
+export interface LimiterOptions {
+  /** Calls that may run at once, 1 to 100,000. Default: no limit. */
+  readonly concurrency?: number;
+  /** A rate limit on starting calls, or up to 8 that all apply. Default: no limit. */
+  readonly rate?: Rate | readonly Rate[];
+  /** How long a handler waits for a permit before its job is rescheduled, 0 ms to 1 min. Default 1 s. */
+  readonly maxWait?: Duration;
+  /** How long a crashed process keeps its permits, at least 100 ms. Default 30 s. A live process renews them. */
+  readonly lease?: Duration;
+  /** Receives warnings. Default: one line each on stderr. */
+  readonly logger?: Logger;
+}
+
+/** Options of one call under a limiter. */
+export interface LimiterRunOptions {
+  /** Each key, such as a tenant, has its own copy of the limits. Up to 256 characters. Default: one shared copy. */
+  readonly key?: string | number | undefined;
+}
+
+/** Validated options. */
+export interface LimiterSettings {
+  /** 0 means no limit. */
+  readonly concurrency: number;
+  /** The trailing arguments of `ACQUIRE`. */
+  readonly rates: readonly Bytes[];
+  readonly waitMs: number;
+  readonly leaseMs: number;
+  readonly logger: Logger;
+}
+
+/** The bounds of spec/limiter/acquire.json. */
+const CONCURRENCY_MAX = 100_000;
+const RATES_MAX = 8;
+const WAIT_MS_MAX = 60_000;
+
+const WAIT_MS_DEFAULT = 1000;
+const NAME_LENGTH_MAX = 256;
+
+const EXAMPLE = 'new Limiter("stripe", { connection, concurrency: 20 })';
+
+/** @throws EchoMQError `unknown_option`, `invalid_option`, `invalid_rate`. */
+export function limiterSettings(options: LimiterOptions | undefined, defaultLogger: Logger): LimiterSettings {
+  assertKnownOptions(options, {
+    owner: "Limiter",
+    example: EXAMPLE,
+    known: ["connection", "concurrency", "rate", "maxWait", "lease", "logger"],
+    foreign: { max: "write rate: { max, duration }", duration: "write rate: { max, duration }" },
+  });
+  const { concurrency, rate = [], maxWait = WAIT_MS_DEFAULT, lease = LEASE_MS_DEFAULT, logger } = options ?? {};
+  if (concurrency !== undefined) assertWhole(concurrency, "concurrency", { min: 1, max: CONCURRENCY_MAX });
+  const rates = checkedRates(rate);
+  if (concurrency === undefined && rates.length === 0) {
+    throw new EchoMQError("invalid_option", `A limiter needs concurrency, rate or both: write ${EXAMPLE}`);
+  }
+  const waitMs = durationMs(maxWait, "maxWait");
+  assertWhole(waitMs, "maxWait", { min: 0, max: WAIT_MS_MAX });
+  const leaseMs = durationMs(lease, "lease");
+  assertWhole(leaseMs, "lease", { min: LEASE_MS_MIN, max: LEASE_MS_MAX });
+  return { concurrency: concurrency ?? 0, rates, waitMs, leaseMs, logger: checkedLogger(logger, defaultLogger) };
+}
+
+/** Throws `invalid_name` unless the value can name a limiter. */
+export function assertLimiterName(name: unknown): void {
+  if (isUsableName(name)) return;
+  throw new EchoMQError(
+    "invalid_name",
+    `A limiter's name must be 1 to ${NAME_LENGTH_MAX} characters, not ${quote(name)}`,
+  );
+}
+
+/** @throws EchoMQError `unknown_option`, `invalid_option`. */
+export function checkedKey(options: LimiterRunOptions | undefined): string | undefined {
+  assertKnownOptions(options, { owner: "run", known: ["key"], example: "run(context, action, { key: job.lane })" });
+  const key = Number.isFinite(options?.key) ? String(options?.key) : options?.key;
+  if (key === undefined || isUsableName(key)) return key;
+  const message = `key must be a number or 1 to ${NAME_LENGTH_MAX} characters, not ${quote(key)}`;
+  throw new EchoMQError("invalid_option", message, { details: { option: "key", value: key } });
+}
+
+function isUsableName(name: unknown): name is string {
+  return typeof name === "string" && name.length > 0 && name.length <= NAME_LENGTH_MAX;
+}
+
+function checkedRates(option: Rate | readonly Rate[]): Bytes[] {
+  const rates: readonly Rate[] = Array.isArray(option) ? option : [option];
+  if (rates.length > RATES_MAX || rates.includes(null as never)) {
+    throw new EchoMQError("invalid_rate", `rate must be { max, duration } or up to ${RATES_MAX} of them`);
+  }
+  const encoded = rates.map(rateArguments);
+  // Usage is stored by duration and algorithm.
+  if (new Set(encoded.map(([, duration, way]) => `${duration} ${way}`)).size < encoded.length) {
+    throw new EchoMQError(
+      "invalid_rate",
+      "Two rate limits have the same duration and algorithm: keep the stricter one",
+    );
+  }
+  return encoded.flat();
+}

@@ -1,0 +1,224 @@
+/** A limiter shared by workers of several queues and processes, on virtual time. */
+
+import { describe, expect, it, onTestFinished } from "vitest";
+import { borrowed } from "../../../../src/core/support/engine-lease.ts";
+import { readQueueNames } from "../../../../src/features/command/queue-names.ts";
+import { LimiterCore } from "../../../../src/features/limiter/limiter.ts";
+import type { LimiterOptions } from "../../../../src/features/limiter/limiter-options.ts";
+import { QueueCore } from "../../../../src/features/queue/queue.ts";
+import { type BatchHandler, BatchWorkerCore } from "../../../../src/features/worker/batch/batch-worker.ts";
+import { WorkerCore } from "../../../../src/features/worker/worker.ts";
+import type { Handler } from "../../../../src/features/worker/worker-events.ts";
+import { VirtualWorld } from "../worker/virtual-world.ts";
+
+function setup(limits: LimiterOptions) {
+  const world = new VirtualWorld();
+  onTestFinished(() => world.closeAll());
+  const calls: { name: string | number; at: number }[] = [];
+  const seen = { runs: 0, running: 0, peak: 0, failures: 0 };
+  const call = async (name: string | number, ms: number) => {
+    calls.push({ name, at: world.elapsedMs });
+    seen.peak = Math.max(seen.peak, ++seen.running);
+    if (ms > 0) await world.pause(ms);
+    seen.running -= 1;
+  };
+  /** A process with one worker, whose jobs hold a permit for `data` ms. */
+  const start = (name: string, options = {}) => {
+    const engine = world.otherEngine();
+    const limiter = new LimiterCore("api", borrowed(engine), limits);
+    const handler: Handler = (job, context) => {
+      seen.runs += 1;
+      return limiter.run(context, () => call(job.lane ?? name, Number(job.data)), { key: job.lane });
+    };
+    const worker = new WorkerCore(name, handler, borrowed(engine), { concurrency: 50, attempts: 1, ...options });
+    worker.on("failed", () => seen.failures++);
+    world.workers.push(worker);
+    return { engine, limiter, worker };
+  };
+  const queue = (name: string) => new QueueCore(name, borrowed(world.engine.store));
+  const add = (name: string, count: number, ms: number, opts = {}) =>
+    queue(name).addBulk(Array.from({ length: count }, () => ({ name: "call", data: ms, opts })));
+  const keys = () => world.engine.store.command(["KEYS", "*limiter:*"]);
+  return { world, calls, seen, call, start, queue, add, keys };
+}
+
+describe("concurrency", () => {
+  it("holds across queues and processes, and keeps the permits busy", async () => {
+    const { world, calls, seen, start, add } = setup({ concurrency: 3 });
+    await Promise.all([add("a", 150, 100), add("b", 150, 100)]);
+    start("a");
+    start("b");
+    await world.advance(13_000);
+    expect([calls.length, seen.peak, seen.failures]).toEqual([300, 3, 0]);
+    expect(seen.runs).toBeLessThan(3 * 300);
+  });
+
+  it("serves a quiet process beside one that always has a caller waiting", async () => {
+    const { world, calls, start, add } = setup({ concurrency: 1 });
+    await add("busy", 100, 20);
+    start("busy", { concurrency: 5 });
+    start("quiet");
+    await world.advance(200);
+    await add("quiet", 1, 20);
+    await world.advance(200);
+    expect(calls.filter(({ name }) => name === "quiet")).toHaveLength(1);
+  });
+
+  it("keeps a live holder's permit beyond the lease, and asks less and less often meanwhile", async () => {
+    const { world, calls, seen, start, add } = setup({ concurrency: 1, lease: "3s" });
+    await add("a", 2, 120_000);
+    start("a");
+    await world.advance(119_000);
+    expect(calls).toHaveLength(1);
+    expect(seen.runs).toBeLessThan(25);
+    await world.advance(40_000);
+    expect([calls.length, seen.peak]).toEqual([2, 1]);
+  });
+
+  it("frees a crashed holder's permit when its lease expires", async () => {
+    const { world, calls, start, add } = setup({ concurrency: 1, lease: "3s" });
+    await add("a", 1, 60_000);
+    const crashing = start("a");
+    await world.advance(10);
+    crashing.engine.goDown();
+    await add("b", 1, 0);
+    start("b");
+    await world.advance(2900);
+    expect(calls).toHaveLength(1);
+    await world.advance(1500);
+    expect(calls).toHaveLength(2);
+  });
+
+  it("releases the permit of a call that throws, and passes on errors and results", async () => {
+    const { start, keys } = setup({ concurrency: 1 });
+    const { limiter } = start("a");
+    const context = { signal: new AbortController().signal };
+    await expect(limiter.run(context, () => Promise.reject(new Error("declined")))).rejects.toThrow("declined");
+    expect(await limiter.run(context, () => 7)).toBe(7);
+    expect(await keys()).toEqual([]);
+  });
+
+  it("gives up its place when the job is cancelled during the wait", async () => {
+    const { world, calls, start, add, queue } = setup({ concurrency: 1, maxWait: "1m" });
+    const [, cancelled] = await add("a", 3, 500);
+    start("a");
+    await world.advance(100);
+    await queue("a").cancel(cancelled.id);
+    await world.advance(2000);
+    expect(calls.map(({ at }) => at)).toEqual([0, 500]);
+  });
+});
+
+describe("rate", () => {
+  it.each(["window", "sliding", "bucket"])("reschedules a backlog about once per job under a %s", async (algorithm) => {
+    const { world, calls, seen, start, add } = setup({ rate: { max: 10, duration: "5s", algorithm } });
+    await add("a", 200, 0);
+    start("a");
+    await world.advance(50_000);
+    expect(calls.length).toBeLessThanOrEqual(110);
+    await world.advance(60_000);
+    expect([calls.length, seen.failures]).toEqual([200, 0]);
+    expect(seen.runs).toBeLessThan(2.3 * 200);
+  });
+
+  it("applies every window, and paces the jobs of a long window by the short one", async () => {
+    const rate = [
+      { max: 5, duration: "2s" },
+      { max: 20, duration: "1m" },
+    ];
+    const { world, calls, seen, start, add } = setup({ rate });
+    await add("a", 60, 0);
+    start("a");
+    await world.advance(140_000);
+    const between = (from: number, ms: number) => calls.filter(({ at }) => at >= from && at < from + ms).length;
+    expect([0, 60_000, 120_000].map((from) => [between(from, 2000), between(from, 60_000)])).toEqual(
+      Array.from({ length: 3 }, () => [5, 20]),
+    );
+    expect(seen.runs).toBeLessThan(2.3 * 60);
+  });
+
+  it("waits in place when a permit is near", async () => {
+    const { world, calls, seen, start, add } = setup({ rate: { max: 1, duration: 200 } });
+    await add("a", 4, 0);
+    start("a");
+    await world.advance(1000);
+    expect([calls.map(({ at }) => at), seen.runs]).toEqual([[0, 200, 400, 600], 4]);
+  });
+
+  it("stops counting rescheduled jobs that were removed", async () => {
+    const { world, calls, start, add, queue } = setup({ rate: { max: 1, duration: "5s" } });
+    await add("a", 100, 0);
+    start("a");
+    await world.advance(100);
+    await queue("a").drain({ scheduled: true });
+    await world.advance(20_000);
+    await add("a", 2, 0);
+    await world.advance(6000);
+    expect(calls).toHaveLength(3);
+  });
+});
+
+it("gives each key its own copy, which stores nothing once it is idle", async () => {
+  const { world, calls, start, add, keys, queue } = setup({ concurrency: 1, rate: { max: 2, duration: "10s" } });
+  await Promise.all([add("api", 3, 10, { lane: "acme" }), add("api", 3, 10, { lane: "a:b" }), add("api", 3, 10)]);
+  start("api");
+  await world.advance(5000);
+  expect(calls.map(({ name }) => String(name)).sort()).toEqual(["a:b", "a:b", "acme", "acme", "api", "api"]);
+  expect(await readQueueNames(world.engine, { scan: true })).toEqual(["api"]);
+  expect((await queue("api").getJobCounts()).scheduled).toBe(3);
+  await world.advance(40_000);
+  expect([calls.length, await keys()]).toEqual([9, []]);
+});
+
+it("takes one permit per batch, and reschedules the whole batch", async () => {
+  const { world, calls, call, add } = setup({});
+  const lease = borrowed(world.engine);
+  const limiter = new LimiterCore("api", lease, { rate: { max: 1, duration: "10s" } });
+  const handler: BatchHandler = (jobs, context) => limiter.run(context, () => call(jobs.length, 0));
+  await add("a", 10, 0);
+  world.workers.push(new BatchWorkerCore("a", handler, lease, { maxSize: 5, minSize: 5, attempts: 1 }));
+  await world.advance(30_000);
+  expect(calls).toEqual([
+    { name: 5, at: 0 },
+    { name: 5, at: 10_000 },
+  ]);
+});
+
+it("releases its connection after the calls in progress, and rejects later ones", async () => {
+  const { world } = setup({});
+  let releases = 0;
+  const limiter = new LimiterCore("api", { engine: world.engine, release: async () => releases++ }, { concurrency: 1 });
+  const context = { signal: new AbortController().signal };
+  const running = limiter.run(context, () => world.pause(100));
+  await limiter.close();
+  await expect(limiter.run(context, () => 1)).rejects.toMatchObject({ code: "closed" });
+  expect(releases).toBe(0);
+  await Promise.all([world.advance(100), running]);
+  expect(releases).toBe(1);
+});
+
+describe("bad input", () => {
+  const second = { max: 1, duration: "1s" };
+  it.each([
+    ["", { concurrency: 1 }, "invalid_name"],
+    ["api", undefined, "invalid_option"],
+    ["api", { rate: [] }, "invalid_option"],
+    ["api", { concurrency: 0 }, "invalid_option"],
+    ["api", { concurrency: 1, maxWait: "2m" }, "invalid_option"],
+    ["api", second, "unknown_option"],
+    ["api", { rate: null }, "invalid_rate"],
+    ["api", { rate: [second, { max: 2, duration: 1000 }] }, "invalid_rate"],
+  ])("rejects the limiter %j with %j", (name, options, code) => {
+    const lease = borrowed(new VirtualWorld().engine);
+    expect(() => new LimiterCore(name, lease, options)).toThrow(expect.objectContaining({ code }));
+  });
+
+  it("rejects a call without a context or with an unusable key, and accepts any other key", async () => {
+    const limiter = new LimiterCore("a{b}", borrowed(new VirtualWorld().engine), { concurrency: 1 });
+    const context = { signal: new AbortController().signal };
+    for (const args of [[() => 1], [{ id: "job" }, () => 1], [context], [context, () => 1, { key: {} }]]) {
+      await expect(limiter.run(...args)).rejects.toMatchObject({ code: "invalid_option" });
+    }
+    for (const key of [42, "{x}\0%", "ü"]) expect(await limiter.run(context, () => 1, { key })).toBe(1);
+  });
+});
