@@ -116,6 +116,7 @@ export type { LanePage, LanePageOptions } from "./features/lane/lane-page.ts";
 export type { LimiterRunOptions } from "./features/limiter/limiter-options.ts";
 export type { Codec, CodecOption, Layer, LayerContext, LayeredBytes } from "./features/payload/payload-codec.ts";
 export type { SchemaIssue, SchemaResult, StandardSchema } from "./features/payload/schema.ts";
+export { WorkerPool, type WorkerPoolOptions } from "./features/pool/worker-pool.ts";
 export type { AddedBatch, AddedFlow, AddedGraph, FlowQueueOptions, JobRef } from "./features/queue/flow-producer.ts";
 export type { AddedJobOf, BulkItem, StoredJobOf } from "./features/queue/queue.ts";
 export type { LocalQueueEvents } from "./features/queue/queue-reporter.ts";

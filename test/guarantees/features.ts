@@ -36,7 +36,7 @@ export interface Feature {
   readonly needs?: readonly string[];
   readonly needsRealTime?: boolean;
   /** Changes the whole program. */
-  readonly program?: (tools: Tools) => Pick<Program, "queueOptions" | "latencyMs" | "limiter">;
+  readonly program?: (tools: Tools) => Pick<Program, "queueOptions" | "latencyMs" | "limiter" | "pool">;
   /** Runs for each queue before the first step. */
   readonly setup?: (tools: Tools) => Action[];
   /** Changes some of the jobs with one of these `roles` (default: all). */
@@ -278,6 +278,11 @@ const WORKERS: Record<string, Feature> = {
     "WorkerOptions.concurrency BatchWorkerOptions.concurrency",
     ({ int }) => ({ concurrency: int(2, 4) }),
     { weight: 4 },
+  ),
+  pool: workerOption(
+    "WorkerPoolOptions.concurrency WorkerOptions.pool WorkerOptions.weight",
+    ({ int }) => ({ weight: int(1, 3) }),
+    { since: "0.3.0", program: ({ int }) => ({ pool: { concurrency: int(1, 3) } }) },
   ),
   "no prefetch": workerOption("WorkerOptions.lookAhead", () => ({ lookAhead: 0 }), { isSingleOnly: true }),
   "worker timeout": workerOption(

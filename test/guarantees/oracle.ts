@@ -20,6 +20,7 @@ const RULES: Record<number, readonly ((facts: Facts) => Iterable<string>)[]> = {
     exclusivity.orderedLanesKeepOrder,
     exclusivity.concurrencyLimitsHold,
     sharing.limitersHold,
+    sharing.poolsHold,
     exclusivity.drainOverlooksNoJob,
   ],
   3: [

@@ -113,6 +113,8 @@ export interface Program {
   readonly queueOptions?: Options;
   /** Options of the limiter that all workers share. Sandboxes run without it. */
   readonly limiter?: Options;
+  /** Options of a pool that all workers with a `weight` share. */
+  readonly pool?: Options;
   /** How long replies take to reach a process. */
   readonly latencyMs?: number;
   /** The features that shaped the two settings above. */

@@ -28,6 +28,7 @@ export class WorkerFleet {
   readonly #members = new Map<string, Member>();
   readonly #helpers: { close(): Promise<void> }[] = [];
   #sandboxes: SandboxModules | undefined;
+  #pool: Api.WorkerPool | undefined;
 
   constructor(session: Session) {
     this.#session = session;
@@ -45,6 +46,7 @@ export class WorkerFleet {
     const times = Object.entries(WORKER_UNITS).map(([option, units]) => [option, units * program.unitMs] as const);
     const options = { ...Object.fromEntries(times), ...step.options, connection: process.connection, logger: SILENT };
     if ("queues" in options) options.queues = flowQueues;
+    if ("weight" in options) options.pool = this.#pool ??= new api.WorkerPool({ concurrency: 1, ...program.pool });
     const handler = this.#handlerOf(step, process) as never;
     const worker = (
       step.isBatch ? new api.BatchWorker(name, handler, options) : new api.Worker(name, handler, options)

@@ -7,7 +7,7 @@ const SECTIONS = [
   ["Queue and Worker", /#(?:Queue|Worker)(?:Options)?$/],
   ["Adding jobs and reading results", /\/(?:job|deduplication|id)\/|\/queue\/queue/],
   ["Handling jobs", /\/(?:worker|retry|sandbox|platform)\/|api\/worker|\/steps?\//],
-  ["Lanes and limits", /\/(?:lane|rate-limit)\/|\/rate\.|limiter|#Lane/],
+  ["Lanes and limits", /\/(?:lane|rate-limit|pool)\/|\/rate\.|limiter|#Lane/],
   ["Flows", /\/flow/],
   ["Cron jobs", /\/scheduler/],
   ["Events and streams", /\/(?:event|stream|queue-events)/],

@@ -46,6 +46,7 @@ import {
 import { checkedTelemetry, type Telemetry } from "../job/telemetry.ts";
 import { type CodecOption, PayloadCodec } from "../payload/payload-codec.ts";
 import { type CheckedSchemas, checkedSchemas, type StandardSchema } from "../payload/schema.ts";
+import { checkedPool, type JoinPool, type WorkerPool } from "../pool/worker-pool.ts";
 import {
   BACKOFF_DEFAULT,
   type Backoff,
@@ -58,8 +59,12 @@ import type { PoisonHook } from "./lease/poison-reporter.ts";
 
 /** Worker options. `Payloads` maps job names to the data that handlers receive. */
 export interface WorkerOptions<Payloads = Record<string, unknown>> {
-  /** Handlers that run at once, 1 to 10,000. Default 1. May be changed later. */
+  /** Handlers that run at once, 1 to 10,000. Default 1, or the pool's. May be changed later. */
   readonly concurrency?: number;
+  /** A concurrency budget that this worker shares with others. A worker in a pool does not prefetch. */
+  readonly pool?: WorkerPool | undefined;
+  /** This worker's share of the pool relative to the others, 1 to 1000. Default 1. */
+  readonly weight?: number | undefined;
   /** Lease duration, 100 ms to 2^31 ms. Default 30 s. Leases are renewed three times per period. */
   readonly lease?: Duration;
   /**
@@ -139,6 +144,7 @@ export interface WorkerOptions<Payloads = Record<string, unknown>> {
 /** Validated options; every duration in ms. */
 export interface WorkerSettings {
   readonly concurrency: number;
+  readonly joinPool: JoinPool | undefined;
   readonly leaseMs: number;
   readonly beatMs: number;
   /** The polling interval while idle. */
@@ -174,6 +180,8 @@ const WORKER_TABLE = {
   known: [
     "connection",
     "concurrency",
+    "pool",
+    "weight",
     "lease",
     "heartbeatInterval",
     "crashLimit",
@@ -230,9 +238,10 @@ export function workerSettings(
 ): WorkerSettings {
   assertKnownOptions(options, WORKER_TABLE);
   assertKeptByAll(engine, options);
+  const joinPool = checkedPool(options.pool, options.weight);
   // Only `undefined` selects a default: `null` usually means a configuration error.
   const {
-    concurrency = CONCURRENCY_DEFAULT,
+    concurrency = options.pool?.concurrency ?? CONCURRENCY_DEFAULT,
     attempts = ATTEMPTS_DEFAULT,
     crashLimit = CRASH_LIMIT_DEFAULT,
     sizeLimit: resultBytesMax = PAYLOAD_BYTES_MAX_DEFAULT,
@@ -242,13 +251,14 @@ export function workerSettings(
     stopGrace = STOP_GRACE_MS_DEFAULT,
     warnAfter = WARN_AFTER_MS_DEFAULT,
   } = options;
-  const [lookAheadMax = LOOK_AHEAD_MAX, prefetchName] = renamedOption(options, "prefetch");
+  const [lookAheadMax = joinPool === undefined ? LOOK_AHEAD_MAX : 0, prefetchName] = renamedOption(options, "prefetch");
   const [heartbeat = engine.ports.beatMs, heartbeatName] = renamedOption(options, "heartbeatInterval");
   const [carriesSignals = !isSharedMode(engine), flowRelayName] = renamedOption(options, "flowRelay");
   assertConcurrency(concurrency);
   assertWhole(attempts, "attempts", { min: 1, max: ATTEMPTS_MAX });
   assertWhole(crashLimit, "crashLimit", { min: 1, max: ATTEMPTS_MAX });
   assertWhole(lookAheadMax, prefetchName, { min: 0, max: LOOK_AHEAD_MAX });
+  if (joinPool !== undefined && lookAheadMax > 0) throw invalid(prefetchName, "0 in a pool", lookAheadMax);
   assertWhole(resultBytesMax, "sizeLimit", { min: 1, max: PAYLOAD_BYTES_MAX });
   assertBoolean(autorun, "autorun");
   const { schedulers: firesRepeats = !isSharedMode(engine) || carriesSignals === true } = options;
@@ -263,6 +273,7 @@ export function workerSettings(
   const slowsDown = heartbeat === undefined && !isSharedMode(engine);
   return {
     concurrency,
+    joinPool,
     attempts,
     crashLimit,
     lookAheadMax,

@@ -127,6 +127,7 @@ export class WorkerParts {
       leaseMs: settings.leaseMs,
       terms: new Terms({ completed: settings.keepCompleted, dead: settings.keepDead }),
       concurrency: settings.concurrency,
+      joinPool: settings.joinPool,
       crashLimit: settings.crashLimit,
       outage: this.outage,
       wake: this.wake,

@@ -46,7 +46,7 @@ function* rivalsOf(facts: Facts, run: Run): Iterable<[rival: Run, group: string]
 }
 
 /** A handler whose job was taken from it, or that has suspended its job, learns of that a moment later. */
-function isSurelyRunning(facts: Facts, run: Run): boolean {
+export function isSurelyRunning(facts: Facts, run: Run): boolean {
   const isTaken = facts.callsTo("remove removeFlow drain", undefined, run.stop).length > 0;
   return !run.isCutOff && !isTaken && facts.jobs.get(run.label)?.spawns === undefined;
 }

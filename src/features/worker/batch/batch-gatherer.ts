@@ -12,6 +12,8 @@ import type { Duration } from "../../../core/support/duration.ts";
 import { isServerTrouble } from "../../../core/support/server-trouble.ts";
 import { EchoMQError } from "../../../protocol/errors.ts";
 import { quote } from "../../../protocol/quote.ts";
+import type { PoolMember } from "../../pool/pool-member.ts";
+import type { JoinPool } from "../../pool/worker-pool.ts";
 import { DelayedError, RequeueError } from "../../retry/control-error.ts";
 import type { Context } from "../handler/context.ts";
 import { HandlerHost, type HostedRun, type HostedWorker } from "../handler/handler-host.ts";
@@ -58,6 +60,8 @@ export interface BatchGathererOptions {
   readonly timeoutMs: number;
   /** Maximum concurrent batches. */
   readonly concurrency: number;
+  /** In a pool, each running batch takes one slot. */
+  readonly joinPool?: JoinPool | undefined;
   readonly byLane: boolean;
   /** Called once all jobs in a batch have finished. */
   readonly onReport: (report: BatchReport) => void;
@@ -103,12 +107,20 @@ export class BatchGatherer extends HandlerHost {
   readonly #full: Gathering[] = [];
   readonly #batches = new Map<WorkerJob, Batch>();
   #runningCount = 0;
+  readonly #pool: PoolMember | undefined;
+  #isWaitingForPool = false;
   #isClosed = false;
 
   constructor(options: BatchGathererOptions) {
     super();
     this.#options = options;
     this.#concurrency = options.concurrency;
+    this.#pool = options.joinPool?.({
+      used: () => this.#runningCount,
+      room: () => this.#concurrency - this.#runningCount,
+      isWaiting: () => this.#isWaitingForPool,
+      wake: () => options.ports.later(() => this.#fillSlots()),
+    });
   }
 
   /** Maximum concurrent batches. */
@@ -131,6 +143,7 @@ export class BatchGatherer extends HandlerHost {
 
   async stop(): Promise<void> {
     this.close();
+    this.#pool?.leave();
   }
 
   /** The per-job handler. Resolves or rejects with the job's verdict. */
@@ -201,11 +214,18 @@ export class BatchGatherer extends HandlerHost {
     if (this.#gatherings.get(gathering.lane ?? "") !== gathering) return;
     const { minSize, timeoutMs, ports } = this.#options;
     const elapsedMs = Math.max(0, Math.floor(ports.clock.now() - gathering.openedAt));
-    // A ready batch keeps growing until a slot is free.
-    if (this.#runningCount >= this.#concurrency) return;
     // Crash suspects run one at a time, and each would hold up the whole worker for `timeout`.
     const sizeNeeded = gathering.members[0]?.job.crashes === 0 ? minSize : 1;
-    if (decide(gathering.members.length, elapsedMs, sizeNeeded, timeoutMs) !== "wait") this.#close(gathering);
+    if (decide(gathering.members.length, elapsedMs, sizeNeeded, timeoutMs) === "wait") return;
+    // A ready batch keeps growing until a slot is free.
+    if (this.#hasSlot()) this.#close(gathering);
+  }
+
+  /** Whether a batch may start now. If only the pool prevents that, it wakes this worker later. */
+  #hasSlot(): boolean {
+    if (this.#runningCount >= this.#concurrency) return false;
+    this.#isWaitingForPool = this.#pool?.available() === 0;
+    return !this.#isWaitingForPool;
   }
 
   /** Seals a batch, which runs once a slot is free. */
@@ -219,7 +239,7 @@ export class BatchGatherer extends HandlerHost {
   }
 
   #runFull(): void {
-    while (this.#runningCount < this.#concurrency) {
+    while (this.#full.length > 0 && this.#hasSlot()) {
       const gathering = this.#full.shift();
       if (gathering === undefined) return;
       // An aborted job leaves `members`.
@@ -229,7 +249,9 @@ export class BatchGatherer extends HandlerHost {
   }
 
   async #run({ lane, members }: Gathering): Promise<void> {
+    this.#pool?.take(1);
     this.#runningCount += 1;
+    this.#pool?.changed();
     const ids = members.map(({ job }) => job.id);
     const batch: Batch = { lane, ids, outcomes: new Map() };
     for (const { job } of members) this.#batches.set(job, batch);
@@ -269,8 +291,10 @@ export class BatchGatherer extends HandlerHost {
   }
 
   #fillSlots(): void {
+    this.#isWaitingForPool = false;
     this.#runFull();
     for (const gathering of this.#gatherings.values()) this.#look(gathering);
+    this.#pool?.changed();
   }
 
   #applyVerdicts(members: readonly Member[], answer: unknown): void {

@@ -12,6 +12,7 @@ import type { EngineLease } from "../../../core/support/engine-lease.ts";
 import { assertBoolean, assertKnownOptions, assertWhole } from "../../../core/support/option-check.ts";
 import { EchoMQError } from "../../../protocol/errors.ts";
 import { quote } from "../../../protocol/quote.ts";
+import { checkedPool, type JoinPool } from "../../pool/worker-pool.ts";
 import { WorkerCore } from "../worker.ts";
 import type { JobOf } from "../worker-events.ts";
 import type { WorkerOptions } from "../worker-options.ts";
@@ -38,7 +39,7 @@ export interface BatchWorkerOptions<Payloads = Record<string, unknown>>
   readonly maxSize?: number;
   /** How long to wait for `minSize` jobs before starting anyway. Default 1 s. */
   readonly timeout?: Duration;
-  /** Maximum concurrent batches, 1 to 100. Default 1. */
+  /** Maximum concurrent batches, 1 to 100. Default 1, or as many as the pool allows. */
   readonly concurrency?: number;
   /** Whether each batch only contains jobs from one lane, or only jobs without a lane. Default false. */
   readonly oneLane?: boolean;
@@ -57,6 +58,7 @@ interface BatchSettings {
   readonly maxSize: number;
   readonly timeoutMs: number;
   readonly concurrency: number;
+  readonly joinPool: JoinPool | undefined;
   readonly oneLane: boolean;
   readonly onBatch: ((report: BatchReport) => unknown) | undefined;
 }
@@ -92,6 +94,7 @@ export class BatchWorkerCore<Payloads = Record<string, unknown>, Result = unknow
       maxSize: batch.maxSize,
       timeoutMs: batch.timeoutMs,
       concurrency: batch.concurrency,
+      joinPool: batch.joinPool,
       byLane: batch.oneLane,
       onReport: (report) => {
         if (batch.onBatch !== undefined)
@@ -142,9 +145,11 @@ function split<Payloads>(options: BatchWorkerOptions<Payloads>): {
     known: Object.keys(options ?? {}).filter(isKnown),
     foreign: FOREIGN,
   });
-  const { minSize = 1, maxSize = SIZE_DEFAULT, timeout, concurrency = 1, oneLane = false, onBatch, ...rest } = options;
+  const { minSize = 1, maxSize = SIZE_DEFAULT, timeout, oneLane = false, onBatch, pool, weight, ...rest } = options;
   assertWhole(maxSize, "maxSize", { min: 1, max: SIZE_MAX });
   assertWhole(minSize, "minSize", { min: 1, max: maxSize });
+  const joinPool = checkedPool(pool, weight);
+  const { concurrency = Math.min(pool?.concurrency ?? 1, batchesMax(maxSize)) } = options;
   assertBatchConcurrency(concurrency, maxSize);
   assertBoolean(oneLane, "oneLane");
   const timeoutMs = durationMs(timeout ?? TIMEOUT_MS_DEFAULT, "timeout");
@@ -153,14 +158,18 @@ function split<Payloads>(options: BatchWorkerOptions<Payloads>): {
     throw new EchoMQError("invalid_option", `onBatch must be a function, not ${quote(onBatch)}`);
   }
   return {
-    batch: { minSize, maxSize, timeoutMs, concurrency, oneLane, onBatch },
+    batch: { minSize, maxSize, timeoutMs, concurrency, joinPool, oneLane, onBatch },
     // The waiting batch already serves as prefetch.
     worker: { ...rest, concurrency: maxSize * concurrency, prefetch: 0 },
   };
 }
 
 function assertBatchConcurrency(value: number, maxSize: number): void {
-  assertWhole(value, "concurrency", { min: 1, max: Math.min(BATCHES_MAX, Math.floor(CONCURRENCY_MAX / maxSize)) });
+  assertWhole(value, "concurrency", { min: 1, max: batchesMax(maxSize) });
+}
+
+function batchesMax(maxSize: number): number {
+  return Math.min(BATCHES_MAX, Math.floor(CONCURRENCY_MAX / maxSize));
 }
 
 /** Hints for unsupported options. */

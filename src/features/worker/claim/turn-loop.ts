@@ -18,6 +18,8 @@ import type { QueueKeys } from "../../command/queue-keys.ts";
 import type { Terms } from "../../command/retention-terms.ts";
 import { type TurnJob, type TurnReply, turnReply } from "../../command/turn-call.ts";
 import { addLocalWorker, shareArrival } from "../../job/local-workers.ts";
+import type { PoolMember } from "../../pool/pool-member.ts";
+import type { JoinPool } from "../../pool/worker-pool.ts";
 import { Attempt, type SettlementOp } from "../attempt.ts";
 import { settleGivenBack } from "../handler/settlement.ts";
 import { HeldAttempts } from "../lease/held-attempts.ts";
@@ -65,6 +67,8 @@ export interface TurnLoopOptions {
   readonly terms: Terms;
   readonly concurrency: number;
   readonly crashLimit: number;
+  /** A pool further limits the claims. Prefetch must be off. */
+  readonly joinPool: JoinPool | undefined;
   readonly lookAhead: LookAhead;
   readonly outage: Outage;
   readonly pace: PollPace;
@@ -119,6 +123,7 @@ export class TurnLoop {
   readonly #remotePause: RemotePause;
   readonly #settled: SettlementQueue;
   readonly #ackDelay: AckDelay;
+  readonly #pool: PoolMember | undefined;
   #concurrency: number;
   #inFlight = 0;
   #wantInFlight = 0;
@@ -166,6 +171,14 @@ export class TurnLoop {
     });
     this.#suspects = new CrashSuspects({ clock: this.#clock, held: this.#held, crashLimit: options.crashLimit, names });
     this.#remotePause = new RemotePause(options.wake, this.#buffer);
+    this.#pool = options.joinPool?.({
+      used: () => this.#held.running + this.#held.buffered + this.#wantInFlight,
+      room: () => this.#freeSlots(),
+      isWaiting: () => this.#wantsJobs() && this.#isConnected() && !this.#recovery.isNeeded,
+      wake: () => {
+        if (this.#maySend()) this.wakeUp();
+      },
+    });
     this.#recovery = new ClaimRecovery({
       ...options,
       onFound: (jobs, sentAt) => this.#onRecovered(jobs, sentAt),
@@ -412,6 +425,7 @@ export class TurnLoop {
 
   stop(): void {
     this.#changeState("stop");
+    this.#pool?.leave();
     this.#removeLocalWorker();
     this.#buffer.stop();
     this.#ackDelay.cancel();
@@ -453,6 +467,7 @@ export class TurnLoop {
     this.#buffer.startHandlers();
     if (this.#options.wake.isDeferred && this.#inFlight === 0) this.#endDeferralSoon();
     this.#waitIfIdle();
+    this.#pool?.changed();
   };
 
   /** Sends the deferred TURN after the new handlers' microtasks have drained. */
@@ -464,13 +479,17 @@ export class TurnLoop {
   }
 
   #maySend(): boolean {
-    return (
-      this.#isActive() &&
-      !this.#recovery.isRunning &&
-      this.#inFlight < TURNS_IN_FLIGHT_MAX &&
-      !this.#options.outage.isWaiting &&
-      this.#engine.state === "ready"
-    );
+    return this.#inFlight < TURNS_IN_FLIGHT_MAX && this.#isConnected();
+  }
+
+  #isConnected(): boolean {
+    const { outage } = this.#options;
+    return this.#isActive() && !this.#recovery.isRunning && !outage.isWaiting && this.#engine.state === "ready";
+  }
+
+  /** Whether jobs may be waiting, and this worker has a slot for one. */
+  #wantsJobs(): boolean {
+    return this.#queue === "backlog" && !this.#isClaimingPaused() && !this.#hasNoSlot();
   }
 
   #send(): void {
@@ -482,7 +501,7 @@ export class TurnLoop {
     }
     const suspect = this.#wantInFlight === 0 ? this.#suspects.next() : undefined;
     if (suspect !== undefined) this.#starts.add(suspect);
-    const wantsJobs = this.#queue === "backlog" && !this.#isClaimingPaused() && !this.#hasNoSlot();
+    const wantsJobs = this.#wantsJobs() && this.#pool?.available() !== 0;
     const isRequired = (this.#options.wake.isTurnRequired && !this.#options.wake.isDeferred) || !this.#starts.isEmpty;
     if (!wantsJobs && !isRequired && (!this.#hasDueSettlements() || this.#waitsForMoreSettlements())) return;
     this.#sendTurn(this.#want());
@@ -519,13 +538,17 @@ export class TurnLoop {
 
   #want(): number {
     if (this.#isClaimingPaused() || this.#suspects.blocksClaims) return 0;
-    const room = this.#capacity() - this.#held.running - this.#held.buffered - this.#wantInFlight;
+    const room =
+      this.#pool?.available() ?? this.#capacity() - this.#held.running - this.#held.buffered - this.#wantInFlight;
     return Math.min(Math.max(0, room), CLAIMS_PER_TURN_MAX);
   }
 
   #sendTurn(claims: number): void {
     const want = Math.min(claims, this.#freeSlots());
     const ahead = claims - want;
+    this.#pool?.take(claims);
+    // Without a slot of the pool, this TURN cannot show whether jobs wait, so the worker asks for the next one.
+    if (this.#pool !== undefined && claims === 0 && !this.#hasNoSlot()) this.#queue = "backlog";
     const args: Bytes[] = [this.#workerBytes, this.#leaseText, String(want)];
     const isPresence = this.#presence.appendTo(args, this.#isPaused() ? 0 : this.#concurrency, this.running);
     this.#ackDelay.cancel();
@@ -630,7 +653,8 @@ export class TurnLoop {
     this.#noteReply();
     if (this.#state === "stopped") return;
     for (const job of jobs) {
-      const mayStart = this.#recovery.mayStartJobs && !this.#isClaimingPaused() && this.#freeSlots() > 0;
+      const hasSlot = (this.#pool?.available() ?? this.#freeSlots()) > 0;
+      const mayStart = this.#recovery.mayStartJobs && !this.#isClaimingPaused() && hasSlot;
       const attempt = this.#adopt(job, sentAt);
       if (!mayStart) this.#buffer.requeue(attempt);
     }
