@@ -100,7 +100,10 @@ async function judgeQueues(port: ConformancePort, scenario: Scenario, trial: Tri
   const expected = new Set<FindingCode>(scenario.expectFindings);
   const found = new Map<FindingCode, string>();
   for (const queue of [trial.queue, ...trial.otherQueues]) {
-    const { findings } = await inspectQueue(port.engine, queue, { overdueMs: Number.MAX_SAFE_INTEGER });
+    const { findings } = await inspectQueue(port.engine, queue, {
+      overdueMs: Number.MAX_SAFE_INTEGER,
+      children: false,
+    });
     for (const { code, key, member, detail } of findings) found.set(code, `${code} ${key} ${member} ${detail}`);
   }
   const surplus = [...found].filter(([code]) => !expected.has(code)).map(([, text]) => text);

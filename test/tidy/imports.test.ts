@@ -30,7 +30,7 @@ const GROUPS: Readonly<Record<string, readonly (readonly string[])[]>> = {
     ["id", "retention", "rate-limit"],
     ["job"],
     ["flow"],
-    ["event", "lane", "stream", "scheduler"],
+    ["doctor", "event", "lane", "stream", "scheduler"],
     ["admin"],
     ["search", "stats"],
     ["queue", "worker"],

@@ -28,9 +28,11 @@ export function removeCommand(context: CommandContext): Command {
         { context, spec: REMOVE, options, queue },
         {
           id,
-          act: async ({ jobs }) => {
+          act: async (core) => {
+            if (options.force !== true) return await core.remove(id);
+            const { jobs } = core;
             const own = await findId(jobs, queue, id);
-            return await jobs.removeJob(queue, own, "", { force: options.force === true });
+            return await jobs.removeJob(queue, own, "", { force: true });
           },
           meanings: {
             ok: { isGood: true, text: "was removed" },

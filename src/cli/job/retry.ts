@@ -3,6 +3,7 @@
  */
 
 import type { Command } from "commander";
+import type { RetryFlowOptions } from "../../features/job/job-arguments.ts";
 import { CliError } from "../cli-error.ts";
 import type { CommandContext } from "../command-context.ts";
 import {
@@ -22,7 +23,8 @@ import { GONE, reportOutcome } from "./outcome.ts";
 const RETRY: ServerCommandSpec = {
   name: "retry",
   summary: "retry dead jobs",
-  description: "Requeue one dead job, or all of them, and reset their retry counts.",
+  description:
+    "Requeue one dead job, or all of them, and reset their retry counts. A parent waits for its required children, which are retried too.",
   example: "retry mail --all",
   memory: "blind",
   isReadonly: false,
@@ -30,7 +32,16 @@ const RETRY: ServerCommandSpec = {
 
 interface RetryOptions extends ServerOptions {
   readonly all?: boolean;
+  readonly flow?: boolean;
+  readonly skipFailedChildren?: boolean;
 }
+
+const MEANINGS = {
+  ok: { isGood: true, text: "was requeued" },
+  gone: GONE,
+  child_missing: { isGood: false, text: "requires a job that is gone; --skip-failed-children runs it anyway" },
+  not_dead: { isGood: false, text: "is not dead, so nothing was changed" },
+};
 
 /** Creates the `echomq retry` command. */
 export function retryCommand(context: CommandContext): Command {
@@ -38,30 +49,40 @@ export function retryCommand(context: CommandContext): Command {
     .argument("<queue>", "queue name")
     .argument("[id]", "job ID or custom jobId")
     .option("--all", "retry all dead jobs in batches; Ctrl-C stops after the current batch")
+    .option("--flow", "retry the whole flow that contains the job, including its dead parents")
+    .option(
+      "--skip-failed-children",
+      "run a parent without required children that are gone, or dead if it is the only job retried",
+    )
     .action(async (queue: string, id: string | undefined, options: RetryOptions) => {
       const call = { context, spec: RETRY, options, queue };
-      if (id === undefined && options.all === true) return await retryAll(call);
+      const how = { skipFailedChildren: options.skipFailedChildren === true };
+      if (options.flow === true && id === undefined)
+        throw new CliError("usage", "--flow needs the ID of a job in the flow");
+      if (id === undefined && options.all === true) return await retryAll(call, how);
       if (id === undefined) throw new CliError("usage", "specify the ID of a dead job, or --all");
       if (options.all === true) throw new CliError("usage", "specify an ID or --all, not both");
-      await reportOutcome(call, {
-        id,
-        act: (core) => core.retry(id),
-        meanings: {
-          ok: { isGood: true, text: "was requeued" },
-          gone: GONE,
-          child_missing: { isGood: false, text: "requires a child job that is gone, so nothing was changed" },
-          not_dead: { isGood: false, text: "is not dead, so nothing was changed" },
-        },
-      });
+      if (options.flow === true) return await retryFlow(call, id, how);
+      const meanings = { ...MEANINGS, not_completed: MEANINGS.not_dead };
+      await reportOutcome(call, { id, act: (core) => core.retry(id, how), meanings });
     });
 }
 
-async function retryAll(call: QueueCall): Promise<void> {
+async function retryFlow(call: QueueCall, id: string, how: RetryFlowOptions): Promise<void> {
+  const meanings = {
+    ...MEANINGS,
+    ok: { isGood: true, text: "is in a flow whose dead jobs were requeued" },
+    not_dead: { isGood: false, text: "is in a flow without dead required jobs, so nothing was changed" },
+  };
+  await reportOutcome(call, { id, act: async (core) => (await core.retryFlow(id, how)).outcome, meanings });
+}
+
+async function retryAll(call: QueueCall, how: RetryFlowOptions): Promise<void> {
   const { context, options, queue } = call;
   const { host } = context;
   const { done, isInterrupted } = await withQueue(call, async (core) => {
     const { dead } = await core.getJobCounts("dead");
-    return await inSlices(call, { total: dead, work: (onProgress) => core.retryDead({ onProgress }) });
+    return await inSlices(call, { total: dead, work: (onProgress) => core.retryDead({ ...how, onProgress }) });
   });
   if (options.json === true) writeJson(host, { queue, retried: done, isInterrupted });
   else if (isInterrupted) host.out.write(`interrupted: ${jobCount(done, "dead")} requeued\n`);

@@ -13,12 +13,13 @@ export const laneHoldScenarios: readonly ScenarioDraft[] = [
     contract: "A job that parks with `hold` blocks its ordered lane, and runs first when its children finish.",
     async run(t) {
       const { world, holder, next, child } = await suspend(t);
-      same(await claimedId(t), undefined, "a claim while the lane is held");
+      const upkeep = async () => ((await t.act("SWEEP", ["1", "1", "9", "0", "0", "0", "upkeep"])) as number[])[10];
+      same([await claimedId(t), await upkeep()], [undefined, 1], "a claim and a sweep while the lane is held");
       await world.flows.deliver(t.queue, { parent: holder, child, result: "r" });
       same(await claimedId(t), holder, "the claim after the child");
       await t.jobs.complete(t.queue, holder, 2);
       same(await claimedId(t), next, "the next claim");
-      same(await holdKeys(t), [], "remaining hold keys");
+      same([await holdKeys(t), await upkeep()], [[], 0], "remaining hold keys, and a sweep");
     },
   },
   {

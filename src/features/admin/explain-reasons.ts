@@ -12,7 +12,8 @@ import type { WorkerInfo } from "./worker-registry.ts";
  * - `completed`: it finished successfully.
  * - `awaiting_children`: it has `open` unfinished children (up to 20 are listed); `inMs` is the time to its deadline.
  * - `dead`: it needs a manual retry. `cause` is `crashed` if it stalled too often, `cancelled` if it was cancelled
- *   while running, or `expired` if its time to live ended before it started.
+ *   while running, or `expired` if its time to live ended before it started. `failedChild` is the required child
+ *   whose error it died with.
  * - `active`: a worker claimed it. A negative `leaseLeftMs` means that the next sweep will recover it.
  *   `isCancelled` means that cancellation was requested.
  * - `paused`: the queue is paused. Only active jobs continue.
@@ -20,6 +21,7 @@ import type { WorkerInfo } from "./worker-registry.ts";
  * - `follows`: it runs after job `id`, which has the same deduplication ID.
  * - `lane-paused`, `lane-full`: its lane is paused or at its concurrency limit. In an ordered lane (`isOrdered`), a
  *   job waiting for a retry counts as active.
+ * - `lane-held`: job `id` is suspended and holds its lane.
  * - `lane-rate`: its lane, or the lane for its name, is rate-limited for `inMs`. `cost` is this job's rate limit cost.
  * - `queue-full`: the queue is at its concurrency limit.
  * - `rate`: the queue is rate-limited for `inMs`, by its limit or at a handler's request.
@@ -40,7 +42,12 @@ export type Reason =
       readonly children: readonly ParentName[];
       readonly inMs: number | undefined;
     }
-  | { readonly kind: "dead"; readonly cause: "failed" | "crashed" | "cancelled" | "expired"; readonly error: string }
+  | {
+      readonly kind: "dead";
+      readonly cause: "failed" | "crashed" | "cancelled" | "expired";
+      readonly error: string;
+      readonly failedChild?: string;
+    }
   | {
       readonly kind: "active";
       readonly worker: string | undefined;
@@ -51,6 +58,7 @@ export type Reason =
   | { readonly kind: "delayed"; readonly dueAt: number; readonly inMs: number; readonly lastError: string | undefined }
   | { readonly kind: "follows"; readonly id: string }
   | { readonly kind: "lane-paused"; readonly lane: string }
+  | { readonly kind: "lane-held"; readonly lane: string; readonly id: string }
   | {
       readonly kind: "lane-full";
       readonly lane: string;

@@ -35,6 +35,8 @@ export function wordsOf(reason: Reason): string {
       return `It runs after job ${reason.id}, which has the same deduplication ID.`;
     case "lane-paused":
       return `Its lane ${quote(reason.lane)} is paused: resume it.`;
+    case "lane-held":
+      return `Its lane ${quote(reason.lane)} is held by job ${reason.id}, which is suspended.`;
     case "lane-full":
       return fullWords(reason);
     case "lane-rate":
@@ -67,7 +69,10 @@ function rateEnd({ inMs, cost }: { readonly inMs: number; readonly cost: number 
   return cost === 1 ? `${spanOf(inMs)}.` : `${spanOf(inMs)}. This job has a cost of ${cost}.`;
 }
 
-function deathWords({ cause, error }: Extract<Reason, { kind: "dead" }>): string {
+function deathWords({ cause, error, failedChild }: Extract<Reason, { kind: "dead" }>): string {
+  if (failedChild !== undefined) {
+    return `It is dead because of its required child ${failedChild}: ${error}. Retrying it retries its dead children first.`;
+  }
   const why = {
     failed: error === "" ? "no error was recorded" : error,
     crashed: "it stalled too many times, so it may be crashing its workers",

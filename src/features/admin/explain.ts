@@ -5,11 +5,15 @@
  * read is bounded, so it is safe on a queue of any size.
  */
 
+import type { Engine } from "../../core/engine/engine.ts";
+import { bytesOf } from "../../protocol/bytes.ts";
 import type { StateAnswer } from "../../protocol/registry.generated.ts";
 import { PARKED_AT } from "../../protocol/score.ts";
 import { bytesReply, listOf } from "../command/command-reply.ts";
 import { type ParentName, readParents } from "../flow/flow-parents.ts";
-import { type ExplainSource, factsOf, LISTED_NAMES_MAX, readHolds } from "./explain-facts.ts";
+import { readHolders } from "../flow/held-lanes.ts";
+import { type JobPlace, readFields } from "../flow/job-place.ts";
+import { type ExplainSource, type Facts, factsOf, LISTED_NAMES_MAX, readHolds } from "./explain-facts.ts";
 import { hindrancesOf, pauseOf, type Reason, reasonsOf } from "./explain-reasons.ts";
 import { parentWords, wordsOf } from "./explain-text.ts";
 import { readWorkers } from "./worker-registry.ts";
@@ -39,9 +43,25 @@ export async function explainJob({ engine, keys }: ExplainSource, id: string): P
     readHolds({ engine, keys }, id, facts),
     facts.state === "absent" ? [] : readParents(engine, keys.queue, id),
   ]);
-  const reasons: Reason[] = isParked
+  const own: Reason[] = isParked
     ? [{ kind: "follows", id: bytesReply(leader) }, ...pauseOf(facts), ...hindrancesOf(facts, workers)]
     : reasonsOf(facts, workers, holds);
+  const reasons = await withFlowReasons(engine, { id, queueName: keys.queue }, facts, own);
   const text = [...reasons.map(wordsOf), ...parentWords(parents)].join(" ");
   return { id, state: facts.state, askedAt: facts.now, reasons, parents: parents.slice(0, LISTED_NAMES_MAX), text };
+}
+
+/** Adds the child that failed a dead job, or the suspended job that holds a pending job's lane. */
+async function withFlowReasons(engine: Engine, job: JobPlace, facts: Facts, reasons: Reason[]): Promise<Reason[]> {
+  if (facts.state === "dead") {
+    const [failedChild] = await readFields(engine, job, "failed_child");
+    if (failedChild === undefined) return reasons;
+    return reasons.map((reason) => (reason.kind === "dead" ? { ...reason, failedChild } : reason));
+  }
+  const { lane } = facts;
+  if (facts.state !== "pending" || lane === undefined) return reasons;
+  const [id] = await readHolders(engine, job.queueName, bytesOf(lane));
+  const [awaitedBy] = id === undefined ? [] : await readFields(engine, job, "awaited_by");
+  if (id === undefined || awaitedBy !== undefined) return reasons;
+  return [{ kind: "lane-held", lane, id }, ...reasons.filter(({ kind }) => kind !== "next")];
 }

@@ -5,8 +5,7 @@
  */
 
 import type { Engine } from "../../core/engine/engine.ts";
-import { bytesOf } from "../../protocol/bytes.ts";
-import { assertValidQueue, baseKey } from "../../protocol/key.ts";
+import { assertValidQueue } from "../../protocol/key.ts";
 import { Examination } from "./examination.ts";
 import type { Finding, FindingCode } from "./finding.ts";
 import type { RepairMode } from "./inspector.ts";
@@ -37,6 +36,8 @@ export interface InspectOptions {
   readonly idle?: boolean;
   /** Reports multiple wake-up tokens in a queue without lanes, although other clients may push them. Default false. */
   readonly strict?: boolean;
+  /** Reads the children of waiting parents, also in other queues. Default true. */
+  readonly children?: boolean;
 }
 
 /** The result of an inspection. */
@@ -68,10 +69,17 @@ export async function inspectQueue(engine: Engine, queue: string, options: Inspe
   assertValidQueue(queue);
   const mode: RepairMode = options.repair !== true ? "none" : options.destroy === true ? "destroy" : "keep";
   const { findingsMax = FINDINGS_MAX_DEFAULT, overdueMs = OVERDUE_MS_DEFAULT } = options;
-  const how = { mode, findingsMax, overdueMs, isIdle: options.idle === true, isStrict: options.strict === true };
+  const how = {
+    mode,
+    findingsMax,
+    overdueMs,
+    isIdle: options.idle === true,
+    isStrict: options.strict === true,
+    readsChildren: options.children !== false,
+  };
   const summary = new Summary(queue, findingsMax);
   for (let pass = 1; pass <= PASSES_MAX; pass++) {
-    const examination = new Examination(engine, baseKey(bytesOf(queue)), how);
+    const examination = new Examination(engine, queue, how);
     await examination.run();
     summary.add(examination);
     if (mode === "none" || examination.faults.mended.size === 0) break;

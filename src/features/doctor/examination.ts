@@ -4,8 +4,10 @@
  */
 
 import type { Engine } from "../../core/engine/engine.ts";
-import type { Bytes } from "../../protocol/bytes.ts";
+import { type Bytes, bytesOf } from "../../protocol/bytes.ts";
 import { isValidId } from "../../protocol/id.ts";
+import { baseKey } from "../../protocol/key.ts";
+import { FlowCheck } from "./check-flows.ts";
 import { isLaneName, judgeJob } from "./check-job.ts";
 import {
   judgeCounter,
@@ -57,6 +59,8 @@ export interface ExaminationOptions {
   readonly isIdle: boolean;
   /** Allows only one wake-up token if there are no lanes. */
   readonly isStrict: boolean;
+  /** Looks for parents that wait in vain. */
+  readonly readsChildren: boolean;
 }
 
 /** One pass over a queue. Single use. */
@@ -64,6 +68,7 @@ export class Examination {
   readonly faults: FaultList;
   readonly inspector: Inspector;
   keys = 0;
+  readonly #flows: FlowCheck;
   readonly #engine: Engine;
   readonly #base: Bytes;
   readonly #options: ExaminationOptions;
@@ -76,12 +81,14 @@ export class Examination {
   /** Lanes whose counter seems too high, possibly because a blocking job was missed. */
   readonly #suspects: Set<Bytes> = new Set();
 
-  constructor(engine: Engine, base: Bytes, options: ExaminationOptions) {
+  constructor(engine: Engine, queue: string, options: ExaminationOptions) {
+    const base = baseKey(bytesOf(queue));
     this.#engine = engine;
     this.#base = base;
     this.#options = options;
     this.faults = new FaultList(base, options.findingsMax);
     this.inspector = new Inspector(engine, base, options.mode);
+    this.#flows = new FlowCheck(this.inspector, this.faults, queue);
   }
 
   async run(): Promise<void> {
@@ -93,7 +100,9 @@ export class Examination {
     for (const set of JOB_SETS) {
       for await (const page of memberPages(this.#engine, this.#base + set)) await this.#examineMembers(page, "");
     }
+    await this.#flows.examineHolds();
     await this.#examineLanes();
+    if (this.#options.readsChildren) await this.#flows.examineParents();
     for (const set of REPEAT_SETS) {
       for await (const page of memberPages(this.#engine, this.#base + set)) await this.#examineRepeats(set, page);
     }
@@ -238,7 +247,27 @@ export class Examination {
       this.inspector.noteUnchecked(`gactive: more than ${PAGE} jobs are active, too many to count atomically`);
     }
     if (mayHideHolder(evidence)) this.#suspect(evidence);
-    else await this.#takeAll(judgeLane(evidence));
+    else await this.#judgeLane(evidence);
+  }
+
+  /** A held lane is out of the rotation. Its hold is read separately, so the lane is read again in case it ended. */
+  async #judgeLane(evidence: LaneEvidence): Promise<void> {
+    const { lane, places, limit, isOrdered } = evidence;
+    const faults = judgeLane(evidence);
+    const mayBeHeld = places === 0 && (isOrdered || limit === "1") && faults.some(({ code }) => code === "lane-ring");
+    const isExcused = mayBeHeld && ((await this.#isHeld(lane)) || !(await this.#isLeftOut(lane)));
+    await this.#takeAll(isExcused ? faults.filter(({ code }) => code !== "lane-ring") : faults);
+  }
+
+  async #isHeld(lane: Bytes): Promise<boolean> {
+    return (await this.#engine.command(["ZSCORE", `${this.#base}gheld`, lane])) !== null;
+  }
+
+  async #isLeftOut(lane: Bytes): Promise<boolean> {
+    const again = await this.inspector.examineLane(lane);
+    return (
+      again !== undefined && judgeLane(again).some(({ code }) => code === "lane-ring") && !(await this.#isHeld(lane))
+    );
   }
 
   #holdersOf(lane: Bytes): Bytes[] {
@@ -267,7 +296,7 @@ export class Examination {
         const isOpen = evidence !== undefined && mayHideHolder(evidence);
         if (isOpen && search < HOLDER_SEARCHES) continue;
         this.#suspects.delete(lane);
-        if (evidence !== undefined) await this.#takeAll(judgeLane(evidence));
+        if (evidence !== undefined) await this.#judgeLane(evidence);
       }
     }
   }

@@ -30,7 +30,7 @@ export class FaultList {
   }
 
   /** Records a fault and its outcome, ignoring duplicates. */
-  add(fault: Fault, outcome: FindingOutcome): void {
+  add(fault: Omit<Fault, "subject">, outcome: FindingOutcome): void {
     const { code, suffix, member, detail, destroys } = fault;
     const name = `${code} ${suffix} ${member}`;
     if (this.#seen.has(name)) return;

@@ -55,6 +55,10 @@ export const FINDINGS = {
     rule: "a parent's count matches its unfinished children, and a waiting parent has at least one",
     mend: "correct the count; release the parent if all its children have finished",
   },
+  "flow-stranded": {
+    rule: "every child that a parent waits for exists, is unfinished, and does not wait for that parent",
+    mend: "deliver the lost outcome; fail a missing child, or rerun the handler that adds it",
+  },
   "member-row": {
     rule: "every set member has a job hash",
     mend: "remove the member",
@@ -70,6 +74,10 @@ export const FINDINGS = {
   "lane-ring": {
     rule: "a lane is in the rotation exactly once if it can be served, and otherwise not at all",
     mend: "add the lane to the rotation or remove it",
+  },
+  "lane-hold": {
+    rule: "a lane is held only while one of its jobs is suspended",
+    mend: "end the hold, and return the lane to the rotation",
   },
   "lane-rest": {
     rule: "only a lane with a rate limit is throttled",

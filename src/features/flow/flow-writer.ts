@@ -33,6 +33,7 @@ import type { FlowIds } from "./flow-ids.ts";
 import type { ChildPolicy } from "./flow-literal.ts";
 import { waitsFor } from "./flow-parents.ts";
 import type { FlowItem, FlowLink, FlowPlan } from "./flow-plan.ts";
+import { readFields } from "./job-place.ts";
 import { CYCLE_ERROR } from "./stranded-children.ts";
 
 /** Dependencies and options for writing a flow. */
@@ -193,13 +194,22 @@ export class FlowWriter {
       const id = /^EMQSTATE child exists (.+)$/.exec(isEchoMQError(error, "state") ? error.message : "")?.[1];
       if (id === undefined) throw error;
       const child = root.children.find((one) => this.#options.ids.jobId(one) === id);
-      if (child === undefined || !hasGeneratedId(child)) throw childExists(id, child?.at ?? "");
+      if (child === undefined) throw childExists(id, "");
       // After a lost reply, the flow may have run already and left this child behind.
-      if (!(await this.#isTaken(child))) throw childExists(id, child.at);
-      return false;
+      isNew = await this.#isStoredBy(child, root);
+      if (!isNew && !hasGeneratedId(child)) throw childExists(id, child.at);
     }
     if (isNew) for (const item of [root, ...root.children]) this.#outcomes.set(item, ADDED);
     return isNew;
+  }
+
+  /** Whether an earlier try of this call stored a child. */
+  async #isStoredBy(child: FlowItem, parent: FlowItem): Promise<boolean> {
+    if (!this.#mayBeStored) return false;
+    const { engine, ids } = this.#options;
+    const place = { id: ids.jobId(child), queueName: child.queue };
+    const [linked] = await this.#withRetries(() => readFields(engine, place, "parent"));
+    return linked === ids.jobId(parent);
   }
 
   async #writeItem(item: FlowItem): Promise<void> {

@@ -10,7 +10,7 @@ import type { Engine } from "../../core/engine/engine.ts";
 import { bytesOf } from "../../protocol/bytes.ts";
 import { bytesReply, listOf } from "../command/command-reply.ts";
 import { QueueKeys } from "../command/queue-keys.ts";
-import { type Child, placeOf, readChildStates } from "./flow-children.ts";
+import { type Child, openChildren, placeOf, readChildStates } from "./flow-children.ts";
 import { Flows } from "./flow-commands.ts";
 import { flushSignals } from "./flow-delivery.ts";
 import { waitsFor } from "./flow-parents.ts";
@@ -33,13 +33,15 @@ const MISSING_ERROR = "the child job does not exist";
 /** With a longer outbox, a relay is behind, and nothing in that queue counts as stranded. */
 const OUTBOX_READ_MAX = 1000;
 
-/** Returns a parent's stranded children, and how many children it has. Only reads. */
+/** Returns a parent's stranded children, and how many children it has. Reads up to `most` unfinished ones. */
 export async function findStranded(
   engine: Engine,
   parent: JobPlace,
+  most = Number.POSITIVE_INFINITY,
 ): Promise<{ readonly stranded: StrandedChild[]; readonly childCount: number }> {
+  if ((await openChildren(engine, parent.queueName, parent.id)) === 0) return { stranded: [], childCount: 0 };
   const children = await readChildStates(engine, parent.queueName, parent.id);
-  const open = children.filter(({ state }) => state === "open");
+  const open = children.filter(({ state }) => state === "open").slice(0, most);
   const suspects = (await readEach(open, (child) => suspicionOf(engine, parent, child))).flat();
   if (suspects.length === 0) return { stranded: [], childCount: children.length };
   const inTransit = new Map<string, ReadonlySet<string> | undefined>();

@@ -16,6 +16,7 @@ import { KEEP_ALL, type Keep, Terms } from "../command/retention-terms.ts";
 import { BatchingFlows } from "../flow/batching-flows.ts";
 import { ChildAdder } from "../flow/flow-child-adder.ts";
 import { isBatchDone } from "../flow/flow-progress.ts";
+import { FlowWatch } from "../flow/flow-watch.ts";
 import type { AddedFlowJob } from "../flow/flow-writer.ts";
 import { OutboxPump } from "../flow/outbox-pump.ts";
 import { Drafter } from "../job/job-draft.ts";
@@ -73,6 +74,7 @@ export class WorkerParts {
   readonly sweeper: StalledJobSweeper;
   readonly control: ControlChannel;
   readonly pump: OutboxPump | undefined;
+  readonly flowWatch: FlowWatch;
   readonly repeats: SchedulerLoop | undefined;
   readonly repairer: SharedModeRepairer | undefined;
   readonly stats: StatsRecorder;
@@ -147,6 +149,13 @@ export class WorkerParts {
     this.sweeper = this.#createSweeper(keys);
     this.repairer = isSharedMode(engine) ? this.#createRepairer(keys) : undefined;
     this.pump = settings.carriesSignals ? this.#createPump() : undefined;
+    this.flowWatch = new FlowWatch({
+      engine,
+      clock: this.#ports.clock,
+      queue: name,
+      logger: settings.logger,
+      onError: (error) => this.#onServiceError("checking waiting parents", error),
+    });
     this.repeats = settings.firesRepeats ? this.#createSchedulerLoop() : undefined;
   }
 
@@ -360,6 +369,7 @@ export class WorkerParts {
       onSent: () => this.loop.sweepSent(),
       onAnswered: (sentAt, mayHaveWork) => this.loop.sweepAnswered(sentAt, mayHaveWork),
       onSignals: () => this.pump?.kick(),
+      onWaiting: () => this.flowWatch.noteWaiting(),
       onRepeatIn: (ms) => this.repeats?.expect(ms),
       onRequeued: (ids) => void this.stats.recordStalls(ids, "requeued"),
       onDead: (ids) => {

@@ -35,6 +35,7 @@ export async function checkInvariants(
 ): Promise<Violation[]> {
   const { findings } = await inspectQueue(engine, queue, {
     overdueMs: Number.MAX_SAFE_INTEGER,
+    children: false,
     idle: options.idle === true,
     strict: options.foreign !== true,
   });

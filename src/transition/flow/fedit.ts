@@ -111,11 +111,10 @@ function markAwaited(s: Server, base: Bytes, values: Bytes[], open: boolean): By
  * @cold
  */
 function checkHeldLane(s: Server, base: Bytes, group: Bytes, open: boolean): number {
-  const isHeld = verifyHold(s, base, group);
-  // An older script may have resumed one of several holders.
+  if (verifyHold(s, base, group)) return 1;
   reopenLane(s, base, group);
   pushIfClaimable(s, base, open);
-  return isHeld ? 1 : 0;
+  return 0;
 }
 
 /**

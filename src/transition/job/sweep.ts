@@ -54,7 +54,8 @@ function nextDeadlineIn(s: Server, base: Bytes, horizon: number): number {
  * - whether the outbox has undelivered signals
  * - the time until the next scheduler is due, or -1
  *
- * With the additional argument horizon_ms, it also returns the time until the next deadline.
+ * With the additional argument horizon_ms, it also returns the time until the next deadline. With `upkeep`, it
+ * also returns whether parents wait or lanes are held.
  */
 export function sweep(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
   const refusal = checkSweep(s, keys, args);
@@ -94,5 +95,6 @@ export function sweep(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply 
     repeats,
   ];
   if (args.length > 5) reply[9] = nextDeadlineIn(s, base, s.num(args[5]));
+  if (args.length > 6) reply[10] = Math.min(1, s.call("EXISTS", `${base}awaiting`, `${base}gheld`));
   return reply;
 }

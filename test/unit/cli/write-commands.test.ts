@@ -2,6 +2,7 @@
 
 import { describe, expect, it } from "vitest";
 import { runCli } from "../../../src/cli/cli.ts";
+import { FlowProducer } from "../../../src/index.ts";
 import { fakeHost } from "./fake-host.ts";
 import { setupStore } from "./store.ts";
 
@@ -126,6 +127,29 @@ describe("retry --all", () => {
     expect(await store.queue.getJobCounts("dead", "pending")).toEqual({ dead: count, pending: 0 });
     return store;
   }
+
+  it("retries a flow from any of its jobs, and skips a missing child only on request", async () => {
+    const { runJson, jobs, queue, openEngine } = setupStore();
+    const connection = openEngine({ url: "", isReadonly: false, wireVersion: undefined, logger: console });
+    const flows = new FlowProducer({ connection });
+    const { job, children } = await flows.add({
+      name: "top",
+      queueName: "mail",
+      children: [{ name: "a", queueName: "mail" }],
+    });
+    await flows.close();
+    const child = children[0]!.job.id;
+    const retry = async (...words: string[]) => (await runJson(["retry", "mail", ...words])).json;
+    await jobs.claim("mail", 1000);
+    await jobs.retry("mail", child, 1, { delayMs: 0, maxAttempts: 1, error: "no" });
+    expect(await retry(child, "--flow")).toMatchObject({ outcome: "ok" });
+    expect([await queue.getState(job.id), await queue.getState(child)]).toEqual(["awaiting_children", "pending"]);
+    await queue.cancel(child);
+    expect(await retry(job.id)).toMatchObject({ outcome: "child_missing" });
+    expect(await retry("--all")).toMatchObject({ retried: 0 });
+    expect(await retry("--all", "--skip-failed-children")).toMatchObject({ retried: 1 });
+    expect(await queue.getState(job.id)).toBe("pending");
+  });
 
   it("retries every dead job in slices, and reports progress", async () => {
     const { run, queue } = await setupDead(1700);

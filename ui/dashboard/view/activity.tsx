@@ -10,11 +10,11 @@ type Entry = Output<"activity">[number];
 
 /** For example "Retry job" for the action `changeJob` with the change `retry`. */
 function titleOf({ action, input, count }: Entry): string {
-  const change = String(input["change"]);
+  const change = String(input["change"]).replace(/[A-Z]/g, " $&").toLowerCase();
   const words = action
     .replace(/[A-Z]/g, " $&")
     .toLowerCase()
-    .replace("change", change)
+    .replace(change.includes(" ") ? "change job" : "change", change)
     .replace("queue", "lane" in input ? "lane" : "queue");
   const title = action === "bulk" ? `${change} ${plural(count ?? 0, "job")}` : words;
   return title.charAt(0).toUpperCase() + title.slice(1);

@@ -31,7 +31,7 @@ const REMEDIES: [kinds: RegExp, view: string, label: string][] = [
   [/^dead$/, "failures", "View all failures"],
 ];
 
-function Actions({ job: { state, hasChildren }, ...place }: Place & { job: Job }) {
+function Actions({ job: { state, hasChildren, isInFlow }, ...place }: Place & { job: Job }) {
   const run = (change: Input<"changeJob">["change"]) => () => act("changeJob", { ...place, change });
   const cancel = (
     <FormDialog danger title="Cancel 1 job?" submit="Cancel job" done="Cancellation was requested." run={run("cancel")}>
@@ -49,14 +49,31 @@ function Actions({ job: { state, hasChildren }, ...place }: Place & { job: Job }
       Its work is repeated and its result is replaced.
     </FormDialog>
   );
+  const retryAlone = (
+    <FormDialog
+      danger
+      title="Run without its failed children?"
+      submit="Retry alone"
+      done="The job was requeued."
+      run={run("retryAlone")}
+    >
+      It runs without the results of its required children that are dead or gone.
+    </FormDialog>
+  );
   return (
     <>
       <Action class="danger" opens={state === "active" ? cancel : remove}>
         {state === "active" ? "Cancel job" : "Remove"}
       </Action>
+      {state === "dead" && hasChildren && <Action opens={retryAlone}>Retry alone</Action>}
       {state === "dead" && (
-        <Action class="primary" run={run("retry")} done="The job was requeued.">
+        <Action class={isInFlow ? "" : "primary"} run={run("retry")} done="The job was requeued.">
           Retry
+        </Action>
+      )}
+      {state === "dead" && isInFlow && (
+        <Action class="primary" run={run("retryFlow")} done="The flow's dead jobs were requeued.">
+          Retry flow
         </Action>
       )}
       {state === "scheduled" && (

@@ -359,7 +359,7 @@ async function assertSound(engine: Engine, queue: string): Promise<void> {
     });
   }
   // A long-expired lease is not damage: the folder may have been unused for a year.
-  const report = await inspectQueue(engine, queue, { overdueMs: Number.MAX_SAFE_INTEGER });
+  const report = await inspectQueue(engine, queue, { overdueMs: Number.MAX_SAFE_INTEGER, children: false });
   if (report.isClean && report.unchecked.length === 0) return;
   const codes = Object.entries(report.counts).map(([code, count]) => `${code} ${count}`);
   const what = [...codes, ...report.unchecked].join(", ");

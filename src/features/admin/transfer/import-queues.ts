@@ -218,7 +218,11 @@ class Import {
   /** Runs the doctor. An exact export must pass without repairs. */
   async #judge({ queue, stage }: Arrival, { isExact }: ExportTrailer): Promise<number> {
     const repair = !isExact || stage !== "new";
-    const report = await inspectQueue(this.#engine, queue, { repair, overdueMs: Number.MAX_SAFE_INTEGER });
+    const report = await inspectQueue(this.#engine, queue, {
+      repair,
+      overdueMs: Number.MAX_SAFE_INTEGER,
+      children: false,
+    });
     if (!report.isClean || report.unchecked.length > 0) {
       const codes = Object.entries(report.counts).map(([code, count]) => `${code} ${count}`);
       throw new EchoMQError(

@@ -41,6 +41,8 @@ export interface StalledJobSweeperOptions extends PeriodicOptions {
   readonly onAnswered: (sentAt: number, mayHaveWork: boolean) => void;
   /** The outbox is not empty. */
   readonly onSignals: () => void;
+  /** Parents wait, or lanes are held. */
+  readonly onWaiting: () => void;
   /** Receives the ms until the next scheduler run: 0 if one is due, -1 if there is none. */
   readonly onRepeatIn: (ms: number) => void;
   /** Stalled jobs that will run again. */
@@ -110,13 +112,15 @@ export class StalledJobSweeper extends PeriodicService {
     const { engine, keys, clock, crashLimit, keepDead, pace, onSent, onAnswered } = this.#options;
     const places = [keys.active, keys.pending, keys.dead, keys.base];
     const args = [String(crashLimit), String(SWEEP_LIMIT_DEFAULT), ...keepArguments(keepDead)];
-    if (pace.horizonMs > 0) args.push("0", String(pace.horizonMs));
+    const { horizonMs } = pace;
+    args.push("0", String(horizonMs), "upkeep");
     const sentAt = clock.now();
     onSent();
     const reply = listOf(await engine.act("SWEEP", places, args));
-    if (reply.length > 9) pace.quietFor(numberReply(reply[9]));
+    if (horizonMs > 0 && reply.length > 9) pace.quietFor(numberReply(reply[9]));
     onAnswered(sentAt, numberReply(reply[4]) > 0);
     if (reply[7] === 1) this.#options.onSignals();
+    if (reply[10] === 1) this.#options.onWaiting();
     this.#options.onRepeatIn(numberReply(reply[8]));
     const [recovered, dead, dropped] = [listOf(reply[0] ?? null), listOf(reply[1] ?? null), numberReply(reply[3])];
     this.#logRecovered(recovered, dead, dropped);

@@ -132,6 +132,7 @@ export class WorkerLifecycle {
     this.#parts.sweeper.start();
     this.#parts.control.start();
     this.#parts.pump?.start();
+    this.#parts.flowWatch.start();
     this.#parts.repeats?.start();
     this.#parts.repairer?.start();
     this.#parts.registerQueue();
@@ -226,6 +227,7 @@ export class WorkerLifecycle {
       this.#parts.sweeper,
       this.#parts.control,
       this.#parts.pump,
+      this.#parts.flowWatch,
       this.#parts.repeats,
       this.#parts.repairer,
       this.#parts.stats,

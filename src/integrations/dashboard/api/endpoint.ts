@@ -82,7 +82,7 @@ const CONFLICTS: Readonly<Record<string, string>> = {
   gone: "It no longer exists.",
   locked: "The job is running. Cancel it first.",
   not_dead: "The job is no longer dead.",
-  child_missing: "A child job that it requires no longer exists.",
+  child_missing: "A child job that it requires no longer exists. Use Retry alone to run it without that child.",
   not_completed: "The job is no longer completed.",
   not_scheduled: "The job is no longer scheduled.",
   overlapping: "The previous run has not finished, and this scheduler does not allow overlap.",

@@ -56,11 +56,15 @@ export const editJob = queueEndpoint(
   },
 );
 
-/** Moves a job to another state. `rerun` retries a completed job. */
+/**
+ * Moves a job to another state. `rerun` retries a completed job, and `retryAlone` a parent without its failed children.
+ */
 export const changeJob = queueEndpoint(
-  { id: TEXT, change: v.picklist(["retry", "rerun", "promote", "cancel", "remove"]) },
+  { id: TEXT, change: v.picklist(["retry", "retryFlow", "retryAlone", "rerun", "promote", "cancel", "remove"]) },
   async (queue, { id, change }) => {
     if (change === "rerun") assertApplied(await queue.retry(id, "completed"));
+    else if (change === "retryFlow") assertApplied((await queue.retryFlow(id)).outcome);
+    else if (change === "retryAlone") assertApplied(await queue.retry(id, { skipFailedChildren: true }));
     else if (change === "cancel") assertApplied(await queue.cancel(id, "Cancelled from the dashboard"));
     else assertApplied(await queue[change](id));
   },

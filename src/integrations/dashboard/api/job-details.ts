@@ -137,7 +137,7 @@ function shortened(line: string): string {
 
 /** The jobs that this one waits for. */
 function blockersOf(reason: Reason, queueName: string): readonly ParentName[] {
-  if (reason.kind === "follows") return [{ id: reason.id, queueName }];
+  if (reason.kind === "follows" || reason.kind === "lane-held") return [{ id: reason.id, queueName }];
   return reason.kind === "awaiting_children" ? reason.children.slice(0, BLOCKERS_MAX) : [];
 }
 

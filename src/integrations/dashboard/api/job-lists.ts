@@ -7,6 +7,8 @@ import * as v from "valibot";
 import { CLEANED_STATES, type CleanedState } from "../../../features/command/operator-commands.ts";
 import { readServerNow } from "../../../features/command/server-clock.ts";
 import { LISTED_STATES } from "../../../features/command/state-names.ts";
+import { retryDeadJobs } from "../../../features/flow/flow-retry.ts";
+import { discardJobs } from "../../../features/flow/job-actions.ts";
 import type { QueueCore } from "../../../features/queue/queue.ts";
 import { EchoMQError } from "../../../protocol/errors.ts";
 import { hasCause } from "../failure-cause.ts";
@@ -86,14 +88,20 @@ export const bulk = queueEndpoint(
     const page = ids === undefined ? await search(queue, { ...filter, limit: BATCH_JOBS }, services) : undefined;
     const chosen = (ids ?? page?.jobs.map(({ id }) => id) ?? []).slice(0, limit);
     let changed = 0;
-    while (chosen.length > 0) changed += await apply(queue, change, filter.state, chosen.splice(0, CALL_JOBS));
+    while (chosen.length > 0)
+      changed += await apply({ queue, engine: services.engine }, change, filter.state, chosen.splice(0, CALL_JOBS));
     return { count: changed, cursor: page?.cursor };
   },
 );
 
 /** The server checks each job's state, so one that has moved since it was listed is left alone. */
-async function apply(queue: QueueCore, change: string, state: CleanedState, ids: string[]): Promise<number> {
-  if (change === "remove") return await queue.jobs.clean(queue.name, state, ids);
-  if (change === "retry") return await queue.jobs.revive(queue.name, ids);
+async function apply(
+  { queue, engine }: { queue: QueueCore; engine: Services["engine"] },
+  change: string,
+  state: CleanedState,
+  ids: string[],
+): Promise<number> {
+  if (change === "remove") return await discardJobs(engine, queue.name, state, ids);
+  if (change === "retry") return await retryDeadJobs(engine, queue.name, ids);
   return (await Promise.all(ids.map((id) => queue.promote(id)))).filter((outcome) => outcome === "ok").length;
 }

@@ -70,6 +70,7 @@ export const DOWNGRADES: Record<OutdatedRelease, Partial<Record<Verb, Downgrade>
     RESCHEDULE: dropAfter(3),
     REPEAT: (args) => (args[1] === "amend" ? args.with(1, "replace") : args),
     RESULT: dropAfter(2),
+    SWEEP: dropAfter(6),
     TURN: withoutDeadlines,
   },
   "0.1.0": {

@@ -341,6 +341,31 @@ export const DAMAGE: readonly Damage[] = [
     },
   },
   {
+    code: "lane-hold",
+    what: "a lane held by a job that is gone",
+    suffix: "gheld",
+    seed: async (p) => {
+      const id = await p.waiting("lane");
+      await p.run("SADD", "gordered", "lane");
+      await p.run("HSET", "glimit", "lane", "1");
+      await p.put("g:lane:hold", 0, p.id());
+      await p.put("gheld", 1, "lane");
+      return [id];
+    },
+  },
+  {
+    code: "flow-stranded",
+    what: "a parent whose optional child is gone",
+    suffix: "job:ID",
+    seed: async (p) => {
+      const id = await p.row({ state: "awaiting_children" });
+      await p.put("awaiting", 1, id);
+      await p.run("SET", `job:${id}:dependencies`, "1");
+      await p.run("HSET", `job:${id}:children`, p.id(), "id\0");
+      return [id];
+    },
+  },
+  {
     code: "lane-rest",
     what: "a lane that rests without a rate",
     suffix: "rest",
@@ -389,7 +414,9 @@ export const DAMAGE: readonly Damage[] = [
       const id = await p.row({ state: "awaiting_children" });
       await p.put("awaiting", 1, id);
       await p.run("SET", `job:${id}:dependencies`, "3");
-      await p.run("HSET", `job:${id}:children`, p.id(), "fp\0", p.id(), "id\0far");
+      const child = await p.row({ state: "scheduled", parent: id, parent_policy: "fp" });
+      await p.put("schedule", FAR, child);
+      await p.run("HSET", `job:${id}:children`, child, "fp\0");
       return [id];
     },
   },

@@ -155,6 +155,23 @@ it("rejects large and malformed requests without changing anything", async () =>
   expect(await queue.count()).toBe(1);
 });
 
+it("never starts a parent without its required child, unless asked to", async () => {
+  const { post, queue, connection } = await setup();
+  await using flows = new FlowProducer({ connection });
+  const { job, children } = await flows.add({
+    name: "top",
+    queueName: "mail",
+    children: [{ name: "a", queueName: "mail" }],
+  });
+  await post("bulk", { change: "remove", state: "pending", limit: 1, ids: [children[0]!.job.id] });
+  expect(await (await post("bulk", { change: "retry", state: "dead", limit: 9 })).json()).toEqual({ count: 0 });
+  for (const change of ["retry", "retryFlow"])
+    expect((await post("changeJob", { id: job.id, change })).status).toBe(409);
+  expect(await queue.getState(job.id)).toBe("dead");
+  await post("changeJob", { id: job.id, change: "retryAlone" });
+  expect(await queue.getState(job.id)).toBe("pending");
+});
+
 it("does not remove a selected job that has since changed state", async () => {
   const { post, id } = await setup();
   expect(await (await post("bulk", { change: "remove", state: "dead", limit: 1, ids: [id] })).json()).toEqual({

@@ -1,0 +1,118 @@
+/**
+ * Finds parents that wait in vain, and lanes held by jobs that are no longer suspended.
+ *
+ * A parent's children may be in other queues, so no atomic read covers them. A flow that is being added looks like one
+ * with missing children; a new parent is therefore reported only if nothing changes during a pause.
+ */
+
+import { type Bytes, bytesOf, textOf } from "../../protocol/bytes.ts";
+import { isEchoMQError } from "../../protocol/errors.ts";
+import { isValidId } from "../../protocol/id.ts";
+import { rowState } from "../flow/flow-parents.ts";
+import { heldLanesKey, readHolders, repairHolds } from "../flow/held-lanes.ts";
+import { readEach } from "../flow/job-place.ts";
+import { describeStranded, findStranded, resolveStranded, type StrandedChild } from "../flow/stranded-children.ts";
+import { isLaneName } from "./check-job.ts";
+import type { FaultList } from "./fault-list.ts";
+import { type Inspector, isForeignType } from "./inspector.ts";
+import { memberPages } from "./pages.ts";
+
+/** How long a flow must make no progress, in ms. */
+export const FLOW_PAUSE_MS = 3000;
+
+/** A parent that has waited this long needs no pause. */
+const NEW_PARENT_MS = 60_000;
+
+/** Parents remembered for one pause. */
+const SUSPECTS_MAX = 10_000;
+
+/** The flow checks of one pass over a queue. */
+export class FlowCheck {
+  readonly #inspector: Inspector;
+  readonly #faults: FaultList;
+  readonly #queue: string;
+
+  constructor(inspector: Inspector, faults: FaultList, queue: string) {
+    this.#inspector = inspector;
+    this.#faults = faults;
+    this.#queue = queue;
+  }
+
+  async #hasSuspendedHolder(lane: Bytes): Promise<boolean> {
+    const { engine } = this.#inspector;
+    const holders = await readHolders(engine, this.#queue, lane);
+    const states = await readEach(holders, (id) => rowState(engine, { id, queueName: this.#queue }));
+    return states.includes("awaiting_children");
+  }
+
+  async examineHolds(): Promise<void> {
+    for await (const page of memberPages(this.#inspector.engine, heldLanesKey(this.#queue))) {
+      await readEach(page.filter(isLaneName), (lane) => this.#guarded(`lane ${lane}`, () => this.#examineHold(lane)));
+    }
+  }
+
+  async #examineHold(lane: Bytes): Promise<void> {
+    const { engine, isRepairing } = this.#inspector;
+    const heldSince = () => engine.command(["ZSCORE", heldLanesKey(this.#queue), lane]);
+    const before = await heldSince();
+    // A hold that ended or began meanwhile is not stale.
+    if (before === null || (await this.#hasSuspendedHolder(lane)) || (await heldSince()) !== before) return;
+    if (isRepairing) await repairHolds(engine, this.#queue, [lane]);
+    const fault = { code: "lane-hold", suffix: "gheld", member: lane, destroys: false } as const;
+    this.#faults.add({ ...fault, detail: "is held, but no job of it is suspended" }, isRepairing ? "mended" : "left");
+  }
+
+  async examineParents(): Promise<void> {
+    const suspects = new Map<string, number>();
+    for await (const page of memberPages(this.#inspector.engine, `${this.#inspector.base}awaiting`)) {
+      await readEach(page.filter(isValidId), async (id) => {
+        const { length } = await this.#strandedOf(id);
+        if (length > 0) suspects.set(id, length);
+      });
+      if (suspects.size >= SUSPECTS_MAX) await this.#confirm(suspects);
+    }
+    if (suspects.size > 0) await this.#confirm(suspects);
+  }
+
+  /** Reports and forgets the suspects that still have as many stranded children. */
+  async #confirm(suspects: Map<string, number>): Promise<void> {
+    const { engine, base } = this.#inspector;
+    const since = await readEach([...suspects.keys()], (id) => engine.command(["ZSCORE", `${base}awaiting`, id]));
+    const newAfter = (await this.#inspector.askClock()) - NEW_PARENT_MS;
+    if (since.some((at) => at !== null && Number(at) > newAfter)) {
+      await new Promise<void>((resolve) => engine.ports.clock.after(FLOW_PAUSE_MS, resolve));
+    }
+    await readEach([...suspects], async ([id, count]) => {
+      const stranded = await this.#strandedOf(id);
+      if (stranded.length >= count) await this.#report(id, stranded);
+    });
+    suspects.clear();
+  }
+
+  async #report(id: string, stranded: readonly StrandedChild[]): Promise<void> {
+    const { engine, isRepairing } = this.#inspector;
+    const parent = { id, queueName: this.#queue };
+    if ((await rowState(engine, parent)) !== "awaiting_children") return;
+    if (isRepairing) await resolveStranded(engine, parent, stranded);
+    const fault = { code: "flow-stranded", suffix: `job:${id}`, member: "", destroys: false } as const;
+    this.#faults.add({ ...fault, detail: bytesOf(describeStranded(stranded)) }, isRepairing ? "mended" : "left");
+  }
+
+  async #strandedOf(id: string): Promise<StrandedChild[]> {
+    const find = () => findStranded(this.#inspector.engine, { id, queueName: this.#queue });
+    return (await this.#guarded(`job:${id}`, find))?.stranded ?? [];
+  }
+
+  /** Records a subject as unchecked if its keys cannot be read. */
+  async #guarded<Result>(subject: Bytes, check: () => Promise<Result>): Promise<Result | undefined> {
+    try {
+      return await check();
+    } catch (error) {
+      const isDenied = isEchoMQError(error, "permission");
+      if (!isDenied && !isForeignType(error)) throw error;
+      const why = isDenied ? "this user cannot read the queues of its children" : "one of its keys has the wrong type";
+      this.#inspector.noteUnchecked(`${textOf(subject)}: ${why}`);
+      return undefined;
+    }
+  }
+}

@@ -1,0 +1,110 @@
+/**
+ * A worker's slow patrol of waiting parents: it repairs lane holds, and warns of parents that wait in vain.
+ *
+ * A round runs only when a sweep has found waiting parents. It examines one page, and the more it reads, the longer it
+ * rests.
+ */
+
+import type { Engine } from "../../core/engine/engine.ts";
+import type { Logger } from "../../core/engine/ports.ts";
+import { type PeriodicOptions, PeriodicService } from "../../core/support/service.ts";
+import { ThrottledLog } from "../../core/support/throttled-log.ts";
+import type { Bytes } from "../../protocol/bytes.ts";
+import { isEchoMQError } from "../../protocol/errors.ts";
+import { bytesReply, listOf } from "../command/command-reply.ts";
+import { QueueKeys } from "../command/queue-keys.ts";
+import { heldLanesKey, repairHolds } from "./held-lanes.ts";
+import { describeStranded, findStranded } from "./stranded-children.ts";
+
+/** The rest after a round, for each started {@link JOBS_PER_REST} jobs that it examined, and its maximum. */
+export const WATCH_REST_MS = 10_000;
+const REST_MS_MAX = 300_000;
+const JOBS_PER_REST = 500;
+
+/** Page sizes, and the unfinished children examined per parent. A missing one gets its turn as the others finish. */
+const LANES_PER_ROUND = 100;
+const PARENTS_PER_ROUND = 10;
+const CHILDREN_PER_PARENT = 10;
+
+/** Dependencies of {@link FlowWatch}. */
+export interface FlowWatchOptions extends PeriodicOptions {
+  readonly engine: Engine;
+  readonly queue: string;
+  readonly logger: Logger;
+}
+
+/** Watches the waiting parents of one queue. */
+export class FlowWatch extends PeriodicService {
+  readonly #options: FlowWatchOptions;
+  readonly #log: ThrottledLog<"stranded">;
+  /** The next rank to read, by key. */
+  readonly #ranks = new Map<Bytes, number>();
+  /** Parents that looked stranded in the last round, when their flow may still have been on its way. */
+  #suspects: readonly string[] = [];
+  #lastRound = { at: 0, restMs: 0 };
+
+  constructor(options: FlowWatchOptions) {
+    super(options);
+    this.#options = options;
+    this.#log = new ThrottledLog(options.clock, options.logger, `queue ${options.queue}`);
+  }
+
+  /** Call when the queue has waiting parents or held lanes. Runs a round if one is due. */
+  noteWaiting(): void {
+    const now = this.#options.clock.now();
+    if (Math.abs(now - this.#lastRound.at) < this.#lastRound.restMs) return;
+    this.#lastRound = { at: now, restMs: WATCH_REST_MS };
+    this.kick();
+  }
+
+  protected override firstDelayMs(): number {
+    return Number.POSITIVE_INFINITY;
+  }
+
+  protected override nextDelayMs(): number {
+    return Number.POSITIVE_INFINITY;
+  }
+
+  protected override async round(): Promise<void> {
+    const { engine, queue } = this.#options;
+    const lanes = await this.#nextPage(heldLanesKey(queue), LANES_PER_ROUND);
+    const examined = (await repairHolds(engine, queue, lanes).catch(unlessDenied)) + (await this.#examineParents());
+    this.#lastRound.restMs = Math.min(WATCH_REST_MS * Math.max(1, Math.ceil(examined / JOBS_PER_REST)), REST_MS_MAX);
+  }
+
+  /** Returns the number of children examined. */
+  async #examineParents(): Promise<number> {
+    const earlier = this.#suspects;
+    const page = await this.#nextPage(`${new QueueKeys(this.#options.queue).base}awaiting`, PARENTS_PER_ROUND);
+    this.#suspects = [];
+    let examined = 0;
+    for (const id of new Set([...earlier, ...page])) {
+      if (this.isRunning) examined += await this.#examineParent(id, earlier.includes(id)).catch(unlessDenied);
+    }
+    return examined;
+  }
+
+  async #examineParent(id: string, isSuspect: boolean): Promise<number> {
+    const { engine, queue: queueName } = this.#options;
+    const { stranded, childCount } = await findStranded(engine, { id, queueName }, CHILDREN_PER_PARENT);
+    if (stranded.length > 0 && isSuspect) {
+      const message = `job ${id} ${describeStranded(stranded)}. Run echomq doctor --repair on this queue.`;
+      this.#log.warn("stranded", message, { id });
+    } else if (stranded.length > 0) this.#suspects = [...this.#suspects, id];
+    return childCount;
+  }
+
+  /** Reads the next members of a sorted set, and starts over at its end. */
+  async #nextPage(key: Bytes, size: number): Promise<Bytes[]> {
+    const from = this.#ranks.get(key) ?? 0;
+    const page = listOf(await this.#options.engine.command(["ZRANGE", key, String(from), String(from + size - 1)]));
+    this.#ranks.set(key, page.length < size ? 0 : from + size);
+    return page.map((member) => bytesReply(member));
+  }
+}
+
+/** A worker need not have access to the queues of its jobs' children. */
+function unlessDenied(error: unknown): number {
+  if (isEchoMQError(error, "permission")) return 0;
+  throw error;
+}
