@@ -3,4 +3,4 @@
  */
 
 /** A digest of all transitions. `EMQ.REVISION` returns the server's. */
-export const REVISION: string = "6932e63310baee5f";
+export const REVISION: string = "d7f302999c26725c";

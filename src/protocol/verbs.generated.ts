@@ -3,7 +3,7 @@
  */
 
 /** The command groups, which are also the folders of `spec/`. */
-export type Plane = "flow" | "job" | "lane" | "operator" | "read" | "repeat" | "stream";
+export type Plane = "flow" | "job" | "lane" | "limiter" | "operator" | "read" | "repeat" | "stream";
 
 /** All protocol commands. */
 export type Verb =
@@ -67,6 +67,8 @@ export type Verb =
   | "GWEIGHT"
   | "LANECOUNTS"
   | "LANES"
+  | "ACQUIRE"
+  | "PERMIT"
   | "CLEAN"
   | "DRAIN"
   | "LIMITS"
@@ -132,6 +134,7 @@ export interface RestShape {
     | "words"
     | "names"
     | "records"
+    | "rates"
     | "repeat"
     | "flow"
     | "hold"
@@ -1817,6 +1820,7 @@ export const VERBS: Readonly<Record<Verb, VerbShape>> = {
       { name: "dead_ms", kind: "integer", min: 0, max: 9007199254740991 },
       { name: "result_ms", kind: "integer", min: 0, max: 9007199254740991 },
       { name: "horizon_ms", kind: "integer", min: 0, max: 2147483648 },
+      { name: "report", kind: "word", words: ["upkeep"] },
     ],
     uses: [
       "active",
@@ -2509,6 +2513,47 @@ export const VERBS: Readonly<Record<Verb, VerbShape>> = {
     args: [
       { name: "cursor", kind: "name", empty: true },
       { name: "n", kind: "integer", min: 1, max: 1000 },
+    ],
+    optional: [],
+    uses: [],
+  },
+  ACQUIRE: {
+    plane: "limiter",
+    access: "write",
+    grows: false,
+    keys: [
+      { name: "permits", type: "permits" },
+      { name: "waiting", type: "permits:waiting" },
+      { name: "deferred", type: "permits:deferred" },
+      { name: "usage", type: "permits:usage" },
+    ],
+    moreKeys: [],
+    args: [
+      { name: "permit", kind: "name" },
+      { name: "job", kind: "name", empty: true },
+      { name: "concurrency", kind: "integer", min: 0, max: 100000 },
+      { name: "lease_ms", kind: "integer", min: 1, max: 2147483648 },
+      { name: "wait_ms", kind: "integer", min: 0, max: 60000 },
+    ],
+    optional: [],
+    rest: { kind: "rates" },
+    uses: [],
+  },
+  PERMIT: {
+    plane: "limiter",
+    access: "write",
+    grows: false,
+    keys: [
+      { name: "permits", type: "permits" },
+      { name: "waiting", type: "permits:waiting" },
+      { name: "deferred", type: "permits:deferred" },
+      { name: "usage", type: "permits:usage" },
+    ],
+    moreKeys: [],
+    args: [
+      { name: "permit", kind: "name" },
+      { name: "lease_ms", kind: "integer", min: 0, max: 2147483648 },
+      { name: "held_ms", kind: "integer", min: 0, max: 2147483648 },
     ],
     optional: [],
     uses: [],

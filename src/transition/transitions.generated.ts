@@ -63,6 +63,8 @@ import { gwclaim } from "./lane/gwclaim.ts";
 import { gweight } from "./lane/gweight.ts";
 import { lanecounts } from "./lane/lanecounts.ts";
 import { lanes } from "./lane/lanes.ts";
+import { acquire } from "./limiter/acquire.ts";
+import { permit } from "./limiter/permit.ts";
 import { clean } from "./operator/clean.ts";
 import { drain } from "./operator/drain.ts";
 import { limits } from "./operator/limits.ts";
@@ -156,6 +158,8 @@ export const TRANSITIONS: Readonly<Record<Verb, Transition>> = {
   GWEIGHT: gweight,
   LANECOUNTS: lanecounts,
   LANES: lanes,
+  ACQUIRE: acquire,
+  PERMIT: permit,
   CLEAN: clean,
   DRAIN: drain,
   LIMITS: limits,

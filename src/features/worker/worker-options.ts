@@ -258,7 +258,7 @@ export function workerSettings(
   assertWhole(attempts, "attempts", { min: 1, max: ATTEMPTS_MAX });
   assertWhole(crashLimit, "crashLimit", { min: 1, max: ATTEMPTS_MAX });
   assertWhole(lookAheadMax, prefetchName, { min: 0, max: LOOK_AHEAD_MAX });
-  if (joinPool !== undefined && lookAheadMax > 0) throw invalid(prefetchName, "0 in a pool", lookAheadMax);
+  if (joinPool !== undefined && lookAheadMax > 0) throw invalidOption(prefetchName, "0 in a pool", lookAheadMax);
   assertWhole(resultBytesMax, "sizeLimit", { min: 1, max: PAYLOAD_BYTES_MAX });
   assertBoolean(autorun, "autorun");
   const { schedulers: firesRepeats = !isSharedMode(engine) || carriesSignals === true } = options;
