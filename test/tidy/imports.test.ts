@@ -24,7 +24,7 @@ const GROUPS: Readonly<Record<string, readonly (readonly string[])[]>> = {
   core: [["engine"], ["support"]],
   storage: [["embedded", "valkey"]],
   features: [
-    ["doctor", "pool"],
+    ["pool"],
     ["payload", "retry", "deduplication"],
     ["command"],
     ["id", "retention", "rate-limit"],
