@@ -90,6 +90,27 @@ describe.each([
     expect((await queue.doctor()).findings).toEqual([]);
   });
 
+  it("keeps its rows through a missing replica and a pause, and resends them under the same job IDs", async () => {
+    const { outbox, queue } = setUp();
+    const ids = async () => (await queue.getJobs("pending", 0, 999, true)).map(({ id }) => id);
+    for (const data of [1, 2, 3]) await outbox.add(tx, "a", data);
+    const codes = new Set();
+    const unconfirmed = { url: connection, commandTimeoutMs: 500, durability: { replicas: 1, timeout: 50 } };
+    const relay = startRelay(database, { connection: unconfirmed }).on("error", ({ code }) => codes.add(code));
+    await eventually(() => codes).toContain("not_durable");
+    codes.clear();
+    await valkey.command("CLIENT", "PAUSE", "30000", "WRITE");
+    await eventually(() => codes).toContain("timeout");
+    await valkey.command("CLIENT", "UNPAUSE");
+    expect(await relay.stats()).toMatchObject({ pending: 3, failed: 0 });
+    await relay.close();
+    const first = await ids();
+    // A failover loses the jobs and their receipt.
+    await valkey.command("DEL", ...((await valkey.command("KEYS", `emq:{${queue.name}}:*`)) as string[]));
+    await drained(startRelay(database));
+    expect([first.length, await ids()]).toEqual([3, first]);
+  });
+
   it("keeps a lane's order with three relays, several batches and large payloads", async () => {
     const { outbox, queue } = setUp();
     await queue.lane("l").ordered(true);
@@ -198,7 +219,7 @@ it.each([0, 3])("reads only its batch from a backlog that formed after ANALYZE s
   await client.query("ANALYZE echomq_outbox, echomq_outbox_batch");
   await fill(20_000, null);
   const store = postgresStore(client);
-  expect(await store.finish((await store.nextBatch()).token)).toBe(1000);
+  expect(await store.finish((await store.nextBatch(async () => crypto.randomUUID())).token)).toBe(1000);
   const { rows } = await client.query(
     "SELECT seq_tup_read + idx_tup_fetch AS count FROM pg_stat_xact_user_tables WHERE relid = 'echomq_outbox'::regclass",
   );

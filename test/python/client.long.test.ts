@@ -386,6 +386,25 @@ describe("trouble on the server's side", { ...PATIENT, concurrent: true }, () =>
     expect([await job.result(), fault.struck]).toEqual([1, 1]);
   });
 
+  it.for([
+    ["a pause beyond its timeout", ["CLIENT", "PAUSE", "30000", "WRITE"], ["CLIENT", "UNPAUSE"]],
+    [
+      "a missing replica",
+      ["CONFIG", "SET", "min-replicas-to-write", "1"],
+      ["CONFIG", "SET", "min-replicas-to-write", "0"],
+    ],
+  ] as const)("a job that ends during %s completes, and the worker goes on", async ([, begin, end], context) => {
+    const { server, env, queue, work, started } = await behindProxy(context, "?commandTimeout=2000");
+    const worker = work({}, env);
+    const job = await started("hold");
+    const warned = once(worker.stderr, "data");
+    await server.command(...begin);
+    worker.stdin.write("\n");
+    expect(String(await warned)).toContain("will be retried");
+    await server.command(...end);
+    expect([await job.result(), await queue.addAndWait("flaky", 1)]).toEqual([1, 1]);
+  });
+
   it("a parent waits for its children's results instead of failing", async (context) => {
     const { server, proxy, env, name, queue, work, closing } = await behindProxy(context);
     const { job } = await closing(new FlowProducer({ connection: server.url })).add({

@@ -16,6 +16,7 @@ import { NamedQueues } from "../../features/command/queue-names.ts";
 import { COLLISIONS_MAX, idCollision } from "../../features/id/id-collision.ts";
 import { type MintSource, mintAll, openMint } from "../../features/id/id-source.ts";
 import { EchoMQError, isEchoMQError } from "../../protocol/errors.ts";
+import { BatchTokens, idsOfBatch } from "./batch-ids.ts";
 import { decodeRow, type OutboxJob } from "./row.ts";
 import type { Batch } from "./store.ts";
 
@@ -46,28 +47,35 @@ export class BatchSender {
   readonly #logger: Logger;
   readonly #mint: MintSource;
   readonly #names: NamedQueues;
+  readonly #tokens: BatchTokens;
 
   constructor(engine: Engine, logger: Logger, onError: (error: unknown) => void) {
     this.#logger = logger;
     this.#engine = engine;
     this.#mint = openMint(engine, undefined, onError);
     this.#names = new NamedQueues(engine);
+    this.#tokens = new BatchTokens(engine);
+  }
+
+  /** Returns the token for a new batch. */
+  newToken(): Promise<string> {
+    return this.#tokens.next();
   }
 
   /** Resolves with the batch's queues once every row is enqueued or set aside. */
   async send(attempt: Attempt): Promise<string[]> {
+    this.#tokens.noteRows(attempt.token, attempt.rowIds.length);
     const queues = new Map<string, OutboxJob[]>();
     for (const row of attempt.rows) {
       try {
         const jobs = queues.get(row.queue) ?? [];
-        const job = decodeRow(row);
-        warnOfIgnoredOptions(this.#engine, this.#logger, job);
-        jobs.push(job);
+        jobs.push(decodeRow(row));
         queues.set(row.queue, jobs);
       } catch (error) {
         await attempt.setAside(Number(row.id), row.queue, error);
       }
     }
+    for (const jobs of queues.values()) for (const job of jobs) warnOfIgnoredOptions(this.#engine, this.#logger, job);
     const results = await Promise.allSettled([...queues].map(([queue, jobs]) => this.#sendQueue(attempt, queue, jobs)));
     for (const result of results) if (result.status === "rejected") throw result.reason;
     return [...queues.keys()];
@@ -80,6 +88,7 @@ export class BatchSender {
   }
 
   close(): Promise<void> {
+    this.#tokens.close();
     return this.#mint.release();
   }
 
@@ -110,13 +119,22 @@ export class BatchSender {
 
   /** Returns the receipt's new position. */
   async #sendChunk(
-    { token, readAt }: Attempt,
+    { token, readAt, rowIds }: Attempt,
     { queue, chunk, position }: { queue: string; chunk: readonly OutboxJob[]; position: number },
   ): Promise<number> {
     const { base, pending } = new QueueKeys(queue);
     const receipt = [RECEIPT_PREFIX + token, String(position), String(chunk.at(-1)?.rowId), String(RECEIPT_MS)];
+    const idAt = idsOfBatch(token);
+    // The rows of a chunk are in order, so each search continues from the previous one.
+    let index = 0;
+    const ownIds =
+      idAt &&
+      chunk.map(({ rowId }) => {
+        index = rowIds.indexOf(rowId, index);
+        return idAt(index);
+      });
     for (let tries = 1; ; tries++) {
-      const ids = await mintAll(this.#mint, chunk.length);
+      const ids = (tries === 1 ? ownIds : undefined) ?? (await mintAll(this.#mint, chunk.length));
       const runs = admitArguments(
         chunk.map(({ shape, values, payload }, at) => ({ id: ids[at] ?? "", shape, values, payload })),
       );
@@ -126,7 +144,8 @@ export class BatchSender {
       const reached = Number(bytesReply(await this.#engine.act("RELAY", [base, pending], [...receipt, ...runs])));
       if (reached !== position) return reached;
       if (tries > COLLISIONS_MAX) throw idCollision(ids[0] ?? "");
-      this.#mint.noteCollision(tries);
+      if (ids === ownIds) this.#tokens.replaceBlock();
+      else this.#mint.noteCollision(tries);
     }
   }
 }

@@ -7,8 +7,10 @@
 import { isPool, type PostgresClient, rowsOf } from "./clients.ts";
 import { BATCH_BYTES_MAX, BATCH_ROWS_MAX, backlogOf, batchOf, type OutboxStore } from "./store.ts";
 
-const OPEN = `INSERT INTO echomq_outbox_batch (slot, ids)
-  SELECT 1, array_agg(id) FROM (
+const PEEK = `SELECT count(*), (SELECT count(*) FROM echomq_outbox_batch) AS batches FROM echomq_outbox_oldest(1)`;
+
+const OPEN = `INSERT INTO echomq_outbox_batch (slot, token, ids)
+  SELECT 1, $3::uuid, array_agg(id) FROM (
     SELECT id, sum(size) OVER (ORDER BY id) - size AS start FROM echomq_outbox_oldest($1)
   ) sized WHERE start < $2 HAVING count(*) > 0
   ON CONFLICT DO NOTHING`;
@@ -18,8 +20,8 @@ const IS_IN_BATCH = "id = ANY ((SELECT ids FROM batch)::bigint[]) AND error IS N
 
 /** Separate from `OPEN`, whose snapshot can include rows that another relay has finished since. */
 const READ = `WITH batch AS (SELECT token, ids FROM echomq_outbox_batch WHERE slot = 1)
-  SELECT NULL AS token, id, queue, options, payload FROM echomq_outbox WHERE ${IS_IN_BATCH}
-  UNION ALL SELECT token, NULL, NULL, NULL, NULL FROM batch ORDER BY id NULLS FIRST`;
+  SELECT NULL AS token, NULL AS ids, id, queue, options, payload FROM echomq_outbox WHERE ${IS_IN_BATCH}
+  UNION ALL SELECT token, array_to_json(ids)::text, NULL, NULL, NULL, NULL FROM batch ORDER BY id NULLS FIRST`;
 
 const FINISH = `WITH batch AS (DELETE FROM echomq_outbox_batch WHERE slot = 1 AND token = $1 RETURNING ids),
   deleted AS (DELETE FROM echomq_outbox WHERE ${IS_IN_BATCH} RETURNING 1)
@@ -51,8 +53,11 @@ export function postgresStore(client: PostgresClient, prefix = ""): OutboxStore 
   const countOf = ([row]: unknown[]) => Number((row as { count: unknown }).count);
   return {
     pollMs: 1000,
-    async nextBatch() {
-      await query(OPEN, BATCH_ROWS_MAX, BATCH_BYTES_MAX);
+    async nextBatch(newToken) {
+      const peeked = await query(PEEK);
+      const [count, isOpen] = [countOf(peeked), Number((peeked[0] as { batches: unknown }).batches) > 0];
+      if (count === 0 && !isOpen) return undefined;
+      if (!isOpen) await query(OPEN, BATCH_ROWS_MAX, BATCH_BYTES_MAX, await newToken());
       return batchOf(await query(READ));
     },
     finish: async (token) => countOf(await query(FINISH, token)),

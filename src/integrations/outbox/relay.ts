@@ -185,7 +185,7 @@ export class RelayCore implements AsyncDisposable {
   /** Returns whether there was a batch. */
   async #relayBatch(): Promise<boolean> {
     const readAt = this.#clock.now();
-    const batch = await this.#store.nextBatch();
+    const batch = await this.#store.nextBatch(() => this.#sender.newToken());
     if (batch === undefined) return false;
     const setAside = async (id: number, queue: string, error: unknown) => {
       await this.#store.setAside(batch.token, id, causeText(error));

@@ -23,7 +23,7 @@ export interface OutboxRow {
   readonly payload: Uint8Array | string;
 }
 
-/** A decoded row. It gets its job ID when it is sent. */
+/** A decoded row. Its job ID comes from its batch. */
 export interface OutboxJob extends Omit<AdmitBytesRow, "id"> {
   readonly rowId: number;
 }

@@ -5,17 +5,19 @@ import { EchoMQError } from "../../protocol/errors.ts";
 import { isInSqliteTransaction, type SqliteClient } from "./clients.ts";
 import { BATCH_BYTES_MAX, BATCH_ROWS_MAX, backlogOf, batchOf, type OutboxStore } from "./store.ts";
 
-const PEEK = "SELECT 1 FROM echomq_outbox WHERE error IS NULL LIMIT 1";
+const PEEK = `SELECT count(*) AS count, (SELECT count(*) FROM echomq_outbox_batch) AS batches
+  FROM (SELECT 1 FROM echomq_outbox WHERE error IS NULL LIMIT 1)`;
 
-const OPEN = `INSERT OR IGNORE INTO echomq_outbox_batch (slot, ids)
-  SELECT 1, json_group_array(id) FROM (
+const OPEN = `INSERT OR IGNORE INTO echomq_outbox_batch (slot, token, ids)
+  SELECT 1, ?, json_group_array(id) FROM (
     SELECT id, sum(size) OVER (ORDER BY id) - size AS start FROM (
       SELECT id, length(payload) AS size FROM echomq_outbox WHERE error IS NULL ORDER BY id LIMIT ?
     )
   ) WHERE start < ?`;
 
-const READ = `SELECT token, id, queue, options, payload FROM echomq_outbox_batch
-  LEFT JOIN echomq_outbox ON id IN (SELECT value FROM json_each(ids)) AND error IS NULL ORDER BY id`;
+const READ = `SELECT NULL AS token, NULL AS ids, id, queue, options, payload FROM echomq_outbox
+  WHERE id IN (SELECT value FROM echomq_outbox_batch, json_each(ids)) AND error IS NULL
+  UNION ALL SELECT token, ids, NULL, NULL, NULL, NULL FROM echomq_outbox_batch ORDER BY id`;
 
 const DELETE_ROWS = `DELETE FROM echomq_outbox
   WHERE id IN (SELECT value FROM echomq_outbox_batch, json_each(ids) WHERE token = ?) AND error IS NULL`;
@@ -77,12 +79,17 @@ export function sqliteStore(database: SqliteClient, clock: Clock): OutboxStore {
 
   return {
     pollMs: 50,
-    nextBatch: () =>
-      betweenTransactions(() => {
-        // An idle relay does not take the write lock.
-        if (all(PEEK).length > 0) run(OPEN, BATCH_ROWS_MAX, BATCH_BYTES_MAX);
+    async nextBatch(newToken) {
+      // An idle relay does not take the write lock.
+      const [peeked] = (await betweenTransactions(() => all(PEEK))) as [{ count: unknown; batches: unknown }];
+      const [count, isOpen] = [Number(peeked.count), Number(peeked.batches) > 0];
+      if (count === 0 && !isOpen) return undefined;
+      const token = isOpen ? undefined : await newToken();
+      return await betweenTransactions(() => {
+        if (token !== undefined) run(OPEN, token, BATCH_ROWS_MAX, BATCH_BYTES_MAX);
         return batchOf(all(READ));
-      }),
+      });
+    },
     async finish(token) {
       // A crash between these leaves an empty batch, which the next relay finishes.
       const count = await betweenTransactions(() => run(DELETE_ROWS, token));

@@ -14,10 +14,12 @@ export const BATCH_ROWS_MAX = 1000;
 export const BATCH_BYTES_MAX = 8 * 2 ** 20;
 
 export interface Batch {
-  /** A random name, which identifies the batch's receipts. */
+  /** A unique name, which identifies the batch's receipts and holds its job IDs (batch-ids.ts). */
   readonly token: string;
   /** In ID order, without rows that were set aside. */
   readonly rows: readonly OutboxRow[];
+  /** The IDs of all the rows that it was opened with, in order. */
+  readonly rowIds: readonly number[];
 }
 
 /** The state of the outbox table. */
@@ -33,8 +35,8 @@ export interface Backlog {
 export interface OutboxStore {
   /** The default polling interval. */
   readonly pollMs: number;
-  /** Returns the open batch, opening one if needed. */
-  nextBatch(): Promise<Batch | undefined>;
+  /** Returns the open batch, opening one if needed. `newToken` is called only if rows are waiting. */
+  nextBatch(newToken: () => Promise<string>): Promise<Batch | undefined>;
   /** Deletes the batch and its enqueued rows, if it is still open. Returns the number of rows deleted. */
   finish(token: string): Promise<number>;
   /** Records a row's error, if the batch is still open. */
@@ -44,12 +46,14 @@ export interface OutboxStore {
   backlog(): Promise<Backlog>;
 }
 
-/** The first row has the batch's token. A row without an ID holds no job. */
-type BatchRow = { readonly token: string } & (OutboxRow | { readonly id: null });
+/** The first row has the batch's token, and its row IDs as JSON. A row without an ID holds no job. */
+type BatchRow = { readonly token: string; readonly ids: string } & (OutboxRow | { readonly id: null });
 
 export function batchOf(result: readonly unknown[]): Batch | undefined {
   const rows = result as readonly BatchRow[];
-  return rows[0] === undefined ? undefined : { token: rows[0].token, rows: rows.filter((row) => row.id !== null) };
+  if (rows[0] === undefined) return undefined;
+  const rowIds = (JSON.parse(rows[0].ids) as number[]).sort((a, b) => a - b);
+  return { token: rows[0].token, rowIds, rows: rows.filter((row) => row.id !== null) };
 }
 
 /** Drivers return counts as numbers, strings or bigints. */
