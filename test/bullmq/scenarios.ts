@@ -155,6 +155,26 @@ const SCENARIOS: Record<string, Scenario> = {
     return added;
   },
 
+  async "removes a job together with its held duplicate"(app) {
+    const worker = app.worker();
+    const removals = {
+      drain: () => app.queue.drain(true),
+      clean: () => app.queue.clean(0, 0, "delayed"),
+      remove: (job: Job) => job.remove(),
+    };
+    const left = [];
+    for (const [id, remove] of Object.entries(removals)) {
+      const opts = { deduplication: { id, keepLastIfActive: true } };
+      await app.queue.add("first", {}, opts);
+      const first = await take(worker);
+      await app.queue.add("second", {}, opts);
+      await first.moveToDelayed(FUTURE, "token");
+      await remove(first);
+      left.push(await app.queue.count(), await take(worker), await app.queue.getDeduplicationJobId(id));
+    }
+    return left;
+  },
+
   async "pauses and limits"(app) {
     await app.queue.addBulk([1, 2, 3, 4].map((data) => ({ name: "a", data })));
     const next = async () => (await take(app.worker(null, { limiter: { max: 2, duration: HOUR } })))?.id;

@@ -168,16 +168,26 @@ it("reports unreadable jobs by ID in a dry run and a real one, and never copies 
   expect(await report()).toMatchObject({ outcome: "migrated", queues: [{ jobs: { waiting: 2 } }] });
 });
 
-it("reports a legacy repeatable job", async () => {
-  const { Queue } = bullmq5();
-  const queue = new Queue("main", { connection: connectionTo(source()) });
-  await queue.add("old", {}, { repeat: { every: 60_000, key: "legacy" } });
+it("turns BullMQ 5's repeatable jobs into schedulers that keep their data, options and limit", async () => {
+  const queue = new (bullmq5().Queue)("main", { connection: connectionTo(source()) });
+  const add = (name: string, repeat: object) => queue.add(name, { name }, { attempts: 4, repeat } as object);
+  await add("cron", { pattern: "* * * * * *", tz: "Asia/Tokyo", limit: 3 });
+  await add("every", { every: 200, key: "own", limit: 3 });
+  await add("colons", { every: 3_600_000, key: "a:b:c" });
   await queue.close();
   expect(await report()).toMatchObject({
     code: 1,
     outcome: "migrated",
-    problems: [{ kind: "scheduler", id: "legacy", reason: expect.stringContaining('{"name":"old","every":"60000"}') }],
+    problems: [{ kind: "scheduler", id: "a:b:c", reason: expect.stringContaining('"every":"3600000"') }],
   });
+  const after = open(target().url);
+  const runs: unknown[] = [];
+  const worker = after.worker(async ({ name, data, opts }) => void runs.push([name, data, opts.attempts].flat()));
+  await emitted(worker, "completed", 6);
+  for (const name of ["cron", "every"])
+    expect(runs.filter((run) => (run as string[])[0] === name)).toEqual([1, 2, 3].map(() => [name, { name }, 4]));
+  expect((await after.queue.getDelayed()).map(({ name }) => name)).toEqual(["colons"]);
+  expect(await after.queue.removeJobScheduler("own")).toBe(true);
 });
 
 it("fails instead of waiting when it cannot connect to the source", async () => {

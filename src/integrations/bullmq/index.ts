@@ -8,6 +8,8 @@ import { assembleBackend } from "./backend/echomq-backend.ts";
 import { warnOfOtherCopies } from "./bypass-warnings.ts";
 import { connectionOf, isClientInstance, isClientOpen, withTimeouts } from "./connection-options.ts";
 
+export { serverInfo } from "./server-info.ts";
+
 export interface BackendOptions {
   /** Where all queues are stored, such as `"memory:"`. By default each queue uses its own `connection` option. */
   readonly connection?: ConnectionInput | undefined;

@@ -34,13 +34,13 @@ export async function countState(store: QueueStore, type: string): Promise<numbe
 }
 
 /** `start` and `end` are inclusive, and count from the end if negative. */
-export async function listState(
+export async function listStateIds(
   store: QueueStore,
   type: string,
   start: number,
   end: number,
   asc: boolean,
-): Promise<StoredJob[]> {
+): Promise<Bytes[]> {
   const range = RANGES.get(type);
   if (range === undefined) return [];
   const [key, min, max] = range;
@@ -51,10 +51,19 @@ export async function listState(
   // Older servers walk to an offset by score, but not to a rank.
   if (min === "-inf" && max === "+inf") {
     const ranks = [first, count < 0 ? -1 : first + count - 1, ...(asc ? [] : ["REV"])];
-    return await store.jobs(await store.command<Bytes[]>("ZRANGE", key, ...ranks));
+    return await store.command<Bytes[]>("ZRANGE", key, ...ranks);
   }
   const bounds = asc ? [min, max, "BYSCORE"] : [max, min, "BYSCORE", "REV"];
-  return await store.jobs(await store.command<Bytes[]>("ZRANGE", key, ...bounds, "LIMIT", first, count));
+  return await store.command<Bytes[]>("ZRANGE", key, ...bounds, "LIMIT", first, count);
+}
+
+/** What a sweep's visitors read. A plain command costs the server a fraction of a `peek` step. */
+const SWEPT_FIELDS = ["state", "alias", "opts", "started_at", "finished_at", "parent", "parent_queue", "parent_as"];
+
+async function readSwept(store: QueueStore, id: Bytes): Promise<StoredJob[]> {
+  const values = await store.command<(Bytes | null)[]>("HMGET", `job:${id}`, ...SWEPT_FIELDS);
+  const fields = SWEPT_FIELDS.flatMap((name, at) => (values[at] === null ? [] : [[name, values[at]]]));
+  return fields.length === 0 ? [] : [{ ...(Object.fromEntries(fields) as object), id }];
 }
 
 /**
@@ -71,7 +80,8 @@ export async function sweepState(
   let [kept, left] = [0, 0];
   for (let pageSize = PAGE_MIN; unseen > 0 && left < limit; pageSize = Math.min(pageSize * 4, PAGE_MAX)) {
     const size = Math.min(unseen, pageSize, limit - left);
-    const page = await listState(store, type, kept, kept + size - 1, true);
+    const ids = await listStateIds(store, type, kept, kept + size - 1, true);
+    const page = (await Promise.all(ids.map((id) => readSwept(store, id)))).flat();
     const jobs = page.filter((job) => !(Number(job.finished_at) > finishedBy));
     const gone = (await Promise.all(jobs.map(visit))).filter(Boolean).length;
     if (jobs.length < page.length) return;

@@ -26,7 +26,7 @@ export function tagOf(handle: OutboxTransaction): SqlTag {
   }
   if (isKnex(handle)) return (strings, ...values) => handle.raw(strings.join("?"), values);
   if (isPrisma(handle)) return (...query) => handle.$queryRaw(...query);
-  if (typeof handle === "function") return executing(handle as SqlTag);
+  if (typeof handle === "function") return executing(handle);
   if (!hasMethod(handle, "query")) {
     throw new EchoMQError(
       "invalid_option",

@@ -1,10 +1,12 @@
 /** Uses Bull Board over HTTP and prints what it shows. */
 
+import assert from "node:assert/strict";
 import { once } from "node:events";
 import { createBullBoard } from "@bull-board/api";
 import { BullMQAdapter } from "@bull-board/api/bullMQAdapter";
 import { ExpressAdapter } from "@bull-board/express";
 import { FlowProducer, Queue, Worker } from "bullmq";
+import { serverInfo } from "echomq/bullmq";
 import express from "express";
 import { connection } from "./backend.mjs";
 
@@ -19,7 +21,10 @@ const node = (jobId) => ({ name: jobId, queueName: "board", opts: { jobId } });
 await flows.add({ ...node("parent"), children: [node("child")] });
 
 const serverAdapter = new ExpressAdapter();
-createBullBoard({ queues: [new BullMQAdapter(queue)], serverAdapter });
+const adapter = new BullMQAdapter(queue);
+const backend = process.argv[2];
+if (backend !== "redis") adapter.getRedisInfo = () => serverInfo(queue);
+createBullBoard({ queues: [adapter], serverAdapter });
 const server = express().use(serverAdapter.getRouter()).listen(0, "127.0.0.1");
 await once(server, "listening");
 
@@ -38,6 +43,9 @@ const shown = [await page("failed"), await call("/board/1/logs")];
 shown.push((await call("/board/child/flow")).flowRoot.children.map(({ id, state }) => [id, state]));
 for (const action of ["1/retry", "2/promote", "pause"]) await call(`/board/${action}`, "PUT");
 shown.push(await page("waiting"));
+const stats = await fetch(`http://127.0.0.1:${server.address().port}/api/redis/stats`);
+if (backend === "memory") assert.equal(stats.status, 404);
+else assert.equal((await stats.json()).port, Number(new URL(process.argv[3]).port));
 console.log(JSON.stringify(shown));
 server.close();
 await Promise.all([queue.close(), flows.close()]);

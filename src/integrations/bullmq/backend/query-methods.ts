@@ -10,7 +10,7 @@ import { jobJsonOf, parseOr } from "../job-record.ts";
 import { isShortened } from "../long-ids.ts";
 import { jobIdOf, refOf, stateNameOf } from "../names.ts";
 import type { QueueStore } from "../queue-store.ts";
-import { countState, listState } from "../state-ranges.ts";
+import { countState, listStateIds } from "../state-ranges.ts";
 import type { BackendConnection } from "./backend-connection.ts";
 
 type DependencyLists = Awaited<ReturnType<IQueueBackend["getDependencies"]>>;
@@ -103,7 +103,8 @@ export class QueryMethods {
   getRanges(types: JobType[], start = 0, end = 1, asc = false): Promise<[string][]> {
     this.#connection.keyNames.excuse();
     const pages = types.map(async (type) => {
-      const ids = (await listState(this.#store, type, numberOf(start), numberOf(end), asc)).map((job) => {
+      const stored = await listStateIds(this.#store, type, numberOf(start), numberOf(end), asc);
+      const ids = (await this.#store.jobs(stored)).map((job) => {
         const id = jobIdOf(job.alias ?? job.id);
         return isShortened(id) ? jobJsonOf(job, "").id : id;
       });

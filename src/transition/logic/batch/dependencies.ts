@@ -9,6 +9,7 @@ import { doomJob } from "../claim/ttl.ts";
 import { isForgotten } from "../flow/parent.ts";
 import { queueOf, readParentLinks, signalDone, signalFailed, signalRemoved } from "../flow/parent-links.ts";
 import { erase } from "../remove/erase.ts";
+import { deleteRow } from "../row.ts";
 import { type Batch, logChange, orEmpty, publishChange, refOf, wholeOr } from "./batch.ts";
 import { moveJob, startOrDelay } from "./move-job.ts";
 
@@ -143,22 +144,72 @@ export function unlinkParent(s: Server, row: Bytes): void {
   s.call("HDEL", row, "parent", "parent_queue", "parent_policy", "parent_as", "parent_info");
 }
 
+/** Positions in the fields of a job that is being removed. */
+const STATE = 0;
+const LANE = 1;
+const DEDUP = 2;
+const PRIORITY = 3;
+const NEXT = 4;
+const PARENT = 5;
+const WAIT = 6;
+const ATTEMPTS = 7;
+const ALIAS = 8;
+
+function readForRemoval(s: Server, row: Bytes): (Bytes | false)[] {
+  return s.call("HMGET", row, "state", "group", "dedup", "priority", "next", "parent", "wait", "attempts", "alias");
+}
+
+/** Whether the job waits for its first claim and nothing but its alias refers to it, like most that are drained. */
+function isUnlinked(fields: (Bytes | false)[]): boolean {
+  if (fields[STATE] !== "pending" && fields[STATE] !== "scheduled") return false;
+  if (fields[ATTEMPTS] !== "0" || fields[DEDUP] !== "" || fields[ALIAS] === false) return false;
+  return fields[LANE] === false && fields[NEXT] === false && fields[PARENT] === false && fields[WAIT] === false;
+}
+
+/** Does what `erase` would do, in a quarter of the commands. */
+function eraseUnlinked(s: Server, base: Bytes, id: Bytes, fields: (Bytes | false)[]): void {
+  const alias = `${base}de:${orEmpty(fields[ALIAS])}`;
+  const ownsAlias = s.call("GET", alias) === id;
+  s.call("ZREM", `${base}ttl`, id);
+  s.call("ZREM", fields[STATE] === "pending" ? `${base}pending` : `${base}schedule`, id);
+  deleteRow(s, `${base}job:${id}`);
+  if (ownsAlias) s.call("DEL", alias);
+}
+
+/** Removes one job. Returns its parent in this queue if that now waits for nothing. */
+function discardOne(s: Server, batch: Batch, id: Bytes, fields: (Bytes | false)[]): Bytes {
+  const base = batch.base;
+  publishChange(s, batch, "removed", id, ["state", orEmpty(fields[STATE])]);
+  if (isUnlinked(fields)) {
+    eraseUnlinked(s, base, id, fields);
+    return "";
+  }
+  const parent = reportToParents(s, batch, id, "removed", "");
+  unlinkParent(s, `${base}job:${id}`);
+  erase(s, base, id, fields[LANE], fields[DEDUP]);
+  return parent !== "" && isUnblocked(s, `${base}job:${parent}`) ? parent : "";
+}
+
+/** Removes the duplicate that is held back until `leader` finishes, which would otherwise become a job. @cold */
+function discardSuccessor(s: Server, batch: Batch, leader: Bytes, next: Bytes): void {
+  const row = `${batch.base}job:${next}`;
+  if (s.call("HGET", row, "follows") !== leader) return;
+  const parent = discardOne(s, batch, next, readForRemoval(s, row));
+  if (parent !== "") moveJob(s, batch, parent, "front", 0);
+}
+
 /** Removes a job. `logged` writes a change; `cascade` also removes ancestors in this queue that waited only for it. */
 export function discardJob(s: Server, batch: Batch, first: Bytes, mode: Bytes): void {
   const base = batch.base;
   let id = first;
   while (id !== "") {
-    const row = `${base}job:${id}`;
-    const fields = s.call("HMGET", row, "state", "group", "dedup", "priority");
-    if (mode === "logged") logChange(batch, "removed", refOf(s, base, id), orEmpty(fields[0]), orEmpty(fields[3]));
-    publishChange(s, batch, "removed", id, ["state", orEmpty(fields[0])]);
-    const parent = reportToParents(s, batch, id, "removed", "");
-    unlinkParent(s, row);
-    erase(s, base, id, fields[1], fields[2]);
-    id = "";
-    if (parent !== "" && isUnblocked(s, `${base}job:${parent}`)) {
-      if (mode === "cascade") id = parent;
-      else moveJob(s, batch, parent, "front", 0);
-    }
+    const fields = readForRemoval(s, `${base}job:${id}`);
+    const next = fields[NEXT];
+    if (next !== false) discardSuccessor(s, batch, id, next);
+    if (mode === "logged")
+      logChange(batch, "removed", refOf(s, base, id), orEmpty(fields[STATE]), orEmpty(fields[PRIORITY]));
+    const parent = discardOne(s, batch, id, fields);
+    id = mode === "cascade" ? parent : "";
+    if (mode !== "cascade" && parent !== "") moveJob(s, batch, parent, "front", 0);
   }
 }

@@ -42,8 +42,6 @@ export function applyDedup(s: Server, batch: Batch, rule: DedupRule, ref: Bytes,
   const replaces = rule.flags.indexOf("r") >= 0;
   const renews = rule.flags.indexOf("e") >= 0 && rule.ttl > 0;
   if (replaces && state === "scheduled") {
-    const next = call("HGET", row, "next");
-    if (next !== false) discardJob(s, batch, next, "quiet");
     discardJob(s, batch, holder, "logged");
     logChange(batch, "deduplicated", ref, held, rule.name);
     holdDedup(
