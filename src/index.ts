@@ -171,6 +171,11 @@ export type { Timing } from "./features/stats/histogram.ts";
 export type { JobStats } from "./features/stats/job-counters.ts";
 export type { QueueOverview } from "./features/stats/queue-overview.ts";
 export type { QueueStats, StatsOptions } from "./features/stats/queue-stats.ts";
+export type { StepError, StepFailure, StepKind, StepState } from "./features/steps/journal.ts";
+export type { StepInfo } from "./features/steps/read-steps.ts";
+export type { SendArguments, SendOptions } from "./features/steps/send-message.ts";
+export type { Step, StepContext, StepMessage, StepRunOptions, StepWaitOptions } from "./features/steps/step.ts";
+export type { SendOutcome } from "./features/steps/step-commands.ts";
 export {
   type AppendOutcome,
   type ReadRange,

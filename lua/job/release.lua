@@ -1,64 +1,68 @@
 --!df flags=allow-undeclared-keys
 -- EMQ.RELEASE. Generated from src/transition/. Keys, arguments and replies are in spec/.
 local s s={call=redis.call,instant=false,
-function(a,b)local c=s[2](a,b)if c~=""then return redis.error_reply(c)end local d=s.call local e=d("HMGET",a[1],"state","group","priority","owner")if e[1]==false then return-1 end if e[1]=="pending"and d("HDEL",a[1],"due")==1 then return 1 end if e[1]~="scheduled"then return redis.error_reply("EMQSTATE not scheduled")end if#b>1 and s[3](a[4],b[1])then d("HDEL",a[1],"follow_at")return 1 end local f=s[4](a[4])s[5](a[4],e[2])d("ZREM",a[2],b[1])s[6](a[4],b[1],e)s[7](a[4],f)return 1 end,
-function(a,b)if#a~=4 then return"ERR EMQ.RELEASE takes 4 keys"end if#b<1 or#b>2 then return"ERR wrong number of arguments for 'EMQ.RELEASE' command"end if#b>1 and b[2]~="keep"then return"ERR EMQ.RELEASE bad argument turn"end local c=a[4]if not s[8](c)or a[1]~=c.."job:"..b[1]or a[2]~=c.."schedule"or a[3]~=c.."pending"then return"ERR EMQ.RELEASE keys do not match the wire-4 layout"end return""end,
-function(a,b)local c=s.call("ZSCORE",a.."schedule",b)return c~=false and s[9](c,9007199254740991,9007199254740991)and s.call("HEXISTS",a.."job:"..b,"follows")==1 end,
+function(a,b)local c=s[2](a,b)if c~=""then return redis.error_reply(c)end local d=s.call local e=d("HMGET",a[1],"state","group","priority","owner","attempts","steps")if e[1]==false then return-1 end if e[1]=="pending"and d("HDEL",a[1],"due")==1 then return 1 end if e[1]~="scheduled"then return redis.error_reply("EMQSTATE not scheduled")end if#b>1 and s[3](a[4],b[1])then d("HDEL",a[1],"follow_at")return 1 end local f=s[4](a[4])s[5](a[4],e[2])d("ZREM",a[2],b[1])if s[6](e[5+1],e[4+1])then s[29](a[1],s[7]())end s[8](a[4],b[1],e)s[9](a[4],f)return 1 end,
+function(a,b)if#a~=4 then return"ERR EMQ.RELEASE takes 4 keys"end if#b<1 or#b>2 then return"ERR wrong number of arguments for 'EMQ.RELEASE' command"end if#b>1 and b[2]~="keep"then return"ERR EMQ.RELEASE bad argument turn"end local c=a[4]if not s[10](c)or a[1]~=c.."job:"..b[1]or a[2]~=c.."schedule"or a[3]~=c.."pending"then return"ERR EMQ.RELEASE keys do not match the wire-4 layout"end return""end,
+function(a,b)local c=s.call("ZSCORE",a.."schedule",b)return c~=false and s[11](c,9007199254740991,9007199254740991)and s.call("HEXISTS",a.."job:"..b,"follows")==1 end,
 function(a)return s.call("HEXISTS",a.."meta","paused")==0 end,
-function(a,b)if b==false then s.call("ZCARD",a.."pending")else s[10](a,{b},1)end end,
-function(a,b,c)local d=a.."job:"..b s.call("HSET",d,"state","pending")if c[4]~=false then s.call("HDEL",d,"owner")end local e=c[2]if e==false then s[11](a,b,e,c[3])elseif c[1]~="awaiting_children"or not s[27](a,b,e)then s[12](a,b,e,c[3])end end,
-function(a,b)local c=s.call local d=a.."wake"if not b or c("EXISTS",d)==1 or c("EXISTS",a.."pending",a.."ring")==0 then return end if c("EXISTS",a.."meta",a.."rest")>0 and s[28](a)then return end s[13](d)end,
+function(a,b)if b==false then s.call("ZCARD",a.."pending")else s[12](a,{b},1)end end,
+function(a,b)return a~=false and a==b end,
+function()if s.instant==false then local a=redis.call("TIME")s.instant=a[1]*1000+math.floor(a[2]/1000)end return s.instant end,
+function(a,b,c)local d=a.."job:"..b s.call("HSET",d,"state","pending")if c[4]~=false then s.call("HDEL",d,"owner")end local e=c[2]if e==false then s[13](a,b,e,c[3])elseif c[1]~="awaiting_children"or not s[30](a,b,e)then s[14](a,b,e,c[3])end end,
+function(a,b)local c=s.call local d=a.."wake"if not b or c("EXISTS",d)==1 or c("EXISTS",a.."pending",a.."ring")==0 then return end if c("EXISTS",a.."meta",a.."rest")>0 and s[31](a)then return end s[15](d)end,
 function(a)return string.find(a,"^emq:{[^{}%z]*}:$")~=nil end,
 function(a,b,c)local d if a=="0"then d=0 elseif a=="1"then d=1 elseif#a>16 or not string.find(a,"^[1-9]%d*$")then return false else d=a+0 end return d>=b and d<=c end,
-function(a,b,c)local d=s.call local e=#b if e==0 then return end local f={nil,nil,nil,nil}d("LLEN",a.."ring")d("ZCARD",a.."rest")for g=0,e-1,c do local h=b[g+1]local i=s[14](a,h)if f[i]~=true then f[i]=true d("SISMEMBER",a.."paused",h)d("HGET",a.."glimit",h)d("HGET",a.."gactive",h)d("ZCARD",i)end end end,
-function(a,b,c,d)local e=s.call("HMGET",a.."job:"..b,"attempts","lifo","deferred","awaited_by")local f=s[15](s[16](a,c),e[1]=="0",e[2]~=false)local g=e[3]~=false and e[3]~="1"s[17](a,b,c,s[18](d),f==0 and g and 3 or f)local h=e[4]if c~=false and h~=false then s[29](a,b,c,h)end end,
-function(a,b,c,d)local e=s.call local f=a.."job:"..b local g=e("HMGET",f,"held","due")if g[2]~=false then e("HDEL",f,"due")end if g[1]==false then s[11](a,b,c,d)return end s[19](a,b,c)s[20](a,c)end,
+function(a,b,c)local d=s.call local e=#b if e==0 then return end local f={nil,nil,nil,nil}d("LLEN",a.."ring")d("ZCARD",a.."rest")for g=0,e-1,c do local h=b[g+1]local i=s[16](a,h)if f[i]~=true then f[i]=true d("SISMEMBER",a.."paused",h)d("HGET",a.."glimit",h)d("HGET",a.."gactive",h)d("ZCARD",i)end end end,
+function(a,b,c,d)local e=s.call("HMGET",a.."job:"..b,"attempts","lifo","deferred","awaited_by")local f=s[17](s[18](a,c),e[1]=="0",e[2]~=false)local g=e[3]~=false and e[3]~="1"s[19](a,b,c,s[20](d),f==0 and g and 3 or f)local h=e[4]if c~=false and h~=false then s[32](a,b,c,h)end end,
+function(a,b,c,d)local e=s.call local f=a.."job:"..b local g=e("HMGET",f,"held","due","steps")if g[1+1]~=false then e("HDEL",f,"due")end if g[0+1]==false then if g[2+1]==false or not s[30](a,b,c)then s[13](a,b,c,d)end return end s[21](a,b,c)s[22](a,c)end,
 function(a)local b=s.call if b("EXISTS",a)==0 then b("LTRIM",a,0,62)b("LPUSH",a,"1")end end,
 function(a,b)return a.."g:"..b..":pending"end,
 function(a,b,c)if b and(c or a=="lifo")then return 1 end return a==""and 0 or 2 end,
-function(a,b)if b~=false and s[21](a.."gordered")=="set"and s[22](a,b)then return"fifo"end local c if s[21](a.."meta")=="hash"then c=s.call("HGET",a.."meta","order")else c=false end local d=c return d=="fifo"and"fifo"or(d=="lifo"and"lifo"or"")end,
-function(a,b,c,d,e)if e~=0 then s[30](a,{b},c,d,e)elseif c==false then s.call("ZADD",a.."pending",d,b)else s[23](a,c,b,d)end end,
+function(a,b)if b~=false and s[23](a.."gordered")=="set"and s[24](a,b)then return"fifo"end local c if s[23](a.."meta")=="hash"then c=s.call("HGET",a.."meta","order")else c=false end local d=c return d=="fifo"and"fifo"or(d=="lifo"and"lifo"or"")end,
+function(a,b,c,d,e)if e~=0 then s[33](a,{b},c,d,e)elseif c==false then s.call("ZADD",a.."pending",d,b)else s[25](a,c,b,d)end end,
 function(a)return a==false and 0 or tonumber(a)end,
-function(a,b,c)s.call("HSET",a.."job:"..b,"held","1")s[23](a,c,b,(-1))end,
-function(a,b)local c=s.call local d=c("HINCRBY",a.."gactive",b,-1)if d<=0 then c("HDEL",a.."gactive",b)end local e=c("HGET",a.."glimit",b)if e==false then return end local f=tonumber(e)if d>=f or d+1<f then return end if c("ZCARD",s[14](a,b))==0 then return end if c("SISMEMBER",a.."paused",b)==1 or s[24](a,b)then return end c("RPUSH",a.."ring",b)end,
+function(a,b,c)s.call("HSET",a.."job:"..b,"held","1")s[25](a,c,b,(-1))end,
+function(a,b)local c=s.call local d=c("HINCRBY",a.."gactive",b,-1)if d<=0 then c("HDEL",a.."gactive",b)end local e=c("HGET",a.."glimit",b)if e==false then return end local f=tonumber(e)if d>=f or d+1<f then return end if c("ZCARD",s[16](a,b))==0 then return end if c("SISMEMBER",a.."paused",b)==1 or s[26](a,b)then return end c("RPUSH",a.."ring",b)end,
 function(a)return redis.call("TYPE",a).ok end,
 function(a,b)return b~=false and s.call("SISMEMBER",a.."gordered",b)==1 end,
-function(a,b,c,d)local e=s.call local f=s[14](a,b)local g=e("ZADD",f,d,c)s[31](a,b)if g==1 and e("ZCARD",f)==1 and s[25](a,b)then e("RPUSH",a.."ring",b)end end,
+function(a,b,c,d)local e=s.call local f=s[16](a,b)local g=e("ZADD",f,d,c)s[34](a,b)if g==1 and e("ZCARD",f)==1 and s[27](a,b)then e("RPUSH",a.."ring",b)end end,
 function(a,b)return s.call("ZSCORE",a.."rest",b)~=false end,
-function(a,b)return s[26](a,b)and not s[24](a,b)end,
+function(a,b)return s[28](a,b)and not s[26](a,b)end,
 function(a,b)local c=s.call if c("SISMEMBER",a.."paused",b)==1 then return false end local d=c("HGET",a.."glimit",b)if d==false then return true end local e=c("HGET",a.."gactive",b)return(e==false and 0 or tonumber(e))<tonumber(d)end}
-setmetatable(s,{__index=function(_,k)local f if k<=41 then if k<=33 then if k<=29 then if k<=27 then
-f=function(a,b,c)if not s[32](a,b,c)then return false end s[33](a,b,c)return true end else if k<=28 then
-f=function(a)return s[34](a)end else
-f=function(a,b,c,d)local e=s.call local f=s[35](a,c)if e("ZCARD",f)==0 then return end if#d==14 and e("HGET",a.."job:"..d,"state")~="awaiting_children"then return end local g=1+s[18](e("HGET",a.."job:"..b,"priority"))if e("ZADD",f,g,b)==1 then s[36](a,c)end end end end else if k<=31 then if k<=30 then
-f=function(a,b,c,d,e)local f=s[37](s[38](a,c),d)local g=c~=false and s.call("ZCARD",f.key)==0 if e==1 then s[39](f,b)elseif e==2 then s[40](f,b)else for h,i in ipairs(b)do s[41](f,i)end end if c~=false then s[31](a,c)end if c~=false and g and s[25](a,c)then s.call("RPUSH",a.."ring",c)end end else
-f=function(a,b)if s[42](a)then s[43](a,b)end end end else if k<=32 then
-f=function(a,b,c)local d=s[35](a,c)if s.call("ZSCORE",d,b)~="0"then return false end s.call("ZREM",d,b)if#s[44](d)==0 then s[45](a,c)end s[36](a,c)return true end else
-f=function(a,b,c)s.call("HSET",a.."job:"..b,"held","1")s[23](a,c,b,(-1))end end end end else if k<=37 then if k<=35 then if k<=34 then
-f=function(a)local b=s.call if s[21](a.."rest")=="zset"and s[46](a,"")>s[47]()then return true end local c=s[48](b("HGET",a.."meta","concurrency"),9007199254740991,0)return c>0 and s[21](a.."active")=="zset"and b("ZCARD",a.."active")>=c end else
-f=function(a,b)return a.."g:"..b..":hold"end end else if k<=36 then
-f=function(a,b)if s.call("ZCARD",s[14](a,b))==0 or not s[25](a,b)then return end s.call("LREM",a.."ring",0,b)s.call("RPUSH",a.."ring",b)end else
-f=function(a,b)local c=b==0 and 1000000000000000 or(b<1000 and 1000000000000 or 1000000000)local d=b==0 and"e-15"or(b<1000 and"e-12"or"e-9")return{key=a,priority=b,steps=c,exponent=d,edge=c/2-1}end end end else if k<=39 then if k<=38 then
-f=function(a,b)return b==false and a.."pending"or s[14](a,b)end else
-f=function(a,b)s[49](a,b,s[50](a,-a.edge,-1,-(a.steps/4))-1,-1)end end else if k<=40 then
-f=function(a,b)s[49](a,b,0,0)if s[51](a,b)then return end local c=s[50](a,a.edge,0,0)if c>0 or not s[52](a,b)then s[49](a,b,c+1,1)end end else
-f=function(a,b)s[49](a,{b},s[50](a,a.edge,0,-1)+1,0)end end end end end else if k<=49 then if k<=45 then if k<=43 then if k<=42 then
-f=function(a)return s[21](a.."gindex:depths")=="zset"and s[21](a.."gindex:names")=="zset"end else
-f=function(a,b)local c=s.call local d=c("ZCARD",a.."g:"..b..":pending")local e=s[53](a,b)if d==e then return false end local f=a.."gindex:depths"c("ZADD",f,d,b,s[53](a,"{total}")+d-e,"{total}")if e==0 then c("ZADD",a.."gindex:names",0,b)end if d==0 then c("ZREM",f,b)c("ZREM",a.."gindex:names",b)end return true end end else if k<=44 then
-f=function(a)return s.call("ZRANGEBYSCORE",a,0,0,"LIMIT",0,1)end else
-f=function(a,b)local c=s[35](a,b)s.call("ZREM",a.."gheld",b)s[54](c,s.call("ZRANGE",c,0,-1))end end end else if k<=47 then if k<=46 then
-f=function(a,b)local c=s.call("ZSCORE",a.."rest",b)return c==false and 0 or tonumber(c)end else
-f=function()if s.instant==false then local a=redis.call("TIME")s.instant=a[1]*1000+math.floor(a[2]/1000)end return s.instant end end else if k<=48 then
-f=function(a,b,c)return a~=false and s[9](a,0,b)and tonumber(a)or c end else
-f=function(a,b,c,d)local e={nil,nil,nil,nil}local f=s[55](a,c)local g=#b for h=0,g-1 do if h>0 and d~=0 then f=s[55](a,c+h*d)end e[#e+1]=f e[#e+1]=b[h+1]if#e>=400 or h==g-1 then s.call("ZADD",a.key,unpack(e))e={nil,nil,nil,nil}end end end end end end else if k<=53 then if k<=51 then if k<=50 then
-f=function(a,b,c,d)local e=s[55](a,b)local f=s[55](a,c)local g=b<c and s.call("ZRANGE",a.key,e,f,"BYSCORE","LIMIT",0,1,"WITHSCORES")or s.call("ZRANGE",a.key,e,f,"BYSCORE","REV","LIMIT",0,1,"WITHSCORES")return#g==0 and d or s[56](g[2],a.steps)-a.priority*a.steps end else
-f=function(a,b)local c=#b local d=s[55](a,a.edge)local e=s.call("ZRANGE",a.key,d,a.priority,"BYSCORE","REV","LIMIT",0,c)for f=0,c-1 do if e[f+1]~=b[c-1-f+1]then return false end end return true end end else if k<=52 then
-f=function(a,b)local c=128+#b local d=s.call("ZRANGE",a.key,a.priority,a.priority,"BYSCORE","LIMIT",0,c+1)local e=s[50](a,-1,-a.edge,-(a.steps/4))if#d>c or e+#d>=0 then return false end local f={nil,nil,nil,nil}for g,h in ipairs(b)do f["#"..h]=true end local i={nil,nil,nil,nil}for g,h in ipairs(d)do if f["#"..h]~=true then i[#i+1]=h end end for g,h in ipairs(b)do i[#i+1]=h end s[49](a,i,e+1,1)return true end else
-f=function(a,b)local c=s.call("ZSCORE",a.."gindex:depths",b)return c~=false and s[9](c,0,9007199254740991)and tonumber(c)or 0 end end end else if k<=55 then if k<=54 then
-f=function(a,b)local c=#b if c>0 and c<=400 then s.call("ZREM",a,unpack(b))return end local d={nil,nil,nil,nil}for e=0,c-1 do d[#d+1]=b[e+1]if#d>=400 or e==c-1 then s.call("ZREM",a,unpack(d))d={nil,nil,nil,nil}end end end else
-f=function(a,b)if b==0 then return s[57](a.priority)end local c=a.priority*a.steps+math.max(-a.edge,math.min(a.edge,b))return c<0 and"-"..s[57](-c)..a.exponent or s[57](c)..a.exponent end end else if k<=56 then
+setmetatable(s,{__index=function(_,k)local f if k<=44 then if k<=36 then if k<=32 then if k<=30 then if k<=29 then
+f=function(a,b)s.call("HDEL",a..":steps","due")s.call("HSET",a..":steps","due",b)end else
+f=function(a,b,c)if not s[35](a,b,c)then return false end s[36](a,b,c)return true end end else if k<=31 then
+f=function(a)return s[37](a)end else
+f=function(a,b,c,d)local e=s.call local f=s[38](a,c)if e("ZCARD",f)==0 then return end if#d==14 and not s[39](a,d)then return end local g=1+s[20](e("HGET",a.."job:"..b,"priority"))if e("ZADD",f,g,b)==1 then s[40](a,c)end end end end else if k<=34 then if k<=33 then
+f=function(a,b,c,d,e)local f=s[41](s[42](a,c),d)local g=c~=false and s.call("ZCARD",f.key)==0 if e==1 then s[43](f,b)elseif e==2 then s[44](f,b)else for h,i in ipairs(b)do s[45](f,i)end end if c~=false then s[34](a,c)end if c~=false and g and s[27](a,c)then s.call("RPUSH",a.."ring",c)end end else
+f=function(a,b)if s[46](a)then s[47](a,b)end end end else if k<=35 then
+f=function(a,b,c)local d=s[38](a,c)if s.call("ZSCORE",d,b)~="0"then return false end s.call("ZREM",d,b)if#s[48](d)==0 then s[49](a,c)end s[40](a,c)return true end else
+f=function(a,b,c)s.call("HSET",a.."job:"..b,"held","1")s[25](a,c,b,(-1))end end end end else if k<=40 then if k<=38 then if k<=37 then
+f=function(a)local b=s.call if s[23](a.."rest")=="zset"and s[50](a,"")>s[7]()then return true end local c=s[51](b("HGET",a.."meta","concurrency"),9007199254740991,0)return c>0 and s[23](a.."active")=="zset"and b("ZCARD",a.."active")>=c end else
+f=function(a,b)return a.."g:"..b..":hold"end end else if k<=39 then
+f=function(a,b)local c=a.."job:"..b local d=s.call("HGET",c,"state")return d=="awaiting_children"or d=="scheduled"and s[52](c,s.call("HGET",c,"attempts"))end else
+f=function(a,b)if s.call("ZCARD",s[16](a,b))==0 or not s[27](a,b)then return end s.call("LREM",a.."ring",0,b)s.call("RPUSH",a.."ring",b)end end end else if k<=42 then if k<=41 then
+f=function(a,b)local c=b==0 and 1000000000000000 or(b<1000 and 1000000000000 or 1000000000)local d=b==0 and"e-15"or(b<1000 and"e-12"or"e-9")return{key=a,priority=b,steps=c,exponent=d,edge=c/2-1}end else
+f=function(a,b)return b==false and a.."pending"or s[16](a,b)end end else if k<=43 then
+f=function(a,b)s[53](a,b,s[54](a,-a.edge,-1,-(a.steps/4))-1,-1)end else
+f=function(a,b)s[53](a,b,0,0)if s[55](a,b)then return end local c=s[54](a,a.edge,0,0)if c>0 or not s[56](a,b)then s[53](a,b,c+1,1)end end end end end end else if k<=52 then if k<=48 then if k<=46 then if k<=45 then
+f=function(a,b)s[53](a,{b},s[54](a,a.edge,0,-1)+1,0)end else
+f=function(a)return s[23](a.."gindex:depths")=="zset"and s[23](a.."gindex:names")=="zset"end end else if k<=47 then
+f=function(a,b)local c=s.call local d=c("ZCARD",a.."g:"..b..":pending")local e=s[57](a,b)if d==e then return false end local f=a.."gindex:depths"c("ZADD",f,d,b,s[57](a,"{total}")+d-e,"{total}")if e==0 then c("ZADD",a.."gindex:names",0,b)end if d==0 then c("ZREM",f,b)c("ZREM",a.."gindex:names",b)end return true end else
+f=function(a)return s.call("ZRANGEBYSCORE",a,0,0,"LIMIT",0,1)end end end else if k<=50 then if k<=49 then
+f=function(a,b)local c=s[38](a,b)s.call("ZREM",a.."gheld",b)s[58](c,s.call("ZRANGE",c,0,-1))end else
+f=function(a,b)local c=s.call("ZSCORE",a.."rest",b)return c==false and 0 or tonumber(c)end end else if k<=51 then
+f=function(a,b,c)return a~=false and s[11](a,0,b)and tonumber(a)or c end else
+f=function(a,b)return s[6](s.call("HGET",a,"steps"),b)end end end end else if k<=56 then if k<=54 then if k<=53 then
+f=function(a,b,c,d)local e={nil,nil,nil,nil}local f=s[59](a,c)local g=#b for h=0,g-1 do if h>0 and d~=0 then f=s[59](a,c+h*d)end e[#e+1]=f e[#e+1]=b[h+1]if#e>=400 or h==g-1 then s.call("ZADD",a.key,unpack(e))e={nil,nil,nil,nil}end end end else
+f=function(a,b,c,d)local e=s[59](a,b)local f=s[59](a,c)local g=b<c and s.call("ZRANGE",a.key,e,f,"BYSCORE","LIMIT",0,1,"WITHSCORES")or s.call("ZRANGE",a.key,e,f,"BYSCORE","REV","LIMIT",0,1,"WITHSCORES")return#g==0 and d or s[60](g[2],a.steps)-a.priority*a.steps end end else if k<=55 then
+f=function(a,b)local c=#b local d=s[59](a,a.edge)local e=s.call("ZRANGE",a.key,d,a.priority,"BYSCORE","REV","LIMIT",0,c)for f=0,c-1 do if e[f+1]~=b[c-1-f+1]then return false end end return true end else
+f=function(a,b)local c=128+#b local d=s.call("ZRANGE",a.key,a.priority,a.priority,"BYSCORE","LIMIT",0,c+1)local e=s[54](a,-1,-a.edge,-(a.steps/4))if#d>c or e+#d>=0 then return false end local f={nil,nil,nil,nil}for g,h in ipairs(b)do f["#"..h]=true end local i={nil,nil,nil,nil}for g,h in ipairs(d)do if f["#"..h]~=true then i[#i+1]=h end end for g,h in ipairs(b)do i[#i+1]=h end s[53](a,i,e+1,1)return true end end end else if k<=58 then if k<=57 then
+f=function(a,b)local c=s.call("ZSCORE",a.."gindex:depths",b)return c~=false and s[11](c,0,9007199254740991)and tonumber(c)or 0 end else
+f=function(a,b)local c=#b if c>0 and c<=400 then s.call("ZREM",a,unpack(b))return end local d={nil,nil,nil,nil}for e=0,c-1 do d[#d+1]=b[e+1]if#d>=400 or e==c-1 then s.call("ZREM",a,unpack(d))d={nil,nil,nil,nil}end end end end else if k<=59 then
+f=function(a,b)if b==0 then return s[61](a.priority)end local c=a.priority*a.steps+math.max(-a.edge,math.min(a.edge,b))return c<0 and"-"..s[61](-c)..a.exponent or s[61](c)..a.exponent end else if k<=60 then
 f=function(a,b)return math.floor(tonumber(a)*b+0.5)end else
-f=function(a)return string.format("%.0f",a)end end end end end end s[k]=f return f end})
+f=function(a)return string.format("%.0f",a)end end end end end end end s[k]=f return f end})
 if math.type then
 local function map(v,f)if type(v)=="table"then for i=1,#v do v[i]=map(v[i],f)end elseif type(v)=="number"then return f(v)end return v end
 local function score(v)return string.format("%.17g",v)end

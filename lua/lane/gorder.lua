@@ -13,22 +13,25 @@ function(a)return a==false and 0 or tonumber(a)end,
 function(a,b)return s.call("ZSCORE",a.."rest",b)~=false end,
 function(a,b)return a.."g:"..b..":pending"end,
 function(a)local b=s.call if b("EXISTS",a)==0 then b("LTRIM",a,0,62)b("LPUSH",a,"1")end end}
-setmetatable(s,{__index=function(_,k)local f if k<=19 then if k<=15 then if k<=13 then
-f=function(a,b)local c=s[16](a,b)local d=s[3](a,b)and 0 or 1000 while d<1000 do local e=s[17](c)d=#e==0 and 1000 or d+1 if#e>0 then if s.call("HGET",a.."job:"..e[1],"state")=="awaiting_children"then return true end s.call("ZREM",c,e[1])end end s[18](a,b)return false end else if k<=14 then
-f=function(a,b)if s.call("ZCARD",s[11](a,b))==0 or not s[19](a,b)then return end s.call("LREM",a.."ring",0,b)s.call("RPUSH",a.."ring",b)end else
-f=function(a)return s[20](a)end end end else if k<=17 then if k<=16 then
-f=function(a,b)return a.."g:"..b..":hold"end else
-f=function(a)return s.call("ZRANGEBYSCORE",a,0,0,"LIMIT",0,1)end end else if k<=18 then
-f=function(a,b)local c=s[16](a,b)s.call("ZREM",a.."gheld",b)s[21](c,s.call("ZRANGE",c,0,-1))end else
-f=function(a,b)return s[22](a,b)and not s[10](a,b)end end end end else if k<=23 then if k<=21 then if k<=20 then
-f=function(a)local b=s.call if s[23](a.."rest")=="zset"and s[24](a,"")>s[25]()then return true end local c=s[26](b("HGET",a.."meta","concurrency"),9007199254740991,0)return c>0 and s[23](a.."active")=="zset"and b("ZCARD",a.."active")>=c end else
-f=function(a,b)local c=#b if c>0 and c<=400 then s.call("ZREM",a,unpack(b))return end local d={nil,nil,nil,nil}for e=0,c-1 do d[#d+1]=b[e+1]if#d>=400 or e==c-1 then s.call("ZREM",a,unpack(d))d={nil,nil,nil,nil}end end end end else if k<=22 then
+setmetatable(s,{__index=function(_,k)local f if k<=21 then if k<=16 then if k<=14 then if k<=13 then
+f=function(a,b)local c=s[16](a,b)local d=s[3](a,b)and 0 or 1000 while d<1000 do local e=s[17](c)d=#e==0 and 1000 or d+1 if#e>0 then if s[18](a,e[1])then return true end s.call("ZREM",c,e[1])end end s[19](a,b)return false end else
+f=function(a,b)if s.call("ZCARD",s[11](a,b))==0 or not s[20](a,b)then return end s.call("LREM",a.."ring",0,b)s.call("RPUSH",a.."ring",b)end end else if k<=15 then
+f=function(a)return s[21](a)end else
+f=function(a,b)return a.."g:"..b..":hold"end end end else if k<=18 then if k<=17 then
+f=function(a)return s.call("ZRANGEBYSCORE",a,0,0,"LIMIT",0,1)end else
+f=function(a,b)local c=a.."job:"..b local d=s.call("HGET",c,"state")return d=="awaiting_children"or d=="scheduled"and s[22](c,s.call("HGET",c,"attempts"))end end else if k<=19 then
+f=function(a,b)local c=s[16](a,b)s.call("ZREM",a.."gheld",b)s[23](c,s.call("ZRANGE",c,0,-1))end else if k<=20 then
+f=function(a,b)return s[24](a,b)and not s[10](a,b)end else
+f=function(a)local b=s.call if s[25](a.."rest")=="zset"and s[26](a,"")>s[27]()then return true end local c=s[28](b("HGET",a.."meta","concurrency"),9007199254740991,0)return c>0 and s[25](a.."active")=="zset"and b("ZCARD",a.."active")>=c end end end end end else if k<=25 then if k<=23 then if k<=22 then
+f=function(a,b)return s[29](s.call("HGET",a,"steps"),b)end else
+f=function(a,b)local c=#b if c>0 and c<=400 then s.call("ZREM",a,unpack(b))return end local d={nil,nil,nil,nil}for e=0,c-1 do d[#d+1]=b[e+1]if#d>=400 or e==c-1 then s.call("ZREM",a,unpack(d))d={nil,nil,nil,nil}end end end end else if k<=24 then
 f=function(a,b)local c=s.call if c("SISMEMBER",a.."paused",b)==1 then return false end local d=c("HGET",a.."glimit",b)if d==false then return true end local e=c("HGET",a.."gactive",b)return(e==false and 0 or tonumber(e))<tonumber(d)end else
-f=function(a)return redis.call("TYPE",a).ok end end end else if k<=25 then if k<=24 then
+f=function(a)return redis.call("TYPE",a).ok end end end else if k<=27 then if k<=26 then
 f=function(a,b)local c=s.call("ZSCORE",a.."rest",b)return c==false and 0 or tonumber(c)end else
-f=function()if s.instant==false then local a=redis.call("TIME")s.instant=a[1]*1000+math.floor(a[2]/1000)end return s.instant end end else if k<=26 then
-f=function(a,b,c)return a~=false and s[27](a,0,b)and tonumber(a)or c end else
-f=function(a,b,c)local d if a=="0"then d=0 elseif a=="1"then d=1 elseif#a>16 or not string.find(a,"^[1-9]%d*$")then return false else d=a+0 end return d>=b and d<=c end end end end end s[k]=f return f end})
+f=function()if s.instant==false then local a=redis.call("TIME")s.instant=a[1]*1000+math.floor(a[2]/1000)end return s.instant end end else if k<=28 then
+f=function(a,b,c)return a~=false and s[30](a,0,b)and tonumber(a)or c end else if k<=29 then
+f=function(a,b)return a~=false and a==b end else
+f=function(a,b,c)local d if a=="0"then d=0 elseif a=="1"then d=1 elseif#a>16 or not string.find(a,"^[1-9]%d*$")then return false else d=a+0 end return d>=b and d<=c end end end end end end s[k]=f return f end})
 if math.type then
 local function map(v,f)if type(v)=="table"then for i=1,#v do v[i]=map(v[i],f)end elseif type(v)=="number"then return f(v)end return v end
 local function score(v)return string.format("%.17g",v)end

@@ -276,6 +276,45 @@ export const REPLIES: Readonly<Record<Verb, ReplySchema>> = {
   SHOW: { type: "array", items: { type: "array", items: { type: "string" } } },
   SKIP: { enum: [1, 0, -1] },
   UNREPEAT: { enum: [1, 0] },
+  SPARK: { enum: [1, 0] },
+  SPOLL: {
+    anyOf: [
+      { enum: [-1] },
+      {
+        type: "array",
+        prefixItems: [
+          { type: "integer" },
+          { type: ["string", "null"] },
+          { type: "integer" },
+          { type: "array", items: { type: "string" } },
+          { type: "array", items: { type: "string" } },
+        ],
+        minItems: 5,
+        maxItems: 5,
+      },
+    ],
+  },
+  SREAD: {
+    anyOf: [
+      { enum: [-1] },
+      {
+        type: "array",
+        prefixItems: [
+          { type: "integer" },
+          { type: ["string", "null"] },
+          { type: "string" },
+          { type: "array", items: { type: "string" } },
+        ],
+        minItems: 4,
+        maxItems: 4,
+      },
+    ],
+  },
+  SRESET: { enum: [1, 0] },
+  SRESUME: { enum: [1, 0] },
+  SREWIND: { enum: ["ok", "gone", "wrong_state", "no_step"] },
+  SSAVE: { type: "array", prefixItems: [{ type: "integer" }, { type: ["string", "null"] }], minItems: 2, maxItems: 2 },
+  SSEND: { enum: ["sent", "duplicate", "finished", "gone"] },
   SAPPEND: { type: "array", items: { type: "string" } },
   SLEAVE: { enum: [1, 0] },
 };
@@ -376,6 +415,19 @@ export const REFUSALS: Readonly<Record<Verb, readonly string[]>> = {
   SHOW: [],
   SKIP: [],
   UNREPEAT: [],
+  SPARK: [
+    "EMQSTALE job gone",
+    "EMQSTALE step token mismatch",
+    "EMQSTATE job is not active",
+    "EMQSTATE job has no steps",
+  ],
+  SPOLL: [],
+  SREAD: [],
+  SRESET: ["EMQSTALE job gone", "EMQSTALE step token mismatch", "EMQSTATE job is not active"],
+  SRESUME: [],
+  SREWIND: [],
+  SSAVE: ["EMQSTALE job gone", "EMQSTALE step token mismatch", "EMQSTATE job is not active"],
+  SSEND: ["EMQFULL messages of a job"],
   SAPPEND: [],
   SLEAVE: [],
 };

@@ -27,6 +27,7 @@ export type ScenarioPlane =
   | "job"
   | "lane"
   | "flow"
+  | "steps"
   | "repeat"
   | "operator"
   | "read"

@@ -114,6 +114,14 @@ import { tokenScenarios } from "./rule/tokens.ts";
 import { ttlScenarios } from "./rule/ttl.ts";
 import { wakeScenarios } from "./rule/wake.ts";
 import type { Scenario, ScenarioDraft, ScenarioPlane } from "./scenario.ts";
+import { sparkScenarios } from "./steps/spark.ts";
+import { spollScenarios } from "./steps/spoll.ts";
+import { sreadScenarios } from "./steps/sread.ts";
+import { sresetScenarios } from "./steps/sreset.ts";
+import { sresumeScenarios } from "./steps/sresume.ts";
+import { srewindScenarios } from "./steps/srewind.ts";
+import { ssaveScenarios } from "./steps/ssave.ts";
+import { ssendScenarios } from "./steps/ssend.ts";
 import { sappendScenarios } from "./stream/sappend.ts";
 import { sleaveScenarios } from "./stream/sleave.ts";
 
@@ -198,6 +206,16 @@ const FILES: Readonly<Record<ScenarioPlane, readonly (readonly ScenarioDraft[])[
     feditScenarios,
     discardScenarios,
     laneHoldScenarios,
+  ],
+  steps: [
+    sreadScenarios,
+    ssaveScenarios,
+    spollScenarios,
+    sparkScenarios,
+    ssendScenarios,
+    sresetScenarios,
+    srewindScenarios,
+    sresumeScenarios,
   ],
   operator: [
     qpauseScenarios,

@@ -40,6 +40,9 @@ export type ErrorCode =
   | "flow_too_large"
   | "flow_unknown_node"
   | "children_timeout"
+  | "step_failed"
+  | "step_limit"
+  | "invalid_step"
   | "unknown_state"
   | "invalid_connection"
   | "missing_peer"
@@ -127,6 +130,9 @@ export const ERROR_CODES: Readonly<Record<ErrorCode, { readonly retryable: boole
   flow_too_large: { retryable: false },
   flow_unknown_node: { retryable: false },
   children_timeout: { retryable: false },
+  step_failed: { retryable: false },
+  step_limit: { retryable: false },
+  invalid_step: { retryable: false },
   unknown_state: { retryable: false },
   invalid_connection: { retryable: false },
   missing_peer: { retryable: false },

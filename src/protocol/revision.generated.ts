@@ -3,4 +3,4 @@
  */
 
 /** A digest of all transitions. `EMQ.REVISION` returns the server's. */
-export const REVISION: string = "d7f302999c26725c";
+export const REVISION: string = "ac362c02f50dfef2";

@@ -92,6 +92,14 @@ import { repeatAct } from "./repeat/repeat.ts";
 import { show } from "./repeat/show.ts";
 import { skip } from "./repeat/skip.ts";
 import { unrepeat } from "./repeat/unrepeat.ts";
+import { spark } from "./steps/spark.ts";
+import { spoll } from "./steps/spoll.ts";
+import { sread } from "./steps/sread.ts";
+import { sreset } from "./steps/sreset.ts";
+import { sresume } from "./steps/sresume.ts";
+import { srewind } from "./steps/srewind.ts";
+import { ssave } from "./steps/ssave.ts";
+import { ssend } from "./steps/ssend.ts";
 import { sappend } from "./stream/sappend.ts";
 import { sleave } from "./stream/sleave.ts";
 import type { Transition } from "./server.ts";
@@ -187,6 +195,14 @@ export const TRANSITIONS: Readonly<Record<Verb, Transition>> = {
   SHOW: show,
   SKIP: skip,
   UNREPEAT: unrepeat,
+  SPARK: spark,
+  SPOLL: spoll,
+  SREAD: sread,
+  SRESET: sreset,
+  SRESUME: sresume,
+  SREWIND: srewind,
+  SSAVE: ssave,
+  SSEND: ssend,
   SAPPEND: sappend,
   SLEAVE: sleave,
 };

@@ -104,9 +104,10 @@ export class ActSource {
           ...this.#laneDraws(),
           ...this.#repeatDraws(),
           ...this.#flowDraws(),
+          ...this.#stepDraws(),
           ...this.#foreignDraws(),
         ]
-      : [...this.#actDraws(), ...this.#laneDraws(), ...this.#repeatDraws(), ...this.#flowDraws()];
+      : [...this.#actDraws(), ...this.#laneDraws(), ...this.#repeatDraws(), ...this.#flowDraws(), ...this.#stepDraws()];
     this.#isForeign = options.isForeign;
     this.#weights = this.#draws.reduce((sum, [weight]) => sum + weight, 0);
   }
@@ -424,6 +425,32 @@ export class ActSource {
       [1, () => this.#act("LANES", [this.#chance(0.4) ? "" : lane(), String(this.#whole(1, 4))])],
       [2, () => this.#act("GINDEX", [])],
       [1, () => this.#act("LANECOUNTS", this.#some(4, lane))],
+    ];
+  }
+
+  #stepDraws(): [number, Draw][] {
+    const fenced = (verb: Verb, rest: () => string[]) => () => {
+      const id = this.#claimed();
+      return this.#act(verb, [id, this.#token(id), ...rest()]);
+    };
+    const change = () =>
+      this.#one([
+        ["s:a", this.#text()],
+        ["s:b", "x"],
+        ["m:1", ""],
+        ["cancelled", "r"],
+        ["epoch", "2"],
+      ]);
+    const due = () => (this.#chance(0.5) ? this.#instant() : "9007199254740991");
+    return [
+      [6, fenced("SSAVE", () => [String(this.#whole(1, 3)), ...this.#some(3, change).flat()])],
+      [6, fenced("SPARK", () => [this.#one(["0", "0", "1"]), due(), this.#one(["0", "1"]), this.#one(["", "go\0x"])])],
+      [1, fenced("SRESET", () => this.#some(1, () => this.#text()))],
+      [1, fenced("SRESUME", () => ["2"])],
+      [3, () => this.#act("SSEND", [this.#id(), this.#one(["go", "g"]), this.#text(), this.#one(["", "k"])])],
+      [1, () => this.#act("SPOLL", [this.#id(), this.#one(["0", "1"]), ...this.#someIds()])],
+      [1, () => this.#act("SREWIND", [this.#id(), this.#one(["dead", "completed"]), this.#one(["", "a", "b"])])],
+      [1, () => this.#act("DRAIN", ["5", "0", "fail", this.#one(["0", "2"])], { more: ["schedule"] })],
     ];
   }
 

@@ -31,12 +31,13 @@ const GROUPS: Readonly<Record<string, readonly (readonly string[])[]>> = {
     ["job"],
     ["flow"],
     ["doctor", "event", "lane", "stream", "scheduler"],
+    ["steps"],
     ["admin"],
     ["search", "stats"],
     ["queue", "worker"],
     ["limiter"],
   ],
-  runtime: [["platform"], ["telemetry", "sandbox"], ["connection"]],
+  runtime: [["platform"], ["telemetry"], ["sandbox"], ["connection"]],
   integrations: [["bullmq", "codec", "dashboard", "outbox", "server", "testing"]],
 };
 

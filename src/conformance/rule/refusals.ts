@@ -408,6 +408,10 @@ function badRests({ rest, args: fixed }: VerbShape, args: readonly Bytes[]): [By
     case "fadd":
     case "fedit":
       return [["nope"], ["nope", "1", "x"], ["child", "9", "x"]].map((steps) => [[...args, ...steps], "step"]);
+    case "changes":
+      return [["s:a"], ["s:", "x"], ["m:1", "x"], ["sent", "1"], ["epoch", "x"], many(1001, "s:a", "x")].map(
+        (changes) => [[...args, ...changes], "changes"],
+      );
     case "ids":
     case undefined:
       return [];

@@ -15,17 +15,30 @@ interface Scope {
   ): Result;
 }
 
+/** A value that follows a call through its callbacks and promises: the part of `AsyncLocalStorage` that is used. */
+interface ContextSlot<Value> {
+  run<Result>(value: Value, action: () => Result): Result;
+  getStore(): Value | undefined;
+}
+
+/** The part of `node:async_hooks` that is used. */
+interface AsyncHooks {
+  readonly AsyncResource?: new (type: string) => Scope;
+  readonly AsyncLocalStorage?: new <Value>() => ContextSlot<Value>;
+}
+
 /** Browsers have no `process`, and no async context to leak. */
 interface Platform {
   readonly process?: {
-    getBuiltinModule?(name: string): { readonly AsyncResource?: new (type: string) => Scope } | undefined;
+    getBuiltinModule?(name: string): AsyncHooks | undefined;
   };
 }
 
 /** The symbols under which a resource keeps the stores that it inherited: up to Node.js 22, and from 24 on. */
 const STORE_SYMBOLS: ReadonlySet<string | undefined> = new Set(["kResourceStore", "context_frame"]);
 
-const AsyncResource = (globalThis as Platform).process?.getBuiltinModule?.("node:async_hooks")?.AsyncResource;
+const { AsyncResource, AsyncLocalStorage } =
+  (globalThis as Platform).process?.getBuiltinModule?.("node:async_hooks") ?? {};
 
 const root = createRoot();
 
@@ -37,6 +50,30 @@ export function runInCleanContext<Args extends readonly unknown[], Result>(
   // `enterWith` writes to the current resource, so two calls must never share one.
   const scope = root?.runInAsyncScope(createScope, undefined);
   return scope === undefined ? action(...args) : scope.runInAsyncScope(action, undefined, ...args);
+}
+
+/** Returns a function that calls actions in the async context of this call. */
+export function captureContext(): <Result>(action: () => Result) => Result {
+  const scope = createScope();
+  return (action) => (scope === undefined ? action() : scope.runInAsyncScope(action, undefined));
+}
+
+/** Creates a slot. In a browser, its value lasts only until the action's first `await`. */
+export function createContextSlot<Value>(): ContextSlot<Value> {
+  if (AsyncLocalStorage !== undefined) return new AsyncLocalStorage<Value>();
+  let current: Value | undefined;
+  return {
+    getStore: () => current,
+    run(value, action) {
+      const outer = current;
+      current = value;
+      try {
+        return action();
+      } finally {
+        current = outer;
+      }
+    },
+  };
 }
 
 function createScope(): Scope | undefined {

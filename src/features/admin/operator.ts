@@ -27,6 +27,7 @@ import { deliverSignals, flushSignals } from "../flow/flow-delivery.ts";
 import { BulkRetry } from "../flow/flow-retry.ts";
 import { discardJobs, FAIL_PARENTS } from "../flow/job-actions.ts";
 import { type RetryFlowOptions, skipsFailedChildren } from "../job/job-arguments.ts";
+import { withoutSuspended } from "../steps/suspended-jobs.ts";
 import { laneKey, listKey } from "./list-key.ts";
 import { recallPrefetched } from "./prefetch-recall.ts";
 
@@ -55,6 +56,8 @@ export interface DrainOptions extends SliceOptions {
   readonly lanes?: boolean;
   /** Also removes delayed jobs and scheduled retries. Default false. */
   readonly scheduled?: boolean;
+  /** With `scheduled`, also removes jobs that sleep or wait at a step. Default false. */
+  readonly suspended?: boolean;
   /** @deprecated Use `scheduled`. */
   readonly schedule?: boolean;
 }
@@ -80,6 +83,8 @@ export interface CleanOptions extends SliceOptions {
   readonly limit?: number;
   /** Selects this lane's pending jobs. If omitted, `pending` means jobs without a lane. */
   readonly lane?: string;
+  /** For `scheduled`, also selects jobs that sleep or wait at a step. Default false. */
+  readonly suspended?: boolean;
   /** Counts matching jobs, including locked ones, without removing them. Default false. */
   readonly dryRun?: boolean;
 }
@@ -100,18 +105,25 @@ export class Operator {
 
   /** Removes pending jobs without a lane, plus those the options select. Returns the number removed. */
   async drain(options: DrainOptions = {}): Promise<number> {
-    assertKnownOptions(options, { ...DRAIN_HELP, known: ["lanes", "scheduled", "schedule", "onProgress"] });
-    const { lanes = false, schedule: released = false, scheduled: schedule = released } = options;
+    assertKnownOptions(options, {
+      ...DRAIN_HELP,
+      known: ["lanes", "scheduled", "schedule", "suspended", "onProgress"],
+    });
+    const { lanes = false, schedule: released = false, scheduled = released, suspended = false } = options;
     const onProgress = progressHook(options);
     assertBoolean(lanes, "lanes");
     assertBoolean(released, "schedule");
-    assertBoolean(schedule, "scheduled");
+    assertBoolean(scheduled, "scheduled");
+    assertBoolean(suspended, "suspended");
+    // An older `echomq serve` has no steps.
+    const keepsSuspended = scheduled && !suspended && this.#engine.outdatedServer === undefined;
+    const schedule = scheduled && !keepsSuspended;
+    let drained = keepsSuspended ? await this.#drainUnsuspended(onProgress) : 0;
     const counts = await this.#jobs.getCounts(this.#queue, ["pending", "schedule", "lanes"]);
     // One call is needed even if nothing waits, to mark the jobs that workers have prefetched.
-    const most = Math.max(1, counts.pending + (schedule ? counts.schedule : 0) + (lanes ? counts.lanes : 0));
+    const most = drained + Math.max(1, counts.pending + (schedule ? counts.schedule : 0) + (lanes ? counts.lanes : 0));
     const keys = [this.#keys.pending, this.#keys.base, ...(schedule ? [this.#keys.schedule] : [])];
     const args = [String(OPERATOR_BUDGET_DEFAULT), lanes ? "1" : "0", FAIL_PARENTS];
-    let drained = 0;
     while (drained < most) {
       const removed = numberReply(await this.#engine.act("DRAIN", keys, args));
       drained += removed;
@@ -148,12 +160,13 @@ export class Operator {
   async clean(options: CleanOptions): Promise<number> {
     assertKnownOptions(options, {
       owner: "clean",
-      known: ["state", "olderThan", "limit", "lane", "dryRun", "onProgress"],
+      known: ["state", "olderThan", "limit", "lane", "suspended", "dryRun", "onProgress"],
       example: 'clean({ state: "dead", olderThan: "1d" })',
       foreign: { grace: "use olderThan", age: "use olderThan", type: "use state", count: "use limit" },
     });
     const state = checkedCleanState(options);
-    const { limit = Number.MAX_SAFE_INTEGER, dryRun = false } = options;
+    const { limit = Number.MAX_SAFE_INTEGER, dryRun = false, suspended = false } = options;
+    assertBoolean(suspended, "suspended");
     assertWhole(limit, "limit", { min: 1, max: Number.MAX_SAFE_INTEGER });
     assertBoolean(dryRun, "dryRun");
     const onProgress = progressHook(options);
@@ -166,7 +179,12 @@ export class Operator {
     do {
       const page = await readIdPage(this.#engine, { ...slice, cursor, rank: dryRun ? looked : looked - removed });
       looked += page.ids.length;
-      const old = (await this.#olderIn(state, page.ids, bornBefore)).slice(0, limit - removed);
+      const aged = await this.#olderIn(state, page.ids, bornBefore);
+      const keepsSuspended = state === "scheduled" && !suspended;
+      const old = (keepsSuspended ? await withoutSuspended(this.#engine, this.#queue, aged) : aged).slice(
+        0,
+        limit - removed,
+      );
       if (old.length > 0) removed += dryRun ? old.length : await discardJobs(this.#engine, this.#queue, state, old);
       onProgress(removed);
       cursor = page.cursor;
@@ -204,6 +222,19 @@ export class Operator {
   }
 
   // Draining.
+
+  /** Drains the schedule, except for jobs that are suspended at a step. Those that stay shift the next page. */
+  async #drainUnsuspended(onProgress: (done: number) => void): Promise<number> {
+    const { pending, base, schedule } = this.#keys;
+    const size = (await this.#jobs.getCounts(this.#queue, ["schedule"])).schedule;
+    let drained = 0;
+    for (let looked = 0; looked < size; looked += OPERATOR_BUDGET_DEFAULT) {
+      const args = [String(OPERATOR_BUDGET_DEFAULT), "0", FAIL_PARENTS, String(looked - drained)];
+      drained += numberReply(await this.#engine.act("DRAIN", [pending, base, schedule], args));
+      onProgress(drained);
+    }
+    return drained;
+  }
 
   /** Drains lanes that the script missed because too many empty lanes precede them. */
   async #drainHidden(most: number, onProgress: (done: number) => void): Promise<number> {

@@ -4,7 +4,7 @@
  * A number counts as absent: it is the index that `ids.map(queue.remove, queue)` passes.
  */
 
-import { assertBoolean, assertKnownOptions } from "../../core/support/option-check.ts";
+import { assertBoolean, assertKnownOptions, assertName } from "../../core/support/option-check.ts";
 import { EchoMQError } from "../../protocol/errors.ts";
 import { quote } from "../../protocol/quote.ts";
 
@@ -29,12 +29,15 @@ export interface RetryOptions {
   readonly state?: RetryState | undefined;
   /** Runs a parent without its required children that are dead or gone, and lists them as failures. Default `false`. */
   readonly skipFailedChildren?: boolean | undefined;
+  /** Runs this step again, and those that started after it ended. Default: continue at the failed step. */
+  readonly fromStep?: string | undefined;
 }
 
 /** The validated argument of `retry`. */
 export interface RetryRequest {
   readonly state: "dead" | "completed";
   readonly skipFailedChildren: boolean;
+  readonly fromStep?: string | undefined;
 }
 
 /** Options of `remove`. */
@@ -51,9 +54,10 @@ const REMOVE_TABLE = { owner: "remove", known: ["removeChildren"], example: "{ r
 /** Validates the argument of `retry`. Throws `unknown_option` or `invalid_option`. */
 export function checkedRetry(how: RetryState | RetryOptions | undefined): RetryRequest {
   if (typeof how !== "object" || how === null) return { state: checkedRetryState(how), skipFailedChildren: false };
-  assertKnownOptions(how, { owner: "retry", known: ["state", "skipFailedChildren"] });
-  const { state, ...rest } = how;
-  return { state: checkedRetryState(state), skipFailedChildren: skipsFailedChildren(rest) };
+  assertKnownOptions(how, { owner: "retry", known: ["state", "skipFailedChildren", "fromStep"] });
+  const { state, fromStep, ...rest } = how;
+  if (fromStep !== undefined) assertName(fromStep, "step name", { mayBeEmpty: false });
+  return { state: checkedRetryState(state), skipFailedChildren: skipsFailedChildren(rest), fromStep };
 }
 
 /** Validates the options of `retryFlow`. Throws `unknown_option` or `invalid_option`. */

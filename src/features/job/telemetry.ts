@@ -71,12 +71,27 @@ export interface RunSpan {
   end(end: TracedRunEnd): void;
 }
 
+/** Describes a step of a handler. */
+export interface TracedStep {
+  readonly queue: string;
+  /** The job's ID. */
+  readonly id: string;
+  readonly name: string;
+  readonly kind: "run" | "sleep" | "wait" | "call";
+  /** The step's attempt number, starting at 1. */
+  readonly attempt: number;
+  /** When the step began, in Unix ms, if that was before this call. */
+  readonly startedAt?: number | undefined;
+}
+
 /** The `telemetry` option of queues and workers. See `openTelemetry` in `echomq/opentelemetry`. */
 export interface Telemetry {
   /** Starts a span for a validated add, or returns `undefined` to skip tracing. */
   beginAdd(add: TracedAdd): AddSpan | undefined;
   /** Starts a span for a handler run, or returns `undefined` to skip tracing. */
   beginRun(run: TracedRun): RunSpan | undefined;
+  /** Starts a span for a step inside the active handler span, or returns `undefined` to skip tracing. */
+  beginStep?(step: TracedStep): RunSpan | undefined;
 }
 
 /** Validates the `telemetry` option, and binds it to the server address of the engine. Throws `invalid_option`. */
@@ -91,6 +106,7 @@ export function checkedTelemetry(
     return {
       beginAdd: (add) => telemetry.beginAdd({ ...add, server }),
       beginRun: (run) => telemetry.beginRun({ ...run, server }),
+      beginStep: (step) => telemetry.beginStep?.(step),
     };
   }
   const message = `telemetry must come from openTelemetry() in echomq/opentelemetry, not ${quote(telemetry)}`;

@@ -55,7 +55,7 @@ import { dedupName } from "../deduplication/dedup-name.ts";
 import { type DoctorReport, inspectQueue } from "../doctor/doctor.ts";
 import { checkedEventsOption, type EventKeeping, readEventKeeping, setEventKeeping } from "../event/event-storage.ts";
 import { removeJob } from "../flow/flow-removal.ts";
-import { type FlowRetry, retryFlow, retryJob } from "../flow/flow-retry.ts";
+import { type FlowRetry, retryFlow } from "../flow/flow-retry.ts";
 import { cancelJob, delayJob, promoteJob } from "../flow/job-actions.ts";
 import type { JobPlace } from "../flow/job-place.ts";
 import { type AddedJob, type JobVerbs, type StoredJob, storedJob } from "../job/job.ts";
@@ -103,6 +103,10 @@ import type { ScanSource } from "../search/job-scan.ts";
 import { type SearchOptions, type SearchPage, searchJobs } from "../search/search-jobs.ts";
 import { type QueueOverview, readOverview } from "../stats/queue-overview.ts";
 import { type QueueStats, readStats, type StatsOptions } from "../stats/queue-stats.ts";
+import { readSteps, type StepInfo } from "../steps/read-steps.ts";
+import { retryFromStep } from "../steps/retry-from-step.ts";
+import { type SendArguments, sendMessage } from "../steps/send-message.ts";
+import type { SendOutcome } from "../steps/step-commands.ts";
 import { checkQueueOptions, type PayloadMap, type QueueOptions } from "./queue-options.ts";
 import { type LocalQueueEvents, QueueReporter } from "./queue-reporter.ts";
 
@@ -426,7 +430,7 @@ export class QueueCore<Payloads extends PayloadMap<Payloads> = Record<string, un
    *
    * An active job's signal is aborted immediately, or without pub/sub at the next renewal (a third of the lease). If
    * the handler throws or exceeds `stopGrace`, the job is dead with `reason` as its error. If it returns, the job
-   * completes.
+   * completes. A job that has stored steps is always `marked`: its pending step throws, and it dies after its clean-up.
    *
    * @param reason passed to the handler and stored; at most 4096 bytes.
    * @throws EchoMQError `invalid_option`, `invalid_id`.
@@ -465,7 +469,7 @@ export class QueueCore<Payloads extends PayloadMap<Payloads> = Record<string, un
   async retry(id: string, state?: RetryState | RetryOptions): Promise<RetryOutcome> {
     this.#assertOpen();
     const request = checkedRetry(state);
-    return await retryJob(this.#lease.engine, await this.#placeOf(id), request);
+    return await retryFromStep(this.#lease.engine, await this.#placeOf(id), request);
   }
 
   /** Retries the flow that contains a job: its dead ancestors, and all their dead required descendants. */
@@ -475,11 +479,35 @@ export class QueueCore<Payloads extends PayloadMap<Payloads> = Record<string, un
     return await retryFlow(this.#lease.engine, await this.#placeOf(id), skips);
   }
 
+  /**
+   * Sends a message to a job's `step.wait`. It is kept until a wait takes it.
+   *
+   * @throws EchoMQError `invalid_name`, `invalid_payload`, `payload_too_large`, or `full` if the job has buffered 1000
+   *   messages or 16 MiB.
+   * @example
+   * await queue.send("order-4711", "approve", { by: "ada" }, { key: "click-1" });
+   */
+  async send<Messages = Record<string, unknown>>(
+    id: string,
+    ...message: SendArguments<NoInfer<Messages>>
+  ): Promise<SendOutcome> {
+    this.#assertOpen();
+    const encode = (data: unknown) => this.#codec.encodeResult(data, this.#payloadBytesMax);
+    return await sendMessage({ engine: this.#lease.engine, job: await this.#placeOf(id), encode }, message);
+  }
+
+  /** Returns a job's stored steps in the order in which they started: what it has done, and what it waits for. */
+  async getSteps(id: string): Promise<StepInfo[] | "gone"> {
+    this.#assertOpen();
+    const decode = (bytes: string) => this.#codec.decodeResult(bytes, this.#payloadBytesMax);
+    return await readSteps(this.#lease.engine, await this.#placeOf(id), decode);
+  }
+
   async #placeOf(id: string): Promise<JobPlace> {
     return { id: await this.#idOf(id), queueName: this.name };
   }
 
-  /** Makes a scheduled job ready to run now. */
+  /** Makes a scheduled job ready to run now. For a job with steps, ends its sleeps and backoffs, but not its waits. */
   async promote(id: string): Promise<"ok" | "gone" | "not_scheduled"> {
     this.#assertOpen();
     return await promoteJob(this.#lease.engine, await this.#placeOf(id));

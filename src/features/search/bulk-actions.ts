@@ -12,6 +12,7 @@ import { CLEANED_STATES, type CleanedState } from "../command/operator-commands.
 import { BulkRetry } from "../flow/flow-retry.ts";
 import { discardJobs, promoteJob } from "../flow/job-actions.ts";
 import { type RetryFlowOptions, skipsFailedChildren } from "../job/job-arguments.ts";
+import { withoutSuspended } from "../steps/suspended-jobs.ts";
 import { checkFilter, type JobFilter } from "./job-filter.ts";
 import { JobScan, type ScanSource } from "./job-scan.ts";
 import { walkAllLanes } from "./lane-walk.ts";
@@ -20,6 +21,8 @@ import { walkAllLanes } from "./lane-walk.ts";
 export interface BulkOptions extends SliceOptions {
   /** The most jobs to change; default all. */
   readonly limit?: number | undefined;
+  /** Includes scheduled jobs that sleep or wait at a step; default false, unless the filter has an `id`. */
+  readonly suspended?: boolean | undefined;
   /** Counts the matches and changes nothing; default false. */
   readonly dryRun?: boolean | undefined;
 }
@@ -59,8 +62,14 @@ export async function applyToJobs(
 ): Promise<number> {
   const states = statesOf(name, filter);
   const own = name === "retryJobs" ? ["skipFailedChildren"] : [];
-  assertKnownOptions(options, { owner: name, known: ["limit", "dryRun", "onProgress", ...own] });
-  const { limit = Number.MAX_SAFE_INTEGER, dryRun = false, skipFailedChildren } = options;
+  assertKnownOptions(options, { owner: name, known: ["limit", "suspended", "dryRun", "onProgress", ...own] });
+  const {
+    limit = Number.MAX_SAFE_INTEGER,
+    dryRun = false,
+    suspended = filter.id !== undefined,
+    skipFailedChildren,
+  } = options;
+  assertBoolean(suspended, "suspended");
   const retry = new BulkRetry(source.engine, source.queue, skipsFailedChildren({ skipFailedChildren }));
   assertWhole(limit, "limit", { min: 1, max: Number.MAX_SAFE_INTEGER });
   assertBoolean(dryRun, "dryRun");
@@ -73,9 +82,11 @@ export async function applyToJobs(
     // A retried or promoted job can fail again and reappear ahead of the cursor.
     const changed = new Set<string>();
     while (scan.cursor !== undefined && done + retry.deferredCount < most) {
-      const ids = (await scan.step(most - done - retry.deferredCount))
+      const found = (await scan.step(most - done - retry.deferredCount))
         .map(({ id }) => id)
         .filter((id) => !changed.has(id));
+      const ids =
+        state === "scheduled" && !suspended ? await withoutSuspended(source.engine, source.queue, found) : found;
       if (ids.length > 0) done += await apply(source, ids, state, retry);
       for (const id of ids) changed.add(id);
       report(done);

@@ -10,6 +10,7 @@ import type { Bytes } from "../../protocol/bytes.ts";
 import type { EchoMQError } from "../../protocol/errors.ts";
 import type { Terms } from "../command/retention-terms.ts";
 import type { TurnJob } from "../command/turn-call.ts";
+import type { StepRun } from "../steps/step-run.ts";
 import type { WorkerJob } from "./handler/worker-job.ts";
 
 /** `buffered`: not started. `settled`: the outcome is decided but unacknowledged. `over`: finished. */
@@ -52,6 +53,16 @@ export class Attempt {
   context: { abort(reason: EchoMQError): void } | undefined;
   /** The timer for the job's expiry, the handler's timeout or the grace period after it. */
   timer: Timer | undefined;
+
+  /** The handler's time limit; 0 for none. */
+  timeoutMs = 0;
+  /** Whether the job has steps, and their run if the handler is in this thread. */
+  usesSteps = false;
+  steps: StepRun | undefined;
+  /** Why a job with steps was cancelled. Unlike a stop, that lets the handler go on to clean up. */
+  cancelReason: EchoMQError | undefined;
+  /** Ends the span of a traced handler that will never return. */
+  endSpan: ((error: unknown) => void) | undefined;
 
   op: SettlementOp | undefined;
   /** The settlement arguments after the ID and token: a result, an error, or a delay, attempts and error. */

@@ -17,6 +17,8 @@ export interface ControlChannelOptions {
   readonly logger: Logger;
   /** The job may have been cancelled. */
   readonly onCancel: (id: string) => void;
+  /** A running job was sent a message. */
+  readonly onMessage: (id: string) => void;
   /** Messages are arriving now, and earlier ones were missed. */
   readonly onSubscribed: () => void;
   /** The worker may have been paused or resumed. */
@@ -74,6 +76,7 @@ export class ControlChannel {
     else if (message === "p") this.#options.onRecall();
     else if (message === "r") this.#options.onRepeat();
     else if (message.startsWith("c")) this.#options.onCancel(name);
+    else if (message.startsWith("m")) this.#options.onMessage(name);
     else if (message.startsWith("w") && textOf(name) === this.#options.workerId) this.#options.onPause();
   }
 }

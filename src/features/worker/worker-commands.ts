@@ -12,7 +12,6 @@ import type { StateAnswer } from "../../protocol/registry.generated.ts";
 import { Jobs } from "../command/job-commands.ts";
 import type { PriorityOptions } from "../command/queue-order.ts";
 import { removeJob } from "../flow/flow-removal.ts";
-import { retryJob } from "../flow/flow-retry.ts";
 import type { JobVerbs } from "../job/job.ts";
 import {
   checkedRetry,
@@ -26,6 +25,7 @@ import { assertValidUpdate } from "../job/job-schema.ts";
 import { encodePayload } from "../payload/json-codec.ts";
 import type { PayloadCodec } from "../payload/payload-codec.ts";
 import type { CheckedSchemas } from "../payload/schema.ts";
+import { retryFromStep } from "../steps/retry-from-step.ts";
 
 /** The job commands of one worker. */
 export class WorkerCommands implements JobVerbs {
@@ -67,7 +67,7 @@ export class WorkerCommands implements JobVerbs {
   }
 
   async retry(id: string, state?: RetryState | RetryOptions): Promise<RetryOutcome> {
-    return await retryJob(this.#engine, { id, queueName: this.#queue }, checkedRetry(state));
+    return await retryFromStep(this.#engine, { id, queueName: this.#queue }, checkedRetry(state));
   }
 
   /** Always throws: a handler that awaits its own result would deadlock. */

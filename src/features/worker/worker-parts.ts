@@ -32,6 +32,7 @@ import { LookAhead } from "./claim/prefetch-size.ts";
 import { TurnLoop } from "./claim/turn-loop.ts";
 import { WakeKeeper } from "./claim/wake-keeper.ts";
 import { ControlChannel } from "./control-channel.ts";
+import { AttemptSteps } from "./handler/attempt-steps.ts";
 import { AttemptChildren, type ChildrenSource } from "./handler/children.ts";
 import { HandlerCalls } from "./handler/handler-calls.ts";
 import type { HandlerHost } from "./handler/handler-host.ts";
@@ -119,7 +120,7 @@ export class WorkerParts {
     this.poison =
       settings.onPoison === undefined ? undefined : this.#createPoisonReporter(settings.onPoison, jobs, verbs);
     this.adder = this.#createChildAdder(schemas);
-    const runner = this.#createRunner(handlers, verbs, lookAhead);
+    const runner = this.#createRunner(handlers, { verbs, schemas }, lookAhead);
     this.loop = new TurnLoop({
       engine,
       keys,
@@ -173,6 +174,7 @@ export class WorkerParts {
   #attachHost(): void {
     const { stopGraceMs, logger, codec, telemetry } = this.#settings;
     this.host?.attach({
+      queue: this.#options.queue,
       stopGraceMs,
       logger,
       concurrency: () => this.loop.concurrency,
@@ -198,7 +200,11 @@ export class WorkerParts {
     return isSameLog && this.#engine.state === "down" && isEchoMQError(error, "disconnected");
   }
 
-  #createRunner(handlers: HandlerTable, verbs: WorkerCommands, lookAhead: LookAhead): HandlerRunner {
+  #createRunner(
+    handlers: HandlerTable,
+    { verbs, schemas }: { readonly verbs: WorkerCommands; readonly schemas: CheckedSchemas | undefined },
+    lookAhead: LookAhead,
+  ): HandlerRunner {
     const { codec, resultBytesMax } = this.#settings;
     const calls = new HandlerCalls({
       engine: this.#engine,
@@ -219,7 +225,7 @@ export class WorkerParts {
         if (outcome === "dead") this.#reporter.endedByChild(attempt);
       },
     };
-    const runner = new HandlerRunner({
+    const runner: HandlerRunner = new HandlerRunner({
       queue: this.#options.queue,
       workerId: this.#options.workerId,
       handlers,
@@ -236,6 +242,8 @@ export class WorkerParts {
       },
       onStuck: (attempt, reason) => this.#reporter.stuck(attempt, reason, this.host?.stuckFate ?? "still runs"),
       childrenOf: (attempt) => new AttemptChildren(family, attempt),
+      stepHostOf: (attempt, overrides) =>
+        new AttemptSteps({ ...family, settings: this.#settings, schemas, runner }, attempt, overrides),
       isBatchDone: ({ id }) => isBatchDone(this.#engine, this.#options.queue, id),
       onSettled: (attempt) => this.loop.settle(attempt),
       onDropped: (attempt) => this.loop.drop(attempt),
@@ -341,6 +349,7 @@ export class WorkerParts {
         this.loop.recallJob(id);
         void this.leases.lookForCancel(id);
       },
+      onMessage: (id) => this.loop.heldUnder(id)?.steps?.notify(),
       onSubscribed: () => this.leases.kick(),
       onOtherNames: () => this.pace.alert(),
       onRecall: () => {

@@ -18,18 +18,19 @@ export interface Load {
 export interface Run {
   readonly emq: "run";
   readonly run: number;
+  readonly queue: string;
   /** Without its payload, which the worker has decoded into `data`. */
   readonly claimed: Omit<TurnJob, "payload">;
   readonly data: unknown;
   readonly trace: Record<string, string> | undefined;
 }
 
-/** Calls a method of the real job, or of its children, in the worker. */
+/** Calls a method of the real job, or of its children or steps, in the worker. */
 export interface Call {
   readonly emq: "call";
   readonly run: number;
   readonly call: number;
-  readonly target: "job" | "children";
+  readonly target: "job" | "children" | "steps";
   readonly method: string;
   readonly args: readonly unknown[];
 }

@@ -74,7 +74,7 @@ export class SandboxPool {
       const task: Task = { run, trace, resolve, reject, sandbox: undefined };
       this.#waiting.add(task);
       (run.context as JobContext).forwardAbort((reason) => {
-        if (this.#waiting.delete(task)) task.reject(reason);
+        if (!run.isCleaningUp() && this.#waiting.delete(task)) task.reject(reason);
         else task.sandbox?.abort(task, reason);
       });
       this.#assign();

@@ -9,6 +9,7 @@ import { type Launched, launch } from "./launch-ports.ts";
 import type { Call, Done, Fatal, FromSandbox } from "./messages.ts";
 import { packError, unpackError } from "./packed-error.ts";
 import type { SandboxSettings } from "./sandbox-options.ts";
+import { SandboxSteps } from "./sandbox-steps.ts";
 
 /** A job that waits for a sandbox or runs in one. */
 export interface Task {
@@ -54,6 +55,7 @@ export class Sandbox {
   #onExited = () => {};
   #task: Task | undefined;
   #runCount = 0;
+  readonly #steps = new SandboxSteps();
   #isEnding = false;
   #killTimer: Timer | undefined;
 
@@ -82,7 +84,14 @@ export class Sandbox {
     const { job, claimed, onBegin } = task.run;
     try {
       const run = ++this.#runCount;
-      this.#child.send({ emq: "run", run, claimed: { ...claimed, bytes: "" }, data: job.data, trace: task.trace });
+      this.#child.send({
+        emq: "run",
+        run,
+        queue: this.#owner.worker.queue,
+        claimed: { ...claimed, bytes: "" },
+        data: job.data,
+        trace: task.trace,
+      });
     } catch (cause) {
       task.reject(new EchoMQError("invalid_payload", `Cannot send the job's data to a sandbox: ${causeText(cause)}`));
       return false;
@@ -97,6 +106,7 @@ export class Sandbox {
   abort(task: Task, reason: unknown): void {
     if (task !== this.#task) return;
     this.#child.send({ emq: "abort", reason: packError(reason) });
+    if (task.run.isCleaningUp()) return;
     this.#killAfter(this.#owner.worker.stopGraceMs, "was stopped because its handler ignored the abort signal");
   }
 
@@ -153,6 +163,8 @@ export class Sandbox {
   async #serve({ run, call, target, method, args }: Call): Promise<void> {
     const task = run === this.#runCount ? this.#task : undefined;
     try {
+      const stepCall = target === "steps" ? this.#steps.serve({ run, method, args }, task?.run) : undefined;
+      if (stepCall !== undefined) return this.#child.send({ emq: "reply", call, value: await stepCall });
       if (task === undefined) throw new EchoMQError("lease_lost", `Cannot call ${method} after the handler has ended`);
       const object = target === "job" ? task.run.job : task.run.context.children;
       const value: unknown = await Reflect.apply(Reflect.get(object, method) as () => unknown, object, args);

@@ -1,11 +1,15 @@
 /** Carries the active OpenTelemetry context into a sandbox. It does nothing if OpenTelemetry is not installed. */
 
-import { unlessThrown } from "../../features/job/telemetry.ts";
+import { type Telemetry, unlessThrown } from "../../features/job/telemetry.ts";
+import type { BeginStep } from "../../features/steps/step-trace.ts";
 import { peerPackage } from "../platform/peer-package.ts";
+import { openTelemetry } from "../telemetry/opentelemetry.ts";
+import type { Run } from "./messages.ts";
 
 type Api = typeof import("@opentelemetry/api");
 
 let loaded: { readonly api: Api | undefined } | undefined;
+let telemetry: Telemetry | undefined;
 
 /** The active span and baggage as propagation headers. */
 export function captureTrace(): Record<string, string> | undefined {
@@ -22,6 +26,15 @@ export function withTrace(carrier: Record<string, string> | undefined, action: (
   if (api === undefined) return action();
   const context = unlessThrown(() => api.propagation.extract(api.ROOT_CONTEXT, carrier));
   return api.context.with(context ?? api.ROOT_CONTEXT, action);
+}
+
+/** Starts the spans of a traced run's steps, with the sandbox's own OpenTelemetry SDK. */
+export function stepTracer({ trace, queue, claimed }: Run): BeginStep | undefined {
+  if (trace === undefined) return undefined;
+  return (step) => {
+    telemetry ??= openTelemetry();
+    return telemetry.beginStep?.({ ...step, queue, id: claimed.id });
+  };
 }
 
 function loadApi(): Api | undefined {

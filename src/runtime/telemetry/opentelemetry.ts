@@ -15,6 +15,7 @@ import type {
   TracedAddEnd,
   TracedRun,
   TracedRunEnd,
+  TracedStep,
 } from "../../features/job/telemetry.ts";
 import { EchoMQError, isEchoMQError } from "../../protocol/errors.ts";
 import { quote } from "../../protocol/quote.ts";
@@ -78,6 +79,14 @@ export function openTelemetry(options: OpenTelemetryOptions = {}): Telemetry {
       const span = tracer().startSpan(`process ${run.queue}`, spanOptions, parent);
       return new OpenRunSpan(api, span, api.trace.setSpan(parent, span));
     },
+    beginStep(step) {
+      const start = step.startedAt === undefined ? {} : { startTime: new Date(step.startedAt) };
+      const span = tracer().startSpan(`step ${step.kind} ${step.queue}`, {
+        attributes: stepAttributes(step),
+        ...start,
+      });
+      return new OpenRunSpan(api, span, api.trace.setSpan(api.context.active(), span));
+    },
   };
 }
 
@@ -104,6 +113,17 @@ function runAttributes({ queue, worker, id, name, attempt, server }: TracedRun):
     "messaging.client.id": worker,
     "echomq.job.name": name,
     "echomq.job.attempt": attempt,
+  };
+}
+
+function stepAttributes({ queue, id, name, kind, attempt }: TracedStep): Attributes {
+  return {
+    "messaging.system": "echomq",
+    "messaging.destination.name": queue,
+    "messaging.message.id": id,
+    "echomq.step.name": name,
+    "echomq.step.kind": kind,
+    "echomq.step.attempt": attempt,
   };
 }
 
@@ -179,5 +199,6 @@ export type {
   TracedAddEnd,
   TracedRun,
   TracedRunEnd,
+  TracedStep,
 } from "../../features/job/telemetry.ts";
 export type { TraceCarrier } from "../../features/job/trace-carrier.ts";

@@ -8,14 +8,19 @@ import { promoteJob } from "../logic/claim/promote-due.ts";
 import { readPlace } from "../logic/claim/waiting.ts";
 import { isOpen, pushIfClaimable } from "../logic/claim/wake.ts";
 import { isSuccessor } from "../logic/deduplication/successor.ts";
+import { isSuspended, moveSleeps } from "../logic/steps/journal.ts";
 import type { Server, TransitionReply } from "../server.ts";
+
+/** Positions in the job's fields, after those that `promoteJob` takes. */
+const ATTEMPTS = 4;
+const STEPS = 5;
 
 /** Keys: row, schedule, pending, base. Arguments: id, optionally `keep`. Returns 1, or -1 when the job is gone. */
 export function release(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
   const refusal = checkRelease(s, keys, args);
   if (refusal !== "") return s.error(refusal);
   const call = s.call;
-  const fields = call("HMGET", keys[0], "state", "group", "priority", "owner");
+  const fields = call("HMGET", keys[0], "state", "group", "priority", "owner", "attempts", "steps");
   if (fields[0] === false) return -1;
   // A delayed job in an ordered lane is already in position; only its due time blocks it.
   if (fields[0] === "pending" && call("HDEL", keys[0], "due") === 1) return 1;
@@ -27,6 +32,7 @@ export function release(s: Server, keys: Bytes[], args: Bytes[]): TransitionRepl
   const open = isOpen(s, keys[3]);
   readPlace(s, keys[3], fields[1]);
   call("ZREM", keys[1], args[0]);
+  if (isSuspended(fields[STEPS], fields[ATTEMPTS])) moveSleeps(s, keys[0], s.now());
   promoteJob(s, keys[3], args[0], fields);
   pushIfClaimable(s, keys[3], open);
   return 1;

@@ -32,9 +32,14 @@ export function setCount(s: Server, row: Bytes, field: Bytes, count: number): vo
   else s.call("HDEL", row, field);
 }
 
+/** Deletes a job's steps and messages. Such a job has a child count, so a job without related keys needs no call. */
+export function deleteJournal(s: Server, row: Bytes): void {
+  s.call("DEL", `${row}:steps`, `${row}:sent`);
+}
+
 /** Deletes a job hash and all its related keys. */
 export function deleteRow(s: Server, row: Bytes): void {
-  s.call(
+  const deleted = s.call(
     "DEL",
     row,
     `${row}:logs`,
@@ -47,11 +52,12 @@ export function deleteRow(s: Server, row: Bytes): void {
     `${row}:children`,
     `${row}:parents`,
   );
+  if (deleted > 1) deleteJournal(s, row);
 }
 
 /** Deletes a retained job and its related keys. A stored outcome is left to expire. */
 export function deleteKept(s: Server, row: Bytes): void {
-  s.call(
+  const deleted = s.call(
     "DEL",
     row,
     `${row}:logs`,
@@ -63,6 +69,7 @@ export function deleteKept(s: Server, row: Bytes): void {
     `${row}:children`,
     `${row}:parents`,
   );
+  if (deleted > 1) deleteJournal(s, row);
 }
 
 /**
@@ -74,6 +81,7 @@ function deleteRest(s: Server, rows: Bytes[], from: number, past: number, withOu
   for (let i = from; i < past; i += 1) {
     if (withOutcomes) deleteRow(s, rows[i]);
     else deleteKept(s, rows[i]);
+    deleteJournal(s, rows[i]);
   }
 }
 
@@ -102,7 +110,7 @@ export function deleteRows(s: Server, rows: Bytes[], withOutcomes: boolean): voi
   }
 }
 
-/** Appends a job hash and all its related keys to a deletion list. */
+/** Appends a job hash and its related keys, except those of {@link deleteJournal}, to a deletion list. */
 export function gatherRow(doomed: Bytes[], row: Bytes): void {
   const next = doomed.length;
   doomed[next] = row;

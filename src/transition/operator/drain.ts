@@ -56,7 +56,8 @@ function drainNamed(s: Server, base: Bytes, settings: LaneSettings, budget: numb
 }
 
 /**
- * Keys: pending, base, optionally schedule. Arguments: budget, lanes, optionally `fail`. Returns the number removed.
+ * Keys: pending, base, optionally schedule. Arguments: budget, lanes, optionally `fail` and offset. Returns the number
+ * removed.
  */
 export function drain(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
   const refusal = checkDrain(s, keys, args);
@@ -65,8 +66,13 @@ export function drain(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply 
   const budget = s.num(args[0]);
   const open = isOpen(s, base);
   const how: Drain = { audience: findAudience(s, base), failure: args.length > 2 ? DISCARDED_ERROR : "" };
+  if (args.length > 3) {
+    const removed = keys.length > 2 ? drainScheduled(s, base, s.num(args[3]), budget, how) : 0;
+    pushIfClaimable(s, base, open);
+    return removed;
+  }
   let drained = drainWaiting(s, base, keys[0], budget, how);
-  if (keys.length > 2) drained += drainScheduled(s, base, keys[2], budget - drained, how);
+  if (keys.length > 2) drained += drainScheduled(s, base, -1, budget - drained, how);
   if (args[1] === "1") {
     drained += drainRing(s, base, budget - drained, how);
     // Lanes on the ring must be drained through it, so that their ring entries are removed too.

@@ -11,6 +11,7 @@ import { dueIn, NUMBER_MAX } from "../logic/bound.ts";
 import { moveTime } from "../logic/claim/ttl.ts";
 import { pushIfHead } from "../logic/claim/wake.ts";
 import { isSuccessor } from "../logic/deduplication/successor.ts";
+import { isSuspended, moveSleeps } from "../logic/steps/journal.ts";
 import type { Server, TransitionReply } from "../server.ts";
 
 /** Positions in the job's fields. */
@@ -18,6 +19,8 @@ const STATE = 0;
 const EXPIRES = 1;
 const DUE = 2;
 const FOLLOW_AT = 3;
+const ATTEMPTS = 4;
+const STEPS = 5;
 
 /** Changes the earliest start of a job that also waits for its turn. `field` stores that time. */
 function moveStart(s: Server, base: Bytes, id: Bytes, fields: (Bytes | false)[], field: Bytes, due: number): number {
@@ -38,7 +41,7 @@ export function reschedule(s: Server, keys: Bytes[], args: Bytes[]): TransitionR
   const call = s.call;
   const base = keys[2];
   const id = args[0];
-  const fields = call("HMGET", keys[0], "state", "expires", "due", "follow_at");
+  const fields = call("HMGET", keys[0], "state", "expires", "due", "follow_at", "attempts", "steps");
   const state = fields[STATE];
   const expires = fields[EXPIRES];
   if (state === false) return -1;
@@ -51,7 +54,10 @@ export function reschedule(s: Server, keys: Bytes[], args: Bytes[]): TransitionR
   if (keepsTurn && isSuccessor(s, base, id)) return moveStart(s, base, id, fields, "follow_at", due);
   if (expires !== false) call("ZCARD", `${base}ttl`);
   call("ZREM", keys[1], id);
-  call("ZADD", keys[1], due, id);
+  // A job at a step still resumes at its old time, because a wait may time out then.
+  const isAtStep = isSuspended(fields[STEPS], fields[ATTEMPTS]);
+  if (isAtStep) moveSleeps(s, keys[0], due);
+  call("ZADD", keys[1], isAtStep ? Math.min(due, s.num(before)) : due, id);
   if (expires !== false) moveTime(s, base, id, expires, due - s.num(before));
   pushIfHead(s, base, id);
   return 1;

@@ -8,6 +8,9 @@
 import { runInCleanContext } from "../../../core/engine/context-ports.ts";
 import type { Signal } from "../../../core/support/signal.ts";
 import type { EchoMQError } from "../../../protocol/errors.ts";
+import { handlerSteps } from "../../steps/handler-steps.ts";
+import type { Step } from "../../steps/step.ts";
+import type { StepRun } from "../../steps/step-run.ts";
 import type { Attempt } from "../attempt.ts";
 import type { Children } from "./children.ts";
 import type { WorkerJob } from "./worker-job.ts";
@@ -28,10 +31,18 @@ export interface Context {
   readonly signal: Signal;
   /** Adds child jobs, waits for them and reads their results. */
   readonly children: Children;
+  /** Durable steps: runs functions once, sleeps, and waits for messages and child jobs. */
+  readonly step: Step;
   /** Appends a log line, best effort. Resolves to the number of lines kept, or 0. Throws `lease_lost`. */
   readonly log: (line: string) => Promise<number | "gone">;
   /** Stores and publishes progress (any JSON value) on a best-effort basis. Throws `lease_lost`. */
   readonly progress: (value: unknown) => Promise<"ok" | "gone">;
+}
+
+/** Creates the members of a context that reach the server. */
+export interface ContextParts {
+  childrenOf(attempt: Attempt): Children;
+  stepsOf(attempt: Attempt): StepRun;
 }
 
 /** The context of one attempt. */
@@ -41,16 +52,18 @@ export class JobContext implements Context {
   #controller: { readonly signal: Signal; abort(reason: unknown): void } | undefined;
   #reason: EchoMQError | undefined;
   readonly #attempt: Attempt;
-  readonly #childrenOf: (attempt: Attempt) => Children;
+  readonly #parts: ContextParts;
+  #step: Step | undefined;
   #children: Children | undefined;
   #log: Context["log"] | undefined;
   #progress: Context["progress"] | undefined;
 
-  constructor(job: WorkerJob, attempt: Attempt, childrenOf: (attempt: Attempt) => Children) {
+  constructor(job: WorkerJob, attempt: Attempt, parts: ContextParts) {
     this.token = job.token;
     this.#job = job;
     this.#attempt = attempt;
-    this.#childrenOf = childrenOf;
+    this.#parts = parts;
+    this.#reason = attempt.cancelReason;
   }
 
   get [JOB_ID](): string {
@@ -58,8 +71,16 @@ export class JobContext implements Context {
   }
 
   get children(): Children {
-    this.#children ??= this.#childrenOf(this.#attempt);
+    this.#children ??= this.#parts.childrenOf(this.#attempt);
     return this.#children;
+  }
+
+  get step(): Step {
+    this.#step ??= handlerSteps(() => {
+      this.#attempt.steps ??= this.#parts.stepsOf(this.#attempt);
+      return this.#attempt.steps;
+    });
+    return this.#step;
   }
 
   get signal(): Signal {
@@ -73,7 +94,10 @@ export class JobContext implements Context {
   /** Aborts the signal, even if it is created later. */
   abort(reason: EchoMQError): void {
     this.#reason = reason;
-    runInCleanContext(() => this.#controller?.abort(reason));
+    runInCleanContext(() => {
+      this.#attempt.steps?.abort(reason);
+      this.#controller?.abort(reason);
+    });
   }
 
   /** Sends the abort to a handler that runs elsewhere, without the cost of creating the signal here. */

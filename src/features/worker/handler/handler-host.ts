@@ -2,11 +2,13 @@
 
 import type { Logger } from "../../../core/engine/ports.ts";
 import type { TurnJob } from "../../command/turn-call.ts";
+import type { StepHost } from "../../steps/step-host.ts";
 import type { Context } from "./context.ts";
 import type { WorkerJob } from "./worker-job.ts";
 
 /** The worker details that a handler host needs. */
 export interface HostedWorker {
+  readonly queue: string;
   readonly concurrency: () => number;
   readonly stopGraceMs: number;
   readonly writesJson: boolean;
@@ -19,6 +21,10 @@ export interface HostedRun {
   readonly job: WorkerJob;
   readonly context: Context;
   readonly claimed: TurnJob;
+  /** Creates the worker's side of the job's steps. */
+  readonly stepHost: () => StepHost;
+  /** Whether the job was cancelled and its handler may go on to clean up. */
+  readonly isCleaningUp: () => boolean;
   /** Starts the job's timeout, which excludes the time that the host needs to get ready. */
   readonly onBegin: () => void;
   /** Aborts the job if it expired while it waited, and returns whether it did. Call it right before the start. */

@@ -8,7 +8,7 @@
 
 import { runInCleanContext } from "../../../core/engine/context-ports.ts";
 import type { Ports } from "../../../core/engine/ports.ts";
-import { BACKOFF_MS_DEFAULT, NAME_DEFAULT } from "../../../core/support/defaults.ts";
+import { BACKOFF_MS_DEFAULT, NAME_DEFAULT, STOP_GRACE_MS_DEFAULT } from "../../../core/support/defaults.ts";
 import { isServerTrouble, rerunDelayMs } from "../../../core/support/server-trouble.ts";
 import { isThenable } from "../../../core/support/thenable.ts";
 import type { ThrottledLog } from "../../../core/support/throttled-log.ts";
@@ -18,12 +18,15 @@ import { EchoMQError } from "../../../protocol/errors.ts";
 import type { BatchEnd, JobOverrides } from "../../job/stored-options.ts";
 import type { Telemetry, TracedRun } from "../../job/telemetry.ts";
 import { type StandardSchema, validated } from "../../payload/schema.ts";
+import { finalStepError } from "../../steps/step-errors.ts";
+import type { StepHost } from "../../steps/step-host.ts";
+import { StepRun } from "../../steps/step-run.ts";
 import type { Attempt } from "../attempt.ts";
 import type { LookAhead } from "../claim/prefetch-size.ts";
 import type { WorkerCommands } from "../worker-commands.ts";
 import type { WorkerSettings } from "../worker-options.ts";
 import type { Children } from "./children.ts";
-import { JobContext } from "./context.ts";
+import { type ContextParts, JobContext } from "./context.ts";
 import type { HandlerCalls } from "./handler-calls.ts";
 import type { HandlerHost } from "./handler-host.ts";
 import { type HandlerTable, unknownDelayMs } from "./handler-table.ts";
@@ -47,6 +50,8 @@ export const BACKOFF_ANSWER_MS_MAX = 5000;
 /** Delay for a callback job whose batch outcome could not be read. */
 const BATCH_REREAD_MS = 1000;
 
+const UNRECOVERABLE = { kind: "unrecoverable" } as const;
+
 /** A job without a handler. */
 export interface UnknownJob {
   readonly id: string;
@@ -67,6 +72,7 @@ export interface HandlerRunnerOptions {
   /** Called when the handler starts. */
   readonly onActive: (job: WorkerJob) => void;
   readonly childrenOf: (attempt: Attempt) => Children;
+  readonly stepHostOf: (attempt: Attempt, overrides: JobOverrides) => StepHost;
   /** Whether every job in this callback's batch succeeded. */
   readonly isBatchDone: (attempt: Attempt) => Promise<boolean>;
   /** There is no handler for the job's name, and it is requeued. */
@@ -83,6 +89,10 @@ export interface HandlerRunnerOptions {
 export class HandlerRunner {
   readonly #parsed: OptionCache;
   readonly #options: HandlerRunnerOptions;
+  readonly #parts: ContextParts = {
+    childrenOf: (attempt) => this.#options.childrenOf(attempt),
+    stepsOf: (attempt) => this.#stepsOf(attempt),
+  };
 
   constructor(options: HandlerRunnerOptions) {
     this.#options = options;
@@ -154,9 +164,56 @@ export class HandlerRunner {
 
   /** Aborts a cancelled job's handler, or keeps it from starting. */
   cancel(attempt: Attempt, reason: EchoMQError): void {
-    if (attempt.stopReason !== undefined) return;
+    if (attempt.stopReason !== undefined || attempt.cancelReason !== undefined) return;
+    if (attempt.usesSteps) {
+      attempt.cancelReason = reason;
+      this.extendTimeout(attempt, this.#options.settings.stopGraceMs);
+      attempt.context?.abort(reason);
+      return;
+    }
     if (attempt.phase === "running") this.#graceFor(attempt);
     attempt.stop(reason);
+  }
+
+  /**
+   * Restarts the timeout of a job with steps, which may still run for `stepsMs`. Steps enforce their own timeouts, so
+   * this catches a handler that hangs between them, and a sandbox that one of them blocks.
+   */
+  extendTimeout(attempt: Attempt, stepsMs: number): void {
+    if (attempt.phase !== "running" || attempt.stopReason !== undefined) return;
+    const { cancelReason, timeoutMs } = attempt;
+    const graceMs = Math.max(this.#options.settings.stopGraceMs, STOP_GRACE_MS_DEFAULT);
+    attempt.timer?.cancel();
+    attempt.timer = undefined;
+    if (stepsMs === Number.POSITIVE_INFINITY) return;
+    if (cancelReason !== undefined) {
+      attempt.timer = this.#options.ports.clock.after(stepsMs + graceMs, () => {
+        attempt.stop(cancelReason);
+        this.#takeSlot(attempt);
+      });
+    } else if (stepsMs > 0) this.#limit(attempt, stepsMs + Math.min(graceMs, timeoutMs || stepsMs));
+    else if (timeoutMs > 0) this.#limit(attempt, timeoutMs);
+  }
+
+  #stepHostOf(attempt: Attempt): StepHost {
+    const { settings, stepHostOf } = this.#options;
+    return stepHostOf(attempt, this.#parsed.read(attempt.claimed.opts, settings).overrides);
+  }
+
+  #stepsOf(attempt: Attempt): StepRun {
+    const { queue, ports, settings } = this.#options;
+    const { id } = attempt;
+    const { telemetry } = settings;
+    return new StepRun({
+      id,
+      ports,
+      host: this.#stepHostOf(attempt),
+      beginStep: telemetry && ((step) => telemetry.beginStep?.({ ...step, queue, id })),
+      onExit: (error) => {
+        attempt.endSpan?.(error);
+        this.#threw(attempt, error);
+      },
+    });
   }
 
   /** Frees the slot of a suspended job and ignores its handler's outcome. */
@@ -215,10 +272,11 @@ export class HandlerRunner {
       this.#end(attempt);
       return;
     }
-    const context = new JobContext(job, attempt, this.#options.childrenOf);
+    const context = new JobContext(job, attempt, this.#parts);
     attempt.context = context;
     const { timeoutMs: ofAll, timeoutsMs: ofNames } = this.#options.settings;
     const timeoutMs = overrides.timeoutMs ?? ofNames?.get(job.name) ?? ofAll;
+    attempt.timeoutMs = timeoutMs;
     const { handlers } = this.#options;
     const handler = handlers.host === undefined ? handlers : this.#hosted(handlers.host, attempt, timeoutMs);
     if (handlers.host === undefined) this.#noteStart(attempt, timeoutMs);
@@ -230,11 +288,11 @@ export class HandlerRunner {
       result =
         telemetry === undefined
           ? handler.run(job, context)
-          : this.#runTraced(telemetry, handler, { job, context, overrides });
+          : this.#runTraced(telemetry, handler, { attempt, job, context, overrides });
       // Wrap thenables in a native promise, in case they misbehave.
-      if (isThenable(result)) ending = Promise.resolve(result);
+      if (isThenable(result) || attempt.steps !== undefined) ending = Promise.resolve(result);
     } catch (error) {
-      this.#threw(attempt, error);
+      this.#rejected(attempt, error);
       return;
     }
     if (ending === undefined) this.#returned(attempt, result);
@@ -265,26 +323,44 @@ export class HandlerRunner {
       return hasExpired;
     };
     const onBegin = () => this.#noteStart(attempt, timeoutMs);
-    return { run: (job, context) => host.run({ job, context, claimed, onBegin, abortIfExpired }) };
+    const stepHost = () => this.#stepHostOf(attempt);
+    const isCleaningUp = () => attempt.cancelReason !== undefined && attempt.stopReason === undefined;
+    return {
+      run: (job, context) => host.run({ job, context, stepHost, isCleaningUp, claimed, onBegin, abortIfExpired }),
+    };
   }
 
   /** A separate method, so that the closures retain only the attempt. */
   #follow(attempt: Attempt, ending: Promise<unknown>): void {
     ending.then(
-      (value) => this.#returned(attempt, value),
-      (error) => this.#threw(attempt, error),
+      (value) => {
+        if (attempt.steps === undefined) this.#returned(attempt, value);
+        else void attempt.steps.end({}).then((isOpen) => isOpen && this.#returned(attempt, value));
+      },
+      (error) => this.#rejected(attempt, error),
     );
+  }
+
+  #rejected(attempt: Attempt, error: unknown): void {
+    if (attempt.steps === undefined) this.#threw(attempt, error);
+    else void attempt.steps.end({ error }).then((isOpen) => isOpen && this.#threw(attempt, error));
   }
 
   #runTraced(
     telemetry: Telemetry,
     handler: Pick<HandlerTable, "run">,
-    run: { readonly job: WorkerJob; readonly context: JobContext; readonly overrides: JobOverrides },
+    run: {
+      readonly attempt: Attempt;
+      readonly job: WorkerJob;
+      readonly context: JobContext;
+      readonly overrides: JobOverrides;
+    },
   ): unknown {
-    const { job, context, overrides } = run;
+    const { attempt, job, context, overrides } = run;
     return tracedRun(
       () => telemetry.beginRun(this.#traceOf(job, overrides)),
       () => handler.run(job, context),
+      attempt,
     );
   }
 
@@ -323,6 +399,10 @@ export class HandlerRunner {
     if (attempt.phase !== "running") return;
     if (attempt.stopReason?.code === "job_timeout") {
       this.#threw(attempt, attempt.stopReason);
+      return;
+    }
+    if (attempt.cancelReason !== undefined) {
+      this.#threw(attempt, attempt.cancelReason);
       return;
     }
     if (value === undefined) {
@@ -370,13 +450,17 @@ export class HandlerRunner {
       return;
     }
     const { stopReason } = attempt;
-    if (stopReason?.code === "cancelled") {
-      settleCancelled(attempt, stopReason);
+    // An interrupted clean-up continues in a later run.
+    const cancelReason =
+      attempt.cancelReason === undefined || isInterruption(thrown) ? stopReason : attempt.cancelReason;
+    if (cancelReason?.code === "cancelled") {
+      settleCancelled(attempt, cancelReason);
       this.#end(attempt);
       return;
     }
     const timedOut = stopReason?.code === "job_timeout";
-    const control = timedOut ? undefined : controlOfThrown(thrown);
+    const isFinal = attempt.usesSteps && finalStepError(thrown) !== undefined;
+    const control = timedOut ? undefined : isFinal ? UNRECOVERABLE : controlOfThrown(thrown);
     if (control !== undefined) {
       settleControlled(attempt, thrown, control);
       this.#end(attempt);
@@ -439,4 +523,10 @@ export class HandlerRunner {
     attempt.runMs = this.#options.ports.clock.now() - attempt.startedAt;
     this.#options.lookAhead.note(attempt.runMs);
   }
+}
+
+/** Whether a thrown value makes the job run again without using an attempt. */
+function isInterruption(thrown: unknown): boolean {
+  const { kind = "unrecoverable" } = controlOfThrown(thrown) ?? {};
+  return kind !== "unrecoverable" || isServerTrouble(thrown);
 }

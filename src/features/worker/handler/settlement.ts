@@ -103,7 +103,7 @@ export function controlOfThrown(error: unknown): Control | undefined {
  * @param onBadAnswer called if a backoff function throws or returns an invalid delay; one second is used instead.
  */
 export function retryDelayMs(
-  attempt: Attempt,
+  attempt: Pick<Attempt, "failureNumber" | "job">,
   error: unknown,
   policy: {
     readonly overrides: JobOverrides;

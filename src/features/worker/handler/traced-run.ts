@@ -4,17 +4,26 @@
 
 import { isThenable } from "../../../core/support/thenable.ts";
 import { type RunSpan, type TracedRunEnd, unlessThrown } from "../../job/telemetry.ts";
+import type { Attempt } from "../attempt.ts";
 import { controlOfThrown } from "./settlement.ts";
 
 /** Calls `handler` exactly once and passes on its result or error. */
-export function tracedRun(begin: () => RunSpan | undefined, handler: () => unknown): unknown {
+export function tracedRun(
+  begin: () => RunSpan | undefined,
+  handler: () => unknown,
+  attempt: Pick<Attempt, "endSpan">,
+): unknown {
   const span = unlessThrown(begin);
   if (span === undefined) return handler();
-  const end = (how: TracedRunEnd) => unlessThrown(() => span.end(how));
+  const end = (how: TracedRunEnd) => {
+    if (attempt.endSpan !== undefined) unlessThrown(() => span.end(how));
+    attempt.endSpan = undefined;
+  };
   const threw = (error: unknown) => {
     const { kind = "unrecoverable" } = controlOfThrown(error) ?? {};
     return end({ outcome: kind === "unrecoverable" ? "threw" : "put-off", error });
   };
+  attempt.endSpan = threw;
   const returned = () => end({ outcome: "returned", error: undefined });
   let result: unknown;
   let hasBegun = false;

@@ -10,9 +10,10 @@ import type { Engine, Reply } from "../../../core/engine/engine.ts";
 import type { Timer } from "../../../core/engine/ports.ts";
 import { type PeriodicOptions, PeriodicService } from "../../../core/support/service.ts";
 import { type Bytes, textOf } from "../../../protocol/bytes.ts";
-import { EchoMQError } from "../../../protocol/errors.ts";
+import type { EchoMQError } from "../../../protocol/errors.ts";
 import { bytesReply, listOf } from "../../command/command-reply.ts";
 import type { QueueKeys } from "../../command/queue-keys.ts";
+import { cancelledError } from "../../steps/step-errors.ts";
 import type { Attempt } from "../attempt.ts";
 
 /** Maximum leases per command (docs/protocol/calls.md). */
@@ -20,8 +21,6 @@ export const LEASES_PER_ACT_MAX = 1000;
 
 /** Maximum retry delay after a failed renewal, in ms. */
 const RETRY_MS_MAX = 1000;
-
-const NO_REASON = "no reason was given";
 
 /** Dependencies of {@link LeaseKeeper}. */
 export interface LeaseKeeperOptions extends PeriodicOptions {
@@ -124,15 +123,14 @@ export class LeaseKeeper extends PeriodicService {
     const { engine, keys } = this.#options;
     for (const attempt of attempts) {
       if (!this.#isAtWork(attempt) || attempt.stopReason !== undefined) continue;
-      const reply = listOf(await engine.command(["HMGET", keys.row(attempt.id), "attempts", "cancel"]));
-      const [token, reason] = reply;
+      const reply = listOf(await engine.command(["HMGET", keys.row(attempt.id), "attempts", "cancel", "steps"]));
+      const [token, reason, steps] = reply;
       if (token === null && this.#isAtWork(attempt)) this.#options.onLost(attempt, "the job was removed");
       // Ignore flags for other claims and for finished attempts.
       if (String(token) !== String(attempt.claimed.token) || typeof reason !== "string") continue;
       if (!this.#isAtWork(attempt)) continue;
-      const text = reason === "" ? NO_REASON : textOf(reason);
-      const error = new EchoMQError("cancelled", `The job was cancelled: ${text}`, { details: { reason: text } });
-      this.#options.onCancelled(attempt, error);
+      attempt.usesSteps ||= steps !== null && steps !== "messages";
+      this.#options.onCancelled(attempt, cancelledError(textOf(reason)));
     }
   }
 

@@ -10,7 +10,7 @@ import { EchoMQError } from "../../../protocol/errors.ts";
 import { nodePorts } from "../../platform/node-ports.ts";
 import type { Call, FromSandbox, Load, Outcome, Run, ToSandbox } from "../messages.ts";
 import { packError, unpackError } from "../packed-error.ts";
-import { withTrace } from "../trace-context.ts";
+import { stepTracer, withTrace } from "../trace-context.ts";
 import { applyToJson } from "./apply-to-json.ts";
 import { remoteJob } from "./remote-job.ts";
 import { WorkerCalls } from "./worker-calls.ts";
@@ -46,16 +46,22 @@ export class JobRunner {
   async #run(run: Run): Promise<void> {
     this.#latestRun = run.run;
     this.#origin.enterWith(run.run);
-    const { job, context } = remoteJob(run, this.#calls.forward);
-    this.#context = context;
-    let outcome: Outcome;
-    try {
-      outcome = { value: await withTrace(run.trace, () => this.#handlers.run(job, context)) };
-    } catch (error) {
-      outcome = { error: packError(error) };
-    }
     // Lets an unhandled rejection surface first, so that it fails this job and not the next.
-    this.#ports.later(() => this.#finish(outcome));
+    const finish = (outcome: Outcome) => this.#ports.later(() => this.#finish(outcome));
+    const { job, context, attempt } = remoteJob(run, this.#calls.forward, {
+      ports: this.#ports,
+      beginStep: stepTracer(run),
+      onExit: (error) => finish({ error: packError(error) }),
+    });
+    this.#context = context;
+    let ending: { readonly value: unknown } | { readonly error: unknown };
+    try {
+      ending = { value: await withTrace(run.trace, () => this.#handlers.run(job, context)) };
+    } catch (error) {
+      ending = { error };
+    }
+    if (attempt.steps !== undefined && !(await attempt.steps.end("error" in ending ? ending : {}))) return;
+    finish("error" in ending ? { error: packError(ending.error) } : ending);
   }
 
   #finish(outcome: Outcome): void {

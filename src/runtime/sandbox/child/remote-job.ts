@@ -1,12 +1,15 @@
 /** The job and context inside a sandbox: the ordinary classes, with their server calls forwarded to the worker. */
 
 import { readOverrides } from "../../../features/job/stored-options.ts";
+import type { StepHost } from "../../../features/steps/step-host.ts";
+import { StepRun, type StepRunSource } from "../../../features/steps/step-run.ts";
 import { Attempt } from "../../../features/worker/attempt.ts";
 import type { Children } from "../../../features/worker/handler/children.ts";
 import { JobContext } from "../../../features/worker/handler/context.ts";
 import { WorkerJob } from "../../../features/worker/handler/worker-job.ts";
 import type { WorkerCommands } from "../../../features/worker/worker-commands.ts";
 import type { Call, Run } from "../messages.ts";
+import { packError } from "../packed-error.ts";
 
 /** Calls a method in the worker. */
 export type Forward = (call: Omit<Call, "emq" | "call">) => Promise<unknown>;
@@ -16,7 +19,11 @@ const once = <Reply>(_attempt: unknown, call: () => Promise<Reply>) => call();
 const calls = { bestEffort: once, retrying: once };
 
 /** Builds a handler's arguments. */
-export function remoteJob({ run, claimed, data }: Run, forward: Forward): { job: WorkerJob; context: JobContext } {
+export function remoteJob(
+  { run, claimed, data }: Run,
+  forward: Forward,
+  steps: Omit<StepRunSource, "id" | "host">,
+): { job: WorkerJob; context: JobContext; attempt: Attempt } {
   // Each command takes the job's ID, then the arguments of the job method with the same name.
   const verbs = new Proxy({} as WorkerCommands, {
     get:
@@ -26,7 +33,11 @@ export function remoteJob({ run, claimed, data }: Run, forward: Forward): { job:
   });
   const attempt = new Attempt({ ...claimed, payload: new Uint8Array(0) }, 0, 0);
   const job = new WorkerJob({ verbs, calls }, attempt, data, claimed.opts === "" ? {} : readOverrides(claimed.opts));
-  return { job, context: new JobContext(job, attempt, () => remoteChildren(run, forward)) };
+  const context = new JobContext(job, attempt, {
+    childrenOf: () => remoteChildren(run, forward),
+    stepsOf: () => new StepRun({ ...steps, id: claimed.id, host: remoteStepHost(run, forward) }),
+  });
+  return { job, context, attempt };
 }
 
 function remoteChildren(run: number, forward: Forward): Children {
@@ -41,5 +52,26 @@ function remoteChildren(run: number, forward: Forward): Children {
     add: remote("add"),
     wait: remote("wait"),
     run: remote("run"),
+  };
+}
+
+function remoteStepHost(run: number, forward: Forward): StepHost {
+  const remote =
+    (method: keyof StepHost) =>
+    async (...args: unknown[]) =>
+      (await forward({ run, target: "steps", method, args })) as never;
+  return {
+    open: remote("open"),
+    save: remote("save"),
+    poll: remote("poll"),
+    suspend: remote("suspend"),
+    restart: remote("restart"),
+    resume: remote("resume"),
+    encode: remote("encode"),
+    decode: remote("decode"),
+    backoffMs: (failures, error) => remote("backoffMs")(failures, packError(error)),
+    addChild: remote("addChild"),
+    cancelChild: remote("cancelChild"),
+    extendTimeout: (ms) => void remote("extendTimeout")(ms).catch(() => {}),
   };
 }

@@ -18,6 +18,7 @@ const ADDS: ReadonlySet<string> = new Set<Verb | "XADD">([
   "CHILD",
   "FADD",
   "EXPECT",
+  "SSEND",
   "REPEAT",
   "IDSUFFIX",
   "FIRENOW",
@@ -31,7 +32,7 @@ const ADDS: ReadonlySet<string> = new Set<Verb | "XADD">([
  */
 const HANDOVERS: ReadonlySet<string> = new Set<Verb>(["FDELIVER", "FFAIL", "FEDIT"]);
 
-/** Commands that claim or finish jobs. A worker treats an unconfirmed reply like a lost one. */
+/** Commands that claim or finish jobs, or store their steps. A worker treats an unconfirmed reply like a lost one. */
 const CLAIMS: ReadonlySet<string> = new Set<Verb>([
   "TURN",
   "OWNED",
@@ -44,6 +45,9 @@ const CLAIMS: ReadonlySet<string> = new Set<Verb>([
   "GWCLAIM",
   "COMPLETE",
   "ACK",
+  "SSAVE",
+  "SPARK",
+  "SRESET",
 ]);
 
 /** Decides from a reply whether it must wait. */

@@ -9,7 +9,8 @@ import type { Server } from "../../server.ts";
 import { delayJobs, noteDelayed } from "../lane/delayed-job.ts";
 import { chargeJob, endRateLimits, roomUnderLimits } from "../rate-limit/claim-limits.ts";
 import { noteRouted, routeJobs } from "../rate-limit/name-limit.ts";
-import { type Claim, type Pass, WAITING_COST, WAITING_DUE, WAITING_EXPIRES } from "./claim-state.ts";
+import { resumesSteps } from "../steps/journal.ts";
+import { type Claim, type Pass, WAITING_ATTEMPTS, WAITING_COST, WAITING_DUE, WAITING_EXPIRES } from "./claim-state.ts";
 import { clearDeadlines, expireJobs, noteExpired, noteStart } from "./claim-ttl.ts";
 import { RATE_LIMITED_NAMES } from "./features.ts";
 
@@ -33,7 +34,9 @@ export function mayStart(s: Server, claim: Claim, pass: Pass, id: Bytes, job: (B
   if (expires !== false && noteExpired(s, claim, pass, id, expires)) return false;
   if (rates !== false && rates[RATE_LIMITED_NAMES] !== false && noteRouted(s, claim, pass, id, job)) return false;
   if (job[WAITING_DUE] !== false && noteDelayed(s, claim, pass, id, job[WAITING_DUE])) return false;
-  if (rates !== false && !chargeJob(s, claim, job[WAITING_COST])) return false;
+  const attempts = job[WAITING_ATTEMPTS];
+  const isCharged = rates !== false && (attempts === "0" || !resumesSteps(s, `${claim.base}job:${id}`, attempts));
+  if (isCharged && !chargeJob(s, claim, job[WAITING_COST])) return false;
   // Last, so that the TTL keeps running for a job that does not start.
   if (expires !== false) noteStart(s, claim, pass, id, expires);
   return true;

@@ -43,14 +43,19 @@ function endWait(s: Server, base: Bytes, id: Bytes): void {
   s.call("ZREM", `${base}awaiting`, id);
 }
 
+/** Positions in the fields that decide a job's place in its lane. */
+const HELD = 0;
+const DUE = 1;
+const STEPS = 2;
+
 /** Promotes a job into its lane. A job that was blocking the lane goes to the front. */
 function enterAgain(s: Server, base: Bytes, id: Bytes, group: Bytes, priority: Bytes | false): void {
   const call = s.call;
   const row = `${base}job:${id}`;
-  const order = call("HMGET", row, "held", "due");
-  if (order[1] !== false) call("HDEL", row, "due");
-  if (order[0] === false) {
-    placeDue(s, base, id, group, priority);
+  const order = call("HMGET", row, "held", "due", "steps");
+  if (order[DUE] !== false) call("HDEL", row, "due");
+  if (order[HELD] === false) {
+    if (order[STEPS] === false || !resumeHolder(s, base, id, group)) placeDue(s, base, id, group, priority);
     return;
   }
   placeAtLaneFront(s, base, id, group);

@@ -20,6 +20,7 @@ import { DISCARDED_ERROR } from "../flow/parent.ts";
 import { discard } from "../remove/erase.ts";
 import { requeueHeld } from "../retry/requeue.ts";
 import { countOf, setCount } from "../row.ts";
+import { hasStarted } from "../steps/journal.ts";
 
 /** The most active jobs that one drain checks for reservations. */
 const DRAIN_LOOKS_MAX = 1000;
@@ -61,7 +62,9 @@ export function unclaim(s: Server, base: Bytes, id: Bytes, holder: (Bytes | fals
   // The next claim gets the same token again, so the token alone does not identify the caller.
   const isOwner = holder[JOB_OWNER] === worker || holder[JOB_OWNER] === "";
   if (!isOwner || holder[JOB_RESERVED] !== token) return "EMQSTATE job is not reserved";
-  if (holder[JOB_CANCEL] !== false || s.call("HGET", row, "drained") === token) {
+  // A job with steps must still run its clean-up.
+  const isCancelled = holder[JOB_CANCEL] !== false && !hasStarted(s.call("HGET", row, "steps"));
+  if (isCancelled || s.call("HGET", row, "drained") === token) {
     discard(s, base, id, holder[JOB_LANE], holder[JOB_DEDUP], DISCARDED_ERROR);
     return "";
   }

@@ -1,9 +1,9 @@
 /**
  * Notifies workers on the `control` channel.
  *
- * A message is `c` plus the ID of a job to stop, or `w` plus the ID of a paused or resumed worker. It is only a hint:
- * the state is also stored in the job hash or `workers`. It is published before any write, so a missing channel
- * permission changes nothing.
+ * A message is `c` plus the ID of a job to stop, `m` plus that of a running job that was sent a message, or `w` plus
+ * the ID of a paused or resumed worker. It is only a hint: the state is also stored in the job hash or `workers`. It is
+ * published before any write, so a missing channel permission changes nothing.
  */
 
 import type { Bytes } from "../../../protocol/bytes.ts";

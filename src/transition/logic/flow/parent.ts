@@ -21,6 +21,7 @@ import { notifyWaiters, waitedUntil } from "../finish/result.ts";
 import { plainTerms } from "../finish/retention.ts";
 import { endHold, resumeHolder } from "../lane/lane-hold.ts";
 import { bury } from "../retry/dead-letter.ts";
+import { signalSteps } from "../steps/resume.ts";
 import {
   CONTINUE,
   callDeliverer,
@@ -63,6 +64,7 @@ const PRIORITY = 2;
 const WAIT_UNTIL = 3;
 const ATTEMPTS = 4;
 const DELAY = 5;
+const STEPS = 6;
 
 /** Parses the unfinished child count; 0 if invalid. */
 export function openIn(s: Server, count: Bytes | false): number {
@@ -146,7 +148,7 @@ function stopAwaiting(s: Server, base: Bytes, parent: Bytes): void {
 }
 
 /** The fields needed to release a parent. */
-const RELEASE_FIELDS = ["state", "group", "priority", "wait_until", "attempts", "delay"];
+const RELEASE_FIELDS = ["state", "group", "priority", "wait_until", "attempts", "delay", "steps"];
 
 /** Schedules a parent's own delay, which starts now that its children have finished. */
 function delayParent(s: Server, base: Bytes, parent: Bytes, delay: Bytes): void {
@@ -284,6 +286,7 @@ export function childrenDone(
   if (news === 0) return 0;
   const left = countDown(s, row, counted);
   if (left === 0 && fields[STATE] === "awaiting_children") releaseParent(s, base, parent, fields, open);
+  if (fields[STEPS] !== false) signalSteps(s, base, parent, open);
   return news;
 }
 
@@ -346,5 +349,6 @@ export function childFailed(
   const asks = state === "active" || (isWaiting && fields[ATTEMPTS] !== "0");
   if (word === CONTINUE && asks) call("HSET", row, "eager", "1");
   if (mayRun && isWaiting) releaseParent(s, base, parent, fields, open);
+  if (fields[STEPS] !== false) signalSteps(s, base, parent, open);
   return 1;
 }

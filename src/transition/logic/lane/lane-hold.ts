@@ -14,6 +14,7 @@ import type { Server } from "../../server.ts";
 import { NUMBER_MAX } from "../bound.ts";
 import { removeMembers } from "../bulk.ts";
 import { scoreOf } from "../row.ts";
+import { resumesSteps } from "../steps/journal.ts";
 import { BEGUN_SCORE, enterLane, isOrdered, isServable, laneKey } from "./lane.ts";
 
 /** Maximum stale entries that one call drops. */
@@ -42,6 +43,15 @@ function firstHolder(s: Server, key: Bytes): Bytes[] {
   return s.call("ZRANGEBYSCORE", key, 0, 0, "LIMIT", 0, 1);
 }
 
+/** Whether a job waits for children, as a parent or at a step. */
+function canHold(s: Server, base: Bytes, id: Bytes): boolean {
+  const row = `${base}job:${id}`;
+  const state = s.call("HGET", row, "state");
+  return (
+    state === "awaiting_children" || (state === "scheduled" && resumesSteps(s, row, s.call("HGET", row, "attempts")))
+  );
+}
+
 /** Deletes what is left of a hold without holders. */
 function clearHold(s: Server, base: Bytes, group: Bytes): void {
   const key = holdKey(base, group);
@@ -61,7 +71,7 @@ export function verifyHold(s: Server, base: Bytes, group: Bytes): boolean {
     const first = firstHolder(s, key);
     looks = first.length === 0 ? STALE_MAX : looks + 1;
     if (first.length > 0) {
-      if (s.call("HGET", `${base}job:${first[0]}`, "state") === "awaiting_children") return true;
+      if (canHold(s, base, first[0])) return true;
       s.call("ZREM", key, first[0]);
     }
   }
@@ -117,7 +127,7 @@ export function allowPass(s: Server, base: Bytes, id: Bytes, group: Bytes, await
   const call = s.call;
   const key = holdKey(base, group);
   if (call("ZCARD", key) === 0) return;
-  if (awaitedBy.length === ID_BYTES && call("HGET", `${base}job:${awaitedBy}`, "state") !== "awaiting_children") return;
+  if (awaitedBy.length === ID_BYTES && !canHold(s, base, awaitedBy)) return;
   const score = 1 + scoreOf(s, call("HGET", `${base}job:${id}`, "priority"));
   if (call("ZADD", key, score, id) === 1) reopenLane(s, base, group);
 }

@@ -7,13 +7,15 @@
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
+import { NUMBER_MAX } from "../bound.ts";
 import { deleteKeys, removeMembers } from "../bulk.ts";
 import { type Names, readNames, releaseNames } from "../deduplication/dedup.ts";
 import { emitJobEvent } from "../event/event.ts";
 import { notifyWaiters, waitedUntil } from "../finish/result.ts";
 import { type Notice, noteRemoval, notifyRemoved } from "../flow/notify-parents.ts";
 import { startNotified } from "../flow/parent-links.ts";
-import { gatherRow } from "../row.ts";
+import { deleteJournal, gatherRow } from "../row.ts";
+import { isSuspended } from "../steps/journal.ts";
 import { discard } from "./erase.ts";
 import { lastToken, rememberTokens } from "./tokens.ts";
 
@@ -23,6 +25,9 @@ const LANE = 1;
 const WAIT = 2;
 const ATTEMPTS = 3;
 const PARENT = 4;
+
+/** For a scheduled job, this field takes the place of `wait`. */
+const STEPS = 2;
 
 /** How a call drains. */
 export interface Drain {
@@ -62,22 +67,29 @@ export function drainWaiting(s: Server, base: Bytes, set: Bytes, most: number, d
   for (const id of waited) notifyWaiters(s, base, id);
   removeMembers(s, set, ids);
   if (timed > 0) removeMembers(s, `${base}ttl`, ids);
-  deleteKeys(s, "DEL", doomed);
+  if (deleteKeys(s, "DEL", doomed) > ids.length) for (const id of ids) deleteJournal(s, `${base}job:${id}`);
   rememberTokens(s, base, ids, tokens);
   for (const notice of notices) notifyRemoved(s, base, notice);
   for (const names of held) releaseNames(s, base, names);
   return ids.length;
 }
 
-/** Removes up to `most` jobs from the schedule, the next due first; returns the count. */
-export function drainScheduled(s: Server, base: Bytes, schedule: Bytes, most: number, drain: Drain): number {
+/**
+ * Examines up to `most` jobs of the schedule, the next due first, and returns how many it removed. With a rank `from`
+ * other than -1, it starts there and keeps the jobs that are suspended at a step.
+ */
+export function drainScheduled(s: Server, base: Bytes, from: number, most: number, drain: Drain): number {
   if (most <= 0) return 0;
   const call = s.call;
-  const ids = call("ZRANGE", schedule, 0, most - 1);
-  for (const id of ids) {
-    const fields = call("HMGET", `${base}job:${id}`, "dedup", "group");
-    if (drain.audience > 0) emitRemoved(s, base, id, fields[DEDUP], "scheduled");
-    discard(s, base, id, fields[LANE], fields[DEDUP], drain.failure);
+  const first = Math.max(0, from);
+  let removed = 0;
+  for (const id of call("ZRANGE", `${base}schedule`, first, Math.min(first + most - 1, NUMBER_MAX))) {
+    const fields = call("HMGET", `${base}job:${id}`, "dedup", "group", "steps", "attempts");
+    if (from < 0 || !isSuspended(fields[STEPS], fields[ATTEMPTS])) {
+      if (drain.audience > 0) emitRemoved(s, base, id, fields[DEDUP], "scheduled");
+      discard(s, base, id, fields[LANE], fields[DEDUP], drain.failure);
+      removed += 1;
+    }
   }
-  return ids.length;
+  return removed;
 }

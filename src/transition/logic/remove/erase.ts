@@ -18,6 +18,7 @@ const WAIT = 0;
 const ATTEMPTS = 1;
 const STATE = 2;
 const PARENT = 3;
+const STEPS = 4;
 
 /** Deletes a job and releases the parents that wait for it. */
 export function erase(s: Server, base: Bytes, id: Bytes, group: Bytes | false, dedup: Bytes | false): void {
@@ -46,7 +47,7 @@ export function discard(
   if (group !== false) readLanes(s, base, [group], 1);
   const holds = group !== false && call("HEXISTS", `${base}job:${id}`, "held") === 1;
   const names = readNames(s, base, id, dedup, true);
-  const fields = call("HMGET", `${base}job:${id}`, "wait", "attempts", "state", "parent");
+  const fields = call("HMGET", `${base}job:${id}`, "wait", "attempts", "state", "parent", "steps");
   const token = lastToken(s, base, fields[ATTEMPTS]);
   const state = fields[STATE];
   const isAwaiting = state === "awaiting_children";
@@ -65,7 +66,7 @@ export function discard(
   if (group !== false) {
     leaveLane(s, base, group, id);
     if (wasActive === 1 || (wasScheduled === 1 && holds)) releaseLane(s, base, group);
-    if (isAwaiting) endHold(s, base, id, group);
+    if (isAwaiting || fields[STEPS] !== false) endHold(s, base, id, group);
   }
   deleteRow(s, `${base}job:${id}`);
   rememberTokens(s, base, [id], [token]);

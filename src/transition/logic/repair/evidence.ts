@@ -14,7 +14,18 @@ import { isResting } from "../rate-limit/limit.ts";
 const LEASED_MAX = 1000;
 
 /** A job's related keys that never expire. */
-const SIDE_TYPES = ["logs", "lock", "dependencies", "processed", "failed", "unsuccessful", "children", "parents"];
+const SIDE_TYPES = [
+  "logs",
+  "lock",
+  "dependencies",
+  "processed",
+  "failed",
+  "unsuccessful",
+  "children",
+  "parents",
+  "steps",
+  "sent",
+];
 
 /** Returns a job's existing related keys. An expiring result is excluded, because it may outlive the hash. */
 export function sideKeysOf(s: Server, row: Bytes): Bytes[] {

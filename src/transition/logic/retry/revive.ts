@@ -13,6 +13,7 @@ import { placeReady, readPlace } from "../claim/waiting.ts";
 import { countOpen } from "../flow/open-children.ts";
 import { openIn } from "../flow/parent.ts";
 import { queueOf } from "../flow/parent-links.ts";
+import { hasStarted, noteRetry } from "../steps/journal.ts";
 
 /**
  * Marks a child as unfinished again, if its parent is in the same queue.
@@ -85,10 +86,23 @@ export const FINISHED_PARENT = 4;
 export const FINISHED_FAILED_CHILD = 5;
 export const FINISHED_DEDUP = 6;
 export const FINISHED_OPTS = 7;
+const FINISHED_STEPS = 8;
 
 /** Reads the fields needed to requeue a finished job. */
 export function readFinished(s: Server, row: Bytes): (Bytes | false)[] {
-  return s.call("HMGET", row, "attempts", "group", "priority", "state", "parent", "failed_child", "dedup", "opts");
+  return s.call(
+    "HMGET",
+    row,
+    "attempts",
+    "group",
+    "priority",
+    "state",
+    "parent",
+    "failed_child",
+    "dedup",
+    "opts",
+    "steps",
+  );
 }
 
 /** Takes a job out of `dead` and resets its retry count. The caller places it. */
@@ -107,6 +121,8 @@ export function resetFinished(s: Server, base: Bytes, id: Bytes, fields: (Bytes 
   if (attempts !== false) call("HSET", row, "state", "pending", "deferred", attempts);
   if (attempts !== false && call("HDEL", row, "started_at") === 1) call("HSET", row, "retried_after", attempts);
   if (attempts === "0") call("HDEL", row, "deferred");
+  if (hasStarted(fields[FINISHED_STEPS]))
+    noteRetry(s, row, fields[FINISHED_STATE] === "completed" ? "completed" : "dead");
   if (parent !== false) reopenChild(s, base, id, parent);
 }
 

@@ -18,8 +18,12 @@ import { type Notice, noteEnd, notifyDead } from "../flow/notify-parents.ts";
 import { startNotified } from "../flow/parent-links.ts";
 import { isOrdered, readLanes, releaseLane } from "../lane/lane.ts";
 import { countOf } from "../row.ts";
+import { hasStarted } from "../steps/journal.ts";
 import { bury, readDeaths } from "./dead-letter.ts";
 import { recordAttempt } from "./history.ts";
+
+/** The position of `cancel` in a stalled job's fields. */
+const CANCEL = 4;
 
 /** A sweep's results. */
 export interface Lapsed {
@@ -55,7 +59,7 @@ function isReserved(fields: (Bytes | false)[]): boolean {
 /** Whether this stall fails the job, because it reached the limit or was cancelled. */
 function isDoomed(s: Server, fields: (Bytes | false)[], maxStalled: number): boolean {
   if (maxStalled < 0 || fields[0] !== "active") return false;
-  return (!isReserved(fields) && countOf(s, fields[3]) + 1 >= maxStalled) || fields[4] !== false;
+  return (!isReserved(fields) && countOf(s, fields[3]) + 1 >= maxStalled) || fields[CANCEL] !== false;
 }
 
 /** Counts the stalls that fail their jobs. */
@@ -112,6 +116,8 @@ function readLapsed(s: Server, base: Bytes, ids: Bytes[]): (Bytes | false)[][] {
       "reserved",
       "attempts",
     );
+    // A cancelled job with steps runs again, to finish its clean-up.
+    if (fields[CANCEL] !== false && hasStarted(call("HGET", `${base}job:${id}`, "steps"))) fields[CANCEL] = false;
     const group = fields[1];
     if (group !== false) groups[groups.length] = group;
     fields[11] = isOrdered(s, base, group) ? "1" : false;
@@ -163,7 +169,7 @@ function notifyOfDeaths(
 
 /** The error for a job failed by a stall. */
 function lastError(fields: (Bytes | false)[]): Bytes {
-  return fields[4] === false ? "stalled" : fields[4];
+  return fields[CANCEL] === false ? "stalled" : fields[CANCEL];
 }
 
 /** Prepares parent notifications for failing jobs; `false` for the others. */

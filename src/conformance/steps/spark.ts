@@ -1,0 +1,58 @@
+/** `SPARK` scenarios: a suspended job, and what resumes it. */
+
+import { same } from "../expectation.ts";
+import type { ScenarioDraft } from "../scenario.ts";
+import { journalOf, NEVER, suspended, withStep } from "../step-world.ts";
+
+export const sparkScenarios: readonly ScenarioDraft[] = [
+  {
+    name: "spark_no_lost_wake",
+    contract: "A job is not suspended after a message or a cancellation that its worker has not seen.",
+    async run(t) {
+      const id = await withStep(t);
+      await t.act("SSEND", [id, "go", "", ""]);
+      same(await t.act("SPARK", [id, "1", "0", NEVER, "0", "go"]), 0, "an old version");
+      await t.jobs.cancel(t.queue, id, "enough");
+      same(await t.act("SPARK", [id, "1", "1", NEVER, "0", ""]), 0, "an unrecorded cancellation");
+      await t.act("SSAVE", [id, "1", "2", "cancelled", "enough"]);
+      same(await t.act("SPARK", [id, "1", "1", NEVER, "0", ""]), 1, "a clean-up step");
+      same(
+        [await t.field(id, "state"), await t.field(id, "deferred"), await t.members("active")],
+        ["scheduled", "1", []],
+        "the job",
+      );
+      same(
+        await t.refusalOf("SPARK", [(await t.active()).id, "1", "0", "0", "0", ""]),
+        "EMQSTATE job has no steps",
+        "another job",
+      );
+    },
+  },
+  {
+    name: "spark_cancel",
+    contract: "Cancelling a suspended job marks and resumes it, and a crash during its clean-up does not kill it.",
+    async run(t) {
+      const id = await suspended(t);
+      same(await t.act("CANCEL", [id, "enough"]), 1, "the reply");
+      same([await t.members("pending"), await t.field(id, "cancel")], [[id], "enough"], "the job");
+      await t.claimed(1);
+      await t.advance(2);
+      await t.jobs.sweep(t.queue, { maxStalled: 3 });
+      same(await t.field(id, "state"), "pending", "its state after a crash");
+    },
+  },
+  {
+    name: "spark_operator",
+    contract: "A drain with an offset keeps suspended jobs, and a promotion marks the end of their sleeps.",
+    async run(t) {
+      const id = await suspended(t);
+      await t.act("DELAY", [(await t.active()).id, "1", "in", "60000"]);
+      same(await t.act("DRAIN", ["10", "0", "fail", "0"], { more: ["schedule"] }), 1, "removed jobs");
+      same(await t.members("schedule"), [id], "the schedule");
+      await t.act("RESCHEDULE", [id, "at", "9000000000000"]);
+      same([await journalOf(t, id, "due"), await t.score("schedule", id)], [["9000000000000"], 9e12], "the new time");
+      await t.act("RELEASE", [id]);
+      same(await t.members("pending"), [id], "ready jobs");
+    },
+  },
+];

@@ -1,0 +1,36 @@
+/** `SSEND` scenarios: a bounded, deduplicated mailbox. */
+
+import { same } from "../expectation.ts";
+import type { ScenarioDraft } from "../scenario.ts";
+import { journalOf, suspended, withStep } from "../step-world.ts";
+
+export const ssendScenarios: readonly ScenarioDraft[] = [
+  {
+    name: "ssend_resumes",
+    contract: "Only a message that the job waits for resumes it, and a key is accepted once.",
+    async run(t) {
+      const id = await suspended(t);
+      await t.takeTokens();
+      same(await t.act("SSEND", [id, "g", "x", "k"]), "sent", "another name");
+      same(await t.act("SSEND", [id, "go", "x", "k"]), "duplicate", "the same key");
+      same(await t.field(id, "state"), "scheduled", "its state");
+      same(await t.act("SSEND", [id, "stop", "x", ""]), "sent", "an awaited name");
+      same([await t.members("pending"), await t.members("schedule"), await t.tokens()], [[id], [], 1], "the queue");
+      same(await t.act("SSEND", [t.id(), "go", "", ""]), "gone", "a deleted job");
+    },
+  },
+  {
+    name: "ssend_bounds",
+    contract: "A finished job takes no message, and a full mailbox takes one again after a delivery.",
+    async run(t) {
+      same(await t.act("SSEND", [await t.dead(), "go", "", ""]), "finished", "a dead job");
+      const id = await withStep(t);
+      await t.act("SSEND", [id, "go", "", ""]);
+      await t.command("HSET", `${t.row(id)}:steps`, "buffered", "1000");
+      same(await t.refusalOf("SSEND", [id, "go", "", "k"]), "EMQFULL messages of a job", "a full mailbox");
+      await t.act("SSAVE", [id, "1", "2", "m:1", ""]);
+      same(await journalOf(t, id, "buffered", "buffered_bytes"), ["999", "0"], "the counters");
+      same(await t.act("SSEND", [id, "go", "", "k"]), "sent", "the rejected key");
+    },
+  },
+];

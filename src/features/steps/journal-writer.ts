@@ -1,0 +1,65 @@
+/**
+ * Stores a run's journal changes in order, one write at a time. Changes that arrive meanwhile share the next write.
+ */
+
+import type { Change } from "./journal.ts";
+
+/** A write takes no further group once it has this many changes or bytes. */
+const CHANGES_PER_WRITE = 500;
+const BYTES_PER_WRITE = 2 ** 20;
+
+interface Group {
+  readonly changes: readonly Change[];
+  readonly resolve: () => void;
+  readonly reject: (error: unknown) => void;
+}
+
+/** The journal writes of one run. */
+export class JournalWriter {
+  readonly #write: (changes: Change[]) => Promise<void>;
+  #groups: Group[] = [];
+  #isWriting = false;
+  /** After a failed write, later ones fail too, so that the journal has no gaps. */
+  #failure: { readonly error: unknown } | undefined;
+
+  constructor(write: (changes: Change[]) => Promise<void>) {
+    this.#write = write;
+  }
+
+  /** Stores a few changes atomically. */
+  save(changes: readonly Change[]): Promise<void> {
+    return new Promise((resolve, reject) => {
+      this.#groups.push({ changes, resolve, reject });
+      if (this.#isWriting) return;
+      this.#isWriting = true;
+      void Promise.resolve().then(() => this.#flush());
+    });
+  }
+
+  async #flush(): Promise<void> {
+    while (this.#groups.length > 0) {
+      const groups = this.#takeBatch();
+      try {
+        if (this.#failure !== undefined) throw this.#failure.error;
+        // The server applies deletions first, so each field is sent once.
+        await this.#write([...new Map(groups.flatMap(({ changes }) => changes))]);
+        for (const { resolve } of groups) resolve();
+      } catch (error) {
+        this.#failure = { error };
+        for (const { reject } of groups) reject(error);
+      }
+    }
+    this.#isWriting = false;
+  }
+
+  #takeBatch(): Group[] {
+    let [taken, count, bytes] = [0, 0, 0];
+    for (const { changes } of this.#groups) {
+      if (count >= CHANGES_PER_WRITE || bytes >= BYTES_PER_WRITE) break;
+      taken += 1;
+      count += changes.length;
+      for (const [, value] of changes) bytes += value.length;
+    }
+    return this.#groups.splice(0, taken);
+  }
+}

@@ -1,0 +1,77 @@
+/**
+ * Reads a job's steps for `getSteps`.
+ */
+
+import type { Engine } from "../../core/engine/engine.ts";
+import type { Bytes } from "../../protocol/bytes.ts";
+import type { JobPlace } from "../flow/job-place.ts";
+import type { StepEntry, StepFailure, StepKind, StepState } from "./journal.ts";
+import { applyOperatorChanges } from "./operator-changes.ts";
+import { StepCommands } from "./step-commands.ts";
+
+/** A stored step. A function appears once an attempt has ended. Times are Unix ms. */
+export interface StepInfo<Result = unknown> {
+  readonly name: string;
+  readonly kind: StepKind;
+  readonly state: StepState;
+  readonly startedAt: number;
+  readonly finishedAt: number | undefined;
+  /** While it is `waiting`: when its sleep, timeout or backoff ends. */
+  readonly dueAt: number | undefined;
+  /** How many attempts have ended since the last manual retry. */
+  readonly attempts: number;
+  /** Its latest five failed attempts, oldest first. */
+  readonly failures: readonly StepFailure[];
+  /** The result of a function or child, or the data of a received message. */
+  readonly result: Result | undefined;
+  /** Why `result` could not be decoded. */
+  readonly decodeError: unknown;
+  /** The message names that a wait accepts, and the one that it received. */
+  readonly for: readonly string[] | undefined;
+  readonly message: string | undefined;
+  /** The job that a call added. */
+  readonly child: { readonly id: string; readonly queueName: string } | undefined;
+}
+
+/** Returns a job's steps in the order in which they started. */
+export async function readSteps(
+  engine: Engine,
+  job: JobPlace,
+  decode: (bytes: Bytes) => unknown,
+): Promise<StepInfo[] | "gone"> {
+  const read = await new StepCommands(engine, job).read();
+  if (read === "gone") return read;
+  applyOperatorChanges(read.journal);
+  const entries = [...read.journal.entries].sort(([, a], [, b]) => a.after - b.after || a.index - b.index);
+  const steps: StepInfo[] = [];
+  for (const [name, entry] of entries) {
+    try {
+      steps.push({
+        ...infoOf(name, entry),
+        result: entry.result === undefined ? undefined : await decode(entry.result),
+      });
+    } catch (decodeError) {
+      steps.push({ ...infoOf(name, entry), decodeError });
+    }
+  }
+  return steps;
+}
+
+function infoOf(name: string, entry: StepEntry): StepInfo {
+  const { kind, state, startedAt, finishedAt, failed = 0, failures = [], message, child } = entry;
+  return {
+    name,
+    kind,
+    state,
+    startedAt,
+    finishedAt,
+    dueAt: state === "waiting" ? entry.dueAt : undefined,
+    attempts: failed + Number(state === "completed" || state === "timed_out"),
+    failures,
+    result: undefined,
+    decodeError: undefined,
+    for: entry.for,
+    message,
+    child: child && { id: child.id, queueName: child.queueName },
+  };
+}

@@ -1,0 +1,110 @@
+/**
+ * One attempt of a step's function, with its timeout and abort signal.
+ *
+ * Like a handler, a function that ignores its signal is abandoned after the grace period.
+ */
+
+import { createContextSlot } from "../../core/engine/context-ports.ts";
+import type { Clock, Timer } from "../../core/engine/ports.ts";
+import type { Signal } from "../../core/support/signal.ts";
+import { EchoMQError, isEchoMQError } from "../../protocol/errors.ts";
+import type { StepContext } from "./step.ts";
+
+declare const AbortController: new () => { readonly signal: Signal; abort(reason: unknown): void };
+
+/** What a function returned or threw. */
+export type Ending = { readonly value: unknown } | { readonly error: unknown };
+
+/** The settings of one attempt. */
+export interface RunningStepOptions {
+  /** The run that it belongs to. */
+  readonly owner: object;
+  readonly name: string;
+  readonly key: string;
+  readonly attempt: number;
+  readonly clock: Clock;
+  readonly timeoutMs: number;
+  readonly stopGraceMs: number;
+}
+
+const current = createContextSlot<RunningStep>();
+
+/** A step's function while it runs. */
+export class RunningStep {
+  /** The first reason for aborting it. */
+  stopReason: EchoMQError | undefined;
+  readonly #options: RunningStepOptions;
+  #controller: InstanceType<typeof AbortController> | undefined;
+  /** The client time by which it will have ended or been abandoned. */
+  #endsBy: number;
+  #timer: Timer | undefined;
+  #resolve: ((ending: Ending) => void) | undefined;
+
+  constructor(options: RunningStepOptions) {
+    const { clock, timeoutMs, stopGraceMs } = options;
+    this.#options = options;
+    this.#endsBy = timeoutMs > 0 ? clock.now() + timeoutMs + stopGraceMs : Number.POSITIVE_INFINITY;
+  }
+
+  /** How long it may still run; at least 1 ms. */
+  get remainingMs(): number {
+    return Math.max(1, this.#endsBy - this.#options.clock.now());
+  }
+
+  /** The name of the unfinished step of `owner` whose function is the caller, if any. */
+  static enclosing(owner: object): string | undefined {
+    const step = current.getStore();
+    return step !== undefined && step.#options.owner === owner && step.#resolve !== undefined
+      ? step.#options.name
+      : undefined;
+  }
+
+  /** Calls the function. Never rejects. */
+  run(work: (context: StepContext) => unknown): Promise<Ending> {
+    const { key, attempt, clock, timeoutMs, name } = this.#options;
+    if (timeoutMs > 0) {
+      this.#timer = clock.after(timeoutMs, () => {
+        const message = `The step ran longer than its timeout of ${timeoutMs} ms`;
+        this.stop(new EchoMQError("job_timeout", message, { details: { step: name, timeoutMs } }));
+      });
+    }
+    const signalOf = () => this.#signal();
+    const context = {
+      key,
+      attempt,
+      get signal() {
+        return signalOf();
+      },
+    };
+    return new Promise((resolve) => {
+      this.#resolve = resolve;
+      new Promise((settle) => settle(current.run(this, () => work(context)))).then(
+        (value) => this.#end({ value }),
+        (error: unknown) => this.#end({ error }),
+      );
+    });
+  }
+
+  /** Aborts the signal and starts the grace period. */
+  stop(reason: EchoMQError): void {
+    if (this.stopReason !== undefined || this.#resolve === undefined) return;
+    const { clock, stopGraceMs } = this.#options;
+    this.stopReason = reason;
+    this.#endsBy = clock.now() + stopGraceMs;
+    this.#timer?.cancel();
+    this.#timer = clock.after(stopGraceMs, () => this.#end({ error: reason }), { background: true });
+    this.#controller?.abort(reason);
+  }
+
+  #signal(): Signal {
+    this.#controller ??= new AbortController();
+    if (this.stopReason !== undefined) this.#controller.abort(this.stopReason);
+    return this.#controller.signal;
+  }
+
+  #end(ending: Ending): void {
+    this.#timer?.cancel();
+    this.#resolve?.(isEchoMQError(this.stopReason, "job_timeout") ? { error: this.stopReason } : ending);
+    this.#resolve = undefined;
+  }
+}

@@ -1,0 +1,46 @@
+/**
+ * A step that the handler has called, and the queue that orders outcomes on their way back to it.
+ */
+
+import type { StepEntry } from "./journal.ts";
+import type { StepRequest } from "./step-request.ts";
+
+/** A step between its call and the delivery of its outcome. */
+export interface StepCall {
+  readonly name: string;
+  readonly request: StepRequest;
+  /** Its latest state, which may not be stored yet. */
+  entry: StepEntry;
+  /** Whether the journal has an entry for it. */
+  isStored: boolean;
+  /** Runs a function in the async context of the call. */
+  readonly inContext: <Result>(action: () => Result) => Result;
+  readonly resolve: (value: unknown) => void;
+  readonly reject: (error: unknown) => void;
+}
+
+/** Steps with a stored outcome, by the order of those outcomes. */
+export class OutcomeQueue {
+  /** Latest first. */
+  readonly #calls: StepCall[] = [];
+
+  add(call: StepCall): void {
+    const order = orderOf(call);
+    let [low, high] = [0, this.#calls.length];
+    while (low < high) {
+      const middle = (low + high) >>> 1;
+      if (orderOf(this.#calls[middle]) > order) low = middle + 1;
+      else high = middle;
+    }
+    this.#calls.splice(low, 0, call);
+  }
+
+  /** Removes and returns the step with the earliest outcome. */
+  take(): StepCall | undefined {
+    return this.#calls.pop();
+  }
+}
+
+function orderOf(call: StepCall | undefined): number {
+  return call?.entry.order ?? 0;
+}

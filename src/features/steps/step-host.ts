@@ -1,0 +1,44 @@
+/**
+ * The port through which a handler's steps reach its worker. Arguments and results can be cloned, so the same steps
+ * run in a sandbox. Calls wait through outages, and a rejection ends the run.
+ */
+
+import type { Bytes } from "../../protocol/bytes.ts";
+import type { FlowJob } from "../flow/flow-literal.ts";
+import type { Change, Journal, StepChild, StepEntry } from "./journal.ts";
+import type { Signals, Suspension } from "./step-commands.ts";
+
+/** What a run needs to start. */
+export interface OpenedJournal {
+  readonly journal: Journal;
+  /** The server time when it was read; `undefined` for a first run, which reads nothing. */
+  readonly now: number | undefined;
+  readonly cancel: string | undefined;
+  /** The job's settings, which are the defaults of its steps. */
+  readonly attempts: number;
+  readonly timeoutMs: number;
+  readonly stopGraceMs: number;
+}
+
+/** One attempt's access to its job. */
+export interface StepHost {
+  open(): Promise<OpenedJournal>;
+  /** Stores changes atomically, after those of earlier calls. */
+  save(changes: readonly Change[]): Promise<void>;
+  poll(seen: number, childIds: readonly string[]): Promise<Signals>;
+  /** Releases the job. Returns false, and keeps it, if there are new signals. */
+  suspend(suspension: Suspension): Promise<boolean>;
+  /** Releases the job with an empty journal. Returns false, and keeps it, if it was cancelled. */
+  restart(data: unknown): Promise<boolean>;
+  /** Resumes the job, because its handler went on after a suspension at `calls` steps. Retains no job data. */
+  readonly resume: (calls: number) => Promise<void>;
+  encode(value: unknown): Promise<Bytes>;
+  decode(bytes: Bytes): Promise<unknown>;
+  /** The job's retry delay after this many failures. */
+  backoffMs(failures: number, error: unknown): Promise<number>;
+  /** Records a call's child in its entry, then stores the child unless that has happened. */
+  addChild(name: string, entry: StepEntry, job: FlowJob): Promise<StepChild>;
+  cancelChild(child: StepChild, reason: string): Promise<void>;
+  /** Restarts the job's timeout, extended by the time for which running steps may still run; 0 if there are none. */
+  extendTimeout(ms: number): void;
+}

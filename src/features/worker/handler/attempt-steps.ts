@@ -1,0 +1,227 @@
+/**
+ * The worker's side of an attempt's steps: fenced writes, the codec and child jobs.
+ */
+
+import { isUncertain } from "../../../core/engine/connection-errors.ts";
+import type { Engine } from "../../../core/engine/engine.ts";
+import type { Logger } from "../../../core/engine/ports.ts";
+import { BACKOFF_MS_DEFAULT } from "../../../core/support/defaults.ts";
+import { isServerFull } from "../../../core/support/server-trouble.ts";
+import { within } from "../../../core/support/with-deadline.ts";
+import { type Bytes, textOf } from "../../../protocol/bytes.ts";
+import { EchoMQError } from "../../../protocol/errors.ts";
+import type { TurnJob } from "../../command/turn-call.ts";
+import { markIfHolding } from "../../flow/awaited-jobs.ts";
+import type { ChildAdder } from "../../flow/flow-child-adder.ts";
+import type { Child } from "../../flow/flow-children.ts";
+import type { Flows, KnownChild } from "../../flow/flow-commands.ts";
+import type { FlowJob } from "../../flow/flow-literal.ts";
+import { cancelJob } from "../../flow/job-actions.ts";
+import { assertValidUpdate } from "../../job/job-schema.ts";
+import type { JobOverrides } from "../../job/stored-options.ts";
+import type { CheckedSchemas } from "../../payload/schema.ts";
+import {
+  type Change,
+  counterOf,
+  entryChange,
+  parseJournal,
+  type StepChild,
+  type StepEntry,
+} from "../../steps/journal.ts";
+import { JournalWriter } from "../../steps/journal-writer.ts";
+import { applyOperatorChanges } from "../../steps/operator-changes.ts";
+import { type Signals, type Status, StepCommands, type Suspension } from "../../steps/step-commands.ts";
+import { cancelledError } from "../../steps/step-errors.ts";
+import type { OpenedJournal, StepHost } from "../../steps/step-host.ts";
+import type { Attempt } from "../attempt.ts";
+import type { WorkerSettings } from "../worker-options.ts";
+import { leaseLost } from "./child-reader.ts";
+import type { HandlerCalls } from "./handler-calls.ts";
+import { BACKOFF_ANSWER_MS_MAX, type HandlerRunner } from "./handler-runner.ts";
+import { retryDelayMs } from "./settlement.ts";
+
+/** Dependencies of {@link AttemptSteps}. */
+export interface StepsSource {
+  readonly engine: Engine;
+  readonly queue: string;
+  readonly settings: WorkerSettings;
+  readonly schemas: CheckedSchemas | undefined;
+  readonly calls: HandlerCalls;
+  readonly flows: Flows;
+  readonly adder: ChildAdder;
+  readonly runner: Pick<HandlerRunner, "cancel" | "park" | "extendTimeout">;
+}
+
+/** Implements {@link StepHost} for one attempt. */
+export class AttemptSteps implements StepHost {
+  readonly resume: StepHost["resume"];
+  readonly #source: StepsSource;
+  readonly #attempt: Attempt;
+  readonly #overrides: JobOverrides;
+  readonly #commands: StepCommands;
+  readonly #writer = new JournalWriter((changes) => this.#write(changes));
+  #writeCount = 0;
+  #childCount = 0;
+
+  constructor(source: StepsSource, attempt: Attempt, overrides: JobOverrides) {
+    this.#source = source;
+    this.#attempt = attempt;
+    this.#overrides = overrides;
+    this.#commands = new StepCommands(source.engine, { id: attempt.id, queueName: source.queue });
+    this.resume = resumerOf(this.#commands, attempt.claimed, source.settings.logger);
+  }
+
+  async open(): Promise<OpenedJournal> {
+    const { engine, settings } = this.#source;
+    const attempt = this.#attempt;
+    if (attempt.stopReason !== undefined) throw attempt.stopReason;
+    if (engine.outdatedServer !== undefined)
+      throw new EchoMQError("unsupported", "Steps need echomq serve 0.3.0 or later");
+    attempt.usesSteps = true;
+    const { attempts = settings.attempts } = this.#overrides;
+    const defaults = { attempts, timeoutMs: attempt.timeoutMs, stopGraceMs: settings.stopGraceMs };
+    if (attempt.claimed.token === 1) {
+      return { journal: parseJournal(new Map()), now: undefined, cancel: undefined, ...defaults };
+    }
+    const { journal, now, cancel } = await this.#call(() => this.#commands.read());
+    this.#writeCount = counterOf(journal, "writes");
+    await Promise.all(applyOperatorChanges(journal).map((changes) => this.save(changes)));
+    return { journal, now, cancel, ...defaults };
+  }
+
+  save(changes: readonly Change[]): Promise<void> {
+    return this.#writer.save(changes);
+  }
+
+  poll(seen: number, childIds: readonly string[]): Promise<Signals> {
+    return this.#call(() => this.#commands.poll(seen, childIds));
+  }
+
+  async suspend(suspension: Suspension): Promise<boolean> {
+    const { engine, queue: queueName } = this.#source;
+    const { id, claimed } = this.#attempt;
+    const isSuspended = await this.#release(() => this.#commands.suspend(claimed.token, suspension));
+    if (isSuspended && suspension.hasChildren) await markIfHolding(engine, { id, queueName }).catch(() => {});
+    return isSuspended;
+  }
+
+  async restart(data: unknown): Promise<boolean> {
+    const { codec, resultBytesMax } = this.#source.settings;
+    const { id, claimed } = this.#attempt;
+    const payload = data === undefined ? undefined : await codec.encode(data, resultBytesMax);
+    if (data !== undefined) await assertValidUpdate(this.#source, id, data);
+    if (await this.#release(() => this.#commands.restart(claimed.token, payload))) return true;
+    // The reply has the cancellation's reason.
+    await this.poll(Number.MAX_SAFE_INTEGER, []);
+    return false;
+  }
+
+  async encode(value: unknown): Promise<Bytes> {
+    const { codec, resultBytesMax } = this.#source.settings;
+    return await codec.encodeResult(value, resultBytesMax);
+  }
+
+  async decode(bytes: Bytes): Promise<unknown> {
+    const { codec, resultBytesMax } = this.#source.settings;
+    return await codec.decodeResult(bytes, resultBytesMax);
+  }
+
+  async backoffMs(failureNumber: number, error: unknown): Promise<number> {
+    const { engine, settings } = this.#source;
+    const { id, job } = this.#attempt;
+    const delay = retryDelayMs({ failureNumber, job }, error, {
+      overrides: this.#overrides,
+      settings,
+      random: () => engine.ports.random(),
+      onBadAnswer: (fault) => settings.logger.error(`job ${id}: its backoff function failed`, { error: fault }),
+    });
+    if (typeof delay === "number") return delay;
+    return (await within(engine.ports.clock, delay, BACKOFF_ANSWER_MS_MAX)) ? await delay : BACKOFF_MS_DEFAULT;
+  }
+
+  /** The entry names the child, so adding one never reads the job's other children. */
+  async addChild(name: string, entry: StepEntry, job: FlowJob): Promise<StepChild> {
+    const { adder, calls, flows, queue } = this.#source;
+    const { id, claimed } = this.#attempt;
+    let { child } = entry;
+    const key = child?.key ?? `step:${claimed.token}:${++this.#childCount}`;
+    const expect = async (links: readonly KnownChild[]): Promise<void> => {
+      for (const link of links) {
+        if (link.id === child?.id) continue;
+        const next = { id: link.id, queueName: textOf(link.queue) || queue, key };
+        await this.save([entryChange(name, { ...entry, child: next })]);
+        child = next;
+      }
+      if (typeof (await flows.expect(queue, id, links, claimed.token)) === "string") throw leaseLost();
+    };
+    const add = () => {
+      const known = new Map(child === undefined ? [] : [[key, openChild(child)]]);
+      return adder.add({ id, queue, children: { [key]: job }, known, expect });
+    };
+    await calls.retrying(this.#attempt, add, isServerFull);
+    if (child === undefined) throw new EchoMQError("internal", "A child was added without being recorded");
+    return child;
+  }
+
+  async cancelChild(child: StepChild, reason: string): Promise<void> {
+    const { engine, calls } = this.#source;
+    // In an object, because `gone` is about the child here.
+    await calls.retrying(this.#attempt, async () => ({ outcome: await cancelJob(engine, child, reason) }));
+  }
+
+  extendTimeout(ms: number): void {
+    this.#source.runner.extendTimeout(this.#attempt, ms);
+  }
+
+  async #write(changes: Change[]): Promise<void> {
+    const write = { number: ++this.#writeCount, changes };
+    await this.#call(() => this.#commands.save(this.#attempt.claimed.token, write));
+  }
+
+  /** Makes an idempotent call, and passes on a cancellation that its reply reports. */
+  async #call<Reply extends Status>(send: () => Promise<Reply | "gone" | "lost">): Promise<Reply> {
+    const attempt = this.#attempt;
+    if (attempt.phase !== "running") throw leaseLost();
+    const reply = await this.#source.calls.retrying(attempt, async () => {
+      const answer = await send();
+      if (typeof answer === "string") throw leaseLost();
+      return answer;
+    });
+    if (reply.cancel !== undefined) this.#source.runner.cancel(attempt, cancelledError(reply.cancel));
+    return reply;
+  }
+
+  /** Ends the lease. A rejection after a lost reply means that the first try succeeded, or that the job has stalled. */
+  async #release(send: () => Promise<boolean | "lost">): Promise<boolean> {
+    const { calls, runner } = this.#source;
+    const attempt = this.#attempt;
+    if (attempt.phase !== "running") throw leaseLost();
+    let mayBeReleased = false;
+    const isReleased = await calls.retrying(attempt, async () => {
+      attempt.isParking = true;
+      const answer = await send().catch((error: unknown) => {
+        mayBeReleased ||= isUncertain(error);
+        attempt.isParking = mayBeReleased;
+        throw error;
+      });
+      attempt.isParking = answer === true || (answer === "lost" && mayBeReleased);
+      if (answer === "lost" && !mayBeReleased) throw leaseLost();
+      return attempt.isParking;
+    });
+    if (isReleased) runner.park(attempt);
+    return isReleased;
+  }
+}
+
+function openChild({ id, queueName, key }: StepChild): Child {
+  const outcome = { state: "open", result: undefined, error: undefined } as const;
+  return { id, queueName, key, standIn: undefined, policy: "ignore", isAwaitedWhenDead: false, ...outcome };
+}
+
+function resumerOf(commands: StepCommands, { id, token }: TurnJob, logger: Logger): StepHost["resume"] {
+  return (calls) =>
+    commands.resume(token, calls).catch((error: unknown) => {
+      const problem = "was suspended while its handler was busy outside a step, and could not be resumed";
+      logger.error(`job ${id} ${problem}. It continues when one of its waits ends.`, { error });
+    });
+}

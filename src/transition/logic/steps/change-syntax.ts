@@ -1,0 +1,28 @@
+/**
+ * The syntax of the changes in `SSAVE`: pairs of a field and its value, which is empty to delete it.
+ */
+
+import type { Bytes } from "../../../protocol/bytes.ts";
+import type { Server } from "../../server.ts";
+import { NUMBER_MAX } from "../bound.ts";
+
+/** Maximum changes per call. */
+const CHANGES_MAX = 1000;
+
+function isChange(s: Server, field: Bytes, value: Bytes): boolean {
+  const prefix = field.slice(0, 2);
+  if (prefix === "s:") return s.name(field.slice(2));
+  if (field === "cancelled" || field === "escaped") return true;
+  if (field === "epoch") return s.int(value, 0, NUMBER_MAX);
+  return (
+    value === "" && (prefix === "m:" || field === "retry" || field === "from" || field === "due" || field === "busy")
+  );
+}
+
+/** The name of the first invalid argument from `from` on, or an empty string. */
+export function badChanges(s: Server, args: Bytes[], from: number): Bytes {
+  const stop = args.length;
+  if (stop - from > CHANGES_MAX * 2) return "changes";
+  for (let at = from; at < stop; at += 2) if (at + 1 === stop || !isChange(s, args[at], args[at + 1])) return "changes";
+  return "";
+}

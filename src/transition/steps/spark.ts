@@ -1,0 +1,67 @@
+/**
+ * `SPARK`: suspends an active job at its steps, unless something happened since its worker last looked.
+ *
+ * The job is `scheduled`, uses no attempt and keeps its ordered lane.
+ */
+
+import type { Bytes } from "../../protocol/bytes.ts";
+import { checkSpark } from "../check/steps/spark.generated.ts";
+import { readPlace } from "../logic/claim/waiting.ts";
+import { isOpen, pushIfClaimable, pushIfHead } from "../logic/claim/wake.ts";
+import { PARKED_AT } from "../logic/deduplication/dedup.ts";
+import { findAudience } from "../logic/event/event.ts";
+import { JOB_CANCEL, JOB_DEFERRED, JOB_LANE } from "../logic/finish/job-fields.ts";
+import { endLease, judge, readHolder } from "../logic/finish/settle.ts";
+import { holdLane } from "../logic/lane/lane-hold.ts";
+import { hasCeiling } from "../logic/rate-limit/limit.ts";
+import { defer } from "../logic/retry/requeue.ts";
+import { countOf } from "../logic/row.ts";
+import { counterIn, hasStarted } from "../logic/steps/journal.ts";
+import type { Server, TransitionReply } from "../server.ts";
+
+/** Positions in the journal's fields. */
+const VERSION = 0;
+const CANCELLED = 1;
+
+/**
+ * Schedules a job that waits for children. It holds its ordered lane in a way that lets them pass.
+ *
+ * @cold
+ */
+function deferHolder(s: Server, base: Bytes, id: Bytes, holder: (Bytes | false)[], group: Bytes, due: number): void {
+  s.call("ZCARD", `${base}schedule`);
+  readPlace(s, base, group);
+  endLease(s, base, id, holder);
+  s.call("HSET", `${base}job:${id}`, "state", "scheduled", "deferred", countOf(s, holder[JOB_DEFERRED]) + 1);
+  s.call("ZADD", `${base}schedule`, due, id);
+  holdLane(s, base, id, group);
+}
+
+/** Keys: row, base. Arguments: id, token, version, due, children, messages. Returns 1 suspended, 0 look again. */
+export function spark(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
+  const refusal = checkSpark(s, keys, args);
+  if (refusal !== "") return s.error(refusal);
+  const call = s.call;
+  const row = keys[0];
+  const base = keys[1];
+  const id = args[0];
+  const holder = readHolder(s, row);
+  const verdict = judge(holder, args[1], "EMQSTALE job gone", "EMQSTALE step token mismatch");
+  if (verdict !== "") return s.error(verdict);
+  if (!hasStarted(call("HGET", row, "steps"))) return s.error("EMQSTATE job has no steps");
+  const journal = call("HMGET", `${row}:steps`, "version", "cancelled");
+  if (counterIn(s, journal[VERSION]) !== s.num(args[2])) return 0;
+  if (holder[JOB_CANCEL] !== false && journal[CANCELLED] === false) return 0;
+  const open = isOpen(s, base);
+  const group = holder[JOB_LANE];
+  const frees = group !== false || hasCeiling(s, base);
+  const due = s.num(args[3]);
+  if (group !== false && args[4] === "1") deferHolder(s, base, id, holder, group, due);
+  else defer(s, base, id, holder, due, findAudience(s, base));
+  call("HSET", row, "steps", args[1]);
+  if (args[5] === "") call("HDEL", `${row}:steps`, "awaits");
+  else call("HSET", `${row}:steps`, "awaits", args[5]);
+  if (frees) pushIfClaimable(s, base, open);
+  if (due < PARKED_AT) pushIfHead(s, base, id);
+  return 1;
+}

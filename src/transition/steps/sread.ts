@@ -1,0 +1,22 @@
+/**
+ * `SREAD`: reads a job's journal and buffered messages.
+ */
+
+import type { Bytes } from "../../protocol/bytes.ts";
+import { checkSread } from "../check/steps/sread.generated.ts";
+import type { Server, TransitionReply } from "../server.ts";
+
+/** Positions in the job's fields. */
+const STATE = 0;
+const CANCEL = 1;
+const STEPS = 2;
+
+/** Keys: row, base. Arguments: id. Returns the time, the cancellation reason, the state and the journal's fields, or -1 when gone. */
+export function sread(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
+  const refusal = checkSread(s, keys, args);
+  if (refusal !== "") return s.error(refusal);
+  const fields = s.call("HMGET", keys[0], "state", "cancel", "steps");
+  if (fields[STATE] === false) return -1;
+  const journal: Bytes[] = fields[STEPS] === false ? [] : s.call("HGETALL", `${keys[0]}:steps`);
+  return [s.now(), fields[CANCEL], fields[STATE], journal];
+}

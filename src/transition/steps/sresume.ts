@@ -1,0 +1,21 @@
+/**
+ * `SRESUME`: resumes a job that was suspended while its handler was still busy outside a step.
+ */
+
+import type { Bytes } from "../../protocol/bytes.ts";
+import { checkSresume } from "../check/steps/sresume.generated.ts";
+import { isOpen } from "../logic/claim/wake.ts";
+import { resumeSteps } from "../logic/steps/resume.ts";
+import type { Server, TransitionReply } from "../server.ts";
+
+/** Keys: row, base. Arguments: id, token, calls. Returns 1, or 0 if that token did not make the latest suspension. */
+export function sresume(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
+  const refusal = checkSresume(s, keys, args);
+  if (refusal !== "") return s.error(refusal);
+  if (s.call("HGET", keys[0], "steps") !== args[1]) return 0;
+  const open = isOpen(s, keys[1]);
+  s.call("HDEL", `${keys[0]}:steps`, "busy");
+  s.call("HSET", `${keys[0]}:steps`, "busy", args[2]);
+  resumeSteps(s, keys[1], args[0], open);
+  return 1;
+}
