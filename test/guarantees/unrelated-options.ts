@@ -20,8 +20,8 @@ export const UNRELATED_OPTIONS: Readonly<Record<string, string>> = {
   "chooses a job's ID, which the rules treat as opaque": "*.node JobOptions.id",
   "is the same as constructing the object later": "*.autorun",
   "turns data that the queue accepted into an ordinary failed attempt": "WorkerOptions.schemas",
-  "sizes a sandbox":
-    "SandboxOptions.recycleAboveMb SandboxOptions.heapLimitMb SandboxOptions.startTimeout SandboxOptions.execArgv",
+  "sizes a sandbox": `SandboxOptions.recycleAboveMb SandboxOptions.heapLimitMb SandboxOptions.startTimeout
+    SandboxOptions.idleTimeout SandboxOptions.execArgv`,
   "needs real signals, and has tests with real processes": "CloseOnSignalOptions.*",
   "reads or trims a stream; the guarantee is about writers": "StreamConsumerOptions.* EventStreamOptions.*",
   "repairs, deletes or replaces a whole queue, which its producers must not use meanwhile": `DoctorOptions.*

@@ -101,6 +101,10 @@ describe("Bun", () => {
   it("runs jobs", async () => {
     expect(await full.json(full.bin("bun"), "peers.mjs")).toEqual(WITH_PEERS);
   });
+
+  it("does not fail a sandboxed job for an earlier job's rejection", async () => {
+    expect(await full.json(full.bin("bun"), "sandbox.mjs")).toBe(1);
+  });
 });
 
 describe("Deno", () => {

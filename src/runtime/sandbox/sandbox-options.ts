@@ -24,6 +24,8 @@ export interface SandboxOptions {
    * the limit ends the whole process. Default: that of Node.js.
    */
   readonly heapLimitMb?: number;
+  /** Ends a sandbox that has had no job for this long, unless it is the worker's last. Default 30 s. */
+  readonly idleTimeout?: Duration;
   /** How long the module may take to load. Default 1 minute. */
   readonly startTimeout?: Duration;
   /** Node.js flags, such as `["--import", "tsx"]`. Default: those of this process. */
@@ -31,11 +33,12 @@ export interface SandboxOptions {
 }
 
 /** Validated options. */
-export interface SandboxSettings extends Omit<SandboxOptions, "startTimeout"> {
+export interface SandboxSettings extends Omit<SandboxOptions, "startTimeout" | "idleTimeout"> {
   /** A path or `file:` URL. */
   readonly module: string;
   readonly mode: SandboxMode;
   readonly startTimeoutMs: number;
+  readonly idleTimeoutMs: number;
 }
 
 /** The valid modes. */
@@ -47,9 +50,9 @@ const LIMIT_MAX = 2 ** 31 - 1;
 /** @throws EchoMQError `invalid_handler`, `unknown_option`, `invalid_option`. */
 export function sandboxSettings(module: unknown, option: SandboxMode | SandboxOptions): SandboxSettings {
   const options = typeof option === "object" ? option : { mode: option };
-  const known = ["mode", ...Object.keys(MINIMUMS), "startTimeout", "execArgv"];
+  const known = ["mode", ...Object.keys(MINIMUMS), "startTimeout", "idleTimeout", "execArgv"];
   assertKnownOptions(options, { owner: "sandbox", known });
-  const { mode = "process", startTimeout = "1m", execArgv = [] } = options;
+  const { mode = "process", startTimeout = "1m", idleTimeout = "30s", execArgv = [] } = options;
   if (!SANDBOX_MODES.includes(mode)) throw invalidOption("sandbox", '"process" or "thread"', mode);
   for (const [name, min] of Object.entries(MINIMUMS)) {
     const value: unknown = Reflect.get(options, name);
@@ -60,7 +63,9 @@ export function sandboxSettings(module: unknown, option: SandboxMode | SandboxOp
   }
   const startTimeoutMs = durationMs(startTimeout, "sandbox.startTimeout");
   assertWhole(startTimeoutMs, "sandbox.startTimeout", { min: 1, max: LIMIT_MAX });
-  return { ...options, module: checkedModule(module), mode, startTimeoutMs };
+  const idleTimeoutMs = durationMs(idleTimeout, "sandbox.idleTimeout");
+  assertWhole(idleTimeoutMs, "sandbox.idleTimeout", { min: 1, max: Number.MAX_SAFE_INTEGER });
+  return { ...options, module: checkedModule(module), mode, startTimeoutMs, idleTimeoutMs };
 }
 
 function checkedModule(module: unknown): string {

@@ -12,6 +12,7 @@ import type { JobContext } from "../../features/worker/handler/context.ts";
 import type { HostedRun, HostedWorker } from "../../features/worker/handler/handler-host.ts";
 import { causeText } from "../../protocol/cause-text.ts";
 import { nodePorts } from "../platform/node-ports.ts";
+import { IdleSandboxes } from "./idle-sandboxes.ts";
 import { Sandbox, type SandboxOwner, type Task } from "./sandbox.ts";
 import type { SandboxSettings } from "./sandbox-options.ts";
 import { captureTrace } from "./trace-context.ts";
@@ -24,7 +25,7 @@ export class SandboxPool {
   readonly #owner: SandboxOwner;
   /** Loading, idle or busy. */
   readonly #usable = new Set<Sandbox>();
-  readonly #idle = new Set<Sandbox>();
+  readonly #idle: IdleSandboxes;
   readonly #exits = new Set<Promise<void>>();
   readonly #waiting = new Set<Task>();
   /** Loading is CPU-bound, so more at once would only risk the start timeout. */
@@ -60,6 +61,9 @@ export class SandboxPool {
         this.#hasWarnedOfResult = true;
       },
     };
+    this.#idle = new IdleSandboxes(this.#owner, () => this.#usable.size);
+    if (settings.heapLimitMb !== undefined && "bun" in process.versions)
+      worker.logger.warn("Bun ignores sandbox.heapLimitMb. Use recycleAboveMb to bound a sandbox's memory.");
   }
 
   /** Starts the first sandbox, which checks the module. Resolves to the job names that it handles. */
@@ -90,13 +94,14 @@ export class SandboxPool {
   async stop(): Promise<void> {
     this.#isStopped = true;
     this.requeueWaiting();
+    this.#idle.stop();
     for (const sandbox of this.#usable) sandbox.end();
     await Promise.all(this.#exits);
   }
 
   #assign(): void {
     for (const task of this.#waiting) {
-      const [sandbox] = this.#idle;
+      const sandbox = this.#idle.newest;
       if (sandbox === undefined) break;
       if (task.run.abortIfExpired()) continue;
       this.#waiting.delete(task);

@@ -35,8 +35,8 @@ export interface SandboxOwner {
   readonly onDroppedResult: (id: string, why: string) => void;
 }
 
-/** How long an idle sandbox may take to flush its output and run its exit listeners. */
-const EXIT_MS_MAX = 1000;
+/** How long an idle sandbox may take to wind down (child/wind-down.ts) and run its exit listeners. */
+const EXIT_MS_MAX = 4000;
 
 /**
  * A job with this many interruptions is no longer requeued for an earlier job's error. The error may be its own after

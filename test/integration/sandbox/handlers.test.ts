@@ -55,6 +55,7 @@ it.each([
   ["./handler.js", "fork", "invalid_option"],
   ["./handler.js", null, "invalid_option"],
   ["./handler.js", { recycleAfterJobs: 0 }, "invalid_option"],
+  ["./handler.js", { idleTimeout: 0 }, "invalid_option"],
   ["./handler.js", { execArgv: "--import tsx" }, "invalid_option"],
   ["./handler.js", { heapLimit: 64 }, "unknown_option"],
   ["./handler.js", undefined, "invalid_handler"],

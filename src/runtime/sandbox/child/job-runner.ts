@@ -37,6 +37,11 @@ export class JobRunner {
     return this.#origin.getStore() ?? this.#latestRun;
   }
 
+  /** Sends the log lines and progress that are held back. */
+  releaseHeld(): void {
+    this.#calls.release();
+  }
+
   receive(message: ToSandbox): void {
     if (message.emq === "run") void runInCleanContext(() => this.#run(message));
     else if (message.emq === "abort") this.#context?.abort(unpackError(message.reason) as EchoMQError);

@@ -11,8 +11,14 @@ import { HandlerTable } from "../../../features/worker/handler/handler-table.ts"
 /** The first file and line in a stack. The async frames are this file's own. */
 const LOCATION = /^(?: +at (?!async )(?:.*? \()?)?((?:file:|\/|[A-Z]:\\).*?:\d+)(?::\d+)?\)?$/m;
 
+/** What a sandbox uses of the module. */
+interface HandlerExports {
+  readonly handlers: HandlerTable;
+  readonly onExit: (() => unknown) | undefined;
+}
+
 /** Rejects with the reason why the module is unusable. */
-export async function loadHandlers(url: string): Promise<HandlerTable> {
+export async function loadHandlers(url: string): Promise<HandlerExports> {
   const given = fileURLToPath(url);
   // TypeScript programs refer to a module by its compiled name, even when a loader runs the source.
   const path = [given, given.replace(/\.([cm]?)js$/, ".$1ts")].find((file) => existsSync(file));
@@ -20,7 +26,14 @@ export async function loadHandlers(url: string): Promise<HandlerTable> {
   const module = await importModule(path === given ? url : pathToFileURL(path).href, path).catch(throwWithLocation);
   const exported = defaultExport(module);
   if (exported === undefined) throw new Error("it has no default export. Add export default async (job) => { … }");
-  return new HandlerTable(exported);
+  return { handlers: new HandlerTable(exported), onExit: exitHookOf(module) };
+}
+
+/** Node.js cannot see every named export of a CommonJS module, but has them all in `default`. */
+function exitHookOf(module: unknown): (() => unknown) | undefined {
+  type Exports = { readonly onSandboxExit?: unknown; readonly default?: Exports };
+  const hook = (module as Exports).onSandboxExit ?? (module as Exports).default?.onSandboxExit;
+  return typeof hook === "function" ? (hook as () => unknown) : undefined;
 }
 
 async function importModule(url: string, path: string): Promise<unknown> {

@@ -8,37 +8,63 @@ import { thisThread } from "../this-thread.ts";
 import { JobRunner } from "./job-runner.ts";
 import { killGroup } from "./kill-group.ts";
 import { loadHandlers } from "./load-handlers.ts";
-import { flushOutput, unbufferOutput } from "./output.ts";
+import { unbufferOutput } from "./output.ts";
+import { flushTelemetry, windDown } from "./wind-down.ts";
 
 let runner: JobRunner | undefined;
+let onExit: (() => unknown) | undefined;
+let windingDown: Promise<void> | undefined;
+let hasCrashed = false;
 
 function send(message: FromSandbox): void {
+  // After a crash the sandbox must not look ready, and its job must not complete.
+  if (hasCrashed && (message.emq === "done" || message.emq === "loaded")) return;
   if (parentPort !== null) parentPort.postMessage(message, []);
   // A failed write means that the parent is gone, and "disconnect" follows.
   else process.send?.(message, undefined, undefined, () => {});
 }
 
-/** The worker records the error and then kills this sandbox. No job starts in between. */
+function afterWindDown(action: () => void): void {
+  windingDown ??= windDown(onExit);
+  void windingDown.then(action);
+}
+
+/**
+ * The worker records the error and then kills this sandbox. The report comes last, so that the job is not retried while
+ * its handler may still be running here.
+ */
 function reportFatal(error: unknown): void {
-  send({ emq: "fatal", error: packError(error), run: runner?.responsibleRun ?? 0 });
-  runner = undefined;
+  if (hasCrashed) return;
+  hasCrashed = true;
+  const fatal = { emq: "fatal", error: packError(error), run: runner?.responsibleRun ?? 0 } as const;
+  afterWindDown(() => {
+    runner?.releaseHeld();
+    send(fatal);
+  });
 }
 
 async function load(message: Load): Promise<void> {
-  const handlers = await loadHandlers(message.url);
-  runner = new JobRunner(handlers, message, send);
+  const exports = await loadHandlers(message.url);
+  onExit = exports.onExit;
+  runner = new JobRunner(exports.handlers, message, send);
   // Lets an unhandled rejection in the module surface first.
-  nodePorts().later(() => send({ emq: "loaded", names: handlers.names }));
+  nodePorts().later(() => send({ emq: "loaded", names: exports.handlers.names }));
 }
 
 function receive(message: ToSandbox): void {
   if (message.emq === "load") load(message).catch(reportFatal);
-  else if (message.emq === "exit") void flushOutput().then(() => process.exit(0));
-  else runner?.receive(message);
+  else if (message.emq === "exit") afterWindDown(() => process.exit(0));
+  else if (!hasCrashed || message.emq !== "run") runner?.receive(message);
+  // A kill follows if the handler ignores its signal.
+  if (message.emq === "abort") void flushTelemetry();
 }
 
 thisThread().isSandbox = true;
 process.on("uncaughtException", reportFatal);
+process.on("exit", () => runner?.releaseHeld());
+// Node.js turns a rejection that nothing listens for into an uncaught exception. Bun exits without an event.
+if ("bun" in process.versions)
+  process.on("unhandledRejection", (error) => process.listenerCount("unhandledRejection") > 1 || reportFatal(error));
 if (parentPort === null) {
   unbufferOutput();
   const options = { workerData: Number(process.argv[2]), execArgv: [], env: {} };

@@ -1,0 +1,39 @@
+/** Saves what a sandbox has buffered before it ends: the module's own data, spans, metrics and output. */
+
+import { within } from "../../../core/support/with-deadline.ts";
+import { causeText } from "../../../protocol/cause-text.ts";
+import { nodePorts } from "../../platform/node-ports.ts";
+import { flushOutput } from "./output.ts";
+
+/** An exporter whose collector is unreachable must not hold up a shutdown or a retry. Below `EXIT_MS_MAX`. */
+const WIND_DOWN_MS_MAX = 3000;
+
+/** Where every copy of the OpenTelemetry API registers its providers, including one that is bundled. */
+const OPENTELEMETRY = Symbol.for("opentelemetry.js.api.1");
+
+interface Provider {
+  getDelegate?(): Provider;
+  forceFlush?(): unknown;
+}
+
+/** Exports the spans that have ended, and the current metrics. Never rejects. */
+export async function flushTelemetry(): Promise<void> {
+  const { trace, metrics } = (Reflect.get(globalThis, OPENTELEMETRY) ?? {}) as Record<string, Provider | undefined>;
+  await Promise.allSettled([trace?.getDelegate?.(), metrics].map(async (provider) => await provider?.forceFlush?.()));
+}
+
+/** Never rejects. `onExit` is the module's `onSandboxExit` export. */
+export async function windDown(onExit: (() => unknown) | undefined): Promise<void> {
+  const hook = async () => {
+    try {
+      await onExit?.();
+    } catch (error) {
+      process.stderr.write(`echomq: onSandboxExit failed: ${causeText(error)}\n`);
+    }
+    await flushTelemetry();
+  };
+  // The first flush does not depend on the hook, and the second exports the hook's own spans.
+  const { clock } = nodePorts();
+  await within(clock, Promise.all([flushTelemetry(), hook()]), WIND_DOWN_MS_MAX);
+  await within(clock, flushOutput(), WIND_DOWN_MS_MAX);
+}
