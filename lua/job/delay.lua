@@ -1,62 +1,46 @@
 --!df flags=allow-undeclared-keys
 -- EMQ.DELAY. Generated from src/transition/. Keys, arguments and replies are in spec/.
 local s s={call=redis.call,instant=false,
-function(a,b)local c=s[2](a,b)if c~=""then return redis.error_reply(c)end local d=b[1]local e=a[4]if not s[3](d)then return redis.error_reply("EMQKIND job id must be JOB-namespaced")end local f=s[4](a[1])local g=s[5](f,b[2],"EMQSTALE job gone","EMQSTALE delay token mismatch")if g~=""then return redis.error_reply(g)end local h=s[6](e)local i=f[3+1]~=false or s[7](e)local j=(b[4]+0)s[8](e,d,f,b[3]=="in"and s[9](j)or j,s[10](e))if i then s[11](e,h)end s[12](e,d)return 1 end,
-function(a,b)if#a~=4 then return"ERR EMQ.DELAY takes 4 keys"end if#b~=4 then return"ERR wrong number of arguments for 'EMQ.DELAY' command"end if not s[13](b[2],0,9007199254740991)then return"ERR EMQ.DELAY bad argument token"end if b[3]~="in"and b[3]~="at"then return"ERR EMQ.DELAY bad argument mode"end if not s[13](b[4],0,9007199254740991)then return"ERR EMQ.DELAY bad argument ms"end local c=a[4]if not s[14](c)or a[1]~=c.."job:"..b[1]or a[2]~=c.."active"or a[3]~=c.."schedule"then return"ERR EMQ.DELAY keys do not match the wire-4 layout"end return""end,
-function(a)return string.sub(a,1,3)=="JOB"end,
-function(a)local b=s.call("HMGET",a,"attempts","state","owner","group","priority","stalled","deferred","cancel","dedup","wait","parent","reserved","started_at")local c=b[0+1]if b[2+1]==""and c~=false and b[11+1]=="-"..c then b[5+1]=s[15](s[16](b[5+1])+1)b[6+1]=s[15](s[16](b[6+1])-1)b[11+1]=c end return b end,
-function(a,b,c,d)local e=a[0+1]if e==false then return c end if b=="0"or e~=b then return d end local f=a[1+1]if f=="active"or f=="pending"and a[2+1]~=false then return""end return"EMQSTATE job is not active"end,
-function(a)return s.call("HEXISTS",a.."meta","paused")==0 end,
-function(a)return s.call("HEXISTS",a.."meta","concurrency")==1 end,
-function(a,b,c,d,e)local f=s.call local g=a.."job:"..b if e>0 then s[17](a,b,c,d)end s[18](a,b,c)f("HSET",g,"state","scheduled","deferred",s[16](c[6+1])+1)f("ZADD",a.."schedule",d,b)end,
-function(a)return math.min(s[19]()+a,9007199254740991)end,
-function(a)return s.call("EXISTS",a.."listeners")==0 and 0 or s[20](a)end,
-function(a,b)local c=s.call local d=a.."wake"if not b or c("EXISTS",d)==1 or c("EXISTS",a.."pending",a.."ring")==0 then return end if c("EXISTS",a.."meta",a.."rest")>0 and s[36](a)then return end s[21](d)end,
-function(a,b)local c=s.call("ZRANGE",a.."schedule",0,0)if#c>0 and c[1]==b then s[21](a.."wake")end end,
+function(a,b)local c repeat if#a~=4 then c="ERR EMQ.DELAY takes 4 keys"break end if#b~=4 then c="ERR wrong number of arguments for 'EMQ.DELAY' command"break end if not s[2](b[2],0,9007199254740991)then c="ERR EMQ.DELAY bad argument token"break end if b[3]~="in"and b[3]~="at"then c="ERR EMQ.DELAY bad argument mode"break end if not s[2](b[4],0,9007199254740991)then c="ERR EMQ.DELAY bad argument ms"break end local d=a[4]if not(string.find(d,"^emq:{[^{}%z]*}:$")~=nil)or a[1]~=d.."job:"..b[1]or a[2]~=d.."active"or a[3]~=d.."schedule"then c="ERR EMQ.DELAY keys do not match the wire-4 layout"break end c=""until true if c~=""then return redis.error_reply(c)end local d=b[1]local e=a[4]if not(string.sub(d,1,3)=="JOB")then return redis.error_reply("EMQKIND job id must be JOB-namespaced")end local f=(
+function(a)local b=s.call("HMGET",a,"attempts","state","owner","group","priority","stalled","deferred","cancel","dedup","wait","parent","reserved","started_at")local c=b[1]if b[3]==""and c~=false and b[12]=="-"..c then do local d=6 local e=b[6]local f=(e==false and 0 or tonumber(e))+1 b[d]=string.format("%.0f",f)end do local d=7 local e=b[7]local f=(e==false and 0 or tonumber(e))-1 b[d]=string.format("%.0f",f)end b[12]=c end return b end)(a[1])local g=(
+function(a,b,c,d)local e=a[1]if e==false then return c end if b=="0"or e~=b then return d end local f=a[2]if f=="active"or f=="pending"and a[3]~=false then return""end return"EMQSTATE job is not active"end)(f,b[2],"EMQSTALE job gone","EMQSTALE delay token mismatch")if g~=""then return redis.error_reply(g)end local h=s.call("HEXISTS",e.."meta","paused")==0 local i=f[4]~=false or s.call("HEXISTS",e.."meta","concurrency")==1 local j=b[4]+0;(
+function(a,b,c,d,e)local f=s.call local g=a.."job:"..b if e>0 then (
+function(a,b,c,d)(
+function(a,b,c,d,e)e[#e+1]="alias"e[#e+1]=(
+function(a,b,c)if c==false then return""end local d=s.call("HGET",a.."job:"..b,"alias")return d==false and""or d end)(a,c,d);(
+function(a,b,c,d)local e=s.call local f="{\"event\":\""..b.."\",\"job\":"..s[7](c)local g=#d for h=0,g-1,2 do f=f..(
+function(a,b)if b==""then return""end local c=#b>1024 and a~="result"return",\""..a.."\":"..s[7](c and string.sub(b,1,1024)or b)end)(d[h+1],d[h+2])end do local h=#f repeat local i=e("HMGET",a.."meta","events_bytes","events_ms")local j=i[1]if j==false or not s[2](j,65536,9007199254740991)then break end local k=a.."stream:events"local l=i[2]local m=s.instant or s[3]()local n=l~=false and s[2](l,1,m)and m-tonumber(l)or 0 local o=string.format("%.0f",n).."-0"local p=b=="added"or b=="deduplicated"if not p then e("XTRIM",k,"MINID","=",o)end local q=e("XREVRANGE",k,"+","-","COUNT",1)local r=#q==0 and 0 or s[8](q[1][2])local t=r+h+64 local u={"sum",string.format("%.0f",t),"event",b}if c~=""then u[5]="job"u[6]=c end local v=#d for w=0,v-1,2 do local x=d[w+2]if x~=""then u[#u+1]=d[w+1]u[#u+1]=#x>1024 and d[w+1]~="result"and string.sub(x,1,1024)or x end end e("XADD",k,"*",unpack(u))if p then e("XTRIM",k,"MINID","=",o)end if math.floor(r/8192)~=math.floor(t/8192)then do local w=tonumber(j)-32768 do local x=e("XRANGE",k,"-","+","COUNT",200)local y=#x local z=""for A=0,y-1 do local B=x[A+1]z=B[1]if t-s[8](B[2])<=w then break end end if z~=""then e("XTRIM",k,"MINID","=",z)end end end end until true end e("PUBLISH",a.."events",f.."}")end)(a,b,c,e)end)(a,"scheduled",b,c[9],{"dueAt",string.format("%.0f",d)})end)(a,b,c,d)end;(
+function(a,b,c)local d=s.call local e=c[4]d("ZCARD",a.."schedule")if e~=false then (
+function(a,b,c)local d=s.call local e=#b if e==0 then return end local f={nil,nil,nil,nil}d("LLEN",a.."ring")d("ZCARD",a.."rest")for g=0,e-1,c do local h=b[g+1]local i=a.."g:"..h..":pending"if f[i]~=true then f[i]=true d("SISMEMBER",a.."paused",h)d("HGET",a.."glimit",h)d("HGET",a.."gactive",h)d("ZCARD",i)end end end)(a,{e},1)end if e~=false and (
+function(a,b)return b~=false and s.call("SISMEMBER",a.."gordered",b)==1 end)(a,e)then do if c[2]=="active"then d("ZREM",a.."active",b)else s[5](a,b,c);(
+function(a,b)local c=s.call local d=c("HINCRBY",a.."gactive",b,1)local e=c("HGET",a.."glimit",b)if e==false or d~=tonumber(e)then return end if c("ZCARD",a.."g:"..b..":pending")>0 then c("LREM",a.."ring",1,b)end end)(a,e)end d("HDEL",a.."job:"..b,"owner")d("HSET",a.."job:"..b,"held","1")end else (
+function(a,b,c)local d=s.call local e=c[4]local f=a.."job:"..b;(
+function(a,b,c)local d=c[4]if c[2]=="active"then s.call("ZREM",a.."active",b)if d~=false then (
+function(a,b)local c=s.call local d=c("HINCRBY",a.."gactive",b,-1)if d<=0 then c("HDEL",a.."gactive",b)end local e=c("HGET",a.."glimit",b)if e==false then return end local f=tonumber(e)if d>=f or d+1<f then return end if c("ZCARD",a.."g:"..b..":pending")==0 then return end if c("SISMEMBER",a.."paused",b)==1 or s.call("ZSCORE",a.."rest",b)~=false then return end c("RPUSH",a.."ring",b)end)(a,d)end else s[5](a,b,c)end end)(a,b,c)if e==false then d("HDEL",f,"owner")else d("HDEL",f,"owner","held")end if c[12]~=false then d("HDEL",f,"reserved","drained")end end)(a,b,c)end end)(a,b,c)do local h=c[7]f("HSET",g,"state","scheduled","deferred",(h==false and 0 or tonumber(h))+1)end f("ZADD",a.."schedule",d,b)end)(e,d,f,b[3]=="in"and (
+function(a)return math.min((s.instant or s[3]())+a,9007199254740991)end)(j)or j,(
+function(a)return s.call("EXISTS",a.."listeners")==0 and 0 or (
+function(a)local b=s.call("GET",a.."listeners")if b==false then return 0 end return s[2](b,1,9007199254740991)and tonumber(b)>(s.instant or s[3]())and 2 or 1 end)(a)end)(e))if i then (
+function(a,b)local c=s.call local d=a.."wake"if not b or c("EXISTS",d)==1 or c("EXISTS",a.."pending",a.."ring")==0 then return end if c("EXISTS",a.."meta",a.."rest")>0 and (
+function(a)local b=s.call do local c=a.."rest"if redis.call("TYPE",c).ok=="zset"and (
+function(a,b)local c=s.call("ZSCORE",a.."rest",b)return c==false and 0 or tonumber(c)end)(a,"")>(s.instant or s[3]())then return true end end local c=(
+function(a,b,c)return a~=false and s[2](a,0,b)and tonumber(a)or c end)(b("HGET",a.."meta","concurrency"),9007199254740991,0)do local d=c>0 if d then local e=a.."active"d=redis.call("TYPE",e).ok=="zset"end return d and b("ZCARD",a.."active")>=c end end)(a)then return end;s[4](d)end)(e,h)end;(
+function(a,b)local c=s.call("ZRANGE",a.."schedule",0,0)if#c>0 and c[1]==b then s[4](a.."wake")end end)(e,d)return 1 end,
 function(a,b,c)local d if a=="0"then d=0 elseif a=="1"then d=1 elseif#a>16 or not string.find(a,"^[1-9]%d*$")then return false else d=a+0 end return d>=b and d<=c end,
-function(a)return string.find(a,"^emq:{[^{}%z]*}:$")~=nil end,
-function(a)return string.format("%.0f",a)end,
-function(a)return a==false and 0 or tonumber(a)end,
-function(a,b,c,d)s[37](a,"scheduled",b,c[8+1],{"dueAt",s[15](d)})end,
-function(a,b,c)local d=c[3+1]s.call("ZCARD",a.."schedule")if d~=false then s[22](a,{d},1)end if d~=false and s[23](a,d)then s[24](a,b,c,d)else s[25](a,b,c)end end,
-function()if s.instant==false then local a=redis.call("TIME")s.instant=a[1]*1000+math.floor(a[2]/1000)end return s.instant end,
-function(a)local b=s.call("GET",a.."listeners")if b==false then return 0 end return s[13](b,1,9007199254740991)and tonumber(b)>s[19]()and 2 or 1 end,
+function()local a=redis.call("TIME")s.instant=a[1]*1000+math.floor(a[2]/1000)return s.instant end,
 function(a)local b=s.call if b("EXISTS",a)==0 then b("LTRIM",a,0,62)b("LPUSH",a,"1")end end,
-function(a,b,c)local d=s.call local e=#b if e==0 then return end local f={nil,nil,nil,nil}d("LLEN",a.."ring")d("ZCARD",a.."rest")for g=0,e-1,c do local h=b[g+1]local i=s[26](a,h)if f[i]~=true then f[i]=true d("SISMEMBER",a.."paused",h)d("HGET",a.."glimit",h)d("HGET",a.."gactive",h)d("ZCARD",i)end end end,
-function(a,b)return b~=false and s.call("SISMEMBER",a.."gordered",b)==1 end,
-function(a,b,c,d)if c[1+1]=="active"then s.call("ZREM",a.."active",b)else s[27](a,b,c)s[28](a,d)end s.call("HDEL",a.."job:"..b,"owner")s.call("HSET",a.."job:"..b,"held","1")end,
-function(a,b,c)local d=c[3+1]local e=a.."job:"..b s[29](a,b,c)if d==false then s.call("HDEL",e,"owner")else s.call("HDEL",e,"owner","held")end if c[11+1]~=false then s.call("HDEL",e,"reserved","drained")end end,
-function(a,b)return a.."g:"..b..":pending"end,
-function(a,b,c)s[30](a,b,c[3+1])s[31](a.."job:"..b,"stalled",s[16](c[5+1])-1)if c[11+1]~=false then s[31](a.."job:"..b,"deferred",s[16](c[6+1]))end end,
-function(a,b)local c=s.call local d=c("HINCRBY",a.."gactive",b,1)local e=c("HGET",a.."glimit",b)if e==false or d~=tonumber(e)then return end if c("ZCARD",s[26](a,b))>0 then c("LREM",a.."ring",1,b)end end,
-function(a,b,c)local d=c[3+1]if c[1+1]=="active"then s.call("ZREM",a.."active",b)if d~=false then s[32](a,d)end else s[27](a,b,c)end end,
-function(a,b,c)if c==false then return s.call("ZREM",a.."pending",b)end return s[33](a,c,b)end,
-function(a,b,c)if c>0 then s.call("HSET",a,b,c)else s.call("HDEL",a,b)end end,
-function(a,b)local c=s.call local d=c("HINCRBY",a.."gactive",b,-1)if d<=0 then c("HDEL",a.."gactive",b)end local e=c("HGET",a.."glimit",b)if e==false then return end local f=tonumber(e)if d>=f or d+1<f then return end if c("ZCARD",s[26](a,b))==0 then return end if c("SISMEMBER",a.."paused",b)==1 or s[34](a,b)then return end c("RPUSH",a.."ring",b)end,
-function(a,b,c)local d=s.call local e=s[26](a,b)local f=d("ZREM",e,c)if f==1 then s[38](a,b)end if f==1 and d("ZCARD",e)==0 and s[35](a,b)then d("LREM",a.."ring",1,b)end return f end,
-function(a,b)return s.call("ZSCORE",a.."rest",b)~=false end,
-function(a,b)local c=s.call if c("SISMEMBER",a.."paused",b)==1 then return false end local d=c("HGET",a.."glimit",b)if d==false then return true end local e=c("HGET",a.."gactive",b)return(e==false and 0 or tonumber(e))<tonumber(d)end}
-setmetatable(s,{__index=function(_,k)local f if k<=45 then if k<=40 then if k<=37 then if k<=36 then
-f=function(a)return s[39](a)end else
-f=function(a,b,c,d,e)e[#e+1]="alias"e[#e+1]=s[40](a,c,d)s[41](a,b,c,e)end end else if k<=38 then
-f=function(a,b)if s[42](a)then s[43](a,b)end end else if k<=39 then
-f=function(a)local b=s.call if s[44](a.."rest")=="zset"and s[45](a,"")>s[19]()then return true end local c=s[46](b("HGET",a.."meta","concurrency"),9007199254740991,0)return c>0 and s[44](a.."active")=="zset"and b("ZCARD",a.."active")>=c end else
-f=function(a,b,c)if c==false then return""end local d=s.call("HGET",a.."job:"..b,"alias")return d==false and""or d end end end end else if k<=42 then if k<=41 then
-f=function(a,b,c,d)local e="{\"event\":\""..b.."\",\"job\":"..s[47](c)local f=#d for g=0,f-1,2 do e=e..s[48](d[g+1],d[g+2])end s[49](a,b,c,d,#e)s.call("PUBLISH",a.."events",e.."}")end else
-f=function(a)return s[44](a.."gindex:depths")=="zset"and s[44](a.."gindex:names")=="zset"end end else if k<=43 then
-f=function(a,b)local c=s.call local d=c("ZCARD",a.."g:"..b..":pending")local e=s[50](a,b)if d==e then return false end local f=a.."gindex:depths"c("ZADD",f,d,b,s[50](a,"{total}")+d-e,"{total}")if e==0 then c("ZADD",a.."gindex:names",0,b)end if d==0 then c("ZREM",f,b)c("ZREM",a.."gindex:names",b)end return true end else if k<=44 then
-f=function(a)return redis.call("TYPE",a).ok end else
-f=function(a,b)local c=s.call("ZSCORE",a.."rest",b)return c==false and 0 or tonumber(c)end end end end end else if k<=50 then if k<=47 then if k<=46 then
-f=function(a,b,c)return a~=false and s[13](a,0,b)and tonumber(a)or c end else
-f=function(a)local b,c=string.find(a,"^[a-~#-[ !_]*")if c==#a then return'"'..a..'"'end b,c=string.find(a,"^[ -~]*")if c==#a then return'"'..string.gsub(a,'["\\]',"\\%0")..'"'end return'"'..s[51](string.find(a,"[\128-\255]")and s[52](a)or a)..'"'end end else if k<=48 then
-f=function(a,b)if b==""then return""end local c=#b>1024 and a~="result"return",\""..a.."\":"..s[47](c and string.sub(b,1,1024)or b)end else if k<=49 then
-f=function(a,b,c,d,e)local f=s.call("HMGET",a.."meta","events_bytes","events_ms")local g=f[1]if g==false or not s[13](g,65536,9007199254740991)then return end local h=a.."stream:events"local i=f[2]local j=s[19]()local k=i~=false and s[13](i,1,j)and j-tonumber(i)or 0 local l=s[15](k).."-0"local m=b=="added"or b=="deduplicated"if not m then s.call("XTRIM",h,"MINID","=",l)end local n=s.call("XREVRANGE",h,"+","-","COUNT",1)local o=#n==0 and 0 or s[53](n[1][2])local p=o+e+64 local q={"sum",s[15](p),"event",b}if c~=""then q[5]="job"q[6]=c end local r=#d for t=0,r-1,2 do local u=d[t+2]if u~=""then q[#q+1]=d[t+1]q[#q+1]=#u>1024 and d[t+1]~="result"and string.sub(u,1,1024)or u end end s.call("XADD",h,"*",unpack(q))if m then s.call("XTRIM",h,"MINID","=",l)end if math.floor(o/8192)~=math.floor(p/8192)then s[54](h,p,tonumber(g)-32768)end end else
-f=function(a,b)local c=s.call("ZSCORE",a.."gindex:depths",b)return c~=false and s[13](c,0,9007199254740991)and tonumber(c)or 0 end end end end else if k<=52 then if k<=51 then
-f=function(a)local b={["\8"]="\\b",["\9"]="\\t",["\10"]="\\n",["\12"]="\\f",["\13"]="\\r",['"']='\\"',["\\"]="\\\\"}local c=string.gsub(a,'[%z\1-\31"\\]',function(d)return b[d]or string.format("\\u%04x",string.byte(d))end)return c end else
-f=function(a)local b,c,d={},1,#a while c<=d do local e=string.byte(a,c)local f,g,h=s[55](e)local i=c local j=e<128 if f then while i-c<f do local k=string.byte(a,i+1)if not k or k<g or k>h then break end g,h=128,191 i=i+1 end j=i-c==f end b[#b+1]=j and string.sub(a,c,i)or"\239\191\189"c=i+1 end return table.concat(b)end end else if k<=53 then
-f=function(a)return a[1]=="sum"and s[13](a[2],0,9007199254740991)and tonumber(a[2])or 0 end else if k<=54 then
-f=function(a,b,c)local d=s.call("XRANGE",a,"-","+","COUNT",200)local e=#d local f=""for g=0,e-1 do local h=d[g+1]f=h[1]if b-s[53](h[2])<=c then break end end if f~=""then s.call("XTRIM",a,"MINID","=",f)end end else
-f=function(a)if a>=194 and a<=223 then return 1,128,191 end if a==224 then return 2,160,191 end if a==237 then return 2,128,159 end if a>=225 and a<=239 then return 2,128,191 end if a==240 then return 3,144,191 end if a>=241 and a<=243 then return 3,128,191 end if a==244 then return 3,128,143 end return nil end end end end end end s[k]=f return f end})
+function(a,b,c)(
+function(a,b,c)if c==false then return s.call("ZREM",a.."pending",b)end return (
+function(a,b,c)local d=s.call local e=a.."g:"..b..":pending"local f=d("ZREM",e,c)if f==1 then do if (
+function(a)do local b=a.."gindex:depths"local c=redis.call("TYPE",b).ok=="zset"if c then local d=a.."gindex:names"c=redis.call("TYPE",d).ok=="zset"end return c end end)(a)then (
+function(a,b)local c=s.call local d=c("ZCARD",a.."g:"..b..":pending")local e=s[9](a,b)if d==e then return false end local f=a.."gindex:depths"c("ZADD",f,d,b,s[9](a,"{total}")+d-e,"{total}")if e==0 then c("ZADD",a.."gindex:names",0,b)end if d==0 then c("ZREM",f,b)c("ZREM",a.."gindex:names",b)end return true end)(a,b)end end end if f==1 and d("ZCARD",e)==0 and (
+function(a,b)local c=s.call if c("SISMEMBER",a.."paused",b)==1 then return false end local d=c("HGET",a.."glimit",b)if d==false then return true end local e=c("HGET",a.."gactive",b)return(e==false and 0 or tonumber(e))<tonumber(d)end)(a,b)then d("LREM",a.."ring",1,b)end return f end)(a,c,b)end)(a,b,c[4])do local d=a.."job:"..b local e=c[6];s[6](d,"stalled",(e==false and 0 or tonumber(e))-1)end if c[12]~=false then do local d=a.."job:"..b local e=c[7];s[6](d,"deferred",e==false and 0 or tonumber(e))end end end,
+function(a,b,c)if c>0 then s.call("HSET",a,b,c)else s.call("HDEL",a,b)end end}
+setmetatable(s,{__index=function(_,k)local f if k<=7 then
+f=function(a)local b,c=string.find(a,"^[a-~#-[ !_]*")if c==#a then return'"'..a..'"'end b,c=string.find(a,"^[ -~]*")if c==#a then return'"'..string.gsub(a,'["\\]',"\\%0")..'"'end do local d=string.find(a,"[\128-\255]")if d then local e do local f,g,h={},1,#a while g<=h do local i=string.byte(a,g)local j,k,l=(
+function(a)if a>=194 and a<=223 then return 1,128,191 end if a==224 then return 2,160,191 end if a==237 then return 2,128,159 end if a>=225 and a<=239 then return 2,128,191 end if a==240 then return 3,144,191 end if a>=241 and a<=243 then return 3,128,191 end if a==244 then return 3,128,143 end return nil end)(i)local m=g local n=i<128 if j then while m-g<j do local o=string.byte(a,m+1)if not o or o<k or o>l then break end k,l=128,191 m=m+1 end n=m-g==j end f[#f+1]=n and string.sub(a,g,m)or"\239\191\189"g=m+1 end e=table.concat(f)end d=e end return'"'..(
+function(a)local b={["\8"]="\\b",["\9"]="\\t",["\10"]="\\n",["\12"]="\\f",["\13"]="\\r",['"']='\\"',["\\"]="\\\\"}local c=string.gsub(a,'[%z\1-\31"\\]',function(d)return b[d]or string.format("\\u%04x",string.byte(d))end)return c end)(d or a)..'"'end end else if k<=8 then
+f=function(a)return a[1]=="sum"and s[2](a[2],0,9007199254740991)and tonumber(a[2])or 0 end else
+f=function(a,b)local c=s.call("ZSCORE",a.."gindex:depths",b)return c~=false and s[2](c,0,9007199254740991)and tonumber(c)or 0 end end end s[k]=f return f end})
 if math.type then
 local function map(v,f)if type(v)=="table"then for i=1,#v do v[i]=map(v[i],f)end elseif type(v)=="number"then return f(v)end return v end
 local function score(v)return string.format("%.17g",v)end

@@ -1,13 +1,10 @@
 --!df flags=allow-undeclared-keys
 -- EMQ.SCHEDULE. Generated from src/transition/. Keys, arguments and replies are in spec/.
 local s s={call=redis.call,instant=false,
-function(a,b)local c=s[2](a,b)if c~=""then return redis.error_reply(c)end local d=b[1]if not s[3](d)then return redis.error_reply("EMQKIND job id must be JOB-namespaced")end local e=s.call if e("EXISTS",a[1])==1 then return 0 end local f=(b[4]+0)e("ZADD",a[2],b[3]=="in"and s[4](f)or f,d)e("HSET",a[1],"state","scheduled","attempts","0","payload",b[2])return 1 end,
-function(a,b)if#a~=2 then return"ERR EMQ.SCHEDULE takes 2 keys"end if#b~=4 then return"ERR wrong number of arguments for 'EMQ.SCHEDULE' command"end if b[3]~="at"and b[3]~="in"then return"ERR EMQ.SCHEDULE bad argument mode"end if not s[5](b[4],0,9007199254740991)then return"ERR EMQ.SCHEDULE bad argument ms"end local c=string.sub(a[2],1,-9)if not s[6](c)or a[1]~=c.."job:"..b[1]or a[2]~=c.."schedule"then return"ERR EMQ.SCHEDULE keys do not match the wire-4 layout"end return""end,
-function(a)return string.sub(a,1,3)=="JOB"end,
-function(a)return math.min(s[7]()+a,9007199254740991)end,
-function(a,b,c)local d if a=="0"then d=0 elseif a=="1"then d=1 elseif#a>16 or not string.find(a,"^[1-9]%d*$")then return false else d=a+0 end return d>=b and d<=c end,
-function(a)return string.find(a,"^emq:{[^{}%z]*}:$")~=nil end,
-function()if s.instant==false then local a=redis.call("TIME")s.instant=a[1]*1000+math.floor(a[2]/1000)end return s.instant end}
+function(a,b)local c repeat if#a~=2 then c="ERR EMQ.SCHEDULE takes 2 keys"break end if#b~=4 then c="ERR wrong number of arguments for 'EMQ.SCHEDULE' command"break end if b[3]~="at"and b[3]~="in"then c="ERR EMQ.SCHEDULE bad argument mode"break end if not (
+function(a,b,c)local d if a=="0"then d=0 elseif a=="1"then d=1 elseif#a>16 or not string.find(a,"^[1-9]%d*$")then return false else d=a+0 end return d>=b and d<=c end)(b[4],0,9007199254740991)then c="ERR EMQ.SCHEDULE bad argument ms"break end local d=string.sub(a[2],1,-9)if not(string.find(d,"^emq:{[^{}%z]*}:$")~=nil)or a[1]~=d.."job:"..b[1]or a[2]~=d.."schedule"then c="ERR EMQ.SCHEDULE keys do not match the wire-4 layout"break end c=""until true if c~=""then return redis.error_reply(c)end local d=b[1]if not(string.sub(d,1,3)=="JOB")then return redis.error_reply("EMQKIND job id must be JOB-namespaced")end local e=s.call if e("EXISTS",a[1])==1 then return 0 end local f=b[4]+0 e("ZADD",a[2],b[3]=="in"and (
+function(a)return math.min((s.instant or (
+function()local a=redis.call("TIME")s.instant=a[1]*1000+math.floor(a[2]/1000)return s.instant end)())+a,9007199254740991)end)(f)or f,d)e("HSET",a[1],"state","scheduled","attempts","0","payload",b[2])return 1 end}
 if math.type then
 local function map(v,f)if type(v)=="table"then for i=1,#v do v[i]=map(v[i],f)end elseif type(v)=="number"then return f(v)end return v end
 local function score(v)return string.format("%.17g",v)end

@@ -1,10 +1,8 @@
 --!df flags=allow-undeclared-keys
 -- EMQ.QRESUME. Generated from src/transition/. Keys, arguments and replies are in spec/.
 local s s={call=redis.call,instant=false,
-function(a,b)local c=s[2](a,b)if c~=""then return redis.error_reply(c)end if s.call("HDEL",a[1],"paused")==1 then s[3](a[2])end return 1 end,
-function(a,b)if#a~=2 then return"ERR EMQ.QRESUME takes 2 keys"end if#b~=0 then return"ERR wrong number of arguments for 'EMQ.QRESUME' command"end local c=string.sub(a[1],1,-5)if not s[4](c)or a[1]~=c.."meta"or a[2]~=c.."wake"then return"ERR EMQ.QRESUME keys do not match the wire-4 layout"end return""end,
-function(a)local b=s.call if b("EXISTS",a)==0 then b("LTRIM",a,0,62)b("LPUSH",a,"1")end end,
-function(a)return string.find(a,"^emq:{[^{}%z]*}:$")~=nil end}
+function(a,b)local c repeat if#a~=2 then c="ERR EMQ.QRESUME takes 2 keys"break end if#b~=0 then c="ERR wrong number of arguments for 'EMQ.QRESUME' command"break end local d=string.sub(a[1],1,-5)if not(string.find(d,"^emq:{[^{}%z]*}:$")~=nil)or a[1]~=d.."meta"or a[2]~=d.."wake"then c="ERR EMQ.QRESUME keys do not match the wire-4 layout"break end c=""until true if c~=""then return redis.error_reply(c)end if s.call("HDEL",a[1],"paused")==1 then (
+function(a)local b=s.call if b("EXISTS",a)==0 then b("LTRIM",a,0,62)b("LPUSH",a,"1")end end)(a[2])end return 1 end}
 if math.type then
 local function map(v,f)if type(v)=="table"then for i=1,#v do v[i]=map(v[i],f)end elseif type(v)=="number"then return f(v)end return v end
 local function score(v)return string.format("%.17g",v)end

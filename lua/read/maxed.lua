@@ -1,10 +1,7 @@
 --!df flags=allow-undeclared-keys
 -- EMQ.MAXED. Generated from src/transition/. Keys, arguments and replies are in spec/.
 local s s={call=redis.call,instant=false,
-function(a,b)local c=s[2](a,b)if c~=""then return redis.error_reply(c)end local d=s[3](s.call("HGET",a[1],"concurrency"))if d>0 and s.call("ZCARD",a[2])>=d then return redis.error_reply("EMQRATE at concurrency ceiling")end return 0 end,
-function(a,b)if#a~=2 then return"ERR EMQ.MAXED takes 2 keys"end if#b~=0 then return"ERR wrong number of arguments for 'EMQ.MAXED' command"end local c=string.sub(a[1],1,-5)if not s[4](c)or a[1]~=c.."meta"or a[2]~=c.."active"then return"ERR EMQ.MAXED keys do not match the wire-4 layout"end return""end,
-function(a)return a==false and 0 or tonumber(a)end,
-function(a)return string.find(a,"^emq:{[^{}%z]*}:$")~=nil end}
+function(a,b)local c repeat if#a~=2 then c="ERR EMQ.MAXED takes 2 keys"break end if#b~=0 then c="ERR wrong number of arguments for 'EMQ.MAXED' command"break end local d=string.sub(a[1],1,-5)if not(string.find(d,"^emq:{[^{}%z]*}:$")~=nil)or a[1]~=d.."meta"or a[2]~=d.."active"then c="ERR EMQ.MAXED keys do not match the wire-4 layout"break end c=""until true if c~=""then return redis.error_reply(c)end local d do local e=s.call("HGET",a[1],"concurrency")d=e==false and 0 or tonumber(e)end if d>0 and s.call("ZCARD",a[2])>=d then return redis.error_reply("EMQRATE at concurrency ceiling")end return 0 end}
 if math.type then
 local function map(v,f)if type(v)=="table"then for i=1,#v do v[i]=map(v[i],f)end elseif type(v)=="number"then return f(v)end return v end
 local function score(v)return string.format("%.17g",v)end

@@ -1,11 +1,8 @@
 --!df flags=allow-undeclared-keys
 -- EMQ.ADVANCE. Generated from src/transition/. Keys, arguments and replies are in spec/.
 local s s={call=redis.call,instant=false,
-function(a,b)local c=s[2](a,b)if c~=""then return redis.error_reply(c)end local d=s.call local e=d("HEXISTS",a[2],"template")==1 d("ZREM",a[1],b[1])if not e then return 0 end d("ZADD",a[1],b[2],b[1])return 1 end,
-function(a,b)if#a~=2 then return"ERR EMQ.ADVANCE takes 2 keys"end if#b~=2 then return"ERR wrong number of arguments for 'EMQ.ADVANCE' command"end if not s[3](b[1])then return"ERR EMQ.ADVANCE bad argument name"end if not s[4](b[2],0,9007199254740991)then return"ERR EMQ.ADVANCE bad argument next_at"end local c=string.sub(a[1],-5)==":cron"and string.sub(a[1],1,-5)or string.sub(a[1],1,-7)local d=a[1]==c.."cron"and"cron"or"repeat"if not s[5](c)or a[1]~=c..d or a[2]~=c..d..":"..b[1]then return"ERR EMQ.ADVANCE keys do not match the wire-4 layout"end return""end,
-function(a)return#a>=1 and#a<=256 and not string.find(a,"[{}%z]")end,
-function(a,b,c)local d if a=="0"then d=0 elseif a=="1"then d=1 elseif#a>16 or not string.find(a,"^[1-9]%d*$")then return false else d=a+0 end return d>=b and d<=c end,
-function(a)return string.find(a,"^emq:{[^{}%z]*}:$")~=nil end}
+function(a,b)local c repeat if#a~=2 then c="ERR EMQ.ADVANCE takes 2 keys"break end if#b~=2 then c="ERR wrong number of arguments for 'EMQ.ADVANCE' command"break end do local d=b[1]if not(#d>=1 and#d<=256 and not string.find(d,"[{}%z]"))then c="ERR EMQ.ADVANCE bad argument name"break end end if not (
+function(a,b,c)local d if a=="0"then d=0 elseif a=="1"then d=1 elseif#a>16 or not string.find(a,"^[1-9]%d*$")then return false else d=a+0 end return d>=b and d<=c end)(b[2],0,9007199254740991)then c="ERR EMQ.ADVANCE bad argument next_at"break end local d=string.sub(a[1],-5)==":cron"and string.sub(a[1],1,-5)or string.sub(a[1],1,-7)local e=a[1]==d.."cron"and"cron"or"repeat"if not(string.find(d,"^emq:{[^{}%z]*}:$")~=nil)or a[1]~=d..e or a[2]~=d..e..":"..b[1]then c="ERR EMQ.ADVANCE keys do not match the wire-4 layout"break end c=""until true if c~=""then return redis.error_reply(c)end local d=s.call local e=d("HEXISTS",a[2],"template")==1 d("ZREM",a[1],b[1])if not e then return 0 end d("ZADD",a[1],b[2],b[1])return 1 end}
 if math.type then
 local function map(v,f)if type(v)=="table"then for i=1,#v do v[i]=map(v[i],f)end elseif type(v)=="number"then return f(v)end return v end
 local function score(v)return string.format("%.17g",v)end

@@ -3,4 +3,4 @@
  */
 
 /** A digest of all transitions. `EMQ.REVISION` returns the server's. */
-export const REVISION: string = "5d0d7dd2c7aa92f8";
+export const REVISION: string = "51dacd014d123036";

@@ -1,7 +1,7 @@
 /**
  * Builds `lua/` and `src/storage/valkey/scripts.generated.ts` from `src/transition/`.
  *
- * Transitions are compiled to Lua, split into minified definitions, and linked into one script per command. The client
+ * Transitions are compiled to Lua, split into minified definitions, inlined, and linked into one script per command. The client
  * ships each definition once and links a script when a server first needs it.
  *
  * `--check` writes nothing and ends with 1 when a file is stale.
@@ -17,6 +17,7 @@ import { formatted } from "../spec/format.mjs";
 import { revisionModule, revisionOf } from "../spec/revision.mjs";
 import { functionName } from "../spec/tables.mjs";
 import { DefinitionTable } from "./definitions.mjs";
+import { inlined } from "./inline.mjs";
 import { tightened } from "./tighten.mjs";
 
 const root = join(dirname(fileURLToPath(import.meta.url)), "../..");
@@ -141,12 +142,14 @@ async function buildScripts() {
   for (const file of readdirSync(preludes))
     modules.set(`prelude/${basename(file, ".lua")}`, read(join(preludes, file)));
   const table = new DefinitionTable(modules);
-  const scripts = specs.map((spec) => {
-    const entry = table.add(pathOf(spec), functionName(spec));
-    const text = linkScript(spec.verb, entry, table.definitions);
+  const entries = specs.map((spec) => table.add(pathOf(spec), functionName(spec)));
+  const definitions = inlined(table.definitions, entries);
+  const scripts = specs.map((spec, at) => {
+    const entry = entries[at];
+    const text = linkScript(spec.verb, entry, definitions);
     return { spec, entry, text, sha: createHash("sha1").update(text).digest("hex") };
   });
-  return { scripts, definitions: table.definitions };
+  return { scripts, definitions };
 }
 
 async function main(check) {

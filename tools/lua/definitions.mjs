@@ -4,6 +4,8 @@
  * Constants are replaced by their values. The `s` parameter is dropped, because a script has it as an upvalue.
  */
 
+import { joinTokens, variableName } from "./print.mjs";
+
 /** Output that needs a library, or whose result differs between engines. */
 const BANNED = /^(?:__TS__|lualib_bundle|____try|__continue|____switch|____end|tostring$)/;
 
@@ -16,12 +18,7 @@ const RESERVED = new Set(
   ipairs math redis string table tonumber type unpack`.split(/\s+/),
 );
 
-/** The linker's mark for each docstring tag. */
-const MARKS = { cold: "?", fallback: "!" };
-
 const TOKEN = /--.*|"(?:[^"\\]|\\.)*"|'(?:[^'\\]|\\.)*'|[A-Za-z_]\w*|\d+(?:\.\d+)?(?:e[+-]?\d+)?|\.\.\.?|[=~<>]=|\S/g;
-
-const LETTERS = "abcdefghijklmnopqrtuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ";
 
 const tokensOf = (text) => text.match(TOKEN).filter((token) => !token.startsWith("--"));
 
@@ -43,7 +40,7 @@ function parse(text) {
       const head = /^(?:local )?function (\w+)/m.exec(source);
       if (head === null) throw new Error(`Unsupported top-level statement:\n${source}`);
       const body = tokensOf(source.slice(head.index + head[0].length));
-      scope.set(head[1], { name: head[1], body, scope, mark: MARKS[/^--.*@(\w+)\s*$/m.exec(source)?.[1]] ?? "" });
+      scope.set(head[1], { name: head[1], body, scope, mark: /^--.*@cold\s*$/m.test(source) ? "?" : "" });
     } else {
       lines.push(line);
       continue;
@@ -53,19 +50,13 @@ function parse(text) {
   return scope;
 }
 
-/** Joins tokens with a space only where Lua would otherwise read them differently. */
-function joinTokens(tokens) {
-  const fuses = (left, right) => /^(?:\w[\w`]|\d\.|\.[\d.]|--|\[\[)$/.test(left.at(-1) + right[0]);
-  return tokens.map((token, at) => (at > 0 && fuses(tokens[at - 1], token) ? ` ${token}` : token)).join("");
-}
-
 /** Maps the parameters and local variables of a function to short names. */
 function localsOf(body) {
   const code = `function ${body.filter((token) => !/^["']/.test(token)).join(" ")}`;
   const lists = [...code.matchAll(/\b(?:local|for|function \() (\w+(?: , \w+)*)/g)];
   const names = new Set(lists.flatMap((list) => list[1].split(" , ")));
   names.delete("s");
-  return new Map([...names].map((name, at) => [name, LETTERS[at] ?? `v${at}`]));
+  return new Map([...names].map((name, at) => [name, variableName(at)]));
 }
 
 /** Collects the functions that transitions reach, each once. */
@@ -130,12 +121,21 @@ export class DefinitionTable {
       const isField = before === "." || before === ":" || (brackets.at(-1) === "{" && after === "=");
       if (isField || !/^[A-Za-z_]/.test(token)) out.push(token);
       else if (token === "s" && after === ".") {
-        at += 2;
-        out.push(BUILT_IN[body[at]] ?? `\`${this.add(`prelude/${body[at]}`, body[at])}`);
+        const { tokens, length } = this.#primitive(body[at + 2]);
+        out.push(...tokens);
+        at += length - 1;
       } else if (token === "s" && before === "(") at += after === "," ? 1 : 0;
       else out.push(this.#rename(token, after === "(", scope, locals));
     }
     return out;
+  }
+
+  /** Returns what replaces the `length` tokens of `s.name`, or of `s.now()`, which reads the clock only once. */
+  #primitive(name) {
+    if (name in BUILT_IN) return { tokens: [BUILT_IN[name]], length: 3 };
+    const reference = `\`${this.add(`prelude/${name}`, name)}`;
+    if (name !== "now") return { tokens: [reference], length: 3 };
+    return { tokens: ["(", BUILT_IN.instant, "or", reference, "(", ")", ")"], length: 5 };
   }
 
   #rename(token, isCalled, scope, locals) {

@@ -11,7 +11,7 @@ import type { Server, TransitionReply } from "../server.ts";
 /**
  * Runs any validated `ADMIT`.
  *
- * @fallback
+ * @cold
  */
 export function generalAdmit(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
   const admission = startAdmission(keys[0]);

@@ -24,7 +24,7 @@ function appendReply(replies: TransitionReply[], group: StepGroup, isBare: boole
 /**
  * Runs any groups. Returns 1 if it wrote a signal to the outbox.
  *
- * @fallback
+ * @cold
  */
 function generalPut(s: Server, base: Bytes, args: Bytes[], from: number, replies: TransitionReply[]): number {
   const batch = startBatch(s, base, args[0]);

@@ -1,18 +1,17 @@
 /**
  * Links a Lua script from shared function definitions. The build uses it too, so the result equals the file in `lua/`.
  *
- * The server re-creates a script's functions on every call. To keep that cheap, they live in one table, `s`, which is
- * their only upvalue, and functions off the hot path are created on first use.
+ * The server re-creates a script's functions on every call. To keep that cheap, a function with one caller is created
+ * where it is called. The others live in one table, `s`, and those off the hot path are created on first use.
  */
 
 /**
- * Lua function expressions by name. A backtick marks a reference to another one. A leading `?` marks a cold function,
- * and `!` a fallback, which is created together with the functions that it usually calls.
+ * Lua function expressions by name. A backtick marks a reference to another one, and two mark a reference in cold code.
+ * A leading `?` marks a cold function.
  */
 export type Definitions = Readonly<Record<string, string>>;
 
-const REFERENCE = /`(\w+)/g;
-const MARK = /^[?!]/;
+const REFERENCE = /(`+)(\w+)/g;
 
 /**
  * Runs the command on Dragonfly, whose Lua 5.4 has `math.type`. It gives scores to scripts as numbers instead of text,
@@ -27,15 +26,18 @@ return map(s[1](KEYS,ARGV),math.floor)end`;
 
 /** Returns the script of a command whose transition is the definition `entry`. */
 export function linkScript(verb: string, entry: string, definitions: Definitions): string {
-  const hot = reachable([entry], definitions, (text) => !MARK.test(text));
-  const warm = reachable(hot, definitions, (text) => !text.startsWith("?"));
-  const names = reachable(warm, definitions, () => true);
-  const slots = new Map(names.map((name, index) => [name, index + 1]));
-  const functions = names.map((name) =>
+  const callers = countCallers(entry, definitions, () => true);
+  const isShared = (name: string): boolean => name === entry || callers.get(name) !== 1;
+  const isHot = (marks: string, name: string): boolean => marks === "`" && !definitions[name]?.startsWith("?");
+  const hot = [...countCallers(entry, definitions, isHot).keys()].filter(isShared);
+  const names = [...new Set([...hot, ...callers.keys()])].filter(isShared);
+  const textOf = (name: string): string =>
     (definitions[name] ?? "")
-      .replace(/^[?!]?/, "function")
-      .replace(REFERENCE, (_, to: string) => `s[${slots.get(to)}]`),
-  );
+      .replace(/^\??/, "function")
+      .replace(REFERENCE, (_, _marks, to: string) =>
+        isShared(to) ? `s[${names.indexOf(to) + 1}]` : `(\n${textOf(to)})`,
+      );
+  const functions = names.map(textOf);
   const lines = [
     // Dragonfly needs this first line, because the scripts derive keys. Other servers see a comment.
     "--!df flags=allow-undeclared-keys",
@@ -44,23 +46,25 @@ export function linkScript(verb: string, entry: string, definitions: Definitions
     `${functions.slice(0, hot.length).join(",\n")}}`,
   ];
   if (names.length > hot.length) {
-    const group = functions.slice(hot.length, warm.length).map((text, at) => `\ns[${hot.length + at + 1}]=${text}`);
-    const fallback = group.length === 0 ? "" : `if k<=${warm.length} then ${group.join("")} return s[k]end `;
-    const search = names.length > warm.length ? searchTree(functions, warm.length, names.length) : "";
-    lines.push(`setmetatable(s,{__index=function(_,k)${fallback}local f ${search} s[k]=f return f end})`);
+    const search = searchTree(functions, hot.length, names.length);
+    lines.push(`setmetatable(s,{__index=function(_,k)local f ${search} s[k]=f return f end})`);
   }
   return `${lines.join("\n").replaceAll(" \n", "\n")}\n${LUA_54}\nreturn s[1](KEYS,ARGV)\n`;
 }
 
-/** Returns `roots`, followed by the accepted definitions that they reach. */
-function reachable(roots: readonly string[], definitions: Definitions, accepts: (text: string) => boolean): string[] {
-  const found = new Set(roots);
-  for (const name of found) {
-    for (const [, callee = ""] of (definitions[name] ?? "").matchAll(REFERENCE)) {
-      if (accepts(definitions[callee] ?? "")) found.add(callee);
+/** Counts the references to each definition that `entry` reaches through those that `follows` accepts. */
+function countCallers(
+  entry: string,
+  definitions: Definitions,
+  follows: (marks: string, name: string) => boolean,
+): Map<string, number> {
+  const counts = new Map([[entry, 0]]);
+  for (const name of counts.keys()) {
+    for (const [, marks = "", callee = ""] of (definitions[name] ?? "").matchAll(REFERENCE)) {
+      if (follows(marks, callee)) counts.set(callee, (counts.get(callee) ?? 0) + 1);
     }
   }
-  return [...found];
+  return counts;
 }
 
 /** Returns a binary search that assigns the function of slot `k` to `f`. */

@@ -90,7 +90,7 @@ function badGroups(s: Server, args: Bytes[], from: number, before: number, mayAd
   return steps > STEPS_MAX ? "count" : "";
 }
 
-/** @fallback */
+/** @cold */
 function badPutGroups(s: Server, args: Bytes[], from: number, before: number): Bytes {
   return badGroups(s, args, from, before, true);
 }

@@ -23,23 +23,19 @@ it("ships under 300 KB of script data", () => {
   expect(statSync(fileAt("src/storage/valkey/scripts.generated.ts")).size).toBeLessThan(300_000);
 });
 
-it("defines a function once, defers what only cold functions reach, and omits the unused", () => {
+it("defines a shared function once, defers what only cold code reaches, and omits the unused", () => {
   const text = linkScript("X", "main", {
-    main: "()`rare()`shared()end",
-    rare: "?()`shared()`inner()end",
+    main: "()`rare()`rare()`shared()``inlined()``inlined()end",
+    rare: "?()`shared()`inner()`inner()end",
     shared: "(SHARED)end",
     inner: "(INNER)end",
+    inlined: "(INLINED)end",
     unused: "(UNUSED)end",
   });
-  expect(text.match(/SHARED|INNER|UNUSED|__index/g)).toEqual(["SHARED", "__index", "INNER"]);
+  expect(text.match(/SHARED|INNER|INLINED|UNUSED|__index/g)).toEqual(["SHARED", "__index", "INLINED", "INNER"]);
 });
 
-it("creates a fallback together with its callees, but not their cold ones", () => {
-  const text = linkScript("X", "main", {
-    main: "()`general()end",
-    general: "!(GENERAL)`rare()`usual()end",
-    rare: "?(RARE)end",
-    usual: "(USUAL)end",
-  });
-  expect(text.match(/GENERAL|RARE|USUAL|__index|return s\[k]/g).join()).toBe("__index,GENERAL,USUAL,return s[k],RARE");
+it("creates a function with one caller where it is called", () => {
+  const text = linkScript("X", "main", { main: "()return `only(1)end", only: "?(a)return a end" });
+  expect(text).toContain("function()return (\nfunction(a)return a end)(1)end");
 });

@@ -1,0 +1,1 @@
+export function inlined(definitions: Record<string, string>, entries: string[]): Record<string, string>;
