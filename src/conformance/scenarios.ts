@@ -90,6 +90,7 @@ import { fireScenarios } from "./repeat/fire.ts";
 import { firenowScenarios } from "./repeat/firenow.ts";
 import { idsuffixScenarios } from "./repeat/idsuffix.ts";
 import { repeatScenarios } from "./repeat/repeat.ts";
+import { rpauseScenarios } from "./repeat/rpause.ts";
 import { showScenarios } from "./repeat/show.ts";
 import { skipScenarios } from "./repeat/skip.ts";
 import { unrepeatScenarios } from "./repeat/unrepeat.ts";
@@ -190,6 +191,7 @@ const FILES: Readonly<Record<ScenarioPlane, readonly (readonly ScenarioDraft[])[
     firenowScenarios,
     idsuffixScenarios,
     skipScenarios,
+    rpauseScenarios,
     dueScenarios,
     showScenarios,
   ],

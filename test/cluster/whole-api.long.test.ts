@@ -256,6 +256,7 @@ async function useScheduler(queue: Queue): Promise<void> {
   expect((await queue.getJobSchedulers()).schedulers.map(({ id }) => id)).toEqual(["report"]);
   const [next] = await queue.previewJobScheduler("report", 2);
   expect(await queue.skipJobScheduler("report")).toEqual(next);
+  expect([await queue.pauseJobScheduler("report"), await queue.resumeJobScheduler("report")]).toEqual([true, true]);
   const made = await queue.runJobScheduler("report");
   expect(made.outcome).toBe("added");
   expect(await queue.remove(made.id ?? "")).toBe("ok");

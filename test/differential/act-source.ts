@@ -189,6 +189,7 @@ export class ActSource {
           ]),
       ],
       [2, () => this.#skip()],
+      [2, () => this.#repeatAct("RPAUSE", [this.#one(REPEATS), this.#one(["on", "off"]), "0", this.#occurrenceAt()])],
       [6, () => this.#due()],
       [2, () => this.#appendRecords()],
       [1, () => this.#consume()],

@@ -234,6 +234,11 @@ const ADDS: Record<string, Feature> = {
     roles: ["leaf", "branch"],
     needs: ["flow"],
   }),
+  "inherit lane": option("FlowJobOptions.inheritLane", () => ({ inheritLane: true }), {
+    since: "0.3.0",
+    roles: ["branch"],
+    needs: ["flow", "ordered lane"],
+  }),
   spawn: { weight: 3, hasChildren: true, job: (t) => ({ spawns: t.times(1, 2, t.child) }) },
   "spawn timeout": {
     covers: "WaitOptions.timeout",
@@ -377,6 +382,14 @@ const OPERATOR: Record<string, Feature> = {
     needs: ["overlap skip"],
     acts: ({ call, template }) =>
       template ? [{ ...call("runJobScheduler", template.label), queue: template.queue }] : [],
+  },
+  "pause scheduler": {
+    since: "0.3.0",
+    needs: ["scheduler"],
+    acts: ({ call, template }) =>
+      template
+        ? ["pause", "resume"].map((verb) => ({ ...call(`${verb}JobScheduler`, template.label), queue: template.queue }))
+        : [],
   },
   "pause queue": { acts: (t) => [t.call("pause"), t.call("resume")] },
   "pause lane": { acts: (t) => ["pause", "resume"].map((method) => ({ ...t.call(method), lane: "ordered" })) },

@@ -62,6 +62,31 @@ const REMOVE: ServerCommandSpec = {
   isReadonly: false,
 };
 
+const PAUSE: ServerCommandSpec = {
+  name: "pause",
+  summary: "pause a scheduler",
+  description: "Stop a scheduler from creating jobs until you resume it. Updating it does not resume it.",
+  example: "repeat pause mail digest",
+  memory: "blind",
+  isReadonly: false,
+};
+
+const RESUME: ServerCommandSpec = {
+  name: "resume",
+  summary: "resume a paused scheduler",
+  description: "Resume a scheduler at its next run time. Runs that passed during the pause are not made up.",
+  example: "repeat resume mail digest",
+  memory: "blind",
+  isReadonly: false,
+};
+
+/** The commands that change one scheduler, by the word for their result. */
+const CHANGES = {
+  removed: { spec: REMOVE, method: "removeJobScheduler" },
+  paused: { spec: PAUSE, method: "pauseJobScheduler" },
+  resumed: { spec: RESUME, method: "resumeJobScheduler" },
+} as const;
+
 const RUN: ServerCommandSpec = {
   name: "run",
   summary: "run a scheduler now",
@@ -105,13 +130,14 @@ interface AddOptions extends ServerOptions, WhenOptions {
 export function repeatCommand(context: CommandContext): Command {
   const command = new Command("repeat")
     .summary("manage schedulers")
-    .description("List, create, remove, run or preview a queue's schedulers.")
+    .description("List, create, remove, pause, resume, run or preview a queue's schedulers.")
     .enablePositionalOptions()
     .addHelpText(
       "after",
       "\nExamples:\n  echomq repeat list mail --json\n  echomq repeat preview --every 5m --count 3",
     );
-  for (const make of [listCommand, addCommand, removeCommand, runCommand, previewCommand]) {
+  const changeCommands = (["removed", "paused", "resumed"] as const).map((word) => () => changeCommand(context, word));
+  for (const make of [listCommand, addCommand, ...changeCommands, runCommand, previewCommand]) {
     command.addCommand(make(context));
   }
   return command;
@@ -199,17 +225,17 @@ function printUpsert(host: Host, { facts, outcome }: JobScheduler, options: Serv
   host.out.write(`${outcome}  ${schedulerLine(facts, host.out)}\n`);
 }
 
-function removeCommand(context: CommandContext): Command {
-  return serverCommand(REMOVE)
+function changeCommand(context: CommandContext, word: keyof typeof CHANGES): Command {
+  const { spec, method } = CHANGES[word];
+  return serverCommand(spec)
     .argument("<queue>", "queue name")
     .argument("<id>", "scheduler ID")
     .action(async (queue: string, id: string, options: ServerOptions) => {
       const { host } = context;
-      const call = { context, spec: REMOVE, options, queue };
-      const removed = await withQueue(call, (core) => core.removeJobScheduler(id));
-      if (options.json === true) writeJson(host, { id, removed });
-      else host.out.write(`${printable(id)} ${removed ? "was removed" : "was not found"}\n`);
-      if (!removed) context.setExitCode(EXIT.failed);
+      const exists = await withQueue({ context, spec, options, queue }, (core) => core[method](id));
+      if (options.json === true) writeJson(host, { id, [word]: exists });
+      else host.out.write(`${printable(id)} was ${exists ? word : "not found"}\n`);
+      if (!exists) context.setExitCode(EXIT.failed);
     });
 }
 
@@ -271,18 +297,19 @@ function previewCommand(context: CommandContext): Command {
         context.setExitCode(EXIT.failed);
         return;
       }
-      const texts = slots.map((slot) => slot.toISOString());
+      const texts = slots === "paused" ? [] : slots.map((slot) => slot.toISOString());
+      const none = slots === "paused" ? "the scheduler is paused" : "the schedule has ended";
       if (options.json === true) writeJson(host, { slots: texts });
-      else host.out.write(texts.length === 0 ? "the schedule has ended\n" : `${texts.join("\n")}\n`);
+      else host.out.write(`${texts.length === 0 ? none : texts.join("\n")}\n`);
     },
   );
 }
 
 /** A stored scheduler's next run times, or `undefined` if it does not exist. */
-async function storedSlots(call: QueueCall, id: string, count: number): Promise<Date[] | undefined> {
+async function storedSlots(call: QueueCall, id: string, count: number): Promise<Date[] | "paused" | undefined> {
   return await withQueue(call, async (core: QueueCore) => {
     const scheduler = await core.getJobScheduler(id);
-    return scheduler === undefined ? undefined : await scheduler.preview(count);
+    return scheduler?.info.isPaused === true ? "paused" : await scheduler?.preview(count);
   });
 }
 
@@ -319,7 +346,7 @@ function report(facts: JobSchedulerInfo): Record<string, unknown> {
 function schedulerLine(facts: JobSchedulerInfo, out: Output): string {
   const { id, name, every, pattern, tz, nextAt, fired, skipped, limit } = facts;
   const when = pattern === undefined ? `every ${every ?? 0} ms` : `${pattern} ${tz ?? "UTC"}`;
-  const parts = [when, nextAt === undefined ? "ended" : `next ${nextAt.toISOString()}`];
+  const parts = [when, facts.isPaused ? "paused" : nextAt === undefined ? "ended" : `next ${nextAt.toISOString()}`];
   parts.push(limit === undefined ? `${fired} fired` : `${fired} of ${limit} fired`);
   if (skipped.count > 0) parts.push(`${skipped.count} skipped (${skipped.why ?? ""})`);
   if (name !== id) parts.push(`job ${name}`);

@@ -44,6 +44,8 @@ export interface ChildAdderOptions {
 export interface ChildAddition {
   readonly id: string;
   readonly queue: string;
+  /** The job's lane, or empty. */
+  readonly lane: string;
   /** Child definitions by key. */
   readonly children: Readonly<Record<string, unknown>>;
   /** The job's existing children by key. */
@@ -143,7 +145,7 @@ export class ChildAdder {
     await this.#mint?.release();
   }
 
-  async #plan({ children }: ChildAddition): Promise<Omit<Planned, "known">[]> {
+  async #plan({ children, lane }: ChildAddition): Promise<Omit<Planned, "known">[]> {
     if (typeof children !== "object" || children === null || Array.isArray(children)) {
       const message = `Each child needs a key: pass { key: { name, queueName } }, not ${quote(children)}`;
       throw new EchoMQError("invalid_option", message);
@@ -152,7 +154,7 @@ export class ChildAdder {
     let count = 0;
     for (const [key, literal] of Object.entries(children)) {
       assertName(key, "child key", { mayBeEmpty: false });
-      const plan = await this.#planner.tree(literal, key);
+      const plan = await this.#planner.tree(literal, key, lane);
       planned.push({ key, plan });
       count += plan.items.length;
       if (count > FLOW_JOBS_MAX) {

@@ -30,6 +30,11 @@ export type AnyQueues = Record<string, Record<string, unknown>>;
 export interface FlowJobOptions extends JobOptions {
   /** How this job's failure affects its parent. Default `fail-parent`. */
   readonly onFailure?: ChildPolicy;
+  /**
+   * In a tree, gives this job its parent's lane unless it has its own. It also applies to all descendants, unless they
+   * set it to false. Default false.
+   */
+  readonly inheritLane?: boolean;
   /** BullMQ's name for `onFailure: "fail-parent"`. */
   readonly failParentOnFailure?: true;
   /** BullMQ's name for `onFailure: "ignore"`. */

@@ -23,6 +23,7 @@ import {
   type FlowJobOptions,
   splitOptions,
 } from "./flow-literal.ts";
+import { type Inheritance, inheritanceFrom, inheritLane } from "./inherited-lane.ts";
 
 /** Validation and encoding settings for one queue. */
 export interface FlowQueue {
@@ -177,14 +178,14 @@ export class FlowPlanner {
   }
 
   /**
-   * Plans a tree. With `key`, its root is a keyed child of an existing job.
+   * Plans a tree. With `key`, its root is a keyed child of an existing job, which is in `parentLane`.
    *
    * @throws EchoMQError `flow_cycle`, `flow_too_deep`, `flow_too_large`, `flow_duplicate_id`, `flow_parent_as_child`,
    *   `invalid_queue`, and job validation errors.
    */
-  async tree(literal: unknown, key = ""): Promise<FlowPlan> {
+  async tree(literal: unknown, key = "", parentLane = ""): Promise<FlowPlan> {
     const items: OpenItem[] = [];
-    this.#grow(literal, { items, path: [], at: key, key, parent: undefined });
+    this.#grow(literal, { items, path: [], at: key, key, parent: undefined, inherited: inheritanceFrom(parentLane) });
     return await closed(items, key !== "");
   }
 
@@ -259,6 +260,7 @@ export class FlowPlanner {
       readonly at: string;
       readonly key: string;
       readonly parent: OpenItem | undefined;
+      readonly inherited: Inheritance;
     },
   ): void {
     const { items, path, at, key, parent } = place;
@@ -268,7 +270,9 @@ export class FlowPlanner {
     assertDepth(path.length + 1, this.#options.maxDepth, at);
     assertRoom(items.length + 1);
     assertKnownOptions(literal, JOB_TABLE);
-    const item = this.#item(literal as UncheckedJob, at, key);
+    const job = literal as UncheckedJob | undefined;
+    const { opts, inheritance } = inheritLane(job?.opts, place.inherited);
+    const item = this.#item(job === undefined || opts === undefined ? job : { ...job, opts }, at, key);
     if (parent !== undefined) tie(item, parent, item.policy);
     items.push(item);
     const { children = [] } = literal as UncheckedJob;
@@ -277,7 +281,7 @@ export class FlowPlanner {
     }
     for (const [index, child] of children.entries()) {
       const below = `${at === "" ? "" : `${at}.`}children[${index}]`;
-      this.#grow(child, { items, path: [...path, literal], at: below, key: "", parent: item });
+      this.#grow(child, { items, path: [...path, literal], at: below, key: "", parent: item, inherited: inheritance });
     }
   }
 

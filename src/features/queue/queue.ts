@@ -815,6 +815,18 @@ export class QueueCore<Payloads extends PayloadMap<Payloads> = Record<string, un
     return await this.#schedulers.skipJobScheduler(id);
   }
 
+  /** Stops a scheduler from adding jobs until you resume it, even if it is upserted. Returns whether it exists. */
+  async pauseJobScheduler(id: string): Promise<boolean> {
+    this.#assertOpen();
+    return await this.#schedulers.pauseJobScheduler(id);
+  }
+
+  /** Resumes a scheduler, without the occurrences that passed during the pause. Returns whether it exists. */
+  async resumeJobScheduler(id: string): Promise<boolean> {
+    this.#assertOpen();
+    return await this.#schedulers.resumeJobScheduler(id);
+  }
+
   /**
    * Pauses the queue on all workers until you resume it. Running jobs finish. After this resolves, each worker starts
    * at most `concurrency` jobs that it had already claimed.

@@ -44,8 +44,9 @@ export interface JobSchedulerInfo {
   readonly limit: number | undefined;
   readonly missed: MissedPolicy;
   readonly overlap: OverlapPolicy;
-  /** The next run time; `undefined` once the schedule has ended. */
+  /** The next run time; `undefined` while paused and once the schedule has ended. */
   readonly nextAt: Date | undefined;
+  readonly isPaused: boolean;
   /** The number of scheduled jobs created. */
   readonly fired: number;
   /** The scheduled time of the last job, if any. */
@@ -59,6 +60,8 @@ export interface SchedulerVerbs {
   runJobScheduler(id: string): Promise<RunNowResult>;
   previewJobScheduler(id: string, count?: number): Promise<Date[]>;
   skipJobScheduler(id: string): Promise<Date | undefined>;
+  pauseJobScheduler(id: string): Promise<boolean>;
+  resumeJobScheduler(id: string): Promise<boolean>;
   removeJobScheduler(id: string): Promise<boolean>;
 }
 
@@ -83,7 +86,7 @@ export class JobScheduler {
     return this.facts;
   }
 
-  /** The next run time; `undefined` once the schedule has ended. */
+  /** The next run time; `undefined` while paused and once the schedule has ended. */
   get nextAt(): Date | undefined {
     return this.info.nextAt;
   }
@@ -93,7 +96,7 @@ export class JobScheduler {
     return this.#verbs.runJobScheduler(this.id);
   }
 
-  /** Returns up to `count` upcoming run times (1 to 1000, default 10). Empty if the scheduler ended or was removed. */
+  /** Returns up to `count` upcoming run times (1 to 1000, default 10). Empty if it is paused, ended or removed. */
   preview(count?: number): Promise<Date[]> {
     return this.#verbs.previewJobScheduler(this.id, count);
   }
@@ -101,6 +104,16 @@ export class JobScheduler {
   /** Skips the next occurrence and returns its time, if there is one. */
   skipNext(): Promise<Date | undefined> {
     return this.#verbs.skipJobScheduler(this.id);
+  }
+
+  /** Stops adding jobs until you resume it, even if it is upserted meanwhile. Returns whether it exists. */
+  pause(): Promise<boolean> {
+    return this.#verbs.pauseJobScheduler(this.id);
+  }
+
+  /** Continues with the next occurrence, without those that passed during the pause. Returns whether it exists. */
+  resume(): Promise<boolean> {
+    return this.#verbs.resumeJobScheduler(this.id);
   }
 
   /** Removes the scheduler but not its jobs. Returns whether it existed. */

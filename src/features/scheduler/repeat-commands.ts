@@ -219,6 +219,18 @@ export class Repeats {
     return wordOf(reply, { 1: "skipped", 0: "changed", "-1": "gone" });
   }
 
+  /** Pauses a repeat, or with `resume` gives it its next occurrence back, or that one if its own has passed. */
+  async setPaused(
+    queue: string,
+    name: string,
+    set: RepeatSet,
+    resume?: { readonly rev: number; readonly nextAtMs: number },
+  ): Promise<"done" | "changed" | "gone"> {
+    const args = resume === undefined ? ["on", "0", "0"] : ["off", String(resume.rev), String(resume.nextAtMs)];
+    const reply = await this.#act("RPAUSE", this.#place(queue, name, set), args);
+    return wordOf(reply, { 1: "done", 0: "changed", "-1": "gone" });
+  }
+
   /**
    * Reads up to `limit` due repeats from each set (1 to 1000, default 100).
    *

@@ -39,8 +39,8 @@ export const PREVIEW_DEFAULT = 10;
 export const PAGE_SCHEDULERS_MAX = 1000;
 export const PAGE_SCHEDULERS_DEFAULT = 100;
 
-/** Tries for a skip that races with other changes. */
-const SKIP_TRIES_MAX = 5;
+/** Tries for a skip or resume that races with other changes. */
+const CHANGE_TRIES_MAX = 5;
 
 /** Pagination options for schedulers. */
 export interface SchedulerPageOptions {
@@ -194,7 +194,7 @@ export class JobSchedulers implements SchedulerVerbs {
 
   async skipJobScheduler(id: string): Promise<Date | undefined> {
     assertSchedulerId(id);
-    for (let tries = 0; tries < SKIP_TRIES_MAX; tries++) {
+    for (let tries = 0; tries < CHANGE_TRIES_MAX; tries++) {
       const stored = await this.#record(bytesOf(id));
       if (stored === undefined || stored.nextAtMs === ENDED_AT) return undefined;
       const { record, nextAtMs } = stored;
@@ -208,7 +208,27 @@ export class JobSchedulers implements SchedulerVerbs {
       if (outcome === "skipped") return new Date(nextAtMs);
       if (outcome === "gone") return undefined;
     }
-    throw new EchoMQError("server_busy", `The scheduler ${quote(id)} was modified concurrently: try again`);
+    throw modifiedConcurrently(id);
+  }
+
+  async pauseJobScheduler(id: string): Promise<boolean> {
+    assertSchedulerId(id);
+    const set = (await this.#record(bytesOf(id)))?.set ?? "cron";
+    return (await this.#repeats.setPaused(this.#options.queue, id, set)) === "done";
+  }
+
+  async resumeJobScheduler(id: string): Promise<boolean> {
+    assertSchedulerId(id);
+    const { engine, queue } = this.#options;
+    for (let tries = 0; tries < CHANGE_TRIES_MAX; tries++) {
+      const [stored, nowMs] = await Promise.all([this.#record(bytesOf(id)), readServerNow(engine)]);
+      if (stored === undefined) return false;
+      const { record, set } = stored;
+      const nextAtMs = recurrenceOf(record.get("rule") ?? "").next(nowMs) ?? ENDED_AT;
+      const outcome = await this.#repeats.setPaused(queue, id, set, { rev: wholeOf(record.get("rev")) ?? 0, nextAtMs });
+      if (outcome !== "changed") return outcome === "done";
+    }
+    throw modifiedConcurrently(id);
   }
 
   #record(name: Bytes): Promise<StoredScheduler | undefined> {
@@ -234,6 +254,10 @@ async function decoded(read: () => unknown): Promise<unknown> {
   } catch {
     return undefined;
   }
+}
+
+function modifiedConcurrently(id: string): EchoMQError {
+  return new EchoMQError("server_busy", `The scheduler ${quote(id)} was modified concurrently: try again`);
 }
 
 function assertSchedulerId(id: unknown): asserts id is string {

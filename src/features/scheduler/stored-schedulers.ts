@@ -4,7 +4,7 @@ import type { Engine } from "../../core/engine/engine.ts";
 import type { Bytes } from "../../protocol/bytes.ts";
 import { cursorAfter, readScoredPage } from "../command/id-page.ts";
 import { QueueKeys } from "../command/queue-keys.ts";
-import { type RepeatSet, Repeats, type ShownRepeat, wholeOf } from "./repeat-commands.ts";
+import { ENDED_AT, type RepeatSet, Repeats, type ShownRepeat, wholeOf } from "./repeat-commands.ts";
 
 /** In lookup order, for a name that is in both. */
 const SETS = ["cron", "repeat"] as const;
@@ -75,6 +75,7 @@ export async function readRecords(
 /** A protocol 3 repeat stores no rule: its interval counts from its next occurrence. */
 function withRule({ record, nextAtMs }: ShownRepeat): ShownRepeat {
   const every = wholeOf(record.get("every_ms")) ?? 0;
-  const rule = JSON.stringify(every === 0 ? {} : { every, offset: nextAtMs % every });
+  const countsFrom = nextAtMs === ENDED_AT ? (wholeOf(record.get("paused")) ?? nextAtMs) : nextAtMs;
+  const rule = JSON.stringify(every === 0 ? {} : { every, offset: countsFrom % every });
   return { nextAtMs, record: new Map([["rule", rule], ...record]) };
 }

@@ -2,14 +2,14 @@
  * `REPEAT`: creates or updates a scheduler.
  *
  * An identical definition changes nothing, so it is safe to call on every start. Changing only the job template keeps
- * the next occurrence's time.
+ * the next occurrence's time. A paused scheduler stays paused.
  */
 
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkRepeat } from "../check/repeat/repeat.generated.ts";
 import { freeLane, mayFreeLane } from "../logic/scheduler/repeat-lane.ts";
 import { pairOf } from "../logic/scheduler/repeat-pairs.ts";
-import { ENDED_AT, numberOf } from "../logic/scheduler/repeat-record.ts";
+import { ENDED_AT, numberOf, pausedOccurrence } from "../logic/scheduler/repeat-record.ts";
 import type { Server, TransitionReply } from "../server.ts";
 
 /** Maximum schedulers per set, so that abandoned ones cannot fill the server. */
@@ -43,6 +43,7 @@ function contentFields(): Bytes[] {
     "lifo",
     "rev",
     "fired",
+    "paused",
   ];
 }
 
@@ -55,6 +56,7 @@ const OVERLAP_AT = 16;
 const RULE_AT = 17;
 const REV_AT = 20;
 const FIRED_AT = 21;
+const PAUSED_AT = 22;
 
 /** Whether the stored definition equals the call's. */
 function isSame(fields: Bytes[], before: (Bytes | false)[], args: Bytes[]): boolean {
@@ -141,12 +143,16 @@ export function repeatAct(s: Server, keys: Bytes[], args: Bytes[]): TransitionRe
   if (exists && (!mayReplace || (score !== false && isSame(fields, before, args)))) return 0;
   if (score === false && call("ZCARD", keys[0]) >= REPEATS_MAX) return s.error("EMQFULL repeats");
   const fired = exists && isSameRule(before, args) ? numberOf(s, before[FIRED_AT]) : 0;
-  const next = nextAfterChange(s, before, score, args, fired);
+  const kept = pausedOccurrence(s, score, before[PAUSED_AT]);
+  const occurrence = nextAfterChange(s, before, kept === false ? score : kept, args, fired);
+  const next = kept === false ? occurrence : ENDED_AT;
   const lane = leavesLane(s, keys[2], before, args) ? before[GROUP_AT] : false;
   if (isFirst(s, keys[0], next)) call("PUBLISH", `${keys[2]}control`, "r");
   call("ZADD", keys[0], next, name);
   const rev = mayReplace ? Math.max(s.now(), numberOf(s, before[REV_AT]) + 1) : 0;
   writeContent(s, keys[1], fields, before, args, rev);
+  if (kept !== false) call("HSET", keys[1], "paused", occurrence);
+  else if (before[PAUSED_AT] !== false) call("HDEL", keys[1], "paused");
   if (exists && fired === 0) call("HDEL", keys[1], "fired");
   if (lane !== false) freeLane(s, keys[2], lane);
   return exists ? 2 : 1;

@@ -357,6 +357,7 @@ describe("a user with the documented ACL rules", () => {
     await until(() => overlaps.every((id) => fired.includes(id)));
     const later = await queue.upsertJobScheduler("queue", { pattern: "0 6 1 1 *", overlap: "queue" });
     expect(await later.skipNext()).toBeInstanceOf(Date);
+    expect([await later.pause(), await later.resume()]).toEqual([true, true]);
     expect((await later.runNow()).outcome).toBe("added");
     expect((await looker.getJobScheduler("queue"))?.nextAt).toBeInstanceOf(Date);
     expect((await looker.getJobSchedulers({ limit: 2 })).cursor).toBeDefined();

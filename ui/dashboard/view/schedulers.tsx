@@ -1,29 +1,32 @@
 /** Job schedulers and their next runs. */
 
-import { Card, Empty } from "../../component/surfaces.tsx";
+import { Badge, Card, Empty } from "../../component/surfaces.tsx";
 import { Table } from "../../component/table.tsx";
 import { act, type Input, useRead, viewer } from "../api.ts";
-import { Action, FormDialog } from "../dialog.tsx";
+import { Action, FormDialog, PauseAction } from "../dialog.tsx";
 import { dateTime, exactDuration, number } from "../format.ts";
 import { Loaded, Pager, QueueLink, Time } from "../parts.tsx";
 import { href, useView } from "../route.ts";
 
-function Actions({ queue, id }: { queue: string; id: string }) {
+function Actions({ queue, id, isPaused }: { queue: string; id: string; isPaused: boolean }) {
   const run = (change: Input<"changeScheduler">["change"]) => () => act("changeScheduler", { queue, id, change });
   return (
     <div class="row end">
       <Action run={run("run")} done="A job was added.">
         Run now
       </Action>
-      <Action
-        opens={
-          <FormDialog title="Skip 1 run?" submit="Skip run" done="The next run was skipped." run={run("skip")}>
-            The next run of {id} will not happen.
-          </FormDialog>
-        }
-      >
-        Skip
-      </Action>
+      <PauseAction subject="scheduler" isPaused={isPaused} run={(change) => run(change)()} />
+      {!isPaused && (
+        <Action
+          opens={
+            <FormDialog title="Skip 1 run?" submit="Skip run" done="The next run was skipped." run={run("skip")}>
+              The next run of {id} will not happen.
+            </FormDialog>
+          }
+        >
+          Skip
+        </Action>
+      )}
       <Action
         class="danger"
         opens={
@@ -94,7 +97,10 @@ export function Schedulers({ queue }: { queue?: string }) {
                   </>
                 ),
               ],
-              ["Next runs, in your time zone", ({ next }) => <NextRuns next={next} />],
+              [
+                "Next runs, in your time zone",
+                ({ next, isPaused }) => (isPaused ? <Badge tone="pending">Paused</Badge> : <NextRuns next={next} />),
+              ],
               [
                 "Last run",
                 (row) =>

@@ -160,8 +160,8 @@ export class AttemptChildren implements Children {
   async #add(children: Readonly<Record<string, FlowJob>>): Promise<void> {
     const { adder, queue } = this.#source;
     const known = byKey(await this.#read());
-    const { id } = this.#attempt;
-    await adder.add({ id, queue, children, known, expect: (links) => this.#expect(links) });
+    const { id, lane } = this.#attempt.claimed;
+    await adder.add({ id, queue, lane, children, known, expect: (links) => this.#expect(links) });
     for (const key of Object.keys(children)) this.#added.add(key);
   }
 

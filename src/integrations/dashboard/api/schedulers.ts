@@ -26,9 +26,9 @@ export const schedulers = endpoint({ queue: OPTIONAL_TEXT, cursor: OPTIONAL_TEXT
   return { rows, cursor, isTruncated: names.length > 0 || cursor !== undefined };
 });
 
-/** Runs a scheduler now, skips its next run or removes it. */
+/** Runs a scheduler now, skips its next run, or pauses, resumes or removes it. */
 export const changeScheduler = queueEndpoint(
-  { id: TEXT, change: v.picklist(["run", "skip", "remove"]) },
+  { id: TEXT, change: v.picklist(["run", "skip", "pause", "resume", "remove"]) },
   async (queue, { id, change }) => {
     if (change === "run") assertApplied((await queue.runJobScheduler(id)).outcome);
     else if (!(await queue[`${change}JobScheduler`](id))) assertApplied("gone");
@@ -37,7 +37,7 @@ export const changeScheduler = queueEndpoint(
 
 /** Omits the job template's payload, which may need redaction. */
 async function rowOf(queue: string, scheduler: JobScheduler) {
-  const { id, name, every, pattern, tz, fired, lastJobId, lastSlotAt, skipped } = scheduler.facts;
+  const { id, name, every, pattern, tz, isPaused, fired, lastJobId, lastSlotAt, skipped } = scheduler.facts;
   const next = (await scheduler.preview(3)).map((date) => date.getTime());
   return {
     queue,
@@ -46,6 +46,7 @@ async function rowOf(queue: string, scheduler: JobScheduler) {
     every,
     pattern,
     tz,
+    isPaused,
     fired,
     lastJobId,
     lastAt: lastSlotAt?.getTime(),

@@ -51,6 +51,11 @@ export function isNextAt(s: Server, score: Bytes | false, at: Bytes): boolean {
   return score !== false && s.int(score, 0, ENDED_AT) && s.num(score) === s.num(at);
 }
 
+/** A paused scheduler's next occurrence, or `false`. An earlier release's update sets the score, which ends the pause. */
+export function pausedOccurrence(s: Server, score: Bytes | false, paused: Bytes | false): Bytes | false {
+  return numberOf(s, score) === ENDED_AT ? paused : false;
+}
+
 /** Whether the record has the expected revision; 0 matches any. */
 export function isOfRevision(s: Server, fields: (Bytes | false)[], rev: Bytes): boolean {
   return rev === "0" || numberOf(s, fields[REV_FIELD]) === s.num(rev);

@@ -42,6 +42,17 @@ describe("echomq repeat", () => {
     expect((await run(["repeat", "preview", "mail", "s"])).code).toBe(1);
   });
 
+  it("pauses and resumes a scheduler, and exits with 1 for a missing one", async () => {
+    const { run, runJson, queue } = setupStore();
+    await queue.upsertJobScheduler("s", { every: "1h" });
+    expect(await run(["repeat", "pause", "mail", "s"])).toMatchObject({ code: 0, out: "s was paused\n" });
+    expect((await run(["repeat", "list", "mail"])).out).toBe("s  every 3600000 ms  paused  0 fired\n");
+    expect((await run(["repeat", "preview", "mail", "s"])).out).toBe("the scheduler is paused\n");
+    expect((await runJson(["repeat", "resume", "mail", "s"])).json).toEqual({ id: "s", resumed: true });
+    expect((await run(["repeat", "list", "mail"])).out).toContain("  next ");
+    expect(await run(["repeat", "pause", "mail", "t"])).toMatchObject({ code: 1, out: "t was not found\n" });
+  });
+
   it("previews occurrences, also for a schedule that is not stored", async () => {
     const { run, runJson, queue } = setupStore();
     await queue.upsertJobScheduler("s", { every: "1h", limit: 2 });

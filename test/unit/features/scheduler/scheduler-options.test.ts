@@ -122,6 +122,7 @@ describe("a scheduler", () => {
       fired: 0,
       lastSlotAt: undefined,
       lastJobId: undefined,
+      isPaused: false,
       skipped: { count: 0, lastAt: undefined, why: undefined },
     });
     const plain = (await queue.upsertJobScheduler("p", { every: "1m" })).facts;

@@ -50,6 +50,36 @@ describe("a scheduler", () => {
     await world.closeAll();
   });
 
+  test("adds no job while paused, even after an update, and resumes without catching up", async () => {
+    const world = new SchedulerWorld();
+    world.worker();
+    const repeat = { pattern: "0 * * * *", missed: { all: 5 } };
+    const scheduler = await world.queue.upsertJobScheduler("hourly", repeat);
+    await world.advance(HOUR + MINUTE);
+    expect(await scheduler.pause()).toBe(true);
+    const updated = await world.queue.upsertJobScheduler("hourly", repeat, { data: "new" });
+    expect(updated.info).toMatchObject({ isPaused: true, nextAt: undefined, data: "new" });
+    await world.advance(3 * HOUR);
+    expect(await scheduler.resume()).toBe(true);
+    await world.advance(HOUR);
+    expect(slotsOf(world.runs)).toEqual([HOUR, 5 * HOUR]);
+    expect([await world.queue.pauseJobScheduler("other"), await world.violations()]).toEqual([false, []]);
+    await world.closeAll();
+  });
+
+  test("keeps a skip and its end through a pause", async () => {
+    const world = new SchedulerWorld();
+    const scheduler = await world.queue.upsertJobScheduler("hourly", { every: "1h", endDate: "2024-07-01T03:00:00Z" });
+    await scheduler.skipNext();
+    await scheduler.pause();
+    await scheduler.resume();
+    expect(await world.nextOf("hourly")).toBe(2 * HOUR);
+    await scheduler.pause();
+    await world.advance(4 * HOUR);
+    await scheduler.resume();
+    expect((await world.queue.getJobScheduler("hourly"))?.info).toMatchObject({ isPaused: false, nextAt: undefined });
+  });
+
   test("with immediately runs now and at its first occurrence", async () => {
     const world = new SchedulerWorld();
     world.worker();
