@@ -113,6 +113,8 @@ export type { ResultOptions } from "./features/job/result-value.ts";
 export type { Telemetry } from "./features/job/telemetry.ts";
 export type { Lane } from "./features/lane/lane.ts";
 export type { LanePage, LanePageOptions } from "./features/lane/lane-page.ts";
+export type { LaneObstacle, LaneStatus, OwnLaneSettings } from "./features/lane/lane-status.ts";
+export type { TopLanesOptions } from "./features/lane/top-lanes.ts";
 export type { LimiterRunOptions } from "./features/limiter/limiter-options.ts";
 export type { Codec, CodecOption, Layer, LayerContext, LayeredBytes } from "./features/payload/payload-codec.ts";
 export type { SchemaIssue, SchemaResult, StandardSchema } from "./features/payload/schema.ts";
@@ -120,6 +122,7 @@ export { WorkerPool, type WorkerPoolOptions } from "./features/pool/worker-pool.
 export type { AddedBatch, AddedFlow, AddedGraph, FlowQueueOptions, JobRef } from "./features/queue/flow-producer.ts";
 export type { AddedJobOf, BulkItem, StoredJobOf } from "./features/queue/queue.ts";
 export type { LocalQueueEvents } from "./features/queue/queue-reporter.ts";
+export type { Fairness, LaneDefaults, TenantLimits, TenantLimitsChange } from "./features/rate-limit/lane-defaults.ts";
 export type { LimitsChange, QueueLimits } from "./features/rate-limit/limits.ts";
 export type { QueueRetention, RetentionChange } from "./features/retention/queue-retention.ts";
 export type { Backoff, BackoffFunction, BackoffPolicy, JobBackoff } from "./features/retry/backoff.ts";
@@ -127,6 +130,7 @@ export {
   DelayedError,
   GiveBackError,
   RateLimitError,
+  type RateLimitOptions,
   RequeueError,
   snooze,
   UnrecoverableError,

@@ -5,6 +5,7 @@ const PLACES = {
   "src/protocol/version.generated.ts": /PACKAGE_VERSION: string = "(.+?)"/,
   "native/trafikey/Cargo.toml": /^version = "(.+?)"/m,
   "native/trafikey/Cargo.lock": /name = "trafikey"\nversion = "(.+?)"/,
+  "clients/python/echomq/version.py": /^VERSION = "(.+?)"/m,
   "clients/python/pyproject.toml": /^version = "(.+?)"/m,
   "docs/start/getting-started.md": /echomq-(\d[^\s/]*)\.tgz/,
   "docs/operate/native-module.md": /-(\d+\.\d+\.[^\s/]*)\.tgz/,

@@ -94,6 +94,7 @@ import { rpauseScenarios } from "./repeat/rpause.ts";
 import { showScenarios } from "./repeat/show.ts";
 import { skipScenarios } from "./repeat/skip.ts";
 import { unrepeatScenarios } from "./repeat/unrepeat.ts";
+import { backlogScenarios } from "./rule/backlog.ts";
 import { bytesScenarios } from "./rule/bytes.ts";
 import { dedupScenarios } from "./rule/dedup.ts";
 import { discardScenarios } from "./rule/discards.ts";
@@ -101,6 +102,7 @@ import { eventScenarios } from "./rule/events.ts";
 import { fieldExpiryScenarios } from "./rule/field-expiry.ts";
 import { foreignTypeScenarios } from "./rule/foreign-types.ts";
 import { historyScenarios } from "./rule/history.ts";
+import { laneDefaultScenarios } from "./rule/lane-defaults.ts";
 import { laneHoldScenarios } from "./rule/lane-holds.ts";
 import { laneScenarios } from "./rule/lanes.ts";
 import { limitScenarios } from "./rule/limits.ts";
@@ -208,6 +210,8 @@ const FILES: Readonly<Record<ScenarioPlane, readonly (readonly ScenarioDraft[])[
     feditScenarios,
     discardScenarios,
     laneHoldScenarios,
+    laneDefaultScenarios,
+    backlogScenarios,
   ],
   steps: [
     sreadScenarios,

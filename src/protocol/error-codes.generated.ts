@@ -61,6 +61,7 @@ export type ErrorCode =
   | "locked"
   | "rate"
   | "full"
+  | "backlog_full"
   | "nonmonotonic"
   | "fence"
   | "refused"
@@ -151,6 +152,7 @@ export const ERROR_CODES: Readonly<Record<ErrorCode, { readonly retryable: boole
   locked: { retryable: false },
   rate: { retryable: true },
   full: { retryable: false },
+  backlog_full: { retryable: true },
   nonmonotonic: { retryable: true },
   fence: { retryable: false },
   refused: { retryable: false },
@@ -191,6 +193,7 @@ export const WIRE_ERRORS = {
   EMQLOCK: "locked",
   EMQRATE: "rate",
   EMQFULL: "full",
+  EMQBACKLOG: "backlog_full",
   EMQFENCE: "fence",
 } as const satisfies Readonly<Record<string, ErrorCode>>;
 

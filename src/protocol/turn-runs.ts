@@ -12,6 +12,8 @@ const WIDTHS: Readonly<Record<string, number>> = {
   a: 3,
   b: 2,
   l: 3,
+  g: 3,
+  o: 1,
   u: 2,
   w: 3,
   t: 5,
@@ -63,6 +65,16 @@ export function withoutReservations(args: readonly Bytes[]): Bytes[] {
   for (const { op, from, past } of turnRuns(args).reverse()) {
     if (op === "p" || op === "s") plain.splice(from, past - from);
     else if (op === "u") plain[from] = "b";
+  }
+  return plain;
+}
+
+/** Rewrites a `TURN` for a server without lane back-off and batches: drops the run `o`, and turns `g` into `d`. */
+export function withoutLaneRuns(args: readonly Bytes[]): Bytes[] {
+  const plain = [...args];
+  for (const { op, from, past } of turnRuns(args).reverse()) {
+    if (op === "o") plain.splice(from, past - from);
+    else if (op === "g") plain[from] = "d";
   }
   return plain;
 }

@@ -45,6 +45,7 @@ export interface CommandReply {
   LPUSH: number;
   LRANGE: Bytes[];
   LREM: number;
+  LSET: unknown;
   LTRIM: unknown;
   PEXPIRE: number;
   PEXPIREAT: number;
@@ -114,6 +115,8 @@ export interface Server {
   readonly text: (this: void, number: number) => Bytes;
   /** Returns a key's type, such as `zset` or `hash`, or `none` if it is missing. */
   readonly holds: (this: void, key: Bytes) => Bytes;
+  /** Whether the caller may use `LSET` on a list. Only Lua is subject to an ACL that could forbid it. */
+  readonly settable: (this: void, key: Bytes) => boolean;
   /** The text as a JSON string with its quotes. Control characters are escaped, invalid UTF-8 becomes U+FFFD. */
   readonly json: (this: void, text: Bytes) => Bytes;
   /** Creates an error reply. The first word is its class. */

@@ -47,7 +47,9 @@ import { take } from "./job/take.ts";
 import { turn } from "./job/turn.ts";
 import { update } from "./job/update.ts";
 import { gbclaim } from "./lane/gbclaim.ts";
+import { gcap } from "./lane/gcap.ts";
 import { gclaim } from "./lane/gclaim.ts";
+import { gdefaults } from "./lane/gdefaults.ts";
 import { gdrain } from "./lane/gdrain.ts";
 import { genqueue } from "./lane/genqueue.ts";
 import { gindex } from "./lane/gindex.ts";
@@ -58,11 +60,13 @@ import { grate } from "./lane/grate.ts";
 import { greap } from "./lane/greap.ts";
 import { greassign } from "./lane/greassign.ts";
 import { gresume } from "./lane/gresume.ts";
+import { greview } from "./lane/greview.ts";
 import { groute } from "./lane/groute.ts";
 import { gwclaim } from "./lane/gwclaim.ts";
 import { gweight } from "./lane/gweight.ts";
 import { lanecounts } from "./lane/lanecounts.ts";
 import { lanes } from "./lane/lanes.ts";
+import { lanestatus } from "./lane/lanestatus.ts";
 import { acquire } from "./limiter/acquire.ts";
 import { permit } from "./limiter/permit.ts";
 import { clean } from "./operator/clean.ts";
@@ -150,7 +154,9 @@ export const TRANSITIONS: Readonly<Record<Verb, Transition>> = {
   TURN: turn,
   UPDATE: update,
   GBCLAIM: gbclaim,
+  GCAP: gcap,
   GCLAIM: gclaim,
+  GDEFAULTS: gdefaults,
   GDRAIN: gdrain,
   GENQUEUE: genqueue,
   GINDEX: gindex,
@@ -161,11 +167,13 @@ export const TRANSITIONS: Readonly<Record<Verb, Transition>> = {
   GREAP: greap,
   GREASSIGN: greassign,
   GRESUME: gresume,
+  GREVIEW: greview,
   GROUTE: groute,
   GWCLAIM: gwclaim,
   GWEIGHT: gweight,
   LANECOUNTS: lanecounts,
   LANES: lanes,
+  LANESTATUS: lanestatus,
   ACQUIRE: acquire,
   PERMIT: permit,
   CLEAN: clean,

@@ -49,6 +49,8 @@ const MEMBER_SOURCES = [
   "gweight",
   "rest",
   "gindex:names",
+  "gindex:ages",
+  "ginherited",
   "repeat",
   "cron",
 ];
@@ -60,7 +62,7 @@ const ROW_FIELDS: ReadonlySet<string> = new Set(["group", "dedup", "alias", "nex
 const REPEAT_FIELDS: ReadonlySet<string> = new Set(["group", "dedup", "last"]);
 
 /** The counters, the event streams and the parts of the lane index, which are named in the keys of all queues alike. */
-const COMMON_NAMES = ["completed", "failed", "events", "changes", "depths", "names"];
+const COMMON_NAMES = ["completed", "failed", "events", "changes", "depths", "names", "ages", "places"];
 
 /** What one act was given that may become part of a key. */
 class Watch {
@@ -72,7 +74,9 @@ class Watch {
   constructor(verb: Verb, keys: readonly string[], args: readonly string[]) {
     const baseAt = VERBS[verb].keys.findIndex(({ type }) => type === "");
     this.#verb = verb;
-    this.#base = keys[baseAt];
+    // `GPAUSE` takes its base key as an optional last one.
+    const more: readonly string[] = VERBS[verb].moreKeys;
+    this.#base = baseAt < 0 && more.includes("") ? keys[VERBS[verb].keys.length] : keys[baseAt];
     this.#declared = new Set(keys.filter((_, at) => at !== baseAt));
     this.#names = new Set([...args, ...COMMON_NAMES]);
   }

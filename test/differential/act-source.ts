@@ -424,7 +424,15 @@ export class ActSource {
       [1, () => this.#act("GDRAIN", [lane(), String(this.#whole(1, 3)), ...this.#flag("fail")])],
       [2, () => this.#act("GREAP", [lane(), String(this.#whole(0, 4))])],
       [1, () => this.#act("LANES", [this.#chance(0.4) ? "" : lane(), String(this.#whole(1, 4))])],
-      [2, () => this.#act("GINDEX", [])],
+      [2, () => this.#act("GINDEX", this.#chance(0.3) ? ["ages"] : [])],
+      [1, () => this.#laneDefaults()],
+      [0.5, () => this.#act("GREVIEW", [this.#one(["limits", "rates"]), "0"])],
+      [0.4, () => this.#act("GCAP", [lane(), this.#one(["0", "0", "3"]), ...this.#some(1, () => "exempt")])],
+      [0.2, () => this.#act("GLIMIT", [lane(), "0", "exempt"])],
+      [0.2, () => this.#act("GRATE", [lane(), ...this.#rate(), "exempt"])],
+      [0.2, () => this.#act("GORDER", [lane(), "off", "inherit"])],
+      [0.3, () => this.#act("GPAUSE", [lane()], { more: [""] })],
+      [1, () => this.#act("LANESTATUS", this.#some(4, lane))],
       [1, () => this.#act("LANECOUNTS", this.#some(4, lane))],
     ];
   }
@@ -677,13 +685,21 @@ export class ActSource {
         const [count, ms, resultMs] = this.#terms().map((draw) => draw()) as [string, string, string];
         args.push("t", "1", this.#chance(0.3) ? "" : count, ms, this.#one(["0", "1", "3", count]), ms, resultMs);
       }
-      const op = this.#one(["c", "c", "c", "r", "f", "f", "k", "d", "a", "b", "l", "u", "s", "x"]);
+      const op = this.#one(["c", "c", "c", "r", "f", "f", "k", "d", "a", "b", "l", "g", "u", "s", "x"]);
       const rows = this.#some(4, () => this.#settlement(op));
       if (rows.length > 0) args.push(op, String(rows.length), ...rows.flat());
     }
     if (this.#chance(0.5))
       args.push(this.#one(["p", "q"]), "1", this.#one(["0", "2", "20"]), this.#one(["0", "1", "2"]));
+    if (this.#chance(0.1)) args.push("o", "1", this.#one(["1", "3"]));
     return this.#act("TURN", args);
+  }
+
+  #laneDefaults(): Step {
+    const setting = (...values: string[]) => this.#one(["", "0", "0", ...values]);
+    const rate = this.#chance(0.5) ? this.#rate() : ["0", "1", "window", "0"];
+    const fairness = this.#one(["same", "jobs", "slots"]);
+    return this.#act("GDEFAULTS", [setting("1", "2"), setting("1"), ...rate, setting("4"), setting("30"), fairness]);
   }
 
   #settlement(op: string): string[] {
@@ -696,6 +712,7 @@ export class ActSource {
       case "f":
         return [...row, this.#delay(), String(this.#whole(0, 6)), this.#text()];
       case "d":
+      case "g":
       case "l":
         return [...row, this.#delay()];
       case "a":

@@ -90,6 +90,13 @@ const rate = ({ int, ms, oneOf }: Tools): Options => ({
   ...oneOf({ way: "window" }, { way: "sliding" }, { way: "bucket", burst: 1 }),
 });
 
+/** Jobs in two lanes that have no settings of their own, under a setting of the queue. */
+const tenants = (covers: string, limits: (tools: Tools) => Options): Feature =>
+  option(covers, ({ int }) => ({ lane: `tenant-${int(1, 2)}` }), {
+    since: "0.3.0",
+    setup: (t) => [t.call("setLimits", limits(t))],
+  });
+
 const JOB_OPTIONS: Record<string, Feature> = {
   delay: option("JobOptions.delay", ({ ms }) => ({ delay: ms(1, 25) })),
   priority: option("JobOptions.priority", ({ int }) => ({ priority: int(1, 2) })),
@@ -149,6 +156,7 @@ const HANDLERS: Record<string, Feature> = {
   snooze: misstep("snooze"),
   "give back": misstep("give back"),
   "rate limit error": misstep("rate limit"),
+  "lane back-off": { ...misstep("lane back-off"), covers: "RateLimitOptions.scope", since: "0.3.0" },
   hang: { job: ({ ms }) => ({ misstep: { does: "hang", times: 1, ms: ms(15) }, opts: { timeout: ms(2, 6) } }) },
   limiter: {
     since: "0.3.0",
@@ -173,6 +181,14 @@ const QUEUE_SETTINGS: Record<string, Feature> = {
     setup: (t) => [{ ...t.call("rate", rate(t)), lane: "limited" }],
   }),
   "lane weight": option("", () => ({ lane: "free" }), { setup: (t) => [{ ...t.call("weight", 2), lane: "free" }] }),
+  "default lane limit": tenants("LimitsChange.lanes LaneDefaults.concurrency", (t) => ({
+    lanes: { concurrency: t.int(1, 2) },
+  })),
+  "default lane rate": tenants("LaneDefaults.rate", (t) => ({ lanes: { rate: rate(t) } })),
+  "ordered by default": tenants("LaneDefaults.ordered", () => ({ lanes: { ordered: true } })),
+  "lane cap": tenants("LaneDefaults.maxWaiting", (t) => ({ lanes: { maxWaiting: t.int(1, 3) } })),
+  "queue cap": tenants("LimitsChange.maxWaiting", (t) => ({ maxWaiting: t.int(2, 5) })),
+  "slot fairness": tenants("LimitsChange.fairness", () => ({ fairness: "slots" })),
   "queue rate": { covers: "LimitsChange.rate", setup: (t) => [t.call("setLimits", { rate: rate(t) })] },
   "global concurrency": {
     covers: "LimitsChange.concurrency",

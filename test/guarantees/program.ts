@@ -15,7 +15,7 @@ export const JOB_NAMES = ["plain", "special"] as const;
 
 /** What a handler does instead of succeeding, while its fencing token is at most `times`. */
 export interface Misstep {
-  readonly does: "fail" | "give up" | "snooze" | "give back" | "rate limit" | "hang";
+  readonly does: "fail" | "give up" | "snooze" | "give back" | "rate limit" | "lane back-off" | "hang";
   readonly times: number;
   readonly ms?: number;
 }

@@ -18,7 +18,7 @@ const PROMOTE_AFTER_POLLS = 6;
 
 /** Keys that belong to one job, deduplication ID, lane or scheduler. */
 const OWNED_KEY =
-  /^(?:job:|de:|g:|cron|repeat|g(?:active|limit|weight|ordered|held)$|(?:ttl|awaiting|expiry|ring|flow:outbox)$)/;
+  /^(?:job:|de:|g:|cron|repeat|g(?:active|limit|weight|ordered|held|inherited|exempt|cap)$|(?:ttl|awaiting|expiry|ring|flow:outbox)$)/;
 
 export async function runProgram(program: Program, target: Target): Promise<History> {
   const session = new Session(program, target);
@@ -183,6 +183,11 @@ async function undoSetting(step: Step, { observers }: Session): Promise<void> {
   if (step.do !== "call") return;
   const queue = observers[step.queue];
   if (step.method === "setLimits") await queue.setLimits({ concurrency: null, rate: null, names: { special: null } });
+  const [change] = step.args ?? [];
+  // Earlier releases reject these options.
+  if (step.method === "setLimits" && ["lanes", "maxWaiting", "fairness"].some((name) => name in Object(change))) {
+    await queue.setLimits({ lanes: null, maxWaiting: null, fairness: null });
+  }
   if (step.lane === undefined) return;
   const lane = queue.lane(step.lane);
   await Promise.all([lane.ordered(false), lane.limit(null), lane.weight(null), lane.rate(null)]);

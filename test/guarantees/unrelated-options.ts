@@ -3,7 +3,7 @@
 export const UNRELATED_OPTIONS: Readonly<Record<string, string>> = {
   "only reports what happens": `*.logger *.telemetry *.onProgress *.onBatch *.onPoison *.warnAfter QueueEventsOptions.*
     JobOptions.keepLogs`,
-  "only reads": `PageOptions.* LanePageOptions.* SchedulerPageOptions.* SearchOptions.* StatsOptions.* TailOptions.*
+  "only reads": `PageOptions.* LanePageOptions.* TopLanesOptions.* SchedulerPageOptions.* SearchOptions.* StatsOptions.* TailOptions.*
     FlowTreeOptions.* ListQueuesOptions.* ExportOptions.* *.dryRun`,
   "chooses the store or how to reach it, which is up to the target": `*.connection ConnectionOptions.*
     FileConnectionOptions.*`,

@@ -93,7 +93,11 @@ function verbRow(verb) {
   const changesLanes = verb.access === "write" && types.includes("") && types.includes("g:<group>:pending");
   // Whatever places or removes a lane's job may also end or pass a hold on that lane.
   const holds = changesLanes ? ["g:<group>:hold", "gheld"] : [];
-  row.uses = [...new Set([...verb.uses, ...kept, ...holds, ...(changesLanes ? ["gindex:<part>"] : [])])];
+  // It may also read the lane defaults, and copy or delete an inherited limit.
+  const defaults = changesLanes
+    ? ["meta", "gexempt", "ginherited", "glimit", "gcap", "gbackoff", "g:<group>:usage"]
+    : [];
+  row.uses = [...new Set([...defaults, ...verb.uses, ...kept, ...holds, ...(changesLanes ? ["gindex:<part>"] : [])])];
   return row;
 }
 

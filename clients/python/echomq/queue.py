@@ -9,6 +9,7 @@ from .errors import EchoMQError
 from .options import JobOptions, checked_name, integer, milliseconds, stored_options
 from .payload import decode, encode
 
+BACKLOG_FULL = 5  # The verdict of ADMIT for a job that a backlog cap rejects.
 ID_TRIES = 12
 POLL_SECONDS_MAX = 0.25
 
@@ -35,6 +36,9 @@ class Queue:
             counter = self._connection.send("HINCRBY", "{emq}:ids", "next", 1)
             job_id = ids.job_id(self._connection.server_time(), counter)
             is_in_use = self._connection.call("job/admit", "".join(values), 1, job_id, payload, *values.values())
+            if is_in_use and is_in_use[1][0] == BACKLOG_FULL:
+                full = "The queue" if is_in_use[1][1] == b"queue" else f"Lane {options.get('lane')!r}"
+                raise EchoMQError("backlog_full", f"{full} has reached its maxWaiting limit, so the job was not added")
             if not is_in_use or self._was_resent(job_id, name, payload):
                 return job_id
         raise EchoMQError("id_collision", f"The job was not added, because {ID_TRIES} new IDs were all in use")

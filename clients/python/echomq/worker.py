@@ -20,6 +20,7 @@ from .errors import EchoMQError
 from .options import integer, milliseconds
 from .payload import encode
 from .stats import Stats
+from .version import VERSION
 
 CLAIM_WIDTH = 8
 NAMES_BYTES_MAX = 1024
@@ -55,7 +56,8 @@ class Worker:
         self._shutdown_ms = milliseconds("shutdown_timeout", shutdown_timeout)
         self._heartbeat = min(1, lease / 4)
         names = encode(list(handler) if isinstance(handler, Mapping) else None)
-        self._names = names if len(names) <= NAMES_BYTES_MAX else b"null"
+        version = f',"version":"{VERSION}"'.encode()
+        self._names = (names if len(names + version) <= NAMES_BYTES_MAX else b"null") + version
         self._connection = Connection(queue, url)
         self._stats = Stats(self._connection)
         self._running: set[Attempt] = set()

@@ -6,10 +6,11 @@ import { isName } from "../../core/support/option-check.ts";
 import { type Bytes, textOf } from "../../protocol/bytes.ts";
 import type { StateAnswer } from "../../protocol/registry.generated.ts";
 import { bytesReply, numberReply } from "../command/command-reply.ts";
-import { type LaneCounts, Lanes } from "../command/lane-commands.ts";
+import { Lanes } from "../command/lane-commands.ts";
 import type { QueueKeys } from "../command/queue-keys.ts";
 import { type Child, openChildren, readChildren } from "../flow/flow-children.ts";
 import type { ParentName } from "../flow/flow-parents.ts";
+import { type LaneStatus, readLaneStatuses } from "../lane/lane-status.ts";
 
 /** Maximum names, children or parents listed in an explanation. */
 export const LISTED_NAMES_MAX = 20;
@@ -46,7 +47,9 @@ export interface LimitFacts {
 
 /** The state of the job's lane. */
 export interface LaneFacts {
-  readonly counts: LaneCounts;
+  readonly counts: LaneStatus;
+  /** Whether the queue has `fairness: "slots"`. */
+  readonly sharesSlots: boolean;
   /** The number of lanes ahead of this one. */
   readonly turns: number;
   /** The time until which the job blocks its ordered lane without running, or 0. */
@@ -131,12 +134,14 @@ async function readLane({ engine, keys }: ExplainSource, id: string, facts: Fact
   // Another client may have written an invalid lane name. No lane blocks the job in that case.
   if (lane === undefined || state !== "pending" || !isName(lane)) return undefined;
   const lanes = new Lanes(engine);
-  const [[counts], turns, due] = await Promise.all([
-    lanes.counts(keys.queue, [lane]),
+  const [[counts], turns, due, fairness] = await Promise.all([
+    readLaneStatuses(engine, keys.queue, [lane]),
     lanes.turnsAway(keys.queue, lane),
     engine.command(["HGET", keys.row(id), "due"]),
+    engine.command(["HGET", keys.meta, "fairness"]),
   ]);
-  return counts === undefined ? undefined : { counts, turns: turns ?? 0, due: due === null ? 0 : numberReply(due) };
+  if (counts === undefined) return undefined;
+  return { counts, sharesSlots: fairness === "slots", turns: turns ?? 0, due: due === null ? 0 : numberReply(due) };
 }
 
 /** Parses the reply of `EXPLAIN`. */

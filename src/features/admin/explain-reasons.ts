@@ -23,6 +23,8 @@ import type { WorkerInfo } from "./worker-registry.ts";
  *   job waiting for a retry counts as active.
  * - `lane-held`: job `id` is suspended and holds its lane.
  * - `lane-rate`: its lane, or the lane for its name, is rate-limited for `inMs`. `cost` is this job's rate limit cost.
+ * - `lane-backoff`: a handler asked its lane to wait for another `inMs`.
+ * - `lane-share`: its lane has `active` jobs, and free slots go first to lanes with fewer per `weight`.
  * - `queue-full`: the queue is at its concurrency limit.
  * - `rate`: the queue is rate-limited for `inMs`, by its limit or at a handler's request.
  * - `turns`: other lanes are ahead of its lane.
@@ -67,6 +69,8 @@ export type Reason =
       readonly isOrdered: boolean;
     }
   | { readonly kind: "lane-rate"; readonly lane: string; readonly inMs: number; readonly cost: number }
+  | { readonly kind: "lane-backoff"; readonly lane: string; readonly inMs: number }
+  | { readonly kind: "lane-share"; readonly lane: string; readonly active: number; readonly weight: number }
   | { readonly kind: "queue-full"; readonly active: number; readonly limit: number }
   | { readonly kind: "rate"; readonly inMs: number; readonly cost: number }
   | { readonly kind: "turns"; readonly lane: string; readonly turns: number }
@@ -146,14 +150,22 @@ function limitsOf({ now, active }: Facts, limits: LimitFacts | undefined): Reaso
 }
 
 /** Returns the reasons caused by the job's lane. */
-function laneReasons({ now, lastError }: Facts, { counts, turns, due }: LaneFacts, cost: number): Reason[] {
-  const { lane, active, limit, isPaused, isOrdered, restMs } = counts;
+function laneReasons(
+  { now, lastError }: Facts,
+  { counts, sharesSlots, turns, due }: LaneFacts,
+  cost: number,
+): Reason[] {
+  const { lane, active, limit, isPaused, isOrdered, restMs, weight, heldBy } = counts;
   const reasons: Reason[] = [];
   if (due > now) reasons.push({ kind: "delayed", dueAt: due, inMs: due - now, lastError });
   if (isPaused) reasons.push({ kind: "lane-paused", lane });
-  if (limit !== undefined && active >= limit) reasons.push({ kind: "lane-full", lane, active, limit, isOrdered });
-  if (restMs > 0) reasons.push({ kind: "lane-rate", lane, inMs: restMs, cost });
-  if (turns > 0) reasons.push({ kind: "turns", lane, turns });
+  // A suspended job holds its ordered lane without being active.
+  const isFull = limit !== undefined && (active >= limit || heldBy === "order");
+  if (isFull) reasons.push({ kind: "lane-full", lane, active, limit, isOrdered });
+  if (heldBy === "backoff") reasons.push({ kind: "lane-backoff", lane, inMs: restMs });
+  else if (restMs > 0) reasons.push({ kind: "lane-rate", lane, inMs: restMs, cost });
+  if (sharesSlots && active > 0 && heldBy === undefined) reasons.push({ kind: "lane-share", lane, active, weight });
+  else if (turns > 0) reasons.push({ kind: "turns", lane, turns });
   return reasons;
 }
 

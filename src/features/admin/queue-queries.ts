@@ -8,6 +8,7 @@ import { idTime, isValidId } from "../../protocol/id.ts";
 import { listOf, numberReply } from "../command/command-reply.ts";
 import { type IdPage, readIdPage } from "../command/id-page.ts";
 import type { Jobs } from "../command/job-commands.ts";
+import { indexedTopLanes } from "../command/lane-index.ts";
 import { laneNamePages } from "../command/lane-names.ts";
 import { QueueKeys } from "../command/queue-keys.ts";
 import { type QueueNamesOptions, readQueueNames } from "../command/queue-names.ts";
@@ -21,6 +22,9 @@ const PAGE_MAX = 1000;
 
 /** Maximum priorities per set to search for the oldest job. */
 const PRIORITIES_MAX = 64;
+
+/** Of many lanes, only this number with the oldest next jobs are searched for the oldest job. */
+const OLDEST_LANES = 100;
 
 /** Lanes read concurrently. */
 const LANES_AT_ONCE = 200;
@@ -82,7 +86,8 @@ export class QueueQueries {
     assertKnownOptions(options, { owner: "oldestPendingAge", known: ["lane"] });
     let oldest = await this.#oldestIn(listKey(this.#keys, "pending", options.lane));
     if (options.lane === undefined) {
-      for await (const names of laneNamePages(this.#engine, this.#keys)) {
+      const indexed = await indexedTopLanes(this.#engine, this.#keys, "ages", OLDEST_LANES);
+      for await (const names of indexed === undefined ? laneNamePages(this.#engine, this.#keys) : [indexed]) {
         for (let at = 0; at < names.length; at += LANES_AT_ONCE) {
           const some = names.slice(at, at + LANES_AT_ONCE).map((name) => this.#oldestIn(laneKey(this.#keys, name)));
           for (const age of await Promise.all(some)) oldest = earlier(oldest, age);

@@ -5,7 +5,9 @@
  */
 
 import type { Reply } from "../../core/engine/engine.ts";
-import type { Bytes } from "../../protocol/bytes.ts";
+import { type Bytes, textOf } from "../../protocol/bytes.ts";
+import type { EchoMQError } from "../../protocol/errors.ts";
+import { backlogFull } from "./backlog-full.ts";
 import { bytesReply, listOf, numberReply, unexpected } from "./command-reply.ts";
 
 /** One `ADMIT` job, encoded as byte strings. */
@@ -54,13 +56,37 @@ function pushRow(args: Bytes[], row: AdmitBytesRow | undefined): void {
   for (const value of row.values) args.push(value);
 }
 
-/** Parses the outcomes of `count` jobs. */
+/** The first item of the verdict for a job that a backlog cap rejects. */
+const BACKLOG_FULL = 5;
+
+/** Returns the errors of the jobs that a backlog cap rejected, by position; `undefined` if there are none. */
+export function admitRejections(
+  reply: Reply,
+  queue: string,
+  rows: readonly AdmitBytesRow[],
+): Map<number, EchoMQError> | undefined {
+  const exceptions = listOf(reply);
+  let rejections: Map<number, EchoMQError> | undefined;
+  for (let at = 0; at < exceptions.length; at += 2) {
+    const [code, scope] = listOf(exceptions[at + 1] ?? null);
+    if (code !== BACKLOG_FULL) continue;
+    const position = numberReply(exceptions[at]);
+    const row = rows[position];
+    const lane = scope === "lane" ? row?.values[row.shape.indexOf("g")] : undefined;
+    rejections ??= new Map();
+    rejections.set(position, backlogFull(queue, lane === undefined ? undefined : textOf(lane)));
+  }
+  return rejections;
+}
+
+/** Parses the outcomes of `count` jobs. It skips those of {@link admitRejections}. */
 export function admitOutcomes(reply: Reply, count: number): AdmitOutcome[] {
   const outcomes = new Array<AdmitOutcome>(count).fill(ADDED);
   const exceptions = listOf(reply);
   for (let at = 0; at < exceptions.length; at += 2) {
     const position = numberReply(exceptions[at]);
     const verdict = listOf(exceptions[at + 1] ?? null);
+    if (verdict[0] === BACKLOG_FULL) continue;
     const outcome = outcomeOf(verdict);
     if (position >= count || outcome === undefined) throw unexpected(reply);
     outcomes[position] = outcome;

@@ -9,7 +9,8 @@ import { CRASH_LIMIT_DEFAULT, SWEEP_LIMIT_DEFAULT } from "../../core/support/def
 import { arrayOf, type Bytes, bytesOf } from "../../protocol/bytes.ts";
 import { EchoMQError } from "../../protocol/errors.ts";
 import { assertValidId } from "../../protocol/id.ts";
-import { type AdmitBytesRow, type AdmitOutcome, admitArguments, admitOutcomes } from "./admit-rows.ts";
+import { type AdmitBytesRow, type AdmitOutcome, admitArguments, admitOutcomes, admitRejections } from "./admit-rows.ts";
+import { throwRejections } from "./backlog-full.ts";
 import { type Data, dataBytes, decimal } from "./command-arguments.ts";
 import { actOrRefusal } from "./command-call.ts";
 import { bytesReply, listOf, numberReply, unexpected } from "./command-reply.ts";
@@ -166,10 +167,21 @@ export class Jobs extends OperatorVerbs {
     return await this.admitBytes(queue, rows.map(bytesRow));
   }
 
-  /** Like {@link Jobs.admit}, for encoded jobs with validated IDs. */
-  async admitBytes(queue: string, rows: readonly AdmitBytesRow[]): Promise<AdmitOutcome[]> {
+  /**
+   * Like {@link Jobs.admit}, for encoded jobs with validated IDs. If a backlog cap rejects some jobs, the others are
+   * still stored. The call then throws `backlog_full` with their positions in `details.failed`, unless `onRejected`
+   * takes the errors.
+   */
+  async admitBytes(
+    queue: string,
+    rows: readonly AdmitBytesRow[],
+    onRejected?: (errors: ReadonlyMap<number, EchoMQError>) => void,
+  ): Promise<AdmitOutcome[]> {
     const keys = this.keysOf(queue);
-    return admitOutcomes(await this.engine.act("ADMIT", [keys.base, keys.pending], admitArguments(rows)), rows.length);
+    const reply = await this.engine.act("ADMIT", [keys.base, keys.pending], admitArguments(rows));
+    const rejections = admitRejections(reply, queue, rows);
+    if (rejections !== undefined) (onRejected ?? throwRejections)(rejections);
+    return admitOutcomes(reply, rows.length);
   }
 
   /**

@@ -32,7 +32,7 @@ export interface LaneCounts {
   readonly depth: number;
   /** The number of leased jobs. An ordered lane also counts a job that is waiting for a retry. */
   readonly active: number;
-  /** The concurrency limit, if any. */
+  /** The concurrency limit, if any: the lane's own, or else the queue's default. */
   readonly limit: number | undefined;
   /** Jobs served per round-robin turn. Default 1. */
   readonly weight: number;
@@ -49,6 +49,9 @@ export interface RingPart {
   /** Lanes in serving order. */
   readonly lanes: string[];
 }
+
+/** The entries of the ring that `gindex:places` does not mirror (docs/protocol/lanes.md). */
+const RING_HEAD = 1000;
 
 /** Values per lane in a `LANECOUNTS` reply. */
 const COUNTS = 7;
@@ -115,38 +118,61 @@ export class Lanes {
   }
 
   /**
-   * Sets a lane's concurrency limit (1 to 2^31), or removes it with `null`. Existing leases are unaffected.
+   * Sets a lane's concurrency limit (1 to 2^31), or removes it with `null`. `false` also exempts the lane from the
+   * default. Existing leases are unaffected.
    *
    * @throws EchoMQError `invalid_limit`, `full`, and `state` for an ordered lane, whose limit is 1.
    */
-  async limit(queue: string, lane: string, limit: number | null): Promise<void> {
-    const text = setting(limit, { what: "limit", code: "invalid_limit", max: LANE_LIMIT_MAX });
+  async limit(queue: string, lane: string, limit: number | null | false): Promise<void> {
+    const text = setting(limit === false ? null : limit, { what: "limit", code: "invalid_limit", max: LANE_LIMIT_MAX });
     const { glimit, gactive, ring, paused, wake, base } = this.#keysOf(queue);
-    await this.#engine.act("GLIMIT", [glimit, gactive, ring, paused, wake, base], [laneBytes(lane), text]);
+    await this.#engine.act(
+      "GLIMIT",
+      [glimit, gactive, ring, paused, wake, base],
+      [laneBytes(lane), text, ...exemption(limit)],
+    );
   }
 
   /**
-   * Sets a lane's rate limit, or removes it with `null`. Usage carries over unless `duration` or `way` changes.
+   * Sets a lane's rate limit, or removes it with `null`; `false` also exempts the lane from the default. Usage carries
+   * over unless `duration` or `way` changes.
    *
    * @throws EchoMQError `invalid_rate`, `invalid_option`, `unknown_option`, `full`.
    */
-  async rate(queue: string, lane: string, rate: Rate | null): Promise<void> {
-    const args = [laneBytes(lane), ...rateArguments(rate)];
+  async rate(queue: string, lane: string, rate: Rate | null | false): Promise<void> {
+    const args = [laneBytes(lane), ...rateArguments(rate === false ? null : rate), ...exemption(rate)];
     const { rate: rates, rest, ring, wake, base } = this.#keysOf(queue);
     await this.#engine.act("GRATE", [rates, rest, ring, wake, base], args);
   }
 
-  /** Turns strict ordering on or off. Turning it off also removes the concurrency limit. */
-  async order(queue: string, lane: string, isOrdered: boolean): Promise<void> {
+  /**
+   * Sets a lane's backlog cap (1 to 2^31), or removes it with `null`. `false` also exempts the lane from the default.
+   *
+   * @throws EchoMQError `invalid_limit`, `full`.
+   */
+  async maxWaiting(queue: string, lane: string, cap: number | null | false): Promise<void> {
+    const text = setting(cap === false ? null : cap, {
+      what: "maxWaiting",
+      code: "invalid_limit",
+      max: LANE_LIMIT_MAX,
+    });
+    const { base } = this.#keysOf(queue);
+    await this.#engine.act("GCAP", [`${base}gcap`, base], [laneBytes(lane), text, ...exemption(cap)]);
+  }
+
+  /**
+   * Turns strict ordering on or off, or restores the default (`null`). Leaving it also removes the concurrency limit.
+   */
+  async order(queue: string, lane: string, isOrdered: boolean | null): Promise<void> {
     const { gordered, glimit, gactive, ring, paused, wake, base } = this.#keysOf(queue);
-    const args = [laneBytes(lane), isOrdered ? "on" : "off"];
+    const args = [laneBytes(lane), isOrdered ? "on" : "off", ...(isOrdered === null ? ["inherit"] : [])];
     await this.#engine.act("GORDER", [gordered, glimit, gactive, ring, paused, wake, base], args);
   }
 
   /** Pauses a lane. Running jobs continue. */
   async pause(queue: string, lane: string): Promise<void> {
-    const { paused, ring } = this.#keysOf(queue);
-    await this.#engine.act("GPAUSE", [paused, ring], [laneBytes(lane)]);
+    const { paused, ring, base } = this.#keysOf(queue);
+    await this.#engine.act("GPAUSE", [paused, ring, base], [laneBytes(lane)]);
   }
 
   /** Resumes a lane. */
@@ -221,8 +247,19 @@ export class Lanes {
 
   /** Counts the lanes ahead of this one. Returns `undefined` if it is not on the ring. */
   async turnsAway(queue: string, lane: string): Promise<number | undefined> {
-    const reply = await this.#engine.command(["LPOS", this.#keysOf(queue).ring, laneBytes(lane)]);
-    return reply === null ? undefined : numberReply(reply);
+    const { ring, base } = this.#keysOf(queue);
+    const name = laneBytes(lane);
+    const [early, place, mirrored, size] = await Promise.all([
+      this.#engine.command(["LPOS", ring, name, "MAXLEN", String(RING_HEAD)]),
+      this.#engine.command(["ZRANK", `${base}gindex:places`, name]),
+      this.#engine.command(["ZCARD", `${base}gindex:places`]),
+      this.#engine.command(["LLEN", ring]),
+    ]);
+    if (early !== null) return numberReply(early);
+    const unmirrored = numberReply(size) - numberReply(mirrored);
+    if (unmirrored <= RING_HEAD) return place === null ? undefined : Math.max(0, unmirrored + numberReply(place));
+    const found = await this.#engine.command(["LPOS", ring, name]);
+    return found === null ? undefined : numberReply(found);
   }
 }
 
@@ -259,6 +296,11 @@ function setting(
   throw new EchoMQError(code, `${rule}, not ${quote(value)}`, { details: { value } });
 }
 
+/** The optional argument that exempts a lane from a default. */
+function exemption(value: unknown): Bytes[] {
+  return value === false ? ["exempt"] : [];
+}
+
 function claimedJobs(reply: Reply): LaneClaimedJob[] {
   return listOf(reply).map((job) => claimedJob(listOf(job)));
 }
@@ -272,7 +314,8 @@ function claimedJob(parts: readonly Reply[]): LaneClaimedJob {
   };
 }
 
-function countsAt(lane: string, reply: readonly Reply[], at: number): LaneCounts {
+/** Parses the values of one lane in a `LANECOUNTS` reply. */
+export function countsAt(lane: string, reply: readonly Reply[], at: number): LaneCounts {
   const limit = numberReply(reply[at + 2]);
   return {
     lane,

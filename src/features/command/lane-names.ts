@@ -1,7 +1,7 @@
 /**
  * Lists lanes that may have waiting jobs.
  *
- * Such a lane is on the ring or has a pause, limit or rate (ordered lanes have a limit), so no index is needed.
+ * Such a lane is on the ring, in a cooldown, or has a pause or limit (ordered lanes do), so no index is needed.
  * Deduplicating the names takes memory per lane.
  */
 
@@ -11,7 +11,7 @@ import { bytesReply, listOf } from "./command-reply.ts";
 import { namePages } from "./key-pages.ts";
 import type { QueueKeys } from "./queue-keys.ts";
 
-/** Ring entries per page. */
+/** Entries of the ring, or cooldowns, per page. */
 const RING_PAGE = 1000;
 
 /** Pages through the lanes with a rate limit. Each appears at least once. */
@@ -29,13 +29,19 @@ export async function* laneNamePages(engine: Engine, keys: QueueKeys): AsyncGene
     for (const name of news) seen.add(name);
     return news;
   };
-  for (let at = 0; ; at += RING_PAGE) {
-    const range = [`${keys.base}ring`, String(at), String(at + RING_PAGE - 1)];
-    const entries = listOf(await engine.command(["LRANGE", ...range])).map((entry) => bytesReply(entry));
-    yield fresh(entries);
-    if (entries.length < RING_PAGE) break;
-  }
+  for await (const names of rangePages(engine, "LRANGE", `${keys.base}ring`)) yield fresh(names);
   for await (const names of namePages(engine, `${keys.base}paused`, "set")) yield fresh(names);
   for await (const names of namePages(engine, `${keys.base}glimit`, "hash")) yield fresh(names);
   for await (const names of ratedLanePages(engine, keys)) yield fresh(names);
+  // The empty name is the queue's own cooldown.
+  seen.add("");
+  for await (const names of rangePages(engine, "ZRANGE", `${keys.base}rest`)) yield fresh(names);
+}
+
+async function* rangePages(engine: Engine, command: "LRANGE" | "ZRANGE", key: Bytes): AsyncGenerator<Bytes[]> {
+  for (let at = 0; ; at += RING_PAGE) {
+    const entries = listOf(await engine.command([command, key, String(at), String(at + RING_PAGE - 1)]));
+    yield entries.map((entry) => bytesReply(entry));
+    if (entries.length < RING_PAGE) return;
+  }
 }

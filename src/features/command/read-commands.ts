@@ -10,6 +10,7 @@ import type { StateAnswer } from "../../protocol/registry.generated.ts";
 import { decimal } from "./command-arguments.ts";
 import { actOrRefusal } from "./command-call.ts";
 import { bytesReply, listOf, numberReply, pairsOf } from "./command-reply.ts";
+import { refreshLaneIndex } from "./lane-index.ts";
 import { laneNamePages } from "./lane-names.ts";
 import { QueueKeys } from "./queue-keys.ts";
 import {
@@ -60,8 +61,8 @@ export class ReadVerbs {
   }
 
   /**
-   * Returns the named counts. `pending` excludes `lanes`, which is atomic below 1000 lanes and otherwise summed in
-   * pages. `completed` and `failed` are cumulative.
+   * Returns the named counts. `pending` excludes `lanes`, which is atomic below 1000 lanes and otherwise read from
+   * the lane index. `completed` and `failed` are cumulative.
    *
    * @throws EchoMQError `unknown_state`, with a suggested name.
    */
@@ -78,14 +79,15 @@ export class ReadVerbs {
       for (const [at, word] of [...sets, ...counters].entries()) {
         if (asked.has(word)) counts[word] = numberReply(reply[at]);
       }
-      if (counts.lanes === -1) counts.lanes = await this.#sumLanes(keys);
+      if (counts.lanes === -1)
+        counts.lanes = (await refreshLaneIndex(this.engine, keys)) ?? (await this.#sumLanes(keys));
     }
     // The released spellings come first, in the order of the reply.
     const names = [...Object.keys(counts).filter((word) => words.includes(word as W)), ...words];
     return Object.fromEntries(names.map((name) => [name, counts[countWordOf(name)]])) as Record<W, number>;
   }
 
-  /** Sums lane depths when there are too many lanes for one command. */
+  /** Sums lane depths when there are too many lanes for one command, and no index. */
   async #sumLanes(keys: QueueKeys): Promise<number> {
     let sum = 0;
     for await (const names of laneNamePages(this.engine, keys)) {

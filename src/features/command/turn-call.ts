@@ -13,7 +13,8 @@ import type { Terms } from "./retention-terms.ts";
 
 /**
  * A job acknowledgement: `c` complete, `r` complete with a result, `f` fail (retry or dead), `k` dead, `d` delay by
- * `ms`, `a` delay until server time `ms`, `b` requeue, `l` requeue and rate-limit the queue for `ms`.
+ * `ms`, `a` delay until server time `ms`, `b` requeue, `l` requeue and rate-limit the queue for `ms`, `g` the same for
+ * its lane.
  */
 export type Settlement =
   | { readonly op: "c" | "b"; readonly id: string; readonly token: number }
@@ -27,7 +28,7 @@ export type Settlement =
       readonly error: Data;
     }
   | { readonly op: "k"; readonly id: string; readonly token: number; readonly error: Data }
-  | { readonly op: "d" | "a" | "l"; readonly id: string; readonly token: number; readonly ms: number };
+  | { readonly op: "d" | "a" | "l" | "g"; readonly id: string; readonly token: number; readonly ms: number };
 
 /** A leased job returned by `TURN` or `OWNED`. */
 export class TurnJob {
@@ -158,6 +159,7 @@ function pushSettlement(args: Bytes[], settlement: Settlement): void {
     case "d":
     case "a":
     case "l":
+    case "g":
       args.push(decimal(settlement.ms, "ms"));
       return;
   }

@@ -75,7 +75,7 @@ export interface QueueEventMap {
        * `missed`: not fired in time. `overlap`: the previous job is unfinished. `dedup`: deduplicated. `dst`: a clock
        * change skipped the local time. `hand`: `skipNext` was called.
        */
-      readonly why: "missed" | "overlap" | "dedup" | "dst" | "hand";
+      readonly why: "missed" | "overlap" | "dedup" | "backlog" | "dst" | "hand";
     },
   ];
   /** A job was not added because it duplicates job `id`. */

@@ -19,6 +19,7 @@ import { rowOf } from "../job/job-draft.ts";
 import { beginAdd, type Telemetry, tracedDraft, unlessThrown } from "../job/telemetry.ts";
 import type { TraceCarrier } from "../job/trace-carrier.ts";
 import { flushFinished } from "./finished-children.ts";
+import { assertFlowFits } from "./flow-backlog.ts";
 import { readChildStates } from "./flow-children.ts";
 import {
   type ChildOutcome,
@@ -141,6 +142,7 @@ export class FlowWriter {
       const isAtomic = fitsOneCall(plan);
       if (!isAtomic) await this.#rejectExisting(plan);
       else if (await this.#writeAtomically(plan)) return;
+      if (!isAtomic) await this.#rejectIfFull(plan);
     }
     if (this.#options.isRootStored === true) this.#markStored(plan.root);
     await this.#writeLevels(plan.items);
@@ -169,6 +171,16 @@ export class FlowWriter {
     }
   }
 
+  /** Throws if a backlog cap has no room for a new flow. A flow that was begun earlier may always be finished. */
+  async #rejectIfFull({ items, root }: FlowPlan): Promise<void> {
+    if (items.length === 1 || this.#options.isRootStored === true) return;
+    try {
+      await this.#withRetries(() => assertFlowFits(this.#options.engine, items));
+    } catch (error) {
+      if (!isEchoMQError(error, "backlog_full") || hasGeneratedId(root) || !(await this.#exists(root))) throw error;
+    }
+  }
+
   async #exists(item: FlowItem): Promise<boolean> {
     return (await this.#stateOf(item.queue, this.#options.ids.jobId(item))) !== "absent";
   }
@@ -189,6 +201,7 @@ export class FlowWriter {
     } catch (error) {
       if (isTooLarge(error, [this.#rowOf(root), ...children.map(({ row }) => row)])) {
         await this.#rejectExisting(plan);
+        await this.#rejectIfFull(plan);
         return false;
       }
       const id = /^EMQSTATE child exists (.+)$/.exec(isEchoMQError(error, "state") ? error.message : "")?.[1];

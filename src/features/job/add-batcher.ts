@@ -212,9 +212,12 @@ export class AddBatcher {
   /** Returns the error if the batch timed out. */
   async #admit(adds: readonly WaitingAdd[]): Promise<EchoMQError | undefined> {
     let outcomes: AdmitOutcome[];
+    let rejected: ReadonlyMap<number, EchoMQError> | undefined;
     try {
       const { jobs, queue, onSent } = this.#options;
-      const answer = jobs.admitBytes(queue, adds);
+      const answer = jobs.admitBytes(queue, adds, (errors) => {
+        rejected = errors;
+      });
       this.#options.onBatch?.(adds);
       if (onSent !== undefined && adds.some(({ shape }) => !DELAYED_SHAPE.test(shape))) onSent();
       outcomes = await answer;
@@ -222,6 +225,8 @@ export class AddBatcher {
       return await this.#fail(adds, error);
     }
     this.#restMs = 0;
+    // An add that is not awaited must not be dropped silently.
+    if (rejected !== undefined) this.#options.onError([...rejected.values()][0]);
     const asked = this.#statesOf(outcomes);
     const states = asked === undefined ? undefined : await asked;
     let suspects: Map<WaitingAdd, AdmitOutcome> | undefined;
@@ -229,7 +234,9 @@ export class AddBatcher {
       const add = adds[at];
       const outcome = outcomes[at];
       if (add === undefined || outcome === undefined) continue;
-      if (outcome.id !== undefined) add.settle(outcome, outcome.state ?? states?.get(outcome.id));
+      const error = rejected?.get(at);
+      if (error !== undefined) add.fail(withId(error, add.id));
+      else if (outcome.id !== undefined) add.settle(outcome, outcome.state ?? states?.get(outcome.id));
       else if (outcome.outcome === "added" || add.isMinted !== true) add.settle(outcome, outcome.state);
       else suspects = (suspects ?? new Map<WaitingAdd, AdmitOutcome>()).set(add, outcome);
     }

@@ -9,12 +9,13 @@
 
 import type { Engine } from "../../core/engine/engine.ts";
 import { PAGE_LANES_DEFAULT, PAGE_LANES_MAX } from "../../core/support/defaults.ts";
-import { assertKnownOptions, assertWhole } from "../../core/support/option-check.ts";
+import { assertKnownOptions, assertWhole, isName } from "../../core/support/option-check.ts";
 import { type Bytes, bytesOf, textOf } from "../../protocol/bytes.ts";
 import { EchoMQError } from "../../protocol/errors.ts";
 import { baseKey } from "../../protocol/key.ts";
 import { bytesReply, listOf, unexpected } from "../command/command-reply.ts";
 import type { LaneCounts, Lanes } from "../command/lane-commands.ts";
+import { type LaneStatus, readLaneStatuses } from "./lane-status.ts";
 
 /** Pagination options for lanes. */
 export interface LanePageOptions {
@@ -50,6 +51,8 @@ const PARKED = [
   ["gweight", "HSCAN"],
   ["rate", "HSCAN"],
   ["rest", "ZRANGE"],
+  ["gcap", "HSCAN"],
+  ["gexempt", "ZRANGE"],
 ] as const;
 
 /** A scan position. */
@@ -74,13 +77,9 @@ export async function readLanePage(source: LaneSource, options: LanePageOptions 
   assertWhole(limit, "limit", { min: 1, max: PAGE_LANES_MAX });
   const place: Place = cursor === undefined ? { ring: true, left: undefined, anchors: [] } : placeOf(cursor);
   const { names, next } = place.ring ? await stepRing(source, place, limit) : await stepParked(source, place, limit);
-  const lanes: LaneCounts[] = [];
-  // A scan may return more than requested.
-  for (let at = 0; at < names.length; at += PAGE_LANES_MAX) {
-    lanes.push(...(await source.lanes.counts(source.queue, names.slice(at, at + PAGE_LANES_MAX))));
-  }
-  const listed = place.ring ? lanes : lanes.filter((lane) => partOf(lane) === place.part);
-  return { lanes: listed, cursor: next === undefined ? undefined : JSON.stringify(next) };
+  const statuses = await readLaneStatuses(source.engine, source.queue, names.filter(isName));
+  const listed = place.ring ? statuses : statuses.filter((lane) => keyOf(lane) === PARKED[place.part]?.[0]);
+  return { lanes: listed.map(countsOf), cursor: next === undefined ? undefined : JSON.stringify(next) };
 }
 
 const FOREIGN: Readonly<Record<string, string>> = {
@@ -88,21 +87,22 @@ const FOREIGN: Readonly<Record<string, string>> = {
   end: "lanes are read by cursor: use limit",
 };
 
-/** The index of rate-limited lanes in {@link PARKED}. */
-const RESTING = PARKED.length - 1;
+/** The key under which a lane is reported. */
+function keyOf({ depth, active, limit, weight, isPaused, restMs, heldBy, own }: LaneStatus): string {
+  if (isPaused) return "paused";
+  if (restMs > 0) return "rest";
+  if (depth > 0 && (limit === undefined || active < limit) && heldBy !== "order") return "ring";
+  if (active > 0) return "gactive";
+  if (own.ordered) return "gordered";
+  if (own.limit || depth > 0) return "glimit";
+  if (weight !== 1) return "gweight";
+  if (own.rate) return "rate";
+  if (own.maxWaiting) return "gcap";
+  return Object.keys(own).length > 0 ? "gexempt" : "rate";
+}
 
-/** The index of lanes known only by their rate setting. */
-const RATED = RESTING - 1;
-
-/** The {@link PARKED} index that reports a lane; -1 for the ring. */
-function partOf({ depth, active, limit, weight, isPaused, isOrdered, restMs }: LaneCounts): number {
-  if (isPaused) return 0;
-  if (restMs > 0) return RESTING;
-  if (depth > 0 && (limit === undefined || active < limit)) return -1;
-  if (active > 0) return 1;
-  if (isOrdered) return 2;
-  if (limit !== undefined) return 3;
-  return weight === 1 ? RATED : 4;
+function countsOf({ lane, depth, active, limit, weight, isPaused, isOrdered, restMs }: LaneStatus): LaneCounts {
+  return { lane, depth, active, limit, weight, isPaused, isOrdered, restMs };
 }
 
 async function stepRing(source: LaneSource, place: Place & { ring: true }, limit: number): Promise<Step> {
@@ -123,7 +123,7 @@ async function stepRing(source: LaneSource, place: Place & { ring: true }, limit
 async function stepParked(source: LaneSource, place: Place & { ring: false }, limit: number): Promise<Step> {
   const [suffix, command] = PARKED[place.part] ?? PARKED[0];
   const key = `${baseKey(bytesOf(source.queue))}${suffix}`;
-  if (command === "ZRANGE") return await stepResting(source, key, { from: Number(place.scan), limit });
+  if (command === "ZRANGE") return await stepRanked(source, key, place, limit);
   const reply = listOf(await source.engine.command([command, key, place.scan, "COUNT", String(limit)]));
   const parts = listOf(reply[1] ?? null);
   const width = command === "HSCAN" ? 2 : 1;
@@ -136,22 +136,27 @@ async function stepParked(source: LaneSource, place: Place & { ring: false }, li
   }
   const scan = bytesReply(reply[0]);
   if (scan !== "0") return { names, next: { ...place, scan } };
-  const part = place.part + 1;
-  return { names, next: part < PARKED.length ? { ring: false, part, scan: "0" } : undefined };
+  return { names, next: partAfter(place.part) };
 }
 
-/** Reads rate-limited lanes by resume time. Offsets shift if one resumes meanwhile. */
-async function stepResting(
+function partAfter(part: number): Place | undefined {
+  return part + 1 < PARKED.length ? { ring: false, part: part + 1, scan: "0" } : undefined;
+}
+
+/** Reads a sorted set by rank. Ranks shift if a lane leaves it meanwhile. */
+async function stepRanked(
   source: LaneSource,
   key: Bytes,
-  { from, limit }: { readonly from: number; readonly limit: number },
+  place: Place & { ring: false },
+  limit: number,
 ): Promise<Step> {
+  const from = Number(place.scan);
   const to = from + limit;
   const members = listOf(await source.engine.command(["ZRANGE", key, String(from), String(to - 1)]));
   // The empty name is the queue's own rate limit.
   const names = members.map((name) => textOf(bytesReply(name))).filter((name) => name !== "");
   const isOver = members.length < limit;
-  return { names, next: isOver ? undefined : { ring: false, part: RESTING, scan: String(to) } };
+  return { names, next: isOver ? partAfter(place.part) : { ...place, scan: String(to) } };
 }
 
 /** Parses and validates a cursor. */

@@ -18,6 +18,7 @@ import type { LaneCounts, Lanes } from "../command/lane-commands.ts";
 import { OPERATOR_BUDGET_DEFAULT } from "../command/operator-commands.ts";
 import { drainLane } from "../flow/job-actions.ts";
 import { NAME_LANE } from "../rate-limit/limits.ts";
+import { type LaneStatus, readLaneStatuses } from "./lane-status.ts";
 
 /** Dependencies of a {@link Lane}. */
 export interface LanePlace {
@@ -54,24 +55,38 @@ export class Lane {
   }
 
   /**
-   * Sets the lane's concurrency limit across all workers, 1 to 2^31; `null` removes it. Running jobs are unaffected.
+   * Sets the lane's concurrency limit across all workers, 1 to 2^31. `null` restores the queue's default, and `false`
+   * exempts the lane from it. Running jobs are unaffected.
    *
    * @throws EchoMQError `invalid_limit`; `full` when 100,000 lanes have a limit; `state` while the lane is ordered.
    */
-  async limit(limit: number | null): Promise<void> {
+  async limit(limit: number | null | false): Promise<void> {
+    if (limit === false) assertOwnWire(this.#place.engine, "Lane defaults");
     await this.#lanes.limit(this.#queue, this.name, limit);
     await this.#route();
   }
 
   /**
-   * Sets the lane's rate limit across all workers; `null` removes it. A rate-limited lane does not block others.
+   * Sets the lane's rate limit across all workers. `null` restores the queue's default, and `false` exempts the lane
+   * from it. A rate-limited lane does not block others. Any change ends a back-off.
    *
    * @throws EchoMQError `invalid_rate`, `invalid_option`, `unknown_option`, `shared_mode`; `full` when about 50,000
    *   lanes have a rate.
    */
-  async rate(rate: Rate | null): Promise<void> {
+  async rate(rate: Rate | null | false): Promise<void> {
     assertOwnWire(this.#place.engine, "Rates");
     await this.#lanes.rate(this.#queue, this.name, rate);
+  }
+
+  /**
+   * Sets how many pending jobs the lane accepts, 1 to 2^31. A further add throws `backlog_full`. `null` restores the
+   * queue's default, and `false` exempts the lane from it.
+   *
+   * @throws EchoMQError `invalid_limit`, `shared_mode`; `full` when 100,000 lanes have a cap.
+   */
+  async maxWaiting(cap: number | null | false): Promise<void> {
+    assertOwnWire(this.#place.engine, "Backlog caps");
+    await this.#lanes.maxWaiting(this.#queue, this.name, cap);
   }
 
   /**
@@ -91,10 +106,12 @@ export class Lane {
    * Turning it on replaces the lane's limit with 1, and turning it off removes the limit. Jobs delayed before it was
    * turned on do not block the lane.
    *
+   * While the queue orders lanes by default, `false` exempts the lane and `null` restores the default.
+   *
    * @throws EchoMQError `invalid_option` for a non-boolean; `full` when 100,000 lanes are ordered or have a limit.
    */
-  async ordered(isOrdered: boolean): Promise<void> {
-    assertBoolean(isOrdered, "ordered");
+  async ordered(isOrdered: boolean | null): Promise<void> {
+    if (isOrdered !== null) assertBoolean(isOrdered, "ordered");
     const { engine, logger = engine.ports.logger } = this.#place;
     if (isOrdered) warnIfShared(engine, logger, "ordered lanes");
     await this.#lanes.order(this.#queue, this.name, isOrdered);
@@ -130,6 +147,12 @@ export class Lane {
   async counts(): Promise<LaneCounts> {
     const [counts] = await this.#lanes.counts(this.#queue, [this.name]);
     return counts as LaneCounts;
+  }
+
+  /** Reads the lane's counts, the limits that apply to it, and what holds it back. */
+  async status(): Promise<LaneStatus> {
+    const [status] = await readLaneStatuses(this.#open().engine, this.#queue, [this.name]);
+    return status as LaneStatus;
   }
 
   /**

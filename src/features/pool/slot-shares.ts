@@ -1,9 +1,9 @@
 /**
  * Divides a pool's free slots among the workers that have jobs.
  *
- * Each worker first gets the whole part of its weighted share, the furthest below it first. The slots that the fractions
- * add up to rotate by smooth weighted round-robin, so a small pool starves nobody. Whatever the workers' own limits leave
- * over is lent to the first that asks.
+ * Each worker first gets the whole part of its weighted share, the furthest below it first. The slots that the
+ * fractions add up to rotate by smooth weighted round-robin, so a small pool starves nobody. Whatever the workers' own
+ * limits leave over is lent to the first that asks.
  */
 
 /** A worker that could use more slots. */

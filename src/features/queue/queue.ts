@@ -33,6 +33,7 @@ import type { StateAnswer } from "../../protocol/registry.generated.ts";
 import { assertReason, assertWorkerId } from "../admin/control-arguments.ts";
 import { type DoctorOptions, inspectOptions } from "../admin/doctor-options.ts";
 import { type Explanation, explainJob } from "../admin/explain.ts";
+import { warnOfOlderWorkers } from "../admin/older-workers.ts";
 import {
   type CleanOptions,
   type DrainOptions,
@@ -78,6 +79,9 @@ import type { ResultOptions } from "../job/result-value.ts";
 import { readOverrides } from "../job/stored-options.ts";
 import { Lane } from "../lane/lane.ts";
 import { type LanePage, type LanePageOptions, readLanePage } from "../lane/lane-page.ts";
+import type { LaneStatus } from "../lane/lane-status.ts";
+import { countRunnable } from "../lane/runnable-count.ts";
+import { readTopLanes, type TopLanesOptions } from "../lane/top-lanes.ts";
 import { encodePayload } from "../payload/json-codec.ts";
 import { PayloadCodec } from "../payload/payload-codec.ts";
 import {
@@ -677,8 +681,9 @@ export class QueueCore<Payloads extends PayloadMap<Payloads> = Record<string, un
   }
 
   /**
-   * Sets global `concurrency`, the `rate` limit and rate limits per job name (`names`), effective from the next claim.
-   * Omitted limits are unchanged; `null` removes one. A limited job keeps its position and uses no attempt.
+   * Sets global `concurrency`, the `rate` limit and rate limits per job name (`names`), and for tenants the defaults of
+   * all `lanes`, a backlog cap (`maxWaiting`) and `fairness`. They apply from the next claim or add. Omitted limits are
+   * unchanged; `null` removes one. A limited job keeps its position and uses no attempt.
    *
    * @throws EchoMQError `invalid_limit`, `invalid_rate`, `invalid_lane`, `unknown_option`, `invalid_option`, `full`.
    * @example
@@ -687,6 +692,9 @@ export class QueueCore<Payloads extends PayloadMap<Payloads> = Record<string, un
   async setLimits(change: LimitsChange): Promise<void> {
     this.#assertOpen();
     await setQueueLimits(this.#limitsPlace, change);
+    if (change.lanes || change.maxWaiting || change.fairness) {
+      await warnOfOlderWorkers(this.#lease.engine, new QueueKeys(this.name), this.#logger);
+    }
   }
 
   /** Returns the queue's current limits. Use `lane(name)` for lane limits. */
@@ -889,6 +897,26 @@ export class QueueCore<Payloads extends PayloadMap<Payloads> = Record<string, un
     this.#assertOpen();
     const { engine } = this.#lease;
     return await readLanePage({ engine, lanes: this.#lanes, queue: this.name }, options);
+  }
+
+  /**
+   * Returns the lanes with the most waiting jobs, the oldest next job or the most active jobs, and what holds each
+   * back. Above 1000 lanes, the first call builds an index, and later ones have a fixed cost.
+   *
+   * @throws EchoMQError `invalid_option`, `unknown_option`.
+   */
+  async topLanes(options: TopLanesOptions = {}): Promise<LaneStatus[]> {
+    this.#assertOpen();
+    return await readTopLanes(this.#lease.engine, this.name, options);
+  }
+
+  /**
+   * Returns how many jobs workers could start now, for autoscaling. Jobs that a pause, limit or back-off holds back are
+   * not counted. Beyond the next 500 lanes, each runnable lane counts as one job.
+   */
+  async getRunnableCount(): Promise<number> {
+    this.#assertOpen();
+    return await countRunnable(this.#lease.engine, this.name);
   }
 
   /** Resolves when the connection is ready. Rejects if it fails permanently. */

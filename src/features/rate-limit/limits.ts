@@ -17,6 +17,13 @@ import type { Jobs } from "../command/job-commands.ts";
 import type { Lanes } from "../command/lane-commands.ts";
 import { ratedLanePages } from "../command/lane-names.ts";
 import { QueueKeys } from "../command/queue-keys.ts";
+import {
+  readTenantLimits,
+  setTenantLimits,
+  type TenantLimits,
+  type TenantLimitsChange,
+  tenantArguments,
+} from "./lane-defaults.ts";
 
 /** The prefix of per-name lanes. */
 export const NAME_LANE = "@";
@@ -25,7 +32,7 @@ export const NAME_LANE = "@";
 const NAMES_MAX = 1000;
 
 /** Limits to change. Omitted limits are unchanged; `null` removes one. */
-export interface LimitsChange {
+export interface LimitsChange extends TenantLimitsChange {
   /** Maximum active jobs across all workers: 1 to 2^31. */
   readonly concurrency?: number | null;
   /** A rate limit on job starts across all workers. */
@@ -35,7 +42,7 @@ export interface LimitsChange {
 }
 
 /** The limits of a queue. */
-export interface QueueLimits {
+export interface QueueLimits extends TenantLimits {
   /** The concurrency limit, if any. */
   readonly concurrency: number | undefined;
   /** `undefined` for no limit. */
@@ -63,19 +70,23 @@ export interface LimitsPlace {
 export async function setQueueLimits({ engine, jobs, lanes, queue }: LimitsPlace, change: LimitsChange): Promise<void> {
   assertKnownOptions(change, {
     owner: "setLimits",
-    known: ["concurrency", "rate", "names"],
+    known: ["concurrency", "rate", "names", "lanes", "maxWaiting", "fairness"],
     foreign: {
       limiter: "use rate",
       max: "use rate: { max, duration }",
       duration: "use rate: { max, duration }",
-      lanes: "set queue.lane(name).rate({ max, duration })",
+      groups: "use lanes",
+      ordered: "use lanes: { ordered }",
     },
   });
   const { concurrency, rate, names = {} } = change;
   const rates = Object.entries(checkedNames(names)).filter(([, named]) => named !== undefined);
   if (rate !== undefined) rateArguments(rate);
   for (const [, named] of rates) rateArguments(named);
+  const tenancy = tenantArguments(change);
   assertOwnWire(engine, "Limits");
+  // First, because an earlier `echomq serve` rejects it.
+  if (tenancy !== undefined) await setTenantLimits(engine, new QueueKeys(queue), tenancy);
   const queueWide = { ...(concurrency === undefined ? {} : { concurrency }), ...(rate === undefined ? {} : { rate }) };
   await jobs.setLimits(queue, queueWide);
   for (const [name, named] of rates) await lanes.rate(queue, NAME_LANE + name, named);
@@ -84,9 +95,10 @@ export async function setQueueLimits({ engine, jobs, lanes, queue }: LimitsPlace
 /** Reads the queue's current limits. */
 export async function readQueueLimits({ engine, queue }: LimitsPlace): Promise<QueueLimits> {
   const keys = new QueueKeys(queue);
-  const [settings, rest] = await Promise.all([
+  const [settings, rest, tenancy] = await Promise.all([
     engine.command(["HMGET", keys.meta, "concurrency", "max", "duration", "burst"]),
     engine.command(["ZSCORE", `${keys.base}rest`, ""]),
+    readTenantLimits(engine, keys),
   ]);
   const [concurrency, max, duration, burst] = listOf(settings).map((part) => (part === null ? null : bytesReply(part)));
   const ceiling = Number(concurrency ?? 0);
@@ -95,6 +107,7 @@ export async function readQueueLimits({ engine, queue }: LimitsPlace): Promise<Q
     rate: rateOf(max ?? null, duration ?? null, burst ?? null),
     names: await readNameRates(engine, keys),
     restsUntil: rest === null ? 0 : Number(bytesReply(rest)),
+    ...tenancy,
   };
 }
 

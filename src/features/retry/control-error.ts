@@ -7,6 +7,7 @@
 import { checkedDelayMs, type Duration } from "../../core/support/duration.ts";
 import { EchoMQError } from "../../protocol/errors.ts";
 import { shareClass } from "../../protocol/package-copies.ts";
+import { quote } from "../../protocol/quote.ts";
 
 const BRAND = Symbol.for("echomq.control");
 
@@ -19,6 +20,8 @@ export type Control =
   | { readonly kind: "delayUntil"; readonly atMs: number }
   /** Requeue and rate-limit the queue for `ms`, without using an attempt. */
   | { readonly kind: "limit"; readonly ms: number }
+  /** Requeue and hold back the job's lane for `ms`, without using an attempt. */
+  | { readonly kind: "limitLane"; readonly ms: number }
   /** Requeues the job at its original position, without using an attempt. */
   | { readonly kind: "giveBack" };
 
@@ -54,6 +57,7 @@ function readControl(control: unknown): Control | undefined {
       return { kind };
     case "delay":
     case "limit":
+    case "limitLane":
       return isTime(ms) ? { kind, ms } : undefined;
     case "delayUntil":
       return isTime(atMs) ? { kind, atMs } : undefined;
@@ -112,9 +116,15 @@ export class DelayedError extends ControlError {
   }
 }
 
+/** Options of a {@link RateLimitError}. */
+export interface RateLimitOptions {
+  /** What waits: the whole `queue` (default), or only the job's `lane`. A job without a lane then waits alone. */
+  readonly scope?: "queue" | "lane";
+}
+
 /**
- * Stops all workers from starting jobs of the queue for the given time. The job is requeued at its original position
- * without using an attempt.
+ * Stops all workers from starting jobs of the queue, or of the job's lane, for the given time. The job is requeued at
+ * its original position without using an attempt.
  */
 export class RateLimitError extends ControlError {
   static {
@@ -123,10 +133,15 @@ export class RateLimitError extends ControlError {
 
   override readonly name = "RateLimitError";
 
-  /** @throws EchoMQError `invalid_option` for an invalid duration. */
-  constructor(retryAfter: Duration) {
+  /** @throws EchoMQError `invalid_option` for an invalid duration or scope. */
+  constructor(retryAfter: Duration, options: RateLimitOptions = {}) {
+    // Earlier releases ignored a second argument, such as a message.
+    const scope = typeof options === "object" ? (options?.scope ?? "queue") : "queue";
+    if (scope !== "queue" && scope !== "lane") {
+      throw new EchoMQError("invalid_option", `scope must be "queue" or "lane", not ${quote(scope)}`);
+    }
     const ms = checkedDelayMs(retryAfter, "retryAfter");
-    super(`rate limited for ${ms} ms`, { kind: "limit", ms });
+    super(`rate limited for ${ms} ms`, { kind: scope === "lane" ? "limitLane" : "limit", ms });
   }
 }
 

@@ -2,12 +2,10 @@
 
 import type { Engine } from "../../core/engine/engine.ts";
 import type { Bytes } from "../../protocol/bytes.ts";
+import { hasManyLanes, indexedLanesAfter, refreshLaneIndex } from "../command/lane-index.ts";
 import { laneNamePages } from "../command/lane-names.ts";
 import type { QueueKeys } from "../command/queue-keys.ts";
-import { indexedLanesAfter, refreshLaneIndex } from "../lane/lane-index.ts";
 
-/** Up to this many lanes, reading all names is cheap enough. `COUNTS` has the same limit. */
-const UNINDEXED_MAX = 1000;
 const PAGE_LANES = 100;
 
 /** Yields the lanes after `lane` that may have jobs. */
@@ -35,13 +33,3 @@ export const walkLanesLazily: LaneWalk = async function* (engine, keys, lane) {
   }
   return yield* walkAllLanes(engine, keys, after);
 };
-
-async function hasManyLanes(engine: Engine, { base }: QueueKeys): Promise<boolean> {
-  const sizes = await Promise.all([
-    engine.command(["LLEN", `${base}ring`]),
-    engine.command(["SCARD", `${base}paused`]),
-    engine.command(["HLEN", `${base}glimit`]),
-    engine.command(["ZCARD", `${base}rest`]),
-  ]);
-  return sizes.reduce<number>((sum, size) => sum + Number(size), 0) > UNINDEXED_MAX;
-}

@@ -5,7 +5,6 @@ import { listOf, numberReply } from "../command/command-reply.ts";
 import type { Jobs } from "../command/job-commands.ts";
 import { QueueKeys } from "../command/queue-keys.ts";
 import { LISTED, LISTED_STATES, type ListedState } from "../command/state-names.ts";
-import { refreshLaneIndex } from "../lane/lane-index.ts";
 
 /** A queue's job counts. */
 export interface QueueOverview {
@@ -29,7 +28,6 @@ export async function readOverview(engine: Engine, jobs: Jobs, queue: string): P
   const numbers = listOf(reply).map((part) => numberReply(part));
   const counts = Object.fromEntries(LISTED_STATES.map((state, at) => [state, numbers[at]])) as QueueOverview["counts"];
   const [inLanes = 0, completedTotal = 0, deadTotal = 0] = numbers.slice(sets.length);
-  const known = inLanes >= 0 ? inLanes : await refreshLaneIndex(engine, keys);
-  counts.pending += known ?? (await jobs.getCounts(queue, ["lanes"])).lanes;
+  counts.pending += inLanes >= 0 ? inLanes : (await jobs.getCounts(queue, ["lanes"])).lanes;
   return { counts, completedTotal, deadTotal, isPaused: paused !== null };
 }

@@ -17,7 +17,7 @@ import type { WorkerJob } from "./handler/worker-job.ts";
 export type Phase = "buffered" | "running" | "settled" | "over";
 
 /** The protocol letter of a settlement (docs/protocol/jobs.md). */
-export type SettlementOp = "c" | "r" | "f" | "k" | "d" | "a" | "b" | "l" | "u";
+export type SettlementOp = "c" | "r" | "f" | "k" | "d" | "a" | "b" | "l" | "g" | "u";
 
 /** When a job's TTL ends: on the server's clock, and at the earliest on the client's. */
 export interface Expiry {

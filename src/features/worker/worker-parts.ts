@@ -9,6 +9,7 @@ import { isSharedMode } from "../../core/engine/shared-mode.ts";
 import { FLOW_DEPTH_DEFAULT } from "../../core/support/defaults.ts";
 import { LongRunWatch } from "../../core/support/long-run-watch.ts";
 import { isEchoMQError } from "../../protocol/errors.ts";
+import { OlderWorkerWatch } from "../admin/older-workers.ts";
 import { Jobs } from "../command/job-commands.ts";
 import { QueueKeys } from "../command/queue-keys.ts";
 import { NamedQueues } from "../command/queue-names.ts";
@@ -132,14 +133,11 @@ export class WorkerParts {
       concurrency: settings.concurrency,
       joinPool: settings.joinPool,
       crashLimit: settings.crashLimit,
+      laneBatch: this.host?.laneBatch ?? 0,
       outage: this.outage,
       wake: this.wake,
       pace: this.pace,
-      onStart: (attempt) => {
-        this.longRuns.noteStart();
-        if (this.repairer === undefined || attempt.claimed.token === 1) runner.start(attempt);
-        else void this.#startUnlessCancelled(runner, attempt);
-      },
+      onStart: this.#createStarter(keys, runner),
       sweepInstead: () => this.sweeper.standIn(),
       onAcknowledged: (attempt, verdict) => this.#reporter.acknowledged(attempt, verdict, this.stats),
       onSuperseded: (attempt) => this.#loseLease(attempt, "the job was claimed again"),
@@ -163,6 +161,16 @@ export class WorkerParts {
   /** Makes the queue discoverable before it has any job. */
   registerQueue(): void {
     new NamedQueues(this.#engine).note(this.#options.queue);
+  }
+
+  #createStarter(keys: QueueKeys, runner: HandlerRunner): (attempt: Attempt) => void {
+    const olderWorkers = new OlderWorkerWatch(this.#engine, keys, this.#settings.logger);
+    return (attempt) => {
+      this.longRuns.noteStart();
+      if (attempt.claimed.lane !== "") olderWorkers.check();
+      if (this.repairer === undefined || attempt.claimed.token === 1) runner.start(attempt);
+      else void this.#startUnlessCancelled(runner, attempt);
+    };
   }
 
   #createPollPace(): PollPace {

@@ -45,6 +45,7 @@ export function createServer(table: CommandTable, keyspace: Keyspace): Server {
     char: (text, index) => text.charAt(index),
     name: isName,
     holds: (key) => table.run("TYPE", [key]) as Bytes,
+    settable: () => true,
     json: jsonText,
     error: (text) => ({ err: text }),
   };

@@ -6,6 +6,7 @@ import type { Bytes } from "../../protocol/bytes.ts";
 import { checkFlow } from "../check/flow/flow.generated.ts";
 import { writePairs } from "../logic/bulk.ts";
 import { isOpen, push, pushIfClaimable } from "../logic/claim/wake.ts";
+import { hasTenancy, readBacklog, takeRoom } from "../logic/enqueue/backlog.ts";
 import { findAudience } from "../logic/event/event.ts";
 import { childrenAt } from "../logic/flow/flow-args.ts";
 import { emitAdded, laneOf, stateOf, widthOfJob, writeJob, writeParent } from "../logic/flow/flow-job.ts";
@@ -63,6 +64,18 @@ function judgeChildren(s: Server, keys: Bytes[], args: Bytes[], jobs: number[]):
   return "";
 }
 
+/** Returns an error unless the backlog caps have room for every child. The parent is not pending yet. @cold */
+function judgeBacklog(s: Server, base: Bytes, args: Bytes[], jobs: number[]): Bytes {
+  const backlog = readBacklog(s, base);
+  for (const at of jobs) {
+    const lane = laneOf(args, at);
+    const full = takeRoom(s, backlog, lane);
+    if (full === "queue") return "EMQBACKLOG the queue is full";
+    if (full !== "" && lane !== false) return `EMQBACKLOG no room in lane ${lane}`;
+  }
+  return "";
+}
+
 /** Type-checks the jobs' destination keys. */
 function readPlaces(s: Server, base: Bytes, args: Bytes[], jobs: number[]): void {
   const call = s.call;
@@ -96,6 +109,8 @@ export function flow(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
   if (s.call("EXISTS", keys[0]) === 1) return 0;
   const taken = judgeChildren(s, keys, args, jobs);
   if (taken !== "") return s.error(taken);
+  const full = hasTenancy(s, base) ? judgeBacklog(s, base, args, jobs) : "";
+  if (full !== "") return s.error(full);
   const open = isOpen(s, base);
   readPlaces(s, base, args, jobs);
   if (findAudience(s, base) > 0) emitAllAdded(s, base, args, jobs);

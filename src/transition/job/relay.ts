@@ -38,7 +38,9 @@ export function relay(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply 
   if (hasTakenId(s, base, runs)) return position;
   // Changes nothing, but fails before any job is stored if the ACL does not allow writing the receipt.
   s.call("SET", receipt, position, stored === false ? "XX" : "NX");
-  const verdict = admitRuns(s, startAdmission(base), keys[1], runs);
+  const admission = startAdmission(base);
+  admission.ignoresCaps = true;
+  const verdict = admitRuns(s, admission, keys[1], runs);
   if (verdict !== "") return s.error(verdict);
   s.call("SET", receipt, args[2], "PX", args[3]);
   return args[2];

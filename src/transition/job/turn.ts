@@ -108,7 +108,7 @@ function claimAndReply(s: Server, keys: Bytes[], claim: Claim, settled: Settled,
   else claimFrom(s, claim, keys[PENDING], "", room);
   const isSatisfied = claim.jobs.length >= room * CLAIMED_WIDTH || claim.stop === BUDGET_SPENT;
   const granted = settled.ahead < 0 ? 0 : prefetch(s, claim, keys[PENDING], settled.ahead);
-  if (settled.startedCooldown) noteQueueCooldown(claim);
+  if (settled.cooldowns !== false) noteCooldowns(claim, settled.cooldowns);
   const limitedMs = endClaim(s, claim);
   const effects = claim.effects;
   let due =
@@ -125,9 +125,9 @@ function claimAndReply(s: Server, keys: Bytes[], claim: Claim, settled: Settled,
 }
 
 /** @cold */
-function noteQueueCooldown(claim: Claim): void {
+function noteCooldowns(claim: Claim, started: Bytes[]): void {
   const cooldowns = effectsOf(claim).cooldowns;
-  cooldowns[cooldowns.length] = "";
+  for (const subject of started) cooldowns[cooldowns.length] = subject;
 }
 
 /** Keys: pending, active, schedule, wake, base. Arguments: worker, lease_ms, want, presence, settlements. */
@@ -151,6 +151,7 @@ export function turn(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
   );
   if (!settled.hasMovedJobs) claim.head = head;
   claim.looks = settled.count;
+  claim.laneBatch = settled.laneBatch;
   // Callers without a `p` run keep the job hash of 0.1.0.
   claim.recordsStart = settled.ahead >= 0;
   if (presence === 1) settled.ahead = Math.min(settled.ahead, 0);

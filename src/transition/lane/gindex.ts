@@ -7,18 +7,26 @@
 
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkGindex } from "../check/lane/gindex.generated.ts";
-import { hasLaneIndex, indexLane, indexValue } from "../logic/lane/lane-index.ts";
+import {
+  createIndex,
+  hasLaneIndex,
+  INDEX_TTL_MS,
+  indexAge,
+  indexLane,
+  indexValue,
+  renewIndex,
+} from "../logic/lane/lane-index.ts";
 import { type LanePage, scanLanes } from "../logic/lane/lane-scan.ts";
 import type { Server, TransitionReply } from "../server.ts";
 
 /** Lanes per page of the ring or the index. */
 const INDEX_PAGE = 100;
 
-/** An index that is no longer read expires after this time, and writers stop paying for it. */
-const INDEX_TTL_MS = 3600000;
+/** The last stage of a pass, which runs only if there are cooldowns; see `pageOfStage`. */
+const COOLDOWN_STAGE = 6;
 
-/** The stages of a pass; see `pageOfStage`. */
-const INDEX_STAGES = 6;
+/** The oldest lanes whose ages each call verifies. */
+const AGES_VERIFIED = 20;
 
 /** Reads a page backwards, because claims shift the remaining lanes towards the head. */
 function pageBefore(s: Server, key: Bytes, isRing: boolean, cursor: number): LanePage {
@@ -33,18 +41,35 @@ function pageBefore(s: Server, key: Bytes, isRing: boolean, cursor: number): Lan
 function pageOfStage(s: Server, base: Bytes, stage: number, cursor: number): LanePage {
   if (stage === 1) return pageBefore(s, `${base}gindex:names`, false, cursor);
   if (stage === 2) return pageBefore(s, `${base}ring`, true, cursor);
+  if (stage === COOLDOWN_STAGE) return pageBefore(s, `${base}rest`, false, cursor);
   return scanLanes(s, base, stage === 3 ? "glimit" : stage === 4 ? "rate" : "paused", s.text(cursor));
 }
 
-/** Creates an empty index. The empty name keeps its key, and so its expiry, alive without lanes. */
-function resetIndex(s: Server, depths: Bytes, names: Bytes): void {
+function resetIndex(s: Server, base: Bytes): void {
+  const depths = `${base}gindex:depths`;
+  const names = `${base}gindex:names`;
+  const ages = `${base}gindex:ages`;
   // Without a needless delete, a full server rejects the first write.
-  if (s.call("EXISTS", depths, names) > 0) s.call("UNLINK", depths, names);
-  s.call("ZADD", depths, 0, "{total}");
-  s.call("ZADD", names, 0, "");
+  if (s.call("EXISTS", depths, names, ages) > 0) s.call("UNLINK", depths, names, ages);
+  createIndex(s, base);
 }
 
-/** Keys: ring, base. Returns the total, 1 if the index is ready, and the number of finished passes. */
+function indexAges(s: Server, base: Bytes, lanes: Bytes[]): void {
+  for (const group of lanes) if (s.name(group)) indexAge(s, base, group);
+}
+
+/** Keeps the ages for another hour. Older scripts leave outdated ones, which collect at the start. */
+function renewAges(s: Server, base: Bytes): void {
+  const ages = `${base}gindex:ages`;
+  s.call("ZADD", ages, -1, "");
+  s.call("PEXPIRE", ages, INDEX_TTL_MS);
+  indexAges(s, base, s.call("ZRANGE", ages, 1, AGES_VERIFIED));
+}
+
+/**
+ * Keys: ring, base. Arguments: optionally `ages`. Returns the total, 1 if the index is ready, and the number of
+ * finished passes.
+ */
 export function gindex(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
   const refusal = checkGindex(s, keys, args);
   if (refusal !== "") return s.error(refusal);
@@ -54,14 +79,20 @@ export function gindex(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply
   const names = `${base}gindex:names`;
   const onRing = call("LLEN", keys[0]);
   const exists = hasLaneIndex(s, base);
-  let stage = exists ? indexValue(s, base, "{stage}") : 0;
-  const page = pageOfStage(s, base, stage, exists ? indexValue(s, base, "{cursor}") : 0);
+  const hasAges = exists && call("ZCARD", `${base}gindex:ages`) > 0;
+  // New ages need a whole pass too.
+  const continues = exists && (hasAges || args.length === 0);
+  const stages = call("ZCARD", `${base}rest`) > 0 ? COOLDOWN_STAGE + 1 : COOLDOWN_STAGE;
+  let stage = continues ? indexValue(s, base, "{stage}") : 0;
+  const page = pageOfStage(s, base, stage, continues ? indexValue(s, base, "{cursor}") : 0);
   // Type-checks the lanes before the first write.
   for (const group of page.lanes) if (s.name(group)) call("ZCARD", `${base}g:${group}:pending`);
-  if (!exists) resetIndex(s, depths, names);
+  if (!exists) resetIndex(s, base);
+  if (args.length > 0) renewAges(s, base);
+  if (hasAges || args.length > 0) indexAges(s, base, page.lanes);
   let isWrong = call("ZCARD", names) - 1 < onRing;
   for (const group of page.lanes) if (s.name(group) && indexLane(s, base, group)) isWrong = true;
-  let ready = indexValue(s, base, "{ready}");
+  let ready = continues ? indexValue(s, base, "{ready}") : 0;
   let passes = indexValue(s, base, "{passes}");
   let cursor = s.num(page.cursor);
   if (cursor === 0) stage += 1;
@@ -69,13 +100,13 @@ export function gindex(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply
     ready = 0;
     stage = 0;
     cursor = 0;
-  } else if (stage >= INDEX_STAGES) {
+  } else if (stage >= stages) {
     ready = 1;
     stage = 0;
+    cursor = 0;
     passes += 1;
   }
   call("ZADD", depths, stage, "{stage}", cursor, "{cursor}", ready, "{ready}", passes, "{passes}");
-  call("PEXPIRE", depths, INDEX_TTL_MS);
-  call("PEXPIRE", names, INDEX_TTL_MS);
+  renewIndex(s, base);
   return [indexValue(s, base, "{total}"), ready, passes];
 }

@@ -7,11 +7,24 @@
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkGorder } from "../check/lane/gorder.generated.ts";
 import { isOpen, pushIfClaimable } from "../logic/claim/wake.ts";
-import { isOrdered, LANE_SETTINGS_MAX, SETTINGS_FULL, setLimit } from "../logic/lane/lane.ts";
+import {
+  countOwnLimits,
+  hasOwnOrder,
+  isExemptionFull,
+  LANE_SETTINGS_MAX,
+  readLanes,
+  SETTINGS_FULL,
+  setLimit,
+} from "../logic/lane/lane.ts";
+import { EXEMPT_ORDER, hasFlag, setFlag, storedFlags } from "../logic/lane/lane-defaults.ts";
 import { reopenLane, verifyHold } from "../logic/lane/lane-hold.ts";
+import { reviewLimit } from "../logic/lane/lane-review.ts";
 import type { Server, TransitionReply } from "../server.ts";
 
-/** Keys: gordered, glimit, gactive, ring, paused, wake, base. Arguments: group, on or off. Returns 1. */
+/**
+ * Keys: gordered, glimit, gactive, ring, paused, wake, base. Arguments: group, on or off, optionally `inherit`. Returns
+ * 1.
+ */
 export function gorder(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
   const refusal = checkGorder(s, keys, args);
   if (refusal !== "") return s.error(refusal);
@@ -19,14 +32,22 @@ export function gorder(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply
   const base = keys[6];
   const group = args[0];
   const wanted = args[1] === "on";
-  if (isOrdered(s, base, group) === wanted) return 1;
-  if (wanted) {
+  const changes = hasOwnOrder(s, base, group) !== wanted;
+  // Programs also turn ordering off to free the setting, so an exemption is stored only where it has an effect.
+  const isExempt = !wanted && args.length === 2 && call("HEXISTS", `${base}meta`, "lane_ordered") === 1;
+  if (isExemptionFull(s, base, group, isExempt)) return s.error(SETTINGS_FULL);
+  if (!changes && hasFlag(storedFlags(s, base, group), EXEMPT_ORDER) === isExempt) return 1;
+  if (wanted && changes) {
     const known = call("HEXISTS", keys[1], group) === 1;
     if (call("SCARD", keys[0]) >= LANE_SETTINGS_MAX) return s.error(SETTINGS_FULL);
-    if (!known && call("HLEN", keys[1]) >= LANE_SETTINGS_MAX) return s.error(SETTINGS_FULL);
+    if (!known && countOwnLimits(s, base) >= LANE_SETTINGS_MAX) return s.error(SETTINGS_FULL);
   }
   const open = isOpen(s, base);
-  setLimit(s, base, group, wanted ? 1 : 0);
+  readLanes(s, base, [group], 1);
+  call("ZCARD", `${base}gheld`);
+  reviewLimit(s, base, group);
+  if (changes) setLimit(s, base, group, wanted ? 1 : 0);
+  setFlag(s, base, group, EXEMPT_ORDER, isExempt);
   if (wanted) call("SADD", keys[0], group);
   else call("SREM", keys[0], group);
   if (call("ZSCORE", `${base}gheld`, group) !== false && !verifyHold(s, base, group)) reopenLane(s, base, group);

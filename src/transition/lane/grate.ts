@@ -8,8 +8,9 @@
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkGrate } from "../check/lane/grate.generated.ts";
 import { isOpen, pushIfClaimable } from "../logic/claim/wake.ts";
-import { isServable, LANE_SETTINGS_MAX, laneKey, readLanes, SETTINGS_FULL } from "../logic/lane/lane.ts";
-import { offerLane } from "../logic/rate-limit/lane-cooldown.ts";
+import { isExemptionFull, LANE_SETTINGS_MAX, readLanes, SETTINGS_FULL } from "../logic/lane/lane.ts";
+import { EXEMPT_RATE, setFlag } from "../logic/lane/lane-defaults.ts";
+import { endLaneCooldown } from "../logic/lane/lane-review.ts";
 import { burstOf, changesCounting, forgetSpent } from "../logic/rate-limit/limit.ts";
 import type { Server, TransitionReply } from "../server.ts";
 
@@ -30,7 +31,9 @@ function setRate(s: Server, rate: Bytes, args: Bytes[], burst: Bytes): void {
   if (burst !== "") call("HSET", rate, `b${lane}`, burst);
 }
 
-/** Keys: rate, rest, ring, wake, base. Arguments: group, max or 0, duration, way, burst. Returns 1. */
+/**
+ * Keys: rate, rest, ring, wake, base. Arguments: group, max or 0, duration, way, burst, optionally `exempt`. Returns 1.
+ */
 export function grate(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
   const refusal = checkGrate(s, keys, args);
   if (refusal !== "") return s.error(refusal);
@@ -42,15 +45,18 @@ export function grate(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply 
   const burst = burstOf(args, 1);
   const isWanted = args[1] !== "0";
   if (isWanted && before[0] === false && call("HLEN", rate) >= FIELDS_MAX) return s.error(SETTINGS_FULL);
+  const isExempt = args.length > 5 && !isWanted;
+  if (isExemptionFull(s, base, lane, isExempt)) return s.error(SETTINGS_FULL);
+  call("ZCARD", `${base}gbackoff`);
   const open = isOpen(s, base);
   readLanes(s, base, [lane], 1);
-  const rested = call("ZREM", keys[1], lane) === 1;
+  endLaneCooldown(s, base, lane);
   if (!isWanted || changesCounting(before, args[2], burst)) forgetSpent(s, base, lane);
   setRate(s, rate, args, burst);
   if (s.char(lane, 0) === "@" && isWanted !== (before[0] !== false)) {
     if (call("HINCRBY", rate, "n", isWanted ? 1 : -1) <= 0) call("HDEL", rate, "n");
   }
-  if (rested && call("ZCARD", laneKey(base, lane)) > 0 && isServable(s, base, lane)) offerLane(s, base, lane);
+  setFlag(s, base, lane, EXEMPT_RATE, isExempt);
   pushIfClaimable(s, base, open);
   return 1;
 }

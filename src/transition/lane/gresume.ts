@@ -4,6 +4,7 @@ import type { Bytes } from "../../protocol/bytes.ts";
 import { checkGresume } from "../check/lane/gresume.generated.ts";
 import { isOpen, pushIfClaimable } from "../logic/claim/wake.ts";
 import { isServable, laneKey } from "../logic/lane/lane.ts";
+import { joinRing } from "../logic/lane/ring.ts";
 import type { Server, TransitionReply } from "../server.ts";
 
 /** Keys: paused, ring, glimit, gactive, wake, base. Arguments: group. Returns 1. */
@@ -21,7 +22,7 @@ export function gresume(s: Server, keys: Bytes[], args: Bytes[]): TransitionRepl
   call("ZCARD", `${base}rest`);
   if (call("SREM", keys[0], group) === 0) return 1;
   if (waits && isServable(s, base, group)) {
-    call("RPUSH", keys[1], group);
+    joinRing(s, base, group);
     pushIfClaimable(s, base, open);
   }
   return 1;

@@ -6,6 +6,7 @@
 
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkLanes } from "../check/lane/lanes.generated.ts";
+import { findOnRing } from "../logic/lane/ring.ts";
 import type { Server, TransitionReply } from "../server.ts";
 
 /** Keys: ring, base. Arguments: cursor or empty, n. Returns the lane count and names, or nothing for a lost cursor. */
@@ -18,7 +19,7 @@ export function lanes(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply 
   const lanes = call("LLEN", ring);
   let at = -1;
   if (args[0] !== "") {
-    const found = call("LPOS", ring, args[0], "COUNT", 1);
+    const found = findOnRing(s, keys[1], args[0], 1);
     if (found.length === 0) return [];
     at = found[0];
   }

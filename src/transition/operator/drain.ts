@@ -14,6 +14,7 @@ import { DISCARDED_ERROR } from "../logic/flow/parent.ts";
 import { laneKey } from "../logic/lane/lane.ts";
 import { laneChanged } from "../logic/lane/lane-index.ts";
 import { type LaneSettings, scanLanes } from "../logic/lane/lane-scan.ts";
+import { RING_HEAD, trimPlaces } from "../logic/lane/ring.ts";
 import { type Drain, drainScheduled, drainWaiting } from "../logic/remove/drain.ts";
 import type { Server, TransitionReply } from "../server.ts";
 
@@ -74,13 +75,16 @@ export function drain(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply 
   let drained = drainWaiting(s, base, keys[0], budget, how);
   if (keys.length > 2) drained += drainScheduled(s, base, -1, budget - drained, how);
   if (args[1] === "1") {
+    const isLarge = s.call("LLEN", `${base}ring`) > RING_HEAD;
     drained += drainRing(s, base, budget - drained, how);
+    if (isLarge) trimPlaces(s, base);
     // Lanes on the ring must be drained through it, so that their ring entries are removed too.
     if (s.call("LLEN", `${base}ring`) === 0) {
       drained += drainNamed(s, base, "paused", budget - drained, how);
       drained += drainNamed(s, base, "glimit", budget - drained, how);
       // Lanes with a rate limit may be in cooldown.
       drained += drainNamed(s, base, "rate", budget - drained, how);
+      drained += drainNamed(s, base, "rest", budget - drained, how);
     }
   }
   if (s.call("EXISTS", keys[0]) === 0) markDrained(s, base);

@@ -19,7 +19,7 @@ import { gatherRow } from "../logic/row.ts";
 import type { Server, TransitionReply } from "../server.ts";
 
 /** Keys that name lanes which may not be on the ring. */
-const LANE_SETTINGS: LaneSettings[] = ["paused", "glimit", "gweight", "gactive", "rate"];
+const LANE_SETTINGS: LaneSettings[] = ["paused", "glimit", "gweight", "gactive", "rate", "rest"];
 
 /** Prepares signals to an unfinished job's parents in other queues. */
 function noteGone(s: Server, base: Bytes, ids: Bytes[], failure: Bytes): Notice[] {
@@ -81,11 +81,13 @@ function wipeNamed(s: Server, base: Bytes, settings: LaneSettings, budget: numbe
       left -= wipe(s, base, lane, left, failure) + 1;
       if (call("EXISTS", lane) === 0) {
         if (settings === "paused") call("SREM", key, page.entries[i]);
+        else if (settings === "rest") call("ZREM", key, page.entries[i]);
         else call("HDEL", key, page.entries[i]);
       }
     }
-    cursor = page.cursor;
-    if (cursor === "0") return left;
+    if (page.cursor === "0") return left;
+    // The remaining cooldowns have moved up to the first ranks.
+    if (settings !== "rest") cursor = page.cursor;
   }
   return left;
 }
@@ -103,7 +105,7 @@ export function obliterate(s: Server, keys: Bytes[], args: Bytes[]): TransitionR
   let left = s.num(args[1]);
   for (const set of ["active", "pending", "schedule", "awaiting", "dead", "completed"])
     left -= wipe(s, base, `${base}${set}`, left, failure);
-  s.call("UNLINK", `${base}gindex:depths`, `${base}gindex:names`);
+  s.call("UNLINK", `${base}gindex:depths`, `${base}gindex:names`, `${base}gindex:ages`, `${base}gindex:places`);
   left = wipeRing(s, base, left, failure);
   for (const settings of LANE_SETTINGS) left = wipeNamed(s, base, settings, left, failure);
   return left > 0 ? 0 : 1;

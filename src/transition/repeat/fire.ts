@@ -16,6 +16,7 @@ import {
   LEFT_OUT,
   MADE_JOB,
   MADE_NONE,
+  NO_ROOM,
 } from "../logic/scheduler/occurrence.ts";
 import {
   ENDED_AT,
@@ -51,6 +52,11 @@ function slotCarried(s: Server, fields: (Bytes | false)[], due: number, next: nu
   return given === "" && next < ENDED_AT ? next - numberOf(s, fields[EVERY_FIELD]) : due;
 }
 
+/** Why an occurrence with this outcome created no job. */
+function skipReason(outcome: number | Bytes): Bytes {
+  return outcome === NO_ROOM ? "backlog" : outcome === LEFT_OUT ? "overlap" : "dedup";
+}
+
 /**
  * Keys: set, record, row, base. Arguments: name, id, due_at, next_at or empty, optionally rev, slot, delay_ms, skipped,
  * skip_slot and why. Returns 1, 2, 3, 0 or -1.
@@ -77,17 +83,18 @@ export function fire(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
   const audience = findAudience(s, base);
   if (skipped > 0 && audience > NO_AUDIENCE) emitSkipped(s, base, name, skipped, args[8], args[9]);
   let outcome: number | Bytes = LEFT_OUT;
-  if (isOverlapping(s, base, fields)) {
-    if (audience > NO_AUDIENCE) emitSkipped(s, base, name, 1, s.text(slot), "overlap");
-  } else outcome = admitOccurrence(s, base, keys[1], fields, name, args[1], slot, numberAt(s, args, 6, 0));
+  if (!isOverlapping(s, base, fields))
+    outcome = admitOccurrence(s, base, keys[1], fields, name, args[1], slot, numberAt(s, args, 6, 0));
   if (outcome === ID_TAKEN) return 0;
+  const why = skipReason(outcome);
+  if (outcome === NO_ROOM) outcome = LEFT_OUT;
+  if (outcome === LEFT_OUT && audience > NO_AUDIENCE) emitSkipped(s, base, name, 1, s.text(slot), why);
   if (outcome !== MADE_JOB && outcome !== LEFT_OUT && outcome !== MADE_NONE) return s.error(outcome as Bytes);
   const fired = numberOf(s, fields[FIRED_FIELD]) + (outcome === MADE_JOB ? 1 : 0);
   call("ZADD", keys[0], withinEnd(s, fields, after, fired), name);
   if (outcome === MADE_JOB) call("HSET", keys[1], "fired", fired, "last", args[1], "last_slot", slot);
   if (skipped > 0) noteSkipped(s, keys[1], fields[SKIPPED_FIELD], skipped, args[8], args[9]);
   if (outcome !== MADE_JOB) {
-    const why = outcome === LEFT_OUT ? "overlap" : "dedup";
     const before = numberOf(s, fields[SKIPPED_FIELD]) + skipped;
     noteSkipped(s, keys[1], s.text(before), 1, s.text(slot), why);
   }

@@ -12,6 +12,7 @@ import {
   LEFT_OUT,
   MADE_JOB,
   MADE_NONE,
+  NO_ROOM,
 } from "../logic/scheduler/occurrence.ts";
 import { readRecord, TEMPLATE_FIELD } from "../logic/scheduler/repeat-record.ts";
 import type { Server, TransitionReply } from "../server.ts";
@@ -26,6 +27,7 @@ export function firenow(s: Server, keys: Bytes[], args: Bytes[]): TransitionRepl
   if (isOverlapping(s, keys[3], fields)) return LEFT_OUT;
   const slot = s.now();
   const outcome = admitOccurrence(s, keys[3], keys[1], fields, args[0], args[1], slot, 0);
+  if (outcome === NO_ROOM) return s.error("EMQBACKLOG no room for the job");
   if (outcome === MADE_JOB) s.call("HSET", keys[1], "last", args[1], "last_slot", slot);
   return outcome === ID_TAKEN || outcome === MADE_JOB || outcome === MADE_NONE ? outcome : s.error(outcome as Bytes);
 }

@@ -11,7 +11,10 @@ const STATE = 0;
 const CANCEL = 1;
 const STEPS = 2;
 
-/** Keys: row, base. Arguments: id. Returns the time, the cancellation reason, the state and the journal's fields, or -1 when gone. */
+/**
+ * Keys: row, base. Arguments: id. Returns the time, the cancellation reason, the state and the journal's fields, or -1
+ * when gone.
+ */
 export function sread(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
   const refusal = checkSread(s, keys, args);
   if (refusal !== "") return s.error(refusal);

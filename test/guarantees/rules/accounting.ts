@@ -13,7 +13,12 @@ export function* rejectedCallsStoreNothing(facts: Facts): Iterable<string> {
     const isDeclared = ["id", "ids", "flow"].some((key) => key in error.details) || step.do === "schedule";
     if (UNCERTAIN.test(error.code) && isDeclared && error.details["sent"] !== false) continue;
     if (error.details["flow"] !== undefined) continue;
-    const labels = jobsOf(step).map(({ label }) => label);
+    // The items of a bulk that fit under a backlog cap are stored.
+    const failed =
+      step.do === "addBulk" && error.code === "backlog_full" ? (error.details["failed"] as number[]) : undefined;
+    const labels = jobsOf(step)
+      .filter((_, at) => failed?.includes(at) ?? true)
+      .map(({ label }) => label);
     const stored = [...facts.runs, ...facts.final].find(({ label }) => labels.includes(label ?? ""));
     if (stored !== undefined) yield `${method} was rejected with ${error.code}, but stored ${nameOf(stored)}`;
   }

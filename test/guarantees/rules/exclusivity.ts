@@ -5,7 +5,7 @@ import type { JobSpec, Options } from "../program.ts";
 
 /** The groups of which only one job may be under way, among those that this run belongs to. */
 function groupsOf(facts: Facts, run: Run): string[] {
-  const groups = isOrdered(facts, run.queue, run.lane) ? [`the ordered lane of ${run.queue}`] : [];
+  const groups = isOrdered(facts, run.queue, run.lane) ? [`the ordered lane ${run.lane} of ${run.queue}`] : [];
   const job = facts.jobs.get(run.label);
   // Reassigning a job asks for the rules of its new lane instead of those of a lane that EchoMQ chose.
   if (job === undefined || isMoved(facts, run.id, "reassign")) return groups;
@@ -19,7 +19,16 @@ function groupsOf(facts: Facts, run: Run): string[] {
   return isExclusive ? [...groups, `the scheduler ${job.label}`] : groups;
 }
 
+/** A default of the queue, for the lanes to which programs give no settings of their own. */
+function laneDefault(facts: Facts, queue: string, lane: unknown, setting: string): unknown {
+  if (!String(lane).startsWith("tenant-")) return undefined;
+  const calls = facts.callsTo("setLimits").filter(({ step }) => step.do === "call" && step.queue === queue);
+  const values = calls.map(({ args: [change] }) => ((change as Options)["lanes"] as Options | undefined)?.[setting]);
+  return values.findLast((value) => value !== undefined);
+}
+
 function isOrdered(facts: Facts, queue: string, lane: unknown): boolean {
+  if (laneDefault(facts, queue, lane, "ordered") === true) return true;
   return facts.callsTo("ordered").some(({ step }) => step.do === "call" && step.queue === queue && step.lane === lane);
 }
 
@@ -95,7 +104,9 @@ export function* orderedLanesKeepOrder(facts: Facts): Iterable<string> {
     !isMoved(facts, id, "reassign changePriority");
   const line = facts.adds.filter(isInLine);
   const isPeer = (one: JobSpec, other: JobSpec) =>
-    one.queue === other.queue && one.opts?.["priority"] === other.opts?.["priority"];
+    one.queue === other.queue &&
+    one.opts?.["lane"] === other.opts?.["lane"] &&
+    one.opts?.["priority"] === other.opts?.["priority"];
   for (const [at, earlier] of line.entries()) {
     for (const later of line.slice(at + 1)) {
       const isBefore = earlier.call === later.call || earlier.call.end.order < later.call.begin.order;
@@ -112,8 +123,21 @@ export function* orderedLanesKeepOrder(facts: Facts): Iterable<string> {
   }
 }
 
+/** How many of `runs` were running when `run` started, including itself. */
+function countBeside(run: Run, runs: readonly Run[]): number {
+  return runs.filter(({ start, stop }) => start.order <= run.start.order && stop.order > run.start.order).length;
+}
+
 export function* concurrencyLimitsHold(facts: Facts): Iterable<string> {
   const running = facts.runs.filter((run) => isSurelyRunning(facts, run));
+  for (const run of running) {
+    const limit = Number(laneDefault(facts, run.queue, run.lane, "concurrency"));
+    const count = countBeside(
+      run,
+      running.filter(({ queue, lane }) => queue === run.queue && lane === run.lane),
+    );
+    if (count > limit) yield `${nameOf(run)} was job number ${count} under a default lane limit of ${limit}`;
+  }
   for (const {
     step,
     method,
@@ -125,9 +149,7 @@ export function* concurrencyLimitsHold(facts: Facts): Iterable<string> {
       ({ queue, lane }) => queue === step.queue && (step.lane === undefined || lane === step.lane),
     );
     for (const run of limited) {
-      const count = limited.filter(
-        ({ start, stop }) => start.order <= run.start.order && stop.order > run.start.order,
-      ).length;
+      const count = countBeside(run, limited);
       if (count > limit) yield `${nameOf(run)} was job number ${count} under a concurrency limit of ${limit}`;
     }
   }

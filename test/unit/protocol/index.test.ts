@@ -7,7 +7,7 @@ const KEY_TYPES = `gindex:<part>
   permits permits:waiting permits:deferred permits:usage
   pending active schedule dead completed job:<id> job:<id>:logs job:<id>:lock job:<id>:dependencies
   job:<id>:processed job:<id>:failed job:<id>:unsuccessful job:<id>:parents job:<id>:result meta ring wake paused
-  gactive glimit gweight gordered gheld g:<group>:hold
+  gactive glimit gweight gordered gheld g:<group>:hold ginherited gexempt gcap gbackoff g:<group>:usage
   g:<group>:pending de:<dedup> limiter rate rest cursor repeat repeat:<name> cron
   cron:<name> flow:outbox flow:outbox:bad stream:<name> stream:<name>:archived workers metrics:completed metrics:failed
   metrics:<which>:data metrics:<which>:minutes listeners events expiry results tokens control ttl
@@ -47,6 +47,7 @@ describe("echomq/protocol", () => {
 
   it("maps every protocol error to its own code", () => {
     expect(Object.keys(protocol.WIRE_ERRORS).sort()).toEqual([
+      "EMQBACKLOG",
       "EMQFENCE",
       "EMQFULL",
       "EMQKIND",

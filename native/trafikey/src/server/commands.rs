@@ -115,6 +115,15 @@ impl<'a> Server<'a> {
         self.writing(c"LTRIM", args).map(|_| ())
     }
 
+    pub fn lset(&self, args: Args<'_, 'a>) -> Act<()> {
+        self.writing(c"LSET", args).map(|_| ())
+    }
+
+    /// The ACL applies to a module's command, not to the calls that it makes.
+    pub fn settable(&self, _key: Text) -> bool {
+        true
+    }
+
     pub fn pttl(&self, args: Args<'_, 'a>) -> Act<i64> {
         number_of(self.run(c"PTTL", args)?)
     }

@@ -30,7 +30,14 @@ const MEMBERS_OF_SLICE = 1000;
 const VALUES_OF_SLICE = 100;
 
 /** Keys that describe connected clients, and caches. */
-const TRANSIENT: ReadonlySet<string> = new Set(["workers", "wake", "listeners", "gindex:depths", "gindex:names"]);
+const TRANSIENT: ReadonlySet<string> = new Set([
+  "workers",
+  "wake",
+  "listeners",
+  "gindex:depths",
+  "gindex:names",
+  "gindex:ages",
+]);
 
 /** Transient keys are not exported and do not make a queue non-empty. */
 export function isTransient(suffix: Bytes): boolean {

@@ -121,6 +121,7 @@ export class BatchGatherer extends HandlerHost {
       isWaiting: () => this.#isWaitingForPool,
       wake: () => options.ports.later(() => this.#fillSlots()),
     });
+    if (options.byLane) this.laneBatch = options.maxSize;
   }
 
   /** Maximum concurrent batches. */

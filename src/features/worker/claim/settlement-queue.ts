@@ -82,7 +82,7 @@ export class SettlementQueue {
 
   /** The retention to send before a settlement; `undefined` if `sent` still applies. */
   #termsToSend({ op, terms = this.#terms }: Attempt, sent: Terms | undefined): Terms | undefined {
-    if (op === "d" || op === "a" || op === "b" || op === "l" || op === "u") return undefined;
+    if (op === "d" || op === "a" || op === "b" || op === "l" || op === "g" || op === "u") return undefined;
     if (sent === undefined) return terms.isPlain && (op === "c" || op === "r") ? undefined : terms;
     return sent === terms || sent.key === terms.key ? undefined : terms;
   }

@@ -69,6 +69,8 @@ export interface TurnLoopOptions {
   readonly crashLimit: number;
   /** A pool further limits the claims. Prefetch must be off. */
   readonly joinPool: JoinPool | undefined;
+  /** The jobs to claim from one lane before the next; 0 for the fair share. */
+  readonly laneBatch: number;
   readonly lookAhead: LookAhead;
   readonly outage: Outage;
   readonly pace: PollPace;
@@ -103,7 +105,7 @@ interface SentTurn {
 
 /** Whether a settlement delays its job or the queue, and so needs a timer. */
 function schedules(op: SettlementOp | undefined): boolean {
-  return op === "f" || op === "d" || op === "a" || op === "l";
+  return op === "f" || op === "d" || op === "a" || op === "l" || op === "g";
 }
 
 /** Claims and acknowledges the jobs of one worker. */
@@ -555,6 +557,7 @@ export class TurnLoop {
     const attempts = this.#settled.take(args);
     const starts = this.#starts.take(args);
     args.push("q", "1", String(ahead), String(this.#suspects.threshold));
+    if (this.#options.laneBatch > 1) args.push("o", "1", String(this.#options.laneBatch));
     const sentAt = this.#clock.now();
     const startBy = sentAt + this.#options.lookAhead.windowMs;
     const wakeUps = this.#options.wake.takeWakeUps();

@@ -35,6 +35,8 @@ export interface HostedRun {
 export abstract class HandlerHost {
   /** The handled job names, known once it is ready; `undefined` for all. */
   names: readonly string[] | undefined;
+  /** How many jobs of one lane it wants at a time; 0 if it has no preference. */
+  laneBatch = 0;
   /** What happens to a handler that ignores its abort signal. */
   abstract readonly stuckFate: "still runs" | "is being killed";
   /** Called once, before any other method. Starts nothing. */

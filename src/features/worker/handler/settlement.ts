@@ -68,7 +68,8 @@ export function settleControlled(attempt: Attempt, error: unknown, control: Cont
       settleDelayed(attempt, control.ms);
       return;
     case "limit":
-      attempt.op = "l";
+    case "limitLane":
+      attempt.op = control.kind === "limit" ? "l" : "g";
       attempt.values = [String(control.ms)];
       return;
     case "delayUntil":

@@ -8,7 +8,7 @@
 
 import type { OutdatedRelease } from "../../../core/engine/engine.ts";
 import type { Bytes } from "../../../protocol/bytes.ts";
-import { withoutDeadlines, withoutReservations } from "../../../protocol/turn-runs.ts";
+import { withoutDeadlines, withoutLaneRuns, withoutReservations } from "../../../protocol/turn-runs.ts";
 import type { Verb } from "../../../protocol/verbs.generated.ts";
 import type { Operation } from "./pending-call.ts";
 
@@ -64,6 +64,11 @@ export const DOWNGRADES: Record<OutdatedRelease, Partial<Record<Verb, Downgrade>
     CLEAN: (args) => (args.at(-1) === "fail" ? args.slice(0, -1) : args),
     DRAIN: dropAfter(2),
     GDRAIN: dropAfter(2),
+    GINDEX: rejectAfter(0),
+    GLIMIT: rejectAfter(2),
+    GORDER: dropAfter(2),
+    GPAUSE: (_, keys) => ({ keys: keys.slice(0, 2) }),
+    GRATE: rejectAfter(5),
     OBLITERATE: dropAfter(2),
     PARK: dropAfter(6),
     RELEASE: dropAfter(1),
@@ -71,7 +76,7 @@ export const DOWNGRADES: Record<OutdatedRelease, Partial<Record<Verb, Downgrade>
     REPEAT: (args) => (args[1] === "amend" ? args.with(1, "replace") : args),
     RESULT: dropAfter(2),
     SWEEP: dropAfter(6),
-    TURN: withoutDeadlines,
+    TURN: (args) => withoutLaneRuns(withoutDeadlines(args)),
   },
   "0.1.0": {
     ADMIT: unlessLifo,

@@ -8,9 +8,10 @@ import type { Server } from "../../server.ts";
 /** Validates the arguments and keys of `EMQ.GLIMIT`. Returns the error, or an empty string. */
 export function checkGlimit(s: Server, keys: Bytes[], args: Bytes[]): Bytes {
   if (keys.length !== 6) return "ERR EMQ.GLIMIT takes 6 keys";
-  if (args.length !== 2) return "ERR wrong number of arguments for 'EMQ.GLIMIT' command";
+  if (args.length < 2 || args.length > 3) return "ERR wrong number of arguments for 'EMQ.GLIMIT' command";
   if (!s.name(args[0])) return "ERR EMQ.GLIMIT bad argument group";
   if (!s.int(args[1], 0, 2147483648)) return "ERR EMQ.GLIMIT bad argument limit";
+  if (args.length > 2 && args[2] !== "exempt") return "ERR EMQ.GLIMIT bad argument exempt";
   const base = keys[5];
   if (
     !s.base(base) ||

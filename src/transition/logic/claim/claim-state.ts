@@ -62,6 +62,8 @@ export interface Claim {
   isPrefetch: boolean;
   /** Whether claims write `started_at`, which turns on the job's history. */
   recordsStart: boolean;
+  /** The fewest jobs in one turn of a lane, for a worker that batches by lane; otherwise 0. */
+  laneBatch: number;
   /** The rate limits of the queue and of the lane being served. */
   queueRate: Rate | false;
   laneRate: Rate | false;
@@ -131,6 +133,7 @@ export function startClaim(base: Bytes, features: Features, worker: Bytes, lease
     stop: RUNNING,
     isPrefetch: false,
     recordsStart: false,
+    laneBatch: 0,
     queueRate: false,
     laneRate: false,
     effects: false,

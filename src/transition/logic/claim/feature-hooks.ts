@@ -35,7 +35,8 @@ export function mayStart(s: Server, claim: Claim, pass: Pass, id: Bytes, job: (B
   if (rates !== false && rates[RATE_LIMITED_NAMES] !== false && noteRouted(s, claim, pass, id, job)) return false;
   if (job[WAITING_DUE] !== false && noteDelayed(s, claim, pass, id, job[WAITING_DUE])) return false;
   const attempts = job[WAITING_ATTEMPTS];
-  const isCharged = rates !== false && (attempts === "0" || !resumesSteps(s, `${claim.base}job:${id}`, attempts));
+  const isRated = rates !== false || claim.laneRate !== false;
+  const isCharged = isRated && (attempts === "0" || !resumesSteps(s, `${claim.base}job:${id}`, attempts));
   if (isCharged && !chargeJob(s, claim, job[WAITING_COST])) return false;
   // Last, so that the TTL keeps running for a job that does not start.
   if (expires !== false) noteStart(s, claim, pass, id, expires);

@@ -23,7 +23,8 @@ export const META_ORDER = 5;
 export const META_KEEP_COUNT = 6;
 export const META_KEEP_MS = 7;
 const META_EVENT_STREAM = 8;
-const META_FIELDS = 9;
+const META_TENANCY = 9;
+const META_FIELDS = 10;
 
 /** Positions in {@link Features.rates}, after the three that hold the queue's usage. */
 export const RATE_LIMITED_NAMES = 3;
@@ -51,6 +52,8 @@ export interface Features {
   /** Whether removed jobs left fencing tokens. */
   hasTokens: boolean;
   hasCooldowns: boolean;
+  /** Whether it has lane defaults, backlog caps or slot fairness. They matter only once there are lanes. */
+  hasTenancy: boolean;
 }
 
 /** Reads the first scheduled job. Returns 1 if there is one. @cold */
@@ -78,11 +81,13 @@ function readEach(s: Server, base: Bytes, features: Features, found: number): vo
     "keep_n",
     "keep_ms",
     "events_bytes",
+    "tenancy",
   );
   for (let i = 0; i < META_FIELDS; i += 1) if (meta[i] !== false) features.settings = meta;
   if (features.settings !== false) left -= 1;
   features.isPaused = meta[META_PAUSED] !== false;
   features.hasOrder = meta[META_ORDER] !== false;
+  features.hasTenancy = meta[META_TENANCY] !== false;
   let restricts = features.isPaused || meta[META_CONCURRENCY] !== false;
   if (meta[META_RATE_MAX] !== false) {
     const rates = call("HMGET", `${base}rate`, "a", "l", "p", "n");
@@ -128,6 +133,7 @@ export function readFeatures(s: Server, base: Bytes): Features {
     hasExpiry: false,
     hasTokens: false,
     hasCooldowns: false,
+    hasTenancy: false,
   };
   const found = s.call(
     "EXISTS",

@@ -5,9 +5,11 @@
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
 import { PRIORITY_MAX } from "../bound.ts";
-import { BEGUN_SCORE, enterLane, isOrdered, isServable, laneKey, leaveLane, readLanes } from "../lane/lane.ts";
+import { BEGUN_SCORE, enterLane, hasOwnOrder, isServable, laneKey, leaveLane, readLanes } from "../lane/lane.ts";
+import { inheritsOrder } from "../lane/lane-defaults.ts";
 import { allowPass } from "../lane/lane-hold.ts";
 import { laneChanged } from "../lane/lane-index.ts";
+import { joinRing } from "../lane/ring.ts";
 import { scoreOf } from "../row.ts";
 import { appendJobs, bandOf, prependJobs, recallYielded, yieldToOthers } from "./position.ts";
 
@@ -31,8 +33,12 @@ export function readPlace(s: Server, base: Bytes, group: Bytes | false): void {
 
 /** Returns `fifo`, `lifo`, or the empty string for ID order. Never raises, so it may follow a write. */
 export function orderOf(s: Server, base: Bytes, group: Bytes | false): Bytes {
-  if (group !== false && s.holds(`${base}gordered`) === "set" && isOrdered(s, base, group)) return "fifo";
-  const order = s.holds(`${base}meta`) === "hash" ? s.call("HGET", `${base}meta`, "order") : false;
+  if (group !== false && s.holds(`${base}gordered`) === "set" && hasOwnOrder(s, base, group)) return "fifo";
+  if (s.holds(`${base}meta`) !== "hash") return "";
+  const order = s.call("HGET", `${base}meta`, "order");
+  if (group !== false && order !== "fifo" && s.call("HEXISTS", `${base}meta`, "lane_ordered") === 1) {
+    if (inheritsOrder(s, base, group)) return "fifo";
+  }
   return order === "fifo" ? "fifo" : order === "lifo" ? "lifo" : "";
 }
 
@@ -66,7 +72,7 @@ export function placeAll(
   else if (side === BACK) appendJobs(s, band, ids);
   else for (const id of ids) yieldToOthers(s, band, id);
   if (group !== false) laneChanged(s, base, group);
-  if (group !== false && opensLane && isServable(s, base, group)) s.call("RPUSH", `${base}ring`, group);
+  if (group !== false && opensLane && isServable(s, base, group)) joinRing(s, base, group);
 }
 
 /** Places one job, or moves it if it already waits in that set. The caller sets the job's state. */

@@ -21,11 +21,14 @@ import {
   except,
   type Named,
   offsetOf,
+  passCaps,
   place,
   type Run,
   type Slot,
 } from "../enqueue/admission.ts";
-import { LANE_SETTINGS_MAX, readLanes, SETTINGS_FULL } from "../lane/lane.ts";
+import { countOwnLimits, LANE_SETTINGS_MAX, readLanes, SETTINGS_FULL } from "../lane/lane.ts";
+import { DEDUPLICATION_LANE, markDeduplicationLane, storedFlags } from "../lane/lane-defaults.ts";
+import { leaveRing } from "../lane/ring.ts";
 import { erase } from "../remove/erase.ts";
 import { PARKED_AT, readNames } from "./dedup.ts";
 
@@ -347,6 +350,7 @@ function passAlias(
     return false;
   }
   if (what === HELD_BACK) return true;
+  if (what === FRESH && admission.backlog !== false && !passCaps(s, admission, run, args, at, position)) return false;
   if (gives) {
     named.finished[named.finished.length] = { id: own.id, group: own.fields[GROUP], dedup: own.fields[DEDUP] };
     readStoredPlace(s, admission.base, own.fields);
@@ -373,7 +377,9 @@ function judgeRow(
   const mode = modeOf(run, args, at);
   const what = slot === false ? FRESH : decide(slot, mode, holderState(s, slot, args));
   if (slot !== false && what === FOLLOW) seekNext(s, admission.base, slot);
-  if (aliasOf(run, args, at) !== "" && !passAlias(s, admission, named, run, args, at, slot, what, position)) return;
+  if (aliasOf(run, args, at) !== "") {
+    if (!passAlias(s, admission, named, run, args, at, slot, what, position)) return;
+  } else if (what === FRESH && admission.backlog !== false && !passCaps(s, admission, run, args, at, position)) return;
   if (slot === false || what === FRESH) {
     admitNew(s, admission, named, run, args, at, slot, "");
   } else if (what === REPLACE) {
@@ -392,8 +398,12 @@ function noteLimit(s: Server, admission: Admission, named: Named, run: Run, args
   if (offset === 0 || run.lane === 0) return true;
   const lane = args[at + run.lane];
   const limits = `${admission.base}glimit`;
+  if (admission.backlog !== false && admission.backlog.queueRoom <= 0) return true;
+  if (admission.hasTenancy && storedFlags(s, admission.base, lane) < DEDUPLICATION_LANE) {
+    named.unmarked[named.unmarked.length] = lane;
+  }
   if (named.limited[`l:${lane}`] === true || s.call("HEXISTS", limits, lane) === 1) return true;
-  if (s.call("HLEN", limits) + named.limits.length / 2 >= LANE_SETTINGS_MAX) return false;
+  if (countOwnLimits(s, admission.base) + named.limits.length / 2 >= LANE_SETTINGS_MAX) return false;
   // Type-check before the first write, because applying a lane limit touches these keys.
   s.call("HGET", `${admission.base}gactive`, lane);
   s.call("LLEN", `${admission.base}ring`);
@@ -411,7 +421,17 @@ function noteLimit(s: Server, admission: Admission, named: Named, run: Run, args
 export function judgeNamed(s: Server, admission: Admission, run: Run, args: Bytes[], at: number, pos: number): Bytes {
   let named = admission.named;
   if (named === false) {
-    named = { slots: {}, used: [], entries: [], known: {}, finished: [], loose: [], limits: [], limited: {} };
+    named = {
+      slots: {},
+      used: [],
+      entries: [],
+      known: {},
+      finished: [],
+      loose: [],
+      limits: [],
+      limited: {},
+      unmarked: [],
+    };
     admission.named = named;
   }
   if (!noteLimit(s, admission, named, run, args, at)) return SETTINGS_FULL;
@@ -525,7 +545,7 @@ function limitLanes(s: Server, base: Bytes, limits: Bytes[]): void {
     const lane = limits[i];
     call("HSET", `${base}glimit`, lane, limits[i + 1]);
     const active = call("HGET", `${base}gactive`, lane);
-    if (active !== false && s.num(active) >= s.num(limits[i + 1])) call("LREM", `${base}ring`, 0, lane);
+    if (active !== false && s.num(active) >= s.num(limits[i + 1])) leaveRing(s, base, lane, 0, false);
   }
 }
 
@@ -551,6 +571,7 @@ export function writeNamed(s: Server, admission: Admission, args: Bytes[]): void
   const base = admission.base;
   for (const entry of named.entries) writeEntry(s, admission, entry, args);
   limitLanes(s, base, named.limits);
+  for (const lane of named.unmarked) markDeduplicationLane(s, admission.base, lane);
   for (const old of named.finished) erase(s, base, old.id, old.group, old.dedup);
   for (const key of named.loose) s.call("DEL", key);
   for (const slot of named.used) writeSlot(s, slot);

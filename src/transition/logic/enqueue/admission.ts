@@ -8,7 +8,8 @@ import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server, TransitionReply } from "../../server.ts";
 import { dueIn } from "../bound.ts";
 import { BY_ID, readPlace, sideOf } from "../claim/waiting.ts";
-import { isOrdered } from "../lane/lane.ts";
+import { hasOwnOrder, isOrdered } from "../lane/lane.ts";
+import { type Backlog, takeRoom } from "./backlog.ts";
 
 /** A run's new rows and the offset of each value in a row (0 if not in the shape). */
 export interface Run {
@@ -100,6 +101,8 @@ export interface Named {
   readonly limits: Bytes[];
   /** The lanes in {@link limits}. The first row to set a lane's limit wins. */
   readonly limited: Record<string, boolean>;
+  /** The lanes of such rows that are not yet exempt from the queue's lane defaults. */
+  readonly unmarked: Bytes[];
 }
 
 /** The plan of one call. */
@@ -125,6 +128,11 @@ export interface Admission {
   isLastOrdered: boolean;
   /** The deduplication state; `false` until the first named row. */
   named: Named | false;
+  /** Whether the queue has lane defaults or caps. */
+  hasTenancy: boolean;
+  /** The room under the caps; `false` for none, or if the caller has set `ignoresCaps`. */
+  backlog: Backlog | false;
+  ignoresCaps: boolean;
   /** The event subscription level, read with the first rows. */
   audience: number;
 }
@@ -163,7 +171,9 @@ export function place(
   const group = run.lane > 0 ? args[at + run.lane] : false;
   if (group !== false && group !== admission.lastLane) {
     admission.lastLane = group;
-    admission.isLastOrdered = isOrdered(s, admission.base, group);
+    admission.isLastOrdered = admission.hasTenancy
+      ? isOrdered(s, admission.base, group)
+      : hasOwnOrder(s, admission.base, group);
   }
   const inOrderedLane = group !== false && admission.isLastOrdered;
   if (due >= 0 && inOrderedLane) {
@@ -218,4 +228,17 @@ export function except(admission: Admission, position: number, verdict: Transiti
   const exceptions = admission.exceptions;
   exceptions[exceptions.length] = position;
   exceptions[exceptions.length] = verdict;
+}
+
+/** The first item of the verdict for a row that a backlog cap rejects. */
+export const BACKLOG_FULL = 5;
+
+/** Takes room for the new job of the row at `at`, or rejects the row and returns false. @cold */
+export function passCaps(s: Server, admission: Admission, run: Run, args: Bytes[], at: number, pos: number): boolean {
+  if (admission.backlog === false) return true;
+  // A row with a lane limit goes to a deduplication lane, which has no cap.
+  const lane = run.lane > 0 && run.shape.indexOf("l") < 0 ? args[at + run.lane] : false;
+  const full = takeRoom(s, admission.backlog, lane);
+  if (full !== "") except(admission, pos, [BACKLOG_FULL, full]);
+  return full === "";
 }

@@ -8,12 +8,12 @@
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
 import { limitTime } from "../claim/ttl.ts";
-import { orderOf } from "../claim/waiting.ts";
 import { isOpen, push, pushIfClaimable } from "../claim/wake.ts";
 import { judgeNamed, placeNamed, writeNamed } from "../deduplication/dedup-rows.ts";
 import { LIVE_ONLY, NO_AUDIENCE } from "../event/event.ts";
 import { isServable, laneKey, readLanes } from "../lane/lane.ts";
 import { hasLaneIndex, indexLane } from "../lane/lane-index.ts";
+import { joinRing } from "../lane/ring.ts";
 import { isJobId, NO_JOB_ID } from "../row.ts";
 import {
   type Admission,
@@ -22,6 +22,7 @@ import {
   dueOf,
   except,
   offsetOf,
+  passCaps,
   place,
   type Run,
   stateOf,
@@ -30,6 +31,7 @@ import { emitAddEvents } from "./admit-event.ts";
 import { placeArrivals } from "./admit-order.ts";
 import { isNamedShape } from "./admit-rows.ts";
 import { markAwaited } from "./admit-waiters.ts";
+import { hasTenancy, readBacklog } from "./backlog.ts";
 
 /** Keys or members per call, well below Lua's unpack limit. */
 const SPREAD_MAX = 400;
@@ -107,7 +109,7 @@ function judgeRows(
     } else if (run.isNamed) {
       const refusal = judgeNamed(s, admission, run, args, row, position + index);
       if (refusal !== "") return refusal;
-    } else {
+    } else if (admission.backlog === false || passCaps(s, admission, run, args, row, position + index)) {
       admitted[id] = place(s, admission, run, args, row, id, dueOf(s, run, args, row));
       keys[fresh.length] = key;
       fresh[fresh.length] = row;
@@ -221,7 +223,7 @@ function addToLanes(s: Server, admission: Admission): void {
     const lane = laneKey(base, lanes[i]);
     const added = call("ZADD", lane, admission.laneScores[i / 2], lanes[i + 1]);
     if (added === 1 && call("ZCARD", lane) === 1 && isServable(s, base, lanes[i])) {
-      call("RPUSH", `${base}ring`, lanes[i]);
+      joinRing(s, base, lanes[i]);
     }
   }
   if (!hasLaneIndex(s, base)) return;
@@ -240,12 +242,15 @@ function readTargets(s: Server, admission: Admission, pending: Bytes): void {
 }
 
 /**
- * Reads the order of a queue that has settings.
+ * Reads the order and the caps of a queue that has settings.
  *
  * @cold
  */
-function readOrder(s: Server, admission: Admission): void {
-  admission.order = orderOf(s, admission.base, false);
+function readSettings(s: Server, admission: Admission): void {
+  const order = s.call("HGET", `${admission.base}meta`, "order");
+  if (order === "fifo" || order === "lifo") admission.order = order;
+  admission.hasTenancy = hasTenancy(s, admission.base);
+  if (admission.hasTenancy && !admission.ignoresCaps) admission.backlog = readBacklog(s, admission.base);
 }
 
 /** Reads subscribers and job order into the plan. Returns whether the queue has settings or cooldowns. */
@@ -256,7 +261,7 @@ function readFeatures(s: Server, admission: Admission): boolean {
   const found = s.call("EXISTS", `${base}meta`, `${base}rest`, listeners, listeners, listeners);
   const hasSettings = found !== 0 && found !== 3;
   if (found >= 3) admission.audience = hasSettings ? 1 : 1 + LIVE_ONLY;
-  if (hasSettings) readOrder(s, admission);
+  if (hasSettings) readSettings(s, admission);
   return hasSettings;
 }
 
@@ -278,6 +283,9 @@ export function startAdmission(base: Bytes): Admission {
     isLastOrdered: false,
     dues: {},
     named: false,
+    hasTenancy: false,
+    backlog: false,
+    ignoresCaps: false,
     audience: NO_AUDIENCE,
   };
 }

@@ -15,8 +15,10 @@ export interface Settled {
   scheduled: Bytes[] | false;
   /** The number of acknowledgements processed. */
   count: number;
-  /** Whether this call rate-limited the queue. */
-  startedCooldown: boolean;
+  /** The cooldowns that this call started: lanes, or an empty name for the queue. */
+  cooldowns: Bytes[] | false;
+  /** The size of an `o` run, or 0. */
+  laneBatch: number;
   /** Whether a job may have become waiting or scheduled, which outdates what the call has read about the queue. */
   hasMovedJobs: boolean;
   /** The retention policy; `false` until {@link termsOf} or a `t` run sets it. */

@@ -13,8 +13,8 @@ const TURN_MAX = 1000;
 /** Arguments of one row of an op, 0 for an unknown op. */
 export function widthOf(op: Bytes): number {
   if (op === "c" || op === "b" || op === "p" || op === "q" || op === "s" || op === "u") return 2;
-  if (op === "r" || op === "k" || op === "d" || op === "a" || op === "l" || op === "x") return 3;
-  return op === "f" || op === "t" ? 5 : 0;
+  if (op === "r" || op === "k" || op === "d" || op === "a" || op === "l" || op === "g" || op === "x") return 3;
+  return op === "f" || op === "t" ? 5 : op === "o" ? 1 : 0;
 }
 
 /** Validates the values after a row's token. Returns the invalid value's name, or an empty string. */
@@ -58,6 +58,7 @@ function badRun(s: Server, op: Bytes, args: Bytes[], from: number, past: number)
   const width = widthOf(op);
   if (op === "t") return badTerms(s, args, from);
   if (op === "p" || op === "q") return badPrefetch(s, args, from);
+  if (op === "o") return s.int(args[from], 1, TURN_MAX) ? "" : "size";
   // Tokens are usually equal, so skip one that matches the last valid token.
   let good = "0";
   for (let row = from; row < past; row += width) {
@@ -65,7 +66,7 @@ function badRun(s: Server, op: Bytes, args: Bytes[], from: number, past: number)
     if (token !== good && !s.int(token, 0, NUMBER_MAX)) return "token";
     good = token;
   }
-  return op === "f" || op === "d" || op === "a" || op === "l" || op === "x" ? badRows(s, op, args, from, past) : "";
+  return width > 2 && op !== "r" && op !== "k" ? badRows(s, op, args, from, past) : "";
 }
 
 /** The name of the first invalid argument from position `from` on; `want` is before it and shares the budget. */
@@ -82,7 +83,7 @@ export function badSettlement(s: Server, args: Bytes[], from: number): Bytes {
     const op = args[at];
     const width = widthOf(op);
     if (width === 0) return "op";
-    const isSingle = op === "t" || op === "p" || op === "q";
+    const isSingle = op === "t" || op === "o" || op === "p" || op === "q";
     if (at + 1 >= stop || !s.int(args[at + 1], 1, isSingle ? 1 : TURN_MAX)) return "count";
     const count = s.num(args[at + 1]);
     const past = at + 2 + count * width;

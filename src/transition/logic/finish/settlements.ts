@@ -3,12 +3,13 @@
  *
  * `c` id, token: complete · `r` id, token, result: complete with a result · `f` id, token, delay ms, max, error: fail ·
  * `k` id, token, error: fail permanently · `d` id, token, ms: delay by · `a` id, token, ms: delay until · `b` id,
- * token: requeue · `l` id, token, ms: requeue and rate-limit the queue · `u` id, token: undo a reserved claim. Each is
- * validated separately, and a rejection is reported as the standalone command would report it.
+ * token: requeue · `l` id, token, ms: requeue and rate-limit the queue · `g` id, token, ms: requeue and back off its
+ * lane · `u` id, token: undo a reserved claim. Each is validated separately, and a rejection is reported as the
+ * standalone command would report it.
  *
  * The other ops have no reply position. `t` keep_n, keep_ms, dead_n, dead_ms, result_ms sets retention for the jobs
  * that follow (retention.ts). `s` id, token reports a start, and `p` or `q` ahead, suspect_at requests prefetch
- * (docs/protocol/prefetch.md). `x` id, token, deadline restores a TTL.
+ * (docs/protocol/prefetch.md). `x` id, token, deadline restores a TTL. `o` size asks for that many jobs of each lane.
  */
 
 import type { Bytes } from "../../../protocol/bytes.ts";
@@ -19,6 +20,8 @@ import type { Features } from "../claim/features.ts";
 import { confirmStarts, unclaim } from "../claim/reservation.ts";
 import { handOver, type Routing, startRouting } from "../claim/routing.ts";
 import { restoreOrder } from "../claim/waiting.ts";
+import { readLanes } from "../lane/lane.ts";
+import { backOffLane } from "../lane/lane-rate.ts";
 import { startCooldown } from "../rate-limit/limit.ts";
 import { defer, fail, kill, requeueHeld } from "../retry/requeue.ts";
 import { isJobId, NO_JOB_ID } from "../row.ts";
@@ -31,7 +34,7 @@ import { widthOf } from "./settlement-syntax.ts";
 
 /** The token mismatch error of an op's standalone command. */
 function staleText(op: Bytes): Bytes {
-  if (op === "b" || op === "l" || op === "u") return "EMQSTALE giveback token mismatch";
+  if (op === "b" || op === "l" || op === "g" || op === "u") return "EMQSTALE giveback token mismatch";
   return op === "f" || op === "k" ? "EMQSTALE retry token mismatch" : "EMQSTALE delay token mismatch";
 }
 
@@ -42,6 +45,12 @@ interface Requeue {
   readonly routing: Routing | false;
   /** The requeued jobs, in order. */
   readonly returned: Bytes[];
+}
+
+function noteCooldown(settled: Settled, subject: Bytes): void {
+  const cooldowns: Bytes[] = settled.cooldowns === false ? [] : settled.cooldowns;
+  cooldowns[cooldowns.length] = subject;
+  settled.cooldowns = cooldowns;
 }
 
 /** Delays, requeues or fails one job. Returns the verdict, or an empty string for the requested outcome. */
@@ -67,7 +76,17 @@ function settleOne(s: Server, base: Bytes, settled: Settled, run: Requeue, args:
     requeueHeld(s, base, id, holder);
     run.returned[run.returned.length] = id;
     startCooldown(s, base, "", dueIn(s, s.num(args[at + 2])));
-    settled.startedCooldown = true;
+    noteCooldown(settled, "");
+    return "";
+  }
+  const lane = holder[JOB_LANE];
+  if (op === "g" && lane !== false) {
+    readLanes(s, base, [lane], 1);
+    // First, so that the requeued job does not put the lane on the ring.
+    backOffLane(s, base, lane, dueIn(s, s.num(args[at + 2])));
+    requeueHeld(s, base, id, holder);
+    run.returned[run.returned.length] = id;
+    noteCooldown(settled, lane);
     return "";
   }
   const routing = run.routing;
@@ -85,7 +104,7 @@ function settleOne(s: Server, base: Bytes, settled: Settled, run: Requeue, args:
     if (word === "dead") return word;
   } else {
     const ms = s.num(args[at + 2]);
-    defer(s, base, id, holder, op === "d" ? dueIn(s, ms) : ms, settled.features.audience);
+    defer(s, base, id, holder, op === "a" ? ms : dueIn(s, ms), settled.features.audience);
   }
   const scheduled: Bytes[] = settled.scheduled === false ? [] : settled.scheduled;
   scheduled[scheduled.length] = id;
@@ -141,7 +160,8 @@ export function settleAll(s: Server, base: Bytes, features: Features, args: Byte
     exceptions: [],
     scheduled: false,
     count: 0,
-    startedCooldown: false,
+    cooldowns: false,
+    laneBatch: 0,
     hasMovedJobs: false,
     terms: false,
     features,
@@ -161,6 +181,8 @@ export function settleAll(s: Server, base: Bytes, features: Features, args: Byte
       settled.wantsDeadlines = op === "q";
       settled.ahead = s.num(args[at + 2]);
       settled.suspectAt = s.num(args[at + 3]);
+    } else if (op === "o") {
+      settled.laneBatch = s.num(args[at + 2]);
     } else if (op === "x") {
       restoreDeadlines(s, base, args, at + 2, count);
       settled.hasMovedJobs = true;

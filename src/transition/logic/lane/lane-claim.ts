@@ -25,6 +25,7 @@ import { pushIfHead } from "../claim/wake.ts";
 import { emitIfDrained } from "../event/claim-event.ts";
 import { NO_AUDIENCE } from "../event/event.ts";
 import { endCooldowns } from "../rate-limit/lane-cooldown.ts";
+import { RING_HEAD, rotateRing, trimPlaces } from "./ring.ts";
 import { laneWeight, serveLane, startLaneService } from "./serve-lane.ts";
 
 /** Claim as many jobs as the lane's weight. */
@@ -65,19 +66,23 @@ export function claimLane(s: Server, base: Bytes, leaseMs: number, most: number)
   const call = s.call;
   const ring = `${base}ring`;
   const claim = startOwnerless(s, base, leaseMs);
-  const service = startLaneService(s, base);
+  const service = startLaneService(s, claim);
   const room = allowedJobs(s, claim, LOOKS_MAX);
   if (claim.features.hasCooldowns) endCooldowns(s, base, claim.features);
-  let turns = room > 0 ? claim.features.lanes : 0;
+  let lanes = claim.features.lanes;
+  let turns = room > 0 ? lanes : 0;
   while (turns > 0 && claim.jobs.length === 0 && claim.stop === RUNNING && claim.looks < LOOKS_MAX) {
     const lane = call("LINDEX", ring, 0);
     if (lane === false) break;
     const want = most === BY_WEIGHT ? laneWeight(s, base, lane) : most;
     const got = serveLane(s, claim, service, lane, Math.min(want, room));
-    if (service.isDone) call("LPOP", ring);
-    else if (got > 0 || !isBlocked(claim)) call("LMOVE", ring, ring, "LEFT", "RIGHT");
+    if (service.isDone) {
+      call("LPOP", ring);
+      lanes -= 1;
+    } else if (got > 0 || !isBlocked(claim)) rotateRing(s, base, lane, lanes);
     turns -= 1;
   }
+  if (claim.features.lanes > RING_HEAD) trimPlaces(s, base);
   return finishOwnerless(s, claim, true);
 }
 

@@ -15,7 +15,9 @@ import { NUMBER_MAX } from "../bound.ts";
 import { removeMembers } from "../bulk.ts";
 import { scoreOf } from "../row.ts";
 import { resumesSteps } from "../steps/journal.ts";
-import { BEGUN_SCORE, enterLane, isOrdered, isServable, laneKey } from "./lane.ts";
+import { dropInheritedLimit } from "./inherited-limit.ts";
+import { BEGUN_SCORE, enterLane, isOrdered, isServable, isUnderLimit, laneKey } from "./lane.ts";
+import { joinRing, leaveRing } from "./ring.ts";
 
 /** Maximum stale entries that one call drops. */
 const STALE_MAX = 1000;
@@ -33,9 +35,10 @@ function holdKey(base: Bytes, group: Bytes): Bytes {
  * @cold
  */
 export function reopenLane(s: Server, base: Bytes, group: Bytes): void {
+  if (isUnderLimit(s, base, group)) dropInheritedLimit(s, base, group);
   if (s.call("ZCARD", laneKey(base, group)) === 0 || !isServable(s, base, group)) return;
-  s.call("LREM", `${base}ring`, 0, group);
-  s.call("RPUSH", `${base}ring`, group);
+  leaveRing(s, base, group, 0, false);
+  joinRing(s, base, group);
 }
 
 /** Returns the first holder of a lane, or an empty list. */
@@ -165,4 +168,12 @@ function advancePassing(s: Server, base: Bytes, group: Bytes): boolean {
 export function isLaneHeld(s: Server, base: Bytes, group: Bytes): boolean {
   if (s.call("ZCARD", `${base}g:${group}:hold`) === 0) return false;
   return verifyHold(s, base, group) && !advancePassing(s, base, group);
+}
+
+/** Whether a suspended job holds a lane and no job may pass it. Writes nothing. */
+export function isSuspended(s: Server, base: Bytes, group: Bytes): boolean {
+  const key = holdKey(base, group);
+  const first = firstHolder(s, key);
+  if (first.length === 0 || s.call("HGET", `${base}job:${first[0]}`, "state") !== "awaiting_children") return false;
+  return s.call("ZCOUNT", key, 1, "+inf") + s.call("ZCOUNT", laneKey(base, group), BEGUN_SCORE, BEGUN_SCORE) === 0;
 }

@@ -1,5 +1,6 @@
 /**
- * Keeps the lane index current while it exists (docs/protocol/lanes.md). Only `GINDEX` creates it.
+ * Keeps the lane index current while it exists (docs/protocol/lanes.md). `GINDEX` creates it, and so does an add under
+ * a backlog cap.
  *
  * An update copies the lane's real depth instead of applying a difference, so it also corrects whatever a client
  * without the index did to that lane. It uses only commands that the producer and worker ACL rules already allow.
@@ -8,6 +9,42 @@
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
 import { NUMBER_MAX } from "../bound.ts";
+
+/** An index that is no longer read expires after an hour, and writers stop paying for it. */
+export const INDEX_TTL_MS = 3600000;
+
+/** A backlog cap needs the index for good. The operator's ACL has no `PERSIST`, so this is a century. */
+const CAPPED_TTL_MS = 3155760000000;
+
+/** The digits of an ID, and where the leading seven are, which give its time to within 4 ms. */
+const ID_DIGITS = "0123456789ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz";
+const ID_TIME_FROM = 3;
+const ID_TIME_PAST = 10;
+
+/** Creates an empty index. The empty name keeps its key, and so its expiry, alive without lanes. @cold */
+export function createIndex(s: Server, base: Bytes): void {
+  s.call("ZADD", `${base}gindex:depths`, 0, "{total}");
+  s.call("ZADD", `${base}gindex:names`, 0, "");
+}
+
+/** Postpones the expiry of an existing index. @cold */
+export function renewIndex(s: Server, base: Bytes): void {
+  const isCapped = s.holds(`${base}meta`) === "hash" && s.call("HEXISTS", `${base}meta`, "max_waiting") === 1;
+  s.call("PEXPIRE", `${base}gindex:depths`, isCapped ? CAPPED_TTL_MS : INDEX_TTL_MS);
+  s.call("PEXPIRE", `${base}gindex:names`, isCapped ? CAPPED_TTL_MS : INDEX_TTL_MS);
+}
+
+/** Records the time of a lane's next job in an existing `gindex:ages`. @cold */
+export function indexAge(s: Server, base: Bytes, group: Bytes): void {
+  const head = s.call("ZRANGE", `${base}g:${group}:pending`, 0, 0);
+  if (head.length === 0 || !s.branded(head[0])) {
+    s.call("ZREM", `${base}gindex:ages`, group);
+    return;
+  }
+  let time = 0;
+  for (let i = ID_TIME_FROM; i < ID_TIME_PAST; i += 1) time = time * 62 + ID_DIGITS.indexOf(s.char(head[0], i));
+  s.call("ZADD", `${base}gindex:ages`, time, group);
+}
 
 /** Whether the queue has a lane index. Never raises, so it may follow a write. */
 export function hasLaneIndex(s: Server, base: Bytes): boolean {
@@ -33,6 +70,8 @@ export function indexLane(s: Server, base: Bytes, group: Bytes): boolean {
   const depths = `${base}gindex:depths`;
   call("ZADD", depths, depth, group, indexValue(s, base, "{total}") + depth - recorded, "{total}");
   if (recorded === 0) call("ZADD", `${base}gindex:names`, 0, group);
+  // A job that is added behind others does not change the lane's age.
+  if ((recorded === 0 || depth < recorded) && s.holds(`${base}gindex:ages`) === "zset") indexAge(s, base, group);
   if (depth === 0) {
     call("ZREM", depths, group);
     call("ZREM", `${base}gindex:names`, group);

@@ -6,7 +6,9 @@ import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
 import type { Features } from "../claim/features.ts";
 import { isResting } from "../rate-limit/limit.ts";
+import { dropInheritedLimits } from "./inherited-limit.ts";
 import { laneKey } from "./lane.ts";
+import { joinRingTogether } from "./ring.ts";
 
 /** The writes that free the slots. */
 export interface Releases {
@@ -16,6 +18,8 @@ export interface Releases {
   readonly counts: (Bytes | number)[];
   /** Lanes that drop below their limit and rejoin the ring. */
   readonly reopened: Bytes[];
+  /** Lanes that drop below a limit which may be an inherited one. */
+  readonly unfilled: Bytes[];
 }
 
 /** Plans the release of one slot for each of `groups`, and type-checks their keys before the first write. @cold */
@@ -31,7 +35,7 @@ export function planReleases(s: Server, base: Bytes, features: Features, groups:
   }
   const actives = call("HMGET", `${base}gactive`, ...lanes);
   const limits = call("HMGET", `${base}glimit`, ...lanes);
-  const plan: Releases = { idle: [], counts: [], reopened: [] };
+  const plan: Releases = { idle: [], counts: [], reopened: [], unfilled: [] };
   const stop = lanes.length;
   for (let i = 0; i < stop; i += 1) {
     const lane = lanes[i];
@@ -44,7 +48,9 @@ export function planReleases(s: Server, base: Bytes, features: Features, groups:
       plan.counts[plan.counts.length] = lane;
       plan.counts[plan.counts.length] = after;
     }
-    if (limit !== false && before >= s.num(limit) && after < s.num(limit) && call("ZCARD", laneKey(base, lane)) > 0) {
+    const wasFull = limit !== false && before >= s.num(limit) && after < s.num(limit);
+    if (wasFull && features.hasTenancy) plan.unfilled[plan.unfilled.length] = lane;
+    if (wasFull && call("ZCARD", laneKey(base, lane)) > 0) {
       const isCooling = features.hasCooldowns && isResting(s, base, lane);
       if (!isCooling && call("SISMEMBER", `${base}paused`, lane) === 0) plan.reopened[plan.reopened.length] = lane;
     }
@@ -56,5 +62,6 @@ export function planReleases(s: Server, base: Bytes, features: Features, groups:
 export function releaseLanes(s: Server, base: Bytes, features: Features, plan: Releases): void {
   if (plan.idle.length > 0) s.call("HDEL", `${base}gactive`, ...plan.idle);
   if (plan.counts.length > 0) s.call("HSET", `${base}gactive`, ...plan.counts);
-  if (plan.reopened.length > 0) features.lanes = s.call("RPUSH", `${base}ring`, ...plan.reopened);
+  if (plan.unfilled.length > 0) dropInheritedLimits(s, base, plan.unfilled);
+  if (plan.reopened.length > 0) features.lanes = joinRingTogether(s, base, plan.reopened);
 }

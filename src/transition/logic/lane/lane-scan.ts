@@ -11,7 +11,7 @@ import { ratedLane } from "../rate-limit/limit.ts";
 const NAMES = 100;
 
 /** A key whose members or fields name lanes. */
-export type LaneSettings = "paused" | "glimit" | "gweight" | "gactive" | "rate";
+export type LaneSettings = "paused" | "glimit" | "gweight" | "gactive" | "ginherited" | "rate" | "rest";
 
 /** One page of scan results. */
 export interface LanePage {
@@ -22,8 +22,17 @@ export interface LanePage {
   readonly entries: Bytes[];
 }
 
+/** Reads one page of the lanes in cooldown. The cursor is a rank. */
+function scanCooldowns(s: Server, base: Bytes, from: number): LanePage {
+  const found = s.call("ZRANGE", `${base}rest`, from, from + NAMES - 1);
+  const lanes: Bytes[] = [];
+  for (const lane of found) if (lane !== "") lanes[lanes.length] = lane;
+  return { cursor: s.text(found.length < NAMES ? 0 : from + NAMES), lanes, entries: lanes };
+}
+
 /** Scans one page of lanes from a settings key. */
 export function scanLanes(s: Server, base: Bytes, settings: LaneSettings, cursor: Bytes): LanePage {
+  if (settings === "rest") return scanCooldowns(s, base, s.num(cursor));
   const call = s.call;
   const key = base + settings;
   const isSet = settings === "paused";

@@ -2,7 +2,7 @@
  * Lane bookkeeping.
  *
  * Invariant: a lane is on `ring` exactly when it has waiting jobs, is under its limit, and is neither paused nor
- * rate-limited (step/rate-limit/limit.ts). Each step updates the ring only when it changes that condition, so
+ * rate-limited (rate-limit/limit.ts). Each step updates the ring only when it changes that condition, so
  * membership never needs a search.
  *
  * An ordered lane has limit 1. A started job counts as active while it waits for a retry, then returns to the front, so
@@ -13,7 +13,10 @@ import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
 import { isResting } from "../rate-limit/limit.ts";
 import { countOf } from "../row.ts";
+import { dropInheritedLimit } from "./inherited-limit.ts";
+import { inheritsOrder } from "./lane-defaults.ts";
 import { laneChanged } from "./lane-index.ts";
+import { joinRing, leaveRing } from "./ring.ts";
 
 /** Maximum lanes per setting, so that abandoned lanes cannot fill the server. */
 export const LANE_SETTINGS_MAX = 100000;
@@ -65,9 +68,29 @@ export function readLanes(s: Server, base: Bytes, groups: Bytes[], step: number)
   }
 }
 
-/** Whether a job's lane is strictly ordered. Call before the first write. */
+/** Whether a lane is strictly ordered by a setting of its own. */
+export function hasOwnOrder(s: Server, base: Bytes, group: Bytes): boolean {
+  return s.call("SISMEMBER", `${base}gordered`, group) === 1;
+}
+
+/** Whether a job's lane is strictly ordered, by itself or by default. Call before the first write. */
 export function isOrdered(s: Server, base: Bytes, group: Bytes | false): boolean {
-  return group !== false && s.call("SISMEMBER", `${base}gordered`, group) === 1;
+  if (group === false) return false;
+  if (hasOwnOrder(s, base, group)) return true;
+  return s.call("HEXISTS", `${base}meta`, "lane_ordered") === 1 && inheritsOrder(s, base, group);
+}
+
+/** Whether a lane needs an entry in `gexempt` and there is no room. Also type-checks the keys of lane defaults. */
+export function isExemptionFull(s: Server, base: Bytes, group: Bytes, isExempt: boolean): boolean {
+  s.call("HLEN", `${base}ginherited`);
+  const isFull = s.call("ZCARD", `${base}gexempt`) >= LANE_SETTINGS_MAX;
+  return isExempt && isFull && s.call("ZSCORE", `${base}gexempt`, group) === false;
+}
+
+/** Counts the lanes with a concurrency limit of their own. */
+export function countOwnLimits(s: Server, base: Bytes): number {
+  const count = s.call("HLEN", `${base}glimit`);
+  return count === 0 ? 0 : count - s.call("HLEN", `${base}ginherited`);
 }
 
 /** Adds a job to its lane. A claimable lane joins the ring with its first job. */
@@ -76,7 +99,7 @@ export function enterLane(s: Server, base: Bytes, group: Bytes, id: Bytes, score
   const lane = laneKey(base, group);
   const added = call("ZADD", lane, score, id);
   laneChanged(s, base, group);
-  if (added === 1 && call("ZCARD", lane) === 1 && isServable(s, base, group)) call("RPUSH", `${base}ring`, group);
+  if (added === 1 && call("ZCARD", lane) === 1 && isServable(s, base, group)) joinRing(s, base, group);
 }
 
 /** Removes a waiting job from its lane. An emptied lane leaves the ring. */
@@ -87,7 +110,7 @@ export function leaveLane(s: Server, base: Bytes, group: Bytes, id: Bytes): numb
   if (removed === 1) laneChanged(s, base, group);
   // A rate-limited lane may be on the ring too, because `GENQUEUE` cannot see rates.
   if (removed === 1 && call("ZCARD", lane) === 0 && isUnderLimit(s, base, group)) {
-    call("LREM", `${base}ring`, 1, group);
+    leaveRing(s, base, group, 1, true);
   }
   return removed;
 }
@@ -101,9 +124,10 @@ export function releaseLane(s: Server, base: Bytes, group: Bytes): void {
   if (limit === false) return;
   const ceiling = s.num(limit);
   if (active >= ceiling || active + 1 < ceiling) return;
+  dropInheritedLimit(s, base, group);
   if (call("ZCARD", laneKey(base, group)) === 0) return;
   if (call("SISMEMBER", `${base}paused`, group) === 1 || isResting(s, base, group)) return;
-  call("RPUSH", `${base}ring`, group);
+  joinRing(s, base, group);
 }
 
 /** Increments the active count for a lane job claimed from `pending`. A lane that reaches its limit leaves the ring. */
@@ -112,7 +136,7 @@ export function occupyLane(s: Server, base: Bytes, group: Bytes): void {
   const active = call("HINCRBY", `${base}gactive`, group, 1);
   const limit = call("HGET", `${base}glimit`, group);
   if (limit === false || active !== s.num(limit)) return;
-  if (call("ZCARD", laneKey(base, group)) > 0) call("LREM", `${base}ring`, 1, group);
+  if (call("ZCARD", laneKey(base, group)) > 0) leaveRing(s, base, group, 1, false);
 }
 
 /** Sets a lane's limit (0 for none) and updates the ring. All reads precede the first write, which uses no memory. */
@@ -127,6 +151,6 @@ export function setLimit(s: Server, base: Bytes, group: Bytes, limit: number): v
   const is = waits && (limit === 0 || active < limit);
   call("HDEL", `${base}glimit`, group);
   if (limit > 0) call("HSET", `${base}glimit`, group, limit);
-  if (was && !is) call("LREM", `${base}ring`, 1, group);
-  if (is && !was) call("RPUSH", `${base}ring`, group);
+  if (was && !is) leaveRing(s, base, group, 1, true);
+  if (is && !was) joinRing(s, base, group);
 }

@@ -10,12 +10,15 @@
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
+import { removeMembers } from "../bulk.ts";
 import { claimFrom } from "../claim/claim.ts";
 import { BUDGET_SPENT, type Claim, LOOKS_MAX, RUNNING } from "../claim/claim-state.ts";
 import { isLaneForOthers, type Routing, startRouting } from "../claim/routing.ts";
 import { push } from "../claim/wake.ts";
 import { countOf } from "../row.ts";
+import { RING_HEAD, rotateRing, trimPlaces } from "./ring.ts";
 import { type LaneService, laneWeight, serveLane, startLaneService } from "./serve-lane.ts";
+import { claimBySlots } from "./slot-fairness.ts";
 
 /** Positions in the fields of `cursor`. */
 const PASSED = 0;
@@ -58,7 +61,8 @@ function serveHead(s: Server, claim: Claim, round: Round, room: number): number 
     return 0;
   }
   const service = round.service;
-  const turn = service.hasWeights ? round.share * laneWeight(s, base, group) : round.share;
+  const share = Math.max(round.share, claim.laneBatch);
+  const turn = service.hasWeights ? share * laneWeight(s, base, group) : share;
   const rest = round.credit > 0 ? Math.min(round.credit, turn) : turn;
   const got = serveLane(s, claim, service, group, Math.min(rest, room));
   if (service.isDone) {
@@ -66,7 +70,7 @@ function serveHead(s: Server, claim: Claim, round: Round, room: number): number 
     round.lanes -= 1;
     round.credit = 0;
   } else if (got >= rest || service.isHeld) {
-    call("LMOVE", ring, ring, "LEFT", "RIGHT");
+    rotateRing(s, base, group, round.lanes);
     round.passed += 1;
     round.credit = 0;
   } else {
@@ -77,7 +81,8 @@ function serveHead(s: Server, claim: Claim, round: Round, room: number): number 
 
 /** Serves `pending`, which is last in a round, and returns the number of jobs claimed. @cold */
 function servePending(s: Server, claim: Claim, round: Round, room: number): number {
-  const rest = round.credit < 0 ? Math.min(-round.credit, round.share) : round.share;
+  const share = Math.max(round.share, claim.laneBatch);
+  const rest = round.credit < 0 ? Math.min(-round.credit, share) : share;
   const got = claimFrom(s, claim, `${claim.base}pending`, "", Math.min(rest, room));
   if (got >= rest || got < room) endRound(round);
   else round.credit = got - rest;
@@ -92,7 +97,7 @@ function skipHead(s: Server, routing: Routing, round: Round, skipped: Bytes[]): 
   if (group === false || !isLaneForOthers(s, routing, group)) return false;
   // The trim changes nothing, but a full server accepts the move only after a write that cannot grow.
   s.call("LTRIM", ring, 0, -1);
-  s.call("LMOVE", ring, ring, "LEFT", "RIGHT");
+  rotateRing(s, routing.base, group, round.lanes);
   skipped[skipped.length] = group;
   round.passed += 1;
   round.credit = 0;
@@ -100,7 +105,9 @@ function skipHead(s: Server, routing: Routing, round: Round, skipped: Bytes[]): 
 }
 
 /** Returns skipped lanes to the head of the ring, because they have not had their turn. @cold */
-function restoreSkipped(s: Server, ring: Bytes, skipped: Bytes[]): void {
+function restoreSkipped(s: Server, base: Bytes, skipped: Bytes[], lanes: number): void {
+  const ring = `${base}ring`;
+  if (lanes > RING_HEAD) removeMembers(s, `${base}gindex:places`, skipped);
   for (let i = skipped.length - 1; i >= 0; i -= 1) {
     if (s.call("LREM", ring, -1, skipped[i]) === 1) s.call("LPUSH", ring, skipped[i]);
   }
@@ -118,24 +125,17 @@ function saveCursor(s: Server, base: Bytes, round: Round, stored: (Bytes | false
   }
 }
 
-/**
- * Claims up to `want` jobs round-robin, until it has enough, has visited every lane or reaches its budget. The ring
- * must not be empty. Afterwards, the claim's `hasMore` refers to `pending`.
- *
- * @cold
- */
-export function claimRound(s: Server, claim: Claim, want: number): void {
+/** Claims up to `want` jobs round-robin, until it has enough, has visited every lane or reaches its budget. */
+function claimInTurns(s: Server, claim: Claim, service: LaneService, hadPending: boolean, want: number): void {
   const base = claim.base;
-  let hasPending = claim.head === false ? s.call("ZCARD", `${base}pending`) > 0 : claim.head.length > 0;
-  // Serving a lane can change `pending`.
-  claim.head = false;
+  let hasPending = hadPending;
   const place = s.call("HMGET", `${base}cursor`, "passed", "credit", "share");
   const round: Round = {
     lanes: claim.features.lanes,
     passed: countOf(s, place[PASSED]),
     credit: countOf(s, place[CREDIT]),
     share: countOf(s, place[SHARE]),
-    service: startLaneService(s, base),
+    service,
   };
   const routing = startRouting(s, base, claim.worker);
   const hasMovedJobs = claim.looks > 0;
@@ -162,8 +162,25 @@ export function claimRound(s: Server, claim: Claim, want: number): void {
   claim.hasMore = hasPending;
   claim.features.lanes = round.lanes;
   // After too many skips the ring stays rotated, so that the next claim looks further.
-  if (skipped.length > 0 && skips < SKIPS_MAX) restoreSkipped(s, `${base}ring`, skipped);
+  if (skipped.length > 0 && skips < SKIPS_MAX) restoreSkipped(s, base, skipped, round.lanes);
   // An idle turn sends no signal: workers without a handler would pass it around forever.
   if (skipped.length > 0 && hasMovedJobs) push(s, `${base}wake`);
   saveCursor(s, base, round, place);
+}
+
+/**
+ * Claims up to `want` jobs from lanes and `pending`, by the queue's fairness. The ring must not be empty. Afterwards,
+ * the claim's `hasMore` refers to `pending`.
+ *
+ * @cold
+ */
+export function claimRound(s: Server, claim: Claim, want: number): void {
+  const hasPending = claim.head === false ? s.call("ZCARD", `${claim.base}pending`) > 0 : claim.head.length > 0;
+  // Serving a lane can change `pending`.
+  claim.head = false;
+  const isLarge = claim.features.lanes > RING_HEAD;
+  const service = startLaneService(s, claim);
+  if (service.defaults !== false && service.defaults.sharesSlots) claimBySlots(s, claim, service, hasPending, want);
+  else claimInTurns(s, claim, service, hasPending, want);
+  if (isLarge) trimPlaces(s, claim.base);
 }

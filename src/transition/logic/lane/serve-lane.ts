@@ -7,17 +7,21 @@ import type { Server } from "../../server.ts";
 import { claimFrom } from "../claim/claim.ts";
 import { type Claim, LANE_HELD, RUNNING } from "../claim/claim-state.ts";
 import { spend } from "../rate-limit/claim-limits.ts";
-import { readLaneRate } from "../rate-limit/limit.ts";
+import { type Rate, readLaneRate, saveUsage } from "../rate-limit/limit.ts";
 import { countOf } from "../row.ts";
+import { inheritLimit } from "./inherited-limit.ts";
 import { laneKey } from "./lane.ts";
+import { defaultLimit, exemptionsOf, type LaneDefaults, readLaneDefaults } from "./lane-defaults.ts";
 import { isLaneHeld } from "./lane-hold.ts";
 import { hasLaneIndex, indexLane } from "./lane-index.ts";
+import { readDefaultRate } from "./lane-rate.ts";
 
 /** Which lane settings a queue has, and the result of serving the last lane. */
 export interface LaneService {
   readonly hasWeights: boolean;
-  readonly hasLimits: boolean;
+  hasLimits: boolean;
   readonly isIndexed: boolean;
+  readonly defaults: LaneDefaults | false;
   /** Whether the lane must leave the ring: it is empty, full or rate-limited. */
   isDone: boolean;
   /** Whether its next job moved to the schedule and blocks it. */
@@ -25,7 +29,8 @@ export interface LaneService {
 }
 
 /** Finds out once per call which lane settings exist. @cold */
-export function startLaneService(s: Server, base: Bytes): LaneService {
+export function startLaneService(s: Server, claim: Claim): LaneService {
+  const base = claim.base;
   const limits = `${base}glimit`;
   const index = `${base}gindex:depths`;
   // `EXISTS` counts a repeated key each time, so the sum has one bit per key.
@@ -35,6 +40,7 @@ export function startLaneService(s: Server, base: Bytes): LaneService {
     hasWeights: settings === 1 || settings === 3,
     hasLimits: settings >= 2,
     isIndexed: found >= 4 && hasLaneIndex(s, base),
+    defaults: claim.features.hasTenancy ? readLaneDefaults(s, base) : false,
     isDone: false,
     isHeld: false,
   };
@@ -45,14 +51,27 @@ export function laneWeight(s: Server, base: Bytes, lane: Bytes): number {
   return Math.max(1, countOf(s, s.call("HGET", `${base}gweight`, lane)));
 }
 
+/** Like `spend`, but the default rate gives an emptied lane no cooldown, which would outlast its usage. @cold */
+function spendLaneRate(s: Server, claim: Claim, rate: Rate): boolean {
+  if (rate.counting === "" || claim.hasMore) return spend(s, claim, rate);
+  if (rate.spent > 0) saveUsage(s, claim.base, rate);
+  return false;
+}
+
 /** Claims up to `want` jobs from a lane and returns how many. The caller moves the lane on the ring. @cold */
 export function serveLane(s: Server, claim: Claim, service: LaneService, lane: Bytes, want: number): number {
   const base = claim.base;
   const key = laneKey(base, lane);
-  const limit = service.hasLimits ? s.call("HGET", `${base}glimit`, lane) : false;
-  const free = limit === false ? want : Math.max(0, s.num(limit) - countOf(s, s.call("HGET", `${base}gactive`, lane)));
-  const headroom = limit === "1" && free === 1 && isLaneHeld(s, base, lane) ? 0 : free;
-  const rate = claim.features.rates === false ? false : readLaneRate(s, base, lane);
+  const defaults = service.defaults;
+  const exemptions = defaults === false ? 0 : exemptionsOf(s, base, lane, defaults.hasExemptions);
+  const stored = service.hasLimits ? s.call("HGET", `${base}glimit`, lane) : false;
+  const inherited = stored !== false || defaults === false ? 0 : defaultLimit(defaults, exemptions);
+  const isLimited = stored !== false || inherited > 0;
+  const limit = stored === false ? inherited : s.num(stored);
+  const free = isLimited ? Math.max(0, limit - countOf(s, s.call("HGET", `${base}gactive`, lane))) : want;
+  const headroom = limit === 1 && free === 1 && isLaneHeld(s, base, lane) ? 0 : free;
+  const own = claim.features.rates === false ? false : readLaneRate(s, base, lane);
+  const rate = own !== false || defaults === false ? own : readDefaultRate(s, base, lane, defaults, exemptions);
   const looks = claim.looks;
   claim.laneRate = rate;
   const got = claimFrom(s, claim, key, lane, Math.min(want, headroom, rate === false ? want : rate.left));
@@ -62,8 +81,12 @@ export function serveLane(s: Server, claim: Claim, service: LaneService, lane: B
   claim.looks += 1;
   // A job that blocks its lane counts as active.
   service.isHeld = claim.stop === LANE_HELD;
-  const isFull = limit !== false && got + (service.isHeld ? 1 : 0) >= headroom;
-  const isCooling = rate !== false && spend(s, claim, rate);
+  const isFull = isLimited && got + (service.isHeld ? 1 : 0) >= headroom;
+  if (isFull && inherited > 0) {
+    inheritLimit(s, base, lane, inherited);
+    service.hasLimits = true;
+  }
+  const isCooling = rate !== false && spendLaneRate(s, claim, rate);
   // If only this lane is blocked, others can still be served.
   if (service.isHeld || (rate !== false && rate.lacks > 0)) claim.stop = RUNNING;
   service.isDone = isCooling || isFull || !claim.hasMore;

@@ -48,7 +48,9 @@ export function chargeWindows(s: Server, usage: Bytes, windows: Rate[]): void {
   if (keepMs > 0) keepFor(s, usage, keepMs);
 }
 
-/** How long the other limits need for the first `count` permits of a fixed window, so that those do not come at once. */
+/**
+ * How long the other limits need for the first `count` permits of a fixed window, so that those do not come at once.
+ */
 function spreadOf(rate: Rate, windows: Rate[], count: number, turnMs: number): number {
   let ms = turnMs;
   for (const other of windows) {

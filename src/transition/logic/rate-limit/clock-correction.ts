@@ -7,7 +7,9 @@
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
-import { type Rate, readLaneRate, readQueueRate, restsUntil } from "./limit.ts";
+import { readLaneDefaults } from "../lane/lane-defaults.ts";
+import { isBackingOff, readEffectiveRate } from "../lane/lane-rate.ts";
+import { type Rate, readQueueRate, restsUntil } from "./limit.ts";
 
 /** Lanes examined per sweep. */
 const PAGE = 100;
@@ -24,7 +26,10 @@ function endIfRewound(s: Server, base: Bytes, rate: Rate | false): boolean {
 /** Returns whether a cooldown became due. `meta` and `rest` must be type-checked. @cold */
 export function endRewoundCooldowns(s: Server, base: Bytes): boolean {
   const call = s.call;
-  if (s.holds(`${base}rate`) !== "hash") return false;
+  const hasDefault = call("HEXISTS", `${base}meta`, "lane_max") === 1;
+  const type = s.holds(`${base}rate`);
+  if (type !== "hash" && (type !== "none" || !hasDefault)) return false;
+  const defaults = hasDefault ? readLaneDefaults(s, base) : false;
   const settings = call("HMGET", `${base}meta`, "max", "duration", "burst");
   const usage = call("HMGET", `${base}rate`, "a", "l", "p");
   let hasEnded = endIfRewound(s, base, readQueueRate(s, base, settings[0], settings[1], settings[2], usage));
@@ -32,7 +37,8 @@ export function endRewoundCooldowns(s: Server, base: Bytes): boolean {
   const second = Math.floor(s.now() / 1000);
   const from = (second - Math.floor(second / pages) * pages) * PAGE;
   for (const lane of call("ZRANGE", `${base}rest`, from, from + PAGE - 1)) {
-    if (lane !== "" && endIfRewound(s, base, readLaneRate(s, base, lane))) hasEnded = true;
+    const isRated = lane !== "" && !isBackingOff(s, base, lane);
+    if (isRated && endIfRewound(s, base, readEffectiveRate(s, base, lane, defaults))) hasEnded = true;
   }
   return hasEnded;
 }

@@ -9,6 +9,7 @@ import type { Server } from "../../server.ts";
 import type { Features } from "../claim/features.ts";
 import { push } from "../claim/wake.ts";
 import { isServable, laneKey, readLanes } from "../lane/lane.ts";
+import { joinRing } from "../lane/ring.ts";
 
 /** Maximum lanes restored per call. */
 const RETURNS_MAX = 100;
@@ -19,7 +20,7 @@ const RING_LOOKS = "1000";
 /** Adds a servable lane to the ring unless it is already there. */
 export function offerLane(s: Server, base: Bytes, lane: Bytes): void {
   const places = s.call("LPOS", `${base}ring`, lane, "COUNT", 1, "MAXLEN", RING_LOOKS);
-  if (places.length === 0) s.call("RPUSH", `${base}ring`, lane);
+  if (places.length === 0) joinRing(s, base, lane);
 }
 
 /**
@@ -34,6 +35,7 @@ export function endCooldowns(s: Server, base: Bytes, features: Features): number
   const stop = due.length;
   if (stop === 0) return 0;
   readLanes(s, base, due, 1);
+  call("ZREM", `${base}gbackoff`, ...due);
   call("ZREM", rest, ...due);
   for (const lane of due) {
     if (lane !== "" && call("ZCARD", laneKey(base, lane)) > 0 && isServable(s, base, lane)) offerLane(s, base, lane);

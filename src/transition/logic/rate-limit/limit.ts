@@ -57,6 +57,8 @@ export interface Rate {
   lacks: number;
   /** Whether the stored usage lies in the future, because the clock moved backwards. */
   isRewound: boolean;
+  /** For a lane's default rate, the duration and algorithm that its usage refers to; otherwise empty. */
+  counting: Bytes;
 }
 
 /** Parses an integer field that another client may have written. Returns `other` if it is invalid. */
@@ -164,6 +166,7 @@ export function rateOf(
     spent: 0,
     lacks: 0,
     isRewound: false,
+    counting: "",
   };
   age(s, rate);
   rate.left = allowance(s, rate);
@@ -205,12 +208,24 @@ export function priceOf(s: Server, rate: Rate, cost: Bytes): number {
   return Math.min(Math.max(1, numberIn(s, cost, RATE_MAX, 1)), capacity(rate));
 }
 
+/** Stores a lane's usage of the default rate until it no longer affects a claim. @cold */
+function saveDefaultUsage(s: Server, base: Bytes, rate: Rate): void {
+  const key = `${base}g:${rate.subject}:usage`;
+  const lasts = rate.burst > 0 ? Math.ceil(rate.level / rate.max) : rate.burst === 0 ? 2 * rate.duration : 0;
+  s.call("HSET", key, "a", rate.at, "l", rate.level, "p", rate.before, "c", rate.counting);
+  s.call("PEXPIREAT", key, rate.at + lasts);
+}
+
 /** Stores what a call has spent. */
 export function saveUsage(s: Server, base: Bytes, rate: Rate): void {
   const subject = rate.subject;
   rate.level += rate.burst > 0 ? rate.spent * rate.duration : rate.spent;
   rate.spent = 0;
   rate.isRewound = false;
+  if (rate.counting !== "") {
+    saveDefaultUsage(s, base, rate);
+    return;
+  }
   s.call("HSET", `${base}rate`, `a${subject}`, rate.at, `l${subject}`, rate.level);
   if (rate.burst === 0) s.call("HSET", `${base}rate`, `p${subject}`, rate.before);
   if (subject === "" && rate.burst === WINDOW) s.call("SET", `${base}limiter`, rate.level, "PXAT", rate.at);

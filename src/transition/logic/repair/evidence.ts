@@ -8,6 +8,7 @@ import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server, TransitionReply } from "../../server.ts";
 import { countOpen } from "../flow/open-children.ts";
 import { laneKey } from "../lane/lane.ts";
+import { findOnRing } from "../lane/ring.ts";
 import { isResting } from "../rate-limit/limit.ts";
 
 /** Maximum leases examined to count a lane's active jobs. Equals one operation's budget. */
@@ -135,13 +136,15 @@ export function countLeased(s: Server, base: Bytes, lane: Bytes): number {
 
 /** Counts a lane's ring entries, up to 2. More than one is invalid. */
 export function ringPlaces(s: Server, base: Bytes, lane: Bytes): number {
-  return s.call("LPOS", `${base}ring`, lane, "COUNT", 2).length;
+  return findOnRing(s, base, lane, 2).length;
 }
 
-/** Returns 1 for a lane in cooldown, 2 for one in cooldown without a rate limit, otherwise 0. */
+/** Returns 1 for a lane in cooldown, 2 for one in cooldown without a rate limit or back-off, otherwise 0. */
 export function restOf(s: Server, base: Bytes, lane: Bytes): number {
   if (!isResting(s, base, lane)) return 0;
-  return s.call("HEXISTS", `${base}rate`, `m${lane}`) === 1 ? 1 : 2;
+  if (s.call("HEXISTS", `${base}rate`, `m${lane}`) === 1) return 1;
+  const hasDefault = s.call("HEXISTS", `${base}meta`, "lane_max") === 1;
+  return hasDefault || s.call("ZSCORE", `${base}gbackoff`, lane) !== false ? 1 : 2;
 }
 
 /** Returns a lane's depth, pause, limit, counter, weight, ordering, ring entries, leased jobs and cooldown. */

@@ -8,7 +8,8 @@
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
 import { NUMBER_MAX } from "../bound.ts";
-import { isOrdered, laneKey } from "../lane/lane.ts";
+import { hasOwnOrder, laneKey } from "../lane/lane.ts";
+import { joinRing } from "../lane/ring.ts";
 import { countLeased, restOf, ringPlaces } from "./evidence.ts";
 import { MENDED, RIGHT } from "./repair-job.ts";
 
@@ -71,7 +72,7 @@ export function repairLane(s: Server, base: Bytes, lane: Bytes, holders: Bytes[]
   const leased = countLeased(s, base, lane);
   const recorded = stored !== false && s.int(stored, 1, NUMBER_MAX) ? s.num(stored) : 0;
   const active = leased < 0 ? recorded : leased + countHolding(s, base, lane, holders);
-  const ordered = isOrdered(s, base, lane);
+  const ordered = hasOwnOrder(s, base, lane);
   const ceiling: Bytes | false = ordered ? "1" : limit;
   const isFull = ceiling !== false && s.int(ceiling, 1, NUMBER_MAX) && active >= s.num(ceiling);
   const rest = restOf(s, base, lane);
@@ -87,6 +88,6 @@ export function repairLane(s: Server, base: Bytes, lane: Bytes, holders: Bytes[]
     call("HSET", `${base}gactive`, lane, active);
     changes += 1;
   }
-  if (places !== wanted && wanted === 1) call("RPUSH", ring, lane);
+  if (places !== wanted && wanted === 1) joinRing(s, base, lane);
   return changes > 0 ? MENDED : RIGHT;
 }

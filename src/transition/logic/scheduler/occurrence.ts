@@ -8,8 +8,9 @@
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
 import { NUMBER_MAX } from "../bound.ts";
+import { BACKLOG_FULL } from "../enqueue/admission.ts";
 import { admitRuns, startAdmission } from "../enqueue/admit-jobs.ts";
-import { isOrdered, LANE_SETTINGS_MAX, laneKey, SETTINGS_FULL, setLimit } from "../lane/lane.ts";
+import { countOwnLimits, isOrdered, LANE_SETTINGS_MAX, laneKey, SETTINGS_FULL, setLimit } from "../lane/lane.ts";
 import { GROUP_FIELD, LAST_FIELD, OVERLAP_FIELD, TEMPLATE_FIELD } from "./repeat-record.ts";
 
 /** Maximum occurrences that wait in the lane of a scheduler. */
@@ -20,6 +21,7 @@ export const ID_TAKEN = 0;
 export const MADE_JOB = 1;
 export const LEFT_OUT = 2;
 export const MADE_NONE = 3;
+export const NO_ROOM = 4;
 
 /** Whether the previous occurrence's job is unfinished. */
 function isLastAlive(s: Server, base: Bytes, last: Bytes | false): boolean {
@@ -94,7 +96,7 @@ export function orderRefusal(s: Server, base: Bytes, fields: (Bytes | false)[]):
   if (fields[OVERLAP_FIELD] !== "queue" || group === false || isOrdered(s, base, group)) return "";
   if (s.call("SCARD", `${base}gordered`) >= LANE_SETTINGS_MAX) return SETTINGS_FULL;
   const known = s.call("HEXISTS", `${base}glimit`, group) === 1;
-  return !known && s.call("HLEN", `${base}glimit`) >= LANE_SETTINGS_MAX ? SETTINGS_FULL : "";
+  return !known && countOwnLimits(s, base) >= LANE_SETTINGS_MAX ? SETTINGS_FULL : "";
 }
 
 /** Makes a scheduler's lane strictly ordered. */
@@ -125,7 +127,7 @@ export function admitOccurrence(
   if (verdict !== "") return verdict;
   if (admission.exceptions.length > 0) {
     const outcome = (admission.exceptions[1] as (Bytes | number)[])[0];
-    return outcome === 0 ? ID_TAKEN : MADE_NONE;
+    return outcome === 0 ? ID_TAKEN : outcome === BACKLOG_FULL ? NO_ROOM : MADE_NONE;
   }
   putInOrder(s, base, fields);
   return MADE_JOB;

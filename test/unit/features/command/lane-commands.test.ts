@@ -276,7 +276,7 @@ describe("pages of lanes", () => {
     "{}",
     '{"ring":true,"left":0,"anchors":[]}',
     '{"ring":true,"left":1,"anchors":["a","b","c","d","e"]}',
-    '{"ring":false,"part":7,"scan":"0"}',
+    '{"ring":false,"part":9,"scan":"0"}',
     '{"ring":false,"part":0,"scan":"-1"}',
     7,
   ])("reject the cursor %j", async (cursor) => {

@@ -2,8 +2,8 @@
 
 import { expect, it, vi } from "vitest";
 import { borrowed } from "../../../../src/core/support/engine-lease.ts";
+import { refreshLaneIndex } from "../../../../src/features/command/lane-index.ts";
 import { QueueKeys } from "../../../../src/features/command/queue-keys.ts";
-import { refreshLaneIndex } from "../../../../src/features/lane/lane-index.ts";
 import { QueueCore } from "../../../../src/features/queue/queue.ts";
 import { ActSource } from "../../../differential/act-source.ts";
 import { QUEUE, WorkerWorld } from "../worker/worker-world.ts";
@@ -66,7 +66,7 @@ it("counts and lists 3,300 lanes with as many calls as 1,100", async () => {
 });
 
 it("misses no lane when claims rotate the ring during the build", async () => {
-  const { store, queue, pending } = await queueWith(1500);
+  const { store, pending } = await queueWith(1500);
   const act = store.act.bind(store);
   vi.spyOn(store, "act").mockImplementation(async (verb, keys, args) => {
     if (verb === "GINDEX") await act("GCLAIM", [`${KEYS.base}ring`, KEYS.active, KEYS.base], ["30000"]);
@@ -74,16 +74,15 @@ it("misses no lane when claims rotate the ring during the build", async () => {
   });
   const counted = await pending();
   expect(counted).toBeLessThan(1600);
-  expect(counted).toBe(await queue.count());
+  expect(counted).toBe(1600 - Number(await store.command(["ZCARD", KEYS.active])));
 });
 
-it("catches up with a client that ignores the index, while getJobCounts is right at once", async () => {
+it("catches up with a client that ignores the index", async () => {
   const { store, queue, pending } = await queueWith(1100);
   await pending();
   await store.command(["ZREMRANGEBYRANK", `${KEYS.base}g:l1099:pending`, "0", "29"]);
-  expect(await queue.getJobCounts("lanes")).toEqual({ lanes: 1170 });
   for (let call = 0; call < 1100 / 50; call++) await pending();
-  expect(await pending()).toBe(1170);
+  expect(await queue.getJobCounts("lanes")).toEqual({ lanes: 1170 });
 });
 
 it("finishes a search whose index is deleted midway", async () => {

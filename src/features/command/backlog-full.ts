@@ -1,0 +1,19 @@
+/** The error for an add that a backlog cap rejects. */
+
+import { EchoMQError } from "../../protocol/errors.ts";
+import { quote } from "../../protocol/quote.ts";
+
+/** `lane` is the full lane, or `undefined` if the whole queue is full. */
+export function backlogFull(queue: string, lane: string | undefined): EchoMQError {
+  const subject = lane === undefined ? `Queue ${quote(queue)}` : `Lane ${quote(lane)} of queue ${quote(queue)}`;
+  return new EchoMQError("backlog_full", `${subject} has reached its maxWaiting limit, so the job was not added`, {
+    details: lane === undefined ? { queue } : { queue, lane },
+  });
+}
+
+/** Throws the first of a call's errors, with the positions of all rejected jobs. */
+export function throwRejections(errors: ReadonlyMap<number, EchoMQError>): void {
+  for (const { code, message, details } of errors.values()) {
+    throw new EchoMQError(code, message, { details: { ...details, failed: [...errors.keys()] } });
+  }
+}

@@ -1,0 +1,95 @@
+/** Reads the lane index, which makes counting and listing independent of the number of lanes. */
+
+import type { Engine } from "../../core/engine/engine.ts";
+import { isSharedMode } from "../../core/engine/shared-mode.ts";
+import type { Bytes } from "../../protocol/bytes.ts";
+import { isEchoMQError } from "../../protocol/errors.ts";
+import { bytesReply, listOf, numberReply } from "./command-reply.ts";
+import type { QueueKeys } from "./queue-keys.ts";
+
+/** Calls before giving up on an index that keeps being deleted. They cover about three million lanes. */
+const CALLS_MAX = 60_000;
+
+/** Up to this many lanes, reading all of them is cheap enough. `COUNTS` has the same limit. */
+const UNINDEXED_MAX = 1000;
+
+/** Whether a queue has enough lanes to need the index. */
+export async function hasManyLanes(engine: Engine, { base }: QueueKeys): Promise<boolean> {
+  const sizes = await Promise.all([
+    engine.command(["LLEN", `${base}ring`]),
+    engine.command(["SCARD", `${base}paused`]),
+    engine.command(["HLEN", `${base}glimit`]),
+    engine.command(["ZCARD", `${base}rest`]),
+  ]);
+  return sizes.reduce<number>((sum, size) => sum + Number(size), 0) > UNINDEXED_MAX;
+}
+
+/**
+ * Returns the number of jobs in lanes, after building the index if necessary. With `ages`, it also builds that part.
+ * Returns `undefined` if this connection can neither keep an index nor find one, so that the caller reads the lanes.
+ */
+export async function refreshLaneIndex(engine: Engine, keys: QueueKeys, part?: "ages"): Promise<number | undefined> {
+  if (isSharedMode(engine)) return undefined;
+  const { base } = keys;
+  let passesBefore: number | undefined;
+  try {
+    for (let calls = 0; calls < CALLS_MAX; calls++) {
+      const reply = listOf(await engine.act("GINDEX", [`${base}ring`, base], part === undefined ? [] : [part]));
+      const [total, ready, passes = 0] = reply.map((value) => numberReply(value));
+      passesBefore ??= passes;
+      // Another reader may have finished the pass and already started the next one.
+      if (ready === 1 || passes > passesBefore) return total;
+    }
+  } catch (error) {
+    // A read-only connection, a full server and an old `echomq serve` reject the write but can still be read.
+    if (!isEchoMQError(error) || engine.state !== "ready") throw error;
+    return await readIndexedTotal(engine, keys, part);
+  }
+  return undefined;
+}
+
+/** Returns the total of an index that another client keeps, if it is ready. */
+async function readIndexedTotal(engine: Engine, { base }: QueueKeys, part?: "ages"): Promise<number | undefined> {
+  const [ready, total, exists] = await Promise.all([
+    engine.command(["ZSCORE", `${base}gindex:depths`, "{ready}"]),
+    engine.command(["ZSCORE", `${base}gindex:depths`, "{total}"]),
+    engine.command(["EXISTS", `${base}gindex:${part ?? "names"}`]),
+  ]);
+  return Number(ready) === 1 && exists === 1 ? Number(total) : undefined;
+}
+
+/** Returns the next non-empty lanes in byte order, or `undefined` if the index has been deleted. */
+export async function indexedLanesAfter(
+  engine: Engine,
+  { base }: QueueKeys,
+  lane: Bytes,
+  limit: number,
+): Promise<Bytes[] | undefined> {
+  const key = `${base}gindex:names`;
+  const [names, size] = await Promise.all([
+    engine.command(["ZRANGE", key, `(${lane}`, "+", "BYLEX", "LIMIT", "0", String(limit)]),
+    engine.command(["ZCARD", key]),
+  ]);
+  return numberReply(size) === 0 ? undefined : listOf(names).map((name) => bytesReply(name));
+}
+
+/** The members of `depths` that hold the index's own state. */
+const STATE_MEMBERS = 5;
+
+/**
+ * Returns the deepest lanes, or those whose next jobs are oldest. Returns `undefined` if the queue has few lanes or no
+ * index, so that the caller reads the lanes.
+ */
+export async function indexedTopLanes(
+  engine: Engine,
+  keys: QueueKeys,
+  part: "depths" | "ages",
+  limit: number,
+): Promise<Bytes[] | undefined> {
+  if (!(await hasManyLanes(engine, keys))) return undefined;
+  if ((await refreshLaneIndex(engine, keys, part === "ages" ? part : undefined)) === undefined) return undefined;
+  const range = ["0", String(limit + STATE_MEMBERS), ...(part === "depths" ? ["REV"] : [])];
+  const names = listOf(await engine.command(["ZRANGE", `${keys.base}gindex:${part}`, ...range]));
+  const lanes = names.map((name) => bytesReply(name)).filter((name) => name !== "" && !name.startsWith("{"));
+  return lanes.slice(0, limit);
+}

@@ -1,0 +1,122 @@
+/** Reads the state of lanes: their backlog, the settings that apply to them, and what holds them back. */
+
+import type { Engine, Reply } from "../../core/engine/engine.ts";
+import { type Rate, rateOf } from "../../core/support/rate.ts";
+import { bytesOf } from "../../protocol/bytes.ts";
+import { isEchoMQError } from "../../protocol/errors.ts";
+import { idTime, isValidId } from "../../protocol/id.ts";
+import { bytesReply, listOf, numberReply } from "../command/command-reply.ts";
+import { countsAt, type LaneCounts, Lanes } from "../command/lane-commands.ts";
+import { QueueKeys } from "../command/queue-keys.ts";
+import { readLaneRate } from "../rate-limit/limits.ts";
+
+/**
+ * Why a lane can start no job.
+ *
+ * - `paused`: an operator paused it.
+ * - `backoff`: a handler threw a `RateLimitError` with the scope `lane`.
+ * - `rate`, `concurrency`: it is at that limit.
+ * - `order`: it is ordered, and an earlier job is unfinished.
+ */
+export type LaneObstacle = "paused" | "backoff" | "rate" | "concurrency" | "order";
+
+/** A lane's own settings. `false` is an exemption from the default, and an absent setting is inherited. */
+export interface OwnLaneSettings {
+  readonly limit?: number | false;
+  readonly rate?: Rate | false;
+  readonly ordered?: boolean;
+  readonly maxWaiting?: number | false;
+}
+
+/** The state of one lane. Its limits are those that apply, whether they are its own or the queue's defaults. */
+export interface LaneStatus extends LaneCounts {
+  /** The ms since its next job was added; `undefined` if no job waits. */
+  readonly ageMs: number | undefined;
+  /** How many jobs the lane's limits would let start now. */
+  readonly runnable: number;
+  readonly rate: Rate | undefined;
+  readonly maxWaiting: number | undefined;
+  readonly heldBy: LaneObstacle | undefined;
+  readonly own: OwnLaneSettings;
+}
+
+/** Lanes per call, which keeps each call near a millisecond. */
+const LANES_AT_ONCE = 50;
+
+/** Positions in a lane's reply, after the values of `LANECOUNTS`. */
+const OBSTACLE = 7;
+const RUNNABLE = 8;
+const NEXT_JOB = 9;
+const CAP = 10;
+const RATE_MAX = 11;
+const RATE_DURATION = 12;
+const RATE_BURST = 13;
+const OWN_FLAGS = 14;
+const EXEMPT_FLAGS = 15;
+
+/** The flag of each setting, in both sets of flags. */
+const FLAGS = { limit: 1, rate: 2, ordered: 4, maxWaiting: 8 } as const;
+
+/** Reads the status of valid lane names, in input order. Each lane is read atomically. */
+export async function readLaneStatuses(engine: Engine, queue: string, lanes: readonly string[]): Promise<LaneStatus[]> {
+  const statuses: LaneStatus[] = [];
+  for (let at = 0; at < lanes.length; at += LANES_AT_ONCE) {
+    statuses.push(...(await readPage(engine, queue, lanes.slice(at, at + LANES_AT_ONCE))));
+  }
+  return statuses;
+}
+
+async function readPage(engine: Engine, queue: string, lanes: readonly string[]): Promise<LaneStatus[]> {
+  const { base } = new QueueKeys(queue);
+  try {
+    const [now, ...rows] = listOf(await engine.act("LANESTATUS", [`${base}ring`, base], lanes.map(bytesOf)));
+    return lanes.map((lane, at) => statusOf(lane, listOf(rows[at] ?? null), numberReply(now)));
+  } catch (error) {
+    // An earlier `echomq serve` lacks the command, and so do the module's ACL rules of earlier releases.
+    if (!isEchoMQError(error, "unsupported") && !isEchoMQError(error, "permission")) throw error;
+    const counts = await new Lanes(engine).counts(queue, lanes);
+    return await Promise.all(counts.map((lane) => statusFromCounts(engine, queue, lane)));
+  }
+}
+
+function statusOf(lane: string, row: readonly Reply[], now: number): LaneStatus {
+  const counts = countsAt(lane, row, 0);
+  const burst = numberReply(row[RATE_BURST]);
+  const rate = rateOf(String(row[RATE_MAX]), String(row[RATE_DURATION]), burst < 0 ? null : String(burst));
+  const maxWaiting = numberReply(row[CAP]) || undefined;
+  const values = { limit: counts.limit, rate, ordered: true, maxWaiting };
+  const own: Record<string, unknown> = {};
+  for (const [setting, flag] of Object.entries(FLAGS)) {
+    if (numberReply(row[OWN_FLAGS]) & flag) own[setting] = values[setting as keyof typeof FLAGS];
+    else if (numberReply(row[EXEMPT_FLAGS]) & flag) own[setting] = false;
+  }
+  const heldBy = (bytesReply(row[OBSTACLE]) || undefined) as LaneObstacle | undefined;
+  const ageMs = ageOf(bytesReply(row[NEXT_JOB]), now);
+  return { ...counts, ageMs, runnable: numberReply(row[RUNNABLE]), rate, maxWaiting, heldBy, own };
+}
+
+function ageOf(id: string, now: number): number | undefined {
+  return isValidId(id) ? Math.max(0, now - idTime(id).getTime()) : undefined;
+}
+
+/** Derives a status from released commands. It treats every setting as the lane's own. */
+async function statusFromCounts(engine: Engine, queue: string, counts: LaneCounts): Promise<LaneStatus> {
+  const { lane, depth, active, limit, isPaused, isOrdered, restMs } = counts;
+  const [rate, head] = await Promise.all([
+    readLaneRate(engine, queue, lane),
+    engine.command(["ZRANGE", `${new QueueKeys(queue).base}g:${bytesOf(lane)}:pending`, "0", "0"]),
+  ]);
+  const headroom = Math.min(depth, limit === undefined ? depth : limit - active);
+  const isFull = limit !== undefined && active >= limit;
+  const full = isOrdered ? "order" : "concurrency";
+  const heldBy = isPaused ? "paused" : restMs > 1 ? "rate" : isFull ? full : undefined;
+  return {
+    ...counts,
+    ageMs: ageOf(String(listOf(head)[0]), engine.ports.clock.now()),
+    runnable: heldBy === undefined ? headroom : 0,
+    rate,
+    maxWaiting: undefined,
+    heldBy,
+    own: { ...(limit !== undefined && { limit }), ...(rate && { rate }), ...(isOrdered && { ordered: true }) },
+  };
+}

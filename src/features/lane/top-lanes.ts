@@ -1,0 +1,105 @@
+/** Finds the lanes that matter most to an operator, at a cost that does not grow with the number of lanes. */
+
+import type { Engine } from "../../core/engine/engine.ts";
+import { PAGE_LANES_DEFAULT, PAGE_LANES_MAX } from "../../core/support/defaults.ts";
+import { assertKnownOptions, assertWhole, isName } from "../../core/support/option-check.ts";
+import { type Bytes, textOf } from "../../protocol/bytes.ts";
+import { EchoMQError } from "../../protocol/errors.ts";
+import { quote } from "../../protocol/quote.ts";
+import { bytesReply, listOf, numberReply, pairsOf } from "../command/command-reply.ts";
+import { indexedTopLanes } from "../command/lane-index.ts";
+import { laneNamePages } from "../command/lane-names.ts";
+import { QueueKeys } from "../command/queue-keys.ts";
+import { type LaneStatus, readLaneStatuses } from "./lane-status.ts";
+
+/** Which lanes to list. */
+export interface TopLanesOptions {
+  /** The most waiting jobs (`depth`, default), the oldest next job (`age`) or the most active jobs (`active`). */
+  readonly by?: "depth" | "age" | "active";
+  /** 1 to 1000; default 100. */
+  readonly limit?: number;
+}
+
+/** Maximum lanes compared without the index: on a connection that cannot build it, and for `active`. */
+const COMPARED_MAX = 10_000;
+
+const MEASURES = {
+  depth: ({ depth }: LaneStatus) => (depth > 0 ? depth : undefined),
+  age: ({ ageMs }: LaneStatus) => ageMs,
+  active: ({ active }: LaneStatus) => (active > 0 ? active : undefined),
+};
+
+/**
+ * Returns the first lanes by one measure, highest first. Lanes without waiting jobs, or for `active` without active
+ * ones, are left out.
+ *
+ * @throws EchoMQError `invalid_option`, `unknown_option`.
+ */
+export async function readTopLanes(
+  engine: Engine,
+  queue: string,
+  options: TopLanesOptions = {},
+): Promise<LaneStatus[]> {
+  assertKnownOptions(options, { owner: "topLanes", known: ["by", "limit"], foreign: { sort: "use by" } });
+  const { by = "depth", limit = PAGE_LANES_DEFAULT } = options;
+  assertWhole(limit, "limit", { min: 1, max: PAGE_LANES_MAX });
+  if (!Object.hasOwn(MEASURES, by)) {
+    throw new EchoMQError("invalid_option", `by must be depth, age or active, not ${quote(by)}`, {
+      details: { option: "by", value: by },
+    });
+  }
+  const names = await rankLanes(engine, new QueueKeys(queue), by, limit);
+  const statuses = await readLaneStatuses(engine, queue, names.map(textOf).filter(isName));
+  const measure = MEASURES[by];
+  return statuses
+    .filter((status) => measure(status) !== undefined)
+    .sort((left, right) => Number(measure(right)) - Number(measure(left)) || (left.lane < right.lane ? -1 : 1));
+}
+
+async function rankLanes(engine: Engine, keys: QueueKeys, by: keyof typeof MEASURES, limit: number): Promise<Bytes[]> {
+  if (by === "active") return lowestFirst(await activeRanks(engine, keys), limit);
+  const indexed = await indexedTopLanes(engine, keys, by === "age" ? "ages" : "depths", limit);
+  return indexed ?? lowestFirst(await waitingRanks(engine, keys, by), limit);
+}
+
+function lowestFirst(ranks: ReadonlyMap<Bytes, number | string>, limit: number): Bytes[] {
+  const sorted = [...ranks].sort(([lane, rank], [other, its]) => ((rank === its ? lane < other : rank < its) ? -1 : 1));
+  return sorted.slice(0, limit).map(([lane]) => lane);
+}
+
+async function activeRanks(engine: Engine, { base }: QueueKeys): Promise<Map<Bytes, number>> {
+  const ranks = new Map<Bytes, number>();
+  let cursor = "0";
+  do {
+    const [next, pairs] = listOf(await engine.command(["HSCAN", `${base}gactive`, cursor, "COUNT", "1000"]));
+    for (const [lane, count] of pairsOf(pairs ?? null)) ranks.set(lane, -Number(count));
+    cursor = bytesReply(next);
+  } while (cursor !== "0" && ranks.size < COMPARED_MAX);
+  return ranks;
+}
+
+/** Ranks non-empty lanes by negated depth, or by the ID of their next job, which sorts by time. */
+async function waitingRanks(
+  engine: Engine,
+  keys: QueueKeys,
+  by: "depth" | "age",
+): Promise<Map<Bytes, number | string>> {
+  const ranks = new Map<Bytes, number | string>();
+  const rank = async (lane: Bytes): Promise<void> => {
+    const key = `${keys.base}g:${lane}:pending`;
+    if (by === "depth") {
+      const depth = numberReply(await engine.command(["ZCARD", key]));
+      if (depth > 0) ranks.set(lane, -depth);
+      return;
+    }
+    const [next] = listOf(await engine.command(["ZRANGE", key, "0", "0"]));
+    if (next !== undefined) ranks.set(lane, bytesReply(next));
+  };
+  let compared = 0;
+  for await (const names of laneNamePages(engine, keys)) {
+    await Promise.all(names.map(rank));
+    compared += names.length;
+    if (compared >= COMPARED_MAX) break;
+  }
+  return ranks;
+}

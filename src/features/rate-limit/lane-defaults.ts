@@ -1,0 +1,128 @@
+/** Sets and reads what makes one queue serve many tenants: lane defaults, backlog caps and fairness. */
+
+import type { Engine } from "../../core/engine/engine.ts";
+import { LANE_LIMIT_MAX } from "../../core/support/defaults.ts";
+import { assertBoolean, assertKnownOptions } from "../../core/support/option-check.ts";
+import { type Rate, rateArguments, rateOf } from "../../core/support/rate.ts";
+import type { Bytes } from "../../protocol/bytes.ts";
+import { EchoMQError } from "../../protocol/errors.ts";
+import { quote } from "../../protocol/quote.ts";
+import { bytesReply, listOf, numberReply } from "../command/command-reply.ts";
+import { refreshLaneIndex } from "../command/lane-index.ts";
+import type { QueueKeys } from "../command/queue-keys.ts";
+
+/** The limits of every lane that has none of its own. */
+export interface LaneDefaults {
+  /** Maximum active jobs in each lane: 1 to 2^31. */
+  readonly concurrency?: number;
+  /** A rate limit for each lane. */
+  readonly rate?: Rate;
+  /** Whether each lane runs its jobs in strict order, one at a time. It takes precedence over `concurrency`. */
+  readonly ordered?: boolean;
+  /** Maximum pending jobs in each lane: 1 to 2^31. A further add throws `backlog_full`. */
+  readonly maxWaiting?: number;
+}
+
+/** What lanes share by weight: job starts (`jobs`, the default) or running slots (`slots`). */
+export type Fairness = "jobs" | "slots";
+
+/** The tenancy settings of a queue. Those that are not set are absent. */
+export interface TenantLimits {
+  readonly lanes?: LaneDefaults;
+  readonly maxWaiting?: number;
+  readonly fairness?: Fairness;
+}
+
+/** Tenancy settings to change. Omitted ones are unchanged; `null` removes one. */
+export interface TenantLimitsChange {
+  /** Defaults for every lane, existing or future, except those of job names, deduplication and schedulers. */
+  readonly lanes?: { readonly [Setting in keyof LaneDefaults]?: LaneDefaults[Setting] | null } | null;
+  /** Maximum pending and delayed jobs in the queue: 1 to 2^31. A further add throws `backlog_full`. */
+  readonly maxWaiting?: number | null;
+  readonly fairness?: Fairness | null;
+}
+
+const NO_DEFAULTS = { concurrency: null, rate: null, ordered: null, maxWaiting: null } as const;
+
+/** The position of the queue's cap in the arguments of `GDEFAULTS`. */
+const MAX_WAITING = 7;
+
+/** Lanes that one `GREVIEW` examines. */
+const REVIEW_PAGE = 100;
+
+/**
+ * Validates a change and encodes it for `GDEFAULTS`. Returns `undefined` if it changes nothing.
+ *
+ * @throws EchoMQError `invalid_limit`, `invalid_rate`, `invalid_option`, `unknown_option`.
+ */
+export function tenantArguments({ lanes, maxWaiting, fairness }: TenantLimitsChange): Bytes[] | undefined {
+  if (lanes === undefined && maxWaiting === undefined && fairness === undefined) return undefined;
+  const defaults = lanes === null ? NO_DEFAULTS : lanes === undefined ? {} : lanes;
+  assertKnownOptions(defaults, {
+    owner: "setLimits.lanes",
+    known: Object.keys(NO_DEFAULTS),
+    example: "setLimits({ lanes: { concurrency: 2 } })",
+    foreign: { limit: "use concurrency", max: "use rate: { max, duration }", weight: "use queue.lane(name).weight" },
+  });
+  const { concurrency, rate, ordered } = defaults;
+  if (ordered !== undefined && ordered !== null) assertBoolean(ordered, "lanes.ordered");
+  if (fairness !== undefined && fairness !== null && fairness !== "jobs" && fairness !== "slots") {
+    throw new EchoMQError("invalid_option", `fairness must be "jobs" or "slots", not ${quote(fairness)}`, {
+      details: { option: "fairness", value: fairness },
+    });
+  }
+  return [
+    countArgument(concurrency, "lanes.concurrency"),
+    ordered === undefined ? "" : ordered ? "1" : "0",
+    ...(rate === undefined ? ["", "1", "window", "0"] : rateArguments(rate)),
+    countArgument(defaults.maxWaiting, "lanes.maxWaiting"),
+    countArgument(maxWaiting, "maxWaiting"),
+    fairness === undefined ? "same" : (fairness ?? "jobs"),
+  ];
+}
+
+function countArgument(value: number | null | undefined, option: string): Bytes {
+  if (value === undefined) return "";
+  if (value === null) return "0";
+  if (Number.isInteger(value) && value >= 1 && value <= LANE_LIMIT_MAX) return String(value);
+  const rule = `${option} must be a whole number from 1 to ${LANE_LIMIT_MAX}, or null for none`;
+  throw new EchoMQError("invalid_limit", `${rule}, not ${quote(value)}`, { details: { option, value } });
+}
+
+/** Stores a change from {@link tenantArguments}, and releases the lanes that the earlier defaults held back. */
+export async function setTenantLimits(engine: Engine, keys: QueueKeys, args: readonly Bytes[]): Promise<void> {
+  const [full, cooling] = listOf(await engine.act("GDEFAULTS", [keys.meta, keys.base], args));
+  await review(engine, keys, "limits", numberReply(full));
+  await review(engine, keys, "rates", numberReply(cooling));
+  // The queue's cap counts the jobs in lanes through the index.
+  if (Number(args[MAX_WAITING]) > 0) await refreshLaneIndex(engine, keys);
+}
+
+async function review(engine: Engine, { base }: QueueKeys, part: "limits" | "rates", lanes: number): Promise<void> {
+  let cursor = lanes === 0 ? -1 : 0;
+  // Claims keep holding lanes back under the new defaults, so the number of calls needs a bound.
+  for (let left = 10 + (4 * lanes) / REVIEW_PAGE; cursor >= 0 && left > 0; left--) {
+    cursor = numberReply(await engine.act("GREVIEW", [`${base}ring`, base], [part, String(cursor)]));
+  }
+}
+
+const FIELDS = "lane_concurrency lane_ordered lane_max lane_duration lane_burst lane_max_waiting max_waiting fairness";
+
+export async function readTenantLimits(engine: Engine, keys: QueueKeys): Promise<TenantLimits> {
+  const reply = listOf(await engine.command(["HMGET", keys.meta, ...FIELDS.split(" ")]));
+  const [concurrency, ordered, max = null, duration = null, burst = null, laneCap, cap, fairness] = reply.map((part) =>
+    part === null ? null : bytesReply(part),
+  );
+  const rate = rateOf(max, duration, burst);
+  const lanes: LaneDefaults = {
+    ...(Number(concurrency) > 0 && { concurrency: Number(concurrency) }),
+    ...(rate && { rate }),
+    ...(ordered !== null && { ordered: true }),
+    ...(Number(laneCap) > 0 && { maxWaiting: Number(laneCap) }),
+  };
+  return {
+    ...(Object.keys(lanes).length > 0 && { lanes }),
+    ...(Number(cap) > 0 && { maxWaiting: Number(cap) }),
+    ...(fairness === "slots" && { fairness }),
+  };
+}

@@ -1,0 +1,76 @@
+/**
+ * `LANESTATUS`: returns what `LANECOUNTS` does, and also where each setting comes from and how many jobs could start.
+ */
+
+import type { Bytes } from "../../protocol/bytes.ts";
+import { checkLanestatus } from "../check/lane/lanestatus.generated.ts";
+import { NUMBER_MAX } from "../logic/bound.ts";
+import { capOf } from "../logic/enqueue/backlog.ts";
+import { hasOwnOrder, laneKey } from "../logic/lane/lane.ts";
+import { type LaneCounts, readLaneCounts } from "../logic/lane/lane-counts.ts";
+import { type LaneDefaults, readLaneDefaults, storedFlags } from "../logic/lane/lane-defaults.ts";
+import { isSuspended } from "../logic/lane/lane-hold.ts";
+import { isBackingOff, readEffectiveRate } from "../logic/lane/lane-rate.ts";
+import { numberIn, type Rate, restsUntil } from "../logic/rate-limit/limit.ts";
+import type { Server, TransitionReply } from "../server.ts";
+
+/** The flags of the settings that a lane has itself. */
+const OWN_LIMIT = 1;
+const OWN_RATE = 2;
+const OWN_ORDER = 4;
+const OWN_CAP = 8;
+
+function ownFlags(s: Server, base: Bytes, lane: Bytes, rate: Rate | false): number {
+  const limit = s.call("HGET", `${base}glimit`, lane);
+  let flags = OWN_CAP * s.call("HEXISTS", `${base}gcap`, lane);
+  if (limit !== false && limit !== s.call("HGET", `${base}ginherited`, lane)) flags += OWN_LIMIT;
+  if (rate !== false && rate.counting === "") flags += OWN_RATE;
+  return hasOwnOrder(s, base, lane) ? flags + OWN_ORDER : flags;
+}
+
+/** Returns why a lane can start no job, or an empty string. */
+function obstacleOf(s: Server, base: Bytes, lane: Bytes, counts: LaneCounts, rate: Rate | false): Bytes {
+  if (counts.paused === 1) return "paused";
+  if (restsUntil(s, base, lane) > s.now()) return isBackingOff(s, base, lane) ? "backoff" : "rate";
+  if (counts.limit > 0 && counts.active >= counts.limit) return counts.ordered === 1 ? "order" : "concurrency";
+  if (counts.ordered === 1 && isSuspended(s, base, lane)) return "order";
+  return rate !== false && rate.left === 0 ? "rate" : "";
+}
+
+function statusOf(s: Server, base: Bytes, lane: Bytes, defaults: LaneDefaults, defaultCap: number): TransitionReply[] {
+  const counts = readLaneCounts(s, base, lane, defaults);
+  const rate = readEffectiveRate(s, base, lane, defaults);
+  const obstacle = obstacleOf(s, base, lane, counts, rate);
+  const headroom = counts.limit > 0 ? counts.limit - counts.active : counts.depth;
+  const head = s.call("ZRANGE", laneKey(base, lane), 0, 0);
+  return [
+    counts.depth,
+    counts.active,
+    counts.limit,
+    counts.weight,
+    counts.paused,
+    counts.ordered,
+    counts.restMs,
+    obstacle,
+    obstacle === "" ? Math.min(counts.depth, headroom, rate === false ? headroom : rate.left) : 0,
+    head.length === 0 ? "" : head[0],
+    capOf(s, base, lane, defaultCap),
+    rate === false ? 0 : rate.max,
+    rate === false ? 0 : rate.duration,
+    rate === false ? 0 : rate.burst,
+    ownFlags(s, base, lane, rate),
+    storedFlags(s, base, lane),
+  ];
+}
+
+/** Keys: ring, base. Arguments: lanes. Returns the server time, then one list for each lane. */
+export function lanestatus(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
+  const refusal = checkLanestatus(s, keys, args);
+  if (refusal !== "") return s.error(refusal);
+  const base = keys[1];
+  const defaults = readLaneDefaults(s, base);
+  const defaultCap = numberIn(s, s.call("HGET", `${base}meta`, "lane_max_waiting"), NUMBER_MAX, 0);
+  const out: TransitionReply[] = [s.now()];
+  for (const lane of args) out[out.length] = statusOf(s, base, lane, defaults, defaultCap);
+  return out;
+}

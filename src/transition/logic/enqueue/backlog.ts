@@ -1,0 +1,69 @@
+/**
+ * Backlog caps: how many more jobs a queue and its lanes accept.
+ *
+ * A lane's cap counts its pending jobs. The queue's counts all pending and scheduled jobs, with those in lanes taken
+ * from the lane index. Only new jobs are checked. Every read here is one that a producer's ACL allows.
+ */
+
+import type { Bytes } from "../../../protocol/bytes.ts";
+import type { Server } from "../../server.ts";
+import { NUMBER_MAX } from "../bound.ts";
+import { laneKey } from "../lane/lane.ts";
+import { EXEMPT_BACKLOG, exemptionsOf, hasFlag } from "../lane/lane-defaults.ts";
+import { createIndex, hasLaneIndex, indexValue } from "../lane/lane-index.ts";
+import { numberIn } from "../rate-limit/limit.ts";
+
+/** The room left during one call. */
+export interface Backlog {
+  readonly base: Bytes;
+  queueRoom: number;
+  /** The default cap of lanes; 0 for none. */
+  readonly laneCap: number;
+  /** By `l:<lane>`, for the lanes seen so far. */
+  readonly laneRooms: Record<string, number>;
+}
+
+/** Whether the queue has lane defaults or caps. */
+export function hasTenancy(s: Server, base: Bytes): boolean {
+  return s.call("HEXISTS", `${base}meta`, "tenancy") === 1;
+}
+
+function countWaiting(s: Server, base: Bytes): number {
+  const outsideLanes = s.call("ZCARD", `${base}pending`) + s.call("ZCARD", `${base}schedule`);
+  if (hasLaneIndex(s, base)) return outsideLanes + indexValue(s, base, "{total}");
+  // A lost index starts again, and counts each lane from its next change.
+  if (s.call("EXISTS", `${base}gindex:depths`, `${base}gindex:names`) === 0) createIndex(s, base);
+  return outsideLanes;
+}
+
+/** @cold */
+export function readBacklog(s: Server, base: Bytes): Backlog {
+  const cap = numberIn(s, s.call("HGET", `${base}meta`, "max_waiting"), NUMBER_MAX, 0);
+  const laneCap = numberIn(s, s.call("HGET", `${base}meta`, "lane_max_waiting"), NUMBER_MAX, 0);
+  return { base, queueRoom: cap === 0 ? NUMBER_MAX : cap - countWaiting(s, base), laneCap, laneRooms: {} };
+}
+
+/** Returns a lane's own cap, or else the default if it inherits that; 0 for none. @cold */
+export function capOf(s: Server, base: Bytes, lane: Bytes, defaultCap: number): number {
+  const own = numberIn(s, s.call("HGET", `${base}gcap`, lane), NUMBER_MAX, 0);
+  if (own > 0 || defaultCap === 0) return own;
+  return hasFlag(exemptionsOf(s, base, lane, true), EXEMPT_BACKLOG) ? 0 : defaultCap;
+}
+
+/** Takes room for one job. Returns `lane` or `queue` if that is full, otherwise an empty string. @cold */
+export function takeRoom(s: Server, backlog: Backlog, lane: Bytes | false): Bytes {
+  if (backlog.queueRoom <= 0) return "queue";
+  if (lane !== false) {
+    const known = backlog.laneRooms[`l:${lane}`];
+    const room = known === undefined ? laneRoom(s, backlog, lane) : known;
+    backlog.laneRooms[`l:${lane}`] = room - 1;
+    if (room <= 0) return "lane";
+  }
+  backlog.queueRoom -= 1;
+  return "";
+}
+
+function laneRoom(s: Server, backlog: Backlog, lane: Bytes): number {
+  const cap = capOf(s, backlog.base, lane, backlog.laneCap);
+  return cap === 0 ? NUMBER_MAX : cap - s.call("ZCARD", laneKey(backlog.base, lane));
+}

@@ -1,0 +1,40 @@
+/**
+ * Reads a lane's depth and the settings that apply to it, whether they are its own or defaults.
+ */
+
+import type { Bytes } from "../../../protocol/bytes.ts";
+import type { Server } from "../../server.ts";
+import { restsUntil } from "../rate-limit/limit.ts";
+import { countOf } from "../row.ts";
+import { hasOwnOrder, laneKey } from "./lane.ts";
+import { defaultLimit, exemptionsOf, inheritsOrder, type LaneDefaults } from "./lane-defaults.ts";
+
+export interface LaneCounts {
+  readonly depth: number;
+  readonly active: number;
+  /** 0 for none. */
+  readonly limit: number;
+  readonly weight: number;
+  readonly paused: number;
+  readonly ordered: number;
+  /** The ms left of a cooldown; 0 for none. */
+  readonly restMs: number;
+}
+
+export function readLaneCounts(s: Server, base: Bytes, lane: Bytes, defaults: LaneDefaults): LaneCounts {
+  const call = s.call;
+  const weight = call("HGET", `${base}gweight`, lane);
+  const stored = countOf(s, call("HGET", `${base}glimit`, lane));
+  const isOrdered = hasOwnOrder(s, base, lane) || (defaults.isOrdered && inheritsOrder(s, base, lane));
+  const until = restsUntil(s, base, lane);
+  return {
+    depth: call("ZCARD", laneKey(base, lane)),
+    active: countOf(s, call("HGET", `${base}gactive`, lane)),
+    limit: stored !== 0 ? stored : defaultLimit(defaults, exemptionsOf(s, base, lane, defaults.hasExemptions)),
+    weight: weight === false ? 1 : s.num(weight),
+    paused: call("SISMEMBER", `${base}paused`, lane),
+    ordered: isOrdered ? 1 : 0,
+    // A due lane stays off the ring until the next claim, so report 1.
+    restMs: until === 0 ? 0 : Math.max(1, until - s.now()),
+  };
+}

@@ -1,0 +1,126 @@
+/**
+ * The settings that lanes inherit from the queue, and the lanes that are exempt (docs/protocol/lanes.md).
+ *
+ * A lane's own setting overrides a default. The lanes of job names, schedulers and deduplication inherit nothing.
+ */
+
+import type { Bytes } from "../../../protocol/bytes.ts";
+import type { Server } from "../../server.ts";
+import { NUMBER_MAX } from "../bound.ts";
+import { numberIn } from "../rate-limit/limit.ts";
+
+/** The flags whose sum is a lane's score in `gexempt`. */
+export const EXEMPT_CONCURRENCY = 1;
+export const EXEMPT_RATE = 2;
+export const EXEMPT_ORDER = 4;
+export const EXEMPT_BACKLOG = 8;
+export const DEDUPLICATION_LANE = 16;
+const EXEMPT_ALL = 15;
+
+/** Positions in the fields that {@link readLaneDefaults} reads. */
+const CONCURRENCY = 0;
+const ORDERED = 1;
+const RATE_MAX = 2;
+const RATE_DURATION = 3;
+const RATE_BURST = 4;
+const FAIRNESS = 5;
+
+/** The defaults that act on claims. */
+export interface LaneDefaults {
+  /** 0 for no limit. */
+  readonly concurrency: number;
+  readonly isOrdered: boolean;
+  readonly rateMax: Bytes | false;
+  readonly rateDuration: Bytes | false;
+  readonly rateBurst: Bytes | false;
+  readonly sharesSlots: boolean;
+  readonly hasExemptions: boolean;
+}
+
+/** @cold */
+export function readLaneDefaults(s: Server, base: Bytes): LaneDefaults {
+  const fields = s.call(
+    "HMGET",
+    `${base}meta`,
+    "lane_concurrency",
+    "lane_ordered",
+    "lane_max",
+    "lane_duration",
+    "lane_burst",
+    "fairness",
+  );
+  return {
+    concurrency: numberIn(s, fields[CONCURRENCY], NUMBER_MAX, 0),
+    isOrdered: fields[ORDERED] !== false,
+    rateMax: fields[RATE_MAX],
+    rateDuration: fields[RATE_DURATION],
+    rateBurst: fields[RATE_BURST],
+    sharesSlots: fields[FAIRNESS] === "slots",
+    hasExemptions: s.call("ZCARD", `${base}gexempt`) > 0,
+  };
+}
+
+export function hasFlag(flags: number, flag: number): boolean {
+  return Math.floor(flags / flag) !== 2 * Math.floor(flags / (2 * flag));
+}
+
+/** Reads a lane's score in `gexempt`. @cold */
+export function storedFlags(s: Server, base: Bytes, lane: Bytes): number {
+  return numberIn(s, s.call("ZSCORE", `${base}gexempt`, lane), DEDUPLICATION_LANE + EXEMPT_ALL, 0);
+}
+
+/**
+ * Returns the flags of the defaults that a lane does not inherit. `mayBeListed` is false if `gexempt` is empty. @cold
+ */
+export function exemptionsOf(s: Server, base: Bytes, lane: Bytes, mayBeListed: boolean): number {
+  if (s.char(lane, 0) === "@" || lane.slice(0, 7) === "repeat:") return EXEMPT_ALL;
+  const flags = mayBeListed ? storedFlags(s, base, lane) : 0;
+  return flags >= DEDUPLICATION_LANE ? EXEMPT_ALL : flags;
+}
+
+/** Sets or clears one flag of a lane. Deletes before writing, so that it works at `maxmemory`. @cold */
+export function setFlag(s: Server, base: Bytes, lane: Bytes, flag: number, isSet: boolean): void {
+  const flags = storedFlags(s, base, lane);
+  if (hasFlag(flags, flag) === isSet) return;
+  s.call("ZREM", `${base}gexempt`, lane);
+  if (isSet || flags > flag) s.call("ZADD", `${base}gexempt`, isSet ? flags + flag : flags - flag, lane);
+}
+
+/** Exempts the lane of a deduplication policy from all defaults, with a command that producers may use. @cold */
+export function markDeduplicationLane(s: Server, base: Bytes, lane: Bytes): void {
+  const flags = storedFlags(s, base, lane);
+  if (flags < DEDUPLICATION_LANE) s.call("ZADD", `${base}gexempt`, flags + DEDUPLICATION_LANE, lane);
+}
+
+/** Returns the concurrency limit of a lane that has none of its own; 0 for none. @cold */
+export function defaultLimit(defaults: LaneDefaults, exemptions: number): number {
+  if (hasFlag(exemptions, EXEMPT_CONCURRENCY)) return 0;
+  return defaults.isOrdered && !hasFlag(exemptions, EXEMPT_ORDER) ? 1 : defaults.concurrency;
+}
+
+/**
+ * Whether a lane of a queue that orders lanes by default is ordered. A higher limit of its own overrides that. @cold
+ */
+export function inheritsOrder(s: Server, base: Bytes, lane: Bytes): boolean {
+  const exemptions = exemptionsOf(s, base, lane, true);
+  if (hasFlag(exemptions, EXEMPT_ORDER) || hasFlag(exemptions, EXEMPT_CONCURRENCY)) return false;
+  const limit = s.call("HGET", `${base}glimit`, lane);
+  return limit === false || limit === "1" || s.call("HGET", `${base}ginherited`, lane) === limit;
+}
+
+/** Sets the field of `meta` that tells adds and claims to read the settings of this file and of backlog.ts. @cold */
+export function markTenancy(s: Server, base: Bytes): void {
+  const meta = `${base}meta`;
+  const names: Bytes[] = [
+    "lane_concurrency",
+    "lane_ordered",
+    "lane_max",
+    "lane_max_waiting",
+    "max_waiting",
+    "fairness",
+  ];
+  let isUsed = s.call("HLEN", `${base}gcap`) > 0;
+  for (const value of s.call("HMGET", meta, ...names)) if (value !== false) isUsed = true;
+  s.call("HDEL", meta, "tenancy");
+  if (isUsed) s.call("HSET", meta, "tenancy", "1");
+}

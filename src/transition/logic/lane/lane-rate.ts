@@ -1,0 +1,58 @@
+/**
+ * The rate limit that applies to a lane, and the back-off that a handler requests for it.
+ *
+ * Usage of the default rate is in `g:<lane>:usage`, which expires when it no longer matters, so idle lanes store
+ * nothing. A back-off is an ordinary cooldown in `rest`; `gbackoff` only records its cause.
+ */
+
+import type { Bytes } from "../../../protocol/bytes.ts";
+import type { Server } from "../../server.ts";
+import { type Rate, rateOf, readLaneRate, startCooldown } from "../rate-limit/limit.ts";
+import { isServable, laneKey } from "./lane.ts";
+import { EXEMPT_RATE, exemptionsOf, hasFlag, type LaneDefaults } from "./lane-defaults.ts";
+import { leaveRing } from "./ring.ts";
+
+/** The position of the field that names the duration and algorithm by which the usage was counted. */
+const COUNTING = 3;
+
+/** Returns the default rate limit with a lane's usage, or `false`. @cold */
+export function readDefaultRate(
+  s: Server,
+  base: Bytes,
+  lane: Bytes,
+  defaults: LaneDefaults,
+  exemptions: number,
+): Rate | false {
+  const duration = defaults.rateDuration;
+  if (duration === false || hasFlag(exemptions, EXEMPT_RATE)) return false;
+  const burst = defaults.rateBurst;
+  const counting = burst === false ? duration : `${duration}/${burst}`;
+  const stored = s.call("HMGET", `${base}g:${lane}:usage`, "a", "l", "p", "c");
+  const unused: (Bytes | false)[] = [false, false, false];
+  const rate = rateOf(s, lane, defaults.rateMax, duration, burst, stored[COUNTING] === counting ? stored : unused);
+  if (rate !== false) rate.counting = counting;
+  return rate;
+}
+
+/** Returns a lane's own rate limit or else the default, or `false`. @cold */
+export function readEffectiveRate(s: Server, base: Bytes, lane: Bytes, defaults: LaneDefaults | false): Rate | false {
+  const own = readLaneRate(s, base, lane);
+  if (own !== false || defaults === false || defaults.rateMax === false) return own;
+  return readDefaultRate(s, base, lane, defaults, exemptionsOf(s, base, lane, defaults.hasExemptions));
+}
+
+/** Whether a lane's cooldown is a back-off that has not ended. @cold */
+export function isBackingOff(s: Server, base: Bytes, lane: Bytes): boolean {
+  const until = s.call("ZSCORE", `${base}gbackoff`, lane);
+  return until !== false && s.num(until) > s.now();
+}
+
+/** Keeps a lane off the ring until a time. A longer cooldown stays. The lane's keys must be type-checked. @cold */
+export function backOffLane(s: Server, base: Bytes, lane: Bytes, until: number): void {
+  const before = s.call("ZSCORE", `${base}gbackoff`, lane);
+  if (s.call("ZCARD", laneKey(base, lane)) > 0 && isServable(s, base, lane)) leaveRing(s, base, lane, 0, true);
+  startCooldown(s, base, lane, until);
+  if (before !== false && s.num(before) >= until) return;
+  s.call("ZREM", `${base}gbackoff`, lane);
+  s.call("ZADD", `${base}gbackoff`, until, lane);
+}

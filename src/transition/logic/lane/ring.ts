@@ -1,0 +1,130 @@
+/**
+ * Changes the ring without searching it, however many lanes it has.
+ *
+ * The ring stays the list that every release understands. Beyond its first 1000 entries, `gindex:places` mirrors it in
+ * order, so a lane's rank there gives its index. The last lane then takes the place of one that is removed.
+ *
+ * Older scripts do not maintain the mirror. An index is therefore verified before use, and the ring is searched if it
+ * is wrong. One full round corrects the mirror.
+ */
+
+import type { Bytes } from "../../../protocol/bytes.ts";
+import type { Server } from "../../server.ts";
+import { removeMembers } from "../bulk.ts";
+
+/** The entries at the head of the ring, which are searched instead of mirrored. */
+export const RING_HEAD = 1000;
+
+/** Maximum outdated places deleted per call. It exceeds the lanes that one call can serve. */
+const TRIM_MAX = 2000;
+
+/** Records that a lane is now last on a large ring. @cold */
+function recordPlace(s: Server, base: Bytes, lane: Bytes): void {
+  const places = `${base}gindex:places`;
+  const last = s.call("ZRANGE", places, -1, -1, "WITHSCORES");
+  s.call("ZADD", places, last.length === 0 ? 0 : s.scaled(last[1], 1) + 1, lane);
+}
+
+/** Forgets the lanes that have advanced into the head. Call after serving or removing lanes of a large ring. @cold */
+export function trimPlaces(s: Server, base: Bytes): void {
+  const places = `${base}gindex:places`;
+  const excess = s.call("ZCARD", places) - Math.max(0, s.call("LLEN", `${base}ring`) - RING_HEAD);
+  if (excess > 0) removeMembers(s, places, s.call("ZRANGE", places, 0, Math.min(excess, TRIM_MAX) - 1));
+}
+
+/** Appends a lane that is not on the ring. Returns the ring's length. */
+export function joinRing(s: Server, base: Bytes, lane: Bytes): number {
+  const length = s.call("RPUSH", `${base}ring`, lane);
+  if (length > RING_HEAD) recordPlace(s, base, lane);
+  return length;
+}
+
+/** Appends up to 400 lanes that are not on the ring. Returns the ring's length. */
+export function joinRingTogether(s: Server, base: Bytes, lanes: Bytes[]): number {
+  const length = s.call("RPUSH", `${base}ring`, ...lanes);
+  const stop = lanes.length;
+  for (let i = Math.max(0, stop + RING_HEAD - length); i < stop; i += 1) recordPlace(s, base, lanes[i]);
+  return length;
+}
+
+/** Moves `lane`, the first of the ring's `length` lanes, to the tail. */
+export function rotateRing(s: Server, base: Bytes, lane: Bytes, length: number): void {
+  const ring = `${base}ring`;
+  s.call("LMOVE", ring, ring, "LEFT", "RIGHT");
+  if (length > RING_HEAD) recordPlace(s, base, lane);
+}
+
+/** Whether the mirror covers a large ring. An entry that an older script appended shifts the first mirrored lane. */
+function isMirrored(s: Server, base: Bytes, length: number): boolean {
+  const places = `${base}gindex:places`;
+  const index = length - s.call("ZCARD", places);
+  if (index < 0 || index > RING_HEAD) return false;
+  return s.call("LRANGE", `${base}ring`, index, index)[0] === s.call("ZRANGE", places, 0, 0)[0];
+}
+
+/** Whether a cooldown or a suspended job may keep a lane off the ring. */
+function isSetAside(s: Server, base: Bytes, lane: Bytes): boolean {
+  return s.call("ZSCORE", `${base}rest`, lane) !== false || s.call("ZSCORE", `${base}gheld`, lane) !== false;
+}
+
+/** The result of {@link mirroredIndex} for a lane that is not on the ring, and for a wrong mirror. */
+const ABSENT = -1;
+const UNKNOWN = -2;
+
+/** Returns a lane's index on a mirrored ring. @cold */
+function mirroredIndex(s: Server, base: Bytes, lane: Bytes, length: number): number {
+  const ring = `${base}ring`;
+  const score = s.call("ZSCORE", `${base}gindex:places`, lane);
+  if (score !== false) {
+    const index = length - s.call("ZCOUNT", `${base}gindex:places`, score, "+inf");
+    const found: Bytes[] = index < 0 ? [] : s.call("LRANGE", ring, index, index);
+    if (found.length > 0 && found[0] === lane) return index;
+  }
+  const early = s.call("LPOS", ring, lane, "COUNT", 1, "MAXLEN", RING_HEAD);
+  if (early.length > 0) return early[0];
+  return score === false ? ABSENT : UNKNOWN;
+}
+
+/** Returns a lane's indexes on the ring, up to `most`. Only a search of a small ring finds a duplicate. @cold */
+export function findOnRing(s: Server, base: Bytes, lane: Bytes, most: number): number[] {
+  const length = s.call("LLEN", `${base}ring`);
+  const index = length > RING_HEAD && isMirrored(s, base, length) ? mirroredIndex(s, base, lane, length) : UNKNOWN;
+  if (index >= 0) return [index];
+  if (index === ABSENT) return [];
+  return s.call("LPOS", `${base}ring`, lane, "COUNT", most);
+}
+
+/** Removes the entry at `index`, beyond the head, by moving the last one there. @cold */
+function replaceWithLast(s: Server, base: Bytes, lane: Bytes, index: number): void {
+  const call = s.call;
+  const ring = `${base}ring`;
+  const places = `${base}gindex:places`;
+  const last = call("LRANGE", ring, -1, -1)[0];
+  const score = call("ZSCORE", places, lane);
+  // The trim needs no memory, so a full server accepts the writes after it.
+  call("LTRIM", ring, 0, -2);
+  call("ZREM", places, lane);
+  if (last === lane || score === false) return;
+  call("LSET", ring, index, last);
+  call("ZADD", places, score, last);
+}
+
+/**
+ * Removes a lane from the ring. `isExpected` says whether the lane should be there; if so, a miss in the mirror is
+ * confirmed by a search. `count` is that of `LREM`.
+ *
+ * @cold
+ */
+export function leaveRing(s: Server, base: Bytes, lane: Bytes, count: number, isExpected: boolean): void {
+  const ring = `${base}ring`;
+  const length = s.call("LLEN", ring);
+  // The ACL rules of earlier releases do not allow `LSET`.
+  const isFast = length > RING_HEAD && s.settable(ring) && isMirrored(s, base, length);
+  const index = isFast ? mirroredIndex(s, base, lane, length) : UNKNOWN;
+  if (index === ABSENT && (!isExpected || isSetAside(s, base, lane))) return;
+  if (index >= RING_HEAD) replaceWithLast(s, base, lane, index);
+  else s.call("LREM", ring, index >= 0 ? 1 : count, lane);
+  if (length <= RING_HEAD) return;
+  s.call("ZREM", `${base}gindex:places`, lane);
+  trimPlaces(s, base);
+}

@@ -1,0 +1,183 @@
+/**
+ * Shares running slots by weight: each free slot goes to the lane with the fewest active jobs per weight.
+ *
+ * Ties go in ring order, and a served lane moves to the tail, so no lane starves. `pending` counts as one more lane,
+ * and the field `passed` of `cursor` gives its position among them. A claim compares the first 400 lanes, or fewer once
+ * it has found an idle lane for each free slot.
+ */
+
+import type { Bytes } from "../../../protocol/bytes.ts";
+import type { Server } from "../../server.ts";
+import { NUMBER_MAX } from "../bound.ts";
+import { claimFrom } from "../claim/claim.ts";
+import { BUDGET_SPENT, type Claim, LOOKS_MAX, RUNNING } from "../claim/claim-state.ts";
+import { isLaneForOthers, type Routing, startRouting } from "../claim/routing.ts";
+import { push } from "../claim/wake.ts";
+import { countOf } from "../row.ts";
+import { joinRing } from "./ring.ts";
+import { type LaneService, serveLane } from "./serve-lane.ts";
+
+/** Maximum lanes compared at once, and the lanes read per step. */
+const WINDOW_MAX = 400;
+const WINDOW_STEP = 50;
+
+/** Maximum lanes whose active jobs are summed to find those of `pending`. */
+const BUSY_LANES_MAX = 1000;
+
+/** Scales active jobs per weight to an integer. It equals the largest weight. */
+const LOAD_SCALE = 1000000;
+
+/** A lane, or `pending` under the empty name, that competes for slots. */
+interface Candidate {
+  readonly lane: Bytes;
+  readonly weight: number;
+  active: number;
+  /** Whether it may have more jobs for this call. */
+  isOpen: boolean;
+  /** Whether it has had its turn and stays on the ring. */
+  movesBack: boolean;
+}
+
+/** The state of one claim. */
+interface Sharing {
+  readonly service: LaneService;
+  readonly routing: Routing;
+  /** The jobs still wanted. */
+  room: number;
+  hasPending: boolean;
+  /** Lanes served since `pending` was. */
+  passed: number;
+  hasSkipped: boolean;
+}
+
+function loadOf(candidate: Candidate): number {
+  return Math.floor((candidate.active * LOAD_SCALE) / candidate.weight);
+}
+
+/** Returns `pending` as a candidate. Beside too many busy lanes, it gets one turn per round. */
+function pendingCandidate(s: Server, claim: Claim, isItsTurn: boolean): Candidate {
+  const counts = `${claim.base}gactive`;
+  let active = s.call("ZCARD", claim.active);
+  if (s.call("HLEN", counts) <= BUSY_LANES_MAX) {
+    const pairs = s.call("HGETALL", counts);
+    const stop = pairs.length;
+    for (let i = 1; i < stop; i += 2) active -= countOf(s, pairs[i]);
+  } else if (isItsTurn) active = 0;
+  return { lane: "", weight: 1, active: Math.max(0, active), isOpen: true, movesBack: false };
+}
+
+/** Reads the first lanes of the ring, in order, with `pending` among them. */
+function readCandidates(s: Server, claim: Claim, sharing: Sharing): Candidate[] {
+  const base = claim.base;
+  const lanes = claim.features.lanes;
+  const count = Math.min(lanes, WINDOW_MAX);
+  const pendingAt = sharing.hasPending ? Math.max(0, lanes - sharing.passed) : -1;
+  const candidates: Candidate[] = [];
+  let idle = 0;
+  let read = 0;
+  while (read < count && idle < sharing.room) {
+    const names = s.call("LRANGE", `${base}ring`, read, Math.min(read + WINDOW_STEP, count) - 1);
+    const stop = names.length;
+    if (stop === 0) break;
+    const actives = s.call("HMGET", `${base}gactive`, ...names);
+    const weights = sharing.service.hasWeights ? s.call("HMGET", `${base}gweight`, ...names) : actives;
+    for (let i = 0; i < stop; i += 1) {
+      if (read + i === pendingAt) candidates[candidates.length] = pendingCandidate(s, claim, pendingAt === 0);
+      const weight = sharing.service.hasWeights ? Math.max(1, countOf(s, weights[i])) : 1;
+      const active = countOf(s, actives[i]);
+      const candidate: Candidate = { lane: names[i], weight, active, isOpen: true, movesBack: false };
+      candidates[candidates.length] = candidate;
+      if (active === 0) idle += 1;
+    }
+    read += stop;
+  }
+  if (pendingAt >= read) candidates[candidates.length] = pendingCandidate(s, claim, pendingAt === 0);
+  return candidates;
+}
+
+/** Claims up to `want` jobs from a candidate. */
+function serveCandidate(s: Server, claim: Claim, sharing: Sharing, candidate: Candidate, want: number): void {
+  const lane = candidate.lane;
+  let got = 0;
+  if (lane === "") {
+    got = claimFrom(s, claim, `${claim.base}pending`, "", want);
+    sharing.hasPending = claim.hasMore;
+    sharing.passed = 0;
+    candidate.isOpen = claim.hasMore && got === want;
+    claim.looks += 1;
+  } else if (sharing.routing.own !== "" && isLaneForOthers(s, sharing.routing, lane)) {
+    sharing.hasSkipped = true;
+    candidate.isOpen = false;
+    candidate.movesBack = true;
+    claim.looks += 1;
+  } else {
+    const service = sharing.service;
+    got = serveLane(s, claim, service, lane, want);
+    if (service.isDone) claim.features.lanes -= s.call("LREM", `${claim.base}ring`, 1, lane);
+    if (got > 0 && !candidate.movesBack) sharing.passed += 1;
+    candidate.isOpen = !service.isDone && got === want;
+    candidate.movesBack = !service.isDone && (got > 0 || candidate.movesBack);
+  }
+  candidate.active += got;
+  sharing.room -= got;
+  if (claim.looks >= LOOKS_MAX) claim.stop = BUDGET_SPENT;
+}
+
+/** Serves each candidate with the lowest load once. Returns false if none is left. */
+function serveLeastLoaded(s: Server, claim: Claim, sharing: Sharing, candidates: Candidate[]): boolean {
+  let least = NUMBER_MAX;
+  let weights = 0;
+  for (const candidate of candidates) {
+    if (candidate.isOpen) {
+      least = Math.min(least, loadOf(candidate));
+      weights += candidate.weight;
+    }
+  }
+  const room = sharing.room;
+  for (const candidate of candidates) {
+    if (candidate.isOpen && sharing.room > 0 && claim.stop === RUNNING && loadOf(candidate) === least) {
+      // Its part of the free slots cannot lift the least loaded lane above its fair share.
+      const part = Math.max(1, claim.laneBatch, Math.floor((room * candidate.weight) / weights));
+      serveCandidate(s, claim, sharing, candidate, Math.min(part, sharing.room));
+    }
+  }
+  return weights > 0;
+}
+
+/**
+ * Claims up to `want` jobs. The ring must not be empty. Afterwards, the claim's `hasMore` refers to `pending`. @cold
+ */
+export function claimBySlots(s: Server, claim: Claim, service: LaneService, hasPending: boolean, want: number): void {
+  const base = claim.base;
+  const cursor = `${base}cursor`;
+  const stored = s.call("HGET", cursor, "passed");
+  const hasMovedJobs = claim.looks > 0;
+  const sharing: Sharing = {
+    service,
+    routing: startRouting(s, base, claim.worker),
+    room: want,
+    hasPending,
+    passed: countOf(s, stored),
+    hasSkipped: false,
+  };
+  let unseen = claim.features.lanes;
+  while (unseen > 0 && sharing.room > 0 && claim.stop === RUNNING) {
+    const candidates = readCandidates(s, claim, sharing);
+    let isOpen = true;
+    while (isOpen && sharing.room > 0 && claim.stop === RUNNING) {
+      isOpen = serveLeastLoaded(s, claim, sharing, candidates);
+    }
+    if (candidates.length === 0) unseen = 0;
+    for (const candidate of candidates) {
+      if (candidate.lane !== "") unseen -= 1;
+      if (candidate.movesBack && s.call("LREM", `${base}ring`, 1, candidate.lane) === 1) {
+        joinRing(s, base, candidate.lane);
+      }
+    }
+  }
+  claim.hasMore = sharing.hasPending;
+  // An idle turn sends no signal: workers without a handler would pass it around forever.
+  if (sharing.hasSkipped && hasMovedJobs) push(s, `${base}wake`);
+  if (claim.features.lanes > 0 && hasPending && sharing.room < want) s.call("HSET", cursor, "passed", sharing.passed);
+  else if (claim.features.lanes <= 0 && stored !== false) s.call("DEL", cursor);
+}

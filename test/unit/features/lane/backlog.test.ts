@@ -1,0 +1,81 @@
+import { expect, it } from "vitest";
+import { FlowProducerCore } from "../../../../src/features/queue/flow-producer.ts";
+import { QUEUE } from "../worker/worker-world.ts";
+import { tenantWorld } from "./tenant-world.ts";
+
+const FULL = { code: "backlog_full" };
+
+it("rejects only the adds of a full lane, also among concurrent adds, and reports them", async () => {
+  const { queue, warnings } = await tenantWorld({ lanes: { maxWaiting: 1 } });
+  const results = await Promise.allSettled(["a", "a", "b"].map((lane) => queue.add("job", 1, { lane })));
+  expect(results).toMatchObject([
+    { status: "fulfilled" },
+    { reason: { ...FULL, retryable: true, details: { queue: QUEUE, lane: "a" } } },
+    { status: "fulfilled" },
+  ]);
+  expect([await queue.count(), warnings]).toEqual([2, [expect.stringContaining("maxWaiting")]]);
+});
+
+it("stores the items of a bulk that fit, and lists the others", async () => {
+  const { queue } = await tenantWorld({ lanes: { maxWaiting: 2 } });
+  const items = ["a", "a", "a", "b", "a"].map((lane) => ({ name: "job", data: 1, opts: { lane } }));
+  await expect(queue.addBulk(items)).rejects.toMatchObject({ ...FULL, details: { failed: [2, 4] } });
+  expect(await queue.count()).toBe(3);
+});
+
+it("never rejects a duplicate, a replacement or an operator's retry", async () => {
+  const world = await tenantWorld({ maxWaiting: 2 });
+  const { queue } = world;
+  const dead = await queue.add("job", 0, { attempts: 1 });
+  const worker = world.worker(() => Promise.reject(new Error("no")));
+  await world.advance(10);
+  await worker.pause();
+  const options = [{ jobId: "one" }, { deduplication: { id: "two", replace: true } }];
+  for (const opts of options) await queue.add("job", 1, opts);
+  const again = await Promise.all(options.map((opts) => queue.add("job", 2, opts)));
+  expect(again.map(({ outcome }) => outcome)).toEqual(["duplicate", "replaced"]);
+  await expect(queue.add("job", 3, { jobId: "three" })).rejects.toMatchObject(FULL);
+  await queue.retry(dead.id);
+  expect([await queue.count(), await world.violations()]).toEqual([3, []]);
+});
+
+it("keeps counting the jobs in lanes after an hour, and after they are removed", async () => {
+  const world = await tenantWorld();
+  await world.fill("a", 2);
+  await world.queue.setLimits({ maxWaiting: 2 });
+  await world.advance(2 * 3_600_000);
+  await expect(world.queue.add("job", 1)).rejects.toMatchObject(FULL);
+  await world.queue.lane("a").drain();
+  expect(await world.fill("b", 2)).toHaveLength(2);
+});
+
+it.each([
+  ["one call", {}],
+  ["several calls", { jobId: "child" }],
+])("stores nothing of a flow of %s that does not fit", async (_, opts) => {
+  const world = await tenantWorld({ lanes: { maxWaiting: 1 } });
+  const flows = new FlowProducerCore({ engine: world.engine.store, release: async () => {} }, { logger: world.logger });
+  const job = { name: "job", queueName: QUEUE, data: 1 };
+  const children = [
+    { ...job, opts: { lane: "a" } },
+    { ...job, opts: { lane: "a", ...opts } },
+  ];
+  await expect(flows.add({ ...job, children })).rejects.toMatchObject(FULL);
+  expect(await world.engine.store.command(["KEYS", "*:job:*"])).toEqual([]);
+  await world.queue.lane("a").maxWaiting(2);
+  await flows.add({ ...job, children });
+  expect(await world.queue.lane("a").depth()).toBe(2);
+  await flows.close();
+});
+
+it("lets a running job add its children at the cap", async () => {
+  const world = await tenantWorld({ maxWaiting: 1 });
+  await world.queue.add("parent", 1);
+  const child = { name: "child", queueName: QUEUE, data: 1 };
+  world.worker({
+    parent: (_, { children }) => children.run({ one: child, two: { ...child, opts: { jobId: "two" } } }),
+    child: () => {},
+  });
+  await world.advance(100);
+  expect((await world.counts())["completed"]).toBe(3);
+});

@@ -1,0 +1,204 @@
+import { describe, expect, it } from "vitest";
+import { RateLimitError } from "../../../../src/features/retry/control-error.ts";
+import { BatchWorkerCore } from "../../../../src/features/worker/batch/batch-worker.ts";
+import { QUEUE } from "../worker/worker-world.ts";
+import { tenantWorld } from "./tenant-world.ts";
+
+describe("lane defaults", () => {
+  it("are read back, changed one at a time and removed", async () => {
+    const lanes = { concurrency: 2, rate: { max: 5, duration: 1000, way: "sliding" }, maxWaiting: 9 } as const;
+    const { queue } = await tenantWorld({ lanes, maxWaiting: 99, fairness: "slots" });
+    expect(await queue.limits()).toMatchObject({ lanes, maxWaiting: 99, fairness: "slots" });
+    await queue.setLimits({ lanes: { rate: null, ordered: true }, fairness: null });
+    expect((await queue.limits()).lanes).toEqual({ concurrency: 2, ordered: true, maxWaiting: 9 });
+    await queue.setLimits({ lanes: null, maxWaiting: null });
+    expect(Object.keys(await queue.limits())).toEqual(["concurrency", "rate", "names", "restsUntil"]);
+  });
+
+  it.each([
+    [{ lanes: { concurrency: 0 } }, "invalid_limit"],
+    [{ lanes: { maxWaiting: "5" } }, "invalid_limit"],
+    [{ maxWaiting: 1.5 }, "invalid_limit"],
+    [{ lanes: { rate: { max: 1 } } }, "invalid_rate"],
+    [{ lanes: { ordered: "yes" } }, "invalid_option"],
+    [{ lanes: 2 }, "invalid_option"],
+    [{ lanes: { limit: 2 } }, "unknown_option"],
+    [{ fairness: "time" }, "invalid_option"],
+  ])("reject %j before anything changes", async (change, code) => {
+    const { queue } = await tenantWorld();
+    await expect(queue.setLimits({ concurrency: 3, ...change } as never)).rejects.toMatchObject({ code });
+    expect((await queue.limits()).concurrency).toBeUndefined();
+  });
+
+  it.each(["window", "sliding", "bucket"] as const)(
+    "limit each lane's %s rate and leave nothing behind",
+    async (way) => {
+      const world = await tenantWorld({ lanes: { concurrency: 1, rate: { max: 2, duration: "1s", way } } });
+      const started: string[] = [];
+      world.worker((job) => void started.push(job.lane ?? ""), { concurrency: 5 });
+      await world.fill("a", 4);
+      await world.fill("b", 1);
+      await world.advance(400);
+      expect(started.sort()).toEqual(["a", "a", "b"]);
+      await world.advance(6000);
+      expect([started.length, await world.laneKeys(), await world.violations()]).toEqual([5, [], []]);
+    },
+  );
+
+  it("keep every lane in order through retries and delays", async () => {
+    const world = await tenantWorld({ lanes: { ordered: true } });
+    const runs: string[] = [];
+    const handler = (job: { data: unknown }) => {
+      runs.push(String(job.data));
+      if (runs.length === 1) throw new Error("once");
+    };
+    world.worker(handler, { concurrency: 5, backoff: 100 });
+    await world.queue.add("job", "first", { lane: "a" });
+    await world.queue.add("job", "late", { lane: "a", delay: 500 });
+    await world.queue.add("job", "last", { lane: "a" });
+    await world.advance(1000);
+    expect([runs, await world.laneKeys()]).toEqual([["first", "first", "late", "last"], []]);
+  });
+
+  it("hold an ordered lane while a job waits for children, and release it when the default goes", async () => {
+    const world = await tenantWorld({ lanes: { ordered: true } });
+    const runs: unknown[] = [];
+    world.worker(async (job, { children }) => {
+      runs.push(job.data);
+      if (job.data === 0) await children.run({ slow: { name: "job", queueName: "elsewhere", data: null } });
+    });
+    await world.fill("a", 2);
+    await world.advance(100);
+    expect([runs, (await world.queue.lane("a").status()).heldBy]).toEqual([[0], "order"]);
+    await world.queue.setLimits({ lanes: null });
+    await world.advance(100);
+    expect([runs, await world.laneKeys()]).toEqual([[0, 1], []]);
+  });
+
+  it("give way to a lane's own settings, which are listed", async () => {
+    const world = await tenantWorld({ lanes: { ordered: true, maxWaiting: 5 } });
+    const lane = world.queue.lane("vip");
+    await lane.limit(3);
+    await lane.maxWaiting(false);
+    expect(await lane.status()).toMatchObject({ limit: 3, isOrdered: false, own: { limit: 3, maxWaiting: false } });
+    await lane.limit(null);
+    expect(await lane.counts()).toMatchObject({ limit: 1, isOrdered: true });
+    const listed: string[] = [];
+    for (let cursor: string | undefined, isFirst = true; isFirst || cursor !== undefined; isFirst = false) {
+      const page = await world.queue.lanes({ cursor });
+      listed.push(...page.lanes.map((each) => each.lane));
+      cursor = page.cursor;
+    }
+    expect(listed).toEqual(["vip"]);
+  });
+
+  it("do not apply to the lanes of deduplication", async () => {
+    const world = await tenantWorld({ lanes: { rate: { max: 1, duration: "1h" }, maxWaiting: 1 } });
+    for (let n = 0; n < 3; n++) await world.queue.add("job", n, { deduplication: { id: "x", policy: "singleton" } });
+    world.worker(() => {});
+    await world.advance(100);
+    expect((await world.counts())["completed"]).toBe(3);
+  });
+
+  it("come with a warning while an older worker is registered", async () => {
+    const world = await tenantWorld();
+    const entry = JSON.stringify({
+      askedAt: world.ports.clock.now(),
+      beatMs: 60_000,
+      concurrency: 1,
+      version: "0.2.0",
+    });
+    await world.engine.store.command(["HSET", `emq:{${QUEUE}}:workers`, "old", entry]);
+    await world.queue.setLimits({ concurrency: 5 });
+    expect(world.warnings).toEqual([]);
+    await world.queue.setLimits({ lanes: { concurrency: 2 } });
+    world.worker(() => {}, { logger: world.logger });
+    await world.advance(60_000);
+    await world.fill("a", 3);
+    await world.advance(100);
+    expect(world.warnings).toEqual(Array(2).fill(expect.stringContaining("1 worker(s) older than EchoMQ 0.3")));
+  });
+});
+
+describe("a back-off for one lane", () => {
+  it("uses no attempt, holds back no other lane and ends by itself", async () => {
+    const world = await tenantWorld();
+    const runs: string[] = [];
+    const handler = (job: { lane: string | undefined; data: unknown }) => {
+      runs.push(`${job.lane}${String(job.data)}@${world.elapsedMs}`);
+      if (job.lane === "a" && runs.length === 1) throw new RateLimitError("30s", { scope: "lane" });
+    };
+    const [id = ""] = await world.fill("a", 2, { attempts: 1 });
+    await world.fill("b", 1);
+    world.worker(handler);
+    await world.advance(1000);
+    expect(await world.queue.lane("a").status()).toMatchObject({ heldBy: "backoff", runnable: 0, isPaused: false });
+    expect((await world.queue.explain(id)).reasons).toContainEqual({ kind: "lane-backoff", lane: "a", inMs: 29_000 });
+    expect([await world.queue.count(), await world.violations()]).toEqual([2, []]);
+    await world.advance(29_000);
+    expect([runs, await world.laneKeys()]).toEqual([["a0@0", "b0@0", "a0@30000", "a1@30000"], []]);
+  });
+
+  it("does not end a pause, and hides no job from drain or obliterate", async () => {
+    const world = await tenantWorld();
+    for (const lane of ["paused", "drained", "obliterated"]) await world.fill(lane, 1);
+    world.worker((job) => {
+      throw new RateLimitError(job.lane === "paused" ? "1s" : "1h", { scope: "lane" });
+    });
+    await world.advance(10);
+    await world.queue.lane("paused").pause();
+    await world.advance(2000);
+    expect((await world.queue.lane("paused").status()).heldBy).toBe("paused");
+    expect(await world.queue.drain({ lanes: true })).toBe(3);
+    await world.fill("obliterated", 1);
+    await world.closeAll();
+    await world.queue.obliterate({ force: true });
+    expect(await world.engine.store.command(["KEYS", `emq:{${QUEUE}}:*`])).toEqual([]);
+  });
+
+  it("rejects an unknown scope", () => {
+    expect(() => new RateLimitError("1s", { scope: "tenant" as never })).toThrow(/scope must be/);
+  });
+});
+
+describe("slot fairness", () => {
+  it.each([
+    [1, 0.5],
+    [3, 0.75],
+  ])("gives a lane of 10 ms jobs and weight %d a share of %d beside one of 500 ms jobs", async (weight, share) => {
+    const world = await tenantWorld({ fairness: "slots" });
+    await world.queue.lane("fast").weight(weight);
+    await world.fill("slow", 30);
+    await world.fill("fast", 700);
+    let fastMs = 0;
+    const handler = async ({ lane }: { lane: string | undefined }) => {
+      await world.pause(lane === "fast" ? 10 : 500);
+      if (lane === "fast") fastMs += 10;
+    };
+    world.worker(handler, { concurrency: 4 });
+    await world.advance(2000);
+    const [next = ""] = (await world.queue.listIds("pending", { lane: "slow" })).ids;
+    expect((await world.queue.explain(next)).text).toContain("less busy lanes get free slots first");
+    expect(fastMs / (4 * 2000)).toBeCloseTo(share, 1);
+  });
+
+  it("serves every one of more lanes than it compares at once", async () => {
+    const world = await tenantWorld({ fairness: "slots" });
+    await world.add(...Array.from({ length: 900 }, (_, n) => ({ lane: `l${n % 450}` })), {});
+    const lanes: unknown[] = [];
+    world.worker((job) => void lanes.push(job.lane), { concurrency: 50 });
+    await world.advance(100);
+    expect([new Set(lanes.slice(0, 451)).size, lanes.length, await world.laneKeys()]).toEqual([451, 901, []]);
+  });
+});
+
+it.each(["jobs", "slots"] as const)("oneLane batches fill from one lane under fairness by %s", async (fairness) => {
+  const world = await tenantWorld({ fairness });
+  for (let lane = 0; lane < 12; lane++) await world.fill(`l${lane}`, 10);
+  const sizes: number[] = [];
+  const lease = { engine: world.engine, release: async () => {} };
+  const handler = (jobs: readonly unknown[]) => void sizes.push(jobs.length);
+  world.workers.push(new BatchWorkerCore(QUEUE, handler, lease, { oneLane: true, maxSize: 10 }));
+  await world.advance(100);
+  expect(sizes).toEqual(Array(12).fill(10));
+});

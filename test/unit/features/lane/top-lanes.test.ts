@@ -1,0 +1,73 @@
+import { describe, expect, it, vi } from "vitest";
+import { type TenantWorld, tenantWorld } from "./tenant-world.ts";
+
+const HOUR = { max: 1, duration: "1h" };
+
+/** Adds one job to each of `count` further lanes. */
+async function crowd({ queue }: TenantWorld, count: number): Promise<void> {
+  await queue.addBulk(Array.from({ length: count }, (_, n) => ({ name: "job", data: n, opts: { lane: `l${n}` } })));
+}
+
+describe("topLanes", () => {
+  it.each([10, 1100])("ranks by depth, age and activity beside %d other lanes", async (others) => {
+    const world = await tenantWorld({ lanes: { concurrency: 2 } });
+    const top = async (by: "depth" | "age" | "active") => (await world.queue.topLanes({ by, limit: 1 }))[0];
+    await world.queue.lane("old").pause();
+    await world.fill("old", 1);
+    await world.advance(5000);
+    await world.fill("deep", 9);
+    await world.jobs.turn(world.queue.name, { worker: "w", leaseMs: 60_000, want: 5 });
+    await world.advance(1000);
+    await crowd(world, others);
+    expect(await top("depth")).toMatchObject({ lane: "deep", depth: 7, heldBy: "concurrency", limit: 2, own: {} });
+    expect(await top("active")).toMatchObject({ lane: "deep", active: 2 });
+    expect(await top("age")).toMatchObject({ lane: "old", ageMs: 6000, heldBy: "paused" });
+    await world.queue.lane("old").drain();
+    expect([(await top("age"))?.lane, await world.queue.oldestPendingAge()]).toEqual(["deep", 1000]);
+  });
+
+  it("sends as many calls for 2,200 lanes as for 1,100, and so do the counts", async () => {
+    const calls: number[] = [];
+    for (const lanes of [1100, 2200]) {
+      const world = await tenantWorld();
+      const { queue, engine } = world;
+      await crowd(world, lanes);
+      await queue.topLanes({ by: "age" });
+      const spies = [vi.spyOn(engine.store, "command"), vi.spyOn(engine.store, "act")];
+      await Promise.all([queue.topLanes(), queue.topLanes({ by: "age" }), queue.oldestPendingAge()]);
+      expect([await queue.count(), await queue.getRunnableCount()]).toEqual([lanes, lanes]);
+      calls.push(spies.reduce((sum, spy) => sum + spy.mock.calls.length, 0));
+    }
+    expect(calls[1]).toBe(calls[0]);
+  });
+
+  it("rejects an unknown measure", async () => {
+    const { queue } = await tenantWorld();
+    await expect(queue.topLanes({ by: "name" as never })).rejects.toMatchObject({ code: "invalid_option" });
+  });
+});
+
+describe("getRunnableCount", () => {
+  it("counts only what the limits of lanes and the queue would let start", async () => {
+    const world = await tenantWorld({ lanes: { concurrency: 3 } });
+    const { queue } = world;
+    await Promise.all([queue.lane("paused").pause(), queue.lane("rated").rate(HOUR), queue.add("job", 1)]);
+    for (const lane of ["paused", "rated", "limited"]) await world.fill(lane, 5);
+    expect(await queue.getRunnableCount()).toBe(1 + 1 + 3);
+    await queue.setLimits({ concurrency: 2 });
+    expect(await queue.getRunnableCount()).toBe(2);
+    await queue.pause();
+    expect(await queue.getRunnableCount()).toBe(0);
+  });
+
+  it("counts the work that becomes due while no worker runs", async () => {
+    const world = await tenantWorld({ lanes: { rate: HOUR } });
+    await world.fill("a", 3);
+    await world.queue.add("job", 1, { delay: "1h" });
+    await world.jobs.turn(world.queue.name, { worker: "w", leaseMs: 3_600_000, want: 5 });
+    expect(await world.queue.getRunnableCount()).toBe(0);
+    await world.advance(3_600_000);
+    // The delayed job, the expired lease and the lane whose window has ended.
+    expect(await world.queue.getRunnableCount()).toBe(3);
+  });
+});
