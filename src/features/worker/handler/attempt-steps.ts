@@ -156,7 +156,7 @@ export class AttemptSteps implements StepHost {
     };
     const add = () => {
       const known = new Map(child === undefined ? [] : [[key, openChild(child)]]);
-      return adder.add({ id, queue, children: { [key]: job }, known, expect });
+      return adder.add({ id, queue, lane: claimed.lane, children: { [key]: job }, known, expect });
     };
     await calls.retrying(this.#attempt, add, isServerFull);
     if (child === undefined) throw new EchoMQError("internal", "A child was added without being recorded");
