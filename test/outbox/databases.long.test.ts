@@ -259,6 +259,20 @@ it("stores nothing without permission to write receipts, and works with the docu
   expect(await valkey.command("PTTL", receipt)).toBeLessThanOrEqual(600_000);
 });
 
+it("echomq relay exits with an error when the queue server changes its protocol version", async () => {
+  const server = await startServer({ tcp: true });
+  onTestFinished(() => server.stop());
+  const args = ["relay", "--database", postgres.url, "--url", server.url];
+  const child = spawn(process.execPath, [join(root, "dist/cli/main.js"), ...args]);
+  onTestFinished(() => void child.kill("SIGKILL"));
+  await once(child.stdout, "data");
+  const admin = await server.client();
+  await admin.command("SET", "{emq}:version", "echomq:9.0.0");
+  await admin.command("CLIENT", "KILL", "TYPE", "normal");
+  admin.close();
+  expect((await once(child, "exit"))[0]).toBeGreaterThan(0);
+});
+
 it("sets aside a row above the server's request limit", async () => {
   const { outbox, waiting } = setUp();
   await valkey.command("CONFIG", "SET", "proto-max-bulk-len", "1mb");

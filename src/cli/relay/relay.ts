@@ -2,6 +2,8 @@
 
 import type { AddressInfo } from "node:net";
 import { type Command, InvalidArgumentError, Option } from "commander";
+import type { Engine } from "../../core/engine/engine.ts";
+import { onFatalError } from "../../core/engine/fatal-error.ts";
 import { borrowed } from "../../core/support/engine-lease.ts";
 import { outboxMigration } from "../../integrations/outbox/migration.ts";
 import { RelayCore, type RelayOptions } from "../../integrations/outbox/relay.ts";
@@ -93,7 +95,7 @@ async function openAndRun(context: CommandContext, flags: Flags): Promise<void> 
         ...(pollInterval === undefined ? {} : { pollInterval }),
       });
       try {
-        await untilSignal(context, relay, flags);
+        await untilSignal(context, { relay, engine }, flags);
       } finally {
         await relay.close();
       }
@@ -108,7 +110,11 @@ function throwUnreadable(cause: unknown): never {
   throw new EchoMQError("invalid_connection", `Could not read the outbox: ${causeText(cause)}. ${advice}`, { cause });
 }
 
-async function untilSignal(context: CommandContext, relay: RelayCore, flags: Flags): Promise<void> {
+async function untilSignal(
+  context: CommandContext,
+  { relay, engine }: { relay: RelayCore; engine: Engine },
+  flags: Flags,
+): Promise<void> {
   const { host } = context;
   const say = (text: string) => (flags.json === true ? undefined : host.out.write(`${text}\n`));
   let relayed = 0;
@@ -118,14 +124,17 @@ async function untilSignal(context: CommandContext, relay: RelayCore, flags: Fla
   await relay.stats().catch(throwUnreadable);
   if (flags.retryFailed === true) say(`retrying ${await relay.retryFailed()} rows`);
   const server = flags.metrics === undefined ? undefined : await serveMetrics(flags.metrics, () => relay.stats());
-  const signal = await new Promise<InterruptSignal>((resolve) => {
+  const signal = await new Promise<InterruptSignal>((resolve, reject) => {
     const stop = host.onInterrupt((received) => {
       stop();
       resolve(received);
     });
+    onFatalError(engine, (error) => {
+      stop();
+      reject(error);
+    });
     say(server === undefined ? "relaying" : `relaying, metrics on port ${(server.address() as AddressInfo).port}`);
-  });
-  server?.close().closeAllConnections();
+  }).finally(() => server?.close().closeAllConnections());
   await relay.close();
   if (flags.json === true) writeJson(host, { signal, relayed });
   say(`closed  relayed ${relayed}`);

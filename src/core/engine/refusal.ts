@@ -41,8 +41,12 @@ const ADVICE: ReadonlyMap<string, string> = new Map([
   ["OOM", "Raise maxmemory or let workers drain the queue."],
 ]);
 
-/** Returns the first word of an error reply. */
+/** A node that serves reads while its cluster is down rejects the writes of a script or module with plain `ERR`. */
+const CLUSTER_DOWN = /^ERR .* while the cluster is down/;
+
+/** Returns the first word of an error reply, which is its class. */
 export function refusalWord(text: Bytes): string {
+  if (CLUSTER_DOWN.test(text)) return "CLUSTERDOWN";
   const end = text.indexOf(" ");
   return end < 0 ? text : text.slice(0, end);
 }

@@ -1,6 +1,7 @@
 /// <reference lib="esnext.disposable" preserve="true" />
 /** The relay loop: read a batch, enqueue it, delete it. Every step is safe to repeat or abandon. */
 
+import { onFatalError } from "../../core/engine/fatal-error.ts";
 import type { Clock, Logger } from "../../core/engine/ports.ts";
 import { CLOSE_TIMEOUT_MS_DEFAULT } from "../../core/support/defaults.ts";
 import { type Duration, durationMs } from "../../core/support/duration.ts";
@@ -51,7 +52,10 @@ export interface RelayEvents {
   relayed: [count: number];
   /** A row was set aside. */
   failed: [row: { readonly id: number; readonly queue: string }, error: unknown];
-  /** The database or the queue server failed. The relay keeps retrying. */
+  /**
+   * The database or the queue server failed. The relay keeps retrying, but closes after a fatal error, such as a wrong
+   * password for the queue server.
+   */
   error: [error: unknown];
 }
 
@@ -78,6 +82,7 @@ export class RelayCore implements AsyncDisposable {
   readonly #events: Emitter<RelayEvents>;
   readonly #log: ThrottledLog<"error" | "failed" | "listener">;
   readonly #loop: Promise<void>;
+  readonly #stopWatching: () => void;
   #relayed = 0;
   /** Whether a commit arrived since the current round began. */
   #isNotified = false;
@@ -110,6 +115,7 @@ export class RelayCore implements AsyncDisposable {
         this.#listener = new CommitListener(database, { clock, onCommit: this.#notify, onError: this.#report });
     }
     this.#listener?.start();
+    this.#stopWatching = onFatalError(lease.engine, (error) => this.#giveUp(error, logger));
     this.#loop = this.#run(pollMs);
   }
 
@@ -153,7 +159,17 @@ export class RelayCore implements AsyncDisposable {
     return this.close();
   }
 
+  /** The engine never recovers from such an error, so retrying would only hide it. The rows stay in the table. */
+  #giveUp(error: unknown, logger: Logger): void {
+    if (!this.#events.emit("error", error)) {
+      logger.error(`Outbox relay: stopped after a fatal error: ${causeText(error)}`);
+      this.#lease.engine.ports.markFailed?.();
+    }
+    this.close().catch(this.#report);
+  }
+
   async #close(): Promise<void> {
+    this.#stopWatching();
     this.#wake?.();
     await within(this.#clock, Promise.all([this.#loop, this.#listener?.stop()]), CLOSE_TIMEOUT_MS_DEFAULT);
     this.#pool?.off("error", this.#report);

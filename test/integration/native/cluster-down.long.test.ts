@@ -1,6 +1,7 @@
 /** A node whose cluster is down rejects the module's writes, as it rejects those of a script. */
 
 import { expect, it, onTestFinished } from "vitest";
+import { Queue } from "../../../src/index.ts";
 import { nativeModule, whyNoNative } from "../../server/native-module.ts";
 import { startCluster } from "../../server/start-cluster.ts";
 import { withReason } from "../../support/skip-reason.ts";
@@ -19,11 +20,17 @@ it.skipIf(whyNoNative()).each(["yes", "no"])(
     expect(await answerOf(client, enqueueOf("a"))).toBe(1);
     await client.command("CONFIG", "SET", "cluster-allow-reads-when-down", allowsReads);
     expect(await answerOf(client, enqueueOf("b"))).toBe(1);
+    const queues = (["require", "off"] as const).map(
+      (native) => new Queue("d", { connection: { url: cluster.url, native, commandTimeoutMs: 2000 } }),
+    );
+    onTestFinished(async () => void (await Promise.all(queues.map((queue) => queue.close()))));
+    for (const queue of queues) await queue.add("before", {});
     await client.command("CLUSTER", "DELSLOTS", "1");
     await untilState("fail");
     const keys = await client.command("DBSIZE");
-    expect(await answerOf(client, enqueueOf("c"))).toMatch(/^CLUSTERDOWN /);
-    expect(await answerOf(client, claimOf("a"))).toMatch(/^CLUSTERDOWN /);
+    expect(await answerOf(client, enqueueOf("c"))).toMatch(/cluster is down/);
+    expect(await answerOf(client, claimOf("a"))).toMatch(/cluster is down/);
+    for (const queue of queues) await expect(queue.add("during", {})).rejects.toMatchObject({ retryable: true });
     expect(await client.command("DBSIZE")).toBe(keys);
     await client.command("CLUSTER", "ADDSLOTS", "1");
     await untilState("ok");

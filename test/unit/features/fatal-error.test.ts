@@ -7,6 +7,7 @@ import { FlowRelayCore } from "../../../src/features/flow/flow-pump.ts";
 import { SchedulerCore } from "../../../src/features/scheduler/scheduler.ts";
 import { StreamConsumerCore } from "../../../src/features/stream/stream-consumer.ts";
 import { WorkerCore } from "../../../src/features/worker/worker.ts";
+import { RelayCore } from "../../../src/integrations/outbox/relay.ts";
 import { createTestPorts } from "../../../src/integrations/testing/test-ports.ts";
 import { EchoMQError } from "../../../src/protocol/errors.ts";
 import { RemoteEngine } from "./worker/remote-engine.ts";
@@ -18,6 +19,8 @@ const CLASSES = {
   QueueEvents: (lease: EngineLease) => new QueueEventsCore("q", lease),
   Scheduler: (lease: EngineLease) => new SchedulerCore(["q"], lease),
   FlowRelay: (lease: EngineLease) => new FlowRelayCore(["q"], lease),
+  OutboxRelay: (lease: EngineLease) =>
+    new RelayCore(lease, { database: { query: async () => ({ rows: [{ count: 0, batches: 0 }] }) } }),
 };
 
 describe.each(Object.keys(CLASSES) as (keyof typeof CLASSES)[])("%s", (name) => {

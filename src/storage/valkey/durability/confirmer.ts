@@ -151,7 +151,7 @@ export class Confirmer {
     if (isEchoMQError(error, "disconnected")) {
       // The next socket repeats the round. If the server is gone, the command session ends and closes this confirmer.
       if (this.#socket === socket) this.#socket = undefined;
-    } else if (/\b(?:UNBLOCKED|READONLY|MOVED|ASK|CLUSTERDOWN)\b/.test(reason)) {
+    } else if (/\b(?:UNBLOCKED|READONLY|MOVED|ASK|CLUSTERDOWN|cluster is down)\b/.test(reason)) {
       this.#settle(this.#waiters, lostBeforeConfirmation(error));
     } else {
       this.#settle(round, notDurable(reason));
