@@ -1,61 +1,39 @@
 --!df flags=allow-undeclared-keys
 -- EMQ.GREVIEW. Generated from src/transition/. Keys, arguments and replies are in spec/.
 local s s={call=redis.call,instant=false,
-function(a,b)local c=s[2](a,b)if c~=""then return redis.error_reply(c)end local d=a[2]local e=s[3](d)local f=b[1]=="limits"and s[4](d,b[2])or s[5](d,(b[2]+0))s[6](d,e)return f end,
-function(a,b)if#a~=2 then return"ERR EMQ.GREVIEW takes 2 keys"end if#b~=2 then return"ERR wrong number of arguments for 'EMQ.GREVIEW' command"end if b[1]~="limits"and b[1]~="rates"then return"ERR EMQ.GREVIEW bad argument part"end if not s[7](b[2],0,9007199254740991)then return"ERR EMQ.GREVIEW bad argument cursor"end local c=a[2]if not s[8](c)or a[1]~=c.."ring"then return"ERR EMQ.GREVIEW keys do not match the wire-4 layout"end return""end,
-function(a)return s.call("HEXISTS",a.."meta","paused")==0 end,
-function(a,b)local c=s[9](a,"ginherited",b)s[10](a,c.lanes,1)s.call("ZCARD",a.."gheld")for d,e in ipairs(c.lanes)do s[17](a,e)if s.call("ZSCORE",a.."gheld",e)~=false then s[18](a,e)end end return c.cursor=="0"and-1 or tonumber(c.cursor)end,
-function(a,b)local c=s.call("ZRANGE",a.."rest",b,b+100-1)s[10](a,c,1)local d=b for e,f in ipairs(c)do if f==""or s.call("HEXISTS",a.."rate","d"..f)==1 or s[19](a,f)then d=d+1 else s[20](a,f)end end return#c<100 and-1 or d end,
-function(a,b)local c=s.call local d=a.."wake"if not b or c("EXISTS",d)==1 or c("EXISTS",a.."pending",a.."ring")==0 then return end if c("EXISTS",a.."meta",a.."rest")>0 and s[21](a)then return end s[11](d)end,
+function(a,b)local c=s.call local d repeat if#a~=2 then d="ERR EMQ.GREVIEW takes 2 keys"break end if#b~=2 then d="ERR wrong number of arguments for 'EMQ.GREVIEW' command"break end if b[1]~="limits"and b[1]~="rates"then d="ERR EMQ.GREVIEW bad argument part"break end if not s[2](b[2],0,9007199254740991)then d="ERR EMQ.GREVIEW bad argument cursor"break end local e=a[2]if not(string.find(e,"^emq:{[^{}%z]*}:$")~=nil)or a[1]~=e.."ring"then d="ERR EMQ.GREVIEW keys do not match the wire-4 layout"break end d=""until true if d~=""then return redis.error_reply(d)end local e=a[2]local f=c("HEXISTS",e.."meta","paused")==0 local g do local h=b[1]=="limits"if h then local i=b[2]local j do local k=(
+function(a,b,c)if b=="rest"then do local d=tonumber(c)do local e=s.call("ZRANGE",a.."rest",d,d+100-1)local f={nil,nil,nil,nil}for g,h in ipairs(e)do if h~=""then f[#f+1]=h end end do local g=#e<100 and 0 or d+100 return{[1]=string.format("%.0f",g),[3]=f,[4]=f}end return end end end local d=s.call local e=a..b local f=b=="paused"local g=f and d("SSCAN",e,c,"COUNT",100)or d("HSCAN",e,c,"COUNT",100)local h=g[2]local i=#h local j=f and 1 or 2 local k={nil,nil,nil,nil}local l={nil,nil,nil,nil}for m=0,i-1,j do local n do local o=b=="rate"if o then local p=h[m+1]o=string.sub(p,1,1)=="m"and string.sub(p,2)or""end n=o or h[m+1]end if n~=""then k[#k+1]=n l[#l+1]=h[m+1]end end return{g[1],nil,k,l}end)(e,"ginherited",i);s[3](e,k[3],1)c("ZCARD",e.."gheld")for l,m in ipairs(k[3])do (
+function(a,b)if s.call("HEXISTS",a.."ginherited",b)==0 then return end local c=s.call("ZCARD",a.."g:"..b..":pending")>0 if c and s[4](a,b)then (
+function(a,b,c,d)local e=s.call local f=a.."ring"local g=e("LLEN",f)local h=g>1000 and(redis.acl_check_cmd~=nil and redis.acl_check_cmd("LSET",f,"0",""))and (
+function(a,b)local c=s.call local d=a.."gindex:places"local e=b-c("ZCARD",d)if e<0 or e>1000 then return false end return c("LRANGE",a.."ring",e,e)[1]==c("ZRANGE",d,0,0)[1]end)(a,g)local i=h and (
+function(a,b,c)local d=s.call local e=a.."ring"local f=d("ZSCORE",a.."gindex:places",b)if f~=false then local g=c-d("ZCOUNT",a.."gindex:places",f,"+inf")local h=g<0 and{nil,nil,nil,nil}or d("LRANGE",e,g,g)if#h>0 and h[1]==b then return g end end local g=d("LPOS",e,b,"COUNT",1,"MAXLEN",1000)if#g>0 then return g[1]end return f==false and-1 or-2 end)(a,b,g)or-2 if i==-1 and(not d or(e("ZSCORE",a.."rest",b)~=false or e("ZSCORE",a.."gheld",b)~=false))then return end if i>=1000 then repeat local j=e local k=a.."ring"local l=a.."gindex:places"local m=j("LRANGE",k,-1,-1)[1]local n=j("ZSCORE",l,b)j("LTRIM",k,0,-2)j("ZREM",l,b)if m==b or n==false then break end j("LSET",k,i,m)j("ZADD",l,n,m)until true else e("LREM",f,i>=0 and 1 or c,b)end if g<=1000 then return end e("ZREM",a.."gindex:places",b);(
+function(a)local b=s.call local c=a.."gindex:places"local d=b("ZCARD",c)-math.max(0,b("LLEN",a.."ring")-1000)if d>0 then s[8](c,b("ZRANGE",c,0,(d<2000 and d or 2000)-1))end end)(a)end)(a,b,0,true)end;(
+function(a,b)local c=s.call local d=c("HMGET",a.."ginherited",unpack(b))local e={nil,nil,nil,nil}local f={nil,nil,nil,nil}local g=#b for h=0,g-1 do if d[h+1]~=false then e[#e+1]=b[h+1]end end if#e==0 then return end local h=c("HMGET",a.."glimit",unpack(b))for i=0,g-1 do if d[i+1]~=false and d[i+1]==h[i+1]then f[#f+1]=b[i+1]end end c("HDEL",a.."ginherited",unpack(e))if#f>0 then c("HDEL",a.."glimit",unpack(f))end end)(a,{b})if c and s[5](a,b)then s[6](a,b)end end)(e,m)if c("ZSCORE",e.."gheld",m)~=false then (
+function(a,b)local c=a.."g:"..b..":hold"local d=(
+function(a,b)if b==false then return false end if s.call("SISMEMBER",a.."gordered",b)==1 then return true end return s.call("HEXISTS",a.."meta","lane_ordered")==1 and (
+function(a,b)local c=(
+function(a,b,c)if string.sub(b,1,1)=="@"or string.sub(b,1,7)=="repeat:"then return 15 end local d=c and (
+function(a,b)return s[9](s.call("ZSCORE",a.."gexempt",b),31,0)end)(a,b)or 0 return d>=16 and 15 or d end)(a,b,true)if math.floor(c/4)~=2*math.floor(c/(2*4))or math.floor(c/1)~=2*math.floor(c/(2*1))then return false end local d=s.call("HGET",a.."glimit",b)return d==false or d=="1"or s.call("HGET",a.."ginherited",b)==d end)(a,b)end)(a,b)and 0 or 1000 while d<1000 do local e=s.call("ZRANGEBYSCORE",c,0,0,"LIMIT",0,1)d=#e==0 and 1000 or d+1 if#e>0 then if (
+function(a,b)local c=a.."job:"..b local d=s.call("HGET",c,"state")return d=="awaiting_children"or d=="scheduled"and (
+function(a,b)do local c=s.call("HGET",a,"steps")do return c~=false and c==b end end end)(c,s.call("HGET",c,"attempts"))end)(a,e[1])then return true end s.call("ZREM",c,e[1])end end;(
+function(a,b)local c=a.."g:"..b..":hold"s.call("ZREM",a.."gheld",b);s[8](c,s.call("ZRANGE",c,0,-1))end)(a,b)return false end)(e,m)end end j=k[1]=="0"and-1 or tonumber(k[1])end h=j end local i=h if not i then local j=b[2]+0 local k do local l=c("ZRANGE",e.."rest",j,j+100-1);s[3](e,l,1)local m=j for n,o in ipairs(l)do if o==""or c("HEXISTS",e.."rate","d"..o)==1 or (
+function(a,b)local c=s.call("ZSCORE",a.."gbackoff",b)return c~=false and tonumber(c)>(s.instant or s[7]())end)(e,o)then m=m+1 else (
+function(a,b)local c=s.call if c("ZREM",a.."rest",b)==0 then return end c("ZREM",a.."gbackoff",b)if c("ZCARD",a.."g:"..b..":pending")>0 and s[5](a,b)then (
+function(a,b)local c=s.call("LPOS",a.."ring",b,"COUNT",1,"MAXLEN","1000")if#c==0 then s[6](a,b)end end)(a,b)end end)(e,o)end end k=#l<100 and-1 or m end i=k end g=i end;(
+function(a,b)local c=s.call local d=a.."wake"if not b or c("EXISTS",d)==1 or c("EXISTS",a.."pending",a.."ring")==0 then return end if c("EXISTS",a.."meta",a.."rest")>0 and (
+function(a)local b=s.call do local c=a.."rest"if redis.call("TYPE",c).ok=="zset"and (
+function(a,b)local c=s.call("ZSCORE",a.."rest",b)return c==false and 0 or tonumber(c)end)(a,"")>(s.instant or s[7]())then return true end end local c=s[9](b("HGET",a.."meta","concurrency"),9007199254740991,0)do local d=c>0 if d then local e=a.."active"d=redis.call("TYPE",e).ok=="zset"end return d and b("ZCARD",a.."active")>=c end end)(a)then return end;(
+function(a)local b=s.call if b("EXISTS",a)==0 then b("LTRIM",a,0,62)b("LPUSH",a,"1")end end)(d)end)(e,f)return g end,
 function(a,b,c)local d if a=="0"then d=0 elseif a=="1"then d=1 elseif#a>16 or not string.find(a,"^[1-9]%d*$")then return false else d=a+0 end return d>=b and d<=c end,
-function(a)return string.find(a,"^emq:{[^{}%z]*}:$")~=nil end,
-function(a,b,c)if b=="rest"then return s[12](a,tonumber(c))end local d=s.call local e=a..b local f=b=="paused"local g=f and d("SSCAN",e,c,"COUNT",100)or d("HSCAN",e,c,"COUNT",100)local h=g[2]local i=#h local j=f and 1 or 2 local k={nil,nil,nil,nil}local l={nil,nil,nil,nil}for m=0,i-1,j do local n=b=="rate"and s[13](h[m+1])or h[m+1]if n~=""then k[#k+1]=n l[#l+1]=h[m+1]end end return{cursor=g[1],lanes=k,entries=l}end,
-function(a,b,c)local d=s.call local e=#b if e==0 then return end local f={nil,nil,nil,nil}d("LLEN",a.."ring")d("ZCARD",a.."rest")for g=0,e-1,c do local h=b[g+1]local i=s[14](a,h)if f[i]~=true then f[i]=true d("SISMEMBER",a.."paused",h)d("HGET",a.."glimit",h)d("HGET",a.."gactive",h)d("ZCARD",i)end end end,
-function(a)local b=s.call if b("EXISTS",a)==0 then b("LTRIM",a,0,62)b("LPUSH",a,"1")end end,
-function(a,b)local c=s.call("ZRANGE",a.."rest",b,b+100-1)local d={nil,nil,nil,nil}for e,f in ipairs(c)do if f~=""then d[#d+1]=f end end return{cursor=s[15](#c<100 and 0 or b+100),lanes=d,entries=d}end,
-function(a)return s[16](a,0)=="m"and string.sub(a,2)or""end,
-function(a,b)return a.."g:"..b..":pending"end,
-function(a)return string.format("%.0f",a)end,
-function(a,b)return string.sub(a,b+1,b+1)end}
-setmetatable(s,{__index=function(_,k)local f if k<=35 then if k<=25 then if k<=20 then if k<=18 then if k<=17 then
-f=function(a,b)if s.call("HEXISTS",a.."ginherited",b)==0 then return end local c=s.call("ZCARD",s[14](a,b))>0 if c and s[22](a,b)then s[23](a,b,0,true)end s[24](a,{b})if c and s[25](a,b)then s[26](a,b)end end else
-f=function(a,b)local c=s[27](a,b)local d=s[28](a,b)and 0 or 1000 while d<1000 do local e=s[29](c)d=#e==0 and 1000 or d+1 if#e>0 then if s[30](a,e[1])then return true end s.call("ZREM",c,e[1])end end s[31](a,b)return false end end else if k<=19 then
-f=function(a,b)local c=s.call("ZSCORE",a.."gbackoff",b)return c~=false and tonumber(c)>s[32]()end else
-f=function(a,b)if s.call("ZREM",a.."rest",b)==0 then return end s.call("ZREM",a.."gbackoff",b)if s.call("ZCARD",s[14](a,b))>0 and s[25](a,b)then s[33](a,b)end end end end else if k<=22 then if k<=21 then
-f=function(a)return s[34](a)end else
-f=function(a,b)local c=s.call if c("SISMEMBER",a.."paused",b)==1 then return false end local d=c("HGET",a.."glimit",b)if d==false then return true end local e=c("HGET",a.."gactive",b)return(e==false and 0 or tonumber(e))<tonumber(d)end end else if k<=23 then
-f=function(a,b,c,d)local e=a.."ring"local f=s.call("LLEN",e)local g=f>1000 and s[35](e)and s[36](a,f)local h=g and s[37](a,b,f)or(-2)if h==(-1)and(not d or s[38](a,b))then return end if h>=1000 then s[39](a,b,h)else s.call("LREM",e,h>=0 and 1 or c,b)end if f<=1000 then return end s.call("ZREM",a.."gindex:places",b)s[40](a)end else if k<=24 then
-f=function(a,b)local c=s.call("HMGET",a.."ginherited",unpack(b))local d={nil,nil,nil,nil}local e={nil,nil,nil,nil}local f=#b for g=0,f-1 do if c[g+1]~=false then d[#d+1]=b[g+1]end end if#d==0 then return end local h=s.call("HMGET",a.."glimit",unpack(b))for g=0,f-1 do if c[g+1]~=false and c[g+1]==h[g+1]then e[#e+1]=b[g+1]end end s.call("HDEL",a.."ginherited",unpack(d))if#e>0 then s.call("HDEL",a.."glimit",unpack(e))end end else
-f=function(a,b)return s[22](a,b)and not s[41](a,b)end end end end end else if k<=30 then if k<=27 then if k<=26 then
-f=function(a,b)local c=s.call("RPUSH",a.."ring",b)if c>1000 then s[42](a,b)end return c end else
-f=function(a,b)return a.."g:"..b..":hold"end end else if k<=28 then
-f=function(a,b)if b==false then return false end if s[43](a,b)then return true end return s.call("HEXISTS",a.."meta","lane_ordered")==1 and s[44](a,b)end else if k<=29 then
-f=function(a)return s.call("ZRANGEBYSCORE",a,0,0,"LIMIT",0,1)end else
-f=function(a,b)local c=a.."job:"..b local d=s.call("HGET",c,"state")return d=="awaiting_children"or d=="scheduled"and s[45](c,s.call("HGET",c,"attempts"))end end end end else if k<=32 then if k<=31 then
-f=function(a,b)local c=s[27](a,b)s.call("ZREM",a.."gheld",b)s[46](c,s.call("ZRANGE",c,0,-1))end else
-f=function()if s.instant==false then local a=redis.call("TIME")s.instant=a[1]*1000+math.floor(a[2]/1000)end return s.instant end end else if k<=33 then
-f=function(a,b)local c=s.call("LPOS",a.."ring",b,"COUNT",1,"MAXLEN","1000")if#c==0 then s[26](a,b)end end else if k<=34 then
-f=function(a)local b=s.call if s[47](a.."rest")=="zset"and s[48](a,"")>s[32]()then return true end local c=s[49](b("HGET",a.."meta","concurrency"),9007199254740991,0)return c>0 and s[47](a.."active")=="zset"and b("ZCARD",a.."active")>=c end else
-f=function(a)return redis.acl_check_cmd~=nil and redis.acl_check_cmd("LSET",a,"0","")end end end end end end else if k<=44 then if k<=39 then if k<=37 then if k<=36 then
-f=function(a,b)local c=a.."gindex:places"local d=b-s.call("ZCARD",c)if d<0 or d>1000 then return false end return s.call("LRANGE",a.."ring",d,d)[1]==s.call("ZRANGE",c,0,0)[1]end else
-f=function(a,b,c)local d=a.."ring"local e=s.call("ZSCORE",a.."gindex:places",b)if e~=false then local f=c-s.call("ZCOUNT",a.."gindex:places",e,"+inf")local g=f<0 and({nil,nil,nil,nil})or s.call("LRANGE",d,f,f)if#g>0 and g[1]==b then return f end end local h=s.call("LPOS",d,b,"COUNT",1,"MAXLEN",1000)if#h>0 then return h[1]end return e==false and(-1)or(-2)end end else if k<=38 then
-f=function(a,b)return s.call("ZSCORE",a.."rest",b)~=false or s.call("ZSCORE",a.."gheld",b)~=false end else
-f=function(a,b,c)local d=s.call local e=a.."ring"local f=a.."gindex:places"local g=d("LRANGE",e,-1,-1)[1]local h=d("ZSCORE",f,b)d("LTRIM",e,0,-2)d("ZREM",f,b)if g==b or h==false then return end d("LSET",e,c,g)d("ZADD",f,h,g)end end end else if k<=41 then if k<=40 then
-f=function(a)local b=a.."gindex:places"local c=s.call("ZCARD",b)-math.max(0,s.call("LLEN",a.."ring")-1000)if c>0 then s[46](b,s.call("ZRANGE",b,0,math.min(c,2000)-1))end end else
-f=function(a,b)return s.call("ZSCORE",a.."rest",b)~=false end end else if k<=42 then
-f=function(a,b)local c=a.."gindex:places"local d=s.call("ZRANGE",c,-1,-1,"WITHSCORES")s.call("ZADD",c,#d==0 and 0 or s[50](d[2],1)+1,b)end else if k<=43 then
-f=function(a,b)return s.call("SISMEMBER",a.."gordered",b)==1 end else
-f=function(a,b)local c=s[51](a,b,true)if s[52](c,4)or s[52](c,1)then return false end local d=s.call("HGET",a.."glimit",b)return d==false or d=="1"or s.call("HGET",a.."ginherited",b)==d end end end end end else if k<=49 then if k<=46 then if k<=45 then
-f=function(a,b)return s[53](s.call("HGET",a,"steps"),b)end else
-f=function(a,b)local c=#b if c>0 and c<=400 then s.call("ZREM",a,unpack(b))return end local d={nil,nil,nil,nil}for e=0,c-1 do d[#d+1]=b[e+1]if#d>=400 or e==c-1 then s.call("ZREM",a,unpack(d))d={nil,nil,nil,nil}end end end end else if k<=47 then
-f=function(a)return redis.call("TYPE",a).ok end else if k<=48 then
-f=function(a,b)local c=s.call("ZSCORE",a.."rest",b)return c==false and 0 or tonumber(c)end else
-f=function(a,b,c)return a~=false and s[7](a,0,b)and tonumber(a)or c end end end end else if k<=51 then if k<=50 then
-f=function(a,b)return math.floor(tonumber(a)*b+0.5)end else
-f=function(a,b,c)if s[16](b,0)=="@"or string.sub(b,1,7)=="repeat:"then return 15 end local d=c and s[54](a,b)or 0 return d>=16 and 15 or d end end else if k<=52 then
-f=function(a,b)return math.floor(a/b)~=2*math.floor(a/(2*b))end else if k<=53 then
-f=function(a,b)return a~=false and a==b end else
-f=function(a,b)return s[49](s.call("ZSCORE",a.."gexempt",b),16+15,0)end end end end end end end s[k]=f return f end})
+function(a,b,c)local d=s.call local e=#b if e==0 then return end local f={nil,nil,nil,nil}d("LLEN",a.."ring")d("ZCARD",a.."rest")for g=0,e-1,c do local h=b[g+1]local i=a.."g:"..h..":pending"if f[i]~=true then f[i]=true d("SISMEMBER",a.."paused",h)d("HGET",a.."glimit",h)d("HGET",a.."gactive",h)d("ZCARD",i)end end end}
+setmetatable(s,{__index=function(_,k)local f if k<=6 then if k<=4 then
+f=function(a,b)local c=s.call if c("SISMEMBER",a.."paused",b)==1 then return false end local d=c("HGET",a.."glimit",b)if d==false then return true end local e=c("HGET",a.."gactive",b)return(e==false and 0 or tonumber(e))<tonumber(d)end else if k<=5 then
+f=function(a,b)return s[4](a,b)and not(s.call("ZSCORE",a.."rest",b)~=false)end else
+f=function(a,b)local c=s.call("RPUSH",a.."ring",b)if c>1000 then (
+function(a,b)local c=a.."gindex:places"local d=s.call("ZRANGE",c,-1,-1,"WITHSCORES")do local e=#d==0 and 0 if not e then local f=d[2]e=math.floor(tonumber(f)*1+0.5)+1 end s.call("ZADD",c,e,b)end end)(a,b)end return c end end end else if k<=7 then
+f=function()local a=redis.call("TIME")s.instant=a[1]*1000+math.floor(a[2]/1000)return s.instant end else if k<=8 then
+f=function(a,b)local c=#b if c>0 and c<=400 then s.call("ZREM",a,unpack(b))return end local d={nil,nil,nil,nil}for e=0,c-1 do d[#d+1]=b[e+1]if#d>=400 or e==c-1 then s.call("ZREM",a,unpack(d))d={nil,nil,nil,nil}end end end else
+f=function(a,b,c)return a~=false and s[2](a,0,b)and tonumber(a)or c end end end end s[k]=f return f end})
 if math.type then
 local function map(v,f)if type(v)=="table"then for i=1,#v do v[i]=map(v[i],f)end elseif type(v)=="number"then return f(v)end return v end
 local function score(v)return string.format("%.17g",v)end

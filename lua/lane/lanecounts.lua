@@ -1,10 +1,18 @@
 --!df flags=allow-undeclared-keys
 -- EMQ.LANECOUNTS. Generated from src/transition/. Keys, arguments and replies are in spec/.
 local s s={call=redis.call,instant=false,
-function(a,b)local c repeat local d if#a~=2 then c="ERR EMQ.LANECOUNTS takes 2 keys"break end if#b>1000 then c="ERR EMQ.LANECOUNTS bad argument group"break end do local e=0 while e<#b do do local f=b[e+1]if not(#f>=1 and#f<=256 and not string.find(f,"[{}%z]"))then c="ERR EMQ.LANECOUNTS bad argument group"d=true break end end e=e+1 end if d then break end end local e=a[2]if not(string.find(e,"^emq:{[^{}%z]*}:$")~=nil)or a[1]~=e.."ring"then c="ERR EMQ.LANECOUNTS keys do not match the wire-4 layout"break end c=""until true if c~=""then return redis.error_reply(c)end local d=s.call local e=a[2]local f={nil,nil,nil,nil}for g,h in ipairs(b)do local i=d("HGET",e.."gweight",h)f[#f+1]=d("ZCARD",e.."g:"..h..":pending")do local j=#f+1 local k=d("HGET",e.."gactive",h)f[j]=k==false and 0 or tonumber(k)end do local j=#f+1 local k=d("HGET",e.."glimit",h)f[j]=k==false and 0 or tonumber(k)end f[#f+1]=i==false and 1 or tonumber(i)f[#f+1]=d("SISMEMBER",e.."paused",h)f[#f+1]=(
-function(a,b)return b~=false and s.call("SISMEMBER",a.."gordered",b)==1 end)(e,h)and 1 or 0 local j=(
-function(a,b)local c=s.call("ZSCORE",a.."rest",b)return c==false and 0 or tonumber(c)end)(e,h)f[#f+1]=j==0 and 0 or math.max(1,j-(s.instant or (
-function()local a=redis.call("TIME")s.instant=a[1]*1000+math.floor(a[2]/1000)return s.instant end)()))end return f end}
+function(a,b)local c repeat local d if#a~=2 then c="ERR EMQ.LANECOUNTS takes 2 keys"break end if#b>1000 then c="ERR EMQ.LANECOUNTS bad argument group"break end do local e=0 while e<#b do do local f=b[e+1]if not(#f>=1 and#f<=256 and not string.find(f,"[{}%z]"))then c="ERR EMQ.LANECOUNTS bad argument group"d=true break end end e=e+1 end if d then break end end local e=a[2]if not(string.find(e,"^emq:{[^{}%z]*}:$")~=nil)or a[1]~=e.."ring"then c="ERR EMQ.LANECOUNTS keys do not match the wire-4 layout"break end c=""until true if c~=""then return redis.error_reply(c)end local d=(
+function(a)local b=s.call("HMGET",a.."meta","lane_concurrency","lane_ordered","lane_max","lane_duration","lane_burst","fairness")return{[1]=s[2](b[1],9007199254740991,0),[2]=b[2]~=false,[3]=b[3],[4]=b[4],[5]=b[5],[6]=b[6]=="slots",[7]=s.call("ZCARD",a.."gexempt")>0}end)(a[2])local e={nil,nil,nil,nil}for f,g in ipairs(b)do local h=(
+function(a,b,c)local d=s.call local e=d("HGET",a.."gweight",b)local f do local g=d("HGET",a.."glimit",b)f=g==false and 0 or tonumber(g)end local g=s.call("SISMEMBER",a.."gordered",b)==1 or c[2]and (
+function(a,b)local c=s[3](a,b,true)if math.floor(c/4)~=2*math.floor(c/(2*4))or math.floor(c/1)~=2*math.floor(c/(2*1))then return false end local d=s.call("HGET",a.."glimit",b)return d==false or d=="1"or s.call("HGET",a.."ginherited",b)==d end)(a,b)local h=(
+function(a,b)local c=s.call("ZSCORE",a.."rest",b)return c==false and 0 or tonumber(c)end)(a,b)do local i=d("ZCARD",a.."g:"..b..":pending")local j=d("HGET",a.."gactive",b)return{[4]=i,[1]=j==false and 0 or tonumber(j),[3]=f~=0 and f or (
+function(a,b)if math.floor(b/1)~=2*math.floor(b/(2*1))then return 0 end return a[2]and not(math.floor(b/4)~=2*math.floor(b/(2*4)))and 1 or a[1]end)(c,s[3](a,b,c[7])),[2]=e==false and 1 or tonumber(e),[5]=d("SISMEMBER",a.."paused",b),[6]=g and 1 or 0,[7]=h==0 and 0 or math.max(1,h-(s.instant or (
+function()local a=redis.call("TIME")s.instant=a[1]*1000+math.floor(a[2]/1000)return s.instant end)()))}end end)(a[2],g,d)e[#e+1]=h[4]e[#e+1]=h[1]e[#e+1]=h[3]e[#e+1]=h[2]e[#e+1]=h[5]e[#e+1]=h[6]e[#e+1]=h[7]end return e end}
+setmetatable(s,{__index=function(_,k)local f if k<=2 then
+f=function(a,b,c)return a~=false and (
+function(a,b,c)local d if a=="0"then d=0 elseif a=="1"then d=1 elseif#a>16 or not string.find(a,"^[1-9]%d*$")then return false else d=a+0 end return d>=b and d<=c end)(a,0,b)and tonumber(a)or c end else
+f=function(a,b,c)if string.sub(b,1,1)=="@"or string.sub(b,1,7)=="repeat:"then return 15 end local d=c and (
+function(a,b)return s[2](s.call("ZSCORE",a.."gexempt",b),31,0)end)(a,b)or 0 return d>=16 and 15 or d end end s[k]=f return f end})
 if math.type then
 local function map(v,f)if type(v)=="table"then for i=1,#v do v[i]=map(v[i],f)end elseif type(v)=="number"then return f(v)end return v end
 local function score(v)return string.format("%.17g",v)end

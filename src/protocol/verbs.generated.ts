@@ -97,6 +97,7 @@ export type Verb =
   | "FIRENOW"
   | "IDSUFFIX"
   | "REPEAT"
+  | "RPAUSE"
   | "SHOW"
   | "SKIP"
   | "UNREPEAT"
@@ -3762,6 +3763,25 @@ export const VERBS: Readonly<Record<Verb, VerbShape>> = {
       "gheld",
       "gindex:<part>",
     ],
+  },
+  RPAUSE: {
+    plane: "repeat",
+    access: "write",
+    grows: false,
+    keys: [
+      { name: "set", type: "repeat", or: "cron" },
+      { name: "record", type: "repeat:<name>", id: 0, or: "cron:<name>" },
+      { name: "base", type: "" },
+    ],
+    moreKeys: [],
+    args: [
+      { name: "name", kind: "name" },
+      { name: "mode", kind: "word", words: ["on", "off"] },
+      { name: "rev", kind: "integer", min: 0, max: 9007199254740991 },
+      { name: "next_at", kind: "integer", min: 0, max: 9007199254740991 },
+    ],
+    optional: [],
+    uses: ["control"],
   },
   SHOW: {
     plane: "repeat",

@@ -93,6 +93,7 @@ import { fire } from "./repeat/fire.ts";
 import { firenow } from "./repeat/firenow.ts";
 import { idsuffix } from "./repeat/idsuffix.ts";
 import { repeatAct } from "./repeat/repeat.ts";
+import { rpause } from "./repeat/rpause.ts";
 import { show } from "./repeat/show.ts";
 import { skip } from "./repeat/skip.ts";
 import { unrepeat } from "./repeat/unrepeat.ts";
@@ -200,6 +201,7 @@ export const TRANSITIONS: Readonly<Record<Verb, Transition>> = {
   FIRENOW: firenow,
   IDSUFFIX: idsuffix,
   REPEAT: repeatAct,
+  RPAUSE: rpause,
   SHOW: show,
   SKIP: skip,
   UNREPEAT: unrepeat,
