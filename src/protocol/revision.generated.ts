@@ -3,4 +3,4 @@
  */
 
 /** A digest of all transitions. `EMQ.REVISION` returns the server's. */
-export const REVISION: string = "efbdc69a3153b279";
+export const REVISION: string = "4ed4e9013d7b1909";
