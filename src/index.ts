@@ -93,6 +93,7 @@ export type {
   FlowNodeLiteral,
 } from "./features/flow/flow-literal.ts";
 export type { FlowProgress } from "./features/flow/flow-progress.ts";
+export type { FlowQueueOptions } from "./features/flow/flow-queues.ts";
 export type { FlowRemoval } from "./features/flow/flow-removal.ts";
 export type { FlowRetry } from "./features/flow/flow-retry.ts";
 export type { FlowTree, FlowTreeOptions } from "./features/flow/flow-tree.ts";
@@ -119,7 +120,7 @@ export type { LimiterRunOptions } from "./features/limiter/limiter-options.ts";
 export type { Codec, CodecOption, Layer, LayerContext, LayeredBytes } from "./features/payload/payload-codec.ts";
 export type { SchemaIssue, SchemaResult, StandardSchema } from "./features/payload/schema.ts";
 export { WorkerPool, type WorkerPoolOptions } from "./features/pool/worker-pool.ts";
-export type { AddedBatch, AddedFlow, AddedGraph, FlowQueueOptions, JobRef } from "./features/queue/flow-producer.ts";
+export type { AddedBatch, AddedFlow, AddedGraph, JobRef } from "./features/queue/flow-producer.ts";
 export type { AddedJobOf, BulkItem, StoredJobOf } from "./features/queue/queue.ts";
 export type { LocalQueueEvents } from "./features/queue/queue-reporter.ts";
 export type { Fairness, LaneDefaults, TenantLimits, TenantLimitsChange } from "./features/rate-limit/lane-defaults.ts";

@@ -192,6 +192,7 @@ export const RECORD_FIELDS = [
   "finished_at",
   "held",
   "due",
+  "ready_at",
   "wait",
   "waiters",
   "suspended",

@@ -49,7 +49,7 @@ export class Caller {
   async #record(step: Step, action: (call: number) => unknown, picked?: Sighting): Promise<boolean> {
     const call = ++this.#calls;
     const { report } = this.#session;
-    report({ type: "call", call, step, id: picked?.id, state: picked?.state });
+    report({ type: "call", call, step, id: picked?.id, state: picked?.state, label: picked?.label });
     try {
       report({ type: "reply", call, result: await action(call) });
       return true;
@@ -69,6 +69,9 @@ export class Caller {
       const jobs = await this.#session.list(step.queue, step.pick.states).catch(() => []);
       picked = jobs[step.pick.nth % jobs.length];
       if (picked === undefined) return false;
+      // No add and no handler may ever name a nested child.
+      const job = await this.#session.observers[step.queue].getJob(picked.id).catch(() => undefined);
+      picked = { ...picked, label: (job?.data as JobData | undefined)?.label };
     }
     const values: Options = { $id: picked?.id, $place: { id: picked?.id, queueName: queue.name } };
     const args = (step.args ?? []).map((arg) => (typeof arg === "string" && arg in values ? values[arg] : arg));

@@ -123,7 +123,8 @@ export class Facts {
         (other !== undefined && sharedKeyOf(job) !== undefined && sharedKeyOf(job) === sharedKeyOf(other))
       );
     };
-    const named = [...this.eventsOf("stored"), ...this.runs, ...this.final];
+    const picked = this.calls.flatMap(({ id, label }) => (id === undefined ? [] : [{ id, label }]));
+    const named = [...this.eventsOf("stored"), ...this.runs, ...this.final, ...picked];
     return new Set(named.filter(({ label }) => isSame(label)).map(({ id }) => id));
   }
 

@@ -209,6 +209,15 @@ const QUEUE_SETTINGS: Record<string, Feature> = {
     covers: "QueueOptions.defaultJobOptions FlowQueueOptions.defaultJobOptions",
     program: () => ({ queueOptions: { defaultJobOptions: { attempts: 1 } } }),
   },
+  "child schema": {
+    since: "0.3.0",
+    covers: "WorkerOptions.queues",
+    needs: ["schema"],
+    // Gives every worker the `queues` option.
+    program: () => ({}),
+    hasChildren: true,
+    job: (t) => ({ spawns: [t.job("leaf", { isInvalid: t.chance() })] }),
+  },
   schema: {
     covers: "QueueOptions.schemas FlowProducerOptions.queues FlowQueueOptions.schemas",
     program: () => ({ queueOptions: { schemas: true } }),

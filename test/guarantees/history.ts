@@ -29,6 +29,7 @@ export interface CallEvent {
   /** The picked job, and the state in which it was listed. */
   readonly id?: string | undefined;
   readonly state?: string | undefined;
+  readonly label?: string | undefined;
 }
 
 export interface ReplyEvent {

@@ -19,7 +19,7 @@ export const UNRELATED_OPTIONS: Readonly<Record<string, string>> = {
     WorkerOptions.prefetch *.heartbeatInterval *.flowRelay`,
   "chooses a job's ID, which the rules treat as opaque": "*.node JobOptions.id",
   "is the same as constructing the object later": "*.autorun",
-  "turns data that the queue accepted into an ordinary failed attempt": "WorkerOptions.schemas",
+  "turns data that the queue accepted into a dead job": "WorkerOptions.schemas",
   "sizes a sandbox": `SandboxOptions.recycleAboveMb SandboxOptions.heapLimitMb SandboxOptions.startTimeout
     SandboxOptions.idleTimeout SandboxOptions.execArgv`,
   "needs real signals, and has tests with real processes": "CloseOnSignalOptions.*",

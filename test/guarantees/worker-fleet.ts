@@ -45,7 +45,7 @@ export class WorkerFleet {
     const name = stage.prefix + step.queue;
     const times = Object.entries(WORKER_UNITS).map(([option, units]) => [option, units * program.unitMs] as const);
     const options = { ...Object.fromEntries(times), ...step.options, connection: process.connection, logger: SILENT };
-    if ("queues" in options) options.queues = flowQueues;
+    if (program.features?.includes("child schema")) Object.assign(options, { queues: flowQueues });
     if ("weight" in options) options.pool = this.#pool ??= new api.WorkerPool({ concurrency: 1, ...program.pool });
     const handler = this.#handlerOf(step, process) as never;
     const worker = (

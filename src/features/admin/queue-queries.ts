@@ -4,7 +4,6 @@ import type { Engine } from "../../core/engine/engine.ts";
 import { THROUGHPUT_MINUTES_DEFAULT, THROUGHPUT_MINUTES_MAX } from "../../core/support/defaults.ts";
 import { assertKnownOptions, assertWhole } from "../../core/support/option-check.ts";
 import type { Bytes } from "../../protocol/bytes.ts";
-import { idTime, isValidId } from "../../protocol/id.ts";
 import { listOf, numberReply } from "../command/command-reply.ts";
 import { type IdPage, readIdPage } from "../command/id-page.ts";
 import type { Jobs } from "../command/job-commands.ts";
@@ -12,6 +11,7 @@ import { indexedTopLanes } from "../command/lane-index.ts";
 import { laneNamePages } from "../command/lane-names.ts";
 import { QueueKeys } from "../command/queue-keys.ts";
 import { type QueueNamesOptions, readQueueNames } from "../command/queue-names.ts";
+import { readReadyTime } from "../command/ready-time.ts";
 import { readServerNow } from "../command/server-clock.ts";
 import { assertListedState, type ListedState } from "../command/state-names.ts";
 import { badOption, laneKey, listKey } from "./list-key.ts";
@@ -49,6 +49,9 @@ export interface MinuteCount {
   readonly failed: number;
 }
 
+/** Jobs checked behind one that became ready after its add. */
+const FOLLOWERS_MAX = 50;
+
 const MINUTE_MS = 60_000;
 
 function earlier(a: number | undefined, b: number | undefined): number | undefined {
@@ -81,7 +84,7 @@ export class QueueQueries {
     return await readIdPage(this.#engine, { key, cursor, limit, ascending: from === "first" });
   }
 
-  /** Returns the ms since the oldest waiting job was added, or `undefined` if none is waiting. */
+  /** Returns the ms that the longest-waiting job has been ready, or `undefined` if none is waiting. */
   async oldestPendingAge(options: { readonly lane?: string } = {}): Promise<number | undefined> {
     assertKnownOptions(options, { owner: "oldestPendingAge", known: ["lane"] });
     let oldest = await this.#oldestIn(listKey(this.#keys, "pending", options.lane));
@@ -124,16 +127,25 @@ export class QueueQueries {
   }
 
   /**
-   * Returns when a waiting set's oldest job was added. Checks only the first priorities. Within each, it samples both
+   * Returns when a waiting set's oldest job became ready. Checks only the first priorities. Within each, it samples both
    * ends of the jobs placed at the front, the first job in ID order, and the first job placed at the back.
    */
   async #oldestIn(key: Bytes): Promise<number | undefined> {
     let oldest: number | undefined;
     const look = async (...range: string[]) => {
-      const parts = ["ZRANGE", key, ...range, "BYSCORE", "LIMIT", "0", "1", "WITHSCORES"];
-      const [id, score] = listOf(await this.#engine.command(parts)).flat() as unknown[];
+      const read = async (offset: number, count: number, ...more: string[]) => {
+        const parts = ["ZRANGE", key, ...range, "BYSCORE", "LIMIT", String(offset), String(count), ...more];
+        return listOf(await this.#engine.command(parts)).flat() as unknown[];
+      };
+      const [id, score] = await read(0, 1, "WITHSCORES");
       if (typeof id !== "string") return undefined;
-      if (isValidId(id)) oldest = earlier(oldest, idTime(id).getTime());
+      const first = await readReadyTime(this.#engine, this.#keys, id);
+      // A job that was delayed returns ahead of younger ones, which may have been ready for longer.
+      const followers = first?.readyAt === first?.addedAt ? [] : await read(1, FOLLOWERS_MAX);
+      const others = await Promise.all(
+        followers.map((other) => readReadyTime(this.#engine, this.#keys, String(other))),
+      );
+      for (const time of [first, ...others]) oldest = earlier(oldest, time?.readyAt);
       return Number(score);
     };
     let above = "-inf";

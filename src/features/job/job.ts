@@ -480,6 +480,8 @@ const EXPIRED = "expired";
 function deathReason(row: ReadonlyMap<string, Bytes>): StoredJob["deathReason"] {
   if (row.get("state") !== "dead") return undefined;
   if (row.has("cancel")) return "cancelled";
+  // A parent carries the error of the child that ended it.
+  if ((row.get("failed_child") ?? "") !== "") return "failed";
   const error = row.get("last_error");
   if (error === LAPSED && row.has("stalled")) return "crashed";
   // A handler can throw the same text, but then one claim was not an interruption.

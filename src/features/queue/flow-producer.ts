@@ -26,6 +26,7 @@ import { FlowIds } from "../flow/flow-ids.ts";
 import type { AnyQueues, BatchCallback, FlowBatch, FlowGraph, FlowJob, FlowNodeLiteral } from "../flow/flow-literal.ts";
 import { type FlowItem, type FlowPlan, FlowPlanner, type FlowQueue, withIds } from "../flow/flow-plan.ts";
 import { type FlowProgress, readProgress } from "../flow/flow-progress.ts";
+import { configuredQueue, type FlowQueueOptions } from "../flow/flow-queues.ts";
 import { type FlowRemoval, removeFlow } from "../flow/flow-removal.ts";
 import { type FlowRetry, retryFlow } from "../flow/flow-retry.ts";
 import { warnOfIgnoredFlowOptions } from "../flow/flow-shared-mode.ts";
@@ -34,19 +35,9 @@ import { type AddedFlowJob, FlowWriter, type WriteOutcome } from "../flow/flow-w
 import { type MintSource, mintThroughOutage, openMint } from "../id/id-source.ts";
 import { AddedJob } from "../job/job.ts";
 import { type RetryFlowOptions, skipsFailedChildren } from "../job/job-arguments.ts";
-import { Drafter } from "../job/job-draft.ts";
-import { JobPlanner, type SharedJobOptions } from "../job/job-options.ts";
 import { checkedTelemetry, type Telemetry } from "../job/telemetry.ts";
-import { type CodecOption, PayloadCodec } from "../payload/payload-codec.ts";
-import { checkedSchemas, type StandardSchema } from "../payload/schema.ts";
+import { PayloadCodec } from "../payload/payload-codec.ts";
 import { QueueCore } from "./queue.ts";
-
-/** The `Queue` options that apply to jobs added by a flow. */
-export interface FlowQueueOptions {
-  readonly defaultJobOptions?: SharedJobOptions;
-  readonly schemas?: Readonly<Record<string, StandardSchema>>;
-  readonly codec?: CodecOption;
-}
 
 /** Options of a flow producer. */
 export interface FlowProducerOptions {
@@ -105,8 +96,6 @@ const PRODUCER_TABLE = {
     depth: "use maxDepth",
   },
 };
-
-const QUEUE_TABLE = { owner: "a queue of FlowProducer", known: ["defaultJobOptions", "schemas", "codec"] };
 
 /** Maximum flows in flight per `addBulk`. */
 const FLOWS_AT_ONCE = 16;
@@ -425,7 +414,7 @@ export class FlowProducerCore<Queues = AnyQueues> implements AsyncDisposable {
     if (known !== undefined) return known;
     const { queues = {}, node, logger } = this.#options;
     const options = Object.hasOwn(queues, name) ? queues[name] : undefined;
-    assertKnownOptions(options, QUEUE_TABLE);
+    const configured = configuredQueue(options, new PayloadCodec(undefined), this.#logger);
     const { defaultJobOptions, schemas, codec } = options ?? {};
     const core = new QueueCore(name, borrowed(this.#lease.engine), {
       ...(defaultJobOptions === undefined ? {} : { defaultJobOptions }),
@@ -434,9 +423,7 @@ export class FlowProducerCore<Queues = AnyQueues> implements AsyncDisposable {
       ...(node === undefined ? {} : { node }),
       ...(logger === undefined ? {} : { logger }),
     });
-    const payloads = new PayloadCodec(codec);
-    const drafter = new Drafter(new JobPlanner(defaultJobOptions, false, { logger: this.#logger }), payloads);
-    const open = { core, codec: payloads, drafter, schemas: checkedSchemas(schemas) };
+    const open = { core, ...configured };
     this.#queues.set(name, open);
     return open;
   }

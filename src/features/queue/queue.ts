@@ -343,8 +343,8 @@ export class QueueCore<Payloads extends PayloadMap<Payloads> = Record<string, un
   }
 
   /**
-   * Returns the ms since the oldest waiting job was added, by server time, or `undefined` if none is waiting. Checks
-   * the first 64 priorities of the queue or lane.
+   * Returns how long the longest-waiting job has been ready, in ms by server time, or `undefined` if none is waiting.
+   * Delays, backoff and waiting for children do not count. Samples the first 64 priorities of the queue or lane.
    */
   async oldestPendingAge(options: { readonly lane?: string } = {}): Promise<number | undefined> {
     this.#assertOpen();

@@ -164,7 +164,7 @@ export class StreamConsumerCore implements AsyncDisposable {
 
   /**
    * Stops reading, waits for running handlers and releases the remaining records. Unstarted records do not use a
-   * delivery. Idempotent.
+   * delivery. Idempotent. If one of the handlers awaits the call, it resolves once the shutdown has begun.
    *
    * @param options.timeout how long handlers may take; default 25 s.
    */
@@ -172,7 +172,7 @@ export class StreamConsumerCore implements AsyncDisposable {
     assertKnownOptions(options, { owner: "close", known: ["timeout"] });
     const timeoutMs = durationMs(options.timeout ?? WORKER_CLOSE_MS_DEFAULT, "timeout");
     this.#closing ??= this.#close(timeoutMs);
-    return this.#closing;
+    return this.#hand.runningCount === 0 ? this.#closing : this.#runner.tracker.unlessHandlerWaits(this.#closing);
   }
 
   async [Symbol.asyncDispose](): Promise<void> {

@@ -5,6 +5,7 @@
 
 import { runInCleanContext } from "../../core/engine/context-ports.ts";
 import { errorBytes } from "../../core/support/error-text.ts";
+import { HandlerTracker } from "../../core/support/handler-tracker.ts";
 import { LongRunWatch } from "../../core/support/long-run-watch.ts";
 import { isServerTrouble } from "../../core/support/server-trouble.ts";
 import { ThrottledLog } from "../../core/support/throttled-log.ts";
@@ -24,6 +25,7 @@ const BURST_MS_MAX = 5;
 
 /** Runs the handlers of one consumer. */
 export class StreamRunner {
+  readonly tracker: HandlerTracker;
   readonly #parts: StreamParts;
   readonly #handler: StreamHandler;
   readonly #acknowledger: StreamAcknowledger;
@@ -37,6 +39,10 @@ export class StreamRunner {
 
   constructor(parts: StreamParts, handler: StreamHandler, acknowledger: StreamAcknowledger) {
     const { engine, settings } = parts;
+    this.tracker = new HandlerTracker(
+      engine.ports,
+      [parts.queue, parts.stream, settings.group, settings.consumer].join(),
+    );
     this.#parts = parts;
     this.#handler = handler;
     this.#acknowledger = acknowledger;
@@ -134,7 +140,9 @@ export class StreamRunner {
     const { group, consumer, maxDeliveries, backoff } = this.#parts.settings;
     const { delivery } = held;
     try {
-      await runInCleanContext(this.#handler, delivery, { signal: held.abort.signal, group, consumer });
+      await this.tracker.track(
+        runInCleanContext(this.#handler, delivery, { signal: held.abort.signal, group, consumer }),
+      );
     } catch (error) {
       // It was taken over or is being released.
       if (held.stage !== "running" || isEchoMQError(held.abort.signal.reason, "closing")) return;

@@ -42,6 +42,8 @@ export class Attempt {
   startedAt = 0;
   /** How long the handler ran. */
   runMs = 0;
+  /** `abandoned`: the handler outlasted its grace period and is still running. */
+  handler: "idle" | "running" | "abandoned" = "idle";
   isLost = false;
   /** The job is being suspended, so its lease is expected to end. */
   isParking = false;

@@ -54,7 +54,7 @@ export interface WorkerHealth {
   readonly concurrency: number;
   /** The number of running handlers. */
   readonly running: number;
-  /** Handlers still running after an abort. */
+  /** Handlers still running after an abort, including those that have lost their slot after `stopGrace`. */
   readonly stuck: number;
   /** Handlers without a timeout that have run for longer than `warnAfter`. */
   readonly longRunning: number;
@@ -82,7 +82,9 @@ export interface HealthFacts {
   readonly lastError: unknown;
   readonly concurrency: number;
   readonly running: number;
+  /** Aborted handlers that hold a slot, and those that have lost it. */
   readonly stuck: number;
+  readonly abandoned?: number;
   readonly longRunning: number;
   readonly buffered: number;
   readonly unsettled: number;
@@ -113,7 +115,7 @@ export function judgeHealth(facts: HealthFacts): WorkerHealth {
     needsRestart: reason === "failed" || reason === "stuck" || isHopeless,
     concurrency,
     running,
-    stuck,
+    stuck: stuck + (facts.abandoned ?? 0),
     longRunning: facts.longRunning,
     buffered,
     unsettled,

@@ -43,6 +43,7 @@ import {
   type Keep,
   type Retention,
 } from "../command/retention-terms.ts";
+import { type ConfiguredQueue, configuredQueues, type FlowQueueOptions } from "../flow/flow-queues.ts";
 import { checkedTelemetry, type Telemetry } from "../job/telemetry.ts";
 import { type CodecOption, PayloadCodec } from "../payload/payload-codec.ts";
 import { type CheckedSchemas, checkedSchemas, type StandardSchema } from "../payload/schema.ts";
@@ -100,8 +101,13 @@ export interface WorkerOptions<Payloads = Record<string, unknown>> {
   readonly lookAhead?: number;
   /** Whether to start without a call to `run()`. Default true. */
   readonly autorun?: boolean;
-  /** Validators by job name. The handler receives their output. */
+  /** Validators by job name. The handler receives their output. A job with invalid data is dead at once. */
   readonly schemas?: { readonly [Name in keyof Payloads]?: StandardSchema<unknown, Payloads[Name]> };
+  /**
+   * Default job options, schemas and codec for the children that handlers add, by queue name. Default: the `Queue`
+   * defaults and this worker's codec, and its `schemas` in its own queue.
+   */
+  readonly queues?: Readonly<Record<string, FlowQueueOptions>>;
   /**
    * Decodes payloads and encodes results; use the queue's codec. Default JSON. Every codec except the bytes codec also
    * reads plain JSON.
@@ -162,6 +168,7 @@ export interface WorkerSettings {
   readonly lookAheadMax: number;
   readonly autorun: boolean;
   readonly schemas: CheckedSchemas | undefined;
+  readonly queues: ReadonlyMap<string, ConfiguredQueue>;
   readonly codec: PayloadCodec;
   readonly resultBytesMax: number;
   /** If `undefined`, the queue's stored setting applies. Without one, no job is kept. */
@@ -194,6 +201,7 @@ const WORKER_TABLE = {
     "prefetch",
     "autorun",
     "schemas",
+    "queues",
     "codec",
     "sizeLimit",
     "removeOnComplete",
@@ -271,6 +279,8 @@ export function workerSettings(
   });
   // Protocol 3 producers send no wake tokens.
   const slowsDown = heartbeat === undefined && !isSharedMode(engine);
+  const codec = new PayloadCodec(options.codec);
+  const logger = checkedLogger(options.logger, engine.ports.logger);
   return {
     concurrency,
     joinPool,
@@ -288,14 +298,15 @@ export function workerSettings(
     warnAfterMs: durationMs(warnAfter, "warnAfter"),
     backoff: checkedWorkerBackoff(options.backoff),
     schemas: checkedSchemas(options.schemas),
-    codec: new PayloadCodec(options.codec),
+    queues: configuredQueues(options.queues, codec, logger),
+    codec,
     keepCompleted: checkedRetention(options.removeOnComplete, "removeOnComplete"),
     keepDead: checkedRetention(options.removeOnFail, "removeOnFail") ?? defaultKeepDead(engine),
     onPoison: checkedHook(options.onPoison),
     firesRepeats,
     carriesSignals,
     telemetry: checkedTelemetry(options.telemetry, engine),
-    logger: checkedLogger(options.logger, engine.ports.logger),
+    logger,
   };
 }
 

@@ -7,6 +7,7 @@ import type { Engine } from "../../core/engine/engine.ts";
 import type { Ports } from "../../core/engine/ports.ts";
 import { isSharedMode } from "../../core/engine/shared-mode.ts";
 import { FLOW_DEPTH_DEFAULT } from "../../core/support/defaults.ts";
+import { HandlerTracker } from "../../core/support/handler-tracker.ts";
 import { LongRunWatch } from "../../core/support/long-run-watch.ts";
 import { isEchoMQError } from "../../protocol/errors.ts";
 import { OlderWorkerWatch } from "../admin/older-workers.ts";
@@ -17,11 +18,10 @@ import { KEEP_ALL, type Keep, Terms } from "../command/retention-terms.ts";
 import { BatchingFlows } from "../flow/batching-flows.ts";
 import { ChildAdder } from "../flow/flow-child-adder.ts";
 import { isBatchDone } from "../flow/flow-progress.ts";
+import { configuredQueue } from "../flow/flow-queues.ts";
 import { FlowWatch } from "../flow/flow-watch.ts";
 import type { AddedFlowJob } from "../flow/flow-writer.ts";
 import { OutboxPump } from "../flow/outbox-pump.ts";
-import { Drafter } from "../job/job-draft.ts";
-import { JobPlanner } from "../job/job-options.ts";
 import { schemasForWrites } from "../job/job-schema.ts";
 import type { CheckedSchemas } from "../payload/schema.ts";
 import { SchedulerLoop } from "../scheduler/scheduler-loop.ts";
@@ -59,6 +59,7 @@ interface WorkerPartsOptions {
   readonly handlers: HandlerTable;
   readonly reporter: WorkerReporter;
   readonly isClosing: () => boolean;
+  readonly isPaused: () => boolean;
   /** The queue or this worker may have been paused by another client. */
   readonly onPause: () => void;
   /** Called with the jobs of each child that a handler adds. */
@@ -68,6 +69,8 @@ interface WorkerPartsOptions {
 /** A worker's components. Disabled components are `undefined`. */
 export class WorkerParts {
   readonly host: HandlerHost | undefined;
+  readonly tracker: HandlerTracker;
+  readonly runner: HandlerRunner;
   readonly outage: Outage;
   readonly pace: PollPace;
   readonly wake: WakeKeeper;
@@ -97,6 +100,7 @@ export class WorkerParts {
     this.#settings = settings;
     this.#reporter = options.reporter;
     this.host = handlers.host;
+    this.tracker = new HandlerTracker(engine.ports, options.workerId);
     this.#attachHost();
     const keys = new QueueKeys(name);
     const lookAhead = new LookAhead(settings.lookAheadMax);
@@ -122,6 +126,7 @@ export class WorkerParts {
       settings.onPoison === undefined ? undefined : this.#createPoisonReporter(settings.onPoison, jobs, verbs);
     this.adder = this.#createChildAdder(schemas);
     const runner = this.#createRunner(handlers, { verbs, schemas }, lookAhead);
+    this.runner = runner;
     this.loop = new TurnLoop({
       engine,
       keys,
@@ -137,7 +142,7 @@ export class WorkerParts {
       outage: this.outage,
       wake: this.wake,
       pace: this.pace,
-      onStart: this.#createStarter(keys, runner),
+      onStart: this.#createStarter(keys),
       sweepInstead: () => this.sweeper.standIn(),
       onAcknowledged: (attempt, verdict) => this.#reporter.acknowledged(attempt, verdict, this.stats),
       onSuperseded: (attempt) => this.#loseLease(attempt, "the job was claimed again"),
@@ -163,13 +168,15 @@ export class WorkerParts {
     new NamedQueues(this.#engine).note(this.#options.queue);
   }
 
-  #createStarter(keys: QueueKeys, runner: HandlerRunner): (attempt: Attempt) => void {
+  #createStarter(keys: QueueKeys): (attempt: Attempt) => void {
     const olderWorkers = new OlderWorkerWatch(this.#engine, keys, this.#settings.logger);
     return (attempt) => {
       this.longRuns.noteStart();
       if (attempt.claimed.lane !== "") olderWorkers.check();
-      if (this.repairer === undefined || attempt.claimed.token === 1) runner.start(attempt);
-      else void this.#startUnlessCancelled(runner, attempt);
+      // Protocol 3 clients retry cancelled jobs.
+      const isRetried = this.repairer !== undefined && attempt.claimed.token > 1;
+      if (isRetried || this.leases.mayHaveMissedCancel(attempt)) void this.#startUnlessCancelled(attempt);
+      else this.runner.start(attempt);
     };
   }
 
@@ -185,6 +192,7 @@ export class WorkerParts {
       queue: this.#options.queue,
       stopGraceMs,
       logger,
+      track: this.tracker.track,
       concurrency: () => this.loop.concurrency,
       // Only JSON has default data.
       writesJson: codec.defaultData() !== undefined,
@@ -225,7 +233,7 @@ export class WorkerParts {
       flows: new BatchingFlows(this.#engine),
       queue: this.#options.queue,
       adder: this.adder,
-      codec,
+      codecOf: (queue) => this.#settings.queues.get(queue)?.codec ?? codec,
       resultBytesMax,
       terms: new Terms({ completed: this.#settings.keepCompleted, dead: this.#settings.keepDead }),
       onParked: (attempt, outcome) => {
@@ -243,6 +251,8 @@ export class WorkerParts {
       log: this.#reporter.log,
       settings: this.#settings,
       ports: this.#ports,
+      track: this.tracker.track,
+      isStopped: () => this.#options.isClosing() || this.#options.isPaused() || this.loop.isPausedRemotely,
       onActive: (job) => this.#reporter.events.emit("active", job),
       onUnknown: (unknown) => {
         this.loop.expectOtherNames();
@@ -259,13 +269,16 @@ export class WorkerParts {
     return runner;
   }
 
-  /** Child jobs use this worker's codec and the default queue settings. Its schemas apply to its own queue. */
+  /** The worker's schemas apply to children in its own queue, unless `queues` has others. */
   #createChildAdder(schemas: CheckedSchemas | undefined): ChildAdder {
-    const { codec, telemetry, logger } = this.#settings;
-    const drafter = new Drafter(new JobPlanner({}, false, { logger }), codec);
+    const { codec, queues, telemetry, logger } = this.#settings;
+    const plain = configuredQueue(undefined, codec, logger);
     return new ChildAdder({
       engine: this.#engine,
-      queueOf: (name) => ({ drafter, schemas: name === this.#options.queue ? schemas : undefined }),
+      queueOf: (name) => {
+        const queue = queues.get(name) ?? plain;
+        return name === this.#options.queue ? { ...queue, schemas: queue.schemas ?? schemas } : queue;
+      },
       logger,
       maxDepth: FLOW_DEPTH_DEFAULT,
       telemetry,
@@ -283,10 +296,10 @@ export class WorkerParts {
     });
   }
 
-  /** Protocol 3 clients retry cancelled jobs. The runner fails a cancelled attempt without calling its handler. */
-  async #startUnlessCancelled(runner: HandlerRunner, attempt: Attempt): Promise<void> {
+  /** The runner fails a cancelled attempt without calling its handler. */
+  async #startUnlessCancelled(attempt: Attempt): Promise<void> {
     await this.leases.lookForCancel(attempt.id);
-    if (attempt.phase === "running") runner.start(attempt);
+    if (attempt.phase === "running") this.runner.start(attempt);
   }
 
   #createRepairer({ base }: QueueKeys): SharedModeRepairer {
@@ -358,7 +371,7 @@ export class WorkerParts {
         void this.leases.lookForCancel(id);
       },
       onMessage: (id) => this.loop.heldUnder(id)?.steps?.notify(),
-      onSubscribed: () => this.leases.kick(),
+      onSubscribed: () => this.leases.noteSubscribed(),
       onOtherNames: () => this.pace.alert(),
       onRecall: () => {
         this.loop.recall();

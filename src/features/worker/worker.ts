@@ -67,6 +67,7 @@ export class WorkerCore<Payloads = Record<string, unknown>, Result = unknown> im
       handlers,
       reporter,
       isClosing: () => this.#life.isClosing,
+      isPaused: () => this.#life.isPaused,
       onPause: () => this.requeueUnstarted(),
       onAdded: (jobs) => this.tellAdded(jobs),
     });
@@ -116,7 +117,7 @@ export class WorkerCore<Payloads = Record<string, unknown>, Result = unknown> im
   /**
    * Pauses this worker only, and requeues its unstarted jobs.
    *
-   * @param options.waitForActive whether to wait for running handlers. Default true.
+   * @param options.waitForActive whether to wait for running handlers. Default true, unless one of them awaits the call.
    */
   async pause(options: { readonly waitForActive?: boolean } = {}): Promise<void> {
     assertKnownOptions(options, { owner: "pause", known: ["waitForActive"] });
@@ -124,7 +125,7 @@ export class WorkerCore<Payloads = Record<string, unknown>, Result = unknown> im
     assertBoolean(waitForActive, "waitForActive");
     this.#life.pause();
     this.requeueUnstarted();
-    if (waitForActive) await this.#parts.loop.handlersEnded();
+    if (waitForActive) await this.#unlessHandlerWaits(this.#parts.loop.handlersEnded());
   }
 
   /** Resumes claiming jobs. */
@@ -136,7 +137,8 @@ export class WorkerCore<Payloads = Record<string, unknown>, Result = unknown> im
    * Shuts down gracefully: stops claiming, requeues unstarted jobs and waits for running handlers.
    *
    * At the deadline, handlers are aborted (`closing`) and their jobs requeued without using an attempt. It also
-   * finishes during an outage; unacknowledged jobs run again when their leases expire.
+   * finishes during an outage; unacknowledged jobs run again when their leases expire. If one of this worker's
+   * handlers awaits the call, it resolves once the shutdown has begun.
    *
    * @param options.timeout how long to wait; default 25 s, and 0 requeues immediately. The earliest deadline of all
    *   calls applies.
@@ -146,7 +148,7 @@ export class WorkerCore<Payloads = Record<string, unknown>, Result = unknown> im
     const timeoutMs = durationMs(options.timeout ?? WORKER_CLOSE_MS_DEFAULT, "timeout");
     const closed = this.#life.close(timeoutMs);
     this.requeueUnstarted();
-    return closed;
+    return this.#unlessHandlerWaits(closed);
   }
 
   /** Calls {@link WorkerCore.close} when an `await using` scope ends. */
@@ -172,6 +174,7 @@ export class WorkerCore<Payloads = Record<string, unknown>, Result = unknown> im
       concurrency,
       running,
       stuck,
+      abandoned: this.#parts.runner.abandoned,
       longRunning: this.#parts.longRuns.count,
       buffered,
       unsettled,
@@ -198,6 +201,10 @@ export class WorkerCore<Payloads = Record<string, unknown>, Result = unknown> im
   off<Name extends keyof WorkerEvents>(name: Name, listener: WorkerListener<Payloads, Result, Name>): this {
     this.#events.off(name, listener as (...args: WorkerEvents[Name]) => unknown);
     return this;
+  }
+
+  #unlessHandlerWaits(work: Promise<void>): Promise<void> {
+    return this.#parts.loop.running === 0 ? work : this.#parts.tracker.unlessHandlerWaits(work);
   }
 
   /** Requeues the jobs that wait for a sandbox or a batch. */

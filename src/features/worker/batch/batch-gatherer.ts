@@ -100,6 +100,7 @@ export class BatchGatherer extends HandlerHost {
   readonly stuckFate = "still runs";
   #concurrency: number;
   #stopGraceMs = 0;
+  #track: HostedWorker["track"] = (result) => Promise.resolve(result);
   readonly #options: BatchGathererOptions;
   /** Open batches by lane, or under "" when lanes are ignored. */
   readonly #gatherings = new Map<string, Gathering>();
@@ -136,6 +137,7 @@ export class BatchGatherer extends HandlerHost {
 
   attach(worker: HostedWorker): void {
     this.#stopGraceMs = worker.stopGraceMs;
+    this.#track = worker.track;
   }
 
   ready(): Promise<void> {
@@ -262,7 +264,7 @@ export class BatchGatherer extends HandlerHost {
     await this.#holdSlot(members, async () => {
       try {
         const of: BatchContext["of"] = ({ id }) => contextOf(contexts, id);
-        this.#applyVerdicts(members, await runInCleanContext(this.#options.handler, jobs, { lane, of }));
+        this.#applyVerdicts(members, await this.#track(runInCleanContext(this.#options.handler, jobs, { lane, of })));
       } catch (error) {
         for (const { reject } of members) reject(error);
       }

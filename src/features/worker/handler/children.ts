@@ -107,7 +107,8 @@ export interface ChildrenSource {
   readonly flows: Flows;
   readonly queue: string;
   readonly adder: ChildAdder;
-  readonly codec: PayloadCodec;
+  /** The codec of a child's queue. */
+  readonly codecOf: (queue: string) => PayloadCodec;
   readonly resultBytesMax: number;
   /** The default retention. */
   readonly terms: Terms;
@@ -209,8 +210,8 @@ export class AttemptChildren implements Children {
   }
 
   async #decoded<Result>(child: Child): Promise<Result> {
-    const { codec, resultBytesMax } = this.#source;
-    return (await childResult(child, codec, resultBytesMax)) as Result;
+    const { codecOf, resultBytesMax } = this.#source;
+    return (await childResult(child, codecOf(child.queueName), resultBytesMax)) as Result;
   }
 
   /** Records children in the parent, under the fencing token. */

@@ -14,6 +14,8 @@ export interface HostedWorker {
   readonly writesJson: boolean;
   readonly isTraced: boolean;
   readonly logger: Logger;
+  /** Awaits what a handler in this process returned, so that the handler can await `pause()` and `close()`. */
+  readonly track: (result: unknown) => Promise<unknown>;
 }
 
 /** One call of a hosted handler. */

@@ -14,7 +14,7 @@ import { isThenable } from "../../../core/support/thenable.ts";
 import type { ThrottledLog } from "../../../core/support/throttled-log.ts";
 import type { Bytes } from "../../../protocol/bytes.ts";
 import { causeText } from "../../../protocol/cause-text.ts";
-import { EchoMQError } from "../../../protocol/errors.ts";
+import { EchoMQError, isEchoMQError } from "../../../protocol/errors.ts";
 import type { BatchEnd, JobOverrides } from "../../job/stored-options.ts";
 import type { Telemetry, TracedRun } from "../../job/telemetry.ts";
 import { type StandardSchema, validated } from "../../payload/schema.ts";
@@ -69,6 +69,10 @@ export interface HandlerRunnerOptions {
   readonly settings: WorkerSettings;
   readonly ports: Ports;
   readonly lookAhead: LookAhead;
+  /** Awaits what a handler returned. */
+  readonly track: (result: unknown) => Promise<unknown>;
+  /** Whether the worker is paused or closing. */
+  readonly isStopped: () => boolean;
   /** Called when the handler starts. */
   readonly onActive: (job: WorkerJob) => void;
   readonly childrenOf: (attempt: Attempt) => Children;
@@ -93,12 +97,18 @@ export class HandlerRunner {
     childrenOf: (attempt) => this.#options.childrenOf(attempt),
     stepsOf: (attempt) => this.#stepsOf(attempt),
   };
+  #abandoned = 0;
 
   constructor(options: HandlerRunnerOptions) {
     this.#options = options;
     this.#parsed = new OptionCache((error) =>
       options.log.warn("options", `ignored an invalid option of a job: ${causeText(error)}`, { error }),
     );
+  }
+
+  /** The number of handlers that have lost their slot and are still running. */
+  get abandoned(): number {
+    return this.#abandoned;
   }
 
   /**
@@ -252,7 +262,8 @@ export class HandlerRunner {
     try {
       data = await validated(schema, attempt.job?.data);
     } catch (error) {
-      this.#threw(attempt, error);
+      // The same data would fail again. A validator that throws may succeed next time.
+      this.#threw(attempt, error, isEchoMQError(error, "invalid_payload"));
       return;
     }
     if (attempt.phase !== "running") return;
@@ -266,8 +277,8 @@ export class HandlerRunner {
       this.#threw(attempt, attempt.stopReason);
       return;
     }
-    if (this.#hasExpired(attempt)) {
-      // The settlement restores the TTL, so the server expires the job.
+    // An async codec or schema takes time. The settlement restores the TTL, so the server expires an overdue job.
+    if (this.#hasExpired(attempt) || this.#options.isStopped()) {
       settleGivenBack(attempt);
       this.#end(attempt);
       return;
@@ -289,8 +300,7 @@ export class HandlerRunner {
         telemetry === undefined
           ? handler.run(job, context)
           : this.#runTraced(telemetry, handler, { attempt, job, context, overrides });
-      // Wrap thenables in a native promise, in case they misbehave.
-      if (isThenable(result) || attempt.steps !== undefined) ending = Promise.resolve(result);
+      if (isThenable(result) || attempt.steps !== undefined) ending = this.#options.track(result);
     } catch (error) {
       this.#rejected(attempt, error);
       return;
@@ -332,13 +342,23 @@ export class HandlerRunner {
 
   /** A separate method, so that the closures retain only the attempt. */
   #follow(attempt: Attempt, ending: Promise<unknown>): void {
+    attempt.handler = "running";
     ending.then(
       (value) => {
+        this.#noteEnd(attempt);
         if (attempt.steps === undefined) this.#returned(attempt, value);
         else void attempt.steps.end({}).then((isOpen) => isOpen && this.#returned(attempt, value));
       },
-      (error) => this.#rejected(attempt, error),
+      (error) => {
+        this.#noteEnd(attempt);
+        this.#rejected(attempt, error);
+      },
     );
+  }
+
+  #noteEnd(attempt: Attempt): void {
+    if (attempt.handler === "abandoned") this.#abandoned -= 1;
+    attempt.handler = "idle";
   }
 
   #rejected(attempt: Attempt, error: unknown): void {
@@ -391,6 +411,10 @@ export class HandlerRunner {
   #takeSlot(attempt: Attempt): void {
     const { stopReason } = attempt;
     if (attempt.phase !== "running" || stopReason === undefined) return;
+    if (attempt.handler === "running") {
+      attempt.handler = "abandoned";
+      this.#abandoned += 1;
+    }
     this.#options.onStuck(attempt, stopReason);
     this.#threw(attempt, stopReason);
   }
@@ -441,7 +465,7 @@ export class HandlerRunner {
     this.#end(attempt);
   }
 
-  #threw(attempt: Attempt, thrown: unknown): void {
+  #threw(attempt: Attempt, thrown: unknown, isInvalid = false): void {
     // Shutdown or the grace period has already ended the attempt.
     if (attempt.phase !== "running") return;
     if (attempt.isLost) {
@@ -459,7 +483,7 @@ export class HandlerRunner {
       return;
     }
     const timedOut = stopReason?.code === "job_timeout";
-    const isFinal = attempt.usesSteps && finalStepError(thrown) !== undefined;
+    const isFinal = isInvalid || (attempt.usesSteps && finalStepError(thrown) !== undefined);
     const control = timedOut ? undefined : isFinal ? UNRECOVERABLE : controlOfThrown(thrown);
     if (control !== undefined) {
       settleControlled(attempt, thrown, control);

@@ -22,6 +22,9 @@ export const LEASES_PER_ACT_MAX = 1000;
 /** Maximum retry delay after a failed renewal, in ms. */
 const RETRY_MS_MAX = 1000;
 
+/** Maximum remembered cancellations of jobs that this worker did not hold. */
+const EARLY_CANCELS_MAX = 1000;
+
 /** Dependencies of {@link LeaseKeeper}. */
 export interface LeaseKeeperOptions extends PeriodicOptions {
   readonly engine: Engine;
@@ -41,6 +44,10 @@ export interface LeaseKeeperOptions extends PeriodicOptions {
 export class LeaseKeeper extends PeriodicService {
   readonly #options: LeaseKeeperOptions;
   #hasFailed = false;
+  /** Messages and replies use different connections, so a job's cancellation can arrive before its claim. */
+  readonly #earlyCancels = new Set<string>();
+  /** Cancellations before this client time were not heard. */
+  #subscribedAt = 0;
   /** Set while a renewal waits for its reply. */
   #watchdog: Timer | undefined;
 
@@ -52,13 +59,32 @@ export class LeaseKeeper extends PeriodicService {
   /** Checks now whether a held job was cancelled or removed. */
   async lookForCancel(id: string): Promise<void> {
     const attempt = this.#options.heldUnder(id);
-    if (attempt === undefined || !this.isRunning) return;
+    if (attempt === undefined || !this.#isAtWork(attempt)) return this.#rememberCancel(id);
+    if (!this.isRunning) return;
     try {
       await this.#cancel([attempt]);
     } catch (error) {
       // The next renewal reads it.
       this.#options.onError(error);
     }
+  }
+
+  /** Reads the cancellations of all held jobs, because messages have only now begun to arrive. */
+  noteSubscribed(): void {
+    this.#subscribedAt = this.#options.engine.ports.clock.now();
+    this.kick();
+  }
+
+  /** Whether the job may have been cancelled while the reply to its claim was on its way. */
+  mayHaveMissedCancel({ id, leaseUntil, receivedAt }: Attempt): boolean {
+    if (this.#earlyCancels.size > 0 && this.#earlyCancels.delete(id)) return true;
+    return receivedAt >= this.#subscribedAt && leaseUntil - this.#options.leaseMs < this.#subscribedAt;
+  }
+
+  #rememberCancel(id: string): void {
+    this.#earlyCancels.add(id);
+    const [oldest] = this.#earlyCancels;
+    if (oldest !== undefined && this.#earlyCancels.size > EARLY_CANCELS_MAX) this.#earlyCancels.delete(oldest);
   }
 
   protected override firstDelayMs(): number {

@@ -65,7 +65,7 @@ function enterAgain(s: Server, base: Bytes, id: Bytes, group: Bytes, priority: B
 /** Promotes a job. Clears any `owner` left by another implementation, which would validate an old token. */
 export function promoteJob(s: Server, base: Bytes, id: Bytes, fields: (Bytes | false)[]): void {
   const row = `${base}job:${id}`;
-  s.call("HSET", row, "state", "pending");
+  s.call("HSET", row, "state", "pending", "ready_at", s.now());
   if (fields[3] !== false) s.call("HDEL", row, "owner");
   const group = fields[1];
   if (group === false) placeDue(s, base, id, group, fields[2]);

@@ -169,7 +169,7 @@ function releaseParent(s: Server, base: Bytes, parent: Bytes, fields: (Bytes | f
     return;
   }
   if (fields[WAIT_UNTIL] !== false) s.call("HDEL", `${base}job:${parent}`, "wait_until");
-  s.call("HSET", `${base}job:${parent}`, "state", "pending");
+  s.call("HSET", `${base}job:${parent}`, "state", "pending", "ready_at", s.now());
   const group = fields[LANE];
   if (group === false || !resumeHolder(s, base, parent, group)) placeReady(s, base, parent, group, fields[PRIORITY]);
   if (open) pushIfClaimable(s, base, true);

@@ -118,7 +118,7 @@ export function resetFinished(s: Server, base: Bytes, id: Bytes, fields: (Bytes 
   call("ZREM", `${base}dead`, id);
   call("ZREM", `${base}expiry`, id);
   call("HDEL", row, "last_error", "stalled", "cancel", "owner", "finished_at", "suspended");
-  if (attempts !== false) call("HSET", row, "state", "pending", "deferred", attempts);
+  if (attempts !== false) call("HSET", row, "state", "pending", "deferred", attempts, "ready_at", s.now());
   if (attempts !== false && call("HDEL", row, "started_at") === 1) call("HSET", row, "retried_after", attempts);
   if (attempts === "0") call("HDEL", row, "deferred");
   if (hasStarted(fields[FINISHED_STEPS]))

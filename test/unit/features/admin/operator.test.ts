@@ -505,6 +505,19 @@ describe("oldestPendingAge", () => {
     expect(await queue.oldestPendingAge({ lane: "x" })).toBe(500);
     expect(await queue.oldestPendingAge({ lane: "y" })).toBeUndefined();
   });
+
+  it("excludes a delay, and finds a job that has waited longer behind the delayed one", async () => {
+    const { queue, clock } = setup();
+    const delayed = await queue.add("a", 1, { delay: "3d" });
+    clock.shift(60_000);
+    const plain = await queue.add("a", 1);
+    clock.shift(1000);
+    await queue.promote(delayed.id);
+    clock.shift(2000);
+    expect(await queue.oldestPendingAge()).toBe(3000);
+    await queue.remove(plain.id);
+    expect(await queue.oldestPendingAge()).toBe(2000);
+  });
 });
 
 describe("throughput", () => {

@@ -399,9 +399,9 @@ describe("closing", () => {
     await world.advance(0);
     world.engine.goDown();
     const closed = consumer.close({ timeout: "1s" });
-    expect(consumer.close()).toBe(closed);
+    const again = consumer.close();
     await world.advance(3000);
-    await closed;
+    await Promise.all([closed, again]);
     expect(consumer.isRunning()).toBe(false);
   });
 

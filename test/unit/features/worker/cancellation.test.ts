@@ -116,7 +116,7 @@ describe("a cancelled job", () => {
     await world.advance(20);
     expect(stuck).toMatchObject([{ id, error: { code: "cancelled" } }]);
     expect(begun).toBe(2);
-    expect(worker.health()).toMatchObject({ running: 0, stuck: 0 });
+    expect(worker.health()).toMatchObject({ running: 0, stuck: 1, isConsuming: true, needsRestart: false });
     expect(await row(id)).toMatchObject({ state: "dead", last_error: "wrong address" });
     expect(world.ports.logger.messages("warn").join()).toContain("ignored the abort signal (cancelled) and still runs");
     await world.closeAll();

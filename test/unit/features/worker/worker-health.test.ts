@@ -178,4 +178,15 @@ describe("the health of a worker", () => {
     expect(worker.health()).toMatchObject({ running: 0, stuck: 0, isConsuming: true });
     await world.closeAll();
   });
+
+  test("counts a handler that has lost its slot until it ends", async () => {
+    const world = new WorkerWorld();
+    await world.add();
+    const worker = world.worker(() => world.pause(60_000), { timeout: 1000, attempts: 1 });
+    await world.advance(30_000);
+    expect(worker.health()).toMatchObject({ running: 0, stuck: 1, isConsuming: true });
+    await world.advance(31_000);
+    expect(worker.health().stuck).toBe(0);
+    await world.closeAll();
+  });
 });

@@ -509,7 +509,7 @@ describe("decoding and validation", () => {
     const seen: unknown[] = [];
     const { world, failures } = await setup(
       (job) => void seen.push(job.data),
-      { attempts: 1, schemas: { welcome: addressSchema() } },
+      { attempts: 5, schemas: { welcome: addressSchema() } },
       { name: "welcome", data: { to: "ada" } },
     );
     await world.add({ name: "welcome", data: {} }, { name: "other", data: {} }, { name: "constructor", data: 1 });
@@ -518,6 +518,7 @@ describe("decoding and validation", () => {
     expect(failures).toHaveLength(1);
     expect(isEchoMQError(failures[0]?.error, "invalid_payload")).toBe(true);
     expect(String(failures[0]?.error)).toContain("to is missing");
+    expect(await world.counts()).toMatchObject({ dead: 1, schedule: 0 });
     await world.closeAll();
   });
 

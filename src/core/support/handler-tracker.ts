@@ -1,0 +1,43 @@
+/**
+ * Keeps a handler that awaits its own worker's `pause()` or `close()` from waiting for itself.
+ *
+ * `AsyncLocalStorage` could identify such a call, but up to Node.js 22 it slows down every promise in the process, and
+ * it cannot tell whether the handler awaits the call. An async stack trace lists exactly the functions that await a
+ * promise, and costs nothing until it is read. So every handler is awaited by a function with a unique name, and the
+ * call looks for that name. On a runtime without async stack traces, the call waits as it does anywhere else.
+ */
+
+import type { Ports } from "../engine/ports.ts";
+
+const FRAMES_MAX = 200;
+
+/** Awaits the handlers of one worker or stream consumer. */
+export class HandlerTracker {
+  /** Resolves like `result`, which a handler returned. */
+  readonly track: (result: unknown) => Promise<unknown>;
+  readonly #ports: Pick<Ports, "later">;
+  readonly #frameName: string;
+
+  /** @param owner unique in the process. */
+  constructor(ports: Pick<Ports, "later">, owner: string) {
+    this.#ports = ports;
+    this.#frameName = `handler of ${JSON.stringify(owner)}`;
+    this.track = async (result) => await result;
+    Object.defineProperty(this.track, "name", { value: this.#frameName });
+  }
+
+  /** Waits for `work`, unless a tracked handler awaits the returned promise. */
+  async unlessHandlerWaits(work: Promise<void>): Promise<void> {
+    // The caller attaches to the promise within a few microtasks.
+    await Promise.race([work, new Promise<void>((resolve) => this.#ports.later(resolve))]);
+    if (!currentStack().includes(this.#frameName)) await work;
+  }
+}
+
+function currentStack(): string {
+  const limit: unknown = Reflect.get(Error, "stackTraceLimit");
+  Reflect.set(Error, "stackTraceLimit", FRAMES_MAX);
+  const { stack } = new Error("Who awaits this call?");
+  Reflect.set(Error, "stackTraceLimit", limit);
+  return String(stack);
+}
