@@ -3,4 +3,4 @@
  */
 
 /** A digest of all transitions. `EMQ.REVISION` returns the server's. */
-export const REVISION: string = "4ed4e9013d7b1909";
+export const REVISION: string = "6aeea64d32730657";

@@ -263,7 +263,7 @@ it("echomq relay exits with an error when the queue server changes its protocol 
   const server = await startServer({ tcp: true });
   onTestFinished(() => server.stop());
   const args = ["relay", "--database", postgres.url, "--url", server.url];
-  const child = spawn(process.execPath, [join(root, "dist/cli/main.js"), ...args]);
+  const child = spawn(process.execPath, [join(root, "dist/cli/main.js"), ...args], { cwd: LIBRARIES });
   onTestFinished(() => void child.kill("SIGKILL"));
   await once(child.stdout, "data");
   const admin = await server.client();

@@ -131,7 +131,7 @@ async function untilSignal(
     });
     onFatalError(engine, (error) => {
       stop();
-      reject(error);
+      reject(error instanceof Error ? error : new Error(causeText(error)));
     });
     say(server === undefined ? "relaying" : `relaying, metrics on port ${(server.address() as AddressInfo).port}`);
   }).finally(() => server?.close().closeAllConnections());
