@@ -22,7 +22,7 @@ function(a,b)local c=s.call local d do local e=c("GET",a..":dependencies")if e==
 function(a)return a~=false and s[2](a,0,9007199254740991)and tonumber(a)or 0 end)(d)-b)c("SET",a..":dependencies",e)return e end)(j,q and 1 or 0)==0 or n=="co"end local p=l=="awaiting_children"local q=l=="active"or p and k[5]~="0"if n=="co"and q then i("HSET",j,"eager","1")end if o and p then (
 function(a,b,c,d)local e=s.call;s[51](a,b)local f=c[6]if f~=false and c[5]=="0"and s[2](f,1,9007199254740991)then do e("HSET",a.."job:"..b,"state","scheduled")e("ZADD",a.."schedule",(
 function(a)return math.min((s.instant or s[4]())+a,9007199254740991)end)(tonumber(f)),b);s[5](a,b)end return end if c[4]~=false then e("HDEL",a.."job:"..b,"wait_until")end e("HSET",a.."job:"..b,"state","pending","ready_at",s.instant or s[4]())local g=c[2]if g==false or not s[57](a,b,g)then (
-function(a,b,c,d)local e=s.call("HMGET",a.."job:"..b,"attempts","lifo","awaited_by")local f=s[30](s[14](a,c),e[1]=="0",e[2]~=false)local g=e[3];s[31](a,b,c,d==false and 0 or tonumber(d),f)if c~=false and g~=false then s[58](a,b,c,g)end end)(a,b,g,c[3])end if d then s[53](a,true)end end)(a,b,k,g)end if k[7]~=false then (
+function(a,b,c,d)local e=s.call("HMGET",a.."job:"..b,"attempts","lifo","awaited_by")local f=s[30](s[14](a,c),e[1]=="0",e[2]~=false)local g=e[3];s[31](a,b,c,d==false and 0 or tonumber(d),f)if c~=false then s[58](a,b,c,g)end end)(a,b,g,c[3])end if d then s[53](a,true)end end)(a,b,k,g)end if k[7]~=false then (
 function(a,b,c)s.call("HINCRBY",a.."job:"..b..":steps","version",1);(
 function(a,b,c)local d=s.call("HMGET",a.."job:"..b,"state","attempts","steps")do local e=d[1]=="scheduled"if e then local f=d[3]local g=d[2]e=f~=false and f==g end if e then (
 function(a,b,c)local d=s.call local e=d("HMGET",a.."job:"..b,"state","group","priority","owner");s[44](a,e[2])d("ZREM",a.."schedule",b)if e[1]=="awaiting_children"then d("ZREM",a.."awaiting",b)end;(
@@ -115,9 +115,11 @@ f=function(a,b)local c=s.call if c("SISMEMBER",a.."paused",b)==1 then return fal
 f=function(a,b)if s[55](a,b)then s[39](a,b)end if s.call("ZCARD",a.."g:"..b..":pending")==0 or not s[50](a,b)then return end;s[29](a,b,0,false);s[40](a,b)end else
 f=function(a,b,c)if not s[52](a,b,c)then return false end;(
 function(a,b,c)s.call("HSET",a.."job:"..b,"held","1");s[38](a,c,b,-1)end)(a,b,c)return true end end else if k<=58 then
-f=function(a,b,c,d)local e=s.call local f=a.."g:"..c..":hold"if e("ZCARD",f)==0 then return end if#d==14 and not (
-function(a,b)local c=a.."job:"..b local d=s.call("HGET",c,"state")return d=="awaiting_children"or d=="scheduled"and s[9](c,s.call("HGET",c,"attempts"))end)(a,d)then return end local g do local h=e("HGET",a.."job:"..b,"priority")g=1+(h==false and 0 or tonumber(h))end if e("ZADD",f,g,b)==1 then s[56](a,c)end end else
-f=function(a,b,c,d)local e=s.call("HMGET",a.."job:"..b,"attempts","lifo","deferred","awaited_by")local f=s[30](s[14](a,c),e[1]=="0",e[2]~=false)local g=e[3]~=false and e[3]~="1";s[31](a,b,c,d==false and 0 or tonumber(d),f==0 and g and 3 or f)local h=e[4]if c~=false and h~=false then s[58](a,b,c,h)end end end end end end end end s[k]=f return f end})
+f=function(a,b,c,d)(
+function(a,b,c)local d=a.."g:"..c..":away"if redis.call("TYPE",d).ok=="zset"then s.call("ZREM",d,b)end end)(a,b,c)if d~=false then (
+function(a,b,c,d)local e=s.call local f=a.."g:"..c..":hold"if e("ZCARD",f)==0 then return end if#d==14 and not (
+function(a,b)local c=a.."job:"..b local d=s.call("HGET",c,"state")return d=="awaiting_children"or d=="scheduled"and s[9](c,s.call("HGET",c,"attempts"))end)(a,d)then return end local g do local h=e("HGET",a.."job:"..b,"priority")g=1+(h==false and 0 or tonumber(h))end if e("ZADD",f,g,b)==1 then s[56](a,c)end end)(a,b,c,d)end end else
+f=function(a,b,c,d)local e=s.call("HMGET",a.."job:"..b,"attempts","lifo","deferred","awaited_by")local f=s[30](s[14](a,c),e[1]=="0",e[2]~=false)local g=e[3]~=false and e[3]~="1";s[31](a,b,c,d==false and 0 or tonumber(d),f==0 and g and 3 or f)local h=e[4]if c~=false then s[58](a,b,c,h)end end end end end end end end s[k]=f return f end})
 if math.type then
 local function map(v,f)if type(v)=="table"then for i=1,#v do v[i]=map(v[i],f)end elseif type(v)=="number"then return f(v)end return v end
 local function score(v)return string.format("%.17g",v)end

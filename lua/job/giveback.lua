@@ -7,7 +7,9 @@ function(a,b,c,d)local e=a[1]if e==false then return c end if b=="0"or e~=b then
 function(a,b,c)local d=s.call local e=a.."job:"..b local f=c[4];(
 function(a,b)if b==false then s.call("ZCARD",a.."pending")else (
 function(a,b,c)local d=s.call local e=#b if e==0 then return end local f={nil,nil,nil,nil}d("LLEN",a.."ring")d("ZCARD",a.."rest")for g=0,e-1,c do local h=b[g+1]local i=a.."g:"..h..":pending"if f[i]~=true then f[i]=true d("SISMEMBER",a.."paused",h)d("HGET",a.."glimit",h)d("HGET",a.."gactive",h)d("ZCARD",i)end end end)(a,{b},1)end end)(a,f)local g=(
-function(a,b)if b==false then return false end if s.call("SISMEMBER",a.."gordered",b)==1 then return true end return s.call("HEXISTS",a.."meta","lane_ordered")==1 and s[8](a,b)end)(a,f);(
+function(a,b,c)if c==false then return false end if (
+function(a,b)if b==false then return false end if s.call("SISMEMBER",a.."gordered",b)==1 then return true end return s.call("HEXISTS",a.."meta","lane_ordered")==1 and s[9](a,b)end)(a,c)then return true end return s.call("HGET",a.."glimit",c)=="1"and (
+function(a)return a~=false and(string.find(a,"\"exclusive\":1",nil,true)or 0)-1>=0 end)(s.call("HGET",a.."job:"..b,"opts"))end)(a,b,f);(
 function(a,b,c)local d=s.call local e=c[4]local f=a.."job:"..b;(
 function(a,b,c)local d=c[4]if c[2]=="active"then s.call("ZREM",a.."active",b)if d~=false then (
 function(a,b)local c=s.call local d=c("HINCRBY",a.."gactive",b,-1)if d<=0 then c("HDEL",a.."gactive",b)end local e=c("HGET",a.."glimit",b)if e==false then return end local f=tonumber(e)if d>=f or d+1<f then return end;(
@@ -23,7 +25,7 @@ function(a)local b=s.call local c=a.."gindex:places"local d=b("ZCARD",c)-math.ma
 function(a,b)local c=#b if c>0 and c<=400 then s.call("ZREM",a,unpack(b))return end local d={nil,nil,nil,nil}for e=0,c-1 do d[#d+1]=b[e+1]if#d>=400 or e==c-1 then s.call("ZREM",a,unpack(d))d={nil,nil,nil,nil}end end end)(c,b("ZRANGE",c,0,(d<2000 and d or 2000)-1))end end)(a)end)(a,b,1,true)end return f end)(a,c,b)end)(a,b,c[4])do local d=a.."job:"..b local e=c[6];s[6](d,"stalled",(e==false and 0 or tonumber(e))-1)end if c[12]~=false then do local d=a.."job:"..b local e=c[7];s[6](d,"deferred",e==false and 0 or tonumber(e))end end end)(a,b,c)end end)(a,b,c)if e==false then d("HDEL",f,"owner")else d("HDEL",f,"owner","held")end if c[12]~=false then d("HDEL",f,"reserved","drained")end end)(a,b,c)do local h=c[7]d("HSET",e,"state","pending","deferred",(h==false and 0 or tonumber(h))+1)end if g and f~=false then (
 function(a,b,c)s.call("HSET",a.."job:"..b,"held","1");s[3](a,c,b,-1)end)(a,b,f)else (
 function(a,b,c,d)local e=(
-function(a,b)local c=s.call do local d=b~=false if d then local e=a.."gordered"d=redis.call("TYPE",e).ok=="set"end if d and c("SISMEMBER",a.."gordered",b)==1 then return"fifo"end end do local d=a.."meta"if redis.call("TYPE",d).ok~="hash"then return""end end local d=c("HGET",a.."meta","order")if b~=false and d~="fifo"and c("HEXISTS",a.."meta","lane_ordered")==1 then if s[8](a,b)then return"fifo"end end return d=="fifo"and"fifo"or(d=="lifo"and"lifo"or"")end)(a,c)==""and s.call("HEXISTS",a.."job:"..b,"lifo")==0;(
+function(a,b)local c=s.call do local d=b~=false if d then local e=a.."gordered"d=redis.call("TYPE",e).ok=="set"end if d and c("SISMEMBER",a.."gordered",b)==1 then return"fifo"end end do local d=a.."meta"if redis.call("TYPE",d).ok~="hash"then return""end end local d=c("HGET",a.."meta","order")if b~=false and d~="fifo"and c("HEXISTS",a.."meta","lane_ordered")==1 then if s[9](a,b)then return"fifo"end end return d=="fifo"and"fifo"or(d=="lifo"and"lifo"or"")end)(a,c)==""and s.call("HEXISTS",a.."job:"..b,"lifo")==0;(
 function(a,b,c,d,e)if e~=0 then (
 function(a,b,c,d,e)local f=s.call local g=(
 function(a,b)local c=b==0 and 1000000000000000 or(b<1000 and 1000000000000 or 1000000000)local d=b==0 and"e-15"or(b<1000 and"e-12"or"e-9")return{c,a,d,c/2-1,b}end)((
@@ -31,7 +33,7 @@ function(a,b)return b==false and a.."pending"or a.."g:"..b..":pending"end)(a,c),
 function(a,b)local c=s.call local d=a.."wake"if not b or c("EXISTS",d)==1 or c("EXISTS",a.."pending",a.."ring")==0 then return end if c("EXISTS",a.."meta",a.."rest")>0 and (
 function(a)local b=s.call do local c=a.."rest"if redis.call("TYPE",c).ok=="zset"and (
 function(a,b)local c=s.call("ZSCORE",a.."rest",b)return c==false and 0 or tonumber(c)end)(a,"")>(s.instant or (
-function()local a=redis.call("TIME")s.instant=a[1]*1000+math.floor(a[2]/1000)return s.instant end)())then return true end end local c=s[9](b("HGET",a.."meta","concurrency"),9007199254740991,0)do local d=c>0 if d then local e=a.."active"d=redis.call("TYPE",e).ok=="zset"end return d and b("ZCARD",a.."active")>=c end end)(a)then return end;(
+function()local a=redis.call("TIME")s.instant=a[1]*1000+math.floor(a[2]/1000)return s.instant end)())then return true end end local c=s[8](b("HGET",a.."meta","concurrency"),9007199254740991,0)do local d=c>0 if d then local e=a.."active"d=redis.call("TYPE",e).ok=="zset"end return d and b("ZCARD",a.."active")>=c end end)(a)then return end;(
 function(a)local b=s.call if b("EXISTS",a)==0 then b("LTRIM",a,0,62)b("LPUSH",a,"1")end end)(d)end)(a[4],f)return 1 end,
 function(a,b,c)local d if a=="0"then d=0 elseif a=="1"then d=1 elseif#a>16 or not string.find(a,"^[1-9]%d*$")then return false else d=a+0 end return d>=b and d<=c end,
 function(a,b,c,d)local e=s.call local f=a.."g:"..b..":pending"local g=e("ZADD",f,d,c)do if s[10](a)then s[11](a,b)end end if g==1 and e("ZCARD",f)==1 and s[4](a,b)then s[5](a,b)end end,
@@ -41,10 +43,10 @@ function(a,b)local c=a.."gindex:places"local d=s.call("ZRANGE",c,-1,-1,"WITHSCOR
 function(a,b,c)if c>0 then s.call("HSET",a,b,c)else s.call("HDEL",a,b)end end,
 function(a,b)local c=s.call if c("SISMEMBER",a.."paused",b)==1 then return false end local d=c("HGET",a.."glimit",b)if d==false then return true end local e=c("HGET",a.."gactive",b)return(e==false and 0 or tonumber(e))<tonumber(d)end}
 setmetatable(s,{__index=function(_,k)local f if k<=11 then if k<=9 then if k<=8 then
+f=function(a,b,c)return a~=false and s[2](a,0,b)and tonumber(a)or c end else
 f=function(a,b)local c=(
 function(a,b,c)if string.sub(b,1,1)=="@"or string.sub(b,1,7)=="repeat:"then return 15 end local d=c and (
-function(a,b)return s[9](s.call("ZSCORE",a.."gexempt",b),31,0)end)(a,b)or 0 return d>=16 and 15 or d end)(a,b,true)if math.floor(c/4)~=2*math.floor(c/(2*4))or math.floor(c/1)~=2*math.floor(c/(2*1))then return false end local d=s.call("HGET",a.."glimit",b)return d==false or d=="1"or s.call("HGET",a.."ginherited",b)==d end else
-f=function(a,b,c)return a~=false and s[2](a,0,b)and tonumber(a)or c end end else if k<=10 then
+function(a,b)return s[8](s.call("ZSCORE",a.."gexempt",b),31,0)end)(a,b)or 0 return d>=16 and 15 or d end)(a,b,true)if math.floor(c/4)~=2*math.floor(c/(2*4))or math.floor(c/1)~=2*math.floor(c/(2*1))then return false end local d=s.call("HGET",a.."glimit",b)return d==false or d=="1"or s.call("HGET",a.."ginherited",b)==d end end else if k<=10 then
 f=function(a)do local b=a.."gindex:depths"local c=redis.call("TYPE",b).ok=="zset"if c then local d=a.."gindex:names"c=redis.call("TYPE",d).ok=="zset"end return c end end else
 f=function(a,b)local c=s.call local d=c("ZCARD",a.."g:"..b..":pending")local e=s[12](a,b)if d==e then return false end local f=a.."gindex:depths"c("ZADD",f,d,b,s[12](a,"{total}")+d-e,"{total}")if e==0 then c("ZADD",a.."gindex:names",0,b)end do local g=e==0 or d<e if g then local h=a.."gindex:ages"g=redis.call("TYPE",h).ok=="zset"end if g then (
 function(a,b)local c=s.call local d=c("ZRANGE",a.."g:"..b..":pending",0,0)if#d==0 or not (

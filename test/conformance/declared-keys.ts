@@ -41,6 +41,8 @@ const MEMBER_SOURCES = [
   "ttl",
   "awaiting",
   "g:<group>:hold",
+  "g:<group>:away",
+  "gimplicit",
   "g:<group>:pending",
   "ring",
   "paused",

@@ -313,7 +313,10 @@ export class ActSource {
       [3, () => this.#act("REAP", [String(this.#whole(0, 8))])],
       [3, () => this.#act("SWEEP", [String(this.#whole(0, 6)), String(this.#whole(0, 8))])],
       [3, () => this.#act("SWEEP", [String(this.#whole(0, 6)), "8", ...this.#terms().map((draw) => draw())])],
-      [1, () => this.#act("SWEEP", ["3", "8", "5", "0", "0", String(this.#whole(0, 100_000))])],
+      [
+        1,
+        () => this.#act("SWEEP", ["3", "8", "5", "0", "0", String(this.#whole(0, 100_000)), ...this.#flag("upkeep")]),
+      ],
       [2, () => this.#act("TAKE", [this.#one(WORKERS), this.#lease(), "1"])],
       [2, settle("ACK", text)],
       [2, settle("NACK", text, () => this.#one(["retry", "final"]))],
@@ -513,6 +516,7 @@ export class ActSource {
       ["link", id, this.#id(), other, this.#one(QUEUES), this.#one(POLICIES)],
       ["await", id + this.#one(QUEUES), ...this.#someIds()],
       ["resume", id],
+      ["unused", String(this.#whole(1, 3))],
       ["lane", this.#one(LANES)],
     ]);
   }
@@ -667,7 +671,7 @@ export class ActSource {
       case "g":
         return this.#one(LANES);
       case "o":
-        return this.#one(["", '{"attempts":5}']);
+        return this.#one(["", '{"attempts":5}', '{"exclusive":1}']);
       case "a":
         return this.#instant();
       default:

@@ -91,8 +91,8 @@ function verbRow(verb) {
   // A command that changes a lane also updates the lane index (docs/protocol/lanes.md).
   const types = [...verb.keys.map(({ type }) => type), ...verb.uses];
   const changesLanes = verb.access === "write" && types.includes("") && types.includes("g:<group>:pending");
-  // Whatever places or removes a lane's job may also end or pass a hold on that lane.
-  const holds = changesLanes ? ["g:<group>:hold", "gheld"] : [];
+  // Whatever places or removes a lane's job may also end or pass a hold on that lane, or list it as implicit.
+  const holds = changesLanes ? ["g:<group>:hold", "gheld", "g:<group>:away", "gimplicit"] : [];
   // It may also read the lane defaults, and copy or delete an inherited limit.
   const defaults = changesLanes
     ? ["meta", "gexempt", "ginherited", "glimit", "gcap", "gbackoff", "g:<group>:usage"]

@@ -66,6 +66,35 @@ export const laneHoldScenarios: readonly ScenarioDraft[] = [
       same([await claimedId(t), await holdKeys(t)], [next, []], "the claim and hold keys");
     },
   },
+  {
+    name: "exclusive_lane",
+    contract: "An exclusive job blocks its lane between attempts, and the limit goes away with the last job.",
+    async run(t) {
+      const world = new FlowWorld(t);
+      const [first, second] = t.ids(2);
+      const limit = () => t.command("HGET", t.key("glimit"), LANE);
+      const check = async () => {
+        await t.command("ZADD", t.key("gimplicit"), String(((await t.score("gimplicit", LANE)) ?? 0) % 2), LANE);
+        same(await world.edit(["unused", "9"]), [1], "lanes checked");
+      };
+      await t.act("ADMIT", ["gol", "2", ...[first, second].flatMap((id) => [id, "p", LANE, '{"exclusive":1}', "1"])]);
+      same(await claimedId(t), first, "the first claim");
+      await t.jobs.retry(t.queue, first, 1, { delayMs: LEASE_MS, maxAttempts: 9, error: "e" });
+      await check();
+      same([await claimedId(t), await limit()], [undefined, "1"], "a claim and the limit during the backoff");
+      await t.jobs.removeJob(t.queue, first);
+      same(await claimedId(t), second, "the next claim");
+      await t.jobs.retry(t.queue, second, 1, { delayMs: 0, maxAttempts: 1, error: "e" });
+      await check();
+      same([await limit(), await t.members("gimplicit")], [null, []], "the settings without unfinished jobs");
+      await world.edit(["retry", "leaf", second]);
+      same(await limit(), "1", "the limit after a retry");
+      await t.lanes.limit(t.queue, LANE, 1);
+      await t.jobs.removeJob(t.queue, second);
+      await check();
+      same([await limit(), await t.members("gimplicit")], ["1", []], "an explicit limit");
+    },
+  },
 ];
 
 /** Suspends the first of two jobs in an ordered lane, for a child that is not stored. */

@@ -28,6 +28,7 @@ import { BulkRetry } from "../flow/flow-retry.ts";
 import { discardJobs, FAIL_PARENTS } from "../flow/job-actions.ts";
 import { type RetryFlowOptions, skipsFailedChildren } from "../job/job-arguments.ts";
 import { withoutSuspended } from "../steps/suspended-jobs.ts";
+import { hiddenJobPages } from "./hidden-jobs.ts";
 import { laneKey, listKey } from "./list-key.ts";
 import { recallPrefetched } from "./prefetch-recall.ts";
 
@@ -131,7 +132,13 @@ export class Operator {
       if (removed < OPERATOR_BUDGET_DEFAULT) break;
     }
     const before = drained;
-    if (lanes) drained += await this.#drainHidden(most - before, (hidden) => onProgress(before + hidden));
+    if (lanes) drained += await this.#drainOffRing(most - before, (more) => onProgress(before + more));
+    else {
+      for await (const ids of hiddenJobPages(this.#engine, this.#keys, { implicit: true, delayed: scheduled })) {
+        drained += await discardJobs(this.#engine, this.#queue, "pending", ids);
+        onProgress(drained);
+      }
+    }
     if (drained > 0) await flushSignals(this.#engine, this.#queue);
     return drained;
   }
@@ -175,20 +182,27 @@ export class Operator {
     const key = listKey(this.#keys, state, options.lane);
     const slice = { key, limit: OPERATOR_BUDGET_DEFAULT, ascending: true };
     let [looked, removed] = [0, 0];
+    const cleanPage = async (ids: readonly string[]): Promise<void> => {
+      const aged = await this.#olderIn(state, ids, bornBefore);
+      const keepsSuspended = state === "scheduled" && !suspended;
+      const free = keepsSuspended ? await withoutSuspended(this.#engine, this.#queue, aged) : aged;
+      const old = free.slice(0, limit - removed);
+      if (old.length > 0) removed += dryRun ? old.length : await discardJobs(this.#engine, this.#queue, state, old);
+      onProgress(removed);
+    };
+    const isDone = (): boolean => removed >= limit;
     let cursor: string | undefined;
     do {
       const page = await readIdPage(this.#engine, { ...slice, cursor, rank: dryRun ? looked : looked - removed });
       looked += page.ids.length;
-      const aged = await this.#olderIn(state, page.ids, bornBefore);
-      const keepsSuspended = state === "scheduled" && !suspended;
-      const old = (keepsSuspended ? await withoutSuspended(this.#engine, this.#queue, aged) : aged).slice(
-        0,
-        limit - removed,
-      );
-      if (old.length > 0) removed += dryRun ? old.length : await discardJobs(this.#engine, this.#queue, state, old);
-      onProgress(removed);
+      await cleanPage(page.ids);
       cursor = page.cursor;
-    } while (cursor !== undefined && removed < limit);
+    } while (cursor !== undefined && !isDone());
+    if (state !== "pending" || options.lane !== undefined) return removed;
+    for await (const ids of hiddenJobPages(this.#engine, this.#keys, { implicit: true, delayed: false })) {
+      if (isDone()) break;
+      await cleanPage(ids);
+    }
     return removed;
   }
 
@@ -237,7 +251,7 @@ export class Operator {
   }
 
   /** Drains lanes that the script missed because too many empty lanes precede them. */
-  async #drainHidden(most: number, onProgress: (done: number) => void): Promise<number> {
+  async #drainOffRing(most: number, onProgress: (done: number) => void): Promise<number> {
     let drained = 0;
     if (most <= 0) return drained;
     const { base } = this.#keys;

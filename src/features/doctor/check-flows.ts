@@ -10,7 +10,7 @@ import { isEchoMQError } from "../../protocol/errors.ts";
 import { isValidId } from "../../protocol/id.ts";
 import { rowState } from "../flow/flow-parents.ts";
 import { heldLanesKey, readHolders, repairHolds } from "../flow/held-lanes.ts";
-import { readEach } from "../flow/job-place.ts";
+import { readEach, readFields } from "../flow/job-place.ts";
 import { describeStranded, findStranded, resolveStranded, type StrandedChild } from "../flow/stranded-children.ts";
 import { isLaneName } from "./check-job.ts";
 import type { FaultList } from "./fault-list.ts";
@@ -41,8 +41,10 @@ export class FlowCheck {
   async #hasSuspendedHolder(lane: Bytes): Promise<boolean> {
     const { engine } = this.#inspector;
     const holders = await readHolders(engine, this.#queue, lane);
-    const states = await readEach(holders, (id) => rowState(engine, { id, queueName: this.#queue }));
-    return states.includes("awaiting_children");
+    const read = (id: string) => readFields(engine, { id, queueName: this.#queue }, "state", "steps", "attempts");
+    return (await readEach(holders, read)).some(
+      ([state, steps, token]) => state === "awaiting_children" || (state === "scheduled" && steps === token),
+    );
   }
 
   async examineHolds(): Promise<void> {

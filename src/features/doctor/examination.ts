@@ -390,8 +390,9 @@ function rowOf({ type, name }: KeyKind): Bytes | undefined {
 }
 
 /** Whether an undiscovered scheduled job could explain a lane counter that is too high. */
-function mayHideHolder({ active, leased, holders, isOrdered }: LaneEvidence): boolean {
-  if (leased === undefined || active === undefined || (!isOrdered && holders.length === 0)) return false;
+function mayHideHolder({ active, leased, holders, isOrdered, limit }: LaneEvidence): boolean {
+  if (leased === undefined || active === undefined || (!isOrdered && limit !== "1" && holders.length === 0))
+    return false;
   return Number(active) > leased + holders.length;
 }
 

@@ -286,7 +286,11 @@ function planOf(options: JobOptions): JobPlan {
   const same = uniquenessPlan(options);
   const itsLane = same.lane ?? lane;
   const dueInMs = same.delayMs ?? checkedDelayMs(delay, "delay");
-  const overrides = storedOverrides(options, dueInMs);
+  const overrides = storedOverrides(
+    options,
+    dueInMs,
+    same.letters.some(([letter]) => letter === "l"),
+  );
   if (priority !== 0) add("p", String(priority));
   if (itsLane !== undefined) add("g", bytesOf(itsLane));
   if (overrides !== "") add("o", bytesOf(overrides));
@@ -337,9 +341,10 @@ function assertJobId(id: unknown): asserts id is string {
 }
 
 /** Encodes worker overrides and the delay as JSON; empty if there are none. */
-function storedOverrides(options: JobOptions, dueInMs: number): string {
+function storedOverrides(options: JobOptions, dueInMs: number, isExclusive: boolean): string {
   const { attempts, backoff, timeout, keepLogs, removeOnComplete, removeOnFail, keepResult, jobId } = options;
-  if (dueInMs === 0 && jobId === undefined && OVERRIDES.every((name) => options[name] === undefined)) return "";
+  if (dueInMs === 0 && jobId === undefined && !isExclusive && OVERRIDES.every((name) => options[name] === undefined))
+    return "";
   if (attempts !== undefined) assertWhole(attempts, "attempts", { min: 1, max: ATTEMPTS_MAX });
   if (keepLogs !== undefined) assertWhole(keepLogs, "keepLogs", { min: 1, max: KEEP_LOGS_MAX });
   const completed = checkedRetention(removeOnComplete, "removeOnComplete");
@@ -355,5 +360,7 @@ function storedOverrides(options: JobOptions, dueInMs: number): string {
     delay: dueInMs === 0 ? undefined : dueInMs,
     // A claim returns `opts` but not `alias`, so this is how the handler learns it.
     jobId: jobId === undefined ? undefined : String(jobId),
+    // Transitions look for this text.
+    exclusive: isExclusive ? 1 : undefined,
   });
 }

@@ -7,8 +7,11 @@
 
 import { assertBoolean, assertKnownOptions, assertWhole } from "../../core/support/option-check.ts";
 import { progressHook, type SliceOptions } from "../../core/support/slice-options.ts";
+import { hiddenJobPages } from "../admin/hidden-jobs.ts";
 import { badOption } from "../admin/list-key.ts";
+import { findId } from "../command/id-lookup.ts";
 import { CLEANED_STATES, type CleanedState } from "../command/operator-commands.ts";
+import { QueueKeys } from "../command/queue-keys.ts";
 import { BulkRetry } from "../flow/flow-retry.ts";
 import { discardJobs, promoteJob } from "../flow/job-actions.ts";
 import { type RetryFlowOptions, skipsFailedChildren } from "../job/job-arguments.ts";
@@ -92,7 +95,25 @@ export async function applyToJobs(
       report(done);
     }
   }
+  if (name === "promoteJobs") {
+    for await (const ids of delayedInLanes(source, filter)) {
+      if (done >= limit) break;
+      done += await apply(source, ids.slice(0, limit - done), "pending", retry);
+      report(done);
+    }
+  }
   return done + (await retry.finish((parents) => report(done + parents)));
+}
+
+/** Yields the matching jobs that spend their delay in an ordered lane, where their state is `pending`. */
+async function* delayedInLanes(source: ScanSource, filter: JobFilter): AsyncGenerator<string[]> {
+  const { engine, jobs, queue } = source;
+  const only = filter.id === undefined ? undefined : await findId(jobs, queue, filter.id);
+  const scan = new JobScan(source, filter, { walk: walkAllLanes, ascending: true });
+  for await (const ids of hiddenJobPages(engine, new QueueKeys(queue), { implicit: false, delayed: true })) {
+    const found = await scan.select(only === undefined ? ids : ids.filter((id) => id === only), ["pending"]);
+    yield found.map(({ id }) => id);
+  }
 }
 
 function statesOf(name: ActionName, filter: JobFilter): CleanedState[] {

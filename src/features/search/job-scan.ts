@@ -71,13 +71,13 @@ export class JobScan {
     if (position === undefined) return [];
     if (this.#filter.id !== undefined) {
       this.#position = undefined;
-      return await this.#select([await findId(jobs, queue, this.#filter.id)], this.#states);
+      return await this.select([await findId(jobs, queue, this.#filter.id)], this.#states);
     }
     const { state, lane, after } = position;
     const key = lane === "" ? listKey(this.#keys, state, undefined) : laneKey(this.#keys, lane);
     const limit = Math.min(most, this.#filter.payload === undefined ? STEP_JOBS : STEP_PAYLOADS);
     const page = await readScoredPage(engine, { key, cursor: after, limit, ascending: this.#ascending });
-    const found = await this.#select(
+    const found = await this.select(
       page.map(({ id }) => id),
       [state],
     );
@@ -100,7 +100,8 @@ export class JobScan {
     return this.#startOf(this.#states[this.#states.indexOf(state) + 1]);
   }
 
-  async #select(ids: readonly string[], states: readonly ListedState[]): Promise<JobSummary[]> {
+  /** Returns those of the given jobs that are in one of `states` and match the rest of the filter. */
+  async select(ids: readonly string[], states: readonly ListedState[]): Promise<JobSummary[]> {
     this.scanned += Math.max(1, ids.length);
     const { payload } = this.#filter;
     const select = async (id: string): Promise<JobSummary[]> => {

@@ -19,8 +19,9 @@ import { BatchingFlows } from "../flow/batching-flows.ts";
 import { ChildAdder } from "../flow/flow-child-adder.ts";
 import { isBatchDone } from "../flow/flow-progress.ts";
 import { configuredQueue } from "../flow/flow-queues.ts";
-import { FlowWatch } from "../flow/flow-watch.ts";
+import { FlowWatch, type FlowWatchOptions } from "../flow/flow-watch.ts";
 import type { AddedFlowJob } from "../flow/flow-writer.ts";
+import { ImplicitLaneCleaner } from "../flow/implicit-lanes.ts";
 import { OutboxPump } from "../flow/outbox-pump.ts";
 import { schemasForWrites } from "../job/job-schema.ts";
 import type { CheckedSchemas } from "../payload/schema.ts";
@@ -80,6 +81,7 @@ export class WorkerParts {
   readonly control: ControlChannel;
   readonly pump: OutboxPump | undefined;
   readonly flowWatch: FlowWatch;
+  readonly laneCleaner: ImplicitLaneCleaner;
   readonly repeats: SchedulerLoop | undefined;
   readonly repairer: SharedModeRepairer | undefined;
   readonly stats: StatsRecorder;
@@ -153,13 +155,8 @@ export class WorkerParts {
     this.sweeper = this.#createSweeper(keys);
     this.repairer = isSharedMode(engine) ? this.#createRepairer(keys) : undefined;
     this.pump = settings.carriesSignals ? this.#createPump() : undefined;
-    this.flowWatch = new FlowWatch({
-      engine,
-      clock: this.#ports.clock,
-      queue: name,
-      logger: settings.logger,
-      onError: (error) => this.#onServiceError("checking waiting parents", error),
-    });
+    this.flowWatch = new FlowWatch(this.#upkeepOptions("checking waiting parents"));
+    this.laneCleaner = new ImplicitLaneCleaner(this.#upkeepOptions("deleting unused lane limits"));
     this.repeats = settings.firesRepeats ? this.#createSchedulerLoop() : undefined;
   }
 
@@ -312,6 +309,12 @@ export class WorkerParts {
     });
   }
 
+  #upkeepOptions(task: string): FlowWatchOptions {
+    const { engine, queue } = this.#options;
+    const onError = (error: unknown) => this.#onServiceError(task, error);
+    return { engine, queue, clock: this.#ports.clock, logger: this.#settings.logger, onError };
+  }
+
   #createPump(): OutboxPump {
     const { logger } = this.#settings;
     return new OutboxPump({
@@ -400,6 +403,7 @@ export class WorkerParts {
       onAnswered: (sentAt, mayHaveWork) => this.loop.sweepAnswered(sentAt, mayHaveWork),
       onSignals: () => this.pump?.kick(),
       onWaiting: () => this.flowWatch.noteWaiting(),
+      onImplicitLanes: () => this.laneCleaner.kick(),
       onRepeatIn: (ms) => this.repeats?.expect(ms),
       onRequeued: (ids) => void this.stats.recordStalls(ids, "requeued"),
       onDead: (ids) => {

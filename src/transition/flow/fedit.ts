@@ -5,6 +5,7 @@
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkFedit } from "../check/flow/fedit.generated.ts";
 import { isOpen, pushIfClaimable, pushIfHead } from "../logic/claim/wake.ts";
+import { dropUnusedLanes } from "../logic/deduplication/exclusive-lane.ts";
 import { stepValues } from "../logic/flow/flow-steps.ts";
 import { isLinked, linkExisting, storeLinks } from "../logic/flow/link.ts";
 import { childFailed, childrenDone, openIn, readParent } from "../logic/flow/parent.ts";
@@ -137,6 +138,7 @@ function applyStep(s: Server, base: Bytes, name: Bytes, values: Bytes[], open: b
   if (name === "retry") return retryAll(s, base, values, open);
   if (name === "link") return linkJob(s, base, values);
   if (name === "resume") return resumeJob(s, base, values[0]);
+  if (name === "unused") return dropUnusedLanes(s, base, s.num(values[0]));
   if (name === "await") return markAwaited(s, base, values, open);
   return checkHeldLane(s, base, values[0], open);
 }

@@ -9,7 +9,17 @@ import { isOpen, push, pushIfClaimable } from "../logic/claim/wake.ts";
 import { hasTenancy, readBacklog, takeRoom } from "../logic/enqueue/backlog.ts";
 import { findAudience } from "../logic/event/event.ts";
 import { childrenAt } from "../logic/flow/flow-args.ts";
-import { emitAdded, laneOf, stateOf, widthOfJob, writeJob, writeParent } from "../logic/flow/flow-job.ts";
+import {
+  emitAdded,
+  isDirectShape,
+  isLike,
+  laneOf,
+  stateOf,
+  widthOfJob,
+  writeAlike,
+  writeJob,
+  writeParent,
+} from "../logic/flow/flow-job.ts";
 import { linkFields } from "../logic/flow/link.ts";
 import { readLanes } from "../logic/lane/lane.ts";
 import { isJobId, NO_JOB_ID } from "../logic/row.ts";
@@ -30,6 +40,21 @@ function jobsOf(args: Bytes[]): number[] {
     at += 1 + widthOfJob(args[at + 1]);
   }
   return jobs;
+}
+
+/** Splits the children into runs that differ only in ID and payload. */
+function groupsOf(args: Bytes[], jobs: number[]): number[][] {
+  const groups: number[][] = [];
+  let group: number[] = [];
+  for (const at of jobs) {
+    if (group.length > 0 && (args[at - 1] !== args[group[0] - 1] || !isLike(args, at, group[0]))) {
+      groups[groups.length] = group;
+      group = [];
+    }
+    group[group.length] = at;
+  }
+  groups[groups.length] = group;
+  return groups;
 }
 
 /** Whether the keys after the third are the children's hashes, in order. */
@@ -115,14 +140,20 @@ export function flow(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
   readPlaces(s, base, args, jobs);
   if (findAudience(s, base) > 0) emitAllAdded(s, base, args, jobs);
   writeParent(s, base, args, 0, [], jobs.length);
-  const known: Bytes[] = [];
   const later: Record<string, boolean> = {};
-  for (const at of jobs) {
-    const id = args[at + 1];
-    known[known.length] = id;
-    known[known.length] = `${args[at - 1]}\0`;
-    const state = writeJob(s, base, args, at, linkFields(base, [args[1], "", args[at - 1]], 0, ""));
-    if (state === "scheduled") later[`s:${id}`] = true;
+  const known: Bytes[] = [];
+  for (const group of groupsOf(args, jobs)) {
+    const policy = args[group[0] - 1];
+    const links = linkFields(base, [args[1], "", policy], 0, "");
+    const entry = `${policy}\0`;
+    const isDirect = isDirectShape(args[group[0]]);
+    if (isDirect) writeAlike(s, base, args, group, links);
+    for (const at of group) {
+      const id = args[at + 1];
+      known[known.length] = id;
+      known[known.length] = entry;
+      if (!isDirect && writeJob(s, base, args, at, links) === "scheduled") later[`s:${id}`] = true;
+    }
   }
   writePairs(s, `${keys[0]}:children`, known);
   pushIfClaimable(s, base, open);

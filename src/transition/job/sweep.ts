@@ -11,6 +11,7 @@ import { checkSweep } from "../check/job/sweep.generated.ts";
 import { NUMBER_MAX } from "../logic/bound.ts";
 import { endUntimely, findUntimely } from "../logic/claim/ttl.ts";
 import { isOpen, push, pushIfClaimable } from "../logic/claim/wake.ts";
+import { hasLaneToCheck } from "../logic/deduplication/exclusive-lane.ts";
 import { deadTerms, dropExpired, findExpired } from "../logic/finish/retention.ts";
 import { endRewoundCooldowns } from "../logic/rate-limit/clock-correction.ts";
 import { takeBack } from "../logic/retry/stalled.ts";
@@ -28,6 +29,15 @@ function isDue(s: Server, base: Bytes): boolean {
 function lapsedCount(s: Server, active: Bytes, base: Bytes, limit: number): number {
   if (s.call("ZCARD", `${base}ttl`) === 0) return limit;
   return Math.min(limit, s.call("ZCOUNT", active, "-inf", s.now()));
+}
+
+/** Returns 1 if parents wait or lanes are held, plus 2 if implicit lanes are due for a check. */
+function upkeepOf(s: Server, base: Bytes): number {
+  const implicit = `${base}gimplicit`;
+  // `EXISTS` counts a repeated key each time.
+  const found = s.call("EXISTS", `${base}awaiting`, `${base}gheld`, implicit, implicit, implicit);
+  if (found < 3) return Math.min(1, found);
+  return Math.min(1, found - 3) + (hasLaneToCheck(s, base) ? 2 : 0);
 }
 
 /** Milliseconds until a lease, TTL, retention age, delay or cooldown next ends; at most `horizon`. */
@@ -55,7 +65,7 @@ function nextDeadlineIn(s: Server, base: Bytes, horizon: number): number {
  * - the time until the next scheduler is due, or -1
  *
  * With the additional argument horizon_ms, it also returns the time until the next deadline. With `upkeep`, it
- * also returns whether parents wait or lanes are held.
+ * also returns {@link upkeepOf}.
  */
 export function sweep(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
   const refusal = checkSweep(s, keys, args);
@@ -65,6 +75,7 @@ export function sweep(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply 
   const open = isOpen(s, base);
   const limit = s.num(args[1]);
   const due = isDue(s, base);
+  const upkeep = args.length > 6 ? upkeepOf(s, base) : 0;
   const hasCooldowns = args.length > 2 && s.call("ZCARD", `${base}rest`) > 0;
   const repeats = args.length > 2 && s.call("EXISTS", `${base}repeat`, `${base}cron`) > 0 ? repeatIn(s, base) : -1;
   const expired = findExpired(s, base, args.length > 2 ? limit : 0);
@@ -95,6 +106,6 @@ export function sweep(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply 
     repeats,
   ];
   if (args.length > 5) reply[9] = nextDeadlineIn(s, base, s.num(args[5]));
-  if (args.length > 6) reply[10] = Math.min(1, s.call("EXISTS", `${base}awaiting`, `${base}gheld`));
+  if (args.length > 6) reply[10] = upkeep;
   return reply;
 }

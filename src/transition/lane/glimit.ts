@@ -5,6 +5,7 @@
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkGlimit } from "../check/lane/glimit.generated.ts";
 import { isOpen, pushIfClaimable } from "../logic/claim/wake.ts";
+import { isLimitImplicit, keepLimit } from "../logic/deduplication/exclusive-lane.ts";
 import {
   countOwnLimits,
   hasOwnOrder,
@@ -31,11 +32,13 @@ export function glimit(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply
   const isExempt = args.length > 2 && args[1] === "0";
   if (isExemptionFull(s, base, group, isExempt)) return s.error(SETTINGS_FULL);
   const open = isOpen(s, base);
+  const isImplicit = isLimitImplicit(s, base, group);
   readLanes(s, base, [group], 1);
   reviewLimit(s, base, group);
   setLimit(s, base, group, s.num(args[1]));
   setFlag(s, base, group, EXEMPT_CONCURRENCY, isExempt);
   if (args[1] === "0") setFlag(s, base, group, DEDUPLICATION_LANE, false);
+  if (isImplicit) keepLimit(s, base, group);
   pushIfClaimable(s, base, open);
   return 1;
 }

@@ -43,6 +43,8 @@ export interface StalledJobSweeperOptions extends PeriodicOptions {
   readonly onSignals: () => void;
   /** Parents wait, or lanes are held. */
   readonly onWaiting: () => void;
+  /** Implicit lanes are due for a check. */
+  readonly onImplicitLanes: () => void;
   /** Receives the ms until the next scheduler run: 0 if one is due, -1 if there is none. */
   readonly onRepeatIn: (ms: number) => void;
   /** Stalled jobs that will run again. */
@@ -120,7 +122,8 @@ export class StalledJobSweeper extends PeriodicService {
     if (horizonMs > 0 && reply.length > 9) pace.quietFor(numberReply(reply[9]));
     onAnswered(sentAt, numberReply(reply[4]) > 0);
     if (reply[7] === 1) this.#options.onSignals();
-    if (reply[10] === 1) this.#options.onWaiting();
+    if (reply[10] === 1 || reply[10] === 3) this.#options.onWaiting();
+    if (reply[10] === 2 || reply[10] === 3) this.#options.onImplicitLanes();
     this.#options.onRepeatIn(numberReply(reply[8]));
     const [recovered, dead, dropped] = [listOf(reply[0] ?? null), listOf(reply[1] ?? null), numberReply(reply[3])];
     this.#logRecovered(recovered, dead, dropped);

@@ -133,6 +133,7 @@ export class WorkerLifecycle {
     this.#parts.control.start();
     this.#parts.pump?.start();
     this.#parts.flowWatch.start();
+    this.#parts.laneCleaner.start();
     this.#parts.repeats?.start();
     this.#parts.repairer?.start();
     this.#parts.registerQueue();
@@ -228,6 +229,7 @@ export class WorkerLifecycle {
       this.#parts.control,
       this.#parts.pump,
       this.#parts.flowWatch,
+      this.#parts.laneCleaner,
       this.#parts.repeats,
       this.#parts.repairer,
       this.#parts.stats,

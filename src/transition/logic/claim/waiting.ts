@@ -5,6 +5,7 @@
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
 import { PRIORITY_MAX } from "../bound.ts";
+import { endAbsence } from "../deduplication/exclusive-lane.ts";
 import { BEGUN_SCORE, enterLane, hasOwnOrder, isServable, laneKey, leaveLane, readLanes } from "../lane/lane.ts";
 import { inheritsOrder } from "../lane/lane-defaults.ts";
 import { allowPass } from "../lane/lane-hold.ts";
@@ -89,13 +90,19 @@ export function placeOne(
   else enterLane(s, base, group, id, priority);
 }
 
+/** Does the bookkeeping for a stored job that has entered its lane. @cold */
+function arriveInLane(s: Server, base: Bytes, id: Bytes, lane: Bytes, awaitedBy: Bytes | false): void {
+  endAbsence(s, base, id, lane);
+  if (awaitedBy !== false) allowPass(s, base, id, lane, awaitedBy);
+}
+
 /** Places a stored job that becomes ready: it is due, retried, moved, or its children have finished. */
 export function placeReady(s: Server, base: Bytes, id: Bytes, group: Bytes | false, priority: Bytes | false): void {
   const fields = s.call("HMGET", `${base}job:${id}`, "attempts", "lifo", "awaited_by");
   const side = sideOf(orderOf(s, base, group), fields[0] === "0", fields[1] !== false);
   const awaitedBy = fields[2];
   placeOne(s, base, id, group, scoreOf(s, priority), side);
-  if (group !== false && awaitedBy !== false) allowPass(s, base, id, group, awaitedBy);
+  if (group !== false) arriveInLane(s, base, id, group, awaitedBy);
 }
 
 /** Places a job that leaves the schedule. In ID order, one that keeps snoozing yields to the jobs that wait. */
@@ -105,7 +112,7 @@ export function placeDue(s: Server, base: Bytes, id: Bytes, group: Bytes | false
   const keepsSnoozing = fields[2] !== false && fields[2] !== "1";
   placeOne(s, base, id, group, scoreOf(s, priority), side === BY_ID && keepsSnoozing ? YIELDING : side);
   const awaitedBy = fields[3];
-  if (group !== false && awaitedBy !== false) allowPass(s, base, id, group, awaitedBy);
+  if (group !== false) arriveInLane(s, base, id, group, awaitedBy);
 }
 
 /** Returns a claimed job to its place: by ID, or to the front from which it was taken. The caller sets its state. */

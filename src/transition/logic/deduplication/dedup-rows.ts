@@ -31,6 +31,7 @@ import { DEDUPLICATION_LANE, markDeduplicationLane, storedFlags } from "../lane/
 import { leaveRing } from "../lane/ring.ts";
 import { erase } from "../remove/erase.ts";
 import { PARKED_AT, readNames } from "./dedup.ts";
+import { isExclusive, listExclusive, readExclusive } from "./exclusive-lane.ts";
 
 /** Fields of a holder's row, in the order in which {@link readRow} reads them. */
 const STATE = 0;
@@ -402,6 +403,12 @@ function noteLimit(s: Server, admission: Admission, named: Named, run: Run, args
   if (admission.hasTenancy && storedFlags(s, admission.base, lane) < DEDUPLICATION_LANE) {
     named.unmarked[named.unmarked.length] = lane;
   }
+  const opts = offsetOf(run.shape, "o");
+  if (opts > 0 && isExclusive(args[at + opts])) {
+    readExclusive(s, admission.base, lane);
+    named.exclusive[named.exclusive.length] = lane;
+    named.exclusive[named.exclusive.length] = run.dueAt > 0 || run.dueIn > 0 ? args[at] : "";
+  }
   if (named.limited[`l:${lane}`] === true || s.call("HEXISTS", limits, lane) === 1) return true;
   if (countOwnLimits(s, admission.base) + named.limits.length / 2 >= LANE_SETTINGS_MAX) return false;
   // Type-check before the first write, because applying a lane limit touches these keys.
@@ -431,6 +438,7 @@ export function judgeNamed(s: Server, admission: Admission, run: Run, args: Byte
       limits: [],
       limited: {},
       unmarked: [],
+      exclusive: [],
     };
     admission.named = named;
   }
@@ -572,6 +580,11 @@ export function writeNamed(s: Server, admission: Admission, args: Bytes[]): void
   for (const entry of named.entries) writeEntry(s, admission, entry, args);
   limitLanes(s, base, named.limits);
   for (const lane of named.unmarked) markDeduplicationLane(s, admission.base, lane);
+  const stop = named.exclusive.length;
+  for (let i = 0; i < stop; i += 2) {
+    const lane = named.exclusive[i];
+    listExclusive(s, base, lane, named.exclusive[i + 1], named.limited[`l:${lane}`] === true);
+  }
   for (const old of named.finished) erase(s, base, old.id, old.group, old.dedup);
   for (const key of named.loose) s.call("DEL", key);
   for (const slot of named.used) writeSlot(s, slot);

@@ -51,7 +51,7 @@ function exclusiveScheduler(s: Server, base: Bytes, opts: Bytes | false): Bytes 
 
 /**
  * Gives a retried job its deduplication ID and its place in a scheduler back. Returns the unfinished job that it must
- * follow, or an empty string. Call while the job is still finished.
+ * follow, or an empty string.
  *
  * @cold
  */
@@ -69,9 +69,9 @@ export function reclaimExclusivity(
   const holder = key === "" ? false : call("GET", key);
   call("HDEL", `${base}job:${id}`, "next");
   if (record !== "") call("HSET", record, "last", id);
-  if (holder !== false && isUnfinished(s, base, holder)) return holder;
+  if (holder !== false && holder !== id && isUnfinished(s, base, holder)) return holder;
   if (key !== "") call("SET", key, id);
-  return last !== false && isUnfinished(s, base, last) ? last : "";
+  return last !== false && last !== id && isUnfinished(s, base, last) ? last : "";
 }
 
 /**

@@ -103,6 +103,8 @@ export interface Named {
   readonly limited: Record<string, boolean>;
   /** The lanes of such rows that are not yet exempt from the queue's lane defaults. */
   readonly unmarked: Bytes[];
+  /** For each exclusive job: its lane, and its ID if it is delayed or else an empty string. */
+  readonly exclusive: Bytes[];
 }
 
 /** The plan of one call. */

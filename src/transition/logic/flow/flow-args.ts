@@ -5,7 +5,7 @@
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
 import { NUMBER_MAX } from "../bound.ts";
-import { badJob, CHILD_LETTERS, NAMED_CHILD_LETTERS, PARENT_LETTERS, widthOfJob } from "./flow-job.ts";
+import { badJob, CHILD_LETTERS, isLike, NAMED_CHILD_LETTERS, PARENT_LETTERS, widthOfJob } from "./flow-job.ts";
 import { badLink, isPolicy } from "./link.ts";
 
 /** Maximum children per `FLOW`. With the parent they fill one call's budget. */
@@ -35,14 +35,23 @@ export function badFlow(s: Server, args: Bytes[], from: number): Bytes {
   const seen: Record<string, boolean> = {};
   seen[`s:${args[1]}`] = true;
   let payload = args[2].length;
+  const stop = args.length;
+  // The previous child, which is valid, and its number of arguments.
+  let previous = 0;
+  let width = stop;
   for (let i = 0; i < count; i += 1) {
-    if (at >= args.length || !isPolicy(args[at])) return "policy";
-    const wrong = badJob(s, args, at + 1, CHILD_LETTERS);
-    if (wrong !== "") return wrong;
-    if (seen[`s:${args[at + 2]}`] === true) return "id";
-    seen[`s:${args[at + 2]}`] = true;
+    if (at >= stop || !isPolicy(args[at])) return "policy";
+    if (at + width > stop || !isLike(args, at + 1, previous) || !s.branded(args[at + 2])) {
+      const wrong = badJob(s, args, at + 1, CHILD_LETTERS);
+      if (wrong !== "") return wrong;
+      width = 1 + widthOfJob(args[at + 1]);
+    }
+    const name = `s:${args[at + 2]}`;
+    if (seen[name] === true) return "id";
+    seen[name] = true;
     payload += args[at + 3].length;
-    at += 1 + widthOfJob(args[at + 1]);
+    previous = at + 1;
+    at += width;
   }
   if (payload > PAYLOAD_MAX) return "payload";
   return at === args.length ? "" : "row";

@@ -8,8 +8,9 @@
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
 import { dueIn } from "../bound.ts";
+import { addAtScore } from "../bulk.ts";
 import { limitTime } from "../claim/ttl.ts";
-import { orderOf, placeOne, readPlace, sideOf } from "../claim/waiting.ts";
+import { BY_ID, orderOf, placeAll, placeOne, readPlace, sideOf } from "../claim/waiting.ts";
 import { badValue, lettersOf } from "../enqueue/admit-rows.ts";
 import { emitEvent } from "../event/event.ts";
 import { isOrdered } from "../lane/lane.ts";
@@ -23,6 +24,9 @@ export const CHILD_LETTERS = "npgoaixcf";
 
 /** The shape letters allowed for a child added separately, which include deduplication and aliases. */
 export const NAMED_CHILD_LETTERS = "npgoaidtjxcf";
+
+/** The position of the payload in {@link fieldsOf}. */
+const PAYLOAD_AT = 5;
 
 /** The number of arguments for a job with this shape. */
 export function widthOfJob(shape: Bytes): number {
@@ -46,6 +50,15 @@ export function badJob(s: Server, args: Bytes[], at: number, letters: Bytes): By
     if (bad !== "") return bad;
   }
   return "";
+}
+
+/** Whether the job at `at` has the shape and values of the one at `other`, as most siblings do. */
+export function isLike(args: Bytes[], at: number, other: number): boolean {
+  const shape = args[at];
+  if (shape !== args[other]) return false;
+  const stop = 3 + shape.length;
+  for (let i = 3; i < stop; i += 1) if (args[at + i] !== args[other + i]) return false;
+  return true;
 }
 
 /** The value of a letter of the job at `at`, empty where it has no such letter. */
@@ -118,13 +131,17 @@ function addLetters(fields: Bytes[], args: Bytes[], at: number): void {
   addField(fields, "alias", alias, "");
 }
 
-/** Writes the hash of the job at `at`. `links` holds its parent link and any extra fields. */
-function writeRow(s: Server, base: Bytes, args: Bytes[], at: number, state: Bytes, links: Bytes[]): void {
+/** Returns the hash of the job at `at`. `links` holds its parent link and any extra fields. */
+function fieldsOf(args: Bytes[], at: number, state: Bytes, links: Bytes[]): Bytes[] {
   const fields = ["state", state, "attempts", "0", "payload", args[at + 2]];
   for (const part of links) fields[fields.length] = part;
   if (args[at] !== "") addLetters(fields, args, at);
+  return fields;
+}
+
+function writeRow(s: Server, base: Bytes, args: Bytes[], at: number, state: Bytes, links: Bytes[]): void {
   const id = args[at + 1];
-  s.call("HSET", `${base}job:${id}`, ...fields);
+  s.call("HSET", `${base}job:${id}`, ...fieldsOf(args, at, state, links));
   const expire = valueOf(args, at, "x");
   if (expire !== "") limitTime(s, base, id, dueAt(s, args, at), expire);
 }
@@ -143,6 +160,32 @@ export function writeJob(s: Server, base: Bytes, args: Bytes[], at: number, link
   writeRow(s, base, args, at, state, links);
   if (state === "pending" && due >= 0) s.call("HSET", `${base}job:${id}`, "due", due);
   return state;
+}
+
+/** Whether jobs of a shape go straight to `pending`, so that {@link writeAlike} can write them. */
+export function isDirectShape(shape: Bytes): boolean {
+  for (const letter of ["g", "a", "i", "x"]) if (shape.indexOf(letter) >= 0) return false;
+  return true;
+}
+
+/** Like {@link writeJob} for each of these positions, whose jobs have a direct shape and are all alike. */
+export function writeAlike(s: Server, base: Bytes, args: Bytes[], jobs: number[], links: Bytes[]): void {
+  const call = s.call;
+  const first = jobs[0];
+  const fields = fieldsOf(args, first, "pending", links);
+  const prefix = `${base}job:`;
+  const ids: Bytes[] = [];
+  const stop = jobs.length;
+  for (let i = 0; i < stop; i += 1) {
+    const at = jobs[i];
+    ids[i] = args[at + 1];
+    fields[PAYLOAD_AT] = args[at + 2];
+    call("HSET", prefix + args[at + 1], ...fields);
+  }
+  const priority = scoreOf(s, priorityOf(args, first));
+  const side = sideOf(orderOf(s, base, false), true, valueOf(args, first, "f") !== "");
+  if (side === BY_ID) addAtScore(s, `${base}pending`, priority, ids);
+  else placeAll(s, base, ids, false, priority, side);
 }
 
 /**

@@ -13,6 +13,9 @@ const ARGUMENTS_MAX = 4000;
 /** Maximum children that `HOLD` counts. */
 const OPEN_MAX = 1000;
 
+/** Maximum lanes that one step checks. */
+const LANES_MAX = 1000;
+
 /** Returns the values of the step at `at`. */
 export function stepValues(s: Server, args: Bytes[], at: number): Bytes[] {
   const values: Bytes[] = [];
@@ -60,6 +63,7 @@ function isEditStep(s: Server, name: Bytes, values: Bytes[]): boolean {
   const count = values.length;
   const first = values[0];
   if (name === "lane") return count === 1 && s.name(first);
+  if (name === "unused") return count === 1 && s.int(first, 1, LANES_MAX);
   if (name === "resume") return count === 1 && s.branded(first);
   if (name === "await") return s.branded(first.slice(0, 14)) && areIds(s, values, 1, 1);
   if (name === "retry") {

@@ -13,6 +13,7 @@ import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
 import { NUMBER_MAX } from "../bound.ts";
 import { removeMembers } from "../bulk.ts";
+import { keepsLane } from "../deduplication/exclusive-lane.ts";
 import { scoreOf } from "../row.ts";
 import { resumesSteps } from "../steps/journal.ts";
 import { dropInheritedLimit } from "./inherited-limit.ts";
@@ -69,7 +70,7 @@ function clearHold(s: Server, base: Bytes, group: Bytes): void {
  */
 export function verifyHold(s: Server, base: Bytes, group: Bytes): boolean {
   const key = holdKey(base, group);
-  let looks = isOrdered(s, base, group) ? 0 : STALE_MAX;
+  let looks = isOrdered(s, base, group) || s.call("HGET", `${base}glimit`, group) === "1" ? 0 : STALE_MAX;
   while (looks < STALE_MAX) {
     const first = firstHolder(s, key);
     looks = first.length === 0 ? STALE_MAX : looks + 1;
@@ -82,9 +83,9 @@ export function verifyHold(s: Server, base: Bytes, group: Bytes): boolean {
   return false;
 }
 
-/** Makes a suspended job hold its lane, if the lane is ordered. */
+/** Makes a suspended job hold its lane, if the lane is ordered or the job is exclusive. */
 export function holdLane(s: Server, base: Bytes, id: Bytes, group: Bytes): void {
-  if (!isOrdered(s, base, group)) return;
+  if (!keepsLane(s, base, id, group)) return;
   s.call("ZADD", holdKey(base, group), 0, id);
   s.call("ZADD", `${base}gheld`, s.now(), group);
 }
@@ -174,6 +175,6 @@ export function isLaneHeld(s: Server, base: Bytes, group: Bytes): boolean {
 export function isSuspended(s: Server, base: Bytes, group: Bytes): boolean {
   const key = holdKey(base, group);
   const first = firstHolder(s, key);
-  if (first.length === 0 || s.call("HGET", `${base}job:${first[0]}`, "state") !== "awaiting_children") return false;
+  if (first.length === 0 || !canHold(s, base, first[0])) return false;
   return s.call("ZCOUNT", key, 1, "+inf") + s.call("ZCOUNT", laneKey(base, group), BEGUN_SCORE, BEGUN_SCORE) === 0;
 }

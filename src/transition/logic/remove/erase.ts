@@ -6,6 +6,7 @@
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
 import { readNames, releaseNames } from "../deduplication/dedup.ts";
+import { endAbsence } from "../deduplication/exclusive-lane.ts";
 import { notifyWaiters, waitedUntil } from "../finish/result.ts";
 import { noteRemoval, notifyRemoved } from "../flow/notify-parents.ts";
 import { leaveLane, readLanes, releaseLane } from "../lane/lane.ts";
@@ -65,6 +66,7 @@ export function discard(
   if (isAwaiting) call("ZREM", `${base}awaiting`, id);
   if (group !== false) {
     leaveLane(s, base, group, id);
+    if (wasScheduled === 1) endAbsence(s, base, id, group);
     if (wasActive === 1 || (wasScheduled === 1 && holds)) releaseLane(s, base, group);
     if (isAwaiting || fields[STEPS] !== false) endHold(s, base, id, group);
   }

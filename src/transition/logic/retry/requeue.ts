@@ -10,6 +10,7 @@ import type { Server } from "../../server.ts";
 import { dueIn } from "../bound.ts";
 import { placeAtLaneFront, placeReturned, readPlace } from "../claim/waiting.ts";
 import { readNames, releaseNames } from "../deduplication/dedup.ts";
+import { keepsLane } from "../deduplication/exclusive-lane.ts";
 import { emitJobEvent } from "../event/event.ts";
 import {
   JOB_CANCEL,
@@ -28,7 +29,7 @@ import { notifyWaiters, waitedUntil } from "../finish/result.ts";
 import { dropOldest, type Terms } from "../finish/retention.ts";
 import { endLease, keepLane } from "../finish/settle.ts";
 import { noteEnd, notifyDead } from "../flow/notify-parents.ts";
-import { isOrdered, readLanes } from "../lane/lane.ts";
+import { readLanes } from "../lane/lane.ts";
 import { countOf } from "../row.ts";
 import { bury, readDeaths } from "./dead-letter.ts";
 import { recordAttempt } from "./history.ts";
@@ -41,7 +42,7 @@ function leaveForSchedule(s: Server, base: Bytes, id: Bytes, holder: (Bytes | fa
   const group = holder[JOB_LANE];
   s.call("ZCARD", `${base}schedule`);
   if (group !== false) readLanes(s, base, [group], 1);
-  if (group !== false && isOrdered(s, base, group)) keepLane(s, base, id, holder, group);
+  if (group !== false && keepsLane(s, base, id, group)) keepLane(s, base, id, holder, group);
   else endLease(s, base, id, holder);
 }
 
@@ -83,7 +84,7 @@ export function requeueHeld(s: Server, base: Bytes, id: Bytes, holder: (Bytes | 
   const row = `${base}job:${id}`;
   const group = holder[JOB_LANE];
   readPlace(s, base, group);
-  const ordered = isOrdered(s, base, group);
+  const ordered = keepsLane(s, base, id, group);
   endLease(s, base, id, holder);
   call("HSET", row, "state", "pending", "deferred", countOf(s, holder[JOB_DEFERRED]) + 1);
   if (ordered && group !== false) placeAtLaneFront(s, base, id, group);

@@ -45,9 +45,10 @@ export function retryFinished(s: Server, base: Bytes, id: Bytes, mode: Bytes, ta
   const count = call("GET", `${row}:dependencies`);
   const hasOpen = openIn(s, count) > 0;
   if (mode === "leaf" && hasOpen) return HAS_CHILDREN;
-  call("ZREM", `${base}${from}`, id);
-  const first = reclaimExclusivity(s, base, id, fields[FINISHED_DEDUP], fields[FINISHED_OPTS]);
+  call("ZCARD", `${base}${from}`);
   resetFinished(s, base, id, fields);
+  if (from === "completed") call("ZREM", `${base}completed`, id);
+  const first = reclaimExclusivity(s, base, id, fields[FINISHED_DEDUP], fields[FINISHED_OPTS]);
   // Otherwise `RESULT` could report the previous outcome once the job is gone.
   call("DEL", `${row}:result`, `${row}:failed`);
   call("HDEL", row, "result", "failed_child", "wait_until");

@@ -10,6 +10,7 @@ import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
 import { writePairs } from "../bulk.ts";
 import { placeReady, readPlace } from "../claim/waiting.ts";
+import { isExclusive, restoreExclusive } from "../deduplication/exclusive-lane.ts";
 import { countOpen } from "../flow/open-children.ts";
 import { openIn } from "../flow/parent.ts";
 import { queueOf } from "../flow/parent-links.ts";
@@ -115,6 +116,8 @@ export function resetFinished(s: Server, base: Bytes, id: Bytes, fields: (Bytes 
   const parent = fields[FINISHED_PARENT];
   const isParent = fields[FINISHED_FAILED_CHILD] !== false;
   if (isParent || parent !== false) readFamily(s, base, id, parent, isParent);
+  const lane = fields[FINISHED_LANE];
+  if (lane !== false && isExclusive(fields[FINISHED_OPTS])) restoreExclusive(s, base, id, lane);
   call("ZREM", `${base}dead`, id);
   call("ZREM", `${base}expiry`, id);
   call("HDEL", row, "last_error", "stalled", "cancel", "owner", "finished_at", "suspended");

@@ -11,12 +11,13 @@ import type { Server } from "../../server.ts";
 import { removeMembers } from "../bulk.ts";
 import { placeAtLaneFront, placeReturned, restoreOrder } from "../claim/waiting.ts";
 import { type Names, readNames, releaseNames } from "../deduplication/dedup.ts";
+import { keepsLane } from "../deduplication/exclusive-lane.ts";
 import { emitJobEvent, findAudience } from "../event/event.ts";
 import { notifyWaiters, waitedUntil } from "../finish/result.ts";
 import { dropOldest, type Terms } from "../finish/retention.ts";
 import { type Notice, noteEnd, notifyDead } from "../flow/notify-parents.ts";
 import { startNotified } from "../flow/parent-links.ts";
-import { isOrdered, readLanes, releaseLane } from "../lane/lane.ts";
+import { readLanes, releaseLane } from "../lane/lane.ts";
 import { countOf } from "../row.ts";
 import { hasStarted } from "../steps/journal.ts";
 import { bury, readDeaths } from "./dead-letter.ts";
@@ -120,7 +121,7 @@ function readLapsed(s: Server, base: Bytes, ids: Bytes[]): (Bytes | false)[][] {
     if (fields[CANCEL] !== false && hasStarted(call("HGET", `${base}job:${id}`, "steps"))) fields[CANCEL] = false;
     const group = fields[1];
     if (group !== false) groups[groups.length] = group;
-    fields[11] = isOrdered(s, base, group) ? "1" : false;
+    fields[11] = keepsLane(s, base, id, group) ? "1" : false;
     rows[rows.length] = fields;
   }
   call("ZCARD", `${base}pending`);

@@ -359,8 +359,8 @@ describe("retryDead", () => {
     await kill(600);
     expect(await queue.retryDead()).toBe(600);
     expect(await queue.getJobCounts("pending", "dead")).toEqual({ pending: 700, dead: 0 });
-    // Each job takes three removals from `dead` and `expiry`.
-    expect(most.get("FEDIT")).toBe(300);
+    // Each job leaves two sets, `dead` and `expiry`.
+    expect(most.get("FEDIT")).toBe(200);
     expect(await checkInvariants(engine, "q")).toEqual([]);
     expect(await queue.retryDead()).toBe(0);
   });

@@ -1,0 +1,89 @@
+/**
+ * Finds the pending jobs that an action on "jobs without a lane" or "delayed jobs" would overlook.
+ *
+ * EchoMQ puts some jobs in a lane by itself: for a deduplication policy, a scheduler's overlap rule or a job name's
+ * rate limit. And a delayed job in an ordered lane is pending, so that it keeps its place.
+ */
+
+import type { Engine } from "../../core/engine/engine.ts";
+import type { Bytes } from "../../protocol/bytes.ts";
+import { isValidId } from "../../protocol/id.ts";
+import { bytesReply, listOf } from "../command/command-reply.ts";
+import { readIdPage } from "../command/id-page.ts";
+import { namePages } from "../command/key-pages.ts";
+import { laneNamePages, ratedLanePages } from "../command/lane-names.ts";
+import type { QueueKeys } from "../command/queue-keys.ts";
+import { readServerNow } from "../command/server-clock.ts";
+import { memberPages } from "../doctor/pages.ts";
+import { readEach, readFields } from "../flow/job-place.ts";
+import { NAME_LANE } from "../rate-limit/limits.ts";
+import { laneKey } from "./list-key.ts";
+
+/** Which jobs to find. */
+export interface HiddenJobs {
+  /** Jobs that are ready, in a lane that the user did not choose. */
+  readonly implicit: boolean;
+  /** Delayed jobs in ordered lanes. */
+  readonly delayed: boolean;
+}
+
+const SCHEDULER_LANE = "repeat:";
+const EXCLUSIVE_MARK = '"exclusive":1';
+const PAGE_JOBS = 100;
+
+/** Lanes at the head of the rotation that are searched for job names whose rate limit was removed. */
+const RING_LANES = 1000;
+
+/** Yields job IDs in pages of up to 100. The caller may change or delete them meanwhile. */
+export async function* hiddenJobPages(engine: Engine, keys: QueueKeys, wanted: HiddenJobs): AsyncGenerator<string[]> {
+  const seen = new Set<Bytes>();
+  let now: number | undefined;
+  const isWanted = async (id: string, lane: Bytes): Promise<boolean> => {
+    const [due, opts = ""] = await readFields(engine, { id, queueName: keys.queue }, "due", "opts");
+    if (Number(due) > (now ?? 0)) return wanted.delayed;
+    return wanted.implicit && (isImplicitName(lane) || opts.includes(EXCLUSIVE_MARK));
+  };
+  for await (const names of candidateLanes(engine, keys, wanted)) {
+    const lanes = names.filter((lane) => !seen.has(lane) && seen.add(lane));
+    const sizes = await readEach(lanes, (lane) => engine.command(["ZCARD", laneKey(keys, lane)]));
+    const found: string[] = [];
+    for (const [at, lane] of lanes.entries()) {
+      for await (const ids of jobPages(engine, laneKey(keys, lane), Number(sizes[at]))) {
+        now ??= await readServerNow(engine);
+        const picks = await readEach(ids, (id) => isWanted(id, lane));
+        found.push(...ids.filter((_, index) => picks[index]));
+        if (found.length >= PAGE_JOBS) yield found.splice(0, PAGE_JOBS);
+      }
+    }
+    if (found.length > 0) yield found;
+  }
+}
+
+function isImplicitName(lane: Bytes): boolean {
+  return lane.startsWith(NAME_LANE) || lane.startsWith(SCHEDULER_LANE);
+}
+
+/** Stops after `size` jobs, so that producers cannot prolong it. */
+async function* jobPages(engine: Engine, key: Bytes, size: number): AsyncGenerator<string[]> {
+  let cursor: string | undefined;
+  for (let left = size; left > 0; left = cursor === undefined ? 0 : left - PAGE_JOBS) {
+    const page = await readIdPage(engine, { key, cursor, limit: PAGE_JOBS, ascending: true });
+    yield page.ids.filter((id) => isValidId(id));
+    cursor = page.cursor;
+  }
+}
+
+async function* candidateLanes(engine: Engine, keys: QueueKeys, wanted: HiddenJobs): AsyncGenerator<Bytes[]> {
+  const { base } = keys;
+  if (wanted.delayed && (await engine.command(["HEXISTS", keys.meta, "lane_ordered"])) === 1) {
+    yield* laneNamePages(engine, keys);
+  }
+  for await (const lanes of namePages(engine, `${base}gordered`, "set")) {
+    yield wanted.delayed ? lanes : lanes.filter(isImplicitName);
+  }
+  if (!wanted.implicit) return;
+  if ((await engine.command(["EXISTS", `${base}gimplicit`])) === 1) yield* memberPages(engine, `${base}gimplicit`);
+  for await (const lanes of ratedLanePages(engine, keys)) yield lanes.filter(isImplicitName);
+  const ring = listOf(await engine.command(["LRANGE", `${base}ring`, "0", String(RING_LANES - 1)]));
+  yield ring.map((lane) => bytesReply(lane)).filter(isImplicitName);
+}

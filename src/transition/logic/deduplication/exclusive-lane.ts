@@ -1,0 +1,135 @@
+/**
+ * The lanes of `singleton` and `stately` jobs, whose limit of 1 goes away with their last job.
+ *
+ * Such a job is marked in its `opts`. `gimplicit` lists its lane, scored by when to check it next. An odd score means
+ * that an add set the limit, so that it may be dropped. Jobs that are outside the lane and do not hold it, because they
+ * are delayed or were retried, are listed in `g:<lane>:away`.
+ */
+
+import type { Bytes } from "../../../protocol/bytes.ts";
+import type { Server } from "../../server.ts";
+import { NUMBER_MAX } from "../bound.ts";
+import { hasTenancy } from "../enqueue/backlog.ts";
+import { isOrdered, laneKey, readLanes, setLimit } from "../lane/lane.ts";
+import { DEDUPLICATION_LANE, markDeduplicationLane, setFlag } from "../lane/lane-defaults.ts";
+
+const MARK = '"exclusive":1';
+
+/** The time until a lane is checked again, and the time if it only has jobs that are away. */
+const CHECK_MS = 2000;
+const AWAY_CHECK_MS = 60000;
+
+/** Entries of `away` that one check examines. */
+const AWAY_LOOKS = 10;
+
+/** Whether options belong to a job that keeps its lane until it is finished. */
+export function isExclusive(opts: Bytes | false): boolean {
+  return opts !== false && opts.indexOf(MARK) >= 0;
+}
+
+/** Whether a started job blocks its lane while it is not running. Call before the first write. */
+export function keepsLane(s: Server, base: Bytes, id: Bytes, group: Bytes | false): boolean {
+  if (group === false) return false;
+  if (isOrdered(s, base, group)) return true;
+  return s.call("HGET", `${base}glimit`, group) === "1" && isExclusive(s.call("HGET", `${base}job:${id}`, "opts"));
+}
+
+function isOdd(s: Server, score: Bytes | false): boolean {
+  return score !== false && s.int(score, 0, NUMBER_MAX) && Math.floor(s.num(score) / 2) * 2 !== s.num(score);
+}
+
+/** Deletes before writing, so that it works at `maxmemory`. */
+function checkIn(s: Server, base: Bytes, lane: Bytes, ms: number, ownsLimit: boolean): void {
+  s.call("ZREM", `${base}gimplicit`, lane);
+  s.call("ZADD", `${base}gimplicit`, Math.floor((s.now() + ms) / 2) * 2 + (ownsLimit ? 1 : 0), lane);
+}
+
+/** Type-checks the keys that {@link listExclusive} writes. @cold */
+export function readExclusive(s: Server, base: Bytes, lane: Bytes): void {
+  s.call("ZCARD", `${base}gimplicit`);
+  s.call("ZCARD", `${base}g:${lane}:away`);
+}
+
+/** Lists a job's lane, and the job `away` unless that is empty. `isNewLimit`: this call has set the limit. @cold */
+export function listExclusive(s: Server, base: Bytes, lane: Bytes, away: Bytes, isNewLimit: boolean): void {
+  const key = `${base}gimplicit`;
+  if (isNewLimit || s.call("ZSCORE", key, lane) === false) {
+    s.call("ZADD", key, Math.floor((s.now() + CHECK_MS) / 2) * 2 + (isNewLimit ? 1 : 0), lane);
+  }
+  if (away !== "") s.call("ZADD", `${base}g:${lane}:away`, 0, away);
+}
+
+/** Gives a retried job's lane its limit back. Call before any other write. @cold */
+export function restoreExclusive(s: Server, base: Bytes, id: Bytes, lane: Bytes): void {
+  readExclusive(s, base, lane);
+  const isNewLimit = s.call("HEXISTS", `${base}glimit`, lane) === 0;
+  if (isNewLimit) setLimit(s, base, lane, 1);
+  else s.call("ZREM", `${base}g:${lane}:away`, id);
+  listExclusive(s, base, lane, id, isNewLimit);
+  if (hasTenancy(s, base)) markDeduplicationLane(s, base, lane);
+}
+
+/** Takes a job off its lane's list of jobs that are away. Never raises, so it may follow a write. @cold */
+export function endAbsence(s: Server, base: Bytes, id: Bytes, lane: Bytes): void {
+  const key = `${base}g:${lane}:away`;
+  if (s.holds(key) === "zset") s.call("ZREM", key, id);
+}
+
+/** Whether a lane's limit would be dropped. Call before the first write. */
+export function isLimitImplicit(s: Server, base: Bytes, lane: Bytes): boolean {
+  return isOdd(s, s.call("ZSCORE", `${base}gimplicit`, lane));
+}
+
+/** Makes an implicit limit an explicit setting, which stays. */
+export function keepLimit(s: Server, base: Bytes, lane: Bytes): void {
+  checkIn(s, base, lane, CHECK_MS, false);
+}
+
+/**
+ * Forgets listed jobs that older scripts have finished. Returns the time until the next check, or 0 if none is left.
+ */
+function pruneAway(s: Server, base: Bytes, lane: Bytes): number {
+  const key = `${base}g:${lane}:away`;
+  let isAway = false;
+  for (const id of s.call("ZRANGE", key, 0, AWAY_LOOKS - 1)) {
+    const state = s.branded(id) ? s.call("HGET", `${base}job:${id}`, "state") : false;
+    if (state === false || state === "dead" || state === "completed") s.call("ZREM", key, id);
+    else isAway = true;
+  }
+  return isAway ? AWAY_CHECK_MS : s.call("ZCARD", key) > 0 ? CHECK_MS : 0;
+}
+
+function isInUse(s: Server, base: Bytes, lane: Bytes): boolean {
+  if (s.call("ZCARD", laneKey(base, lane)) > 0 || s.call("HEXISTS", `${base}gactive`, lane) === 1) return true;
+  return s.call("ZCARD", `${base}g:${lane}:hold`) > 0;
+}
+
+/** Whether a lane is due for {@link dropUnusedLanes}. */
+export function hasLaneToCheck(s: Server, base: Bytes): boolean {
+  return s.call("ZRANGEBYSCORE", `${base}gimplicit`, "-inf", s.now(), "LIMIT", 0, 1).length > 0;
+}
+
+/** Checks up to `most` due lanes, and drops the implicit limits of those without jobs. Returns how many. @cold */
+export function dropUnusedLanes(s: Server, base: Bytes, most: number): number {
+  const call = s.call;
+  const key = `${base}gimplicit`;
+  const lanes = call("ZRANGEBYSCORE", key, "-inf", s.now(), "LIMIT", 0, most);
+  // However many lanes are in use, about 1000 are checked per second.
+  const restMs = Math.max(CHECK_MS, call("ZCARD", key));
+  for (const lane of lanes) {
+    const isLane = s.name(lane);
+    const ownsLimit = isLane && isLimitImplicit(s, base, lane);
+    if (isLane) readLanes(s, base, [lane], 1);
+    const awayMs = isLane ? pruneAway(s, base, lane) : 0;
+    if (isLane && isInUse(s, base, lane)) checkIn(s, base, lane, restMs, ownsLimit);
+    else if (awayMs > 0) checkIn(s, base, lane, Math.max(restMs, awayMs), ownsLimit);
+    else {
+      if (ownsLimit && call("HGET", `${base}glimit`, lane) === "1" && !isOrdered(s, base, lane)) {
+        setLimit(s, base, lane, 0);
+      }
+      if (isLane && call("HEXISTS", `${base}glimit`, lane) === 0) setFlag(s, base, lane, DEDUPLICATION_LANE, false);
+      call("ZREM", key, lane);
+    }
+  }
+  return lanes.length;
+}
