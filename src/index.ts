@@ -233,7 +233,12 @@ export type {
   EngineOptions,
 } from "./runtime/connection/engine-registry.ts";
 export type { FileConnectionOptions } from "./runtime/connection/file-connection.ts";
-export { type Closable, type CloseOnSignalOptions, closeOnSignal } from "./runtime/platform/close-on-signal.ts";
+export {
+  type Closable,
+  type ClosableServer,
+  type CloseOnSignalOptions,
+  closeOnSignal,
+} from "./runtime/platform/close-on-signal.ts";
 export type { HandlerModule, SandboxMode, SandboxOptions } from "./runtime/sandbox/sandbox-options.ts";
 export type { DiagnosticsMessages } from "./runtime/telemetry/node-diagnostics.ts";
 export type { Credentials, CredentialsProvider } from "./storage/valkey/connection.ts";

@@ -39,16 +39,24 @@ export function urlOf(name: string, input: object): string {
   return `${BASE}_api/${name}?input=${encodeURIComponent(JSON.stringify(input))}`;
 }
 
+/** The server asked for a sign-in or denied access. */
+export class SignedOutError extends Error {}
+
 async function request<Result>(url: string, init: RequestInit): Promise<Result> {
-  const response = await fetch(url, init).catch((cause: unknown) => {
+  const response = await fetch(url, { ...init, redirect: "manual" }).catch((cause: unknown) => {
     throw new Error("The dashboard server is not responding.", { cause });
   });
   const body: unknown = await response.json().catch(() => undefined);
   if (response.ok && body !== undefined) return body as Result;
-  throw new Error(
-    (body as { message?: string } | undefined)?.message ??
-      `Unexpected response (HTTP ${response.status}). You may need to reload and sign in.`,
-  );
+  const { code, message } = (body ?? {}) as { code?: string; message?: string };
+  // `permission` is the queue server's ACL, which a new sign-in does not change.
+  if (
+    response.type === "opaqueredirect" ||
+    response.status === 401 ||
+    (response.status === 403 && code !== "permission")
+  )
+    throw new SignedOutError(message ?? "Your sign-in has expired. Reload the page.");
+  throw new Error(message ?? `Unexpected response (HTTP ${response.status}). You may need to reload and sign in.`);
 }
 
 export function read<Name extends keyof Reads>(name: Name, input: Input<Name>): Promise<Output<Name>> {

@@ -4,7 +4,7 @@ import { type FunctionComponent, render } from "preact";
 import { useEffect, useErrorBoundary, useLayoutEffect } from "preact/hooks";
 import { Route, Router, Switch } from "wouter-preact";
 import { Empty, Heading, Notice } from "../component/surfaces.tsx";
-import { type Output, type Reading, useRead, viewer } from "./api.ts";
+import { type Output, type Reading, SignedOutError, useRead, viewer } from "./api.ts";
 import { closeDialog, Overlays } from "./dialog.tsx";
 import { onKeyDown } from "./keyboard.tsx";
 import { skewMs } from "./parts.tsx";
@@ -12,6 +12,7 @@ import { isJobId, useView, useViewPath } from "./route.ts";
 import { Sidebar } from "./sidebar.tsx";
 import { containTextDirection, escapeDirection } from "./text-direction.ts";
 import { Activity } from "./view/activity.tsx";
+import { AllJobs } from "./view/all-jobs.tsx";
 import { Failures } from "./view/failures.tsx";
 import { FindJob } from "./view/find-job.tsx";
 import { Flows } from "./view/flows.tsx";
@@ -23,6 +24,7 @@ import { Streams } from "./view/streams.tsx";
 import { Workers } from "./view/workers.tsx";
 
 const VIEWS: Record<string, FunctionComponent<{ queue?: string }>> = {
+  Jobs: AllJobs,
   Failures,
   Flows,
   Schedulers,
@@ -66,6 +68,23 @@ function View({ overview }: { overview: Reading<Output<"overview">> }) {
   );
 }
 
+/** Replaces the whole page, so that no job data stays on the screen. */
+function SignedOut({ error }: { error: Error }) {
+  const reload = (
+    <button type="button" class="primary" onClick={() => location.reload()}>
+      Sign in again
+    </button>
+  );
+  return (
+    <main class="page stack">
+      <Heading title="Signed out" />
+      <Notice tone="warn" title="Your access has ended" tools={reload}>
+        {error.message}
+      </Notice>
+    </main>
+  );
+}
+
 function App() {
   const { view, params } = useView();
   const overview = useRead("overview", {});
@@ -82,6 +101,7 @@ function App() {
     scrollTo(0, 0);
     focusContent();
   }, [view, params["queue"], params["cursor"]]);
+  if (overview.error instanceof SignedOutError) return <SignedOut error={overview.error} />;
   return (
     <div class="shell">
       <Sidebar overview={overview} />

@@ -129,3 +129,16 @@ export function SearchBox({ name, label }: { name: string; label: string }) {
     />
   );
 }
+
+/** Tabs that set one URL parameter. `choices` maps its values to labels. */
+export function FilterTabs(props: { name: string; label: string; current: string; choices: Record<string, string> }) {
+  return (
+    <nav class="tabs" aria-label={props.label}>
+      {Object.entries(props.choices).map(([value, label]) => (
+        <a key={value} class="tab" href={hrefWith({ [props.name]: value })} aria-current={value === props.current}>
+          {label}
+        </a>
+      ))}
+    </nav>
+  );
+}

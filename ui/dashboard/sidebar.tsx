@@ -5,6 +5,7 @@ import {
   Cpu,
   FlaskConical,
   LayoutDashboard,
+  List,
   Radio,
   ScrollText,
   Search,
@@ -22,6 +23,7 @@ import { CONCERNS } from "./view/overview.tsx";
 
 const LINKS = {
   Overview: LayoutDashboard,
+  Jobs: List,
   Failures: TriangleAlert,
   Flows: Workflow,
   Schedulers: CalendarClock,

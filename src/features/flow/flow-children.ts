@@ -61,29 +61,6 @@ export async function readChildren(
   return await readListed(engine, { queue, row, entries }, [...entries.keys()].sort(), hasEnough);
 }
 
-/** Reads up to `limit` children: failed ones, then unfinished ones, then completed ones. The counts cover all. */
-export async function readBlockersFirst(
-  engine: Engine,
-  queue: string,
-  id: string,
-  limit: number,
-): Promise<{ children: Child[]; total: number; completed: number }> {
-  const row = new QueueKeys(queue).row(id);
-  const entries = await knownChildren(engine, row);
-  if (entries.size === 0) return { children: [], total: 0, completed: 0 };
-  const [done, failed, ignored] = await Promise.all(
-    ENDS.map(async (end) => new Set(listOf(await engine.command(["HKEYS", `${row}:${end}`])).map(bytesReply))),
-  );
-  function rank(child: string): number {
-    if (failed?.has(child)) return 0;
-    if (ignored?.has(child) || entries.get(child)?.split("\0")[0] === FORGOTTEN) return 2;
-    return done?.has(child) ? 3 : 1;
-  }
-  const ids = [...entries.keys()].sort().sort((a, b) => rank(a) - rank(b));
-  const children = await readListed(engine, { queue, row, entries }, ids.slice(0, limit), () => false);
-  return { children, total: ids.length, completed: ids.filter((child) => rank(child) === 3).length };
-}
-
 async function readListed(
   engine: Engine,
   { queue, row, entries }: { queue: string; row: Bytes; entries: ReadonlyMap<string, Bytes> },
@@ -166,7 +143,8 @@ async function knownChildren(engine: Engine, row: Bytes): Promise<Map<string, By
   return known;
 }
 
-function childOf(
+/** Decodes a child's entry in its parent's list. `ends` has what the parent stores under each outcome. */
+export function childOf(
   queue: string,
   id: string,
   entry: Bytes,

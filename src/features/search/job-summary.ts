@@ -27,6 +27,8 @@ export interface JobSummary {
   readonly worker: string | undefined;
   /** The first line of the last error, up to 500 characters. */
   readonly error: string | undefined;
+  /** The first `code` in that error or its causes, if there is one. */
+  readonly errorCode?: string;
   readonly createdAt: number;
   /** When a scheduled job becomes ready; `undefined` if it waits for another job. */
   readonly dueAt: number | undefined;
@@ -45,6 +47,9 @@ const FIELDS = "state name attempts priority alias group owner worker last_error
 
 const HEADLINE_MAX = 500;
 
+/** As `errorText` writes it. */
+const CODE_LINE = /^ {4}code: "?([\w.-]+)"?$/m;
+
 /** Reads one job, without `dueAt`. Returns `undefined` if it is missing or malformed. */
 export async function readCandidate(engine: Engine, keys: QueueKeys, id: string): Promise<Candidate | undefined> {
   if (!isValidId(id)) return undefined;
@@ -55,6 +60,7 @@ export async function readCandidate(engine: Engine, keys: QueueKeys, id: string)
   if (state === undefined) return undefined;
   const text = (field: string) => (row.has(field) ? textOf(row.get(field) ?? "") : undefined);
   const lastError = text("last_error");
+  const errorCode = lastError === undefined ? undefined : CODE_LINE.exec(lastError)?.[1];
   const job: JobSummary = {
     id,
     name: text("name") ?? NAME_DEFAULT,
@@ -65,6 +71,7 @@ export async function readCandidate(engine: Engine, keys: QueueKeys, id: string)
     jobId: aliasText(row.get("alias") ?? ""),
     lane: text("group"),
     error: lastError?.slice(0, HEADLINE_MAX).split("\n", 1)[0],
+    ...(errorCode === undefined ? {} : { errorCode }),
     createdAt: idTime(id).getTime(),
     dueAt: undefined,
     ...lastRun(row),

@@ -2,6 +2,7 @@
 
 import type { IncomingMessage, ServerResponse } from "node:http";
 import { getRequestListener } from "@hono/node-server";
+import { RESPONSE_ALREADY_SENT } from "@hono/node-server/utils/response";
 import { connect } from "../../runtime/connection/connect.ts";
 import { ActionLog } from "./action-log.ts";
 import { createApp } from "./http/app.ts";
@@ -28,10 +29,23 @@ export interface Dashboard {
 interface FastifyInstance {
   removeAllContentTypeParsers(): void;
   addContentTypeParser(type: string, parse: () => Promise<void>): void;
-  all(
-    path: string,
-    handle: (request: { raw: IncomingMessage }, reply: { raw: ServerResponse; hijack(): void }) => void,
-  ): void;
+  all(path: string, handle: (request: { raw: IncomingMessage }, reply: FastifyReply) => void): void;
+}
+
+interface FastifyReply {
+  readonly raw: ServerResponse;
+  code(status: number): unknown;
+  header(name: string, value: string): unknown;
+  send(body?: Uint8Array): unknown;
+}
+
+/** Goes through Fastify's own reply, so that its hooks can add headers such as session cookies. */
+async function sendThrough(reply: FastifyReply, response: Response): Promise<Response> {
+  const body = new Uint8Array(await response.arrayBuffer());
+  reply.code(response.status);
+  for (const [name, value] of response.headers) reply.header(name, value);
+  reply.send(body.length === 0 ? undefined : body);
+  return RESPONSE_ALREADY_SENT;
 }
 
 /**
@@ -58,8 +72,14 @@ export function createDashboard<Native = unknown>(options: DashboardOptions<Nati
     redactor,
     sampler: new Sampler(engine, directory),
   });
-  const listenerFor = (native: unknown) =>
-    getRequestListener((request) => app.fetch(request, { native, isDirect: true }), { overrideGlobalObjects: false });
+  const listenerFor = (native: unknown, reply?: FastifyReply) =>
+    getRequestListener(
+      async (request) => {
+        const response = await app.fetch(request, { native, isDirect: true });
+        return reply === undefined ? response : await sendThrough(reply, response);
+      },
+      { overrideGlobalObjects: false },
+    );
   return {
     fetch: async (request) => await app.fetch(request, { native: request, isDirect: false }),
     node: (request, response) => void listenerFor(request)(request, response),
@@ -69,10 +89,7 @@ export function createDashboard<Native = unknown>(options: DashboardOptions<Nati
       fastify.removeAllContentTypeParsers();
       fastify.addContentTypeParser("*", async () => {});
       for (const path of ["/", "/*"]) {
-        fastify.all(path, (request, reply) => {
-          reply.hijack();
-          void listenerFor(request)(request.raw, reply.raw);
-        });
+        fastify.all(path, (request, reply) => void listenerFor(request, reply)(request.raw, reply.raw));
       }
     },
     async close() {

@@ -6,7 +6,8 @@ import type { DashboardOptions } from "./options.ts";
 /** The parts of an error that come from code rather than data. Anything else may be part of the message. */
 const CLASS_NAME = /^\w*(?:Error|Exception)(?:: |$)/;
 const ERROR_CODE = /^(?:[A-Z_]+|\d{1,3})$/;
-const STACK_FRAME = /^at (?:[\w$.<>#[\] ]+ \()?(?:node:[\w/]+|\S+\.[cm]?[jt]sx?):\d+:\d+\)?$/;
+const STACK_FRAME =
+  /^at (?:[\w$.<>#[\] ]+ \()?(?:node:[\w/]+|\S+\.[cm]?[jt]sx?):\d+:\d+\)?$|^at [\w<>]+ \(\S+\.py:\d+\)$/;
 
 /** Applies the `redactText` option. */
 export class TextRedactor {
@@ -32,8 +33,10 @@ export class TextRedactor {
     return name + this.text(text.slice(name.length));
   }
 
-  summary(job: JobSummary): JobSummary {
-    return { ...job, error: job.error && this.errorText(job.error) };
+  /** A redacted message shows the error's code, which is all that tells its causes apart. */
+  summary({ errorCode = "", ...job }: JobSummary): JobSummary {
+    const code = this.isActive && ERROR_CODE.test(errorCode) ? ` (code ${errorCode})` : "";
+    return { ...job, error: job.error && this.errorText(job.error) + code };
   }
 
   error(error: JobError): JobError {

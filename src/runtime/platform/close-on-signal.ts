@@ -8,6 +8,7 @@
 import { WORKER_CLOSE_MS_DEFAULT } from "../../core/support/defaults.ts";
 import { type Duration, durationMs } from "../../core/support/duration.ts";
 import { assertKnownOptions } from "../../core/support/option-check.ts";
+import { within } from "../../core/support/with-deadline.ts";
 import { EchoMQError } from "../../protocol/errors.ts";
 import { quote } from "../../protocol/quote.ts";
 import { nodePorts } from "./node-ports.ts";
@@ -17,6 +18,13 @@ import { onShutdownSignal } from "./shutdown-signals.ts";
 export interface Closable {
   isRunning?(): boolean;
   close(options?: { readonly timeout?: Duration }): Promise<void>;
+}
+
+/** A server of `node:http`, `node:https` or `node:net`. */
+export interface ClosableServer {
+  readonly listening: boolean;
+  close(onClosed?: () => void): unknown;
+  closeAllConnections?(): void;
 }
 
 /** Options of {@link closeOnSignal}. */
@@ -36,14 +44,18 @@ const QUEUE_CLOSE_MS_MIN = 1000;
 const EXIT_CODES: Readonly<Partial<Record<string, number>>> = { SIGHUP: 129, SIGINT: 130, SIGTERM: 143 };
 
 /**
- * Shuts down gracefully on the first signal. Closes workers first, then queues, so running handlers can still add jobs.
+ * Shuts down gracefully on the first signal. Closes workers and servers first, then queues, so running handlers and
+ * requests can still add jobs.
  *
  * @example
  * closeOnSignal([worker, queue], { timeout: "20s" });
  * @returns a function that removes the signal listeners.
  * @throws EchoMQError `invalid_option`, `unknown_option`.
  */
-export function closeOnSignal(what: Closable | readonly Closable[], options: CloseOnSignalOptions = {}): () => void {
+export function closeOnSignal(
+  what: Closable | ClosableServer | readonly (Closable | ClosableServer)[],
+  options: CloseOnSignalOptions = {},
+): () => void {
   assertKnownOptions(options, { owner: "closeOnSignal", known: ["timeout", "signals", "onClosed"] });
   const { signals = ["SIGTERM", "SIGINT"], onClosed } = options;
   const timeoutMs = durationMs(options.timeout ?? WORKER_CLOSE_MS_DEFAULT, "timeout");
@@ -60,13 +72,28 @@ export function closeOnSignal(what: Closable | readonly Closable[], options: Clo
   return stop;
 }
 
-function checked(what: Closable | readonly Closable[]): readonly Closable[] {
-  const all = (Array.isArray(what) ? what : [what]) as readonly Closable[];
+function checked(what: Closable | ClosableServer | readonly (Closable | ClosableServer)[]): readonly Closable[] {
+  const all = (Array.isArray(what) ? what : [what]) as readonly (Closable | ClosableServer)[];
   for (const one of all as readonly unknown[]) {
     if (typeof (one as { close?: unknown } | null | undefined)?.close === "function") continue;
-    throw new EchoMQError("invalid_option", `closeOnSignal closes workers and queues, not ${quote(one)}`);
+    throw new EchoMQError("invalid_option", `closeOnSignal closes workers, queues and servers, not ${quote(one)}`);
   }
-  return all;
+  return all.map((one) => (isServer(one) ? closableOf(one) : one));
+}
+
+function isServer(one: Closable | ClosableServer): one is ClosableServer {
+  return "listening" in one && "getConnections" in one;
+}
+
+/** A server closes with the workers. Requests that outlast the timeout lose their connection. */
+function closableOf(server: ClosableServer): Closable {
+  return {
+    isRunning: () => server.listening,
+    async close({ timeout = 0 } = {}) {
+      const closed = new Promise<void>((resolve) => server.close(() => resolve()));
+      if (!(await within(nodePorts().clock, closed, durationMs(timeout, "timeout")))) server.closeAllConnections?.();
+    },
+  };
 }
 
 /** Returns the close errors. */

@@ -74,6 +74,7 @@ describe.skipIf(whyNoChromium()).each(["embedded", "Valkey behind a proxy"])(
       for (const [view, params, text] of [
         ["overview", all, "no worker is running"],
         ["jobs", { state: "dead" }, `Error: ${HOSTILE}`],
+        ["jobs", { ...all, state: "dead" }, `Error: ${HOSTILE}`],
         ["job", { id }, `logged ${HOSTILE}`],
         ["failures", all, "Retry group"],
         ["metrics", {}, "100%"],
@@ -267,6 +268,30 @@ describe.skipIf(whyNoChromium()).each(["embedded", "Valkey behind a proxy"])(
       await see("No worker is registered");
       await open("job", { id: "order-7" });
       await see("No job has this ID");
+    });
+
+    it("leads from a dead flow to the child that failed, and hides everything once the sign-in expires", async () => {
+      let isSignedIn = true;
+      const signIn = () => new Response(null, { status: 302, headers: { Location: "/login" } });
+      const { page, open, see, connection, own } = await setup({ authorize: () => isSignedIn || signIn() });
+      const flows = own(new FlowProducer({ connection }));
+      const { job } = await flows.add({ name: "report", queueName: "a", children: [{ name: "scan", queueName: "b" }] });
+      await flows.add({ name: "waits", queueName: "a", children: [{ name: "pdf", queueName: "unserved" }] });
+      own(new Worker("b", () => Promise.reject(new Error("blurred")), { connection, attempts: 1 })).on(
+        "failed",
+        () => {},
+      );
+      await eventually(() => job.getState()).toBe("dead");
+      await open("flows", { queue: "" });
+      await see("pdf has no worker");
+      await page.getByRole("link", { name: "Dead", exact: true }).click();
+      await eventually(() => page.locator("[data-row] strong").allTextContents()).toEqual(["report"]);
+      await page.locator("[data-row]").click();
+      await page.locator(".notice a", { hasText: "scan" }).click();
+      await see("It is dead: Error: blurred");
+      isSignedIn = false;
+      await see("Your access has ended");
+      expect(await page.locator("body").textContent()).not.toContain("blurred");
     });
 
     it("previews and downloads a 16 MiB payload", async () => {

@@ -1,5 +1,6 @@
 /** Loads the dashboard's page and script and pauses a queue: in Express, in Fastify, or at a given origin. */
 
+import assert from "node:assert/strict";
 import { once } from "node:events";
 import { createDashboard } from "echomq/dashboard";
 import express from "express";
@@ -35,7 +36,10 @@ if (target === "express") {
   server.close();
 } else if (target === "fastify") {
   const app = fastify().addHook("preHandler", signIn).register(dashboard.fastify, { prefix: "/queues" });
-  await visit(await app.listen({ host: "127.0.0.1", port: 0 }));
+  app.addHook("onSend", async (_request, reply) => void reply.header("Set-Cookie", "session=renewed"));
+  const origin = await app.listen({ host: "127.0.0.1", port: 0 });
+  assert.equal((await fetch(`${origin}/queues/_api/viewer`)).headers.get("Set-Cookie"), "session=renewed");
+  await visit(origin);
   await app.close();
 } else await visit(target);
 await dashboard.close();

@@ -4,6 +4,8 @@ import { setTimeout as sleep } from "node:timers/promises";
 
 let reject;
 
+/* oxlint-disable import/no-default-export -- a handler module */
+// biome-ignore lint/style/noDefaultExport: a handler module
 export default {
   leaves() {
     const gate = new Promise((resolve) => {

@@ -84,7 +84,9 @@ function Drawing({ flow, id }: { flow: Flow; id: string }) {
               top: centreOf(node.key).y - box.height / 2,
             }}
           >
-            <strong class="clip">{node.name}</strong>
+            <strong class={node.name === undefined ? "clip muted" : "clip"} title={node.id}>
+              {node.name ?? "Deleted job"}
+            </strong>
             <span class="row spread">
               <small class="clip">
                 {node.queue} {optionalDuration(node.durationMs)}
@@ -102,12 +104,12 @@ const countOf = ({ nodes }: Flow, state: string) => nodes.filter((node) => node.
 
 const collapsedIn = ({ nodes }: Flow) => nodes.reduce((sum, { collapsed }) => sum + collapsed, 0);
 
-export function FlowGraph(place: { queue: string; id: string }) {
+export function FlowGraph({ title = "Flow", ...place }: { queue: string; id: string; title?: string }) {
   return (
     <Loaded of={useRead("flow", place)}>
       {(flow) => (
         <Card
-          title="Flow"
+          title={title}
           tools={
             <small>
               {countOf(flow, "dead") > 0 && <strong class="toned bad">{countOf(flow, "dead")} dead · </strong>}

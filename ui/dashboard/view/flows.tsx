@@ -1,35 +1,73 @@
-/** The flows in progress, with a graph of the oldest. */
+/** The flows that are dead or in progress, with a graph of the most urgent. */
 
-import { Card, Empty } from "../../component/surfaces.tsx";
+import { Badge, Card, Empty } from "../../component/surfaces.tsx";
 import { Table } from "../../component/table.tsx";
-import { useRead } from "../api.ts";
-import { JobLink, Loaded, QueueLink, StateBadge, Time } from "../parts.tsx";
+import { type Output, useRead } from "../api.ts";
+import { FilterTabs, JobLink, Loaded, Pager, QueueLink, SearchBox, Time } from "../parts.tsx";
+import { href, useView } from "../route.ts";
 import { FlowGraph } from "./flow-graph.tsx";
 
-export function Flows() {
+type Flow = Output<"flows">["rows"][number];
+
+/** Finding each flow's blocker takes several reads. */
+const POLL_MS = 5000;
+
+const STATUSES = { dead: "Dead", stuck: "Stuck", running: "In progress" };
+const TONES = { dead: "dead", stuck: "warn", running: "awaiting_children" };
+
+const PROBLEMS = {
+  dead: "is dead",
+  missing: "was removed",
+  paused: "is in a paused queue",
+  "no-workers": "has no worker",
+};
+
+function Cause({ cause, error }: Flow) {
+  if (cause === undefined) return <span class="clip muted">{error ?? "–"}</span>;
+  const { id, queueName, name, problem } = cause;
   return (
-    <Loaded of={useRead("flows", {})}>
-      {({ roots, isTruncated }) => (
-        <>
-          {roots[0] && <FlowGraph queue={roots[0].queue} id={roots[0].id} />}
-          <Card
-            title="In progress"
-            tools={isTruncated && <small>Each queue lists the rest under Awaiting children</small>}
-          >
-            <Table
-              rows={roots}
-              keyOf={({ id }) => id}
-              empty={<Empty title="No flows in progress">Jobs that are waiting for their children appear here.</Empty>}
-              columns={[
-                ["Final job", (job) => <JobLink {...job} />],
-                ["Queue", ({ queue }) => <QueueLink queue={queue} />],
-                ["State", ({ state }) => <StateBadge state={state} />, "desktop"],
-                ["Added", (job) => <Time at={job.createdAt} />, "number"],
-              ]}
-            />
-          </Card>
-        </>
-      )}
-    </Loaded>
+    <a href={href("job", { queue: queueName, id })}>
+      <span class={problem ? "clip toned bad" : "clip"}>
+        {name || id} {problem && PROBLEMS[problem]}
+      </span>
+      <small class="clip">{queueName}</small>
+    </a>
+  );
+}
+
+export function Flows() {
+  const { status, search, cursor } = useView().params;
+  const reading = useRead("flows", { status: status as Flow["status"] | undefined, search, cursor }, POLL_MS);
+  const [first] = reading.data?.rows ?? [];
+  return (
+    <>
+      <FilterTabs name="status" label="Flow status" current={status ?? ""} choices={{ "": "All", ...STATUSES }} />
+      <Card title="Flows" tools={<SearchBox name="search" label="Queue, name or ID" />}>
+        <Loaded of={reading}>
+          {({ rows, cursor: next }) => (
+            <>
+              <Table
+                rows={rows}
+                keyOf={({ id, queue }) => id + queue}
+                empty={
+                  <Empty title={next === undefined ? "No flows found" : "No flows on this page"}>
+                    Jobs with children appear here while they wait, and when they are dead.
+                  </Empty>
+                }
+                columns={[
+                  ["Final job", (job) => <JobLink {...job} />],
+                  ["Queue", ({ queue }) => <QueueLink queue={queue} />, "desktop"],
+                  ["Status", (flow) => <Badge tone={TONES[flow.status]}>{STATUSES[flow.status]}</Badge>],
+                  ["Held up by", (flow) => <Cause {...flow} />, "fill"],
+                  ["Added", (job) => <Time at={job.createdAt} />, "number desktop"],
+                ]}
+              />
+              <Pager next={next} />
+            </>
+          )}
+        </Loaded>
+      </Card>
+      {first && <FlowGraph queue={first.queue} id={first.id} title={`Flow of ${first.name || first.id}`} />}
+    </>
   );
 }

@@ -17,10 +17,12 @@ function PayloadField({ text }: { text: string }) {
 
 export function AddJobForm({ queue }: { queue: string }) {
   async function run({ name = "", payload = "", priority, attempts, ...rest }: Params) {
+    // Spaces around a name are invisible in the form, and would make another lane or job name.
+    const typed = Object.entries(rest).flatMap(([field, text]) => (text?.trim() ? [[field, text.trim()]] : []));
     const { id } = await act("addJob", {
-      ...rest,
+      ...(Object.fromEntries(typed) as Params),
       queue,
-      name,
+      name: name.trim(),
       payload,
       priority: optionalNumber(priority),
       attempts: optionalNumber(attempts),

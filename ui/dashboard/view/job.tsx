@@ -86,7 +86,7 @@ function Actions({ job: { state, hasChildren, isInFlow }, ...place }: Place & { 
   );
 }
 
-function Explanation({ queue, job: { state, reasons } }: { queue: string; job: Job }) {
+function Explanation({ queue, job: { state, reasons, failedChild } }: { queue: string; job: Job }) {
   const links = REMEDIES.filter(([kinds]) => reasons.some(({ kind }) => kinds.test(kind))).map(([, view, label]) => (
     <a key={view} class="button" href={href(view, { queue })}>
       {label}
@@ -104,6 +104,15 @@ function Explanation({ queue, job: { state, reasons } }: { queue: string; job: J
           ))}
         </p>
       ))}
+      {failedChild && (
+        <p>
+          The failure began in{" "}
+          <a class="link" href={href("job", { queue: failedChild.queueName, id: failedChild.id })}>
+            {failedChild.name || failedChild.id}
+          </a>{" "}
+          in the queue {failedChild.queueName}.
+        </p>
+      )}
     </Notice>
   );
 }

@@ -33,7 +33,14 @@ export const CONCERNS = {
   none: { tone: "good", label: "Healthy", text: waiting },
 };
 
-export function ConcernBadge({ concern }: Pick<Summary, "concern">) {
+/** Whether waiting parents are healthy depends on other queues, which the Flows view examines. */
+export function ConcernBadge({ name, concern, counts }: Pick<Summary, "name" | "concern" | "counts">) {
+  if (concern === "none" && counts.awaiting_children > 0)
+    return (
+      <a href={href("flows", { search: name })}>
+        <Badge tone="awaiting_children">Waiting on flows</Badge>
+      </a>
+    );
   return <Badge tone={CONCERNS[concern].tone}>{CONCERNS[concern].label}</Badge>;
 }
 
@@ -82,7 +89,7 @@ function QueueTable({ queues, nextOffset }: Data) {
               </a>
             ),
           ],
-          ["Status", ({ concern }) => <ConcernBadge concern={concern} />],
+          ["Status", (queue) => <ConcernBadge {...queue} />],
           ["Last 15 minutes", ({ trend }) => <Sparkline values={trend} />, "desktop"],
           countColumn("pending"),
           countColumn("active", "desktop"),
@@ -138,6 +145,7 @@ function Totals(data: Data) {
           key={state}
           label={STATES[state]}
           tone={state}
+          link={href("jobs", { state })}
           value={(data.isPartial ? "~" : "") + number(data.totals[state])}
         />
       ))}

@@ -43,7 +43,7 @@ export function QueuePage({ queue, tab }: { queue: string; tab: string }) {
   return (
     <>
       <Heading title={queue} tools={tools}>
-        {data && <ConcernBadge concern={data.isPaused ? "paused" : data.concern} />}
+        {data && <ConcernBadge {...data} concern={data.isPaused ? "paused" : data.concern} />}
       </Heading>
       <nav class="tabs" aria-label="Queue views">
         {TABS.map(([view, label, content]) => (

@@ -1,9 +1,11 @@
 /** The API between the page and its server. It is not a public interface. */
 
+import { allJobs } from "./all-queues.ts";
 import { endpoint } from "./endpoint.ts";
 import { failures } from "./failures.ts";
 import { findJob } from "./find-job.ts";
-import { flow, flows } from "./flows.ts";
+import { flow } from "./flow-graph.ts";
+import { flows } from "./flow-list.ts";
 import { addJob, changeJob, editJob } from "./job-actions.ts";
 import { content, job } from "./job-details.ts";
 import { bulk, count, jobs } from "./job-lists.ts";
@@ -21,6 +23,7 @@ export const READS = {
   queue,
   stats,
   jobs,
+  allJobs,
   count,
   job,
   findJob,

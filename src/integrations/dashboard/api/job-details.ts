@@ -16,6 +16,7 @@ import { jobKey } from "../../../protocol/key.ts";
 import { decodeText, type Preview, previewOf } from "../payload-text.ts";
 import type { TextRedactor } from "../text-redactor.ts";
 import { assertUnredacted, type InputOf, ignoreDenied, queueEndpoint, type Services, TEXT } from "./endpoint.ts";
+import { findCause } from "./flow-list.ts";
 
 /** The server cannot send part of a hash field, and serves no other client while it copies one. */
 const AUTOLOAD_BYTES_MAX = 1024 * 1024;
@@ -60,7 +61,8 @@ export async function readField(
 }
 
 /** A job's details, history, logs and the reasons for its state. */
-export const job = queueEndpoint({ id: TEXT }, async (queue, { id }, { engine, redactor, directory }) => {
+export const job = queueEndpoint({ id: TEXT }, async (queue, { id }, services) => {
+  const { engine, redactor, directory } = services;
   const [head, explanation, entries, childCount] = await Promise.all([
     readHead(engine, queue, id),
     queue.explain(id),
@@ -68,8 +70,12 @@ export const job = queueEndpoint({ id: TEXT }, async (queue, { id }, { engine, r
     countChildren(engine, queue, id),
   ]);
   const logs = entries === "gone" ? [] : entries;
+  const isDeadParent = explanation.state === "dead" && childCount > 0;
+  const cause = isDeadParent ? await findCause(services, { id, queueName: queue.name }) : undefined;
   return {
     state: explanation.state,
+    /** The job at the bottom of the flow whose failure reached this one. */
+    failedChild: cause?.problem === "dead" ? cause : undefined,
     reasons: explanation.reasons.map((reason) => ({
       kind: reason.kind,
       text: wordsOf(abridged(reason, redactor)),

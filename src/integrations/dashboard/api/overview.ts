@@ -12,6 +12,10 @@ const ALERTS_MAX = 6;
 /** A backlog is reported if it exceeds what workers finished in this many minutes. */
 const RECENT_MINUTES = 15;
 
+/** A queue is failing once this many of its recent jobs, or this share of them, have died. */
+const FAILING_JOBS = 10;
+const FAILING_SHARE = 0.02;
+
 /** Most urgent first. */
 const CONCERNS = ["no-workers", "failing", "backlog", "paused", "none"] as const;
 
@@ -62,10 +66,11 @@ export function summaryOf({ name, counts, isPaused, workers, minutes }: QueueSam
   const recent = minutes.filter(({ atMs }) => atMs > now - RECENT_MINUTES * MINUTE_MS);
   const recentDead = recent.reduce((sum, { failed }) => sum + failed, 0);
   const recentCompleted = recent.reduce((sum, { completed }) => sum + completed, 0);
-  const workerCount = workers.filter((worker) => !worker.isSilent && !worker.isPaused).length;
+  const workerCount = countServing(workers);
+  const failingFrom = Math.min(FAILING_JOBS, (recentDead + recentCompleted) * FAILING_SHARE);
   const applies = {
     "no-workers": !isPaused && counts.pending > 0 && workerCount === 0,
-    failing: recentDead > 0 && counts.dead > 0,
+    failing: recentDead > 0 && recentDead >= failingFrom && counts.dead > 0,
     backlog: !isPaused && counts.pending > Math.max(100, recentCompleted + recentDead),
     paused: isPaused,
     none: true,
@@ -78,6 +83,16 @@ export function summaryOf({ name, counts, isPaused, workers, minutes }: QueueSam
     recentDead,
     concern: CONCERNS.find((concern) => applies[concern]) ?? "none",
   };
+}
+
+function countServing(workers: QueueSample["workers"]): number {
+  return workers.filter((worker) => !worker.isSilent && !worker.isPaused).length;
+}
+
+/** Why a pending job of this queue would not start, if its queue is the reason. */
+export function concernOfWorkers({ isPaused, workers }: QueueSample): "paused" | "no-workers" | undefined {
+  if (isPaused) return "paused";
+  return countServing(workers) === 0 ? "no-workers" : undefined;
 }
 
 /** The given queue, or all queues that can be read. The overview reports the others. */

@@ -10,15 +10,16 @@ const PAGE_LANES = 50;
 const LANE_READS_MAX = 12;
 const FINDINGS_MAX = 200;
 
+const COUNT = v.message(v.pipe(WHOLE, v.minValue(1)), "Enter a whole number of at least 1, or leave the field empty.");
 const RATE = v.nullable(
   v.strictObject({
-    max: WHOLE,
+    max: COUNT,
     duration: DURATION,
     way: v.picklist(RATE_LIMIT_ALGORITHMS),
-    burst: v.exactOptional(WHOLE),
+    burst: v.exactOptional(COUNT),
   }),
 );
-const LIMIT = v.nullable(v.pipe(WHOLE, v.minValue(1)));
+const LIMIT = v.nullable(COUNT);
 
 /** Counts and settings. */
 export const queue = queueEndpoint({}, async (core, _, { sampler }) => {

@@ -6,6 +6,7 @@ import { EchoMQError } from "../../../protocol/errors.ts";
 import { quote } from "../../../protocol/quote.ts";
 import { type DashboardOptions, hostnameOf } from "../options.ts";
 import { TextRedactor } from "../text-redactor.ts";
+import { publicRequest } from "./public-request.ts";
 
 /** The user behind a request and what they may do. */
 export interface Viewer {
@@ -55,7 +56,7 @@ export function guard(options: DashboardOptions): MiddlewareHandler<Environment>
     if (request.method !== "GET" && request.method !== "HEAD") checkWrite(request.headers, host, allowed);
     let access: Awaited<ReturnType<typeof options.authorize>>;
     try {
-      access = await options.authorize(request, context.env.native);
+      access = await options.authorize(publicRequest(request, context.env.native), context.env.native);
     } catch (cause) {
       // Wrapped so that the message is logged and never sent to an unauthorised client.
       throw new Error("The authorize hook failed", { cause });

@@ -1,8 +1,11 @@
+import { once } from "node:events";
+import { createServer } from "node:http";
 import { Hono } from "hono";
 import { describe, expect, it, onTestFinished, vi } from "vitest";
 import { errorText } from "../../../../src/core/support/error-text.ts";
 import { EchoMQError, FlowProducer, Queue, Worker } from "../../../../src/index.ts";
 import { ACTIONS } from "../../../../src/integrations/dashboard/api/endpoints.ts";
+import { summaryOf } from "../../../../src/integrations/dashboard/api/overview.ts";
 import { createDashboard, type DashboardOptions } from "../../../../src/integrations/dashboard/index.ts";
 import { VirtualClock } from "../../../../src/integrations/testing/virtual-clock.ts";
 import { nodePorts } from "../../../../src/runtime/platform/node-ports.ts";
@@ -292,4 +295,46 @@ it("shows the unfinished child of a wide flow, and counts the completed ones tha
     edges: { length: 9 },
     isTruncated: false,
   });
+});
+
+it("gives authorize the address that the browser used", async () => {
+  const urls: string[] = [];
+  const dashboard = createDashboard({ connection: "memory:", authorize: ({ url }) => void urls.push(url) });
+  const server = createServer((request, response) => {
+    // As Express does for a mounted handler.
+    dashboard.node(Object.assign(request, { originalUrl: request.url, url: "/?a=1" }), response);
+  }).listen(0, "127.0.0.1");
+  onTestFinished(() => server.close().closeAllConnections());
+  onTestFinished(() => dashboard.close());
+  await once(server, "listening");
+  const address = `127.0.0.1:${(server.address() as { port: number }).port}/admin/queues?a=1`;
+  for (const headers of [{}, { "X-Forwarded-Proto": "https" }]) await fetch(`http://${address}`, { headers });
+  expect(urls).toEqual([`http://${address}`, `https://${address}`]);
+});
+
+it("keeps error codes and Python frames apart under redaction", async () => {
+  const { get, queue, connection, id } = await setup({ redact: true });
+  await queue.addBulk([{ name: "ECONNRESET" }, { name: "ETIMEDOUT" }].map((job) => ({ ...job, data: {} })));
+  const stack = "Error: secret\n    at send (/app/mail.py:12)";
+  const fail = ({ name }: { name: string }) =>
+    Promise.reject(Object.assign(new Error("secret"), { code: name, stack }));
+  const worker = new Worker("mail", fail, { connection, attempts: 1 });
+  let left = 3;
+  await new Promise((resolve) => worker.on("failed", () => --left === 0 && resolve(0)));
+  await worker.close();
+  const { groups } = (await (await get("failures")).json()) as { groups: { cause: string }[] };
+  expect(groups.map(({ cause }) => cause).sort()).toEqual(
+    ["", " (code ECONNRESET)", " (code ETIMEDOUT)"].map((code) => `Error: [redacted]${code}`),
+  );
+  expect(JSON.stringify(groups)).not.toMatch(/secret|errorCode/);
+  expect(await (await get("job", { id })).text()).toContain("at send (/app/mail.py:12)");
+});
+
+it.each([
+  [1, 1000, "none"],
+  [1, 3, "failing"],
+  [10, 100_000, "failing"],
+])("a queue with %i dead and %i completed jobs has the concern %s", (failed, completed, concern) => {
+  const sample = { counts: { pending: 0, dead: failed }, workers: [], minutes: [{ atMs: 0, failed, completed }] };
+  expect(summaryOf(sample as never, 0).concern).toBe(concern);
 });

@@ -1,5 +1,8 @@
 /** Closing at a signal; processes that get real ones are in test/integration/worker/. */
 
+import { once } from "node:events";
+import { createServer, get, type ServerResponse } from "node:http";
+import type { AddressInfo } from "node:net";
 import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from "vitest";
 import { closeOnSignal } from "../../../../src/runtime/platform/close-on-signal.ts";
 
@@ -35,6 +38,25 @@ describe("closeOnSignal", () => {
     expect(process.listenerCount(SIGNAL)).toBe(1);
     vi.advanceTimersByTime(1000);
     expect(process.listenerCount(SIGNAL)).toBe(0);
+  });
+
+  it.each(["finishes", "hangs"])("closes queues only after an HTTP server whose request %s", async (ending) => {
+    const server = createServer().listen(0, "127.0.0.1");
+    await once(server, "listening");
+    const request = get({ host: "127.0.0.1", port: (server.address() as AddressInfo).port, agent: false });
+    const outcome = once(request, "response").then(
+      () => "finishes",
+      () => "hangs",
+    );
+    const [, response] = (await once(server, "request")) as [unknown, ServerResponse];
+    const queue = { close: vi.fn(async () => {}) };
+    const closed = new Promise((onClosed) => closeOnSignal([queue, server], { signals: [SIGNAL], onClosed }));
+    process.emit(SIGNAL);
+    await vi.advanceTimersByTimeAsync(24_000);
+    expect([server.listening, queue.close.mock.calls]).toEqual([false, []]);
+    if (ending === "finishes") response.end();
+    else vi.advanceTimersByTime(1000);
+    expect([await closed, await outcome, queue.close.mock.calls.length]).toEqual([[], ending, 1]);
   });
 
   it("counts a forwarded signal once, and exits at a later one", () => {

@@ -1,13 +1,10 @@
-/** Lists unfinished flows and reads one as a graph. */
+/** Reads a flow as a graph. */
 
-import { readBlockersFirst } from "../../../features/flow/flow-children.ts";
+import { readBlockersFirst } from "../../../features/flow/flow-blockers.ts";
 import { type ParentName, readParents } from "../../../features/flow/flow-parents.ts";
-import { endpoint, queueEndpoint, type Services, TEXT } from "./endpoint.ts";
+import { queueEndpoint, type Services, TEXT } from "./endpoint.ts";
 import { readHead } from "./job-details.ts";
-import { samplesOf } from "./overview.ts";
 
-const QUEUES_MAX = 20;
-const JOBS_PER_QUEUE = 50;
 const NODES_MAX = 150;
 const EDGES_MAX = 400;
 
@@ -17,25 +14,6 @@ const COMPLETED_MAX = 8;
 const CHILD_STATES = { open: "absent", done: "completed", failed: "dead", ignored: "dead", forgotten: "dead" };
 
 const keyOf = ({ id, queueName }: ParentName) => `${id}:${queueName}`;
-
-/** The top-level jobs that are waiting for children. */
-export const flows = endpoint({}, async (services) => {
-  const samples = (await samplesOf(services, undefined)).filter(({ counts }) => counts.awaiting_children > 0);
-  const roots = [];
-  let isTruncated = samples.length > QUEUES_MAX;
-  for (const { name, counts } of samples.slice(0, QUEUES_MAX)) {
-    const queue = await services.directory.get(name);
-    const { jobs } = await queue.searchJobs({ state: "awaiting_children" }, { limit: JOBS_PER_QUEUE });
-    const parents = await Promise.all(jobs.map(({ id }) => readParents(services.engine, name, id)));
-    roots.push(
-      ...jobs
-        .filter((_, at) => parents[at]?.length === 0)
-        .map((job) => ({ ...services.redactor.summary(job), queue: name })),
-    );
-    isTruncated ||= counts.awaiting_children > JOBS_PER_QUEUE;
-  }
-  return { roots: roots.sort((a, b) => a.createdAt - b.createdAt), isTruncated };
-});
 
 type Place = ParentName & { state?: string; key?: string | undefined };
 
@@ -80,26 +58,26 @@ export const flow = queueEndpoint({ id: TEXT }, async (queue, { id }, services) 
 
 async function readNode({ engine, directory }: Services, place: Place) {
   const { id, queueName } = place;
-  const [head, parents, { children, total, completed }] = await Promise.all([
+  const read = (completed: number) => readBlockersFirst(engine, place, { blockers: NODES_MAX, completed });
+  const [head, parents, { children: few, total, completed }] = await Promise.all([
     readHead(engine, directory.open(queueName), id),
     readParents(engine, queueName, id),
-    readBlockersFirst(engine, queueName, id, NODES_MAX),
+    read(COMPLETED_MAX),
   ]);
   const blockers = total - completed;
+  const children = blockers === 0 && completed > COMPLETED_MAX ? (await read(NODES_MAX)).children : few;
   return {
     // The parent's record describes a child that has been deleted.
     node: {
       key: keyOf(place),
       id,
       queue: queueName,
-      name: head?.name ?? place.key ?? id,
+      name: head?.name ?? place.key,
       state: head?.state ?? place.state ?? "absent",
       durationMs: head?.durationMs,
     },
     parents,
-    children: children
-      .slice(0, blockers > 0 ? blockers + COMPLETED_MAX : undefined)
-      .map((child) => ({ ...child, id: child.standIn ?? child.id, state: CHILD_STATES[child.state] })),
+    children: children.map((child) => ({ ...child, id: child.standIn ?? child.id, state: CHILD_STATES[child.state] })),
     completed,
     isTruncated: blockers > NODES_MAX,
   };

@@ -1,0 +1,131 @@
+/**
+ * Reads the children that hold up a parent, without reading all children of a large one.
+ *
+ * Unfinished children have no key of their own, so they are found by scanning the parent's list until there are enough.
+ */
+
+import type { Engine } from "../../core/engine/engine.ts";
+import type { Bytes } from "../../protocol/bytes.ts";
+import { bytesReply, listOf, numberReply, pairsOf } from "../command/command-reply.ts";
+import { QueueKeys } from "../command/queue-keys.ts";
+import { type Child, childOf, readChildStates } from "./flow-children.ts";
+import type { JobPlace } from "./job-place.ts";
+
+/** A parent with at most this many children is read whole. Also the size of a scan's pages. */
+const PAGE = 200;
+
+/** Checking one child with commands of its own costs about as much as downloading this many IDs. */
+const IDS_PER_CHECK = 30;
+
+const RANKS = { failed: 0, open: 1, ignored: 2, forgotten: 2, done: 3 };
+const END_KEYS = { failed: "failed", ignored: "unsuccessful", done: "processed" } as const;
+const NO_END = { done: undefined, failed: undefined, ignored: undefined };
+
+interface Limits {
+  /** The most children that have not completed. */
+  readonly blockers: number;
+  readonly completed: number;
+}
+
+/** Reads some children, without results: failed ones, then unfinished ones, then the rest. The counts cover all. */
+export async function readBlockersFirst(
+  engine: Engine,
+  parent: JobPlace,
+  limits: Limits,
+): Promise<{ children: Child[]; total: number; completed: number }> {
+  const record = new ParentRecord(engine, parent);
+  const listed = await record.size("children");
+  const isSmall = listed <= PAGE;
+  const [completed, found] = await Promise.all([
+    isSmall ? undefined : record.size(END_KEYS.done),
+    isSmall ? readChildStates(engine, parent.queueName, parent.id) : record.sample(listed, limits),
+  ]);
+  found.sort((a, b) => RANKS[a.state] - RANKS[b.state] || (a.id < b.id ? -1 : 1));
+  const done = found.filter(({ state }) => state === "done");
+  const blockers = found.slice(0, Math.min(limits.blockers, found.length - done.length));
+  return {
+    children: [...blockers, ...done.slice(0, limits.completed)],
+    total: isSmall ? found.length : listed,
+    completed: completed ?? done.length,
+  };
+}
+
+class ParentRecord {
+  readonly #engine: Engine;
+  readonly #queue: string;
+  readonly #row: Bytes;
+
+  constructor(engine: Engine, { id, queueName }: JobPlace) {
+    this.#engine = engine;
+    this.#queue = queueName;
+    this.#row = new QueueKeys(queueName).row(id);
+  }
+
+  async size(suffix: string): Promise<number> {
+    return numberReply(await this.#read("HLEN", suffix));
+  }
+
+  async sample(total: number, limits: Limits): Promise<Child[]> {
+    const sizes = await Promise.all(Object.values(END_KEYS).map((suffix) => this.size(suffix)));
+    const ended = sizes.reduce((sum, size) => sum + size);
+    const groups = await Promise.all([
+      this.#ended("failed", limits.blockers),
+      this.#unfinished({ count: total - ended, ended, most: limits.blockers }),
+      this.#ended("ignored", limits.blockers),
+      this.#ended("done", limits.completed),
+    ]);
+    // A child that finishes meanwhile can be in two groups.
+    return [...new Map(groups.flat().map((child) => [child.id, child])).values()];
+  }
+
+  async #ended(end: keyof typeof END_KEYS, most: number): Promise<Child[]> {
+    const values: [Bytes, Bytes][] = [];
+    for await (const page of most === 0 ? [] : this.#pages(END_KEYS[end], most)) {
+      if (values.push(...page) >= most) break;
+    }
+    if (values.length === 0) return [];
+    const entries = listOf(await this.#read("HMGET", "children", ...values.map(([id]) => id)));
+    return values.map(([id, value], at) => ({
+      ...childOf(this.#queue, id, bytesReply(entries[at] ?? ""), { ...NO_END, [end]: value }),
+      result: undefined,
+    }));
+  }
+
+  async #unfinished({ count, ended, most }: { count: number; ended: number; most: number }): Promise<Child[]> {
+    const wanted = Math.min(count, most);
+    if (wanted <= 0) return [];
+    const expectedChecks = Math.ceil((wanted * (count + ended)) / count);
+    const isRare = expectedChecks * IDS_PER_CHECK >= ended;
+    const endedIds = isRare ? await this.#endedIds() : undefined;
+    const children: Child[] = [];
+    for await (const page of this.#pages("children", Math.min(PAGE, expectedChecks))) {
+      const hasEnded = await Promise.all(page.map(async ([id]) => endedIds?.has(id) ?? (await this.#hasEnded(id))));
+      const open = page.filter((_, at) => !hasEnded[at]);
+      if (children.push(...open.map(([id, entry]) => childOf(this.#queue, id, entry, NO_END))) >= wanted) break;
+    }
+    return children;
+  }
+
+  async #endedIds(): Promise<Set<Bytes>> {
+    const lists = await Promise.all(Object.values(END_KEYS).map((suffix) => this.#read("HKEYS", suffix)));
+    return new Set(lists.flatMap((ids) => listOf(ids).map(bytesReply)));
+  }
+
+  async #hasEnded(id: Bytes): Promise<boolean> {
+    const found = await Promise.all(Object.values(END_KEYS).map((suffix) => this.#read("HEXISTS", suffix, id)));
+    return found.some((reply) => numberReply(reply) === 1);
+  }
+
+  async *#pages(suffix: string, size: number): AsyncGenerator<[Bytes, Bytes][]> {
+    let cursor = "0";
+    do {
+      const [next = "0", pairs = []] = listOf(await this.#read("HSCAN", suffix, cursor, "COUNT", String(size)));
+      cursor = bytesReply(next);
+      yield [...pairsOf(pairs)];
+    } while (cursor !== "0");
+  }
+
+  #read(command: string, suffix: string, ...args: Bytes[]) {
+    return this.#engine.command([command, `${this.#row}:${suffix}`, ...args]);
+  }
+}
