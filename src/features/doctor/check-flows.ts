@@ -8,7 +8,6 @@
 import { type Bytes, bytesOf, textOf } from "../../protocol/bytes.ts";
 import { isEchoMQError } from "../../protocol/errors.ts";
 import { isValidId } from "../../protocol/id.ts";
-import { rowState } from "../flow/flow-parents.ts";
 import { heldLanesKey, readHolders, repairHolds } from "../flow/held-lanes.ts";
 import { readEach, readFields } from "../flow/job-place.ts";
 import { describeStranded, findStranded, resolveStranded, type StrandedChild } from "../flow/stranded-children.ts";
@@ -16,6 +15,7 @@ import { isLaneName } from "./check-job.ts";
 import type { FaultList } from "./fault-list.ts";
 import { type Inspector, isForeignType } from "./inspector.ts";
 import { memberPages } from "./pages.ts";
+import type { JobEvidence } from "./evidence.ts";
 
 /** How long a flow must make no progress, in ms. */
 export const FLOW_PAUSE_MS = 3000;
@@ -31,6 +31,7 @@ export class FlowCheck {
   readonly #inspector: Inspector;
   readonly #faults: FaultList;
   readonly #queue: string;
+  readonly #callers = new Set<string>();
 
   constructor(inspector: Inspector, faults: FaultList, queue: string) {
     this.#inspector = inspector;
@@ -41,10 +42,20 @@ export class FlowCheck {
   async #hasSuspendedHolder(lane: Bytes): Promise<boolean> {
     const { engine } = this.#inspector;
     const holders = await readHolders(engine, this.#queue, lane);
-    const read = (id: string) => readFields(engine, { id, queueName: this.#queue }, "state", "steps", "attempts");
-    return (await readEach(holders, read)).some(
-      ([state, steps, token]) => state === "awaiting_children" || (state === "scheduled" && steps === token),
-    );
+    return (await readEach(holders, (id) => this.#isWaiting(id))).includes(true);
+  }
+
+  /** Whether a job waits for children, as a parent or at a step. */
+  async #isWaiting(id: string): Promise<boolean> {
+    const job = { id, queueName: this.#queue };
+    const [state, steps, token] = await readFields(this.#inspector.engine, job, "state", "steps", "attempts");
+    return state === "awaiting_children" || (state === "scheduled" && steps !== undefined && steps === token);
+  }
+
+  /** Remembers a job that waits for children at a step. It is scheduled, so no set lists it as a parent. */
+  noteCaller({ id, fields, family }: JobEvidence): void {
+    const hasOpenChildren = family !== undefined && family.count !== "0";
+    if (fields.get("state") === "scheduled" && hasOpenChildren && this.#callers.size < SUSPECTS_MAX) this.#callers.add(id);
   }
 
   async examineHolds(): Promise<void> {
@@ -73,6 +84,10 @@ export class FlowCheck {
       });
       if (suspects.size >= SUSPECTS_MAX) await this.#confirm(suspects);
     }
+    await readEach([...this.#callers], async (id) => {
+      const { length } = await this.#strandedOf(id);
+      if (length > 0) suspects.set(id, length);
+    });
     if (suspects.size > 0) await this.#confirm(suspects);
   }
 
@@ -94,7 +109,7 @@ export class FlowCheck {
   async #report(id: string, stranded: readonly StrandedChild[]): Promise<void> {
     const { engine, isRepairing } = this.#inspector;
     const parent = { id, queueName: this.#queue };
-    if ((await rowState(engine, parent)) !== "awaiting_children") return;
+    if (!(await this.#isWaiting(id))) return;
     if (isRepairing) await resolveStranded(engine, parent, stranded);
     const fault = { code: "flow-stranded", suffix: `job:${id}`, member: "", destroys: false } as const;
     this.#faults.add({ ...fault, detail: bytesOf(describeStranded(stranded)) }, isRepairing ? "mended" : "left");

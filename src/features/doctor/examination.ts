@@ -173,6 +173,7 @@ export class Examination {
   async #examineMembers(ids: readonly Bytes[], lane: Bytes): Promise<void> {
     for (const job of await this.inspector.examineJobs(ids, lane)) {
       this.#noteLane(job);
+      this.#flows.noteCaller(job);
       const faults = judgeJob(job);
       if (faults.length > 0) await this.#takeAll(faults);
       else if (job.places.has("active")) await this.#checkLease(job);

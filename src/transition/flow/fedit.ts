@@ -14,6 +14,7 @@ import { allowPass, reopenLane, verifyHold } from "../logic/lane/lane-hold.ts";
 import { retryFinished } from "../logic/retry/retry-finished.ts";
 import type { Server, TransitionReply } from "../server.ts";
 import { deliverFailure } from "./ffail.ts";
+import { resumesSteps } from "../logic/steps/journal.ts";
 
 /** Positions in the fields of an awaited job. */
 const STATE = 0;
@@ -124,7 +125,10 @@ function checkHeldLane(s: Server, base: Bytes, group: Bytes, open: boolean): num
  * @cold
  */
 function resumeJob(s: Server, base: Bytes, id: Bytes): number {
-  if (s.call("HGET", `${base}job:${id}`, "state") !== "awaiting_children") return 0;
+  const row = `${base}job:${id}`;
+  const state = s.call("HGET", row, "state");
+  const isAtStep = state === "scheduled" && resumesSteps(s, row, s.call("HGET", row, "attempts"));
+  if (state !== "awaiting_children" && !isAtStep) return 0;
   s.call("ZREM", `${base}schedule`, id);
   s.call("ZADD", `${base}schedule`, s.now(), id);
   pushIfHead(s, base, id);

@@ -112,6 +112,35 @@ describe("a user with the documented ACL rules", () => {
     await queue.close();
   });
 
+  it("can run steps as a worker, send messages as a producer, and read steps as a reader", async () => {
+    const { server, connectionOf, admin } = await setup();
+    const rules = accessCommands(QUEUE);
+    await server.command(...rules[0]!);
+    await server.command(...rules.find((rule) => rule.includes("producer") && rule.includes("+zremrangebyrank"))!);
+    const [producer, reader, operator] = [
+      connectionOf("producer"),
+      { ...connectionOf("reader"), isReadonly: true },
+      admin,
+    ].map((connection) => new Queue(QUEUE, { connection })) as [Queue, Queue, Queue];
+    const handler: Handler = async (job, { step }) => {
+      if (job.name === "child") return 1;
+      await Promise.all([step.wait("go"), step.call("c", { queueName: QUEUE, name: "child", opts: { delay: "1h" } })]).catch(() => {});
+      return await step.restart();
+    };
+    const worker = new Worker(QUEUE, handler, { connection: connectionOf("worker") });
+    onTestFinished(async () => void (await Promise.all([worker, producer, reader, operator].map((each) => each.close()))));
+    await operator.lane("ordered").ordered(true);
+    for (const options of [{}, { lane: "ordered" }]) {
+      const { id } = await producer.add("flow", {}, options);
+      await until(async () => (await reader.getState(id)) === "scheduled");
+      expect(await producer.send(id, "go", 1, { key: "k" })).toBe("sent");
+      await until(async () => JSON.stringify(await reader.getSteps(id)).includes('"completed"'));
+      await operator.cancel(id, "enough");
+      await until(async () => (await reader.getState(id)) === "dead");
+      expect((await reader.getJob(id))?.lastError).toBe("enough");
+    }
+  });
+
   it("can listen as a reader to the events of producers and workers", async () => {
     const { connectionOf } = await setup();
     const events = new QueueEvents(QUEUE, { connection: { ...connectionOf("reader"), isReadonly: true } });

@@ -8,7 +8,7 @@ import type { Engine } from "../../../src/core/engine/engine.ts";
 import { exportChunks } from "../../../src/features/admin/transfer/export-queues.ts";
 import { importChunks } from "../../../src/features/admin/transfer/import-queues.ts";
 import { inspectQueue } from "../../../src/features/doctor/doctor.ts";
-import { copyQueues, exportQueues, importQueues, Queue, Worker } from "../../../src/index.ts";
+import { copyQueues, exportQueues, type Handler, importQueues, Queue, Worker } from "../../../src/index.ts";
 import { nodePorts } from "../../../src/runtime/platform/node-ports.ts";
 import { EmbeddedEngine } from "../../../src/storage/embedded/embedded-engine.ts";
 import { useServer } from "../../server/use-server.ts";
@@ -104,3 +104,25 @@ it("the documented ACL users can copy, and others get a permission error", async
     for (const name of ["reader", "operator", "worker", "producer"]) await server.command("ACL", "DELUSER", name);
   }
 }, 60_000);
+
+it("a suspended workflow keeps its results, messages and message keys in the copy", async () => {
+  const { from, to } = await emptied();
+  let charges = 0;
+  const handler: Handler = async (_, { step }) => [
+    await step.run("charge", () => ++charges),
+    (await step.wait("go")).data,
+    (await step.wait("early")).data,
+  ];
+  const [before, after] = [new Queue("orders", { connection: from }), new Queue("orders", { connection: to })];
+  const first = new Worker("orders", handler, { connection: from });
+  onTestFinished(async () => void (await Promise.all([before.close(), after.close(), first.close()])));
+  const { id } = await before.add("order", {}, { keepResult: "1m" });
+  await before.send(id, "early", "kept", { key: "k" });
+  await until(async () => (await before.getState(id)) === "scheduled");
+  await first.close();
+  await importQueues(exportQueues({ connection: from }), { connection: to });
+  const second = new Worker("orders", handler, { connection: to });
+  onTestFinished(() => second.close());
+  expect([await after.send(id, "early", "again", { key: "k" }), await after.send(id, "go", 2)]).toEqual(["duplicate", "sent"]);
+  expect(await after.result(id)).toEqual([1, 2, "kept"]);
+});

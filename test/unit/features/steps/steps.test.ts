@@ -4,6 +4,8 @@ import { describe, expect, it, vi } from "vitest";
 import { RateLimitError, snooze, UnrecoverableError } from "../../../../src/features/retry/control-error.ts";
 import type { EchoMQError, Queue, Step, StepContext, StepInfo } from "../../../../src/index.ts";
 import { failing, stepWorld, untilAborted } from "./step-world.ts";
+import { BatchWorker } from "../../../../src/index.ts";
+import { createTestWorld } from "../../../../src/integrations/testing/index.ts";
 
 describe("step.run", () => {
   it("runs once, and leaves no key behind", async () => {
@@ -237,6 +239,44 @@ describe("a suspended job", () => {
   });
 });
 
+it("a three-day workflow runs on the virtual clock", async () => {
+  const { world, queue, started, result } = stepWorld(async (_, { step }) => {
+    const payment = await step.run("charge", () => "payment-1");
+    await step.sleep("cool-off", "1d");
+    const reply = await step.wait("review", { for: ["approve", "reject"], timeout: "2d" });
+    return reply === undefined ? await step.run("refund", () => `refunded ${payment}`) : reply.name;
+  });
+  const job = await started();
+  expect(await result(job)).toBe("refunded payment-1");
+  expect(world.clock.now() - (await queue.getJob(job.id))!.createdAt).toBe(3 * 86_400_000);
+});
+
+it("a job survives more crashes than its limit if it makes progress in between", async () => {
+  const { world, queue } = stepWorld(
+    async (job, { step }) => {
+      for (let at = 1; at <= 5; at++) {
+        await step.run(`s${at}`, () => at);
+        const expire = ["ZADD", "emq:{q}:active", "0", job.id];
+        if (job.token === at) await world.connection.command(expire).then(() => new Promise(() => {}));
+      }
+    },
+    { worker: { crashLimit: 2, concurrency: 10, heartbeatInterval: 100 } },
+  );
+  const job = await queue.add("flow", {});
+  await world.clock.advance("5m");
+  expect(await job.getState()).toBe("completed");
+});
+
+it("a BatchWorker rejects steps instead of hanging", async () => {
+  await using world = createTestWorld();
+  const { connection } = world;
+  const worker = new BatchWorker("b", ([job], context) => context.of(job!).step.sleep("a", 1), { connection, attempts: 1 });
+  const job = await world.queue("b").add("flow", {});
+  await world.clock.advance("1s");
+  await worker.close();
+  expect((await world.queue("b").getJob(job.id))?.lastError).toContain("A BatchWorker cannot run steps");
+});
+
 describe("messages", () => {
   it("arrive once, in order and by name, to an ID or a jobId", async () => {
     const { queue, started, result } = stepWorld(async (_, { step }) => {
@@ -291,6 +331,19 @@ describe("messages", () => {
 });
 
 describe("step.call", () => {
+  it("is checked by the doctor, which accepts its hold on a lane and brings back a lost child", async () => {
+    const { world, queue, result } = stepWorld((_, { step }) => step.call("c", { queueName: "other", name: "c" }));
+    await queue.lane("a").ordered(true);
+    const job = await queue.add("flow", {}, { lane: "a" });
+    await world.clock.advance(1);
+    expect((await queue.doctor()).findings).toEqual([]);
+    const [{ child }] = (await queue.getSteps(job.id)) as [StepInfo];
+    await world.connection.command(["DEL", `emq:{other}:job:${child!.id}`, "emq:{other}:pending"]);
+    expect((await queue.doctor({ repair: true })).findings).toMatchObject([{ code: "flow-stranded" }]);
+    world.worker("other", () => "back");
+    expect(await result(job)).toBe("back");
+  });
+
   it("throws if the child dies, and the parent goes on", async () => {
     const { world, started, result } = stepWorld((_, { step }) =>
       step

@@ -312,3 +312,24 @@ it("records the server address on both spans", async () => {
   const server = { "server.address": "127.0.0.1", "server.port": port };
   expect(spans().map(({ attributes }) => attributes)).toMatchObject([server, server]);
 });
+
+it("each step is a span under its run, and a replayed step is not", async () => {
+  const { spans } = sdk();
+  const options = { connection: "memory:steps", telemetry: openTelemetry() };
+  const queue = new Queue("steps", options);
+  const worker = new Worker(
+    "steps",
+    async (_, { step }) => {
+      await step.run("charge", () => trace.getTracer("app").startSpan("inner").end());
+      await step.sleep("rest", 20);
+    },
+    options,
+  );
+  onTestFinished(async () => void (await Promise.all([worker.close(), queue.close()])));
+  await queue.addAndWait("order", {});
+  const parentOf = (name: string) =>
+    spans().find((span) => span.spanContext().spanId === named(spans(), name).parentSpanContext?.spanId)?.name;
+  expect(spans().flatMap(({ attributes }) => attributes["echomq.step.name"] ?? [])).toEqual(["charge", "rest"]);
+  expect(["inner", "step run steps", "step sleep steps"].map(parentOf)).toEqual(["step run steps", "process steps", "process steps"]);
+  expect(spans().filter(({ status }) => status.code === SpanStatusCode.ERROR)).toEqual([]);
+});

@@ -1,0 +1,37 @@
+/** Steps in a sandbox behave like those in the worker's thread. */
+
+import { expect, it } from "vitest";
+import { until } from "../../support/until.ts";
+import { MODES, sandboxed, writeModule } from "./sandboxed.ts";
+
+const HANDLERS = `
+const pause = () => new Promise((resolve) => setTimeout(resolve, 30));
+export default {
+  async order(job, { step }) {
+    const flaky = ({ attempt }) => { if (attempt === 1) throw new Error("once"); return attempt; };
+    const attempt = await step.run("flaky", flaky, { attempts: 2 });
+    await step.sleep("rest", 1);
+    const { data } = await step.wait("go");
+    const doubled = await step.call("double", { queueName: job.data, name: "double", data });
+    await Promise.race([step.wait("never"), step.run("quick", () => {})]);
+    await pause();
+    return [attempt, doubled];
+  },
+  double: (job) => job.data * 2,
+  undo: (job, { step }) => step.wait("never").catch(({ code }) => step.run("undo", () => pause().then(() => code))),
+  blocks: (job, { step }) => step.run("spin", () => { for (;;); }, { timeout: 20 }),
+};`;
+
+it.each(MODES)("a %s runs, suspends, cancels and times out steps", async (sandbox) => {
+  const { queue, fail, failure } = sandboxed(writeModule(HANDLERS), { sandbox, backoff: 1, stopGrace: 10 });
+  const order = await queue.add("order", queue.name, { keepResult: "1m" });
+  await queue.send(order.id, "go", 21);
+  expect(await order.result()).toEqual([2, 42]);
+
+  const undo = await queue.add("undo", {});
+  await until(async () => (await undo.getState()) === "scheduled");
+  await Promise.all([failure(), queue.cancel(undo.id)]);
+  expect(await queue.getSteps(undo.id)).toMatchObject([{ state: "cancelled" }, { result: "cancelled" }]);
+
+  expect(await fail("blocks")).toMatchObject({ code: "job_timeout" });
+});
