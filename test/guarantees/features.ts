@@ -265,6 +265,19 @@ const ADDS: Record<string, Feature> = {
     needs: ["flow", "ordered lane"],
   }),
   spawn: { weight: 3, hasChildren: true, job: (t) => ({ spawns: t.times(1, 2, t.child) }) },
+  steps: {
+    since: "0.3.0",
+    weight: 2,
+    covers: "StepRunOptions.* StepWaitOptions.*",
+    job: ({ int, ms }) => ({
+      workflow: {
+        failures: int(0, 2),
+        run: { attempts: int(2, 3), backoff: ms(0, 4), timeout: ms(5, 10) },
+        sleepMs: ms(0, 10),
+        wait: { for: "go", timeout: ms(1, 10) },
+      },
+    }),
+  },
   "spawn timeout": {
     covers: "WaitOptions.timeout",
     hasChildren: true,
@@ -352,6 +365,34 @@ const OPERATOR: Record<string, Feature> = {
       t.oneOf(
         t.callOn("dead", "retry", "$id", { state: "dead", skipFailedChildren: true }),
         t.call("retryDead", { skipFailedChildren: true }),
+      ),
+    ],
+  },
+  "send messages": {
+    since: "0.3.0",
+    covers: "SendOptions.key",
+    needs: ["steps"],
+    acts: (t) =>
+      t.times(1, 3, () => {
+        const key = `m${t.int(1, 3)}`;
+        return t.callOn(`${WAITING} active`, "send", "$id", "go", key, { key });
+      }),
+  },
+  "retry from a step": {
+    since: "0.3.0",
+    covers: "RetryOptions.fromStep",
+    needs: ["steps"],
+    acts: (t) => [t.callOn("dead", "retry", "$id", { fromStep: t.oneOf("work", "rest") })],
+  },
+  "act on suspended jobs": {
+    since: "0.3.0",
+    covers: "*.suspended",
+    needs: ["steps"],
+    acts: (t) => [
+      t.oneOf(
+        t.call("drain", { scheduled: true, suspended: true }),
+        t.call("clean", { state: "scheduled", suspended: true }),
+        t.call("promoteJobs", {}, { suspended: true }),
       ),
     ],
   },

@@ -28,6 +28,7 @@ interface Run {
   readonly job: Job;
   readonly context: Api.Context;
   readonly host: HandlerHost;
+  readonly isBatch: boolean;
 }
 
 interface Ending {
@@ -57,7 +58,8 @@ export function createHandlers(host: HandlerHost) {
   // Sandboxes share a worker's name, so a counter alone would not be unique.
   const salt = crypto.randomUUID().slice(0, 8);
   let count = 0;
-  const begin = (job: Job, context: Api.Context) => start({ run: `${salt}${++count}`, job, context, host });
+  const begin = (job: Job, context: Api.Context, isBatch = false) =>
+    start({ run: `${salt}${++count}`, job, context, host, isBatch });
   return {
     async single(job: Job, context: Api.Context): Promise<string> {
       const { ending, finish } = begin(job, context);
@@ -67,7 +69,7 @@ export function createHandlers(host: HandlerHost) {
       return job.id;
     },
     async batch(jobs: readonly Job[], context: Api.BatchContext): Promise<Api.BatchVerdicts> {
-      const runs = jobs.map((job) => ({ job, ...begin(job, context.of(job)) }));
+      const runs = jobs.map((job) => ({ job, ...begin(job, context.of(job), true) }));
       const endings = await Promise.all(
         runs.map(async ({ ending, finish }) => {
           const ended = await ending;
@@ -132,9 +134,9 @@ async function perform(current: Run): Promise<Ending> {
   else if (ms > 0) await sleep(current, ms);
   context.signal.throwIfAborted();
   if (spawns.length > 0) await spawn(current, spawns);
-  return misstep !== undefined && context.token <= misstep.times
-    ? await stumble(current, misstep)
-    : { outcome: "returned" };
+  if (misstep !== undefined && context.token <= misstep.times) return await stumble(current, misstep);
+  if (job.data.workflow !== undefined && !current.isBatch) await followSteps(current, job.data.workflow);
+  return { outcome: "returned" };
 }
 
 function underPermit(current: Run, limiter: Api.Limiter, ms: number): Promise<void> {
@@ -146,6 +148,22 @@ function underPermit(current: Run, limiter: Api.Limiter, ms: number): Promise<vo
     host.report({ type: "release", run, key: key ?? "" });
   };
   return limiter.run(context, work, { key });
+}
+
+/** A handler never learns that a step suspended it, so its run counts as suspended until it reports another end. */
+async function followSteps({ run, context, host }: Run, workflow: NonNullable<JobSpec["workflow"]>): Promise<void> {
+  const { step } = context;
+  const received = (name: string, value: unknown) =>
+    host.report({ type: "step value", run, step: name, value: JSON.stringify(value ?? null) });
+  const work = ({ key, attempt }: Api.StepContext) => {
+    host.report({ type: "step ran", run, step: "work", key });
+    if (attempt <= workflow.failures) throw new Error("scripted failure");
+    return run;
+  };
+  host.report({ type: "end", run, outcome: "suspended" });
+  const [result] = await Promise.all([step.run("work", work, workflow.run), step.sleep("rest", workflow.sleepMs)]);
+  received("work", result);
+  for (const name of ["first", "second"]) received(name, await step.wait(name, { timeout: 1, ...workflow.wait }));
 }
 
 async function spawn({ run, job, context, host }: Run, spawns: readonly JobSpec[]): Promise<void> {

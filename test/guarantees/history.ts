@@ -64,6 +64,9 @@ export type Report =
   | ReplyEvent
   | StoredEvent
   | { readonly type: "permit" | "release"; readonly run: string; readonly key: string }
+  /** A durable step's function started, or the handler received a step's value. */
+  | { readonly type: "step ran"; readonly run: string; readonly step: string; readonly key: string }
+  | { readonly type: "step value"; readonly run: string; readonly step: string; readonly value: string }
   | { readonly type: "abort"; readonly run: string; readonly code: string }
   | { readonly type: "end"; readonly run: string; readonly outcome: Outcome; readonly code?: string | undefined }
   /** The IDs of the children whose results the handler received. */

@@ -9,9 +9,10 @@ import * as dependencies from "./rules/dependencies.ts";
 import * as exclusivity from "./rules/exclusivity.ts";
 import * as identity from "./rules/identity.ts";
 import * as sharing from "./rules/sharing.ts";
+import * as steps from "./rules/steps.ts";
 import * as stopping from "./rules/stopping.ts";
 
-/** The rules of each guarantee, by its number on the page. 9 and 10 are those of docs/guide/fencing.md. */
+/** The rules of each guarantee, by its number on the page. 9 and 10 are those of docs/guide/fencing.md, 11 of steps.md. */
 const RULES: Record<number, readonly ((facts: Facts) => Iterable<string>)[]> = {
   1: [dependencies.requiredChildrenCompleteFirst, dependencies.everyJobFinishes],
   2: [
@@ -42,6 +43,7 @@ const RULES: Record<number, readonly ((facts: Facts) => Iterable<string>)[]> = {
   8: [accounting.streamsAcceptSeveralWriters],
   9: [identity.workHasOneId],
   10: [identity.tokensAreUnique, identity.completedJobsStayCompleted],
+  11: [steps.storedStepsAreFinal, steps.stepKeysAreConstant, steps.messagesArriveOnce],
 };
 
 export interface Violation {

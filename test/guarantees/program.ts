@@ -40,6 +40,13 @@ export interface JobSpec {
   /** Children that the handler adds and waits for, and the options of that wait. */
   readonly spawns?: readonly JobSpec[];
   readonly wait?: Options;
+  /** The handler ends with durable steps: a function that first fails `failures` times, a sleep and two waits. */
+  readonly workflow?: {
+    readonly failures: number;
+    readonly run: Options;
+    readonly sleepMs: number;
+    readonly wait: Options;
+  };
   /** In a graph, the labels that this job depends on. */
   readonly needs?: readonly string[];
   /** In a batch, the callback that this job is. */

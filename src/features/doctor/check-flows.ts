@@ -12,10 +12,10 @@ import { heldLanesKey, readHolders, repairHolds } from "../flow/held-lanes.ts";
 import { readEach, readFields } from "../flow/job-place.ts";
 import { describeStranded, findStranded, resolveStranded, type StrandedChild } from "../flow/stranded-children.ts";
 import { isLaneName } from "./check-job.ts";
+import type { JobEvidence } from "./evidence.ts";
 import type { FaultList } from "./fault-list.ts";
 import { type Inspector, isForeignType } from "./inspector.ts";
 import { memberPages } from "./pages.ts";
-import type { JobEvidence } from "./evidence.ts";
 
 /** How long a flow must make no progress, in ms. */
 export const FLOW_PAUSE_MS = 3000;
@@ -55,7 +55,8 @@ export class FlowCheck {
   /** Remembers a job that waits for children at a step. It is scheduled, so no set lists it as a parent. */
   noteCaller({ id, fields, family }: JobEvidence): void {
     const hasOpenChildren = family !== undefined && family.count !== "0";
-    if (fields.get("state") === "scheduled" && hasOpenChildren && this.#callers.size < SUSPECTS_MAX) this.#callers.add(id);
+    if (fields.get("state") === "scheduled" && hasOpenChildren && this.#callers.size < SUSPECTS_MAX)
+      this.#callers.add(id);
   }
 
   async examineHolds(): Promise<void> {

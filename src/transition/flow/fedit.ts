@@ -12,9 +12,9 @@ import { childFailed, childrenDone, openIn, readParent } from "../logic/flow/par
 import { IGNORE, startNotified } from "../logic/flow/parent-links.ts";
 import { allowPass, reopenLane, verifyHold } from "../logic/lane/lane-hold.ts";
 import { retryFinished } from "../logic/retry/retry-finished.ts";
+import { resumesSteps } from "../logic/steps/journal.ts";
 import type { Server, TransitionReply } from "../server.ts";
 import { deliverFailure } from "./ffail.ts";
-import { resumesSteps } from "../logic/steps/journal.ts";
 
 /** Positions in the fields of an awaited job. */
 const STATE = 0;

@@ -30,7 +30,7 @@ export function* operatorCallsSucceed(facts: Facts): Iterable<string> {
     if (error === undefined || jobsOf(step).length > 0) continue;
     const isExpected = UNCERTAIN.test(error.code)
       ? facts.hasLostReplies || !facts.history.isVirtual
-      : error.code === "invalid_payload";
+      : error.code === "invalid_step" || error.code === "invalid_payload";
     if (!isExpected) yield `${method} threw ${error.code}: ${error.message}`;
   }
 }

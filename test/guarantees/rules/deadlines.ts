@@ -22,7 +22,9 @@ export function* timeoutsStartWithTheHandler(facts: Facts): Iterable<string> {
   for (const run of facts.runs) {
     const timeoutMs = timeoutOf(facts, run);
     const ranMs = Math.min(run.stop.at, facts.history.events.at(-1)!.at) - run.start.at;
-    if (run.abort?.code === "job_timeout" && ranMs < timeoutMs - (isVirtual ? 0 : EARLY_MS_MAX)) {
+    // A run with steps reports its end before them.
+    const hasSteps = facts.jobs.get(run.label)?.workflow !== undefined;
+    if (run.abort?.code === "job_timeout" && !hasSteps && ranMs < timeoutMs - (isVirtual ? 0 : EARLY_MS_MAX)) {
       yield `${nameOf(run)} timed out after ${ranMs} of its ${timeoutMs} ms`;
     }
     if (ranMs > timeoutMs + facts.slackMs) yield `${nameOf(run)} ran for ${ranMs} ms with a timeout of ${timeoutMs} ms`;

@@ -124,11 +124,16 @@ describe("a user with the documented ACL rules", () => {
     ].map((connection) => new Queue(QUEUE, { connection })) as [Queue, Queue, Queue];
     const handler: Handler = async (job, { step }) => {
       if (job.name === "child") return 1;
-      await Promise.all([step.wait("go"), step.call("c", { queueName: QUEUE, name: "child", opts: { delay: "1h" } })]).catch(() => {});
+      await Promise.all([
+        step.wait("go"),
+        step.call("c", { queueName: QUEUE, name: "child", opts: { delay: "1h" } }),
+      ]).catch(() => {});
       return await step.restart();
     };
     const worker = new Worker(QUEUE, handler, { connection: connectionOf("worker") });
-    onTestFinished(async () => void (await Promise.all([worker, producer, reader, operator].map((each) => each.close()))));
+    onTestFinished(
+      async () => void (await Promise.all([worker, producer, reader, operator].map((each) => each.close()))),
+    );
     await operator.lane("ordered").ordered(true);
     for (const options of [{}, { lane: "ordered" }]) {
       const { id } = await producer.add("flow", {}, options);

@@ -123,6 +123,9 @@ it("a suspended workflow keeps its results, messages and message keys in the cop
   await importQueues(exportQueues({ connection: from }), { connection: to });
   const second = new Worker("orders", handler, { connection: to });
   onTestFinished(() => second.close());
-  expect([await after.send(id, "early", "again", { key: "k" }), await after.send(id, "go", 2)]).toEqual(["duplicate", "sent"]);
+  expect([await after.send(id, "early", "again", { key: "k" }), await after.send(id, "go", 2)]).toEqual([
+    "duplicate",
+    "sent",
+  ]);
   expect(await after.result(id)).toEqual([1, 2, "kept"]);
 });

@@ -213,7 +213,8 @@ export class HandlerRunner {
   #stepsOf(attempt: Attempt): StepRun {
     const { queue, ports, settings, handlers } = this.#options;
     // Sandboxes run their own steps, so this is a batch. One suspended job would stop its handler for all the others.
-    if (handlers.host !== undefined) throw new EchoMQError("invalid_step", "A BatchWorker cannot run steps. Use a Worker.");
+    if (handlers.host !== undefined)
+      throw new EchoMQError("invalid_step", "A BatchWorker cannot run steps. Use a Worker.");
     const { id } = attempt;
     const { telemetry } = settings;
     return new StepRun({

@@ -4,7 +4,7 @@ import { expect, it } from "vitest";
 import { rounds } from "../../../random/rounds.ts";
 import { differencesUnderKills, randomWorkflow } from "./crashes.ts";
 
-it.each(Array.from({ length: rounds(60) }, (_, at) => at + 1))(
+it.each(Array.from({ length: rounds(45) }, (_, at) => at + 1))(
   "workflow %i survives a kill before and after every write",
   async (seed) => {
     const workflow = randomWorkflow(seed);

@@ -1,7 +1,7 @@
 /** Runs a random workflow while its worker is killed at a chosen write. */
 
-import { Worker } from "../../../../src/index.ts";
 import type { Engine, Handler, Step, StepContext } from "../../../../src/index.ts";
+import { Worker } from "../../../../src/index.ts";
 import { checkInvariants, createRandom, createTestWorld } from "../../../../src/integrations/testing/index.ts";
 import { SimulatedProcess } from "../../../guarantees/simulated-process.ts";
 
@@ -31,7 +31,10 @@ export function randomWorkflow(seed: number): Workflow {
   function part(depth: number, isChild: boolean): Part {
     const name = `p${++count}`;
     if (depth === 2 || (depth > 0 && random() < 0.6)) {
-      return { is: oneOf(["run", "flaky", "fails", "sleep", "timeout", "deadChild", isChild ? "run" : "message"]), name };
+      return {
+        is: oneOf(["run", "flaky", "fails", "sleep", "timeout", "deadChild", isChild ? "run" : "message"]),
+        name,
+      };
     }
     const is = oneOf(depth === 0 ? (["series", "all"] as const) : (["series", "all", "race", "call"] as const));
     return { is, name, parts: Array.from({ length: oneOf([2, 3]) }, () => part(depth + 1, isChild || is === "call")) };
@@ -83,15 +86,19 @@ export async function runWorkflow({ root, end }: Workflow, kill?: Kill) {
   const faults: string[] = [];
   const keys = new Map<string, string>();
   let isAtEnd = false;
-  const workOf = (id: string, round: number, isAlive: () => boolean): Work => (name, value, failures) => async ({ key, attempt }) => {
-    const stored = await engine.command(["HGET", `emq:{q}:job:${id}:steps`, `s:${name}`]);
-    if (isAlive() && /"state":"(?:completed|failed)"/.test(String(stored))) faults.push(`${name} ran after it was stored`);
-    // A child that was added twice would show here too.
-    if ((keys.get(`${round} ${name}`) ?? key) !== key) faults.push(`${name} had two keys`);
-    keys.set(`${round} ${name}`, key);
-    if (attempt <= failures) throw new Error(`attempt ${attempt}`);
-    return value;
-  };
+  const workOf =
+    (id: string, round: number, isAlive: () => boolean): Work =>
+    (name, value, failures) =>
+    async ({ key, attempt }) => {
+      const stored = await engine.command(["HGET", `emq:{q}:job:${id}:steps`, `s:${name}`]);
+      if (isAlive() && /"state":"(?:completed|failed)"/.test(String(stored)))
+        faults.push(`${name} ran after it was stored`);
+      // A child that was added twice would show here too.
+      if ((keys.get(`${round} ${name}`) ?? key) !== key) faults.push(`${name} had two keys`);
+      keys.set(`${round} ${name}`, key);
+      if (attempt <= failures) throw new Error(`attempt ${attempt}`);
+      return value;
+    };
   let round = 0;
   const handlers = (isAlive: () => boolean): Record<string, Handler> => ({
     async flow(job, { step }) {
@@ -111,7 +118,13 @@ export async function runWorkflow({ root, end }: Workflow, kill?: Kill) {
   const options = { lease: 1000, heartbeatInterval: 500, concurrency: 3, removeOnComplete: false, removeOnFail: false };
   let writes = 0;
   const die = (): Promise<never> => {
-    process.crashAfter(0, () => world.worker("q", handlers(() => true), options));
+    process.crashAfter(0, () =>
+      world.worker(
+        "q",
+        handlers(() => true),
+        options,
+      ),
+    );
     return new Promise(() => {});
   };
   const act: Engine["act"] = (...call) => {
@@ -121,12 +134,17 @@ export async function runWorkflow({ root, end }: Workflow, kill?: Kill) {
   };
   const mortal = new Proxy(engine, { get: (target, name): unknown => (name === "act" ? act : bound(target, name)) });
   const process = new SimulatedProcess({ api: undefined as never, engine: mortal, latencyMs: 0 });
-  const first = new Worker("q", handlers(() => !process.isCrashed), { ...options, connection: process.connection });
+  const first = new Worker(
+    "q",
+    handlers(() => !process.isCrashed),
+    { ...options, connection: process.connection },
+  );
   const job = await queue.add("flow", {});
   for (let second = 0; second < 60 && !/completed|dead/.test(await job.getState()); second++) {
     await world.clock.advance(1000);
     // Twice, for a restart. A restart keeps the second one.
-    for (const name of second === 0 ? messagesOf(root) : []) for (const data of [1, 2]) await queue.send(job.id, name, data);
+    for (const name of second === 0 ? messagesOf(root) : [])
+      for (const data of [1, 2]) await queue.send(job.id, name, data);
     if (isAtEnd) await queue.cancel(job.id, "enough");
   }
   const { state, returnValue, lastError } = (await queue.getJob(job.id))!;
@@ -135,7 +153,11 @@ export async function runWorkflow({ root, end }: Workflow, kill?: Kill) {
   await Promise.all([first.close({ timeout: 0 }), world.clock.advance(1100)]);
   if ((await queue.count()) > 0) faults.push("a job was left behind");
   faults.push(...(await checkInvariants(engine, "q")).map(({ rule }) => rule));
-  return { outcome: { state, returnValue, lastError, undone: typeof undo === "object" && undo.result }, writes: total, faults };
+  return {
+    outcome: { state, returnValue, lastError, undone: typeof undo === "object" && undo.result },
+    writes: total,
+    faults,
+  };
 }
 
 function bound(target: object, name: string | symbol): unknown {

@@ -152,14 +152,18 @@ it("jobs share no step state", async () => {
     { worker: { concurrency: 2 } },
   );
   const jobs = await queue.addBulk([1, 2].map((data) => ({ name: "flow", data })));
-  expect([await result(jobs[0]!), await result(jobs[1]!)]).toEqual([[1, true], [2, true]]);
+  expect([await result(jobs[0]!), await result(jobs[1]!)]).toEqual([
+    [1, true],
+    [2, true],
+  ]);
 });
 
 it("children are matched by name, whatever order they are called and finish in", async () => {
   const { started, result } = stepWorld({
     async flow(job, { step }) {
       const delays = job.interruptions % 2 === 0 ? [30, 10, 20] : [20, 30, 10];
-      const call = (delay: number) => step.call(`c${delay}`, { queueName: "q", name: "echo", data: delay, opts: { delay } });
+      const call = (delay: number) =>
+        step.call(`c${delay}`, { queueName: "q", name: "echo", data: delay, opts: { delay } });
       return (await Promise.all(delays.map(call))).every((echo, at) => echo === delays[at]);
     },
     echo: (job) => job.data,
@@ -185,7 +189,9 @@ it("a child that finishes just before its parent suspends still resumes it", asy
 it("waiting parents do not hold the only slot", async () => {
   const { queue, result } = stepWorld(
     async (job, { step }) =>
-      job.data === 0 ? 0 : 1 + (await step.call<number>("c", { queueName: "q", name: "flow", data: Number(job.data) - 1 })),
+      job.data === 0
+        ? 0
+        : 1 + (await step.call<number>("c", { queueName: "q", name: "flow", data: Number(job.data) - 1 })),
     { worker: { concurrency: 1 } },
   );
   expect(await result(await queue.add("flow", 5))).toBe(5);

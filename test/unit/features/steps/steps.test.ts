@@ -3,9 +3,9 @@
 import { describe, expect, it, vi } from "vitest";
 import { RateLimitError, snooze, UnrecoverableError } from "../../../../src/features/retry/control-error.ts";
 import type { EchoMQError, Queue, Step, StepContext, StepInfo } from "../../../../src/index.ts";
-import { failing, stepWorld, untilAborted } from "./step-world.ts";
 import { BatchWorker } from "../../../../src/index.ts";
 import { createTestWorld } from "../../../../src/integrations/testing/index.ts";
+import { failing, stepWorld, untilAborted } from "./step-world.ts";
 
 describe("step.run", () => {
   it("runs once, and leaves no key behind", async () => {
@@ -270,7 +270,10 @@ it("a job survives more crashes than its limit if it makes progress in between",
 it("a BatchWorker rejects steps instead of hanging", async () => {
   await using world = createTestWorld();
   const { connection } = world;
-  const worker = new BatchWorker("b", ([job], context) => context.of(job!).step.sleep("a", 1), { connection, attempts: 1 });
+  const worker = new BatchWorker("b", ([job], context) => context.of(job!).step.sleep("a", 1), {
+    connection,
+    attempts: 1,
+  });
   const job = await world.queue("b").add("flow", {});
   await world.clock.advance("1s");
   await worker.close();

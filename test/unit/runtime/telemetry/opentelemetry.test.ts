@@ -330,6 +330,10 @@ it("each step is a span under its run, and a replayed step is not", async () => 
   const parentOf = (name: string) =>
     spans().find((span) => span.spanContext().spanId === named(spans(), name).parentSpanContext?.spanId)?.name;
   expect(spans().flatMap(({ attributes }) => attributes["echomq.step.name"] ?? [])).toEqual(["charge", "rest"]);
-  expect(["inner", "step run steps", "step sleep steps"].map(parentOf)).toEqual(["step run steps", "process steps", "process steps"]);
+  expect(["inner", "step run steps", "step sleep steps"].map(parentOf)).toEqual([
+    "step run steps",
+    "process steps",
+    "process steps",
+  ]);
   expect(spans().filter(({ status }) => status.code === SpanStatusCode.ERROR)).toEqual([]);
 });

@@ -1,0 +1,50 @@
+/** The promises of docs/guide/steps.md: a stored step never runs again or changes, and a message arrives once. */
+
+import { type Facts, type Moment, nameOf, type Run } from "../facts.ts";
+import { mayBeResent } from "./exclusivity.ts";
+
+/** The step events of each run that was not cut off before them, in pairs of an earlier and a later one of a job. */
+function* pairsOf(facts: Facts) {
+  const events = [...facts.eventsOf("step ran"), ...facts.eventsOf("step value")].flatMap((event) => {
+    const run = facts.runs.find((each) => each.run === event.run);
+    return run === undefined ? [] : [{ event, run }];
+  });
+  for (const earlier of events) {
+    for (const later of events) {
+      const isLater = later.run.id === earlier.run.id && later.event.order > earlier.event.order;
+      // A worker that has lost its lease may still act on the journal that it read.
+      const isCurrent = later.run.token >= earlier.run.token;
+      if (isLater && isCurrent && !mayBeDiscarded(facts, earlier.run, later.event)) {
+        yield { earlier: earlier.event, later: later.event, job: nameOf(later.run) };
+      }
+    }
+  }
+}
+
+/** A plain retry keeps every result. */
+function mayBeDiscarded(facts: Facts, run: Run, until: Moment): boolean {
+  const isRewound = facts.callsTo("retry", run.start, until).some(({ id, args }) => id === run.id && args.length > 1);
+  return isRewound || facts.history.isDisrupted === true || mayBeResent(facts, run);
+}
+
+export function* storedStepsAreFinal(facts: Facts): Iterable<string> {
+  for (const { earlier, later, job } of pairsOf(facts)) {
+    if (earlier.type !== "step value" || earlier.step !== later.step) continue;
+    if (later.type === "step ran") yield `step ${later.step} of ${job} ran after it was stored`;
+    else if (later.value !== earlier.value) yield `step ${later.step} of ${job} changed its value on replay`;
+  }
+}
+
+export function* stepKeysAreConstant(facts: Facts): Iterable<string> {
+  for (const { earlier, later, job } of pairsOf(facts)) {
+    const isRerun = earlier.type === "step ran" && later.type === "step ran";
+    if (isRerun && earlier.key !== later.key) yield `step ${later.step} of ${job} had two keys`;
+  }
+}
+
+export function* messagesArriveOnce(facts: Facts): Iterable<string> {
+  for (const { earlier, later, job } of pairsOf(facts)) {
+    if (earlier.type !== "step value" || later.type !== "step value" || earlier.step === later.step) continue;
+    if (later.value === earlier.value && later.value !== "null") yield `${job} received ${later.value} twice`;
+  }
+}
