@@ -21,6 +21,7 @@ import { removeCommand } from "./job/remove.ts";
 import { resultCommand } from "./job/result.ts";
 import { retryCommand } from "./job/retry.ts";
 import { searchCommand } from "./job/search.ts";
+import { metricsCommand } from "./metrics/metrics.ts";
 import { migrateCommand } from "./migrate/migrate.ts";
 import { packageVersion } from "./package-root.ts";
 import { idCommand } from "./protocol/id.ts";
@@ -68,6 +69,7 @@ const COMMANDS: readonly (readonly [heading: string, makers: readonly CommandMak
       queuesCommand,
       countsCommand,
       statsCommand,
+      metricsCommand,
       jobsCommand,
       searchCommand,
       deadCommand,

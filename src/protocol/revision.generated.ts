@@ -3,4 +3,4 @@
  */
 
 /** A digest of all transitions. `EMQ.REVISION` returns the server's. */
-export const REVISION: string = "697614f00726ae14";
+export const REVISION: string = "5228a1e1b543117d";

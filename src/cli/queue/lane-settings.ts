@@ -16,7 +16,9 @@ import {
 const LIMIT: ServerCommandSpec = {
   name: "limit",
   summary: "set a lane's concurrency limit",
-  description: "Set a lane's concurrency limit across all workers. Use none to remove it.",
+  description:
+    "Set a lane's concurrency limit across all workers. Use none to remove it, so that the queue's default applies, " +
+    "or unlimited to exempt the lane from that default.",
   example: "limit mail acme 5",
   memory: "blind",
   isReadonly: false,
@@ -38,19 +40,24 @@ const ORDER: ServerCommandSpec = {
   summary: "turn strict ordering on or off for a lane",
   description:
     "Run a lane's jobs one at a time, in order. A failed or delayed job blocks later jobs. Turning ordering " +
-    "off also removes the lane's concurrency limit.",
+    "off also removes the lane's concurrency limit. Use default to follow the queue's default.",
   example: "order mail account-7 on",
   memory: "blind",
   isReadonly: false,
   mayBeAbsent: true,
 };
 
-/** The value that clears a setting. */
+/** The values that clear a setting, and that exempt a lane from its default. */
 const NONE = "none";
+const UNLIMITED = "unlimited";
 
 /** Creates the `echomq limit` command. */
 export function limitCommand(context: CommandContext): Command {
-  return numberCommand(context, LIMIT, { max: LANE_LIMIT_MAX, set: (lane, limit) => lane.limit(limit) });
+  return numberCommand(context, LIMIT, {
+    max: LANE_LIMIT_MAX,
+    set: (lane, limit) => lane.limit(limit),
+    exempt: (lane) => lane.limit(false),
+  });
 }
 
 /** Creates the `echomq weight` command. */
@@ -63,12 +70,15 @@ export function orderCommand(context: CommandContext): Command {
   return serverCommand(ORDER)
     .argument("<queue>", "queue name")
     .argument("<lane>", "lane name")
-    .addArgument(new Argument("<mode>", "whether to enforce ordering").choices(["on", "off"]))
+    .addArgument(new Argument("<mode>", "whether to enforce ordering").choices(["on", "off", "default"]))
     .action(async (queue: string, lane: string, mode: string, options: ServerOptions) => {
-      const isOrdered = mode === "on";
-      await withQueue({ context, spec: ORDER, options, queue }, (core) => core.lane(lane).ordered(isOrdered));
+      const { isOrdered, limit } = await withQueue({ context, spec: ORDER, options, queue }, async (core) => {
+        await core.lane(lane).ordered(mode === "default" ? null : mode === "on");
+        return await core.lane(lane).status();
+      });
+      const unordered = `not ordered; ${limit === undefined ? "no concurrency limit" : `limit ${limit}`}`;
       if (options.json === true) writeJson(context.host, { queue, lane, isOrdered });
-      else context.host.out.write(isOrdered ? "ordered: one job at a time\n" : "not ordered; no concurrency limit\n");
+      else context.host.out.write(`${isOrdered ? "ordered: one job at a time" : unordered}\n`);
     });
 }
 
@@ -76,28 +86,35 @@ export function orderCommand(context: CommandContext): Command {
 interface NumberSetting {
   readonly max: number;
   readonly set: (lane: Lane, value: number | null) => Promise<void>;
+  /** Present if the queue can have a default. */
+  readonly exempt?: (lane: Lane) => Promise<void>;
 }
 
-function numberCommand(context: CommandContext, spec: ServerCommandSpec, { max, set }: NumberSetting): Command {
+function numberCommand(context: CommandContext, spec: ServerCommandSpec, setting: NumberSetting): Command {
+  const { max, set, exempt } = setting;
+  const words = exempt === undefined ? [NONE] : [NONE, UNLIMITED];
   return serverCommand(spec)
     .argument("<queue>", "queue name")
     .argument("<lane>", "lane name")
-    .argument(`<${spec.name}>`, `1 to ${max}, or ${NONE}`, numberOrNone(max))
-    .action(async (queue: string, lane: string, value: number | null, options: ServerOptions) => {
-      await withQueue({ context, spec, options, queue }, (core) => set(core.lane(lane), value));
+    .argument(`<${spec.name}>`, `1 to ${max}, or ${words.join(" or ")}`, numberOrWord(max, words))
+    .action(async (queue: string, lane: string, given: number | string, options: ServerOptions) => {
+      const value = typeof given === "number" ? given : null;
+      await withQueue({ context, spec, options, queue }, (core) =>
+        exempt !== undefined && given === UNLIMITED ? exempt(core.lane(lane)) : set(core.lane(lane), value),
+      );
       if (options.json === true) writeJson(context.host, { queue, lane, [spec.name]: value });
       else context.host.out.write(value === null ? `no ${spec.name}\n` : `${spec.name} ${value}\n`);
     });
 }
 
-function numberOrNone(max: number): (text: string) => number | null {
+function numberOrWord(max: number, words: readonly string[]): (text: string) => number | string {
   const parse = wholeNumber({ min: 1, max });
   return (text) => {
-    if (text === NONE) return null;
+    if (words.includes(text)) return text;
     try {
       return parse(text);
     } catch {
-      throw new InvalidArgumentError(`Expected an integer from 1 to ${max}, or ${NONE}.`);
+      throw new InvalidArgumentError(`Expected an integer from 1 to ${max}, or ${words.join(" or ")}.`);
     }
   };
 }

@@ -1,16 +1,21 @@
-/** `echomq lanes`: lists a queue's lanes with their job counts and settings. */
+/** `echomq lanes`: lists a queue's lanes with their backlog, their limits and what holds them back. */
 
-import type { Command } from "commander";
+import { type Command, Option } from "commander";
 import { PAGE_LANES_DEFAULT, PAGE_LANES_MAX } from "../../core/support/defaults.ts";
-import type { LaneCounts } from "../../features/command/lane-commands.ts";
-import type { LanePage } from "../../features/lane/lane-page.ts";
-import type { QueueCore } from "../../features/queue/queue.ts";
+import { hasManyLanes, refreshLaneIndex } from "../../features/command/lane-index.ts";
+import { QueueKeys } from "../../features/command/queue-keys.ts";
+import { LANE_ORDERS, type LaneListing, type LaneListingOptions, listLanes } from "../../features/lane/lane-listing.ts";
+import type { LaneStatus } from "../../features/lane/lane-status.ts";
+import { isEchoMQError } from "../../protocol/errors.ts";
 import { wholeNumber } from "../argument/whole-number.ts";
+import { CliError } from "../cli-error.ts";
 import type { CommandContext } from "../command-context.ts";
 import {
+  type QueueCall,
   type ServerCommandSpec,
   type ServerOptions,
   serverCommand,
+  withEngine,
   withQueue,
   writeJson,
 } from "../connection/server-command.ts";
@@ -21,14 +26,15 @@ const LANES: ServerCommandSpec = {
   name: "lanes",
   summary: "list the lanes of a queue",
   description:
-    "List lanes that have jobs or settings, ready lanes first in turn order. If there are more than --limit, " +
-    "the last line is the command for the next page.",
+    "List the lanes with the largest backlog, and what holds each one back. --sort turn pages through all lanes " +
+    "that have jobs or settings, and is the default with --json or --cursor.",
   example: "lanes mail",
   memory: "blind",
   isReadonly: true,
 };
 
 interface LanesOptions extends ServerOptions {
+  readonly sort?: LaneListingOptions["sort"];
   readonly limit: number;
   readonly cursor?: string;
 }
@@ -37,6 +43,9 @@ interface LanesOptions extends ServerOptions {
 export function lanesCommand(context: CommandContext): Command {
   return serverCommand(LANES)
     .argument("<queue>", "queue name")
+    .addOption(
+      new Option("--sort <order>", "pending jobs, age of the next job, active jobs, or turn").choices(LANE_ORDERS),
+    )
     .option(
       "--limit <n>",
       `lanes per page, 1 to ${PAGE_LANES_MAX}`,
@@ -46,53 +55,73 @@ export function lanesCommand(context: CommandContext): Command {
     .option("--cursor <cursor>", "cursor from the previous page")
     .action(async (queue: string, options: LanesOptions) => {
       const { host } = context;
-      const { limit, cursor } = options;
-      const page = await withQueue({ context, spec: LANES, options, queue }, (core) => fullPage(core, limit, cursor));
-      const next = page.cursor ?? null;
-      if (options.json === true) writeJson(host, { queue, lanes: page.lanes.map(laneReport), next });
-      else host.out.write(pageText({ queue, lanes: page.lanes, next, limit }, host.out));
+      // Scripts rely on following `next` through every lane.
+      const { limit, cursor, json, sort = json === true || cursor !== undefined ? "turn" : "depth" } = options;
+      if (cursor !== undefined && sort !== "turn") throw new CliError("usage", "--cursor works only with --sort turn");
+      const call = { context, spec: LANES, options, queue };
+      const listing = await withQueue(call, async (core, engine) => {
+        if ((sort === "depth" || sort === "age") && (await hasManyLanes(engine, new QueueKeys(queue)))) {
+          await buildIndex(call, sort);
+        }
+        return await listLanes(engine, core, { sort, limit, cursor, readsMax: Number.POSITIVE_INFINITY });
+      });
+      if (json === true) writeJson(host, { queue, lanes: listing.lanes.map(laneReport), next: listing.cursor ?? null });
+      else host.out.write(pageText(listing, { queue, limit }, host.out));
     });
 }
 
-/** Fills a page with distinct lanes. Library pages can be short before the end, which would look complete. */
-async function fullPage(core: QueueCore, limit: number, from: string | undefined): Promise<LanePage> {
-  const lanes = new Map<string, LaneCounts>();
-  let cursor = from;
-  do {
-    const page = await core.lanes({ limit: limit - lanes.size, cursor });
-    for (const lane of page.lanes) if (!lanes.has(lane.lane)) lanes.set(lane.lane, lane);
-    cursor = page.cursor;
-  } while (cursor !== undefined && lanes.size < limit);
-  return { lanes: [...lanes.values()], cursor };
-}
-
-/** A lane as JSON. `null` means unlimited. */
-function laneReport({ limit, ...lane }: LaneCounts): Record<string, unknown> {
-  return { ...lane, limit: limit ?? null };
-}
-
-interface LanePageReport {
-  readonly queue: string;
-  readonly lanes: readonly LaneCounts[];
-  readonly next: string | null;
-  readonly limit: number;
-}
-
-function pageText({ queue, lanes, next, limit }: LanePageReport, out: Output): string {
-  const lines = lanes.map((lane) => laneLine(lane, out));
-  if (lanes.length === 0 && next === null) lines.push("no lanes found");
-  if (next !== null) {
-    const size = limit === PAGE_LANES_DEFAULT ? "" : ` --limit ${limit}`;
-    lines.push(paint(out, "faint", `next: echomq lanes ${shellWord(queue)}${size} --cursor ${shellWord(next)}`));
+/** Builds the lane index on a connection that may write. A reader cannot, and compares the first 10,000 lanes. */
+async function buildIndex(call: QueueCall, sort: "depth" | "age"): Promise<void> {
+  try {
+    await withEngine({ ...call, spec: { ...LANES, isReadonly: false } }, (engine) =>
+      refreshLaneIndex(engine, new QueueKeys(call.queue), sort === "age" ? "ages" : undefined),
+    );
+  } catch (error) {
+    if (!isEchoMQError(error)) throw error;
   }
+}
+
+/** A lane as JSON. Unset fields are `null`. */
+function laneReport(status: LaneStatus): Record<string, unknown> {
+  return Object.fromEntries(Object.entries(status).map(([name, value]) => [name, value ?? null]));
+}
+
+function pageText(
+  { lanes, cursor, isTruncated }: LaneListing,
+  { queue, limit }: { readonly queue: string; readonly limit: number },
+  out: Output,
+): string {
+  const lines = lanes.map((lane) => laneLine(lane, out));
+  if (lanes.length === 0 && cursor === undefined) lines.push("no lanes found");
+  const command = `echomq lanes ${shellWord(queue)}${limit === PAGE_LANES_DEFAULT ? "" : ` --limit ${limit}`}`;
+  if (cursor !== undefined) lines.push(paint(out, "faint", `next: ${command} --cursor ${shellWord(cursor)}`));
+  if (isTruncated) lines.push(paint(out, "faint", `all lanes: ${command} --sort turn`));
   return `${lines.join("\n")}\n`;
 }
 
-function laneLine({ lane, depth, active, limit, weight, isPaused, isOrdered }: LaneCounts, out: Output): string {
+function laneLine(status: LaneStatus, out: Output): string {
+  const { lane, depth, active, ageMs, limit, rate, maxWaiting, weight, isOrdered } = status;
   const facts = [`${depth} pending`, `${active} active`];
+  if (ageMs !== undefined) facts.push(`age ${Math.floor(ageMs / 1000)}s`);
   if (isOrdered) facts.push("ordered");
   else if (limit !== undefined) facts.push(`limit ${limit}`);
+  if (rate !== undefined) facts.push(`rate ${rate.max}/${rate.duration}ms`);
+  if (maxWaiting !== undefined) facts.push(`cap ${maxWaiting}`);
   if (weight !== 1) facts.push(`weight ${weight}`);
-  const pause = isPaused ? paint(out, "note", "  paused") : "";
-  return `${paint(out, "strong", printable(lane))}  ${facts.join("  ")}${pause}`;
+  const obstacle = obstacleText(status);
+  if (obstacle !== undefined) facts.push(paint(out, "note", obstacle));
+  if (maxWaiting !== undefined && depth >= maxWaiting) facts.push(paint(out, "note", "full"));
+  return `${paint(out, "strong", printable(lane))}  ${facts.join("  ")}`;
+}
+
+function obstacleText({ heldBy, restMs }: LaneStatus): string | undefined {
+  const left = `${Math.ceil(restMs / 1000)}s`;
+  const texts = {
+    paused: "paused",
+    backoff: `backing off for ${left}`,
+    rate: `rate-limited for ${left}`,
+    concurrency: "at its concurrency limit",
+    order: "waiting for an earlier job",
+  };
+  return heldBy && texts[heldBy];
 }

@@ -3,9 +3,10 @@
 import { type Command, InvalidArgumentError, Option } from "commander";
 import { LANE_LIMIT_MAX } from "../../core/support/defaults.ts";
 import { RATE_CLAIMS_MAX, RATE_LIMIT_ALGORITHMS, type Rate, type RateLimitAlgorithm } from "../../core/support/rate.ts";
-import type { QueueLimits } from "../../features/rate-limit/limits.ts";
+import type { LimitsChange, QueueLimits } from "../../features/rate-limit/limits.ts";
 import { durationOption } from "../argument/duration-option.ts";
 import { wholeNumber } from "../argument/whole-number.ts";
+import { withoutAbsent } from "../argument/without-absent.ts";
 import { CliError } from "../cli-error.ts";
 import type { CommandContext } from "../command-context.ts";
 import {
@@ -19,21 +20,31 @@ import { printable } from "../terminal/printable.ts";
 
 const LIMITS: ServerCommandSpec = {
   name: "limits",
-  summary: "show or set concurrency and rate limits",
+  summary: "show or set limits, lane defaults and backlog caps",
   description:
-    "Show or set a queue's concurrency and rate limits across all workers. Use --lane or --job-name to " +
-    "rate-limit a lane or job name. Omitted limits are unchanged. Use none to remove a limit.",
+    "Show or set a queue's limits across all workers, and the defaults of its lanes. Use --lane to set one lane's " +
+    "rate or cap, or --job-name for a job name's rate. Omitted limits are unchanged. Use none to remove a limit, " +
+    "and unlimited to exempt a lane from a default.",
   example: "limits mail --concurrency 10 --rate 100/1s",
   memory: "blind",
   isReadonly: false,
 };
 
-/** The value that clears a limit. Option parsers cannot return null, which means no value. */
+/** The words that clear a limit and that exempt a lane. Option parsers cannot return null, which means no value. */
 const NONE = "none";
+const UNLIMITED = "unlimited";
+
+type Word = typeof NONE | typeof UNLIMITED;
 
 interface LimitsOptions extends ServerOptions {
-  readonly concurrency?: number | typeof NONE;
-  readonly rate?: Rate | typeof NONE;
+  readonly concurrency?: number | Word;
+  readonly rate?: Rate | Word;
+  readonly maxWaiting?: number | Word;
+  readonly fairness?: "jobs" | "slots";
+  readonly laneConcurrency?: number | Word;
+  readonly laneRate?: Rate | Word;
+  readonly laneMaxWaiting?: number | Word;
+  readonly laneOrder?: "on" | "off";
   readonly algorithm?: RateLimitAlgorithm;
   /** The released name of `algorithm`. */
   readonly way?: RateLimitAlgorithm;
@@ -48,20 +59,31 @@ export function limitsCommand(context: CommandContext): Command {
     .argument("<queue>", "queue name")
     .option("--concurrency <number>", `jobs that run at once, 1 to ${LANE_LIMIT_MAX}, or ${NONE}`, ceiling)
     .option("--rate <rate>", `rate limit, such as 100/1s, or ${NONE}`, rateText)
+    .option("--max-waiting <number>", "backlog cap, beyond which adds are rejected", ceiling)
+    .addOption(new Option("--fairness <unit>", "what lanes share by weight").choices(["jobs", "slots"]))
+    .option("--lane-concurrency <number>", "default concurrency of every lane", ceiling)
+    .option("--lane-rate <rate>", "default rate limit of every lane", rateText)
+    .option("--lane-max-waiting <number>", "default backlog cap of every lane", ceiling)
+    .addOption(new Option("--lane-order <mode>", "whether lanes are ordered by default").choices(["on", "off"]))
     .addOption(new Option("--algorithm <name>", "rate limit algorithm").choices(RATE_LIMIT_ALGORITHMS))
     .addOption(new Option("--way <name>").choices(RATE_LIMIT_ALGORITHMS).hideHelp())
     .option("--burst <number>", "token bucket size", wholeNumber({ min: 1, max: RATE_CLAIMS_MAX }))
-    .option("--lane <name>", "set the rate of this lane")
+    .option("--lane <name>", "set the rate or cap of this lane")
     .option("--job-name <name>", "set the rate of this job name")
     .action(async (queue: string, options: LimitsOptions) => {
-      const { concurrency, lane, jobName } = options;
-      const rate = wantedRate(options);
-      const spec = { ...LIMITS, mayBeAbsent: rate !== undefined || concurrency !== undefined };
+      assertConsistent(options);
+      const { lane, rate, maxWaiting } = options;
+      const change = changeOf(options);
+      const isChange = lane !== undefined || Object.keys(change).length > 0;
+      const spec = { ...LIMITS, mayBeAbsent: isChange };
       const limits = await withQueue({ context, spec, options, queue }, async (core) => {
-        if (lane !== undefined && rate !== undefined) await core.lane(lane).rate(rate);
-        else if (jobName !== undefined && rate !== undefined) await core.setLimits({ names: { [jobName]: rate } });
-        else if (rate !== undefined) await core.setLimits({ rate });
-        if (concurrency !== undefined) await core.setLimits({ concurrency: concurrency === NONE ? null : concurrency });
+        if (lane !== undefined && rate !== undefined) {
+          await core.lane(lane).rate(rate !== UNLIMITED && (rateOf(rate, options) ?? null));
+        }
+        if (lane !== undefined && maxWaiting !== undefined) {
+          await core.lane(lane).maxWaiting(maxWaiting !== UNLIMITED && (countOf(maxWaiting) ?? null));
+        }
+        if (Object.keys(change).length > 0) await core.setLimits(change);
         return await core.limits();
       });
       if (options.json === true) writeJson(context.host, { queue, ...jsonOf(limits) });
@@ -69,22 +91,54 @@ export function limitsCommand(context: CommandContext): Command {
     });
 }
 
-/** The requested rate; `undefined` leaves it unchanged. */
-function wantedRate({ rate, way, algorithm = way, burst, lane, jobName }: LimitsOptions): Rate | null | undefined {
+function assertConsistent(options: LimitsOptions): void {
+  const { rate, laneRate, maxWaiting, way, algorithm = way, burst, lane, jobName } = options;
   if (lane !== undefined && jobName !== undefined) throw new CliError("usage", "Use --lane or --job-name, not both.");
-  const isLost = rate === undefined && (algorithm ?? burst ?? lane ?? jobName) !== undefined;
-  if (isLost) throw new CliError("usage", "--algorithm, --burst, --lane and --job-name need --rate.");
-  if (rate === undefined) return undefined;
-  if (rate === NONE) return null;
-  return { ...rate, ...(algorithm === undefined ? {} : { algorithm }), ...(burst === undefined ? {} : { burst }) };
+  const lacksRate =
+    rate === undefined &&
+    (jobName !== undefined ||
+      (lane !== undefined && maxWaiting === undefined) ||
+      ((algorithm ?? burst) !== undefined && laneRate === undefined));
+  if (lacksRate) throw new CliError("usage", "--algorithm, --burst, --lane and --job-name need --rate.");
 }
 
-function ceiling(text: string): number | typeof NONE {
-  return text === NONE ? NONE : wholeNumber({ min: 1, max: LANE_LIMIT_MAX })(text);
+/** The requested changes, except those of the lane in `--lane`. */
+function changeOf(options: LimitsOptions): LimitsChange {
+  const { lane, jobName, laneOrder, fairness } = options;
+  const rate = rateOf(options.rate, options);
+  const lanes = withoutAbsent({
+    concurrency: countOf(options.laneConcurrency),
+    rate: rateOf(options.laneRate, options),
+    maxWaiting: countOf(options.laneMaxWaiting),
+    ordered: laneOrder && laneOrder === "on",
+  });
+  return withoutAbsent({
+    concurrency: countOf(options.concurrency),
+    rate: (lane ?? jobName) === undefined ? rate : undefined,
+    names: jobName === undefined ? undefined : { [jobName]: rate ?? null },
+    maxWaiting: lane === undefined ? countOf(options.maxWaiting) : undefined,
+    lanes: Object.keys(lanes).length > 0 ? lanes : undefined,
+    fairness,
+  });
 }
 
-function rateText(text: string): Rate | typeof NONE {
-  if (text === NONE) return NONE;
+function countOf(value: number | Word | undefined): number | null | undefined {
+  return typeof value === "string" ? null : value;
+}
+
+function rateOf(
+  rate: Rate | Word | undefined,
+  { way, algorithm = way, burst }: LimitsOptions,
+): Rate | null | undefined {
+  return typeof rate === "string" ? null : rate && { ...rate, ...withoutAbsent({ algorithm, burst }) };
+}
+
+function ceiling(text: string): number | Word {
+  return text === NONE || text === UNLIMITED ? text : wholeNumber({ min: 1, max: LANE_LIMIT_MAX })(text);
+}
+
+function rateText(text: string): Rate | Word {
+  if (text === NONE || text === UNLIMITED) return text;
   const [, max, duration] = /^([1-9][0-9]{0,6})\s*\/\s*(.+)$/.exec(text) ?? [];
   if (max === undefined || duration === undefined) {
     throw new InvalidArgumentError(`Expected a rate such as 100/1s, or ${NONE}.`);
@@ -93,14 +147,23 @@ function rateText(text: string): Rate | typeof NONE {
   return { max: Number(max), duration: durationOption("--rate")(period) };
 }
 
-function jsonOf({ concurrency, rate, names, restsUntil }: QueueLimits): object {
-  return { concurrency: concurrency ?? null, rate: rate ?? null, names, restsUntil };
+function jsonOf({ concurrency, rate, ...more }: QueueLimits): object {
+  return { concurrency: concurrency ?? null, rate: rate ?? null, ...more };
 }
 
-function linesOf({ concurrency, rate, names, restsUntil }: QueueLimits): string[] {
+function linesOf({ concurrency, rate, names, restsUntil, maxWaiting, fairness, lanes = {} }: QueueLimits): string[] {
+  const defaults = [
+    lanes.ordered === true && "ordered",
+    lanes.concurrency !== undefined && `${lanes.concurrency} at once`,
+    lanes.rate !== undefined && wordsOf(lanes.rate),
+    lanes.maxWaiting !== undefined && `cap ${lanes.maxWaiting}`,
+  ].filter((part) => part !== false);
   const lines = [
     `at once  ${concurrency ?? "no limit"}`,
     `rate     ${rate === undefined ? "no limit" : wordsOf(rate)}`,
+    ...(maxWaiting === undefined ? [] : [`cap      ${maxWaiting}`]),
+    ...(fairness === undefined ? [] : [`fairness ${fairness}`]),
+    ...(defaults.length === 0 ? [] : [`per lane ${defaults.join("; ")}`]),
     ...Object.entries(names).map(([name, named]) => `${printable(JSON.stringify(name))}  ${wordsOf(named)}`),
   ];
   return restsUntil === 0 ? lines : [...lines, `rate-limited until ${new Date(restsUntil).toISOString()}`];

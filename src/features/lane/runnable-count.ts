@@ -23,9 +23,10 @@ export async function countRunnable(engine: Engine, queue: string): Promise<numb
   const keys = new QueueKeys(queue);
   const now = String(await readServerNow(engine));
   const due = async (set: string) => numberReply(await engine.command(["ZCOUNT", keys.base + set, "-inf", now]));
-  const [settings, restsUntil, pending, active, stalled, ...dueCounts] = await Promise.all([
+  const [settings, restsUntil, windowCount, pending, active, stalled, ...dueCounts] = await Promise.all([
     engine.command(["HMGET", keys.meta, "paused", "concurrency", "max", "duration", "burst"]),
     engine.command(["ZSCORE", `${keys.base}rest`, ""]),
+    engine.command(["GET", `${keys.base}limiter`]),
     engine.command(["ZCARD", keys.pending]),
     engine.command(["ZCARD", keys.active]),
     due("active"),
@@ -40,6 +41,8 @@ export async function countRunnable(engine: Engine, queue: string): Promise<numb
   const outsideLanes = dueCounts.reduce((sum, count) => sum + count, numberReply(pending) + stalled);
   const slots = Number(concurrency) > 0 ? Number(concurrency) - numberReply(active) + stalled : Infinity;
   const rate = rateOf(max, duration, burst);
+  // The BullMQ backend keeps only this counter, and its manual rate limit sets it to the largest value.
+  if (Number(windowCount) >= (rate?.max ?? Number.MAX_SAFE_INTEGER)) return 0;
   const jobs = outsideLanes + (await countInLanes(engine, keys, now));
   return Math.max(0, Math.min(jobs, slots, rate?.burst ?? rate?.max ?? Infinity));
 }

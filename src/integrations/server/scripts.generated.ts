@@ -11,7 +11,7 @@ export const SCRIPT_VERBS: ReadonlyMap<string, Verb> = new Map<string, Verb>([
   ["3126513549613c3585e5a58f3e5f5b6aea9e8e91", "FADD"],
   ["096d6a454026a25f54c9ca61f91089bebcd817bc", "FCLEAR"],
   ["4aacbe437d2255895d34412711b4bc1e09d3f1e8", "FDELIVER"],
-  ["7a2a90268b4da9638823882a1f916489a25a201e", "FEDIT"],
+  ["efe102d0ce1ad20583609b7989a1da048194a37e", "FEDIT"],
   ["a2c3c86651347ceaebdcd586cf794770257912db", "FFAIL"],
   ["c5821b0260b2d2e8aaa43f501bca1c0496644e53", "FLOW"],
   ["e653da031e04d597c5d115bb6b53bbaee2d0f682", "HOLD"],

@@ -16,6 +16,7 @@ import { nodePorts } from "../platform/node-ports.ts";
 import { peerPackage } from "../platform/peer-package.ts";
 import { ClosedQueues } from "./closed-queues.ts";
 import type { DiagnosticsMessages } from "./node-diagnostics.ts";
+import { QUEUE_STATES } from "./queue-states.ts";
 
 /** The subset of `Queue` that each scrape reads. */
 export interface MeasuredQueue {
@@ -55,16 +56,6 @@ const BUCKETS_DEFAULT = [0.005, 0.025, 0.1, 0.25, 0.5, 1, 2.5, 5, 10, 30, 60, 30
 
 const TIMEOUT_MS_DEFAULT = 2000;
 const TIMEOUT_MS_MAX = 60_000;
-
-/** Pairs each job state with its count name. */
-const STATES = [
-  ["pending", "pending"],
-  ["lanes", "lanes"],
-  ["active", "active"],
-  ["scheduled", "schedule"],
-  ["awaiting_children", "awaiting"],
-  ["dead", "dead"],
-] as const satisfies readonly (readonly [string, CountWord])[];
 
 const OPTIONS_TABLE = {
   owner: "prometheusMetrics",
@@ -273,7 +264,7 @@ function measureQueues({ client, registry, queues, timeoutMs }: Measuring): void
     jobs,
     "Number of jobs by state. The lanes state counts pending jobs that have a lane.",
     (made, { queue, found }) => {
-      if (found !== undefined) for (const [state, word] of STATES) made.set({ queue, state }, found.counts[word]);
+      if (found !== undefined) for (const [state, word] of QUEUE_STATES) made.set({ queue, state }, found.counts[word]);
     },
   );
   const single = (name: string, help: string, valueOf: (found: NonNullable<QueueReading["found"]>) => number) =>

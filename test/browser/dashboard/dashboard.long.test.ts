@@ -119,6 +119,9 @@ describe.skipIf(whyNoChromium()).each(["embedded", "Valkey behind a proxy"])(
       await press("Add job");
       await submit("Add job", { name: "big", payload: '{"n": 12345678901234567891}', delay: "1h" });
       for (const text of ["12345678901234567891", "Why this job is not running", "delayed until"]) await see(text);
+      await press("Pause scheduler");
+      await see("Paused");
+      await press("Resume scheduler");
       await press("Run now");
       await eventually(() => count("pending")).toBe(1);
       await press("Remove");
@@ -187,6 +190,13 @@ describe.skipIf(whyNoChromium()).each(["embedded", "Valkey behind a proxy"])(
       await eventually(() => queue.lane(HOSTILE).counts()).toMatchObject({ isPaused: false });
       await press("Edit limits");
       await submit("Save", { concurrency: "7" });
+      await press("Edit defaults");
+      await submit("Save", { concurrency: "4", maxWaiting: "1" });
+      await see("full");
+      await press("Oldest");
+      await press("Edit");
+      await submit("Save", { maxWaiting: "0" });
+      expect((await queue.lane(HOSTILE).status()).own).toMatchObject({ limit: 3, maxWaiting: false });
       await press("Add a limit");
       await submit("Save", { name: "sms", max: "9" });
       expect(await queue.limits()).toMatchObject({ concurrency: 7, names: { sms: { max: 9 } } });

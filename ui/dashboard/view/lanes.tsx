@@ -2,12 +2,12 @@
 
 import { Badge, Card, Empty, Facts } from "../../component/surfaces.tsx";
 import { Table } from "../../component/table.tsx";
-import { act, type Output, useRead, viewer } from "../api.ts";
+import { act, type Input, type Output, useRead, viewer } from "../api.ts";
 import { Action, PauseAction } from "../dialog.tsx";
-import { duration, exactDuration, number } from "../format.ts";
-import { Loaded, Pager, SearchBox } from "../parts.tsx";
-import { href, useView } from "../route.ts";
-import { type Lane, LaneForm, LimitsForm, NameRateForm } from "./limit-forms.tsx";
+import { duration, exactDuration, number, optionalDuration } from "../format.ts";
+import { Loaded, Pager, SearchBox, skewMs } from "../parts.tsx";
+import { go, href, hrefWith, useView } from "../route.ts";
+import { FAIRNESS, type Lane, LaneDefaultsForm, LaneForm, LimitsForm, NameRateForm } from "./limit-forms.tsx";
 import { RetentionForm, retentionText } from "./retention.tsx";
 
 interface Props {
@@ -17,18 +17,56 @@ interface Props {
 
 const rateText = (rate: Lane["rate"]) => rate && `${number(rate.max)} per ${exactDuration(Number(rate.duration))}`;
 
-function LaneStatus({ isPaused, restMs, active, limit, depth }: Lane) {
-  if (isPaused) return <Badge tone="pending">Paused</Badge>;
-  if (restMs > 0) return <Badge tone="warn">Rate-limited for {duration(restMs)}</Badge>;
-  if (limit !== undefined && active >= limit) return <Badge tone="warn">At its limit</Badge>;
-  return active > 0 ? <Badge tone="good">Running</Badge> : <Badge>{depth > 0 ? "Waiting" : "Idle"}</Badge>;
+const jobsText = (count: number | undefined) => (count === undefined ? "Unlimited" : number(count));
+
+type Sort = NonNullable<Input<"lanes">["sort"]>;
+
+const SORTS: Record<Sort, string> = { depth: "Largest backlog", age: "Oldest", active: "Most active", turn: "All" };
+
+function Obstacle({ heldBy, restMs, active, depth, queueHold }: Lane & { queueHold: string | undefined }) {
+  if (heldBy === "paused") return <Badge tone="pending">Paused</Badge>;
+  const held = {
+    backoff: `Backing off for ${duration(restMs)}`,
+    rate: `Rate-limited for ${duration(restMs)}`,
+    concurrency: "At its concurrency limit",
+    order: "Waiting for an earlier job",
+  };
+  const hold = heldBy ? held[heldBy] : depth > 0 && queueHold;
+  if (hold) return <Badge tone="warn">{hold}</Badge>;
+  return active > 0 ? <Badge tone="good">Running</Badge> : <Badge>{depth > 0 ? "Waiting for a worker" : "Idle"}</Badge>;
+}
+
+/** What holds back every lane of the queue. */
+function queueHoldOf({ isPaused, limits, counts }: Props["status"]): string | undefined {
+  if (isPaused) return "Queue paused";
+  if (limits.restsUntil > Date.now() + skewMs.value) return "Queue rate-limited";
+  return counts.active >= (limits.concurrency ?? Infinity) ? "Queue at its concurrency limit" : undefined;
+}
+
+function Backlog({ depth, maxWaiting }: Lane) {
+  return (
+    <>
+      {number(depth)}
+      {maxWaiting !== undefined && (
+        <small class="clip">{depth >= maxWaiting ? "full" : `of ${number(maxWaiting)}`}</small>
+      )}
+    </>
+  );
+}
+
+function SortButtons({ sort }: { sort: Sort }) {
+  return Object.entries(SORTS).map(([one, label]) => (
+    <button type="button" key={one} aria-pressed={one === sort} onClick={() => go(hrefWith({ sort: one, lane: "" }))}>
+      {label}
+    </button>
+  ));
 }
 
 function Limits({ queue, status }: Props) {
   const { limits, retention } = status;
   const names = Object.entries(limits.names);
   return (
-    <div class="halves">
+    <div class="thirds">
       <Card
         title="Queue limits"
         tools={
@@ -42,7 +80,21 @@ function Limits({ queue, status }: Props) {
           of={{
             Concurrency: limits.concurrency ?? "Unlimited",
             "Rate limit": rateText(limits.rate) ?? "Unlimited",
+            "Backlog cap": jobsText(limits.maxWaiting),
+            "Lanes share": FAIRNESS[limits.fairness ?? "jobs"],
             "Completed jobs kept": retentionText(retention),
+          }}
+        />
+      </Card>
+      <Card
+        title="Lane defaults"
+        tools={<Action opens={<LaneDefaultsForm queue={queue} defaults={limits.lanes} />}>Edit defaults</Action>}
+      >
+        <Facts
+          of={{
+            Concurrency: limits.lanes?.ordered ? "1, in order" : jobsText(limits.lanes?.concurrency),
+            "Rate limit": rateText(limits.lanes?.rate) ?? "Unlimited",
+            "Backlog cap": jobsText(limits.lanes?.maxWaiting),
           }}
         />
       </Card>
@@ -60,54 +112,73 @@ function Limits({ queue, status }: Props) {
   );
 }
 
+function LaneTable({ queue, status, lanes }: Props & { lanes: Lane[] }) {
+  const queueHold = queueHoldOf(status);
+  return (
+    <Table
+      stacks
+      rows={lanes}
+      keyOf={({ lane }) => lane}
+      empty={<Empty title="No lanes">Add jobs with the lane option to share workers fairly between tenants.</Empty>}
+      columns={[
+        [
+          "Lane",
+          ({ lane }) => (
+            <a data-row href={href("jobs", { queue, lane, state: "all" })}>
+              <strong class="clip">{lane}</strong>
+            </a>
+          ),
+        ],
+        ["Status", (lane) => <Obstacle {...lane} queueHold={queueHold} />],
+        ["Pending", (lane) => <Backlog {...lane} />, "number"],
+        ["Age", (lane) => optionalDuration(lane.ageMs), "number"],
+        ["Active", (lane) => number(lane.active), "number"],
+        ["Concurrency", (lane) => (lane.isOrdered ? "1, in order" : lane.limit), "number"],
+        ["Weight", (lane) => lane.weight, "number"],
+        ["Rate limit", (lane) => rateText(lane.rate), "number"],
+        !viewer.value.isReadOnly && [
+          "Actions",
+          (lane) => (
+            <div class="row end">
+              <PauseAction
+                subject="lane"
+                isPaused={lane.isPaused}
+                run={(change) => act("changeQueue", { queue, lane: lane.lane, change })}
+              />
+              <Action opens={<LaneForm queue={queue} lane={lane} defaults={status.limits.lanes} />}>Edit</Action>
+            </div>
+          ),
+          "number",
+        ],
+      ]}
+    />
+  );
+}
+
 export function Lanes({ queue, status }: Props) {
   const { params } = useView();
+  const { sort: wanted = params["cursor"] ? "turn" : "depth" } = params;
+  const sort = Object.hasOwn(SORTS, wanted) ? (wanted as Sort) : "depth";
   return (
     <>
       <Limits queue={queue} status={status} />
-      <Card title="Lanes" tools={<SearchBox name="lane" label="Exact lane name" />}>
-        <Loaded of={useRead("lanes", { queue, lane: params["lane"], cursor: params["cursor"] })}>
-          {({ lanes, cursor }) => (
+      <Card
+        title="Lanes"
+        tools={
+          <>
+            <SortButtons sort={sort} />
+            <SearchBox name="lane" label="Exact lane name" />
+          </>
+        }
+      >
+        <Loaded of={useRead("lanes", { queue, sort, lane: params["lane"], cursor: params["cursor"] })}>
+          {({ lanes, cursor, isTruncated }) => (
             <>
-              <Table
-                stacks
-                rows={lanes}
-                keyOf={({ lane }) => lane}
-                empty={
-                  <Empty title="No lanes">Add jobs with the lane option to share workers fairly between tenants.</Empty>
-                }
-                columns={[
-                  [
-                    "Lane",
-                    ({ lane }) => (
-                      <a data-row href={href("jobs", { queue, lane, state: "all" })}>
-                        <strong class="clip">{lane}</strong>
-                      </a>
-                    ),
-                  ],
-                  ["Status", (lane) => <LaneStatus {...lane} />],
-                  ["Pending", (lane) => number(lane.depth), "number"],
-                  ["Active", (lane) => number(lane.active), "number"],
-                  ["Concurrency", (lane) => (lane.isOrdered ? "1, in order" : lane.limit), "number"],
-                  ["Weight", (lane) => lane.weight, "number"],
-                  ["Rate limit", (lane) => rateText(lane.rate), "number"],
-                  !viewer.value.isReadOnly && [
-                    "Actions",
-                    (lane) => (
-                      <div class="row end">
-                        <PauseAction
-                          subject="lane"
-                          isPaused={lane.isPaused}
-                          run={(change) => act("changeQueue", { queue, lane: lane.lane, change })}
-                        />
-                        <Action opens={<LaneForm queue={queue} lane={lane} />}>Edit</Action>
-                      </div>
-                    ),
-                    "number",
-                  ],
-                ]}
-              />
+              <LaneTable queue={queue} status={status} lanes={lanes} />
               <Pager next={cursor} />
+              {isTruncated && (
+                <p class="card-foot muted">These are the first {lanes.length} lanes. Choose All to see the rest.</p>
+              )}
             </>
           )}
         </Loaded>

@@ -51,7 +51,7 @@ export function isNextAt(s: Server, score: Bytes | false, at: Bytes): boolean {
   return score !== false && s.int(score, 0, ENDED_AT) && s.num(score) === s.num(at);
 }
 
-/** A paused scheduler's next occurrence, or `false`. An earlier release's update sets the score, which ends the pause. */
+/** A paused scheduler's next occurrence, or `false`. An update by an earlier release ends the pause. */
 export function pausedOccurrence(s: Server, score: Bytes | false, paused: Bytes | false): Bytes | false {
   return numberOf(s, score) === ENDED_AT ? paused : false;
 }

@@ -1,6 +1,7 @@
 /** The commands for lanes: lanes, limit, weight, order, and pause and resume of one lane. */
 
 import { describe, expect, it } from "vitest";
+import { Lanes } from "../../../../src/features/command/lane-commands.ts";
 import { setupStore } from "../store.ts";
 
 describe("lanes", () => {
@@ -13,12 +14,30 @@ describe("lanes", () => {
     await queue.lane("ledger").ordered(true);
     const { code, out } = await run(["lanes", "mail"]);
     expect(code).toBe(0);
-    const lines = out.trimEnd().split("\n");
+    const lines = out
+      .replaceAll(/age \d+s/g, "age")
+      .trimEnd()
+      .split("\n");
     expect(lines).toEqual([
-      "acme  2 pending  0 active  limit 5  weight 3",
-      "globex  1 pending  0 active  paused",
+      "acme  2 pending  0 active  age  limit 5  weight 3",
+      "globex  1 pending  0 active  age  paused",
       "ledger  0 pending  0 active  ordered",
     ]);
+  });
+
+  it("opens on the largest backlog, sorts by age and activity, and says what holds a lane back", async () => {
+    const { run, queue, engine } = setupStore();
+    await queue.setLimits({ lanes: { concurrency: 1, maxWaiting: 3 } });
+    for (const lane of ["old", "busy", "busy", "deep", "deep", "deep"]) await queue.add("welcome", {}, { lane });
+    for (const lane of ["old", "deep"]) await queue.lane(lane).pause();
+    await new Lanes(engine).claim("mail", 30_000);
+    const first = async (...args: string[]) =>
+      (await run(["lanes", "mail", "--limit", "1", ...args])).out.replace(/age \d+s/, "age");
+    expect(await first()).toBe(
+      "deep  3 pending  0 active  age  limit 1  cap 3  paused  full\nall lanes: echomq lanes mail --limit 1 --sort turn\n",
+    );
+    expect(await first("--sort", "age")).toMatch(/^old /);
+    expect(await first("--sort", "active")).toMatch(/^busy .* at its concurrency limit\n/);
   });
 
   it("lists each lane once at any page size, and prints the command for the next page", async () => {
@@ -27,7 +46,7 @@ describe("lanes", () => {
     for (const lane of ["a", "b", "c"]) await queue.lane(lane).ordered(true);
     await queue.lane("globex").pause();
     const seen: string[] = [];
-    let rest: string[] = [];
+    let rest = ["--sort", "turn"];
     for (let page = 0; page < 10; page++) {
       const { out } = await run(["lanes", "mail", "--limit", "2", ...rest]);
       const lines = out.trimEnd().split("\n");
@@ -54,6 +73,12 @@ describe("lanes", () => {
       isPaused: false,
       isOrdered: false,
       restMs: 0,
+      ageMs: expect.any(Number) as unknown,
+      runnable: 1,
+      rate: null,
+      maxWaiting: null,
+      heldBy: null,
+      own: {},
     };
     expect(json).toEqual({ queue: "mail", lanes: [acme], next: expect.any(String) as unknown });
   });
@@ -62,6 +87,7 @@ describe("lanes", () => {
     [["--limit", "0"], "usage"],
     [["--limit", "1001"], "usage"],
     [["--cursor", "x"], "invalid_option"],
+    [["--cursor", "x", "--sort", "age"], "usage"],
   ])("rejects %j with %s", async (rest, expected) => {
     const { runJson } = setupStore();
     const { code, json } = await runJson(["lanes", "mail", ...rest]);
@@ -85,6 +111,22 @@ describe("settings of a lane", () => {
     expect((await run(["order", "mail", "acme", "on"])).out).toBe("ordered: one job at a time\n");
     expect(await queue.lane("acme").counts()).toMatchObject({ limit: 1, weight: 1, isOrdered: true });
     expect((await runJson(["order", "mail", "acme", "off"])).json).toMatchObject({ isOrdered: false });
+  });
+
+  it("can have defaults, from which one lane can be exempted", async () => {
+    const { run, queue } = setupStore();
+    const limits = async (flags: string) => (await run(["limits", "mail", ...flags.split(" ")])).out;
+    await limits("--lane-concurrency 2 --lane-rate 5/s --algorithm sliding --lane-max-waiting 10");
+    expect(await limits("--max-waiting 99 --fairness slots")).toContain(
+      "cap      99\nfairness slots\nper lane 2 at once; 5 in 1000 ms, sliding; cap 10\n",
+    );
+    await limits("--lane acme --rate unlimited --max-waiting 20");
+    await run(["limit", "mail", "acme", "unlimited"]);
+    expect((await queue.lane("acme").status()).own).toEqual({ limit: false, rate: false, maxWaiting: 20 });
+    await limits("--lane-order on --lane-concurrency none --lane-rate none --lane-max-waiting none");
+    expect(await queue.limits()).toMatchObject({ lanes: { ordered: true }, maxWaiting: 99, rate: undefined });
+    expect((await run(["order", "mail", "globex", "off"])).out).toMatch(/^not ordered/);
+    expect((await run(["order", "mail", "globex", "default"])).out).toMatch(/^ordered/);
   });
 
   it("pause and resume one lane without affecting the queue", async () => {

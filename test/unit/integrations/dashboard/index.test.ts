@@ -34,6 +34,31 @@ async function setup(options: Partial<DashboardOptions> = {}) {
   return { app, get, post, queue, id, connection, clock };
 }
 
+describe("lanes", () => {
+  it("opens on the backlog, however many idle lanes have settings", async () => {
+    const { get, queue } = await setup();
+    await Promise.all(Array.from({ length: 200 }, (_, n) => queue.lane(`idle-${n}`).limit(2)));
+    for (const lane of ["y", "z", "z"]) await queue.add("sync", {}, { lane });
+    await queue.lane("z").pause();
+    const { lanes, isTruncated } = (await (await get("lanes")).json()) as { lanes: unknown[]; isTruncated: boolean };
+    expect(lanes.slice(0, 2)).toMatchObject([{ lane: "z", heldBy: "paused" }, { lane: "y" }]);
+    expect([lanes.length, isTruncated]).toEqual([50, true]);
+  });
+
+  it("edits defaults and caps, and keeps a lane's inherited settings apart from its own", async () => {
+    const { post, queue } = await setup();
+    const rate = { max: 5, duration: "1s", way: "window" };
+    await post("setLimits", { maxWaiting: 9, lanes: { concurrency: 2, rate, ordered: false, maxWaiting: 4 } });
+    expect(await queue.limits()).toMatchObject({ maxWaiting: 9, lanes: { concurrency: 2, maxWaiting: 4 } });
+    const inherit = { lane: "a", concurrency: null, weight: null, rate: null, maxWaiting: null, isOrdered: null };
+    await post("setLane", { ...inherit, rate: false, maxWaiting: 7 });
+    const status = await queue.lane("a").status();
+    expect([status.limit, status.own]).toEqual([2, { rate: false, maxWaiting: 7 }]);
+    await post("setLane", inherit);
+    expect((await queue.lane("a").status()).own).toEqual({});
+  });
+});
+
 describe("access", () => {
   it("requires an authorize hook and rejects a misspelled option", () => {
     expect(() => createDashboard({} as never)).toThrow(/authorize must be/);

@@ -1,0 +1,105 @@
+/** `echomq metrics`: serves queue metrics without a worker, for Prometheus and autoscalers. */
+
+import { once } from "node:events";
+import { createServer, type Server } from "node:http";
+import type { AddressInfo } from "node:net";
+import type { Command } from "commander";
+import { causeText } from "../../protocol/cause-text.ts";
+import { assertQueueName } from "../../protocol/key.ts";
+import { listenHost } from "../argument/non-empty-text.ts";
+import { wholeNumber } from "../argument/whole-number.ts";
+import { CliError } from "../cli-error.ts";
+import type { CommandContext } from "../command-context.ts";
+import {
+  firstContact,
+  type ServerCommandSpec,
+  type ServerOptions,
+  serverCommand,
+  withEngine,
+  writeJson,
+} from "../connection/server-command.ts";
+import { EXIT } from "../exit-codes.ts";
+import { hostLogger } from "../terminal/host-logger.ts";
+import { untilSignal } from "../terminal/until-signal.ts";
+import { routeMetrics } from "./metrics-routes.ts";
+import { Scraper } from "./scraper.ts";
+
+const SPEC: ServerCommandSpec = {
+  name: "metrics",
+  summary: "serve queue metrics for Prometheus and autoscalers",
+  description:
+    "Serve Prometheus metrics at /metrics, and the jobs that could run now as JSON at /queues/<name>. " +
+    "It needs no worker and has no authentication.",
+  example: "metrics --port 9400",
+  memory: "blind",
+  // It keeps the lane index if it may, and reads without it otherwise.
+  isReadonly: false,
+  needsStore: true,
+};
+
+const LANES_DEFAULT = 10;
+const LANES_MAX = 100;
+
+/** Timeout for receiving a request, in ms. */
+const REQUEST_MS_MAX = 5000;
+
+interface Options extends ServerOptions {
+  readonly port: number;
+  readonly host: string;
+  readonly queue?: string[];
+  readonly lanes: number;
+  readonly readOnly?: boolean;
+}
+
+/** Creates the `echomq metrics` command. */
+export function metricsCommand(context: CommandContext): Command {
+  return serverCommand(SPEC)
+    .option("--port <n>", "port to listen on; 0 picks a free one", wholeNumber({ min: 0, max: 65_535 }), 9400)
+    .option("--host <address>", "address to listen on", listenHost, "127.0.0.1")
+    .option("--queue <names...>", "report only these queues (default: all)")
+    .option(
+      "--lanes <n>",
+      `busiest lanes to report per queue, 0 to ${LANES_MAX}`,
+      wholeNumber({ min: 0, max: LANES_MAX }),
+      LANES_DEFAULT,
+    )
+    .option("--read-only", "need only read permissions; slower beyond 1000 lanes")
+    .action(async (options: Options) => context.setExitCode(await run(options, context)));
+}
+
+async function run(options: Options, context: CommandContext): Promise<number> {
+  const { host } = context;
+  for (const queue of options.queue ?? []) assertQueueName(queue);
+  const spec = { ...SPEC, isReadonly: options.readOnly === true };
+  return await withEngine({ context, options, spec, logger: hostLogger(host) }, async (engine) => {
+    await firstContact(engine);
+    const server = await listen(new Scraper({ engine, queues: options.queue, laneCount: options.lanes }), options);
+    const name = options.host.includes(":") ? `[${options.host}]` : options.host;
+    const url = `http://${name}:${(server.address() as AddressInfo).port}/`;
+    const interrupted = untilSignal(host);
+    if (options.json === true) writeJson(host, { url });
+    else host.out.write(`Prometheus:  ${url}metrics\nAutoscaling: ${url}queues/<name>\n`);
+    const signal = await interrupted;
+    server.close().closeAllConnections();
+    return signal === "SIGINT" ? EXIT.interrupted : EXIT.ok;
+  });
+}
+
+async function listen(scraper: Scraper, { host, port }: Options): Promise<Server> {
+  const server = createServer(
+    { requestTimeout: REQUEST_MS_MAX, headersTimeout: REQUEST_MS_MAX },
+    (request, response) => {
+      void routeMetrics(scraper, request.method ?? "", request.url ?? "").then(({ status, type, body }) =>
+        response.writeHead(status, { "content-type": type, "cache-control": "no-store" }).end(body),
+      );
+    },
+  );
+  try {
+    await once(server.listen(port, host), "listening");
+  } catch (cause) {
+    const code = (cause as NodeJS.ErrnoException).code === "EADDRINUSE" ? "port_in_use" : "port_refused";
+    throw new CliError("failed", `cannot listen on port ${port} of ${host}: ${causeText(cause)}`, { code, cause });
+  }
+  // An accept error, such as running out of descriptors, must not end the process.
+  return server.on("error", () => {});
+}

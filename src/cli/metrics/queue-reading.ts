@@ -1,0 +1,62 @@
+/** Reads what `echomq metrics` reports about one queue. */
+
+import type { Engine } from "../../core/engine/engine.ts";
+import { QueueQueries } from "../../features/admin/queue-queries.ts";
+import { readWorkers } from "../../features/admin/worker-registry.ts";
+import { numberReply } from "../../features/command/command-reply.ts";
+import { Jobs } from "../../features/command/job-commands.ts";
+import { QueueKeys } from "../../features/command/queue-keys.ts";
+import { readServerNow } from "../../features/command/server-clock.ts";
+import { COUNT_WORDS } from "../../features/command/state-names.ts";
+import type { LaneStatus } from "../../features/lane/lane-status.ts";
+import { countRunnable } from "../../features/lane/runnable-count.ts";
+import { readTopLanes } from "../../features/lane/top-lanes.ts";
+
+/** The document for an autoscaler. */
+export interface QueueDemand {
+  readonly queue: string;
+  /** Jobs that could start now. */
+  readonly runnable: number;
+  /** Jobs with an unexpired lease. The others are runnable. */
+  readonly active: number;
+  /** Their sum, so that a fleet is not scaled to zero while it is at work. */
+  readonly demand: number;
+}
+
+export async function readDemand(engine: Engine, queue: string): Promise<QueueDemand> {
+  // In this order, a job that is claimed in between is counted twice rather than missed.
+  const runnable = await countRunnable(engine, queue);
+  const now = await readServerNow(engine);
+  const active = numberReply(await engine.command(["ZCOUNT", new QueueKeys(queue).active, `(${now}`, "+inf"]));
+  return { queue, runnable, active, demand: runnable + active };
+}
+
+export interface QueueReading {
+  readonly counts: Readonly<Record<string, number>>;
+  readonly runnable: number;
+  readonly oldestMs: number | undefined;
+  readonly isPaused: boolean;
+  readonly workerCount: number;
+  readonly lanes: readonly LaneStatus[];
+}
+
+export async function readQueue(engine: Engine, queue: string, laneCount: number): Promise<QueueReading> {
+  const jobs = new Jobs(engine);
+  const [counts, runnable, oldestMs, isPaused, workers, lanes] = await Promise.all([
+    jobs.getCounts(queue, COUNT_WORDS),
+    countRunnable(engine, queue),
+    new QueueQueries(engine, jobs, queue).oldestPendingAge(),
+    jobs.isPaused(queue),
+    readWorkers({ engine, keys: new QueueKeys(queue) }),
+    readBusiestLanes(engine, queue, laneCount),
+  ]);
+  return { counts, runnable, oldestMs, isPaused, workerCount: workers.length, lanes };
+}
+
+/** The deepest lanes, then those with the most active jobs. */
+async function readBusiestLanes(engine: Engine, queue: string, limit: number): Promise<LaneStatus[]> {
+  if (limit === 0) return [];
+  const deepest = await readTopLanes(engine, queue, { limit });
+  const working = deepest.length < limit ? await readTopLanes(engine, queue, { by: "active", limit }) : [];
+  return [...new Map([...deepest, ...working].map((status) => [status.lane, status])).values()].slice(0, limit);
+}

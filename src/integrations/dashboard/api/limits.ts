@@ -1,0 +1,78 @@
+/** A queue's lanes, and the limits of the queue and its lanes. */
+
+import * as v from "valibot";
+import { LANE_LIMIT_MAX } from "../../../core/support/defaults.ts";
+import { RATE_LIMIT_ALGORITHMS, type Rate, rateArguments } from "../../../core/support/rate.ts";
+import { LANE_ORDERS, listLanes } from "../../../features/lane/lane-listing.ts";
+import type { LimitsChange } from "../../../features/rate-limit/limits.ts";
+import { DURATION, OPTIONAL_TEXT, queueEndpoint, TEXT, WHOLE } from "./endpoint.ts";
+
+const PAGE_LANES = 50;
+const LANE_READS_MAX = 12;
+
+const COUNT = v.message(v.pipe(WHOLE, v.minValue(1)), "Enter a whole number of at least 1, or leave the field empty.");
+const RATE = v.nullable(
+  v.strictObject({
+    max: COUNT,
+    duration: DURATION,
+    way: v.picklist(RATE_LIMIT_ALGORITHMS),
+    burst: v.exactOptional(COUNT),
+  }),
+);
+const LIMIT = v.nullable(v.pipe(COUNT, v.maxValue(LANE_LIMIT_MAX)));
+
+/** `null` inherits the queue's default, and `false` exempts the lane from it. A union would hide the error messages. */
+const LANE_LIMIT = v.lazy((limit) => (limit === false ? v.literal(false) : LIMIT));
+const LANE_RATE = v.lazy((rate) => (rate === false ? v.literal(false) : RATE));
+
+/** The first lanes in an order, or the named lane. */
+export const lanes = queueEndpoint(
+  { sort: v.optional(v.picklist(LANE_ORDERS)), cursor: OPTIONAL_TEXT, lane: OPTIONAL_TEXT },
+  async (core, { cursor, lane, sort = cursor === undefined ? "depth" : "turn" }, { engine }) =>
+    lane === undefined
+      ? await listLanes(engine, core, { sort, cursor, limit: PAGE_LANES, readsMax: LANE_READS_MAX })
+      : { lanes: [await core.lane(lane).status()], cursor: undefined, isTruncated: false },
+);
+
+/** Sets the limits of the queue or, with `name`, the rate of one job name. `null` removes a limit. */
+export const setLimits = queueEndpoint(
+  {
+    concurrency: v.exactOptional(LIMIT),
+    rate: v.exactOptional(RATE),
+    maxWaiting: v.exactOptional(LIMIT),
+    fairness: v.exactOptional(v.picklist(["jobs", "slots"])),
+    lanes: v.exactOptional(v.strictObject({ concurrency: LIMIT, rate: RATE, ordered: v.boolean(), maxWaiting: LIMIT })),
+    name: OPTIONAL_TEXT,
+  },
+  (core, { name, ...limits }) =>
+    core.setLimits((name === undefined ? limits : { names: { [name]: limits.rate } }) as LimitsChange),
+);
+
+/** Sets a lane's own settings. Unchanged ones are not written, because writing a rate ends a back-off. */
+export const setLane = queueEndpoint(
+  {
+    lane: TEXT,
+    concurrency: LANE_LIMIT,
+    weight: LIMIT,
+    rate: LANE_RATE,
+    maxWaiting: v.optional(LANE_LIMIT),
+    isOrdered: v.nullable(v.boolean()),
+  },
+  async (core, { concurrency, weight, maxWaiting, isOrdered, ...input }) => {
+    const lane = core.lane(input.lane);
+    const rate = input.rate as Rate | null | false;
+    // Rejects an invalid rate before the first write.
+    const wantedRate = rateText(rate);
+    await lane.weight(weight);
+    if (((await lane.status()).own.ordered ?? null) !== isOrdered) await lane.ordered(isOrdered);
+    const { own, isOrdered: runsInOrder } = await lane.status();
+    // An ordered lane always has a concurrency of 1.
+    if (!runsInOrder && (own.limit ?? null) !== concurrency) await lane.limit(concurrency);
+    if (rateText(own.rate ?? null) !== wantedRate) await lane.rate(rate);
+    if (maxWaiting !== undefined && (own.maxWaiting ?? null) !== maxWaiting) await lane.maxWaiting(maxWaiting);
+  },
+);
+
+function rateText(rate: Rate | null | false): string {
+  return rate === false ? "exempt" : rateArguments(rate).join();
+}
