@@ -110,6 +110,7 @@ export type { JobAttempt } from "./features/job/job-history.ts";
 export type { JobOptions, SharedJobOptions } from "./features/job/job-options.ts";
 export type { AddAndWaitOptions } from "./features/job/job-results.ts";
 export type { LogEntry } from "./features/job/log-entries.ts";
+export type { ResultOf, ResultTag, WithResult } from "./features/job/result-types.ts";
 export type { ResultOptions } from "./features/job/result-value.ts";
 export type { Telemetry } from "./features/job/telemetry.ts";
 export type { Lane } from "./features/lane/lane.ts";
@@ -214,6 +215,7 @@ export type {
   WaitOptions,
 } from "./features/worker/handler/children.ts";
 export type { Context } from "./features/worker/handler/context.ts";
+export { type TypedChildren, typedChildren } from "./features/worker/handler/typed-children.ts";
 export { WorkerJob } from "./features/worker/handler/worker-job.ts";
 export type { PoisonHook } from "./features/worker/lease/poison-reporter.ts";
 export type { Handler, Handlers, JobOf, WorkerEvents, WorkerListener } from "./features/worker/worker-events.ts";

@@ -1,6 +1,7 @@
 /** The public worker classes, bound to a connection and to the diagnostics channels. */
 
 import type { AddedFlowJob } from "../features/flow/flow-writer.ts";
+import type { RequiredResult } from "../features/job/result-types.ts";
 import {
   type BatchHandler,
   BatchWorkerCore,
@@ -33,7 +34,10 @@ export type WorkerOptions<Payloads = Record<string, unknown>> = WorkerCoreOption
  * @example
  * const worker = new Worker("mail", { welcome: async (job) => greet(job.data), digest: async (job) => sum(job.data) });
  */
-export class Worker<Payloads = Record<string, unknown>, Result = unknown> extends WorkerCore<Payloads, Result> {
+export class Worker<Payloads = Record<string, unknown>, Result = RequiredResult<Payloads>> extends WorkerCore<
+  Payloads,
+  Result
+> {
   /**
    * @throws EchoMQError `invalid_queue`, `invalid_handler`, `invalid_connection`, `unknown_option`, `invalid_option`,
    *   `unsupported`.
@@ -74,7 +78,7 @@ export type BatchWorkerOptions<Payloads = Record<string, unknown>> = BatchWorker
  *   timeout: "2s",
  * });
  */
-export class BatchWorker<Payloads = Record<string, unknown>, Result = unknown> extends BatchWorkerCore<
+export class BatchWorker<Payloads = Record<string, unknown>, Result = RequiredResult<Payloads>> extends BatchWorkerCore<
   Payloads,
   Result
 > {

@@ -9,6 +9,7 @@ import { nearestName } from "../../core/support/option-check.ts";
 import { EchoMQError } from "../../protocol/errors.ts";
 import { quote } from "../../protocol/quote.ts";
 import type { JobOptions } from "../job/job-options.ts";
+import type { IfDeclared } from "../job/result-types.ts";
 
 /**
  * How a child's failure affects its parent.
@@ -63,6 +64,13 @@ export type FlowNodeLiteral<Queues = AnyQueues> = {
 export type FlowJob<Queues = AnyQueues> = FlowNodeLiteral<Queues> & {
   readonly children?: readonly FlowJob<Queues>[];
 };
+
+/** The data type of a queue's job if it declares a result, and otherwise `unknown`. */
+export type FlowData<Queues, Queue, Name> = Queue extends keyof Queues
+  ? Name extends keyof Queues[Queue]
+    ? IfDeclared<Queues[Queue][Name], Queues[Queue][Name], unknown>
+    : unknown
+  : unknown;
 
 /** A dependency: a node name, optionally with its own failure policy. */
 export type FlowDependency<Key extends string = string> =

@@ -18,6 +18,7 @@ import type { PayloadCodec } from "../payload/payload-codec.ts";
 import type { RemoveOptions, RetryOptions, RetryOutcome, RetryState } from "./job-arguments.ts";
 import type { JobError } from "./job-error.ts";
 import { type JobAttempt, lastRun, readHistory, readLastError } from "./job-history.ts";
+import type { IfDeclared, ResultOf } from "./result-types.ts";
 import type { ResultOptions } from "./result-value.ts";
 import { type JobOverrides, type Occurrence, readOverrides } from "./stored-options.ts";
 
@@ -114,8 +115,14 @@ export abstract class Job<Data = unknown, Name extends string = string> {
    *
    * @throws EchoMQError `job_failed` when it is dead, `job_removed`, `result_timeout`, `result_too_large`.
    */
-  result<Result = unknown>(options?: ResultOptions): Promise<Result> {
-    return this.#verbs.result(this.id, options) as Promise<Result>;
+  result<Self extends { readonly data: unknown }>(
+    this: Self & IfDeclared<Self["data"], unknown, never>,
+    options?: ResultOptions,
+  ): Promise<ResultOf<Self["data"]>>;
+  /** Waits for the result of a job that declares no result type. */
+  result<Result = unknown>(options?: ResultOptions): Promise<Result>;
+  result(options?: ResultOptions): Promise<unknown> {
+    return this.#verbs.result(this.id, options);
   }
 
   /** The ID of the scheduler that created the job, if any. */

@@ -23,7 +23,15 @@ import { NamedQueues } from "../command/queue-names.ts";
 import { BatchingFlows } from "../flow/batching-flows.ts";
 import type { Flows } from "../flow/flow-commands.ts";
 import { FlowIds } from "../flow/flow-ids.ts";
-import type { AnyQueues, BatchCallback, FlowBatch, FlowGraph, FlowJob, FlowNodeLiteral } from "../flow/flow-literal.ts";
+import type {
+  AnyQueues,
+  BatchCallback,
+  FlowBatch,
+  FlowData,
+  FlowGraph,
+  FlowJob,
+  FlowNodeLiteral,
+} from "../flow/flow-literal.ts";
 import { type FlowItem, type FlowPlan, FlowPlanner, type FlowQueue, withIds } from "../flow/flow-plan.ts";
 import { type FlowProgress, readProgress } from "../flow/flow-progress.ts";
 import { configuredQueue, type FlowQueueOptions } from "../flow/flow-queues.ts";
@@ -35,6 +43,7 @@ import { type AddedFlowJob, FlowWriter, type WriteOutcome } from "../flow/flow-w
 import { type MintSource, mintThroughOutage, openMint } from "../id/id-source.ts";
 import { AddedJob } from "../job/job.ts";
 import { type RetryFlowOptions, skipsFailedChildren } from "../job/job-arguments.ts";
+import type { IfAnyDeclared } from "../job/result-types.ts";
 import { checkedTelemetry, type Telemetry } from "../job/telemetry.ts";
 import { PayloadCodec } from "../payload/payload-codec.ts";
 import { QueueCore } from "./queue.ts";
@@ -62,8 +71,8 @@ export interface FlowProducerOptions {
 }
 
 /** An added flow job and its children. */
-export interface AddedFlow {
-  readonly job: AddedJob;
+export interface AddedFlow<Data = unknown> {
+  readonly job: AddedJob<Data>;
   readonly children: readonly AddedFlow[];
 }
 
@@ -161,7 +170,9 @@ export class FlowProducerCore<Queues = AnyQueues> implements AsyncDisposable {
    *   children: [{ name: "fetch", queueName: "files", data: { path: "may.csv" }, opts: { onFailure: "ignore" } }],
    * });
    */
-  async add(flow: FlowJob<Queues>): Promise<AddedFlow> {
+  async add<Queue extends string = string, Name extends string = string>(
+    flow: FlowJob<Queues> & { readonly queueName: Queue; readonly name: Name },
+  ): Promise<IfAnyDeclared<Queues, AddedFlow<FlowData<Queues, Queue, Name>>, AddedFlow>> {
     return await this.#track(async (retryUntil) => {
       const plan = await this.#planner.tree(flow);
       return this.#addedFlow(plan.root, await this.#write(plan, flow, retryUntil));

@@ -75,6 +75,7 @@ import type { JobOptions } from "../job/job-options.ts";
 import { readJobPage, readJobs } from "../job/job-page.ts";
 import { type AddAndWaitOptions, JobResults } from "../job/job-results.ts";
 import { type LogEntry, readLogEntries } from "../job/log-entries.ts";
+import type { IfDeclared, NameWithResult, ResultOf } from "../job/result-types.ts";
 import type { ResultOptions } from "../job/result-value.ts";
 import { readOverrides } from "../job/stored-options.ts";
 import { Lane } from "../lane/lane.ts";
@@ -137,7 +138,8 @@ export type AddedJobOf<Payloads> = {
 
 /** A stored job. Checking `job.name` narrows the data type. */
 export type StoredJobOf<Payloads> = {
-  [Name in keyof Payloads & string]: StoredJob<Payloads[Name], Name>;
+  [Name in keyof Payloads & string]: StoredJob<Payloads[Name], Name> &
+    IfDeclared<Payloads[Name], { readonly returnValue: ResultOf<Payloads[Name]> | undefined }, unknown>;
 }[keyof Payloads & string];
 
 /** The producer API of a queue. */
@@ -671,13 +673,24 @@ export class QueueCore<Payloads extends PayloadMap<Payloads> = Record<string, un
    * @param options.timeout how long to wait, default one minute; {@link JobOptions} go in `opts`.
    * @throws EchoMQError what `add` and {@link QueueCore.result} throw; `details.id` names the job.
    */
-  async addAndWait<Result = unknown, Name extends keyof Payloads & string = keyof Payloads & string>(
+  addAndWait<Name extends NameWithResult<Payloads>>(
+    name: Name,
+    data: Payloads[Name],
+    options?: AddAndWaitOptions,
+  ): Promise<ResultOf<Payloads[Name]>>;
+  /** Adds a job that declares no result type, and returns its result. */
+  addAndWait<Result = unknown, Name extends keyof Payloads & string = keyof Payloads & string>(
+    name: Name,
+    data: Payloads[Name],
+    options?: AddAndWaitOptions,
+  ): Promise<Result>;
+  async addAndWait<Name extends keyof Payloads & string>(
     name: Name,
     data: Payloads[Name],
     options: AddAndWaitOptions = {},
-  ): Promise<Result> {
+  ): Promise<unknown> {
     this.#assertOpen();
-    return (await this.#results.addAndWait((opts) => this.add(name, data, opts), options)) as Result;
+    return await this.#results.addAndWait((opts) => this.add(name, data, opts), options);
   }
 
   /**

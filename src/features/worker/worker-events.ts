@@ -2,6 +2,7 @@
  * Handler types and worker events.
  */
 
+import type { RequiredResult } from "../job/result-types.ts";
 import type { Context } from "./handler/context.ts";
 import type { WorkerJob } from "./handler/worker-job.ts";
 
@@ -14,14 +15,18 @@ export type JobOf<Payloads> = {
  * Processes a job and returns its result. Throwing fails the attempt, except for control errors such as
  * `UnrecoverableError` and `snooze`.
  */
-export type Handler<Payloads = Record<string, unknown>, Result = unknown> = (
+export type Handler<Payloads = Record<string, unknown>, Result = RequiredResult<Payloads>> = (
   job: JobOf<Payloads>,
   context: Context,
 ) => Result | Promise<Result>;
 
 /** Handlers by job name. Other jobs are requeued for another worker and reported by `unknown-name`. */
-export type Handlers<Payloads = Record<string, unknown>, Result = unknown> = {
-  readonly [Name in keyof Payloads & string]?: NamedHandler<Payloads[Name], Name, Result>;
+export type Handlers<Payloads = Record<string, unknown>, Result = RequiredResult<Payloads>> = {
+  readonly [Name in keyof Payloads & string]?: NamedHandler<
+    Payloads[Name],
+    Name,
+    Result & RequiredResult<Payloads, Name>
+  >;
 };
 
 /** One of {@link Handlers}. Declared as a method, because untyped queues need bivariant parameters. */

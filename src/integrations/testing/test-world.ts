@@ -12,6 +12,7 @@ import { assertBoolean, assertKnownOptions, assertWhole, nearestName } from "../
 import { LISTED_STATES, type ListedState } from "../../features/command/state-names.ts";
 import type { AddedJob, StoredJob } from "../../features/job/job.ts";
 import type { JobOptions } from "../../features/job/job-options.ts";
+import type { RequiredResult } from "../../features/job/result-types.ts";
 import { type CodecOption, PayloadCodec } from "../../features/payload/payload-codec.ts";
 import { type AddedJobOf, type BulkItem, QueueCore } from "../../features/queue/queue.ts";
 import type { PayloadMap } from "../../features/queue/queue-options.ts";
@@ -222,7 +223,7 @@ export class TestWorld implements AsyncDisposable {
    * Creates a worker that closes with the world. Accepts `Worker` options; `heartbeatInterval` defaults to one minute
    * on the world's connection. With `autorun: false`, it runs only during {@link TestWorld.drain}.
    */
-  worker<Payloads = Record<string, unknown>, Result = unknown>(
+  worker<Payloads = Record<string, unknown>, Result = RequiredResult<Payloads>>(
     name: string,
     handler: Handler<Payloads, Result> | Handlers<NoInfer<Payloads>, Result>,
     options: Omit<WorkerOptions<Payloads>, "connection"> = {},

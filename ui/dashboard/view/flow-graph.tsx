@@ -11,7 +11,7 @@ import { href } from "../route.ts";
 type Flow = Output<"flow">;
 
 /** Larger flows get nodes of one line, so that more of them fit. */
-const ROOMY_NODES_MAX = 12;
+const ROOMY_NODES_MAX = 8;
 
 function arrange({ nodes, edges }: Flow) {
   const isCompact = nodes.length > ROOMY_NODES_MAX;
@@ -34,7 +34,10 @@ function arrange({ nodes, edges }: Flow) {
       .map((key) => [key, { ...box, x: 0, y: 0 }]),
   );
   for (const [key, centre] of centres) graph.setNode(key, centre);
-  for (const [from, to] of edges.toSorted().toReversed()) graph.setEdge(from, to, {});
+  // Unfinished and dead children go above their completed siblings.
+  const isDone = ([from]: [string, string]) => Number(nodes.find(({ key }) => key === from)?.state === "completed");
+  const ordered = edges.toSorted().toSorted((a, b) => isDone(a) - isDone(b));
+  for (const [from, to] of ordered.toReversed()) graph.setEdge(from, to, {});
   layout(graph as Parameters<typeof layout>[0]);
   return {
     box,

@@ -12,6 +12,7 @@ import type { EngineLease } from "../../../core/support/engine-lease.ts";
 import { assertBoolean, assertKnownOptions, assertWhole } from "../../../core/support/option-check.ts";
 import { EchoMQError } from "../../../protocol/errors.ts";
 import { quote } from "../../../protocol/quote.ts";
+import type { RequiredResult } from "../../job/result-types.ts";
 import { checkedPool, type JoinPool } from "../../pool/worker-pool.ts";
 import { WorkerCore } from "../worker.ts";
 import type { JobOf } from "../worker-events.ts";
@@ -25,7 +26,7 @@ import { type BatchContext, BatchGatherer, type BatchReport, type BatchVerdicts 
  * or `{ delay }` (runs later without using an attempt). Jobs missing from the map fail with `missing verdict`. Throwing
  * fails every job.
  */
-export type BatchHandler<Payloads = Record<string, unknown>, Result = unknown> = (
+export type BatchHandler<Payloads = Record<string, unknown>, Result = RequiredResult<Payloads>> = (
   jobs: readonly JobOf<Payloads>[],
   context: BatchContext,
 ) => BatchVerdicts<Result> | undefined | void | Promise<BatchVerdicts<Result> | undefined | void>;

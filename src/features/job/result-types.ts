@@ -1,0 +1,84 @@
+/**
+ * Declares a job's result type in the map of job names to data. It travels inside the data type, so every class that
+ * knows a job's data also knows its result without a further type parameter.
+ *
+ * Code that is generic in its map cannot resolve conditional types, and must keep compiling: see `RequiredOf`.
+ */
+
+declare const RESULT: unique symbol;
+declare const UNTAGGED: unique symbol;
+
+interface Untagged {
+  readonly [UNTAGGED]?: never;
+}
+
+/** Exists only in types: no job has this property. */
+export interface ResultTag<Result> {
+  readonly [RESULT]?: { readonly result: Result };
+}
+
+/**
+ * A job's data type together with the type of its result.
+ *
+ * @example
+ * interface Images {
+ *   resize: WithResult<{ path: string }, { width: number }>;
+ * }
+ */
+export type WithResult<Data, Result> = unknown extends Data
+  ? NonNullable<unknown> | null | undefined | ResultTag<Result>
+  : (NonNullable<Data> & ResultTag<Result>) | Nullish<Data, Result>;
+
+/** `undefined` and `null` cannot have a tag, so they get one beside them if they are all there is. */
+type Nullish<Data, Result> = [NonNullable<Data>] extends [never]
+  ? Data | ResultTag<Result>
+  : Extract<Data, null | undefined>;
+
+/** The tag's contents, or `never`. `any` and symbol index signatures only seem to have a tag. */
+type Declared<Data> = Data extends unknown
+  ? symbol extends keyof Data
+    ? never
+    : typeof RESULT extends keyof Data
+      ? NonNullable<Data[typeof RESULT]>
+      : never
+  : never;
+
+/** `Yes` if the data type declares a result, and otherwise `No`. */
+export type IfDeclared<Data, Yes, No> = [Declared<Data>] extends [never] ? No : Yes;
+
+/** The result type that {@link WithResult} declares for this data type, or else `unknown`. */
+export type ResultOf<Data> = IfDeclared<
+  Data,
+  Declared<Data> extends { result: infer Result } ? Result : never,
+  unknown
+>;
+
+/** The job names that declare a result. */
+export type NameWithResult<Payloads> = keyof Payloads &
+  string &
+  { [Name in keyof Payloads]: IfDeclared<Payloads[Name], Name, never> }[keyof Payloads];
+
+/** What a handler of these job names must return. */
+export type RequiredResult<Payloads, Name extends keyof Payloads = keyof Payloads> = {
+  [Each in Name]: RequiredOf<Payloads[Each]>;
+}[Name];
+
+/**
+ * {@link ResultOf}, in a form that accepts any value while `Data` is a type parameter. TypeScript then looks up the
+ * member that the index's constraint selects. Intersecting gives the index a constraint, which selects `unknown`, but
+ * it also turns `null` and `undefined` into `never`.
+ */
+type RequiredOf<Data> =
+  | { declared: ResultOf<Data>; none: unknown }[Declares<Data & Untagged>]
+  | ([Data] extends [null | undefined] ? unknown : never);
+
+type Declares<Data> = Data extends unknown ? IfDeclared<Data, "declared", "none"> : never;
+
+/** `Yes` if any job in a map of queues declares a result. `No` otherwise, and while the map is a type parameter. */
+export type IfAnyDeclared<Queues, Yes, No> = { declared: Yes; none: No }[AnyDeclares<Queues & Untagged>];
+
+type AnyDeclares<Queues> = Queues extends unknown
+  ? IfDeclared<ValueOf<Queues[keyof Queues & string]>, "declared", "none">
+  : never;
+
+type ValueOf<Payloads> = Payloads extends unknown ? Payloads[keyof Payloads] : never;
