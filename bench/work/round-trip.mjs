@@ -1,0 +1,108 @@
+/**
+ * Measures one job at a time with the worker in another process: the time from an add to the start of its handler, and
+ * the time to add a job and receive its result. Run as a program, this file is that worker.
+ */
+
+import { fork } from "node:child_process";
+import { once } from "node:events";
+import { setTimeout as pause } from "node:timers/promises";
+import { fileURLToPath } from "node:url";
+import { percentile } from "../meter.mjs";
+import { JOB_NAME, PAYLOAD } from "../rows.mjs";
+
+const PROGRAM = fileURLToPath(import.meta.url);
+const CONCURRENCY = 10;
+
+/** Long enough for the worker to be waiting again. */
+const GAP_MS = 2;
+
+/** Microseconds on a clock that all processes share. */
+const nowUs = () => Number(process.hrtime.bigint() / 1000n);
+
+/** Each opens a queue. With `hasResults`, it enables what the library needs to return results. */
+const LIBRARIES = {
+  echomq: async (connection, name) => {
+    const { Queue, Worker } = await import("../../dist/index.js");
+    const queue = new Queue(name, { connection });
+    return {
+      add: (data) => queue.add(JOB_NAME, data),
+      addAndWait: (data) => queue.addAndWait(JOB_NAME, data),
+      work: (handler) => new Worker(name, handler, { connection, concurrency: CONCURRENCY }).waitUntilReady(),
+      close: () => queue.close(),
+    };
+  },
+  bullmq: async (url, name, hasResults) => {
+    const { Queue, QueueEvents, Worker } = await import("bullmq");
+    const connection = addressOf(url);
+    const queue = new Queue(name, { connection, defaultJobOptions: { removeOnComplete: hasResults ? 100 : true } });
+    const events = hasResults ? new QueueEvents(name, { connection }) : undefined;
+    await events?.waitUntilReady();
+    return {
+      add: (data) => queue.add(JOB_NAME, data),
+      addAndWait: async (data) => (await queue.add(JOB_NAME, data)).waitUntilFinished(events),
+      work: async (handler) => {
+        await events?.close();
+        await new Worker(name, handler, { connection, concurrency: CONCURRENCY }).waitUntilReady();
+      },
+      close: () => Promise.all([queue.close(), events?.close()]),
+    };
+  },
+  "bee-queue": async (url, name, hasResults) => {
+    const { default: BeeQueue } = await import("bee-queue");
+    const settings = { redis: addressOf(url), sendEvents: hasResults, storeJobs: hasResults, removeOnSuccess: true };
+    const queue = await new BeeQueue(name, { ...settings, isWorker: false, getEvents: hasResults }).ready();
+    return {
+      add: (data) => queue.createJob(data).save(),
+      addAndWait: (data) => {
+        const job = queue.createJob(data);
+        return Promise.all([once(job, "succeeded"), job.save()]);
+      },
+      work: async (handler) => {
+        await queue.close();
+        (await new BeeQueue(name, { ...settings, getEvents: false }).ready()).process(CONCURRENCY, handler);
+      },
+      close: () => queue.close(),
+    };
+  },
+};
+
+function addressOf(url) {
+  const { hostname, port } = new URL(url);
+  return { host: hostname, port: Number(port) };
+}
+
+/** Returns the median in µs of `add to start` or `addAndWait`, after as many jobs of warm-up. */
+export async function roundTrip(library, url, measure, jobs) {
+  const hasResults = measure === "addAndWait";
+  const task = [library, url, `trip-${nowUs()}`, hasResults];
+  const worker = fork(PROGRAM, [JSON.stringify(task)]);
+  const failed = once(worker, "exit").then(() => Promise.reject(new Error(`The ${library} worker ended early`)));
+  failed.catch(() => {});
+  try {
+    await Promise.race([once(worker, "message"), failed]);
+    const queue = await LIBRARIES[library](...task.slice(1));
+    const times = [];
+    for (let at = 0; at < 2 * jobs; at++) {
+      const sentAt = nowUs();
+      await (hasResults ? queue.addAndWait : queue.add)({ ...PAYLOAD, sentAt });
+      times.push(nowUs() - sentAt);
+      await pause(GAP_MS);
+    }
+    worker.send("report");
+    const [waits] = await Promise.race([once(worker, "message"), failed]);
+    await queue.close();
+    return percentile((hasResults ? times : waits).slice(jobs), 0.5);
+  } finally {
+    worker.kill("SIGKILL");
+  }
+}
+
+async function work([library, ...task]) {
+  const waits = [];
+  const queue = await LIBRARIES[library](...task);
+  await queue.work(async ({ data }) => waits.push(nowUs() - data.sentAt));
+  process.on("message", () => process.send(waits)).on("disconnect", () => process.exit());
+  process.send("ready");
+}
+
+if (process.argv[1] === PROGRAM) await work(JSON.parse(process.argv[2]));
