@@ -89,7 +89,7 @@ async function openClient(name, column, url, exchange) {
   const turn = async (jobs) => {
     const done = jobs.flatMap((id, at) => (at % 8 === 0 ? [id, String(jobs[at + 1]), "1"] : []));
     const runs = done.length === 0 ? [] : [...terms, "r", String(done.length / 3), ...done];
-    const prefetch = ["p", "1", String(PREFETCH), "2"];
+    const prefetch = ["q", "1", String(PREFETCH), "2"];
     return (await exchange.ask(...command, "worker-1", "30000", String(CONCURRENCY), ...runs, ...prefetch))[3];
   };
   return {

@@ -58,6 +58,24 @@ function tableOf(lines, names) {
   return [rows.map((row) => `| ${row.join(" | ")} |`).join("\n"), ...methods].join("\n\n");
 }
 
+/** The README's summary of the `features` suite: the worst feature row, and where bee-queue is faster. */
+function weakestResults() {
+  if (!readdirSync(RESULTS).includes("features.txt")) return [];
+  const rows = read("features.txt")
+    .split("\n")
+    .map((line) => line.split("|").map((cell) => cell.trim()));
+  const [[, feature, mode, , ratio]] = rows
+    .filter(([, , jobs]) => jobs === "single" || jobs === "backlog")
+    .sort(([, , , , one], [, , , , other]) => Number(one) - Number(other));
+  const slower = rows.filter(([, name, , , bee]) => ["add to start", "addAndWait"].includes(name) && Number(bee) < 1);
+  return [
+    [
+      `In our worst feature row (${feature}, ${mode}), BullMQ uses ${ratio} times our server CPU with Lua.`,
+      ...slower.map(([, name, , , bee]) => `bee-queue needs ${bee} times our median time for ${name}.`),
+    ].join("\n"),
+  ];
+}
+
 /** Each page with its up-to-date text. */
 export function pages() {
   const all = linesOf(({ figures }) => {
@@ -68,7 +86,7 @@ export function pages() {
     .filter((file) => file.endsWith(".txt"))
     .map((file) => `### \`npm run bench -- ${basename(file, ".txt")}\`\n\n${read(file).trim()}`);
   return Object.entries({
-    "../../README.md": tableOf(headlines(), ["lua", "native", "bullmq"]),
+    "../../README.md": [tableOf(headlines(), ["lua", "native", "bullmq"]), ...weakestResults()].join("\n\n"),
     "../README.md": [tableOf(all), ...features].join("\n\n"),
   }).map(([path, figures]) => {
     const url = new URL(path, import.meta.url);

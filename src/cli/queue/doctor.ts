@@ -5,6 +5,7 @@
  */
 
 import type { Command } from "commander";
+import type { QueueCore } from "../../features/queue/queue.ts";
 import type { DoctorOptions } from "../../features/admin/doctor-options.ts";
 import { type DoctorReport, FINDINGS_MAX, FINDINGS_MAX_DEFAULT } from "../../features/doctor/doctor.ts";
 import type { Finding } from "../../features/doctor/finding.ts";
@@ -12,7 +13,6 @@ import { wholeNumber } from "../argument/whole-number.ts";
 import { CliError } from "../cli-error.ts";
 import type { CommandContext } from "../command-context.ts";
 import {
-  type QueueCall,
   type ServerCommandSpec,
   type ServerOptions,
   serverCommand,
@@ -23,6 +23,7 @@ import { EXIT } from "../exit-codes.ts";
 import { type Host, type Output, paint } from "../host.ts";
 import { isConfirmed } from "../terminal/confirm.ts";
 import { printable } from "../terminal/printable.ts";
+import { memoryAdvice } from "./memory-advice.ts";
 
 const LOOK: ServerCommandSpec = {
   name: "doctor",
@@ -64,10 +65,15 @@ export function doctorCommand(context: CommandContext): Command {
         throw new CliError("usage", "--yes requires --repair");
       }
       const spec = options.repair === true ? REPAIR : LOOK;
-      const report = await examine({ context, spec, options, queue }, options);
       const { host } = context;
+      const { report, advice } = await withQueue({ context, spec, options, queue }, async (core, engine) => {
+        const found = await examine(core, host, options);
+        const keys = options.json === true ? 0 : found.scanned.keys;
+        return { report: found, advice: await memoryAdvice(engine, keys) };
+      });
       if (options.json === true) writeJson(host, report);
       else host.out.write(reportText(report, host.out));
+      if (advice !== undefined) host.out.write(`${paint(host.out, "note", `advice: ${advice}`)}\n`);
       context.setExitCode(report.isClean ? EXIT.ok : EXIT.failed);
     });
 }
@@ -79,10 +85,8 @@ function queueOf(named: string | undefined, { queue }: DoctorCommandOptions): st
   return name;
 }
 
-async function examine(call: QueueCall, options: DoctorCommandOptions): Promise<DoctorReport> {
+async function examine(core: QueueCore, host: Host, options: DoctorCommandOptions): Promise<DoctorReport> {
   const { limit, repair = false, yes = false, json = false } = options;
-  const { host } = call.context;
-  return await withQueue(call, async (core) => {
     const look = (more: DoctorOptions = {}) => core.doctor({ limit, ...more });
     if (!repair) return await look();
     if (yes) return await look({ repair, destroy: true });
@@ -91,7 +95,6 @@ async function examine(call: QueueCall, options: DoctorCommandOptions): Promise<
     if (doomed.length === 0 || json || !host.input.isTerminal) return kept;
     if (!(await isDeletionConfirmed(host, doomed))) return kept;
     return joined(kept, await look({ repair, destroy: true }));
-  });
 }
 
 async function isDeletionConfirmed(host: Host, doomed: readonly Finding[]): Promise<boolean> {

@@ -20,7 +20,7 @@ export const WAITING_PAYLOAD = 2;
 export const WAITING_NAME = 3;
 export const WAITING_OPTIONS = 4;
 export const WAITING_LANE = 5;
-/** These follow for a free slot. All but the alias are read only if a feature checks the job. */
+/** These follow for a free slot, and only if a feature needs them. The last two are read only in a lane. */
 export const WAITING_ALIAS = 6;
 export const WAITING_DUE = 7;
 export const WAITING_COST = 8;

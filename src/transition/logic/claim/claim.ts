@@ -66,11 +66,15 @@ function readCounters(s: Server, claim: Claim, row: Bytes, at: number, attempts:
 }
 
 /** Reads a waiting job. Every claim command reads its jobs here. With `isChecked`, features need further fields. */
-function readJob(s: Server, claim: Claim, row: Bytes, isChecked: boolean): (Bytes | false)[] {
+function readJob(s: Server, claim: Claim, row: Bytes, isChecked: boolean, isInLane: boolean): (Bytes | false)[] {
   const call = s.call;
   if (claim.isPrefetch)
     return call("HMGET", row, "state", "attempts", "payload", "name", "opts", "group", "priority", "dedup");
+  if (!isChecked && claim.features.audience === NO_AUDIENCE)
+    return call("HMGET", row, "state", "attempts", "payload", "name", "opts", "group");
   if (!isChecked) return call("HMGET", row, "state", "attempts", "payload", "name", "opts", "group", "alias");
+  if (!isInLane)
+    return call("HMGET", row, "state", "attempts", "payload", "name", "opts", "group", "alias", "due", "cost", "expires");
   return call(
     "HMGET",
     row,
@@ -150,7 +154,7 @@ function readWaiting(s: Server, claim: Claim, pass: Pass, ids: Bytes[], room: nu
   for (let i = 0; i < count; i += 1) {
     const id = ids[i];
     const row = `${prefix}${id}`;
-    const job = readJob(s, claim, row, isChecked);
+    const job = readJob(s, claim, row, isChecked, lane !== "");
     const payload = job[WAITING_PAYLOAD] === false ? "" : job[WAITING_PAYLOAD];
     const size = payload.length;
     if (stopsAt(claim, job, size)) return i;

@@ -24,7 +24,6 @@ export const META_KEEP_COUNT = 6;
 export const META_KEEP_MS = 7;
 const META_EVENT_STREAM = 8;
 const META_TENANCY = 9;
-const META_FIELDS = 10;
 
 /** Positions in {@link Features.rates}, after the three that hold the queue's usage. */
 export const RATE_LIMITED_NAMES = 3;
@@ -65,26 +64,35 @@ export function readSchedule(s: Server, base: Bytes, features: Features): number
   return 1;
 }
 
+/** Returns the position of a field of `meta` in {@link Features.settings}, or -1 if no claim needs it. */
+function positionOf(field: Bytes): number {
+  if (field === "max") return META_RATE_MAX;
+  if (field === "duration") return META_RATE_DURATION;
+  if (field === "order") return META_ORDER;
+  if (field === "concurrency") return META_CONCURRENCY;
+  if (field === "keep_n") return META_KEEP_COUNT;
+  if (field === "keep_ms") return META_KEEP_MS;
+  if (field === "burst") return META_RATE_BURST;
+  if (field === "paused") return META_PAUSED;
+  if (field === "tenancy") return META_TENANCY;
+  return field === "events_bytes" ? META_EVENT_STREAM : -1;
+}
+
 /** Reads the features of a queue on which `found` of their keys exist. The most common come first. @cold */
 function readEach(s: Server, base: Bytes, features: Features, found: number): void {
   const call = s.call;
-  let left = found;
-  const meta = call(
-    "HMGET",
-    `${base}meta`,
-    "paused",
-    "concurrency",
-    "max",
-    "duration",
-    "burst",
-    "order",
-    "keep_n",
-    "keep_ms",
-    "events_bytes",
-    "tenancy",
-  );
-  for (let i = 0; i < META_FIELDS; i += 1) if (meta[i] !== false) features.settings = meta;
-  if (features.settings !== false) left -= 1;
+  // Few fields are set, and the server charges for each one that `HMGET` names.
+  const stored = call("HGETALL", `${base}meta`);
+  const meta: (Bytes | false)[] = [false, false, false, false, false, false, false, false, false, false];
+  const stop = stored.length;
+  for (let i = 0; i < stop; i += 2) {
+    const position = positionOf(stored[i]);
+    if (position >= 0) {
+      meta[position] = stored[i + 1];
+      features.settings = meta;
+    }
+  }
+  let left = stop > 0 ? found - 1 : found;
   features.isPaused = meta[META_PAUSED] !== false;
   features.hasOrder = meta[META_ORDER] !== false;
   features.hasTenancy = meta[META_TENANCY] !== false;

@@ -20,12 +20,11 @@ import {
   type Entry,
   except,
   type Named,
-  offsetOf,
   passCaps,
   place,
-  type Run,
   type Slot,
 } from "../enqueue/admission.ts";
+import type { Run } from "../enqueue/run.ts";
 import { countOwnLimits, LANE_SETTINGS_MAX, readLanes, SETTINGS_FULL } from "../lane/lane.ts";
 import { DEDUPLICATION_LANE, markDeduplicationLane, storedFlags } from "../lane/lane-defaults.ts";
 import { leaveRing } from "../lane/ring.ts";
@@ -155,13 +154,13 @@ function takeAlias(entry: Entry, alias: Bytes, slot: Slot): void {
 
 /** The alias that a row asks for, empty for none. */
 function aliasOf(run: Run, args: Bytes[], at: number): Bytes {
-  const offset = offsetOf(run.shape, "j") + offsetOf(run.shape, "k");
+  const offset = run.alias;
   return offset > 0 ? args[at + offset] : "";
 }
 
 /** Keeps the original latest due time across repeated replacements. */
 function boundDue(s: Server, entry: Entry, args: Bytes[]): void {
-  const offset = offsetOf(entry.run.shape, "w");
+  const offset = entry.run.maxWait;
   if (offset > 0 && entry.latest < 0) entry.latest = dueIn(s, s.num(args[entry.at + offset]));
 }
 
@@ -226,12 +225,12 @@ function rework(
 
 /** A name's TTL; empty for none. */
 function msOf(run: Run, args: Bytes[], at: number): Bytes {
-  const offset = offsetOf(run.shape, "t");
+  const offset = run.dedupMs;
   return offset > 0 ? args[at + offset] : "";
 }
 
 function modeOf(run: Run, args: Bytes[], at: number): Bytes {
-  const offset = offsetOf(run.shape, "m");
+  const offset = run.mode;
   return offset > 0 ? args[at + offset] : "keep";
 }
 
@@ -254,7 +253,7 @@ function admitNew(
   if (alias !== "") takeAlias(entry, alias, slotOf(s, admission.base, named, alias));
   if (slot !== false) {
     // A window that outlasts its job must not be released with it.
-    if (mode !== "throttle" && mode !== "slide") entry.dedup = args[at + offsetOf(run.shape, "d")];
+    if (mode !== "throttle" && mode !== "slide") entry.dedup = args[at + run.dedup];
     if (follows === "") {
       slot.id = id;
       slot.entry = entry;
@@ -283,7 +282,7 @@ function follow(
 ): void {
   if (slot.follower === false && slot.nextId !== "") {
     const next = addEntry(s, admission, named, run, at, slot.nextId, slot.nextFields, slot.id);
-    next.dedup = args[at + offsetOf(run.shape, "d")];
+    next.dedup = args[at + run.dedup];
     const alias = slot.nextFields[ALIAS];
     if (alias !== false) next.alias = alias;
     slot.follower = next;
@@ -344,7 +343,7 @@ function passAlias(
   const own = slotOf(s, admission.base, named, aliasOf(run, args, at));
   const state = holderState(s, own, args);
   const isOver = own.entry === false && (state === "dead" || state === "completed");
-  const gives = isOver && offsetOf(run.shape, "k") > 0;
+  const gives = isOver && run.reusesAlias;
   if (state !== false && !gives) {
     if (isChanged(slot, what, own.id)) return true;
     except(admission, position, [1, own.id, state]);
@@ -373,7 +372,7 @@ function judgeRow(
   at: number,
   position: number,
 ): void {
-  const dedupAt = offsetOf(run.shape, "d");
+  const dedupAt = run.dedup;
   const slot = dedupAt > 0 ? slotOf(s, admission.base, named, args[at + dedupAt]) : false;
   const mode = modeOf(run, args, at);
   const what = slot === false ? FRESH : decide(slot, mode, holderState(s, slot, args));
@@ -395,7 +394,7 @@ function judgeRow(
 
 /** Records a row's lane limit unless the lane has one. Returns false if lane settings are full. */
 function noteLimit(s: Server, admission: Admission, named: Named, run: Run, args: Bytes[], at: number): boolean {
-  const offset = offsetOf(run.shape, "l");
+  const offset = run.limit;
   if (offset === 0 || run.lane === 0) return true;
   const lane = args[at + run.lane];
   const limits = `${admission.base}glimit`;
@@ -455,7 +454,9 @@ export function judgeNamed(s: Server, admission: Admission, run: Run, args: Byte
 export function placeNamed(s: Server, admission: Admission, args: Bytes[]): void {
   const named = admission.named;
   if (named === false) return;
+  let movesStored = named.finished.length > 0;
   for (const entry of named.entries) {
+    if (entry.stored.length > 0) movesStored = true;
     const due = dueOf(s, entry.run, args, entry.at);
     entry.due = due < 0 || entry.latest < 0 ? due : Math.min(due, entry.latest);
     if (entry.follows === "") {
@@ -469,7 +470,7 @@ export function placeNamed(s: Server, admission: Admission, args: Bytes[]): void
     }
     admission.admitted[entry.id] = entry.state;
   }
-  if (named.entries.length > 0) {
+  if (movesStored) {
     s.call("ZCARD", `${admission.base}schedule`);
     s.call("ZCARD", `${admission.base}ttl`);
   }

@@ -10,25 +10,7 @@ import { dueIn } from "../bound.ts";
 import { BY_ID, readPlace, sideOf } from "../claim/waiting.ts";
 import { hasOwnOrder, isOrdered } from "../lane/lane.ts";
 import { type Backlog, takeRoom } from "./backlog.ts";
-
-/** A run's new rows and the offset of each value in a row (0 if not in the shape). */
-export interface Run {
-  readonly shape: Bytes;
-  readonly name: number;
-  readonly priority: number;
-  readonly lane: number;
-  readonly opts: number;
-  readonly dueAt: number;
-  readonly dueIn: number;
-  readonly expire: number;
-  readonly cost: number;
-  readonly lifo: number;
-  /** Whether the rows have a deduplication ID, an alias or a lane limit. */
-  readonly isNamed: boolean;
-  /** The position in `args` and the key of each new unnamed row. `keys` may have extra trailing entries. */
-  readonly fresh: number[];
-  readonly keys: Bytes[];
-}
+import type { Run } from "./run.ts";
 
 /** A job that enters its priority at the front or the back, not by ID. */
 export interface Arrival {
@@ -239,7 +221,7 @@ export const BACKLOG_FULL = 5;
 export function passCaps(s: Server, admission: Admission, run: Run, args: Bytes[], at: number, pos: number): boolean {
   if (admission.backlog === false) return true;
   // A row with a lane limit goes to a deduplication lane, which has no cap.
-  const lane = run.lane > 0 && run.shape.indexOf("l") < 0 ? args[at + run.lane] : false;
+  const lane = run.lane > 0 && run.limit === 0 ? args[at + run.lane] : false;
   const full = takeRoom(s, admission.backlog, lane);
   if (full !== "") except(admission, pos, [BACKLOG_FULL, full]);
   return full === "";

@@ -6,11 +6,11 @@ import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
 import { emitEvent, eventField, LIVE_ONLY, publishEvent } from "../event/event.ts";
 import type { Named } from "./admission.ts";
-import { type Admission, offsetOf, type Run, stateOf } from "./admission.ts";
+import { type Admission, offsetOf, stateOf } from "./admission.ts";
+import type { Run } from "./run.ts";
 
-/** The value of a letter in the row at `at`, empty where the shape has no such letter. */
-function valueOf(run: Run, args: Bytes[], at: number, letter: Bytes): Bytes {
-  const offset = offsetOf(run.shape, letter);
+/** A value of the row at `at`, empty where the shape has no such value. */
+function valueOf(args: Bytes[], at: number, offset: number): Bytes {
   return offset > 0 ? args[at + offset] : "";
 }
 
@@ -20,9 +20,9 @@ function valueOf(run: Run, args: Bytes[], at: number, letter: Bytes): Bytes {
  * @cold
  */
 function emitAdded(s: Server, base: Bytes, run: Run, args: Bytes[], at: number, id: Bytes, state: Bytes): void {
-  const name = valueOf(run, args, at, "n");
-  const alias = `${valueOf(run, args, at, "j")}${valueOf(run, args, at, "k")}`;
-  const more = ["state", state, "name", name, "lane", valueOf(run, args, at, "g"), "alias", alias];
+  const name = valueOf(args, at, run.name);
+  const alias = valueOf(args, at, run.alias);
+  const more = ["state", state, "name", name, "lane", valueOf(args, at, run.lane), "alias", alias];
   emitEvent(s, base, "added", id, more);
 }
 
@@ -94,5 +94,5 @@ export function emitAddEvents(s: Server, admission: Admission, args: Bytes[]): v
   for (const entry of named.entries) {
     if (entry.stored.length === 0) emitAdded(s, base, entry.run, args, entry.at, entry.id, entry.state);
   }
-  emitDeduplicated(s, admission, named, args);
+  if (admission.exceptions.length > 0) emitDeduplicated(s, admission, named, args);
 }

@@ -14,6 +14,7 @@ import { LIVE_ONLY, NO_AUDIENCE } from "../event/event.ts";
 import { isServable, laneKey, readLanes } from "../lane/lane.ts";
 import { hasLaneIndex, indexLane } from "../lane/lane-index.ts";
 import { joinRing } from "../lane/ring.ts";
+import { isLimited } from "../rate-limit/limit.ts";
 import { isJobId, NO_JOB_ID } from "../row.ts";
 import {
   type Admission,
@@ -21,39 +22,18 @@ import {
   addLetters,
   dueOf,
   except,
-  offsetOf,
   passCaps,
   place,
-  type Run,
   stateOf,
 } from "./admission.ts";
 import { emitAddEvents } from "./admit-event.ts";
 import { placeArrivals } from "./admit-order.ts";
-import { isNamedShape } from "./admit-rows.ts";
 import { markAwaited } from "./admit-waiters.ts";
 import { hasTenancy, readBacklog } from "./backlog.ts";
+import { type Run, startRun } from "./run.ts";
 
 /** Keys or members per call, well below Lua's unpack limit. */
 const SPREAD_MAX = 400;
-
-/** Creates an empty run. `keys` is reused to hold the keys of its new rows. */
-function startRun(shape: Bytes, keys: Bytes[]): Run {
-  return {
-    shape,
-    name: offsetOf(shape, "n"),
-    priority: offsetOf(shape, "p"),
-    lane: offsetOf(shape, "g"),
-    opts: offsetOf(shape, "o"),
-    dueAt: offsetOf(shape, "a"),
-    dueIn: offsetOf(shape, "i"),
-    expire: offsetOf(shape, "x"),
-    cost: offsetOf(shape, "c"),
-    lifo: offsetOf(shape, "f"),
-    isNamed: isNamedShape(shape),
-    fresh: [],
-    keys,
-  };
-}
 
 /** Counts existing keys, in chunks. */
 function countExisting(s: Server, rows: Bytes[]): number {
@@ -138,7 +118,7 @@ function judgeRun(s: Server, admission: Admission, args: Bytes[], at: number, po
     count += 1;
   }
   const existing = countExisting(s, keys);
-  const run = startRun(shape, keys);
+  const run = startRun(s, shape, keys);
   admission.runs[admission.runs.length] = run;
   return judgeRows(s, admission, run, args, first, position, existing > 0);
 }
@@ -330,8 +310,11 @@ function writeRuns(s: Server, admission: Admission, pending: Bytes, args: Bytes[
   if (admission.lanes.length > 0) addToLanes(s, admission);
   if (admission.arrivals.length > 0) placeArrivals(s, admission, args);
   if (named) writeNamed(s, admission, args);
-  if (hasSettings || named || admission.flat.length === 0) pushIfClaimable(s, base, open);
-  else if (s.call("EXISTS", `${base}wake`) === 0) s.call("LPUSH", `${base}wake`, "1");
+  const isPending = admission.flat.length > 0 || (!named && admission.arrivals.length > 0 && admission.lastLane === "");
+  if (!isPending) pushIfClaimable(s, base, open);
+  else if (open && s.call("EXISTS", `${base}wake`) === 0 && !(hasSettings && isLimited(s, base))) {
+    s.call("LPUSH", `${base}wake`, "1");
+  }
   if (admission.later.length > 0) {
     const head = s.call("ZRANGE", `${base}schedule`, 0, 0);
     if (head.length > 0 && admission.admitted[head[0]] === "scheduled") push(s, `${base}wake`);

@@ -40,18 +40,21 @@ const NAME_MAX = 256;
 export function lettersOf(s: Server, shape: Bytes): Bytes[] {
   const letters: Bytes[] = [];
   let last = -1;
+  let hasLane = false;
+  let hasDedup = false;
   const stop = shape.length;
   for (let i = 0; i < stop; i += 1) {
     const letter = s.char(shape, i);
     const at = LETTERS.indexOf(letter);
-    if (at <= last) return [""];
+    const isExcluded = (letter === "i" || letter === "k") && at === last + 1;
+    const needsDedup = letter === "m" || letter === "t" || letter === "w";
+    if (at <= last || isExcluded || (needsDedup && !hasDedup) || (letter === "l" && !hasLane)) return [""];
+    if (letter === "g") hasLane = true;
+    if (letter === "d") hasDedup = true;
     last = at;
     letters[i] = letter;
   }
-  if (shape.indexOf("ai") >= 0 || shape.indexOf("jk") >= 0) return [""];
-  const needsDedup = shape.indexOf("m") >= 0 || shape.indexOf("t") >= 0 || shape.indexOf("w") >= 0;
-  if (needsDedup && shape.indexOf("d") < 0) return [""];
-  return shape.indexOf("l") < 0 || shape.indexOf("g") >= 0 ? letters : [""];
+  return letters;
 }
 
 /** Whether a space-delimited list contains a word. */
@@ -88,7 +91,7 @@ export function badValue(s: Server, letter: Bytes, value: Bytes): Bytes {
 }
 
 /** Whether the rows have a deduplication ID, an alias or a lane limit. */
-export function isNamedShape(shape: Bytes): boolean {
+function isNamedShape(shape: Bytes): boolean {
   return shape.indexOf("d") >= 0 || shape.indexOf("j") >= 0 || shape.indexOf("k") >= 0 || shape.indexOf("l") >= 0;
 }
 
@@ -167,7 +170,7 @@ export function badAdmitRow(s: Server, args: Bytes[], from: number): Bytes {
   let at = from;
   let rows = 0;
   let payload = 0;
-  let areNamed = false;
+  let hasModes = false;
   if (at >= stop) return "shape";
   while (at < stop) {
     const shape = args[at];
@@ -187,10 +190,10 @@ export function badAdmitRow(s: Server, args: Bytes[], from: number): Bytes {
     if (!isPlain) {
       const bad = badValues(s, letters, args, at + 2, past);
       if (bad !== "") return bad;
-      areNamed = areNamed || isNamedShape(shape);
+      hasModes = hasModes || shape.indexOf("m") >= 0;
     }
     at = past;
   }
   if (rows > 1 && payload > PAYLOAD_MAX) return "payload";
-  return areNamed ? badNamed(s, args, from) : "";
+  return hasModes || rows > NAMED_MAX ? badNamed(s, args, from) : "";
 }

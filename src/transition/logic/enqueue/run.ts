@@ -1,0 +1,82 @@
+/**
+ * One run of `ADMIT` rows. Its shape is parsed once, because every search in a string costs as much as a small command.
+ */
+
+import type { Bytes } from "../../../protocol/bytes.ts";
+import type { Server } from "../../server.ts";
+
+/** A run's new rows and the offset of each value in a row (0 if not in the shape). */
+export interface Run {
+  readonly shape: Bytes;
+  name: number;
+  priority: number;
+  lane: number;
+  opts: number;
+  dueAt: number;
+  dueIn: number;
+  dedup: number;
+  mode: number;
+  dedupMs: number;
+  maxWait: number;
+  alias: number;
+  limit: number;
+  expire: number;
+  cost: number;
+  lifo: number;
+  /** Whether an alias may be taken from a finished job. */
+  reusesAlias: boolean;
+  /** Whether the rows have a deduplication ID, an alias or a lane limit. */
+  isNamed: boolean;
+  /** The position in `args` and the key of each new unnamed row. `keys` may have extra trailing entries. */
+  readonly fresh: number[];
+  readonly keys: Bytes[];
+}
+
+function setOffset(run: Run, letter: Bytes, offset: number): void {
+  if (letter === "n") run.name = offset;
+  else if (letter === "o") run.opts = offset;
+  else if (letter === "p") run.priority = offset;
+  else if (letter === "g") run.lane = offset;
+  else if (letter === "j" || letter === "k") run.alias = offset;
+  else if (letter === "d") run.dedup = offset;
+  else if (letter === "i") run.dueIn = offset;
+  else if (letter === "a") run.dueAt = offset;
+  else if (letter === "x") run.expire = offset;
+  else if (letter === "m") run.mode = offset;
+  else if (letter === "t") run.dedupMs = offset;
+  else if (letter === "w") run.maxWait = offset;
+  else if (letter === "l") run.limit = offset;
+  else if (letter === "c") run.cost = offset;
+  else if (letter === "f") run.lifo = offset;
+  if (letter === "k") run.reusesAlias = true;
+}
+
+/** Creates an empty run of a valid shape. `keys` is reused to hold the keys of its new rows. */
+export function startRun(s: Server, shape: Bytes, keys: Bytes[]): Run {
+  const run: Run = {
+    shape,
+    name: 0,
+    priority: 0,
+    lane: 0,
+    opts: 0,
+    dueAt: 0,
+    dueIn: 0,
+    dedup: 0,
+    mode: 0,
+    dedupMs: 0,
+    maxWait: 0,
+    alias: 0,
+    limit: 0,
+    expire: 0,
+    cost: 0,
+    lifo: 0,
+    reusesAlias: false,
+    isNamed: false,
+    fresh: [],
+    keys,
+  };
+  const stop = shape.length;
+  for (let i = 0; i < stop; i += 1) setOffset(run, s.char(shape, i), i + 2);
+  run.isNamed = run.dedup + run.alias + run.limit > 0;
+  return run;
+}
