@@ -31,7 +31,10 @@ export async function featureCost(contender, feature, mode, jobs) {
   }
   const stop = startMeter(contender.serverPid);
   if (mode === "single") await singles(WARM_UP_SINGLES, WARM_UP_SINGLES + count);
-  else await Promise.all([start(), completed(count * size)]);
+  else {
+    start();
+    await completed(count * size);
+  }
   const figures = stop(count * size);
   await close();
   return figures;

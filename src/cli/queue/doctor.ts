@@ -5,10 +5,10 @@
  */
 
 import type { Command } from "commander";
-import type { QueueCore } from "../../features/queue/queue.ts";
 import type { DoctorOptions } from "../../features/admin/doctor-options.ts";
 import { type DoctorReport, FINDINGS_MAX, FINDINGS_MAX_DEFAULT } from "../../features/doctor/doctor.ts";
 import type { Finding } from "../../features/doctor/finding.ts";
+import type { QueueCore } from "../../features/queue/queue.ts";
 import { wholeNumber } from "../argument/whole-number.ts";
 import { CliError } from "../cli-error.ts";
 import type { CommandContext } from "../command-context.ts";
@@ -87,14 +87,14 @@ function queueOf(named: string | undefined, { queue }: DoctorCommandOptions): st
 
 async function examine(core: QueueCore, host: Host, options: DoctorCommandOptions): Promise<DoctorReport> {
   const { limit, repair = false, yes = false, json = false } = options;
-    const look = (more: DoctorOptions = {}) => core.doctor({ limit, ...more });
-    if (!repair) return await look();
-    if (yes) return await look({ repair, destroy: true });
-    const kept = await look({ repair });
-    const doomed = kept.findings.filter(({ outcome, destroys }) => outcome === "left" && destroys);
-    if (doomed.length === 0 || json || !host.input.isTerminal) return kept;
-    if (!(await isDeletionConfirmed(host, doomed))) return kept;
-    return joined(kept, await look({ repair, destroy: true }));
+  const look = (more: DoctorOptions = {}) => core.doctor({ limit, ...more });
+  if (!repair) return await look();
+  if (yes) return await look({ repair, destroy: true });
+  const kept = await look({ repair });
+  const doomed = kept.findings.filter(({ outcome, destroys }) => outcome === "left" && destroys);
+  if (doomed.length === 0 || json || !host.input.isTerminal) return kept;
+  if (!(await isDeletionConfirmed(host, doomed))) return kept;
+  return joined(kept, await look({ repair, destroy: true }));
 }
 
 async function isDeletionConfirmed(host: Host, doomed: readonly Finding[]): Promise<boolean> {

@@ -10,19 +10,15 @@ import { isOpen, pushIfClaimable } from "../logic/claim/wake.ts";
 import { ALL } from "../logic/finish/retention.ts";
 import type { Server, TransitionReply } from "../server.ts";
 
-/**
- * Keys: base, pending. Arguments: the caller's time, worker, lease, rate limit and its window, data points, then steps.
- */
-export function cycle(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
-  const refusal = checkCycle(s, keys, args);
-  if (refusal !== "") return s.error(refusal);
+/** Runs a validated `CYCLE`. Tests turn off `usesShortcuts` to compare the results. */
+export function runCycle(s: Server, keys: Bytes[], args: Bytes[], usesShortcuts: boolean): TransitionReply {
   const base = keys[0];
   const batch = startBatch(s, base, args[0]);
   const points = s.num(args[5]);
   const taking: Taking = { tokens: [], jobs: [], limitedMs: 0, nextAt: 0 };
   const verdicts: Bytes[] = [];
   let run = startFinishing(args[0], ALL, 0, 0);
-  const childless = areChildless(s, base, args, 6);
+  const childless = usesShortcuts && areChildless(s, base, args, 6);
   let finished = 0;
   let freed = "";
   let at = 6;
@@ -45,11 +41,20 @@ export function cycle(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply 
     at += cycleWidth(op);
   }
   finished += endFinishing(s, batch, run, points);
-  if (taking.tokens.length > 0) takeJobs(s, batch, taking, args);
+  if (taking.tokens.length > 0) takeJobs(s, batch, taking, args, usesShortcuts);
   const isIdle = finished > 0 && taking.jobs.length + taking.limitedMs + taking.nextAt === 0;
   if (isIdle && s.call("EXISTS", `${base}pending`, `${base}ring`, `${base}active`) === 0)
     logChange(batch, "drained", "", "", "");
   endBatch(s, batch);
   if (s.call("EXISTS", `${base}wake`) === 0) pushIfClaimable(s, base, isOpen(s, base));
   return [batch.signalled, verdicts, taking.jobs, taking.limitedMs, taking.nextAt];
+}
+
+/**
+ * Keys: base, pending. Arguments: the caller's time, worker, lease, rate limit and its window, data points, then steps.
+ */
+export function cycle(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
+  const refusal = checkCycle(s, keys, args);
+  if (refusal !== "") return s.error(refusal);
+  return runCycle(s, keys, args, true);
 }

@@ -26,7 +26,7 @@ function appendReply(replies: TransitionReply[], group: StepGroup, isBare: boole
  *
  * @cold
  */
-function generalPut(s: Server, base: Bytes, args: Bytes[], from: number, replies: TransitionReply[]): number {
+export function generalPut(s: Server, base: Bytes, args: Bytes[], from: number, replies: TransitionReply[]): number {
   const batch = startBatch(s, base, args[0]);
   const settings = s.call("HMGET", `${base}meta`, "serial", "order", "paused");
   const putting: Putting = { serial: wholeOr(s, settings[0], 0), dedupAt: 0, parentAt: 0, tail: [], level: "0" };

@@ -13,7 +13,10 @@ it("advises it for a large queue until it is set, and needs no CONFIG permission
   await queue.add("welcome", {});
   expect(await doctor()).toMatchObject(silent);
   await queue.addBulk(Array.from({ length: 1000 }, () => ({ name: "welcome", data: {} })));
-  expect(await doctor()).toMatchObject({ code: 0, out: expect.stringContaining("set hash-max-listpack-value to 2048") });
+  expect(await doctor()).toMatchObject({
+    code: 0,
+    out: expect.stringContaining("set hash-max-listpack-value to 2048"),
+  });
   await server.command("CONFIG", "SET", "hash-max-listpack-value", "2048");
   expect(await doctor()).toMatchObject(silent);
   await server.command("CONFIG", "SET", "hash-max-listpack-value", "64");

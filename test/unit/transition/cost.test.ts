@@ -143,7 +143,7 @@ describe("a TURN that claims", () => {
     take();
     const claimed = await jobs.turn("q", TURN);
     const reads = take().filter(({ command }) => command === "HMGET");
-    expect(reads.map(({ parts }) => parts.length)).toEqual([8, 8, 3, 8, 3, 8, 8, 3, 8]);
+    expect(reads.map(({ parts }) => parts.length)).toEqual([7, 7, 3, 7, 3, 7, 7, 3, 7]);
     expect(claimed.jobs.map(({ token, stalled, deferred }) => [token, stalled, deferred])).toEqual([
       [1, 0, 0],
       [4, 1, 1],

@@ -44,11 +44,18 @@ function workload(seed: number, clock: { now(): number }) {
   const held: string[][] = [];
   let lastId = mint("JOB");
   const valueOf = (letter: string) =>
-    ({ n: one("mail", "", "default", 'a"\xe9'), o: one("", "{}"), p: "3", g: "lane", i: "400", x: "900", f: "1" })[
-      letter
-    ] ?? one("a", "b", "c");
+    ({
+      n: one("mail", "", "default", 'a"\xe9'),
+      o: one("", "{}"),
+      p: "3",
+      g: "lane",
+      i: "400",
+      x: "900",
+      f: "1",
+      r: "900",
+    })[letter] ?? one("a", "b", "c");
   const add = () => {
-    const shape = rarely(rarely(one("", "n", "o", "no"), "i"), "p", "g", "x", "f", "d", "j");
+    const shape = rarely(rarely(one("", "n", "o", "no"), "i", "or", "nor"), "p", "g", "x", "f", "d", "j");
     const rows = Array.from({ length: one(1, 1, 2, 5) }, () => {
       lastId = rarely(mint("JOB"), lastId);
       return [lastId, one("", "{}"), ...shape.split("").map(valueOf)];
@@ -80,6 +87,12 @@ function workload(seed: number, clock: { now(): number }) {
         ["RPUSH", `${row}:logs`, "line"],
       ),
       ["HSET", `${BASE}meta`, one("paused", "concurrency", "keep_n"), "1"],
+      [
+        "HSET",
+        `${BASE}meta`,
+        ...one(["order", "fifo"], ["tenancy", "1", "max_waiting", "2"], ["events_bytes", "9999"]),
+      ],
+      ["ZADD", `${BASE}rest`, "9000000000000", ""],
       ["HSET", row, "wait", "9000000000000"],
       ["DEL", `${BASE}job:${lastId}`],
     );

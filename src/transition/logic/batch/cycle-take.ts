@@ -164,7 +164,7 @@ function readOptional(s: Server, row: Bytes): Bytes[] {
 
 /**
  * A shortcut for jobs on their first attempt, which reads and writes each hash once instead of twice. Returns false,
- * unchanged, if it meets others. test/unit/transition/claim-features.test.ts compares it with {@link takeAny}.
+ * unchanged, if it meets others. test/unit/transition/batch-shortcuts.prop.test.ts compares it with {@link takeAny}.
  */
 function takeFresh(s: Server, batch: Batch, taking: Taking, args: Bytes[]): boolean {
   const call = s.call;
@@ -248,13 +248,13 @@ function leaseFresh(s: Server, batch: Batch, taking: Taking, args: Bytes[], ids:
 }
 
 /** `args` are those of `CYCLE`. */
-export function takeJobs(s: Server, batch: Batch, taking: Taking, args: Bytes[]): void {
+export function takeJobs(s: Server, batch: Batch, taking: Taking, args: Bytes[], usesShortcut: boolean): void {
   const base = batch.base;
   const features = readFeatures(s, base);
   s.call("ZCARD", `${base}active`);
   const due = features.firstScheduled === "" ? NUMBER_MAX : features.firstDueAt;
   const isSimple = args[RATE_MAX] === "0" && due > batch.now && !features.restrictsClaims && !features.hasTokens;
-  if (!isSimple || !takeFresh(s, batch, taking, args)) takeAny(s, batch, taking, args, features);
+  if (!usesShortcut || !isSimple || !takeFresh(s, batch, taking, args)) takeAny(s, batch, taking, args, features);
   else if (due < NUMBER_MAX) taking.nextAt = due;
   // This worker may be busy by then, so wake an idle one to set a timer too.
   if (taking.nextAt > 0 && taking.jobs.length > 0) push(s, `${base}wake`);

@@ -74,7 +74,20 @@ function readJob(s: Server, claim: Claim, row: Bytes, isChecked: boolean, isInLa
     return call("HMGET", row, "state", "attempts", "payload", "name", "opts", "group");
   if (!isChecked) return call("HMGET", row, "state", "attempts", "payload", "name", "opts", "group", "alias");
   if (!isInLane)
-    return call("HMGET", row, "state", "attempts", "payload", "name", "opts", "group", "alias", "due", "cost", "expires");
+    return call(
+      "HMGET",
+      row,
+      "state",
+      "attempts",
+      "payload",
+      "name",
+      "opts",
+      "group",
+      "alias",
+      "due",
+      "cost",
+      "expires",
+    );
   return call(
     "HMGET",
     row,

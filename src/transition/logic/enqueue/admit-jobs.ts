@@ -16,16 +16,7 @@ import { hasLaneIndex, indexLane } from "../lane/lane-index.ts";
 import { joinRing } from "../lane/ring.ts";
 import { isLimited } from "../rate-limit/limit.ts";
 import { isJobId, NO_JOB_ID } from "../row.ts";
-import {
-  type Admission,
-  type Arrival,
-  addLetters,
-  dueOf,
-  except,
-  passCaps,
-  place,
-  stateOf,
-} from "./admission.ts";
+import { type Admission, type Arrival, addLetters, dueOf, except, passCaps, place, stateOf } from "./admission.ts";
 import { emitAddEvents } from "./admit-event.ts";
 import { placeArrivals } from "./admit-order.ts";
 import { markAwaited } from "./admit-waiters.ts";

@@ -149,6 +149,11 @@ function badValues(s: Server, letters: Bytes[], args: Bytes[], from: number, pas
   return "";
 }
 
+/** Whether {@link badNamed} can object: the shape has a mode, or the call may have too many rows. */
+function mayBreakNamedRules(shape: Bytes, args: Bytes[]): boolean {
+  return args.length > NAMED_MAX || shape.indexOf("m") >= 0;
+}
+
 /** Returns a run's total payload bytes, or -1 if a plain row's job name is too long. */
 function payloadOf(shape: Bytes, args: Bytes[], from: number, past: number): number {
   const width = 2 + shape.length;
@@ -170,7 +175,7 @@ export function badAdmitRow(s: Server, args: Bytes[], from: number): Bytes {
   let at = from;
   let rows = 0;
   let payload = 0;
-  let hasModes = false;
+  let needsCheck = false;
   if (at >= stop) return "shape";
   while (at < stop) {
     const shape = args[at];
@@ -190,10 +195,10 @@ export function badAdmitRow(s: Server, args: Bytes[], from: number): Bytes {
     if (!isPlain) {
       const bad = badValues(s, letters, args, at + 2, past);
       if (bad !== "") return bad;
-      hasModes = hasModes || shape.indexOf("m") >= 0;
+      needsCheck = needsCheck || mayBreakNamedRules(shape, args);
     }
     at = past;
   }
   if (rows > 1 && payload > PAYLOAD_MAX) return "payload";
-  return hasModes || rows > NAMED_MAX ? badNamed(s, args, from) : "";
+  return needsCheck ? badNamed(s, args, from) : "";
 }
