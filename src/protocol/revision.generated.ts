@@ -3,4 +3,4 @@
  */
 
 /** A digest of all transitions. `EMQ.REVISION` returns the server's. */
-export const REVISION: string = "5228a1e1b543117d";
+export const REVISION: string = "069936bbb33a7342";

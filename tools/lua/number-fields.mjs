@@ -18,6 +18,9 @@ export function numberFields(trees) {
   const rewrite = (original) => {
     const node = mapChildren(original, rewrite);
     if (node.type === "table" && node.items.some(isNamed)) return { ...node, items: arranged(node.items, positions) };
+    // The compiler writes `a.b.c += 1` as `local object, key = a.b, "c"`, and then uses `object[key]`.
+    const key = node.type === "local" && node.values.length === 2 ? node.values[1].text?.slice(1, -1) : undefined;
+    if (positions.has(key)) return { ...node, values: [node.values[0], literal(`${positions.get(key)}`)] };
     if (node.type !== "field" || node.object.type === "global" || !positions.has(node.name)) return node;
     return { type: "index", object: node.object, key: literal(`${positions.get(node.name)}`) };
   };

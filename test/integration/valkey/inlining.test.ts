@@ -33,6 +33,9 @@ const PROGRAMS: Record<string, Record<string, string>> = {
   "objects that share field names": {
     main: "()local a={}local b={x=1,y=2}local c={z=`note(a,3),y=`note(a,4)}b.y=b.y+c.y return{a,b.x,b.y,c.z}end",
   },
+  "a compound assignment to a nested field": {
+    main: '()local a={x={y=1,z=2}}local b,c=a.x,"z"b[c]=b[c]+1 return a.x.z end',
+  },
   recursion: { main: "()return `sum(4)end", sum: "(a)if a==0 then return 0 end return a+`sum(a-1)end" },
 };
 

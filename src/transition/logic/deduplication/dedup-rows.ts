@@ -402,7 +402,7 @@ function noteLimit(s: Server, admission: Admission, named: Named, run: Run, args
   if (admission.hasTenancy && storedFlags(s, admission.base, lane) < DEDUPLICATION_LANE) {
     named.unmarked[named.unmarked.length] = lane;
   }
-  const opts = offsetOf(run.shape, "o");
+  const opts = run.opts;
   if (opts > 0 && isExclusive(args[at + opts])) {
     readExclusive(s, admission.base, lane);
     named.exclusive[named.exclusive.length] = lane;
