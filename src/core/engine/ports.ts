@@ -19,8 +19,10 @@ export interface Clock {
    *
    * The timer keeps the process alive unless `background` is set. Delays above the runtime's limit (2^31 - 1 ms in
    * Node.js) are split, so any value up to 2^53 is safe.
+   *
+   * `isPoll` marks a recurring check that has no effect on a quiet queue, so a simulation may postpone it.
    */
-  after(ms: number, action: () => void, options?: { readonly background?: boolean }): Timer;
+  after(ms: number, action: () => void, options?: { readonly background?: boolean; readonly isPoll?: boolean }): Timer;
 }
 
 /** Receives log messages. Most logging libraries match this interface. */

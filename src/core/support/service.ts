@@ -18,12 +18,15 @@ export interface PeriodicOptions {
   readonly clock: Clock;
   /** Receives the errors of failed rounds. */
   readonly onError: (error: unknown) => void;
+  /** Whether its rounds have no effect on a quiet queue. See {@link Clock.after}. */
+  readonly isPoll?: boolean;
 }
 
 /** A service that runs in rounds with a delay between them. Rounds never overlap. */
 export abstract class PeriodicService implements Service {
   readonly #clock: Clock;
   readonly #onError: (error: unknown) => void;
+  readonly #timerOptions: { readonly background: true; readonly isPoll: boolean };
   #state: "new" | "running" | "stopped" = "new";
   #timer: Timer | undefined;
   #round: Promise<void> | undefined;
@@ -33,6 +36,8 @@ export abstract class PeriodicService implements Service {
   constructor(options: PeriodicOptions) {
     this.#clock = options.clock;
     this.#onError = options.onError;
+    // The worker's own timer keeps the process alive.
+    this.#timerOptions = { background: true, isPoll: options.isPoll === true };
   }
 
   get isRunning(): boolean {
@@ -70,8 +75,7 @@ export abstract class PeriodicService implements Service {
   #setTimer(ms: number): void {
     this.#timer?.cancel();
     if (ms === Number.POSITIVE_INFINITY) return;
-    // The worker's own timer keeps the process alive.
-    this.#timer = this.#clock.after(ms, () => this.#run(), { background: true });
+    this.#timer = this.#clock.after(ms, () => this.#run(), this.#timerOptions);
   }
 
   #run(): void {

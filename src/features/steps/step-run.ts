@@ -57,6 +57,8 @@ export class StepRun {
   #opened!: OpenedJournal;
   #ledger!: StepLedger;
   #lastDelivered = 0;
+  /** Calls that have not settled. The end of the handler counts as one. */
+  #unsettled = 0;
   #mustYield = true;
   #lingerUntil: number | undefined;
   /** The reason of a cancellation that no step has thrown yet. */
@@ -144,7 +146,9 @@ export class StepRun {
     }
     const stop = this.#stop ?? {};
     if (!("error" in stop)) return;
-    while (this.#running.size > 0) await this.#idle(Number.POSITIVE_INFINITY);
+    // A handler that timed out between steps keeps its slot until it stops, so that a retry does not overlap it.
+    const isBusy = () => this.#unsettled === 0 && isEchoMQError(stop.error, "job_timeout");
+    while (this.#running.size > 0 || isBusy()) await this.#idle(Number.POSITIVE_INFINITY);
     this.#source.onExit(stop.error);
   }
 
@@ -195,6 +199,7 @@ export class StepRun {
         else this.#outcomes.add(call);
       } catch (error) {
         call.reject(error);
+        this.#unsettled -= 1;
         this.#mustYield = true;
       }
     }
@@ -204,6 +209,7 @@ export class StepRun {
     const { state, result, message, order = 0 } = entry;
     const data = result === undefined ? undefined : await this.#source.host.decode(result);
     if (this.#stop !== undefined) return;
+    this.#unsettled -= 1;
     this.#lastDelivered = Math.max(this.#lastDelivered, order);
     this.#mustYield = true;
     if (state === "failed") reject(stepFailed(name, entry));
@@ -352,6 +358,7 @@ export class StepRun {
    * race that a sleep lost, and nothing else would resume the job in time.
    */
   #noteProgress(): void {
+    this.#unsettled += 1;
     this.#mustYield = true;
     this.#lingerUntil = undefined;
     this.#wake?.();

@@ -351,6 +351,7 @@ export class WorkerParts {
 
   #createLeaseKeeper(keys: QueueKeys, runner: HandlerRunner): LeaseKeeper {
     return new LeaseKeeper({
+      isPoll: true,
       engine: this.#engine,
       clock: this.#ports.clock,
       keys,
@@ -391,6 +392,7 @@ export class WorkerParts {
 
   #createSweeper(keys: QueueKeys): StalledJobSweeper {
     return new StalledJobSweeper({
+      isPoll: true,
       engine: this.#engine,
       clock: this.#ports.clock,
       keys,

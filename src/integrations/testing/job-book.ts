@@ -71,6 +71,8 @@ export class JobBook {
   readonly #held = new Map<string, HeldJob>();
   readonly #watches = new Set<Watch>();
   #changes = 0;
+  /** Whether a job has been suspended at a step. */
+  hasSteps = false;
 
   /** @param engine The underlying store, without fault injection. */
   constructor(engine: Engine) {
@@ -109,6 +111,7 @@ export class JobBook {
       if (queue !== undefined) this.#queues.add(textOf(queue));
     }
     if (!IDLE.has(verb)) this.#changes += 1;
+    this.hasSteps ||= verb === "SPARK";
     // A job that is being acknowledged or suspended no longer has a running handler.
     if (verb === "TURN") for (const { id } of askedSettlements(args)) this.#held.delete(id);
     else if (verb === "PARK" || verb === "COMPLETE") for (const arg of args) this.#held.delete(arg);

@@ -32,9 +32,10 @@ import {
 import { readAdded } from "./added-reader.ts";
 import type { Faults } from "./faults.ts";
 import { createTestPorts, type RecordingLogger, type TestPorts } from "./test-ports.ts";
-import type { VirtualClock } from "./virtual-clock.ts";
+import { VirtualClock } from "./virtual-clock.ts";
 import { WorldEngine } from "./world-engine.ts";
 import { WorldTime } from "./world-time.ts";
+import { QuietTime } from "./quiet-time.ts";
 
 /** How long a world waits for an inactive handler, in real ms. */
 const PATIENCE_MS_DEFAULT = 3000;
@@ -161,6 +162,7 @@ export class TestWorld implements AsyncDisposable {
   readonly connection: Engine;
   readonly #engine: WorldEngine;
   readonly #time: WorldTime;
+  readonly #quiet: QuietTime;
   readonly #codec: PayloadCodec;
   readonly #isInline: boolean;
   readonly #closables: { close(options?: { readonly timeout?: Duration }): Promise<void> }[] = [];
@@ -182,7 +184,8 @@ export class TestWorld implements AsyncDisposable {
     const { seed = 1, now, inline = false, patience = PATIENCE_MS_DEFAULT } = options;
     assertWhole(seed, "seed", { min: 0, max: Number.MAX_SAFE_INTEGER });
     assertBoolean(inline, "inline");
-    this.ports = createTestPorts({ seed, beatMs: BEAT_MS, ...(now === undefined ? {} : { now }) });
+    const clock = new VirtualClock({ ...(now === undefined ? {} : { now }), quietUntil: () => this.#quiet.until() });
+    this.ports = createTestPorts({ seed, beatMs: BEAT_MS, clock });
     this.clock = this.ports.clock;
     this.logger = this.ports.logger;
     this.#isInline = inline;
@@ -198,6 +201,7 @@ export class TestWorld implements AsyncDisposable {
       // An add from a handler would deadlock if it waited for the world to become idle.
       afterAdding: () => (inline && !this.#engine.book.isBusy ? this.#time.rest() : undefined),
     });
+    this.#quiet = new QuietTime(this.#engine);
     this.connection = this.#engine;
   }
 

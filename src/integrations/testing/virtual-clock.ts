@@ -26,16 +26,22 @@ const TIMERS_MAX = 1_000_000;
 /** Maximum event loop turns in which `later` actions may schedule more actions. */
 const TURNS_MAX = 100_000;
 
+/** Polls resume this long before a quiet time ends, so that workers are in their usual rhythm by then. */
+const POLL_LEAD_MS = 180_000;
+
 export interface VirtualClockOptions {
   /** The start time in Unix ms; {@link VIRTUAL_EPOCH_MS} by default. */
   readonly now?: number;
+  /** Returns until when, in Unix ms, nothing can happen that polling would find. The clock skips polls until then. */
+  readonly quietUntil?: () => Promise<number> | undefined;
 }
 
 interface Entry {
-  readonly dueMs: number;
+  dueMs: number;
   readonly order: number;
   readonly action: () => void;
   readonly isBackground: boolean;
+  readonly isPoll: boolean;
 }
 
 export class VirtualClock implements Clock {
@@ -44,6 +50,7 @@ export class VirtualClock implements Clock {
   /** Monotonic ms since the start. Timers use it, so clock jumps do not move them. */
   #elapsedMs = 0;
   #order = 0;
+  readonly #quietUntil: VirtualClockOptions["quietUntil"];
   /** In order of firing. */
   readonly #timers: Entry[] = [];
   #laterActions: (() => void)[] = [];
@@ -54,6 +61,7 @@ export class VirtualClock implements Clock {
 
   constructor(options: VirtualClockOptions = {}) {
     this.#offsetMs = finite(options.now ?? VIRTUAL_EPOCH_MS, "now");
+    this.#quietUntil = options.quietUntil;
   }
 
   now(): number {
@@ -72,13 +80,14 @@ export class VirtualClock implements Clock {
   }
 
   /** See {@link Clock.after}. A negative delay counts as 0. */
-  after(ms: number, action: () => void, options: { readonly background?: boolean } = {}): Timer {
+  after(ms: number, action: () => void, options: Parameters<Clock["after"]>[2] = {}): Timer {
     this.#order += 1;
     const entry: Entry = {
       dueMs: this.#elapsedMs + Math.max(0, ms),
       order: this.#order,
       action,
       isBackground: options.background === true,
+      isPoll: options.isPoll === true,
     };
     this.#timers.splice(this.#placeOf(entry), 0, entry);
     return { cancel: () => this.#remove(entry) };
@@ -109,7 +118,7 @@ export class VirtualClock implements Clock {
     await this.#move(async () => {
       await this.settle();
       const endMs = this.#elapsedMs + ms;
-      await this.#fire((next) => next.dueMs <= endMs);
+      await this.#fire(endMs, () => true);
       this.#elapsedMs = endMs;
     });
   }
@@ -126,9 +135,9 @@ export class VirtualClock implements Clock {
     await this.#move(async () => {
       await this.settle();
       let isOver = isEnough();
-      await this.#fire((next) => {
+      await this.#fire(endMs, () => {
         isOver ||= isEnough();
-        return !isOver && next.dueMs <= endMs;
+        return !isOver;
       });
       if (!isOver && !isEnough()) this.#elapsedMs = endMs;
     });
@@ -147,7 +156,7 @@ export class VirtualClock implements Clock {
     let fired = 0;
     await this.#move(async () => {
       await this.settle();
-      fired = await this.#fire((next) => next.dueMs <= endMs && this.#timers.some((timer) => !timer.isBackground));
+      fired = await this.#fire(endMs, () => this.#timers.some((timer) => !timer.isBackground));
     });
     return fired;
   }
@@ -173,17 +182,30 @@ export class VirtualClock implements Clock {
     }
   }
 
-  async #fire(isWanted: (next: Entry) => boolean): Promise<number> {
+  async #fire(endMs: number, isWanted: () => boolean): Promise<number> {
     let fired = 0;
-    for (let next = this.#timers[0]; next !== undefined && isWanted(next); next = this.#timers[0]) {
+    for (let next = this.#timers[0]; next !== undefined && isWanted() && next.dueMs <= endMs; next = this.#timers[0]) {
       if (fired === TIMERS_MAX) throw new Error(`${TIMERS_MAX} timers fired and more are pending: pass limitMs`);
       this.#timers.shift();
       this.#elapsedMs = Math.max(this.#elapsedMs, next.dueMs);
       next.action();
       fired += 1;
       await this.settle();
+      if (next.isPoll && isWanted()) await this.#skipPolls(endMs);
     }
     return fired;
+  }
+
+  /** Postpones all polls to shortly before the next thing that can happen. */
+  async #skipPolls(endMs: number): Promise<void> {
+    const otherMs = Math.min(endMs, this.#timers.find((timer) => !timer.isPoll)?.dueMs ?? endMs);
+    const quietUntil = otherMs - this.#elapsedMs > 2 * POLL_LEAD_MS ? this.#quietUntil?.() : undefined;
+    if (quietUntil === undefined) return;
+    const skippedMs = Math.min(otherMs, (await quietUntil) - this.#offsetMs) - POLL_LEAD_MS - this.#elapsedMs;
+    if (skippedMs < POLL_LEAD_MS || !Number.isFinite(skippedMs)) return;
+    for (const timer of this.#timers) if (timer.isPoll) timer.dueMs += skippedMs;
+    this.#timers.sort((a, b) => (isBefore(a, b) ? -1 : 1));
+    this.#elapsedMs += skippedMs;
   }
 
   async #turn(): Promise<void> {

@@ -188,7 +188,7 @@ export class WakeKeeper {
   }
 
   #setBeat(ms: number): void {
-    this.#beatTimer = this.#clock.after(ms, () => this.#setBeat(this.#options.onBeat()));
+    this.#beatTimer = this.#clock.after(ms, () => this.#setBeat(this.#options.onBeat()), { isPoll: true });
   }
 
   #setScheduleTimer(dueMs: number): void {

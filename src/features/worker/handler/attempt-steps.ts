@@ -39,6 +39,7 @@ import { leaseLost } from "./child-reader.ts";
 import type { HandlerCalls } from "./handler-calls.ts";
 import { BACKOFF_ANSWER_MS_MAX, type HandlerRunner } from "./handler-runner.ts";
 import { retryDelayMs } from "./settlement.ts";
+import { isSharedMode } from "../../../core/engine/shared-mode.ts";
 
 /** Dependencies of {@link AttemptSteps}. */
 export interface StepsSource {
@@ -77,6 +78,8 @@ export class AttemptSteps implements StepHost {
     if (attempt.stopReason !== undefined) throw attempt.stopReason;
     if (engine.outdatedServer !== undefined)
       throw new EchoMQError("unsupported", "Steps need echomq serve 0.3.0 or later");
+    // Protocol 3 clients would delete a job without its journal, and retry one that was cancelled.
+    if (isSharedMode(engine)) throw new EchoMQError("shared_mode", "Steps are not available in shared mode");
     attempt.usesSteps = true;
     const { attempts = settings.attempts } = this.#overrides;
     const defaults = { attempts, timeoutMs: attempt.timeoutMs, stopGraceMs: settings.stopGraceMs };

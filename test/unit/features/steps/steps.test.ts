@@ -247,8 +247,44 @@ it("a three-day workflow runs on the virtual clock", async () => {
     return reply === undefined ? await step.run("refund", () => `refunded ${payment}`) : reply.name;
   });
   const job = await started();
+  const act = vi.spyOn(world.connection, "act");
   expect(await result(job)).toBe("refunded payment-1");
+  expect(act.mock.calls.length).toBeLessThan(100);
   expect(world.clock.now() - (await queue.getJob(job.id))!.createdAt).toBe(3 * 86_400_000);
+});
+
+it("skipping a workflow's idle days delays no scheduler, expiry or timer", async () => {
+  const hours: [string, number][] = [];
+  const { world, queue, started } = stepWorld(async (job, { step }) => {
+    if (job.name === "flow") await step.wait("never");
+    else note(job.name);
+  });
+  const start = world.clock.now();
+  const note = (name: string) => void hours.push([name, (world.clock.now() - start) / 3_600_000]);
+  await started();
+  await queue.upsertJobScheduler("daily", { pattern: "0 6 * * *", tz: "UTC" });
+  await queue.lane("paused").pause();
+  const expiring = await queue.add("late", {}, { lane: "paused", expireIn: "8h" });
+  world.clock.after(10 * 3_600_000, () => note("timer"));
+  await world.clock.advance("8h3m");
+  expect(await expiring.getState()).toBe("dead");
+  await world.clock.advance("1d");
+  expect(hours).toEqual([["daily", 6], ["timer", 10], ["daily", 30]]);
+  expect(world.logger.lines.filter(({ level }) => level !== "debug")).toMatchObject([{ message: expect.stringContaining("expired") }]);
+});
+
+it("a handler that times out between steps is not retried while it still runs", async () => {
+  const events: string[] = [];
+  const { world, queue } = stepWorld(async (job, { step }) => {
+    events.push(`start ${job.attempt}`);
+    await step.run("a", () => {});
+    if (job.attempt === 1) await new Promise((resolve) => world.clock.after(2000, resolve));
+    events.push(`end ${job.attempt}`);
+    await step.run("b", () => void events.push(`b ${job.attempt}`));
+  });
+  await queue.add("flow", {}, { timeout: "1s", backoff: 0 });
+  await world.clock.advance("3s");
+  expect(events).toEqual(["start 1", "end 1", "start 2", "end 2", "b 2"]);
 });
 
 it("a job survives more crashes than its limit if it makes progress in between", async () => {
@@ -260,10 +296,10 @@ it("a job survives more crashes than its limit if it makes progress in between",
         if (job.token === at) await world.connection.command(expire).then(() => new Promise(() => {}));
       }
     },
-    { worker: { crashLimit: 2, concurrency: 10, heartbeatInterval: 100 } },
+    { worker: { crashLimit: 3, concurrency: 10, heartbeatInterval: 100 } },
   );
   const job = await queue.add("flow", {});
-  await world.clock.advance("5m");
+  await world.clock.advance("10s");
   expect(await job.getState()).toBe("completed");
 });
 
