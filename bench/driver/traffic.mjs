@@ -10,7 +10,7 @@ export function trafficOf({ Queue, QueueEvents, Worker }, connection) {
     const queue = new Queue(name, { connection, defaultJobOptions });
     const open = isKept ? [queue, new QueueEvents(name, { connection }).on("completed", () => {})] : [queue];
     await Promise.all(open.map((one) => one.waitUntilReady()));
-    await Promise.all(lanes.map((lane) => queue.lane(lane).ordered(true)));
+    if (lanes.length > 0) await queue.setLimits({ lanes: { ordered: true } });
     return {
       add: (data, lane) => queue.add(JOB_NAME, data, lane === undefined ? undefined : { lane }),
       work: (handler, concurrency, onCompleted) => {

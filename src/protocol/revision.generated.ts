@@ -3,4 +3,4 @@
  */
 
 /** A digest of all transitions. `EMQ.REVISION` returns the server's. */
-export const REVISION: string = "069936bbb33a7342";
+export const REVISION: string = "ac6ff40e4e46f487";

@@ -75,6 +75,28 @@ describe.each([
     url: `sqlite:${sqlite.name}`,
   },
 ])("on $name", ({ database, tx, run, stuck, url }) => {
+  it("keeps the rows of a full lane in order, and lets other lanes pass", async () => {
+    const { outbox, queue } = setUp();
+    const lane = "caf\u00e9 'full'";
+    await queue.setLimits({ lanes: { maxWaiting: 2, ordered: true } });
+    for (const n of [1, 2, 3, 4, 5]) await outbox.add(tx, "a", n, { lane });
+    await outbox.add(tx, "a", "other", { lane: "other" });
+    // This relay enqueues and defers rows, but cannot finish its batch. The next one must decide as it did.
+    const first = startRelay(stuck);
+    await next(first, "error");
+    await first.close();
+    const relay = startRelay(database, { pollInterval: 20 });
+    await eventually(() => relay.stats()).toMatchObject({ pending: 3, failed: 0 });
+    expect([await queue.lane(lane).depth(), await queue.lane("other").depth(), await relay.retryFailed()]).toEqual([
+      2, 1, 0,
+    ]);
+    const runs = [];
+    closing(new Worker(queue.name, (job) => void (job.lane === lane && runs.push(job.data)), { connection }));
+    await outbox.add(tx, "a", 6, { lane });
+    await drained(relay);
+    await eventually(() => runs).toEqual([1, 2, 3, 4, 5, 6]);
+  });
+
   it("does not enqueue a completed job again when its row was not deleted", async () => {
     const { outbox, queue, waiting } = setUp();
     await outbox.add(tx, "a", 1);

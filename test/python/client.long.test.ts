@@ -9,6 +9,7 @@ import { beforeAll, describe, expect, it, type TestContext, vi } from "vitest";
 import ids from "../../spec/ids.json" with { type: "json" };
 import { bytes } from "../../src/features/payload/payload-codec.ts";
 import { FlowProducer, Queue, Worker } from "../../src/index.ts";
+import { PACKAGE_VERSION } from "../../src/protocol/version.generated.ts";
 import { normalizeConnection } from "../../src/runtime/connection/connection-forms.ts";
 import { parseConnection } from "../../src/storage/valkey/connection.ts";
 import { createAuthority } from "../server/certificates.ts";
@@ -149,6 +150,17 @@ for (const [kind, start] of Object.entries(SERVERS)) {
         expect(await raw.addAndWait("echo", Buffer.from("\xffemq", "latin1")).catch(String)).toContain("unknown_codec");
         closing(new Worker(name, { other: () => "node" }, { connection }));
         expect(await other.result()).toBe("node");
+      });
+
+      it("honours lane defaults and backlog caps, and reports its version", async (context) => {
+        const { queue, work, call } = setUp(connection, context);
+        await queue.setLimits({ lanes: { rate: { max: 1, duration: "1h" }, maxWaiting: 2 } });
+        const add: Parameters<typeof call>[0] = ["add", ["flaky", 1], { lane: "acme" }];
+        expect((await call(add, add, add))[2]).toBe("backlog_full");
+        work({ concurrency: 4 });
+        await vi.waitUntil(async () => (await queue.getJobCounts("completed")).completed === 1, PATIENT);
+        expect(await queue.lane("acme").status()).toMatchObject({ depth: 1, heldBy: "rate" });
+        expect(await queue.workers()).toMatchObject([{ version: PACKAGE_VERSION }]);
       });
 
       it("adds jobs that Node.js runs", async (context) => {

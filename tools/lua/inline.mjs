@@ -55,7 +55,9 @@ class Inliner {
     for (const name of [...entries, ...callees]) this.#uses.set(name, (this.#uses.get(name) ?? 0) + 1);
   }
 
-  /** Returns a function with its own callees inlined. It has no `tree` while that is under way, or if it has a closure. */
+  /**
+   * Returns a function with its own callees inlined. It has no `tree` while that is under way, or if it has a closure.
+   */
   optimized(name) {
     if (this.#optimized.has(name)) return this.#optimized.get(name);
     const source = this.#definitions[name];

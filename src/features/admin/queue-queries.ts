@@ -127,8 +127,8 @@ export class QueueQueries {
   }
 
   /**
-   * Returns when a waiting set's oldest job became ready. Checks only the first priorities. Within each, it samples both
-   * ends of the jobs placed at the front, the first job in ID order, and the first job placed at the back.
+   * Returns when a waiting set's oldest job became ready. Checks only the first priorities. Within each, it samples
+   * both ends of the jobs placed at the front, the first job in ID order, and the first job placed at the back.
    */
   async #oldestIn(key: Bytes): Promise<number | undefined> {
     let oldest: number | undefined;

@@ -8,7 +8,9 @@ import type { QueueKeys } from "./queue-keys.ts";
 /** Timestamps of a pending job, in Unix ms. */
 export interface ReadyTime {
   readonly addedAt: number;
-  /** The end of its last delay or wait for children, otherwise `addedAt`. In an ordered lane it can be in the future. */
+  /**
+   * The end of its last delay or wait for children, otherwise `addedAt`. In an ordered lane it can be in the future.
+   */
   readonly readyAt: number;
 }
 

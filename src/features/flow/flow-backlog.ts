@@ -6,16 +6,11 @@
  */
 
 import type { Engine } from "../../core/engine/engine.ts";
-import { type Bytes, textOf } from "../../protocol/bytes.ts";
+import { textOf } from "../../protocol/bytes.ts";
 import { backlogFull } from "../command/backlog-full.ts";
+import { cappedLaneOf, isDuplicate, mayHaveCaps, readBacklogRoom } from "../command/backlog-room.ts";
 import { QueueKeys } from "../command/queue-keys.ts";
 import type { FlowItem } from "./flow-plan.ts";
-
-/** Flags in `gexempt` (docs/protocol/lanes.md) that lift the default cap. */
-const EXEMPT_FROM_CAP = 8 | 16;
-
-/** The lanes of job names and schedulers, which inherit no cap. */
-const INTERNAL_LANE = /^(?:@|repeat:)/;
 
 /** Throws `backlog_full` unless there is room for every job of the flow that has no children. */
 export async function assertFlowFits(engine: Engine, items: readonly FlowItem[]): Promise<void> {
@@ -30,43 +25,12 @@ export async function assertFlowFits(engine: Engine, items: readonly FlowItem[])
 }
 
 async function assertFit(engine: Engine, keys: QueueKeys, items: readonly FlowItem[]): Promise<void> {
-  const read = async (command: string, suffix: Bytes, ...rest: Bytes[]) =>
-    Number(await engine.command([command, keys.base + suffix, ...rest]));
-  if ((await read("HEXISTS", "meta", "tenancy")) !== 1) return;
-  const areNew = await Promise.all(items.map((item) => isNew(engine, keys, item)));
-  const lanes = items.filter((_, at) => areNew[at]).map((item) => letterOf(item, "g"));
-  const [cap, defaultCap, pending, scheduled, inLanes] = await Promise.all([
-    read("HGET", "meta", "max_waiting"),
-    read("HGET", "meta", "lane_max_waiting"),
-    read("ZCARD", "pending"),
-    read("ZCARD", "schedule"),
-    read("ZSCORE", "gindex:depths", "{total}"),
-  ]);
-  if (cap > 0 && lanes.length > 0 && pending + scheduled + inLanes + lanes.length > cap) {
-    throw backlogFull(keys.queue, undefined);
+  if (!(await mayHaveCaps(engine, keys))) return;
+  const plans = items.map(({ draft }) => draft.plan);
+  const duplicates = await Promise.all(plans.map((plan) => isDuplicate(engine, keys, plan, plan.id)));
+  const lanes = plans.filter((_, at) => !duplicates[at]).map(cappedLaneOf);
+  const room = await readBacklogRoom(engine, keys, lanes);
+  for (const lane of lanes) {
+    if (room.take(lane, 1) === 0) throw backlogFull(keys.queue, room.isQueueFull ? undefined : textOf(lane));
   }
-  const counts = new Map<Bytes, number>();
-  for (const lane of lanes) if (lane !== undefined) counts.set(lane, (counts.get(lane) ?? 0) + 1);
-  const assertLaneFits = async ([lane, count]: [Bytes, number]): Promise<void> => {
-    const [own, flags, depth] = await Promise.all([
-      read("HGET", "gcap", lane),
-      read("ZSCORE", "gexempt", lane),
-      read("ZCARD", `g:${lane}:pending`),
-    ]);
-    const laneCap = own || (flags & EXEMPT_FROM_CAP || INTERNAL_LANE.test(lane) ? 0 : defaultCap);
-    if (laneCap > 0 && depth + count > laneCap) throw backlogFull(keys.queue, textOf(lane));
-  };
-  await Promise.all([...counts].map(assertLaneFits));
-}
-
-/** Whether no stored job has the item's ID, deduplication ID or alias. */
-async function isNew(engine: Engine, { base }: QueueKeys, item: FlowItem): Promise<boolean> {
-  const names = ["d", "j"].flatMap((letter) => letterOf(item, letter) ?? []).map((name) => `${base}de:${name}`);
-  const { id } = item.draft.plan;
-  if (id !== undefined) names.push(`${base}job:${id}`);
-  return names.length === 0 || (await engine.command(["EXISTS", ...names])) === 0;
-}
-
-function letterOf({ draft: { plan } }: FlowItem, letter: string): Bytes | undefined {
-  return plan.values[plan.shape.indexOf(letter)];
 }

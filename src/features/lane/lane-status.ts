@@ -30,7 +30,7 @@ export interface OwnLaneSettings {
 
 /** The state of one lane. Its limits are those that apply, whether they are its own or the queue's defaults. */
 export interface LaneStatus extends LaneCounts {
-  /** The ms since its next job was added; `undefined` if no job waits. */
+  /** The ms that its next job has been ready, not counting a delay; `undefined` if no job waits. */
   readonly ageMs: number | undefined;
   /** How many jobs the lane's limits would let start now. */
   readonly runnable: number;
@@ -53,6 +53,7 @@ const RATE_DURATION = 12;
 const RATE_BURST = 13;
 const OWN_FLAGS = 14;
 const EXEMPT_FLAGS = 15;
+const READY_AT = 16;
 
 /** The flag of each setting, in both sets of flags. */
 const FLAGS = { limit: 1, rate: 2, ordered: 4, maxWaiting: 8 } as const;
@@ -91,12 +92,12 @@ function statusOf(lane: string, row: readonly Reply[], now: number): LaneStatus 
     else if (numberReply(row[EXEMPT_FLAGS]) & flag) own[setting] = false;
   }
   const heldBy = (bytesReply(row[OBSTACLE]) || undefined) as LaneObstacle | undefined;
-  const ageMs = ageOf(bytesReply(row[NEXT_JOB]), now);
+  const ageMs = ageOf(bytesReply(row[NEXT_JOB]), now, numberReply(row[READY_AT]));
   return { ...counts, ageMs, runnable: numberReply(row[RUNNABLE]), rate, maxWaiting, heldBy, own };
 }
 
-function ageOf(id: string, now: number): number | undefined {
-  return isValidId(id) ? Math.max(0, now - idTime(id).getTime()) : undefined;
+function ageOf(id: string, now: number, readyAt = 0): number | undefined {
+  return isValidId(id) ? Math.max(0, now - Math.max(readyAt, idTime(id).getTime())) : undefined;
 }
 
 /** Derives a status from released commands. It treats every setting as the lane's own. */

@@ -5,6 +5,7 @@ import { PAGE_LANES_DEFAULT, PAGE_LANES_MAX } from "../../core/support/defaults.
 import { assertKnownOptions, assertWhole, isName } from "../../core/support/option-check.ts";
 import { type Bytes, textOf } from "../../protocol/bytes.ts";
 import { EchoMQError } from "../../protocol/errors.ts";
+import { readReadyTime } from "../command/ready-time.ts";
 import { quote } from "../../protocol/quote.ts";
 import { bytesReply, listOf, numberReply, pairsOf } from "../command/command-reply.ts";
 import { indexedTopLanes } from "../command/lane-index.ts";
@@ -62,7 +63,7 @@ async function rankLanes(engine: Engine, keys: QueueKeys, by: keyof typeof MEASU
   return indexed ?? lowestFirst(await waitingRanks(engine, keys, by), limit);
 }
 
-function lowestFirst(ranks: ReadonlyMap<Bytes, number | string>, limit: number): Bytes[] {
+function lowestFirst(ranks: ReadonlyMap<Bytes, number>, limit: number): Bytes[] {
   const sorted = [...ranks].sort(([lane, rank], [other, its]) => ((rank === its ? lane < other : rank < its) ? -1 : 1));
   return sorted.slice(0, limit).map(([lane]) => lane);
 }
@@ -78,13 +79,9 @@ async function activeRanks(engine: Engine, { base }: QueueKeys): Promise<Map<Byt
   return ranks;
 }
 
-/** Ranks non-empty lanes by negated depth, or by the ID of their next job, which sorts by time. */
-async function waitingRanks(
-  engine: Engine,
-  keys: QueueKeys,
-  by: "depth" | "age",
-): Promise<Map<Bytes, number | string>> {
-  const ranks = new Map<Bytes, number | string>();
+/** Ranks non-empty lanes by negated depth, or by the time at which their next job became ready. */
+async function waitingRanks(engine: Engine, keys: QueueKeys, by: "depth" | "age"): Promise<Map<Bytes, number>> {
+  const ranks = new Map<Bytes, number>();
   const rank = async (lane: Bytes): Promise<void> => {
     const key = `${keys.base}g:${lane}:pending`;
     if (by === "depth") {
@@ -93,7 +90,8 @@ async function waitingRanks(
       return;
     }
     const [next] = listOf(await engine.command(["ZRANGE", key, "0", "0"]));
-    if (next !== undefined) ranks.set(lane, bytesReply(next));
+    const times = next === undefined ? undefined : await readReadyTime(engine, keys, bytesReply(next));
+    if (times !== undefined) ranks.set(lane, times.readyAt);
   };
   let compared = 0;
   for await (const names of laneNamePages(engine, keys)) {

@@ -117,7 +117,8 @@ export class WorkerCore<Payloads = Record<string, unknown>, Result = unknown> im
   /**
    * Pauses this worker only, and requeues its unstarted jobs.
    *
-   * @param options.waitForActive whether to wait for running handlers. Default true, unless one of them awaits the call.
+   * @param options.waitForActive whether to wait for running handlers. Default true, unless one of them awaits the
+   *   call.
    */
   async pause(options: { readonly waitForActive?: boolean } = {}): Promise<void> {
     assertKnownOptions(options, { owner: "pause", known: ["waitForActive"] });

@@ -17,6 +17,7 @@ import { COLLISIONS_MAX, idCollision } from "../../features/id/id-collision.ts";
 import { type MintSource, mintAll, openMint } from "../../features/id/id-source.ts";
 import { EchoMQError, isEchoMQError } from "../../protocol/errors.ts";
 import { BatchTokens, idsOfBatch } from "./batch-ids.ts";
+import type { BatchRecord, DeferredRows } from "./deferred-rows.ts";
 import { decodeRow, type OutboxJob } from "./row.ts";
 import type { Batch } from "./store.ts";
 
@@ -42,14 +43,21 @@ interface Attempt extends Batch {
   setAside(rowId: number, queue: string, error: unknown): Promise<void>;
 }
 
+interface SenderOptions {
+  readonly logger: Logger;
+  readonly onError: (error: unknown) => void;
+}
+
 export class BatchSender {
   readonly #engine: Engine;
   readonly #logger: Logger;
   readonly #mint: MintSource;
   readonly #names: NamedQueues;
   readonly #tokens: BatchTokens;
+  readonly #deferred: DeferredRows;
 
-  constructor(engine: Engine, logger: Logger, onError: (error: unknown) => void) {
+  constructor(engine: Engine, deferred: DeferredRows, { logger, onError }: SenderOptions) {
+    this.#deferred = deferred;
     this.#logger = logger;
     this.#engine = engine;
     this.#mint = openMint(engine, undefined, onError);
@@ -62,7 +70,7 @@ export class BatchSender {
     return this.#tokens.next();
   }
 
-  /** Resolves with the batch's queues once every row is enqueued or set aside. */
+  /** Resolves with the batch's queues once every row is enqueued, deferred or set aside. */
   async send(attempt: Attempt): Promise<string[]> {
     this.#tokens.noteRows(attempt.token, attempt.rowIds.length);
     const queues = new Map<string, OutboxJob[]>();
@@ -83,7 +91,9 @@ export class BatchSender {
 
   /** Shortens the life of a finished batch's receipts. */
   async expireReceipts(token: string, queues: readonly string[]): Promise<void> {
-    const keys = queues.map((queue) => `${new QueueKeys(queue).base}de:${RECEIPT_PREFIX}${token}`);
+    const keys = queues
+      .map((queue) => recordOf(token, queue))
+      .flatMap((record) => [record.receiptKey, record.decisionKey]);
     await Promise.all(keys.map((key) => this.#engine.command(["PEXPIRE", key, String(FINISHED_RECEIPT_MS)])));
   }
 
@@ -92,8 +102,13 @@ export class BatchSender {
     return this.#mint.release();
   }
 
-  async #sendQueue(attempt: Attempt, queue: string, jobs: readonly OutboxJob[]): Promise<void> {
+  async #sendQueue(attempt: Attempt, queue: string, all: readonly OutboxJob[]): Promise<void> {
     this.#names.note(queue);
+    const jobs = await this.#deferred.defer(recordOf(attempt.token, queue), queue, all).catch((error: unknown) => {
+      // Sending meets the same error, and then sets the rows aside.
+      if (isRowError(error)) return all;
+      throw error;
+    });
     let position = 0;
     let rowsMax: number = ADMIT_ROWS_MAX;
     let rest = jobs;
@@ -148,6 +163,11 @@ export class BatchSender {
       else this.#mint.noteCollision(tries);
     }
   }
+}
+
+function recordOf(token: string, queue: string): BatchRecord {
+  const receiptKey = `${new QueueKeys(queue).base}de:${RECEIPT_PREFIX}${token}`;
+  return { token, receiptKey, decisionKey: `${receiptKey}:deferred`, keepMs: RECEIPT_MS };
 }
 
 /** The leading jobs that fit one call, at least one. */

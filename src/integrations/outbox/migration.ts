@@ -7,6 +7,7 @@ import { assertBoolean, assertKnownOptions } from "../../core/support/option-che
 import { EchoMQError } from "../../protocol/errors.ts";
 import { quote } from "../../protocol/quote.ts";
 import { assertNoSchema, type DatabaseSchemaOption, schemaPrefix } from "./database-schema.ts";
+import { IS_DEFERRED } from "./store.ts";
 
 const LOCK = "SELECT pg_advisory_xact_lock(hashtext('echomq_outbox_migration'));\n";
 
@@ -25,6 +26,7 @@ const tables = (prefix: string) => `CREATE TABLE IF NOT EXISTS ${prefix}echomq_o
 );
 CREATE INDEX IF NOT EXISTS echomq_outbox_pending ON ${prefix}echomq_outbox (id) WHERE num_nulls(error) <> 0;
 CREATE INDEX IF NOT EXISTS echomq_outbox_ticket ON ${prefix}echomq_outbox (ticket) WHERE ticket IS NOT NULL;
+CREATE INDEX IF NOT EXISTS echomq_outbox_deferred ON ${prefix}echomq_outbox (queue, error, id) WHERE ${IS_DEFERRED};
 CREATE TABLE IF NOT EXISTS ${prefix}echomq_outbox_batch (
   slot integer PRIMARY KEY CHECK (slot = 1),
   token uuid NOT NULL DEFAULT gen_random_uuid(),
@@ -59,6 +61,7 @@ const SQLITE = `CREATE TABLE IF NOT EXISTS echomq_outbox (
 );
 CREATE INDEX IF NOT EXISTS echomq_outbox_pending ON echomq_outbox (id) WHERE error IS NULL;
 CREATE INDEX IF NOT EXISTS echomq_outbox_failed ON echomq_outbox (ticket) WHERE error IS NOT NULL;
+CREATE INDEX IF NOT EXISTS echomq_outbox_deferred ON echomq_outbox (queue, error, id) WHERE ${IS_DEFERRED};
 CREATE TABLE IF NOT EXISTS echomq_outbox_batch (
   slot INTEGER PRIMARY KEY CHECK (slot = 1),
   token TEXT NOT NULL DEFAULT (hex(randomblob(16))),

@@ -5,7 +5,16 @@
  */
 
 import { isPool, type PostgresClient, rowsOf } from "./clients.ts";
-import { BATCH_BYTES_MAX, BATCH_ROWS_MAX, backlogOf, batchOf, type OutboxStore } from "./store.ts";
+import {
+  BATCH_BYTES_MAX,
+  BATCH_ROWS_MAX,
+  backlogOf,
+  batchOf,
+  deferredLanesOf,
+  deferredLanesQuery,
+  IS_DEFERRED,
+  type OutboxStore,
+} from "./store.ts";
 
 const PEEK = `SELECT count(*), (SELECT count(*) FROM echomq_outbox_batch) AS batches FROM echomq_outbox_oldest(1)`;
 
@@ -31,10 +40,25 @@ const SET_ASIDE = `UPDATE echomq_outbox SET error = $3
   WHERE id = $2 AND EXISTS (SELECT FROM echomq_outbox_batch WHERE slot = 1 AND token = $1)`;
 
 const RETRY = `WITH retried AS (
-    UPDATE echomq_outbox SET id = DEFAULT, error = NULL WHERE error IS NOT NULL AND ticket IS NULL RETURNING 1
+    UPDATE echomq_outbox SET id = DEFAULT, error = NULL
+    WHERE error IS NOT NULL AND ticket IS NULL AND NOT ${IS_DEFERRED} RETURNING 1
   ) SELECT count(*) FROM retried`;
 
-const BACKLOG = `SELECT count(*) - count(error) AS pending, count(error) AS failed,
+const DEFER = `UPDATE echomq_outbox SET error = $3
+  WHERE id = ANY ($2::text::bigint[]) AND EXISTS (SELECT FROM echomq_outbox_batch WHERE slot = 1 AND token = $1)`;
+
+const DEFERRED_OF = deferredLanesQuery("AND queue = $1 AND error = ANY (string_to_array($2, ' '))");
+const DEFERRED_AFTER = deferredLanesQuery("", "HAVING min(id) > $1");
+
+/** The outer condition is checked again after waiting for a relay that releases the same rows. */
+const RELEASE = `UPDATE echomq_outbox SET error = NULL WHERE error = $2 AND id = ANY (ARRAY(
+    SELECT id FROM echomq_outbox WHERE ${IS_DEFERRED} AND queue = $1 AND error = $2
+      AND id <> ALL (coalesce((SELECT ids FROM echomq_outbox_batch WHERE slot = 1), '{}')) ORDER BY id LIMIT $3
+  ))`;
+
+const FAILED = `count(*) FILTER (WHERE NOT ${IS_DEFERRED})`;
+
+const BACKLOG = `SELECT count(*) - ${FAILED} AS pending, ${FAILED} AS failed,
   extract(epoch FROM clock_timestamp() - min(created_at) FILTER (WHERE error IS NULL)) * 1000 AS lag FROM echomq_outbox`;
 
 /** `pg` has no default timeout. When one expires, the pool destroys the connection, which may be half-open. */
@@ -63,6 +87,14 @@ export function postgresStore(client: PostgresClient, prefix = ""): OutboxStore 
     finish: async (token) => countOf(await query(FINISH, token)),
     async setAside(token, rowId, error) {
       await query(SET_ASIDE, token, rowId, error.replaceAll("\0", ""));
+    },
+    async defer(token, rowIds, marker) {
+      await query(DEFER, token, `{${rowIds.join(",")}}`, marker);
+    },
+    deferredOf: async (queue, markers) => deferredLanesOf(await query(DEFERRED_OF, queue, markers.join(" "))),
+    deferredAfter: async (firstId) => deferredLanesOf(await query(DEFERRED_AFTER, firstId)),
+    async release(queue, marker, count) {
+      await query(RELEASE, queue, marker, count);
     },
     retryFailed: async () => countOf(await query(RETRY)),
     backlog: async () => backlogOf(await query(BACKLOG)),

@@ -24,6 +24,7 @@ import {
 } from "./clients.ts";
 import { CommitListener } from "./commit-listener.ts";
 import { assertNoSchema, type DatabaseSchemaOption, schemaPrefix } from "./database-schema.ts";
+import { DeferredRows } from "./deferred-rows.ts";
 import { postgresStore } from "./postgres-store.ts";
 import { sqliteStore } from "./sqlite-store.ts";
 import type { Backlog, OutboxStore } from "./store.ts";
@@ -77,6 +78,7 @@ export class RelayCore implements AsyncDisposable {
   readonly #clock: Clock;
   readonly #store: OutboxStore;
   readonly #sender: BatchSender;
+  readonly #deferred: DeferredRows;
   readonly #pool: PostgresPool | undefined;
   readonly #listener: CommitListener | undefined;
   readonly #events: Emitter<RelayEvents>;
@@ -106,7 +108,8 @@ export class RelayCore implements AsyncDisposable {
     this.#events = new Emitter(["relayed", "failed", "error"], (error) =>
       this.#log.warn("listener", `a listener threw: ${causeText(error)}`),
     );
-    this.#sender = new BatchSender(lease.engine, logger, this.#report);
+    this.#deferred = new DeferredRows(lease.engine, this.#store);
+    this.#sender = new BatchSender(lease.engine, this.#deferred, { logger, onError: this.#report });
     if (isPool(database)) {
       this.#pool = database;
       // Without a listener, pg ends the process when an idle connection breaks.
@@ -200,6 +203,7 @@ export class RelayCore implements AsyncDisposable {
 
   /** Returns whether there was a batch. */
   async #relayBatch(): Promise<boolean> {
+    await this.#deferred.release();
     const readAt = this.#clock.now();
     const batch = await this.#store.nextBatch(() => this.#sender.newToken());
     if (batch === undefined) return false;
@@ -211,9 +215,8 @@ export class RelayCore implements AsyncDisposable {
     const queues = await this.#sender.send({ ...batch, readAt, setAside });
     const count = await this.#store.finish(batch.token);
     this.#relayed += count;
-    if (count === 0) return true;
     await this.#sender.expireReceipts(batch.token, queues).catch(this.#report);
-    this.#events.emit("relayed", count);
+    if (count > 0) this.#events.emit("relayed", count);
     return true;
   }
 

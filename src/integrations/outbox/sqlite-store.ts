@@ -3,7 +3,16 @@
 import type { Clock } from "../../core/engine/ports.ts";
 import { EchoMQError } from "../../protocol/errors.ts";
 import { isInSqliteTransaction, type SqliteClient } from "./clients.ts";
-import { BATCH_BYTES_MAX, BATCH_ROWS_MAX, backlogOf, batchOf, type OutboxStore } from "./store.ts";
+import {
+  BATCH_BYTES_MAX,
+  BATCH_ROWS_MAX,
+  backlogOf,
+  batchOf,
+  deferredLanesOf,
+  deferredLanesQuery,
+  IS_DEFERRED,
+  type OutboxStore,
+} from "./store.ts";
 
 const PEEK = `SELECT count(*) AS count, (SELECT count(*) FROM echomq_outbox_batch) AS batches
   FROM (SELECT 1 FROM echomq_outbox WHERE error IS NULL LIMIT 1)`;
@@ -27,11 +36,26 @@ const DELETE_BATCH = "DELETE FROM echomq_outbox_batch WHERE token = ?";
 const SET_ASIDE = `UPDATE echomq_outbox SET error = ?
   WHERE id = ? AND EXISTS (SELECT 1 FROM echomq_outbox_batch WHERE token = ?)`;
 
-const RETRY = `UPDATE echomq_outbox SET error = NULL
-  WHERE error IS NOT NULL AND ticket IS NULL AND id NOT IN (SELECT value FROM echomq_outbox_batch, json_each(ids))`;
+const IS_OUTSIDE_BATCH = "id NOT IN (SELECT value FROM echomq_outbox_batch, json_each(ids))";
 
-const BACKLOG = `SELECT (SELECT count(*) FROM echomq_outbox WHERE error IS NULL) AS pending,
-  (SELECT count(*) FROM echomq_outbox WHERE error IS NOT NULL) AS failed,
+const RETRY = `UPDATE echomq_outbox SET error = NULL
+  WHERE error IS NOT NULL AND ticket IS NULL AND NOT ${IS_DEFERRED} AND ${IS_OUTSIDE_BATCH}`;
+
+const DEFER = `UPDATE echomq_outbox SET error = ?
+  WHERE id IN (SELECT value FROM json_each(?)) AND EXISTS (SELECT 1 FROM echomq_outbox_batch WHERE token = ?)`;
+
+const DEFERRED_OF = deferredLanesQuery("AND queue = ? AND error IN (SELECT value FROM json_each(?))");
+const DEFERRED_AFTER = deferredLanesQuery("", "HAVING min(id) > ?");
+
+const RELEASE = `UPDATE echomq_outbox SET error = NULL WHERE id IN (
+    SELECT id FROM echomq_outbox WHERE ${IS_DEFERRED} AND queue = ? AND error = ? AND ${IS_OUTSIDE_BATCH}
+    ORDER BY id LIMIT ?
+  )`;
+
+const DEFERRED_COUNT = `(SELECT count(*) FROM echomq_outbox WHERE ${IS_DEFERRED})`;
+
+const BACKLOG = `SELECT (SELECT count(*) FROM echomq_outbox WHERE error IS NULL) + ${DEFERRED_COUNT} AS pending,
+  (SELECT count(*) FROM echomq_outbox WHERE error IS NOT NULL) - ${DEFERRED_COUNT} AS failed,
   (SELECT (julianday('now') - julianday(created_at)) * 86400000 FROM echomq_outbox
     WHERE error IS NULL ORDER BY id LIMIT 1) AS lag`;
 
@@ -47,7 +71,7 @@ function isBusy(error: unknown): boolean {
 
 export function sqliteStore(database: SqliteClient, clock: Clock): OutboxStore {
   const run = (text: string, ...values: unknown[]) => Number(database.prepare(text).run(...values).changes);
-  const all = (text: string) => database.prepare(text).all();
+  const all = (text: string, ...values: unknown[]) => database.prepare(text).all(...values);
 
   /** SQLite waits for a lock by blocking the event loop, which the lock's holder may need in order to commit. */
   function withShortLockWait<Result>(work: () => Result): Result {
@@ -97,6 +121,11 @@ export function sqliteStore(database: SqliteClient, clock: Clock): OutboxStore {
       return count;
     },
     setAside: (token, rowId, error) => betweenTransactions(() => void run(SET_ASIDE, error, rowId, token)),
+    defer: (token, rowIds, marker) => betweenTransactions(() => void run(DEFER, marker, JSON.stringify(rowIds), token)),
+    deferredOf: (queue, markers) =>
+      betweenTransactions(() => deferredLanesOf(all(DEFERRED_OF, queue, JSON.stringify(markers)))),
+    deferredAfter: (firstId) => betweenTransactions(() => deferredLanesOf(all(DEFERRED_AFTER, firstId))),
+    release: (queue, marker, count) => betweenTransactions(() => void run(RELEASE, queue, marker, count)),
     retryFailed: () => betweenTransactions(() => run(RETRY)),
     backlog: () => betweenTransactions(() => backlogOf(all(BACKLOG))),
   };

@@ -13,6 +13,24 @@ export const BATCH_ROWS_MAX = 1000;
 /** A batch ends with the row that reaches this many payload bytes. */
 export const BATCH_BYTES_MAX = 8 * 2 ** 20;
 
+/** Starts the `error` of a row that waits for room under a backlog cap (deferred-rows.ts). */
+export const DEFERRED_PREFIX = "backlog_full:";
+
+/** Selects such rows. It is also the predicate of their index. */
+export const IS_DEFERRED = `substr(error, 1, ${DEFERRED_PREFIX.length}) = '${DEFERRED_PREFIX}'`;
+
+/** Maximum lanes returned by {@link OutboxStore.deferredAfter}. */
+export const DEFERRED_LANES_MAX = 1000;
+
+/** The deferred rows of one lane. */
+export interface DeferredLane {
+  readonly queue: string;
+  /** Their `error`. */
+  readonly marker: string;
+  readonly firstId: number;
+  readonly rows: number;
+}
+
 export interface Batch {
   /** A unique name, which identifies the batch's receipts and holds its job IDs (batch-ids.ts). */
   readonly token: string;
@@ -24,7 +42,7 @@ export interface Batch {
 
 /** The state of the outbox table. */
 export interface Backlog {
-  /** Committed rows waiting to be relayed. */
+  /** Committed rows waiting to be relayed, including those that a backlog cap defers. */
   readonly pending: number;
   /** Rows that were set aside with an error. */
   readonly failed: number;
@@ -43,6 +61,14 @@ export interface OutboxStore {
   setAside(token: string, rowId: number, error: string): Promise<void>;
   /** Makes failed rows pending again, never as part of the open batch. Returns the count. */
   retryFailed(): Promise<number>;
+  /** Sets rows aside with a marker until they are released, if the batch is still open. */
+  defer(token: string, rowIds: readonly number[], marker: string): Promise<void>;
+  /** Returns the lanes among `markers` that have deferred rows. */
+  deferredOf(queue: string, markers: readonly string[]): Promise<DeferredLane[]>;
+  /** Returns the next lanes with deferred rows, in the order of their first rows. */
+  deferredAfter(firstId: number): Promise<DeferredLane[]>;
+  /** Makes a lane's oldest deferred rows pending again, never as part of the open batch. */
+  release(queue: string, marker: string, count: number): Promise<void>;
   backlog(): Promise<Backlog>;
 }
 
@@ -60,4 +86,20 @@ export function batchOf(result: readonly unknown[]): Batch | undefined {
 export function backlogOf([row]: readonly unknown[]): Backlog {
   const { pending, failed, lag } = row as Record<string, unknown>;
   return { pending: Number(pending), failed: Number(failed), lagMs: Math.max(0, Math.round(Number(lag))) };
+}
+
+/** Groups the deferred rows by lane. `narrowing` is a further condition, and `having` follows the grouping. */
+export function deferredLanesQuery(narrowing: string, having = ""): string {
+  return `SELECT queue, error, min(id) AS first_id, count(*) AS count FROM echomq_outbox
+    WHERE ${IS_DEFERRED} ${narrowing} GROUP BY queue, error ${having} ORDER BY min(id) LIMIT ${DEFERRED_LANES_MAX}`;
+}
+
+export function deferredLanesOf(result: readonly unknown[]): DeferredLane[] {
+  const rows = result as readonly { queue: string; error: string; first_id: unknown; count: unknown }[];
+  return rows.map((row) => ({
+    queue: row.queue,
+    marker: row.error,
+    firstId: Number(row.first_id),
+    rows: Number(row.count),
+  }));
 }

@@ -39,6 +39,7 @@ export function relay(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply 
   // Changes nothing, but fails before any job is stored if the ACL does not allow writing the receipt.
   s.call("SET", receipt, position, stored === false ? "XX" : "NX");
   const admission = startAdmission(base);
+  // A rejected row would be lost, so relays hold rows back before they send them.
   admission.ignoresCaps = true;
   const verdict = admitRuns(s, admission, keys[1], runs);
   if (verdict !== "") return s.error(verdict);

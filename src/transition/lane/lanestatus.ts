@@ -2,6 +2,7 @@
  * `LANESTATUS`: returns what `LANECOUNTS` does, and also where each setting comes from and how many jobs could start.
  */
 
+import { storedReadyTime } from "../logic/lane/lane-index.ts";
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkLanestatus } from "../check/lane/lanestatus.generated.ts";
 import { NUMBER_MAX } from "../logic/bound.ts";
@@ -60,6 +61,7 @@ function statusOf(s: Server, base: Bytes, lane: Bytes, defaults: LaneDefaults, d
     rate === false ? 0 : rate.burst,
     ownFlags(s, base, lane, rate),
     storedFlags(s, base, lane),
+    head.length === 0 ? 0 : storedReadyTime(s, base, head[0]),
   ];
 }
 

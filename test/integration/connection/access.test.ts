@@ -97,6 +97,29 @@ describe("a user with the documented ACL rules", () => {
     expect(Number(await server.command("ZSCORE", `${base}gindex:depths`, "{total}"))).toBe(1101);
   });
 
+  it("can use lane defaults, caps and slot fairness, and remove a lane of a large ring", async () => {
+    const { server, connectionOf } = await setup();
+    const [producer, operator, reader] = ["producer", "operator", "reader"].map((user) => {
+      const queue = new Queue(QUEUE, { connection: connectionOf(user) });
+      onTestFinished(() => queue.close());
+      return queue;
+    }) as [Queue, Queue, Queue];
+    const lanes = { ordered: true, rate: { max: 9, duration: "1h" }, maxWaiting: 1 };
+    await operator.setLimits({ lanes, maxWaiting: 5000, fairness: "slots" });
+    await producer.addBulk(Array.from({ length: 1010 }, (_, n) => ({ name: "a", data: n, opts: { lane: `l${n}` } })));
+    await expect(producer.add("a", 0, { lane: "l0" })).rejects.toMatchObject({ code: "backlog_full" });
+    await operator.lane("l1005").pause();
+    expect(await server.command("LINDEX", `emq:{${QUEUE}}:ring`, "1005")).toBe("l1009");
+    const handler: Handler = ({ lane }) => {
+      if (lane === "l0") throw new RateLimitError("1h", { scope: "lane" });
+    };
+    const worker = new Worker(QUEUE, handler, { connection: connectionOf("worker"), concurrency: 50 });
+    onTestFinished(() => worker.close());
+    await until(async () => (await operator.getJobCounts("completed")).completed === 1008);
+    expect((await reader.topLanes()).map(({ heldBy }) => heldBy)).toEqual(["backoff", "paused"]);
+    expect(await reader.getRunnableCount()).toBe(0);
+  });
+
   it("can wait for a result as a producer with the extra permissions", async () => {
     const { connectionOf, admin } = await setup();
     const jobs = new Jobs(admin);

@@ -224,7 +224,7 @@ function claimPass(s: Server, claim: Claim, key: Bytes, lane: Bytes, ids: Bytes[
   // Ending other jobs can release a parent into this set.
   claim.hasMore = looked < ids.length || (hasOthers && s.call("EXISTS", key) === 1);
   // Only a job with a score above 0 can be yielding, and only in ID order.
-  if (claim.hasMore && !features.hasOrder && s.call("ZCOUNT", key, "(0", "+inf") > 0) {
+  if (claim.hasMore && !features.hasOrder && !claim.isLaneOrdered && s.call("ZCOUNT", key, "(0", "+inf") > 0) {
     takeTurns(s, claim.base, lane, firstClaims(claim, pass));
   }
   return leased;

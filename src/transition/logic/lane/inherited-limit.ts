@@ -9,9 +9,9 @@ import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
 
 /** @cold */
-export function inheritLimit(s: Server, base: Bytes, lane: Bytes, limit: number): void {
-  // A full server accepts the copies only after a write, and the claim may have taken no job.
-  s.call("HDEL", `${base}ginherited`, lane);
+export function inheritLimit(s: Server, base: Bytes, lane: Bytes, limit: number, hasWritten: boolean): void {
+  // A full server accepts the copies only after a write that needs no memory.
+  if (!hasWritten) s.call("HDEL", `${base}ginherited`, lane);
   s.call("HSET", `${base}ginherited`, lane, limit);
   s.call("HSET", `${base}glimit`, lane, limit);
 }

@@ -35,6 +35,8 @@ export interface LaneDefaults {
   readonly rateBurst: Bytes | false;
   readonly sharesSlots: boolean;
   readonly hasExemptions: boolean;
+  /** Whether a suspended job holds any lane. */
+  readonly hasHolds: boolean;
 }
 
 /** @cold */
@@ -49,6 +51,8 @@ export function readLaneDefaults(s: Server, base: Bytes): LaneDefaults {
     "lane_burst",
     "fairness",
   );
+  // `EXISTS` counts a repeated key each time.
+  const found = s.call("EXISTS", `${base}gexempt`, `${base}gheld`, `${base}gheld`);
   return {
     concurrency: numberIn(s, fields[CONCURRENCY], NUMBER_MAX, 0),
     isOrdered: fields[ORDERED] !== false,
@@ -56,7 +60,8 @@ export function readLaneDefaults(s: Server, base: Bytes): LaneDefaults {
     rateDuration: fields[RATE_DURATION],
     rateBurst: fields[RATE_BURST],
     sharesSlots: fields[FAIRNESS] === "slots",
-    hasExemptions: s.call("ZCARD", `${base}gexempt`) > 0,
+    hasExemptions: found === 1 || found === 3,
+    hasHolds: found >= 2,
   };
 }
 

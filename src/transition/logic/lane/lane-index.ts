@@ -21,6 +21,11 @@ const ID_DIGITS = "0123456789ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxy
 const ID_TIME_FROM = 3;
 const ID_TIME_PAST = 10;
 
+/** The time of the first ID, and the ratio 62^4 / 2^22 of ms to units of the seventh digit. */
+const ID_EPOCH = 1704067200000;
+const MS_PER_SPAN = 923521;
+const UNITS_PER_SPAN = 262144;
+
 /** Creates an empty index. The empty name keeps its key, and so its expiry, alive without lanes. @cold */
 export function createIndex(s: Server, base: Bytes): void {
   s.call("ZADD", `${base}gindex:depths`, 0, "{total}");
@@ -34,16 +39,32 @@ export function renewIndex(s: Server, base: Bytes): void {
   s.call("PEXPIRE", `${base}gindex:names`, isCapped ? CAPPED_TTL_MS : INDEX_TTL_MS);
 }
 
-/** Records the time of a lane's next job in an existing `gindex:ages`. @cold */
+/** Returns the Unix time of an ID, in ms. @cold */
+function timeOfId(s: Server, id: Bytes): number {
+  let units = 0;
+  for (let i = ID_TIME_FROM; i < ID_TIME_PAST; i += 1) units = units * 62 + ID_DIGITS.indexOf(s.char(id, i));
+  // In two steps, so that no product exceeds 2^53.
+  const spans = Math.floor(units / UNITS_PER_SPAN);
+  return ID_EPOCH + spans * MS_PER_SPAN + Math.floor(((units - spans * UNITS_PER_SPAN) * MS_PER_SPAN) / UNITS_PER_SPAN);
+}
+
+/** Returns when a job's last delay or wait ended or will end; 0 if it had none. @cold */
+export function storedReadyTime(s: Server, base: Bytes, id: Bytes): number {
+  let latest = 0;
+  for (const time of s.call("HMGET", `${base}job:${id}`, "ready_at", "due")) {
+    if (time !== false && s.int(time, 0, NUMBER_MAX)) latest = Math.max(latest, s.num(time));
+  }
+  return latest;
+}
+
+/** Records since when a lane's next job has been ready, in an existing `gindex:ages`. @cold */
 export function indexAge(s: Server, base: Bytes, group: Bytes): void {
   const head = s.call("ZRANGE", `${base}g:${group}:pending`, 0, 0);
   if (head.length === 0 || !s.branded(head[0])) {
     s.call("ZREM", `${base}gindex:ages`, group);
     return;
   }
-  let time = 0;
-  for (let i = ID_TIME_FROM; i < ID_TIME_PAST; i += 1) time = time * 62 + ID_DIGITS.indexOf(s.char(head[0], i));
-  s.call("ZADD", `${base}gindex:ages`, time, group);
+  s.call("ZADD", `${base}gindex:ages`, Math.max(timeOfId(s, head[0]), storedReadyTime(s, base, head[0])), group);
 }
 
 /** Whether the queue has a lane index. Never raises, so it may follow a write. */

@@ -51,6 +51,13 @@ export function laneWeight(s: Server, base: Bytes, lane: Bytes): number {
   return Math.max(1, countOf(s, s.call("HGET", `${base}gweight`, lane)));
 }
 
+/** Returns how many more jobs a lane with this limit may run. @cold */
+function freeSlots(s: Server, base: Bytes, lane: Bytes, limit: number, defaults: LaneDefaults | false): number {
+  const free = Math.max(0, limit - countOf(s, s.call("HGET", `${base}gactive`, lane)));
+  const mayBeHeld = limit === 1 && free === 1 && (defaults === false || defaults.hasHolds);
+  return mayBeHeld && isLaneHeld(s, base, lane) ? 0 : free;
+}
+
 /** Like `spend`, but the default rate gives an emptied lane no cooldown, which would outlast its usage. @cold */
 function spendLaneRate(s: Server, claim: Claim, rate: Rate): boolean {
   if (rate.counting === "" || claim.hasMore) return spend(s, claim, rate);
@@ -68,14 +75,15 @@ export function serveLane(s: Server, claim: Claim, service: LaneService, lane: B
   const inherited = stored !== false || defaults === false ? 0 : defaultLimit(defaults, exemptions);
   const isLimited = stored !== false || inherited > 0;
   const limit = stored === false ? inherited : s.num(stored);
-  const free = isLimited ? Math.max(0, limit - countOf(s, s.call("HGET", `${base}gactive`, lane))) : want;
-  const headroom = limit === 1 && free === 1 && isLaneHeld(s, base, lane) ? 0 : free;
+  const headroom = isLimited ? freeSlots(s, base, lane, limit, defaults) : want;
   const own = claim.features.rates === false ? false : readLaneRate(s, base, lane);
   const rate = own !== false || defaults === false ? own : readDefaultRate(s, base, lane, defaults, exemptions);
   const looks = claim.looks;
   claim.laneRate = rate;
+  claim.isLaneOrdered = inherited === 1 && exemptions === 0 && defaults !== false && defaults.isOrdered;
   const got = claimFrom(s, claim, key, lane, Math.min(want, headroom, rate === false ? want : rate.left));
   claim.laneRate = false;
+  claim.isLaneOrdered = false;
   const hasChanged = claim.looks > looks;
   if (service.isIndexed && hasChanged) indexLane(s, base, lane);
   claim.looks += 1;
@@ -83,7 +91,7 @@ export function serveLane(s: Server, claim: Claim, service: LaneService, lane: B
   service.isHeld = claim.stop === LANE_HELD;
   const isFull = isLimited && got + (service.isHeld ? 1 : 0) >= headroom;
   if (isFull && inherited > 0) {
-    inheritLimit(s, base, lane, inherited);
+    inheritLimit(s, base, lane, inherited, hasChanged);
     service.hasLimits = true;
   }
   const isCooling = rate !== false && spendLaneRate(s, claim, rate);

@@ -113,7 +113,8 @@ function serveCandidate(s: Server, claim: Claim, sharing: Sharing, candidate: Ca
   } else {
     const service = sharing.service;
     got = serveLane(s, claim, service, lane, want);
-    if (service.isDone) claim.features.lanes -= s.call("LREM", `${claim.base}ring`, 1, lane);
+    const features = claim.features;
+    if (service.isDone) features.lanes -= s.call("LREM", `${claim.base}ring`, 1, lane);
     if (got > 0 && !candidate.movesBack) sharing.passed += 1;
     candidate.isOpen = !service.isDone && got === want;
     candidate.movesBack = !service.isDone && (got > 0 || candidate.movesBack);

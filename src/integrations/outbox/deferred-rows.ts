@@ -1,0 +1,134 @@
+/**
+ * Keeps the rows that a backlog cap has no room for in the table, while other lanes continue.
+ *
+ * A deferred row has a marker with its lane in `error`, so batches pass over it. Later rows of that lane are deferred
+ * behind it, and all are released oldest first as room appears.
+ *
+ * Relays must agree on the rows that a batch defers, or one could enqueue a row that another keeps. The first to decide
+ * therefore stores its decision beside the batch's receipt.
+ */
+
+import type { Engine } from "../../core/engine/engine.ts";
+import { cappedLaneOf, isDuplicate, mayHaveCaps, readBacklogRoom } from "../../features/command/backlog-room.ts";
+import { bytesReply } from "../../features/command/command-reply.ts";
+import { QueueKeys } from "../../features/command/queue-keys.ts";
+import type { Bytes } from "../../protocol/bytes.ts";
+import type { OutboxJob } from "./row.ts";
+import { BATCH_ROWS_MAX, DEFERRED_LANES_MAX, DEFERRED_PREFIX, type DeferredLane, type OutboxStore } from "./store.ts";
+
+/** The pauses between searches for deferred rows, when there are some and when there are none. */
+const RELEASE_MS = 250;
+const SEARCH_MS = 60_000;
+
+/** Searches use at most about a tenth of the relay's time. */
+const PAUSE_PER_SEARCH_MS = 10;
+
+/** The keys in which a queue records its progress with one batch. */
+export interface BatchRecord {
+  readonly token: string;
+  readonly receiptKey: Bytes;
+  readonly decisionKey: Bytes;
+  readonly keepMs: number;
+}
+
+const markerOf = (lane: Bytes): string => DEFERRED_PREFIX + encodeURIComponent(lane);
+const laneOf = (marker: string): Bytes => decodeURIComponent(marker.slice(DEFERRED_PREFIX.length));
+
+/** Groups items in their order. */
+function groupBy<Item>(items: readonly Item[], keyOf: (item: Item) => string): Map<string, Item[]> {
+  const groups = new Map<string, Item[]>();
+  for (const item of items) {
+    const group = groups.get(keyOf(item)) ?? [];
+    group.push(item);
+    groups.set(keyOf(item), group);
+  }
+  return groups;
+}
+
+export class DeferredRows {
+  readonly #engine: Engine;
+  readonly #store: OutboxStore;
+  #searchAt = 0;
+  /** The row after which the next search continues, so that every lane gets its turn. */
+  #afterId = 0;
+
+  constructor(engine: Engine, store: OutboxStore) {
+    this.#engine = engine;
+    this.#store = store;
+  }
+
+  /** Defers the jobs of one queue that must wait, and returns the others. */
+  async defer(record: BatchRecord, queue: string, jobs: readonly OutboxJob[]): Promise<readonly OutboxJob[]> {
+    const keys = new QueueKeys(queue);
+    // A cap may have been removed since another relay decided.
+    const [isCapped, stored] = await Promise.all([
+      mayHaveCaps(this.#engine, keys),
+      this.#engine.command(["GET", record.decisionKey]),
+    ]);
+    if (stored === null && !isCapped) return jobs;
+    const decision = stored === null ? await this.#decide(record, keys, jobs) : bytesReply(stored);
+    const ids = new Set(JSON.parse(decision) as number[]);
+    const deferred = jobs.filter(({ rowId }) => ids.has(rowId));
+    for (const [marker, ofLane] of groupBy(deferred, (job) => markerOf(cappedLaneOf(job)))) {
+      await this.#store.defer(
+        record.token,
+        ofLane.map(({ rowId }) => rowId),
+        marker,
+      );
+    }
+    if (deferred.length > 0) this.#searchAt = Math.min(this.#searchAt, this.#engine.ports.clock.now() + RELEASE_MS);
+    return jobs.filter(({ rowId }) => !ids.has(rowId));
+  }
+
+  /** Returns the IDs of the rows to defer as JSON: this relay's choice, unless another was first. */
+  async #decide(record: BatchRecord, keys: QueueKeys, jobs: readonly OutboxJob[]): Promise<string> {
+    const engine = this.#engine;
+    // Rows that were enqueued before the cap was set must not be kept too.
+    const position = Number(await engine.command(["GET", record.receiptKey]));
+    const unsent = jobs.filter(({ rowId }) => rowId > position);
+    const lanes = new Set(unsent.map(cappedLaneOf));
+    const [room, duplicates, waiting] = await Promise.all([
+      readBacklogRoom(engine, keys, lanes),
+      Promise.all(unsent.map((job) => isDuplicate(engine, keys, job))),
+      this.#store.deferredOf(keys.queue, [...lanes].map(markerOf)),
+    ]);
+    const firstIds = new Map(waiting.map(({ marker, firstId }) => [laneOf(marker), firstId]));
+    const mustWait = (job: OutboxJob, at: number): boolean => {
+      const lane = cappedLaneOf(job);
+      return !duplicates[at] && (job.rowId > (firstIds.get(lane) ?? Infinity) || room.take(lane, 1) === 0);
+    };
+    const choice = JSON.stringify(unsent.filter(mustWait).map(({ rowId }) => rowId));
+    await engine.command(["SET", record.decisionKey, choice, "NX", "PX", String(record.keepMs)]);
+    return bytesReply(await engine.command(["GET", record.decisionKey]));
+  }
+
+  /** Makes as many deferred rows pending as there is room for, if a search is due. */
+  async release(): Promise<void> {
+    const { clock } = this.#engine.ports;
+    const startedAt = clock.now();
+    if (startedAt < this.#searchAt && this.#searchAt - startedAt <= SEARCH_MS) return;
+    const lanes = await this.#store.deferredAfter(this.#afterId);
+    const searchMs = clock.now() - startedAt;
+    let released = 0;
+    for (const [queue, ofQueue] of groupBy(lanes, (lane) => lane.queue))
+      released += await this.#releaseIn(queue, ofQueue);
+    const pauseMs = lanes.length === 0 && this.#afterId === 0 ? SEARCH_MS : released < BATCH_ROWS_MAX ? RELEASE_MS : 0;
+    this.#afterId = lanes.length < DEFERRED_LANES_MAX ? 0 : (lanes.at(-1)?.firstId ?? 0);
+    this.#searchAt = clock.now() + Math.min(SEARCH_MS, Math.max(pauseMs, searchMs * PAUSE_PER_SEARCH_MS));
+  }
+
+  async #releaseIn(queue: string, lanes: readonly DeferredLane[]): Promise<number> {
+    const room = await readBacklogRoom(
+      this.#engine,
+      new QueueKeys(queue),
+      lanes.map(({ marker }) => laneOf(marker)),
+    );
+    let released = 0;
+    for (const { marker, rows } of lanes) {
+      const count = room.take(laneOf(marker), Math.min(rows, BATCH_ROWS_MAX));
+      if (count > 0) await this.#store.release(queue, marker, count);
+      released += count;
+    }
+    return released;
+  }
+}
