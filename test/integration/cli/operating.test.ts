@@ -1,10 +1,12 @@
 /** The commands of operators on a real server: queues and lanes, lists by cursor, and what removes many jobs. */
 
 import { describe, expect, it, onTestFinished } from "vitest";
+import { Scraper } from "../../../src/cli/metrics/scraper.ts";
 import { Queue } from "../../../src/index.ts";
 import { useServer } from "../../server/use-server.ts";
 import { type Ran, type RunOptions, run, runJson } from "../../unit/cli/run.ts";
 import { accessCommands, PASSWORD } from "../connection/access-lines.ts";
+import { openEngine } from "../valkey/setup-engine.ts";
 import { handlerModule, ToolProcess } from "./tool-process.ts";
 
 const server = useServer({ tcp: true });
@@ -265,6 +267,21 @@ describe("the users of docs/operate/access.md", () => {
     expect(await as("reader", "drain", name, "--lane", "acme", "--dry-run")).toContain("would remove 2 pending jobs");
     expect(await as("reader", "clean", name, "dead", "--older-than", "1h", "--dry-run")).toContain("0 dead jobs");
     expect(await as("reader", "obliterate", name, "--force", "--dry-run")).toContain("with 6 jobs");
+  });
+
+  it("a reader and an operator find the deepest of many lanes, and a reader serves metrics", async () => {
+    const { name, queue, addMany, keys, as } = await setupUsers("tenants");
+    await queue.addBulk(Array.from({ length: 1100 }, (_, n) => ({ name: "a", data: {}, opts: { lane: `l${n}` } })));
+    await addMany(2, { lane: "deep" });
+    for (const user of ["reader", "operator"]) expect(await as(user, "lanes", name)).toMatch(/^deep {2}2 pending/);
+    expect(await keys()).toContain(`emq:{${name}}:gindex:depths`);
+    const engine = openEngine({
+      connection: { url: server().url, username: "reader", password: PASSWORD },
+      isReadonly: true,
+    });
+    const scraper = new Scraper({ engine, queues: [name], laneCount: 1 });
+    expect((await scraper.scrape()).get(name)).toMatchObject({ counts: { lanes: 1102 }, lanes: [{ lane: "deep" }] });
+    expect((await scraper.demand(name))?.demand).toBeGreaterThan(1100);
   });
 
   it("an operator can change, drain and delete a queue", async () => {

@@ -48,7 +48,7 @@ describe("concurrency", () => {
     await Promise.all([add("a", 150, 100), add("b", 150, 100)]);
     start("a");
     start("b");
-    await world.advance(13_000);
+    await world.advance(11_000);
     expect([calls.length, seen.peak, seen.failures]).toEqual([300, 3, 0]);
     expect(seen.runs).toBeLessThan(3 * 300);
   });
@@ -182,6 +182,20 @@ it("takes one permit per batch, and reschedules the whole batch", async () => {
     { name: 5, at: 0 },
     { name: 5, at: 10_000 },
   ]);
+});
+
+it("reschedules only the step that it is called in, without using one of its attempts", async () => {
+  const { world, calls, call, add } = setup({});
+  const lease = borrowed(world.engine);
+  const limiter = new LimiterCore("api", lease, { rate: { max: 1, duration: "10s" } });
+  const handler: Handler = async (_job, context) => {
+    await context.step.run("prepare", () => call("prepare", 0));
+    await context.step.run("charge", () => limiter.run(context, () => call("charge", 0)), { attempts: 1 });
+  };
+  await add("a", 2, 0);
+  world.workers.push(new WorkerCore("a", handler, lease, { attempts: 1 }));
+  await world.advance(30_000);
+  expect(calls.map(({ name, at }) => `${name} ${at}`)).toEqual(["prepare 0", "charge 0", "prepare 0", "charge 10000"]);
 });
 
 it("releases its connection after the calls in progress, and rejects later ones", async () => {
