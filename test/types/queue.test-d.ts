@@ -85,7 +85,7 @@ describe("reading", () => {
 
   it("types each command's outcomes", () => {
     expectTypeOf(mail.remove("x")).resolves.toEqualTypeOf<"ok" | "gone" | "locked">();
-    expectTypeOf(mail.retry("x")).resolves.toEqualTypeOf<"ok" | "gone" | "not_dead">();
+    expectTypeOf(mail.retry("x")).resolves.toEqualTypeOf<"ok" | "gone" | "not_dead" | "child_missing">();
     expectTypeOf(mail.promote("x")).resolves.toEqualTypeOf<"ok" | "gone" | "not_scheduled">();
   });
 });
