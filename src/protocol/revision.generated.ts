@@ -3,4 +3,4 @@
  */
 
 /** A digest of all transitions. `EMQ.REVISION` returns the server's. */
-export const REVISION: string = "ac6ff40e4e46f487";
+export const REVISION: string = "d7b9699f9b05a2ea";

@@ -135,8 +135,14 @@ ${rows.join("\n")}
 `;
 }
 
+/** Shortens a definition for the package. The linker expands it again. */
+function abbreviated(text, abbreviations) {
+  if (/@[A-Z]/.test(text)) throw new Error(`An @ before a capital would be read as an abbreviation: ${text}`);
+  return abbreviations.reduce((short, long, at) => short.replaceAll(long, `@${String.fromCharCode(65 + at)}`), text);
+}
+
 async function buildScripts() {
-  const { linkScript } = await loadLinker();
+  const { ABBREVIATIONS, linkScript } = await loadLinker();
   const specs = readSpecs();
   const modules = compile(specs.map((spec) => join(source, "transition", `${pathOf(spec)}.ts`)));
   for (const file of readdirSync(preludes))
@@ -144,6 +150,7 @@ async function buildScripts() {
   const table = new DefinitionTable(modules);
   const entries = specs.map((spec) => table.add(pathOf(spec), functionName(spec)));
   const definitions = inlined(table.definitions, entries);
+  for (const [name, text] of Object.entries(definitions)) definitions[name] = abbreviated(text, ABBREVIATIONS);
   const scripts = specs.map((spec, at) => {
     const entry = entries[at];
     const text = linkScript(spec.verb, entry, definitions);

@@ -22,7 +22,7 @@ export const SCRIPT_VERBS: ReadonlyMap<string, Verb> = new Map<string, Verb>([
   ["246b8f98cb09ae3b0bf4654bbc7121d2859e3431", "CANCEL"],
   ["732d6510649c23c4099a5cb1e543d7bad1a9773a", "CLAIM"],
   ["7c66885b50bbd070d6c335502dcfe63b5a358c10", "COMPLETE"],
-  ["2a100732e35eadbfb75546bc30543038066083e3", "CYCLE"],
+  ["0c1038a5ec3814d3c799fd564ca4885cbd83e4ee", "CYCLE"],
   ["83d91771befdea80aff4d9472b6c748bd6387f63", "DELAY"],
   ["9ce2e31da26f9723981d43c422121e8238de18a6", "EDIT"],
   ["5b10d6ca76878b3cd91d510c1089eca3ad8ed676", "ENQUEUE"],

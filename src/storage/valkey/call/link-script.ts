@@ -11,6 +11,31 @@
  */
 export type Definitions = Readonly<Record<string, string>>;
 
+/** Frequent text that the shipped definitions write as `@A`, `@B` and so on. Longer entries come first. */
+export const ABBREVIATIONS: readonly string[] = [
+  "redis.error_reply(",
+  "{nil,nil,nil,nil}",
+  "9007199254740991",
+  " bad argument ",
+  "(s.instant or ",
+  "string.find(",
+  "string.sub(",
+  "until true ",
+  "break end ",
+  "==false ",
+  "~=false ",
+  "ERR EMQ.",
+  "s.call(",
+  "end end ",
+  "end if ",
+  "return",
+  "local ",
+  "then ",
+  "false",
+  "end ",
+  "and ",
+];
+
 const REFERENCE = /(`+)(\w+)/g;
 
 /**
@@ -25,7 +50,8 @@ if c=="ZSCORE"or c=="ZINCRBY"or type(r)=="table"and string.sub(c,1,1)=="Z"then r
 return map(s[1](KEYS,ARGV),math.floor)end`;
 
 /** Returns the script of a command whose transition is the definition `entry`. */
-export function linkScript(verb: string, entry: string, definitions: Definitions): string {
+export function linkScript(verb: string, entry: string, shipped: Definitions): string {
+  const definitions = expanded(entry, shipped);
   const callers = countCallers(entry, definitions, () => true);
   const isShared = (name: string): boolean => name === entry || callers.get(name) !== 1;
   const isHot = (marks: string, name: string): boolean => marks === "`" && !definitions[name]?.startsWith("?");
@@ -50,6 +76,18 @@ export function linkScript(verb: string, entry: string, definitions: Definitions
     lines.push(`setmetatable(s,{__index=function(_,k)local f ${search} s[k]=f return f end})`);
   }
   return `${lines.join("\n").replaceAll(" \n", "\n")}\n${LUA_54}\nreturn s[1](KEYS,ARGV)\n`;
+}
+
+/** Returns the definitions that `entry` reaches, without abbreviations. */
+function expanded(entry: string, shipped: Definitions): Definitions {
+  const expand = (text = ""): string =>
+    text.replace(/@[A-Z]/g, (mark) => ABBREVIATIONS[mark.charCodeAt(1) - 65] ?? mark);
+  const texts = new Map([[entry, expand(shipped[entry])]]);
+  for (const text of texts.values()) {
+    for (const [, , name = ""] of text.matchAll(REFERENCE))
+      if (!texts.has(name)) texts.set(name, expand(shipped[name]));
+  }
+  return Object.fromEntries(texts);
 }
 
 /** Counts the references to each definition that `entry` reaches through those that `follows` accepts. */

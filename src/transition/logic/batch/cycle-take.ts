@@ -98,6 +98,7 @@ function assignTokens(s: Server, batch: Batch, taking: Taking, claim: Claim, arg
       gatherFields(more, history, call("HMGET", row, ...history), 0);
     if (fields[USUAL_DOOMED] === false) charged += 1;
     call("HSET", row, "owner", taking.tokens[i], "started_at", args[NOW], "worker", args[WORKER]);
+    if (args[WORKER] === "") call("HDEL", row, "worker");
     logChange(batch, "active", ref, "pending", "");
     if (batch.audience > 0)
       publishByRef(s, batch, "active", id, ref, [
