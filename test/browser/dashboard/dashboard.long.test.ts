@@ -119,9 +119,6 @@ describe.skipIf(whyNoChromium()).each(["embedded", "Valkey behind a proxy"])(
       await press("Add job");
       await submit("Add job", { name: "big", payload: '{"n": 12345678901234567891}', delay: "1h" });
       for (const text of ["12345678901234567891", "Why this job is not running", "delayed until"]) await see(text);
-      await press("Pause scheduler");
-      await see("Paused");
-      await press("Resume scheduler");
       await press("Run now");
       await eventually(() => count("pending")).toBe(1);
       await press("Remove");
@@ -206,6 +203,9 @@ describe.skipIf(whyNoChromium()).each(["embedded", "Valkey behind a proxy"])(
       }
       const [, second] = await (await queue.upsertJobScheduler("yearly", { pattern: "0 9 1 1 *" })).preview(2);
       await open("schedulers");
+      await press("Pause scheduler");
+      await see("Paused");
+      await press("Resume scheduler");
       await press("Run now");
       await eventually(() => count("pending")).toBe(2);
       await press("Skip");
