@@ -46,7 +46,9 @@ export class ImplicitLaneCleaner extends PeriodicService {
     } catch (error) {
       if (!isEchoMQError(error, "permission")) throw error;
       this.#isDenied = true;
-      logger.warn(`queue ${queue}: cannot delete the lane limits of finished singleton jobs: grant HDEL on glimit`);
+      logger.warn(
+        `queue ${queue}: cannot delete the settings of unused lanes: grant HDEL on glimit, and SREM on gordered`,
+      );
     }
   }
 }

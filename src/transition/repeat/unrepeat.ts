@@ -17,8 +17,10 @@ export function unrepeat(s: Server, keys: Bytes[], args: Bytes[]): TransitionRep
   const fields = readRecord(s, keys[1]);
   call("ZCARD", keys[0]);
   const group = fields[GROUP_FIELD];
-  if (mayFreeLane(s, base, fields[OVERLAP_FIELD], group) && group !== false) freeLane(s, base, group);
+  const hasLane = mayFreeLane(s, base, fields[OVERLAP_FIELD], group);
   const removed = call("ZREM", keys[0], args[0]);
   call("DEL", keys[1]);
+  // After the deletions, so that it works at `maxmemory`.
+  if (hasLane && group !== false) freeLane(s, base, group);
   return removed;
 }

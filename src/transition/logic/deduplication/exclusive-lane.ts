@@ -99,7 +99,13 @@ function pruneAway(s: Server, base: Bytes, lane: Bytes): number {
   return isAway ? AWAY_CHECK_MS : s.call("ZCARD", key) > 0 ? CHECK_MS : 0;
 }
 
-function isInUse(s: Server, base: Bytes, lane: Bytes): boolean {
+/** Whether a lane is that of a scheduler with the overlap policy `queue`. It is listed once the scheduler is gone. */
+export function isSchedulerLane(lane: Bytes): boolean {
+  return lane.indexOf("repeat:") === 0;
+}
+
+/** Whether a lane has waiting, running or suspended jobs. */
+export function isInUse(s: Server, base: Bytes, lane: Bytes): boolean {
   if (s.call("ZCARD", laneKey(base, lane)) > 0 || s.call("HEXISTS", `${base}gactive`, lane) === 1) return true;
   return s.call("ZCARD", `${base}g:${lane}:hold`) > 0;
 }
@@ -124,6 +130,11 @@ export function dropUnusedLanes(s: Server, base: Bytes, most: number): number {
     if (isLane && isInUse(s, base, lane)) checkIn(s, base, lane, restMs, ownsLimit);
     else if (awayMs > 0) checkIn(s, base, lane, Math.max(restMs, awayMs), ownsLimit);
     else {
+      if (ownsLimit && isSchedulerLane(lane)) {
+        // Unlisted first, so that a missing permission for `SREM` does not block the lanes behind it.
+        call("ZREM", key, lane);
+        call("SREM", `${base}gordered`, lane);
+      }
       if (ownsLimit && call("HGET", `${base}glimit`, lane) === "1" && !isOrdered(s, base, lane)) {
         setLimit(s, base, lane, 0);
       }

@@ -4,19 +4,23 @@
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
-import { laneKey, readLanes, setLimit } from "../lane/lane.ts";
+import { isInUse, isSchedulerLane, listExclusive } from "../deduplication/exclusive-lane.ts";
+import { readLanes, setLimit } from "../lane/lane.ts";
 
-/** Whether a scheduler's lane is empty and has settings. Type-checks for {@link freeLane}, so call before writing. */
+/** Whether a scheduler has an ordered lane. Type-checks for {@link freeLane}, so call before writing. */
 export function mayFreeLane(s: Server, base: Bytes, overlap: Bytes | false, group: Bytes | false): boolean {
-  const call = s.call;
   if (overlap !== "queue" || group === false) return false;
   readLanes(s, base, [group], 1);
-  call("SCARD", `${base}gordered`);
-  return call("ZCARD", laneKey(base, group)) === 0 && call("HEXISTS", `${base}gactive`, group) === 0;
+  s.call("SCARD", `${base}gordered`);
+  s.call("ZCARD", `${base}gimplicit`);
+  s.call("ZCARD", `${base}g:${group}:hold`);
+  return true;
 }
 
-/** Removes the lane's limit and ordering. */
+/** Removes the lane's limit and ordering. If the scheduler's own lane still has jobs, workers do so after the last. */
 export function freeLane(s: Server, base: Bytes, group: Bytes): void {
-  setLimit(s, base, group, 0);
-  s.call("SREM", `${base}gordered`, group);
+  if (!isInUse(s, base, group)) {
+    setLimit(s, base, group, 0);
+    s.call("SREM", `${base}gordered`, group);
+  } else if (isSchedulerLane(group)) listExclusive(s, base, group, "", true);
 }

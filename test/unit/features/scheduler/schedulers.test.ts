@@ -288,6 +288,18 @@ describe("a scheduler", () => {
     await world.closeAll();
   });
 
+  test("leaves no lane behind when it is removed while its queued jobs are waiting", async () => {
+    const world = new SchedulerWorld();
+    await world.queue.upsertJobScheduler("s", { every: "1m", overlap: "queue" });
+    await Promise.all([world.queue.runJobScheduler("s"), world.queue.runJobScheduler("s")]);
+    await world.queue.removeJobScheduler("s");
+    expect((await world.queue.lanes()).lanes).toMatchObject([{ lane: "repeat:s", isOrdered: true }]);
+    world.worker();
+    await world.advance(MINUTE);
+    expect([world.runs.length, (await world.queue.lanes()).lanes]).toEqual([2, []]);
+    await world.closeAll();
+  });
+
   test("uses new job data from the next occurrence on, without moving it", async () => {
     const world = new SchedulerWorld();
     const seen: unknown[] = [];
