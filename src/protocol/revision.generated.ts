@@ -3,4 +3,4 @@
  */
 
 /** A digest of all transitions. `EMQ.REVISION` returns the server's. */
-export const REVISION: string = "d7b9699f9b05a2ea";
+export const REVISION: string = "438cf93ccb19b646";

@@ -16,7 +16,7 @@ export interface Result {
 }
 
 /** A try costs milliseconds under virtual time, and seconds otherwise. */
-const SHRINK_TRIES = { virtual: 2000, real: 40 };
+const SHRINK_TRIES = { virtual: 500, real: 40 };
 
 /** The features that this target's build and clock can run. */
 export function featuresOf({ build, isVirtual }: Target): string[] {

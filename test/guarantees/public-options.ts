@@ -8,7 +8,7 @@ import { root } from "../tidy/repository.ts";
 /** The root's compiler has no JavaScript API, so this borrows that of the API reference. */
 const ts = createRequire(join(root, "tools/api/package.json"))("typescript") as typeof Ts;
 
-const OPTION_TYPES = /(?:Options|Change)$|^(?:Rate|JobFilter)$/;
+const OPTION_TYPES = /(?:Options|Change)$|^(?:Rate|JobFilter|LaneDefaults)$/;
 
 /** For each option, its names as `Type.option` in all the types that share it. */
 export function publicOptions(): string[][] {

@@ -144,8 +144,9 @@ class Run {
       for (const state of ["dead", "completed"] as const) await observers[queue].clean({ state, olderThan: 0 });
     }
     let names: string[] = [];
-    // Workers deliver the last outcomes, and delete what has expired, within a few heartbeats.
-    for (let polls = 0; polls < PROMOTE_AFTER_POLLS; polls++) {
+    // Workers deliver the last outcomes, and delete what has expired, within a few heartbeats. A lane that had only
+    // delayed jobs is checked once a minute.
+    for (const giveUpAt = stage.now() + target.patienceMs; stage.now() < giveUpAt; ) {
       names = [];
       for (const queue of this.#queues) {
         const keys = await target.build.testing.dumpQueue(stage.engine, observers[queue].name);
@@ -190,5 +191,7 @@ async function undoSetting(step: Step, { observers }: Session): Promise<void> {
   }
   if (step.lane === undefined) return;
   const lane = queue.lane(step.lane);
-  await Promise.all([lane.ordered(false), lane.limit(null), lane.weight(null), lane.rate(null)]);
+  // `false` would be an explicit exemption from the lane default, but earlier releases reject `null`.
+  const unorder = async (value: false | null) => await lane.ordered(value);
+  await Promise.all([unorder(null).catch(() => unorder(false)), lane.limit(null), lane.weight(null), lane.rate(null)]);
 }

@@ -14,23 +14,22 @@ export function* rejectedCallsStoreNothing(facts: Facts): Iterable<string> {
     if (UNCERTAIN.test(error.code) && isDeclared && error.details["sent"] !== false) continue;
     if (error.details["flow"] !== undefined) continue;
     // The items of a bulk that fit under a backlog cap are stored.
-    const failed =
-      step.do === "addBulk" && error.code === "backlog_full" ? (error.details["failed"] as number[]) : undefined;
-    const labels = jobsOf(step)
-      .filter((_, at) => failed?.includes(at) ?? true)
-      .map(({ label }) => label);
+    const isPartial = step.do === "addBulk" && error.code === "backlog_full";
+    const rejected = isPartial ? (error.details["failed"] as number[]).map((at) => step.jobs[at]!) : jobsOf(step);
+    const labels = rejected.map(({ label }) => label);
     const stored = [...facts.runs, ...facts.final].find(({ label }) => labels.includes(label ?? ""));
     if (stored !== undefined) yield `${method} was rejected with ${error.code}, but stored ${nameOf(stored)}`;
   }
 }
 
-/** The generator passes valid arguments to the operator's methods, so only the connection can make them throw. */
+/** The operator's calls have valid arguments, so only the connection, a schema or a cap can make them throw. */
 export function* operatorCallsSucceed(facts: Facts): Iterable<string> {
   for (const { step, method, error } of facts.calls) {
     if (error === undefined || jobsOf(step).length > 0) continue;
     const isExpected = UNCERTAIN.test(error.code)
       ? facts.hasLostReplies || !facts.history.isVirtual
-      : error.code === "invalid_step" || error.code === "invalid_payload";
+      : /^invalid_(?:step|payload)$/.test(error.code) ||
+        (error.code === "backlog_full" && method === "runJobScheduler");
     if (!isExpected) yield `${method} threw ${error.code}: ${error.message}`;
   }
 }
