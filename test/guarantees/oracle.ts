@@ -12,7 +12,7 @@ import * as sharing from "./rules/sharing.ts";
 import * as steps from "./rules/steps.ts";
 import * as stopping from "./rules/stopping.ts";
 
-/** The rules of each guarantee, by its number on the page. 9 and 10 are those of docs/guide/fencing.md, 11 of steps.md. */
+/** The rules of each guarantee, by its number on the page. 9 and 10 are in fencing.md, and 11 in steps.md. */
 const RULES: Record<number, readonly ((facts: Facts) => Iterable<string>)[]> = {
   1: [dependencies.requiredChildrenCompleteFirst, dependencies.everyJobFinishes],
   2: [

@@ -39,6 +39,8 @@ export class QuietTime {
 async function nextDeadline(store: Engine, queue: string): Promise<number> {
   const { base, active } = new QueueKeys(queue);
   if ((await store.command(["EXISTS", active])) === 1) return 0;
-  const heads = await Promise.all(TIMED_SETS.map((set) => store.command(["ZRANGE", base + set, "0", "0", "WITHSCORES"])));
+  const heads = await Promise.all(
+    TIMED_SETS.map((set) => store.command(["ZRANGE", base + set, "0", "0", "WITHSCORES"])),
+  );
   return Math.min(...heads.map((head) => Number(listOf(head).flat().at(1) ?? Number.POSITIVE_INFINITY)));
 }

@@ -31,11 +31,11 @@ import {
 } from "./added-job.ts";
 import { readAdded } from "./added-reader.ts";
 import type { Faults } from "./faults.ts";
+import { QuietTime } from "./quiet-time.ts";
 import { createTestPorts, type RecordingLogger, type TestPorts } from "./test-ports.ts";
 import { VirtualClock } from "./virtual-clock.ts";
 import { WorldEngine } from "./world-engine.ts";
 import { WorldTime } from "./world-time.ts";
-import { QuietTime } from "./quiet-time.ts";
 
 /** How long a world waits for an inactive handler, in real ms. */
 const PATIENCE_MS_DEFAULT = 3000;

@@ -29,8 +29,15 @@ export function* cancellationIsImmediate(facts: Facts): Iterable<string> {
     for (const run of facts.runsOf(id)) {
       const lateMs = run.stop.at - end.at;
       // The cancellation itself resumes a job with steps, which replays up to its pending step.
-      const isResumed = facts.jobs.get(run.label)?.workflow !== undefined && run.token > 1 && run.start.order > begin.order;
-      if (result === "marked" && !isResumed && run.start.order < end.order && lateMs > facts.slackMs && !facts.hasLostReplies) {
+      const isResumed =
+        facts.jobs.get(run.label)?.workflow !== undefined && run.token > 1 && run.start.order > begin.order;
+      if (
+        result === "marked" &&
+        !isResumed &&
+        run.start.order < end.order &&
+        lateMs > facts.slackMs &&
+        !facts.hasLostReplies
+      ) {
         yield `${nameOf(run)} went on for ${lateMs} ms after its cancellation`;
       }
       const mayBeBack = facts.hasLostReplies || facts.mayHaveRetried(end, run.start) || run.isCutOff;

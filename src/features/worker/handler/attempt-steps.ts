@@ -5,6 +5,7 @@
 import { isUncertain } from "../../../core/engine/connection-errors.ts";
 import type { Engine } from "../../../core/engine/engine.ts";
 import type { Logger } from "../../../core/engine/ports.ts";
+import { isSharedMode } from "../../../core/engine/shared-mode.ts";
 import { BACKOFF_MS_DEFAULT } from "../../../core/support/defaults.ts";
 import { isServerFull } from "../../../core/support/server-trouble.ts";
 import { within } from "../../../core/support/with-deadline.ts";
@@ -39,7 +40,6 @@ import { leaseLost } from "./child-reader.ts";
 import type { HandlerCalls } from "./handler-calls.ts";
 import { BACKOFF_ANSWER_MS_MAX, type HandlerRunner } from "./handler-runner.ts";
 import { retryDelayMs } from "./settlement.ts";
-import { isSharedMode } from "../../../core/engine/shared-mode.ts";
 
 /** Dependencies of {@link AttemptSteps}. */
 export interface StepsSource {

@@ -269,8 +269,14 @@ it("skipping a workflow's idle days delays no scheduler, expiry or timer", async
   await world.clock.advance("8h3m");
   expect(await expiring.getState()).toBe("dead");
   await world.clock.advance("1d");
-  expect(hours).toEqual([["daily", 6], ["timer", 10], ["daily", 30]]);
-  expect(world.logger.lines.filter(({ level }) => level !== "debug")).toMatchObject([{ message: expect.stringContaining("expired") }]);
+  expect(hours).toEqual([
+    ["daily", 6],
+    ["timer", 10],
+    ["daily", 30],
+  ]);
+  expect(world.logger.lines.filter(({ level }) => level !== "debug")).toMatchObject([
+    { message: expect.stringContaining("expired") },
+  ]);
 });
 
 it("a handler that times out between steps is not retried while it still runs", async () => {
