@@ -34,6 +34,11 @@ export interface LaunchListener {
 /** How long to wait for an exited process's pipes, which a detached subprocess may hold open. */
 const DRAIN_MS_MAX = 1000;
 
+/** Bun has no heap limit for a process or a thread. */
+export function canLimitHeap(): boolean {
+  return !("bun" in process.versions);
+}
+
 /** Starts the sandbox's main script. */
 export function launch(settings: SandboxSettings, listener: LaunchListener): Launched {
   return settings.mode === "process" ? launchProcess(settings, listener) : launchThread(settings, listener);

@@ -13,6 +13,7 @@ import type { HostedRun, HostedWorker } from "../../features/worker/handler/hand
 import { causeText } from "../../protocol/cause-text.ts";
 import { nodePorts } from "../platform/node-ports.ts";
 import { IdleSandboxes } from "./idle-sandboxes.ts";
+import { canLimitHeap } from "./launch-ports.ts";
 import { Sandbox, type SandboxOwner, type Task } from "./sandbox.ts";
 import type { SandboxSettings } from "./sandbox-options.ts";
 import { captureTrace } from "./trace-context.ts";
@@ -62,7 +63,7 @@ export class SandboxPool {
       },
     };
     this.#idle = new IdleSandboxes(this.#owner, () => this.#usable.size);
-    if (settings.heapLimitMb !== undefined && "bun" in process.versions)
+    if (settings.heapLimitMb !== undefined && !canLimitHeap())
       worker.logger.warn("Bun ignores sandbox.heapLimitMb. Use recycleAboveMb to bound a sandbox's memory.");
   }
 
