@@ -135,13 +135,13 @@ describe("a user with the documented ACL rules", () => {
     await queue.close();
   });
 
-  it("can run steps as a worker, send messages as a producer, and read steps as a reader", async () => {
+  it("can run steps as a worker, send messages as a sender, and read steps as a reader", async () => {
     const { server, connectionOf, admin } = await setup();
     const rules = accessCommands(QUEUE);
-    await server.command(...rules[0]!);
-    await server.command(...rules.find((rule) => rule.includes("producer") && rule.includes("+zremrangebyrank"))!);
+    await server.command(...rules[0]!.with(2, "sender"));
+    await server.command(...rules.find((rule) => rule[2] === "sender")!);
     const [producer, reader, operator] = [
-      connectionOf("producer"),
+      connectionOf("sender"),
       { ...connectionOf("reader"), isReadonly: true },
       admin,
     ].map((connection) => new Queue(QUEUE, { connection })) as [Queue, Queue, Queue];
