@@ -56,7 +56,7 @@ const PACKAGES: Readonly<Record<string, RegExp>> = {
   connection: /^node:.+$/,
   telemetry: /^(?:prom-client|@opentelemetry\/api|node:.+)$/,
   bullmq: /^(?:bullmq|node:events)$/,
-  dashboard: /^(?:hono(?:\/.+)?|@hono\/node-server|valibot|node:.+)$/,
+  dashboard: /^(?:hono(?:\/.+)?|@hono\/node-server(?:\/.+)?|valibot|node:.+)$/,
   sandbox: /^(?:@opentelemetry\/api|node:.+)$/,
   codec: /^node:zlib$/,
   server: /^node:.+$/,
