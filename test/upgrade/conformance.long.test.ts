@@ -22,7 +22,7 @@ function expectingNewData(scenario: Scenario, engine: EmbeddedEngine, oldInspect
   const run: Scenario["run"] = async (trial) => {
     await scenario.run(trial);
     const findingsOf = async (inspect: typeof inspectQueue) => {
-      const options = { overdueMs: Number.MAX_SAFE_INTEGER };
+      const options = { overdueMs: Number.MAX_SAFE_INTEGER, children: false };
       const reports = await Promise.all(
         [trial.queue, ...trial.otherQueues].map((queue) => inspect(engine, queue, options)),
       );

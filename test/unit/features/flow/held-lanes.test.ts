@@ -114,3 +114,13 @@ it("a retried job runs after the job that took its deduplication ID", async () =
   await work("far");
   expect(done).toEqual(["child", "second", "first"]);
 });
+
+it("a flow's parent joins its ordered lane when its children have finished", async () => {
+  const { world, queue, done, work } = await setup({});
+  const children = [{ name: "child", queueName: "far" }];
+  await world.producer().add({ name: "parent", queueName: "q", opts: IN_LANE, children });
+  await queue.add("later", {}, IN_LANE);
+  await work("q");
+  await work("far");
+  expect(done).toEqual(["later", "child", "parent"]);
+});
