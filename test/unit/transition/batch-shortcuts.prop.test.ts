@@ -1,4 +1,4 @@
-/** The shortcuts of `PUT` and `CYCLE` give the same replies, events and keys as the general code, beside every command. */
+/** The shortcuts of `PUT` and `CYCLE` give the same replies, events and keys as the general code. */
 
 import { expect, it } from "vitest";
 import { dumpQueue } from "../../../src/integrations/testing/dump.ts";
