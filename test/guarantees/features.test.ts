@@ -2,11 +2,13 @@
 
 import { expect, it } from "vitest";
 import { hits, readText, trackedFiles } from "../tidy/repository.ts";
+import { SETTINGS } from "./failover/table.ts";
 import { FEATURES } from "./features.ts";
 import { publicOptions } from "./public-options.ts";
 import { UNRELATED_OPTIONS } from "./unrelated-options.ts";
 
-const lists = [...Object.values(FEATURES).map(({ covers = "" }) => covers), ...Object.values(UNRELATED_OPTIONS)];
+const durability = Object.values(SETTINGS).flatMap((setting) => Object.keys(setting ?? {}));
+const lists = [...durability.map((option) => `DurabilityOptions.${option}`), ...Object.values(FEATURES).map(({ covers = "" }) => covers), ...Object.values(UNRELATED_OPTIONS)];
 const patterns = lists.flatMap((list) => list.split(/\s+/)).filter(Boolean);
 
 function matches(pattern: string, option: string): boolean {

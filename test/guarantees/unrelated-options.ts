@@ -7,7 +7,7 @@ export const UNRELATED_OPTIONS: Readonly<Record<string, string>> = {
     FlowTreeOptions.* ListQueuesOptions.* ExportOptions.* *.dryRun`,
   "chooses the store or how to reach it, which is up to the target": `*.connection ConnectionOptions.*
     FileConnectionOptions.*`,
-  "matters only when a server fails, which is up to the target": "DurabilityOptions.*",
+  "matters only when a server loses power; failover/table.ts has the other settings": "DurabilityOptions.fsync",
   "changes the encoding of data, not the state of a job": "*.codec",
   "only rejects input before anything is stored": "*.sizeLimit *.maxDepth *.maxPending",
   "narrows a bulk action to fewer jobs": "JobFilter.* CleanOptions.lane",

@@ -17,7 +17,7 @@ export interface SentinelSet {
 }
 
 /** Resolves when every sentinel knows the replica and the other sentinels. */
-export async function startSentinel({ downAfterMs = 500 } = {}): Promise<SentinelSet> {
+export async function startSentinel({ downAfterMs = 500, count = SENTINELS } = {}): Promise<SentinelSet> {
   const started: TestServer[] = [];
   const stop = async () => void (await Promise.all(started.map((server) => server.stop())));
   const keep = (server: TestServer): TestServer => {
@@ -34,7 +34,7 @@ export async function startSentinel({ downAfterMs = 500 } = {}): Promise<Sentine
       "",
     ].join("\n");
     const options = { tcp: true, configFile, args: ["--sentinel"] };
-    const sentinels = await Promise.all(Array.from({ length: SENTINELS }, () => startServer(options)));
+    const sentinels = await Promise.all(Array.from({ length: count }, () => startServer(options)));
     for (const sentinel of sentinels) keep(sentinel);
     await untilWatched(sentinels);
     return { name: NAME, primary, replica, sentinels, stop };
@@ -49,7 +49,7 @@ async function untilWatched(sentinels: readonly TestServer[]): Promise<void> {
   for (const sentinel of sentinels) {
     for (;;) {
       const info = String(await sentinel.command("INFO", "sentinel"));
-      if (info.includes(`status=ok`) && info.includes(`slaves=1,sentinels=${SENTINELS}`)) break;
+      if (info.includes(`status=ok`) && info.includes(`slaves=1,sentinels=${sentinels.length}`)) break;
       if (performance.now() > deadline) throw new Error(`the sentinels did not meet: ${info}\n${sentinel.log()}`);
       await pause(10);
     }

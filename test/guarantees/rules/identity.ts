@@ -6,6 +6,10 @@ import { mayBeResent } from "./exclusivity.ts";
 export function* workHasOneId(facts: Facts): Iterable<string> {
   // An extra run of a scheduler is new work, even in the same millisecond as another.
   const extra = facts.callsTo("runJobScheduler").map(({ args }) => args[0]);
+  // A failover can leave a scheduler whose upsert was rejected without the number that its job IDs come from.
+  for (const { step, error } of facts.history.isDisrupted ? facts.calls : []) {
+    if (step.do === "schedule" && error !== undefined) extra.push(step.template.label);
+  }
   for (const run of facts.runs.filter(({ label }) => facts.jobs.has(label) && !extra.includes(label))) {
     const other = facts.runs.find(({ work, id }) => work === run.work && id !== run.id);
     if (other !== undefined) yield `${run.work} ran as ${run.id} and as ${other.id}`;
