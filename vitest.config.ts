@@ -17,7 +17,8 @@ const long = all || process.env["ECHOMQ_LONG"] === "1";
 const LONG = ["test/**/*.long.test.ts"];
 
 /** Files that take minutes. */
-const SLOWEST = /(?:deployments|toolchains|outage|outage-minutes|release|mixed-releases|rejected-writes|network|million)\.long\./;
+const SLOWEST =
+  /(?:deployments|toolchains|outage|outage-minutes|release|mixed-releases|rejected-writes|network|million)\.long\./;
 
 /** Vitest starts large files first, but the slowest ones here are small and would end up running alone. */
 class SlowFirst extends BaseSequencer {

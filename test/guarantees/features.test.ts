@@ -8,7 +8,11 @@ import { publicOptions } from "./public-options.ts";
 import { UNRELATED_OPTIONS } from "./unrelated-options.ts";
 
 const durability = Object.values(SETTINGS).flatMap((setting) => Object.keys(setting ?? {}));
-const lists = [...durability.map((option) => `DurabilityOptions.${option}`), ...Object.values(FEATURES).map(({ covers = "" }) => covers), ...Object.values(UNRELATED_OPTIONS)];
+const lists = [
+  ...durability.map((option) => `DurabilityOptions.${option}`),
+  ...Object.values(FEATURES).map(({ covers = "" }) => covers),
+  ...Object.values(UNRELATED_OPTIONS),
+];
 const patterns = lists.flatMap((list) => list.split(/\s+/)).filter(Boolean);
 
 function matches(pattern: string, option: string): boolean {

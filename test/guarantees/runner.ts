@@ -71,8 +71,8 @@ class Run {
     const isIdle = await this.#untilIdle();
     // Callers poll for a result at least every 10 s.
     if (isIdle) await this.#within(12_000, Promise.all(waits));
-    this.#session.report({ type: "final", jobs: await this.#finalJobs() });
-    if (isIdle) this.#session.report({ type: "leftovers", names: await this.#leftovers() });
+    this.#session.report({ type: "final", jobs: await this.#patiently(() => this.#finalJobs()) });
+    if (isIdle) this.#session.report({ type: "leftovers", names: await this.#patiently(() => this.#leftovers()) });
   }
 
   async #liftRestrictions(): Promise<void> {
@@ -165,6 +165,17 @@ class Run {
     for (let tries = 0; tries < 50; tries++) {
       if ((await this.#caller.perform({ ...step, do: "call", features: [] })) || step.worker !== undefined) return;
       await this.#session.sleep(POLL_UNITS * program.unitMs);
+    }
+  }
+
+  /** After a failover, a connection can still be replaced while the runner looks at the queues. */
+  async #patiently<Result>(look: () => Promise<Result>): Promise<Result> {
+    for (let tries = 1; ; tries++) {
+      try {
+        return await look();
+      } catch (error) {
+        if (tries === 10 || (error as { retryable?: boolean }).retryable !== true) throw error;
+      }
     }
   }
 

@@ -50,11 +50,7 @@ type Cell = Awaited<ReturnType<Row["scenario"]>> & { name: string; shouldHold: b
 
 let sceneCount = 0;
 
-function openScene(
-  deployment: Deployment,
-  { engine }: Column,
-  toClose: (() => Promise<unknown>)[],
-) {
+function openScene(deployment: Deployment, { engine }: Column, toClose: (() => Promise<unknown>)[]) {
   const options = { connection: engine, logger: SILENT };
   const tag = `scene${++sceneCount}-`;
   const closing = <Client extends { close(options: { timeout: number }): Promise<unknown> }>(client: Client) => {
@@ -64,8 +60,8 @@ function openScene(
   const queues = new Map<string, Api.Queue>();
   let [deadline, isClosed] = [Number.POSITIVE_INFINITY, false];
   toClose.push(async () => {
- isClosed = true;
- });
+    isClosed = true;
+  });
   const scene: Scene = {
     queueOn: (shard, name) => deployment.queueOn(shard, tag + name),
     queue: (name) =>
@@ -96,9 +92,9 @@ function startPrograms(
   const runs = Array.from({ length: rounds(5) * THEMES.length }, (_, at) => {
     const setUp = signal();
     const onSetUp = () => {
- setUp.resolve();
- return signals.go;
- };
+      setUp.resolve();
+      return signals.go;
+    };
     const open: Target["open"] = (each) => ({ ...base.open(each), onSetUp, onLastStep: () => signals.over });
     const target = { ...base, open, unitMs: UNIT_MS, patienceMs: mayGetStuck ? GRACE_MS : base.patienceMs };
     const own = seed + 100 * Object.keys(SETTINGS).indexOf(setting) + at;
@@ -108,7 +104,10 @@ function startPrograms(
     );
     return { setUp: Promise.race([setUp.promise, result]), result };
   });
-  return { setUp: Promise.all(runs.map((run) => run.setUp)), results: () => Promise.all(runs.map((run) => run.result)) };
+  return {
+    setUp: Promise.all(runs.map((run) => run.setUp)),
+    results: () => Promise.all(runs.map((run) => run.result)),
+  };
 }
 
 function brokenPromises({ isPromised }: Column, result: Result): string[] {
@@ -175,7 +174,10 @@ describe.concurrent.each([
       const actions = cells.map((cell) => ({ ...cell, done: cell.during().catch(() => {}) }));
       await Promise.all(actions.filter(({ shouldHold }) => !shouldHold).map(({ done }) => done));
     });
-    const reach = ({ engine }: Column) => probes.map((name) => engine.confirmDurable(`emq:{${name}}:probe`).then(() => engine.command(["DEL", `emq:{${name}}:probe`])));
+    const reach = ({ engine }: Column) =>
+      probes.map((name) =>
+        engine.confirmDurable(`emq:{${name}}:probe`).then(() => engine.command(["DEL", `emq:{${name}}:probe`])),
+      );
     await until(() => Promise.all(columns.flatMap(reach)).then(() => true, String));
     over.resolve();
 

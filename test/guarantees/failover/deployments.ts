@@ -1,11 +1,11 @@
 /** Real Sentinel and Cluster deployments, and the two events that the tests put them through. */
 
 import { setTimeout as pause } from "node:timers/promises";
-import { until } from "../../support/until.ts";
 import { type FaultProxy, startFaultProxy } from "../../server/fault-proxy.ts";
 import { startCluster } from "../../server/start-cluster.ts";
 import { startSentinel } from "../../server/start-sentinel.ts";
 import { startReplica, type TestServer } from "../../server/start-server.ts";
+import { until } from "../../support/until.ts";
 
 /** Only the test starts a failover, however busy the machine is. */
 const FAILURE_DETECTION_MS = 600_000;

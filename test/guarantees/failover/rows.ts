@@ -118,7 +118,9 @@ const occurrenceKeepsItsId: Scenario = async ({ queueOn, queue, worker, command,
   let isHalfConfirmed = false;
   const haveRun = async () => {
     const { schedulers } = await jobs.getJobSchedulers();
-    const states = schedulers.map(async ({ info }) => (info.lastJobId === undefined ? "due" : await jobs.getState(info.lastJobId)));
+    const states = schedulers.map(async ({ info }) =>
+      info.lastJobId === undefined ? "due" : await jobs.getState(info.lastJobId),
+    );
     return (await Promise.all(states)).every((state) => state === "absent");
   };
   let started: Promise<unknown> | undefined;

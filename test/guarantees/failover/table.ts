@@ -28,7 +28,7 @@ export function readTable(): Map<string, Record<string, string>> {
         .slice(1, -1)
         .map((cell) => cell.trim()),
     );
-  return new Map(
-    rows.map(([name, ...cells]) => [name, Object.fromEntries(headings.map((heading, at) => [heading, cells[at]] as const))]),
-  );
+  const byHeading = (cells: string[]): Record<string, string> =>
+    Object.fromEntries(cells.map((cell, at): [string, string] => [String(headings[at]), cell]));
+  return new Map(rows.map(([name = "", ...cells]) => [name, byHeading(cells)]));
 }
