@@ -52,6 +52,8 @@ export async function sentinelDeployment(onFinished: OnFinished): Promise<Deploy
     replica,
     queueOn: (_, name) => Promise.resolve(name),
     async failOver() {
+      // Under its second name the dead primary still counts as healthy, and the replica would be demoted again.
+      await leader.command("SENTINEL", "REMOVE", "proxied");
       await until(async () => {
         await leader.command("SENTINEL", "FAILOVER", set.name).catch(String);
         await pause(200);
