@@ -126,7 +126,9 @@ const occurrenceKeepsItsId: Scenario = async ({ queueOn, queue, worker, command,
   let started: Promise<unknown> | undefined;
   return {
     during() {
-      started = upsert("half")
+      // Other schedulers move the counter. Otherwise it could hand out the same number again after the failover.
+      started = command("HINCRBY", "{emq}:ids", "schedulers", "1000")
+        .then(() => upsert("half"))
         .then(() => (isHalfConfirmed = true), String)
         .then(() => worker(jobs.name, ({ name, id }) => void ids[name as keyof typeof ids].add(id)));
       return started.then(() => eventually(haveRun));
