@@ -422,7 +422,12 @@ export const REFUSALS: Readonly<Record<Verb, readonly string[]>> = {
   ADVANCE: [],
   DUE: [],
   FIRE: ["EMQKIND job id must be JOB-namespaced", "EMQFULL settings of lanes"],
-  FIRENOW: ["EMQKIND job id must be JOB-namespaced", "EMQFULL settings of lanes", "EMQBACKLOG no room for the job"],
+  FIRENOW: [
+    "EMQKIND job id must be JOB-namespaced",
+    "EMQFULL settings of lanes",
+    "EMQBACKLOG the queue is full",
+    "EMQBACKLOG no room in lane <lane>",
+  ],
   IDSUFFIX: [],
   REPEAT: ["EMQFULL repeats"],
   RPAUSE: [],

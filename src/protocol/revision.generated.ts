@@ -3,4 +3,4 @@
  */
 
 /** A digest of all transitions. `EMQ.REVISION` returns the server's. */
-export const REVISION: string = "438cf93ccb19b646";
+export const REVISION: string = "854fb894e6ffded6";

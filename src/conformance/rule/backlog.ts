@@ -75,7 +75,12 @@ export const backlogScenarios: readonly ScenarioDraft[] = [
       const keys = (job: string) => [t.key("cron"), t.key("cron:s"), t.row(job), t.base];
       same(await t.engine.act("FIRE", keys(id), ["s", id, String(firstAtMs), ""]), 2, "the reply");
       same(await t.command("HMGET", t.key("cron:s"), "skipped", "skip_why"), ["1", "backlog"], "the record");
-      same(await t.refusal("FIRENOW", keys(manual), ["s", manual]), "EMQBACKLOG no room for the job", "the error");
+      same(await t.refusal("FIRENOW", keys(manual), ["s", manual]), "EMQBACKLOG the queue is full", "the error");
+      const scene = new TenantScene(t);
+      await scene.set({ maxWaiting: null, lanes: { maxWaiting: 1 } });
+      await scene.add("a");
+      await t.command("HSET", t.key("cron:s"), "group", "a");
+      same(await t.refusal("FIRENOW", keys(manual), ["s", manual]), "EMQBACKLOG no room in lane a", "the lane's error");
     },
   },
   {

@@ -1,6 +1,6 @@
 /** The error for an add that a backlog cap rejects. */
 
-import { EchoMQError } from "../../protocol/errors.ts";
+import { EchoMQError, isEchoMQError } from "../../protocol/errors.ts";
 import { quote } from "../../protocol/quote.ts";
 
 /** `lane` is the full lane, or `undefined` if the whole queue is full. */
@@ -16,4 +16,10 @@ export function throwRejections(errors: ReadonlyMap<number, EchoMQError>): void 
   for (const { code, message, details } of errors.values()) {
     throw new EchoMQError(code, message, { details: { ...details, failed: [...errors.keys()] } });
   }
+}
+
+/** Rethrows an error. The server's `EMQBACKLOG` gets the message and details that a rejected add has. */
+export function rethrowForQueue(queue: string, error: unknown): never {
+  if (!isEchoMQError(error, "backlog_full")) throw error;
+  throw backlogFull(queue, /^EMQBACKLOG no room in lane (.+)$/s.exec(error.message)?.[1]);
 }

@@ -12,6 +12,7 @@ import type { Bytes } from "../../protocol/bytes.ts";
 import { bytesOf, textOf } from "../../protocol/bytes.ts";
 import { EchoMQError, isEchoMQError } from "../../protocol/errors.ts";
 import type { AdmitBytesRow, AdmitOutcome } from "../command/admit-rows.ts";
+import { rethrowForQueue } from "../command/backlog-full.ts";
 import type { Jobs } from "../command/job-commands.ts";
 import { QueueKeys } from "../command/queue-keys.ts";
 import { isOtherJob } from "../id/id-collision.ts";
@@ -205,7 +206,7 @@ export class FlowWriter {
         return false;
       }
       const id = /^EMQSTATE child exists (.+)$/.exec(isEchoMQError(error, "state") ? error.message : "")?.[1];
-      if (id === undefined) throw error;
+      if (id === undefined) rethrowForQueue(root.queue, error);
       const child = root.children.find((one) => this.#options.ids.jobId(one) === id);
       if (child === undefined) throw childExists(id, "");
       // After a lost reply, the flow may have run already and left this child behind.

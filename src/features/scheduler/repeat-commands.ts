@@ -9,6 +9,7 @@ import type { Engine } from "../../core/engine/engine.ts";
 import { assertName } from "../../core/support/option-check.ts";
 import { type Bytes, bytesOf } from "../../protocol/bytes.ts";
 import type { Verb } from "../../protocol/verbs.generated.ts";
+import { rethrowForQueue } from "../command/backlog-full.ts";
 import { type Data, dataBytes, decimal } from "../command/command-arguments.ts";
 import { actOrRefusal } from "../command/command-call.ts";
 import { bytesReply, listOf, numberReply, unexpected } from "../command/command-reply.ts";
@@ -198,7 +199,9 @@ export class Repeats {
 
   /** Adds a job now without advancing the schedule. */
   async fireNow(queue: string, name: string, id: string, set: RepeatSet = "cron"): Promise<FiringOutcome | "kind"> {
-    return await this.#fired("FIRENOW", this.#place(queue, name, set), [id]);
+    return await this.#fired("FIRENOW", this.#place(queue, name, set), [id]).catch((error: unknown) =>
+      rethrowForQueue(queue, error),
+    );
   }
 
   /** Skips the occurrence at `dueAtMs`, even if it is not due yet, and advances to `nextAtMs`. */

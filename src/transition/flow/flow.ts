@@ -6,7 +6,7 @@ import type { Bytes } from "../../protocol/bytes.ts";
 import { checkFlow } from "../check/flow/flow.generated.ts";
 import { writePairs } from "../logic/bulk.ts";
 import { isOpen, push, pushIfClaimable } from "../logic/claim/wake.ts";
-import { hasTenancy, readBacklog, takeRoom } from "../logic/enqueue/backlog.ts";
+import { backlogError, hasTenancy, readBacklog, takeRoom } from "../logic/enqueue/backlog.ts";
 import { findAudience } from "../logic/event/event.ts";
 import { childrenAt } from "../logic/flow/flow-args.ts";
 import {
@@ -94,9 +94,7 @@ function judgeBacklog(s: Server, base: Bytes, args: Bytes[], jobs: number[]): By
   const backlog = readBacklog(s, base);
   for (const at of jobs) {
     const lane = laneOf(args, at);
-    const full = takeRoom(s, backlog, lane);
-    if (full === "queue") return "EMQBACKLOG the queue is full";
-    if (full !== "" && lane !== false) return `EMQBACKLOG no room in lane ${lane}`;
+    if (takeRoom(s, backlog, lane) !== "") return backlogError(backlog, lane);
   }
   return "";
 }

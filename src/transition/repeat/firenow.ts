@@ -4,6 +4,7 @@
 
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkFirenow } from "../check/repeat/firenow.generated.ts";
+import { backlogError, readBacklog } from "../logic/enqueue/backlog.ts";
 import { isJobId, NO_JOB_ID } from "../logic/row.ts";
 import {
   admitOccurrence,
@@ -14,7 +15,7 @@ import {
   MADE_NONE,
   NO_ROOM,
 } from "../logic/scheduler/occurrence.ts";
-import { readRecord, TEMPLATE_FIELD } from "../logic/scheduler/repeat-record.ts";
+import { GROUP_FIELD, readRecord, TEMPLATE_FIELD } from "../logic/scheduler/repeat-record.ts";
 import type { Server, TransitionReply } from "../server.ts";
 
 /** Keys: set, record, row, base. Arguments: name, id. Returns 1, 2, 3, 0 or -1. */
@@ -27,7 +28,7 @@ export function firenow(s: Server, keys: Bytes[], args: Bytes[]): TransitionRepl
   if (isOverlapping(s, keys[3], fields)) return LEFT_OUT;
   const slot = s.now();
   const outcome = admitOccurrence(s, keys[3], keys[1], fields, args[0], args[1], slot, 0);
-  if (outcome === NO_ROOM) return s.error("EMQBACKLOG no room for the job");
+  if (outcome === NO_ROOM) return s.error(backlogError(readBacklog(s, keys[3]), fields[GROUP_FIELD]));
   if (outcome === MADE_JOB) s.call("HSET", keys[1], "last", args[1], "last_slot", slot);
   return outcome === ID_TAKEN || outcome === MADE_JOB || outcome === MADE_NONE ? outcome : s.error(outcome as Bytes);
 }

@@ -98,9 +98,9 @@ describe("a user with the documented ACL rules", () => {
   });
 
   it("can use lane defaults, caps and slot fairness, and remove a lane of a large ring", async () => {
-    const { server, connectionOf } = await setup();
+    const { server, connectionOf, engineOf } = await setup();
     const [producer, operator, reader] = ["producer", "operator", "reader"].map((user) => {
-      const queue = new Queue(QUEUE, { connection: connectionOf(user) });
+      const queue = new Queue(QUEUE, { connection: engineOf(user) });
       onTestFinished(() => queue.close());
       return queue;
     }) as [Queue, Queue, Queue];

@@ -67,3 +67,9 @@ function laneRoom(s: Server, backlog: Backlog, lane: Bytes): number {
   const cap = capOf(s, backlog.base, lane, backlog.laneCap);
   return cap === 0 ? NUMBER_MAX : cap - s.call("ZCARD", laneKey(backlog.base, lane));
 }
+
+/** The error for a job that found no room. */
+export function backlogError(backlog: Backlog, lane: Bytes | false): Bytes {
+  if (backlog.queueRoom <= 0 || lane === false) return "EMQBACKLOG the queue is full";
+  return `EMQBACKLOG no room in lane ${lane}`;
+}

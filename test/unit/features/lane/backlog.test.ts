@@ -60,7 +60,7 @@ it.each([
     { ...job, opts: { lane: "a" } },
     { ...job, opts: { lane: "a", ...opts } },
   ];
-  await expect(flows.add({ ...job, children })).rejects.toMatchObject(FULL);
+  await expect(flows.add({ ...job, children })).rejects.toMatchObject({ ...FULL, details: { lane: "a" } });
   expect(await world.engine.store.command(["KEYS", "*:job:*"])).toEqual([]);
   await world.queue.lane("a").maxWaiting(2);
   await flows.add({ ...job, children });
