@@ -3,4 +3,4 @@
  */
 
 /** A digest of all transitions. `EMQ.REVISION` returns the server's. */
-export const REVISION: string = "854fb894e6ffded6";
+export const REVISION: string = "b1e248e2c8bdea27";

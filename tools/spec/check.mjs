@@ -50,7 +50,11 @@ function shape(verb) {
   const fixed = verb.args.length;
   const optional = verb.optional?.length ?? 0;
   const keys = verb.keys.length;
-  const takes = `if (keys.length ${verb.moreKeys ? "<" : "!=="} ${keys}) return "ERR EMQ.${verb.verb} takes ${keys} keys";`;
+  // A command that gained an optional base key keeps its released error for any other extra key.
+  const unlessBase = ` && (keys.length !== ${keys + 1} || keys[${keys}].slice(-2) !== "}:")`;
+  const isMiscounted =
+    verb.moreKeys?.[0] === "" ? `!== ${keys}${unlessBase}` : `${verb.moreKeys ? "<" : "!=="} ${keys}`;
+  const takes = `if (keys.length ${isMiscounted}) return "ERR EMQ.${verb.verb} takes ${keys} keys";`;
   const wrong = `return "ERR wrong number of arguments for 'EMQ.${verb.verb}' command";`;
   if (verb.rest) return [takes, ...(fixed > 0 ? [`if (args.length < ${fixed}) ${wrong}`] : [])];
   const count =

@@ -107,6 +107,7 @@ export const refusalScenarios: readonly ScenarioDraft[] = [
         }
         const [more] = VERBS[verb].moreKeys;
         if (more === undefined) return;
+        if (more === "") return await refused(t, call, [...keys, other], args, text);
         if (more === "*") return await refused(t, call, [...keys, `${other}ring`], args, text);
         await refused(t, call, [...keys, t.key("ring")], args, text);
         await refused(t, call, [...keys, t.key(more), t.key("ring")], args, text);

@@ -58,7 +58,7 @@ export const SCRIPT_VERBS: ReadonlyMap<string, Verb> = new Map<string, Verb>([
   ["a18fe5e5e73ca4ed1b0455a372b64e2f27335780", "GINDEX"],
   ["f8b0b2c94764bd297fa472e7c385acceedff385d", "GLIMIT"],
   ["e97059c4644deb1c2798086d9999007cea58b916", "GORDER"],
-  ["bedbb14107a5b5b4c878a0bdcbf6909eb58b6d7e", "GPAUSE"],
+  ["fb7c5d714905b9e44568f7806b0be0ae8437a825", "GPAUSE"],
   ["018e27f5b1c88a532b8036e8209ef638b14f9421", "GRATE"],
   ["dd5d0ac4519ff86a5ca48d71d321709dd4aa93c0", "GREAP"],
   ["b6e79fd5f597c6a4aa3956cc57d894342dca0d30", "GREASSIGN"],

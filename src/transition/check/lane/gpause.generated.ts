@@ -7,7 +7,7 @@ import type { Server } from "../../server.ts";
 
 /** Validates the arguments and keys of `EMQ.GPAUSE`. Returns the error, or an empty string. */
 export function checkGpause(s: Server, keys: Bytes[], args: Bytes[]): Bytes {
-  if (keys.length < 2) return "ERR EMQ.GPAUSE takes 2 keys";
+  if (keys.length !== 2 && (keys.length !== 3 || keys[2].slice(-2) !== "}:")) return "ERR EMQ.GPAUSE takes 2 keys";
   if (args.length !== 1) return "ERR wrong number of arguments for 'EMQ.GPAUSE' command";
   if (!s.name(args[0])) return "ERR EMQ.GPAUSE bad argument group";
   const base = keys[0].slice(0, -6);
