@@ -8,6 +8,7 @@ import { createBackend } from "../../src/integrations/bullmq/index.ts";
 import { Application, connectionTo, take } from "../bullmq/application.ts";
 import { blocksOf } from "../docs/page.ts";
 import { useServer } from "../server/use-server.ts";
+import { until } from "../support/until.ts";
 import { readText, root } from "../tidy/repository.ts";
 
 const PAGE = "docs/start/from-bullmq.md";
@@ -100,6 +101,19 @@ it("runs every job once, and keeps pauses, limits, schedulers and unique IDs", a
     ["a", "b"].flatMap((f) => [`${f}(${f}-page)`, `${f}-page(${f}1,${f}2)`, `${f}1`, `${f}2`]).concat("held", "late"),
   );
   expect([await moved.invoices.count(), await moved.lines.count()]).toEqual([0, 0]);
+});
+
+it("does not move back schedulers that have ended", async () => {
+  const moved = open("echomq");
+  const endDate = Date.now() + 3000;
+  await moved.invoices.upsertJobScheduler("dated", { every: HOUR, endDate }, { name: "dated" });
+  await moved.invoices.upsertJobScheduler("once", { every: HOUR, limit: 1 }, { name: "once" });
+  await moved.invoices.upsertJobScheduler("yearly", { pattern: "0 0 1 7 *" });
+  await until(() => Date.now() > endDate);
+  expect((await moved.work()).sort()).toEqual(["dated", "once"]);
+  await runBlock("isPaused()");
+  expect((await open("redis").invoices.getJobSchedulers()).map(({ key }) => key)).toEqual(["yearly"]);
+  expect(await moved.invoices.getJobSchedulers()).toEqual([]);
 });
 
 it("leaves no runnable copy when the new version never ran", async () => {
