@@ -3,4 +3,4 @@
  */
 
 /** A digest of all transitions. `EMQ.REVISION` returns the server's. */
-export const REVISION: string = "b1e248e2c8bdea27";
+export const REVISION: string = "2e1462fb81e96075";

@@ -113,7 +113,7 @@ export class Caller {
     const { flows, stage, program } = this.#session;
     const node = (job: JobSpec, isParent: boolean) => flowJobOf(job, stage.prefix, { isParent });
     const method = shape === "graph" ? "addDAG" : shape === "batch" ? "addBatch" : "add";
-    const send = (flow: unknown): Promise<unknown> => flows[method](flow as never);
+    const send = (flow: unknown) => Reflect.apply(Reflect.get(flows, method), flows, [flow]) as Promise<unknown>;
     const needsOf = ({ needs = [] }: JobSpec) => needs.filter((label) => jobs.some((job) => job.label === label));
     let sent: Promise<unknown>;
     if (shape === "chain") sent = flows.chain(jobs.map((job, at) => node(job, at > 0)));

@@ -84,6 +84,11 @@ export function aliasName(jobId: unknown): Bytes {
   );
 }
 
+/** The name under which a custom ID finds the kept result of a job that has been deleted. */
+export function resultAliasName(jobId: unknown): Bytes {
+  return `%rs:${aliasName(jobId).slice(ALIAS_PREFIX.length)}`;
+}
+
 /** Decodes an alias. Returns `undefined` for other names. */
 export function aliasText(name: Bytes): string | undefined {
   if (!name.startsWith(ALIAS_PREFIX)) return undefined;

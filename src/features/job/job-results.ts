@@ -6,8 +6,9 @@ import { warnIfShared } from "../../core/engine/shared-mode-warnings.ts";
 import { RESULT_KEPT_MS_DEFAULT } from "../../core/support/defaults.ts";
 import { assertKnownOptions } from "../../core/support/option-check.ts";
 import { withDefaults } from "../../core/support/with-defaults.ts";
-import { findId } from "../command/id-lookup.ts";
+import { findId, NO_JOB_ID } from "../command/id-lookup.ts";
 import type { Jobs } from "../command/job-commands.ts";
+import { isJobId, resultAliasName } from "../deduplication/dedup-name.ts";
 import type { AddedJob } from "./job.ts";
 import type { JobAdder } from "./job-adder.ts";
 import { type AwaitedJobOptions, WAIT_MS } from "./job-draft.ts";
@@ -61,11 +62,11 @@ export class JobResults {
   }
 
   async result(id: string, options: ResultOptions | undefined): Promise<unknown> {
-    const { engine, jobs, queue, adder, logger } = this.#options;
+    const { engine, adder, logger } = this.#options;
     const timeoutMs = resultTimeoutMs(options);
     if (timeoutMs > 0) adder.resultMarks.noteWait();
     warnIfShared(engine, logger, "addAndWait() and result()");
-    const outcome = await this.#waits.wait(await findId(jobs, queue, id), timeoutMs);
+    const outcome = await this.#waits.wait(await this.#idOf(id), timeoutMs);
     return await resultValue(id, outcome, this.#options);
   }
 
@@ -83,5 +84,14 @@ export class JobResults {
   /** Rejects the pending waits with `closed`. */
   close(): void {
     this.#waits.close();
+  }
+
+  /** A custom ID names its current job, or else the last one whose result is kept. */
+  async #idOf(idOrAlias: string): Promise<string> {
+    const { jobs, queue } = this.#options;
+    const id = await findId(jobs, queue, idOrAlias);
+    if (id !== NO_JOB_ID || id === idOrAlias) return id;
+    const finished = await jobs.getNamed(queue, resultAliasName(idOrAlias));
+    return isJobId(finished) ? finished : id;
   }
 }

@@ -21,7 +21,7 @@ import { deleteRow, deleteRows } from "../row.ts";
 import { readTally, tally } from "./counters.ts";
 import { JOB_DEDUP, JOB_LANE, JOB_OWNER, JOB_PARENT, JOB_STARTED_AT, JOB_STATE, JOB_WAIT } from "./job-fields.ts";
 import { evictCompleted, listCompleted, markCompleted } from "./keep-completed.ts";
-import { doneOutcome, leaveOutcome, notifyResult, waitedUntil } from "./result.ts";
+import { doneOutcome, leaveOutcome, notifyResult, resultAliasKey, waitedUntil } from "./result.ts";
 import { keep, type Terms } from "./retention.ts";
 import { endLease, judge, leavePlace, readHolder } from "./settle.ts";
 import { except, type Settled, termsOf } from "./settled.ts";
@@ -55,6 +55,7 @@ export function completeOne(
   }
   const until = waitedUntil(s, holder[JOB_WAIT], terms.resultMs);
   if (until > 0) notifyResult(s, base, id, result, terms.resultMs);
+  const finder = terms.resultMs > 0 && holder[JOB_DEDUP] !== false ? resultAliasKey(s, base, id) : "";
   const notice = noteEnd(s, base, id, holder[JOB_PARENT], "done", "", terms.wakes, false);
   if (terms.audience > 0)
     emitCompleted(s, base, terms.audience, id, token, aliasOfRow(s, base, id, holder[JOB_DEDUP]), result);
@@ -74,6 +75,7 @@ export function completeOne(
   notifyCompleted(s, base, notice, result);
   releaseNames(s, base, names);
   if (until > 0) leaveOutcome(s, base, id, doneOutcome(result), until);
+  if (finder !== "") call("SET", finder, id, "PXAT", until);
   return "";
 }
 

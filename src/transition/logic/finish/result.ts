@@ -56,6 +56,17 @@ export function doneOutcome(result: Bytes | false): Bytes {
   return result.length > RESULT_BYTES_MAX ? "l" : `r${result}`;
 }
 
+/**
+ * Returns the key under which a job's custom ID finds its kept result, or an empty string if it has no custom ID. The
+ * alias itself ends with the job, so that the ID can be added again.
+ *
+ * @cold
+ */
+export function resultAliasKey(s: Server, base: Bytes, id: Bytes): Bytes {
+  const alias = s.call("HGET", `${base}job:${id}`, "alias");
+  return alias !== false && alias.slice(0, 4) === "%id:" ? `${base}de:%rs:${alias.slice(4)}` : "";
+}
+
 /** Stores a finished job's outcome. */
 export function leaveOutcome(s: Server, base: Bytes, id: Bytes, outcome: Bytes, until: number): void {
   s.call("SET", `${base}job:${id}:result`, outcome, "PXAT", until);

@@ -414,6 +414,20 @@ describe("a delivered result", () => {
     expect(await stored(store)).toEqual([]);
   });
 
+  it("is found by its jobId for keepResult, which does not block that ID", async () => {
+    const { clock, queue, worker, store } = setup();
+    worker((job) => job.data);
+    for (const data of ["first", "second"]) {
+      await queue.add("a", data, { jobId: "order 1", keepResult: "5m" });
+      await clock.advance("1m");
+      expect(await queue.result("order 1")).toBe(data);
+    }
+    expect((await queue.doctor()).findings).toEqual([]);
+    await clock.advance("5m");
+    expect(await errorOf(() => queue.result("order 1"))).toMatchObject({ code: "job_removed" });
+    expect(await store.command(["KEYS", "emq:{q}:de:*"])).toEqual([]);
+  });
+
   it("stays for the job's keepResult", async () => {
     const { clock, queue, worker, store } = setup();
     worker(() => later(clock, 100));
