@@ -1,16 +1,24 @@
 /** Lets a caller keep waiting for a write that failed with `not_durable`, instead of writing a duplicate. */
 
+import type { Reply } from "./engine.ts";
+
 /** Resolves once the write is durable. Rejects with `not_durable` again, or another code if its server was lost. */
 export type Confirmation = () => Promise<void>;
 
-const CONFIRMATIONS = new WeakMap<object, Confirmation>();
-
-/** Records how to wait for the write that `error` rejected. */
-export function noteUnconfirmed(error: object, confirm: Confirmation): void {
-  CONFIRMATIONS.set(error, confirm);
+/** A write that its server has stored, but not confirmed. */
+interface UnconfirmedWrite {
+  readonly reply: Reply;
+  readonly confirm: Confirmation;
 }
 
-/** Returns the confirmation of the write that `error` rejected; `undefined` unless its server stored it. */
-export function confirmationOf(error: unknown): Confirmation | undefined {
-  return typeof error === "object" && error !== null ? CONFIRMATIONS.get(error) : undefined;
+const WRITES = new WeakMap<object, UnconfirmedWrite>();
+
+/** Records the write that `error` rejected. */
+export function noteUnconfirmed(error: object, write: UnconfirmedWrite): void {
+  WRITES.set(error, write);
+}
+
+/** Returns the write that `error` rejected; `undefined` unless its server stored it. */
+export function unconfirmedWriteOf(error: unknown): UnconfirmedWrite | undefined {
+  return typeof error === "object" && error !== null ? WRITES.get(error) : undefined;
 }

@@ -7,7 +7,7 @@
 
 import type { Engine, Reply } from "../../core/engine/engine.ts";
 import { refusalWord } from "../../core/engine/refusal.ts";
-import { type Confirmation, confirmationOf } from "../../core/engine/unconfirmed-writes.ts";
+import { type Confirmation, unconfirmedWriteOf } from "../../core/engine/unconfirmed-writes.ts";
 import { assertName } from "../../core/support/option-check.ts";
 import { type Bytes, bytesOf } from "../../protocol/bytes.ts";
 import { isEchoMQError } from "../../protocol/errors.ts";
@@ -174,7 +174,7 @@ export class StreamGroup {
     try {
       await (earlier ?? copy)();
     } catch (error) {
-      const confirm = isEchoMQError(error, "not_durable") ? (earlier ?? confirmationOf(error)) : undefined;
+      const confirm = isEchoMQError(error, "not_durable") ? (earlier ?? unconfirmedWriteOf(error)?.confirm) : undefined;
       if (confirm !== undefined && this.#unconfirmed.size < UNCONFIRMED_MAX)
         this.#unconfirmed.set(record.entryId, confirm);
       throw error;

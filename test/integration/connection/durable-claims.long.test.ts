@@ -69,6 +69,21 @@ describe("durability.claims", () => {
     expect(told.toSorted()).toEqual(["early caller", "events", "late caller", "worker"]);
   });
 
+  it("does not start a job that expires while its claim waits for the replica", async () => {
+    const queue = closing(new Queue("expiry", plain()));
+    const handler = vi.fn();
+    const worker = closing(new Worker("expiry", handler, durable(true)));
+    await worker.waitUntilReady();
+    await worker.pause();
+    const job = await queue.add("charge", {}, { expireIn: 3000 });
+    replica.freeze();
+    worker.resume();
+    await Promise.all([unconfirmed(worker), sleep(3200)]);
+    replica.thaw();
+    await until(async () => ["dead", "absent"].includes(await job.getState()));
+    expect([(await queue.getJob(job.id))?.deathReason, handler.mock.calls.length]).toEqual(["expired", 0]);
+  });
+
   it("does not hold back a worker without the option", async () => {
     await closing(new Queue("released", plain())).add("charge", {});
     replica.freeze();

@@ -5,10 +5,12 @@
  */
 
 import type { Engine } from "../../../core/engine/engine.ts";
+import { unconfirmedWriteOf } from "../../../core/engine/unconfirmed-writes.ts";
 import { bytesOf } from "../../../protocol/bytes.ts";
 import { EchoMQError } from "../../../protocol/errors.ts";
 import type { QueueKeys } from "../../command/queue-keys.ts";
-import { type TurnJob, turnJobs } from "../../command/turn-call.ts";
+import { type TurnJob, turnJobs, turnReply } from "../../command/turn-call.ts";
+import type { Expiry } from "../attempt.ts";
 import { OUTAGE_DELAY_MS_MAX } from "./outage.ts";
 
 /**
@@ -48,6 +50,8 @@ export class ClaimRecovery {
   #isNeeded = false;
   #isRunning = false;
   #mayStartJobs = true;
+  /** The deadlines of unconfirmed claims, by job ID. A claim clears its job's TTL, so `OWNED` cannot return them. */
+  readonly #expiries = new Map<string, { readonly token: number; readonly expiry: Expiry }>();
 
   constructor(options: ClaimRecoveryOptions) {
     this.#options = options;
@@ -76,6 +80,24 @@ export class ClaimRecovery {
     this.#isNeeded = true;
   }
 
+  /** Remembers the deadlines in the reply to a `TURN` that failed with `error`, if only its confirmation failed. */
+  noteUnconfirmed(error: unknown, sentAt: number): void {
+    const write = unconfirmedWriteOf(error);
+    if (write === undefined) return;
+    const { jobs, deadlines } = turnReply(write.reply);
+    for (const { id, token } of jobs) {
+      const deadline = deadlines?.get(id);
+      if (deadline === undefined) continue;
+      this.#expiries.set(id, { token, expiry: { serverAt: deadline.at, at: sentAt + deadline.leftMs } });
+    }
+  }
+
+  /** The deadline by which a recovered job must start, if it is known. */
+  expiryOf({ id, token }: TurnJob): Expiry | undefined {
+    const noted = this.#expiries.get(id);
+    return noted?.token === token ? noted.expiry : undefined;
+  }
+
   /** Sends one `OWNED` for the worker's jobs other than `knownIds`. */
   run(knownIds: Iterable<string>): void {
     const { engine, keys, workerId, leaseMs, onFound, onError } = this.#options;
@@ -89,6 +111,7 @@ export class ClaimRecovery {
           this.#isRunning = false;
           // A reply is limited in size, so only an empty one ends the recovery.
           this.#isNeeded = jobs.length > 0;
+          if (jobs.length === 0) this.#expiries.clear();
           onFound(jobs, sentAt);
         },
         (error) => {

@@ -647,6 +647,7 @@ export class TurnLoop {
       } else this.#settled.push(attempt);
     }
     for (const attempt of turn.starts) this.#starts.add(attempt);
+    this.#recovery.noteUnconfirmed(error, turn.sentAt);
     if (mayHaveHappened && turn.want + turn.ahead > 0) this.#recovery.request();
     this.#options.wake.restoreWakeUps();
     if (this.#state !== "stopped") this.#options.outage.failed(error);
@@ -659,6 +660,7 @@ export class TurnLoop {
       const hasSlot = (this.#pool?.available() ?? this.#freeSlots()) > 0;
       const mayStart = this.#recovery.mayStartJobs && !this.#isClaimingPaused() && hasSlot;
       const attempt = this.#adopt(job, sentAt);
+      attempt.expiry = this.#recovery.expiryOf(job);
       if (!mayStart) this.#buffer.requeue(attempt);
     }
     this.wakeUp();

@@ -8,7 +8,7 @@ import type { Reply } from "../../../core/engine/engine.ts";
 import type { Ports } from "../../../core/engine/ports.ts";
 import { noteUnconfirmed } from "../../../core/engine/unconfirmed-writes.ts";
 import type { Bytes } from "../../../protocol/bytes.ts";
-import type { EchoMQError } from "../../../protocol/errors.ts";
+import { EchoMQError } from "../../../protocol/errors.ts";
 import type { CallEnd } from "../call/pending-call.ts";
 import type { Client, Session } from "../client-types.ts";
 import { confirmedReplies } from "./confirmed-commands.ts";
@@ -62,8 +62,11 @@ export class DurableWrites {
         if (!mustWait(reply)) return end.onDone(reply);
         confirm().then(
           () => end.onDone(reply),
-          (error: EchoMQError) => {
-            if (error.code === "not_durable") noteUnconfirmed(error, confirm);
+          (shared: EchoMQError) => {
+            if (shared.code !== "not_durable") return onFailed(shared);
+            // The calls of one round share an error, but each has its own reply.
+            const error = new EchoMQError(shared.code, shared.message, { details: shared.details });
+            noteUnconfirmed(error, { reply, confirm });
             onFailed(error);
           },
         );
