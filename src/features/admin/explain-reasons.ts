@@ -1,6 +1,7 @@
 /** Diagnoses why a job is not running, from facts that were already read. Pure. */
 
 import type { ParentName } from "../flow/flow-parents.ts";
+import type { StepInfo } from "../steps/read-steps.ts";
 import { type Facts, type Holds, type LaneFacts, LISTED_NAMES_MAX, type LimitFacts } from "./explain-facts.ts";
 import type { WorkerInfo } from "./worker-registry.ts";
 
@@ -58,6 +59,12 @@ export type Reason =
       readonly isCancelled: boolean;
     }
   | { readonly kind: "delayed"; readonly dueAt: number; readonly inMs: number; readonly lastError: string | undefined }
+  | {
+      /** It is suspended at these steps, of which at most 20 are listed. */
+      readonly kind: "steps";
+      readonly completed: number;
+      readonly waiting: readonly Pick<StepInfo, "name" | "kind" | "dueAt" | "for" | "child">[];
+    }
   | { readonly kind: "follows"; readonly id: string }
   | { readonly kind: "lane-paused"; readonly lane: string }
   | { readonly kind: "lane-held"; readonly lane: string; readonly id: string }

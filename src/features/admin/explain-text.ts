@@ -31,6 +31,8 @@ export function wordsOf(reason: Reason): string {
       return activeWords(reason);
     case "delayed":
       return delayWords(reason);
+    case "steps":
+      return stepWords(reason);
     case "follows":
       return `It runs after job ${reason.id}, which has the same deduplication ID.`;
     case "lane-paused":
@@ -92,6 +94,19 @@ function activeWords({ worker, token, leaseLeftMs, isCancelled }: Extract<Reason
   const held = `It is active: ${holder} holds it with token ${token}`;
   if (leaseLeftMs > 0) return `${held}, with ${leaseLeftMs} ms of its lease left.${asked}`;
   return `${held}, but the lease expired ${-leaseLeftMs} ms ago: a running worker will recover it.${asked}`;
+}
+
+function stepWords({ completed, waiting }: Extract<Reason, { kind: "steps" }>): string {
+  const sentences = waiting.map(({ name, kind, dueAt, child, for: names = [] }) => {
+    const action = {
+      run: "waits to retry",
+      sleep: "sleeps",
+      wait: `waits for the message ${names.map((each) => quote(each)).join(" or ")}`,
+      call: `waits for job ${child?.id} of queue ${quote(child?.queueName)}`,
+    }[kind];
+    return `Step ${quote(name)} ${action}${dueAt === undefined ? "" : ` until ${isoOf(dueAt)}`}.`;
+  });
+  return [`It has completed ${countOf(completed, "step")}.`, ...sentences].join(" ");
 }
 
 function delayWords({ dueAt, inMs, lastError }: Extract<Reason, { kind: "delayed" }>): string {

@@ -13,6 +13,8 @@ import { bytesReply, listOf } from "../command/command-reply.ts";
 import { type ParentName, readParents } from "../flow/flow-parents.ts";
 import { readHolders } from "../flow/held-lanes.ts";
 import { type JobPlace, readFields } from "../flow/job-place.ts";
+import { readSteps } from "../steps/read-steps.ts";
+import { withoutSuspended } from "../steps/suspended-jobs.ts";
 import { type ExplainSource, type Facts, factsOf, LISTED_NAMES_MAX, readHolds } from "./explain-facts.ts";
 import { hindrancesOf, pauseOf, type Reason, reasonsOf } from "./explain-reasons.ts";
 import { parentWords, wordsOf } from "./explain-text.ts";
@@ -51,8 +53,12 @@ export async function explainJob({ engine, keys }: ExplainSource, id: string): P
   return { id, state: facts.state, askedAt: facts.now, reasons, parents: parents.slice(0, LISTED_NAMES_MAX), text };
 }
 
-/** Adds the child that failed a dead job, or the suspended job that holds a pending job's lane. */
+/** Adds the steps that a job waits at, the child that failed a dead job, or the holder of a pending job's lane. */
 async function withFlowReasons(engine: Engine, job: JobPlace, facts: Facts, reasons: Reason[]): Promise<Reason[]> {
+  if (facts.state === "scheduled" && (await withoutSuspended(engine, job.queueName, [job.id])).length === 0) {
+    const atSteps = await stepsReason(engine, job);
+    return reasons.map((reason) => (reason.kind === "delayed" ? atSteps : reason));
+  }
   if (facts.state === "dead") {
     const [failedChild] = await readFields(engine, job, "failed_child");
     if (failedChild === undefined) return reasons;
@@ -64,4 +70,15 @@ async function withFlowReasons(engine: Engine, job: JobPlace, facts: Facts, reas
   const [awaitedBy] = id === undefined ? [] : await readFields(engine, job, "awaited_by");
   if (id === undefined || awaitedBy !== undefined) return reasons;
   return [{ kind: "lane-held", lane, id }, ...reasons.filter(({ kind }) => kind !== "next")];
+}
+
+async function stepsReason(engine: Engine, job: JobPlace): Promise<Reason> {
+  const read = await readSteps(engine, job, () => undefined);
+  const steps = read === "gone" ? [] : read;
+  const waiting = steps.filter(({ state }) => state === "waiting").slice(0, LISTED_NAMES_MAX);
+  return {
+    kind: "steps",
+    completed: steps.filter(({ state }) => state === "completed").length,
+    waiting: waiting.map(({ name, kind, dueAt, child, for: names }) => ({ name, kind, dueAt, child, for: names })),
+  };
 }

@@ -31,7 +31,7 @@ export interface FlowRetry {
 }
 
 /** The modes of the `retry` step. */
-type RetryMode = "leaf" | "wait" | "run" | "completed";
+type RetryMode = "leaf" | "bulk" | "wait" | "run" | "completed";
 
 /** The outcomes of the `retry` step, from -1 on. */
 const STEP_OUTCOMES = ["gone", "wrong_state", "ok", "has_children"] as const;
@@ -90,7 +90,7 @@ export class BulkRetry {
     let retried = 0;
     for (let at = 0; at < ids.length; at += JOBS_PER_CALL) {
       const batch = ids.slice(at, at + JOBS_PER_CALL);
-      const outcomes = await sendRetries(this.#engine, this.#queue, { mode: "leaf", ids: batch });
+      const outcomes = await sendRetries(this.#engine, this.#queue, { mode: "bulk", ids: batch });
       for (const [index, id] of batch.entries()) if (outcomes[index] === "has_children") this.#parents.add(id);
       retried += outcomes.filter((outcome) => outcome === "ok").length;
     }
@@ -161,7 +161,7 @@ async function sendRetries(
   // An older `echomq serve` has only the released command, which counts children that are still failed as finished.
   const jobs = new Jobs(engine);
   return await readEach(ids, async (id) => {
-    const isParent = mode === "leaf" && (await openChildren(engine, queue, id)) > 0;
+    const isParent = (mode === "leaf" || mode === "bulk") && (await openChildren(engine, queue, id)) > 0;
     if (isParent && (await jobs.getState(queue, id)) === "dead") return "has_children";
     const outcome = await (mode === "completed" ? jobs.reprocessCompleted(queue, id) : jobs.reprocessJob(queue, id));
     return outcome === "ok" || outcome === "gone" ? outcome : "wrong_state";

@@ -74,9 +74,10 @@ function firstFatalOrder({ entries, fields }: Journal): number {
   return Math.min(latestSeen + 1, escaped?.order ?? Number.POSITIVE_INFINITY);
 }
 
-/** A function keeps its idempotency key, a timer its deadline, and a call gets a new child. */
+/** A function keeps its idempotency key, a timer its deadline, and a failed call its child. */
 function reopened(entry: StepEntry): StepEntry | undefined {
   const open = { ...entry, state: "waiting", order: undefined, finishedAt: undefined } as const;
-  if (entry.kind === "run") return { ...open, failed: undefined, dueAt: undefined };
+  const keepsChild = entry.state === "failed" && entry.child !== undefined;
+  if (entry.kind === "run" || keepsChild) return { ...open, failed: undefined, dueAt: undefined };
   return entry.dueAt === undefined ? undefined : { ...open, failures: undefined };
 }

@@ -51,9 +51,9 @@ export async function judgeAttempt(
   }
   const { error } = ending;
   const control = controlOf(error);
-  if (control?.kind === "limit" || control?.kind === "giveBack") throw error;
   if (control?.kind === "delay") return { entry, deadline: { inMs: control.ms } };
   if (control?.kind === "delayUntil") return { entry, deadline: { atMs: control.atMs } };
+  if (control !== undefined && control.kind !== "unrecoverable") throw error;
   if (isServerTrouble(error)) return { entry, deadline: { inMs: TROUBLE_DELAY_MS } };
   const next = failedWith(error);
   const { failed = 1 } = next;

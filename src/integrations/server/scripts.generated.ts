@@ -11,7 +11,7 @@ export const SCRIPT_VERBS: ReadonlyMap<string, Verb> = new Map<string, Verb>([
   ["1dcedf7727d1fba1ae29ad20504f860646db9bed", "FADD"],
   ["096d6a454026a25f54c9ca61f91089bebcd817bc", "FCLEAR"],
   ["490c34fcd1bb0a467419962d47d51ab315320a0f", "FDELIVER"],
-  ["8ed5b7b70d72b51b358e70cf66042f24e99e992b", "FEDIT"],
+  ["0d7f097d9aabfa1a4ec6cae5d70d77a145730c30", "FEDIT"],
   ["1da60662ee4da652e768c944397f81910bf168d8", "FFAIL"],
   ["4da93544eb9c646cef7eea822f477d0b2aac455b", "FLOW"],
   ["6e110cc2ae4320a099b100f13aad5da7de23f343", "HOLD"],

@@ -9,14 +9,16 @@ import { isSharedMode } from "../../../core/engine/shared-mode.ts";
 import { BACKOFF_MS_DEFAULT } from "../../../core/support/defaults.ts";
 import { isServerFull } from "../../../core/support/server-trouble.ts";
 import { within } from "../../../core/support/with-deadline.ts";
-import { type Bytes, textOf } from "../../../protocol/bytes.ts";
+import { type Bytes, bytesOf, textOf } from "../../../protocol/bytes.ts";
 import { EchoMQError } from "../../../protocol/errors.ts";
+import { QueueKeys } from "../../command/queue-keys.ts";
 import type { TurnJob } from "../../command/turn-call.ts";
 import { markIfHolding } from "../../flow/awaited-jobs.ts";
 import type { ChildAdder } from "../../flow/flow-child-adder.ts";
 import type { Child } from "../../flow/flow-children.ts";
-import type { Flows, KnownChild } from "../../flow/flow-commands.ts";
+import { type Flows, type KnownChild, POLICY_WORDS } from "../../flow/flow-commands.ts";
 import type { FlowJob } from "../../flow/flow-literal.ts";
+import { retryJob } from "../../flow/flow-retry.ts";
 import { cancelJob } from "../../flow/job-actions.ts";
 import { assertValidUpdate } from "../../job/job-schema.ts";
 import type { JobOverrides } from "../../job/stored-options.ts";
@@ -147,6 +149,11 @@ export class AttemptSteps implements StepHost {
     const { adder, calls, flows, queue } = this.#source;
     const { id, claimed } = this.#attempt;
     let { child } = entry;
+    if (child !== undefined && entry.failures !== undefined) {
+      const dead = child;
+      await calls.retrying(this.#attempt, () => this.#retryChild(dead));
+      await this.save([entryChange(name, { ...entry, failures: undefined })]);
+    }
     const key = child?.key ?? `step:${claimed.token}:${++this.#childCount}`;
     const expect = async (links: readonly KnownChild[]): Promise<void> => {
       for (const link of links) {
@@ -164,6 +171,23 @@ export class AttemptSteps implements StepHost {
     await calls.retrying(this.#attempt, add, isServerFull);
     if (child === undefined) throw new EchoMQError("internal", "A child was added without being recorded");
     return child;
+  }
+
+  /**
+   * Waits for a failed call's child again, and retries it unless an operator already has. A second child could run
+   * beside the first. Registering it anew counts it as unfinished, unless it has completed meanwhile.
+   */
+  async #retryChild(child: StepChild): Promise<void> {
+    const { engine, flows, queue } = this.#source;
+    const { id, claimed } = this.#attempt;
+    const row = new QueueKeys(queue).row(id);
+    if ((await engine.command(["HEXISTS", `${row}:unsuccessful`, child.id])) === 1) {
+      for (const side of ["children", "unsuccessful"]) await engine.command(["HDEL", `${row}:${side}`, child.id]);
+    }
+    const childQueue = child.queueName === queue ? "" : bytesOf(child.queueName);
+    const link = { id: child.id, queue: childQueue, policy: POLICY_WORDS.ignore, key: child.key };
+    if (typeof (await flows.expect(queue, id, [link], claimed.token)) === "string") throw leaseLost();
+    await retryJob(engine, child, { state: "dead", skipFailedChildren: false });
   }
 
   async cancelChild(child: StepChild, reason: string): Promise<void> {

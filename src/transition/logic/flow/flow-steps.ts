@@ -68,7 +68,8 @@ function isEditStep(s: Server, name: Bytes, values: Bytes[]): boolean {
   if (name === "await") return s.branded(first.slice(0, 14)) && areIds(s, values, 1, 1);
   if (name === "retry") {
     return (
-      (first === "leaf" || first === "wait" || first === "run" || first === "completed") && areIds(s, values, 1, 1)
+      (first === "leaf" || first === "bulk" || first === "wait" || first === "run" || first === "completed") &&
+      areIds(s, values, 1, 1)
     );
   }
   if (count < 3 || !s.branded(first) || !s.branded(values[1])) return false;

@@ -10,6 +10,7 @@ import type { Server } from "../../server.ts";
 import { placeReady } from "../claim/waiting.ts";
 import { followJob, reclaimExclusivity } from "../deduplication/successor.ts";
 import { openIn } from "../flow/parent.ts";
+import { hasStarted } from "../steps/journal.ts";
 import {
   FINISHED_ATTEMPTS,
   FINISHED_DEDUP,
@@ -18,6 +19,7 @@ import {
   FINISHED_OPTS,
   FINISHED_PRIORITY,
   FINISHED_STATE,
+  FINISHED_STEPS,
   readFinished,
   resetFinished,
 } from "./revive.ts";
@@ -42,9 +44,11 @@ export function retryFinished(s: Server, base: Bytes, id: Bytes, mode: Bytes, ta
     call("ZREM", `${base}${from}`, id);
     return attempts === false ? GONE : WRONG_STATE;
   }
+  // `bulk` is `leaf`, but skips a cancelled workflow: its clean-up may have undone the steps that it would rely on.
+  if (mode === "bulk" && hasStarted(fields[FINISHED_STEPS]) && call("HEXISTS", row, "cancel") === 1) return WRONG_STATE;
   const count = call("GET", `${row}:dependencies`);
   const hasOpen = openIn(s, count) > 0;
-  if (mode === "leaf" && hasOpen) return HAS_CHILDREN;
+  if ((mode === "leaf" || mode === "bulk") && hasOpen) return HAS_CHILDREN;
   call("ZCARD", `${base}${from}`);
   resetFinished(s, base, id, fields);
   if (from === "completed") call("ZREM", `${base}completed`, id);

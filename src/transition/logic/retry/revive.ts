@@ -87,7 +87,7 @@ const FINISHED_PARENT = 4;
 export const FINISHED_FAILED_CHILD = 5;
 export const FINISHED_DEDUP = 6;
 export const FINISHED_OPTS = 7;
-const FINISHED_STEPS = 8;
+export const FINISHED_STEPS = 8;
 
 /** Reads the fields needed to requeue a finished job. */
 export function readFinished(s: Server, row: Bytes): (Bytes | false)[] {

@@ -74,11 +74,14 @@ describe("step.run", () => {
     );
   });
 
-  it.each([snooze("1m"), new RateLimitError("1m")])("uses no attempt and no catch block for $name", async (error) => {
-    const work = vi.fn(({ attempt }: StepContext) => attempt).mockRejectedValueOnce(error);
-    const { queue, result } = stepWorld((_, { step }) => step.run("a", work, { attempts: 1 }).catch(() => "caught"));
-    expect(await result(await queue.add("flow", {}))).toBe(1);
-  });
+  it.each([snooze("1m"), new RateLimitError("1m"), new RateLimitError("1m", { scope: "lane" })])(
+    "uses no attempt and no catch block for $name",
+    async (error) => {
+      const work = vi.fn(({ attempt }: StepContext) => attempt).mockRejectedValueOnce(error);
+      const { queue, result } = stepWorld((_, { step }) => step.run("a", work, { attempts: 1 }).catch(() => "caught"));
+      expect(await result(await queue.add("flow", {}))).toBe(1);
+    },
+  );
 
   it("stores the result of a parallel step that ends after its sibling has failed", async () => {
     const { started, finished, states } = stepWorld((_, { step }) => {
@@ -471,6 +474,32 @@ describe("cancellation", () => {
 });
 
 describe("a manual retry", () => {
+  it.each(["after", "long before", "just before"])("runs a child once if it is retried %s its parent", async (when) => {
+    const child = vi.fn(() => "shipped").mockRejectedValueOnce(new UnrecoverableError());
+    const { world, queue, started, finished, result } = stepWorld((_, { step }) =>
+      step.call("ship", { queueName: "c", name: "ship" }),
+    );
+    const children = world.queue("c");
+    world.worker("c", child);
+    const job = await finished(await started(), "dead");
+    if (when === "just before") await children.pause();
+    if (when !== "after") await children.retryDead();
+    await world.clock.advance("1s");
+    await queue.retry(job.id);
+    await world.clock.advance("1s");
+    await Promise.all([children.retryDead(), children.resume()]);
+    expect([await result(job), child.mock.calls.length]).toEqual(["shipped", 2]);
+  });
+
+  it("in bulk skips a cancelled workflow", async () => {
+    const { queue, started, finished } = stepWorld((_, { step }) => step.wait("go"));
+    const job = await started();
+    expect((await queue.explain(job.id)).text).toContain('Step "go" waits for the message "go".');
+    await queue.cancel(job.id);
+    await finished(job, "dead");
+    expect([await queue.retryDead(), await queue.retryJobs({})]).toEqual([0, 0]);
+  });
+
   async function deadAtShipping() {
     const keys = [];
     const note = ({ key }: StepContext) => void keys.push(key.slice(15));
@@ -509,7 +538,7 @@ describe("a manual retry", () => {
     expect(keys).toEqual(["0:ship", "1:optional", "1:charge", "1:reserve", "1:ship"]);
   });
 
-  it("adds a new child for a call that failed", async () => {
+  it("retries the child of a call that failed", async () => {
     const child = vi.fn(() => "shipped").mockRejectedValueOnce(new UnrecoverableError());
     const { queue, started, finished, result } = stepWorld({
       flow: (_, { step }) => step.call("ship", { queueName: "q", name: "child" }),
