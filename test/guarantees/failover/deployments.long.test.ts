@@ -1,5 +1,5 @@
 /**
- * Tests each cell of the table on the Guarantees page against Sentinel and Cluster. Each row's scenario must come out as
+ * Tests each cell of the table on the Guarantees page against Sentinel and Cluster. Each row's scenario must end as
  * its cell says, and random programs that run through the same event must obey the rules of every row that says yes.
  */
 
