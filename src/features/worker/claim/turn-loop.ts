@@ -394,7 +394,8 @@ export class TurnLoop {
 
   /** Forgets an attempt whose lease has ended. */
   drop(attempt: Attempt): void {
-    if (attempt.isLost && attempt.phase === "running") this.#recovery.noteAbandonedRun();
+    // This includes a suspended job: a failover can undo the suspension, and leave the job active under the used token.
+    if (attempt.phase === "running") this.#recovery.noteAbandonedRun();
     this.#held.end(attempt);
     this.wakeUp();
   }
