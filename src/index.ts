@@ -52,7 +52,7 @@ export { type LaneClaimedJob, type LaneCounts, Lanes, type RingPart } from "./fe
 export type { CleanedState } from "./features/command/operator-commands.ts";
 export type { QueueNamesOptions } from "./features/command/queue-names.ts";
 export type { PriorityOptions, QueueOrder } from "./features/command/queue-order.ts";
-export type { Keep, Retention, TermsSource } from "./features/command/retention-terms.ts";
+export type { Keep, Retention, TermsSource } from "./features/command/retention-policy.ts";
 export type { CountName, ListedState } from "./features/command/state-names.ts";
 export type { Presence, Settlement, TurnJob, TurnReply } from "./features/command/turn-call.ts";
 export type {

@@ -18,7 +18,7 @@ const INTENSE = 200;
 const WARM_SHARE = 2;
 
 /** The pause after measuring peak throughput. */
-const REST_MS = 1000;
+const RETRY_MS = 1000;
 
 /** A rate that every queue keeps up with, so that columns can be compared at equal load. */
 const EQUAL_RATE = 250;
@@ -40,7 +40,7 @@ export async function latency(driver, { jobs, equalMs, shareMs, url }) {
   const figures = { most };
   // Garbage from the peak run must not count as latency.
   globalThis.gc?.();
-  await pause(REST_MS);
+  await pause(RETRY_MS);
   const measure = async (name, since, rate, durationMs) => {
     const waits = await openLoop(driver, starts, since, { rate, durationMs });
     figures[`${name} p50`] = percentile(waits, 0.5);

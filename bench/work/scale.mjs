@@ -15,7 +15,7 @@ const SAMPLE = 5000;
 const WARM_PASSES = 4;
 
 /** The pause between filling a queue and measuring. */
-const REST_MS = 1000;
+const RETRY_MS = 1000;
 
 /** Weights of the lanes of `fairness`. */
 const WEIGHTS = [1, 2, 4, 8];
@@ -62,7 +62,7 @@ export async function depth(driver, { depths, passes, serverPid, server, url }) 
     await fill(driver, depth - waiting);
     // Garbage from filling must not count.
     globalThis.gc?.();
-    await pause(REST_MS);
+    await pause(RETRY_MS);
     const place = `at ${depth.toLocaleString("en-US")}`;
     if (driver.protocol !== undefined && server !== "serve") {
       for (const [name, us] of Object.entries(await commands(driver, { passes, serverPid, url }))) {

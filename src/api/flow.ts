@@ -1,7 +1,7 @@
 /** The public flow classes, bound to a connection. */
 
 import type { AnyQueues } from "../features/flow/flow-literal.ts";
-import { FlowRelayCore, type FlowRelayOptions as FlowRelayCoreOptions } from "../features/flow/flow-pump.ts";
+import { FlowRelayCore, type FlowRelayOptions as FlowRelayCoreOptions } from "../features/flow/flow-relay.ts";
 import type { AddedFlowJob } from "../features/flow/flow-writer.ts";
 import {
   FlowProducerCore,

@@ -35,7 +35,7 @@ export function nothingExercised(): Exercised {
 }
 
 /** Errors that precede command-specific ones: shape, values, layout and wrong type. */
-const COMMON_REFUSAL = /^ERR (?:wrong number of arguments for 'EMQ\.|EMQ\.)|^WRONGTYPE /;
+const COMMON_REJECTION = /^ERR (?:wrong number of arguments for 'EMQ\.|EMQ\.)|^WRONGTYPE /;
 
 export class CheckedEngine implements Engine {
   readonly kind: "embedded" | "valkey";
@@ -69,7 +69,7 @@ export class CheckedEngine implements Engine {
     try {
       reply = await this.#engine.act(verb, keys, args);
     } catch (error) {
-      this.#judgeRefusal(verb, error);
+      this.#classifyRejection(verb, error);
       throw error;
     }
     this.#exercised.verbs.add(verb);
@@ -106,12 +106,12 @@ export class CheckedEngine implements Engine {
     await this.#engine.close();
   }
 
-  #judgeRefusal(verb: Verb, error: unknown): void {
+  #classifyRejection(verb: Verb, error: unknown): void {
     if (!isEchoMQError(error)) return;
     const { message } = error;
     const named = REFUSALS[verb].find((text) => isSaid(text, message));
     if (named !== undefined) this.#exercised.refusals.add(`${verb} ${named}`);
-    else if (isRefusal(error) && !COMMON_REFUSAL.test(message)) {
+    else if (isRejection(error) && !COMMON_REJECTION.test(message)) {
       this.#fail(`${verb} failed with an error that is not in its specification: ${message}`);
     }
   }
@@ -131,6 +131,6 @@ function isSaid(text: string, message: string): boolean {
 }
 
 /** Whether an error is a server reply rather than a connection failure. */
-function isRefusal(error: EchoMQError): boolean {
+function isRejection(error: EchoMQError): boolean {
   return ["kind", "stale", "state", "locked", "rate", "refused"].includes(error.code);
 }

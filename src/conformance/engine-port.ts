@@ -4,7 +4,7 @@
  */
 
 import type { Engine, Reply } from "../core/engine/engine.ts";
-import { isUnknownCommand } from "../core/engine/refusal.ts";
+import { isUnknownCommand } from "../core/engine/rejection.ts";
 import { readServerNow } from "../features/command/server-clock.ts";
 import { createIdGenerator, type IdGenerator } from "../protocol/mint.ts";
 import { WIRE_VERSION } from "../protocol/wire-version.ts";
@@ -14,7 +14,7 @@ import type { ConformanceConnection, ConformancePort } from "./port.ts";
 const NODES = 1024;
 
 /** The reconnect polling interval in ms. */
-const LOOK_MS = 10;
+const POLL_MS = 10;
 
 /** The resubscribe timeout in ms. */
 const RESUBSCRIBE_MS_MAX = 10_000;
@@ -142,7 +142,7 @@ class ServerConnection implements ConformanceConnection {
         break;
       } catch (error) {
         if (this.engine.state === "closed") throw error;
-        await pause(this.engine, LOOK_MS);
+        await pause(this.engine, POLL_MS);
       }
     }
     await this.#resubscribe();
@@ -158,7 +158,7 @@ class ServerConnection implements ConformanceConnection {
     while (clock.now() < giveUpAt) {
       const there = (await this.#subscribers()).filter((id) => !this.#killed.includes(id));
       if (there.length >= this.#killed.length) return;
-      await pause(this.engine, LOOK_MS);
+      await pause(this.engine, POLL_MS);
     }
   }
 

@@ -13,7 +13,7 @@ const ROLES = ["root", "parent", "held", "running", "open", "dead", "fallen", "f
 export type FlowScene = Readonly<Record<(typeof ROLES)[number], string>>;
 
 /** A command, its arguments and additional declared job hashes. */
-export interface FlowAct {
+export interface FlowCall {
   readonly verb: Verb;
   readonly args: readonly Bytes[];
   readonly more?: readonly string[];
@@ -25,7 +25,7 @@ export function flowScene(t: Trial): FlowScene {
 }
 
 /** Every flow operation, in the form that exercises the most code. */
-export function flowActs(t: Trial, scene: FlowScene): FlowAct[] {
+export function flowCalls(t: Trial, scene: FlowScene): FlowCall[] {
   const { parent, held, running, open, dead, fallen } = scene;
   const [first, second] = t.ids(2);
   return [

@@ -23,7 +23,7 @@ export interface ScenarioDraft {
 }
 
 /** Scenario folders: command groups, connection behaviour and shared rules. */
-export type ScenarioPlane =
+export type ScenarioGroup =
   | "job"
   | "lane"
   | "flow"
@@ -37,5 +37,5 @@ export type ScenarioPlane =
   | "rule";
 
 export interface Scenario extends ScenarioDraft {
-  readonly plane: ScenarioPlane;
+  readonly plane: ScenarioGroup;
 }

@@ -1,7 +1,7 @@
 /** All scenarios in run order: reference contract rows, then numbered corrections, then the rest by file. */
 
 import { fenceScenarios } from "./connection/fence.ts";
-import { mintScenarios } from "./connection/mint.ts";
+import { idGeneratorScenarios } from "./connection/mint.ts";
 import { poolScenarios } from "./connection/pool.ts";
 import { subscriptionScenarios } from "./connection/subscription.ts";
 import { childScenarios } from "./flow/child.ts";
@@ -109,14 +109,14 @@ import { limitScenarios } from "./rule/limits.ts";
 import { orderScenarios } from "./rule/order.ts";
 import { prefetchScenarios } from "./rule/prefetch.ts";
 import { priorityScenarios } from "./rule/priority.ts";
-import { refusalScenarios } from "./rule/refusals.ts";
+import { rejectionScenarios } from "./rule/rejections.ts";
 import { retentionScenarios } from "./rule/retention.ts";
 import { sideKeyScenarios } from "./rule/side-keys.ts";
 import { streamScenarios } from "./rule/streams.ts";
 import { tokenScenarios } from "./rule/tokens.ts";
 import { ttlScenarios } from "./rule/ttl.ts";
 import { wakeScenarios } from "./rule/wake.ts";
-import type { Scenario, ScenarioDraft, ScenarioPlane } from "./scenario.ts";
+import type { Scenario, ScenarioDraft, ScenarioGroup } from "./scenario.ts";
 import { sparkScenarios } from "./steps/spark.ts";
 import { spollScenarios } from "./steps/spoll.ts";
 import { sreadScenarios } from "./steps/sread.ts";
@@ -128,8 +128,8 @@ import { ssendScenarios } from "./steps/ssend.ts";
 import { sappendScenarios } from "./stream/sappend.ts";
 import { sleaveScenarios } from "./stream/sleave.ts";
 
-const FILES: Readonly<Record<ScenarioPlane, readonly (readonly ScenarioDraft[])[]>> = {
-  connection: [fenceScenarios, mintScenarios, poolScenarios, subscriptionScenarios],
+const FILES: Readonly<Record<ScenarioGroup, readonly (readonly ScenarioDraft[])[]>> = {
+  connection: [fenceScenarios, idGeneratorScenarios, poolScenarios, subscriptionScenarios],
   job: [
     enqueueScenarios,
     scheduleScenarios,
@@ -257,7 +257,7 @@ const FILES: Readonly<Record<ScenarioPlane, readonly (readonly ScenarioDraft[])[
     streamScenarios,
     wakeScenarios,
     foreignTypeScenarios,
-    refusalScenarios,
+    rejectionScenarios,
   ],
 };
 
@@ -269,7 +269,7 @@ function placeOf({ row, name }: Scenario): number {
 }
 
 /** Every scenario, in the order of the run. */
-export const SCENARIOS: readonly Scenario[] = (Object.entries(FILES) as [ScenarioPlane, readonly ScenarioDraft[][]][])
+export const SCENARIOS: readonly Scenario[] = (Object.entries(FILES) as [ScenarioGroup, readonly ScenarioDraft[][]][])
   .flatMap(([plane, files]) => files.flat().map((draft): Scenario => ({ ...draft, plane })))
   // The sort is stable, so ties keep their file order.
   .sort((left, right) => placeOf(left) - placeOf(right));

@@ -22,8 +22,8 @@ import type { ConformancePort } from "./port.ts";
 export const LEASE_MS = 60_000;
 
 /** Polling attempts and interval in ms when waiting for a message. */
-const LOOKS_MAX = 100;
-const LOOK_MS = 20;
+const SCANS_MAX = 100;
+const POLL_MS = 20;
 
 /** A tuple of IDs for a literal count up to 16, otherwise an array. */
 type Ids<Count extends number, Known extends string[] = []> = number extends Count
@@ -203,9 +203,9 @@ export class Trial {
 
   /** Polls until `isThere` is true. Times out after at least two seconds of server time. */
   async until(isThere: () => boolean | Promise<boolean>, what: string): Promise<void> {
-    for (let look = 0; look < LOOKS_MAX; look++) {
+    for (let look = 0; look < SCANS_MAX; look++) {
       if (await isThere()) return;
-      await this.port.advance(LOOK_MS);
+      await this.port.advance(POLL_MS);
     }
     fail(`timed out waiting for ${what}`);
   }

@@ -3,4 +3,4 @@
  */
 
 /** A digest of all transitions. `EMQ.REVISION` returns the server's. */
-export const REVISION: string = "e7edc1153d31183e";
+export const REVISION: string = "305abb0efc99fc0e";

@@ -5,12 +5,12 @@ import ids from "../../spec/ids.json" with { type: "json" };
 import errors from "../../spec/job-errors.json" with { type: "json" };
 import options from "../../spec/options.json" with { type: "json" };
 import { ATTEMPTS_DEFAULT } from "../../src/core/support/defaults.ts";
-import { DEAD_KEEP_DEFAULT } from "../../src/features/command/retention-terms.ts";
+import { DEAD_KEEP_DEFAULT } from "../../src/features/command/retention-policy.ts";
 import { parseJobError } from "../../src/features/job/job-error.ts";
 import { readOverrides } from "../../src/features/job/stored-options.ts";
 import { BACKOFF_DEFAULT, backoffDelayMs } from "../../src/features/retry/backoff.ts";
 import { encodeId, hash32, idParts, idTime, parseId } from "../../src/protocol/id.ts";
-import { jobTerms } from "../../src/transition/logic/options/job-terms.ts";
+import { jobPolicy } from "../../src/transition/logic/options/job-policy.ts";
 import { attemptLimit, retryDelay } from "../../src/transition/logic/options/retry-policy.ts";
 import type { Server } from "../../src/transition/server.ts";
 
@@ -45,7 +45,7 @@ it.each(options.vectors.retries)("retries a job with $opts", ({ opts, attempts, 
 it.each(options.vectors.retention)("retains a job with $opts", ({ opts, completed, dead, resultMs }) => {
   const { keepCompleted = null, keepDead = DEAD_KEEP_DEFAULT, keepResultMs = 0 } = readOverrides(opts);
   expect([keepCompleted, keepDead, keepResultMs]).toEqual([completed, dead, resultMs]);
-  expect(jobTerms(server, opts)).toMatchObject({
+  expect(jobPolicy(server, opts)).toMatchObject({
     doneCount: completed?.count ?? -1,
     doneMs: completed?.ms ?? 0,
     deadCount: dead.count,

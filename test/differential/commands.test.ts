@@ -10,8 +10,8 @@ import { EmbeddedEngine } from "../../src/storage/embedded/embedded-engine.ts";
 import { useServer } from "../server/use-server.ts";
 import { anyCommand, readCommand, UNORDERED } from "../unit/storage/embedded/command-cases.ts";
 
-type Answer = unknown;
-type Ask = (parts: readonly string[]) => Promise<Answer>;
+type CommandReply = unknown;
+type RunCommand = (parts: readonly string[]) => Promise<CommandReply>;
 
 const RUNS = 300;
 const COMMANDS_MAX = 100;
@@ -22,7 +22,7 @@ describe("commands", () => {
   async function setup() {
     const client = await server().client();
     const engine = new EmbeddedEngine({ ports: createTestPorts({ now: Date.now() }) });
-    const both: readonly Ask[] = [(parts) => client.command(...parts), (parts) => engine.command(parts)];
+    const both: readonly RunCommand[] = [(parts) => client.command(...parts), (parts) => engine.command(parts)];
     const close = () => {
       client.close();
       return engine.close();
@@ -68,13 +68,13 @@ describe("commands", () => {
 });
 
 /** What one side answers to a sequence that begins with an empty keyspace, and what it stores at the end. */
-async function transcript(ask: Ask, commands: readonly string[][]): Promise<unknown> {
+async function transcript(ask: RunCommand, commands: readonly string[][]): Promise<unknown> {
   await ask(["FLUSHALL"]);
   const answers = await Promise.all(commands.map(async (parts) => [parts.join(" "), await answer(ask, parts)]));
   return { answers, stored: await stored(ask) };
 }
 
-async function answer(ask: Ask, parts: readonly string[]): Promise<unknown> {
+async function answer(ask: RunCommand, parts: readonly string[]): Promise<unknown> {
   try {
     const reply = await ask(parts);
     if (parts[0] === "XPENDING" && Array.isArray(reply)) return reply.map(withoutIdleTime);
@@ -89,7 +89,7 @@ function withoutIdleTime(row: unknown): unknown {
   return Array.isArray(row) && row.length === 4 ? [row[0], row[1], row[3]] : row;
 }
 
-async function stored(ask: Ask): Promise<unknown> {
+async function stored(ask: RunCommand): Promise<unknown> {
   const keys = ((await ask(["KEYS", "*"])) as string[]).sort();
   return Promise.all(
     keys.map(async (key) => {

@@ -1,7 +1,7 @@
 /** Ten thousand random steps on the embedded engine and on Valkey by Lua, every reply and every key compared. */
 
 import { describe, expect, it } from "vitest";
-import { refusalError } from "../../src/core/engine/refusal.ts";
+import { errorFromReply } from "../../src/core/engine/rejection.ts";
 import { BATCH_RUNS, play, type RunOptions, type ServerSide } from "./driver.ts";
 import { useServerSide } from "./use-server-side.ts";
 
@@ -67,7 +67,7 @@ describe("the driver", () => {
   });
 
   it("detects differing replies and messages", async () => {
-    const lie = async () => await Promise.reject(refusalError("EMQLOCK job is locked"));
+    const lie = async () => await Promise.reject(errorFromReply("EMQLOCK job is locked"));
     const answer = await play(broken("STATE", lie), { seed: 7, steps: 500, mode: "clean" });
     expect(answer).toMatch(/step \d+: answers differ\n.*\n {2}server {3}\{"refused":"EMQLOCK job is locked"\}/);
     const shout = async (server: ServerSide["server"]) => await server.command(["PUBLISH", "emq:{twin}:events", "odd"]);

@@ -10,7 +10,7 @@
 import { setTimeout as pause } from "node:timers/promises";
 import { isDeepStrictEqual } from "node:util";
 import type { Engine, Reply, Subscription } from "../../src/core/engine/engine.ts";
-import { refusalWord } from "../../src/core/engine/refusal.ts";
+import { errorPrefix } from "../../src/core/engine/rejection.ts";
 import { dumpQueue, type KeyDump } from "../../src/integrations/testing/dump.ts";
 import { checkInvariants, violationText } from "../../src/integrations/testing/invariants.ts";
 import { createRandom, createTestPorts, type TestPorts } from "../../src/integrations/testing/test-ports.ts";
@@ -144,11 +144,11 @@ class Run {
     if (!isDeepStrictEqual(embedded, server)) {
       return `answers differ\n  embedded ${JSON.stringify(embedded)}\n  server   ${JSON.stringify(server)}`;
     }
-    if (!isRefused(embedded)) this.#source.learn(step, embedded);
+    if (!isRejected(embedded)) this.#source.learn(step, embedded);
     return undefined;
   }
 
-  async #both(step: Step): Promise<[Answer, Answer]> {
+  async #both(step: Step): Promise<[CommandReply, CommandReply]> {
     const { server } = this.#side;
     switch (step.kind) {
       case "clock":
@@ -164,7 +164,7 @@ class Run {
     }
   }
 
-  async #ask(call: (engine: Engine) => Promise<Reply>): Promise<[Answer, Answer]> {
+  async #ask(call: (engine: Engine) => Promise<Reply>): Promise<[CommandReply, CommandReply]> {
     return await Promise.all([answerOf(call(this.#embedded)), answerOf(call(this.#side.server))]);
   }
 
@@ -194,7 +194,7 @@ class Run {
 }
 
 /** A reply, or the text of a refusal. */
-type Answer = Reply | { readonly refused: string };
+type CommandReply = Reply | { readonly refused: string };
 
 /** The reply with the names of fields in an order of their own: no two hashes keep the same one. */
 function orderless(verb: Verb, reply: Reply): Reply {
@@ -210,18 +210,18 @@ function orderless(verb: Verb, reply: Reply): Reply {
   return [now, lane, dedup, sorted];
 }
 
-function isRefused(answer: Answer): answer is { readonly refused: string } {
+function isRejected(answer: CommandReply): answer is { readonly refused: string } {
   return typeof answer === "object" && answer !== null && "refused" in answer;
 }
 
 /** Our own refusals are compared whole, the server's by their first word. */
-async function answerOf(reply: Promise<Reply>): Promise<Answer> {
+async function answerOf(reply: Promise<Reply>): Promise<CommandReply> {
   try {
     return await reply;
   } catch (error) {
     if (!isEchoMQError(error)) throw error;
     const isOwn = error.code === "internal" || error.message.startsWith("EMQ") || error.message.includes("EMQ.");
-    return { refused: isOwn ? error.message : refusalWord(error.message) };
+    return { refused: isOwn ? error.message : errorPrefix(error.message) };
   }
 }
 

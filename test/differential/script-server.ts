@@ -9,7 +9,7 @@
 
 import type { Engine, EntryHandle, Reply, Subscription, WakeHandle } from "../../src/core/engine/engine.ts";
 import type { Ports } from "../../src/core/engine/ports.ts";
-import { refusalError } from "../../src/core/engine/refusal.ts";
+import { errorFromReply } from "../../src/core/engine/rejection.ts";
 import { bytesOf } from "../../src/protocol/bytes.ts";
 import type { Verb } from "../../src/protocol/verbs.generated.ts";
 import { WIRE_VERSION } from "../../src/protocol/wire-version.ts";
@@ -86,7 +86,7 @@ export class ScriptServer implements ClockedEngine {
     try {
       return await this.#client.command(...parts);
     } catch (error) {
-      throw refusalError(error instanceof Error ? error.message : String(error));
+      throw errorFromReply(error instanceof Error ? error.message : String(error));
     }
   }
 

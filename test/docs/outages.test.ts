@@ -38,7 +38,7 @@ const COVERAGE: readonly (readonly [situation: string, file: string, title: stri
   ["Acknowledgement reply lost", "fault/network", "a resent acknowledgement counts as a success, and nothing"],
   ["Flow partly added", "unit/features/flow/flow-resume", "is resumed by details.flow"],
   ["Flow relay crashes", "integration/worker/flows", "finish even if the relaying worker stops at any moment"],
-  ["Flow relay crashes", "unit/features/flow/flow-pump", "count a child once that finishes twice, an hour apart"],
+  ["Flow relay crashes", "unit/features/flow/flow-relay", "count a child once that finishes twice, an hour apart"],
   ["Whole cluster unreachable", "fault/cluster", "reconnects from its seeds after losing all six nodes, and"],
   ["`NOREPLICAS`", "fault/rejected-writes", "too few replicas reject adds, and active jobs complete once"],
   ["`NOREPLICAS`", "unit/core/support/server-trouble", "five active jobs finish after writes were rejected for 10 s"],

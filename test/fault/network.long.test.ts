@@ -1,7 +1,7 @@
 /** The way to a server that breaks in part: one connection, one direction, one reply, one kind of news. */
 
 import { describe, expect, it } from "vitest";
-import { BEAT_MS_DEFAULT } from "../../src/core/support/defaults.ts";
+import { HEARTBEAT_MS_DEFAULT } from "../../src/core/support/defaults.ts";
 import { hastyPorts, WAYS } from "../integration/valkey/setup-engine.ts";
 import { useServer } from "../server/use-server.ts";
 import { last, openWorld, PATIENCE, report } from "./fault-world.ts";
@@ -140,7 +140,7 @@ describe("a reply lost after the command ran", () => {
     await world.untilCompleted(20);
     const tookMs = performance.now() - backAt;
     report("what a lost claim held is done in", tookMs);
-    expect(tookMs).toBeLessThan(10 * BEAT_MS_DEFAULT);
+    expect(tookMs).toBeLessThan(10 * HEARTBEAT_MS_DEFAULT);
     expect(new Set(world.tokens)).toEqual(new Set([1]));
     await world.expectAllDone(ids);
   }, 120_000);

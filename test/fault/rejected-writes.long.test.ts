@@ -1,7 +1,7 @@
 /** A server that is there and does not work: it is read-only, loading, full, short of replicas or busy. */
 
 import { describe, expect, it, onTestFinished } from "vitest";
-import { refusalWord } from "../../src/core/engine/refusal.ts";
+import { errorPrefix } from "../../src/core/engine/rejection.ts";
 import type { EchoMQError } from "../../src/protocol/errors.ts";
 import { WAYS } from "../integration/valkey/setup-engine.ts";
 import { startReplica, startServer } from "../server/start-server.ts";
@@ -76,7 +76,7 @@ describe("a server that rejects everything", () => {
   ])(
     "%s rejects adds, is logged sparingly, and processing resumes afterwards",
     async (error) => {
-      const word = refusalWord(error);
+      const word = errorPrefix(error);
       const world = await openWorld(server(), { commandTimeoutMs: 3000 });
       const before = await world.footprint();
       const refusal = world.proxy.inject({ does: "answer", error, to: { when: ({ name }) => name !== "PING" } });

@@ -46,7 +46,7 @@ describe("the fault proxy", () => {
     return { proxy, connect, client: await connect() };
   };
   /** Whether an answer has come when another connection has had one meanwhile. */
-  const isAnswered = async (answer: Promise<unknown>) => {
+  const hasReply = async (answer: Promise<unknown>) => {
     let came = false;
     answer.then(
       () => {
@@ -121,9 +121,9 @@ describe("the fault proxy", () => {
     const asked = ended(client.command("SET", "k", "v"));
     const born = await connect();
     const unheard = ended(born.command("PING"));
-    expect(await isAnswered(Promise.race([asked, unheard]))).toBe(false);
+    expect(await hasReply(Promise.race([asked, unheard]))).toBe(false);
     silence.lift();
-    expect(await isAnswered(Promise.race([asked, unheard]))).toBe(false);
+    expect(await hasReply(Promise.race([asked, unheard]))).toBe(false);
     expect(await server().command("GET", "k")).toBeNull();
     client.close();
     const clients = String(await server().command("CLIENT", "LIST", "TYPE", "NORMAL"));
@@ -136,7 +136,7 @@ describe("the fault proxy", () => {
     for (const direction of ["up", "down", undefined] as const) {
       const stall = proxy.inject({ does: "stall", ...(direction === undefined ? {} : { direction }) });
       const all = [client.command("RPUSH", "list", "a"), client.command("RPUSH", "list", "b")];
-      expect(await isAnswered(Promise.race(all))).toBe(false);
+      expect(await hasReply(Promise.race(all))).toBe(false);
       stall.lift();
       const [first, second] = (await Promise.all(all)) as [number, number];
       expect(second - first).toBe(1);

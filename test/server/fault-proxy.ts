@@ -14,7 +14,7 @@
 import { type AddressInfo, connect, createServer, type Server, type Socket } from "node:net";
 import type { Verb } from "../../src/protocol/verbs.generated.ts";
 import { SCRIPTS } from "../../src/storage/valkey/scripts.generated.ts";
-import { frameEnd, isCommand, isMessage, isPair, isRefusal, partsOf, redirected, renumbered } from "./wire-frame.ts";
+import { frameEnd, isCommand, isMessage, isPair, isRejection, partsOf, redirected, renumbered } from "./wire-frame.ts";
 
 /** Bytes of one command or reply, at most. */
 export const FRAME_BYTES_MAX = 64 * 2 ** 20;
@@ -426,7 +426,7 @@ export class ProxyLink {
   #translated(frame: Buffer, command: SeenCommand): Buffer {
     const { ports } = this.#proxy;
     if (ports.size === 0) return frame;
-    if (isRefusal(frame) && /^-(?:MOVED|ASK) /.test(frame.toString("latin1", 0, 7))) {
+    if (isRejection(frame) && /^-(?:MOVED|ASK) /.test(frame.toString("latin1", 0, 7))) {
       return Buffer.from(redirected(frame.toString("latin1"), ports), "latin1");
     }
     return command.name === "CLUSTER" ? renumbered(frame, ports) : frame;

@@ -94,7 +94,7 @@ export function isCommand(first: number): boolean {
 }
 
 /** Whether a reply is a refusal. */
-export function isRefusal(frame: Buffer): boolean {
+export function isRejection(frame: Buffer): boolean {
   return frame[0] === "-".charCodeAt(0);
 }
 

@@ -8,7 +8,7 @@
  * none may have run again after its end, and no key of a flow may be left.
  */
 
-import { FlowRelayCore } from "../../src/features/flow/flow-pump.ts";
+import { FlowRelayCore } from "../../src/features/flow/flow-relay.ts";
 import { FlowProducerCore } from "../../src/features/queue/flow-producer.ts";
 import { ParkedError, UnrecoverableError } from "../../src/features/retry/control-error.ts";
 import type { Context } from "../../src/features/worker/handler/context.ts";

@@ -146,7 +146,7 @@ export interface World {
   /** Dead clients that the server still believes to be blocked. */
   zombies: number;
   lapsedFlat: number;
-  lapsedLane: number;
+  stalledLane: number;
   /** A token went down with a dead client, and no TURN came since. */
   tokenLost: boolean;
   /** Whoever kept time, or was about to, died, and nobody took over since. */
@@ -189,7 +189,7 @@ export function firstWorld(configuration: Configuration): World {
     wake: 0,
     zombies: 0,
     lapsedFlat: 0,
-    lapsedLane: 0,
+    stalledLane: 0,
     tokenLost: false,
     keeperLost: false,
     positions: configuration.producers.map(() => 0),
@@ -272,7 +272,7 @@ export function keyOf(world: World): string {
     48 + world.wake,
     48 + world.zombies,
     48 + world.lapsedFlat,
-    48 + world.lapsedLane,
+    48 + world.stalledLane,
     48 + world.losses,
     48 + world.deaths,
     48 + world.failures,
@@ -332,7 +332,7 @@ export function invariantHolds(world: World): boolean {
 
 /** Whether every job has ended and nothing will make another. */
 export function isDone(world: World, configuration: Configuration): boolean {
-  if (world.flat + world.lane + world.lapsedFlat + world.lapsedLane > 0 || headOf(world) > 0) return false;
+  if (world.flat + world.lane + world.lapsedFlat + world.stalledLane > 0 || headOf(world) > 0) return false;
   if (world.positions.some((position, index) => position < (configuration.producers[index]?.length ?? 0))) return false;
   return world.workers.every((worker) => {
     const held = sizeOf(worker.running) + sizeOf(worker.finished) + worker.stray;
@@ -464,14 +464,14 @@ export class WakeModel {
   }
 
   #sweep(world: World): void {
-    if (world.lapsedFlat + world.lapsedLane === 0) return;
+    if (world.lapsedFlat + world.stalledLane === 0) return;
     const next = cloneWorld(world);
     const before = isClaimable(world);
     next.flat += next.lapsedFlat;
-    next.lane += next.lapsedLane;
-    next.laneActive -= next.lapsedLane;
+    next.lane += next.stalledLane;
+    next.laneActive -= next.stalledLane;
     next.lapsedFlat = 0;
-    next.lapsedLane = 0;
+    next.stalledLane = 0;
     const made = isClaimable(next) && (this.#rules.pushByLevel || !before);
     this.#push("sweep", next, this.#rules.pushOnSweep && made);
   }
@@ -511,7 +511,7 @@ export class WakeModel {
       this.#add(`${index} is blocked`, next);
     }
     if (current.line === LINE.tokenComing) this.#receiveToken(world, index);
-    if (current.line === LINE.blocked && world.asks > 0) this.#askBehind(world, index);
+    if (current.line === LINE.blocked && world.asks > 0) this.#claimBehind(world, index);
     if (current.line === LINE.blocked && this.#configuration.beat === "sweep") this.#sweepAtBeat(world, index);
     if (current.line === LINE.blocked && this.#configuration.beat === true) {
       const { next, worker } = this.#with(world, index);
@@ -522,7 +522,7 @@ export class WakeModel {
   }
 
   /** A worker asks behind an add of its own process, whose token may come to it while that TURN is on its way. */
-  #askBehind(world: World, index: number): void {
+  #claimBehind(world: World, index: number): void {
     const { next, worker } = this.#with(world, index);
     if (worker.ask || worker.turns.length > 0 || sizeOf(worker.running) + sizeOf(worker.finished) > 0) return;
     next.asks -= 1;
@@ -770,7 +770,7 @@ export class WakeModel {
     next.deaths -= 1;
     for (const load of [worker.running, worker.finished, ...worker.turns.map((turn) => turn.load)]) {
       next.lapsedFlat += load.flat + load.failed;
-      next.lapsedLane += load.lane;
+      next.stalledLane += load.lane;
     }
     const custody = worker.token || worker.line === LINE.tokenComing || worker.turns.some((turn) => turn.forToken);
     next.tokenLost = next.tokenLost || custody;

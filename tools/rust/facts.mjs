@@ -8,7 +8,7 @@ import { ts } from "./typescript.mjs";
 const FAILING = new Set(["num", "scaled", "holds"]);
 
 /** Reads the program of all transitions. */
-export function factsOf(root, verbs) {
+export function infoOf(root, verbs) {
   const folder = join(root, "src/transition");
   const entries = verbs.map((verb) => join(folder, verb.plane, `${verb.verb.toLowerCase()}.ts`));
   const program = ts.createProgram(entries, {

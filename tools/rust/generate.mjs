@@ -8,7 +8,7 @@ import { mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from "nod
 import { dirname, join, relative } from "node:path";
 import { fileURLToPath } from "node:url";
 import { revisionIn } from "../spec/revision.mjs";
-import { factsOf } from "./facts.mjs";
+import { infoOf } from "./facts.mjs";
 import { ModuleWriter } from "./module.mjs";
 import { moduleFile } from "./names.mjs";
 import { moduleTree } from "./tree.mjs";
@@ -32,7 +32,7 @@ function readVerbs() {
 /** Every generated file, by its path below `native/trafikey/src/generated`. */
 export function generated() {
   const verbs = readVerbs();
-  const facts = factsOf(root, verbs);
+  const facts = infoOf(root, verbs);
   const files = new Map();
   for (const [path, source] of facts.sources) {
     files.set(moduleFile(path), new ModuleWriter(facts, source, path).module());

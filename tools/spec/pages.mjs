@@ -59,7 +59,7 @@ function verbSection(verb) {
     verb.wakes ? "may wake workers" : "",
     verb.blocks ? "may [block](../protocol/calls.md#claims-that-block) with the native module" : "",
     `cost ${verb.cost}`,
-    `since ${verb.since}`,
+    `since EchoMQ ${verb.release}`,
   ];
   parts.push(`*${facts.filter(Boolean).join(" · ")}*`);
   return parts.join("\n\n");

@@ -64,7 +64,7 @@ export function Empty({ title, children }: Titled) {
 }
 
 /** Labelled values. Undefined values are omitted. */
-export function Facts({ of }: { of: Record<string, ComponentChildren> }) {
+export function ExplainState({ of }: { of: Record<string, ComponentChildren> }) {
   const entries = Object.entries(of).filter(([, value]) => value !== undefined);
   return (
     <dl class="facts pad">

@@ -1,7 +1,7 @@
 /** A bulk action: counts the matches, asks for confirmation, then shows progress. Closing the dialog stops it. */
 
 import { useEffect, useRef, useState } from "preact/hooks";
-import { Facts, Notice } from "../component/surfaces.tsx";
+import { ExplainState, Notice } from "../component/surfaces.tsx";
 import { act, type Input, read } from "./api.ts";
 import { closeDialog, Modal, report } from "./dialog.tsx";
 import { dateTime, number, plural, STATES } from "./format.ts";
@@ -68,7 +68,7 @@ export function BulkDialog(props: Props) {
     <Modal title={isCounted ? `${label}?` : `Counting jobs: ${number(total)} so far`}>
       <p class="muted">{effect}</p>
       <div class="card">
-        <Facts
+        <ExplainState
           of={{
             Queue: props.queue,
             State: STATES[props.state],

@@ -1,7 +1,7 @@
 /** Steps through a job's life and highlights the keys that change. */
 
 import { useEffect, useState } from "preact/hooks";
-import { Badge, Card, Code, Empty, Facts, Notice } from "../component/surfaces.tsx";
+import { Badge, Card, Code, Empty, ExplainState, Notice } from "../component/surfaces.tsx";
 import { JOB_KEY, Sandbox, STEPS, type StoredKey } from "./sandbox.ts";
 
 const start = () => ({
@@ -58,7 +58,7 @@ function KeyCard({ now, before }: { now: StoredKey; before: StoredKey | undefine
         </>
       }
     >
-      <Facts of={Object.fromEntries(values)} />
+      <ExplainState of={Object.fromEntries(values)} />
     </Card>
   );
 }

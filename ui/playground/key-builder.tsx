@@ -3,7 +3,7 @@
 import { useState } from "preact/hooks";
 import { causeText } from "../../src/protocol/cause-text.ts";
 import { checkLayout, hashtag, isValidQueue, jobKey, queueFromKey, queueKey, slot } from "../../src/protocol/index.ts";
-import { Card, Facts, Notice } from "../component/surfaces.tsx";
+import { Card, ExplainState, Notice } from "../component/surfaces.tsx";
 import { SAMPLE_ID } from "./sandbox.ts";
 
 const START = { queue: "orders", type: "pending", id: SAMPLE_ID };
@@ -64,7 +64,7 @@ function Anatomy(parts: Parts) {
             </div>
           ))}
         </div>
-        <Facts
+        <ExplainState
           of={{
             Key: <code>{key}</code>,
             "Hash tag": hashtag(key) === key ? "None: the whole key is hashed" : <code>{hashtag(key)}</code>,

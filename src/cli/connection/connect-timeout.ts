@@ -7,22 +7,22 @@ import { CliError } from "../cli-error.ts";
 import type { Host } from "../host.ts";
 
 /** Timeout for the first reply, in ms. */
-export const FIRST_ANSWER_MS_MAX = 10_000;
+export const FIRST_REPLY_MS_MAX = 10_000;
 
 /** Options for the connection wait. */
-export interface FirstAnswerOptions {
+export interface FirstReplyOptions {
   readonly host: Host;
   /** The address, for the message. */
   readonly url: string;
   /** Cancels the wait without an error. */
   readonly signal?: AbortSignal;
-  /** Default {@link FIRST_ANSWER_MS_MAX}. */
+  /** Default {@link FIRST_REPLY_MS_MAX}. */
   readonly timeoutMs?: number;
 }
 
 /** Resolves when `ready` does or the signal fires; rejects when `ready` does or takes too long. */
-export async function firstAnswer(ready: Promise<void>, options: FirstAnswerOptions): Promise<void> {
-  const { host, url, signal, timeoutMs = FIRST_ANSWER_MS_MAX } = options;
+export async function firstReply(ready: Promise<void>, options: FirstReplyOptions): Promise<void> {
+  const { host, url, signal, timeoutMs = FIRST_REPLY_MS_MAX } = options;
   const given = new AbortController();
   const giveUp = signal === undefined ? given.signal : AbortSignal.any([given.signal, signal]);
   const late = host.wait(timeoutMs, giveUp).then(() => {

@@ -10,7 +10,7 @@ import { causeText } from "../../protocol/cause-text.ts";
 import { isEchoMQError } from "../../protocol/errors.ts";
 import type { ConnectionOptions } from "../../runtime/connection/engine-registry.ts";
 import { CliError } from "../cli-error.ts";
-import { firstAnswer } from "../connection/connect-timeout.ts";
+import { firstReply } from "../connection/connect-timeout.ts";
 import type { Host } from "../host.ts";
 import { printable } from "../terminal/printable.ts";
 import { checksumFile, type FileResult } from "./checksum-file.ts";
@@ -120,7 +120,7 @@ export class DemoRun {
   /** Works until the run ends or the signal fires. Throws on fatal errors. */
   async work(): Promise<void> {
     const { host, url, signal } = this.#options;
-    await firstAnswer(this.#runs.waitUntilReady(), { host, url, signal });
+    await firstReply(this.#runs.waitUntilReady(), { host, url, signal });
     if (signal.aborted) return;
     await this.#offerWalk();
     this.#startWorkers();
@@ -252,14 +252,14 @@ export class DemoRun {
   async #untilOver(): Promise<void> {
     const { host, signal } = this.#options;
     const early = AbortSignal.any([signal, this.#walked.signal]);
-    let answeredAtMs = host.nowMs();
+    let repliedAtMs = host.nowMs();
     while (!signal.aborted) {
       try {
         if (await this.#isOver()) return;
-        answeredAtMs = host.nowMs();
+        repliedAtMs = host.nowMs();
       } catch (error) {
         if (!isEchoMQError(error) || !error.retryable) throw error;
-        if (host.nowMs() - answeredAtMs > OUTAGE_MS_MAX) throw error;
+        if (host.nowMs() - repliedAtMs > OUTAGE_MS_MAX) throw error;
         this.#options.onNote({ kind: "outage", text: `the server is not responding: ${error.message}` });
         await host.wait(1000, signal);
       }

@@ -32,7 +32,7 @@ export interface DemoSummary {
 }
 
 /** Summary inputs other than the tally. */
-export interface SummaryFacts {
+export interface SummaryInput {
   readonly folder: string;
   readonly concurrency: number;
   readonly ms: number;
@@ -41,7 +41,7 @@ export interface SummaryFacts {
 }
 
 /** The summary of a run, as `--json` prints it. */
-export function summaryOf(tally: RunTally, facts: SummaryFacts): DemoSummary {
+export function summaryOf(tally: RunTally, facts: SummaryInput): DemoSummary {
   const { folder, concurrency, ms, isInterrupted, walk } = facts;
   return {
     folder,

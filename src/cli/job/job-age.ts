@@ -10,7 +10,7 @@ import { readServerNow } from "../../features/command/server-clock.ts";
 import type { StoredJob } from "../../features/job/job.ts";
 
 /** Maximum jobs examined per page. */
-const LOOKED_MAX = 10_000;
+const SCANNED_MAX = 10_000;
 
 /** A page of a list. */
 interface JobPart {
@@ -46,7 +46,7 @@ export interface AgedRequest {
   readonly isWanted: ((job: StoredJob) => boolean) | undefined;
 }
 
-/** Scans a list until it finds `limit` jobs, examines {@link LOOKED_MAX} or reaches the end. */
+/** Scans a list until it finds `limit` jobs, examines {@link SCANNED_MAX} or reaches the end. */
 export async function readAgedJobs(
   readPart: (part: { readonly limit: number; readonly cursor?: string }) => Promise<JobPart>,
   { limit, cursor: from, isWanted = () => true }: AgedRequest,
@@ -61,6 +61,6 @@ export async function readAgedJobs(
     jobs.push(...part.jobs.filter(isWanted));
     cursor = part.cursor;
     looked += size;
-  } while (cursor !== undefined && jobs.length < limit && looked < LOOKED_MAX);
+  } while (cursor !== undefined && jobs.length < limit && looked < SCANNED_MAX);
   return { jobs, cursor };
 }

@@ -1,6 +1,6 @@
 /** Separates bad source data, which is reported and skipped, from failures that stop the migration. */
 
-import { refusalWord } from "../../core/engine/refusal.ts";
+import { errorPrefix } from "../../core/engine/rejection.ts";
 import { isEchoMQError } from "../../protocol/errors.ts";
 
 export interface Problem {
@@ -17,7 +17,7 @@ export class Unreadable extends Error {}
 
 function isBadData(error: unknown): error is Error {
   if (!isEchoMQError(error)) return error instanceof Unreadable;
-  return ["invalid_job_id", "invalid_deduplication"].includes(error.code) || refusalWord(error.message) === "WRONGTYPE";
+  return ["invalid_job_id", "invalid_deduplication"].includes(error.code) || errorPrefix(error.message) === "WRONGTYPE";
 }
 
 /** Resolves to `undefined` after reporting bad data. Connection and permission errors still reject. */

@@ -10,7 +10,7 @@ import { runConformance } from "../../conformance/runner.ts";
 import type { Engine } from "../../core/engine/engine.ts";
 import { connect } from "../../runtime/connection/connect.ts";
 import type { CommandContext } from "../command-context.ts";
-import { firstAnswer, safeUrl } from "../connection/connect-timeout.ts";
+import { firstReply, safeUrl } from "../connection/connect-timeout.ts";
 import { openServer } from "../connection/open-server.ts";
 import { connectionOf, type TlsFlags, withTlsFlags } from "../connection/tls-options.ts";
 import { EXIT } from "../exit-codes.ts";
@@ -48,7 +48,7 @@ async function conformance(options: ConformanceCommandOptions, host: Host): Prom
   const lease = connect(connectionOf(url, options));
   const lines: string[] = [];
   try {
-    await firstAnswer(lease.engine.ready(), { host, url });
+    await firstReply(lease.engine.ready(), { host, url });
     const isServer = lease.engine.kind === "valkey";
     const port = new EnginePort({
       engine: lease.engine,

@@ -38,7 +38,7 @@ const PROBES = 5;
 const KIND_TEXTS = { echomq: "EchoMQ, compatible with Valkey", valkey: "Valkey", redis: "Redis" } as const;
 
 /** Server details; `null` if permission is denied. */
-interface ServerFacts {
+interface ServerDetails {
   readonly kind: "echomq" | "valkey" | "redis" | null;
   readonly version: string | null;
   readonly role: string | null;
@@ -54,7 +54,7 @@ export function pingCommand(context: CommandContext): Command {
       const call = { context, spec: PING, options };
       const url = safeUrl(serverUrl(call));
       const found = await pastFence(call, async (engine, fence) => {
-        const facts = await factsOf(engine);
+        const facts = await infoOf(engine);
         return { url, ...facts, fence, latencyMs: await latencyOf(engine, host), warnings: warningsOf(facts) };
       });
       if (options.json === true) writeJson(host, found);
@@ -63,7 +63,7 @@ export function pingCommand(context: CommandContext): Command {
     });
 }
 
-interface PingReport extends ServerFacts {
+interface PingReport extends ServerDetails {
   readonly url: string;
   readonly fence: FenceReading;
   /** Median round-trip time. */
@@ -71,7 +71,7 @@ interface PingReport extends ServerFacts {
   readonly warnings: readonly string[];
 }
 
-async function factsOf(engine: Engine): Promise<ServerFacts> {
+async function infoOf(engine: Engine): Promise<ServerDetails> {
   const [server, memory, replication] = await Promise.all([
     inform(engine, "server"),
     inform(engine, "memory"),
@@ -87,7 +87,7 @@ async function factsOf(engine: Engine): Promise<ServerFacts> {
   };
 }
 
-function kindOf(server: string): ServerFacts["kind"] {
+function kindOf(server: string): ServerDetails["kind"] {
   if (field(server, "server_name") === "echomq") return "echomq";
   if (field(server, "valkey_version") !== null) return "valkey";
   return field(server, "redis_version") === null ? null : "redis";
@@ -120,7 +120,7 @@ async function latencyOf(engine: Engine, host: Host): Promise<number> {
   return Math.round(median * 100) / 100;
 }
 
-function warningsOf({ evictionPolicy, role }: ServerFacts): string[] {
+function warningsOf({ evictionPolicy, role }: ServerDetails): string[] {
   const warnings: string[] = [];
   if (evictionPolicy?.startsWith("allkeys-") === true) {
     warnings.push(`the policy ${evictionPolicy} can evict jobs when memory is full: set maxmemory-policy noeviction`);

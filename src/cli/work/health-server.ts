@@ -168,7 +168,7 @@ function answer(request: IncomingMessage, response: ServerResponse, sources: Hea
   const path = request.url?.split("?")[0];
   const isRead = request.method === "GET" || request.method === "HEAD";
   response.setHeader("cache-control", "no-store");
-  if (path === METRICS_PATH && isRead) return void answerMetrics(request, response, sources.metrics?.());
+  if (path === METRICS_PATH && isRead) return void serveMetrics(request, response, sources.metrics?.());
   response.setHeader("content-type", "application/json");
   const probe = Object.hasOwn(PROBES, path ?? "") ? PROBES[path ?? ""] : undefined;
   if (probe === undefined && path !== METRICS_PATH) {
@@ -185,7 +185,7 @@ function end(request: IncomingMessage, response: ServerResponse, status: number,
 }
 
 /** Responds with 501 if a dependency is missing, or 503 during startup. */
-async function answerMetrics(
+async function serveMetrics(
   request: IncomingMessage,
   response: ServerResponse,
   metrics: MetricsText | string | undefined,

@@ -8,7 +8,7 @@ import type { ScenarioDraft } from "../scenario.ts";
 /** Sequence numbers per millisecond. */
 const SEQUENCES = 4096;
 
-export const mintScenarios: readonly ScenarioDraft[] = [
+export const idGeneratorScenarios: readonly ScenarioDraft[] = [
   {
     name: "c23_mint",
     contract: "Sequence overflow carries into the timestamp, never the node; IDs increase even if the clock goes back.",

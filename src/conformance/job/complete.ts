@@ -133,7 +133,7 @@ const settlements: Readonly<Record<string, (t: Trial, id: string, token?: number
   complete: async (t, id, token = 1) => accepted(await t.jobs.complete(t.queue, id, token)),
   retry: async (t, id, token = 1) =>
     accepted(await t.jobs.retry(t.queue, id, token, { delayMs: LEASE_MS, maxAttempts: 5, error: "e" })),
-  kill: async (t, id, token = 1) => accepted(await turnAnswer(t, { op: "k", id, token, error: "e" })),
+  kill: async (t, id, token = 1) => accepted(await turnReply(t, { op: "k", id, token, error: "e" })),
   delay: async (t, id, token = 1) => accepted(await t.jobs.delay(t.queue, id, token, LEASE_MS)),
   giveback: async (t, id, token = 1) => accepted(await t.jobs.giveBack(t.queue, id, token)),
 };
@@ -143,7 +143,7 @@ function accepted(outcome: string): string {
 }
 
 /** Acknowledges with `TURN`, whose results match those of the individual commands. */
-async function turnAnswer(
+async function turnReply(
   t: Trial,
   settlement: { readonly op: "k"; readonly id: string; readonly token: number; readonly error: string },
 ): Promise<string> {

@@ -5,21 +5,21 @@ import { same } from "../expectation.ts";
 import type { ScenarioDraft } from "../scenario.ts";
 import { LEASE_MS, type Trial } from "../trial.ts";
 
-const BEAT_MS = 20;
+const HEARTBEAT_MS = 20;
 
 /** A claim in which a worker registers or deregisters. */
 const register = async (t: Trial, worker: string, concurrency = 1) =>
-  await t.jobs.turn(t.queue, { worker, leaseMs: LEASE_MS, want: 1, presence: { beatMs: BEAT_MS, concurrency } });
+  await t.jobs.turn(t.queue, { worker, leaseMs: LEASE_MS, want: 1, presence: { beatMs: HEARTBEAT_MS, concurrency } });
 
 /** Returns a worker's registry entry, if any, without its timestamp. */
 async function entry(t: Trial, worker: string): Promise<Record<string, unknown> | undefined> {
   const text = await t.command("HGET", t.key("workers"), worker);
   if (typeof text !== "string") return undefined;
   const { askedAt, ...rest } = JSON.parse(text) as Record<string, unknown>;
-  return { ...rest, isAsked: typeof askedAt === "number" };
+  return { ...rest, isRequested: typeof askedAt === "number" };
 }
 
-const plain = { beatMs: BEAT_MS, concurrency: 1, names: null, isAsked: true };
+const plain = { beatMs: HEARTBEAT_MS, concurrency: 1, names: null, isRequested: true };
 
 export const wpauseScenarios: readonly ScenarioDraft[] = [
   {
@@ -67,7 +67,7 @@ export const wpauseScenarios: readonly ScenarioDraft[] = [
       await register(t, "w1");
       await register(t, "w2");
       await t.jobs.pauseWorker(t.queue, "w1", true);
-      await t.advance(BEAT_MS * 11);
+      await t.advance(HEARTBEAT_MS * 11);
       // Unresponsive workers are pruned every ten seconds, so backdate the last-pruned timestamp.
       await t.command("HSET", t.key("workers"), "pruned", "0");
       await register(t, "w3");

@@ -9,7 +9,7 @@ import { isEchoMQError } from "../../protocol/errors.ts";
 import { KEY_VALKEY_TYPES } from "../../protocol/registry.generated.ts";
 import { VERBS, type Verb } from "../../protocol/verbs.generated.ts";
 import { holds, same } from "../expectation.ts";
-import { arrangeFlows, type FlowAct, type FlowScene, flowActs, flowScene } from "../flow-scene.ts";
+import { arrangeFlows, type FlowCall, type FlowScene, flowCalls, flowScene } from "../flow-scene.ts";
 import { addGroup } from "../job/put.ts";
 import { keysWith } from "../key-scan.ts";
 import type { ScenarioDraft } from "../scenario.ts";
@@ -27,7 +27,7 @@ const PLACES = {
   held: { set: "active", state: "active", score: "far" },
   heldLane: { set: "active", state: "active", score: "far", lane: true },
   lapsed: { set: "active", state: "active", score: "1" },
-  lapsedLane: { set: "active", state: "active", score: "1", lane: true },
+  stalledLane: { set: "active", state: "active", score: "1", lane: true },
   waiting: { set: "pending", state: "pending", score: "0" },
   waitingLane: { set: LANE_SET, state: "pending", score: "0", lane: true },
   late: { set: "pending", state: "pending", score: "0", late: true },
@@ -168,8 +168,8 @@ export const foreignTypeScenarios: readonly ScenarioDraft[] = [
       const scene = flowScene(t);
       const far = String((await t.port.serverNow()) + 10 * LEASE_MS);
       const clear = async () => await t.command("DEL", ...(await keysWith(t.engine, t.base)), t.key("nothing"));
-      const ask = async (act: FlowAct) => await outcome(t, act.verb, act.args, "", act.more);
-      for (const act of flowActs(t, scene)) {
+      const ask = async (act: FlowCall) => await outcome(t, act.verb, act.args, "", act.more);
+      for (const act of flowCalls(t, scene)) {
         const what = `${act.verb} with ${act.args.join(" ").slice(0, 80)}`;
         await clear();
         await arrangeFlows(t, scene, far);

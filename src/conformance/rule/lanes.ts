@@ -143,7 +143,7 @@ const LEAVES: Readonly<Record<string, Move>> = {
     active: 0,
     waiting: -1,
     run: async (t, id) => {
-      await lapsedMark(t, id);
+      await markStalled(t, id);
       await t.jobs.complete(t.queue, id, 1);
     },
   },
@@ -151,7 +151,7 @@ const LEAVES: Readonly<Record<string, Move>> = {
     active: 0,
     waiting: -1,
     run: async (t, id) => {
-      await lapsedMark(t, id);
+      await markStalled(t, id);
       await t.jobs.retry(t.queue, id, 1, failure);
     },
   },
@@ -159,7 +159,7 @@ const LEAVES: Readonly<Record<string, Move>> = {
     active: 0,
     waiting: -1,
     run: async (t, id) => {
-      await lapsedMark(t, id);
+      await markStalled(t, id);
       await t.jobs.turn(t.queue, { ...worker, settlements: [{ op: "c", id, token: 1 }] });
     },
   },
@@ -339,6 +339,6 @@ async function scheduled(t: Trial, id: string): Promise<void> {
 }
 
 /** Marks a waiting job as one whose lease expired. */
-async function lapsedMark(t: Trial, id: string): Promise<void> {
+async function markStalled(t: Trial, id: string): Promise<void> {
   await t.command("HSET", t.row(id), "attempts", "1", "owner", "", "stalled", "1");
 }

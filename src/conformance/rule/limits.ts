@@ -15,7 +15,7 @@ const turn = async (t: Trial, want: number, settlements: Parameters<typeof t.job
   await t.jobs.turn(t.queue, { worker: "w", leaseMs: LEASE_MS, want, settlements });
 
 /** Every way to claim at least five jobs without a lane. Each returns the IDs. */
-const FLAT_CLAIMS: Readonly<Record<string, (t: Trial) => Promise<string[]>>> = {
+const CLAIMS_WITHOUT_LANE: Readonly<Record<string, (t: Trial) => Promise<string[]>>> = {
   CLAIM: async (t) => {
     const ids: string[] = [];
     for (let job = await t.jobs.claim(t.queue, LEASE_MS); job !== undefined; ) {
@@ -85,7 +85,7 @@ export const limitScenarios: readonly ScenarioDraft[] = [
     contract: "Laneless claims respect the queue's concurrency and rate limits, and leave blocked jobs unchanged.",
     async run(t) {
       for (const { what, limits } of LIMITED) {
-        for (const [verb, claim] of Object.entries(FLAT_CLAIMS)) {
+        for (const [verb, claim] of Object.entries(CLAIMS_WITHOUT_LANE)) {
           const ids = await admitFive(t, {});
           await t.jobs.setLimits(t.queue, limits);
           same(await claim(t), ids.slice(0, 2), `${verb} with ${what}`);
@@ -167,7 +167,7 @@ export const limitScenarios: readonly ScenarioDraft[] = [
     contract: "A claim charges the job's cost to the rate limit; a job that costs too much waits and is not overtaken.",
     async run(t) {
       for (const way of WAYS) {
-        for (const [verb, claim] of Object.entries(FLAT_CLAIMS)) {
+        for (const [verb, claim] of Object.entries(CLAIMS_WITHOUT_LANE)) {
           const ids = await admitCosts(t, [3, 1, 2, 1], {});
           same(await t.field(ids[0] ?? "", "cost"), "3", "the cost in a job hash");
           same(

@@ -25,7 +25,7 @@ async function admitted(t: Trial, row: { lane?: string; dueInMs?: number; expire
 }
 
 /** Checks an expired job's state, error, expiry field and set membership. */
-async function looksExpired(t: Trial, id: string, name: string): Promise<void> {
+async function expectExpired(t: Trial, id: string, name: string): Promise<void> {
   const { state, last_error, expires, finished_at } = await t.fields(id);
   same(
     [state, last_error, expires, finished_at !== undefined],
@@ -68,7 +68,7 @@ export const ttlScenarios: readonly ScenarioDraft[] = [
         const early = await admitted(t, { expireInMs: LONG_MS });
         await outlive(t);
         same(await claim(t), [early], `jobs claimed by ${name}`);
-        await looksExpired(t, late, `after ${name}`);
+        await expectExpired(t, late, `after ${name}`);
         failed += 1;
         same((await t.jobs.getMetrics(t.queue, "failed")).count, failed, "deaths");
         same(await t.field(early, "expires"), null, `the TTL marker of a job claimed by ${name}`);
@@ -84,7 +84,7 @@ export const ttlScenarios: readonly ScenarioDraft[] = [
         const late = await admitted(t, { lane: "lane-a" });
         await outlive(t);
         same(await claim(t), [], `jobs claimed by ${name}`);
-        await looksExpired(t, late, `after ${name}`);
+        await expectExpired(t, late, `after ${name}`);
         same([await t.list("ring"), await t.exists(t.key("gactive"))], [[], false], `ring and counter after ${name}`);
       }
     },
@@ -103,7 +103,7 @@ export const ttlScenarios: readonly ScenarioDraft[] = [
       same((await t.jobs.sweep(t.queue, { limit: 1, keep })).overdue, [flat], "the first sweep");
       same((await t.jobs.sweep(t.queue, { limit: 100, keep })).overdue, [inLane], "the second sweep");
       same((await t.jobs.sweep(t.queue, { limit: 100, keep })).overdue, [], "the third sweep");
-      for (const id of [flat, inLane]) await looksExpired(t, id, "after the sweeps");
+      for (const id of [flat, inLane]) await expectExpired(t, id, "after the sweeps");
       same(
         [await t.members("pending"), await t.members("schedule"), await t.list("ring")],
         [[long], [later], []],
@@ -131,7 +131,7 @@ export const ttlScenarios: readonly ScenarioDraft[] = [
       same(await t.jobs.changeDelay(t.queue, id, 0), "ok", "due at once");
       await outlive(t);
       same((await t.jobs.sweep(t.queue, { keep })).overdue, [id], "the sweep");
-      await looksExpired(t, id, "of a scheduled job");
+      await expectExpired(t, id, "of a scheduled job");
     },
   },
   {
@@ -229,7 +229,7 @@ export const ttlScenarios: readonly ScenarioDraft[] = [
       await outlive(t);
       const swept = await t.jobs.sweep(t.queue, { maxStalled: 1, limit: 100, keep });
       same([swept.dead, swept.overdue], [[leader], [follower]], "the sweep");
-      await looksExpired(t, follower, "after the sweep");
+      await expectExpired(t, follower, "after the sweep");
       same([await t.exists(t.key("de:d1")), await t.members("schedule")], [false, []], "name and schedule");
     },
   },

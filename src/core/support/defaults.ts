@@ -24,13 +24,13 @@ export const LEASE_MS_MIN = 100;
 export const LEASE_MS_MAX = 2 ** 31;
 
 /** How long an idle worker waits for a wake-up signal before polling (docs/protocol/wake.md, rule 4). */
-export const BEAT_MS_DEFAULT = 1000;
+export const HEARTBEAT_MS_DEFAULT = 1000;
 
 /** With a shorter heartbeat interval, idle workers would load the server. */
-export const BEAT_MS_MIN = 10;
+export const HEARTBEAT_MS_MIN = 10;
 
 /** Bounds how long expired leases and jobs added without a wake-up signal go unnoticed. */
-export const BEAT_MS_MAX = 60_000;
+export const HEARTBEAT_MS_MAX = 60_000;
 
 /** Default concurrent handlers per worker. */
 export const CONCURRENCY_DEFAULT = 1;
@@ -39,7 +39,7 @@ export const CONCURRENCY_DEFAULT = 1;
 export const CONCURRENCY_MAX = 10_000;
 
 /** Maximum and default prefetch. Actual use depends on handler speed. */
-export const LOOK_AHEAD_MAX = 256;
+export const PREFETCH_MAX = 256;
 
 /** Expired leases after which a job is dead. */
 export const CRASH_LIMIT_DEFAULT = 3;
@@ -113,7 +113,7 @@ export const PENDING_ADDS_MAX_DEFAULT = 100_000;
 export const ADD_RETRY_MS_DEFAULT = 30_000;
 
 /** Maximum add batches in flight per queue. */
-export const ADMIT_ACTS_MAX = 4;
+export const ADMIT_CALLS_MAX = 4;
 
 /** Maximum jobs per batch. Larger batches gain little. */
 export const ADMIT_ROWS_MAX = 200;
@@ -166,8 +166,8 @@ export const FLOW_DEPTH_MAX = 1000;
 export const FLOW_JOBS_MAX = 10_000;
 
 /** Maximum children, and total payload bytes, stored atomically with a parent. */
-export const FLOW_ACT_CHILDREN_MAX = 999;
-export const FLOW_ACT_BYTES_MAX = 2 ** 20;
+export const FLOW_CALL_CHILDREN_MAX = 999;
+export const FLOW_CALL_BYTES_MAX = 2 ** 20;
 
 /** Maximum parents and children per command (docs/protocol/flows.md). */
 export const FLOW_GROUPS_MAX = 1000;
@@ -179,7 +179,7 @@ export const CALLBACK_KEPT_MS_DEFAULT = 3_600_000;
 export const FLOW_DELIVERY_MAX = 100;
 
 /** Maximum commands in flight per flow. */
-export const FLOW_ACTS_AT_ONCE = 64;
+export const FLOW_CALLS_AT_ONCE = 64;
 
 /** Child outcomes read per command. */
 export const FLOW_CHILDREN_AT_ONCE = 100;
@@ -194,10 +194,10 @@ export const RECORD_FIELDS_MAX = 1000;
 export const RECORD_BYTES_MAX = 2 ** 24;
 
 /** Maximum queues per `FlowRelay`. */
-export const FLOW_PUMP_QUEUES_MAX = 1000;
+export const FLOW_RELAY_QUEUES_MAX = 1000;
 
 /** Default polling interval of a standalone scheduler. */
-export const SCHEDULER_BEAT_MS_DEFAULT = 10_000;
+export const SCHEDULER_HEARTBEAT_MS_DEFAULT = 10_000;
 
 /** Maximum queues per `Scheduler`. */
 export const SCHEDULER_QUEUES_MAX = 1000;

@@ -2,7 +2,7 @@
 
 import type { ParentName } from "../flow/flow-parents.ts";
 import type { StepInfo } from "../steps/read-steps.ts";
-import { type Facts, type Holds, type LaneFacts, LISTED_NAMES_MAX, type LimitFacts } from "./explain-facts.ts";
+import { type ExplainState, type Holds, type LaneState, LISTED_NAMES_MAX, type LimitState } from "./explain-state.ts";
 import type { WorkerInfo } from "./worker-registry.ts";
 
 /**
@@ -92,12 +92,12 @@ export type Reason =
  * Missed heartbeats after which a worker counts as gone: one limit for workers with free capacity, one for all. The
  * former alternate between a claim and a sweep, and a sweep does not identify its sender.
  */
-const FREE_SILENT_BEATS = 5;
-const SILENT_BEATS = 10;
+const FREE_SILENT_HEARTBEATS = 5;
+const SILENT_HEARTBEATS = 10;
 
 /** Returns the reasons that apply to a job in its current state. */
-export function reasonsOf(facts: Facts, workers: readonly WorkerInfo[], holds: Holds): Reason[] {
-  const { state, now, score, owner, attempts, isCancelled, lastError } = facts;
+export function reasonsOf(info: ExplainState, workers: readonly WorkerInfo[], holds: Holds): Reason[] {
+  const { state, now, score, owner, attempts, isCancelled, lastError } = info;
   switch (state) {
     case "absent":
     case "completed":
@@ -109,19 +109,19 @@ export function reasonsOf(facts: Facts, workers: readonly WorkerInfo[], holds: H
     case "unknown":
       return [{ kind: "stray", state }];
     case "dead":
-      return [deathOf(facts)];
+      return [deathOf(info)];
     case "active": {
       const leaseLeftMs = score - now;
       const held = { kind: "active", worker: owner, token: attempts, leaseLeftMs, isCancelled } as const;
       // Any running worker recovers an expired lease.
-      return leaseLeftMs > 0 ? [held] : [held, ...silenceOf(facts, workers)];
+      return leaseLeftMs > 0 ? [held] : [held, ...silenceOf(info, workers)];
     }
     case "scheduled": {
       const delayed = { kind: "delayed", dueAt: score, inMs: score - now, lastError } as const;
-      return [delayed, ...pauseOf(facts), ...hindrancesOf(facts, workers)];
+      return [delayed, ...pauseOf(info), ...hindrancesOf(info, workers)];
     }
     case "pending":
-      return waitOf(facts, workers, holds);
+      return waitOf(info, workers, holds);
   }
 }
 
@@ -131,7 +131,7 @@ const CRASHED_ERROR = "stalled";
 /** The protocol's error text for a job that expired before its first attempt. */
 const EXPIRED_ERROR = "expired";
 
-function deathOf({ lastError = "", crashes, isCancelled, attempts, deferred }: Facts): Reason {
+function deathOf({ lastError = "", crashes, isCancelled, attempts, deferred }: ExplainState): Reason {
   const isCrash = lastError === CRASHED_ERROR && crashes > 0;
   const isLate = lastError === EXPIRED_ERROR && attempts <= deferred;
   const cause = isCancelled ? "cancelled" : isCrash ? "crashed" : isLate ? "expired" : "failed";
@@ -139,15 +139,15 @@ function deathOf({ lastError = "", crashes, isCancelled, attempts, deferred }: F
 }
 
 /** Returns the reasons why a ready job has not started. */
-function waitOf(facts: Facts, workers: readonly WorkerInfo[], { lane, limits }: Holds): Reason[] {
-  const reasons: Reason[] = [...pauseOf(facts), ...limitsOf(facts, limits), ...hindrancesOf(facts, workers)];
-  if (lane !== undefined) reasons.push(...laneReasons(facts, lane, limits?.cost ?? 1));
-  if (facts.rank > 0) reasons.push({ kind: "behind", jobs: facts.rank, lane: facts.lane });
+function waitOf(info: ExplainState, workers: readonly WorkerInfo[], { lane, limits }: Holds): Reason[] {
+  const reasons: Reason[] = [...pauseOf(info), ...limitsOf(info, limits), ...hindrancesOf(info, workers)];
+  if (lane !== undefined) reasons.push(...laneReasons(info, lane, limits?.cost ?? 1));
+  if (info.rank > 0) reasons.push({ kind: "behind", jobs: info.rank, lane: info.lane });
   return reasons.length > 0 ? reasons : [{ kind: "next" }];
 }
 
 /** Returns the reasons caused by queue limits. */
-function limitsOf({ now, active }: Facts, limits: LimitFacts | undefined): Reason[] {
+function limitsOf({ now, active }: ExplainState, limits: LimitState | undefined): Reason[] {
   if (limits === undefined) return [];
   const { concurrency, restsUntil, cost } = limits;
   const reasons: Reason[] = [];
@@ -158,8 +158,8 @@ function limitsOf({ now, active }: Facts, limits: LimitFacts | undefined): Reaso
 
 /** Returns the reasons caused by the job's lane. */
 function laneReasons(
-  { now, lastError }: Facts,
-  { counts, sharesSlots, turns, due }: LaneFacts,
+  { now, lastError }: ExplainState,
+  { counts, sharesSlots, turns, due }: LaneState,
   cost: number,
 ): Reason[] {
   const { lane, active, limit, isPaused, isOrdered, restMs, weight, heldBy } = counts;
@@ -177,38 +177,38 @@ function laneReasons(
 }
 
 /** Returns the `paused` reason if the queue is paused. */
-export function pauseOf({ isPaused }: Facts): Reason[] {
+export function pauseOf({ isPaused }: ExplainState): Reason[] {
   return isPaused ? [{ kind: "paused" }] : [];
 }
 
 /** Returns the reasons caused by missing or unavailable workers. */
-export function hindrancesOf(facts: Facts, workers: readonly WorkerInfo[]): Reason[] {
-  const silence = silenceOf(facts, workers);
+export function hindrancesOf(info: ExplainState, workers: readonly WorkerInfo[]): Reason[] {
+  const silence = silenceOf(info, workers);
   if (silence.length > 0) return silence;
-  const living = workers.filter((worker) => !isSilent(worker, facts, SILENT_BEATS));
+  const living = workers.filter((worker) => !isSilent(worker, info, SILENT_HEARTBEATS));
   const serving = living.filter(({ isPaused }) => !isPaused);
   if (serving.length === 0) return [{ kind: "workers-paused", workers: living.length }];
   const known = new Set(serving.flatMap(({ names }) => names ?? []));
-  if (serving.every(({ names }) => names !== undefined) && !known.has(facts.name)) {
-    return [{ kind: "unknown-name", name: facts.name, known: [...known].sort().slice(0, LISTED_NAMES_MAX) }];
+  if (serving.every(({ names }) => names !== undefined) && !known.has(info.name)) {
+    return [{ kind: "unknown-name", name: info.name, known: [...known].sort().slice(0, LISTED_NAMES_MAX) }];
   }
   const concurrency = slotsOf(serving);
-  const isBusy = facts.state === "pending" && facts.active >= concurrency;
-  return isBusy ? [{ kind: "busy", active: facts.active, concurrency }] : [];
+  const isBusy = info.state === "pending" && info.active >= concurrency;
+  return isBusy ? [{ kind: "busy", active: info.active, concurrency }] : [];
 }
 
 /**
  * Whether no worker is polling. Workers with free capacity poll every second heartbeat; busy ones report less often.
  */
-function silenceOf(facts: Facts, workers: readonly WorkerInfo[]): Reason[] {
-  const living = workers.filter((worker) => !isSilent(worker, facts, SILENT_BEATS));
-  const beats = facts.active < slotsOf(living) ? FREE_SILENT_BEATS : SILENT_BEATS;
-  if (living.some((worker) => !isSilent(worker, facts, beats))) return [];
+function silenceOf(info: ExplainState, workers: readonly WorkerInfo[]): Reason[] {
+  const living = workers.filter((worker) => !isSilent(worker, info, SILENT_HEARTBEATS));
+  const beats = info.active < slotsOf(living) ? FREE_SILENT_HEARTBEATS : SILENT_HEARTBEATS;
+  if (living.some((worker) => !isSilent(worker, info, beats))) return [];
   const last = workers[0];
-  return [{ kind: "no-worker", silentMs: last === undefined ? undefined : Math.max(0, facts.now - last.askedAt) }];
+  return [{ kind: "no-worker", silentMs: last === undefined ? undefined : Math.max(0, info.now - last.askedAt) }];
 }
 
-function isSilent({ askedAt, beatMs }: WorkerInfo, { now }: Facts, beats: number): boolean {
+function isSilent({ askedAt, beatMs }: WorkerInfo, { now }: ExplainState, beats: number): boolean {
   return now - askedAt > beats * beatMs;
 }
 

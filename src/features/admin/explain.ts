@@ -15,8 +15,8 @@ import { readHolders } from "../flow/held-lanes.ts";
 import { type JobPlace, readFields } from "../flow/job-place.ts";
 import { readSteps } from "../steps/read-steps.ts";
 import { withoutSuspended } from "../steps/suspended-jobs.ts";
-import { type ExplainSource, type Facts, factsOf, LISTED_NAMES_MAX, readHolds } from "./explain-facts.ts";
 import { hindrancesOf, pauseOf, type Reason, reasonsOf } from "./explain-reasons.ts";
+import { type ExplainSource, type ExplainState, infoOf, LISTED_NAMES_MAX, readHolds } from "./explain-state.ts";
 import { parentWords, wordsOf } from "./explain-text.ts";
 import { readWorkers } from "./worker-registry.ts";
 
@@ -38,34 +38,39 @@ export interface Explanation {
 export async function explainJob({ engine, keys }: ExplainSource, id: string): Promise<Explanation> {
   const places = [keys.pending, keys.active, keys.schedule, keys.dead, keys.row(id), keys.base];
   const [reply, workers] = await Promise.all([engine.act("EXPLAIN", places, [id]), readWorkers({ engine, keys })]);
-  const facts = factsOf(listOf(reply));
-  const leader = facts.score >= PARKED_AT ? await engine.command(["HGET", keys.row(id), "follows"]) : null;
-  const isParked = facts.state === "scheduled" && leader !== null;
+  const info = infoOf(listOf(reply));
+  const leader = info.score >= PARKED_AT ? await engine.command(["HGET", keys.row(id), "follows"]) : null;
+  const isParked = info.state === "scheduled" && leader !== null;
   const [holds, parents] = await Promise.all([
-    readHolds({ engine, keys }, id, facts),
-    facts.state === "absent" ? [] : readParents(engine, keys.queue, id),
+    readHolds({ engine, keys }, id, info),
+    info.state === "absent" ? [] : readParents(engine, keys.queue, id),
   ]);
   const own: Reason[] = isParked
-    ? [{ kind: "follows", id: bytesReply(leader) }, ...pauseOf(facts), ...hindrancesOf(facts, workers)]
-    : reasonsOf(facts, workers, holds);
-  const reasons = await withFlowReasons(engine, { id, queueName: keys.queue }, facts, own);
+    ? [{ kind: "follows", id: bytesReply(leader) }, ...pauseOf(info), ...hindrancesOf(info, workers)]
+    : reasonsOf(info, workers, holds);
+  const reasons = await withFlowReasons(engine, { id, queueName: keys.queue }, info, own);
   const text = [...reasons.map(wordsOf), ...parentWords(parents)].join(" ");
-  return { id, state: facts.state, askedAt: facts.now, reasons, parents: parents.slice(0, LISTED_NAMES_MAX), text };
+  return { id, state: info.state, askedAt: info.now, reasons, parents: parents.slice(0, LISTED_NAMES_MAX), text };
 }
 
 /** Adds the steps that a job waits at, the child that failed a dead job, or the holder of a pending job's lane. */
-async function withFlowReasons(engine: Engine, job: JobPlace, facts: Facts, reasons: Reason[]): Promise<Reason[]> {
-  if (facts.state === "scheduled" && (await withoutSuspended(engine, job.queueName, [job.id])).length === 0) {
+async function withFlowReasons(
+  engine: Engine,
+  job: JobPlace,
+  info: ExplainState,
+  reasons: Reason[],
+): Promise<Reason[]> {
+  if (info.state === "scheduled" && (await withoutSuspended(engine, job.queueName, [job.id])).length === 0) {
     const atSteps = await stepsReason(engine, job);
     return reasons.map((reason) => (reason.kind === "delayed" ? atSteps : reason));
   }
-  if (facts.state === "dead") {
+  if (info.state === "dead") {
     const [failedChild] = await readFields(engine, job, "failed_child");
     if (failedChild === undefined) return reasons;
     return reasons.map((reason) => (reason.kind === "dead" ? { ...reason, failedChild } : reason));
   }
-  const { lane } = facts;
-  if (facts.state !== "pending" || lane === undefined) return reasons;
+  const { lane } = info;
+  if (info.state !== "pending" || lane === undefined) return reasons;
   const [id] = await readHolders(engine, job.queueName, bytesOf(lane));
   const [awaitedBy] = id === undefined ? [] : await readFields(engine, job, "awaited_by");
   if (id === undefined || awaitedBy !== undefined) return reasons;

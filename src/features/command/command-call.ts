@@ -10,13 +10,13 @@ import { isEchoMQError } from "../../protocol/errors.ts";
 import type { Verb } from "../../protocol/verbs.generated.ts";
 
 /** Rejections that can be returned as values. */
-export type Refusal = "gone" | "stale" | "kind" | "state" | "locked" | "rate";
+export type Rejection = "gone" | "stale" | "kind" | "state" | "locked" | "rate";
 
 /** Runs a command. Returns rejections listed in `refusals` and throws all others. */
-export async function actOrRefusal(
+export async function actOrRejection(
   engine: Engine,
   call: { readonly verb: Verb; readonly keys: readonly Bytes[]; readonly args: readonly Bytes[] },
-  refusals: readonly Refusal[],
+  refusals: readonly Rejection[],
 ): Promise<Reply> {
   try {
     return await engine.act(call.verb, call.keys, call.args);
@@ -28,7 +28,7 @@ export async function actOrRefusal(
 }
 
 /** Classifies an error. The protocol reports `gone` as a kind of `stale`. */
-function refusalOf(error: unknown): Refusal | undefined {
+function refusalOf(error: unknown): Rejection | undefined {
   if (!isEchoMQError(error)) return undefined;
   switch (error.code) {
     case "stale":

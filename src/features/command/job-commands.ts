@@ -12,20 +12,20 @@ import { assertValidId } from "../../protocol/id.ts";
 import { type AdmitBytesRow, type AdmitOutcome, admitArguments, admitOutcomes, admitRejections } from "./admit-rows.ts";
 import { throwRejections } from "./backlog-full.ts";
 import { type Data, dataBytes, decimal } from "./command-arguments.ts";
-import { actOrRefusal } from "./command-call.ts";
+import { actOrRejection } from "./command-call.ts";
 import { bytesReply, listOf, numberReply, unexpected } from "./command-reply.ts";
-import { OperatorVerbs } from "./operator-commands.ts";
+import { OperatorCommands } from "./operator-commands.ts";
 import { checkedLifo } from "./queue-order.ts";
 import { type Outcome, outcomeOf } from "./result-outcome.ts";
-import { type Keep, Terms, type TermsSource } from "./retention-terms.ts";
+import { type Keep, RetentionPolicy, type TermsSource } from "./retention-policy.ts";
 import {
   type Presence,
+  policyArguments,
   presenceArguments,
   type Settlement,
   settlementArguments,
   type TurnJob,
   type TurnReply,
-  termsArguments,
   turnJobs,
   turnReply,
 } from "./turn-call.ts";
@@ -115,12 +115,12 @@ export interface KeepRequest extends Keep {
 }
 
 /** The low-level job commands. Owns no connection and needs no closing. */
-export class Jobs extends OperatorVerbs {
+export class Jobs extends OperatorCommands {
   /** Enqueues a job without a lane. */
   async enqueue(queue: string, id: string, payload: Data): Promise<"enqueued" | "duplicate" | "kind"> {
     const keys = this.keysOf(queue);
     const call = { verb: "ENQUEUE", keys: [keys.row(id), keys.pending], args: [id, dataBytes(payload)] } as const;
-    const reply = await actOrRefusal(this.engine, call, ["kind"]);
+    const reply = await actOrRejection(this.engine, call, ["kind"]);
     return reply === "kind" ? reply : wordOf(reply, { 1: "enqueued", 0: "duplicate" });
   }
 
@@ -205,7 +205,7 @@ export class Jobs extends OperatorVerbs {
     const { pending, active, schedule, wake, base } = this.keysOf(queue);
     const fixed = [bytesOf(request.worker), decimal(request.leaseMs, "leaseMs"), decimal(request.want, "want")];
     const { presence, settlements = [], terms } = request;
-    const retention = terms === undefined ? [] : termsArguments(new Terms(terms));
+    const retention = terms === undefined ? [] : policyArguments(new RetentionPolicy(terms));
     const present = presence === undefined ? [] : presenceArguments(presence);
     const args = [...fixed, ...present, ...retention, ...settlementArguments(settlements)];
     return turnReply(await this.engine.act("TURN", [pending, active, schedule, wake, base], args));
@@ -237,7 +237,7 @@ export class Jobs extends OperatorVerbs {
     if (result !== undefined || keep !== undefined) args.push(dataBytes(result ?? ""));
     if (keep !== undefined) args.push(...keepRequestArguments(keep));
     const call = { verb: "COMPLETE", keys: [keys.active, keys.row(id), keys.base], args } as const;
-    const reply = await actOrRefusal(this.engine, call, ["stale", "state"]);
+    const reply = await actOrRejection(this.engine, call, ["stale", "state"]);
     return reply === "stale" || reply === "state" ? reply : wordOf(reply, { 1: "ok", 0: "gone" });
   }
 
@@ -259,7 +259,7 @@ export class Jobs extends OperatorVerbs {
     const args = [id, decimal(token, "token"), ...numbers, dataBytes(failure.error)];
     if (failure.keep !== undefined) args.push(...keepRequestArguments(failure.keep));
     const call = { verb: "RETRY", keys: [active, schedule, dead, row, base], args } as const;
-    const reply = await actOrRefusal(this.engine, call, ["gone", "stale", "state"]);
+    const reply = await actOrRejection(this.engine, call, ["gone", "stale", "state"]);
     switch (reply) {
       case "scheduled":
       case "dead":
@@ -283,14 +283,14 @@ export class Jobs extends OperatorVerbs {
     const { active, schedule, base, row } = this.#rowKeys(queue, id);
     const args = [id, decimal(token, "token"), mode, decimal(ms, "ms")];
     const call = { verb: "DELAY", keys: [row, active, schedule, base], args } as const;
-    return okOr(await actOrRefusal(this.engine, call, ["gone", "stale", "kind", "state"]));
+    return okOr(await actOrRejection(this.engine, call, ["gone", "stale", "kind", "state"]));
   }
 
   /** Requeues the job at its original position, without using an attempt. */
   async giveBack(queue: string, id: string, token: number): Promise<"ok" | "gone" | "stale" | "state"> {
     const { active, pending, base, row } = this.#rowKeys(queue, id);
     const call = { verb: "GIVEBACK", keys: [active, row, pending, base], args: [id, decimal(token, "token")] } as const;
-    return okOr(await actOrRefusal(this.engine, call, ["gone", "stale", "state"]));
+    return okOr(await actOrRejection(this.engine, call, ["gone", "stale", "state"]));
   }
 
   /** Promotes up to `batch` (0 to 1000) due jobs and returns the count. */
@@ -303,7 +303,7 @@ export class Jobs extends OperatorVerbs {
   async release(queue: string, id: string): Promise<"ok" | "gone" | "not_scheduled"> {
     const { schedule, pending, base, row } = this.#rowKeys(queue, id);
     const call = { verb: "RELEASE", keys: [row, schedule, pending, base], args: [id] } as const;
-    const reply = await actOrRefusal(this.engine, call, ["state"]);
+    const reply = await actOrRejection(this.engine, call, ["state"]);
     return reply === "state" ? "not_scheduled" : wordOf(reply, { 1: "ok", [-1]: "gone" });
   }
 
@@ -358,7 +358,7 @@ export class Jobs extends OperatorVerbs {
   ): Promise<"ok" | "cancel" | "gone" | "stale"> {
     const { active, row } = this.#rowKeys(queue, id);
     const args = [id, decimal(token, "token"), decimal(leaseMs, "leaseMs")];
-    const reply = await actOrRefusal(this.engine, { verb: "EXTEND", keys: [active, row], args }, ["gone", "stale"]);
+    const reply = await actOrRejection(this.engine, { verb: "EXTEND", keys: [active, row], args }, ["gone", "stale"]);
     return reply === "gone" || reply === "stale" ? reply : wordOf(reply, { 1: "ok", 2: "cancel", [-1]: "gone" });
   }
 
@@ -408,7 +408,10 @@ export class Jobs extends OperatorVerbs {
   async addLog(queue: string, id: string, line: Data, keep = 0, token?: number): Promise<number | "gone" | "stale"> {
     const row = this.keysOf(queue).row(id);
     const args = [dataBytes(line), decimal(keep, "keep"), ...tokenArgument(token)];
-    const reply = await actOrRefusal(this.engine, { verb: "LOG", keys: [row, `${row}:logs`], args }, ["gone", "stale"]);
+    const reply = await actOrRejection(this.engine, { verb: "LOG", keys: [row, `${row}:logs`], args }, [
+      "gone",
+      "stale",
+    ]);
     if (reply === "gone" || reply === "stale") return reply;
     const lines = numberReply(reply);
     return lines < 0 ? "gone" : lines;
@@ -425,7 +428,7 @@ export class Jobs extends OperatorVerbs {
     const args = [id, bytesOf(dedupId)];
     if (options.force === true) args.push("force");
     const call = { verb: "REMOVE", keys: [row, pending, active, schedule, dead, base], args } as const;
-    const reply = await actOrRefusal(this.engine, call, ["locked"]);
+    const reply = await actOrRejection(this.engine, call, ["locked"]);
     return reply === "locked" ? reply : wordOf(reply, { 1: "ok", [-1]: "gone" });
   }
 
@@ -433,7 +436,7 @@ export class Jobs extends OperatorVerbs {
   async reprocessJob(queue: string, id: string): Promise<"ok" | "gone" | "not_dead"> {
     const { dead, pending, base, row } = this.#rowKeys(queue, id);
     const call = { verb: "REPROCESS", keys: [row, dead, pending, base], args: [id] } as const;
-    const reply = await actOrRefusal(this.engine, call, ["state"]);
+    const reply = await actOrRejection(this.engine, call, ["state"]);
     return reply === "state" ? "not_dead" : wordOf(reply, { 1: "ok", [-1]: "gone" });
   }
 
@@ -441,19 +444,19 @@ export class Jobs extends OperatorVerbs {
   async reprocessCompleted(queue: string, id: string): Promise<"ok" | "gone" | "not_completed"> {
     const { dead, pending, base, row } = this.#rowKeys(queue, id);
     const call = { verb: "REPROCESS", keys: [row, dead, pending, base], args: [id, "completed"] } as const;
-    const reply = await actOrRefusal(this.engine, call, ["state"]);
+    const reply = await actOrRejection(this.engine, call, ["state"]);
     return reply === "state" ? "not_completed" : wordOf(reply, { 1: "ok", [-1]: "gone" });
   }
 
   async #schedule(queue: string, id: string, tail: Bytes[]): Promise<"scheduled" | "duplicate" | "kind"> {
     const { schedule, row } = this.#rowKeys(queue, id);
     const call = { verb: "SCHEDULE", keys: [row, schedule], args: [id, ...tail] } as const;
-    const reply = await actOrRefusal(this.engine, call, ["kind"]);
+    const reply = await actOrRejection(this.engine, call, ["kind"]);
     return reply === "kind" ? reply : wordOf(reply, { 1: "scheduled", 0: "duplicate" });
   }
 
   async #change(verb: "UPDATE" | "PROGRESS", keys: Bytes[], args: Bytes[]): Promise<"ok" | "gone" | "stale"> {
-    const reply = await actOrRefusal(this.engine, { verb, keys, args }, ["gone", "stale"]);
+    const reply = await actOrRejection(this.engine, { verb, keys, args }, ["gone", "stale"]);
     return reply === "gone" || reply === "stale" ? reply : wordOf(reply, { 1: "ok", [-1]: "gone" });
   }
 

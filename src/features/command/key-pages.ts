@@ -10,30 +10,30 @@ import { escapeGlob } from "../../protocol/escape-glob.ts";
 import { bytesReply, listOf } from "./command-reply.ts";
 
 /** The `COUNT` hint for each scan call. */
-const LOOKS = "1000";
+const SCAN_COUNT = "1000";
 
-type Ask = (parts: readonly Bytes[]) => Promise<Reply>;
+type RunCommand = (parts: readonly Bytes[]) => Promise<Reply>;
 
 /**
  * Yields a queue's keys in pages of about 1000. A key that exists throughout appears at least once.
  */
 export async function* keyPages(engine: Engine, prefix: Bytes): AsyncGenerator<Bytes[]> {
   // The pattern's hash tag routes the scan to the node that holds the queue.
-  const ask: Ask = async (parts) => await engine.command(parts);
+  const ask: RunCommand = async (parts) => await engine.command(parts);
   for await (const page of pages(ask, `${escapeGlob(prefix)}*`)) yield page.filter((key) => key.startsWith(prefix));
 }
 
 /** Yields the keys that match `pattern` on all primaries, in pages of about 1000. */
 export async function* keyPagesEverywhere(engine: Engine, pattern: Bytes): AsyncGenerator<Bytes[]> {
-  const alone: Ask = async (parts) => await engine.command(parts);
+  const alone: RunCommand = async (parts) => await engine.command(parts);
   const servers = (await engine.primaries?.()) ?? [alone];
   for (const ask of servers) yield* pages(ask, pattern);
 }
 
-async function* pages(ask: Ask, pattern: Bytes): AsyncGenerator<Bytes[]> {
+async function* pages(ask: RunCommand, pattern: Bytes): AsyncGenerator<Bytes[]> {
   let cursor = "0";
   do {
-    const [next, keys] = listOf(await ask(["SCAN", cursor, "MATCH", pattern, "COUNT", LOOKS]));
+    const [next, keys] = listOf(await ask(["SCAN", cursor, "MATCH", pattern, "COUNT", SCAN_COUNT]));
     cursor = bytesReply(next);
     yield listOf(keys ?? []).map((key) => bytesReply(key));
   } while (cursor !== "0");
@@ -44,7 +44,7 @@ export async function* namePages(engine: Engine, key: Bytes, type: "set" | "hash
   const command = type === "set" ? "SSCAN" : "HSCAN";
   let cursor = "0";
   do {
-    const [next, found] = listOf(await engine.command([command, key, cursor, "COUNT", LOOKS]));
+    const [next, found] = listOf(await engine.command([command, key, cursor, "COUNT", SCAN_COUNT]));
     cursor = bytesReply(next);
     const parts = listOf(found ?? []).map((part) => bytesReply(part));
     yield type === "set" ? parts : parts.filter((_, at) => at % 2 === 0);

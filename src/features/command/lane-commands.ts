@@ -15,7 +15,7 @@ import { EchoMQError } from "../../protocol/errors.ts";
 import { assertValidId } from "../../protocol/id.ts";
 import { quote } from "../../protocol/quote.ts";
 import { type Data, dataBytes, decimal } from "./command-arguments.ts";
-import { actOrRefusal } from "./command-call.ts";
+import { actOrRejection } from "./command-call.ts";
 import { bytesReply, listOf, numberReply, unexpected } from "./command-reply.ts";
 import type { ClaimedJob } from "./job-commands.ts";
 import { QueueKeys } from "./queue-keys.ts";
@@ -82,7 +82,7 @@ export class Lanes {
     const row = keys.row(job.id);
     const declared = [row, waitingKey(keys, group), keys.ring, keys.paused, keys.glimit, keys.gactive, keys.wake];
     const call = { verb: "GENQUEUE", keys: declared, args: [job.id, dataBytes(job.payload), group] } as const;
-    const reply = await actOrRefusal(this.#engine, call, ["kind"]);
+    const reply = await actOrRejection(this.#engine, call, ["kind"]);
     if (reply === "kind") return reply;
     return numberReply(reply) === 1 ? "enqueued" : "duplicate";
   }

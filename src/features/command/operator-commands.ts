@@ -12,23 +12,23 @@ import { EchoMQError, isEchoMQError } from "../../protocol/errors.ts";
 import { assertValidId } from "../../protocol/id.ts";
 import { quote } from "../../protocol/quote.ts";
 import { decimal } from "./command-arguments.ts";
-import { actOrRefusal } from "./command-call.ts";
+import { actOrRejection } from "./command-call.ts";
 import { numberReply, unexpected } from "./command-reply.ts";
 import { checkedLifo, type PriorityOptions } from "./queue-order.ts";
-import { ReadVerbs } from "./read-commands.ts";
+import { ReadCommands } from "./read-commands.ts";
 import { LISTED_STATES } from "./state-names.ts";
 
 /** Default jobs per command: at most 3 ms on a slow server. */
 export const OPERATOR_BUDGET_DEFAULT = 100;
 
-/** The states whose jobs {@link OperatorVerbs.clean} removes. */
+/** The states whose jobs {@link OperatorCommands.clean} removes. */
 export type CleanedState = "pending" | "scheduled" | "awaiting_children" | "dead" | "completed";
 
 /** The same states as an array. */
 export const CLEANED_STATES: readonly CleanedState[] = LISTED_STATES.filter((state) => state !== "active");
 
 /** The operator commands. */
-export class OperatorVerbs extends ReadVerbs {
+export class OperatorCommands extends ReadCommands {
   /** Pauses the queue. Idempotent. */
   async pause(queue: string): Promise<void> {
     await this.engine.act("QPAUSE", [this.keysOf(queue).meta], []);
@@ -92,7 +92,7 @@ export class OperatorVerbs extends ReadVerbs {
 
   /**
    * Deletes up to `budget` (1 to 1000, default 100) jobs and lanes of a paused queue; active jobs need `force`. Repeat
-   * on `more`. After `ok`, call {@link OperatorVerbs.purge} for the remaining keys.
+   * on `more`. After `ok`, call {@link OperatorCommands.purge} for the remaining keys.
    */
   async obliterate(
     queue: string,
@@ -118,7 +118,9 @@ export class OperatorVerbs extends ReadVerbs {
    */
   async purge(queue: string, keys: readonly Bytes[]): Promise<number | "not_paused"> {
     const { meta, base } = this.keysOf(queue);
-    const reply = await actOrRefusal(this.engine, { verb: "PURGE", keys: [meta, base, ...keys], args: [] }, ["state"]);
+    const reply = await actOrRejection(this.engine, { verb: "PURGE", keys: [meta, base, ...keys], args: [] }, [
+      "state",
+    ]);
     return reply === "state" ? "not_paused" : numberReply(reply);
   }
 
@@ -145,7 +147,7 @@ export class OperatorVerbs extends ReadVerbs {
     const keys = this.keysOf(queue);
     const args = [id, mode, decimal(ms, "ms")];
     const call = { verb: "RESCHEDULE", keys: [keys.row(id), keys.schedule, keys.base], args } as const;
-    return changed(await actOrRefusal(this.engine, call, ["state"]), "not_scheduled");
+    return changed(await actOrRejection(this.engine, call, ["state"]), "not_scheduled");
   }
 
   /** Changes the priority of a waiting or scheduled job: 0 (highest) to 2097152. */
@@ -160,7 +162,7 @@ export class OperatorVerbs extends ReadVerbs {
     assertKnownOptions(options, { owner: "changePriority", known: ["lifo"] });
     if (checkedLifo(options.lifo)) args.push("lifo");
     const call = { verb: "PRIORITY", keys: [keys.row(id), keys.pending, keys.schedule, keys.base], args } as const;
-    return changed(await actOrRefusal(this.engine, call, ["state"]), "not_waiting");
+    return changed(await actOrRejection(this.engine, call, ["state"]), "not_waiting");
   }
 }
 

@@ -84,7 +84,7 @@ export async function assertQueueExists(engine: Engine, queue: string): Promise<
 }
 
 /** Returns `undefined` on an ACL error. */
-async function unlessForbidden<Answer>(asked: Promise<Answer>): Promise<Answer | undefined> {
+async function unlessForbidden<CommandReply>(asked: Promise<CommandReply>): Promise<CommandReply | undefined> {
   try {
     return await asked;
   } catch (error) {

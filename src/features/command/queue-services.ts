@@ -7,7 +7,7 @@
 import type { Engine, Subscription } from "../../core/engine/engine.ts";
 import { onFatalError, reportUnhandledFatal } from "../../core/engine/fatal-error.ts";
 import type { Logger, Timer } from "../../core/engine/ports.ts";
-import { BEAT_MS_MAX, BEAT_MS_MIN, WORKER_CLOSE_MS_DEFAULT } from "../../core/support/defaults.ts";
+import { HEARTBEAT_MS_MAX, HEARTBEAT_MS_MIN, WORKER_CLOSE_MS_DEFAULT } from "../../core/support/defaults.ts";
 import { type Duration, durationMs } from "../../core/support/duration.ts";
 import type { EngineLease } from "../../core/support/engine-lease.ts";
 import { assertKnownOptions, assertWhole, checkedLogger } from "../../core/support/option-check.ts";
@@ -42,13 +42,13 @@ export interface QueueServiceKind<S extends PeriodicService> {
   /** An example constructor call, for messages. */
   readonly example: string;
   readonly queuesMax: number;
-  readonly beatMsDefault: number;
+  readonly heartbeatMsDefault: number;
   /** Creates a queue's service. */
   readonly make: (options: QueueServiceOptions) => S;
   /** The `control` message that triggers a round. */
-  readonly cue: string;
+  readonly trigger: string;
   /** Logged if subscribing fails. */
-  readonly deafText: string;
+  readonly unsubscribedText: string;
   /** The log message prefix for a failed round. */
   readonly failureText: string;
   /** Whether the process stays alive until the services stop. */
@@ -95,8 +95,8 @@ export class QueueServices<S extends PeriodicService> {
     });
     this.queueNames = checkedNames(queueNames, kind);
     const [interval, intervalName] = renamedOption(options, "heartbeatInterval");
-    const beatMs = durationMs(interval ?? kind.beatMsDefault, intervalName);
-    assertWhole(beatMs, intervalName, { min: BEAT_MS_MIN, max: BEAT_MS_MAX });
+    const beatMs = durationMs(interval ?? kind.heartbeatMsDefault, intervalName);
+    assertWhole(beatMs, intervalName, { min: HEARTBEAT_MS_MIN, max: HEARTBEAT_MS_MAX });
     const { engine } = lease;
     this.#kind = kind;
     this.#lease = lease;
@@ -135,11 +135,11 @@ export class QueueServices<S extends PeriodicService> {
       onError: (error) => this.#logFailure(queue, error),
     });
     const hears = engine.subscribe(new QueueKeys(queue).control, (message) => {
-      if (message === this.#kind.cue) service.kick();
+      if (message === this.#kind.trigger) service.kick();
     });
     this.#subscriptions.push(
       hears.catch((error: unknown) => {
-        this.#logger.debug(this.#kind.deafText, { queue, error });
+        this.#logger.debug(this.#kind.unsubscribedText, { queue, error });
         return undefined;
       }),
     );

@@ -8,7 +8,7 @@ import { EchoMQError } from "../../protocol/errors.ts";
 import { quote } from "../../protocol/quote.ts";
 import type { StateAnswer } from "../../protocol/registry.generated.ts";
 import { decimal } from "./command-arguments.ts";
-import { actOrRefusal } from "./command-call.ts";
+import { actOrRejection } from "./command-call.ts";
 import { bytesReply, listOf, numberReply, pairsOf } from "./command-reply.ts";
 import { refreshLaneIndex } from "./lane-index.ts";
 import { laneNamePages } from "./lane-names.ts";
@@ -45,7 +45,7 @@ export interface Metrics {
 }
 
 /** The read commands of {@link import("./job-commands.ts").Jobs}. */
-export class ReadVerbs {
+export class ReadCommands {
   protected readonly engine: Engine;
   /** Caches the last queue's keys, because most callers use one queue. */
   #keys: QueueKeys | undefined;
@@ -182,7 +182,7 @@ export class ReadVerbs {
     return new Map(await Promise.all([...ids].map(read)));
   }
 
-  /** Like {@link ReadVerbs.getDedup}, for an encoded name. */
+  /** Like {@link ReadCommands.getDedup}, for an encoded name. */
   async getNamed(queue: string, name: Bytes): Promise<string | undefined> {
     const reply = await this.engine.command(["GET", `${this.keysOf(queue).base}de:${name}`]);
     return reply === null ? undefined : bytesReply(reply);
@@ -197,7 +197,7 @@ export class ReadVerbs {
   /** Returns `rate` if the queue is at its concurrency limit, otherwise `ok`. */
   async isMaxed(queue: string): Promise<"ok" | "rate"> {
     const { meta, active } = this.keysOf(queue);
-    const reply = await actOrRefusal(this.engine, { verb: "MAXED", keys: [meta, active], args: [] }, ["rate"]);
+    const reply = await actOrRejection(this.engine, { verb: "MAXED", keys: [meta, active], args: [] }, ["rate"]);
     return reply === "rate" ? "rate" : "ok";
   }
 

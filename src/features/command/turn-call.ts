@@ -9,7 +9,7 @@ import { arrayOf, type Bytes, bytesOf, textOf } from "../../protocol/bytes.ts";
 import { assertValidId } from "../../protocol/id.ts";
 import { type Data, dataBytes, decimal } from "./command-arguments.ts";
 import { bytesReply, listOf, numberReply } from "./command-reply.ts";
-import type { Terms } from "./retention-terms.ts";
+import type { RetentionPolicy } from "./retention-policy.ts";
 
 /**
  * A job acknowledgement: `c` complete, `r` complete with a result, `f` fail (retry or dead), `k` dead, `d` delay by
@@ -116,7 +116,7 @@ export function presenceArguments({ beatMs, concurrency, names, details }: Prese
 }
 
 /** Encodes the retention settings for the acknowledgements that follow. */
-export function termsArguments(terms: Terms): Bytes[] {
+export function policyArguments(terms: RetentionPolicy): Bytes[] {
   return ["t", "1", ...terms.args];
 }
 

@@ -96,7 +96,7 @@ export class FlowCheck {
   async #confirm(suspects: Map<string, number>): Promise<void> {
     const { engine, base } = this.#inspector;
     const since = await readEach([...suspects.keys()], (id) => engine.command(["ZSCORE", `${base}awaiting`, id]));
-    const newAfter = (await this.#inspector.askClock()) - NEW_PARENT_MS;
+    const newAfter = (await this.#inspector.serverTime()) - NEW_PARENT_MS;
     if (since.some((at) => at !== null && Number(at) > newAfter)) {
       await new Promise<void>((resolve) => engine.ports.clock.after(FLOW_PAUSE_MS, resolve));
     }

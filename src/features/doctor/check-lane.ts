@@ -48,7 +48,7 @@ function settingFaults(lane: LaneEvidence): Fault[] {
 }
 
 function restFaults(lane: LaneEvidence): Fault[] {
-  if (!lane.restsForNothing) return [];
+  if (!lane.isThrottledWithoutLimit) return [];
   return [faultOf(lane, { code: "lane-rest", suffix: "rest", detail: "is throttled but has no rate limit" })];
 }
 
@@ -66,7 +66,7 @@ function ringFaults(lane: LaneEvidence): Fault[] {
   const fault = (detail: string): Fault[] => [faultOf(lane, { code: "lane-ring", suffix: "ring", detail })];
   if (lane.places > 1) return fault("is in the rotation more than once");
   // A client that passes no base key may add a rate-limited lane to the ring. The next claim removes it.
-  if (lane.places <= 1 && (reason === RATE_LIMITED || lane.restsForNothing)) return [];
+  if (lane.places <= 1 && (reason === RATE_LIMITED || lane.isThrottledWithoutLimit)) return [];
   if (lane.places === 1 && reason !== undefined) return fault(`is in the rotation, but ${reason}`);
   if (lane.places === 0 && reason === undefined) return fault("has claimable jobs but is missing from the rotation");
   return [];
@@ -81,7 +81,7 @@ function whyNotServable(lane: LaneEvidence): string | undefined {
   const { limit } = lane;
   return limit !== undefined && POSITIVE.test(limit) && activeOf(lane) >= Number(limit)
     ? "it is at its limit"
-    : lane.isResting
+    : lane.isThrottled
       ? RATE_LIMITED
       : undefined;
 }

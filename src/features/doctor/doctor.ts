@@ -92,7 +92,7 @@ class Summary {
   readonly #queue: string;
   readonly #findingsMax: number;
   readonly #mended: Finding[] = [];
-  readonly #mendedCounts: Map<FindingCode, number> = new Map();
+  readonly #repairedCounts: Map<FindingCode, number> = new Map();
   #last: Examination | undefined;
   #passes = 0;
 
@@ -108,14 +108,14 @@ class Summary {
     for (const finding of findings) {
       if (finding.outcome !== "left" && this.#mended.length < this.#findingsMax) this.#mended.push(finding);
     }
-    addCounts(this.#mendedCounts, mended);
+    addCounts(this.#repairedCounts, mended);
   }
 
   report(): DoctorReport {
     const left = this.#last?.faults.left ?? new Map<FindingCode, number>();
     const leftFindings = this.#last?.faults.findings.filter(({ outcome }) => outcome === "left") ?? [];
     const findings = [...this.#mended, ...leftFindings].slice(0, this.#findingsMax);
-    const counts = new Map(this.#mendedCounts);
+    const counts = new Map(this.#repairedCounts);
     addCounts(counts, left);
     const total = [...counts.values()].reduce((sum, count) => sum + count, 0);
     const { keys = 0, inspector } = this.#last ?? {};

@@ -80,9 +80,9 @@ export interface LaneEvidence {
   /** The queried jobs that are scheduled and block this lane. */
   readonly holders: readonly Bytes[];
   /** Whether it is off the ring because it is rate-limited. */
-  readonly isResting: boolean;
+  readonly isThrottled: boolean;
   /** Whether it is throttled without having a rate limit. */
-  readonly restsForNothing: boolean;
+  readonly isThrottledWithoutLimit: boolean;
 }
 
 /** A snapshot of one deduplication key. */
@@ -193,8 +193,8 @@ function laneOf(lane: Bytes, parts: readonly Reply[], jobs: readonly JobEvidence
     places: Number(parts[6]),
     leased: leased < 0 ? undefined : leased,
     holders: jobs.filter((job) => holdsLane(job) && job.fields.get("group") === lane).map((job) => job.id),
-    isResting: parts[8] === 1,
-    restsForNothing: parts[8] === 2,
+    isThrottled: parts[8] === 1,
+    isThrottledWithoutLimit: parts[8] === 2,
   };
 }
 

@@ -362,7 +362,7 @@ export class Examination {
     if (concurrency !== undefined && active >= Number(concurrency)) return false;
     if (claims !== undefined && max !== undefined && Number(claims) >= Number(max)) return false;
     const restsUntil = textIn(await this.#engine.command(["ZSCORE", `${base}rest`, ""]));
-    if (restsUntil !== undefined && Number(restsUntil) > (await this.inspector.askClock())) return false;
+    if (restsUntil !== undefined && Number(restsUntil) > (await this.inspector.serverTime())) return false;
     return Number(await this.#engine.command(["EXISTS", `${base}pending`, `${base}ring`])) > 0;
   }
 
@@ -370,11 +370,11 @@ export class Examination {
 
   /** Records a subject's faults. One repair fixes the whole subject, so later repairs are no-ops. */
   async #takeAll(faults: readonly Fault[]): Promise<void> {
-    let isMended = false;
+    let isRepaired = false;
     for (const fault of faults) {
       const outcome = await this.inspector.repair(fault);
-      this.faults.add(fault, isMended && outcome === "gone" ? "mended" : outcome);
-      isMended ||= outcome === "mended";
+      this.faults.add(fault, isRepaired && outcome === "gone" ? "mended" : outcome);
+      isRepaired ||= outcome === "mended";
     }
   }
 

@@ -10,7 +10,7 @@ import { type Evidence, evidenceOf, type JobEvidence, type LaneEvidence, listOf 
 import type { Fault, FindingOutcome } from "./finding.ts";
 
 /** Jobs per read: about 1 ms of server time. */
-const JOBS_OF_ONE_ACT = 100;
+const JOBS_PER_CALL = 100;
 
 /** Expired leases recovered per call, and calls per repair. */
 const REAP_LIMIT = 100;
@@ -52,8 +52,8 @@ export class Inspector {
   /** Reads jobs. `lane` is the lane in which they were found, or empty. */
   async examineJobs(ids: readonly Bytes[], lane = ""): Promise<JobEvidence[]> {
     const slices: Promise<JobEvidence[]>[] = [];
-    for (let at = 0; at < ids.length; at += JOBS_OF_ONE_ACT) {
-      slices.push(this.#examineSlice(ids.slice(at, at + JOBS_OF_ONE_ACT), lane));
+    for (let at = 0; at < ids.length; at += JOBS_PER_CALL) {
+      slices.push(this.#examineSlice(ids.slice(at, at + JOBS_PER_CALL), lane));
     }
     return (await Promise.all(slices)).flat();
   }
@@ -96,7 +96,7 @@ export class Inspector {
   }
 
   /** The server's clock, in Unix ms. */
-  async askClock(): Promise<number> {
+  async serverTime(): Promise<number> {
     return (await this.#ask({ lane: "", dedup: "", ids: [] }, "0")).nowMs;
   }
 

@@ -14,7 +14,7 @@ import { readServerNow } from "../command/server-clock.ts";
 export const LISTENERS_MS = 30_000;
 
 /** The renewal interval in ms. The marker survives two failed renewals. */
-export const LISTENERS_BEAT_MS = 10_000;
+export const LISTENERS_HEARTBEAT_MS = 10_000;
 
 /** Replaces `PEXPIRE GT` on Redis 6.2. */
 const EXTEND_SCRIPT = "if redis.call('PTTL', KEYS[1]) >= 0 then redis.call('PEXPIRE', KEYS[1], ARGV[1]) end";

@@ -21,7 +21,7 @@ import { assertQueueName } from "../../protocol/key.ts";
 import { quote } from "../../protocol/quote.ts";
 import { QueueKeys } from "../command/queue-keys.ts";
 import { type AnyQueueEvent, eventOf, leadingName, QUEUE_EVENT_NAMES, type QueueEventMap } from "./event-types.ts";
-import { LISTENERS_BEAT_MS, ListenerMarker } from "./listener-marker.ts";
+import { LISTENERS_HEARTBEAT_MS, ListenerMarker } from "./listener-marker.ts";
 
 /** Options of {@link QueueEventsCore}. */
 export interface QueueEventsOptions {
@@ -197,7 +197,7 @@ export class QueueEventsCore implements AsyncDisposable {
     this.#timer?.cancel();
     if (this.#closing !== undefined) return;
     const { clock } = this.#engine.ports;
-    this.#timer = clock.after(LISTENERS_BEAT_MS, () => this.#renew(), { background: true });
+    this.#timer = clock.after(LISTENERS_HEARTBEAT_MS, () => this.#renew(), { background: true });
   }
 
   #renew(): void {

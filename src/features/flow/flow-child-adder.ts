@@ -7,7 +7,7 @@
 
 import type { Engine } from "../../core/engine/engine.ts";
 import type { Logger } from "../../core/engine/ports.ts";
-import { FLOW_ACTS_AT_ONCE, FLOW_JOBS_MAX } from "../../core/support/defaults.ts";
+import { FLOW_CALLS_AT_ONCE, FLOW_JOBS_MAX } from "../../core/support/defaults.ts";
 import { assertName } from "../../core/support/option-check.ts";
 import { bytesOf } from "../../protocol/bytes.ts";
 import { EchoMQError } from "../../protocol/errors.ts";
@@ -15,7 +15,7 @@ import { quote } from "../../protocol/quote.ts";
 import { Jobs } from "../command/job-commands.ts";
 import { QueueKeys } from "../command/queue-keys.ts";
 import { NamedQueues } from "../command/queue-names.ts";
-import { type MintSource, mintAll, openMint } from "../id/id-source.ts";
+import { type IdGeneratorSource, mintAll, openIdGenerator } from "../id/id-source.ts";
 import type { Telemetry } from "../job/telemetry.ts";
 import { BatchingFlows } from "./batching-flows.ts";
 import { flushFinished } from "./finished-children.ts";
@@ -75,7 +75,7 @@ export class ChildAdder {
   readonly #flows: Flows;
   readonly #names: NamedQueues;
   /** Opened lazily, because most workers never add children. */
-  #mint: MintSource | undefined;
+  #mint: IdGeneratorSource | undefined;
 
   constructor(options: ChildAdderOptions) {
     this.#options = options;
@@ -100,9 +100,9 @@ export class ChildAdder {
     if (unstored.length > 0)
       await addition.expect(unstored.map(({ key, plan }) => knownOf(addition, key, plan.root, ids)));
     const incomplete = open.filter((child) => !isStored(child) || child.plan.root.children.length > 0);
-    for (let at = 0; at < incomplete.length; at += FLOW_ACTS_AT_ONCE) {
+    for (let at = 0; at < incomplete.length; at += FLOW_CALLS_AT_ONCE) {
       const writes = incomplete
-        .slice(at, at + FLOW_ACTS_AT_ONCE)
+        .slice(at, at + FLOW_CALLS_AT_ONCE)
         .map((child) => this.#write(addition, child, { ids, isRootStored: isStored(child) }));
       // No write may still be in flight when the caller retries.
       for (const write of await Promise.allSettled(writes)) if (write.status === "rejected") throw write.reason;
@@ -169,7 +169,7 @@ export class ChildAdder {
 
   async #idsOf(open: readonly Planned[]): Promise<FlowIds> {
     const { engine, onError } = this.#options;
-    this.#mint ??= openMint(engine, undefined, onError);
+    this.#mint ??= openIdGenerator(engine, undefined, onError);
     const mint = this.#mint;
     const ids = new FlowIds(mint);
     for (const { plan, known } of open) {

@@ -10,10 +10,10 @@ import type { Bytes } from "../../protocol/bytes.ts";
 import { assertValidId } from "../../protocol/id.ts";
 import type { AdmitBytesRow } from "../command/admit-rows.ts";
 import { decimal } from "../command/command-arguments.ts";
-import { actOrRefusal, type Refusal } from "../command/command-call.ts";
+import { actOrRejection, type Rejection } from "../command/command-call.ts";
 import { bytesReply, listOf, numberReply, unexpected } from "../command/command-reply.ts";
 import { QueueKeys } from "../command/queue-keys.ts";
-import type { Terms } from "../command/retention-terms.ts";
+import type { RetentionPolicy } from "../command/retention-policy.ts";
 import type { ChildPolicy } from "./flow-literal.ts";
 
 /** A waiting job's child and parent links. */
@@ -110,15 +110,15 @@ export class Flows {
    *
    * @throws EchoMQError `kind`, `refused`, `full`.
    */
-  async hold(queue: string, row: AdmitBytesRow, kin: HeldLinks): Promise<boolean>;
+  async hold(queue: string, row: AdmitBytesRow, heldLinks: HeldLinks): Promise<boolean>;
   /** With `knownAs`, as in {@link Flows.child}. */
-  async hold(queue: string, row: AdmitBytesRow, kin: HeldLinks, knownAs?: string): Promise<boolean | "taken">;
-  async hold(queue: string, row: AdmitBytesRow, kin: HeldLinks, knownAs?: string): Promise<boolean | "taken"> {
-    const [first, ...further] = kin.parents;
-    const args = [String(kin.children.length), ...jobArguments(row)];
+  async hold(queue: string, row: AdmitBytesRow, heldLinks: HeldLinks, knownAs?: string): Promise<boolean | "taken">;
+  async hold(queue: string, row: AdmitBytesRow, heldLinks: HeldLinks, knownAs?: string): Promise<boolean | "taken"> {
+    const [first, ...further] = heldLinks.parents;
+    const args = [String(heldLinks.children.length), ...jobArguments(row)];
     args.push(first?.id ?? "", first?.queue ?? "", first?.policy ?? "");
     for (const { id, queue: of, policy } of further) args.push("p", id, of, policy, "");
-    for (const { id, queue: of, policy, key } of kin.children) args.push("c", id, of, policy, key);
+    for (const { id, queue: of, policy, key } of heldLinks.children) args.push("c", id, of, policy, key);
     if (knownAs !== undefined) args.push("new", knownAs, "", "", "");
     const reply = await this.sendAdd({ verb: "HOLD", queue, id: row.id, args });
     return reply === -1 ? "taken" : numberReply(reply) === 1;
@@ -169,7 +169,7 @@ export class Flows {
       args.push(child, of, policy, stands ?? "", key);
     }
     const call = { verb: "EXPECT", keys: [keys.row(id), keys.base], args } as const;
-    const reply = await actOrRefusal(this.#engine, call, ["gone", "stale", "state"]);
+    const reply = await actOrRejection(this.#engine, call, ["gone", "stale", "state"]);
     if (reply === "gone" || reply === "stale" || reply === "state") return reply;
     if (reply === 0) return "over";
     if (reply === -1) return "gone";
@@ -180,13 +180,13 @@ export class Flows {
    * Ends a parent's claim and suspends it until its children finish or `timeoutMs` passes (0: no limit). `terms` is its
    * retention if a child has failed it.
    */
-  async park(queue: string, id: string, token: number, timeoutMs: number, terms?: Terms): Promise<Parked> {
+  async park(queue: string, id: string, token: number, timeoutMs: number, terms?: RetentionPolicy): Promise<Parked> {
     const keys = new QueueKeys(queue);
     const args = [assertValidId(id), decimal(token, "token"), decimal(timeoutMs, "timeoutMs")];
     // The first two values only apply to completed jobs.
     if (terms !== undefined) args.push(...terms.args.slice(2), ...this.parkFlags);
     const call = { verb: "PARK", keys: [keys.active, keys.row(id), keys.base], args } as const;
-    const reply = await actOrRefusal(this.#engine, call, PARK_REFUSALS);
+    const reply = await actOrRejection(this.#engine, call, PARK_REJECTIONS);
     if (reply === 1) return "parked";
     if (reply === 0) return "open";
     if (reply === "dead" || reply === "gone" || reply === "stale" || reply === "state") return reply;
@@ -236,7 +236,7 @@ export class Flows {
 /** Delivery outcomes. */
 const DELIVERIES = ["idle", "counted", "further"] as const;
 
-const PARK_REFUSALS: readonly Refusal[] = ["gone", "stale", "state"];
+const PARK_REJECTIONS: readonly Rejection[] = ["gone", "stale", "state"];
 
 /** Encodes a job as flow command arguments: shape, ID, payload, values. */
 function jobArguments({ shape, id, payload, values }: AdmitBytesRow): Bytes[] {

@@ -6,7 +6,7 @@
  */
 
 import { COLLISIONS_MAX, idCollision } from "../id/id-collision.ts";
-import { type MintSource, mintAll } from "../id/id-source.ts";
+import { type IdGeneratorSource, mintAll } from "../id/id-source.ts";
 import type { Child } from "./flow-children.ts";
 import type { FlowItem } from "./flow-plan.ts";
 
@@ -15,11 +15,11 @@ const NAMED = /[dj]/;
 
 /** Maps the items of flow plans to their IDs. */
 export class FlowIds {
-  readonly #mint: MintSource;
+  readonly #mint: IdGeneratorSource;
   readonly #known = new Map<FlowItem, string>();
   readonly #moved = new Map<FlowItem, { readonly id: string; readonly collisions: number }>();
 
-  constructor(mint: MintSource) {
+  constructor(mint: IdGeneratorSource) {
     this.#mint = mint;
   }
 

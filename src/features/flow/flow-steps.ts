@@ -3,7 +3,7 @@
  */
 
 import type { Engine, Reply } from "../../core/engine/engine.ts";
-import { FLOW_ACT_BYTES_MAX } from "../../core/support/defaults.ts";
+import { FLOW_CALL_BYTES_MAX } from "../../core/support/defaults.ts";
 import type { Bytes } from "../../protocol/bytes.ts";
 import { isEchoMQError } from "../../protocol/errors.ts";
 import { listOf } from "../command/command-reply.ts";
@@ -27,7 +27,7 @@ export function groupsOfSteps<Item>(items: readonly Item[], stepOf: (item: Item)
     const step = stepOf(item);
     const size = step.reduce((sum, value) => sum + value.length, 0);
     const isFull = group.length === JOBS_PER_CALL || count + step.length >= ARGUMENTS_MAX;
-    if (groups.length === 0 || isFull || bytes + size > FLOW_ACT_BYTES_MAX) {
+    if (groups.length === 0 || isFull || bytes + size > FLOW_CALL_BYTES_MAX) {
       [group, count, bytes] = [[], 0, 0];
       groups.push(group);
     }

@@ -18,7 +18,7 @@ import { describeStranded, findStranded } from "./stranded-children.ts";
 
 /** The rest after a round, for each started {@link JOBS_PER_REST} jobs that it examined, and its maximum. */
 export const WATCH_REST_MS = 10_000;
-const REST_MS_MAX = 300_000;
+const RETRY_MS_MAX = 300_000;
 const JOBS_PER_REST = 500;
 
 /** Page sizes, and the unfinished children examined per parent. A missing one gets its turn as the others finish. */
@@ -41,7 +41,7 @@ export class FlowWatch extends PeriodicService {
   readonly #ranks = new Map<Bytes, number>();
   /** Parents that looked stranded in the last round, when their flow may still have been on its way. */
   #suspects: readonly string[] = [];
-  #lastRound = { at: 0, restMs: 0 };
+  #lastRound = { at: 0, retryMs: 0 };
 
   constructor(options: FlowWatchOptions) {
     super(options);
@@ -52,8 +52,8 @@ export class FlowWatch extends PeriodicService {
   /** Call when the queue has waiting parents or held lanes. Runs a round if one is due. */
   noteWaiting(): void {
     const now = this.#options.clock.now();
-    if (Math.abs(now - this.#lastRound.at) < this.#lastRound.restMs) return;
-    this.#lastRound = { at: now, restMs: WATCH_REST_MS };
+    if (Math.abs(now - this.#lastRound.at) < this.#lastRound.retryMs) return;
+    this.#lastRound = { at: now, retryMs: WATCH_REST_MS };
     this.kick();
   }
 
@@ -69,7 +69,7 @@ export class FlowWatch extends PeriodicService {
     const { engine, queue } = this.#options;
     const lanes = await this.#nextPage(heldLanesKey(queue), LANES_PER_ROUND);
     const examined = (await repairHolds(engine, queue, lanes).catch(unlessDenied)) + (await this.#examineParents());
-    this.#lastRound.restMs = Math.min(WATCH_REST_MS * Math.max(1, Math.ceil(examined / JOBS_PER_REST)), REST_MS_MAX);
+    this.#lastRound.retryMs = Math.min(WATCH_REST_MS * Math.max(1, Math.ceil(examined / JOBS_PER_REST)), RETRY_MS_MAX);
   }
 
   /** Returns the number of children examined. */

@@ -7,7 +7,7 @@
 
 import { isOutage, isUncertain } from "../../core/engine/connection-errors.ts";
 import type { Engine } from "../../core/engine/engine.ts";
-import { FLOW_ACT_BYTES_MAX, FLOW_ACT_CHILDREN_MAX, FLOW_ACTS_AT_ONCE } from "../../core/support/defaults.ts";
+import { FLOW_CALL_BYTES_MAX, FLOW_CALL_CHILDREN_MAX, FLOW_CALLS_AT_ONCE } from "../../core/support/defaults.ts";
 import type { Bytes } from "../../protocol/bytes.ts";
 import { bytesOf, textOf } from "../../protocol/bytes.ts";
 import { EchoMQError, isEchoMQError } from "../../protocol/errors.ts";
@@ -153,8 +153,8 @@ export class FlowWriter {
   async #writeLevels(items: readonly FlowItem[]): Promise<void> {
     for (const item of items) if (item.parents.length === 0) this.#wanted.set(item, []);
     for (const level of levelsOf(items)) {
-      for (let at = 0; at < level.length; at += FLOW_ACTS_AT_ONCE) {
-        await Promise.all(level.slice(at, at + FLOW_ACTS_AT_ONCE).map((item) => this.#writeItem(item)));
+      for (let at = 0; at < level.length; at += FLOW_CALLS_AT_ONCE) {
+        await Promise.all(level.slice(at, at + FLOW_CALLS_AT_ONCE).map((item) => this.#writeItem(item)));
       }
     }
   }
@@ -164,8 +164,8 @@ export class FlowWriter {
     const named = items.filter(({ draft, parents }) => draft.plan.id !== undefined && parents.length > 0);
     if (named.length === 0) return;
     for (const root of items.filter(({ parents }) => parents.length === 0)) if (await this.#exists(root)) return;
-    for (let at = 0; at < named.length; at += FLOW_ACTS_AT_ONCE) {
-      const slice = named.slice(at, at + FLOW_ACTS_AT_ONCE);
+    for (let at = 0; at < named.length; at += FLOW_CALLS_AT_ONCE) {
+      const slice = named.slice(at, at + FLOW_CALLS_AT_ONCE);
       const found = await Promise.all(slice.map((item) => this.#exists(item)));
       const item = slice[found.indexOf(true)];
       if (item !== undefined) throw childExists(this.#options.ids.jobId(item), item.at);
@@ -244,8 +244,10 @@ export class FlowWriter {
     const parents = this.#linksOf(item, links);
     const first = known.slice(0, Math.max(1, LINKS_PER_CALL - parents.length));
     // Safe to retry: the parent cannot run before its children are stored.
-    const kin = { children: first, parents };
-    const isNew = await this.#withRetries(() => flows.hold(item.queue, this.#rowOf(item), kin, this.#knownAs(item)));
+    const heldLinks = { children: first, parents };
+    const isNew = await this.#withRetries(() =>
+      flows.hold(item.queue, this.#rowOf(item), heldLinks, this.#knownAs(item)),
+    );
     if (isNew === "taken" || (!isNew && parents.length === 0 && (await this.#isTaken(item)))) {
       await this.#move(item, links);
       return;
@@ -499,11 +501,11 @@ function policyOf(child: FlowItem, parent: FlowItem): Bytes {
 
 /** Whether one command can store the flow: one parent, with children in its queue that have no aliases or keys. */
 function fitsOneCall({ items, root }: FlowPlan): boolean {
-  if (root.children.length === 0 || root.children.length > FLOW_ACT_CHILDREN_MAX) return false;
+  if (root.children.length === 0 || root.children.length > FLOW_CALL_CHILDREN_MAX) return false;
   if (items.length !== root.children.length + 1) return false;
   const isPlain = ({ queue, draft }: FlowItem) => queue === root.queue && ATOMIC_LETTERS.test(draft.plan.shape);
   if (!items.every(isPlain) || root.children.some(({ key }) => key !== "")) return false;
-  return items.reduce((bytes, { payload }) => bytes + payload.length, 0) <= FLOW_ACT_BYTES_MAX;
+  return items.reduce((bytes, { payload }) => bytes + payload.length, 0) <= FLOW_CALL_BYTES_MAX;
 }
 
 /** Whether an argument limit may have caused the error of a `FLOW` call. Servers word that error differently. */

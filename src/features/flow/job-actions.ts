@@ -8,7 +8,7 @@
 import type { Engine } from "../../core/engine/engine.ts";
 import { bytesOf } from "../../protocol/bytes.ts";
 import { assertValidId } from "../../protocol/id.ts";
-import { actOrRefusal } from "../command/command-call.ts";
+import { actOrRejection } from "../command/command-call.ts";
 import { numberReply } from "../command/command-reply.ts";
 import type { CleanedState } from "../command/operator-commands.ts";
 import { QueueKeys } from "../command/queue-keys.ts";
@@ -62,7 +62,7 @@ export async function promoteJob(
 ): Promise<"ok" | "gone" | "not_scheduled"> {
   const own = new QueueKeys(queueName);
   const keys = [own.row(assertValidId(id)), own.schedule, own.pending, own.base];
-  return outcomeOf(await actOrRefusal(engine, { verb: "RELEASE", keys, args: [id, KEEP_TURN] }, ["state"]));
+  return outcomeOf(await actOrRejection(engine, { verb: "RELEASE", keys, args: [id, KEEP_TURN] }, ["state"]));
 }
 
 /** Sets a job's delay to `ms` from now. It still waits for its predecessor or its turn in an ordered lane. */
@@ -74,7 +74,7 @@ export async function delayJob(
   const own = new QueueKeys(queueName);
   const keys = [own.row(assertValidId(id)), own.schedule, own.base];
   const args = [id, "in", String(ms), KEEP_TURN];
-  return outcomeOf(await actOrRefusal(engine, { verb: "RESCHEDULE", keys, args }, ["state"]));
+  return outcomeOf(await actOrRejection(engine, { verb: "RESCHEDULE", keys, args }, ["state"]));
 }
 
 function outcomeOf(reply: unknown): "ok" | "gone" | "not_scheduled" {

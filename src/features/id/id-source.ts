@@ -11,12 +11,12 @@ import type { Ports } from "../../core/engine/ports.ts";
 import { EchoMQError } from "../../protocol/errors.ts";
 import { encodableMs, IdCounter, NODE_MAX, SEQUENCES } from "../../protocol/mint.ts";
 import { processWide } from "../../protocol/package-copies.ts";
-import { ReservedMint } from "./reserved-mint.ts";
+import { ReservedIdGenerator } from "./reserved-id-generator.ts";
 
 /** Generates IDs. */
-export interface MintSource {
-  /** Returns the next ID, or `undefined` if the caller must first wait for {@link MintSource.whenReady}. */
-  tryMint(namespace: string): string | undefined;
+export interface IdGeneratorSource {
+  /** Returns the next ID, or `undefined` if the caller must first wait for {@link IdGeneratorSource.whenReady}. */
+  tryGenerateId(namespace: string): string | undefined;
   /** Resolves when IDs are available. During an outage, rejects with a retryable error after a bounded wait. */
   whenReady(): Promise<void>;
   /** The current Unix time by the clock that dates the IDs, in ms. */
@@ -28,7 +28,7 @@ export interface MintSource {
 }
 
 /** An ID source with a fixed node number and the local clock. */
-class FixedNode implements MintSource {
+class FixedNode implements IdGeneratorSource {
   readonly #ports: Ports;
   readonly #counter: IdCounter;
   #floorMs = 0;
@@ -42,7 +42,7 @@ class FixedNode implements MintSource {
     return this.#ports.clock.now();
   }
 
-  tryMint(namespace: string): string {
+  tryGenerateId(namespace: string): string {
     return this.#counter.next(namespace, Math.max(encodableMs(this.now()), this.#floorMs));
   }
 
@@ -61,7 +61,7 @@ class FixedNode implements MintSource {
 }
 
 /** An engine's reference-counted ID sources, by node number. */
-type Shared = Map<number | "default", { readonly source: MintSource; users: number }>;
+type Shared = Map<number | "default", { readonly source: IdGeneratorSource; users: number }>;
 
 /** Copies of the package share these with their engines, or two sources for one node would repeat IDs. */
 const SHARED = processWide("id-sources", () => new WeakMap<Engine, Shared>());
@@ -71,7 +71,11 @@ const SHARED = processWide("id-sources", () => new WeakMap<Engine, Shared>());
  *
  * @param node a number from 0 to 1023 that no other producer should use.
  */
-export function openMint(engine: Engine, node: number | undefined, onError: (error: unknown) => void): MintSource {
+export function openIdGenerator(
+  engine: Engine,
+  node: number | undefined,
+  onError: (error: unknown) => void,
+): IdGeneratorSource {
   const shared: Shared = SHARED.get(engine) ?? new Map();
   SHARED.set(engine, shared);
   const key = node ?? "default";
@@ -81,7 +85,7 @@ export function openMint(engine: Engine, node: number | undefined, onError: (err
   const { source } = entry;
   let isReleased = false;
   return {
-    tryMint: (namespace) => source.tryMint(namespace),
+    tryGenerateId: (namespace) => source.tryGenerateId(namespace),
     whenReady: () => source.whenReady(),
     now: () => source.now(),
     noteCollision: (count) => source.noteCollision(count),
@@ -90,7 +94,7 @@ export function openMint(engine: Engine, node: number | undefined, onError: (err
       isReleased = true;
       entry.users--;
       // Keep fixed-node sources: a new one could repeat the last millisecond's IDs.
-      if (entry.users > 0 || !(source instanceof ReservedMint)) return;
+      if (entry.users > 0 || !(source instanceof ReservedIdGenerator)) return;
       shared.delete(key);
       await source.release();
     },
@@ -101,19 +105,19 @@ export function openMint(engine: Engine, node: number | undefined, onError: (err
 const TRIES_MAX = 3;
 
 /** The retry delay during an outage. */
-const REST_MS = 500;
+const RETRY_MS = 500;
 
 /**
  * Generates `count` ascending job IDs.
  *
  * @throws EchoMQError `timeout` if the clock keeps jumping, and reservation errors.
  */
-export async function mintAll(source: MintSource, count: number): Promise<string[]> {
+export async function mintAll(source: IdGeneratorSource, count: number): Promise<string[]> {
   const ids: string[] = [];
   for (let tries = 0; tries <= TRIES_MAX; tries++) {
     if (tries > 0) await source.whenReady();
     while (ids.length < count) {
-      const id = source.tryMint("JOB");
+      const id = source.tryGenerateId("JOB");
       if (id === undefined) break;
       ids.push(id);
     }
@@ -128,8 +132,8 @@ export async function mintAll(source: MintSource, count: number): Promise<string
 /**
  * Like {@link mintAll}, but retries during an outage while `mayWait` returns true.
  */
-export async function mintThroughOutage(
-  source: MintSource,
+export async function generateThroughOutage(
+  source: IdGeneratorSource,
   count: number,
   { clock, mayWait }: { readonly clock: Ports["clock"]; readonly mayWait: () => boolean },
 ): Promise<string[]> {
@@ -139,12 +143,12 @@ export async function mintThroughOutage(
     } catch (error) {
       if (!isOutage(error) || !mayWait()) throw error;
     }
-    await new Promise<void>((resolve) => clock.after(REST_MS, resolve));
+    await new Promise<void>((resolve) => clock.after(RETRY_MS, resolve));
   }
 }
 
-function newSource(engine: Engine, node: number | undefined, onError: (error: unknown) => void): MintSource {
+function newSource(engine: Engine, node: number | undefined, onError: (error: unknown) => void): IdGeneratorSource {
   if (node !== undefined) return new FixedNode(engine, node);
   if (engine.kind === "embedded") return new FixedNode(engine, Math.floor(engine.ports.random() * (NODE_MAX + 1)));
-  return new ReservedMint(engine, onError);
+  return new ReservedIdGenerator(engine, onError);
 }

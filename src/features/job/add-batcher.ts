@@ -14,7 +14,7 @@
 
 import { isCut, isOutage, isSilence, isUncertain } from "../../core/engine/connection-errors.ts";
 import type { Ports, Timer } from "../../core/engine/ports.ts";
-import { ADMIT_ACTS_MAX, ADMIT_BYTES_MAX, ADMIT_ROWS_ENOUGH, ADMIT_ROWS_MAX } from "../../core/support/defaults.ts";
+import { ADMIT_BYTES_MAX, ADMIT_CALLS_MAX, ADMIT_ROWS_ENOUGH, ADMIT_ROWS_MAX } from "../../core/support/defaults.ts";
 import { EchoMQError, isEchoMQError } from "../../protocol/errors.ts";
 import type { AdmitBytesRow, AdmitOutcome } from "../command/admit-rows.ts";
 import type { Jobs } from "../command/job-commands.ts";
@@ -28,7 +28,7 @@ export interface WaitingAdd extends AdmitBytesRow {
   /** The local time it was queued. Set by the batcher. */
   waitsSince?: number;
   /** Whether its ID was generated, so that a job with the same ID may be an unrelated one. */
-  readonly isMinted?: boolean;
+  readonly isGenerated?: boolean;
   /** The number of ID collisions so far. */
   collisions?: number;
   /** Replaces a generated ID that was taken. */
@@ -60,8 +60,8 @@ export interface AddBatcherOptions {
 const DELAYED_SHAPE = /[ia]/;
 
 /** Bounds of the exponential retry delay. */
-const REST_MS_MIN = 50;
-const REST_MS_MAX = 1000;
+const RETRY_MS_MIN = 50;
+const RETRY_MS_MAX = 1000;
 
 /** When a batch times out, adds queued for this fraction of its duration fail too. */
 const WAIT_SHARE_MIN = 0.9;
@@ -76,8 +76,8 @@ export class AddBatcher {
   #rowsInFlight = 0;
   /** Adds awaiting a retry, with their last errors. */
   #retrying: { readonly add: WaitingAdd; readonly error: unknown }[] = [];
-  #restTimer: Timer | undefined;
-  #restMs = 0;
+  #retryTimer: Timer | undefined;
+  #retryMs = 0;
   #mayRetry = true;
   #isPlanned = false;
   /** The local time of this tick's first add. */
@@ -109,7 +109,7 @@ export class AddBatcher {
     if (!this.#isPlanned || this.#waiting.length === this.#head) this.#begin();
     add.waitsSince = this.#gatheredSince;
     this.#waiting.push(add);
-    if (this.#waiting.length - this.#head >= this.#actRowsMax()) this.#send();
+    if (this.#waiting.length - this.#head >= this.#jobsPerCallMax()) this.#send();
     else this.#plan();
   }
 
@@ -128,12 +128,12 @@ export class AddBatcher {
   /** Disables retries. Adds awaiting one fail with their last error. */
   stopRetrying(): void {
     this.#mayRetry = false;
-    this.#restTimer?.cancel();
-    this.#restTimer = undefined;
+    this.#retryTimer?.cancel();
+    this.#retryTimer = undefined;
     const resting = this.#retrying.splice(0);
     if (resting[0] !== undefined) this.#options.onError(resting[0].error);
     for (const { add, error } of resting) add.fail(withId(error, add.id));
-    this.#answerIdle();
+    this.#replyWhenIdle();
   }
 
   /** Schedules a send at the end of the tick. */
@@ -149,7 +149,7 @@ export class AddBatcher {
   };
 
   #send(): void {
-    while (this.#batchesInFlight < ADMIT_ACTS_MAX && this.#head < this.#waiting.length) {
+    while (this.#batchesInFlight < ADMIT_CALLS_MAX && this.#head < this.#waiting.length) {
       const adds = this.#takeBatch();
       this.#batchesInFlight++;
       this.#rowsInFlight += adds.length;
@@ -157,13 +157,13 @@ export class AddBatcher {
     }
   }
 
-  #actRowsMax(): number {
+  #jobsPerCallMax(): number {
     const unanswered = this.#waiting.length - this.#head + this.#rowsInFlight;
     return Math.min(Math.max(ADMIT_ROWS_ENOUGH, Math.ceil(unanswered / 2)), ADMIT_ROWS_MAX);
   }
 
   #takeBatch(): WaitingAdd[] {
-    const stop = Math.min(this.#head + this.#actRowsMax(), this.#waiting.length);
+    const stop = Math.min(this.#head + this.#jobsPerCallMax(), this.#waiting.length);
     let end = this.#head;
     let bytes = 0;
     while (end < stop) {
@@ -201,10 +201,10 @@ export class AddBatcher {
       this.#plan();
       return;
     }
-    this.#answerIdle();
+    this.#replyWhenIdle();
   }
 
-  #answerIdle(): void {
+  #replyWhenIdle(): void {
     if (this.pendingCount > 0) return;
     for (const resolve of this.#idleWaiters.splice(0)) resolve();
   }
@@ -224,7 +224,7 @@ export class AddBatcher {
     } catch (error) {
       return await this.#fail(adds, error);
     }
-    this.#restMs = 0;
+    this.#retryMs = 0;
     // An add that is not awaited must not be dropped silently.
     if (rejected !== undefined) this.#options.onError([...rejected.values()][0]);
     const asked = this.#statesOf(outcomes);
@@ -237,7 +237,7 @@ export class AddBatcher {
       const error = rejected?.get(at);
       if (error !== undefined) add.fail(withId(error, add.id));
       else if (outcome.id !== undefined) add.settle(outcome, outcome.state ?? states?.get(outcome.id));
-      else if (outcome.outcome === "added" || add.isMinted !== true) add.settle(outcome, outcome.state);
+      else if (outcome.outcome === "added" || add.isGenerated !== true) add.settle(outcome, outcome.state);
       else suspects = (suspects ?? new Map<WaitingAdd, AdmitOutcome>()).set(add, outcome);
     }
     return suspects === undefined ? undefined : await this.#resolveSuspects(suspects);
@@ -269,8 +269,8 @@ export class AddBatcher {
 
   /** A rejected batch stored nothing, so each half is retried. Other errors apply to every add. */
   async #fail(adds: readonly WaitingAdd[], error: unknown): Promise<EchoMQError | undefined> {
-    const isRefused = isEchoMQError(error, "refused") || isEchoMQError(error, "kind");
-    if (isRefused && adds.length > 1) {
+    const isRejected = isEchoMQError(error, "refused") || isEchoMQError(error, "kind");
+    if (isRejected && adds.length > 1) {
       const half = adds.length >> 1;
       const silence = await this.#admit(adds.slice(0, half));
       return (await this.#admit(adds.slice(half))) ?? silence;
@@ -307,10 +307,10 @@ export class AddBatcher {
 
   /** Schedules a retry. The timer keeps the process alive because a caller is waiting. */
   #rest(): void {
-    if (this.#restTimer !== undefined) return;
-    this.#restMs = Math.min(Math.max(this.#restMs * 2, REST_MS_MIN), REST_MS_MAX);
-    this.#restTimer = this.#options.ports.clock.after(this.#restMs, () => {
-      this.#restTimer = undefined;
+    if (this.#retryTimer !== undefined) return;
+    this.#retryMs = Math.min(Math.max(this.#retryMs * 2, RETRY_MS_MIN), RETRY_MS_MAX);
+    this.#retryTimer = this.#options.ports.clock.after(this.#retryMs, () => {
+      this.#retryTimer = undefined;
       for (const { add } of this.#retrying.splice(0)) this.push(add);
       this.#send();
     });

@@ -17,12 +17,12 @@ import type { Jobs } from "../command/job-commands.ts";
 import { QueueKeys } from "../command/queue-keys.ts";
 import { NamedQueues } from "../command/queue-names.ts";
 import { COLLISIONS_MAX, idCollision, isOtherJob } from "../id/id-collision.ts";
-import { type MintSource, mintAll, mintThroughOutage, openMint } from "../id/id-source.ts";
+import { generateThroughOutage, type IdGeneratorSource, mintAll, openIdGenerator } from "../id/id-source.ts";
 import type { PayloadCodec } from "../payload/payload-codec.ts";
 import { type CheckedSchemas, checkedSchemas, type StandardSchema, validated } from "../payload/schema.ts";
 import { AddBatcher, type WaitingAdd } from "./add-batcher.ts";
 import { AddSequence } from "./add-sequence.ts";
-import type { AddedJob, JobVerbs } from "./job.ts";
+import type { AddedJob, JobActions } from "./job.ts";
 import {
   type AwaitedJobOptions,
   awaitedDraft,
@@ -57,7 +57,7 @@ export interface JobAdderOptions {
   readonly queue: string;
   readonly engine: Engine;
   readonly jobs: Jobs;
-  readonly verbs: JobVerbs;
+  readonly verbs: JobActions;
   readonly options: AddSettings;
   readonly codec: PayloadCodec;
   readonly logger: Logger;
@@ -89,7 +89,7 @@ export class JobAdder {
   readonly #schemas: CheckedSchemas | undefined;
   readonly #telemetry: Telemetry | undefined;
   readonly #batcher: AddBatcher;
-  readonly #mint: MintSource;
+  readonly #mint: IdGeneratorSource;
   readonly #names: NamedQueues;
   readonly #sequence: AddSequence;
   /** Whether the queue is open, so that an outage is worth waiting for. */
@@ -123,7 +123,7 @@ export class JobAdder {
       onSent,
       onBatch: (adds) => this.resultMarks.mark(adds),
     });
-    this.#mint = openMint(engine, node, onError);
+    this.#mint = openIdGenerator(engine, node, onError);
     this.#names = new NamedQueues(engine);
   }
 
@@ -148,7 +148,7 @@ export class JobAdder {
     try {
       const schema = this.#schemas?.[draft.name];
       // Generate the ID now, so that async codecs and validators do not reorder jobs.
-      const id = draft.plan.id ?? this.#mint.tryMint("JOB");
+      const id = draft.plan.id ?? this.#mint.tryGenerateId("JOB");
       const { payload } = draft;
       const retryUntil = draft.plan.retryMs === 0 ? 0 : retryUntilOf(draft, this.#options.engine.ports.clock.now());
       if (id === undefined || schema !== undefined || typeof payload !== "string" || !this.#sequence.isEmpty) {
@@ -216,7 +216,7 @@ export class JobAdder {
     const [payload, itsId] = await this.#sequence.inTurn(
       Promise.all([
         draft.payload,
-        id ?? this.#mintLater(retryUntil),
+        id ?? this.#generateLater(retryUntil),
         schema === undefined ? undefined : validated(schema, draft.data),
       ]),
     );
@@ -235,8 +235,8 @@ export class JobAdder {
     }
     const ids: string[] = [];
     for (const draft of drafts) {
-      const id = draft.plan.id ?? this.#mint.tryMint("JOB");
-      ids.push(id ?? (await this.#mintLater(retryUntilOf(draft, calledAt))));
+      const id = draft.plan.id ?? this.#mint.tryGenerateId("JOB");
+      ids.push(id ?? (await this.#generateLater(retryUntilOf(draft, calledAt))));
     }
     return { drafts, ids, calledAt };
   }
@@ -264,10 +264,10 @@ export class JobAdder {
   }
 
   /** Generates IDs, waiting out an outage until `retryUntil`. */
-  async #mintLater(retryUntil: number): Promise<string> {
+  async #generateLater(retryUntil: number): Promise<string> {
     const { clock } = this.#options.engine.ports;
     const mayWait = () => this.#mayRetry && clock.now() < retryUntil;
-    const [id = ""] = await mintThroughOutage(this.#mint, 1, { clock, mayWait });
+    const [id = ""] = await generateThroughOutage(this.#mint, 1, { clock, mayWait });
     return id;
   }
 
@@ -322,7 +322,7 @@ export class JobAdder {
   /** Generates an ID for a job that a scheduler creates. `collisions` is how many IDs for it were already taken. */
   async mintId(collisions: number): Promise<string> {
     if (collisions > 0) this.#mint.noteCollision(collisions);
-    return this.#mint.tryMint("JOB") ?? (await this.#mintLater(0));
+    return this.#mint.tryGenerateId("JOB") ?? (await this.#generateLater(0));
   }
 
   /** Makes the next add register the queue name again. */

@@ -8,7 +8,7 @@ import { type Bytes, bytesOf } from "../../protocol/bytes.ts";
 import type { AdmitBytesRow, AdmitOutcome } from "../command/admit-rows.ts";
 import type { PayloadCodec } from "../payload/payload-codec.ts";
 import type { WaitingAdd } from "./add-batcher.ts";
-import { AddedJob, type JobVerbs } from "./job.ts";
+import { AddedJob, type JobActions } from "./job.ts";
 import type { JobOptions, JobPlan, JobPlanner } from "./job-options.ts";
 
 /** A validated job without an ID. */
@@ -111,13 +111,13 @@ abstract class DraftedAdd implements WaitingAdd {
   readonly retryUntil: number;
   wasSent = false;
   waitsSince = 0;
-  readonly #verbs: JobVerbs;
+  readonly #verbs: JobActions;
   readonly #name: string;
   readonly #data: unknown;
   /** Whether the ID was generated rather than supplied. */
-  readonly isMinted: boolean;
+  readonly isGenerated: boolean;
 
-  constructor(verbs: JobVerbs, draft: Draft, own: OwnPart) {
+  constructor(verbs: JobActions, draft: Draft, own: OwnPart) {
     this.id = own.id;
     this.payload = own.payload;
     this.shape = shapeOf(draft);
@@ -126,7 +126,7 @@ abstract class DraftedAdd implements WaitingAdd {
     this.#verbs = verbs;
     this.#name = draft.name;
     this.#data = draft.data;
-    this.isMinted = draft.plan.id === undefined;
+    this.isGenerated = draft.plan.id === undefined;
   }
 
   rename(id: string): void {
@@ -144,7 +144,7 @@ abstract class DraftedAdd implements WaitingAdd {
     const data = this.#data;
     const other = outcome.id ?? id;
     // The batcher has ruled out a collision, so an earlier send stored the job under this ID.
-    const isOurs = this.wasSent && this.isMinted && other === id;
+    const isOurs = this.wasSent && this.isGenerated && other === id;
     if (isOurs || outcome.outcome === "added") {
       return new AddedJob(this.#verbs, { id, name, data, outcome: "added", existing: undefined });
     }
@@ -161,7 +161,7 @@ export class DraftAdd extends DraftedAdd {
   #resolve: (job: AddedJob) => void = ignore;
   #reject: (error: unknown) => void = ignore;
 
-  constructor(verbs: JobVerbs, draft: Draft, own: OwnPart) {
+  constructor(verbs: JobActions, draft: Draft, own: OwnPart) {
     super(verbs, draft, own);
     this.promise = new Promise((resolve, reject) => {
       this.#resolve = resolve;
@@ -232,7 +232,7 @@ export class BulkAdd extends DraftedAdd {
   readonly #bulk: Bulk;
   readonly #index: number;
 
-  constructor(verbs: JobVerbs, draft: Draft, own: OwnPart & { readonly bulk: Bulk; readonly index: number }) {
+  constructor(verbs: JobActions, draft: Draft, own: OwnPart & { readonly bulk: Bulk; readonly index: number }) {
     super(verbs, draft, own);
     this.#bulk = own.bulk;
     this.#index = own.index;

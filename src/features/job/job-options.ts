@@ -26,7 +26,7 @@ import { parseId } from "../../protocol/id.ts";
 import { quote } from "../../protocol/quote.ts";
 import { WIRE_VERSION } from "../../protocol/wire-version.ts";
 import { checkedLifo } from "../command/queue-order.ts";
-import { assertKeptByAll, checkedRetention, type Retention, storedRetention } from "../command/retention-terms.ts";
+import { assertKeptByAll, checkedRetention, type Retention, storedRetention } from "../command/retention-policy.ts";
 import { UNIQUENESS_OPTIONS, type UniqueOptions, uniquenessPlan } from "../deduplication/dedup-options.ts";
 import { warnOfBareAge } from "../retention/bare-age-warning.ts";
 import { checkedBackoff, type JobBackoff, storedBackoff } from "../retry/backoff.ts";

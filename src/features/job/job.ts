@@ -23,7 +23,7 @@ import type { ResultOptions } from "./result-value.ts";
 import { type JobOverrides, type Occurrence, readOverrides } from "./stored-options.ts";
 
 /** The queue methods that a job delegates to. */
-export interface JobVerbs {
+export interface JobActions {
   getState(id: string): Promise<StateAnswer>;
   updateData(id: string, data: unknown): Promise<"ok" | "gone">;
   updateProgress(id: string, progress: unknown): Promise<"ok" | "gone">;
@@ -43,9 +43,9 @@ export abstract class Job<Data = unknown, Name extends string = string> {
   /** `default` for a job that was added without a name. */
   readonly name: Name;
   abstract readonly data: Data;
-  readonly #verbs: JobVerbs;
+  readonly #verbs: JobActions;
 
-  constructor(verbs: JobVerbs, id: string, name: Name) {
+  constructor(verbs: JobActions, id: string, name: Name) {
     this.#verbs = verbs;
     this.id = id;
     this.name = name;
@@ -162,7 +162,7 @@ export class AddedJob<Data = unknown, Name extends string = string> extends Job<
   readonly existing: ExistingJob | undefined;
 
   constructor(
-    verbs: JobVerbs,
+    verbs: JobActions,
     job: {
       readonly id: string;
       readonly name: Name;
@@ -202,7 +202,7 @@ export interface ExistingJob {
 
 /** The decoding settings of a queue. */
 export interface JobReader {
-  readonly verbs: JobVerbs;
+  readonly verbs: JobActions;
   readonly codec: PayloadCodec;
   /** Maximum decoded size in bytes. */
   readonly payloadBytesMax: number;
@@ -309,7 +309,7 @@ export class StoredJob<Data = unknown, Name extends string = string> extends Job
   #data: Content<Data>;
   #result: Content<unknown>;
 
-  constructor(verbs: JobVerbs, id: string, row: ReadonlyMap<string, Bytes>, contents: Contents<Data>) {
+  constructor(verbs: JobActions, id: string, row: ReadonlyMap<string, Bytes>, contents: Contents<Data>) {
     super(verbs, id, (text(row, "name") ?? NAME_DEFAULT) as Name);
     this.state = row.get("state") ?? "unknown";
     this.attempts = count(row, "attempts");

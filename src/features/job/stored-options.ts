@@ -4,7 +4,7 @@ import { ATTEMPTS_MAX, KEEP_LOGS_MAX, RESULT_KEPT_MS_MAX } from "../../core/supp
 import { type Duration, durationMs } from "../../core/support/duration.ts";
 import { assertWhole } from "../../core/support/option-check.ts";
 import { EchoMQError } from "../../protocol/errors.ts";
-import { checkedRetention, type Keep, type RetentionOptions } from "../command/retention-terms.ts";
+import { checkedRetention, type Keep, type RetentionOptions } from "../command/retention-policy.ts";
 import { type CheckedBackoff, checkedBackoff, type JobBackoff } from "../retry/backoff.ts";
 import { boundedCarrier, type TraceCarrier } from "./trace-carrier.ts";
 

@@ -5,12 +5,12 @@ import { PAGE_LANES_DEFAULT, PAGE_LANES_MAX } from "../../core/support/defaults.
 import { assertKnownOptions, assertWhole, isName } from "../../core/support/option-check.ts";
 import { type Bytes, textOf } from "../../protocol/bytes.ts";
 import { EchoMQError } from "../../protocol/errors.ts";
-import { readReadyTime } from "../command/ready-time.ts";
 import { quote } from "../../protocol/quote.ts";
 import { bytesReply, listOf, numberReply, pairsOf } from "../command/command-reply.ts";
 import { indexedTopLanes } from "../command/lane-index.ts";
 import { laneNamePages } from "../command/lane-names.ts";
 import { QueueKeys } from "../command/queue-keys.ts";
+import { readReadyTime } from "../command/ready-time.ts";
 import { type LaneStatus, readLaneStatuses } from "./lane-status.ts";
 
 /** Which lanes to list. */

@@ -59,7 +59,7 @@ function jsonOf(data: unknown, refused: readonly ObjectType[]): string {
   try {
     text = JSON.stringify(data);
     // Serialization succeeded, so there are no cycles.
-    if (text !== undefined) refuseChanged(data, "data", refused);
+    if (text !== undefined) rejectChanged(data, "data", refused);
   } catch (cause) {
     if (isEchoMQError(cause, "invalid_payload")) throw cause;
     // User getters and `toJSON` can throw anything, even on the second read.
@@ -80,7 +80,7 @@ interface Changed {
 }
 
 /** Throws `invalid_payload` for the first value, at any depth, that would not survive a JSON round trip. */
-function refuseChanged(value: unknown, path: string, refused: readonly ObjectType[]): void {
+function rejectChanged(value: unknown, path: string, refused: readonly ObjectType[]): void {
   const changed = firstChanged(value, refused);
   if (changed === undefined) return;
   const at = `${path}${changed.path}`;

@@ -40,7 +40,7 @@ import { type FlowRetry, retryFlow } from "../flow/flow-retry.ts";
 import { warnOfIgnoredFlowOptions } from "../flow/flow-shared-mode.ts";
 import { type FlowReader, type FlowSource, type FlowTree, type FlowTreeOptions, readFlow } from "../flow/flow-tree.ts";
 import { type AddedFlowJob, FlowWriter, type WriteOutcome } from "../flow/flow-writer.ts";
-import { type MintSource, mintThroughOutage, openMint } from "../id/id-source.ts";
+import { generateThroughOutage, type IdGeneratorSource, openIdGenerator } from "../id/id-source.ts";
 import { AddedJob } from "../job/job.ts";
 import { type RetryFlowOptions, skipsFailedChildren } from "../job/job-arguments.ts";
 import type { IfAnyDeclared } from "../job/result-types.ts";
@@ -120,7 +120,7 @@ export class FlowProducerCore<Queues = AnyQueues> implements AsyncDisposable {
   readonly #jobs: Jobs;
   readonly #flows: Flows;
   readonly #planner: FlowPlanner;
-  readonly #mint: MintSource;
+  readonly #mint: IdGeneratorSource;
   readonly #telemetry: Telemetry | undefined;
   readonly #names: NamedQueues;
   /** One entry per queue used, so bounded by the application's queue count. */
@@ -150,7 +150,7 @@ export class FlowProducerCore<Queues = AnyQueues> implements AsyncDisposable {
     this.#planner = new FlowPlanner({ queueOf: (name) => this.#queueOf(name), maxDepth });
     assertKnownOptions(queues, { owner: "queues of FlowProducer", known: Object.keys(queues) });
     for (const name of Object.keys(queues)) this.#queueOf(name);
-    this.#mint = openMint(engine, node, (error) => this.#logger.warn("Could not reserve new IDs", { error }));
+    this.#mint = openIdGenerator(engine, node, (error) => this.#logger.warn("Could not reserve new IDs", { error }));
   }
 
   /**
@@ -377,7 +377,7 @@ export class FlowProducerCore<Queues = AnyQueues> implements AsyncDisposable {
   /** Generates IDs, waiting out an outage until `retryUntil`. */
   async #mintAll(count: number, retryUntil: number): Promise<string[]> {
     const { clock } = this.#lease.engine.ports;
-    return await mintThroughOutage(this.#mint, count, { clock, mayWait: () => clock.now() < retryUntil });
+    return await generateThroughOutage(this.#mint, count, { clock, mayWait: () => clock.now() < retryUntil });
   }
 
   async #planOf(flow: unknown, index: number): Promise<FlowPlan> {

@@ -59,7 +59,7 @@ import { removeJob } from "../flow/flow-removal.ts";
 import { type FlowRetry, retryFlow } from "../flow/flow-retry.ts";
 import { cancelJob, delayJob, promoteJob } from "../flow/job-actions.ts";
 import type { JobPlace } from "../flow/job-place.ts";
-import { type AddedJob, type JobVerbs, type StoredJob, storedJob } from "../job/job.ts";
+import { type AddedJob, type JobActions, type StoredJob, storedJob } from "../job/job.ts";
 import { JobAdder, type UncheckedItem } from "../job/job-adder.ts";
 import {
   checkedRetry,
@@ -144,7 +144,7 @@ export type StoredJobOf<Payloads> = {
 
 /** The producer API of a queue. */
 export class QueueCore<Payloads extends PayloadMap<Payloads> = Record<string, unknown>>
-  implements JobVerbs, AsyncDisposable
+  implements JobActions, AsyncDisposable
 {
   readonly name: string;
   readonly #lease: EngineLease;
@@ -1025,7 +1025,7 @@ export class QueueCore<Payloads extends PayloadMap<Payloads> = Record<string, un
 }
 
 /** Narrows the reply of a command sent without a fencing token, which cannot be stale. */
-function unfenced<Answer extends string>(answer: Answer): Exclude<Answer, "stale"> {
-  if (answer !== "stale") return answer as Exclude<Answer, "stale">;
+function unfenced<CommandReply extends string>(answer: CommandReply): Exclude<CommandReply, "stale"> {
+  if (answer !== "stale") return answer as Exclude<CommandReply, "stale">;
   throw new EchoMQError("internal", "The server reported a stale token, but no token was sent");
 }

@@ -6,7 +6,7 @@
 
 import type { Logger } from "../../core/engine/ports.ts";
 import { lacksUnit } from "../../core/support/duration.ts";
-import type { Retention } from "../command/retention-terms.ts";
+import type { Retention } from "../command/retention-policy.ts";
 
 const OPTIONS = ["removeOnComplete", "removeOnFail"] as const;
 

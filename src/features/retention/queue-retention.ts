@@ -16,7 +16,7 @@ import {
   keepArguments,
   type Retention,
   storedRetention,
-} from "../command/retention-terms.ts";
+} from "../command/retention-policy.ts";
 
 /** The settings passed to {@link setQueueRetention}. */
 export interface RetentionChange {

@@ -56,7 +56,7 @@ export interface JobSchedulerInfo {
 }
 
 /** The queue methods that a scheduler delegates to. */
-export interface SchedulerVerbs {
+export interface SchedulerActions {
   runJobScheduler(id: string): Promise<RunNowResult>;
   previewJobScheduler(id: string, count?: number): Promise<Date[]>;
   skipJobScheduler(id: string): Promise<Date | undefined>;
@@ -72,9 +72,9 @@ export class JobScheduler {
   readonly facts: JobSchedulerInfo;
   /** The upsert's outcome; `undefined` if the scheduler was only read. */
   readonly outcome: UpsertOutcome | undefined;
-  readonly #verbs: SchedulerVerbs;
+  readonly #verbs: SchedulerActions;
 
-  constructor(verbs: SchedulerVerbs, info: JobSchedulerInfo, outcome: UpsertOutcome | undefined) {
+  constructor(verbs: SchedulerActions, info: JobSchedulerInfo, outcome: UpsertOutcome | undefined) {
     this.#verbs = verbs;
     this.id = info.id;
     this.facts = info;

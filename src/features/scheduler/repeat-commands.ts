@@ -11,7 +11,7 @@ import { type Bytes, bytesOf } from "../../protocol/bytes.ts";
 import type { Verb } from "../../protocol/verbs.generated.ts";
 import { rethrowForQueue } from "../command/backlog-full.ts";
 import { type Data, dataBytes, decimal } from "../command/command-arguments.ts";
-import { actOrRefusal } from "../command/command-call.ts";
+import { actOrRejection } from "../command/command-call.ts";
 import { bytesReply, listOf, numberReply, unexpected } from "../command/command-reply.ts";
 import { QueueKeys } from "../command/queue-keys.ts";
 import { readServerNow } from "../command/server-clock.ts";
@@ -272,7 +272,7 @@ export class Repeats {
     const { base, keys, name } = place;
     const [set = "", record = ""] = keys;
     const call = { verb, keys: [set, record, `${base}job:${args[0] ?? ""}`, base], args: [name, ...args] };
-    const reply = await actOrRefusal(this.#engine, call, ["kind"]);
+    const reply = await actOrRejection(this.#engine, call, ["kind"]);
     if (reply === "kind") return reply;
     return wordOf(reply, { 1: "fired", 2: "overlapping", 3: "held", 0: "not_due", "-1": "gone" });
   }

@@ -17,7 +17,7 @@ import { EchoMQError, isEchoMQError } from "../../protocol/errors.ts";
 import { quote } from "../../protocol/quote.ts";
 import { QueueKeys } from "../command/queue-keys.ts";
 import { COLLISIONS_MAX, idCollision } from "../id/id-collision.ts";
-import { type MintSource, mintAll, openMint } from "../id/id-source.ts";
+import { type IdGeneratorSource, mintAll, openIdGenerator } from "../id/id-source.ts";
 import { ClockCorrection } from "./clock-correction.ts";
 import { type FiringDecision, type FiringPolicy, firingDecision } from "./firing-plan.ts";
 import { OccurrenceIds } from "./occurrence-ids.ts";
@@ -31,11 +31,11 @@ const DUE_LIMIT = 100;
 const AT_ONCE = 16;
 
 /** Reads per round. Remaining work continues in the next round. */
-const LOOKS_PER_ROUND_MAX = 50;
+const SCANS_PER_ROUND_MAX = 50;
 
 /** The initial retry delay. It doubles up to the maximum. */
-const REST_MS_MIN = 100;
-const REST_MS_MAX = 5000;
+const RETRY_MS_MIN = 100;
+const RETRY_MS_MAX = 5000;
 
 /** Retry delay for a scheduler that this process cannot fire. */
 const STUCK_MS = 60_000;
@@ -74,11 +74,11 @@ export class SchedulerLoop extends PeriodicService {
   readonly #rules: Map<string, Recurrence | EchoMQError> = new Map();
   /** When each failing scheduler was last logged. */
   readonly #loggedAt: Map<string, number> = new Map();
-  #mint: MintSource | undefined;
+  #mint: IdGeneratorSource | undefined;
   #nextInMs = Number.POSITIVE_INFINITY;
   /** Client time of the round scheduled by {@link SchedulerLoop.#nextInMs}. */
   #nextRoundAt = Number.POSITIVE_INFINITY;
-  #restMs = 0;
+  #retryMs = 0;
   /** A due scheduler cannot be fired here, so sweep hints are ignored. */
   #isStuck = false;
 
@@ -92,7 +92,7 @@ export class SchedulerLoop extends PeriodicService {
 
   /** Applies a sweep's hint that the next occurrence is in `ms`; negative for none. */
   expect(ms: number): void {
-    if (ms < 0 || this.#restMs > 0 || this.#isStuck) return;
+    if (ms < 0 || this.#retryMs > 0 || this.#isStuck) return;
     // A round that is running or due at about the same time will pick it up.
     if (this.#options.clock.now() + ms < this.#nextRoundAt - EARLIER_MS) this.kick();
   }
@@ -108,7 +108,7 @@ export class SchedulerLoop extends PeriodicService {
 
   protected override nextDelayMs(): number {
     const { idleMs = Number.POSITIVE_INFINITY, clock } = this.#options;
-    const ms = this.#restMs > 0 ? this.#restMs : Math.min(this.#nextInMs, idleMs);
+    const ms = this.#retryMs > 0 ? this.#retryMs : Math.min(this.#nextInMs, idleMs);
     this.#nextRoundAt = clock.now() + ms;
     return ms;
   }
@@ -116,16 +116,16 @@ export class SchedulerLoop extends PeriodicService {
   protected override async round(): Promise<void> {
     if (this.#options.engine.state !== "ready") return;
     // Assume failure until the round succeeds.
-    this.#restMs = Math.min(Math.max(this.#restMs * 2, REST_MS_MIN), REST_MS_MAX);
+    this.#retryMs = Math.min(Math.max(this.#retryMs * 2, RETRY_MS_MIN), RETRY_MS_MAX);
     const round: Round = { tried: new Set(), offsets: { repeat: 0, cron: 0 }, failure: undefined };
     this.#nextInMs = await this.#fireAll(round);
     if (round.failure !== undefined) throw round.failure.error;
-    this.#restMs = 0;
+    this.#retryMs = 0;
   }
 
   /** Fires due schedulers and returns the ms until the next check. */
   async #fireAll(round: Round): Promise<number> {
-    for (let looks = 0; looks < LOOKS_PER_ROUND_MAX && this.isRunning; looks++) {
+    for (let looks = 0; looks < SCANS_PER_ROUND_MAX && this.isRunning; looks++) {
       const found = await this.#repeats.due(this.#options.queue, { limit: DUE_LIMIT, offsets: round.offsets });
       const fresh = this.#untried(round, found);
       if (fresh.length === 0 && !isFull(found)) {
@@ -211,7 +211,7 @@ export class SchedulerLoop extends PeriodicService {
     fire: (id: string) => Promise<FiringOutcome | "kind">,
   ): Promise<FiringOutcome | "kind"> {
     const { engine, queue, logger } = this.#options;
-    this.#mint ??= openMint(engine, undefined, (error) => logger.debug("Could not reserve new IDs", { error }));
+    this.#mint ??= openIdGenerator(engine, undefined, (error) => logger.debug("Could not reserve new IDs", { error }));
     for (let collisions = 1; ; collisions++) {
       const [id = ""] = collisions === 1 && ownId !== undefined ? [ownId] : await mintAll(this.#mint, 1);
       const outcome = await fire(id);

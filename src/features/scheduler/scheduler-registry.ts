@@ -17,12 +17,12 @@ import type { JobAdder } from "../job/job-adder.ts";
 import type { Draft } from "../job/job-draft.ts";
 import type { JobOptions } from "../job/job-options.ts";
 import type { PayloadCodec } from "../payload/payload-codec.ts";
-import { JobScheduler, type JobSchedulerInfo, type RunNowResult, type SchedulerVerbs } from "./job-scheduler.ts";
+import { JobScheduler, type JobSchedulerInfo, type RunNowResult, type SchedulerActions } from "./job-scheduler.ts";
 import { OccurrenceIds } from "./occurrence-ids.ts";
 import { type Recurrence, recurrenceOf } from "./recurrence.ts";
 import { ENDED_AT, Repeats, type ShownRepeat, wholeOf } from "./repeat-commands.ts";
 import { scheduleDateMs, warnOfSeconds } from "./schedule-date.ts";
-import { freshFacts, storedFacts } from "./scheduler-facts.ts";
+import { freshInfo, storedInfo } from "./scheduler-info.ts";
 import {
   type Instant,
   type OverlapPolicy,
@@ -106,7 +106,7 @@ const WORD_OF: Readonly<Record<string, string>> = {
 };
 
 /** The schedulers of one queue. */
-export class JobSchedulers implements SchedulerVerbs {
+export class JobSchedulers implements SchedulerActions {
   readonly #options: JobSchedulersOptions;
   readonly #repeats: Repeats;
 
@@ -137,16 +137,16 @@ export class JobSchedulers implements SchedulerVerbs {
     });
     const stored = await this.#record(bytesOf(id));
     if (stored !== undefined) await new OccurrenceIds(engine, queue).prepare(stored);
-    const facts = stored && (await this.#factsOf(stored.name, stored));
+    const info = stored && (await this.#infoOf(stored.name, stored));
     // It was removed concurrently, so return it as created.
-    return new JobScheduler(this, facts ?? freshFacts(id, { plan, draft, firstAtMs }), outcome);
+    return new JobScheduler(this, info ?? freshInfo(id, { plan, draft, firstAtMs }), outcome);
   }
 
   /** Reads one scheduler; `undefined` when there is none. */
   async get(id: string): Promise<JobScheduler | undefined> {
     assertSchedulerId(id);
-    const facts = await this.#read(bytesOf(id));
-    return facts === undefined ? undefined : new JobScheduler(this, facts, undefined);
+    const info = await this.#read(bytesOf(id));
+    return info === undefined ? undefined : new JobScheduler(this, info, undefined);
   }
 
   /** Lists a page of schedulers by next run time. */
@@ -157,7 +157,7 @@ export class JobSchedulers implements SchedulerVerbs {
     const page = await readSchedulerPage(this.#options.engine, this.#options.queue, { cursor, limit });
     const schedulers: JobScheduler[] = [];
     for (const stored of page.stored) {
-      schedulers.push(new JobScheduler(this, await this.#factsOf(stored.name, stored), undefined));
+      schedulers.push(new JobScheduler(this, await this.#infoOf(stored.name, stored), undefined));
     }
     return { schedulers, cursor: page.cursor };
   }
@@ -237,13 +237,13 @@ export class JobSchedulers implements SchedulerVerbs {
 
   async #read(name: Bytes): Promise<JobSchedulerInfo | undefined> {
     const shown = await this.#record(name);
-    return shown === undefined ? undefined : await this.#factsOf(name, shown);
+    return shown === undefined ? undefined : await this.#infoOf(name, shown);
   }
 
-  async #factsOf(name: Bytes, shown: ShownRepeat): Promise<JobSchedulerInfo> {
+  async #infoOf(name: Bytes, shown: ShownRepeat): Promise<JobSchedulerInfo> {
     const { codec, payloadBytesMax } = this.#options;
     const data = await decoded(() => codec.decode(shown.record.get("template") ?? "", payloadBytesMax));
-    return storedFacts(textOf(name), { ...shown, data });
+    return storedInfo(textOf(name), { ...shown, data });
   }
 }
 

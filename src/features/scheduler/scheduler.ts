@@ -6,7 +6,7 @@
  */
 
 import type { Logger } from "../../core/engine/ports.ts";
-import { SCHEDULER_BEAT_MS_DEFAULT, SCHEDULER_QUEUES_MAX } from "../../core/support/defaults.ts";
+import { SCHEDULER_HEARTBEAT_MS_DEFAULT, SCHEDULER_QUEUES_MAX } from "../../core/support/defaults.ts";
 import type { Duration } from "../../core/support/duration.ts";
 import type { EngineLease } from "../../core/support/engine-lease.ts";
 import { type QueueServiceKind, QueueServices } from "../command/queue-services.ts";
@@ -26,10 +26,10 @@ const KIND: QueueServiceKind<SchedulerLoop> = {
   owner: "Scheduler",
   example: 'new Scheduler(["mail"], { connection })',
   queuesMax: SCHEDULER_QUEUES_MAX,
-  beatMsDefault: SCHEDULER_BEAT_MS_DEFAULT,
+  heartbeatMsDefault: SCHEDULER_HEARTBEAT_MS_DEFAULT,
   make: (options) => new SchedulerLoop(options),
-  cue: "r",
-  deafText: "Could not subscribe to scheduler changes; polling instead",
+  trigger: "r",
+  unsubscribedText: "Could not subscribe to scheduler changes; polling instead",
   failureText: "could not fire schedulers",
   keepsProcessAlive: true,
 };

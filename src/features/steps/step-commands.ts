@@ -5,7 +5,7 @@
 import type { Engine, Reply } from "../../core/engine/engine.ts";
 import { type Bytes, bytesOf, textOf } from "../../protocol/bytes.ts";
 import { assertValidId } from "../../protocol/id.ts";
-import { actOrRefusal } from "../command/command-call.ts";
+import { actOrRejection } from "../command/command-call.ts";
 import { bytesReply, listOf, numberReply, pairsOf } from "../command/command-reply.ts";
 import { QueueKeys } from "../command/queue-keys.ts";
 import type { JobPlace } from "../flow/job-place.ts";
@@ -65,7 +65,7 @@ export class StepCommands {
 
   async save(token: number, write: { readonly number: number; readonly changes: Change[] }): Promise<Status | "lost"> {
     const args = [this.#id, String(token), String(write.number), ...write.changes.flat()];
-    const reply = await actOrRefusal(this.#engine, { verb: "SSAVE", keys: [this.#row, this.#base], args }, LOST);
+    const reply = await actOrRejection(this.#engine, { verb: "SSAVE", keys: [this.#row, this.#base], args }, LOST);
     return typeof reply === "string" ? "lost" : statusOf(reply);
   }
 
@@ -123,7 +123,7 @@ export class StepCommands {
 
   async #release(verb: "SPARK" | "SRESET", args: readonly Bytes[]): Promise<boolean | "lost"> {
     const call = { verb, keys: [this.#row, this.#base], args: [this.#id, ...args] };
-    const reply = await actOrRefusal(this.#engine, call, LOST);
+    const reply = await actOrRejection(this.#engine, call, LOST);
     return typeof reply === "string" ? "lost" : reply === 1;
   }
 }

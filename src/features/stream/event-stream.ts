@@ -15,7 +15,7 @@ import { type Bytes, textOf } from "../../protocol/bytes.ts";
 import { EchoMQError, isEchoMQError } from "../../protocol/errors.ts";
 import { assertQueueName } from "../../protocol/key.ts";
 import { NODE_MAX } from "../../protocol/mint.ts";
-import { type MintSource, openMint } from "../id/id-source.ts";
+import { type IdGeneratorSource, openIdGenerator } from "../id/id-source.ts";
 import { type ReadRange, Streams, streamKey, type TrimWindow } from "./stream-commands.ts";
 import { type GroupState, groupStates } from "./stream-group.ts";
 import { fieldBytes, type RecordFields, type StreamRecord } from "./stream-record.ts";
@@ -59,7 +59,7 @@ export class EventStreamCore implements AsyncDisposable {
   readonly #engine: Engine;
   readonly #streams: Streams;
   readonly #writer: StreamWriter;
-  readonly #mint: MintSource;
+  readonly #mint: IdGeneratorSource;
   readonly #logger: Logger;
   readonly #maxLength: number | undefined;
   readonly #maxAgeMs: number | undefined;
@@ -90,7 +90,7 @@ export class EventStreamCore implements AsyncDisposable {
     this.#logger = checkedLogger(options.logger, this.#engine.ports.logger);
     this.#streams = new Streams(this.#engine);
     this.#writer = new StreamWriter(this.#engine, queueName, name);
-    this.#mint = openMint(this.#engine, node, (error) => this.#warn("Could not reserve new IDs", error));
+    this.#mint = openIdGenerator(this.#engine, node, (error) => this.#warn("Could not reserve new IDs", error));
   }
 
   /**
@@ -211,22 +211,22 @@ export class EventStreamCore implements AsyncDisposable {
   async #append(bodies: readonly Bytes[][]): Promise<AppendVerdict[]> {
     // Without an await between records, a later call cannot overtake a batch.
     const records: EncodedRecord[] = [];
-    for (const fields of bodies) records.push({ id: this.#tryMint() ?? (await this.#mintLater()), fields });
+    for (const fields of bodies) records.push({ id: this.#tryGenerateId() ?? (await this.#generateLater()), fields });
     const verdicts = await this.#writer.append(records);
     const count = verdicts.filter(({ error }) => error === undefined).length;
     if (count > 0) await this.#appended(count);
     return verdicts;
   }
 
-  #tryMint(): string | undefined {
+  #tryGenerateId(): string | undefined {
     if (this.#closing !== undefined) throw new EchoMQError("closed", "The stream was closed.");
-    return this.#mint.tryMint("EVT");
+    return this.#mint.tryGenerateId("EVT");
   }
 
-  async #mintLater(): Promise<string> {
+  async #generateLater(): Promise<string> {
     for (;;) {
       await this.#mint.whenReady();
-      const id = this.#tryMint();
+      const id = this.#tryGenerateId();
       if (id !== undefined) return id;
     }
   }

@@ -55,7 +55,7 @@ export function abortIfExpired(held: HeldRecord, since: number): void {
   abortHandler(held, "lease_lost", `The lease of record ${held.delivery.entryId} could not be renewed in time`);
 }
 
-export class StreamHand {
+export class InFlightRecords {
   readonly #held = new Map<string, HeldRecord>();
   readonly #ready: HeldRecord[] = [];
   readonly #capacity: number;

@@ -3,7 +3,7 @@
  */
 
 import { isEchoMQError } from "../../protocol/errors.ts";
-import { PAGE, REST_MS_MAX, REST_MS_MIN, type StreamParts } from "./stream-parts.ts";
+import { PAGE, RETRY_MS_MAX, RETRY_MS_MIN, type StreamParts } from "./stream-parts.ts";
 
 /** The outstanding acknowledgements of one consumer. */
 export class StreamAcknowledger {
@@ -31,20 +31,20 @@ export class StreamAcknowledger {
 
   /** Retries until confirmed, including records that finish meanwhile. */
   async #acknowledgeAll(): Promise<void> {
-    for (let restMs = REST_MS_MIN; this.#toAcknowledge.size > 0; restMs = Math.min(restMs * 2, REST_MS_MAX)) {
+    for (let retryMs = RETRY_MS_MIN; this.#toAcknowledge.size > 0; retryMs = Math.min(retryMs * 2, RETRY_MS_MAX)) {
       const ids = [...this.#toAcknowledge].slice(0, PAGE);
       try {
         await this.#parts.group.acknowledge(ids);
-        restMs = REST_MS_MIN / 2;
+        retryMs = RETRY_MS_MIN / 2;
         for (const id of ids) {
           this.#toAcknowledge.delete(id);
-          this.#parts.hand.drop(id);
+          this.#parts.inFlight.drop(id);
         }
         this.#parts.onRoom();
       } catch (error) {
         this.#parts.onError(error);
         if (isEchoMQError(error, "closed")) break;
-        await new Promise<void>((resolve) => this.#parts.engine.ports.clock.after(restMs, resolve));
+        await new Promise<void>((resolve) => this.#parts.engine.ports.clock.after(retryMs, resolve));
       }
     }
     // Cleared in the same step as the last check, or a record that ends in between would never be acknowledged.

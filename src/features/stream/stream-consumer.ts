@@ -19,7 +19,7 @@ import { within } from "../../core/support/with-deadline.ts";
 import { EchoMQError, isEchoMQError } from "../../protocol/errors.ts";
 import { assertQueueName } from "../../protocol/key.ts";
 import { quote } from "../../protocol/quote.ts";
-import { abortHandler, StreamHand } from "./in-flight-records.ts";
+import { abortHandler, InFlightRecords } from "./in-flight-records.ts";
 import { StreamAcknowledger } from "./stream-acknowledger.ts";
 import { streamKey } from "./stream-commands.ts";
 import { STREAM_EVENT_NAMES, type StreamConsumerEvents, type StreamHandler } from "./stream-events.ts";
@@ -44,7 +44,7 @@ export class StreamConsumerCore implements AsyncDisposable {
   readonly #engine: Engine;
   readonly #group: StreamGroup;
   readonly #emitter: Emitter<StreamConsumerEvents>;
-  readonly #hand: StreamHand;
+  readonly #inFlight: InFlightRecords;
   readonly #reader: StreamReader;
   readonly #runner: StreamRunner;
   readonly #acknowledger: StreamAcknowledger;
@@ -95,7 +95,7 @@ export class StreamConsumerCore implements AsyncDisposable {
     this.#emitter = new Emitter<StreamConsumerEvents>(STREAM_EVENT_NAMES, (error) =>
       logger.warn("A stream consumer listener threw", { stream: streamName, error }),
     );
-    this.#hand = new StreamHand(settings.prefetch + settings.concurrency);
+    this.#inFlight = new InFlightRecords(settings.prefetch + settings.concurrency);
     const parts = this.#createParts();
     this.#acknowledger = new StreamAcknowledger(parts);
     // Records that wait behind a crash suspect start once it has run for too long.
@@ -132,7 +132,7 @@ export class StreamConsumerCore implements AsyncDisposable {
 
   /** Resolves when no records are in flight. New records may still arrive later. */
   idle(): Promise<void> {
-    return this.#waits.until(() => this.#hand.size === 0 && this.#reader.isCaughtUp);
+    return this.#waits.until(() => this.#inFlight.size === 0 && this.#reader.isCaughtUp);
   }
 
   /** Adds a listener. Throws `unknown_option` for an unknown event. */
@@ -172,7 +172,7 @@ export class StreamConsumerCore implements AsyncDisposable {
     assertKnownOptions(options, { owner: "close", known: ["timeout"] });
     const timeoutMs = durationMs(options.timeout ?? WORKER_CLOSE_MS_DEFAULT, "timeout");
     this.#closing ??= this.#close(timeoutMs);
-    return this.#hand.runningCount === 0 ? this.#closing : this.#runner.tracker.unlessHandlerWaits(this.#closing);
+    return this.#inFlight.runningCount === 0 ? this.#closing : this.#runner.tracker.unlessHandlerWaits(this.#closing);
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
@@ -186,7 +186,7 @@ export class StreamConsumerCore implements AsyncDisposable {
       settings: this.#settings,
       engine: this.#engine,
       group: this.#group,
-      hand: this.#hand,
+      inFlight: this.#inFlight,
       emitter: this.#emitter,
       now: () => this.#now(),
       onError: (error) => this.#report(error),
@@ -205,10 +205,10 @@ export class StreamConsumerCore implements AsyncDisposable {
     this.#readyNow();
     this.#runner.stop();
     await this.#reader.stop();
-    const quiet = this.#waits.until(() => this.#hand.runningCount === 0 && this.#acknowledger.pending.size === 0);
+    const quiet = this.#waits.until(() => this.#inFlight.runningCount === 0 && this.#acknowledger.pending.size === 0);
     await within(clock, quiet, timeoutMs);
     await within(clock, this.#loop ?? Promise.resolve(), Math.max(LAST_MS, deadlineAt - this.#now()));
-    for (const held of this.#hand.running())
+    for (const held of this.#inFlight.running())
       abortHandler(held, "closing", "The consumer is closing and will release the record");
     this.#renewer.stop();
     if (this.#engine.state === "ready") await within(clock, this.#giveAllBack(), LAST_MS);
@@ -219,7 +219,7 @@ export class StreamConsumerCore implements AsyncDisposable {
 
   /** Releases the remaining records, or leaves the group if there are none. */
   async #giveAllBack(): Promise<void> {
-    const left = this.#hand.all().filter(({ delivery }) => !this.#acknowledger.pending.has(delivery.entryId));
+    const left = this.#inFlight.all().filter(({ delivery }) => !this.#acknowledger.pending.has(delivery.entryId));
     try {
       await Promise.all(
         left.map(({ delivery, stage, isInterrupted }) => {

@@ -6,7 +6,7 @@
  */
 
 import type { Engine, Reply } from "../../core/engine/engine.ts";
-import { refusalWord } from "../../core/engine/refusal.ts";
+import { errorPrefix } from "../../core/engine/rejection.ts";
 import { type Confirmation, unconfirmedWriteOf } from "../../core/engine/unconfirmed-writes.ts";
 import { assertName } from "../../core/support/option-check.ts";
 import { type Bytes, bytesOf } from "../../protocol/bytes.ts";
@@ -91,7 +91,7 @@ export class StreamGroup {
       await this.#engine.command(["XGROUP", "CREATE", this.#key, this.#group, at, "MKSTREAM"]);
       return true;
     } catch (error) {
-      if (isEchoMQError(error) && refusalWord(error.message) === "BUSYGROUP") return false;
+      if (isEchoMQError(error) && errorPrefix(error.message) === "BUSYGROUP") return false;
       // A full server rejects the command before it looks for the group, but an existing group can still be read.
       const position = isEchoMQError(error, "out_of_memory") ? await this.position().catch(() => undefined) : undefined;
       if (position !== undefined) return false;
@@ -263,7 +263,7 @@ export async function groupStates(
 
 /** Whether the error means that the stream or group was deleted during a read. */
 export function isGroupGone(error: unknown): boolean {
-  return isEchoMQError(error, "refused") && refusalWord(error.message) === "NOGROUP";
+  return isEchoMQError(error, "refused") && errorPrefix(error.message) === "NOGROUP";
 }
 
 /** Returns a lookup for a reply of alternating names and values. A value may equal a name. */

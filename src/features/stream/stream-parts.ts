@@ -2,14 +2,14 @@
 
 import type { Engine } from "../../core/engine/engine.ts";
 import type { Emitter } from "../../core/support/emitter.ts";
-import type { StreamHand } from "./in-flight-records.ts";
+import type { InFlightRecords } from "./in-flight-records.ts";
 import type { StreamConsumerEvents } from "./stream-events.ts";
 import type { StreamGroup } from "./stream-group.ts";
 import type { StreamConsumerSettings } from "./stream-options.ts";
 
 /** The initial and maximum retry delays for server calls. The delay doubles after each failure. */
-export const REST_MS_MIN = 100;
-export const REST_MS_MAX = 5000;
+export const RETRY_MS_MIN = 100;
+export const RETRY_MS_MAX = 5000;
 
 /** Maximum records per scan, acknowledgement or renewal. */
 export const PAGE = 100;
@@ -21,7 +21,7 @@ export interface StreamParts {
   readonly settings: StreamConsumerSettings;
   readonly engine: Engine;
   readonly group: StreamGroup;
-  readonly hand: StreamHand;
+  readonly inFlight: InFlightRecords;
   readonly emitter: Emitter<StreamConsumerEvents>;
   /** Monotonic client time in ms. */
   readonly now: () => number;

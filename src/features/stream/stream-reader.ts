@@ -12,7 +12,7 @@ import { isEchoMQError } from "../../protocol/errors.ts";
 import type { Origin } from "./in-flight-records.ts";
 import { streamKey } from "./stream-commands.ts";
 import { type Delivery, isGroupGone } from "./stream-group.ts";
-import { PAGE, REST_MS_MAX, REST_MS_MIN, type StreamParts } from "./stream-parts.ts";
+import { PAGE, RETRY_MS_MAX, RETRY_MS_MIN, type StreamParts } from "./stream-parts.ts";
 
 /** A redelivery counts only when its handler starts, so that a crash does not count against buffered records. */
 const UNCOUNTED = { counted: false };
@@ -82,8 +82,8 @@ export class StreamReader {
     while (walk.after !== undefined && !this.#isClosing) {
       const { after } = walk;
       await this.#withRetries(async () => {
-        if (this.#parts.hand.room === 0) return await this.#pause();
-        const page = await this.#parts.group.backlog(after, Math.min(PAGE, this.#parts.hand.room), UNCOUNTED);
+        if (this.#parts.inFlight.room === 0) return await this.#pause();
+        const page = await this.#parts.group.backlog(after, Math.min(PAGE, this.#parts.inFlight.room), UNCOUNTED);
         walk.after = page.next;
         this.#take(page.deliveries, "recovered");
       });
@@ -93,7 +93,7 @@ export class StreamReader {
   /** One iteration: handles due work, reads new records, then waits. */
   async #step(): Promise<void> {
     const now = this.#parts.now();
-    if (now >= this.#takeOverAt && this.#parts.hand.room > 0) await this.#takeOver(now);
+    if (now >= this.#takeOverAt && this.#parts.inFlight.room > 0) await this.#takeOver(now);
     await this.#retryDue();
     if (this.#mayHaveNew && this.#roomForNew() > 0) return await this.#readNew();
     await this.#pause();
@@ -101,9 +101,11 @@ export class StreamReader {
 
   #roomForNew(): number {
     const { prefetch, concurrency } = this.#parts.settings;
-    const free = prefetch + concurrency - this.#parts.hand.runningCount - this.#parts.hand.readyCount;
+    const free = prefetch + concurrency - this.#parts.inFlight.runningCount - this.#parts.inFlight.readyCount;
     // Refill at half capacity to avoid reading records one by one.
-    return free * 2 >= prefetch || this.#parts.hand.readyCount === 0 ? Math.min(free, this.#parts.hand.room) : 0;
+    return free * 2 >= prefetch || this.#parts.inFlight.readyCount === 0
+      ? Math.min(free, this.#parts.inFlight.room)
+      : 0;
   }
 
   async #readNew(): Promise<void> {
@@ -129,7 +131,7 @@ export class StreamReader {
   /** Claims one page of idle records. The next round continues the scan. */
   async #takeOver(now: number): Promise<void> {
     const { idleMs } = this.#parts.settings;
-    const count = Math.min(PAGE, this.#parts.hand.room);
+    const count = Math.min(PAGE, this.#parts.inFlight.room);
     const page = await this.#parts.group.takeOver(idleMs, this.#takeOverFrom, count, UNCOUNTED);
     this.#take(page.deliveries, "recovered");
     this.#takeOverFrom = page.next ?? "0-0";
@@ -153,20 +155,20 @@ export class StreamReader {
   }
 
   async #retryDue(): Promise<void> {
-    const due = this.#parts.hand.due(this.#parts.now()).slice(0, PAGE);
+    const due = this.#parts.inFlight.due(this.#parts.now()).slice(0, PAGE);
     if (due.length === 0) return;
     for (const id of due) {
-      const held = this.#parts.hand.get(id);
+      const held = this.#parts.inFlight.get(id);
       if (held?.isInterrupted === true) await this.#parts.group.giveBack(id, 0, held.delivery.attempts - 1);
     }
     const again = await this.#parts.group.retake(due, UNCOUNTED);
     const found = new Set(again.map(({ entryId }) => entryId));
-    for (const id of due) if (!found.has(id)) this.#parts.hand.drop(id);
+    for (const id of due) if (!found.has(id)) this.#parts.inFlight.drop(id);
     this.#take(again, "retried");
   }
 
   #take(deliveries: readonly Delivery[], origin: Origin): void {
-    this.#parts.hand.take(deliveries, origin, this.#parts.now());
+    this.#parts.inFlight.take(deliveries, origin, this.#parts.now());
     this.#hooks.onRecords();
   }
 
@@ -174,8 +176,8 @@ export class StreamReader {
   async #pause(): Promise<void> {
     if (this.#isClosing) return;
     const now = this.#parts.now();
-    const takeOverAt = this.#parts.hand.room > 0 ? this.#takeOverAt : Number.POSITIVE_INFINITY;
-    const at = Math.min(takeOverAt, this.#parts.hand.nextDueAt() ?? Number.POSITIVE_INFINITY);
+    const takeOverAt = this.#parts.inFlight.room > 0 ? this.#takeOverAt : Number.POSITIVE_INFINITY;
+    const at = Math.min(takeOverAt, this.#parts.inFlight.nextDueAt() ?? Number.POSITIVE_INFINITY);
     await this.#rest(Math.max(0, at - now));
   }
 
@@ -191,7 +193,7 @@ export class StreamReader {
 
   /** Retries with backoff until success or shutdown. */
   async #withRetries(action: () => Promise<unknown>): Promise<void> {
-    for (let restMs = REST_MS_MIN; !this.#isClosing; restMs = Math.min(restMs * 2, REST_MS_MAX)) {
+    for (let retryMs = RETRY_MS_MIN; !this.#isClosing; retryMs = Math.min(retryMs * 2, RETRY_MS_MAX)) {
       try {
         await action();
         return;
@@ -199,7 +201,7 @@ export class StreamReader {
         if (this.#isClosing) return;
         if (isGroupGone(error)) await this.#recreateGroup();
         else this.#parts.onError(error);
-        await this.#sleep(restMs);
+        await this.#sleep(retryMs);
       }
     }
   }

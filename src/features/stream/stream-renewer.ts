@@ -49,13 +49,13 @@ export class StreamRenewer {
 
   async #renew(): Promise<void> {
     const since = this.#parts.now() - this.#parts.settings.idleMs / 6;
-    const ids = this.#parts.hand.stale(since);
+    const ids = this.#parts.inFlight.stale(since);
     for (let at = 0; at < ids.length; at += PAGE) {
       const page = ids.slice(at, at + PAGE);
       try {
         const sentAt = this.#parts.now();
         const lost = await this.#parts.group.renew(page);
-        this.#parts.hand.touch(page, sentAt);
+        this.#parts.inFlight.touch(page, sentAt);
         for (const id of lost) this.#lose(id);
       } catch (error) {
         // The next successful renewal reports any other lost records.
@@ -68,14 +68,14 @@ export class StreamRenewer {
 
   #abortExpired(): void {
     const since = this.#parts.now() - this.#parts.settings.idleMs;
-    for (const held of this.#parts.hand.running()) abortIfExpired(held, since);
+    for (const held of this.#parts.inFlight.running()) abortIfExpired(held, since);
   }
 
   #lose(entryId: string): void {
     if (this.#acknowledger.pending.has(entryId)) return;
-    const held = this.#parts.hand.get(entryId);
+    const held = this.#parts.inFlight.get(entryId);
     if (held === undefined || held.stage === "ended") return;
-    this.#parts.hand.drop(entryId);
+    this.#parts.inFlight.drop(entryId);
     abortHandler(held, "lease_lost", `The record ${entryId} was taken over by another consumer`);
     this.#parts.onRoom();
   }

@@ -18,7 +18,7 @@ import type { StreamAcknowledger } from "./stream-acknowledger.ts";
 import { streamKey } from "./stream-commands.ts";
 import type { StreamHandler } from "./stream-events.ts";
 import type { Delivery } from "./stream-group.ts";
-import { REST_MS_MAX, REST_MS_MIN, type StreamParts } from "./stream-parts.ts";
+import { RETRY_MS_MAX, RETRY_MS_MIN, type StreamParts } from "./stream-parts.ts";
 
 /** How long handlers may run back to back before acknowledgements and renewals get a turn, in ms. */
 const BURST_MS_MAX = 5;
@@ -51,7 +51,7 @@ export class StreamRunner {
     this.#longRuns = new LongRunWatch({
       clock: engine.ports.clock,
       warnAfterMs: settings.warnAfterMs,
-      running: () => parts.hand.running(),
+      running: () => parts.inFlight.running(),
       onLongRun: ({ delivery }, runningMs) => {
         const message = `the handler of record ${delivery.entryId} has been running for ${runningMs} ms.`;
         log.warn("long-running", `${message} Raise warnAfter if this is expected.`);
@@ -68,15 +68,15 @@ export class StreamRunner {
 
   /** Starts handlers for ready records, up to the concurrency. */
   startHandlers(): void {
-    const { hand, engine, settings } = this.#parts;
+    const { inFlight, engine, settings } = this.#parts;
     const { concurrency, maxDeliveries } = settings;
-    while (!this.#isClosing && hand.runningCount < concurrency) {
-      const held = hand.peek();
+    while (!this.#isClosing && inFlight.runningCount < concurrency) {
+      const held = inFlight.peek();
       if (held === undefined) return;
       const now = engine.ports.clock.now();
       const isSuspect = held.origin === "recovered" && held.delivery.attempts === maxDeliveries;
       if (this.#mustWait(isSuspect, now) || this.#mustYield(now)) return;
-      hand.next();
+      inFlight.next();
       if (isSuspect) this.#suspect = held;
       held.startedAt = now;
       this.#longRuns.noteStart();
@@ -91,7 +91,9 @@ export class StreamRunner {
   #mustWait(isSuspect: boolean, now: number): boolean {
     const blocks = ({ stage, startedAt }: HeldRecord): boolean =>
       stage === "running" && Math.abs(now - startedAt) < this.#parts.settings.idleMs;
-    return isSuspect ? this.#parts.hand.running().some(blocks) : this.#suspect !== undefined && blocks(this.#suspect);
+    return isSuspect
+      ? this.#parts.inFlight.running().some(blocks)
+      : this.#suspect !== undefined && blocks(this.#suspect);
   }
 
   /** Whether handlers have kept the event loop busy for too long. They continue in its next turn. */
@@ -114,7 +116,7 @@ export class StreamRunner {
 
   /** Counts a redelivery, and checks that no peer has taken the record while it was buffered. */
   async #confirmAndHandle(held: HeldRecord): Promise<void> {
-    const { hand, group, now, onError } = this.#parts;
+    const { inFlight, group, now, onError } = this.#parts;
     const sentAt = now();
     let isOwned: boolean;
     try {
@@ -124,7 +126,7 @@ export class StreamRunner {
       return onError(error);
     }
     if (held.stage !== "running") return;
-    if (!isOwned) return hand.drop(held.delivery.entryId);
+    if (!isOwned) return inFlight.drop(held.delivery.entryId);
     if (held.abort.signal.aborted) return this.#postpone(held);
     held.touchedAt = sentAt;
     await this.#handle(held);
@@ -133,7 +135,7 @@ export class StreamRunner {
   /** Retries a record whose handler did not start, without counting the delivery. */
   #postpone(held: HeldRecord): void {
     held.isInterrupted = true;
-    this.#parts.hand.failed(held, this.#parts.now() + REST_MS_MIN);
+    this.#parts.inFlight.failed(held, this.#parts.now() + RETRY_MS_MIN);
   }
 
   async #handle(held: HeldRecord): Promise<void> {
@@ -150,14 +152,14 @@ export class StreamRunner {
       const isLast = maxDeliveries > 0 && delivery.attempts >= maxDeliveries;
       if (isLast && !held.isInterrupted) return await this.#bury(held, error);
       const delayMs = backoffDelayMs(backoff, delivery.attempts, () => this.#parts.engine.ports.random());
-      this.#parts.hand.failed(held, this.#parts.now() + delayMs);
+      this.#parts.inFlight.failed(held, this.#parts.now() + delayMs);
       this.#parts.emitter.emit("failed", delivery, error, "retry");
       return;
     } finally {
       // A handler that blocked the event loop gave the renewal timer no chance to notice.
       abortIfExpired(held, this.#parts.now() - this.#parts.settings.idleMs);
     }
-    this.#parts.hand.ended(held);
+    this.#parts.inFlight.ended(held);
     this.#acknowledger.add(delivery.entryId);
     this.#parts.emitter.emit("completed", delivery);
   }
@@ -178,11 +180,11 @@ export class StreamRunner {
     try {
       await this.#parts.group.bury(delivery, { key: this.#deadKey, keep: deadLength, why });
     } catch (failure) {
-      this.#parts.hand.failed(held, this.#parts.now() + REST_MS_MAX);
+      this.#parts.inFlight.failed(held, this.#parts.now() + RETRY_MS_MAX);
       this.#parts.onError(failure);
       return;
     }
-    this.#parts.hand.drop(delivery.entryId);
+    this.#parts.inFlight.drop(delivery.entryId);
     this.#parts.emitter.emit("failed", delivery, error, "dead");
   }
 }

@@ -35,11 +35,11 @@ const PAGE_DEFAULT = 100;
 const PAGE_MAX = 1000;
 
 /** The initial retry delay. It doubles up to the maximum. */
-const REST_MS_MIN = 100;
-const REST_MS_MAX = 5000;
+const RETRY_MS_MIN = 100;
+const RETRY_MS_MAX = 5000;
 
 /** Fallback polling interval, in case no blocking connection is available. */
-const LOOK_MS = 5000;
+const POLL_MS = 5000;
 
 /** Follows a stream. While it runs, its stop function is registered in `closers`. */
 export function tailStream(
@@ -145,7 +145,7 @@ class Tail {
         this.#goOn(last.entryId);
         return records;
       }
-      await this.#pause(LOOK_MS, () => this.#handle.arm(this.#last));
+      await this.#pause(POLL_MS, () => this.#handle.arm(this.#last));
       this.#handle.disarm();
     }
   }
@@ -167,13 +167,13 @@ class Tail {
 
   /** Retries until success or shutdown. Throws only permanent errors. */
   async #asked<T>(question: () => Promise<T>): Promise<T | undefined> {
-    for (let restMs = REST_MS_MIN; !this.isOver; restMs = Math.min(restMs * 2, REST_MS_MAX)) {
+    for (let retryMs = RETRY_MS_MIN; !this.isOver; retryMs = Math.min(retryMs * 2, RETRY_MS_MAX)) {
       try {
         return await question();
       } catch (error) {
         if (this.isOver) return undefined;
         if (!isEchoMQError(error) || !error.retryable) throw error;
-        await this.#pause(restMs);
+        await this.#pause(retryMs);
       }
     }
     return undefined;

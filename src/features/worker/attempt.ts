@@ -8,7 +8,7 @@
 import type { Timer } from "../../core/engine/ports.ts";
 import type { Bytes } from "../../protocol/bytes.ts";
 import type { EchoMQError } from "../../protocol/errors.ts";
-import type { Terms } from "../command/retention-terms.ts";
+import type { RetentionPolicy } from "../command/retention-policy.ts";
 import type { TurnJob } from "../command/turn-call.ts";
 import type { StepRun } from "../steps/step-run.ts";
 import type { WorkerJob } from "./handler/worker-job.ts";
@@ -70,7 +70,7 @@ export class Attempt {
   /** The settlement arguments after the ID and token: a result, an error, or a delay, attempts and error. */
   values: readonly Bytes[] = [];
   /** The job's retention; `undefined` uses the worker's. */
-  terms: Terms | undefined;
+  terms: RetentionPolicy | undefined;
   /** What the handler returned or threw, for listeners. */
   outcome: unknown;
   /** The settlement got no reply, so it may have been applied. */

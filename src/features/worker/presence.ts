@@ -10,7 +10,7 @@ import { PACKAGE_VERSION } from "../../protocol/version.generated.ts";
 import { presenceArguments } from "../command/turn-call.ts";
 
 /** A worker with free slots counts as silent after five of its listed heartbeats. */
-const OVERDUE_BEATS = 4;
+const OVERDUE_HEARTBEATS = 4;
 
 /** Dependencies of {@link Presence}. */
 export interface PresenceOptions {
@@ -29,7 +29,7 @@ export class Presence {
   #updatedAt = Number.NEGATIVE_INFINITY;
   #isListed = false;
   /** The last reported heartbeat interval, which other clients use to decide whether the worker is alive. */
-  #listedBeatMs = 0;
+  #listedHeartbeatMs = 0;
   #startedAt: number | undefined;
 
   constructor(options: PresenceOptions) {
@@ -43,7 +43,7 @@ export class Presence {
 
   /** Whether the worker would soon look dead without an update. */
   get isOverdue(): boolean {
-    return this.#options.clock.now() - this.#updatedAt >= OVERDUE_BEATS * this.#listedBeatMs;
+    return this.#options.clock.now() - this.#updatedAt >= OVERDUE_HEARTBEATS * this.#listedHeartbeatMs;
   }
 
   /** Whether the last update is `beats` heartbeat intervals old. */
@@ -62,7 +62,7 @@ export class Presence {
     if (leaves ? !this.#isListed : !this.isDue(1)) return false;
     const { clock, pollMs, names } = this.#options;
     const beatMs = Math.max(this.#options.beatMs, Math.ceil(pollMs() / 2));
-    this.#listedBeatMs = beatMs;
+    this.#listedHeartbeatMs = beatMs;
     this.#startedAt ??= clock.now();
     const details = { active, startedAt: this.#startedAt, version: PACKAGE_VERSION };
     args.push(...presenceArguments({ beatMs, concurrency, names: names(), details }));

@@ -12,7 +12,7 @@ import type { StateAnswer } from "../../protocol/registry.generated.ts";
 import { Jobs } from "../command/job-commands.ts";
 import type { PriorityOptions } from "../command/queue-order.ts";
 import { removeJob } from "../flow/flow-removal.ts";
-import type { JobVerbs } from "../job/job.ts";
+import type { JobActions } from "../job/job.ts";
 import {
   checkedRetry,
   type RemoveOptions,
@@ -28,7 +28,7 @@ import type { CheckedSchemas } from "../payload/schema.ts";
 import { retryFromStep } from "../steps/retry-from-step.ts";
 
 /** The job commands of one worker. */
-export class WorkerCommands implements JobVerbs {
+export class WorkerCommands implements JobActions {
   readonly #engine: Engine;
   readonly #jobs: Jobs;
   readonly #queue: string;
@@ -105,7 +105,7 @@ export class WorkerCommands implements JobVerbs {
   }
 }
 
-function unlessStale<Answer>(answer: Answer | "stale"): Answer {
+function unlessStale<CommandReply>(answer: CommandReply | "stale"): CommandReply {
   if (answer !== "stale") return answer;
   throw new EchoMQError(
     "lease_lost",

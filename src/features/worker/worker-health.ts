@@ -67,7 +67,7 @@ export interface WorkerHealth {
 }
 
 /** Inputs of the health check. A timestamp of 0 means never. */
-export interface HealthFacts {
+export interface HealthInput {
   readonly state: WorkerState;
   readonly engine: EngineState;
   readonly now: number;
@@ -91,18 +91,18 @@ export interface HealthFacts {
 }
 
 /** Heartbeats without a reply before a worker is `silent`. */
-const SILENT_BEATS = 3;
+const SILENT_HEARTBEATS = 3;
 
 /** Heartbeats without a reply on an open connection before a restart is needed. */
-const RESTART_BEATS = 60;
+const RESTART_HEARTBEATS = 60;
 
 /** Computes health from a snapshot. */
-export function judgeHealth(facts: HealthFacts): WorkerHealth {
-  const { state, engine, lastAskedAt, lastAnsweredAt, concurrency, running, stuck, buffered, unsettled } = facts;
-  const since = Math.max(lastAnsweredAt, facts.begunAt);
-  const reason = reasonOf(facts, since);
+export function judgeHealth(info: HealthInput): WorkerHealth {
+  const { state, engine, lastAskedAt, lastAnsweredAt, concurrency, running, stuck, buffered, unsettled } = info;
+  const since = Math.max(lastAnsweredAt, info.begunAt);
+  const reason = reasonOf(info, since);
   const isWilled = reason === undefined || reason === "idle" || reason === "paused" || reason === "closing";
-  const isHopeless = reason === "silent" && facts.now - since > RESTART_BEATS * facts.beatMs;
+  const needsRestartNow = reason === "silent" && info.now - since > RESTART_HEARTBEATS * info.beatMs;
   return {
     state,
     engine,
@@ -110,54 +110,54 @@ export function judgeHealth(facts: HealthFacts): WorkerHealth {
     lastAnsweredAt: lastAnsweredAt === 0 ? undefined : lastAnsweredAt,
     isConsuming: reason === undefined,
     reason,
-    reasonText: reason === undefined ? undefined : wordsOf(reason, facts, since),
+    reasonText: reason === undefined ? undefined : wordsOf(reason, info, since),
     notConsumingSince: isWilled ? undefined : since,
-    needsRestart: reason === "failed" || reason === "stuck" || isHopeless,
+    needsRestart: reason === "failed" || reason === "stuck" || needsRestartNow,
     concurrency,
     running,
-    stuck: stuck + (facts.abandoned ?? 0),
-    longRunning: facts.longRunning,
+    stuck: stuck + (info.abandoned ?? 0),
+    longRunning: info.longRunning,
     buffered,
     unsettled,
-    lastError: facts.lastError,
+    lastError: info.lastError,
   };
 }
 
-function reasonOf(facts: HealthFacts, since: number): NotConsuming | undefined {
-  switch (facts.state) {
+function reasonOf(info: HealthInput, since: number): NotConsuming | undefined {
+  switch (info.state) {
     case "idle":
     case "starting":
     case "paused":
     case "failed":
-      return facts.state;
+      return info.state;
     case "closing":
     case "closed":
       return "closing";
     case "running":
-      return lackOf(facts, since);
+      return lackOf(info, since);
   }
 }
 
 /** Why a started worker is not consuming. */
-function lackOf(facts: HealthFacts, since: number): NotConsuming | undefined {
-  const { engine, now, beatMs, pollMs = beatMs, running, stuck, buffered, concurrency } = facts;
+function lackOf(info: HealthInput, since: number): NotConsuming | undefined {
+  const { engine, now, beatMs, pollMs = beatMs, running, stuck, buffered, concurrency } = info;
   if (engine !== "ready") return "away";
-  if (facts.isFailing) return "refused";
+  if (info.isFailing) return "refused";
   if (stuck >= concurrency) return "stuck";
-  const isSilent = now - since > pollMs + (SILENT_BEATS - 1) * beatMs;
-  if (!isSilent && facts.lastAnsweredAt === 0) return "starting";
+  const isSilent = now - since > pollMs + (SILENT_HEARTBEATS - 1) * beatMs;
+  if (!isSilent && info.lastAnsweredAt === 0) return "starting";
   return isSilent && running + buffered < concurrency ? "silent" : undefined;
 }
 
-function wordsOf(reason: NotConsuming, facts: HealthFacts, since: number): string {
-  const { state, lastError, stuck, lastAnsweredAt } = facts;
+function wordsOf(reason: NotConsuming, info: HealthInput, since: number): string {
+  const { state, lastError, stuck, lastAnsweredAt } = info;
   const because = lastError === undefined ? "" : `: ${causeText(lastError)}`;
   const answered = lastAnsweredAt === 0 ? "no reply received yet" : `last reply at ${instant(since)}`;
   switch (reason) {
     case "idle":
       return "the worker has not started";
     case "starting":
-      return because.includes(NO_ANSWER) ? causeText(lastError) : `${NO_ANSWER}${because}`;
+      return because.includes(NO_REPLY) ? causeText(lastError) : `${NO_REPLY}${because}`;
     case "paused":
       return "the worker is paused";
     case "closing":
@@ -176,7 +176,7 @@ function wordsOf(reason: NotConsuming, facts: HealthFacts, since: number): strin
 }
 
 /** Also the prefix of the error for a pending first connection. */
-const NO_ANSWER = "the server has not answered yet";
+const NO_REPLY = "the server has not answered yet";
 
 function instant(ms: number): string {
   return new Date(ms).toISOString();

@@ -9,18 +9,18 @@ import { isSharedMode } from "../../core/engine/shared-mode.ts";
 import {
   ATTEMPTS_DEFAULT,
   ATTEMPTS_MAX,
-  BEAT_MS_DEFAULT,
-  BEAT_MS_MAX,
-  BEAT_MS_MIN,
   CONCURRENCY_DEFAULT,
   CONCURRENCY_MAX,
   CRASH_LIMIT_DEFAULT,
+  HEARTBEAT_MS_DEFAULT,
+  HEARTBEAT_MS_MAX,
+  HEARTBEAT_MS_MIN,
   LEASE_MS_DEFAULT,
   LEASE_MS_MAX,
   LEASE_MS_MIN,
-  LOOK_AHEAD_MAX,
   PAYLOAD_BYTES_MAX,
   PAYLOAD_BYTES_MAX_DEFAULT,
+  PREFETCH_MAX,
   STOP_GRACE_MS_DEFAULT,
   STOP_GRACE_MS_MAX,
   TIMEOUT_NAMES_MAX,
@@ -42,7 +42,7 @@ import {
   KEEP_ALL,
   type Keep,
   type Retention,
-} from "../command/retention-terms.ts";
+} from "../command/retention-policy.ts";
 import { type ConfiguredQueue, configuredQueues, type FlowQueueOptions } from "../flow/flow-queues.ts";
 import { checkedTelemetry, type Telemetry } from "../job/telemetry.ts";
 import { type CodecOption, PayloadCodec } from "../payload/payload-codec.ts";
@@ -165,7 +165,7 @@ export interface WorkerSettings {
   readonly stopGraceMs: number;
   /** 0 disables the warning. */
   readonly warnAfterMs: number;
-  readonly lookAheadMax: number;
+  readonly prefetchMax: number;
   readonly autorun: boolean;
   readonly schemas: CheckedSchemas | undefined;
   readonly queues: ReadonlyMap<string, ConfiguredQueue>;
@@ -175,8 +175,8 @@ export interface WorkerSettings {
   readonly keepCompleted: Keep | undefined;
   readonly keepDead: Keep;
   readonly onPoison: PoisonHook | undefined;
-  readonly firesRepeats: boolean;
-  readonly carriesSignals: boolean;
+  readonly runsSchedulers: boolean;
+  readonly relaysChildResults: boolean;
   readonly telemetry: Telemetry | undefined;
   readonly logger: Logger;
 }
@@ -259,23 +259,23 @@ export function workerSettings(
     stopGrace = STOP_GRACE_MS_DEFAULT,
     warnAfter = WARN_AFTER_MS_DEFAULT,
   } = options;
-  const [lookAheadMax = joinPool === undefined ? LOOK_AHEAD_MAX : 0, prefetchName] = renamedOption(options, "prefetch");
+  const [prefetchMax = joinPool === undefined ? PREFETCH_MAX : 0, prefetchName] = renamedOption(options, "prefetch");
   const [heartbeat = engine.ports.beatMs, heartbeatName] = renamedOption(options, "heartbeatInterval");
-  const [carriesSignals = !isSharedMode(engine), flowRelayName] = renamedOption(options, "flowRelay");
+  const [relaysChildResults = !isSharedMode(engine), flowRelayName] = renamedOption(options, "flowRelay");
   assertConcurrency(concurrency);
   assertWhole(attempts, "attempts", { min: 1, max: ATTEMPTS_MAX });
   assertWhole(crashLimit, "crashLimit", { min: 1, max: ATTEMPTS_MAX });
-  assertWhole(lookAheadMax, prefetchName, { min: 0, max: LOOK_AHEAD_MAX });
-  if (joinPool !== undefined && lookAheadMax > 0) throw invalidOption(prefetchName, "0 in a pool", lookAheadMax);
+  assertWhole(prefetchMax, prefetchName, { min: 0, max: PREFETCH_MAX });
+  if (joinPool !== undefined && prefetchMax > 0) throw invalidOption(prefetchName, "0 in a pool", prefetchMax);
   assertWhole(resultBytesMax, "sizeLimit", { min: 1, max: PAYLOAD_BYTES_MAX });
   assertBoolean(autorun, "autorun");
-  const { schedulers: firesRepeats = !isSharedMode(engine) || carriesSignals === true } = options;
-  assertBoolean(firesRepeats, "schedulers");
-  assertBoolean(carriesSignals, flowRelayName);
+  const { schedulers: runsSchedulers = !isSharedMode(engine) || relaysChildResults === true } = options;
+  assertBoolean(runsSchedulers, "schedulers");
+  assertBoolean(relaysChildResults, flowRelayName);
   const leaseMs = boundedMs(lease, "lease", { min: LEASE_MS_MIN, max: LEASE_MS_MAX });
-  const beatMs = boundedMs(heartbeat === undefined ? BEAT_MS_DEFAULT : heartbeat, heartbeatName, {
-    min: BEAT_MS_MIN,
-    max: BEAT_MS_MAX,
+  const beatMs = boundedMs(heartbeat === undefined ? HEARTBEAT_MS_DEFAULT : heartbeat, heartbeatName, {
+    min: HEARTBEAT_MS_MIN,
+    max: HEARTBEAT_MS_MAX,
   });
   // Protocol 3 producers send no wake tokens.
   const slowsDown = heartbeat === undefined && !isSharedMode(engine);
@@ -286,7 +286,7 @@ export function workerSettings(
     joinPool,
     attempts,
     crashLimit,
-    lookAheadMax,
+    prefetchMax,
     resultBytesMax,
     autorun,
     leaseMs,
@@ -303,8 +303,8 @@ export function workerSettings(
     keepCompleted: checkedRetention(options.removeOnComplete, "removeOnComplete"),
     keepDead: checkedRetention(options.removeOnFail, "removeOnFail") ?? defaultKeepDead(engine),
     onPoison: checkedHook(options.onPoison),
-    firesRepeats,
-    carriesSignals,
+    runsSchedulers,
+    relaysChildResults,
     telemetry: checkedTelemetry(options.telemetry, engine),
     logger,
   };

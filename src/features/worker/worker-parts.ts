@@ -14,15 +14,15 @@ import { OlderWorkerWatch } from "../admin/older-workers.ts";
 import { Jobs } from "../command/job-commands.ts";
 import { QueueKeys } from "../command/queue-keys.ts";
 import { NamedQueues } from "../command/queue-names.ts";
-import { KEEP_ALL, type Keep, Terms } from "../command/retention-terms.ts";
+import { KEEP_ALL, type Keep, RetentionPolicy } from "../command/retention-policy.ts";
 import { BatchingFlows } from "../flow/batching-flows.ts";
+import { ChildResultRelay } from "../flow/child-result-relay.ts";
 import { ChildAdder } from "../flow/flow-child-adder.ts";
 import { isBatchDone } from "../flow/flow-progress.ts";
 import { configuredQueue } from "../flow/flow-queues.ts";
 import { FlowWatch, type FlowWatchOptions } from "../flow/flow-watch.ts";
 import type { AddedFlowJob } from "../flow/flow-writer.ts";
 import { ImplicitLaneCleaner } from "../flow/implicit-lanes.ts";
-import { OutboxPump } from "../flow/outbox-pump.ts";
 import { schemasForWrites } from "../job/job-schema.ts";
 import type { CheckedSchemas } from "../payload/schema.ts";
 import { SchedulerLoop } from "../scheduler/scheduler-loop.ts";
@@ -30,7 +30,7 @@ import { StatsRecorder } from "../stats/stats-recorder.ts";
 import type { Attempt } from "./attempt.ts";
 import { Outage } from "./claim/outage.ts";
 import { PollPace } from "./claim/poll-pace.ts";
-import { LookAhead } from "./claim/prefetch-size.ts";
+import { PrefetchSizer } from "./claim/prefetch-size.ts";
 import { TurnLoop } from "./claim/turn-loop.ts";
 import { WakeKeeper } from "./claim/wake-keeper.ts";
 import { ControlChannel } from "./control-channel.ts";
@@ -79,7 +79,7 @@ export class WorkerParts {
   readonly leases: LeaseKeeper;
   readonly sweeper: StalledJobSweeper;
   readonly control: ControlChannel;
-  readonly pump: OutboxPump | undefined;
+  readonly pump: ChildResultRelay | undefined;
   readonly flowWatch: FlowWatch;
   readonly laneCleaner: ImplicitLaneCleaner;
   readonly repeats: SchedulerLoop | undefined;
@@ -105,7 +105,7 @@ export class WorkerParts {
     this.tracker = new HandlerTracker(engine.ports, options.workerId);
     this.#attachHost();
     const keys = new QueueKeys(name);
-    const lookAhead = new LookAhead(settings.lookAheadMax);
+    const prefetchSizer = new PrefetchSizer(settings.prefetchMax);
     this.stats = new StatsRecorder(engine, keys.base, settings.logger);
     this.longRuns = this.#createLongRunWatch();
     this.outage = this.#createOutage();
@@ -115,9 +115,9 @@ export class WorkerParts {
       key: keys.wake,
       beatMs: settings.beatMs,
       onDebt: () => this.loop.wakeUp(),
-      onBeat: () => {
+      onHeartbeat: () => {
         this.sweeper.catchUp();
-        return this.loop.onBeat(settings.beatMs);
+        return this.loop.onHeartbeat(settings.beatMs);
       },
     });
     const jobs = new Jobs(engine);
@@ -127,16 +127,16 @@ export class WorkerParts {
     this.poison =
       settings.onPoison === undefined ? undefined : this.#createPoisonReporter(settings.onPoison, jobs, verbs);
     this.adder = this.#createChildAdder(schemas);
-    const runner = this.#createRunner(handlers, { verbs, schemas }, lookAhead);
+    const runner = this.#createRunner(handlers, { verbs, schemas }, prefetchSizer);
     this.runner = runner;
     this.loop = new TurnLoop({
       engine,
       keys,
-      lookAhead,
+      prefetchSizer,
       workerId: this.#options.workerId,
       names: () => handlers.names,
       leaseMs: settings.leaseMs,
-      terms: new Terms({ completed: settings.keepCompleted, dead: settings.keepDead }),
+      terms: new RetentionPolicy({ completed: settings.keepCompleted, dead: settings.keepDead }),
       concurrency: settings.concurrency,
       joinPool: settings.joinPool,
       crashLimit: settings.crashLimit,
@@ -154,10 +154,10 @@ export class WorkerParts {
     this.control = this.#createControlChannel(keys);
     this.sweeper = this.#createSweeper(keys);
     this.repairer = isSharedMode(engine) ? this.#createRepairer(keys) : undefined;
-    this.pump = settings.carriesSignals ? this.#createPump() : undefined;
+    this.pump = settings.relaysChildResults ? this.#createFlowRelay() : undefined;
     this.flowWatch = new FlowWatch(this.#upkeepOptions("checking waiting parents"));
     this.laneCleaner = new ImplicitLaneCleaner(this.#upkeepOptions("deleting unused lane limits"));
-    this.repeats = settings.firesRepeats ? this.#createSchedulerLoop() : undefined;
+    this.repeats = settings.runsSchedulers ? this.#createSchedulerLoop() : undefined;
   }
 
   /** Makes the queue discoverable before it has any job. */
@@ -216,7 +216,7 @@ export class WorkerParts {
   #createRunner(
     handlers: HandlerTable,
     { verbs, schemas }: { readonly verbs: WorkerCommands; readonly schemas: CheckedSchemas | undefined },
-    lookAhead: LookAhead,
+    prefetchSizer: PrefetchSizer,
   ): HandlerRunner {
     const { codec, resultBytesMax } = this.#settings;
     const calls = new HandlerCalls({
@@ -232,7 +232,7 @@ export class WorkerParts {
       adder: this.adder,
       codecOf: (queue) => this.#settings.queues.get(queue)?.codec ?? codec,
       resultBytesMax,
-      terms: new Terms({ completed: this.#settings.keepCompleted, dead: this.#settings.keepDead }),
+      terms: new RetentionPolicy({ completed: this.#settings.keepCompleted, dead: this.#settings.keepDead }),
       onParked: (attempt, outcome) => {
         runner.park(attempt);
         if (outcome === "dead") this.#reporter.endedByChild(attempt);
@@ -242,7 +242,7 @@ export class WorkerParts {
       queue: this.#options.queue,
       workerId: this.#options.workerId,
       handlers,
-      lookAhead,
+      prefetchSizer,
       verbs,
       calls,
       log: this.#reporter.log,
@@ -295,7 +295,7 @@ export class WorkerParts {
 
   /** The runner fails a cancelled attempt without calling its handler. */
   async #startUnlessCancelled(attempt: Attempt): Promise<void> {
-    await this.leases.lookForCancel(attempt.id);
+    await this.leases.checkCancelled(attempt.id);
     if (attempt.phase === "running") this.runner.start(attempt);
   }
 
@@ -315,9 +315,9 @@ export class WorkerParts {
     return { engine, queue, clock: this.#ports.clock, logger: this.#settings.logger, onError };
   }
 
-  #createPump(): OutboxPump {
+  #createFlowRelay(): ChildResultRelay {
     const { logger } = this.#settings;
-    return new OutboxPump({
+    return new ChildResultRelay({
       engine: this.#engine,
       clock: this.#ports.clock,
       queue: this.#options.queue,
@@ -372,7 +372,7 @@ export class WorkerParts {
       logger: this.#settings.logger,
       onCancel: (id) => {
         this.loop.recallJob(id);
-        void this.leases.lookForCancel(id);
+        void this.leases.checkCancelled(id);
       },
       onMessage: (id) => this.loop.heldUnder(id)?.steps?.notify(),
       onSubscribed: () => this.leases.noteSubscribed(),
@@ -400,9 +400,9 @@ export class WorkerParts {
       beatMs: this.#settings.beatMs,
       pace: this.pace,
       crashLimit: this.#settings.crashLimit,
-      keepDead: this.#keepLapsed(),
+      keepDead: this.#keepStalled(),
       onSent: () => this.loop.sweepSent(),
-      onAnswered: (sentAt, mayHaveWork) => this.loop.sweepAnswered(sentAt, mayHaveWork),
+      onReplied: (sentAt, mayHaveWork) => this.loop.sweepReplied(sentAt, mayHaveWork),
       onSignals: () => this.pump?.kick(),
       onWaiting: () => this.flowWatch.noteWaiting(),
       onImplicitLanes: () => this.laneCleaner.kick(),
@@ -420,7 +420,7 @@ export class WorkerParts {
   }
 
   /** Retention for swept jobs, extended so that `onPoison` can read them. */
-  #keepLapsed(): Keep {
+  #keepStalled(): Keep {
     const { keepDead, onPoison } = this.#settings;
     return keepDead.count === 0 && onPoison !== undefined ? { count: KEEP_ALL, ms: POISON_KEPT_MS } : keepDead;
   }

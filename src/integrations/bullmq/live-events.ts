@@ -1,7 +1,7 @@
 /** Receives the events that EchoMQ's own clients cause in a mixed queue. These are published but not logged. */
 
 import type { Subscription } from "../../core/engine/engine.ts";
-import { LISTENERS_BEAT_MS, ListenerMarker } from "../../features/event/listener-marker.ts";
+import { LISTENERS_HEARTBEAT_MS, ListenerMarker } from "../../features/event/listener-marker.ts";
 import { type Bytes, bytesOf } from "../../protocol/bytes.ts";
 import { Heartbeat } from "./heartbeat.ts";
 import { parseOr } from "./job-record.ts";
@@ -34,7 +34,9 @@ export class LiveEvents {
   constructor(store: QueueStore, onEvent: () => void) {
     this.#store = store;
     this.#onEvent = onEvent;
-    this.#heartbeat = new Heartbeat(store.session, LISTENERS_BEAT_MS, () => store.session.call(() => this.#listen()));
+    this.#heartbeat = new Heartbeat(store.session, LISTENERS_HEARTBEAT_MS, () =>
+      store.session.call(() => this.#listen()),
+    );
     this.ready = this.#heartbeat.ready;
   }
 

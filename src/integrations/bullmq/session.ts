@@ -4,7 +4,7 @@ import type { Engine } from "../../core/engine/engine.ts";
 import type { Clock, Timer } from "../../core/engine/ports.ts";
 import type { EngineLease } from "../../core/support/engine-lease.ts";
 import { NamedQueues } from "../../features/command/queue-names.ts";
-import { type MintSource, mintAll, openMint } from "../../features/id/id-source.ts";
+import { type IdGeneratorSource, mintAll, openIdGenerator } from "../../features/id/id-source.ts";
 import { nodePorts } from "../../runtime/platform/node-ports.ts";
 import { CallSender, FIRST_CONNECTION_MS, type SenderOptions } from "./call-sender.ts";
 import { connectionClosed, translateError } from "./errors.ts";
@@ -21,7 +21,7 @@ interface Connection {
   readonly lease: EngineLease;
   readonly sender: CallSender;
   readonly names: NamedQueues;
-  ids?: MintSource;
+  ids?: IdGeneratorSource;
   isReleased?: boolean;
 }
 
@@ -115,7 +115,7 @@ export class Session {
   /** Calls `use` with new job IDs, at once if possible. Callers are served in order, so jobs are added in order. */
   withIds<Result>(count: number, use: (ids: string[]) => Promise<Result>): Promise<Result> {
     const isNext = count === 1 && this.#generating === undefined && !this.sender.mustWait;
-    const id = isNext ? this.#idSource().tryMint("JOB") : undefined;
+    const id = isNext ? this.#idSource().tryGenerateId("JOB") : undefined;
     if (id !== undefined) return use([id]);
     // If the IDs ahead time out, so do these. Otherwise each waiting add would take another timeout.
     const generating = this.#generating?.then(() => this.generateIds(count)) ?? this.generateIds(count);
@@ -151,8 +151,8 @@ export class Session {
     return hasTimedOut;
   }
 
-  #idSource(): MintSource {
-    this.#connection.ids ??= openMint(this.engine, undefined, this.report);
+  #idSource(): IdGeneratorSource {
+    this.#connection.ids ??= openIdGenerator(this.engine, undefined, this.report);
     return this.#connection.ids;
   }
 

@@ -14,7 +14,7 @@ import { bytesReply } from "../../features/command/command-reply.ts";
 import { QueueKeys } from "../../features/command/queue-keys.ts";
 import { NamedQueues } from "../../features/command/queue-names.ts";
 import { COLLISIONS_MAX, idCollision } from "../../features/id/id-collision.ts";
-import { type MintSource, mintAll, openMint } from "../../features/id/id-source.ts";
+import { type IdGeneratorSource, mintAll, openIdGenerator } from "../../features/id/id-source.ts";
 import { EchoMQError, isEchoMQError } from "../../protocol/errors.ts";
 import { BatchTokens, idsOfBatch } from "./batch-ids.ts";
 import type { BatchRecord, DeferredRows } from "./deferred-rows.ts";
@@ -51,7 +51,7 @@ interface SenderOptions {
 export class BatchSender {
   readonly #engine: Engine;
   readonly #logger: Logger;
-  readonly #mint: MintSource;
+  readonly #mint: IdGeneratorSource;
   readonly #names: NamedQueues;
   readonly #tokens: BatchTokens;
   readonly #deferred: DeferredRows;
@@ -60,7 +60,7 @@ export class BatchSender {
     this.#deferred = deferred;
     this.#logger = logger;
     this.#engine = engine;
-    this.#mint = openMint(engine, undefined, onError);
+    this.#mint = openIdGenerator(engine, undefined, onError);
     this.#names = new NamedQueues(engine);
     this.#tokens = new BatchTokens(engine);
   }

@@ -5,7 +5,7 @@
  */
 
 import type { Bytes } from "../../protocol/bytes.ts";
-import { keyPositions, streamOptions } from "../../storage/embedded/command/command-facts.ts";
+import { keyPositions, streamOptions } from "../../storage/embedded/command/command-info.ts";
 import { encodeReply } from "../../storage/embedded/command/encode-reply.ts";
 import { scoreOf } from "../../storage/embedded/command/score.ts";
 import type { KeyWaitOptions } from "../../storage/embedded/key-waits.ts";
@@ -101,24 +101,24 @@ function wait(session: Session, { ms, attempt, ...where }: Waiting): Bytes | und
   if (session.isExecuting) return emptyFrame;
   const { adapter, ports } = session.hub;
   const attemptAgain = (): boolean => {
-    const frame = attemptOrRefusal(session, attempt);
+    const frame = attemptOrRejection(session, attempt);
     if (frame === undefined) return false;
-    session.answerWait(frame);
+    session.replyToWait(frame);
     return true;
   };
   const place = adapter.waitAt({ ...where, attempt: attemptAgain });
-  const expire = (): void => session.answerWait(emptyFrame);
+  const expire = (): void => session.replyToWait(emptyFrame);
   const timer = ms === 0 ? undefined : ports.clock.after(ms, expire, { background: true });
   session.block({ end: () => place.close(), emptyFrame, timer });
   return undefined;
 }
 
 /** As in Valkey, an error ends the wait: another of its keys may have changed type. */
-function attemptOrRefusal(session: Session, attempt: () => Bytes | undefined): Bytes | undefined {
+function attemptOrRejection(session: Session, attempt: () => Bytes | undefined): Bytes | undefined {
   try {
     return attempt();
   } catch (error) {
-    return session.refusalFrame(error);
+    return session.errorReplyFrame(error);
   }
 }
 

@@ -200,7 +200,7 @@ function unblock({ hub }: Session, args: readonly Bytes[]): Bytes {
   const blocked = hub.session(integerAt(args, 1));
   const wait = blocked?.blocked;
   if (blocked === undefined || wait === undefined) return integer(0);
-  blocked.answerWait(word === "ERROR" ? "-UNBLOCKED client unblocked via CLIENT UNBLOCK\r\n" : wait.emptyFrame);
+  blocked.replyToWait(word === "ERROR" ? "-UNBLOCKED client unblocked via CLIENT UNBLOCK\r\n" : wait.emptyFrame);
   return integer(1);
 }
 

@@ -3,7 +3,7 @@
  */
 
 import type { Bytes } from "../../protocol/bytes.ts";
-import { type CommandFacts, keyPositions, takes } from "../../storage/embedded/command/command-facts.ts";
+import { type CommandInfo, keyPositions, takes } from "../../storage/embedded/command/command-info.ts";
 import { matchesGlob } from "../../storage/embedded/command/glob.ts";
 import { CommandError } from "../../storage/embedded/store/command-error.ts";
 import { array, bulk, integer, NULL_BULK, set, status } from "./frames.ts";
@@ -26,12 +26,12 @@ export function commandListing(own: () => Iterable<ServedCommand>): ServedRows {
 }
 
 interface Listed {
-  readonly facts: CommandFacts;
-  readonly subcommands: Map<string, CommandFacts>;
+  readonly facts: CommandInfo;
+  readonly subcommands: Map<string, CommandInfo>;
 }
 
 /** Metadata for a container that requires a subcommand. */
-const CONTAINER: CommandFacts = {
+const CONTAINER: CommandInfo = {
   arity: -2,
   flags: [],
   firstKey: 0,
@@ -52,7 +52,7 @@ function commands({ hub }: Session, own: Iterable<ServedCommand>): Map<string, L
       if (present === undefined) found.set(container, { facts, subcommands: new Map() });
       continue;
     }
-    const present = found.get(container) ?? { facts: CONTAINER, subcommands: new Map<string, CommandFacts>() };
+    const present = found.get(container) ?? { facts: CONTAINER, subcommands: new Map<string, CommandInfo>() };
     found.set(container, present);
     present.subcommands.set(subcommand, facts);
   }
@@ -77,15 +77,20 @@ function entry(session: Session, name: string, all: ReadonlyMap<string, Listed>)
   const facts = subcommand === undefined ? found?.facts : found?.subcommands.get(subcommand);
   const inner = subcommand === undefined ? [...(found?.subcommands ?? [])] : [];
   const { resp } = session;
-  return factsFrame(
+  return commandInfoFrame(
     name,
     facts ?? CONTAINER,
-    inner.map(([word, its]) => factsFrame(`${container}|${word}`, its, [], resp)),
+    inner.map(([word, its]) => commandInfoFrame(`${container}|${word}`, its, [], resp)),
     resp,
   );
 }
 
-function factsFrame(name: string, facts: CommandFacts, subcommands: readonly Bytes[], resp: Session["resp"]): Bytes {
+function commandInfoFrame(
+  name: string,
+  facts: CommandInfo,
+  subcommands: readonly Bytes[],
+  resp: Session["resp"],
+): Bytes {
   return array([
     bulk(name),
     integer(facts.arity),

@@ -52,12 +52,12 @@ export function push(frames: readonly Bytes[], resp: Resp): Bytes {
 }
 
 /** Encodes a transition reply, which uses only RESP2 types. */
-export function actFrame(reply: TransitionReply, resp: Resp): Bytes {
+export function transitionFrame(reply: TransitionReply, resp: Resp): Bytes {
   if (reply === false) return NULL_BULK[resp];
   if (typeof reply === "number") return integer(reply);
   if (typeof reply === "string") return bulk(reply);
   if (!Array.isArray(reply)) return `-${reply.err}\r\n`;
   let frames = `*${reply.length}\r\n`;
-  for (const item of reply) frames += actFrame(item, resp);
+  for (const item of reply) frames += transitionFrame(item, resp);
   return frames;
 }

@@ -26,18 +26,18 @@ export const infoCommands: ServedRows = {
   ASKING: ["1 fast 0 0 0 fast,connection", noCluster],
 };
 
-type Facts = Readonly<Record<string, string | number>>;
+type ExplainState = Readonly<Record<string, string | number>>;
 
 /** `INFO` sections, in output order. */
-const SECTIONS: Readonly<Record<string, (hub: Hub<Session>) => Facts>> = {
-  Server: serverFacts,
-  Clients: clientFacts,
-  Memory: memoryFacts,
+const SECTIONS: Readonly<Record<string, (hub: Hub<Session>) => ExplainState>> = {
+  Server: serverFields,
+  Clients: clientFields,
+  Memory: memoryFields,
   Persistence: () => ({ loading: 0, async_loading: 0, rdb_bgsave_in_progress: 0, aof_enabled: 0 }),
-  Stats: statFacts,
+  Stats: statFields,
   Replication: () => ({ role: "master", connected_slaves: 0, master_repl_offset: 0 }),
   Cluster: () => ({ cluster_enabled: 0 }),
-  Keyspace: keyspaceFacts,
+  Keyspace: keyspaceFields,
 };
 
 const ALL: ReadonlySet<string> = new Set(["all", "default", "everything"]);
@@ -51,13 +51,13 @@ function info({ hub, resp }: Session, args: readonly Bytes[]): Bytes {
   return verbatim(parts.join("\r\n"), resp);
 }
 
-function lines(facts: Facts): string {
+function lines(facts: ExplainState): string {
   return Object.entries(facts)
     .map(([name, value]) => `${name}:${value}\r\n`)
     .join("");
 }
 
-function serverFacts(hub: Hub<Session>): Facts {
+function serverFields(hub: Hub<Session>): ExplainState {
   const upSeconds = Math.max(0, Math.floor((hub.now() - hub.startedAt) / 1000));
   return {
     redis_version: REDIS_VERSION,
@@ -77,7 +77,7 @@ function serverFacts(hub: Hub<Session>): Facts {
   };
 }
 
-function clientFacts(hub: Hub<Session>): Facts {
+function clientFields(hub: Hub<Session>): ExplainState {
   const sessions = hub.sessions();
   return {
     connected_clients: sessions.length,
@@ -88,12 +88,12 @@ function clientFacts(hub: Hub<Session>): Facts {
   };
 }
 
-function memoryFacts(): Facts {
+function memoryFields(): ExplainState {
   const { heapUsed, rss } = memoryUsage();
   return { used_memory: heapUsed, used_memory_rss: rss, maxmemory: 0, maxmemory_policy: "noeviction" };
 }
 
-function statFacts({ stats, pubSub }: Hub<Session>): Facts {
+function statFields({ stats, pubSub }: Hub<Session>): ExplainState {
   return {
     total_connections_received: stats.connections,
     total_commands_processed: stats.commands,
@@ -105,7 +105,7 @@ function statFacts({ stats, pubSub }: Hub<Session>): Facts {
   };
 }
 
-function keyspaceFacts({ adapter }: Hub<Session>): Facts {
+function keyspaceFields({ adapter }: Hub<Session>): ExplainState {
   return adapter.size === 0 ? {} : { db0: `keys=${adapter.size},expires=${adapter.expiringCount},avg_ttl=0` };
 }
 

@@ -5,7 +5,7 @@
  */
 
 import type { Bytes } from "../../protocol/bytes.ts";
-import type { CommandFacts } from "../../storage/embedded/command/command-facts.ts";
+import type { CommandInfo } from "../../storage/embedded/command/command-info.ts";
 import { bulk, integer, map, type Resp, set, status } from "./frames.ts";
 
 interface Specification {
@@ -23,14 +23,14 @@ const BY_NAME: Readonly<Record<string, Specification>> = {
   evalsha_ro: counted(2),
 };
 
-export function keySpecificationsFrame(name: string, facts: CommandFacts, resp: Resp): Bytes {
+export function keySpecificationsFrame(name: string, facts: CommandInfo, resp: Resp): Bytes {
   return set(
     specifications(name, facts).map((each) => frameOf(each, facts, resp)),
     resp,
   );
 }
 
-function specifications(name: string, facts: CommandFacts): readonly Specification[] {
+function specifications(name: string, facts: CommandInfo): readonly Specification[] {
   const named = BY_NAME[name];
   if (named !== undefined) return [named];
   if (name.startsWith("emq.") && facts.flags.includes("movablekeys")) return [counted(1)];
@@ -58,7 +58,7 @@ function counted(index: number): Specification {
   return { begin: ["index", { index }], find: ["keynum", { keynumidx: 0, firstkey: 1, keystep: 1 }] };
 }
 
-function frameOf({ begin, find }: Specification, { flags }: CommandFacts, resp: Resp): Bytes {
+function frameOf({ begin, find }: Specification, { flags }: CommandInfo, resp: Resp): Bytes {
   const doings = flags.includes("readonly") ? ["RO", "access"] : ["RW", "access", "update"];
   const parts = [
     bulk("flags"),

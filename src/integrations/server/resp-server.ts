@@ -270,11 +270,11 @@ function isSocketFile(path: string): boolean {
 
 /** Removes a stale socket file. Live sockets and other files are left alone. */
 async function clearStale(path: string): Promise<void> {
-  if (!isSocketFile(path) || (await isAnswered(path))) return;
+  if (!isSocketFile(path) || (await hasReply(path))) return;
   unlinkSync(path);
 }
 
-function isAnswered(path: string): Promise<boolean> {
+function hasReply(path: string): Promise<boolean> {
   return new Promise((resolve) => {
     const socket = connect(path);
     socket.setTimeout(PROBE_MS_MAX, () => socket.destroy(new Error("no answer")));

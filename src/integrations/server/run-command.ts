@@ -3,10 +3,9 @@
  */
 
 import type { Bytes } from "../../protocol/bytes.ts";
-import { takes } from "../../storage/embedded/command/command-facts.ts";
+import { takes } from "../../storage/embedded/command/command-info.ts";
 import { encodeReply } from "../../storage/embedded/command/encode-reply.ts";
 import { CommandError } from "../../storage/embedded/store/command-error.ts";
-import { actCommands } from "./act-commands.ts";
 import { blockingCommands } from "./blocking-commands.ts";
 import { clientCommands } from "./client-commands.ts";
 import { commandListing } from "./command-listing.ts";
@@ -18,6 +17,7 @@ import { scriptCommands } from "./script-commands.ts";
 import { type ServedCommand, type ServedRun, served } from "./served-command.ts";
 import type { PreparedCommand, Session } from "./session.ts";
 import { abort, queue, spoil, transactionCommands } from "./transaction-commands.ts";
+import { transitionCommands } from "./transition-commands.ts";
 
 const COMMANDS: ReadonlyMap<string, ServedCommand> = new Map(
   [
@@ -29,7 +29,7 @@ const COMMANDS: ReadonlyMap<string, ServedCommand> = new Map(
     transactionCommands,
     blockingCommands,
     scriptCommands,
-    actCommands,
+    transitionCommands,
   ]
     .flatMap((rows) => served(rows))
     .map((command) => [command.name, command]),

@@ -9,7 +9,7 @@ import type { Bytes } from "../../protocol/bytes.ts";
 import { VERBS, type Verb } from "../../protocol/verbs.generated.ts";
 import { WIRE_VERSION } from "../../protocol/wire-version.ts";
 import { CommandError } from "../../storage/embedded/store/command-error.ts";
-import { actFrame, array, bulk, integer, OK } from "./frames.ts";
+import { array, bulk, integer, OK, transitionFrame } from "./frames.ts";
 import { RELEASED_SCRIPTS } from "./released-scripts.ts";
 import { SCRIPT_VERBS } from "./scripts.generated.ts";
 import type { ServedRows } from "./served-command.ts";
@@ -103,5 +103,5 @@ function run(session: Session, verb: Verb, args: readonly Bytes[]): Bytes {
   const keys = Number(count);
   if (keys > words.length) throw new CommandError("ERR Number of keys can't be greater than number of args");
   if (keys < 0) throw new CommandError("ERR Number of keys can't be negative");
-  return actFrame(session.hub.adapter.act(verb, words.slice(0, keys), words.slice(keys)), session.resp);
+  return transitionFrame(session.hub.adapter.act(verb, words.slice(0, keys), words.slice(keys)), session.resp);
 }

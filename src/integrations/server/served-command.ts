@@ -3,12 +3,12 @@
  */
 
 import type { Bytes } from "../../protocol/bytes.ts";
-import { type CommandFacts, commandFacts } from "../../storage/embedded/command/command-facts.ts";
+import { type CommandInfo, commandInfo } from "../../storage/embedded/command/command-info.ts";
 import type { Session } from "./session.ts";
 
 /**
  * Runs a command whose arity is already checked. Returns the reply frame, or `undefined` if the session blocks until
- * `Session.answerWait`.
+ * `Session.replyToWait`.
  *
  * @throws CommandError with the error reply.
  */
@@ -17,7 +17,7 @@ export type ServedRun = (session: Session, args: readonly Bytes[]) => Bytes | un
 export interface ServedCommand {
   /** Uppercase; a subcommand as `CONTAINER|SUBCOMMAND`. */
   readonly name: string;
-  readonly facts: CommandFacts;
+  readonly facts: CommandInfo;
   readonly run: ServedRun;
 }
 
@@ -25,5 +25,5 @@ export interface ServedCommand {
 export type ServedRows = Readonly<Record<string, readonly [facts: string, run: ServedRun]>>;
 
 export function served(rows: ServedRows): ServedCommand[] {
-  return Object.entries(rows).map(([name, [facts, run]]) => ({ name, facts: commandFacts(facts), run }));
+  return Object.entries(rows).map(([name, [facts, run]]) => ({ name, facts: commandInfo(facts), run }));
 }

@@ -179,13 +179,13 @@ export class Session {
     this.#outbox.flush();
   }
 
-  /** Blocks the current command until {@link answerWait} supplies its reply. */
+  /** Blocks the current command until {@link replyToWait} supplies its reply. */
   block(wait: BlockedWait): void {
     this.blocked = wait;
   }
 
   /** Unblocks the session. The reply is sent once its writes are persisted, or replaced by an error on rollback. */
-  answerWait(frame: Bytes): void {
+  replyToWait(frame: Bytes): void {
     const wait = this.blocked;
     if (wait === undefined) return;
     this.blocked = undefined;
@@ -293,12 +293,12 @@ export class Session {
     try {
       return this.#dispatch(this, words);
     } catch (error) {
-      return this.refusalFrame(error);
+      return this.errorReplyFrame(error);
     }
   }
 
   /** Builds the error reply for a failed command. Internal errors are also logged. */
-  refusalFrame(error: unknown): Bytes {
+  errorReplyFrame(error: unknown): Bytes {
     if (error instanceof CommandError) return encodeError(error.text);
     const text = causeText(error);
     // Valkey's error class for a failing disk: nothing changed, and the call can be retried.
@@ -314,7 +314,7 @@ export class Session {
       return;
     }
     if (held === undefined) this.#send(frame);
-    else this.#outbox.addHeld(frame, held, (reason) => this.refusalFrame(reason));
+    else this.#outbox.addHeld(frame, held, (reason) => this.errorReplyFrame(reason));
   }
 
   #send(text: Bytes): void {

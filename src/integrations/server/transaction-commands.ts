@@ -80,7 +80,7 @@ function frameOf(session: Session, call: PreparedCommand): Bytes {
   try {
     return call.run(session, call.args) ?? "";
   } catch (error) {
-    return session.refusalFrame(error);
+    return session.errorReplyFrame(error);
   }
 }
 

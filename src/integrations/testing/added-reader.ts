@@ -1,7 +1,7 @@
 /** Converts a job hash snapshot into the record that tests inspect. */
 
 import { PAYLOAD_BYTES_MAX } from "../../core/support/defaults.ts";
-import { type JobVerbs, storedJob } from "../../features/job/job.ts";
+import { type JobActions, storedJob } from "../../features/job/job.ts";
 import type { PayloadCodec } from "../../features/payload/payload-codec.ts";
 import type { AddedJobRecord } from "./added-job.ts";
 import type { AddedRow } from "./job-book.ts";
@@ -10,7 +10,7 @@ import type { AddedRow } from "./job-book.ts";
  * Decodes a snapshot. The world must use the same codec as the queue.
  * @throws EchoMQError `invalid_payload`, `unknown_codec`, `unknown_key` or `decryption_failed` if decoding fails.
  */
-export async function readAdded(added: AddedRow, verbs: JobVerbs, codec: PayloadCodec): Promise<AddedJobRecord> {
+export async function readAdded(added: AddedRow, verbs: JobActions, codec: PayloadCodec): Promise<AddedJobRecord> {
   const { queue, id, row, dueAt, addedAt } = added;
   const job = await storedJob({ verbs, codec, payloadBytesMax: PAYLOAD_BYTES_MAX }, id, row);
   return {

@@ -14,7 +14,7 @@ import { quote } from "../../protocol/quote.ts";
 import { VERBS, type Verb } from "../../protocol/verbs.generated.ts";
 
 /** How long a call waits during an outage, in ms. Matches the default `commandTimeoutMs`. */
-const AWAY_MS_MAX = 5000;
+const OUTAGE_WAIT_MS_MAX = 5000;
 
 /** Maximum pending faults. */
 const ARMED_MAX = 1000;
@@ -146,7 +146,7 @@ export class Faults {
         const details = { sent: false };
         reject(new EchoMQError("disconnected", "Simulated outage: the call was not sent", { details }));
       };
-      const timer = this.#clock.after(AWAY_MS_MAX, giveUp, { background: true });
+      const timer = this.#clock.after(OUTAGE_WAIT_MS_MAX, giveUp, { background: true });
       this.#waiting.add(go);
     });
   }

@@ -9,7 +9,7 @@ import { type Bytes, bytesOf, textOf } from "../../protocol/bytes.ts";
 import { isValidId } from "../../protocol/id.ts";
 import { jobKey, queueKey, splitQueueKey } from "../../protocol/key.ts";
 import type { Verb } from "../../protocol/verbs.generated.ts";
-import { type AskedSettlement, askedSettlements } from "./settled-jobs.ts";
+import { type RequestedSettlement, requestedSettlements } from "./settled-jobs.ts";
 
 /** Maximum added jobs, and finished jobs, that a world tracks. The oldest are evicted first. */
 export const REMEMBERED_JOBS_MAX = 100_000;
@@ -105,7 +105,7 @@ export class JobBook {
   }
 
   /** Records an operation before it runs. */
-  noteAsked(verb: Verb, keys: readonly Bytes[], args: readonly Bytes[]): void {
+  noteRequested(verb: Verb, keys: readonly Bytes[], args: readonly Bytes[]): void {
     for (const key of keys) {
       const queue = splitQueueKey(key)?.queue;
       if (queue !== undefined) this.#queues.add(textOf(queue));
@@ -113,7 +113,7 @@ export class JobBook {
     if (!IDLE.has(verb)) this.#changes += 1;
     this.hasSteps ||= verb === "SPARK";
     // A job that is being acknowledged or suspended no longer has a running handler.
-    if (verb === "TURN") for (const { id } of askedSettlements(args)) this.#held.delete(id);
+    if (verb === "TURN") for (const { id } of requestedSettlements(args)) this.#held.delete(id);
     else if (verb === "PARK" || verb === "COMPLETE") for (const arg of args) this.#held.delete(arg);
   }
 
@@ -188,7 +188,7 @@ export class JobBook {
 
   /** Records the jobs that an operation acknowledged and claimed. Never rejects. */
   async #noteEnds(verb: Verb, queue: string, args: readonly Bytes[], reply: Promise<Reply>): Promise<void> {
-    const asked = verb === "TURN" ? askedSettlements(args) : [];
+    const asked = verb === "TURN" ? requestedSettlements(args) : [];
     if (verb === "COMPLETE") for (const arg of args) if (this.#places.has(arg)) asked.push({ op: "c", id: arg });
     // Read in this tick. If a job still has a hash, that determines its state.
     const rows = Promise.all(asked.map(({ id }) => this.#fields({ queue, id }, ["state"])));
@@ -206,7 +206,7 @@ export class JobBook {
   }
 
   #noteGone(
-    asked: readonly AskedSettlement[],
+    asked: readonly RequestedSettlement[],
     rows: readonly (string | undefined)[][],
     exceptions: ReadonlyMap<number, string>,
   ): void {

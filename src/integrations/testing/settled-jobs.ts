@@ -10,14 +10,14 @@ import { turnRuns } from "../../protocol/turn-runs.ts";
 const NO_SETTLEMENTS = "wtpqsx";
 
 /** A requested acknowledgement. Only the keyspace shows whether it succeeded. */
-export interface AskedSettlement {
+export interface RequestedSettlement {
   readonly op: string;
   readonly id: Bytes;
 }
 
 /** Returns a `TURN`'s acknowledgements in order, stopping at malformed input. */
-export function askedSettlements(args: readonly Bytes[]): AskedSettlement[] {
-  const asked: AskedSettlement[] = [];
+export function requestedSettlements(args: readonly Bytes[]): RequestedSettlement[] {
+  const asked: RequestedSettlement[] = [];
   for (const { op, from, past, width } of turnRuns(args)) {
     if (NO_SETTLEMENTS.includes(op)) continue;
     for (let at = from + 2; at < past; at += width) asked.push({ op, id: args[at] ?? "" });

@@ -53,7 +53,7 @@ const FAILURES_MAX = 10_000;
  * The default heartbeat interval in ms. It can be long because wake-up tokens are never lost here; the usual second
  * would cost 86,400 operations per simulated day.
  */
-const BEAT_MS = 60_000;
+const HEARTBEAT_MS = 60_000;
 
 /** The states that {@link TestWorld.waitForState} accepts. */
 export type WaitedState = ListedState | "absent";
@@ -185,7 +185,7 @@ export class TestWorld implements AsyncDisposable {
     assertWhole(seed, "seed", { min: 0, max: Number.MAX_SAFE_INTEGER });
     assertBoolean(inline, "inline");
     const clock = new VirtualClock({ ...(now === undefined ? {} : { now }), quietUntil: () => this.#quiet.until() });
-    this.ports = createTestPorts({ seed, beatMs: BEAT_MS, clock });
+    this.ports = createTestPorts({ seed, beatMs: HEARTBEAT_MS, clock });
     this.clock = this.ports.clock;
     this.logger = this.ports.logger;
     this.#isInline = inline;
@@ -390,7 +390,7 @@ export class TestWorld implements AsyncDisposable {
     };
     promise.then(end, end);
     const limitAt = this.clock.now() + CLOSE_MS_MAX;
-    await this.#time.moveUntil(() => isOver, { limitAt, isEnough: () => isOver, isResting: false });
+    await this.#time.moveUntil(() => isOver, { limitAt, isEnough: () => isOver, isThrottled: false });
     await promise;
   }
 

@@ -72,7 +72,7 @@ export class WorldEngine implements Engine {
 
   act(verb: Verb, keys: readonly Bytes[], args: readonly Bytes[]): Promise<Reply> {
     this.#options.onCall();
-    this.book.noteAsked(verb, keys, args);
+    this.book.noteRequested(verb, keys, args);
     const fault = this.faults.next(verb);
     if (fault?.when === "before") return Promise.reject(fault.error);
     if (this.faults.isAway) return this.faults.back().then(() => this.#act(verb, keys, args));

@@ -86,7 +86,7 @@ export class WorldTime {
     const { clock, book } = this.#options;
     for (;;) {
       await clock.still();
-      if (limit.isResting === false) await clock.settle();
+      if (limit.isThrottled === false) await clock.settle();
       else await this.rest(limit.isEnough);
       if (await isDone()) return true;
       await clock.still();
@@ -109,7 +109,7 @@ export interface MoveLimit {
   /** Stops waiting for the world to become idle; see {@link WorldTime.rest}. */
   readonly isEnough?: () => boolean;
   /** Whether to wait for running handlers before advancing. Default true; false during close. */
-  readonly isResting?: boolean;
+  readonly isThrottled?: boolean;
 }
 
 function stuckText({ id, queue }: HeldJob, patienceMs: number): string {

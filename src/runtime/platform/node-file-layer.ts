@@ -30,7 +30,7 @@ import { crc32 } from "node:zlib";
 import type { FileLayer, OpenFile } from "../../storage/embedded/journal/file-layer.ts";
 import { inheritOwnership } from "./file-ownership.ts";
 import { isKernelLockHeld, takeKernelLock } from "./kernel-lock.ts";
-import { isOfEarlierStart, isRunning, isSameKernel, ownFacts, uptimeMs } from "./process-liveness.ts";
+import { isOfEarlierStart, isRunning, isSameKernel, ownInfo, uptimeMs } from "./process-liveness.ts";
 
 const FLAGS = {
   create: constants.O_RDWR | constants.O_CREAT | constants.O_EXCL,
@@ -85,7 +85,7 @@ class NodeFile implements OpenFile {
 
 /** Returns a file layer backed by the local file system. */
 export function nodeFileLayer(): FileLayer {
-  const facts = ownFacts();
+  const facts = ownInfo();
   return {
     makeFolder(path) {
       makeFolder(resolve(path));

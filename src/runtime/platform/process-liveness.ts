@@ -4,13 +4,13 @@
 
 import { readFileSync, readlinkSync, statfsSync } from "node:fs";
 import { hostname } from "node:os";
-import type { ProcessFacts } from "../../storage/embedded/journal/file-layer.ts";
+import type { ProcessInfo } from "../../storage/embedded/journal/file-layer.ts";
 
 /** Index of the start time among the `/proc/PID/stat` fields after the process name. */
 const START_FIELD = 19;
 
 /** Returns the identity of this process. */
-export function ownFacts(): ProcessFacts {
+export function ownInfo(): ProcessInfo {
   return {
     host: hostname(),
     pid: process.pid,
@@ -50,7 +50,7 @@ function statOf(entry: number | string): string[] | undefined {
 }
 
 /** Whether the other process is running; `undefined` if that cannot be determined. */
-export function isRunning(own: ProcessFacts, other: ProcessFacts): boolean | undefined {
+export function isRunning(own: ProcessInfo, other: ProcessInfo): boolean | undefined {
   if (own.space !== "" && own.space === other.space) return isRunningOnLinux(other);
   if (own.space !== "" || other.space !== "" || own.host !== other.host) return undefined;
   if (own.pid === other.pid) return true;
@@ -58,7 +58,7 @@ export function isRunning(own: ProcessFacts, other: ProcessFacts): boolean | und
   return exists(other.pid) ? undefined : false;
 }
 
-function isRunningOnLinux({ pid, startedAt, thread = pid }: ProcessFacts): boolean | undefined {
+function isRunningOnLinux({ pid, startedAt, thread = pid }: ProcessInfo): boolean | undefined {
   const stat = statOf(pid);
   // `hidepid` hides the processes of other users.
   if (stat === undefined) return exists(pid) ? undefined : false;
@@ -77,11 +77,11 @@ function exists(pid: number): boolean {
 }
 
 /** Whether both processes certainly started under the same running kernel, in whichever containers. */
-export function isSameKernel(own: ProcessFacts, other: ProcessFacts): boolean {
+export function isSameKernel(own: ProcessInfo, other: ProcessInfo): boolean {
   return own.space !== "" && bootIdOf(own) === bootIdOf(other);
 }
 
-function bootIdOf({ space }: ProcessFacts): string | undefined {
+function bootIdOf({ space }: ProcessInfo): string | undefined {
   return space.split(" ")[0];
 }
 
@@ -108,8 +108,8 @@ const EXCLUSIVE_TYPES: ReadonlySet<number> = new Set([
  * lower than recorded. An exclusive file system then proves that the other kernel has stopped.
  */
 export function isOfEarlierStart(
-  own: ProcessFacts,
-  other: ProcessFacts,
+  own: ProcessInfo,
+  other: ProcessInfo,
   seen: { readonly folder: string; readonly uptimeMs: number },
 ): boolean {
   const [ownStart, otherStart] = [own, other].map(bootIdOf);

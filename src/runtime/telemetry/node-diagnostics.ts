@@ -131,7 +131,7 @@ export function publishConnectionState(engine: Engine): void {
 }
 
 /** Queue actions that are published. */
-type QueueAct = "open" | "close" | "pause" | "resume" | "obliterate";
+type QueueAction = "open" | "close" | "pause" | "resume" | "obliterate";
 
 const QUEUE_CHANNELS = {
   open: channels.queueOpen,
@@ -139,10 +139,10 @@ const QUEUE_CHANNELS = {
   pause: channels.queuePause,
   resume: channels.queueResume,
   obliterate: channels.queueObliterate,
-} as const satisfies Readonly<Record<QueueAct, Channel>>;
+} as const satisfies Readonly<Record<QueueAction, Channel>>;
 
 /** Publishes a queue action. */
-export function publishQueueAction(queue: string, act: QueueAct): void {
+export function publishQueueAction(queue: string, act: QueueAction): void {
   const observed = QUEUE_CHANNELS[act];
   if (observed.hasSubscribers) observed.publish({ queue });
 }

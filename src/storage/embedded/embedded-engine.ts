@@ -23,7 +23,7 @@ import type {
   WakeListener,
 } from "../../core/engine/engine.ts";
 import type { Ports, Timer } from "../../core/engine/ports.ts";
-import { refusalError } from "../../core/engine/refusal.ts";
+import { errorFromReply } from "../../core/engine/rejection.ts";
 import type { Bytes } from "../../protocol/bytes.ts";
 import { causeText } from "../../protocol/cause-text.ts";
 import { EchoMQError } from "../../protocol/errors.ts";
@@ -33,7 +33,7 @@ import { WIRE_VERSION } from "../../protocol/wire-version.ts";
 import type { ErrorReply, Server, Transition, TransitionReply } from "../../transition/server.ts";
 import { TRANSITIONS } from "../../transition/transitions.generated.ts";
 import { Channels } from "./channels.ts";
-import type { Answer } from "./command/command.ts";
+import type { CommandReply } from "./command/command.ts";
 import { CommandTable } from "./command/command-table.ts";
 import { EntryWaits } from "./entry-waits.ts";
 import { EventLoopYield } from "./event-loop-yield.ts";
@@ -133,7 +133,7 @@ export class EmbeddedEngine implements Engine {
       watches: new Watches(this.#keyspace),
       step: (action) => this.#step(action),
       perform: (verb, keys, args) => this.#perform(verb, keys, args),
-      fenceRefusal: () => this.#fenceRefusal(),
+      versionRejection: () => this.#versionRejection(),
       held: () => this.#held(),
     });
     if (options.store === undefined) this.#claimFence();
@@ -233,7 +233,7 @@ export class EmbeddedEngine implements Engine {
     const journal = await openStore({ ...store, ports: this.ports }, target);
     this.#journal = journal;
     this.#table.journal = journal;
-    journal.listen({ onKept: () => this.#serve(), onLost: () => this.#lookAgain() });
+    journal.listen({ onKept: () => this.#serve(), onLost: () => this.#recheck() });
     this.#state = "ready";
     this.#enter();
     this.#claimFence();
@@ -332,7 +332,7 @@ export class EmbeddedEngine implements Engine {
       this.#keyspace.rollBack();
       this.#channels.rewind(messages);
       if (mark !== undefined) this.#journal?.rewind(mark);
-      throw error instanceof CommandError ? (this.#fenceRefusal() ?? error) : error;
+      throw error instanceof CommandError ? (this.#versionRejection() ?? error) : error;
     }
     this.#keyspace.commit();
     if (isError(reply)) throw new CommandError(reply.err);
@@ -354,7 +354,7 @@ export class EmbeddedEngine implements Engine {
   #judge(verb: Verb, keys: readonly Bytes[], reply: TransitionReply): void {
     // Shape, value and layout errors precede the version check. Type errors come last.
     if (isError(reply) && reply.err.startsWith("ERR ")) return;
-    const refusal = this.#fenceRefusal();
+    const refusal = this.#versionRejection();
     if (refusal !== undefined) throw refusal;
     if (isError(reply) || !this.#keyspace.undo.hasRecords) return;
     if (this.#foreignKeys.any && this.#foreignKeys.concern(verb, keys)) throw wrongType();
@@ -405,9 +405,9 @@ export class EmbeddedEngine implements Engine {
   }
 
   /** After a rollback, marks waiters for a retry with the next operation. */
-  #lookAgain(): void {
-    this.#wakeLists.lookAgain();
-    this.#keyWaits.lookAgain();
+  #recheck(): void {
+    this.#wakeLists.recheck();
+    this.#keyWaits.recheck();
   }
 
   #hasToServe(): boolean {
@@ -420,7 +420,7 @@ export class EmbeddedEngine implements Engine {
   }
 
   /** The version mismatch error; `undefined` if the stored version matches or is absent. */
-  #fenceRefusal(): CommandError | undefined {
+  #versionRejection(): CommandError | undefined {
     const value = this.#keyspace.find(VERSION_KEY);
     if (value === undefined) return undefined;
     if (!(value instanceof StringValue)) return wrongType();
@@ -463,7 +463,7 @@ function closedError(): EchoMQError {
 
 /** Maps command errors by class. Anything else is an internal error. */
 function hostError(error: unknown): EchoMQError {
-  if (error instanceof CommandError) return refusalError(error.text);
+  if (error instanceof CommandError) return errorFromReply(error.text);
   if (error instanceof EchoMQError) return error;
   const message = causeText(error);
   return new EchoMQError("internal", `The operation failed and was rolled back: ${message}`, { cause: error });
@@ -474,14 +474,15 @@ function isError(reply: TransitionReply): reply is ErrorReply {
 }
 
 /** Replaces `false` with `null` in place, which is safe because replies are never reused. */
-function hostReply(reply: Answer | TransitionReply): Reply {
+function hostReply(reply: CommandReply | TransitionReply): Reply {
   if (reply === false) return null;
   if (typeof reply === "bigint") return Number(reply);
   if (!Array.isArray(reply)) return reply as Reply;
-  const items = reply as (Answer | Reply)[];
+  const items = reply as (CommandReply | Reply)[];
   for (let at = 0; at < items.length; at++) {
     const item = items[at];
-    if (item === false || typeof item === "object" || typeof item === "bigint") items[at] = hostReply(item as Answer);
+    if (item === false || typeof item === "object" || typeof item === "bigint")
+      items[at] = hostReply(item as CommandReply);
   }
   return items as Reply;
 }

@@ -13,7 +13,7 @@ import type { Ports } from "../../core/engine/ports.ts";
 /** How long operations may delay a requested loop turn before replies are held. */
 export const YIELD_AFTER_MS = 3;
 /** Minimum time since the last turn before requesting another. Limits the overhead. */
-export const LOOK_MS = 1;
+export const POLL_MS = 1;
 /** Reply limit for frozen clocks. Real time reaches the 3 ms limit first. */
 export const YIELD_AFTER_REPLIES = 1000;
 
@@ -38,7 +38,7 @@ export class EventLoopYield {
     if (this.#held.length > 0) return true;
     const now = this.#ports.clock.now();
     if (this.#waitsSince !== undefined) return this.#isLong(now - this.#waitsSince, YIELD_AFTER_MS);
-    if (this.#isLong(now - this.#turnedAt, LOOK_MS)) this.#await(now);
+    if (this.#isLong(now - this.#turnedAt, POLL_MS)) this.#await(now);
     return false;
   }
 

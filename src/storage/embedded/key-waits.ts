@@ -52,11 +52,11 @@ export class KeyWaits {
   /** Called when a stream or group is deleted; `undefined` means all keys. */
   onStreamLoss(key: Bytes | undefined): void {
     if (key !== undefined) this.onChange(key);
-    else this.lookAgain();
+    else this.recheck();
   }
 
   /** Rechecks all keys, because a rollback may have restored list items. */
-  lookAgain(): void {
+  recheck(): void {
     for (const key of this.#places.keys()) this.#changed.add(key);
   }
 

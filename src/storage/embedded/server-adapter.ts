@@ -9,7 +9,7 @@ import type { Bytes } from "../../protocol/bytes.ts";
 import type { Verb } from "../../protocol/verbs.generated.ts";
 import type { TransitionReply } from "../../transition/server.ts";
 import type { Channels, ChannelTap } from "./channels.ts";
-import type { Answer } from "./command/command.ts";
+import type { CommandReply } from "./command/command.ts";
 import type { CommandTable } from "./command/command-table.ts";
 import type { FsyncMode } from "./journal/journal-start.ts";
 import type { KeyWait, KeyWaitOptions, KeyWaits } from "./key-waits.ts";
@@ -28,7 +28,7 @@ export interface ServerAdapterOptions {
   readonly watches: Watches;
   readonly step: <Result>(action: () => Result) => Result;
   readonly perform: (verb: Verb, keys: readonly Bytes[], args: readonly Bytes[]) => TransitionReply;
-  readonly fenceRefusal: () => CommandError | undefined;
+  readonly versionRejection: () => CommandError | undefined;
   readonly held: () => Promise<void> | undefined;
 }
 
@@ -75,7 +75,7 @@ export class ServerAdapter {
   }
 
   /** Runs one plain command; its name is in uppercase. @throws CommandError */
-  run(name: string, args: readonly Bytes[]): Answer {
+  run(name: string, args: readonly Bytes[]): CommandReply {
     return this.#options.table.run(name, args);
   }
 
@@ -93,8 +93,8 @@ export class ServerAdapter {
   }
 
   /** The version mismatch error; `undefined` if the stored version matches or is absent. */
-  fenceRefusal(): CommandError | undefined {
-    return this.#options.fenceRefusal();
+  versionRejection(): CommandError | undefined {
+    return this.#options.versionRejection();
   }
 
   /** The last ID added to a stream, or `0-0`. @throws CommandError if the key has another type. */

@@ -64,7 +64,7 @@ export class WakeLists {
   }
 
   /** Rechecks all lists, because a rollback may have restored items. */
-  lookAgain(): void {
+  recheck(): void {
     for (const key of this.#armed.keys()) this.#pushed.add(key);
   }
 

@@ -20,7 +20,7 @@ export interface Session {
   /** Client time of the last reply to a call or wait. Its receiver sets this, which saves the link a `PING`. */
   repliedAt?: number;
   /** The server's authentication or database selection error, if any. */
-  readonly loginRefusal: Error | undefined;
+  readonly loginRejection: Error | undefined;
   /** Ends the session; `onEnd` follows. `dead` skips waiting for an unresponsive peer. */
   end(why: "closing" | "dead"): void;
 }

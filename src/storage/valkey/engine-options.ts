@@ -7,7 +7,7 @@ import { invalidOption } from "../../core/support/option-check.ts";
 const NUMBER_MAX = 2 ** 31 - 1;
 
 /** Below the timeout of the heartbeat that queues behind a `BLPOP`. */
-const BEAT_MS_MAX = 5000;
+const HEARTBEAT_MS_MAX = 5000;
 
 /** Engine options before validation. */
 export interface UncheckedEngineOptions {
@@ -25,7 +25,7 @@ export function assertEngineOptions(options: UncheckedEngineOptions): void {
   const { offline, wireVersion, isReadonly, native } = options;
   assertNumber("commandTimeoutMs", options.commandTimeoutMs, NUMBER_MAX);
   assertNumber("maxPending", options.maxPending, NUMBER_MAX);
-  assertNumber("beatMs", options.beatMs, BEAT_MS_MAX);
+  assertNumber("beatMs", options.beatMs, HEARTBEAT_MS_MAX);
   if (offline !== undefined && offline !== "wait" && offline !== "fail") {
     throw invalidOption("offline", '"wait" or "fail"', offline);
   }

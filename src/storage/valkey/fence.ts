@@ -6,14 +6,14 @@
  */
 
 import type { Reply } from "../../core/engine/engine.ts";
-import { refusalWord } from "../../core/engine/refusal.ts";
+import { errorPrefix } from "../../core/engine/rejection.ts";
 import type { Bytes } from "../../protocol/bytes.ts";
 import { bytesOf, textOf } from "../../protocol/bytes.ts";
 import { EchoMQError, isEchoMQError } from "../../protocol/errors.ts";
 import { reserveKey } from "../../protocol/key.ts";
 
 /** Sends one plain command. Rejects on an error reply or a missing reply. */
-export type Ask = (parts: readonly Bytes[]) => Promise<Reply>;
+export type RunCommand = (parts: readonly Bytes[]) => Promise<Reply>;
 
 /** Options for the version check. */
 export interface FenceOptions {
@@ -32,7 +32,7 @@ const CLAIMS_MAX = 10;
  * @throws EchoMQError `fence` (with `details.found` and `details.expected`), `auth` or `permission`, which are
  * permanent. Other errors are temporary.
  */
-export async function passFence(ask: Ask, options: FenceOptions): Promise<void> {
+export async function passFence(ask: RunCommand, options: FenceOptions): Promise<void> {
   const key = reserveKey("version");
   const own = bytesOf(options.wireVersion);
   for (let claims = 0; claims < CLAIMS_MAX; claims++) {
@@ -45,16 +45,16 @@ export async function passFence(ask: Ask, options: FenceOptions): Promise<void> 
 }
 
 /** Whether a connection error is permanent. */
-export function isFinalRefusal(error: unknown): error is EchoMQError {
+export function isFinalRejection(error: unknown): error is EchoMQError {
   if (!isEchoMQError(error)) return false;
   return ["fence", "auth", "permission", "unsuitable_server", "invalid_connection"].includes(error.code);
 }
 
-async function read(ask: Ask, key: Bytes, options: FenceOptions): Promise<Reply> {
+async function read(ask: RunCommand, key: Bytes, options: FenceOptions): Promise<Reply> {
   try {
     return await ask(["GET", key]);
   } catch (error) {
-    if (isEchoMQError(error, "refused") && refusalWord(error.message) === "WRONGTYPE") {
+    if (isEchoMQError(error, "refused") && errorPrefix(error.message) === "WRONGTYPE") {
       throw mismatch("a non-string value", options, error);
     }
     throw error;

@@ -13,7 +13,7 @@ import { EntryHub } from "./blocking/entry-hub.ts";
 import { type GroupSocket, WakeGroups } from "./blocking/wake-groups.ts";
 import { WakeHub } from "./blocking/wake-hub.ts";
 import type { Client, SocketRole } from "./client-types.ts";
-import type { Ask } from "./fence.ts";
+import type { RunCommand } from "./fence.ts";
 import { Link } from "./session/link.ts";
 import type { Site, SiteOptions } from "./site.ts";
 
@@ -201,7 +201,7 @@ export class SingleSite implements Site {
     };
   }
 
-  async #prepare(ask: Ask): Promise<void> {
+  async #prepare(ask: RunCommand): Promise<void> {
     await this.#options.fence(ask);
     await this.#options.probe(ask);
     if (this.#isInspected) return;

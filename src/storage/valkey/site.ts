@@ -9,7 +9,7 @@ import type { Bytes } from "../../protocol/bytes.ts";
 import type { EchoMQError } from "../../protocol/errors.ts";
 import type { Dispatcher } from "./call/dispatch.ts";
 import type { DurableWrites } from "./durability/durable-writes.ts";
-import type { Ask } from "./fence.ts";
+import type { RunCommand } from "./fence.ts";
 import type { Subscriber } from "./subscriber.ts";
 
 /** Dependencies and callbacks of a {@link Site}. */
@@ -22,11 +22,11 @@ export interface SiteOptions {
   readonly durableWrites: DurableWrites | undefined;
   readonly subscriber: Subscriber;
   /** Runs the version check on a new session. Rejects like `passFence`. */
-  readonly fence: (ask: Ask) => Promise<void>;
+  readonly fence: (ask: RunCommand) => Promise<void>;
   /** Checks that the server is supported, after a new session passes the version check. */
-  readonly inspect: (ask: Ask) => Promise<void>;
+  readonly inspect: (ask: RunCommand) => Promise<void>;
   /** Probes each new session for the native module, and again after cluster slots move. */
-  readonly probe: (ask: Ask) => Promise<void>;
+  readonly probe: (ask: RunCommand) => Promise<void>;
   /** All required servers are reachable. May be called repeatedly. */
   readonly onReady: () => void;
   /** A required server is unreachable. May be called repeatedly. */
@@ -46,7 +46,7 @@ export interface Site {
   /** Opens the Pub/Sub socket. Idempotent. */
   startSubscriber(): void;
   /** One command runner per primary; absent for a single server. Rejects if a primary is unreachable. */
-  primaries?(): readonly Ask[];
+  primaries?(): readonly RunCommand[];
   /** Registers a wake list listener; see `Engine.listenForWake`. */
   listen(key: Bytes, listener: WakeListener): WakeHandle;
   /** Registers a stream listener; see `Engine.listenForEntries`. */

@@ -6,7 +6,7 @@
 import type { Reply } from "../../core/engine/engine.ts";
 import type { Logger } from "../../core/engine/ports.ts";
 import { EchoMQError, isEchoMQError } from "../../protocol/errors.ts";
-import type { Ask } from "./fence.ts";
+import type { RunCommand } from "./fence.ts";
 
 /** Versions before Redis 6.2, which added `ZRANGE BYSCORE` and `XAUTOCLAIM`. */
 const TOO_OLD = /^(?:[0-5]|6\.[01])\./;
@@ -16,7 +16,7 @@ const TOO_OLD = /^(?:[0-5]|6\.[01])\./;
  *
  * @throws EchoMQError `unsuitable_server`, which is permanent. Other errors are temporary.
  */
-export async function assertSuitable(ask: Ask, logger: Logger): Promise<void> {
+export async function assertSuitable(ask: RunCommand, logger: Logger): Promise<void> {
   const [server, memory] = await Promise.all([inform(ask, "server"), inform(ask, "memory")]);
   const version = infoField(server, "redis_version");
   if (version !== undefined && TOO_OLD.test(version)) {
@@ -37,7 +37,7 @@ export async function assertSuitable(ask: Ask, logger: Logger): Promise<void> {
   );
 }
 
-async function inform(ask: Ask, section: string): Promise<Reply> {
+async function inform(ask: RunCommand, section: string): Promise<Reply> {
   try {
     return await ask(["INFO", section]);
   } catch (error) {

@@ -34,7 +34,7 @@ import { ConfirmedMessages } from "./durability/confirmed-messages.ts";
 import { DurableWrites } from "./durability/durable-writes.ts";
 import { assertCanConfirm, type Durability } from "./durability/requirement.ts";
 import { assertEngineOptions } from "./engine-options.ts";
-import { type Ask, passFence } from "./fence.ts";
+import { passFence, type RunCommand } from "./fence.ts";
 import { SCRIPTS } from "./scripts.generated.ts";
 import { borrowClient, borrowNode, isLibraryClient, isLibraryCluster } from "./session/borrowed-client.ts";
 import { SingleSite } from "./single-site.ts";
@@ -78,7 +78,7 @@ export interface ValkeyEngineOptions {
 
 const COMMAND_TIMEOUT_MS_DEFAULT = 5000;
 const PENDING_MAX_DEFAULT = 100_000;
-const BEAT_MS_DEFAULT = 1000;
+const HEARTBEAT_MS_DEFAULT = 1000;
 
 /** Commands that would block the shared socket or change its state. */
 const FOREIGN_COMMANDS: ReadonlySet<string> = new Set(
@@ -146,7 +146,7 @@ export class ValkeyEngine implements Engine {
     this.#subscriber = new Subscriber({ ports, timeoutMs, start: () => this.#site.startSubscriber() });
     this.#site = open({
       ports,
-      beatMs: options.beatMs ?? BEAT_MS_DEFAULT,
+      beatMs: options.beatMs ?? HEARTBEAT_MS_DEFAULT,
       dispatcher: this.#dispatcher,
       durableWrites: this.#durableWrites,
       subscriber: this.#subscriber,
@@ -213,7 +213,7 @@ export class ValkeyEngine implements Engine {
     });
   }
 
-  async primaries(): Promise<readonly Ask[]> {
+  async primaries(): Promise<readonly RunCommand[]> {
     await this.ready();
     return this.#site.primaries?.() ?? [(parts) => this.command(parts)];
   }
@@ -283,7 +283,7 @@ export class ValkeyEngine implements Engine {
     this.#notifyWaiters(undefined);
   }
 
-  #fence(ask: Ask): Promise<void> {
+  #fence(ask: RunCommand): Promise<void> {
     return passFence(ask, { wireVersion: this.wireVersion, isReadonly: this.#isReadonly });
   }
 

@@ -9,7 +9,7 @@ import { readPlace } from "../logic/claim/waiting.ts";
 import { isOpen, pushIfClaimable, pushIfHead } from "../logic/claim/wake.ts";
 import { findAudience } from "../logic/event/event.ts";
 import { JOB_DEFERRED, JOB_LANE } from "../logic/finish/job-fields.ts";
-import { deadTerms } from "../logic/finish/retention.ts";
+import { deadPolicy } from "../logic/finish/retention.ts";
 import { endLease, judge, readHolder } from "../logic/finish/settle.ts";
 import { openIn } from "../logic/flow/parent.ts";
 import { holdLane } from "../logic/lane/lane-hold.ts";
@@ -59,10 +59,10 @@ export function park(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
   const frees = holder[JOB_LANE] !== false || hasCeiling(s, base);
   const failure = failureOf(s, row);
   if (failure.length > 0) {
-    const terms = deadTerms(s, args, 3);
-    terms.audience = findAudience(s, base);
-    kill(s, base, id, holder, failure[1], terms);
-    if (terms.deadCount > 0) call("HSET", row, "failed_child", failure[0]);
+    const policy = deadPolicy(s, args, 3);
+    policy.audience = findAudience(s, base);
+    kill(s, base, id, holder, failure[1], policy);
+    if (policy.deadCount > 0) call("HSET", row, "failed_child", failure[0]);
     if (frees) pushIfClaimable(s, base, open);
     return "dead";
   }

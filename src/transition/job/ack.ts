@@ -2,7 +2,7 @@
 
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkAck } from "../check/job/ack.generated.ts";
-import { jobTerms, readOptions } from "../logic/options/job-terms.ts";
+import { jobPolicy, readOptions } from "../logic/options/job-policy.ts";
 import type { Server, TransitionReply } from "../server.ts";
 import { completeWith } from "./complete.ts";
 
@@ -13,5 +13,5 @@ export function ack(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
   const base = keys[0];
   const row = `${base}job:${args[0]}`;
   const completeKeys: Bytes[] = [`${base}active`, row, base];
-  return completeWith(s, completeKeys, args, jobTerms(s, readOptions(s, row)));
+  return completeWith(s, completeKeys, args, jobPolicy(s, readOptions(s, row)));
 }

@@ -10,9 +10,15 @@ import { isOpen, pushIfClaimable } from "../logic/claim/wake.ts";
 import { findAudience } from "../logic/event/event.ts";
 import { completeOne } from "../logic/finish/complete-run.ts";
 import { JOB_LANE } from "../logic/finish/job-fields.ts";
-import { askQueue, doneTerms, dropOldest, findOldest, type Terms } from "../logic/finish/retention.ts";
+import {
+  completedPolicy,
+  dropOldest,
+  findOldest,
+  type RetentionPolicy,
+  readQueueRetention,
+} from "../logic/finish/retention.ts";
 import { readHolder } from "../logic/finish/settle.ts";
-import { keepResultOf, readOptions } from "../logic/options/job-terms.ts";
+import { keepResultOf, readOptions } from "../logic/options/job-policy.ts";
 import { hasCeiling } from "../logic/rate-limit/limit.ts";
 import type { Server, TransitionReply } from "../server.ts";
 
@@ -21,23 +27,23 @@ import type { Server, TransitionReply } from "../server.ts";
  *
  * @cold
  */
-function lookAround(s: Server, base: Bytes, terms: Terms): boolean {
-  terms.audience = findAudience(s, base);
-  askQueue(s, base, terms);
+function lookAround(s: Server, base: Bytes, policy: RetentionPolicy): boolean {
+  policy.audience = findAudience(s, base);
+  readQueueRetention(s, base, policy);
   return hasCeiling(s, base);
 }
 
 /** Completes a job under a retention policy. Takes the validated keys and first three arguments of `COMPLETE`. */
-export function completeWith(s: Server, keys: Bytes[], args: Bytes[], terms: Terms): TransitionReply {
+export function completeWith(s: Server, keys: Bytes[], args: Bytes[], policy: RetentionPolicy): TransitionReply {
   const id = args[0];
   const base = keys[2];
   const holder = readHolder(s, keys[1]);
   const isSet = s.call("EXISTS", `${base}meta`, `${base}listeners`) > 0;
-  const isCapped = isSet && lookAround(s, base, terms);
+  const isCapped = isSet && lookAround(s, base, policy);
   const frees = isCapped || holder[JOB_LANE] !== false;
   const open = !isSet || !frees || isOpen(s, base);
-  const oldest = terms.doneCount > 0 ? findOldest(s, base, "completed", terms.doneCount, 1, 0) : false;
-  const verdict = completeOne(s, base, id, args[1], holder, args.length > 2 ? args[2] : false, terms);
+  const oldest = policy.doneCount > 0 ? findOldest(s, base, "completed", policy.doneCount, 1, 0) : false;
+  const verdict = completeOne(s, base, id, args[1], holder, args.length > 2 ? args[2] : false, policy);
   if (verdict === "0") {
     if (s.call("ZREM", keys[0], id) === 1 && frees) pushIfClaimable(s, base, open);
     return 0;
@@ -55,7 +61,7 @@ export function completeWith(s: Server, keys: Bytes[], args: Bytes[], terms: Ter
 export function complete(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
   const refusal = checkComplete(s, keys, args);
   if (refusal !== "") return s.error(refusal);
-  const terms = doneTerms(s, args, 3);
-  if (args.length < 6) terms.resultMs = keepResultOf(s, readOptions(s, keys[1]));
-  return completeWith(s, keys, args, terms);
+  const policy = completedPolicy(s, args, 3);
+  if (args.length < 6) policy.resultMs = keepResultOf(s, readOptions(s, keys[1]));
+  return completeWith(s, keys, args, policy);
 }

@@ -4,7 +4,7 @@ import type { Bytes } from "../../protocol/bytes.ts";
 import { checkNack } from "../check/job/nack.generated.ts";
 import { JOB_CANCEL } from "../logic/finish/job-fields.ts";
 import { readHolder } from "../logic/finish/settle.ts";
-import { jobTerms, readOptions } from "../logic/options/job-terms.ts";
+import { jobPolicy, readOptions } from "../logic/options/job-policy.ts";
 import { attemptLimit, retryDelay } from "../logic/options/retry-policy.ts";
 import { failureNumber } from "../logic/retry/requeue.ts";
 import type { Server, TransitionReply } from "../server.ts";
@@ -19,7 +19,7 @@ export function nack(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
   const row = `${base}job:${id}`;
   const holder = readHolder(s, row);
   const opts = readOptions(s, row);
-  const terms = jobTerms(s, opts);
+  const policy = jobPolicy(s, opts);
   const reason = holder[JOB_CANCEL];
   const limit = args.length > 3 && args[3] === "final" ? 0 : attemptLimit(s, opts);
   const retryKeys: Bytes[] = [`${base}active`, `${base}schedule`, `${base}dead`, row, base];
@@ -29,9 +29,9 @@ export function nack(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
     s.text(retryDelay(s, opts, id, failureNumber(s, holder))),
     s.text(limit),
     reason === false || reason === "" ? args[2] : reason,
-    s.text(terms.deadCount),
-    s.text(terms.deadMs),
-    s.text(terms.resultMs),
+    s.text(policy.deadCount),
+    s.text(policy.deadMs),
+    s.text(policy.resultMs),
   ];
   return retry(s, retryKeys, retryArgs);
 }

@@ -9,14 +9,14 @@ import { isOpen, pushIfClaimable } from "../logic/claim/wake.ts";
 import type { Server, TransitionReply } from "../server.ts";
 
 /** Maximum members examined per call. */
-const LOOKS_MAX = 1000;
+const SCANS_MAX = 1000;
 
 /** Keys: schedule, pending, base. Arguments: batch. Returns how many jobs were moved. */
 export function promote(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
   const refusal = checkPromote(s, keys, args);
   if (refusal !== "") return s.error(refusal);
   const open = isOpen(s, keys[2]);
-  const moved = promoteDue(s, keys[0], keys[2], s.num(args[0]), LOOKS_MAX).moved;
+  const moved = promoteDue(s, keys[0], keys[2], s.num(args[0]), SCANS_MAX).moved;
   if (moved > 0) pushIfClaimable(s, keys[2], open);
   return moved;
 }

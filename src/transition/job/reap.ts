@@ -6,7 +6,7 @@
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkReap } from "../check/job/reap.generated.ts";
 import { isOpen, pushIfClaimable } from "../logic/claim/wake.ts";
-import { plainTerms } from "../logic/finish/retention.ts";
+import { defaultPolicy } from "../logic/finish/retention.ts";
 import { takeBack } from "../logic/retry/stalled.ts";
 import type { Server, TransitionReply } from "../server.ts";
 
@@ -15,8 +15,8 @@ export function reap(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
   const refusal = checkReap(s, keys, args);
   if (refusal !== "") return s.error(refusal);
   const open = isOpen(s, keys[2]);
-  const lapsed = takeBack(s, keys[0], keys[2], -1, s.num(args[0]), plainTerms());
+  const expiredLeases = takeBack(s, keys[0], keys[2], -1, s.num(args[0]), defaultPolicy());
   // Dropping a stale member may have freed a concurrency slot.
-  if (lapsed.recovered.length + lapsed.dropped > 0) pushIfClaimable(s, keys[2], open);
-  return lapsed.recovered.length;
+  if (expiredLeases.recovered.length + expiredLeases.dropped > 0) pushIfClaimable(s, keys[2], open);
+  return expiredLeases.recovered.length;
 }

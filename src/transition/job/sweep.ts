@@ -12,7 +12,7 @@ import { NUMBER_MAX } from "../logic/bound.ts";
 import { endUntimely, findUntimely } from "../logic/claim/ttl.ts";
 import { isOpen, push, pushIfClaimable } from "../logic/claim/wake.ts";
 import { hasLaneToCheck } from "../logic/deduplication/exclusive-lane.ts";
-import { deadTerms, dropExpired, findExpired } from "../logic/finish/retention.ts";
+import { deadPolicy, dropExpired, findExpired } from "../logic/finish/retention.ts";
 import { endRewoundCooldowns } from "../logic/rate-limit/clock-correction.ts";
 import { takeBack } from "../logic/retry/stalled.ts";
 import { repeatIn } from "../logic/scheduler/repeat-record.ts";
@@ -26,7 +26,7 @@ function isDue(s: Server, base: Bytes): boolean {
 }
 
 /** How much of `limit` expired leases use first. Counted only if other work needs the remainder. */
-function lapsedCount(s: Server, active: Bytes, base: Bytes, limit: number): number {
+function stalledCount(s: Server, active: Bytes, base: Bytes, limit: number): number {
   if (s.call("ZCARD", `${base}ttl`) === 0) return limit;
   return Math.min(limit, s.call("ZCOUNT", active, "-inf", s.now()));
 }
@@ -79,29 +79,29 @@ export function sweep(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply 
   const hasCooldowns = args.length > 2 && s.call("ZCARD", `${base}rest`) > 0;
   const repeats = args.length > 2 && s.call("EXISTS", `${base}repeat`, `${base}cron`) > 0 ? repeatIn(s, base) : -1;
   const expired = findExpired(s, base, args.length > 2 ? limit : 0);
-  const terms = deadTerms(s, args, 2);
-  const untimely = findUntimely(s, base, args.length > 2 ? limit - lapsedCount(s, keys[0], base, limit) : 0, terms);
-  const lapsed = takeBack(s, keys[0], base, s.num(args[0]), limit, terms);
-  const overdue = endUntimely(s, base, untimely, terms);
+  const policy = deadPolicy(s, args, 2);
+  const untimely = findUntimely(s, base, args.length > 2 ? limit - stalledCount(s, keys[0], base, limit) : 0, policy);
+  const expiredLeases = takeBack(s, keys[0], base, s.num(args[0]), limit, policy);
+  const overdue = endUntimely(s, base, untimely, policy);
   const isRewound = hasCooldowns && endRewoundCooldowns(s, base);
   if (open && (due || isRewound)) push(s, wake);
   else pushIfClaimable(s, base, open);
-  if (args.length === 2) return [lapsed.recovered, lapsed.dead];
-  const looked = lapsed.recovered.length + lapsed.dead.length + lapsed.dropped;
+  if (args.length === 2) return [expiredLeases.recovered, expiredLeases.dead];
+  const looked = expiredLeases.recovered.length + expiredLeases.dead.length + expiredLeases.dropped;
   const gone = dropExpired(s, base, expired, limit - looked - untimely.ids.length);
   const outbox = `${base}flow:outbox`;
   const found = s.call("EXISTS", wake, outbox, outbox);
   const signals = found >= 2 ? 1 : 0;
   const tokens = found - signals * 2;
-  const looks = untimely.ids.length;
+  const scans = untimely.ids.length;
   const reply: TransitionReply[] = [
-    lapsed.recovered,
-    lapsed.dead,
+    expiredLeases.recovered,
+    expiredLeases.dead,
     gone,
-    lapsed.dropped,
+    expiredLeases.dropped,
     tokens,
     overdue,
-    looks,
+    scans,
     signals,
     repeats,
   ];

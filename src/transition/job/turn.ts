@@ -13,7 +13,7 @@ import {
   CLAIMED_WIDTH,
   type Claim,
   effectsOf,
-  LOOKS_MAX,
+  SCANS_MAX,
   startClaim,
 } from "../logic/claim/claim-state.ts";
 import { allowedJobs, endClaim } from "../logic/claim/feature-hooks.ts";
@@ -59,8 +59,8 @@ function releaseDue(s: Server, claim: Claim, schedule: Bytes): number {
   const features = claim.features;
   let moved = 0;
   if (features.firstScheduled !== "" && features.firstDueAt <= s.now()) {
-    const promoted = promoteDue(s, schedule, base, PROMOTE_MAX, LOOKS_MAX - claim.looks);
-    claim.looks += promoted.looks;
+    const promoted = promoteDue(s, schedule, base, PROMOTE_MAX, SCANS_MAX - claim.scans);
+    claim.scans += promoted.scans;
     claim.head = false;
     moved = promoted.moved;
     readSchedule(s, base, features);
@@ -68,7 +68,7 @@ function releaseDue(s: Server, claim: Claim, schedule: Bytes): number {
     if (features.lanes > 0) features.restrictsClaims = true;
   }
   const ended = features.hasCooldowns ? endCooldowns(s, base, features) : 0;
-  claim.looks += ended;
+  claim.scans += ended;
   return moved + ended;
 }
 
@@ -150,7 +150,7 @@ export function turn(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
     s.num(args[LEASE_MS]),
   );
   if (!settled.hasMovedJobs) claim.head = head;
-  claim.looks = settled.count;
+  claim.scans = settled.count;
   claim.laneBatch = settled.laneBatch;
   // Callers without a `p` run keep the job hash of 0.1.0.
   claim.recordsStart = settled.ahead >= 0;

@@ -4,7 +4,7 @@
 
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkGbclaim } from "../check/lane/gbclaim.generated.ts";
-import { LOOKS_MAX } from "../logic/claim/claim-state.ts";
+import { SCANS_MAX } from "../logic/claim/claim-state.ts";
 import { claimLane } from "../logic/lane/lane-claim.ts";
 import type { Server, TransitionReply } from "../server.ts";
 
@@ -13,5 +13,5 @@ export function gbclaim(s: Server, keys: Bytes[], args: Bytes[]): TransitionRepl
   const refusal = checkGbclaim(s, keys, args);
   if (refusal !== "") return s.error(refusal);
   const size = s.num(args[1]);
-  return claimLane(s, keys[2], s.num(args[0]), size === 0 ? LOOKS_MAX : size);
+  return claimLane(s, keys[2], s.num(args[0]), size === 0 ? SCANS_MAX : size);
 }

@@ -2,7 +2,6 @@
  * `LANESTATUS`: returns what `LANECOUNTS` does, and also where each setting comes from and how many jobs could start.
  */
 
-import { storedReadyTime } from "../logic/lane/lane-index.ts";
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkLanestatus } from "../check/lane/lanestatus.generated.ts";
 import { NUMBER_MAX } from "../logic/bound.ts";
@@ -11,6 +10,7 @@ import { hasOwnOrder, laneKey } from "../logic/lane/lane.ts";
 import { type LaneCounts, readLaneCounts } from "../logic/lane/lane-counts.ts";
 import { type LaneDefaults, readLaneDefaults, storedFlags } from "../logic/lane/lane-defaults.ts";
 import { isSuspended } from "../logic/lane/lane-hold.ts";
+import { storedReadyTime } from "../logic/lane/lane-index.ts";
 import { isBackingOff, readEffectiveRate } from "../logic/lane/lane-rate.ts";
 import { numberIn, type Rate, restsUntil } from "../logic/rate-limit/limit.ts";
 import type { Server, TransitionReply } from "../server.ts";

@@ -40,12 +40,12 @@ function drainRing(s: Server, base: Bytes, budget: number, how: Drain): number {
 /** Drains the lanes in a settings key, which must all be off the ring. Returns the number of jobs removed. */
 function drainNamed(s: Server, base: Bytes, settings: LaneSettings, budget: number, how: Drain): number {
   let drained = 0;
-  let looks = 0;
+  let scans = 0;
   let cursor = "0";
-  while (drained < budget && looks < budget) {
+  while (drained < budget && scans < budget) {
     const page = scanLanes(s, base, settings, cursor);
     for (const lane of page.lanes) {
-      looks += 1;
+      scans += 1;
       const removed = drainWaiting(s, base, laneKey(base, lane), budget - drained, how);
       if (removed > 0) laneChanged(s, base, lane);
       drained += removed;

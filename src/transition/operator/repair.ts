@@ -5,7 +5,7 @@
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkRepair } from "../check/operator/repair.generated.ts";
 import { isOpen, pushIfClaimable } from "../logic/claim/wake.ts";
-import { LEFT, MENDED, RIGHT, repairJob } from "../logic/repair/repair-job.ts";
+import { LEFT, REPAIRED, RIGHT, repairJob } from "../logic/repair/repair-job.ts";
 import {
   repairCounter,
   repairCursor,
@@ -30,7 +30,7 @@ const MORE_MAX = 1000;
 function dropKey(s: Server, keys: Bytes[], type: Bytes, mayDestroy: boolean): number {
   if (keys.length !== 3 || s.holds(keys[2]) !== type) return RIGHT;
   if (!mayDestroy) return LEFT;
-  return s.call("DEL", keys[2]) === 1 ? MENDED : RIGHT;
+  return s.call("DEL", keys[2]) === 1 ? REPAIRED : RIGHT;
 }
 
 /** Repairs the subject and returns 0, 1 or 2. */
@@ -67,6 +67,6 @@ export function repair(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply
   if (args[0] === "key") return dropKey(s, keys, args[1], args[3] === "destroy");
   const open = isOpen(s, base);
   const outcome = repairSubject(s, base, args, more, open);
-  if (outcome === MENDED) pushIfClaimable(s, base, open);
+  if (outcome === REPAIRED) pushIfClaimable(s, base, open);
   return outcome;
 }

@@ -6,10 +6,12 @@ import { type AddressInfo, createServer, type Socket } from "node:net";
 import { onTestFinished } from "vitest";
 
 /** Answers a command, its name in capitals first, in the form of the wire. */
-export type Answer = (parts: readonly string[]) => string;
+export type CommandReply = (parts: readonly string[]) => string;
 
 /** Listens on a free port of 127.0.0.1 until the test ends, and counts the connections that came. */
-export async function startFakeServer(answer: Answer): Promise<{ readonly port: number; connectionCount(): number }> {
+export async function startFakeServer(
+  answer: CommandReply,
+): Promise<{ readonly port: number; connectionCount(): number }> {
   const sockets = new Set<Socket>();
   let count = 0;
   const server = createServer((socket) => {

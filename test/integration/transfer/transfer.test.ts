@@ -13,7 +13,7 @@ import { nodePorts } from "../../../src/runtime/platform/node-ports.ts";
 import { EmbeddedEngine } from "../../../src/storage/embedded/embedded-engine.ts";
 import { useServer } from "../../server/use-server.ts";
 import { until } from "../../support/until.ts";
-import { contentOf, FURNISHED, furnish } from "../../unit/features/admin/transfer/furnished.ts";
+import { contentOf, FURNISHED, furnish } from "../../unit/features/admin/transfer/populated-queue.ts";
 import { accessCommands, PASSWORD } from "../connection/access-lines.ts";
 import { openEngine } from "../valkey/setup-engine.ts";
 

@@ -12,7 +12,7 @@ import { startServer } from "../../server/start-server.ts";
 import { until } from "../../support/until.ts";
 import { openEngine } from "./setup-engine.ts";
 
-const BEAT_MS = 50;
+const HEARTBEAT_MS = 50;
 
 async function setup(options: WorkerOptions = {}) {
   const server = await startServer({ tcp: true, config: { appendonly: "yes", appendfsync: "always" } });
@@ -29,7 +29,7 @@ async function setup(options: WorkerOptions = {}) {
       async () => {},
       { engine, release: () => engine.close() },
       {
-        beat: BEAT_MS,
+        beat: HEARTBEAT_MS,
         ...options,
       },
     );
@@ -98,7 +98,7 @@ describe("a queue", () => {
       {
         id: worker.id,
         askedAt: expect.any(Number),
-        beatMs: BEAT_MS,
+        beatMs: HEARTBEAT_MS,
         concurrency: 7,
         active: 0,
         startedAt: expect.any(Number),
@@ -120,7 +120,7 @@ describe("a queue", () => {
     const child = new WorkerProcess({
       url: server.url,
       queue: "mail",
-      worker: { beat: BEAT_MS, lease: 60_000, concurrency: 1 },
+      worker: { beat: HEARTBEAT_MS, lease: 60_000, concurrency: 1 },
       onLine: () => {},
     });
     onTestFinished(() => child.signal("SIGKILL"));

@@ -3,7 +3,7 @@
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { decodeId, encodeId, hash32, idParts, isValidId, parseId } from "../../../src/protocol/id.ts";
-import { refusalOf } from "./refusal.ts";
+import { refusalOf } from "./rejection.ts";
 
 const DIGITS = "0123456789ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz";
 const VALUE_MAX = 2n ** 63n - 1n;

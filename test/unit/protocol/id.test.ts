@@ -12,7 +12,7 @@ import {
   isValidId,
   parseId,
 } from "../../../src/protocol/id.ts";
-import { refusalOf } from "./refusal.ts";
+import { refusalOf } from "./rejection.ts";
 import { createXorshift } from "./xorshift.ts";
 
 /** Number, payload, hash32, and milliseconds since 2024, node and sequence. */

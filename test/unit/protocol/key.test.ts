@@ -12,7 +12,7 @@ import {
   reserveKey,
   splitQueueKey,
 } from "../../../src/protocol/key.ts";
-import { refusalOf } from "./refusal.ts";
+import { refusalOf } from "./rejection.ts";
 
 const utf8 = (text: string) => new TextEncoder().encode(text);
 const NOT_TEXT = [undefined, null, 5, true, {}, [], ["orders"], Symbol("q"), () => "orders"];

@@ -1,6 +1,6 @@
 /** One job: why it is in its state, its data and its history. */
 
-import { Card, Facts, Heading, Notice } from "../../component/surfaces.tsx";
+import { Card, ExplainState, Heading, Notice } from "../../component/surfaces.tsx";
 import { act, type Input, type Output, useRead } from "../api.ts";
 import { Action, FormDialog } from "../dialog.tsx";
 import { dateTime, optionalDuration } from "../format.ts";
@@ -121,7 +121,7 @@ function Details({ queue, id, dueAt, details }: Place & { dueAt?: number; detail
   const { lane, startedAt, finishedAt } = details;
   return (
     <Card title="Details">
-      <Facts
+      <ExplainState
         of={{
           ID: <code>{id}</code>,
           "Custom ID": details.jobId,

@@ -1,6 +1,6 @@
 /** A queue's limits and lanes. */
 
-import { Badge, Card, Empty, Facts } from "../../component/surfaces.tsx";
+import { Badge, Card, Empty, ExplainState } from "../../component/surfaces.tsx";
 import { Table } from "../../component/table.tsx";
 import { act, type Input, type Output, useRead, viewer } from "../api.ts";
 import { Action, PauseAction } from "../dialog.tsx";
@@ -76,7 +76,7 @@ function Limits({ queue, status }: Props) {
           </>
         }
       >
-        <Facts
+        <ExplainState
           of={{
             Concurrency: limits.concurrency ?? "Unlimited",
             "Rate limit": rateText(limits.rate) ?? "Unlimited",
@@ -90,7 +90,7 @@ function Limits({ queue, status }: Props) {
         title="Lane defaults"
         tools={<Action opens={<LaneDefaultsForm queue={queue} defaults={limits.lanes} />}>Edit defaults</Action>}
       >
-        <Facts
+        <ExplainState
           of={{
             Concurrency: limits.lanes?.ordered ? "1, in order" : jobsText(limits.lanes?.concurrency),
             "Rate limit": rateText(limits.lanes?.rate) ?? "Unlimited",

@@ -318,7 +318,7 @@ function swapped(members: readonly Bytes[]): Bytes[] {
 }
 
 /** A placeholder group, used to create an empty stream. */
-const STAND_IN = "\0";
+const PLACEHOLDER_GROUP = "\0";
 
 function streamCommands(key: Bytes, type: KeyRecord["type"], items: readonly Item[]): Bytes[][] {
   const lists = items.filter((item): item is readonly Bytes[] => typeof item !== "string");
@@ -327,9 +327,9 @@ function streamCommands(key: Bytes, type: KeyRecord["type"], items: readonly Ite
       return lists.map(([id = "", ...fields]) => ["XADD", key, id, ...fields]);
     case "stream-end":
       return lists.flatMap(([lastId = "0-0", added = "", deleted = ""]) => [
-        ["XGROUP", "CREATE", key, STAND_IN, "0", "MKSTREAM"],
+        ["XGROUP", "CREATE", key, PLACEHOLDER_GROUP, "0", "MKSTREAM"],
         ["XSETID", key, lastId, ...(added === "" ? [] : ["ENTRIESADDED", added, "MAXDELETEDID", deleted])],
-        ["XGROUP", "DESTROY", key, STAND_IN],
+        ["XGROUP", "DESTROY", key, PLACEHOLDER_GROUP],
       ]);
     case "stream-group":
       return lists.map(([group = "", lastId = "", read = ""]) => {

@@ -6,7 +6,7 @@
  */
 
 import type { Engine, Reply } from "../../../core/engine/engine.ts";
-import { isUnknownCommand } from "../../../core/engine/refusal.ts";
+import { isUnknownCommand } from "../../../core/engine/rejection.ts";
 import { type Bytes, textOf } from "../../../protocol/bytes.ts";
 import { EchoMQError } from "../../../protocol/errors.ts";
 import { quote } from "../../../protocol/quote.ts";
@@ -193,10 +193,10 @@ export class QueueReader {
       start = `(${entries.at(-1)?.[0] ?? ""}`;
     }
     // Save the last ID, which cannot be derived from the entries if the newest were deleted.
-    const facts = factsOf(await this.#ask("XINFO", suffix, "STREAM"));
+    const facts = infoOf(await this.#ask("XINFO", suffix, "STREAM"));
     const end = ["last-generated-id", "entries-added", "max-deleted-entry-id"].map((name) => facts.get(name) ?? "");
     yield ["stream-end", [end]];
-    const groups = listOf(await this.#ask("XINFO", suffix, "GROUPS")).map((group) => factsOf(group));
+    const groups = listOf(await this.#ask("XINFO", suffix, "GROUPS")).map((group) => infoOf(group));
     for (const facts of groups) {
       const name = facts.get("name") ?? "";
       yield ["stream-group", [[name, facts.get("last-delivered-id") ?? "", facts.get("entries-read") ?? ""]]];
@@ -250,7 +250,7 @@ function flatBytes(reply: Reply): Bytes[] {
 }
 
 /** Converts a field-value reply to a map, skipping nil and list values. */
-function factsOf(reply: Reply): Map<string, Bytes> {
+function infoOf(reply: Reply): Map<string, Bytes> {
   const parts = listOf(reply);
   const facts = new Map<string, Bytes>();
   for (let at = 0; at + 1 < parts.length; at += 2) {

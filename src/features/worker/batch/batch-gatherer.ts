@@ -84,7 +84,7 @@ interface Gathering {
   readonly openedAt: number;
   timer: Timer | undefined;
   /** Whether a readiness check is scheduled. */
-  isLookPlanned: boolean;
+  isRefreshPlanned: boolean;
 }
 
 type Outcome = "completed" | "retried" | "dead" | "delayed";
@@ -158,7 +158,7 @@ export class BatchGatherer extends HandlerHost {
       gathering.members.push(member);
       context.signal.addEventListener("abort", () => this.#leave(gathering, member), { once: true });
       if (gathering.members.length >= this.#options.maxSize) this.#close(gathering);
-      else this.#lookSoon(gathering);
+      else this.#refreshSoon(gathering);
     });
     // The worker emits no event for a job that it requeues, so the batch would wait for that member forever.
     ending.catch((error: unknown) => {
@@ -197,18 +197,24 @@ export class BatchGatherer extends HandlerHost {
     const present = this.#gatherings.get(key);
     if (present !== undefined) return present;
     const { clock } = this.#options.ports;
-    const gathering: Gathering = { lane, members: [], openedAt: clock.now(), timer: undefined, isLookPlanned: false };
+    const gathering: Gathering = {
+      lane,
+      members: [],
+      openedAt: clock.now(),
+      timer: undefined,
+      isRefreshPlanned: false,
+    };
     gathering.timer = clock.after(this.#options.timeoutMs, () => this.#look(gathering));
     this.#gatherings.set(key, gathering);
     return gathering;
   }
 
   /** Defers the check so that one claim produces one batch. */
-  #lookSoon(gathering: Gathering): void {
-    if (gathering.isLookPlanned) return;
-    gathering.isLookPlanned = true;
+  #refreshSoon(gathering: Gathering): void {
+    if (gathering.isRefreshPlanned) return;
+    gathering.isRefreshPlanned = true;
     this.#options.ports.later(() => {
-      gathering.isLookPlanned = false;
+      gathering.isRefreshPlanned = false;
       this.#look(gathering);
     });
   }

@@ -6,7 +6,7 @@
  * would change a result (docs/protocol/prefetch.md).
  */
 
-import { LOOK_AHEAD_MAX } from "../../../core/support/defaults.ts";
+import { PREFETCH_MAX } from "../../../core/support/defaults.ts";
 import { PREFETCH_WINDOW_MS } from "../../admin/prefetch-recall.ts";
 import type { PrefetchState } from "../../command/turn-call.ts";
 
@@ -30,7 +30,7 @@ const WEIGHT = 0.1;
 const AVERAGE_MS_MIN = 0.05;
 
 /** Derives the prefetch size from handler run times. */
-export class LookAhead {
+export class PrefetchSizer {
   readonly #most: number;
   /** Moving average of handler run time in ms; infinite until the first run finishes. */
   #averageMs = Number.POSITIVE_INFINITY;
@@ -80,7 +80,7 @@ export class LookAhead {
     if (this.#state === "denied" || this.windowMs === PREFETCH_WINDOW_MS) return 0;
     // One job is enough to find out when prefetch works again.
     if (this.#state === "blocked") return 1;
-    const wanted = Math.min(AHEAD_PER_RUNNING * concurrency, LOOK_AHEAD_MAX, this.#most);
+    const wanted = Math.min(AHEAD_PER_RUNNING * concurrency, PREFETCH_MAX, this.#most);
     const startable = Math.floor((concurrency * HOLD_MS_MAX) / Math.max(this.#averageMs, AVERAGE_MS_MIN));
     return Math.min(wanted, startable);
   }

@@ -6,8 +6,8 @@
 
 import { Ring } from "../../../core/support/ring-buffer.ts";
 import type { Bytes } from "../../../protocol/bytes.ts";
-import type { Terms } from "../../command/retention-terms.ts";
-import { termsArguments } from "../../command/turn-call.ts";
+import type { RetentionPolicy } from "../../command/retention-policy.ts";
+import { policyArguments } from "../../command/turn-call.ts";
 import type { Attempt, SettlementOp } from "../attempt.ts";
 
 /** Together with the claims, this stays well below the protocol limit of 1000. */
@@ -29,11 +29,11 @@ function expiryRun(attempts: readonly Attempt[]): Bytes[] {
 
 /** A worker's unsent settlements. */
 export class SettlementQueue {
-  readonly #terms: Terms;
+  readonly #terms: RetentionPolicy;
   readonly #waiting: Ring<Attempt> = new Ring();
 
   /** @param terms the default retention. */
-  constructor(terms: Terms) {
+  constructor(terms: RetentionPolicy) {
     this.#terms = terms;
   }
 
@@ -50,7 +50,7 @@ export class SettlementQueue {
     const attempts: Attempt[] = [];
     const from = args.length;
     let op: SettlementOp | undefined;
-    let sent: Terms | undefined;
+    let sent: RetentionPolicy | undefined;
     let countAt = 0;
     let count = 0;
     let bytes = 0;
@@ -59,11 +59,11 @@ export class SettlementQueue {
       if (attempts.length === SETTLEMENTS_PER_TURN_MAX) break;
       if (bytes > SETTLEMENT_BYTES_MAX && attempts.length > 0) break;
       this.#waiting.shift();
-      const terms = this.#termsToSend(next, sent);
+      const terms = this.#policyToSend(next, sent);
       if (next.op !== op || terms !== undefined) {
         if (op !== undefined) args[countAt] = String(count);
         if (terms !== undefined) {
-          args.push(...termsArguments(terms));
+          args.push(...policyArguments(terms));
           sent = terms;
         }
         op = next.op;
@@ -81,7 +81,7 @@ export class SettlementQueue {
   }
 
   /** The retention to send before a settlement; `undefined` if `sent` still applies. */
-  #termsToSend({ op, terms = this.#terms }: Attempt, sent: Terms | undefined): Terms | undefined {
+  #policyToSend({ op, terms = this.#terms }: Attempt, sent: RetentionPolicy | undefined): RetentionPolicy | undefined {
     if (op === "d" || op === "a" || op === "b" || op === "l" || op === "g" || op === "u") return undefined;
     if (sent === undefined) return terms.isPlain && (op === "c" || op === "r") ? undefined : terms;
     return sent === terms || sent.key === terms.key ? undefined : terms;

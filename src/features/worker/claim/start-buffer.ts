@@ -13,7 +13,7 @@ import { Ring } from "../../../core/support/ring-buffer.ts";
 import type { Attempt } from "../attempt.ts";
 import { settleGivenBack } from "../handler/settlement.ts";
 import type { HeldAttempts } from "../lease/held-attempts.ts";
-import { HOLD_MS_MAX, type LookAhead } from "./prefetch-size.ts";
+import { HOLD_MS_MAX, type PrefetchSizer } from "./prefetch-size.ts";
 
 /** Maximum handlers started before their microtasks are drained. */
 export const BURST_MAX = 64;
@@ -22,7 +22,7 @@ export const BURST_MAX = 64;
 export interface StartBufferOptions {
   readonly ports: Ports;
   readonly held: HeldAttempts;
-  readonly lookAhead: LookAhead;
+  readonly prefetchSizer: PrefetchSizer;
   readonly concurrency: () => number;
   readonly onStart: (attempt: Attempt) => void;
   /** The attempt will not start, and its settlement is ready to send. */
@@ -71,7 +71,7 @@ export class StartBuffer {
       if (attempt.isPrefetched && (now >= attempt.startBy || now < attempt.receivedAt)) {
         this.requeue(attempt);
         this.recall();
-        this.#options.lookAhead.tooSlow();
+        this.#options.prefetchSizer.tooSlow();
         continue;
       }
       if (attempt.leaseUntil <= now) {
@@ -143,7 +143,7 @@ export class StartBuffer {
 
   #requeueStuck(): void {
     this.#recalls += 1;
-    this.#options.lookAhead.tooSlow();
+    this.#options.prefetchSizer.tooSlow();
     for (let next = this.#waiting.shift(); next !== undefined; next = this.#waiting.shift()) this.requeue(next);
   }
 }

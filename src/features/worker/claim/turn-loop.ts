@@ -15,7 +15,7 @@ import type { Clock } from "../../../core/engine/ports.ts";
 import { Waits } from "../../../core/support/condition-waits.ts";
 import { type Bytes, bytesOf } from "../../../protocol/bytes.ts";
 import type { QueueKeys } from "../../command/queue-keys.ts";
-import type { Terms } from "../../command/retention-terms.ts";
+import type { RetentionPolicy } from "../../command/retention-policy.ts";
 import { type TurnJob, type TurnReply, turnReply } from "../../command/turn-call.ts";
 import { addLocalWorker, shareArrival } from "../../job/local-workers.ts";
 import type { PoolMember } from "../../pool/pool-member.ts";
@@ -30,7 +30,7 @@ import { CrashSuspects } from "./crash-suspects.ts";
 import { type LoopEvent, type LoopState, NEXT_STATE, type QueueState } from "./loop-state.ts";
 import type { Outage } from "./outage.ts";
 import type { PollPace } from "./poll-pace.ts";
-import type { LookAhead } from "./prefetch-size.ts";
+import type { PrefetchSizer } from "./prefetch-size.ts";
 import { RemotePause } from "./remote-pause.ts";
 import { RequestTimes } from "./request-times.ts";
 import { SettlementQueue } from "./settlement-queue.ts";
@@ -64,17 +64,17 @@ export interface TurnLoopOptions {
   readonly names: () => readonly string[] | undefined;
   readonly leaseMs: number;
   /** The default retention. */
-  readonly terms: Terms;
+  readonly terms: RetentionPolicy;
   readonly concurrency: number;
   readonly crashLimit: number;
   /** A pool further limits the claims. Prefetch must be off. */
   readonly joinPool: JoinPool | undefined;
   /** The jobs to claim from one lane before the next; 0 for the fair share. */
   readonly laneBatch: number;
-  readonly lookAhead: LookAhead;
+  readonly prefetchSizer: PrefetchSizer;
   readonly outage: Outage;
   readonly pace: PollPace;
-  /** The wake keeper calls {@link TurnLoop.wakeUp} and {@link TurnLoop.onBeat}. */
+  /** The wake keeper calls {@link TurnLoop.wakeUp} and {@link TurnLoop.onHeartbeat}. */
   readonly wake: WakeKeeper;
   /** Returns whether a sweep replaces this heartbeat's poll (docs/protocol/wake.md, rule 4). */
   readonly sweepInstead: () => boolean;
@@ -163,7 +163,7 @@ export class TurnLoop {
       ports: options.engine.ports,
       held: this.#held,
       concurrency: () => this.#concurrency,
-      lookAhead: options.lookAhead,
+      prefetchSizer: options.prefetchSizer,
       onStart: (attempt) => {
         this.#startsSinceIdle += 1;
         options.onStart(attempt);
@@ -330,7 +330,7 @@ export class TurnLoop {
   }
 
   /** Polls if a slot is free and the polling interval has passed. Returns the ms until the next check. */
-  onBeat(beatMs: number): number {
+  onHeartbeat(beatMs: number): number {
     this.#starts.addRunning(this.#held);
     if (!this.#starts.isEmpty || !this.#suspects.isEmpty) this.wakeUp();
     if (this.#isPaused() || this.#inFlight > 0) return beatMs;
@@ -359,7 +359,7 @@ export class TurnLoop {
   }
 
   /** Claims if the sweep found work, because a wake token may never arrive. */
-  sweepAnswered(sentAt: number, mayHaveWork: boolean): void {
+  sweepReplied(sentAt: number, mayHaveWork: boolean): void {
     // The sweep's own token may have arrived first.
     if (mayHaveWork) this.#times.notePoll();
     if (this.#state !== "claiming" || this.#inFlight > 0) return;
@@ -439,7 +439,7 @@ export class TurnLoop {
   /** Whether no job waits for a free slot and no earlier settlement is due. */
   #mayDelay(): boolean {
     if (this.#queue === "backlog" || this.#held.buffered > 0 || this.#isClaimingPaused()) return false;
-    return this.#options.lookAhead.isEnabled && !this.#hasDueSettlements();
+    return this.#options.prefetchSizer.isEnabled && !this.#hasDueSettlements();
   }
 
   #hasDueSettlements(): boolean {
@@ -536,7 +536,7 @@ export class TurnLoop {
   #capacity(): number {
     // The first crash of a prefetched job is not counted, so it would run again although the limit forbids that.
     if (this.#options.crashLimit === 1) return this.#concurrency;
-    return this.#concurrency + this.#options.lookAhead.size(this.#concurrency);
+    return this.#concurrency + this.#options.prefetchSizer.size(this.#concurrency);
   }
 
   #want(): number {
@@ -560,7 +560,7 @@ export class TurnLoop {
     args.push("q", "1", String(ahead), String(this.#suspects.threshold));
     if (this.#options.laneBatch > 1) args.push("o", "1", String(this.#options.laneBatch));
     const sentAt = this.#clock.now();
-    const startBy = sentAt + this.#options.lookAhead.windowMs;
+    const startBy = sentAt + this.#options.prefetchSizer.windowMs;
     const wakeUps = this.#options.wake.takeWakeUps();
     const turn = { want, ahead, startBy, recalls: this.#buffer.recalls, starts, attempts, wakeUps, sentAt, isPresence };
     this.#inFlight += 1;
@@ -607,7 +607,7 @@ export class TurnLoop {
   }
 
   #takeClaims(turn: SentTurn, { jobs, prefetch = "denied", deadlines }: TurnReply): void {
-    this.#options.lookAhead.noteReply(prefetch, this.#times.repliedAt - turn.sentAt);
+    this.#options.prefetchSizer.noteReply(prefetch, this.#times.repliedAt - turn.sentAt);
     // A crash suspect waits for this reply before it starts.
     for (const attempt of turn.starts) if (attempt.phase === "buffered") this.#buffer.push(attempt);
     let position = 0;
@@ -624,7 +624,7 @@ export class TurnLoop {
     if (this.#isClaimingPaused()) this.#buffer.requeueAll();
     else if (isRecalled || prefetch === "denied") this.#buffer.recall();
     // Otherwise two overlapping TURNs would keep recalling each other's jobs.
-    if (isRecalled) this.#options.lookAhead.tooSlow();
+    if (isRecalled) this.#options.prefetchSizer.tooSlow();
     if (turn.want + turn.ahead === 0) return;
     this.#queue = jobs.length < turn.want + (prefetch === "granted" ? turn.ahead : 0) ? "drained" : "backlog";
   }

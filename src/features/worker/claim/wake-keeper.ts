@@ -45,7 +45,7 @@ export interface WakeKeeperOptions {
   /** Requests a TURN as soon as possible. */
   readonly onDebt: () => void;
   /** Polls if due. Returns the ms until the next check. */
-  readonly onBeat: () => number;
+  readonly onHeartbeat: () => number;
 }
 
 /** The pending wake-ups and timers of one worker. */
@@ -53,7 +53,7 @@ export class WakeKeeper {
   readonly #options: WakeKeeperOptions;
   readonly #clock: Clock;
   readonly #handle: WakeHandle;
-  #beatTimer: Timer | undefined;
+  #heartbeatTimer: Timer | undefined;
   #scheduleTimer: Timer | undefined;
   /** Client time at which the schedule timer fires. Only valid while the timer is set. */
   #scheduleAt = 0;
@@ -100,8 +100,8 @@ export class WakeKeeper {
 
   /** Starts the heartbeat timer, which keeps the process alive. */
   start(): void {
-    if (this.#isStopped || this.#beatTimer !== undefined) return;
-    this.#setBeat(this.#options.beatMs);
+    if (this.#isStopped || this.#heartbeatTimer !== undefined) return;
+    this.#setHeartbeat(this.#options.beatMs);
   }
 
   /** Whether an expected token is missing. Another worker may have taken it. */
@@ -180,15 +180,17 @@ export class WakeKeeper {
   /** Stops timers and waits until no token can arrive. A received token still requires a TURN. */
   async stop(): Promise<void> {
     this.#isStopped = true;
-    this.#beatTimer?.cancel();
-    this.#beatTimer = undefined;
+    this.#heartbeatTimer?.cancel();
+    this.#heartbeatTimer = undefined;
     this.#keepsTime = false;
     this.#dropScheduleTimer();
     await this.#handle.close();
   }
 
-  #setBeat(ms: number): void {
-    this.#beatTimer = this.#clock.after(ms, () => this.#setBeat(this.#options.onBeat()), { isPoll: true });
+  #setHeartbeat(ms: number): void {
+    this.#heartbeatTimer = this.#clock.after(ms, () => this.#setHeartbeat(this.#options.onHeartbeat()), {
+      isPoll: true,
+    });
   }
 
   #setScheduleTimer(dueMs: number): void {

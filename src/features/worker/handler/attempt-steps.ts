@@ -40,7 +40,7 @@ import type { Attempt } from "../attempt.ts";
 import type { WorkerSettings } from "../worker-options.ts";
 import { leaseLost } from "./child-reader.ts";
 import type { HandlerCalls } from "./handler-calls.ts";
-import { BACKOFF_ANSWER_MS_MAX, type HandlerRunner } from "./handler-runner.ts";
+import { BACKOFF_RESULT_MS_MAX, type HandlerRunner } from "./handler-runner.ts";
 import { retryDelayMs } from "./settlement.ts";
 
 /** Dependencies of {@link AttemptSteps}. */
@@ -138,10 +138,10 @@ export class AttemptSteps implements StepHost {
       overrides: this.#overrides,
       settings,
       random: () => engine.ports.random(),
-      onBadAnswer: (fault) => settings.logger.error(`job ${id}: its backoff function failed`, { error: fault }),
+      onBadDelay: (fault) => settings.logger.error(`job ${id}: its backoff function failed`, { error: fault }),
     });
     if (typeof delay === "number") return delay;
-    return (await within(engine.ports.clock, delay, BACKOFF_ANSWER_MS_MAX)) ? await delay : BACKOFF_MS_DEFAULT;
+    return (await within(engine.ports.clock, delay, BACKOFF_RESULT_MS_MAX)) ? await delay : BACKOFF_MS_DEFAULT;
   }
 
   /** The entry names the child, so adding one never reads the job's other children. */

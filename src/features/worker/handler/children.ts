@@ -16,7 +16,7 @@ import { EchoMQError } from "../../../protocol/errors.ts";
 import { numberReply } from "../../command/command-reply.ts";
 import { Jobs } from "../../command/job-commands.ts";
 import { QueueKeys } from "../../command/queue-keys.ts";
-import type { Terms } from "../../command/retention-terms.ts";
+import type { RetentionPolicy } from "../../command/retention-policy.ts";
 import { readServerNow } from "../../command/server-clock.ts";
 import { markIfHolding } from "../../flow/awaited-jobs.ts";
 import { flushFinished } from "../../flow/finished-children.ts";
@@ -111,7 +111,7 @@ export interface ChildrenSource {
   readonly codecOf: (queue: string) => PayloadCodec;
   readonly resultBytesMax: number;
   /** The default retention. */
-  readonly terms: Terms;
+  readonly terms: RetentionPolicy;
   /** The job was suspended or failed by a child, so the attempt needs no settlement. */
   readonly onParked: (attempt: Attempt, outcome: "parked" | "dead") => void;
 }

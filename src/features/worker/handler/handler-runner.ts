@@ -22,7 +22,7 @@ import { finalStepError } from "../../steps/step-errors.ts";
 import type { StepHost } from "../../steps/step-host.ts";
 import { StepRun } from "../../steps/step-run.ts";
 import type { Attempt } from "../attempt.ts";
-import type { LookAhead } from "../claim/prefetch-size.ts";
+import type { PrefetchSizer } from "../claim/prefetch-size.ts";
 import type { WorkerCommands } from "../worker-commands.ts";
 import type { WorkerSettings } from "../worker-options.ts";
 import type { Children } from "./children.ts";
@@ -45,7 +45,7 @@ import { tracedRun } from "./traced-run.ts";
 import { WorkerJob } from "./worker-job.ts";
 
 /** Timeout for a backoff function, after which the default delay of one second applies. */
-export const BACKOFF_ANSWER_MS_MAX = 5000;
+export const BACKOFF_RESULT_MS_MAX = 5000;
 
 /** Delay for a callback job whose batch outcome could not be read. */
 const BATCH_REREAD_MS = 1000;
@@ -68,7 +68,7 @@ export interface HandlerRunnerOptions {
   readonly log: ThrottledLog;
   readonly settings: WorkerSettings;
   readonly ports: Ports;
-  readonly lookAhead: LookAhead;
+  readonly prefetchSizer: PrefetchSizer;
   /** Awaits what a handler returned. */
   readonly track: (result: unknown) => Promise<unknown>;
   /** Whether the worker is paused or closing. */
@@ -515,7 +515,7 @@ export class HandlerRunner {
       overrides,
       settings,
       random: () => ports.random(),
-      onBadAnswer: (fault) => settings.logger.error(`job ${attempt.id}: its backoff function failed`, { error: fault }),
+      onBadDelay: (fault) => settings.logger.error(`job ${attempt.id}: its backoff function failed`, { error: fault }),
     });
     const finish = (delayMs: number) => {
       if (attempt.phase !== "running") return;
@@ -528,8 +528,8 @@ export class HandlerRunner {
     }
     // The handler's timeout does not cover the backoff function.
     attempt.timer?.cancel();
-    attempt.timer = ports.clock.after(BACKOFF_ANSWER_MS_MAX, () => {
-      settings.logger.error(`job ${attempt.id}: its backoff function timed out after ${BACKOFF_ANSWER_MS_MAX} ms`);
+    attempt.timer = ports.clock.after(BACKOFF_RESULT_MS_MAX, () => {
+      settings.logger.error(`job ${attempt.id}: its backoff function timed out after ${BACKOFF_RESULT_MS_MAX} ms`);
       finish(BACKOFF_MS_DEFAULT);
     });
     void delay.then(finish);
@@ -548,7 +548,7 @@ export class HandlerRunner {
   #clear(attempt: Attempt): void {
     this.#cancelTimer(attempt);
     attempt.runMs = this.#options.ports.clock.now() - attempt.startedAt;
-    this.#options.lookAhead.note(attempt.runMs);
+    this.#options.prefetchSizer.note(attempt.runMs);
   }
 }
 

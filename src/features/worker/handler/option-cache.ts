@@ -1,15 +1,15 @@
 /** Remembers the last job's parsed options, because `defaultJobOptions` give most jobs of a queue the same ones. */
 
-import type { Terms } from "../../command/retention-terms.ts";
+import type { RetentionPolicy } from "../../command/retention-policy.ts";
 import { type JobOverrides, readOverrides } from "../../job/stored-options.ts";
 import type { WorkerSettings } from "../worker-options.ts";
-import { termsOf } from "./settlement.ts";
+import { retentionFor } from "./settlement.ts";
 
 /** A raw `opts` field and its parsed values for one worker. */
 interface ParsedOptions {
   readonly opts: string;
   readonly overrides: JobOverrides;
-  readonly terms: Terms | undefined;
+  readonly terms: RetentionPolicy | undefined;
 }
 
 /** The one-entry cache of a worker. */
@@ -26,7 +26,7 @@ export class OptionCache {
   read(opts: string, settings: Pick<WorkerSettings, "keepCompleted" | "keepDead">): ParsedOptions {
     if (opts !== this.#last.opts) {
       const overrides = readOverrides(opts, this.#onInvalid);
-      this.#last = { opts, overrides, terms: termsOf(overrides, settings) };
+      this.#last = { opts, overrides, terms: retentionFor(overrides, settings) };
     }
     return this.#last;
   }

@@ -7,7 +7,7 @@ import { errorBytes } from "../../../core/support/error-text.ts";
 import type { Bytes } from "../../../protocol/bytes.ts";
 import { EchoMQError, isEchoMQError } from "../../../protocol/errors.ts";
 import { quote } from "../../../protocol/quote.ts";
-import { Terms } from "../../command/retention-terms.ts";
+import { RetentionPolicy } from "../../command/retention-policy.ts";
 import type { JobOverrides } from "../../job/stored-options.ts";
 import { backoffDelayMs } from "../../retry/backoff.ts";
 import { type Control, controlOf } from "../../retry/control-error.ts";
@@ -17,13 +17,13 @@ import type { WorkerSettings } from "../worker-options.ts";
 const NO_VALUES: readonly Bytes[] = [];
 
 /** The job's retention overrides, merged with the worker's defaults. */
-export function termsOf(
+export function retentionFor(
   { keepCompleted, keepDead, keepResultMs }: JobOverrides,
   worker: Pick<WorkerSettings, "keepCompleted" | "keepDead">,
-): Terms | undefined {
+): RetentionPolicy | undefined {
   if (keepCompleted === undefined && keepDead === undefined && keepResultMs === undefined) return undefined;
   const completed = keepCompleted ?? worker.keepCompleted;
-  return new Terms({ completed, dead: keepDead ?? worker.keepDead, resultMs: keepResultMs });
+  return new RetentionPolicy({ completed, dead: keepDead ?? worker.keepDead, resultMs: keepResultMs });
 }
 
 /** Records a successful attempt. `bytes` is the encoded `value`, or `undefined` to store no result. */
@@ -101,7 +101,7 @@ export function controlOfThrown(error: unknown): Control | undefined {
 /**
  * The retry delay from the job's backoff, or else the worker's.
  *
- * @param onBadAnswer called if a backoff function throws or returns an invalid delay; one second is used instead.
+ * @param onBadDelay called if a backoff function throws or returns an invalid delay; one second is used instead.
  */
 export function retryDelayMs(
   attempt: Pick<Attempt, "failureNumber" | "job">,
@@ -110,28 +110,28 @@ export function retryDelayMs(
     readonly overrides: JobOverrides;
     readonly settings: WorkerSettings;
     readonly random: () => number;
-    readonly onBadAnswer: (error: unknown) => void;
+    readonly onBadDelay: (error: unknown) => void;
   },
 ): number | Promise<number> {
-  const { overrides, settings, random, onBadAnswer } = policy;
+  const { overrides, settings, random, onBadDelay } = policy;
   const backoff = overrides.backoff ?? settings.backoff;
   if (typeof backoff !== "function") return backoffDelayMs(backoff, attempt.failureNumber, random);
   const fallback = (fault: unknown) => {
-    onBadAnswer(fault);
+    onBadDelay(fault);
     return BACKOFF_MS_DEFAULT;
   };
   try {
     const answer = backoff(attempt.failureNumber, error, attempt.job);
-    if (typeof answer === "number") return checkedDelay(answer, onBadAnswer);
-    return Promise.resolve(answer).then((ms) => checkedDelay(ms, onBadAnswer), fallback);
+    if (typeof answer === "number") return checkedDelay(answer, onBadDelay);
+    return Promise.resolve(answer).then((ms) => checkedDelay(ms, onBadDelay), fallback);
   } catch (fault) {
     return fallback(fault);
   }
 }
 
 /** Rounds fractions up and replaces invalid values with the default. */
-function checkedDelay(ms: unknown, onBadAnswer: (error: unknown) => void): number {
+function checkedDelay(ms: unknown, onBadDelay: (error: unknown) => void): number {
   if (typeof ms === "number" && ms >= 0 && ms <= MS_MAX) return Math.ceil(ms);
-  onBadAnswer(new EchoMQError("invalid_option", `The backoff function must return a delay in ms, not ${quote(ms)}`));
+  onBadDelay(new EchoMQError("invalid_option", `The backoff function must return a delay in ms, not ${quote(ms)}`));
   return BACKOFF_MS_DEFAULT;
 }

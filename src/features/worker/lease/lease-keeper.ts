@@ -17,7 +17,7 @@ import { cancelledError } from "../../steps/step-errors.ts";
 import type { Attempt } from "../attempt.ts";
 
 /** Maximum leases per command (docs/protocol/calls.md). */
-export const LEASES_PER_ACT_MAX = 1000;
+export const LEASES_PER_CALL_MAX = 1000;
 
 /** Maximum retry delay after a failed renewal, in ms. */
 const RETRY_MS_MAX = 1000;
@@ -57,7 +57,7 @@ export class LeaseKeeper extends PeriodicService {
   }
 
   /** Checks now whether a held job was cancelled or removed. */
-  async lookForCancel(id: string): Promise<void> {
+  async checkCancelled(id: string): Promise<void> {
     const attempt = this.#options.heldUnder(id);
     if (attempt === undefined || !this.#isAtWork(attempt)) return this.#rememberCancel(id);
     if (!this.isRunning) return;
@@ -103,15 +103,15 @@ export class LeaseKeeper extends PeriodicService {
     if (attempts.length > 0) this.#watchExpiry();
     try {
       if (this.#options.engine.state === "ready") {
-        for (let at = 0; at < attempts.length; at += LEASES_PER_ACT_MAX) {
-          await this.#renew(attempts.slice(at, at + LEASES_PER_ACT_MAX));
+        for (let at = 0; at < attempts.length; at += LEASES_PER_CALL_MAX) {
+          await this.#renew(attempts.slice(at, at + LEASES_PER_CALL_MAX));
         }
         this.#hasFailed = false;
       }
     } finally {
       this.#watchdog?.cancel();
       this.#watchdog = undefined;
-      this.#dropLapsed(attempts);
+      this.#dropStalled(attempts);
     }
   }
 
@@ -120,7 +120,7 @@ export class LeaseKeeper extends PeriodicService {
     const { ports } = this.#options.engine;
     const check = (): void => {
       if (this.#watchdog !== timer || !this.isRunning) return;
-      this.#dropLapsed([...this.#options.held()]);
+      this.#dropStalled([...this.#options.held()]);
       this.#watchExpiry();
     };
     // After a blocked event loop the reply may be waiting in the socket, so input is read first.
@@ -161,7 +161,7 @@ export class LeaseKeeper extends PeriodicService {
   }
 
   /** Drops leases that have expired by the client's clock. */
-  #dropLapsed(attempts: readonly Attempt[]): void {
+  #dropStalled(attempts: readonly Attempt[]): void {
     const now = this.#options.engine.ports.clock.now();
     for (const attempt of attempts) {
       if (attempt.isLost || !this.#isAtWork(attempt) || now < attempt.leaseUntil) continue;

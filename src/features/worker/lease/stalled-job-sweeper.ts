@@ -14,14 +14,14 @@ import { SWEEP_LIMIT_DEFAULT } from "../../../core/support/defaults.ts";
 import { type PeriodicOptions, PeriodicService } from "../../../core/support/service.ts";
 import { bytesReply, listOf, numberReply } from "../../command/command-reply.ts";
 import type { QueueKeys } from "../../command/queue-keys.ts";
-import { type Keep, keepArguments } from "../../command/retention-terms.ts";
+import { type Keep, keepArguments } from "../../command/retention-policy.ts";
 import type { PollPace } from "../claim/poll-pace.ts";
 
 /** Work beyond this limit continues at the next heartbeat. */
 export const SWEEPS_PER_ROUND_MAX = 10;
 
 /** An idle worker alternates sweeps and TURNs. */
-export const BEATS_PER_SWEEP = 2;
+export const HEARTBEATS_PER_SWEEP = 2;
 
 /** Maximum IDs per log line. */
 const IDS_SHOWN = 5;
@@ -38,7 +38,7 @@ export interface StalledJobSweeperOptions extends PeriodicOptions {
   readonly keepDead: Keep;
   readonly onSent: () => void;
   /** Receives the client time of the request and whether there may be work. */
-  readonly onAnswered: (sentAt: number, mayHaveWork: boolean) => void;
+  readonly onReplied: (sentAt: number, mayHaveWork: boolean) => void;
   /** The outbox is not empty. */
   readonly onSignals: () => void;
   /** Parents wait, or lanes are held. */
@@ -73,7 +73,7 @@ export class StalledJobSweeper extends PeriodicService {
   standIn(): boolean {
     const { clock, pace, engine } = this.#options;
     const sinceMs = clock.now() - this.#beganAt;
-    const isDue = sinceMs < 0 || this.#isBehind || sinceMs >= (BEATS_PER_SWEEP - 0.5) * pace.intervalMs();
+    const isDue = sinceMs < 0 || this.#isBehind || sinceMs >= (HEARTBEATS_PER_SWEEP - 0.5) * pace.intervalMs();
     if (!isDue || this.#isSweeping || !this.isRunning || engine.state !== "ready") return false;
     this.kick();
     return true;
@@ -91,7 +91,7 @@ export class StalledJobSweeper extends PeriodicService {
   protected override nextDelayMs(): number {
     const { beatMs, pace } = this.#options;
     this.#plannedForMs = pace.intervalMs();
-    return this.#isBehind ? beatMs : BEATS_PER_SWEEP * this.#plannedForMs;
+    return this.#isBehind ? beatMs : HEARTBEATS_PER_SWEEP * this.#plannedForMs;
   }
 
   protected override async round(): Promise<void> {
@@ -111,7 +111,7 @@ export class StalledJobSweeper extends PeriodicService {
 
   /** Sends one sweep. Returns the number of leases and expired jobs processed. */
   async #sweep(): Promise<number> {
-    const { engine, keys, clock, crashLimit, keepDead, pace, onSent, onAnswered } = this.#options;
+    const { engine, keys, clock, crashLimit, keepDead, pace, onSent, onReplied } = this.#options;
     const places = [keys.active, keys.pending, keys.dead, keys.base];
     const args = [String(crashLimit), String(SWEEP_LIMIT_DEFAULT), ...keepArguments(keepDead)];
     const { horizonMs } = pace;
@@ -120,7 +120,7 @@ export class StalledJobSweeper extends PeriodicService {
     onSent();
     const reply = listOf(await engine.act("SWEEP", places, args));
     if (horizonMs > 0 && reply.length > 9) pace.quietFor(numberReply(reply[9]));
-    onAnswered(sentAt, numberReply(reply[4]) > 0);
+    onReplied(sentAt, numberReply(reply[4]) > 0);
     if (reply[7] === 1) this.#options.onSignals();
     if (reply[10] === 1 || reply[10] === 3) this.#options.onWaiting();
     if (reply[10] === 2 || reply[10] === 3) this.#options.onImplicitLanes();

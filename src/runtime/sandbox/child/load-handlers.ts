@@ -31,7 +31,10 @@ export async function loadHandlers(url: string): Promise<HandlerExports> {
 
 /** Node.js cannot see every named export of a CommonJS module, but has them all in `default`. */
 function exitHookOf(module: unknown): (() => unknown) | undefined {
-  type Exports = { readonly onSandboxExit?: unknown; readonly default?: Exports };
+  interface Exports {
+    readonly onSandboxExit?: unknown;
+    readonly default?: Exports;
+  }
   const hook = (module as Exports).onSandboxExit ?? (module as Exports).default?.onSandboxExit;
   return typeof hook === "function" ? (hook as () => unknown) : undefined;
 }

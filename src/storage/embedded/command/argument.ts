@@ -65,7 +65,7 @@ export function sumOf(number: Whole, by: Whole): Whole {
 }
 
 /** Rejects extra arguments. */
-export function refuseMore(args: readonly Argument[], most: number, name: string): void {
+export function rejectExtra(args: readonly Argument[], most: number, name: string): void {
   if (args.length > most) throw wrongNumber(name);
 }
 

@@ -7,8 +7,8 @@ import type { Argument } from "../../../transition/server.ts";
 import { CommandError } from "../store/command-error.ts";
 import type { Keyspace } from "../store/keyspace.ts";
 import { bytesAt, wordAt, wrongNumber } from "./argument.ts";
-import type { Answer, CommandShape } from "./command.ts";
-import { COMMAND_FACTS, type CommandFacts, takes } from "./command-facts.ts";
+import type { CommandReply, CommandShape } from "./command.ts";
+import { COMMAND_INFO, type CommandInfo, takes } from "./command-info.ts";
 import { HASH_COMMANDS } from "./hash-commands.ts";
 import { HASH_FIELD_COMMANDS } from "./hash-field-commands.ts";
 import { KEY_COMMANDS } from "./key-commands.ts";
@@ -30,7 +30,7 @@ const REPEATED_BYTES_MAX = 128;
 export interface Command extends CommandShape {
   /** Uppercase. A subcommand includes its container, as in `XINFO|GROUPS`. */
   readonly name: string;
-  readonly facts: CommandFacts;
+  readonly facts: CommandInfo;
   /** Whether it may change the keyspace. */
   readonly isWrite: boolean;
 }
@@ -41,7 +41,7 @@ export class CommandTable {
   readonly #containers: ReadonlySet<string>;
   readonly #keyspace: Keyspace;
   /** If set, runs and records write commands. */
-  journal: { run(command: Command, args: readonly Argument[]): Answer } | undefined = undefined;
+  journal: { run(command: Command, args: readonly Argument[]): CommandReply } | undefined = undefined;
 
   constructor(keyspace: Keyspace, publish: Publish) {
     this.#keyspace = keyspace;
@@ -72,7 +72,7 @@ export class CommandTable {
    *
    * @throws CommandError with Valkey's error text, in which case nothing was written.
    */
-  run(name: string, args: readonly Argument[]): Answer {
+  run(name: string, args: readonly Argument[]): CommandReply {
     const command = this.find(name, args);
     if (this.journal !== undefined && command.isWrite) return this.journal.run(command, args);
     return command.run(this.#keyspace, args);
@@ -115,7 +115,7 @@ export class CommandTable {
 }
 
 function describe(name: string, shape: CommandShape): Command {
-  const facts = COMMAND_FACTS.get(name);
+  const facts = COMMAND_INFO.get(name);
   if (facts === undefined) throw new Error(`Missing metadata for ${name} in command-facts.ts`);
   return { ...shape, name, facts, isWrite: facts.flags.includes("write") };
 }

@@ -7,21 +7,21 @@
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Argument } from "../../../transition/server.ts";
 import type { Keyspace } from "../store/keyspace.ts";
-import type { CommandName } from "./command-facts.ts";
+import type { CommandName } from "./command-info.ts";
 import type { ReplyForm, ReplyFormOf } from "./reply-form.ts";
 
 /**
  * A reply as Lua sees it: `false` for nil, and strings for doubles and `OK`. Integers above 2^53 are `bigint`;
  * transitions and in-process clients get them rounded, as scripts do.
  */
-export type Answer = Bytes | number | bigint | false | Answer[];
+export type CommandReply = Bytes | number | bigint | false | CommandReply[];
 
 /**
  * Runs the command; the number of arguments has been checked against the command's arity.
  *
  * @throws CommandError before anything was written.
  */
-export type CommandHandler = (keyspace: Keyspace, args: readonly Argument[]) => Answer;
+export type CommandHandler = (keyspace: Keyspace, args: readonly Argument[]) => CommandReply;
 
 export interface CommandShape {
   /** The reply's RESP form. */

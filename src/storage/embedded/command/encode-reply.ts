@@ -5,12 +5,12 @@
  */
 
 import type { Bytes } from "../../../protocol/bytes.ts";
-import type { Answer } from "./command.ts";
+import type { CommandReply } from "./command.ts";
 import type { ListForm, ReplyForm } from "./reply-form.ts";
 
 export type Resp = 2 | 3;
 
-export function encodeReply(answer: Answer, form: ReplyForm, resp: Resp): Bytes {
+export function encodeReply(answer: CommandReply, form: ReplyForm, resp: Resp): Bytes {
   if (answer === false) return nullFrame(form, resp);
   if (Array.isArray(answer)) return listFrame(answer, form as ListForm, resp);
   if (form === "integer") return `:${answer}\r\n`;
@@ -31,7 +31,7 @@ function nullFrame(form: ReplyForm, resp: Resp): Bytes {
   return isBulk ? "$-1\r\n" : "*-1\r\n";
 }
 
-function listFrame(items: readonly Answer[], form: ListForm, resp: Resp): Bytes {
+function listFrame(items: readonly CommandReply[], form: ListForm, resp: Resp): Bytes {
   const isTyped = resp === 3;
   let frames = "";
   switch (form.list) {
@@ -40,19 +40,20 @@ function listFrame(items: readonly Answer[], form: ListForm, resp: Resp): Bytes 
       for (const item of items) frames += encodeReply(item, form.of, resp);
       return head(isTyped && form.list === "set" ? "~" : "*", items.length) + frames;
     case "tuple":
-      for (let at = 0; at < items.length; at++) frames += encodeReply(items[at] as Answer, form.of[at] ?? "bulk", resp);
+      for (let at = 0; at < items.length; at++)
+        frames += encodeReply(items[at] as CommandReply, form.of[at] ?? "bulk", resp);
       return head("*", items.length) + frames;
     case "map":
       frames = turns(items, { first: form.key, second: form.value, resp, isNested: false });
       return isTyped ? head("%", items.length / 2) + frames : head("*", items.length) + frames;
     case "record":
       for (let at = 0; at < items.length; at += 2) {
-        frames += encodeReply(items[at] as Answer, "bulk", resp);
-        frames += encodeReply(items[at + 1] as Answer, form.of[items[at] as string] ?? "bulk", resp);
+        frames += encodeReply(items[at] as CommandReply, "bulk", resp);
+        frames += encodeReply(items[at + 1] as CommandReply, form.of[items[at] as string] ?? "bulk", resp);
       }
       return isTyped ? head("%", items.length / 2) + frames : head("*", items.length) + frames;
     case "entries":
-      for (const pair of items as [Answer, Answer][]) {
+      for (const pair of items as [CommandReply, CommandReply][]) {
         if (!isTyped) frames += head("*", 2);
         frames += encodeReply(pair[0], form.key, resp) + encodeReply(pair[1], form.value, resp);
       }
@@ -70,11 +71,12 @@ interface Turns {
   readonly isNested: boolean;
 }
 
-function turns(items: readonly Answer[], { first, second, resp, isNested }: Turns): Bytes {
+function turns(items: readonly CommandReply[], { first, second, resp, isNested }: Turns): Bytes {
   let frames = "";
   for (let at = 0; at < items.length; at += 2) {
     if (isNested) frames += head("*", 2);
-    frames += encodeReply(items[at] as Answer, first, resp) + encodeReply(items[at + 1] as Answer, second, resp);
+    frames +=
+      encodeReply(items[at] as CommandReply, first, resp) + encodeReply(items[at + 1] as CommandReply, second, resp);
   }
   return frames;
 }

@@ -9,7 +9,7 @@ import { FLAT_FIELDS_MAX, HashValue } from "../store/hash-value.ts";
 import type { Keyspace } from "../store/keyspace.ts";
 import { isRowKey } from "../store/row-key.ts";
 import { bytesAt, integerOf, refuse, sumOf, wideAt, wrongNumber } from "./argument.ts";
-import { type Answer, type CommandShapes, shape } from "./command.ts";
+import { type CommandReply, type CommandShapes, shape } from "./command.ts";
 import { emptyStep, scanCursorAt, scanReply } from "./member-scan.ts";
 import { BULK_MAP, BULKS, SCAN_STEP } from "./reply-form.ts";
 
@@ -30,7 +30,7 @@ export const HASH_COMMANDS: CommandShapes = {
   HSCAN: shape(SCAN_STEP, hscan),
 };
 
-function hmset(keyspace: Keyspace, args: readonly Argument[]): Answer {
+function hmset(keyspace: Keyspace, args: readonly Argument[]): CommandReply {
   hset(keyspace, args, "hmset");
   return "OK";
 }
@@ -65,18 +65,18 @@ function hsetnx(keyspace: Keyspace, args: readonly Argument[]): number {
   return hset(keyspace, args, "hsetnx");
 }
 
-function hget(keyspace: Keyspace, args: readonly Argument[]): Answer {
+function hget(keyspace: Keyspace, args: readonly Argument[]): CommandReply {
   return keyspace.hash(bytesAt(args, 0))?.get(bytesAt(args, 1)) ?? false;
 }
 
-function hmget(keyspace: Keyspace, args: readonly Argument[]): Answer {
+function hmget(keyspace: Keyspace, args: readonly Argument[]): CommandReply {
   const hash = keyspace.hash(bytesAt(args, 0));
-  const values: Answer[] = [];
+  const values: CommandReply[] = [];
   for (let at = 1; at < args.length; at++) values.push(hash?.get(bytesAt(args, at)) ?? false);
   return values;
 }
 
-function everyOther(keyspace: Keyspace, args: readonly Argument[], first: 0 | 1): Answer {
+function everyOther(keyspace: Keyspace, args: readonly Argument[], first: 0 | 1): CommandReply {
   const entries = keyspace.hash(bytesAt(args, 0))?.entries() ?? [];
   return entries.filter((_, at) => at % 2 === first);
 }
@@ -102,7 +102,7 @@ function hexists(keyspace: Keyspace, args: readonly Argument[]): number {
   return keyspace.hash(bytesAt(args, 0))?.get(bytesAt(args, 1)) === undefined ? 0 : 1;
 }
 
-function hincrby(keyspace: Keyspace, args: readonly Argument[]): Answer {
+function hincrby(keyspace: Keyspace, args: readonly Argument[]): CommandReply {
   const by = wideAt(args, 2);
   const key = bytesAt(args, 0);
   const field = bytesAt(args, 1);
@@ -117,7 +117,7 @@ function hincrby(keyspace: Keyspace, args: readonly Argument[]): Answer {
   return sum;
 }
 
-function hscan(keyspace: Keyspace, args: readonly Argument[]): Answer {
+function hscan(keyspace: Keyspace, args: readonly Argument[]): CommandReply {
   const cursor = scanCursorAt(args, 1);
   const hash = keyspace.hash(bytesAt(args, 0));
   if (hash === undefined) return emptyStep();

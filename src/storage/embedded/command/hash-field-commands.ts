@@ -7,7 +7,7 @@ import type { Argument } from "../../../transition/server.ts";
 import { CommandError } from "../store/command-error.ts";
 import type { Keyspace } from "../store/keyspace.ts";
 import { bytesAt, integerAt, wordAt } from "./argument.ts";
-import { type Answer, type CommandShapes, shape } from "./command.ts";
+import { type CommandReply, type CommandShapes, shape } from "./command.ts";
 import { INTEGERS } from "./reply-form.ts";
 
 const MS_A_SECOND = 1000;
@@ -36,7 +36,7 @@ interface ExpireForm {
   readonly from: number;
 }
 
-function expire(keyspace: Keyspace, args: readonly Argument[], form: ExpireForm): Answer {
+function expire(keyspace: Keyspace, args: readonly Argument[], form: ExpireForm): CommandReply {
   const amount = integerAt(args, 1);
   const at = amount * form.unitMs + form.from;
   if (!Number.isSafeInteger(at) || amount < 0) throw new CommandError("ERR invalid expire time, must be >= 0");
@@ -66,7 +66,7 @@ function mayExpire(condition: string, old: number | undefined, at: number): bool
   return old !== undefined;
 }
 
-function lifeLeft(keyspace: Keyspace, args: readonly Argument[], unitMs: number): Answer {
+function lifeLeft(keyspace: Keyspace, args: readonly Argument[], unitMs: number): CommandReply {
   const hash = keyspace.hash(bytesAt(args, 0));
   return fieldsFrom(args, 1).map((field) => {
     if (hash?.get(field) === undefined) return NO_FIELD;
@@ -75,7 +75,7 @@ function lifeLeft(keyspace: Keyspace, args: readonly Argument[], unitMs: number)
   });
 }
 
-function persist(keyspace: Keyspace, args: readonly Argument[]): Answer {
+function persist(keyspace: Keyspace, args: readonly Argument[]): CommandReply {
   const hash = keyspace.hash(bytesAt(args, 0));
   return fieldsFrom(args, 1).map((field) => {
     if (hash?.get(field) === undefined) return NO_FIELD;

@@ -10,7 +10,7 @@ import { ListValue } from "../store/list-value.ts";
 import { StreamValue } from "../store/stream-value.ts";
 import type { Value } from "../store/value.ts";
 import { bytesAt, integerAt, wordAt } from "./argument.ts";
-import { type Answer, type CommandShapes, shape } from "./command.ts";
+import { type CommandReply, type CommandShapes, shape } from "./command.ts";
 import { matchesGlob } from "./glob.ts";
 import { scanCursorAt, scanOptions } from "./member-scan.ts";
 import { BULKS, SCAN_STEP } from "./reply-form.ts";
@@ -70,7 +70,7 @@ function exists(keyspace: Keyspace, args: readonly Argument[]): number {
   return found;
 }
 
-function keys(keyspace: Keyspace, args: readonly Argument[]): Answer {
+function keys(keyspace: Keyspace, args: readonly Argument[]): CommandReply {
   const pattern = bytesAt(args, 0);
   const found: Bytes[] = [];
   for (const [key] of keyspace.entries()) {
@@ -79,7 +79,7 @@ function keys(keyspace: Keyspace, args: readonly Argument[]): Answer {
   return found;
 }
 
-function scan(keyspace: Keyspace, args: readonly Argument[]): Answer {
+function scan(keyspace: Keyspace, args: readonly Argument[]): CommandReply {
   const cursor = scanCursorAt(args, 0);
   const { pattern, type, count } = scanOptions(args, 1, "keys");
   const found: Bytes[] = [];
@@ -91,7 +91,7 @@ function scan(keyspace: Keyspace, args: readonly Argument[]): Answer {
   return [String(next), found];
 }
 
-function flush(keyspace: Keyspace, args: readonly Argument[]): Answer {
+function flush(keyspace: Keyspace, args: readonly Argument[]): CommandReply {
   const mode = wordAt(args, 0);
   if (args.length > 1 || (args.length === 1 && mode !== "SYNC" && mode !== "ASYNC")) throw syntaxError();
   keyspace.clear();

@@ -8,8 +8,8 @@ import { CommandError, syntaxError } from "../store/command-error.ts";
 import type { Keyspace } from "../store/keyspace.ts";
 import { ListValue } from "../store/list-value.ts";
 import { INTEGER_MAX, INTEGER_MIN } from "../store/whole.ts";
-import { bytesAt, countAt, integerAt, integerOf, refuseMore, wideAt, wordAt } from "./argument.ts";
-import { type Answer, type CommandShapes, shape } from "./command.ts";
+import { bytesAt, countAt, integerAt, integerOf, rejectExtra, wideAt, wordAt } from "./argument.ts";
+import { type CommandReply, type CommandShapes, shape } from "./command.ts";
 import { BULKS, INTEGERS, type ReplyForm } from "./reply-form.ts";
 
 const RANK_ZERO =
@@ -66,8 +66,8 @@ interface PopForm {
   readonly atHead: boolean;
 }
 
-function pop(keyspace: Keyspace, args: readonly Argument[], { name, atHead }: PopForm): Answer {
-  refuseMore(args, 2, name);
+function pop(keyspace: Keyspace, args: readonly Argument[], { name, atHead }: PopForm): CommandReply {
+  rejectExtra(args, 2, name);
   const count = args.length === 2 ? countAt(args, 1) : undefined;
   const key = bytesAt(args, 0);
   const list = keyspace.list(key);
@@ -83,7 +83,7 @@ function pop(keyspace: Keyspace, args: readonly Argument[], { name, atHead }: Po
   return items;
 }
 
-function lrange(keyspace: Keyspace, args: readonly Argument[]): Answer {
+function lrange(keyspace: Keyspace, args: readonly Argument[]): CommandReply {
   const first = integerAt(args, 1);
   const last = integerAt(args, 2);
   const list = keyspace.list(bytesAt(args, 0));
@@ -91,14 +91,14 @@ function lrange(keyspace: Keyspace, args: readonly Argument[]): Answer {
   return list.slice(firstOf(first, list.length), lastOf(last, list.length));
 }
 
-function lindex(keyspace: Keyspace, args: readonly Argument[]): Answer {
+function lindex(keyspace: Keyspace, args: readonly Argument[]): CommandReply {
   const list = keyspace.list(bytesAt(args, 0));
   if (list === undefined) return false;
   const index = integerAt(args, 1);
   return list.at(index < 0 ? list.length + index : index) ?? false;
 }
 
-function lset(keyspace: Keyspace, args: readonly Argument[]): Answer {
+function lset(keyspace: Keyspace, args: readonly Argument[]): CommandReply {
   const list = keyspace.list(bytesAt(args, 0));
   if (list === undefined) throw new CommandError("ERR no such key");
   const given = integerAt(args, 1);
@@ -123,7 +123,7 @@ function lrem(keyspace: Keyspace, args: readonly Argument[]): number {
   return removed;
 }
 
-function ltrim(keyspace: Keyspace, args: readonly Argument[]): Answer {
+function ltrim(keyspace: Keyspace, args: readonly Argument[]): CommandReply {
   const given = { first: integerAt(args, 1), last: integerAt(args, 2) };
   const key = bytesAt(args, 0);
   const list = keyspace.list(key);
@@ -152,7 +152,7 @@ function linsert(keyspace: Keyspace, args: readonly Argument[]): number {
   return list.length;
 }
 
-function lmove(keyspace: Keyspace, args: readonly Argument[]): Answer {
+function lmove(keyspace: Keyspace, args: readonly Argument[]): CommandReply {
   const fromHead = isHead(args, 2);
   return move(keyspace, args, { fromHead, toHead: isHead(args, 3) });
 }
@@ -162,7 +162,7 @@ interface MoveForm {
   readonly toHead: boolean;
 }
 
-function move(keyspace: Keyspace, args: readonly Argument[], { fromHead, toHead }: MoveForm): Answer {
+function move(keyspace: Keyspace, args: readonly Argument[], { fromHead, toHead }: MoveForm): CommandReply {
   const source = bytesAt(args, 0);
   const target = bytesAt(args, 1);
   const from = keyspace.list(source);
@@ -183,7 +183,7 @@ interface PositionOptions {
   compared: number;
 }
 
-function lpos(keyspace: Keyspace, args: readonly Argument[]): Answer {
+function lpos(keyspace: Keyspace, args: readonly Argument[]): CommandReply {
   const { rank, count, compared } = positionOptions(args);
   const found: number[] = [];
   const list = keyspace.list(bytesAt(args, 0));

@@ -11,7 +11,7 @@ import type { Keyspace } from "../store/keyspace.ts";
 import { COMPACT_ENTRIES_MAX, type Value } from "../store/value.ts";
 import { unsignedOf } from "../store/whole.ts";
 import { bytesAt, integerAt, refuse, wordAt } from "./argument.ts";
-import type { Answer } from "./command.ts";
+import type { CommandReply } from "./command.ts";
 import { matchesGlob } from "./glob.ts";
 
 /** Default `COUNT`, as in Valkey. */
@@ -81,7 +81,7 @@ export function scanReply(
   keyspace: Keyspace,
   args: readonly Argument[],
   { cursor, scanned, value, size, all, rest }: ScannedCollection & { cursor: number; scanned: Scanned },
-): Answer {
+): CommandReply {
   const { pattern, count, isBare } = scanOptions(args, 2, scanned);
   const isSmall = size <= COMPACT_ENTRIES_MAX;
   const { next, members } = isSmall
@@ -99,6 +99,6 @@ export function scanReply(
 }
 
 /** The reply for a missing key. Options are not validated. */
-export function emptyStep(): Answer {
+export function emptyStep(): CommandReply {
   return ["0", []];
 }

@@ -1,5 +1,5 @@
 /**
- * Describes how an {@link Answer} maps to RESP types.
+ * Describes how an {@link CommandReply} maps to RESP types.
  *
  * Commands return values as Lua scripts see them: scores are strings and maps are flat lists. `encode-reply.ts` uses
  * the form to encode RESP2 or RESP3. `false` becomes a null array for list forms, and otherwise a null bulk string.

@@ -5,8 +5,8 @@
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Argument } from "../../../transition/server.ts";
 import type { Keyspace } from "../store/keyspace.ts";
-import { bytesAt, integerAt, refuseMore } from "./argument.ts";
-import { type Answer, type CommandShapes, shape } from "./command.ts";
+import { bytesAt, integerAt, rejectExtra } from "./argument.ts";
+import { type CommandReply, type CommandShapes, shape } from "./command.ts";
 import { BULKS, type ReplyForm } from "./reply-form.ts";
 import { checkTimeout } from "./stream-arguments.ts";
 
@@ -29,20 +29,20 @@ function pingReply(args: readonly Argument[]): ReplyForm {
   return args.length === 0 ? "status" : "bulk";
 }
 
-function ping(_: Keyspace, args: readonly Argument[]): Answer {
-  refuseMore(args, 1, "ping");
+function ping(_: Keyspace, args: readonly Argument[]): CommandReply {
+  rejectExtra(args, 1, "ping");
   return args.length === 0 ? "PONG" : bytesAt(args, 0);
 }
 
 /** There are no replicas, so `WAIT` returns immediately. */
-function wait(keyspace: Keyspace, args: readonly Argument[]): Answer {
+function wait(keyspace: Keyspace, args: readonly Argument[]): CommandReply {
   integerAt(args, 0);
   checkTimeout(keyspace, args, 1);
   return 0;
 }
 
 /** Seconds and microseconds, at the clock port's millisecond resolution. */
-function time(keyspace: Keyspace): Answer {
+function time(keyspace: Keyspace): CommandReply {
   const seconds = Math.floor(keyspace.now / MS_A_SECOND);
   return [String(seconds), String((keyspace.now - seconds * MS_A_SECOND) * MS_A_SECOND)];
 }

@@ -8,7 +8,7 @@ import { wrongType } from "../store/command-error.ts";
 import type { Keyspace } from "../store/keyspace.ts";
 import { SetValue } from "../store/set-value.ts";
 import { bytesAt } from "./argument.ts";
-import { type Answer, type CommandShapes, shape } from "./command.ts";
+import { type CommandReply, type CommandShapes, shape } from "./command.ts";
 import { emptyStep, scanCursorAt, scanReply } from "./member-scan.ts";
 import { BULK_SET, INTEGERS, SCAN_STEP } from "./reply-form.ts";
 
@@ -68,14 +68,14 @@ function removeMember(keyspace: Keyspace, set: SetValue, member: Bytes): boolean
   return set.delete(member);
 }
 
-function smismember(keyspace: Keyspace, args: readonly Argument[]): Answer {
+function smismember(keyspace: Keyspace, args: readonly Argument[]): CommandReply {
   const set = keyspace.set(bytesAt(args, 0));
-  const answers: Answer[] = [];
+  const answers: CommandReply[] = [];
   for (let at = 1; at < args.length; at++) answers.push(isMember(set, args, at));
   return answers;
 }
 
-function sscan(keyspace: Keyspace, args: readonly Argument[]): Answer {
+function sscan(keyspace: Keyspace, args: readonly Argument[]): CommandReply {
   const cursor = scanCursorAt(args, 1);
   const set = keyspace.set(bytesAt(args, 0));
   if (set === undefined) return emptyStep();

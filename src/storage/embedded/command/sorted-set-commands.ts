@@ -7,8 +7,8 @@ import type { Argument } from "../../../transition/server.ts";
 import { CommandError, syntaxError } from "../store/command-error.ts";
 import type { Keyspace } from "../store/keyspace.ts";
 import { SortedSetValue } from "../store/sorted-set-value.ts";
-import { bytesAt, countAt, refuse, refuseMore, wordAt } from "./argument.ts";
-import { type Answer, type CommandShapes, shape } from "./command.ts";
+import { bytesAt, countAt, refuse, rejectExtra, wordAt } from "./argument.ts";
+import { type CommandReply, type CommandShapes, shape } from "./command.ts";
 import { emptyStep, scanCursorAt, scanReply } from "./member-scan.ts";
 import { type ReplyForm, SCAN_STEP, SCORED } from "./reply-form.ts";
 import { digitsText, scoreOf, scoreText } from "./score.ts";
@@ -67,7 +67,7 @@ export function removeFirst(keyspace: Keyspace, set: SortedSetValue, member: Byt
   set.removeFirst(member);
 }
 
-function zadd(keyspace: Keyspace, args: readonly Argument[]): Answer {
+function zadd(keyspace: Keyspace, args: readonly Argument[]): CommandReply {
   let first = 1;
   let options = 0;
   // The second argument is usually a score, and numeric arguments are never options.
@@ -157,7 +157,7 @@ interface AddOne {
   readonly options: number;
 }
 
-function addOne(keyspace: Keyspace, set: SortedSetValue, { member, by, options }: AddOne): Answer {
+function addOne(keyspace: Keyspace, set: SortedSetValue, { member, by, options }: AddOne): CommandReply {
   const old = set.scoreOf(member);
   // Checked before adding: a member that is not updated cannot overflow.
   if (old !== undefined && (options & NX) !== 0) return false;
@@ -170,7 +170,7 @@ function addOne(keyspace: Keyspace, set: SortedSetValue, { member, by, options }
   return scoreText(score);
 }
 
-function zincrby(keyspace: Keyspace, args: readonly Argument[]): Answer {
+function zincrby(keyspace: Keyspace, args: readonly Argument[]): CommandReply {
   // Valkey implements this as `ZADD`, so it parses options here.
   if (zaddOption(args, 1) !== 0) throw syntaxError();
   const by = scoreAt(args, 1);
@@ -196,14 +196,14 @@ function zrem(keyspace: Keyspace, args: readonly Argument[]): number {
   return removed;
 }
 
-function zmscore(keyspace: Keyspace, args: readonly Argument[]): Answer {
+function zmscore(keyspace: Keyspace, args: readonly Argument[]): CommandReply {
   const set = keyspace.sortedSet(bytesAt(args, 0));
-  const scores: Answer[] = [];
+  const scores: CommandReply[] = [];
   for (let at = 1; at < args.length; at++) scores.push(memberScore(set, bytesAt(args, at)));
   return scores;
 }
 
-function memberScore(set: SortedSetValue | undefined, member: Bytes): Answer {
+function memberScore(set: SortedSetValue | undefined, member: Bytes): CommandReply {
   const score = set?.scoreOf(member);
   return score === undefined ? false : scoreText(score);
 }
@@ -213,8 +213,8 @@ interface RankForm {
   readonly reverse: boolean;
 }
 
-function rank(keyspace: Keyspace, args: readonly Argument[], { name, reverse }: RankForm): Answer {
-  refuseMore(args, 3, name);
+function rank(keyspace: Keyspace, args: readonly Argument[], { name, reverse }: RankForm): CommandReply {
+  rejectExtra(args, 3, name);
   if (args.length === 3 && wordAt(args, 2) !== "WITHSCORE") throw syntaxError();
   const set = keyspace.sortedSet(bytesAt(args, 0));
   const member = bytesAt(args, 1);
@@ -225,7 +225,7 @@ function rank(keyspace: Keyspace, args: readonly Argument[], { name, reverse }: 
   return args.length === 3 ? [place, scoreText(score)] : place;
 }
 
-function zscan(keyspace: Keyspace, args: readonly Argument[]): Answer {
+function zscan(keyspace: Keyspace, args: readonly Argument[]): CommandReply {
   const cursor = scanCursorAt(args, 1);
   const set = keyspace.sortedSet(bytesAt(args, 0));
   if (set === undefined) return emptyStep();
@@ -244,7 +244,7 @@ function zscan(keyspace: Keyspace, args: readonly Argument[]): Answer {
   });
 }
 
-function pop(keyspace: Keyspace, args: readonly Argument[], fromFront: boolean): Answer {
+function pop(keyspace: Keyspace, args: readonly Argument[], fromFront: boolean): CommandReply {
   if (args.length > 2) throw syntaxError();
   const count = args.length === 2 ? countAt(args, 1) : 1;
   const key = bytesAt(args, 0);

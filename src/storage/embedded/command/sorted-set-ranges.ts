@@ -11,7 +11,7 @@ import { CommandError, syntaxError } from "../store/command-error.ts";
 import type { Keyspace } from "../store/keyspace.ts";
 import type { SortedSetValue } from "../store/sorted-set-value.ts";
 import { bytesAt, integerAt, wordAt } from "./argument.ts";
-import { type Answer, type CommandShapes, shape } from "./command.ts";
+import { type CommandReply, type CommandShapes, shape } from "./command.ts";
 import { BULKS, type ReplyForm, SCORED } from "./reply-form.ts";
 import { scoreEndOf, scoreText } from "./score.ts";
 import { removeFirst, removeMember } from "./sorted-set-commands.ts";
@@ -91,7 +91,7 @@ function checkRange({ by, count, scores }: RangeOptions): void {
   }
 }
 
-function range(keyspace: Keyspace, args: readonly Argument[], form: RangeForm): Answer {
+function range(keyspace: Keyspace, args: readonly Argument[], form: RangeForm): CommandReply {
   const options = rangeOptions(args, form);
   const spanOf = spanReader(args, options.by, options.reverse);
   const set = keyspace.sortedSet(bytesAt(args, 0));

@@ -19,7 +19,7 @@ import {
 import type { StreamEntry, StreamValue } from "../store/stream-value.ts";
 import { INTEGER_MAX, type Whole } from "../store/whole.ts";
 import { bytesAt, integerAt, integerOf, refuse, wordAt } from "./argument.ts";
-import type { Answer } from "./command.ts";
+import type { CommandReply } from "./command.ts";
 
 /** Entries per stream node in Valkey. Approximate trimming removes whole nodes. */
 export const NODE_ENTRIES = 100;
@@ -59,7 +59,7 @@ function endOf(text: Bytes, seq: Whole): StreamId {
 }
 
 /** Formats an entry for a reply. */
-export function entryAnswer(entry: StreamEntry): Answer {
+export function entryReply(entry: StreamEntry): CommandReply {
   return [idText(entry.id), [...entry.fields]];
 }
 

@@ -9,9 +9,9 @@ import type { Keyspace } from "../store/keyspace.ts";
 import { compareIds, idText, LOWEST_ID, parseId, type StreamId } from "../store/stream-id.ts";
 import type { PendingEntry, StreamConsumer } from "../store/stream-value.ts";
 import { bytesAt, integerOf, refuse, wordAt } from "./argument.ts";
-import { type Answer, type CommandShapes, shape } from "./command.ts";
+import { type CommandReply, type CommandShapes, shape } from "./command.ts";
 import { BULKS, ENTRIES, type ReplyForm } from "./reply-form.ts";
-import { entryAnswer, idAt, startAt } from "./stream-arguments.ts";
+import { entryReply, idAt, startAt } from "./stream-arguments.ts";
 import {
   activate,
   addPending,
@@ -28,7 +28,7 @@ import {
 const CLAIM_COUNT_DEFAULT = 100;
 
 /** Pending entries scanned per requested entry. */
-const CLAIM_LOOKS = 10;
+const CLAIM_SCAN_FACTOR = 10;
 
 /** Valkey's maximum `COUNT`, based on 16 bytes per entry. */
 const CLAIM_COUNT_MAX = (2n ** 63n - 1n) / 16n;
@@ -43,17 +43,17 @@ function claimReply(args: readonly Argument[]): ReplyForm {
   return ENTRIES;
 }
 
-function xautoclaim(keyspace: Keyspace, args: readonly Argument[]): Answer {
+function xautoclaim(keyspace: Keyspace, args: readonly Argument[]): CommandReply {
   const idleMs = idleAt(args, "XAUTOCLAIM");
   const start = startAt(args, 4);
   const { count, idsOnly } = autoClaimOptions(args);
   const found = groupAt(keyspace, args, 0);
   const { stream, group } = found;
   const consumer = consumerOf(keyspace, found, bytesAt(args, 2));
-  const taken: Answer[] = [];
-  const deleted: Answer[] = [];
+  const taken: CommandReply[] = [];
+  const deleted: CommandReply[] = [];
   let index = group.pending.seek(start);
-  for (let looks = count * CLAIM_LOOKS; looks > 0 && taken.length + deleted.length < count; looks--) {
+  for (let looks = count * CLAIM_SCAN_FACTOR; looks > 0 && taken.length + deleted.length < count; looks--) {
     const pending = group.pending.at(index);
     if (pending === undefined) break;
     const entry = stream.entries.get(pending.id);
@@ -69,7 +69,7 @@ function xautoclaim(keyspace: Keyspace, args: readonly Argument[]): Answer {
       deliveredAt: keyspace.now,
       deliveries: pending.deliveries + (idsOnly ? 0 : 1),
     });
-    taken.push(idsOnly ? idText(entry.id) : entryAnswer(entry));
+    taken.push(idsOnly ? idText(entry.id) : entryReply(entry));
   }
   return [idText(group.pending.at(index)?.id ?? LOWEST_ID), taken, deleted];
 }
@@ -91,7 +91,7 @@ function autoClaimOptions(args: readonly Argument[]): { count: number; idsOnly: 
   return { count, idsOnly };
 }
 
-function xclaim(keyspace: Keyspace, args: readonly Argument[]): Answer {
+function xclaim(keyspace: Keyspace, args: readonly Argument[]): CommandReply {
   const found = groupAt(keyspace, args, 0);
   const { stream, group } = found;
   const idleMs = idleAt(args, "XCLAIM");
@@ -100,7 +100,7 @@ function xclaim(keyspace: Keyspace, args: readonly Argument[]): Answer {
     advance(keyspace, found, { lastId: form.lastId, readCount: group.readCount });
   }
   const consumer = consumerOf(keyspace, found, bytesAt(args, 2));
-  const taken: Answer[] = [];
+  const taken: CommandReply[] = [];
   for (const id of form.ids) {
     const known = group.pending.get(id);
     const entry = stream.entries.get(id);
@@ -111,7 +111,7 @@ function xclaim(keyspace: Keyspace, args: readonly Argument[]): Answer {
     if (known === undefined && !form.isForced) continue;
     if (known !== undefined && idleMs > 0 && keyspace.now - known.deliveredAt < idleMs) continue;
     claim(keyspace, found, { form, consumer, id, known });
-    taken.push(form.idsOnly ? idText(id) : entryAnswer(entry));
+    taken.push(form.idsOnly ? idText(id) : entryReply(entry));
   }
   return taken;
 }

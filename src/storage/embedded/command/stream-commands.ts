@@ -21,14 +21,14 @@ import {
 } from "../store/stream-id.ts";
 import { StreamValue } from "../store/stream-value.ts";
 import { bytesAt, bytesFrom, integerAt, refuse, wordAt, wrongNumber } from "./argument.ts";
-import { type Answer, type CommandShapes, shape } from "./command.ts";
+import { type CommandReply, type CommandShapes, shape } from "./command.ts";
 import { ENTRIES, STREAMS } from "./reply-form.ts";
 import {
   applyTrim,
   checkTimeout,
   endAt,
   entriesBetween,
-  entryAnswer,
+  entryReply,
   idAt,
   invalidId,
   isLowest,
@@ -50,7 +50,7 @@ export const STREAM_COMMANDS: CommandShapes = {
   XREAD: shape(STREAMS, xread),
 };
 
-function xadd(keyspace: Keyspace, args: readonly Argument[]): Answer {
+function xadd(keyspace: Keyspace, args: readonly Argument[]): CommandReply {
   const options = trimOptions(args, true);
   const { mustExist, next } = options;
   const given = next < args.length ? idForm(bytesAt(args, next)) : "*";
@@ -92,7 +92,7 @@ function notAboveTop(): CommandError {
   return new CommandError("ERR The ID specified in XADD is equal or smaller than the target stream top item");
 }
 
-function xrange(keyspace: Keyspace, args: readonly Argument[], isBackward: boolean): Answer {
+function xrange(keyspace: Keyspace, args: readonly Argument[], isBackward: boolean): CommandReply {
   const start = startAt(args, isBackward ? 2 : 1);
   const end = endAt(args, isBackward ? 1 : 2);
   let most: number | undefined;
@@ -103,14 +103,14 @@ function xrange(keyspace: Keyspace, args: readonly Argument[], isBackward: boole
   const stream = keyspace.stream(bytesAt(args, 0));
   if (stream === undefined) return [];
   if (most === 0) return false;
-  if (!isBackward) return entriesBetween(stream, start, end, most ?? Number.MAX_SAFE_INTEGER).map(entryAnswer);
+  if (!isBackward) return entriesBetween(stream, start, end, most ?? Number.MAX_SAFE_INTEGER).map(entryReply);
   const after = idAfter(end);
   const stop = after === undefined ? stream.entries.length : stream.entries.seek(after);
   const first = Math.max(stream.entries.seek(start), most === undefined ? 0 : stop - most);
   return stream.entries
     .slice(first, Math.max(0, stop - first))
     .reverse()
-    .map(entryAnswer);
+    .map(entryReply);
 }
 
 function xtrim(keyspace: Keyspace, args: readonly Argument[]): number {
@@ -136,7 +136,7 @@ function xdel(keyspace: Keyspace, args: readonly Argument[]): number {
   return deleted;
 }
 
-function xsetid(keyspace: Keyspace, args: readonly Argument[]): Answer {
+function xsetid(keyspace: Keyspace, args: readonly Argument[]): CommandReply {
   const id = idAt(args, 1);
   const { addedCount, highestDeleted } = setOptions(args, id);
   const stream = keyspace.stream(bytesAt(args, 0)) ?? refuse(new CommandError("ERR no such key"));
@@ -186,16 +186,16 @@ function setOptions(
   return { addedCount, highestDeleted };
 }
 
-function xread(keyspace: Keyspace, args: readonly Argument[]): Answer {
+function xread(keyspace: Keyspace, args: readonly Argument[]): CommandReply {
   const { count, keys, froms } = readForm(keyspace, args);
   const starts = keys.map((key, index) => readStart(keyspace, key, froms[index] ?? ""));
-  const found: Answer[] = [];
+  const found: CommandReply[] = [];
   for (const [index, key] of keys.entries()) {
     const start = starts[index];
     const stream = keyspace.stream(key);
     if (stream === undefined || start === undefined) continue;
     const entries = entriesBetween(stream, start, HIGHEST_ID, count);
-    if (entries.length > 0) found.push([key, entries.map(entryAnswer)]);
+    if (entries.length > 0) found.push([key, entries.map(entryReply)]);
   }
   return found.length === 0 ? false : found;
 }

@@ -9,14 +9,14 @@ import type { Keyspace } from "../store/keyspace.ts";
 import { compareIds, HIGHEST_ID, idAfter, idText, LOWEST_ID, parseId, type StreamId } from "../store/stream-id.ts";
 import { type StreamConsumer, type StreamGroup, StreamValue } from "../store/stream-value.ts";
 import { bytesAt, integerAt, refuse, wordAt } from "./argument.ts";
-import { type Answer, type CommandShapes, shape } from "./command.ts";
+import { type CommandReply, type CommandShapes, shape } from "./command.ts";
 import { BULKS, type ReplyForm, STREAMS } from "./reply-form.ts";
 import {
   checkTimeout,
   endAt,
   entriesBetween,
-  entryAnswer,
   entryCountAt,
+  entryReply,
   idAt,
   invalidId,
   type StreamsForm,
@@ -57,7 +57,7 @@ export const STREAM_GROUP_COMMANDS: CommandShapes = {
 
 // Groups.
 
-function createGroup(keyspace: Keyspace, args: readonly Argument[]): Answer {
+function createGroup(keyspace: Keyspace, args: readonly Argument[]): CommandReply {
   const { mustMake, readCount } = groupOptions(args, "CREATE");
   const key = bytesAt(args, 1);
   const stream = keyspace.stream(key);
@@ -74,7 +74,7 @@ function createGroup(keyspace: Keyspace, args: readonly Argument[]): Answer {
   return "OK";
 }
 
-function setGroup(keyspace: Keyspace, args: readonly Argument[]): Answer {
+function setGroup(keyspace: Keyspace, args: readonly Argument[]): CommandReply {
   const { readCount } = groupOptions(args, "SETID");
   const found = requiredGroup(keyspace, args);
   if (args.length > SETID_ARGS_MAX) throw badSubcommand(args);
@@ -114,7 +114,7 @@ function badSubcommand(args: readonly Argument[]): CommandError {
   );
 }
 
-function destroyGroup(keyspace: Keyspace, args: readonly Argument[]): Answer {
+function destroyGroup(keyspace: Keyspace, args: readonly Argument[]): CommandReply {
   const stream = requiredStream(keyspace, args);
   const name = bytesAt(args, 2);
   const group = stream.groups.get(name);
@@ -125,14 +125,14 @@ function destroyGroup(keyspace: Keyspace, args: readonly Argument[]): Answer {
   return 1;
 }
 
-function createConsumer(keyspace: Keyspace, args: readonly Argument[]): Answer {
+function createConsumer(keyspace: Keyspace, args: readonly Argument[]): CommandReply {
   const found = requiredGroup(keyspace, args);
   if (found.group.consumers.has(bytesAt(args, 3))) return 0;
   consumerOf(keyspace, found, bytesAt(args, 3));
   return 1;
 }
 
-function deleteConsumer(keyspace: Keyspace, args: readonly Argument[]): Answer {
+function deleteConsumer(keyspace: Keyspace, args: readonly Argument[]): CommandReply {
   const { stream, group } = requiredGroup(keyspace, args);
   const consumer = group.consumers.get(bytesAt(args, 3));
   if (consumer === undefined) return 0;
@@ -163,10 +163,10 @@ function keyRequired(): CommandError {
 
 // Reading.
 
-function xreadgroup(keyspace: Keyspace, args: readonly Argument[]): Answer {
+function xreadgroup(keyspace: Keyspace, args: readonly Argument[]): CommandReply {
   const form = groupReadForm(keyspace, args);
   const parts = form.keys.map((key, index) => readPart(keyspace, form, key, form.froms[index] ?? ""));
-  const found: Answer[] = [];
+  const found: CommandReply[] = [];
   for (const part of parts) {
     const consumer = consumerOf(keyspace, part, form.consumer);
     const isNew = part.after === undefined;
@@ -250,7 +250,7 @@ function groupReadForm(keyspace: Keyspace, args: readonly Argument[]): GroupRead
   throw syntaxError();
 }
 
-function giveNew(keyspace: Keyspace, part: ReadPart, { consumer, count, isAcknowledged }: Giving): Answer[] {
+function giveNew(keyspace: Keyspace, part: ReadPart, { consumer, count, isAcknowledged }: Giving): CommandReply[] {
   const { stream, group } = part;
   const start = idAfter(group.lastId);
   if (start === undefined) return [];
@@ -263,7 +263,7 @@ function giveNew(keyspace: Keyspace, part: ReadPart, { consumer, count, isAcknow
   }
   // As in Valkey, a `NOACK` read does not mark the consumer as active.
   if (entries.length > 0 && !isAcknowledged) activate(keyspace, stream, consumer);
-  return entries.map(entryAnswer);
+  return entries.map(entryReply);
 }
 
 /** Records a first delivery, resetting any earlier one. */
@@ -275,10 +275,10 @@ function give(keyspace: Keyspace, found: FoundGroup, consumer: StreamConsumer, i
 }
 
 /** Redelivers the consumer's pending entries. Deleted entries are returned without fields. */
-function giveAgain(keyspace: Keyspace, part: ReadPart, after: StreamId, { consumer, count }: Giving): Answer[] {
+function giveAgain(keyspace: Keyspace, part: ReadPart, after: StreamId, { consumer, count }: Giving): CommandReply[] {
   const start = idAfter(after);
   if (start === undefined) return [];
-  return consumer.pending.slice(consumer.pending.seek(start), count).map((pending): Answer => {
+  return consumer.pending.slice(consumer.pending.seek(start), count).map((pending): CommandReply => {
     const entry = part.stream.entries.get(pending.id);
     if (entry === undefined) return [idText(pending.id), false];
     changePending(keyspace, part.stream, pending, {
@@ -286,13 +286,13 @@ function giveAgain(keyspace: Keyspace, part: ReadPart, after: StreamId, { consum
       deliveredAt: keyspace.now,
       deliveries: pending.deliveries + 1,
     });
-    return entryAnswer(entry);
+    return entryReply(entry);
   });
 }
 
 // Pending entries.
 
-function xack(keyspace: Keyspace, args: readonly Argument[]): Answer {
+function xack(keyspace: Keyspace, args: readonly Argument[]): CommandReply {
   const stream = keyspace.stream(bytesAt(args, 0));
   const group = stream?.groups.get(bytesAt(args, 1));
   if (stream === undefined || group === undefined) return 0;
@@ -308,7 +308,7 @@ function xack(keyspace: Keyspace, args: readonly Argument[]): Answer {
   return acknowledged;
 }
 
-function xpending(keyspace: Keyspace, args: readonly Argument[]): Answer {
+function xpending(keyspace: Keyspace, args: readonly Argument[]): CommandReply {
   if (args.length === 2) return pendingSummary(groupAt(keyspace, args, 0).group);
   if (args.length < 5 || args.length > 8) throw syntaxError();
   const hasIdle = wordAt(args, 2) === "IDLE";
@@ -321,7 +321,7 @@ function xpending(keyspace: Keyspace, args: readonly Argument[]): Answer {
   const { group } = groupAt(keyspace, args, 0);
   const consumer = args.length > at + 3 ? group.consumers.get(bytesAt(args, at + 3)) : undefined;
   if (args.length > at + 3 && consumer === undefined) return [];
-  const found: Answer[] = [];
+  const found: CommandReply[] = [];
   const pending = consumer?.pending ?? group.pending;
   for (let index = pending.seek(start); found.length < count; index++) {
     const entry = pending.at(index);
@@ -333,12 +333,12 @@ function xpending(keyspace: Keyspace, args: readonly Argument[]): Answer {
   return found;
 }
 
-function pendingSummary(group: StreamGroup): Answer {
+function pendingSummary(group: StreamGroup): CommandReply {
   const first = group.pending.at(0);
   const last = group.pending.last;
   if (first === undefined || last === undefined) return [0, false, false, false];
   const consumers = [...group.consumers.values()].filter(({ pending }) => pending.length > 0).sort(byName);
-  const counts = consumers.map(({ name, pending }): Answer => [name, String(pending.length)]);
+  const counts = consumers.map(({ name, pending }): CommandReply => [name, String(pending.length)]);
   return [group.pending.length, idText(first.id), idText(last.id), counts];
 }
 

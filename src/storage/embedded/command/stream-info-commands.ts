@@ -10,9 +10,9 @@ import type { Keyspace } from "../store/keyspace.ts";
 import { idText, LOWEST_ID } from "../store/stream-id.ts";
 import type { StreamConsumer, StreamGroup, StreamValue } from "../store/stream-value.ts";
 import { bytesAt, integerAt, refuse, wordAt } from "./argument.ts";
-import { type Answer, type CommandShapes, shape } from "./command.ts";
+import { type CommandReply, type CommandShapes, shape } from "./command.ts";
 import { BULKS, ENTRIES, type ReplyForm } from "./reply-form.ts";
-import { entryAnswer, NODE_ENTRIES } from "./stream-arguments.ts";
+import { entryReply, NODE_ENTRIES } from "./stream-arguments.ts";
 import { byName } from "./stream-group-commands.ts";
 import { groupOf, shown } from "./stream-groups.ts";
 
@@ -62,7 +62,7 @@ export const STREAM_INFO_COMMANDS: CommandShapes = {
   "XINFO|CONSUMERS": shape(CONSUMERS, consumersInfo),
 };
 
-function streamInfo(keyspace: Keyspace, args: readonly Argument[]): Answer {
+function streamInfo(keyspace: Keyspace, args: readonly Argument[]): CommandReply {
   const stream = streamOf(keyspace, args);
   if (args.length > 2) return fullInfo(stream, fullCount(args));
   const first = stream.entries.at(0);
@@ -72,14 +72,14 @@ function streamInfo(keyspace: Keyspace, args: readonly Argument[]): Answer {
     "groups",
     stream.groups.size,
     "first-entry",
-    first === undefined ? false : entryAnswer(first),
+    first === undefined ? false : entryReply(first),
     "last-entry",
-    last === undefined ? false : entryAnswer(last),
+    last === undefined ? false : entryReply(last),
   ];
 }
 
 /** Fields shared by the short and full replies. */
-function treeInfo(stream: StreamValue): Answer[] {
+function treeInfo(stream: StreamValue): CommandReply[] {
   const { entries, lastId, highestDeleted, addedCount } = stream;
   const nodes = Math.ceil(entries.length / NODE_ENTRIES);
   return [
@@ -112,22 +112,24 @@ function fullCount(args: readonly Argument[]): number {
   return count < 0 ? FULL_COUNT : count;
 }
 
-function fullInfo(stream: StreamValue, count: number): Answer {
+function fullInfo(stream: StreamValue, count: number): CommandReply {
   const most = count === 0 ? Number.MAX_SAFE_INTEGER : count;
   const groups = [...stream.groups.values()].sort(byName);
   return [
     ...treeInfo(stream),
     "entries",
-    stream.entries.slice(0, most).map(entryAnswer),
+    stream.entries.slice(0, most).map(entryReply),
     "groups",
     groups.map((group) => fullGroup(stream, group, most)),
   ];
 }
 
-function fullGroup(stream: StreamValue, group: StreamGroup, most: number): Answer {
+function fullGroup(stream: StreamValue, group: StreamGroup, most: number): CommandReply {
   const pending = group.pending
     .slice(0, most)
-    .map(({ id, consumer, deliveredAt, deliveries }): Answer => [idText(id), consumer.name, deliveredAt, deliveries]);
+    .map(
+      ({ id, consumer, deliveredAt, deliveries }): CommandReply => [idText(id), consumer.name, deliveredAt, deliveries],
+    );
   return [
     "name",
     group.name,
@@ -146,28 +148,28 @@ function fullGroup(stream: StreamValue, group: StreamGroup, most: number): Answe
   ];
 }
 
-function fullConsumer({ name, seenAt, activeAt, pending }: StreamConsumer, most: number): Answer {
+function fullConsumer({ name, seenAt, activeAt, pending }: StreamConsumer, most: number): CommandReply {
   const own = pending
     .slice(0, most)
-    .map(({ id, deliveredAt, deliveries }): Answer => [idText(id), deliveredAt, deliveries]);
+    .map(({ id, deliveredAt, deliveries }): CommandReply => [idText(id), deliveredAt, deliveries]);
   const times = ["seen-time", seenAt, "active-time", activeAt ?? -1];
   return ["name", name, ...times, "pel-count", pending.length, "pending", own];
 }
 
-function groupsInfo(keyspace: Keyspace, args: readonly Argument[]): Answer {
+function groupsInfo(keyspace: Keyspace, args: readonly Argument[]): CommandReply {
   const stream = streamOf(keyspace, args);
   const groups = [...stream.groups.values()].sort(byName);
-  return groups.map((group): Answer => {
+  return groups.map((group): CommandReply => {
     const { name, consumers, pending, lastId, readCount } = group;
-    const state: Answer[] = ["name", name, "consumers", consumers.size, "pending", pending.length];
+    const state: CommandReply[] = ["name", name, "consumers", consumers.size, "pending", pending.length];
     state.push("last-delivered-id", idText(lastId), "entries-read", readCount ?? false, "lag", lagOf(stream, group));
     return state;
   });
 }
 
-function consumersInfo(keyspace: Keyspace, args: readonly Argument[]): Answer {
+function consumersInfo(keyspace: Keyspace, args: readonly Argument[]): CommandReply {
   const { group } = groupOf(streamOf(keyspace, args), args, 1);
-  return [...group.consumers.values()].sort(byName).map(({ name, pending, seenAt, activeAt }): Answer => {
+  return [...group.consumers.values()].sort(byName).map(({ name, pending, seenAt, activeAt }): CommandReply => {
     const idleMs = Math.max(0, keyspace.now - seenAt);
     const inactiveMs = activeAt === undefined ? -1 : Math.max(0, keyspace.now - activeAt);
     return ["name", name, "pending", pending.length, "idle", idleMs, "inactive", inactiveMs];
@@ -179,7 +181,7 @@ function streamOf(keyspace: Keyspace, args: readonly Argument[]): StreamValue {
 }
 
 /** The number of undelivered entries; nil if deletions make it unknown. */
-function lagOf(stream: StreamValue, group: StreamGroup): Answer {
+function lagOf(stream: StreamValue, group: StreamGroup): CommandReply {
   if (stream.addedCount === 0) return 0;
   const isExact = group.readCount !== undefined && !stream.hasDeletedAbove(group.lastId);
   const count = isExact ? group.readCount : stream.countThrough(group.lastId);

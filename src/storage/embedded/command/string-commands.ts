@@ -9,7 +9,7 @@ import type { Keyspace } from "../store/keyspace.ts";
 import { StringValue } from "../store/string-value.ts";
 import type { Whole } from "../store/whole.ts";
 import { bytesAt, integerAt, integerOf, refuse, sumOf, wideAt, wordAt, wrongNumber } from "./argument.ts";
-import { type Answer, type CommandShapes, shape } from "./command.ts";
+import { type CommandReply, type CommandShapes, shape } from "./command.ts";
 import { BULKS, type ReplyForm } from "./reply-form.ts";
 
 /** JavaScript's maximum string length, a few bytes below Valkey's 512 MiB. */
@@ -66,21 +66,21 @@ function textOf(keyspace: Keyspace, key: Bytes): Bytes | false {
   return value === undefined ? false : value.text;
 }
 
-function getdel(keyspace: Keyspace, args: readonly Argument[]): Answer {
+function getdel(keyspace: Keyspace, args: readonly Argument[]): CommandReply {
   const key = bytesAt(args, 0);
   const text = textOf(keyspace, key);
   keyspace.remove(key);
   return text;
 }
 
-function getset(keyspace: Keyspace, args: readonly Argument[]): Answer {
+function getset(keyspace: Keyspace, args: readonly Argument[]): CommandReply {
   const key = bytesAt(args, 0);
   const old = textOf(keyspace, key);
   keyspace.put(key, new StringValue(bytesAt(args, 1)));
   return old;
 }
 
-function getex(keyspace: Keyspace, args: readonly Argument[]): Answer {
+function getex(keyspace: Keyspace, args: readonly Argument[]): CommandReply {
   const { persist, expiry } = stringOptions(args, 1, false);
   const key = bytesAt(args, 0);
   const text = textOf(keyspace, key);
@@ -93,7 +93,7 @@ function getex(keyspace: Keyspace, args: readonly Argument[]): Answer {
   return text;
 }
 
-function set(keyspace: Keyspace, args: readonly Argument[]): Answer {
+function set(keyspace: Keyspace, args: readonly Argument[]): CommandReply {
   const options = stringOptions(args, 2, true);
   const { expiry, condition } = options;
   const expiresAt =
@@ -117,7 +117,7 @@ function setnx(keyspace: Keyspace, args: readonly Argument[]): number {
   return 1;
 }
 
-function setWithExpiry(keyspace: Keyspace, args: readonly Argument[], form: ExpiryForm): Answer {
+function setWithExpiry(keyspace: Keyspace, args: readonly Argument[], form: ExpiryForm): CommandReply {
   const at = instantOf(keyspace, args[1] as Argument, form);
   const key = bytesAt(args, 0);
   keyspace.put(key, new StringValue(bytesAt(args, 2)));
@@ -164,8 +164,8 @@ function instantOf(keyspace: Keyspace, value: Argument, { name, unit }: ExpiryFo
   return at;
 }
 
-function mget(keyspace: Keyspace, args: readonly Argument[]): Answer {
-  const texts: Answer[] = [];
+function mget(keyspace: Keyspace, args: readonly Argument[]): CommandReply {
+  const texts: CommandReply[] = [];
   for (let at = 0; at < args.length; at++) {
     const value = keyspace.find(bytesAt(args, at));
     texts.push(value instanceof StringValue ? value.text : false);
@@ -173,7 +173,7 @@ function mget(keyspace: Keyspace, args: readonly Argument[]): Answer {
   return texts;
 }
 
-function mset(keyspace: Keyspace, args: readonly Argument[]): Answer {
+function mset(keyspace: Keyspace, args: readonly Argument[]): CommandReply {
   if (args.length % 2 === 1) throw wrongNumber("mset");
   putAll(keyspace, args);
   return "OK";
@@ -200,7 +200,7 @@ function append(keyspace: Keyspace, args: readonly Argument[]): number {
   return value.text.length;
 }
 
-function getrange(keyspace: Keyspace, args: readonly Argument[]): Answer {
+function getrange(keyspace: Keyspace, args: readonly Argument[]): CommandReply {
   const [start, end] = [wideAt(args, 1), wideAt(args, 2)];
   const text = textOf(keyspace, bytesAt(args, 0));
   if (text === false || (start < 0 && end < 0 && start > end)) return "";

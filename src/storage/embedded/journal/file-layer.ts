@@ -24,7 +24,7 @@ export interface OpenFile {
 }
 
 /** Uniquely identifies a process. */
-export interface ProcessFacts {
+export interface ProcessInfo {
   readonly host: string;
   readonly pid: number;
   /** The boot and PID namespace that `pid` belongs to; empty if unknown. */
@@ -75,15 +75,15 @@ export interface FileLayer {
   textAt(bytes: Uint8Array, from: number, to: number): string;
 
   /** This process. */
-  readonly process: ProcessFacts;
-  /** Whether the process is running; `undefined` if its {@link ProcessFacts.space} is different or unknown. */
-  isRunning(facts: ProcessFacts): boolean | undefined;
+  readonly process: ProcessInfo;
+  /** Whether the process is running; `undefined` if its {@link ProcessInfo.space} is different or unknown. */
+  isRunning(facts: ProcessInfo): boolean | undefined;
   /** Locks a file; `undefined` where that is not possible. */
   takeKernelLock?(path: string): KernelLock | undefined;
   /** Whether the process still holds its lock on the file; `undefined` if unknown, as under another kernel. */
-  holdsKernelLock?(facts: ProcessFacts, path: string, fileId: string): boolean | undefined;
+  holdsKernelLock?(facts: ProcessInfo, path: string, fileId: string): boolean | undefined;
   /** Kernel uptime, which is monotonic until reboot. */
   uptimeMs(): number;
   /** Whether a process that recorded this uptime certainly predates the last reboot. False if unknown. */
-  isOfEarlierStart(facts: ProcessFacts, seen: { readonly folder: string; readonly uptimeMs: number }): boolean;
+  isOfEarlierStart(facts: ProcessInfo, seen: { readonly folder: string; readonly uptimeMs: number }): boolean;
 }

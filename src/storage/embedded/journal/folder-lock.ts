@@ -9,7 +9,7 @@
  *
  * An owner is dead if its PID is missing or has a different start time, or if the machine has rebooted. For an owner
  * in another container, its kernel lock on the file decides. When all that is unknown, as for another host, heartbeats
- * decide: the owner updates its lock every {@link BEAT_MS} and counts as dead after {@link SILENCE_MS} without a
+ * decide: the owner updates its lock every {@link HEARTBEAT_MS} and counts as dead after {@link SILENCE_MS} without a
  * change. An owner paused that long rechecks the lock before writing. Its in-flight write is ignored because the
  * successor starts a new file.
  *
@@ -19,23 +19,23 @@
 
 import type { Ports, Timer } from "../../../core/engine/ports.ts";
 import { EchoMQError } from "../../../protocol/errors.ts";
-import type { FileLayer, KernelLock, ProcessFacts } from "./file-layer.ts";
+import type { FileLayer, KernelLock, ProcessInfo } from "./file-layer.ts";
 import { lockName, sortNames } from "./folder-name.ts";
 
 /** The owner's heartbeat interval. */
-export const BEAT_MS = 2000;
+export const HEARTBEAT_MS = 2000;
 
 /** How long a lock has to stay the same before its owner counts as dead, in ms. */
-export const SILENCE_MS = 5 * BEAT_MS;
+export const SILENCE_MS = 5 * HEARTBEAT_MS;
 
 /** Polling interval while watching another owner's lock. */
-const LOOK_MS = 1000;
+const POLL_MS = 1000;
 
 /** Time allowed for a lock's creator to write its identity. */
 export const NAMING_MS = 100;
 
 /** After this long without a heartbeat, the owner rechecks its lock. */
-const DOUBT_MS = 2 * BEAT_MS;
+const DOUBT_MS = 2 * HEARTBEAT_MS;
 
 /** Maximum acquisition attempts under contention. */
 const ROUNDS_MAX = 100;
@@ -56,7 +56,7 @@ interface Verdict {
   readonly isSilent: boolean;
 }
 
-interface Owner extends ProcessFacts {
+interface Owner extends ProcessInfo {
   /** Distinguishes stores within one process. */
   readonly token: string;
   /** Present once the owner holds a kernel lock on this file. */
@@ -84,7 +84,7 @@ export class FolderLock {
   readonly followsSilence: boolean;
   #kernelLock: KernelLock | undefined;
   #beats = 0;
-  #beatAt: number;
+  #heartbeatAt: number;
   #timer: Timer | undefined;
   #isLost = false;
 
@@ -93,7 +93,7 @@ export class FolderLock {
     this.#number = number;
     this.followsSilence = followsSilence;
     this.#path = `${options.folder}/${lockName(number)}`;
-    this.#beatAt = options.ports.clock.now();
+    this.#heartbeatAt = options.ports.clock.now();
     this.#kernelLock = options.layer.takeKernelLock?.(this.#path);
     this.#owner = { ...owner, fileId: this.#kernelLock?.fileId };
     if (this.#kernelLock !== undefined) this.#beat();
@@ -124,7 +124,7 @@ export class FolderLock {
 
   /** Whether this process still owns the folder. Checks the file only after a pause long enough for a takeover. */
   isHeld(): boolean {
-    if (!this.#isLost && Math.abs(this.#options.ports.clock.now() - this.#beatAt) >= DOUBT_MS) this.#beat();
+    if (!this.#isLost && Math.abs(this.#options.ports.clock.now() - this.#heartbeatAt) >= DOUBT_MS) this.#beat();
     return !this.#isLost;
   }
 
@@ -141,7 +141,7 @@ export class FolderLock {
 
   #setTimer(): void {
     const { clock } = this.#options.ports;
-    this.#timer = clock.after(BEAT_MS, () => this.#tick(), { background: true });
+    this.#timer = clock.after(HEARTBEAT_MS, () => this.#tick(), { background: true });
   }
 
   #tick(): void {
@@ -161,7 +161,7 @@ export class FolderLock {
       );
       // A competing process is either detected here or sees this write.
       if (!this.#isMine()) this.#isLost = true;
-      this.#beatAt = this.#options.ports.clock.now();
+      this.#heartbeatAt = this.#options.ports.clock.now();
     } catch {
       // Heartbeats fail on a full disk. Other processes use the PID where they can.
     }
@@ -202,9 +202,9 @@ async function judge({ layer, folder, ports }: LockOptions, path: string): Promi
 async function watch({ layer, folder, ports }: LockOptions, path: string, text: string): Promise<Verdict | undefined> {
   const owner = ownerOf(text);
   const isNamed = owner !== undefined || text.startsWith(UNREADABLE);
-  const [silenceMs, lookMs] = isNamed ? [SILENCE_MS, LOOK_MS] : [NAMING_MS, NAMING_MS];
-  for (let waitedMs = 0; waitedMs < silenceMs; waitedMs += lookMs) {
-    await new Promise<void>((resolve) => void ports.clock.after(lookMs, resolve));
+  const [silenceMs, refreshMs] = isNamed ? [SILENCE_MS, POLL_MS] : [NAMING_MS, NAMING_MS];
+  for (let waitedMs = 0; waitedMs < silenceMs; waitedMs += refreshMs) {
+    await new Promise<void>((resolve) => void ports.clock.after(refreshMs, resolve));
     const later = readLock(layer, path);
     if (later === text) continue;
     // The change was a heartbeat, an initial write or a release.

@@ -19,11 +19,11 @@ import type { Timer } from "../../../core/engine/ports.ts";
 import { causeText } from "../../../protocol/cause-text.ts";
 import type { EchoMQError } from "../../../protocol/errors.ts";
 import type { Argument } from "../../../transition/server.ts";
-import type { Answer } from "../command/command.ts";
+import type { CommandReply } from "../command/command.ts";
 import type { Command } from "../command/command-table.ts";
 import type { Keyspace } from "../store/keyspace.ts";
 import { Compaction } from "./compaction.ts";
-import { type Held, HeldAnswers } from "./held-answers.ts";
+import { DeferredReplies, type Held } from "./deferred-replies.ts";
 import { type JournalFile, type JournalPlace, removeJournalFile, writeLink } from "./journal-file.ts";
 import { JournalSequence, type SyncRound } from "./journal-sequence.ts";
 import type { JournalListener, JournalStart } from "./journal-start.ts";
@@ -49,7 +49,7 @@ export class Journal {
   readonly #start: JournalStart;
   readonly #keyspace: Keyspace;
   readonly #buffer: RecordBuffer;
-  readonly #answers: HeldAnswers;
+  readonly #answers: DeferredReplies;
   readonly #files: JournalSequence;
   readonly #syncs: SyncRhythm;
   readonly #compaction: Compaction;
@@ -72,7 +72,7 @@ export class Journal {
     this.#start = start;
     this.#keyspace = keyspace;
     this.#buffer = new RecordBuffer(layer, end);
-    this.#answers = new HeldAnswers(keyspace);
+    this.#answers = new DeferredReplies(keyspace);
     this.#files = new JournalSequence(start, current, { end, highest });
     this.#isSealed = start.isSealed;
     this.#syncs = new SyncRhythm({
@@ -109,7 +109,7 @@ export class Journal {
   }
 
   /** Runs a command that may write, and records it if it did. */
-  run(command: Command, args: readonly Argument[]): Answer {
+  run(command: Command, args: readonly Argument[]): CommandReply {
     const { undo } = this.#keyspace;
     const before = undo.writes;
     const position = undo.position;
@@ -119,7 +119,7 @@ export class Journal {
       return answer;
     } catch (error) {
       // Operations are rolled back as a whole. A partly applied plain command is rolled back here.
-      if (!this.#keyspace.isInAct && undo.position > position) this.#keyspace.rollBackTo(position);
+      if (!this.#keyspace.isInOperation && undo.position > position) this.#keyspace.rollBackTo(position);
       throw error;
     }
   }

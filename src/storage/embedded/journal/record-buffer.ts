@@ -18,7 +18,7 @@ import { writeAll } from "./write-all.ts";
 /** When a command ran, and whether it was part of a transition. */
 export interface Ran {
   readonly now: number;
-  readonly isInAct: boolean;
+  readonly isInOperation: boolean;
 }
 
 /** Record header inputs other than the offset. */
@@ -86,14 +86,14 @@ export class RecordBuffer {
   }
 
   /** Appends a command to the open record, starting one if needed. */
-  add(name: string, args: readonly Argument[], { now, isInAct }: Ran): void {
+  add(name: string, args: readonly Argument[], { now, isInOperation }: Ran): void {
     const writer = this.#writer;
     if (this.#open === undefined) {
       this.#open = beginRecord(writer, RECORD.commands);
       writer.u64(now);
     }
     const bar = name.indexOf("|");
-    writer.u8(isInAct ? 0 : 1);
+    writer.u8(isInOperation ? 0 : 1);
     writer.varint(args.length);
     writer.text(bar < 0 ? name : name.slice(0, bar));
     for (const argument of args) writer.text(typeof argument === "string" ? argument : String(argument));

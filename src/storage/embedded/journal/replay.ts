@@ -16,7 +16,7 @@ import { ImageReader } from "./value-image.ts";
 const TURN_MS = 10;
 
 /** Records between clock checks. */
-const RECORDS_A_LOOK = 64;
+const RECORDS_PER_CLOCK_CHECK = 64;
 
 export interface StoreTarget {
   readonly keyspace: Keyspace;
@@ -63,7 +63,7 @@ export class Replay implements StoreVisitor {
   }
 
   async breathe(): Promise<void> {
-    if (++this.#count % RECORDS_A_LOOK !== 0) return;
+    if (++this.#count % RECORDS_PER_CLOCK_CHECK !== 0) return;
     if (Math.abs(this.#ports.clock.now() - this.#turnAt) < TURN_MS) return;
     await new Promise<void>((resolve) => this.#ports.later(resolve));
     this.#turnAt = this.#ports.clock.now();

@@ -6,7 +6,7 @@
  */
 
 import type { Bytes } from "../../../protocol/bytes.ts";
-import { mintOrderOf } from "./row-key.ts";
+import { idOrderOf } from "./row-key.ts";
 import { RowRuns } from "./row-runs.ts";
 import { SHARDS, ShardedMap } from "./sharded-map.ts";
 
@@ -31,14 +31,14 @@ export class KeyMap<V> {
   }
 
   get(key: Bytes): V | undefined {
-    const order = mintOrderOf(key);
+    const order = idOrderOf(key);
     if (order < 0) return this.#others.get(key);
     const row = this.#rows.get(order, key);
     return row === undefined && this.#lateRows > 0 ? this.#others.get(key) : row;
   }
 
   set(key: Bytes, value: V): void {
-    const order = mintOrderOf(key);
+    const order = idOrderOf(key);
     if (order >= 0 && !this.#isLate(key)) {
       if (this.#rows.set(order, key, value)) return;
       this.#lateRows++;
@@ -48,7 +48,7 @@ export class KeyMap<V> {
 
   /** Returns whether the key existed. */
   delete(key: Bytes): boolean {
-    const order = mintOrderOf(key);
+    const order = idOrderOf(key);
     if (order < 0) return this.#others.delete(key);
     if (this.#rows.delete(order, key)) return true;
     if (this.#lateRows === 0 || !this.#others.delete(key)) return false;

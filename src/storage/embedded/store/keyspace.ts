@@ -62,7 +62,7 @@ export class Keyspace {
   #scanner = new KeyScanner(this.#values);
   readonly #watcher: KeyspaceWatcher;
   #serial = 0;
-  #inAct = false;
+  #inOperation = false;
 
   /** The current time for expiry, in Unix ms. The engine sets it before each operation and command. */
   now = 0;
@@ -93,35 +93,35 @@ export class Keyspace {
   }
 
   begin(): void {
-    this.#inAct = true;
+    this.#inOperation = true;
     this.undo.begin(this.#serial + 1);
   }
 
   /** Whether a transition is running, rather than a plain command. */
-  get isInAct(): boolean {
-    return this.#inAct;
+  get isInOperation(): boolean {
+    return this.#inOperation;
   }
 
   /** Sets whether replayed commands belong to a transition. */
   replay(isAct: boolean): void {
-    this.#inAct = isAct;
+    this.#inOperation = isAct;
   }
 
   /** Ends an operation and keeps its writes. */
   commit(): void {
-    this.#inAct = false;
+    this.#inOperation = false;
     this.undo.commit();
   }
 
   /** Ends an operation and undoes its writes. */
   rollBack(): void {
-    this.#inAct = false;
+    this.#inOperation = false;
     this.undo.rollBack(this);
   }
 
   /** Undoes all writes from an undo log position on. */
   rollBackTo(position: number): void {
-    this.#inAct = false;
+    this.#inOperation = false;
     this.undo.rollBackTo(this, position);
   }
 
@@ -186,7 +186,7 @@ export class Keyspace {
   create<V extends Value>(key: Bytes, value: V): V {
     this.undo.key(key, undefined);
     this.#enter(key, value);
-    if (!this.#inAct) this.#watcher.onForeignWrite(key, value);
+    if (!this.#inOperation) this.#watcher.onForeignWrite(key, value);
     return value;
   }
 
@@ -201,7 +201,7 @@ export class Keyspace {
     this.#values.set(key, value);
     if (old instanceof StreamValue) this.#watcher.onStreamLoss?.(key);
     value.expiring = this.#expiries.instantOf(key) !== undefined;
-    if (!this.#inAct) this.#watcher.onForeignWrite(key, value);
+    if (!this.#inOperation) this.#watcher.onForeignWrite(key, value);
     return value;
   }
 

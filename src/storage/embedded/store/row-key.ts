@@ -20,7 +20,7 @@ export function isRowKey(key: Bytes): boolean {
 }
 
 /** A number that increases with the job ID's timestamp; -1 for other keys. */
-export function mintOrderOf(key: Bytes): number {
+export function idOrderOf(key: Bytes): number {
   if (!isRowKey(key)) return -1;
   return fromBase62(key, key.length - ID_DIGITS, key.length - LOW_DIGITS);
 }

@@ -6,7 +6,7 @@
  * entries.
  *
  *     run        run        run ─┐
- *     [0, 5)     [5, 9)     [9, ∞)    keys by mintOrderOf; only the last run accepts new keys
+ *     [0, 5)     [5, 9)     [9, ∞)    keys by idOrderOf; only the last run accepts new keys
  *
  * Iterating the runs therefore gives insertion order. New keys older than the last run are stored elsewhere; see
  * key-map.ts.
@@ -46,7 +46,7 @@ export class RowRuns<V> {
     return this.#size;
   }
 
-  /** `order` is `mintOrderOf(key)`, here and below. */
+  /** `order` is `idOrderOf(key)`, here and below. */
   get(order: number, key: Bytes): V | undefined {
     return this.#runFor(order).rows.get(key);
   }

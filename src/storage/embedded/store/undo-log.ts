@@ -94,7 +94,7 @@ export class UndoLog {
   /** Retains records until they are released, and also records writes between operations. */
   keep(): void {
     this.#isKeeping = true;
-    this.#endAct();
+    this.#endOperation();
   }
 
   /** The absolute position of the next record. */
@@ -122,7 +122,7 @@ export class UndoLog {
   /** Undoes every write from a position on. */
   rollBackTo(keys: KeyRestorer, position: number): void {
     this.#unwind(keys, position - this.#released);
-    this.#endAct();
+    this.#endOperation();
   }
 
   /** Starts recording; `nextSerial` is the serial of the next value that is created. */
@@ -139,13 +139,13 @@ export class UndoLog {
       if (this.#top > RECORDS_KEPT_MAX * SLOTS_A_RECORD) this.#slots = [];
       this.#top = 0;
     }
-    this.#endAct();
+    this.#endOperation();
   }
 
   /** Undoes every write since `begin`, and stops recording. */
   rollBack(keys: KeyRestorer): void {
     this.#unwind(keys, this.#base);
-    this.#endAct();
+    this.#endOperation();
   }
 
   /** Call before an older value gets a new serial. All values then count as predating the operation. */
@@ -246,7 +246,7 @@ export class UndoLog {
   }
 
   /** Between operations, recording is either off or covers all values, regardless of when they were created. */
-  #endAct(): void {
+  #endOperation(): void {
     this.#recording = this.#isKeeping;
     this.#bornFrom = Number.POSITIVE_INFINITY;
     this.#base = this.#top;

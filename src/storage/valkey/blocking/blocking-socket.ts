@@ -4,7 +4,7 @@ import type { Ports, Timer } from "../../../core/engine/ports.ts";
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Call } from "../call/call.ts";
 import type { Session } from "../client-types.ts";
-import type { Ask } from "../fence.ts";
+import type { RunCommand } from "../fence.ts";
 import { Unblocker, type UnblockerOptions } from "./unblocker.ts";
 
 /** How long closing waits for the blocking command to return, in ms. */
@@ -57,7 +57,7 @@ export class BlockingSocket<Wait extends object> {
   }
 
   /** Names a new session and reads its client ID, if the server permits it. */
-  async identify(ask: Ask, suffix: string): Promise<void> {
+  async identify(ask: RunCommand, suffix: string): Promise<void> {
     const name = `echomq:${this.#options.ports.processName}:${suffix}`.replace(/[^\x21-\x7e]/g, "_");
     const [, id] = await Promise.all([
       ask(["CLIENT", "SETNAME", name]).catch(() => null),

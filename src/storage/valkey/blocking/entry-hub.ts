@@ -8,15 +8,15 @@
 
 import type { EntryHandle, EntryListener, Reply } from "../../../core/engine/engine.ts";
 import type { Ports, Timer } from "../../../core/engine/ports.ts";
-import { isBusyWord, refusalError, refusalWord } from "../../../core/engine/refusal.ts";
+import { errorFromReply, errorPrefix, isBusyPrefix } from "../../../core/engine/rejection.ts";
 import { LogThrottle } from "../../../core/support/log-throttle.ts";
 import type { Bytes } from "../../../protocol/bytes.ts";
 import { textOf } from "../../../protocol/bytes.ts";
 import { Call, type CallOwner, commandHead } from "../call/call.ts";
 import type { Session } from "../client-types.ts";
-import type { Ask } from "../fence.ts";
+import type { RunCommand } from "../fence.ts";
 import { BlockingSocket } from "./blocking-socket.ts";
-import { RefusedKeys } from "./refused-keys.ts";
+import { RejectedKeys } from "./rejected-keys.ts";
 
 /** How long a wait continues without armed readers, in ms. Rearming within it avoids an `UNBLOCK`. */
 const DISARM_MS = 10;
@@ -31,7 +31,7 @@ export interface EntryHubOptions {
   /** Opens the blocking socket. Called at the first `arm`; calling it again does nothing. */
   readonly start: () => void;
   /** Runs a command on the command socket. */
-  readonly run: Ask;
+  readonly run: RunCommand;
   /** Called on a cluster routing error: the streams have moved or have no owner. */
   readonly onRedirect?: (text: Bytes) => void;
   /** Asks for one socket per key, because this server cannot share one. Returns whether that changed anything. */
@@ -43,7 +43,7 @@ export class EntryHub implements CallOwner {
   readonly #options: EntryHubOptions;
   readonly #armed = new Map<Bytes, Set<Registration>>();
   readonly #registrations = new Set<Registration>();
-  readonly #refused: RefusedKeys;
+  readonly #refused: RejectedKeys;
   /** Its wait holds the start ID of each stream. */
   readonly #socket: BlockingSocket<ReadonlyMap<Bytes, Bytes>>;
   readonly #logThrottle: LogThrottle;
@@ -54,7 +54,7 @@ export class EntryHub implements CallOwner {
     const { clock } = ports;
     this.#options = options;
     this.#logThrottle = new LogThrottle(clock);
-    this.#refused = new RefusedKeys({ clock, run, probe: "XLEN", onOver: () => this.#socket.planUpdate() });
+    this.#refused = new RejectedKeys({ clock, run, probe: "XLEN", onOver: () => this.#socket.planUpdate() });
     this.#socket = new BlockingSocket({
       ports,
       run,
@@ -81,7 +81,7 @@ export class EntryHub implements CallOwner {
   }
 
   /** Reads a new session's client ID, if the server permits it. */
-  prepare(ask: Ask): Promise<void> {
+  prepare(ask: RunCommand): Promise<void> {
     return this.#socket.identify(ask, "streams");
   }
 
@@ -110,18 +110,18 @@ export class EntryHub implements CallOwner {
     this.#socket.planUpdate();
   }
 
-  onRefusal(_call: Call, text: Bytes): void {
+  onErrorReply(_call: Call, text: Bytes): void {
     const keys = [...(this.#socket.wait?.keys() ?? [])];
     this.#socket.endWait();
-    const word = refusalWord(text);
+    const word = errorPrefix(text);
     if (word === "CROSSSLOT" && this.#options.separate?.() === true) return this.#socket.planUpdate();
     this.#socket.fail();
-    if (this.#options.onRedirect !== undefined && isBusyWord(word)) return this.#options.onRedirect(text);
+    if (this.#options.onRedirect !== undefined && isBusyPrefix(word)) return this.#options.onRedirect(text);
     if (this.#logThrottle.shouldLog(word)) {
-      const code = refusalError(text).code;
+      const code = errorFromReply(text).code;
       this.#options.ports.logger.warn(`The blocking stream read failed: ${textOf(text)}`, { code });
     }
-    if (!isBusyWord(word)) this.#refused.find(keys);
+    if (!isBusyPrefix(word)) this.#refused.find(keys);
   }
 
   onLost(): void {

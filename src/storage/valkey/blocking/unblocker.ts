@@ -6,7 +6,7 @@
 import type { Clock } from "../../../core/engine/ports.ts";
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { EchoMQError } from "../../../protocol/errors.ts";
-import type { Ask } from "../fence.ts";
+import type { RunCommand } from "../fence.ts";
 
 /** Bounds of the exponential backoff between `CLIENT UNBLOCK` attempts, in ms. */
 const UNBLOCK_MS_MIN = 1;
@@ -16,7 +16,7 @@ const UNBLOCK_MS_MAX = 64;
 export interface UnblockerOptions {
   readonly clock: Clock;
   /** Runs a command on the command socket. */
-  readonly run: Ask;
+  readonly run: RunCommand;
   /** The blocking connection's client ID, if known. */
   readonly idOf: () => Bytes | undefined;
   /** Called once if the server forbids unblocking. */

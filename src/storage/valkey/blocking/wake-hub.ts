@@ -14,22 +14,22 @@
 
 import type { Reply, WakeHandle, WakeListener } from "../../../core/engine/engine.ts";
 import type { Ports, Timer } from "../../../core/engine/ports.ts";
-import { isBusyWord, refusalError, refusalWord } from "../../../core/engine/refusal.ts";
+import { errorFromReply, errorPrefix, isBusyPrefix } from "../../../core/engine/rejection.ts";
 import { LogThrottle } from "../../../core/support/log-throttle.ts";
 import type { Bytes } from "../../../protocol/bytes.ts";
 import { textOf } from "../../../protocol/bytes.ts";
 import { Call, type CallOwner, commandHead } from "../call/call.ts";
 import type { Session } from "../client-types.ts";
-import type { Ask } from "../fence.ts";
+import type { RunCommand } from "../fence.ts";
 import { WAIT_MS_MAX } from "../session/link.ts";
 import { BlockingSocket, type ClientIdentity } from "./blocking-socket.ts";
-import { RefusedKeys } from "./refused-keys.ts";
+import { RejectedKeys } from "./rejected-keys.ts";
 
 /** How long a list stays in the wait without armed listeners, in ms. Rearming within it avoids a `CLIENT UNBLOCK`. */
 const DISARM_MS = 10;
 
 /** Heartbeats that a wait normally lasts. */
-const BEATS_PER_WAIT = 15;
+const HEARTBEATS_PER_WAIT = 15;
 
 const BLPOP = commandHead("BLPOP");
 
@@ -41,7 +41,7 @@ export interface WakeHubOptions {
   /** Opens the blocking socket. Called at the first `arm`; calling it again does nothing. */
   readonly start: () => void;
   /** Runs a command on the command socket. */
-  readonly run: Ask;
+  readonly run: RunCommand;
   /** Called on a cluster routing error. Without this callback, such errors are ordinary failures. */
   readonly onRedirect?: (text: Bytes) => void;
   /** Asks for one socket per key, because this server cannot share one. Returns whether that changed anything. */
@@ -60,7 +60,7 @@ export class WakeHub implements CallOwner {
   readonly #armedKeys = new Set<Bytes>();
   /** Closing handles that are waiting for `BLPOP` to return. */
   readonly #leaving = new Set<Registration>();
-  readonly #refused: RefusedKeys;
+  readonly #refused: RejectedKeys;
   #lostIdentity: ClientIdentity | undefined;
   #armCount = 0;
   #isDisarmOver = false;
@@ -74,7 +74,7 @@ export class WakeHub implements CallOwner {
     const { clock, logger } = ports;
     this.#options = options;
     this.#logThrottle = options.logThrottle ?? new LogThrottle(clock);
-    this.#refused = new RefusedKeys({ clock, run, probe: "LLEN", onOver: () => this.#socket.planUpdate() });
+    this.#refused = new RejectedKeys({ clock, run, probe: "LLEN", onOver: () => this.#socket.planUpdate() });
     this.#socket = new BlockingSocket({
       ports,
       run,
@@ -102,7 +102,7 @@ export class WakeHub implements CallOwner {
   }
 
   /** Names a new session and reads its client ID, if the server permits it. */
-  prepare(ask: Ask): Promise<void> {
+  prepare(ask: RunCommand): Promise<void> {
     const nonce = Math.floor(this.#options.ports.random() * 2 ** 32).toString(36);
     return this.#socket.identify(ask, `${nonce}:blocking`);
   }
@@ -192,20 +192,21 @@ export class WakeHub implements CallOwner {
     this.#socket.planUpdate();
   }
 
-  onRefusal(_call: Call, text: Bytes): void {
+  onErrorReply(_call: Call, text: Bytes): void {
     const keys = [...(this.#socket.wait ?? [])];
     this.#socket.endWait();
-    if (refusalWord(text) === "CROSSSLOT" && this.#options.separate?.() === true) return this.#socket.planUpdate();
+    if (errorPrefix(text) === "CROSSSLOT" && this.#options.separate?.() === true) return this.#socket.planUpdate();
     this.#socket.fail();
-    if (this.#options.onRedirect !== undefined && isBusyWord(refusalWord(text))) return this.#options.onRedirect(text);
+    if (this.#options.onRedirect !== undefined && isBusyPrefix(errorPrefix(text)))
+      return this.#options.onRedirect(text);
     // A busy server rejects every attempt, which would flood the log.
-    if (this.#logThrottle.shouldLog(refusalWord(text))) {
+    if (this.#logThrottle.shouldLog(errorPrefix(text))) {
       this.#options.ports.logger.warn(`The blocking wait for jobs failed: ${textOf(text)}`, {
-        code: refusalError(text).code,
+        code: errorFromReply(text).code,
       });
     }
-    if (isBusyWord(refusalWord(text))) {
-      if (refusalWord(text) === "READONLY") this.#options.onReadonly?.();
+    if (isBusyPrefix(errorPrefix(text))) {
+      if (errorPrefix(text) === "READONLY") this.#options.onReadonly?.();
       return;
     }
     this.#refused.find(keys);
@@ -249,7 +250,7 @@ export class WakeHub implements CallOwner {
   #waitMs(): number {
     const { beatMs } = this.#options;
     return this.#socket.canInterrupt || this.#registrations.size === 1
-      ? Math.min(beatMs * BEATS_PER_WAIT, WAIT_MS_MAX)
+      ? Math.min(beatMs * HEARTBEATS_PER_WAIT, WAIT_MS_MAX)
       : beatMs;
   }
 

@@ -5,7 +5,7 @@
 
 import type { Reply } from "../../../core/engine/engine.ts";
 import type { Clock } from "../../../core/engine/ports.ts";
-import { refusalError } from "../../../core/engine/refusal.ts";
+import { errorFromReply } from "../../../core/engine/rejection.ts";
 import type { Bytes } from "../../../protocol/bytes.ts";
 import { EchoMQError } from "../../../protocol/errors.ts";
 import type { Session } from "../client-types.ts";
@@ -40,9 +40,9 @@ export function ask(
         timer.cancel();
         resolve(reply);
       },
-      onRefusal(_call: Call, text: Bytes): void {
+      onErrorReply(_call: Call, text: Bytes): void {
         timer.cancel();
-        reject(refusalError(text));
+        reject(errorFromReply(text));
       },
       onLost(_call: Call, cause: unknown): void {
         lost(cause);

@@ -16,7 +16,7 @@ import { normalReply } from "./reply.ts";
 export interface CallOwner {
   onReply(call: Call, reply: Reply): void;
   /** The server replied with the error `text`. */
-  onRefusal(call: Call, text: Bytes): void;
+  onErrorReply(call: Call, text: Bytes): void;
   /** The library dropped the call without a reply. */
   onLost(call: Call, cause: unknown): void;
 }
@@ -116,9 +116,9 @@ export class Call {
   reject = (error: unknown): void => {
     if (this.isSettled) return;
     this.isSettled = true;
-    const text = refusalText(error);
+    const text = rejectionText(error);
     if (text === undefined) this.owner.onLost(this, error);
-    else this.owner.onRefusal(this, text);
+    else this.owner.onErrorReply(this, text);
   };
 
   // No-ops: the library must not manage this call's timeout, tracing, key positions or reply format.
@@ -135,7 +135,7 @@ export class Call {
 }
 
 /** Returns the server's error text, or `undefined` if the error came from the library. */
-export function refusalText(error: unknown): Bytes | undefined {
+export function rejectionText(error: unknown): Bytes | undefined {
   if (!(error instanceof Error) || !isReplyError(error)) return undefined;
   return Buffer.from(error.message, "utf8").toString("latin1");
 }

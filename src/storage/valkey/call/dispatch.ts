@@ -11,12 +11,12 @@
 import type { Reply } from "../../../core/engine/engine.ts";
 import type { Ports, Timer } from "../../../core/engine/ports.ts";
 import {
-  isBusyWord,
+  errorFromReply,
+  errorPrefix,
+  isBusyPrefix,
   isUnknownCommand,
-  refusalError,
-  refusalWord,
   withoutScriptPrefix,
-} from "../../../core/engine/refusal.ts";
+} from "../../../core/engine/rejection.ts";
 import { type Bytes, textOf } from "../../../protocol/bytes.ts";
 import { EchoMQError, isEchoMQError } from "../../../protocol/errors.ts";
 import type { Session } from "../client-types.ts";
@@ -36,8 +36,8 @@ import { replyTimeout } from "./reply-timeout.ts";
 const REPAIRS_MAX = 5;
 
 /** Bounds of the exponential backoff for a busy server, in ms. */
-const REST_MS_MIN = 10;
-const REST_MS_MAX = 500;
+const RETRY_MS_MIN = 10;
+const RETRY_MS_MAX = 500;
 
 /** No retry is sent in this last part of a call's timeout: a late reply would make a known failure uncertain. */
 const LAST_SHARE = 0.05;
@@ -49,7 +49,7 @@ const SCRIPT_HEAD = commandHead("SCRIPT");
 const ASKING_HEAD = commandHead("ASKING");
 
 /** Ignores replies to preparatory commands. The following call reports any failure. */
-const IGNORE_REPLY: CallOwner = { onReply() {}, onRefusal() {}, onLost() {} };
+const IGNORE_REPLY: CallOwner = { onReply() {}, onErrorReply() {}, onLost() {} };
 
 /** Routes calls to servers. */
 export interface Route {
@@ -103,14 +103,14 @@ export class Dispatcher implements CallOwner {
   /** The sequence number of the latest load, per session and script. */
   readonly #loadedAt = new WeakMap<Session, Map<string, number>>();
   /** `SCRIPT LOAD` errors by SHA. */
-  readonly #loadRefusals = new Map<string, Bytes>();
+  readonly #loadRejections = new Map<string, Bytes>();
 
   constructor(options: DispatcherOptions) {
     this.#options = options;
-    const refusals = this.#loadRefusals;
+    const refusals = this.#loadRejections;
     this.#loader = {
       onReply: (call) => void refusals.delete(call.keys[0] ?? ""),
-      onRefusal: (call, text) => void refusals.set(call.keys[0] ?? "", text),
+      onErrorReply: (call, text) => void refusals.set(call.keys[0] ?? "", text),
       // The calls after it fail too, and report the error.
       onLost() {},
     };
@@ -194,16 +194,16 @@ export class Dispatcher implements CallOwner {
     pending.end.onDone(reply, pending.session);
   }
 
-  onRefusal(call: Call, reply: Bytes): void {
+  onErrorReply(call: Call, reply: Bytes): void {
     const text = withoutScriptPrefix(reply);
     const pending = call as PendingCall;
-    const word = refusalWord(text);
+    const word = errorPrefix(text);
     const hasFallback = pending.name.startsWith("emq.") || pending.name === "evalsha_ro";
     if (pending.operation !== undefined && hasFallback && isUnknownCommand(text)) {
       return this.#fallBack(pending, pending.operation);
     }
     if (word === "NOSCRIPT" && pending.script !== undefined) return this.#repair(pending, pending.script, text);
-    if (!isBusyWord(word)) return this.#fail(pending, refusalError(text));
+    if (!isBusyPrefix(word)) return this.#fail(pending, errorFromReply(text));
     if (this.#options.route !== undefined && this.#follow(pending, text, this.#options.route)) return;
     this.#rest(pending, text);
     if (word === "READONLY") this.#options.onReadonly();
@@ -272,7 +272,7 @@ export class Dispatcher implements CallOwner {
 
   #repair(call: PendingCall, script: LoadableScript, text: Bytes): void {
     if (call.repairCount >= REPAIRS_MAX) {
-      return this.#fail(call, refusalError(this.#loadRefusals.get(script.sha) ?? text));
+      return this.#fail(call, errorFromReply(this.#loadRejections.get(script.sha) ?? text));
     }
     const sequence = call.sequence;
     const fresh = this.#renewed(call);
@@ -295,14 +295,14 @@ export class Dispatcher implements CallOwner {
   #rest(call: PendingCall, text: Bytes): void {
     const { ports, timeoutMs } = this.#options;
     const fresh = this.#renewed(call);
-    const step = Math.min(REST_MS_MIN * 2 ** fresh.restCount, REST_MS_MAX);
-    fresh.restCount += 1;
+    const step = Math.min(RETRY_MS_MIN * 2 ** fresh.backoffCount, RETRY_MS_MAX);
+    fresh.backoffCount += 1;
     fresh.busyText = text;
     fresh.redirectCount = 0;
     fresh.askAddress = undefined;
     fresh.place = "resting";
     const wake = (): void => {
-      fresh.restTimer = undefined;
+      fresh.retryTimer = undefined;
       if (fresh.place !== "resting") return;
       fresh.place = "waiting";
       const session = this.#sessionFor(fresh);
@@ -310,7 +310,7 @@ export class Dispatcher implements CallOwner {
     };
     const pauseMs = Math.ceil(step * (0.5 + 0.5 * ports.random()));
     const lastAt = fresh.deadlineAt - timeoutMs * LAST_SHARE;
-    if (ports.clock.now() + pauseMs < lastAt) fresh.restTimer = ports.clock.after(pauseMs, wake, { background: true });
+    if (ports.clock.now() + pauseMs < lastAt) fresh.retryTimer = ports.clock.after(pauseMs, wake, { background: true });
   }
 
   #renewed(call: PendingCall, content?: PendingContent): PendingCall {
@@ -365,7 +365,7 @@ export class Dispatcher implements CallOwner {
       const text = `${name} did not reply within ${timeoutMs} ms.${before}`;
       return new EchoMQError("timeout", text, { details: { sent: true } });
     }
-    return refusalError(call.busyText);
+    return errorFromReply(call.busyText);
   }
 
   /** The error of a call that was never sent. */

@@ -12,7 +12,7 @@ import { bytesOf } from "../../../protocol/bytes.ts";
 import { EchoMQError, isEchoMQError } from "../../../protocol/errors.ts";
 import { REVISION } from "../../../protocol/revision.generated.ts";
 import { VERBS, type Verb } from "../../../protocol/verbs.generated.ts";
-import type { Ask } from "../fence.ts";
+import type { RunCommand } from "../fence.ts";
 import { SCRIPTS } from "../scripts.generated.ts";
 import { type CallHead, nativeHead, scriptHead } from "./call.ts";
 import { downgrade, RELEASE_OF_REVISION } from "./legacy-calls.ts";
@@ -89,7 +89,7 @@ export class NativeForm {
    * @throws EchoMQError `unsuitable_server`, which is final, if the module is required and missing. Any other error
    *   means that the server cannot reply now.
    */
-  async probe(ask: Ask): Promise<void> {
+  async probe(ask: RunCommand): Promise<void> {
     const target = this.#options.mode === "off" ? await serveTarget(ask) : await this.#nativeTarget(ask);
     const release = releaseOf(target);
     if (release !== undefined && release !== this.outdatedServer) {
@@ -107,7 +107,7 @@ export class NativeForm {
     return this.#target === "lua" ? HEADS[verb].lua : HEADS[verb].native;
   }
 
-  async #nativeTarget(ask: Ask): Promise<Target | undefined> {
+  async #nativeTarget(ask: RunCommand): Promise<Target | undefined> {
     const { mode, wireVersion, logger } = this.#options;
     const fence = await optional(ask(["EMQ.FENCE", "0", bytesOf(wireVersion)]));
     if (isEchoMQError(fence)) {
@@ -138,7 +138,7 @@ function headsOf(verb: Verb): Heads {
 }
 
 /** Recognises an `echomq serve` that may not know this client's scripts. */
-async function serveTarget(ask: Ask): Promise<Target | undefined> {
+async function serveTarget(ask: RunCommand): Promise<Target | undefined> {
   const info = await optional(ask(["INFO", "server"]));
   if (typeof info !== "string" || !/^server_name:echomq$/m.test(info)) return undefined;
   const revision = await optional(ask(["EMQ.REVISION"]));

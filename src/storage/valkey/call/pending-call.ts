@@ -55,7 +55,7 @@ export class PendingCall extends Call {
   sequence = 0;
   /** Retry counts for a missing script and for a busy server. */
   repairCount = 0;
-  restCount = 0;
+  backoffCount = 0;
   /** The number of immediate redirects, and the target of an `ASK` redirect. */
   redirectCount = 0;
   askAddress: string | undefined;
@@ -63,7 +63,7 @@ export class PendingCall extends Call {
   slot: number | undefined;
   /** The server's latest busy error. */
   busyText: Bytes = "";
-  restTimer: Timer | undefined;
+  retryTimer: Timer | undefined;
   previous: PendingCall | undefined;
   next: PendingCall | undefined;
 
@@ -79,7 +79,7 @@ export class PendingCall extends Call {
     const copy = new PendingCall(this.owner, this.end, content);
     copy.deadlineAt = this.deadlineAt;
     copy.repairCount = this.repairCount;
-    copy.restCount = this.restCount;
+    copy.backoffCount = this.backoffCount;
     copy.redirectCount = this.redirectCount;
     copy.askAddress = this.askAddress;
     copy.slot = this.slot;
@@ -137,6 +137,6 @@ function forget(call: PendingCall): void {
   call.place = "over";
   call.previous = undefined;
   call.next = undefined;
-  call.restTimer?.cancel();
-  call.restTimer = undefined;
+  call.retryTimer?.cancel();
+  call.retryTimer = undefined;
 }

@@ -26,11 +26,11 @@ export function addressText({ host, port }: Address): string {
 
 /**
  * Parses `host:port`, or returns `undefined` if it is malformed. A node that does not know its own host leaves it
- * empty, in which case `askedHost` is used.
+ * empty, in which case `requestedHost` is used.
  */
-export function parseAddress(text: string, askedHost: string): Address | undefined {
+export function parseAddress(text: string, requestedHost: string): Address | undefined {
   const colon = text.lastIndexOf(":");
   const port = Number(text.slice(colon + 1));
   if (colon < 0 || !Number.isInteger(port) || port < 1 || port > 65_535) return undefined;
-  return { host: text.slice(0, colon) || askedHost, port };
+  return { host: text.slice(0, colon) || requestedHost, port };
 }

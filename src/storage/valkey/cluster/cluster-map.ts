@@ -5,7 +5,7 @@
  * the dispatcher.
  */
 
-import { refusalWord } from "../../../core/engine/refusal.ts";
+import { errorPrefix } from "../../../core/engine/rejection.ts";
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Route } from "../call/dispatch.ts";
 import type { PendingCall } from "../call/pending-call.ts";
@@ -85,7 +85,7 @@ export class ClusterMap implements Route {
   }
 
   follow(call: PendingCall, text: Bytes): "moved" | "ask" | "wait" {
-    const word = refusalWord(text);
+    const word = errorPrefix(text);
     if (word === "MOVED") {
       call.askAddress = undefined;
       return this.noteMoved(text, call.session) ? "moved" : "wait";

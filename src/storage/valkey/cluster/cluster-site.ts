@@ -10,16 +10,16 @@
 
 import type { EntryHandle, EntryListener, Reply, WakeHandle, WakeListener } from "../../../core/engine/engine.ts";
 import type { Timer } from "../../../core/engine/ports.ts";
-import { refusalWord } from "../../../core/engine/refusal.ts";
+import { errorPrefix } from "../../../core/engine/rejection.ts";
 import type { Bytes } from "../../../protocol/bytes.ts";
 import { causeText } from "../../../protocol/cause-text.ts";
 import { EchoMQError, isEchoMQError } from "../../../protocol/errors.ts";
 import { reserveKey, splitQueueKey } from "../../../protocol/key.ts";
 import { EntryHub, type EntryHubOptions } from "../blocking/entry-hub.ts";
 import { WakeHub, type WakeHubOptions } from "../blocking/wake-hub.ts";
-import { ask as askSession } from "../call/ask.ts";
+import { ask as runOnSession } from "../call/ask.ts";
 import type { Client, Session } from "../client-types.ts";
-import { type Ask, isFinalRefusal } from "../fence.ts";
+import { isFinalRejection, type RunCommand } from "../fence.ts";
 import { Link } from "../session/link.ts";
 import type { Site, SiteOptions } from "../site.ts";
 import { parseAddress } from "./address.ts";
@@ -33,11 +33,11 @@ import { WakeLine } from "./wake-line.ts";
 export const WAKE_LINES_MAX = 32;
 
 /** Bounds of the exponential backoff between refreshes of a stale map, in ms. */
-const LOOK_MS_MIN = 100;
-const LOOK_MS_MAX = 1000;
+const REFRESH_MS_MIN = 100;
+const REFRESH_MS_MAX = 1000;
 
 /** Timeout for fetching the map from one node, including connecting, in ms. */
-const LOOK_TIMEOUT_MS = 3000;
+const REFRESH_TIMEOUT_MS = 3000;
 
 /** How long a connection waits for the node that owns the version key, in ms. */
 const FENCE_OWNER_MS_MAX = 5000;
@@ -70,8 +70,8 @@ export class ClusterSite implements Site {
   #isSubscriberWanted = false;
   /** Callbacks waiting for a node to connect. */
   #risenWaiters: (() => void)[] = [];
-  #lookTimer: Timer | undefined;
-  #lookMs = 0;
+  #refreshTimer: Timer | undefined;
+  #refreshMs = 0;
   #isLooking = false;
   #isDoubtful = true;
   #hasBeenReady = false;
@@ -115,7 +115,7 @@ export class ClusterSite implements Site {
     this.#subscriberLink.start();
   }
 
-  primaries(): readonly Ask[] {
+  primaries(): readonly RunCommand[] {
     return [...this.#map.addresses].map((address) => (parts) => this.#runAt(address, parts));
   }
 
@@ -150,7 +150,7 @@ export class ClusterSite implements Site {
 
   async close(): Promise<void> {
     this.#isClosed = true;
-    this.#lookTimer?.cancel();
+    this.#refreshTimer?.cancel();
     this.#wakeWaiters();
     const links = [...this.#nodes.values()].map((node) => node.link);
     if (this.#subscriberLink !== undefined) links.push(this.#subscriberLink);
@@ -166,20 +166,22 @@ export class ClusterSite implements Site {
   }
 
   #plan(): void {
-    if (this.#isClosed || this.#source === undefined || this.#isLooking || this.#lookTimer !== undefined) return;
+    if (this.#isClosed || this.#source === undefined || this.#isLooking || this.#refreshTimer !== undefined) return;
     const { clock } = this.#options.ports;
-    this.#lookMs = Math.min(Math.max(this.#lookMs * 2, LOOK_MS_MIN), LOOK_MS_MAX);
-    this.#lookTimer = clock.after(this.#lookMs, () => this.#look(), { background: this.#map.upAddresses.length > 0 });
+    this.#refreshMs = Math.min(Math.max(this.#refreshMs * 2, REFRESH_MS_MIN), REFRESH_MS_MAX);
+    this.#refreshTimer = clock.after(this.#refreshMs, () => this.#look(), {
+      background: this.#map.upAddresses.length > 0,
+    });
   }
 
   #look(): void {
-    this.#lookTimer = undefined;
+    this.#refreshTimer = undefined;
     if (this.#isClosed || this.#source === undefined) return;
     this.#isLooking = true;
     this.#isDoubtful = false;
     this.#newestRanges(this.#source)
       .then((ranges) => this.#learn(ranges))
-      .catch((error: unknown) => this.#lookFailed(error))
+      .catch((error: unknown) => this.#refreshFailed(error))
       .finally(() => {
         this.#isLooking = false;
         if (this.#isDoubtful || !this.#isWhole()) this.#plan();
@@ -198,7 +200,7 @@ export class ClusterSite implements Site {
       } catch (error) {
         failure = asError(error);
         // All nodes share credentials and certificates, so a permanent failure applies to all.
-        if (isFinalRefusal(error) && !this.#hasBeenReady) throw error;
+        if (isFinalRejection(error) && !this.#hasBeenReady) throw error;
       }
       if (this.#isClosed) break;
     }
@@ -207,7 +209,7 @@ export class ClusterSite implements Site {
 
   async #ranges(source: NodeSource, address: string): Promise<Reply> {
     const session = this.#map.sessionOf(address);
-    if (session !== undefined) return await this.#question(session, LOOK_TIMEOUT_MS)(["CLUSTER", "SLOTS"]);
+    if (session !== undefined) return await this.#question(session, REFRESH_TIMEOUT_MS)(["CLUSTER", "SLOTS"]);
     return await this.#scout(source.client(address));
   }
 
@@ -215,8 +217,8 @@ export class ClusterSite implements Site {
   #scout(client: Client): Promise<Reply> {
     const { clock } = this.#options.ports;
     return new Promise((resolve, reject) => {
-      const late = new EchoMQError("timeout", `${client.name} did not answer within ${LOOK_TIMEOUT_MS} ms.`);
-      const timer = clock.after(LOOK_TIMEOUT_MS, () => over(() => reject(late)));
+      const late = new EchoMQError("timeout", `${client.name} did not answer within ${REFRESH_TIMEOUT_MS} ms.`);
+      const timer = clock.after(REFRESH_TIMEOUT_MS, () => over(() => reject(late)));
       const over = (settle: () => void): void => {
         timer.cancel();
         settle();
@@ -226,10 +228,10 @@ export class ClusterSite implements Site {
         onOpen: () => {
           this.#question(
             session,
-            LOOK_TIMEOUT_MS,
+            REFRESH_TIMEOUT_MS,
           )(["CLUSTER", "SLOTS"]).then(
             (reply) => over(() => resolve(reply)),
-            (error: unknown) => over(() => reject(notCluster(session.loginRefusal ?? error, client.name))),
+            (error: unknown) => over(() => reject(notCluster(session.loginRejection ?? error, client.name))),
           );
         },
         onMessage() {},
@@ -252,10 +254,10 @@ export class ClusterSite implements Site {
     if (this.#isSubscriberWanted) this.startSubscriber();
   }
 
-  #lookFailed(error: unknown): void {
+  #refreshFailed(error: unknown): void {
     this.#cause = error;
     if (this.#isClosed) return;
-    if (isFinalRefusal(error) && !this.#hasBeenReady) return this.#options.onFinal(error);
+    if (isFinalRejection(error) && !this.#hasBeenReady) return this.#options.onFinal(error);
     this.#isDoubtful = true;
     if (this.#isOutageLogged || this.#map.upAddresses.length > 0) return;
     this.#isOutageLogged = true;
@@ -276,7 +278,7 @@ export class ClusterSite implements Site {
     for (const line of this.#lines.values()) line.settle();
     dispatcher.resume();
     if (this.#isWhole()) {
-      this.#lookMs = 0;
+      this.#refreshMs = 0;
       this.#hasBeenReady = true;
       this.#isOutageLogged = false;
       onReady();
@@ -325,7 +327,7 @@ export class ClusterSite implements Site {
     if (isAnyKept) this.#options.ports.clock.after(SPARE_MS, () => this.#isClosed || this.#dropSpare(), SPARE_TIMER);
   }
 
-  async #prepare(ask: Ask, address: string): Promise<void> {
+  async #prepare(ask: RunCommand, address: string): Promise<void> {
     await this.#passFence(ask, address);
     await this.#options.probe(ask);
     const node = this.#nodes.get(address);
@@ -368,7 +370,7 @@ export class ClusterSite implements Site {
 
   // Version check.
 
-  async #passFence(ask: Ask, address: string): Promise<void> {
+  async #passFence(ask: RunCommand, address: string): Promise<void> {
     try {
       await this.#options.fence(ask);
     } catch (error) {
@@ -406,8 +408,8 @@ export class ClusterSite implements Site {
     for (const wake of waiters) wake();
   }
 
-  #question(session: Session, timeoutMs: number): Ask {
-    return (parts) => askSession(session, parts, { clock: this.#options.ports.clock, timeoutMs });
+  #question(session: Session, timeoutMs: number): RunCommand {
+    return (parts) => runOnSession(session, parts, { clock: this.#options.ports.clock, timeoutMs });
   }
 
   // Waits and channels.
@@ -447,7 +449,7 @@ export class ClusterSite implements Site {
       runAt: (address, parts) => this.#runAt(address, parts),
       run: (parts) => dispatcher.run(parts),
       onRedirect: (text, from) => {
-        if (refusalWord(text) !== "MOVED" || !this.#map.noteMoved(text, from)) this.#doubt();
+        if (errorPrefix(text) !== "MOVED" || !this.#map.noteMoved(text, from)) this.#doubt();
         line.settle();
       },
       onFinal,
@@ -477,7 +479,7 @@ export class ClusterSite implements Site {
 
   #runAt(address: string | undefined, parts: readonly Bytes[]): Promise<Reply> {
     const session = this.#map.sessionOf(address);
-    if (session !== undefined) return this.#question(session, LOOK_TIMEOUT_MS)(parts);
+    if (session !== undefined) return this.#question(session, REFRESH_TIMEOUT_MS)(parts);
     return Promise.reject(new EchoMQError("disconnected", `The node ${address ?? "of the queue"} is not connected.`));
   }
 
@@ -518,7 +520,7 @@ const SPARE_TIMER = { background: true } as const;
 
 function isRedirect(error: unknown): boolean {
   if (!isEchoMQError(error, "server_busy")) return false;
-  const word = refusalWord(error.message);
+  const word = errorPrefix(error.message);
   return word === "MOVED" || word === "ASK";
 }
 

@@ -83,7 +83,7 @@ function assertNoPrefix(existing: LibraryCluster): void {
 
 /** A placeholder for a node that the caller's client has not discovered. It ends at once, causing a retry. */
 class AbsentSession implements Session {
-  readonly loginRefusal = undefined;
+  readonly loginRejection = undefined;
 
   constructor(events: SessionEvents, soon: (action: () => void) => void) {
     soon(() => events.onEnd(new Error("the cluster client does not know this node yet")));

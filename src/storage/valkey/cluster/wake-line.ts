@@ -9,7 +9,7 @@ import type { EchoMQError } from "../../../protocol/errors.ts";
 import type { EntryHub, EntryHubOptions } from "../blocking/entry-hub.ts";
 import type { WakeHub, WakeHubOptions } from "../blocking/wake-hub.ts";
 import type { Client, Session } from "../client-types.ts";
-import type { Ask } from "../fence.ts";
+import type { RunCommand } from "../fence.ts";
 import { Link } from "../session/link.ts";
 import { keySlot } from "./call-slot.ts";
 
@@ -27,11 +27,11 @@ export interface WakeLineOptions<H extends WakeHub | EntryHub> {
   /** Whether a node's command socket is connected. */
   readonly isNodeUp: (address: string) => boolean;
   /** Runs the version check on a new session. Rejects like `passFence`. */
-  readonly fence: (ask: Ask, address: string) => Promise<void>;
+  readonly fence: (ask: RunCommand, address: string) => Promise<void>;
   /** Runs a command on a specific node, to manage the blocking socket. */
-  readonly runAt: (address: string | undefined, parts: readonly Bytes[]) => ReturnType<Ask>;
+  readonly runAt: (address: string | undefined, parts: readonly Bytes[]) => ReturnType<RunCommand>;
   /** Runs a command on the node that owns its key. */
-  readonly run: Ask;
+  readonly run: RunCommand;
   /** The node reported that it does not own the key. */
   readonly onRedirect: (text: Bytes, from: Session | undefined) => void;
   readonly onFinal: (error: EchoMQError) => void;

@@ -16,8 +16,8 @@ import { EchoMQError, isEchoMQError } from "../../../protocol/errors.ts";
 import { ask } from "../call/ask.ts";
 import { replyTimeout } from "../call/reply-timeout.ts";
 import type { Client, Session } from "../client-types.ts";
-import type { Ask } from "../fence.ts";
-import { BEAT_TIMEOUT_MS, Link } from "../session/link.ts";
+import type { RunCommand } from "../fence.ts";
+import { HEARTBEAT_TIMEOUT_MS, Link } from "../session/link.ts";
 import { infoField } from "../suitability.ts";
 import { type Durability, repliesAreDurable, shortfallOf, waitCommand } from "./requirement.ts";
 
@@ -108,7 +108,7 @@ export class Confirmer {
     return this.#link.close();
   }
 
-  async #assertSameServer(question: Ask): Promise<void> {
+  async #assertSameServer(question: RunCommand): Promise<void> {
     const { session, durability } = this.#options;
     const [own, other] = await Promise.all([question(["INFO", "server"]), this.#ask(session)(["INFO", "server"])]);
     if (infoField(own, "run_id") !== infoField(other, "run_id")) {
@@ -134,7 +134,7 @@ export class Confirmer {
   }
 
   /** Returns when the round is durable or none of its calls is waiting any more. */
-  async #waitFor(round: readonly Waiter[], question: Ask): Promise<void> {
+  async #waitFor(round: readonly Waiter[], question: RunCommand): Promise<void> {
     const { durability } = this.#options;
     // Half the timeout, so that an add that times out can report what was missing.
     const wait = waitCommand(durability, Math.min(WAIT_MS_MAX, Math.ceil(durability.timeoutMs / 2)));
@@ -167,8 +167,8 @@ export class Confirmer {
     }
   }
 
-  #ask(session: Session): Ask {
-    return (parts) => ask(session, parts, { clock: this.#options.ports.clock, timeoutMs: BEAT_TIMEOUT_MS });
+  #ask(session: Session): RunCommand {
+    return (parts) => ask(session, parts, { clock: this.#options.ports.clock, timeoutMs: HEARTBEAT_TIMEOUT_MS });
   }
 }
 

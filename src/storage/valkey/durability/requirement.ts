@@ -3,7 +3,7 @@
 import type { Reply } from "../../../core/engine/engine.ts";
 import type { Bytes } from "../../../protocol/bytes.ts";
 import { EchoMQError, isEchoMQError } from "../../../protocol/errors.ts";
-import type { Ask } from "../fence.ts";
+import type { RunCommand } from "../fence.ts";
 import { infoField } from "../suitability.ts";
 
 /** The validated `durability` option. It requires at least one replica or an fsync. */
@@ -46,7 +46,7 @@ export function repliesAreDurable({ replicas }: Durability, info: Reply): boolea
  *
  * @throws EchoMQError `unsuitable_server` or `permission`.
  */
-export async function assertCanConfirm(durability: Durability, ask: Ask): Promise<void> {
+export async function assertCanConfirm(durability: Durability, ask: RunCommand): Promise<void> {
   if (repliesAreDurable(durability, await ask(["INFO", "server"]))) return;
   try {
     await ask(waitCommand({ ...durability, replicas: 0 }, 1));

@@ -64,8 +64,8 @@ export class FailoverClient implements Client, FailoverListener {
         call.abandon();
         return false;
       },
-      get loginRefusal() {
-        return session.loginRefusal;
+      get loginRejection() {
+        return session.loginRejection;
       },
       end: (why) => session.end(why),
     };

@@ -56,8 +56,8 @@ export class SentinelSession implements Session {
     return false;
   }
 
-  get loginRefusal(): Error | undefined {
-    return this.#isOpen ? this.#session?.loginRefusal : undefined;
+  get loginRejection(): Error | undefined {
+    return this.#isOpen ? this.#session?.loginRejection : undefined;
   }
 
   end(why: "closing" | "dead"): void {
@@ -73,7 +73,7 @@ export class SentinelSession implements Session {
     for (const sentinel of sentinels) {
       if (this.#isOver) break;
       try {
-        const address = addressOf(await this.#askSentinel(sentinel));
+        const address = addressOf(await this.#querySentinel(sentinel));
         if (address !== undefined) {
           this.#options.onLookup(sentinel, address);
           return address;
@@ -86,7 +86,7 @@ export class SentinelSession implements Session {
     throw reason;
   }
 
-  #askSentinel(sentinel: Address): Promise<Reply> {
+  #querySentinel(sentinel: Address): Promise<Reply> {
     const { clock, place, openSentinel } = this.#options;
     return new Promise((resolve, reject) => {
       const timer = clock.after(SENTINEL_MS_MAX, () => over(() => reject(new Error("timed out"))));
@@ -100,7 +100,7 @@ export class SentinelSession implements Session {
           const question = ["SENTINEL", "GET-MASTER-ADDR-BY-NAME", place.name];
           ask(session, question, { clock, timeoutMs: SENTINEL_MS_MAX }).then(
             (reply) => over(() => resolve(reply)),
-            (error: unknown) => over(() => reject(asError(session.loginRefusal ?? error))),
+            (error: unknown) => over(() => reject(asError(session.loginRejection ?? error))),
           );
         },
         onMessage() {},

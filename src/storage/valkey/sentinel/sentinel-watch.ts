@@ -9,7 +9,7 @@
 import type { Ports } from "../../../core/engine/ports.ts";
 import { type Bytes, bytesOf, textOf } from "../../../protocol/bytes.ts";
 import { type Address, addressText } from "../cluster/address.ts";
-import type { Ask } from "../fence.ts";
+import type { RunCommand } from "../fence.ts";
 import { Link } from "../session/link.ts";
 import { addressOf, type OpenSession } from "./sentinel-session.ts";
 
@@ -92,7 +92,7 @@ export class SentinelWatch {
   }
 
   /** The commands are pipelined, which leaves no gap between the answer and the subscription. */
-  async #subscribe(sentinel: Address, ask: Ask): Promise<void> {
+  async #subscribe(sentinel: Address, ask: RunCommand): Promise<void> {
     const lookup = ask(["SENTINEL", "GET-MASTER-ADDR-BY-NAME", bytesOf(this.#options.name)]);
     await Promise.all([
       lookup.then((reply) => this.#learn(sentinel, addressOf(reply))),

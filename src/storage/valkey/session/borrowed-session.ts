@@ -73,8 +73,8 @@ export class BorrowedSession implements Session {
     return false;
   }
 
-  get loginRefusal(): Error | undefined {
-    return this.#session?.loginRefusal;
+  get loginRejection(): Error | undefined {
+    return this.#session?.loginRejection;
   }
 
   end(why: "closing" | "dead"): void {

@@ -24,8 +24,8 @@ export class DeferredSession<Setting> implements Session {
     return false;
   }
 
-  get loginRefusal(): Error | undefined {
-    return this.#session?.loginRefusal;
+  get loginRejection(): Error | undefined {
+    return this.#session?.loginRejection;
   }
 
   end(why: "closing" | "dead"): void {

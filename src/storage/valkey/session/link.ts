@@ -18,13 +18,13 @@ import { causeText } from "../../../protocol/cause-text.ts";
 import { EchoMQError, isEchoMQError } from "../../../protocol/errors.ts";
 import { ask } from "../call/ask.ts";
 import type { Client, Session, SocketRole } from "../client-types.ts";
-import { type Ask, isFinalRefusal } from "../fence.ts";
+import { isFinalRejection, type RunCommand } from "../fence.ts";
 import { isTlsFault } from "./tls-fault.ts";
 
 /** Silence before a `PING`, in ms. An idle worker polls more often than this, so its command socket needs none. */
-export const BEAT_MS = 6500;
-/** Longest silence after a heartbeat, in ms. Above a server's usual stalls; with `BEAT_MS` below 15 s. */
-export const BEAT_TIMEOUT_MS = 8000;
+export const HEARTBEAT_MS = 6500;
+/** Longest silence after a heartbeat, in ms. Above a server's usual stalls; with `HEARTBEAT_MS` below 15 s. */
+export const HEARTBEAT_TIMEOUT_MS = 8000;
 
 /** The longest `BLPOP`, in ms. A `PING` may be queued behind it. */
 export const WAIT_MS_MAX = 15_000;
@@ -52,7 +52,7 @@ export interface LinkOptions {
   /** Checks the socket as often as a command socket, whatever its role. */
   readonly isUrgent?: boolean;
   /** Sets up a new session. A permanent error ends the link; other errors only fail this attempt. */
-  readonly prepare: (ask: Ask) => Promise<void>;
+  readonly prepare: (ask: RunCommand) => Promise<void>;
   readonly onUp: (session: Session) => void;
   /** A connected session has ended. */
   readonly onDown: (cause: unknown, session: Session) => void;
@@ -173,7 +173,7 @@ export class Link {
     const { ports, prepare } = this.#options;
     this.#state = "preparing";
     this.#setTimer(undefined);
-    const question: Ask = (parts) => ask(session, parts, { clock: ports.clock, timeoutMs: OPEN_MS_MAX });
+    const question: RunCommand = (parts) => ask(session, parts, { clock: ports.clock, timeoutMs: OPEN_MS_MAX });
     prepare(question).then(
       // After a failed login, commands run as the default user. The library reports the failure one turn later.
       () => ports.later(() => this.#rise(session)),
@@ -185,7 +185,7 @@ export class Link {
     // A wrong password first appears as missing authentication. The library reports the cause one turn later.
     this.#options.ports.later(() => {
       if (this.#session !== session || this.#state !== "preparing") return;
-      const reason = session.loginRefusal ?? error;
+      const reason = session.loginRejection ?? error;
       if (this.#isFinal(reason)) this.#fail(reason);
       else this.#giveUp(session, reason);
     });
@@ -193,7 +193,7 @@ export class Link {
 
   #rise(session: Session): void {
     if (this.#session !== session || this.#state !== "preparing") return;
-    if (session.loginRefusal !== undefined) return this.#unprepared(session, session.loginRefusal);
+    if (session.loginRejection !== undefined) return this.#unprepared(session, session.loginRejection);
     const { ports, client, role, onUp } = this.#options;
     this.#state = "up";
     this.#hasBeenUp = true;
@@ -208,7 +208,7 @@ export class Link {
   /** Sends a `PING` once the session has been idle for too long. `silentMs` is the idle time so far. */
   #beat(session: Session, silentMs = 0): void {
     const { role, ports, isUrgent = false } = this.#options;
-    const quietMs = isUrgent ? BEAT_MS : (QUIET_MS[role] ?? BEAT_MS);
+    const quietMs = isUrgent ? HEARTBEAT_MS : (QUIET_MS[role] ?? HEARTBEAT_MS);
     const check = (): void => {
       const sinceMs = ports.clock.now() - (session.repliedAt ?? Number.NEGATIVE_INFINITY);
       if (sinceMs >= 0 && sinceMs < quietMs) this.#beat(session, sinceMs);
@@ -220,17 +220,17 @@ export class Link {
   /** Any reply counts, including an error. */
   #ping(session: Session): void {
     const { role, ports, isUrgent = false } = this.#options;
-    const timeoutMs = role === "blocking" && !isUrgent ? WAIT_MS_MAX + 3000 : BEAT_TIMEOUT_MS;
+    const timeoutMs = role === "blocking" && !isUrgent ? WAIT_MS_MAX + 3000 : HEARTBEAT_TIMEOUT_MS;
     ask(session, ["PING"], { clock: ports.clock, timeoutMs }).then(
-      () => this.#beatAgain(session),
+      () => this.#scheduleHeartbeat(session),
       (error: unknown) => {
         if (isEchoMQError(error, "timeout")) this.#giveUp(session, error);
-        else this.#beatAgain(session);
+        else this.#scheduleHeartbeat(session);
       },
     );
   }
 
-  #beatAgain(session: Session): void {
+  #scheduleHeartbeat(session: Session): void {
     if (this.#session === session && this.#state === "up") this.#beat(session);
   }
 
@@ -281,7 +281,7 @@ export class Link {
    * they may be caused by rotation.
    */
   #isFinal(error: unknown): error is EchoMQError {
-    if (!isFinalRefusal(error)) return false;
+    if (!isFinalRejection(error)) return false;
     const { role, isProven } = this.#options;
     const hasConnected = this.#hasBeenUp || isProven?.() === true;
     if (error.code === "permission") return !hasConnected;

@@ -26,7 +26,7 @@ export class LoginFallbackSession implements Session {
   #writer: PublicWriter | undefined;
   #isEnding = false;
   #isOver = false;
-  loginRefusal: Error | undefined;
+  loginRejection: Error | undefined;
 
   constructor(client: LibraryClient, events: SessionEvents, ports: Ports, open: OpenSession) {
     this.#client = client;
@@ -37,8 +37,8 @@ export class LoginFallbackSession implements Session {
       onMessage() {},
       onEnd: (error) => {
         this.#duplicate = undefined;
-        this.loginRefusal ??= duplicate.loginRefusal;
-        if (this.#isEnding || !isEchoMQError(this.loginRefusal, "auth")) this.#finish(error);
+        this.loginRejection ??= duplicate.loginRejection;
+        if (this.#isEnding || !isEchoMQError(this.loginRejection, "auth")) this.#finish(error);
         else client.callBuffer("ping", []).then(() => this.#share(), this.#onClose);
       },
     });
@@ -64,7 +64,7 @@ export class LoginFallbackSession implements Session {
       if ((password ?? "") === "") await ask(duplicate, ["PING"], { clock: this.#ports.clock, timeoutMs: OPEN_MS_MAX });
     } catch (error) {
       if (error instanceof Error && error.message.includes("NOAUTH")) {
-        this.loginRefusal = error;
+        this.loginRejection = error;
         return duplicate.end("closing");
       }
     }
@@ -73,14 +73,14 @@ export class LoginFallbackSession implements Session {
 
   #share(): void {
     if (this.#isEnding) return;
-    this.loginRefusal = undefined;
+    this.loginRejection = undefined;
     this.#writer = new PublicWriter(this.#client);
     this.#client.on("close", this.#onClose);
     this.#ports.logger.warn(WARNING);
     this.#events.onOpen();
   }
 
-  readonly #onClose = (): void => this.#finish(this.loginRefusal);
+  readonly #onClose = (): void => this.#finish(this.loginRejection);
 
   #finish(error: Error | undefined): void {
     if (this.#isOver) return;

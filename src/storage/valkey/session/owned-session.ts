@@ -4,9 +4,9 @@
  * The client never reconnects, so partial replies, queued commands and subscriptions cannot leak into a new connection.
  */
 
-import { refusalError } from "../../../core/engine/refusal.ts";
+import { errorFromReply } from "../../../core/engine/rejection.ts";
 import { EchoMQError } from "../../../protocol/errors.ts";
-import { type Call, refusalText } from "../call/call.ts";
+import { type Call, rejectionText } from "../call/call.ts";
 import type { LibraryClient, Session, SessionEvents } from "../client-types.ts";
 import { areTicksFaked, bypassFakeTicks } from "./library-ports.ts";
 import { PublicWriter } from "./public-writer.ts";
@@ -20,7 +20,7 @@ export class OwnedSession implements Session {
   readonly #writer: SessionWriter | PublicWriter;
   #error: Error | undefined;
   /** Whether the server has replied to a client with these settings. */
-  #isAnswered = false;
+  #hasReply = false;
   /** Whether the engine ended the session. */
   #isGivenUp = false;
   /** Reports the end once. */
@@ -37,14 +37,14 @@ export class OwnedSession implements Session {
     if (origin !== "duplicate" || areTicksFaked()) bypassFakeTicks(client, soon);
     let isOver = false;
     client.on("error", (error: Error) => {
-      const refusal = loginRefusal(error);
+      const refusal = loginRejection(error);
       const known = refusal ?? tlsFault(error);
       // A write may fail before the reason for it has been read.
       if (this.#error === undefined || known !== undefined) this.#error = known ?? error;
       // Libraries continue with the wrong database or user after SELECT or AUTH fails.
       if (refusal !== undefined) client.disconnect();
     });
-    if (origin === "duplicate") this.#isAnswered = true;
+    if (origin === "duplicate") this.#hasReply = true;
     else client.on("connect", () => this.#watchSocket());
     client.on("ready", () => {
       if (!isOver) events.onOpen();
@@ -66,7 +66,7 @@ export class OwnedSession implements Session {
     return this.#writer.write(call);
   }
 
-  get loginRefusal(): Error | undefined {
+  get loginRejection(): Error | undefined {
     return this.#error instanceof EchoMQError && !isTlsFault(this.#error) ? this.#error : undefined;
   }
 
@@ -81,14 +81,14 @@ export class OwnedSession implements Session {
     // A socket can fail repeatedly, and an unhandled error event would crash the process.
     this.#client.stream?.on("error", () => {});
     this.#client.stream?.once("data", () => {
-      this.#isAnswered = true;
+      this.#hasReply = true;
     });
   }
 
   /** Handles the client's `end` event. An unexplained disconnect may need to be diagnosed first. */
   #ended(): void {
     const place = this.#client.options as TlsPlace;
-    if (this.#isGivenUp || this.#isAnswered || place.tls === undefined || !isCut(this.#error)) return this.#finish();
+    if (this.#isGivenUp || this.#hasReply || place.tls === undefined || !isCut(this.#error)) return this.#finish();
     void probeTls(place).then((fault) => {
       this.#error = fault ?? this.#error;
       this.#finish();
@@ -103,10 +103,10 @@ function isCut(error: Error | undefined): boolean {
 }
 
 /** Returns the authentication or database selection error, or `undefined` for other failures. */
-function loginRefusal(error: Error): EchoMQError | undefined {
-  const text = refusalText(error);
+function loginRejection(error: Error): EchoMQError | undefined {
+  const text = rejectionText(error);
   if (text === undefined) return undefined;
-  const refusal = refusalError(text);
+  const refusal = errorFromReply(text);
   const { command } = error as { command?: { readonly name?: string; readonly args?: readonly unknown[] } };
   if (command?.name !== "select" || refusal.code !== "refused") return refusal;
   const message = `The server has no database ${String(command.args?.[0])}: ${refusal.message}`;

@@ -1,9 +1,9 @@
 /** Finds the database of a caller-owned client. It differs from the `db` option after `client.select()`. */
 
 import type { Logger } from "../../../core/engine/ports.ts";
-import { refusalError } from "../../../core/engine/refusal.ts";
+import { errorFromReply } from "../../../core/engine/rejection.ts";
 import { EchoMQError } from "../../../protocol/errors.ts";
-import { refusalText } from "../call/call.ts";
+import { rejectionText } from "../call/call.ts";
 import type { LibraryClient } from "../client-types.ts";
 
 /** The most databases that are tried when `CLIENT INFO` is blocked. */
@@ -36,8 +36,8 @@ async function replyText(client: LibraryClient, name: string, args: string[]): P
   try {
     return String(await client.callBuffer(name, args));
   } catch (cause) {
-    const text = refusalText(cause);
-    if (text !== undefined && refusalError(text).code !== "server_busy") return text;
+    const text = rejectionText(cause);
+    if (text !== undefined && errorFromReply(text).code !== "server_busy") return text;
     if (!(cause instanceof Error) || !cause.message.includes("subscriber mode")) throw cause;
     const message = "The client is subscribed to channels and cannot run commands. Pass a separate client.";
     throw new EchoMQError("invalid_connection", message, { cause });

@@ -8,7 +8,7 @@ import { EVENT_RESULT_BYTES_MAX } from "../event/event.ts";
 import { completeOne } from "../finish/complete-run.ts";
 import { tally } from "../finish/counters.ts";
 import { JOB_OWNER, JOB_PARENT, JOB_TOKEN } from "../finish/job-fields.ts";
-import { ALL, dropOldest, type Leavers, plainTerms } from "../finish/retention.ts";
+import { ALL, defaultPolicy, dropOldest, type Leavers } from "../finish/retention.ts";
 import { readHolder } from "../finish/settle.ts";
 import { kill } from "../retry/requeue.ts";
 import { countOf, isJobId } from "../row.ts";
@@ -60,16 +60,16 @@ function finishLinked(s: Server, batch: Batch, run: Finishing, id: Bytes, isDone
   const row = `${base}job:${id}`;
   const holder = readHolder(s, row);
   const next = s.call("HGET", row, "next");
-  const terms = plainTerms();
-  terms.doneCount = run.count === 0 ? 0 : ALL;
-  terms.deadCount = terms.doneCount;
+  const policy = defaultPolicy();
+  policy.doneCount = run.count === 0 ? 0 : ALL;
+  policy.deadCount = policy.doneCount;
   reportAndResume(s, batch, id, isDone ? "done" : "failed", value);
   if (!isDone && run.count === 0) reportAndResume(s, batch, id, "removed", "");
   // History records the worker instead of the token. The parents were already notified.
   holder[JOB_OWNER] = orEmpty(s.call("HGET", row, "worker"));
   holder[JOB_PARENT] = false;
-  if (isDone) completeOne(s, base, id, orEmpty(holder[JOB_TOKEN]), holder, value, terms);
-  else kill(s, base, id, holder, value, terms);
+  if (isDone) completeOne(s, base, id, orEmpty(holder[JOB_TOKEN]), holder, value, policy);
+  else kill(s, base, id, holder, value, policy);
   if (run.count > 0) fileFinished(s, base, id, isDone ? "completed" : "dead", batch.now);
   if (next !== false && s.call("HGET", `${base}job:${next}`, "state") === "scheduled") {
     logChange(batch, "added", refOf(s, base, next), "", orEmpty(s.call("HGET", `${base}job:${next}`, "name")));

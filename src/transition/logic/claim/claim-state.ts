@@ -8,7 +8,7 @@ import type { Features } from "./features.ts";
 import type { Overdue } from "./ttl.ts";
 
 /** Maximum IDs examined, and so claimed, per call. */
-export const LOOKS_MAX = 1000;
+export const SCANS_MAX = 1000;
 
 /** Maximum payload bytes per reply, unless a single job is larger. */
 export const PAYLOAD_MAX = 1048576;
@@ -52,7 +52,7 @@ export interface Claim {
   readonly jobs: (Bytes | number)[];
   /** The first IDs of `pending`, one more than the claim can take, if the caller has read them. Used once. */
   head: Bytes[] | false;
-  looks: number;
+  scans: number;
   payloadBytes: number;
   /** Whether the set that was last served may have more members. */
   hasMore: boolean;
@@ -129,7 +129,7 @@ export function startClaim(base: Bytes, features: Features, worker: Bytes, lease
     features,
     jobs: [],
     head: false,
-    looks: 0,
+    scans: 0,
     payloadBytes: 0,
     hasMore: true,
     stop: RUNNING,

@@ -6,7 +6,7 @@ import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
 import { NUMBER_MAX } from "../bound.ts";
 import { readTally } from "../finish/counters.ts";
-import { plainTerms } from "../finish/retention.ts";
+import { defaultPolicy } from "../finish/retention.ts";
 import { startNotified } from "../flow/parent-links.ts";
 import { BUDGET_SPENT, type Claim, effectsOf, type Pass } from "./claim-state.ts";
 import { endOverdue, type Overdue, readOverdue, readTimed } from "./ttl.ts";
@@ -30,7 +30,7 @@ function noteOverdue(s: Server, claim: Claim, pass: Pass, id: Bytes): boolean {
     s.call("ZCARD", `${base}dead`);
   }
   const notified = expired.length > 0 ? expired[0].notified : startNotified();
-  expired[expired.length] = readOverdue(s, base, id, readTimed(s, base, id), plainTerms(), notified);
+  expired[expired.length] = readOverdue(s, base, id, readTimed(s, base, id), defaultPolicy(), notified);
   pass.expired = expired;
   effects.expired += 1;
   if (effects.expired >= EXPIRED_MAX) claim.stop = BUDGET_SPENT;
@@ -39,8 +39,8 @@ function noteOverdue(s: Server, claim: Claim, pass: Pass, id: Bytes): boolean {
 
 /** Fails expired jobs that have left their waiting set. @cold */
 export function expireJobs(s: Server, base: Bytes, jobs: Overdue[]): void {
-  const terms = plainTerms();
-  for (const job of jobs) endOverdue(s, base, job, job.names, terms);
+  const policy = defaultPolicy();
+  for (const job of jobs) endOverdue(s, base, job, job.names, policy);
 }
 
 /** Records a job that is claimed before its deadline, which the worker learns so that it can restore it. @cold */

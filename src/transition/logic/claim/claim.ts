@@ -26,12 +26,12 @@ import {
   type Claim,
   effectsOf,
   JOB_BLOCKED,
-  LOOKS_MAX,
   PAYLOAD_MAX,
   type Pass,
   PREFETCHED_DEDUP,
   PREFETCHED_PRIORITY,
   RUNNING,
+  SCANS_MAX,
   WAITING_ALIAS,
   WAITING_ATTEMPTS,
   WAITING_DEFERRED,
@@ -220,7 +220,7 @@ function claimPass(s: Server, claim: Claim, key: Bytes, lane: Bytes, ids: Bytes[
   if (pass.misplaced !== false) for (const group of pass.misplaced) occupyLane(s, claim.base, group);
   const hasOthers = leased < looked;
   if (hasOthers || pass.started !== false) endPass(s, claim, pass);
-  claim.looks += looked;
+  claim.scans += looked;
   // Ending other jobs can release a parent into this set.
   claim.hasMore = looked < ids.length || (hasOthers && s.call("EXISTS", key) === 1);
   // Only a job with a score above 0 can be yielding, and only in ID order.
@@ -238,7 +238,7 @@ export function claimFrom(s: Server, claim: Claim, key: Bytes, lane: Bytes, want
   let taken = 0;
   claim.hasMore = true;
   while (taken < want && claim.hasMore && claim.stop === RUNNING) {
-    const room = Math.min(want - taken, PASS_MAX, LOOKS_MAX - claim.looks);
+    const room = Math.min(want - taken, PASS_MAX, SCANS_MAX - claim.scans);
     if (room <= 0) {
       claim.stop = BUDGET_SPENT;
       return taken;

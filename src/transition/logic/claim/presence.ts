@@ -26,7 +26,7 @@ const NAMES_MAX = 1024;
 const PRUNE_MS = 10000;
 
 /** Missed heartbeats after which a worker is dropped. */
-const SILENT_BEATS = 10;
+const SILENT_HEARTBEATS = 10;
 
 /** The prefix of a paused worker's entry, and how long it survives without heartbeats, in ms. */
 const PAUSED_HEAD = '{"paused":true,';
@@ -76,7 +76,7 @@ export function isSilent(s: Server, entry: Bytes, now: number): boolean {
   if (!s.int(asked, 0, NUMBER_MAX) || !s.int(beat, 1, 3600000)) return true;
   const silentMs = now - s.num(asked);
   if (isPausedEntry(entry) && silentMs <= PAUSED_SILENT_MS) return false;
-  return silentMs > SILENT_BEATS * s.num(beat);
+  return silentMs > SILENT_HEARTBEATS * s.num(beat);
 }
 
 /** Prunes stale entries when due. An oversized hash is reset. */

@@ -15,7 +15,7 @@ import { placeAtLaneFront, placeDue } from "./waiting.ts";
 /** A promotion's result and the budget it used. */
 export interface Promoted {
   moved: number;
-  looks: number;
+  scans: number;
 }
 
 /** Reads due jobs and type-checks their destination keys. */
@@ -77,9 +77,9 @@ export function promoteJob(s: Server, base: Bytes, id: Bytes, fields: (Bytes | f
 /** Promotes up to `batch` due jobs, examining at most `most` members. */
 export function promoteDue(s: Server, schedule: Bytes, base: Bytes, batch: number, most: number): Promoted {
   const now = s.now();
-  const promoted: Promoted = { moved: 0, looks: 0 };
-  while (promoted.moved < batch && promoted.looks < most) {
-    const room = Math.min(batch - promoted.moved, most - promoted.looks);
+  const promoted: Promoted = { moved: 0, scans: 0 };
+  while (promoted.moved < batch && promoted.scans < most) {
+    const room = Math.min(batch - promoted.moved, most - promoted.scans);
     const due = s.call("ZRANGEBYSCORE", schedule, "-inf", now, "LIMIT", 0, room);
     const stop = due.length;
     if (stop === 0) return promoted;
@@ -93,7 +93,7 @@ export function promoteDue(s: Server, schedule: Bytes, base: Bytes, batch: numbe
         promoted.moved += 1;
       }
     }
-    promoted.looks += stop;
+    promoted.scans += stop;
     if (stop < room) return promoted;
   }
   return promoted;

@@ -23,7 +23,7 @@ import { countOf, setCount } from "../row.ts";
 import { hasStarted } from "../steps/journal.ts";
 
 /** The most active jobs that one drain checks for reservations. */
-const DRAIN_LOOKS_MAX = 1000;
+const DRAIN_SCANS_MAX = 1000;
 
 /**
  * Reserves the claims of jobs that have stalled at least `suspectAt` times.
@@ -79,7 +79,7 @@ export function unclaim(s: Server, base: Bytes, id: Bytes, holder: (Bytes | fals
 export function markDrained(s: Server, base: Bytes): void {
   const call = s.call;
   if (s.holds(`${base}active`) !== "zset") return;
-  for (const id of call("ZRANGE", `${base}active`, -DRAIN_LOOKS_MAX, -1)) {
+  for (const id of call("ZRANGE", `${base}active`, -DRAIN_SCANS_MAX, -1)) {
     const row = `${base}job:${id}`;
     const token = s.holds(row) === "hash" ? call("HGET", row, "reserved") : false;
     if (token !== false) {

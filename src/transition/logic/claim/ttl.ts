@@ -16,7 +16,7 @@ import { removeMembers } from "../bulk.ts";
 import { aliasesOf, type Names, readNames, releaseNames } from "../deduplication/dedup.ts";
 import { emitJobEvent, findAudience } from "../event/event.ts";
 import { notifyWaiters, waitedUntil } from "../finish/result.ts";
-import { dropOldest, type Leavers, type Terms } from "../finish/retention.ts";
+import { dropOldest, type Leavers, type RetentionPolicy } from "../finish/retention.ts";
 import { type Notice, noteEnd, notifyDead } from "../flow/notify-parents.ts";
 import { type Notified, startNotified } from "../flow/parent-links.ts";
 import { readLanes, releaseLane } from "../lane/lane.ts";
@@ -136,11 +136,11 @@ export function readOverdue(
   base: Bytes,
   id: Bytes,
   fields: (Bytes | false)[],
-  terms: Terms,
+  policy: RetentionPolicy,
   notified: Notified,
 ): Overdue {
-  const names = readNames(s, base, id, fields[DEDUP], terms.deadCount === 0);
-  const until = waitedUntil(s, fields[WAIT], terms.resultMs);
+  const names = readNames(s, base, id, fields[DEDUP], policy.deadCount === 0);
+  const until = waitedUntil(s, fields[WAIT], policy.resultMs);
   const error = errorOf(fields[DOOMED]);
   const notice = noteEnd(s, base, id, fields[PARENT], "failed", error, true, notified);
   if (until > 0) notifyWaiters(s, base, id);
@@ -163,12 +163,12 @@ export function readOverdue(
 }
 
 /** Fails an expired job that has left its set, and releases its names. */
-export function endOverdue(s: Server, base: Bytes, job: Overdue, names: Names | false, terms: Terms): void {
+export function endOverdue(s: Server, base: Bytes, job: Overdue, names: Names | false, policy: RetentionPolicy): void {
   s.call("HDEL", `${base}job:${job.id}`, "expires", "owner", "doomed", "held");
   if (job.isHeld && job.state === "scheduled" && job.group !== false) releaseLane(s, base, job.group);
   if (job.state === "awaiting_children" || job.error === CHILD_ERROR)
     s.call("HSET", `${base}job:${job.id}`, "failed_child", "");
-  bury(s, base, job.id, job.error, terms, job.until);
+  bury(s, base, job.id, job.error, policy, job.until);
   notifyDead(s, base, job.notice, job.error);
   releaseNames(s, base, names);
 }
@@ -189,7 +189,7 @@ export interface Untimely {
 }
 
 /** Finds up to `limit` due entries and notifies callers waiting for the expired jobs. */
-export function findUntimely(s: Server, base: Bytes, limit: number, terms: Terms): Untimely {
+export function findUntimely(s: Server, base: Bytes, limit: number, policy: RetentionPolicy): Untimely {
   const call = s.call;
   const key = `${base}ttl`;
   const none: Bytes[] = [];
@@ -222,27 +222,27 @@ export function findUntimely(s: Server, base: Bytes, limit: number, terms: Terms
   call("ZCARD", `${base}schedule`);
   call("ZCARD", `${base}awaiting`);
   const notified = startNotified();
-  const oldest = readDeaths(s, base, terms, waiting.length);
-  const aliases = terms.deadCount === 0 ? aliasesOf(s, base, ended) : [];
+  const oldest = readDeaths(s, base, policy, waiting.length);
+  const aliases = policy.deadCount === 0 ? aliasesOf(s, base, ended) : [];
   const stop = waiting.length;
-  for (let i = 0; i < stop; i += 1) overdue[i] = readOverdue(s, base, waiting[i], rows[i], terms, notified);
+  for (let i = 0; i < stop; i += 1) overdue[i] = readOverdue(s, base, waiting[i], rows[i], policy, notified);
   return { ids, overdue, ended, aliases, later, untils, oldest };
 }
 
 /** Applies retention to a job that a claim expired. */
-function settleEnded(s: Server, base: Bytes, id: Bytes, terms: Terms): void {
-  if (terms.deadCount === 0) {
+function settleEnded(s: Server, base: Bytes, id: Bytes, policy: RetentionPolicy): void {
+  if (policy.deadCount === 0) {
     const token = lastToken(s, base, s.call("HGET", `${base}job:${id}`, "attempts"));
     s.call("ZREM", `${base}dead`, id);
     deleteKept(s, `${base}job:${id}`);
     rememberTokens(s, base, [id], [token]);
-  } else if (terms.deadMs > 0 && s.call("ZSCORE", `${base}dead`, id) !== false) {
-    s.call("ZADD", `${base}expiry`, dueIn(s, terms.deadMs), id);
+  } else if (policy.deadMs > 0 && s.call("ZSCORE", `${base}dead`, id) !== false) {
+    s.call("ZADD", `${base}expiry`, dueIn(s, policy.deadMs), id);
   }
 }
 
 /** Applies the findings of {@link findUntimely} and returns the IDs of the newly dead jobs. */
-export function endUntimely(s: Server, base: Bytes, found: Untimely, terms: Terms): Bytes[] {
+export function endUntimely(s: Server, base: Bytes, found: Untimely, policy: RetentionPolicy): Bytes[] {
   const call = s.call;
   const dead: Bytes[] = [];
   removeMembers(s, `${base}ttl`, found.ids);
@@ -253,11 +253,11 @@ export function endUntimely(s: Server, base: Bytes, found: Untimely, terms: Term
     if (job.state === "scheduled" || job.state === "awaiting_children") call("ZREM", `${base}schedule`, job.id);
     else stopWaiting(s, base, job.id, job.group);
     // Read again: its predecessor may have finished and passed it a name.
-    const names = readNames(s, base, job.id, job.dedup, terms.deadCount === 0);
-    endOverdue(s, base, job, names, terms);
+    const names = readNames(s, base, job.id, job.dedup, policy.deadCount === 0);
+    endOverdue(s, base, job, names, policy);
     dead[dead.length] = job.id;
   }
-  for (const id of found.ended) settleEnded(s, base, id, terms);
+  for (const id of found.ended) settleEnded(s, base, id, policy);
   if (found.aliases.length > 0) call("DEL", ...found.aliases);
   dropOldest(s, base, "dead", found.oldest);
   return dead;

@@ -22,9 +22,9 @@ import { readTally, tally } from "./counters.ts";
 import { JOB_DEDUP, JOB_LANE, JOB_OWNER, JOB_PARENT, JOB_STARTED_AT, JOB_STATE, JOB_WAIT } from "./job-fields.ts";
 import { evictCompleted, listCompleted, markCompleted } from "./keep-completed.ts";
 import { doneOutcome, leaveOutcome, notifyResult, resultAliasKey, waitedUntil } from "./result.ts";
-import { keep, type Terms } from "./retention.ts";
+import { keep, type RetentionPolicy } from "./retention.ts";
 import { endLease, judge, leavePlace, readHolder } from "./settle.ts";
-import { except, type Settled, termsOf } from "./settled.ts";
+import { except, retentionFor, type Settled } from "./settled.ts";
 
 /**
  * Completes one job and applies retention. `holder` comes from `readHolder`. Returns the verdict, or an empty string on
@@ -39,13 +39,13 @@ export function completeOne(
   token: Bytes,
   holder: (Bytes | false)[],
   result: Bytes | false,
-  terms: Terms,
+  policy: RetentionPolicy,
 ): Bytes {
   const call = s.call;
   const row = `${base}job:${id}`;
   const verdict = judge(holder, token, "0", "EMQSTALE complete token mismatch");
   if (verdict !== "") return verdict;
-  const isKept = terms.doneCount > 0;
+  const isKept = policy.doneCount > 0;
   const names = readNames(s, base, id, holder[JOB_DEDUP], !isKept);
   readPlace(s, base, holder[JOB_LANE]);
   readTally(s, base, "completed");
@@ -53,12 +53,12 @@ export function completeOne(
     call("ZCARD", `${base}completed`);
     call("ZCARD", `${base}expiry`);
   }
-  const until = waitedUntil(s, holder[JOB_WAIT], terms.resultMs);
-  if (until > 0) notifyResult(s, base, id, result, terms.resultMs);
-  const finder = terms.resultMs > 0 && holder[JOB_DEDUP] !== false ? resultAliasKey(s, base, id) : "";
-  const notice = noteEnd(s, base, id, holder[JOB_PARENT], "done", "", terms.wakes, false);
-  if (terms.audience > 0)
-    emitCompleted(s, base, terms.audience, id, token, aliasOfRow(s, base, id, holder[JOB_DEDUP]), result);
+  const until = waitedUntil(s, holder[JOB_WAIT], policy.resultMs);
+  if (until > 0) notifyResult(s, base, id, result, policy.resultMs);
+  const finder = policy.resultMs > 0 && holder[JOB_DEDUP] !== false ? resultAliasKey(s, base, id) : "";
+  const notice = noteEnd(s, base, id, holder[JOB_PARENT], "done", "", policy.wakes, false);
+  if (policy.audience > 0)
+    emitCompleted(s, base, policy.audience, id, token, aliasOfRow(s, base, id, holder[JOB_DEDUP]), result);
   if (isKept) {
     endLease(s, base, id, holder);
     const owner = holder[JOB_OWNER];
@@ -66,7 +66,7 @@ export function completeOne(
       call("HSET", row, "state", "completed", "finished_at", s.now());
     else call("HSET", row, "state", "completed", "finished_at", s.now(), "worker", owner);
     if (result !== false) call("HSET", row, "result", result);
-    keep(s, base, "completed", id, terms.doneMs);
+    keep(s, base, "completed", id, policy.doneMs);
   } else {
     leavePlace(s, base, id, holder);
     deleteRow(s, row);
@@ -123,7 +123,7 @@ function completeAlone(s: Server, base: Bytes, settled: Settled, run: Completing
   const id = run.args[at];
   const result = run.hasResults ? run.args[at + 2] : false;
   const holder = readHolder(s, `${base}job:${id}`);
-  const verdict = completeOne(s, base, id, run.args[at + 1], holder, result, termsOf(s, settled));
+  const verdict = completeOne(s, base, id, run.args[at + 1], holder, result, retentionFor(s, settled));
   if (verdict !== "") except(settled, position, verdict);
   // A missing job may have left a member in `active`.
   if (verdict === "0") s.call("ZREM", `${base}active`, id);
@@ -139,7 +139,7 @@ function gatherNames(
   id: Bytes,
   row: Bytes,
   dedup: Bytes,
-  terms: Terms,
+  policy: RetentionPolicy,
 ): boolean {
   const fields = s.call("HMGET", row, "alias", "next");
   if (fields[SUCCESSOR] !== false) return false;
@@ -150,9 +150,9 @@ function gatherNames(
   const alias = fields[ALIAS];
   if (alias === false) return true;
   // The alias lasts as long as the job hash.
-  const aliasKey = terms.doneCount > 0 ? "" : `${base}de:${alias}`;
+  const aliasKey = policy.doneCount > 0 ? "" : `${base}de:${alias}`;
   if (aliasKey !== "" && s.call("GET", aliasKey) === id) names[names.length] = aliasKey;
-  if (terms.audience > 0) {
+  if (policy.audience > 0) {
     const aliases: Record<Bytes, Bytes> = run.aliases === false ? {} : run.aliases;
     aliases[row] = alias;
     run.aliases = aliases;
@@ -190,19 +190,19 @@ function emitRun(s: Server, base: Bytes, run: Completing, audience: number): voi
 }
 
 /** Writes the collected completions: leases, hashes, lanes, counters and parents. */
-function writeCompletions(s: Server, base: Bytes, settled: Settled, run: Completing, terms: Terms): void {
+function writeCompletions(s: Server, base: Bytes, settled: Settled, run: Completing, policy: RetentionPolicy): void {
   const count = run.ids.length;
   const children = run.children;
   const releases = run.lanes === false ? false : planReleases(s, base, settled.features, run.lanes);
   readTally(s, base, "completed");
   const allLinks = children === false ? false : noteRun(s, base, children);
-  if (terms.audience > 0) emitRun(s, base, run, terms.audience);
+  if (policy.audience > 0) emitRun(s, base, run, policy.audience);
   s.call("ZREM", `${base}active`, ...run.ids);
-  if (terms.doneCount > 0) {
+  if (policy.doneCount > 0) {
     for (let i = 0; i < count; i += 1) {
       markCompleted(s, run.rows[i], run.workers[i], run.hasResults ? run.args[run.positions[i] + 2] : false);
     }
-    listCompleted(s, base, run.ids, terms.doneMs);
+    listCompleted(s, base, run.ids, policy.doneMs);
   } else deleteRows(s, run.rows, true);
   if (run.names !== false && run.names.length > 0) s.call("DEL", ...run.names);
   if (releases !== false) releaseLanes(s, base, settled.features, releases);
@@ -238,10 +238,10 @@ function completeBatch(
   position: number,
 ): void {
   const prefix = `${base}job:`;
-  const terms = termsOf(s, settled);
-  const keeps = terms.doneCount > 0;
-  const needsDetails = keeps || terms.audience > 0;
-  const goesTogether = terms.resultMs === 0 && (past - from === width || areDistinctAt(args, from, past, width));
+  const policy = retentionFor(s, settled);
+  const keeps = policy.doneCount > 0;
+  const needsDetails = keeps || policy.audience > 0;
+  const goesTogether = policy.resultMs === 0 && (past - from === width || areDistinctAt(args, from, past, width));
   const ids: Bytes[] = [];
   const rows: Bytes[] = [];
   const run: Completing = {
@@ -265,7 +265,7 @@ function completeBatch(
     const dedup = job[DEDUP];
     const isActive = job[TOKEN] === token && token !== "0" && job[STATE] === "active";
     const isOrdinary = goesTogether && isActive && job[WAIT] === false && (!keeps || job[PARENT] === false);
-    if (isOrdinary && (dedup === false || gatherNames(s, base, run, id, row, dedup, terms))) {
+    if (isOrdinary && (dedup === false || gatherNames(s, base, run, id, row, dedup, policy))) {
       ids[count] = id;
       rows[count] = row;
       if (needsDetails) gatherDetails(run, job, at, keeps);
@@ -273,7 +273,7 @@ function completeBatch(
       count += 1;
     } else completeAlone(s, base, settled, run, at, position + (at - from) / width);
   }
-  if (count > 0) writeCompletions(s, base, settled, run, terms);
+  if (count > 0) writeCompletions(s, base, settled, run, policy);
 }
 
 /** Whether no ID occurs twice in a run. Ascending IDs, the usual case, need no lookup table. @cold */
@@ -297,14 +297,14 @@ export function completeRun(
   position: number,
 ): void {
   const count = s.num(args[from - 1]);
-  const terms = termsOf(s, settled);
-  const keeps = terms.doneCount > 0;
+  const policy = retentionFor(s, settled);
+  const keeps = policy.doneCount > 0;
   // These reads also type-check the sets.
   const before = keeps ? s.call("ZCARD", `${base}completed`) : 0;
-  const hasExpiry = keeps && s.call("ZCARD", `${base}expiry`) + terms.doneMs > 0;
+  const hasExpiry = keeps && s.call("ZCARD", `${base}expiry`) + policy.doneMs > 0;
   for (let done = 0; done < count; done += BATCH_MAX) {
     const past = from + Math.min(count, done + BATCH_MAX) * width;
     completeBatch(s, base, settled, args, from + done * width, past, width, position + done);
   }
-  if (keeps && before + count > terms.doneCount) evictCompleted(s, base, terms.doneCount, count, hasExpiry);
+  if (keeps && before + count > policy.doneCount) evictCompleted(s, base, policy.doneCount, count, hasExpiry);
 }

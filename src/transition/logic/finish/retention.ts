@@ -22,7 +22,7 @@ export const ALL = 9007199254740991;
 export const TRIM_MAX = 10;
 
 /** Retention and notification settings for finishing jobs. */
-export interface Terms {
+export interface RetentionPolicy {
   /** How many completed jobs to keep; 0 for none, -1 if unspecified. */
   doneCount: number;
   /** How long to keep a completed job, in ms; 0 for no limit. */
@@ -40,7 +40,7 @@ export interface Terms {
 }
 
 /** The default policy. */
-export function plainTerms(): Terms {
+export function defaultPolicy(): RetentionPolicy {
   return { doneCount: -1, doneMs: 0, deadCount: ALL, deadMs: 0, resultMs: 0, audience: 0, wakes: true };
 }
 
@@ -50,37 +50,37 @@ function given(s: Server, args: Bytes[], at: number, absent: number): number {
 }
 
 /** Parses keep_n, keep_ms and result_ms for a completed job, starting at `at`. */
-export function doneTerms(s: Server, args: Bytes[], at: number): Terms {
-  const terms = plainTerms();
-  terms.doneCount = given(s, args, at, -1);
-  terms.doneMs = given(s, args, at + 1, 0);
-  terms.resultMs = given(s, args, at + 2, 0);
-  return terms;
+export function completedPolicy(s: Server, args: Bytes[], at: number): RetentionPolicy {
+  const policy = defaultPolicy();
+  policy.doneCount = given(s, args, at, -1);
+  policy.doneMs = given(s, args, at + 1, 0);
+  policy.resultMs = given(s, args, at + 2, 0);
+  return policy;
 }
 
 /** Parses keep_n, keep_ms and result_ms for dead jobs, starting at `at`. */
-export function deadTerms(s: Server, args: Bytes[], at: number): Terms {
-  const terms = plainTerms();
-  terms.deadCount = given(s, args, at, ALL);
-  terms.deadMs = given(s, args, at + 1, 0);
-  terms.resultMs = given(s, args, at + 2, 0);
-  return terms;
+export function deadPolicy(s: Server, args: Bytes[], at: number): RetentionPolicy {
+  const policy = defaultPolicy();
+  policy.deadCount = given(s, args, at, ALL);
+  policy.deadMs = given(s, args, at + 1, 0);
+  policy.resultMs = given(s, args, at + 2, 0);
+  return policy;
 }
 
 /** Fills unspecified retention of completed jobs from the queue's settings. */
-export function askQueue(s: Server, base: Bytes, terms: Terms): void {
-  if (terms.doneCount >= 0) return;
+export function readQueueRetention(s: Server, base: Bytes, policy: RetentionPolicy): void {
+  if (policy.doneCount >= 0) return;
   const settings = s.call("HMGET", `${base}meta`, "keep_n", "keep_ms");
-  applyRetention(s, terms, settings[0], settings[1]);
+  applyRetention(s, policy, settings[0], settings[1]);
 }
 
 /** Applies the `meta` fields `keep_n` and `keep_ms`. @cold */
-export function applyRetention(s: Server, terms: Terms, count: Bytes | false, ms: Bytes | false): void {
+export function applyRetention(s: Server, policy: RetentionPolicy, count: Bytes | false, ms: Bytes | false): void {
   if (ms !== false && s.int(ms, 0, ALL)) {
-    terms.doneMs = s.num(ms);
-    if (terms.doneMs > 0) terms.doneCount = ALL;
+    policy.doneMs = s.num(ms);
+    if (policy.doneMs > 0) policy.doneCount = ALL;
   }
-  if (count !== false && s.int(count, 0, ALL)) terms.doneCount = s.num(count);
+  if (count !== false && s.int(count, 0, ALL)) policy.doneCount = s.num(count);
 }
 
 /** Adds a finished job to its set by finish time, and to `expiry` if it has an age limit. */

@@ -5,7 +5,7 @@
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
 import { type Features, META_KEEP_COUNT, META_KEEP_MS } from "../claim/features.ts";
-import { applyRetention, plainTerms, type Terms } from "./retention.ts";
+import { applyRetention, defaultPolicy, type RetentionPolicy } from "./retention.ts";
 
 /** The results of a call's acknowledgements. */
 export interface Settled {
@@ -21,8 +21,8 @@ export interface Settled {
   laneBatch: number;
   /** Whether a job may have become waiting or scheduled, which outdates what the call has read about the queue. */
   hasMovedJobs: boolean;
-  /** The retention policy; `false` until {@link termsOf} or a `t` run sets it. */
-  terms: Terms | false;
+  /** The retention policy; `false` until {@link retentionFor} or a `t` run sets it. */
+  policy: RetentionPolicy | false;
   readonly features: Features;
   /** How many jobs the worker asks to prefetch; -1 without a `p` run. */
   ahead: number;
@@ -40,21 +40,21 @@ export function except(settled: Settled, position: number, verdict: Bytes): void
 }
 
 /** Fills unspecified retention of completed jobs from the queue's settings. */
-export function applyQueueTerms(s: Server, features: Features, terms: Terms): void {
+export function applyQueuePolicy(s: Server, features: Features, policy: RetentionPolicy): void {
   const meta = features.settings;
-  if (meta === false || terms.doneCount >= 0) return;
+  if (meta === false || policy.doneCount >= 0) return;
   if (meta[META_KEEP_COUNT] !== false || meta[META_KEEP_MS] !== false) {
-    applyRetention(s, terms, meta[META_KEEP_COUNT], meta[META_KEEP_MS]);
+    applyRetention(s, policy, meta[META_KEEP_COUNT], meta[META_KEEP_MS]);
   }
 }
 
 /** The policy of the last `t` run, or else the queue's. */
-export function termsOf(s: Server, settled: Settled): Terms {
-  if (settled.terms !== false) return settled.terms;
-  const terms = plainTerms();
-  terms.audience = settled.features.audience;
-  terms.wakes = false;
-  applyQueueTerms(s, settled.features, terms);
-  settled.terms = terms;
-  return terms;
+export function retentionFor(s: Server, settled: Settled): RetentionPolicy {
+  if (settled.policy !== false) return settled.policy;
+  const policy = defaultPolicy();
+  policy.audience = settled.features.audience;
+  policy.wakes = false;
+  applyQueuePolicy(s, settled.features, policy);
+  settled.policy = policy;
+  return policy;
 }

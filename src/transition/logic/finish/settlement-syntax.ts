@@ -25,7 +25,7 @@ function badRow(s: Server, op: Bytes, args: Bytes[], at: number): Bytes {
 }
 
 /** The name of the first invalid value of the retention policy at position `at`. */
-function badTerms(s: Server, args: Bytes[], at: number): Bytes {
+function badPolicies(s: Server, args: Bytes[], at: number): Bytes {
   if (args[at] !== "" && !s.int(args[at], 0, NUMBER_MAX)) return "keep_n";
   if (!s.int(args[at + 1], 0, NUMBER_MAX)) return "keep_ms";
   if (!s.int(args[at + 2], 0, NUMBER_MAX)) return "dead_n";
@@ -56,7 +56,7 @@ function badPrefetch(s: Server, args: Bytes[], at: number): Bytes {
 /** The name of the first invalid value of one run. */
 function badRun(s: Server, op: Bytes, args: Bytes[], from: number, past: number): Bytes {
   const width = widthOf(op);
-  if (op === "t") return badTerms(s, args, from);
+  if (op === "t") return badPolicies(s, args, from);
   if (op === "p" || op === "q") return badPrefetch(s, args, from);
   if (op === "o") return s.int(args[from], 1, TURN_MAX) ? "" : "size";
   // Tokens are usually equal, so skip one that matches the last valid token.

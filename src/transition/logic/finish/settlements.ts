@@ -27,9 +27,9 @@ import { defer, fail, kill, requeueHeld } from "../retry/requeue.ts";
 import { isJobId, NO_JOB_ID } from "../row.ts";
 import { completeRun } from "./complete-run.ts";
 import { JOB_LANE } from "./job-fields.ts";
-import type { Terms } from "./retention.ts";
+import type { RetentionPolicy } from "./retention.ts";
 import { judge, readHolder } from "./settle.ts";
-import { applyQueueTerms, except, type Settled, termsOf } from "./settled.ts";
+import { applyQueuePolicy, except, retentionFor, type Settled } from "./settled.ts";
 import { widthOf } from "./settlement-syntax.ts";
 
 /** The token mismatch error of an op's standalone command. */
@@ -95,12 +95,12 @@ function settleOne(s: Server, base: Bytes, settled: Settled, run: Requeue, args:
     return "";
   }
   if (op === "k") {
-    kill(s, base, id, holder, args[at + 2], termsOf(s, settled));
+    kill(s, base, id, holder, args[at + 2], retentionFor(s, settled));
     return "";
   }
   if (op === "f") {
-    const terms = termsOf(s, settled);
-    const word = fail(s, base, id, holder, s.num(args[at + 2]), s.num(args[at + 3]), args[at + 4], terms);
+    const policy = retentionFor(s, settled);
+    const word = fail(s, base, id, holder, s.num(args[at + 2]), s.num(args[at + 3]), args[at + 4], policy);
     if (word === "dead") return word;
   } else {
     const ms = s.num(args[at + 2]);
@@ -140,8 +140,8 @@ function settleRun(
 }
 
 /** Applies the retention policy at position `at` to later runs. */
-function takeTerms(s: Server, settled: Settled, args: Bytes[], at: number): void {
-  const terms: Terms = {
+function takePolicy(s: Server, settled: Settled, args: Bytes[], at: number): void {
+  const policy: RetentionPolicy = {
     doneCount: args[at] === "" ? -1 : s.num(args[at]),
     doneMs: s.num(args[at + 1]),
     deadCount: s.num(args[at + 2]),
@@ -150,8 +150,8 @@ function takeTerms(s: Server, settled: Settled, args: Bytes[], at: number): void
     audience: settled.features.audience,
     wakes: false,
   };
-  if (settled.features.settings !== false) applyQueueTerms(s, settled.features, terms);
-  settled.terms = terms;
+  if (settled.features.settings !== false) applyQueuePolicy(s, settled.features, policy);
+  settled.policy = policy;
 }
 
 /** Applies every run from position `from`. */
@@ -163,7 +163,7 @@ export function settleAll(s: Server, base: Bytes, features: Features, args: Byte
     cooldowns: false,
     laneBatch: 0,
     hasMovedJobs: false,
-    terms: false,
+    policy: false,
     features,
     ahead: -1,
     suspectAt: 0,
@@ -176,7 +176,7 @@ export function settleAll(s: Server, base: Bytes, features: Features, args: Byte
     const count = s.num(args[at + 1]);
     const width = widthOf(op);
     if (op === "t") {
-      takeTerms(s, settled, args, at + 2);
+      takePolicy(s, settled, args, at + 2);
     } else if (op === "p" || op === "q") {
       settled.wantsDeadlines = op === "q";
       settled.ahead = s.num(args[at + 2]);

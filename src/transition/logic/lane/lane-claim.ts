@@ -15,8 +15,8 @@ import {
   CLAIMED_WIDTH,
   type Claim,
   JOB_BLOCKED,
-  LOOKS_MAX,
   RUNNING,
+  SCANS_MAX,
   startClaim,
 } from "../claim/claim-state.ts";
 import { allowedJobs, endClaim } from "../claim/feature-hooks.ts";
@@ -67,11 +67,11 @@ export function claimLane(s: Server, base: Bytes, leaseMs: number, most: number)
   const ring = `${base}ring`;
   const claim = startOwnerless(s, base, leaseMs);
   const service = startLaneService(s, claim);
-  const room = allowedJobs(s, claim, LOOKS_MAX);
+  const room = allowedJobs(s, claim, SCANS_MAX);
   if (claim.features.hasCooldowns) endCooldowns(s, base, claim.features);
   let lanes = claim.features.lanes;
   let turns = room > 0 ? lanes : 0;
-  while (turns > 0 && claim.jobs.length === 0 && claim.stop === RUNNING && claim.looks < LOOKS_MAX) {
+  while (turns > 0 && claim.jobs.length === 0 && claim.stop === RUNNING && claim.scans < SCANS_MAX) {
     const lane = call("LINDEX", ring, 0);
     if (lane === false) break;
     const want = most === BY_WEIGHT ? laneWeight(s, base, lane) : most;

@@ -70,10 +70,10 @@ function clearHold(s: Server, base: Bytes, group: Bytes): void {
  */
 export function verifyHold(s: Server, base: Bytes, group: Bytes): boolean {
   const key = holdKey(base, group);
-  let looks = isOrdered(s, base, group) || s.call("HGET", `${base}glimit`, group) === "1" ? 0 : STALE_MAX;
-  while (looks < STALE_MAX) {
+  let scans = isOrdered(s, base, group) || s.call("HGET", `${base}glimit`, group) === "1" ? 0 : STALE_MAX;
+  while (scans < STALE_MAX) {
     const first = firstHolder(s, key);
-    looks = first.length === 0 ? STALE_MAX : looks + 1;
+    scans = first.length === 0 ? STALE_MAX : scans + 1;
     if (first.length > 0) {
       if (canHold(s, base, first[0])) return true;
       s.call("ZREM", key, first[0]);

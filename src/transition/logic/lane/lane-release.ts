@@ -5,7 +5,7 @@
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
 import type { Features } from "../claim/features.ts";
-import { isResting } from "../rate-limit/limit.ts";
+import { isThrottled } from "../rate-limit/limit.ts";
 import { dropInheritedLimits } from "./inherited-limit.ts";
 import { laneKey } from "./lane.ts";
 import { joinRingTogether } from "./ring.ts";
@@ -51,7 +51,7 @@ export function planReleases(s: Server, base: Bytes, features: Features, groups:
     const wasFull = limit !== false && before >= s.num(limit) && after < s.num(limit);
     if (wasFull && features.hasTenancy) plan.unfilled[plan.unfilled.length] = lane;
     if (wasFull && call("ZCARD", laneKey(base, lane)) > 0) {
-      const isCooling = features.hasCooldowns && isResting(s, base, lane);
+      const isCooling = features.hasCooldowns && isThrottled(s, base, lane);
       if (!isCooling && call("SISMEMBER", `${base}paused`, lane) === 0) plan.reopened[plan.reopened.length] = lane;
     }
   }

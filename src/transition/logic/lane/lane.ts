@@ -11,7 +11,7 @@
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
-import { isResting } from "../rate-limit/limit.ts";
+import { isThrottled } from "../rate-limit/limit.ts";
 import { countOf } from "../row.ts";
 import { dropInheritedLimit } from "./inherited-limit.ts";
 import { inheritsOrder } from "./lane-defaults.ts";
@@ -44,7 +44,7 @@ export function isUnderLimit(s: Server, base: Bytes, group: Bytes): boolean {
 
 /** Whether a lane is unpaused, under its concurrency limit and not rate-limited. */
 export function isServable(s: Server, base: Bytes, group: Bytes): boolean {
-  return isUnderLimit(s, base, group) && !isResting(s, base, group);
+  return isUnderLimit(s, base, group) && !isThrottled(s, base, group);
 }
 
 /** Type-checks the keys of each distinct lane at every `step`-th position. Call before the first write. */
@@ -126,7 +126,7 @@ export function releaseLane(s: Server, base: Bytes, group: Bytes): void {
   if (active >= ceiling || active + 1 < ceiling) return;
   dropInheritedLimit(s, base, group);
   if (call("ZCARD", laneKey(base, group)) === 0) return;
-  if (call("SISMEMBER", `${base}paused`, group) === 1 || isResting(s, base, group)) return;
+  if (call("SISMEMBER", `${base}paused`, group) === 1 || isThrottled(s, base, group)) return;
   joinRing(s, base, group);
 }
 
@@ -144,7 +144,7 @@ export function setLimit(s: Server, base: Bytes, group: Bytes, limit: number): v
   const call = s.call;
   const before = call("HGET", `${base}glimit`, group);
   const active = countOf(s, call("HGET", `${base}gactive`, group));
-  const mayWait = call("SISMEMBER", `${base}paused`, group) === 0 && !isResting(s, base, group);
+  const mayWait = call("SISMEMBER", `${base}paused`, group) === 0 && !isThrottled(s, base, group);
   const waits = mayWait && call("ZCARD", laneKey(base, group)) > 0;
   call("LLEN", `${base}ring`);
   const was = waits && (before === false || active < s.num(before));

@@ -12,7 +12,7 @@ import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
 import { removeMembers } from "../bulk.ts";
 import { claimFrom } from "../claim/claim.ts";
-import { BUDGET_SPENT, type Claim, LOOKS_MAX, RUNNING } from "../claim/claim-state.ts";
+import { BUDGET_SPENT, type Claim, RUNNING, SCANS_MAX } from "../claim/claim-state.ts";
 import { isLaneForOthers, type Routing, startRouting } from "../claim/routing.ts";
 import { push } from "../claim/wake.ts";
 import { countOf } from "../row.ts";
@@ -86,7 +86,7 @@ function servePending(s: Server, claim: Claim, round: Round, room: number): numb
   const got = claimFrom(s, claim, `${claim.base}pending`, "", Math.min(rest, room));
   if (got >= rest || got < room) endRound(round);
   else round.credit = got - rest;
-  claim.looks += 1;
+  claim.scans += 1;
   return got;
 }
 
@@ -138,7 +138,7 @@ function claimInTurns(s: Server, claim: Claim, service: LaneService, hadPending:
     service,
   };
   const routing = startRouting(s, base, claim.worker);
-  const hasMovedJobs = claim.looks > 0;
+  const hasMovedJobs = claim.scans > 0;
   const skipped: Bytes[] = [];
   let skips = 0;
   let taken = 0;
@@ -152,12 +152,12 @@ function claimInTurns(s: Server, claim: Claim, service: LaneService, hadPending:
       hasPending = claim.hasMore;
     } else if (routing.own !== "" && skipHead(s, routing, round, skipped)) {
       skips += 1;
-      claim.looks += 1;
+      claim.scans += 1;
     } else {
       skips = 0;
       taken += serveHead(s, claim, round, room);
     }
-    if (claim.looks >= LOOKS_MAX) claim.stop = BUDGET_SPENT;
+    if (claim.scans >= SCANS_MAX) claim.stop = BUDGET_SPENT;
   }
   claim.hasMore = hasPending;
   claim.features.lanes = round.lanes;

@@ -78,15 +78,15 @@ export function serveLane(s: Server, claim: Claim, service: LaneService, lane: B
   const headroom = isLimited ? freeSlots(s, base, lane, limit, defaults) : want;
   const own = claim.features.rates === false ? false : readLaneRate(s, base, lane);
   const rate = own !== false || defaults === false ? own : readDefaultRate(s, base, lane, defaults, exemptions);
-  const looks = claim.looks;
+  const scans = claim.scans;
   claim.laneRate = rate;
   claim.isLaneOrdered = inherited === 1 && exemptions === 0 && defaults !== false && defaults.isOrdered;
   const got = claimFrom(s, claim, key, lane, Math.min(want, headroom, rate === false ? want : rate.left));
   claim.laneRate = false;
   claim.isLaneOrdered = false;
-  const hasChanged = claim.looks > looks;
+  const hasChanged = claim.scans > scans;
   if (service.isIndexed && hasChanged) indexLane(s, base, lane);
-  claim.looks += 1;
+  claim.scans += 1;
   // A job that blocks its lane counts as active.
   service.isHeld = claim.stop === LANE_HELD;
   const isFull = isLimited && got + (service.isHeld ? 1 : 0) >= headroom;

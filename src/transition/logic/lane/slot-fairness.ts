@@ -10,7 +10,7 @@ import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
 import { NUMBER_MAX } from "../bound.ts";
 import { claimFrom } from "../claim/claim.ts";
-import { BUDGET_SPENT, type Claim, LOOKS_MAX, RUNNING } from "../claim/claim-state.ts";
+import { BUDGET_SPENT, type Claim, RUNNING, SCANS_MAX } from "../claim/claim-state.ts";
 import { isLaneForOthers, type Routing, startRouting } from "../claim/routing.ts";
 import { push } from "../claim/wake.ts";
 import { countOf } from "../row.ts";
@@ -104,12 +104,12 @@ function serveCandidate(s: Server, claim: Claim, sharing: Sharing, candidate: Ca
     sharing.hasPending = claim.hasMore;
     sharing.passed = 0;
     candidate.isOpen = claim.hasMore && got === want;
-    claim.looks += 1;
+    claim.scans += 1;
   } else if (sharing.routing.own !== "" && isLaneForOthers(s, sharing.routing, lane)) {
     sharing.hasSkipped = true;
     candidate.isOpen = false;
     candidate.movesBack = true;
-    claim.looks += 1;
+    claim.scans += 1;
   } else {
     const service = sharing.service;
     got = serveLane(s, claim, service, lane, want);
@@ -121,7 +121,7 @@ function serveCandidate(s: Server, claim: Claim, sharing: Sharing, candidate: Ca
   }
   candidate.active += got;
   sharing.room -= got;
-  if (claim.looks >= LOOKS_MAX) claim.stop = BUDGET_SPENT;
+  if (claim.scans >= SCANS_MAX) claim.stop = BUDGET_SPENT;
 }
 
 /** Serves each candidate with the lowest load once. Returns false if none is left. */
@@ -152,7 +152,7 @@ export function claimBySlots(s: Server, claim: Claim, service: LaneService, hasP
   const base = claim.base;
   const cursor = `${base}cursor`;
   const stored = s.call("HGET", cursor, "passed");
-  const hasMovedJobs = claim.looks > 0;
+  const hasMovedJobs = claim.scans > 0;
   const sharing: Sharing = {
     service,
     routing: startRouting(s, base, claim.worker),

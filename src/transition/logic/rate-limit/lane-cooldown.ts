@@ -15,11 +15,11 @@ import { joinRing } from "../lane/ring.ts";
 const RETURNS_MAX = 100;
 
 /** Maximum ring entries searched for a lane added by a command without a base key. */
-const RING_LOOKS = "1000";
+const RING_SCANS = "1000";
 
 /** Adds a servable lane to the ring unless it is already there. */
 export function offerLane(s: Server, base: Bytes, lane: Bytes): void {
-  const places = s.call("LPOS", `${base}ring`, lane, "COUNT", 1, "MAXLEN", RING_LOOKS);
+  const places = s.call("LPOS", `${base}ring`, lane, "COUNT", 1, "MAXLEN", RING_SCANS);
   if (places.length === 0) joinRing(s, base, lane);
 }
 

@@ -130,7 +130,7 @@ export function restsUntil(s: Server, base: Bytes, subject: Bytes): number {
 }
 
 /** Whether a lane is in cooldown, including a due one that no claim has ended yet. */
-export function isResting(s: Server, base: Bytes, lane: Bytes): boolean {
+export function isThrottled(s: Server, base: Bytes, lane: Bytes): boolean {
   return s.call("ZSCORE", `${base}rest`, lane) !== false;
 }
 

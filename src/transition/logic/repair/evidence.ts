@@ -9,7 +9,7 @@ import type { Server, TransitionReply } from "../../server.ts";
 import { countOpen } from "../flow/open-children.ts";
 import { laneKey } from "../lane/lane.ts";
 import { findOnRing } from "../lane/ring.ts";
-import { isResting } from "../rate-limit/limit.ts";
+import { isThrottled } from "../rate-limit/limit.ts";
 
 /** Maximum leases examined to count a lane's active jobs. Equals one operation's budget. */
 const LEASED_MAX = 1000;
@@ -141,7 +141,7 @@ export function ringPlaces(s: Server, base: Bytes, lane: Bytes): number {
 
 /** Returns 1 for a lane in cooldown, 2 for one in cooldown without a rate limit or back-off, otherwise 0. */
 export function restOf(s: Server, base: Bytes, lane: Bytes): number {
-  if (!isResting(s, base, lane)) return 0;
+  if (!isThrottled(s, base, lane)) return 0;
   if (s.call("HEXISTS", `${base}rate`, `m${lane}`) === 1) return 1;
   const hasDefault = s.call("HEXISTS", `${base}meta`, "lane_max") === 1;
   return hasDefault || s.call("ZSCORE", `${base}gbackoff`, lane) !== false ? 1 : 2;

@@ -19,7 +19,7 @@ import { sideKeysOf } from "./evidence.ts";
 
 /** Repair outcomes. */
 export const RIGHT = 0;
-export const MENDED = 1;
+export const REPAIRED = 1;
 export const LEFT = 2;
 
 /**
@@ -163,10 +163,10 @@ function dropFields(s: Server, found: Found, state: Bytes, fields: (Bytes | fals
 function dropGhost(s: Server, found: Found, mayDestroy: boolean): number {
   const side = s.branded(found.id) ? sideKeysOf(s, found.row) : [];
   const left = leavePlaces(s, found, "");
-  if (side.length === 0) return left > 0 ? MENDED : RIGHT;
+  if (side.length === 0) return left > 0 ? REPAIRED : RIGHT;
   if (!mayDestroy) return LEFT;
   for (const type of side) s.call("DEL", `${found.row}:${type}`);
-  return MENDED;
+  return REPAIRED;
 }
 
 /** Reads a job and type-checks the keys that a repair writes. */
@@ -214,7 +214,7 @@ function listTime(s: Server, found: Found, state: Bytes): number {
   return 1;
 }
 
-/** Repairs a runnable job's hash and membership. Returns {@link MENDED} if anything changed. */
+/** Repairs a runnable job's hash and membership. Returns {@link REPAIRED} if anything changed. */
 function repairRow(s: Server, found: Found, fields: (Bytes | false)[], more: Bytes[]): number {
   const call = s.call;
   const word = fields[0];
@@ -234,7 +234,7 @@ function repairRow(s: Server, found: Found, fields: (Bytes | false)[], more: Byt
   }
   changes += enterPlace(s, found, state, fields);
   changes += listTime(s, found, state);
-  return changes > 0 ? MENDED : RIGHT;
+  return changes > 0 ? REPAIRED : RIGHT;
 }
 
 /** Repairs one job. `lane` is another lane it was found in, and `more` lists fields to delete. */
@@ -250,12 +250,12 @@ export function repairJob(s: Server, base: Bytes, id: Bytes, lane: Bytes, mayDes
     const stray = readStray(s, base, id);
     const outcome = repairRow(s, found, fields, mayDestroy ? more : []);
     releaseNames(s, base, stray);
-    return stray === false ? outcome : MENDED;
+    return stray === false ? outcome : REPAIRED;
   }
   // The job lacks the data needed to run.
   if (!mayDestroy) return LEFT;
   const own: Bytes | false = group === "" ? false : group;
   erase(s, base, id, own, false);
   if (lane !== "" && lane !== group) leaveLane(s, base, lane, id);
-  return MENDED;
+  return REPAIRED;
 }

@@ -7,7 +7,7 @@ import type { Server } from "../../server.ts";
 import { NUMBER_MAX } from "../bound.ts";
 import { isLimited } from "../rate-limit/limit.ts";
 import { boundTokens } from "../remove/tokens.ts";
-import { LEFT, MENDED, RIGHT } from "./repair-job.ts";
+import { LEFT, REPAIRED, RIGHT } from "./repair-job.ts";
 
 /** The maximum wake list length, which other implementations may reach. */
 const WAKE_TOKENS_MAX = 64;
@@ -17,14 +17,14 @@ const WORKERS_MAX = 1001;
 
 /** Enforces the size limit and expiry of saved fencing tokens. */
 export function repairTokens(s: Server, base: Bytes): number {
-  return boundTokens(s, base) ? MENDED : RIGHT;
+  return boundTokens(s, base) ? REPAIRED : RIGHT;
 }
 
 /** Clears an oversized registry. Live workers register again at their next heartbeat. */
 export function repairWorkers(s: Server, base: Bytes): number {
   if (s.call("HLEN", `${base}workers`) <= WORKERS_MAX) return RIGHT;
   s.call("DEL", `${base}workers`);
-  return MENDED;
+  return REPAIRED;
 }
 
 /**
@@ -35,13 +35,13 @@ export function repairWake(s: Server, base: Bytes, open: boolean): number {
   const call = s.call;
   const wake = `${base}wake`;
   if (call("LLEN", wake) === 0) {
-    return open && call("EXISTS", `${base}pending`, `${base}ring`) > 0 && !isLimited(s, base) ? MENDED : RIGHT;
+    return open && call("EXISTS", `${base}pending`, `${base}ring`) > 0 && !isLimited(s, base) ? REPAIRED : RIGHT;
   }
   let isWrong = call("LLEN", wake) > WAKE_TOKENS_MAX;
   for (const token of call("LRANGE", wake, 0, WAKE_TOKENS_MAX)) if (token !== "1") isWrong = true;
   if (!isWrong) return RIGHT;
   call("DEL", wake);
-  return MENDED;
+  return REPAIRED;
 }
 
 /** Deletes a deduplication key that has no expiry and points to a missing job. */
@@ -53,7 +53,7 @@ export function repairDedup(s: Server, base: Bytes, dedup: Bytes): number {
   if (holder === false || call("PTTL", key) !== -1) return RIGHT;
   if (s.branded(holder) && call("EXISTS", `${base}job:${holder}`) === 1) return RIGHT;
   call("DEL", key);
-  return MENDED;
+  return REPAIRED;
 }
 
 /** Whether a field is absent or a non-negative integer. */
@@ -72,7 +72,7 @@ export function repairCursor(s: Server, base: Bytes): number {
   const fields = s.call("HMGET", `${base}cursor`, "passed", "credit", "share");
   if (isCount(s, fields[0]) && isSigned(s, fields[1]) && isCount(s, fields[2])) return RIGHT;
   s.call("DEL", `${base}cursor`);
-  return MENDED;
+  return REPAIRED;
 }
 
 /** Resets a counter that cannot be incremented. */
@@ -83,7 +83,7 @@ export function repairCounter(s: Server, base: Bytes, which: Bytes, mayDestroy: 
   if (count === false || s.int(count, 0, NUMBER_MAX)) return RIGHT;
   if (!mayDestroy) return LEFT;
   s.call("HDEL", key, "count");
-  return MENDED;
+  return REPAIRED;
 }
 
 /** Deletes a rate limit counter that is non-numeric or has no expiry. */
@@ -92,7 +92,7 @@ export function repairLimiter(s: Server, base: Bytes): number {
   const count = s.call("GET", limiter);
   if (count === false || (s.int(count, 0, NUMBER_MAX) && s.call("PTTL", limiter) !== -1)) return RIGHT;
   s.call("DEL", limiter);
-  return MENDED;
+  return REPAIRED;
 }
 
 /** Deletes a malformed queue setting. */
@@ -103,7 +103,7 @@ export function repairSetting(s: Server, base: Bytes, field: Bytes, mayDestroy: 
   if (text === false || s.int(text, 0, NUMBER_MAX)) return RIGHT;
   if (!mayDestroy) return LEFT;
   s.call("HDEL", `${base}meta`, field);
-  return MENDED;
+  return REPAIRED;
 }
 
 /** Marks a scheduler without a next occurrence for recomputation, or removes one without a record. */
@@ -116,9 +116,9 @@ export function repairRepeat(s: Server, base: Bytes, set: Bytes, name: Bytes): n
   if (s.name(name) && call("HEXISTS", record, "template") === 1) {
     if (score !== false && s.int(score, 0, NUMBER_MAX)) return RIGHT;
     call("ZADD", key, 0, name);
-    return MENDED;
+    return REPAIRED;
   }
   let gone = call("ZREM", key, name);
   if (s.name(name)) gone += call("DEL", record);
-  return gone > 0 ? MENDED : RIGHT;
+  return gone > 0 ? REPAIRED : RIGHT;
 }

@@ -11,7 +11,7 @@ import { NUMBER_MAX } from "../bound.ts";
 import { hasOwnOrder, laneKey } from "../lane/lane.ts";
 import { joinRing } from "../lane/ring.ts";
 import { countLeased, restOf, ringPlaces } from "./evidence.ts";
-import { MENDED, RIGHT } from "./repair-job.ts";
+import { REPAIRED, RIGHT } from "./repair-job.ts";
 
 /** The hashes whose fields are lanes. */
 const LANE_HASHES = ["gactive", "glimit", "gweight"];
@@ -27,7 +27,7 @@ function dropName(s: Server, base: Bytes, name: Bytes): number {
   for (const hash of LANE_HASHES) dropped += call("HDEL", `${base}${hash}`, name);
   if (name !== "") dropped += call("ZREM", `${base}rest`, name);
   dropped += call("LREM", `${base}ring`, 0, name);
-  return dropped > 0 ? MENDED : RIGHT;
+  return dropped > 0 ? REPAIRED : RIGHT;
 }
 
 /** How many of the given jobs are scheduled and hold the lane. */
@@ -89,5 +89,5 @@ export function repairLane(s: Server, base: Bytes, lane: Bytes, holders: Bytes[]
     changes += 1;
   }
   if (places !== wanted && wanted === 1) joinRing(s, base, lane);
-  return changes > 0 ? MENDED : RIGHT;
+  return changes > 0 ? REPAIRED : RIGHT;
 }

@@ -6,7 +6,7 @@ import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
 import { readTally, tally } from "../finish/counters.ts";
 import { leaveOutcome } from "../finish/result.ts";
-import { ALL, findOldest, keep, type Leavers, type Terms } from "../finish/retention.ts";
+import { ALL, findOldest, keep, type Leavers, type RetentionPolicy } from "../finish/retention.ts";
 import { lastToken, rememberTokens } from "../remove/tokens.ts";
 import { deleteRow } from "../row.ts";
 
@@ -14,23 +14,23 @@ import { deleteRow } from "../row.ts";
  * Type-checks keys for `deaths` failures and returns the dead jobs to evict. A job is never evicted by the call that
  * fails it, so it can be inspected.
  */
-export function readDeaths(s: Server, base: Bytes, terms: Terms, deaths: number): Leavers {
+export function readDeaths(s: Server, base: Bytes, policy: RetentionPolicy, deaths: number): Leavers {
   readTally(s, base, "failed");
   s.call("ZCARD", `${base}tokens`);
-  return findOldest(s, base, "dead", terms.deadCount === 0 ? ALL : terms.deadCount, deaths, 0);
+  return findOldest(s, base, "dead", policy.deadCount === 0 ? ALL : policy.deadCount, deaths, 0);
 }
 
 /** Marks a released job dead and applies retention. `until` is when its stored outcome expires; 0 if not requested. */
-export function bury(s: Server, base: Bytes, id: Bytes, error: Bytes, terms: Terms, until: number): void {
+export function bury(s: Server, base: Bytes, id: Bytes, error: Bytes, policy: RetentionPolicy, until: number): void {
   const call = s.call;
   const row = `${base}job:${id}`;
-  if (terms.deadCount === 0) {
+  if (policy.deadCount === 0) {
     const token = lastToken(s, base, call("HGET", row, "attempts"));
     deleteRow(s, row);
     rememberTokens(s, base, [id], [token]);
   } else {
     call("HSET", row, "state", "dead", "last_error", error, "finished_at", s.now());
-    keep(s, base, "dead", id, terms.deadMs);
+    keep(s, base, "dead", id, policy.deadMs);
   }
   tally(s, base, "failed", 1);
   if (until > 0) leaveOutcome(s, base, id, `k${error}`, until);

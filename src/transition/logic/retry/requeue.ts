@@ -26,7 +26,7 @@ import {
   JOB_WAIT,
 } from "../finish/job-fields.ts";
 import { notifyWaiters, waitedUntil } from "../finish/result.ts";
-import { dropOldest, type Terms } from "../finish/retention.ts";
+import { dropOldest, type RetentionPolicy } from "../finish/retention.ts";
 import { endLease, keepLane } from "../finish/settle.ts";
 import { noteEnd, notifyDead } from "../flow/notify-parents.ts";
 import { readLanes } from "../lane/lane.ts";
@@ -92,20 +92,27 @@ export function requeueHeld(s: Server, base: Bytes, id: Bytes, holder: (Bytes | 
 }
 
 /** Marks an acknowledged job dead. */
-export function kill(s: Server, base: Bytes, id: Bytes, holder: (Bytes | false)[], error: Bytes, terms: Terms): void {
-  const oldest = readDeaths(s, base, terms, 1);
+export function kill(
+  s: Server,
+  base: Bytes,
+  id: Bytes,
+  holder: (Bytes | false)[],
+  error: Bytes,
+  policy: RetentionPolicy,
+): void {
+  const oldest = readDeaths(s, base, policy, 1);
   if (holder[JOB_LANE] !== false) readLanes(s, base, [holder[JOB_LANE]], 1);
-  const names = readNames(s, base, id, holder[JOB_DEDUP], terms.deadCount === 0);
-  const until = waitedUntil(s, holder[JOB_WAIT], terms.resultMs);
-  const notice = noteEnd(s, base, id, holder[JOB_PARENT], "failed", error, terms.wakes, false);
+  const names = readNames(s, base, id, holder[JOB_DEDUP], policy.deadCount === 0);
+  const until = waitedUntil(s, holder[JOB_WAIT], policy.resultMs);
+  const notice = noteEnd(s, base, id, holder[JOB_PARENT], "failed", error, policy.wakes, false);
   if (until > 0) notifyWaiters(s, base, id);
-  if (terms.audience > 0) {
+  if (policy.audience > 0) {
     emitFailed(s, base, id, holder, error);
     emitJobEvent(s, base, "dead", id, holder[JOB_DEDUP], ["error", error]);
   }
   endLease(s, base, id, holder);
-  if (terms.deadCount !== 0) recordAttempt(s, `${base}job:${id}`, holder[JOB_OWNER], error);
-  bury(s, base, id, error, terms, until);
+  if (policy.deadCount !== 0) recordAttempt(s, `${base}job:${id}`, holder[JOB_OWNER], error);
+  bury(s, base, id, error, policy, until);
   notifyDead(s, base, notice, error);
   dropOldest(s, base, "dead", oldest);
   releaseNames(s, base, names);
@@ -113,8 +120,8 @@ export function kill(s: Server, base: Bytes, id: Bytes, holder: (Bytes | false)[
 
 /** Which failure the current attempt would be, counted from 1. */
 export function failureNumber(s: Server, holder: (Bytes | false)[]): number {
-  const lapsed = holder[JOB_STATE] === "active" ? 0 : 1;
-  const crashes = Math.max(0, countOf(s, holder[JOB_STALLED]) - lapsed);
+  const expiredLeases = holder[JOB_STATE] === "active" ? 0 : 1;
+  const crashes = Math.max(0, countOf(s, holder[JOB_STALLED]) - expiredLeases);
   return countOf(s, holder[JOB_TOKEN]) - crashes - countOf(s, holder[JOB_DEFERRED]);
 }
 
@@ -130,16 +137,16 @@ export function fail(
   delay: number,
   max: number,
   error: Bytes,
-  terms: Terms,
+  policy: RetentionPolicy,
 ): Bytes {
   const call = s.call;
   const row = `${base}job:${id}`;
   if (failureNumber(s, holder) >= max || holder[JOB_CANCEL] !== false) {
-    kill(s, base, id, holder, error, terms);
+    kill(s, base, id, holder, error, policy);
     return "dead";
   }
   const due = dueIn(s, delay);
-  if (terms.audience > 0) {
+  if (policy.audience > 0) {
     emitFailed(s, base, id, holder, error);
     emitScheduled(s, base, id, holder, due);
   }

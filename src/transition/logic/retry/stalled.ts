@@ -14,7 +14,7 @@ import { type Names, readNames, releaseNames } from "../deduplication/dedup.ts";
 import { keepsLane } from "../deduplication/exclusive-lane.ts";
 import { emitJobEvent, findAudience } from "../event/event.ts";
 import { notifyWaiters, waitedUntil } from "../finish/result.ts";
-import { dropOldest, type Terms } from "../finish/retention.ts";
+import { dropOldest, type RetentionPolicy } from "../finish/retention.ts";
 import { type Notice, noteEnd, notifyDead } from "../flow/notify-parents.ts";
 import { startNotified } from "../flow/parent-links.ts";
 import { readLanes, releaseLane } from "../lane/lane.ts";
@@ -27,7 +27,7 @@ import { recordAttempt } from "./history.ts";
 const CANCEL = 4;
 
 /** A sweep's results. */
-export interface Lapsed {
+export interface StalledJobs {
   readonly recovered: Bytes[];
   readonly dead: Bytes[];
   /** The number of `active` members whose job is missing or not active. */
@@ -35,13 +35,13 @@ export interface Lapsed {
 }
 
 /** Fails a job that stalled too often. `until` is when its stored outcome expires. */
-function killLapsed(
+function killStalled(
   s: Server,
   base: Bytes,
   id: Bytes,
   stalled: number,
   error: Bytes,
-  terms: Terms,
+  policy: RetentionPolicy,
   until: number,
 ): void {
   const call = s.call;
@@ -49,7 +49,7 @@ function killLapsed(
   recordAttempt(s, row, call("HGET", row, "owner"), false);
   call("HDEL", row, "owner", "held");
   call("HSET", row, "stalled", stalled);
-  bury(s, base, id, error, terms, until);
+  bury(s, base, id, error, policy, until);
 }
 
 /** Whether the expired claim was only reserved. */
@@ -97,7 +97,7 @@ function recover(s: Server, base: Bytes, id: Bytes, fields: (Bytes | false)[], s
 }
 
 /** Reads stalled jobs and type-checks the keys needed to recover them. */
-function readLapsed(s: Server, base: Bytes, ids: Bytes[]): (Bytes | false)[][] {
+function readStalled(s: Server, base: Bytes, ids: Bytes[]): (Bytes | false)[][] {
   const call = s.call;
   const rows: (Bytes | false)[][] = [];
   const groups: Bytes[] = [];
@@ -136,14 +136,14 @@ function readNamesOfDead(
   ids: Bytes[],
   rows: (Bytes | false)[][],
   maxStalled: number,
-  terms: Terms,
+  policy: RetentionPolicy,
 ): (Names | false)[] {
   const names: (Names | false)[] = [];
   const stop = ids.length;
   for (let i = 0; i < stop; i += 1) {
     const fields = rows[i];
     const dedup = isDoomed(s, fields, maxStalled) ? fields[5] : false;
-    names[i] = readNames(s, base, ids[i], dedup, terms.deadCount === 0);
+    names[i] = readNames(s, base, ids[i], dedup, policy.deadCount === 0);
   }
   return names;
 }
@@ -155,13 +155,13 @@ function notifyOfDeaths(
   ids: Bytes[],
   rows: (Bytes | false)[][],
   maxStalled: number,
-  terms: Terms,
+  policy: RetentionPolicy,
 ): number[] {
   const untils: number[] = [];
   const stop = ids.length;
   for (let i = 0; i < stop; i += 1) {
     const fields = rows[i];
-    const until = isDoomed(s, fields, maxStalled) ? waitedUntil(s, fields[6], terms.resultMs) : 0;
+    const until = isDoomed(s, fields, maxStalled) ? waitedUntil(s, fields[6], policy.resultMs) : 0;
     if (until > 0) notifyWaiters(s, base, ids[i]);
     untils[i] = until;
   }
@@ -221,20 +221,20 @@ export function takeBack(
   base: Bytes,
   maxStalled: number,
   limit: number,
-  terms: Terms,
-): Lapsed {
+  policy: RetentionPolicy,
+): StalledJobs {
   const call = s.call;
-  const lapsed: Lapsed = { recovered: [], dead: [], dropped: 0 };
-  if (limit === 0) return lapsed;
+  const expiredLeases: StalledJobs = { recovered: [], dead: [], dropped: 0 };
+  if (limit === 0) return expiredLeases;
   const ids = call("ZRANGEBYSCORE", active, "-inf", s.now(), "LIMIT", 0, limit);
   const stop = ids.length;
-  if (stop === 0) return lapsed;
-  const rows = readLapsed(s, base, ids);
-  const names = readNamesOfDead(s, base, ids, rows, maxStalled, terms);
-  const untils = notifyOfDeaths(s, base, ids, rows, maxStalled, terms);
+  if (stop === 0) return expiredLeases;
+  const rows = readStalled(s, base, ids);
+  const names = readNamesOfDead(s, base, ids, rows, maxStalled, policy);
+  const untils = notifyOfDeaths(s, base, ids, rows, maxStalled, policy);
   const notices = noteDeaths(s, base, ids, rows, maxStalled);
   const audience = findAudience(s, base);
-  const oldest = maxStalled >= 0 ? readDeaths(s, base, terms, countDoomed(s, rows, maxStalled)) : false;
+  const oldest = maxStalled >= 0 ? readDeaths(s, base, policy, countDoomed(s, rows, maxStalled)) : false;
   if (audience > 0) emitStalled(s, base, ids, rows, maxStalled);
   removeMembers(s, active, ids);
   for (let i = 0; i < stop; i += 1) {
@@ -245,37 +245,37 @@ export function takeBack(
       const stalled = countOf(s, fields[3]) + 1;
       if (group !== false) releaseLane(s, base, group);
       if (isDoomed(s, fields, maxStalled)) {
-        killLapsed(s, base, id, stalled, lastError(fields), terms, untils[i]);
+        killStalled(s, base, id, stalled, lastError(fields), policy, untils[i]);
         notifyDead(s, base, notices[i], lastError(fields));
         releaseNames(s, base, names[i]);
-        lapsed.dead[lapsed.dead.length] = id;
+        expiredLeases.dead[expiredLeases.dead.length] = id;
       } else {
         recover(s, base, id, fields, stalled);
-        lapsed.recovered[lapsed.recovered.length] = id;
+        expiredLeases.recovered[expiredLeases.recovered.length] = id;
       }
     } else {
-      lapsed.dropped += 1;
+      expiredLeases.dropped += 1;
     }
   }
-  restoreOrder(s, base, lapsed.recovered);
+  restoreOrder(s, base, expiredLeases.recovered);
   if (oldest !== false) dropOldest(s, base, "dead", oldest);
-  return lapsed;
+  return expiredLeases;
 }
 
 /** Maximum expired leases examined when recovering one lane. */
-const LANE_LOOKS_MAX = 1000;
+const LANE_SCANS_MAX = 1000;
 
 /** Recovers up to `limit` of a lane's leases among the oldest expired ones. Returns the count. */
 export function takeBackLane(s: Server, active: Bytes, base: Bytes, lane: Bytes, limit: number): number {
   const call = s.call;
   if (limit === 0) return 0;
-  const lapsed = call("ZRANGEBYSCORE", active, "-inf", s.now(), "LIMIT", 0, LANE_LOOKS_MAX);
+  const expiredLeases = call("ZRANGEBYSCORE", active, "-inf", s.now(), "LIMIT", 0, LANE_SCANS_MAX);
   const ids: Bytes[] = [];
-  for (const id of lapsed) {
+  for (const id of expiredLeases) {
     if (ids.length < limit && call("HGET", `${base}job:${id}`, "group") === lane) ids[ids.length] = id;
   }
   if (ids.length === 0) return 0;
-  const rows = readLapsed(s, base, ids);
+  const rows = readStalled(s, base, ids);
   if (findAudience(s, base) > 0) emitStalled(s, base, ids, rows, -1);
   removeMembers(s, active, ids);
   const stop = ids.length;

@@ -91,7 +91,7 @@ function occurrenceRow(
 }
 
 /** Returns an error if the lane needs ordering and lane settings are full. Call before any write. */
-export function orderRefusal(s: Server, base: Bytes, fields: (Bytes | false)[]): Bytes {
+export function orderRejection(s: Server, base: Bytes, fields: (Bytes | false)[]): Bytes {
   const group = fields[GROUP_FIELD];
   if (fields[OVERLAP_FIELD] !== "queue" || group === false || isOrdered(s, base, group)) return "";
   if (s.call("SCARD", `${base}gordered`) >= LANE_SETTINGS_MAX) return SETTINGS_FULL;
@@ -118,7 +118,7 @@ export function admitOccurrence(
   slot: number,
   delayMs: number,
 ): number | Bytes {
-  const full = orderRefusal(s, base, fields);
+  const full = orderRejection(s, base, fields);
   if (full !== "") return full;
   const template = fields[TEMPLATE_FIELD];
   const admission = startAdmission(base);

@@ -1,29 +1,29 @@
 /** Waiting for a server at a terminal. */
 
 import { describe, expect, it } from "vitest";
-import { firstAnswer, safeUrl } from "../../../../src/cli/connection/connect-timeout.ts";
+import { firstReply, safeUrl } from "../../../../src/cli/connection/connect-timeout.ts";
 import { fakeHost } from "../fake-host.ts";
 
 const never = new Promise<void>(() => {});
 const url = "valkey://:secret@127.0.0.1:1";
 
-describe("firstAnswer", () => {
+describe("firstReply", () => {
   it("resolves with the reply", async () => {
-    await expect(firstAnswer(Promise.resolve(), { host: fakeHost(), url })).resolves.toBeUndefined();
+    await expect(firstReply(Promise.resolve(), { host: fakeHost(), url })).resolves.toBeUndefined();
   });
 
   it("passes on the server's error", async () => {
     const refused = Promise.reject(new Error("WRONGPASS"));
-    await expect(firstAnswer(refused, { host: fakeHost(), url })).rejects.toThrow("WRONGPASS");
+    await expect(firstReply(refused, { host: fakeHost(), url })).rejects.toThrow("WRONGPASS");
   });
 
   it("times out and names the address, without the password", async () => {
-    const waiting = firstAnswer(never, { host: fakeHost(), url, timeoutMs: 1 });
+    const waiting = firstReply(never, { host: fakeHost(), url, timeoutMs: 1 });
     await expect(waiting).rejects.toThrow("no server responded at valkey://***@127.0.0.1:1");
   });
 
   it("ends without an error when interrupted", async () => {
-    const waiting = firstAnswer(never, { host: fakeHost(), url, signal: AbortSignal.abort() });
+    const waiting = firstReply(never, { host: fakeHost(), url, signal: AbortSignal.abort() });
     await expect(waiting).resolves.toBeUndefined();
   });
 });

@@ -4,9 +4,9 @@ import {
   DEAD_KEEP_DEFAULT,
   KEEP_ALL,
   type Retention,
+  RetentionPolicy,
   storedRetention,
-  Terms,
-} from "../../../../src/features/command/retention-terms.ts";
+} from "../../../../src/features/command/retention-policy.ts";
 
 describe("checkedRetention", () => {
   it.each([
@@ -43,16 +43,16 @@ describe("checkedRetention", () => {
 
 describe("Terms", () => {
   it("are plain without retention for completed jobs, so that TURN can omit them", () => {
-    expect(new Terms({ dead: DEAD_KEEP_DEFAULT })).toMatchObject({
+    expect(new RetentionPolicy({ dead: DEAD_KEEP_DEFAULT })).toMatchObject({
       args: ["", "0", "10000", "0", "0"],
       isPlain: true,
     });
-    expect(new Terms({ completed: { count: 0, ms: 0 } }).isPlain).toBe(false);
-    expect(new Terms({ resultMs: 1 }).isPlain).toBe(false);
+    expect(new RetentionPolicy({ completed: { count: 0, ms: 0 } }).isPlain).toBe(false);
+    expect(new RetentionPolicy({ resultMs: 1 }).isPlain).toBe(false);
   });
 
   it("share a key if they are equal", () => {
-    const terms = () => new Terms({ completed: { count: 1, ms: 2 }, dead: { count: 3, ms: 4 }, resultMs: 5 });
+    const terms = () => new RetentionPolicy({ completed: { count: 1, ms: 2 }, dead: { count: 3, ms: 4 }, resultMs: 5 });
     expect(terms().key).toBe(terms().key);
     expect(terms().args).toEqual(["1", "2", "3", "4", "5"]);
   });

@@ -9,7 +9,7 @@ import type { Damage, Patient } from "./damage.ts";
 const ROUNDS_MAX = 20;
 
 /** The states in which a job rests for good. */
-const RESTING = ["dead", "completed", "awaiting_children"];
+const THROTTLED = ["dead", "completed", "awaiting_children"];
 
 /** Hurts the queue, expects just that finding and no write, mends it, and expects a sound queue. */
 export async function expectRecovery(patient: Patient, damage: Damage): Promise<void> {
@@ -42,7 +42,7 @@ async function expectToRun({ engine, queue }: Patient, ids: readonly string[]): 
     for (const id of ids) {
       const row = await jobs.getRow(queue, id);
       const state = row?.get("state") ?? "";
-      if (row === undefined || RESTING.includes(state)) continue;
+      if (row === undefined || THROTTLED.includes(state)) continue;
       if (state === "active") await jobs.complete(queue, id, Number(row.get("attempts")));
       else left.push(id);
     }

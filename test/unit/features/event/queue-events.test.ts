@@ -4,7 +4,7 @@ import { describe, expect, it } from "vitest";
 import type { Engine, EngineState } from "../../../../src/core/engine/engine.ts";
 import { Jobs } from "../../../../src/features/command/job-commands.ts";
 import type { AnyQueueEvent } from "../../../../src/features/event/event-types.ts";
-import { LISTENERS_BEAT_MS, LISTENERS_MS } from "../../../../src/features/event/listener-marker.ts";
+import { LISTENERS_HEARTBEAT_MS, LISTENERS_MS } from "../../../../src/features/event/listener-marker.ts";
 import { QueueEventsCore, type QueueEventsOptions } from "../../../../src/features/event/queue-events.ts";
 import { QueueCore } from "../../../../src/features/queue/queue.ts";
 import { WorkerCore } from "../../../../src/features/worker/worker.ts";
@@ -212,7 +212,7 @@ describe("QueueEvents", () => {
     const told: unknown[] = [];
     events.on("error", (error) => told.push(error));
     faults.error = new EchoMQError("permission", "NOPERM no key");
-    await clock.advance(LISTENERS_BEAT_MS);
+    await clock.advance(LISTENERS_HEARTBEAT_MS);
     expect(told).toEqual([faults.error]);
     const other = listen({}, engine);
     expect(await errorOf(() => other.waitUntilReady())).toBe(faults.error);

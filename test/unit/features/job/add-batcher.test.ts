@@ -5,7 +5,7 @@ import { Jobs } from "../../../../src/features/command/job-commands.ts";
 import { AddBatcher } from "../../../../src/features/job/add-batcher.ts";
 import { EchoMQError } from "../../../../src/protocol/errors.ts";
 import { createIdGenerator } from "../../../../src/protocol/mint.ts";
-import { type Ask, away, errorOf, later, ScriptedEngine } from "../queue/scripted-engine.ts";
+import { away, errorOf, later, type RunCommand, ScriptedEngine } from "../queue/scripted-engine.ts";
 
 function setup(pendingMax = 10_000) {
   const engine = new ScriptedEngine();
@@ -39,7 +39,7 @@ function setup(pendingMax = 10_000) {
 }
 
 /** Rows of an act whose rows all have one shape. */
-const rowsOf = (ask: Ask | undefined) => Number(ask?.args[1]);
+const rowsOf = (ask: RunCommand | undefined) => Number(ask?.args[1]);
 
 /** An engine that answers when it is told to. */
 function held(engine: ScriptedEngine) {

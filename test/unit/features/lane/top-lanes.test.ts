@@ -26,7 +26,10 @@ describe("topLanes", () => {
     expect(await top("active")).toMatchObject({ lane: "deep", active: 2 });
     expect(await top("age")).toMatchObject({ lane: "old", ageMs: 6000, heldBy: "paused" });
     await world.queue.lane("old").drain();
-    expect([(await top("age"))?.lane, await world.queue.oldestPendingAge()]).toEqual([expect.stringMatching(/^de/), 1000]);
+    expect([(await top("age"))?.lane, await world.queue.oldestPendingAge()]).toEqual([
+      expect.stringMatching(/^de/),
+      1000,
+    ]);
   });
 
   it("sends as many calls for 2,200 lanes as for 1,100, and so do the counts", async () => {

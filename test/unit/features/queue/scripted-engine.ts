@@ -8,7 +8,7 @@ import { EchoMQError } from "../../../../src/protocol/errors.ts";
 import type { Verb } from "../../../../src/protocol/verbs.generated.ts";
 import { WIRE_VERSION } from "../../../../src/protocol/wire-version.ts";
 
-export interface Ask {
+export interface RunCommand {
   readonly verb: Verb | "command";
   readonly keys: readonly string[];
   readonly args: readonly string[];
@@ -20,9 +20,9 @@ export class ScriptedEngine implements Engine {
   readonly wireVersion: string = WIRE_VERSION;
   state: Engine["state"] = "ready";
   /** Everything that was asked, in order. */
-  readonly asks: Ask[] = [];
+  readonly asks: RunCommand[] = [];
   /** Answers an ask; by default every admission is taken and every other act answers 1. */
-  answer: (ask: Ask) => Reply | Promise<Reply> = (ask) => (ask.verb === "ADMIT" ? [] : 1);
+  answer: (ask: RunCommand) => Reply | Promise<Reply> = (ask) => (ask.verb === "ADMIT" ? [] : 1);
 
   constructor(ports: TestPorts = createTestPorts(), kind: "embedded" | "valkey" = "embedded") {
     this.ports = ports;
@@ -30,7 +30,7 @@ export class ScriptedEngine implements Engine {
   }
 
   /** The acts of one verb. */
-  actsOf(verb: Verb): Ask[] {
+  actsOf(verb: Verb): RunCommand[] {
     return this.asks.filter((ask) => ask.verb === verb);
   }
 
@@ -67,7 +67,7 @@ export class ScriptedEngine implements Engine {
     return Promise.resolve();
   }
 
-  async #ask(ask: Ask): Promise<Reply> {
+  async #ask(ask: RunCommand): Promise<Reply> {
     this.asks.push(ask);
     return await this.answer(ask);
   }

@@ -6,12 +6,12 @@ import { describe, expect, test } from "vitest";
 import { explainJob } from "../../../../src/features/admin/explain.ts";
 import { readWorkers } from "../../../../src/features/admin/worker-registry.ts";
 import { QueueKeys } from "../../../../src/features/command/queue-keys.ts";
-import { BEATS_PER_SWEEP } from "../../../../src/features/worker/lease/stalled-job-sweeper.ts";
+import { HEARTBEATS_PER_SWEEP } from "../../../../src/features/worker/lease/stalled-job-sweeper.ts";
 import { EchoMQError } from "../../../../src/protocol/errors.ts";
 import { broken } from "./remote-engine.ts";
 import { QUEUE, WorkerWorld } from "./worker-world.ts";
 
-const BEAT_MS = 1000;
+const HEARTBEAT_MS = 1000;
 
 function setup() {
   const world = new WorkerWorld();
@@ -28,7 +28,7 @@ function setup() {
   const untilJustBefore = async (verb: "TURN" | "SWEEP"): Promise<void> => {
     const count = world.engine.sent(verb).length;
     while (world.engine.sent(verb).length === count) await world.advance(1);
-    await world.advance(BEATS_PER_SWEEP * BEAT_MS - 2);
+    await world.advance(HEARTBEATS_PER_SWEEP * HEARTBEAT_MS - 2);
   };
   return { world, startedAt, run, freeId, untilJustBefore };
 }
@@ -41,7 +41,7 @@ describe("an idle worker", () => {
     await world.advance(5000);
     const before = world.engine.acts.length;
     const beats = 600;
-    await world.advance(beats * BEAT_MS);
+    await world.advance(beats * HEARTBEAT_MS);
     const acts = world.engine.acts.slice(before);
     expect(acts.length).toBeLessThanOrEqual(beats);
     expect(acts.length).toBeGreaterThanOrEqual(beats - 1);
@@ -57,7 +57,7 @@ describe("an idle worker", () => {
     world.worker(run);
     await world.advance(5000);
     const before = world.engine.acts.length;
-    await world.advance(100 * BEAT_MS);
+    await world.advance(100 * HEARTBEAT_MS);
     expect(world.engine.acts.length - before).toBeLessThanOrEqual(100);
     await world.closeAll();
   });
@@ -68,7 +68,7 @@ describe("an idle worker", () => {
     await world.add();
     await world.advance(5000);
     const before = world.engine.acts.length;
-    await world.advance(300 * BEAT_MS);
+    await world.advance(300 * HEARTBEAT_MS);
     const acts = world.engine.acts.slice(before).filter(({ verb }) => verb !== "EXTENDM");
     expect(acts.length).toBeLessThanOrEqual(300);
     await world.closeAll();
@@ -116,9 +116,9 @@ describe("an idle worker", () => {
       world.worker(run);
       await world.advance(19_000);
       await untilJustBefore(verb);
-      await world.advance(BEATS_PER_SWEEP * BEAT_MS);
+      await world.advance(HEARTBEATS_PER_SWEEP * HEARTBEAT_MS);
       expect(startedAt).toHaveLength(1);
-      expect(startedAt[0]).toBeLessThanOrEqual(20_050 + BEAT_MS);
+      expect(startedAt[0]).toBeLessThanOrEqual(20_050 + HEARTBEAT_MS);
       await keeper.close({ timeout: 0 });
       await world.closeAll();
     }
@@ -133,9 +133,9 @@ describe("an idle worker", () => {
       await world.add();
       await world.jobs.claim(QUEUE, 1);
       const lapsedAt = world.elapsedMs + 1;
-      await world.advance(BEATS_PER_SWEEP * BEAT_MS + 1);
+      await world.advance(HEARTBEATS_PER_SWEEP * HEARTBEAT_MS + 1);
       expect(startedAt).toHaveLength(at + 1);
-      expect((startedAt.at(-1) ?? 0) - lapsedAt).toBeLessThanOrEqual(BEATS_PER_SWEEP * BEAT_MS);
+      expect((startedAt.at(-1) ?? 0) - lapsedAt).toBeLessThanOrEqual(HEARTBEATS_PER_SWEEP * HEARTBEAT_MS);
     }
     await world.closeAll();
   });
@@ -150,9 +150,9 @@ describe("an idle worker", () => {
     await world.advance(10_000);
     const from = world.elapsedMs;
     await world.jobs.enqueue(QUEUE, id, "{}");
-    await world.advance(BEAT_MS);
+    await world.advance(HEARTBEAT_MS);
     expect(startedAt).toHaveLength(1);
-    expect((startedAt[0] ?? 0) - from).toBeLessThanOrEqual(BEAT_MS);
+    expect((startedAt[0] ?? 0) - from).toBeLessThanOrEqual(HEARTBEAT_MS);
     expect(worker.health().isConsuming).toBe(true);
     await world.advance(30_000);
     expect(world.ports.logger.messages("warn").filter((line) => line.includes("sweeping failed"))).toHaveLength(1);
@@ -304,7 +304,7 @@ describe("expired jobs", () => {
     const worker = world.worker(run);
     await worker.pause();
     await world.jobs.admit(QUEUE, [{ id: await freeId(), payload: "{}", expireInMs: 100 }]);
-    await world.advance(BEATS_PER_SWEEP * BEAT_MS + 200);
+    await world.advance(HEARTBEATS_PER_SWEEP * HEARTBEAT_MS + 200);
     expect(await world.counts()).toMatchObject({ pending: 0, dead: 1 });
     expect(world.ports.logger.messages("warn")).toEqual([
       `queue ${QUEUE}: 1 jobs expired before starting and are now dead`,
@@ -322,8 +322,8 @@ describe("the health of an idle worker", () => {
       await world.advance(530);
       const { lastAnsweredAt = 0, lastAskedAt = 0, isConsuming } = worker.health();
       expect(isConsuming).toBe(true);
-      expect(world.ports.clock.now() - lastAnsweredAt).toBeLessThanOrEqual(BEAT_MS);
-      expect(world.ports.clock.now() - lastAskedAt).toBeLessThanOrEqual(BEAT_MS);
+      expect(world.ports.clock.now() - lastAnsweredAt).toBeLessThanOrEqual(HEARTBEAT_MS);
+      expect(world.ports.clock.now() - lastAskedAt).toBeLessThanOrEqual(HEARTBEAT_MS);
     }
     await world.closeAll();
   });

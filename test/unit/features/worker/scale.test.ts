@@ -7,7 +7,7 @@ import { describe, expect, test } from "vitest";
 import { WorkerCore } from "../../../../src/features/worker/worker.ts";
 import { WorkerWorld } from "./worker-world.ts";
 
-const BEAT_MS = 1000;
+const HEARTBEAT_MS = 1000;
 const THOUSAND = 1000;
 
 /** The most acts that leave within one window of so many ms. */
@@ -28,12 +28,12 @@ describe("a thousand queues in one process", () => {
       const lease = { engine: world.engine, release: async () => {} };
       world.workers.push(new WorkerCore(`queue-${at}`, () => {}, lease));
     }
-    await world.advance(5 * BEAT_MS);
+    await world.advance(5 * HEARTBEAT_MS);
     // The beat, the renewal of leases, the sweep. Delivery and schedulers set none while there is nothing of theirs.
     expect(world.ports.clock.timerCount - timersBefore).toBeLessThanOrEqual(3 * THOUSAND);
     const before = world.engine.acts.length;
     const beats = 10;
-    await world.advance(beats * BEAT_MS);
+    await world.advance(beats * HEARTBEAT_MS);
     const acts = world.engine.acts.slice(before);
     expect(acts.length).toBeLessThanOrEqual(beats * THOUSAND);
     // All were started in one step; in step they would send a thousand acts at once, evenly spread ten in 10 ms.

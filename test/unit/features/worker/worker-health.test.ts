@@ -1,11 +1,11 @@
 /** How a worker says that it does not work: the words, and when a restart is all that is left. */
 
 import { describe, expect, it, test } from "vitest";
-import { type HealthFacts, judgeHealth } from "../../../../src/features/worker/worker-health.ts";
+import { type HealthInput, judgeHealth } from "../../../../src/features/worker/worker-health.ts";
 import { EchoMQError } from "../../../../src/protocol/errors.ts";
 import { WorkerWorld } from "./worker-world.ts";
 
-const FACTS: HealthFacts = {
+const FACTS: HealthInput = {
   state: "running",
   engine: "ready",
   now: 100_000,
@@ -65,7 +65,7 @@ describe("the health verdict", () => {
     [{ begunAt: 99_000, lastAnsweredAt: 0 }, "starting", "the server has not answered yet"],
     [{ lastAnsweredAt: 0 }, "silent", "the server is not responding to job requests, no reply received yet"],
     [{ running: 4, stuck: 4 }, "stuck", "all slots are taken by 4 handlers that ignored their abort signal"],
-  ] as readonly (readonly [Partial<HealthFacts>, string, string])[])("of %j is %s", (facts, reason, reasonText) => {
+  ] as readonly (readonly [Partial<HealthInput>, string, string])[])("of %j is %s", (facts, reason, reasonText) => {
     expect(judgeHealth({ ...FACTS, ...facts })).toMatchObject({ isConsuming: false, reason, reasonText });
   });
 
@@ -74,7 +74,7 @@ describe("the health verdict", () => {
   });
 
   it("asks for a restart only where it helps, never for an unreachable server", () => {
-    const needs = (facts: Partial<HealthFacts>) => judgeHealth({ ...FACTS, ...facts }).needsRestart;
+    const needs = (facts: Partial<HealthInput>) => judgeHealth({ ...FACTS, ...facts }).needsRestart;
     expect(needs({ engine: "down", isFailing: true, lastError: AWAY, lastAnsweredAt: 20_000 })).toBe(false);
     expect(needs({ isFailing: true, lastError: AWAY, lastAnsweredAt: 20_000 })).toBe(false);
     expect(needs({ state: "starting" })).toBe(false);

@@ -7,7 +7,7 @@ import { WorkerCore } from "../../../../src/features/worker/worker.ts";
 import { createTestPorts } from "../../../../src/integrations/testing/test-ports.ts";
 import { nodePorts } from "../../../../src/runtime/platform/node-ports.ts";
 import { EmbeddedEngine } from "../../../../src/storage/embedded/embedded-engine.ts";
-import { LOOK_MS, YIELD_AFTER_MS, YIELD_AFTER_REPLIES } from "../../../../src/storage/embedded/event-loop-yield.ts";
+import { POLL_MS, YIELD_AFTER_MS, YIELD_AFTER_REPLIES } from "../../../../src/storage/embedded/event-loop-yield.ts";
 
 /** An engine whose time passes and whose event loop turns when the test says so. */
 function setup() {
@@ -112,7 +112,7 @@ describe("replies of the embedded engine", () => {
       expect(answers).toHaveLength(2 * (ms + 1));
       time.now += 1;
     }
-    expect(looks).toBe(100 / LOOK_MS);
+    expect(looks).toBe(100 / POLL_MS);
   });
 
   it("yield after many commands even if no time passes", async () => {
@@ -138,7 +138,7 @@ describe("replies of the embedded engine", () => {
       slices.length = 0;
       await work();
       // Each slice takes a millisecond: no more may follow one another than make a turn, and the one that passes it.
-      expect(Math.max(...slices)).toBeLessThanOrEqual(LOOK_MS + YIELD_AFTER_MS + 1);
+      expect(Math.max(...slices)).toBeLessThanOrEqual(POLL_MS + YIELD_AFTER_MS + 1);
       expect(slices.length).toBeGreaterThan(1);
     }
     await engine.close();

@@ -6,7 +6,7 @@ import type { Call } from "../../../../src/storage/valkey/call/call.ts";
 import type { Session } from "../../../../src/storage/valkey/client-types.ts";
 
 export class FakeSession implements Session {
-  readonly loginRefusal = undefined;
+  readonly loginRejection = undefined;
   /** Calls without an answer, oldest first, as text. */
   readonly sent: Call[] = [];
   readonly ends: string[] = [];

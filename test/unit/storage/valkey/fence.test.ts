@@ -1,8 +1,8 @@
 import { describe, expect, it } from "vitest";
 import type { Reply } from "../../../../src/core/engine/engine.ts";
-import { refusalError } from "../../../../src/core/engine/refusal.ts";
+import { errorFromReply } from "../../../../src/core/engine/rejection.ts";
 import { EchoMQError } from "../../../../src/protocol/errors.ts";
-import { type Ask, isFinalRefusal, passFence } from "../../../../src/storage/valkey/fence.ts";
+import { isFinalRejection, passFence, type RunCommand } from "../../../../src/storage/valkey/fence.ts";
 
 const OWN = { wireVersion: "echomq:4.0.0", isReadonly: false };
 
@@ -10,11 +10,11 @@ const OWN = { wireVersion: "echomq:4.0.0", isReadonly: false };
 function setup(answers: readonly Reply[]) {
   const asked: string[] = [];
   const left = [...answers];
-  const ask: Ask = (parts) => {
+  const ask: RunCommand = (parts) => {
     asked.push(parts.join(" "));
     const answer = left.shift();
     if (answer === undefined) throw new Error(`asked too much: ${asked.join(", ")}`);
-    if (typeof answer === "string" && answer.startsWith("-")) return Promise.reject(refusalError(answer.slice(1)));
+    if (typeof answer === "string" && answer.startsWith("-")) return Promise.reject(errorFromReply(answer.slice(1)));
     return Promise.resolve(answer);
   };
   return { ask, asked };
@@ -64,7 +64,7 @@ describe("the protocol version check", () => {
   ])("fails permanently on %s", async (refusal, code) => {
     const error: unknown = await passFence(setup([`-${refusal}`]).ask, OWN).catch((thrown: unknown) => thrown);
     expect(error).toMatchObject({ code });
-    expect(isFinalRefusal(error)).toBe(true);
+    expect(isFinalRejection(error)).toBe(true);
   });
 
   it.each(["LOADING", "BUSY", "READONLY", "CLUSTERDOWN", "MASTERDOWN", "OOM", "NOREPLICAS", "TRYAGAIN", "ERR what"])(
@@ -74,13 +74,13 @@ describe("the protocol version check", () => {
         (thrown: unknown) => thrown,
       );
       expect(claimed).toBeInstanceOf(EchoMQError);
-      expect(isFinalRefusal(claimed)).toBe(false);
+      expect(isFinalRejection(claimed)).toBe(false);
     },
   );
 
   it("is retried if there is no reply", () => {
-    expect(isFinalRefusal(new EchoMQError("timeout", "x"))).toBe(false);
-    expect(isFinalRefusal(new EchoMQError("disconnected", "x"))).toBe(false);
-    expect(isFinalRefusal(new Error("x"))).toBe(false);
+    expect(isFinalRejection(new EchoMQError("timeout", "x"))).toBe(false);
+    expect(isFinalRejection(new EchoMQError("disconnected", "x"))).toBe(false);
+    expect(isFinalRejection(new Error("x"))).toBe(false);
   });
 });

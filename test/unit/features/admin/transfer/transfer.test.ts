@@ -14,7 +14,7 @@ import { createTestPorts } from "../../../../../src/integrations/testing/test-po
 import { EchoMQError } from "../../../../../src/protocol/errors.ts";
 import { EmbeddedEngine } from "../../../../../src/storage/embedded/embedded-engine.ts";
 import { errorOf } from "../../queue/scripted-engine.ts";
-import { contentOf, FURNISHED, furnish } from "./furnished.ts";
+import { contentOf, FURNISHED, furnish } from "./populated-queue.ts";
 
 function setup() {
   const ports = createTestPorts();

@@ -1,16 +1,16 @@
 import { expect, test } from "vitest";
-import { LOOK_AHEAD_MAX } from "../../../../../src/core/support/defaults.ts";
-import { LookAhead } from "../../../../../src/features/worker/claim/prefetch-size.ts";
+import { PREFETCH_MAX } from "../../../../../src/core/support/defaults.ts";
+import { PrefetchSizer } from "../../../../../src/features/worker/claim/prefetch-size.ts";
 
 /** Look-ahead after so many runs of one length. */
 function after(runMs: number, options: { concurrency?: number; most?: number; runs?: number } = {}): number {
-  const lookAhead = new LookAhead(options.most ?? LOOK_AHEAD_MAX);
+  const lookAhead = new PrefetchSizer(options.most ?? PREFETCH_MAX);
   for (let run = 0; run < (options.runs ?? 50); run++) lookAhead.note(runMs);
   return lookAhead.size(options.concurrency ?? 1);
 }
 
 test("nothing is prefetched before the first handler has finished", () => {
-  expect(new LookAhead(LOOK_AHEAD_MAX).size(10)).toBe(0);
+  expect(new PrefetchSizer(PREFETCH_MAX).size(10)).toBe(0);
 });
 
 test("fast handlers prefetch 25 times the concurrency, up to 256", () => {
@@ -33,7 +33,7 @@ test("the option caps prefetch, and 0 disables it", () => {
 });
 
 test("after a job waited too long, prefetch resumes only after fast runs", () => {
-  const lookAhead = new LookAhead(LOOK_AHEAD_MAX);
+  const lookAhead = new PrefetchSizer(PREFETCH_MAX);
   lookAhead.note(0);
   lookAhead.tooSlow();
   expect(lookAhead.size(1)).toBe(0);

@@ -1,12 +1,12 @@
 /** Settlements as arguments of a TURN. */
 
 import { describe, expect, it } from "vitest";
-import { Terms } from "../../../../../src/features/command/retention-terms.ts";
+import { RetentionPolicy } from "../../../../../src/features/command/retention-policy.ts";
 import { Attempt, type SettlementOp } from "../../../../../src/features/worker/attempt.ts";
 import { SettlementQueue } from "../../../../../src/features/worker/claim/settlement-queue.ts";
 
 function setup() {
-  const queue = new SettlementQueue(new Terms({ completed: { count: 5, ms: 0 } }));
+  const queue = new SettlementQueue(new RetentionPolicy({ completed: { count: 5, ms: 0 } }));
   const push = (id: string, op: SettlementOp, values: readonly string[] = []) => {
     const claimed = { id, token: 1, payload: new Uint8Array(), name: "", opts: "", lane: "", stalled: 0, deferred: 0 };
     const attempt = new Attempt(claimed as unknown as Attempt["claimed"], 0, 0);

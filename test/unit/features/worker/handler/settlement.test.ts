@@ -8,7 +8,7 @@ import {
   snooze,
   UnrecoverableError,
 } from "../../../../../src/features/retry/control-error.ts";
-import { BACKOFF_ANSWER_MS_MAX } from "../../../../../src/features/worker/handler/handler-runner.ts";
+import { BACKOFF_RESULT_MS_MAX } from "../../../../../src/features/worker/handler/handler-runner.ts";
 import type { Handler } from "../../../../../src/features/worker/worker-events.ts";
 import type { WorkerOptions } from "../../../../../src/features/worker/worker-options.ts";
 import { type EchoMQError, isEchoMQError } from "../../../../../src/protocol/errors.ts";
@@ -117,11 +117,14 @@ describe("a handler's return value", () => {
     await world.closeAll();
   });
 
-  type Answer = (value: unknown) => void;
+  type CommandReply = (value: unknown) => void;
   test.each([
-    ["answers twice", thenable({ value: (done: Answer, fail: Answer) => [done(1), fail(2)] })],
-    ["throws after it answered", thenable({ value: (done: Answer) => [done(1), raise(new Error("late"))] })],
-    ["answers a thenable", thenable({ value: (done: Answer) => done(thenable({ value: (end: Answer) => end(1) })) })],
+    ["answers twice", thenable({ value: (done: CommandReply, fail: CommandReply) => [done(1), fail(2)] })],
+    ["throws after it answered", thenable({ value: (done: CommandReply) => [done(1), raise(new Error("late"))] })],
+    [
+      "answers a thenable",
+      thenable({ value: (done: CommandReply) => done(thenable({ value: (end: CommandReply) => end(1) })) }),
+    ],
   ])("is awaited like a promise: a thenable that %s", async (_name, value) => {
     const { world, failures, results } = await setup(() => value);
     await world.advance(10);
@@ -245,10 +248,10 @@ describe("an error thrown by a handler", () => {
         },
       },
     );
-    await world.advance(BACKOFF_ANSWER_MS_MAX * 3);
+    await world.advance(BACKOFF_RESULT_MS_MAX * 3);
     expect(failures.map(({ at, outcome }) => [at, outcome])).toEqual([
-      [BACKOFF_ANSWER_MS_MAX, "scheduled"],
-      [2 * BACKOFF_ANSWER_MS_MAX + 1000, "dead"],
+      [BACKOFF_RESULT_MS_MAX, "scheduled"],
+      [2 * BACKOFF_RESULT_MS_MAX + 1000, "dead"],
     ]);
     expect(asked).toEqual([1, 2]);
     expect(world.ports.logger.messages("warn")).toEqual([]);

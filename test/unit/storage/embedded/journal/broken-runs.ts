@@ -7,10 +7,10 @@ import { checkInvariants } from "../../../../../src/integrations/testing/invaria
 import { createTestPorts, type TestPorts } from "../../../../../src/integrations/testing/test-ports.ts";
 import { isEchoMQError } from "../../../../../src/protocol/errors.ts";
 import { EmbeddedEngine } from "../../../../../src/storage/embedded/embedded-engine.ts";
-import { BEAT_MS, SILENCE_MS } from "../../../../../src/storage/embedded/journal/folder-lock.ts";
+import { HEARTBEAT_MS, SILENCE_MS } from "../../../../../src/storage/embedded/journal/folder-lock.ts";
 import type { FsyncMode } from "../../../../../src/storage/embedded/journal/journal-start.ts";
-import { follow, historyOf, type Step, textOf } from "./course.ts";
 import { type Choose, type DiskFault, type DiskOperation, everyWay, TornDisk } from "./torn-disk.ts";
+import { follow, historyOf, type Step, textOf } from "./workload.ts";
 
 const FOLDER = "/store";
 
@@ -62,7 +62,7 @@ export async function openOn(
   });
   opening.catch(() => undefined);
   await ports.clock.settle();
-  if (!isOver) await ports.clock.advance(SILENCE_MS + BEAT_MS);
+  if (!isOver) await ports.clock.advance(SILENCE_MS + HEARTBEAT_MS);
   return await opening;
 }
 

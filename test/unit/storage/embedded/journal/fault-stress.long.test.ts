@@ -6,8 +6,8 @@ import { describe, expect, it } from "vitest";
 import { createRandom } from "../../../../../src/integrations/testing/test-ports.ts";
 import { rounds } from "../../../../random/rounds.ts";
 import { breakEverywhere } from "./broken-runs.ts";
-import { COURSE } from "./course.ts";
 import { REFUSALS, sweepFaults } from "./fault-sweep.ts";
+import { COURSE } from "./workload.ts";
 
 describe.each(["always", "everysec", "no"] as const)("with %s", (fsync) => {
   it.each(REFUSALS)(

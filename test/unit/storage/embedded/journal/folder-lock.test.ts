@@ -1,6 +1,11 @@
 import { describe, expect, it } from "vitest";
 import { createTestPorts, type TestPorts } from "../../../../../src/integrations/testing/test-ports.ts";
-import { BEAT_MS, FolderLock, NAMING_MS, SILENCE_MS } from "../../../../../src/storage/embedded/journal/folder-lock.ts";
+import {
+  FolderLock,
+  HEARTBEAT_MS,
+  NAMING_MS,
+  SILENCE_MS,
+} from "../../../../../src/storage/embedded/journal/folder-lock.ts";
 import { errorOf } from "../../../features/queue/scripted-engine.ts";
 import { MemoryFiles, systemError } from "./memory-files.ts";
 
@@ -64,7 +69,7 @@ describe("the lock of a folder", () => {
     const ports = createTestPorts();
     await take(files, { pid: 44, space: "first start" }, ports);
     files.uptimeMs = 60_000;
-    await ports.clock.advance(BEAT_MS);
+    await ports.clock.advance(HEARTBEAT_MS);
     // Started anew, and younger than the owner's machine was.
     files.uptimeMs = 30_000;
     const lock = await take(files, { pid: 45, space: "second start" }, createTestPorts());
@@ -109,7 +114,7 @@ describe("the lock of a folder", () => {
     };
     const lock = await FolderLock.take({ layer: { ...layer, list }, folder, ports });
     state.isGone = true;
-    await ports.clock.advance(BEAT_MS);
+    await ports.clock.advance(HEARTBEAT_MS);
     expect(lock.isHeld()).toBe(false);
     expect(() => lock.release()).not.toThrow();
   });
@@ -181,7 +186,7 @@ describe("the lock of a folder", () => {
       if (operation === "text") files.put(`${folder}/lock-000002`, Buffer.from(""));
       return undefined;
     };
-    await ports.clock.advance(BEAT_MS);
+    await ports.clock.advance(HEARTBEAT_MS);
     expect(lock.isHeld()).toBe(false);
   });
 
@@ -192,7 +197,7 @@ describe("the lock of a folder", () => {
     const texts = new Set<string>();
     for (let beat = 0; beat < 120; beat++) {
       texts.add(files.bytes("lock-000001").toString());
-      await ports.clock.advance(BEAT_MS);
+      await ports.clock.advance(HEARTBEAT_MS);
     }
     expect(texts.size).toBe(120);
     expect(new Set([...texts].map((text) => text.length)).size).toBe(1);

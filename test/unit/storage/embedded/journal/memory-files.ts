@@ -7,7 +7,7 @@
  */
 
 import { crc32 } from "node:zlib";
-import type { FileLayer, OpenFile, ProcessFacts } from "../../../../../src/storage/embedded/journal/file-layer.ts";
+import type { FileLayer, OpenFile, ProcessInfo } from "../../../../../src/storage/embedded/journal/file-layer.ts";
 
 /** One file: what the system has, and what the device has. */
 interface Content {
@@ -91,7 +91,7 @@ export class MemoryFiles {
   uptimeMs = 1000;
 
   /** The layer as one process sees it. */
-  layer(facts: Partial<ProcessFacts> = {}): FileLayer {
+  layer(facts: Partial<ProcessInfo> = {}): FileLayer {
     const own = { host: "here", pid: ++processes, space: "one", startedAt: "1", ...facts };
     this.running.add(own.pid);
     return {

@@ -3,7 +3,7 @@
 import type { Engine, Reply } from "../../../../../src/core/engine/engine.ts";
 import { createTestPorts, type TestPorts } from "../../../../../src/integrations/testing/test-ports.ts";
 import { EmbeddedEngine } from "../../../../../src/storage/embedded/embedded-engine.ts";
-import { BEAT_MS } from "../../../../../src/storage/embedded/journal/folder-lock.ts";
+import { HEARTBEAT_MS } from "../../../../../src/storage/embedded/journal/folder-lock.ts";
 import type { StoreOptions } from "../../../../../src/storage/embedded/journal/store-opening.ts";
 import { MemoryFiles } from "./memory-files.ts";
 
@@ -34,7 +34,7 @@ async function whileTimePasses<Result>(ports: TestPorts, promise: Promise<Result
   promise.then(settle, settle);
   // A task more than the microtasks that an opening takes; time passes only for one that waits for it.
   await new Promise((resolve) => setImmediate(resolve));
-  while (!state.isSettled) await ports.clock.advance(BEAT_MS);
+  while (!state.isSettled) await ports.clock.advance(HEARTBEAT_MS);
   return await promise;
 }
 

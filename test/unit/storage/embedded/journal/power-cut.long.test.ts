@@ -6,7 +6,7 @@
 import { expect, it } from "vitest";
 import { createRandom } from "../../../../../src/integrations/testing/test-ports.ts";
 import { breakEverywhere } from "./broken-runs.ts";
-import { COURSE } from "./course.ts";
+import { COURSE } from "./workload.ts";
 
 /** A snapshot is never written, or all the time. */
 const NEVER = 2 ** 40;

@@ -31,7 +31,7 @@ function setup(asideBytes?: number) {
     passed: [0],
     bytes: () => files.bytes(String(held.current.number)),
     record: (text: string) => {
-      buffer.add("SET", ["key", text], { now: 5, isInAct: true });
+      buffer.add("SET", ["key", text], { now: 5, isInOperation: true });
       buffer.seal({ salt: held.current.salt, durable: undefined });
     },
     write: () => {

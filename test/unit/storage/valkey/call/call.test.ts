@@ -6,7 +6,7 @@ function setup(content: CallContent) {
   const call = new Call(
     {
       onReply: (_call, reply) => told.push(["reply", reply]),
-      onRefusal: (_call, text) => told.push(["refusal", text]),
+      onErrorReply: (_call, text) => told.push(["refusal", text]),
       onLost: (_call, cause) => told.push(["lost", cause]),
     },
     content,

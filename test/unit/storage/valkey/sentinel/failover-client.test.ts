@@ -10,7 +10,7 @@ import { FakeSession } from "../fake-session.ts";
 
 type Opened = FakeSession & { readonly events: SessionEvents };
 
-const IGNORE = { onOpen() {}, onMessage() {}, onEnd() {}, onReply() {}, onRefusal() {}, onLost() {} };
+const IGNORE = { onOpen() {}, onMessage() {}, onEnd() {}, onReply() {}, onErrorReply() {}, onLost() {} };
 
 /** Four sockets to `a:1`, which the first sentinel named. Sentinels name `answers` on subscribing. */
 async function setup(answers = ["a", "a"]) {

@@ -2,7 +2,7 @@ import { describe, expect, it } from "vitest";
 import { createTestPorts } from "../../../../../src/integrations/testing/test-ports.ts";
 import { EchoMQError } from "../../../../../src/protocol/errors.ts";
 import type { Client, Session, SessionEvents } from "../../../../../src/storage/valkey/client-types.ts";
-import { BEAT_MS, BEAT_TIMEOUT_MS, Link } from "../../../../../src/storage/valkey/session/link.ts";
+import { HEARTBEAT_MS, HEARTBEAT_TIMEOUT_MS, Link } from "../../../../../src/storage/valkey/session/link.ts";
 import { tlsFault } from "../../../../../src/storage/valkey/session/tls-fault.ts";
 import { FakeSession } from "../fake-session.ts";
 
@@ -131,13 +131,13 @@ describe("a link", () => {
     const { link, last, rise, ports } = setup();
     link.start();
     await rise();
-    await ports.clock.advance(BEAT_MS);
+    await ports.clock.advance(HEARTBEAT_MS);
     expect(last().session.texts).toEqual(["PING"]);
     last().session.refuse("NOPERM any answer is a sign of life");
-    await ports.clock.advance(BEAT_MS);
+    await ports.clock.advance(HEARTBEAT_MS);
     expect(last().session.texts).toEqual(["PING"]);
-    expect(BEAT_MS + BEAT_TIMEOUT_MS).toBeLessThan(15_000);
-    await ports.clock.advance(BEAT_TIMEOUT_MS - 1);
+    expect(HEARTBEAT_MS + HEARTBEAT_TIMEOUT_MS).toBeLessThan(15_000);
+    await ports.clock.advance(HEARTBEAT_TIMEOUT_MS - 1);
     expect(last().session.ends).toEqual([]);
     await ports.clock.advance(1);
     expect(last().session.ends).toEqual(["dead"]);
@@ -148,11 +148,11 @@ describe("a link", () => {
     link.start();
     await rise();
     for (let reply = 0; reply < 5; reply++) {
-      await ports.clock.advance(BEAT_MS - 1);
+      await ports.clock.advance(HEARTBEAT_MS - 1);
       Object.assign(last().session, { repliedAt: ports.clock.now() });
     }
     expect(last().session.texts).toEqual([]);
-    await ports.clock.advance(BEAT_MS);
+    await ports.clock.advance(HEARTBEAT_MS);
     expect(last().session.texts).toEqual(["PING"]);
   });
 

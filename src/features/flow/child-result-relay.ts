@@ -15,14 +15,14 @@ import { deliverSignals } from "./flow-delivery.ts";
 export const PASSES_PER_ROUND_MAX = 100;
 
 /** The initial retry delay. It doubles up to the maximum. */
-export const PUMP_REST_MS_MIN = 50;
-export const PUMP_REST_MS_MAX = 5000;
+export const RELAY_RETRY_MS_MIN = 50;
+export const RELAY_RETRY_MS_MAX = 5000;
 
 /** Maximum parent outboxes to drain per round. */
 const FURTHER_MAX = 1000;
 
-/** Dependencies of {@link OutboxPump}. */
-export interface OutboxPumpOptions extends PeriodicOptions {
+/** Dependencies of {@link ChildResultRelay}. */
+export interface ChildResultRelayOptions extends PeriodicOptions {
   readonly engine: Engine;
   readonly queue: string;
   readonly logger: Logger;
@@ -31,14 +31,14 @@ export interface OutboxPumpOptions extends PeriodicOptions {
 }
 
 /** The outbox relay of one queue. */
-export class OutboxPump extends PeriodicService {
-  readonly #options: OutboxPumpOptions;
-  #restMs = 0;
+export class ChildResultRelay extends PeriodicService {
+  readonly #options: ChildResultRelayOptions;
+  #retryMs = 0;
   #isEnded = false;
   /** The last round ended before the outbox was empty. */
   #isBehind = false;
 
-  constructor(options: OutboxPumpOptions) {
+  constructor(options: ChildResultRelayOptions) {
     super(options);
     this.#options = options;
   }
@@ -47,7 +47,7 @@ export class OutboxPump extends PeriodicService {
   async drained(): Promise<void> {
     if (!this.isRunning || this.#options.engine.state !== "ready") return;
     await super.stop();
-    await this.#pumpAll();
+    await this.#relayAll();
   }
 
   /** Stops after the current pass. */
@@ -61,7 +61,7 @@ export class OutboxPump extends PeriodicService {
   }
 
   protected override nextDelayMs(): number {
-    if (this.#restMs > 0) return this.#restMs;
+    if (this.#retryMs > 0) return this.#retryMs;
     return this.#isBehind ? 0 : (this.#options.idleMs ?? Number.POSITIVE_INFINITY);
   }
 
@@ -69,14 +69,14 @@ export class OutboxPump extends PeriodicService {
     if (this.#options.engine.state !== "ready") return;
     this.#isBehind = false;
     // Assume failure until the round succeeds.
-    this.#restMs = Math.min(Math.max(this.#restMs * 2, PUMP_REST_MS_MIN), PUMP_REST_MS_MAX);
-    const failure = await this.#pumpAll();
+    this.#retryMs = Math.min(Math.max(this.#retryMs * 2, RELAY_RETRY_MS_MIN), RELAY_RETRY_MS_MAX);
+    const failure = await this.#relayAll();
     if (failure !== undefined) throw failure.error;
-    this.#restMs = 0;
+    this.#retryMs = 0;
   }
 
   /** Drains this outbox, then those of ancestors that failed as a result. Returns the first error. */
-  async #pumpAll(): Promise<{ readonly error: unknown } | undefined> {
+  async #relayAll(): Promise<{ readonly error: unknown } | undefined> {
     const queues = new Set([this.#options.queue]);
     let failure: { readonly error: unknown } | undefined;
     let visits = 0;

@@ -16,7 +16,7 @@ import { type LaneStatus, readLaneStatuses } from "../lane/lane-status.ts";
 export const LISTED_NAMES_MAX = 20;
 
 /** The parsed reply of `EXPLAIN`. */
-export interface Facts {
+export interface ExplainState {
   readonly now: number;
   readonly state: StateAnswer;
   readonly score: number;
@@ -36,7 +36,7 @@ export interface Facts {
 }
 
 /** The state of the queue's limits. */
-export interface LimitFacts {
+export interface LimitState {
   /** Maximum active jobs; 0 for no limit. */
   readonly concurrency: number;
   /** When the queue may start jobs again, in server ms; 0 if it is not throttled. */
@@ -46,7 +46,7 @@ export interface LimitFacts {
 }
 
 /** The state of the job's lane. */
-export interface LaneFacts {
+export interface LaneState {
   readonly counts: LaneStatus;
   /** Whether the queue has `fairness: "slots"`. */
   readonly sharesSlots: boolean;
@@ -57,7 +57,7 @@ export interface LaneFacts {
 }
 
 /** The children that a parent is waiting for. */
-interface WaitFacts {
+interface WaitState {
   readonly open: number;
   readonly children: readonly ParentName[];
   /** The deadline in server ms, if any. */
@@ -66,9 +66,9 @@ interface WaitFacts {
 
 /** Conditions that may block a waiting job. */
 export interface Holds {
-  readonly wait: WaitFacts | undefined;
-  readonly lane: LaneFacts | undefined;
-  readonly limits: LimitFacts | undefined;
+  readonly wait: WaitState | undefined;
+  readonly lane: LaneState | undefined;
+  readonly limits: LimitState | undefined;
 }
 
 /** The queue to read from. */
@@ -78,8 +78,12 @@ export interface ExplainSource {
 }
 
 /** Reads a parent's open children. Skips other jobs. */
-async function readWait({ engine, keys }: ExplainSource, id: string, facts: Facts): Promise<WaitFacts | undefined> {
-  if (facts.state !== "awaiting_children") return undefined;
+async function readWait(
+  { engine, keys }: ExplainSource,
+  id: string,
+  info: ExplainState,
+): Promise<WaitState | undefined> {
+  if (info.state !== "awaiting_children") return undefined;
   const [open, children, until] = await Promise.all([
     openChildren(engine, keys.queue, id),
     readChildren(engine, keys.queue, id, (seen) => openOf(seen).length >= LISTED_NAMES_MAX),
@@ -98,11 +102,11 @@ function openOf(children: readonly Child[]): Child[] {
 }
 
 /** Reads the queue and lane conditions that may block a waiting job. */
-export async function readHolds(source: ExplainSource, id: string, facts: Facts): Promise<Holds> {
+export async function readHolds(source: ExplainSource, id: string, info: ExplainState): Promise<Holds> {
   const [lane, limits, wait] = await Promise.all([
-    readLane(source, id, facts),
-    readLimits(source, id, facts),
-    readWait(source, id, facts),
+    readLane(source, id, info),
+    readLimits(source, id, info),
+    readWait(source, id, info),
   ]);
   return { lane, limits, wait };
 }
@@ -111,8 +115,8 @@ export async function readHolds(source: ExplainSource, id: string, facts: Facts)
 async function readLimits(
   { engine, keys }: ExplainSource,
   id: string,
-  { state }: Facts,
-): Promise<LimitFacts | undefined> {
+  { state }: ExplainState,
+): Promise<LimitState | undefined> {
   if (state !== "pending") return undefined;
   const [ceiling, rest, stored] = await Promise.all([
     engine.command(["HGET", keys.meta, "concurrency"]),
@@ -129,8 +133,12 @@ async function readLimits(
 }
 
 /** Reads the state of a waiting job's lane, if it has one. */
-async function readLane({ engine, keys }: ExplainSource, id: string, facts: Facts): Promise<LaneFacts | undefined> {
-  const { lane, state } = facts;
+async function readLane(
+  { engine, keys }: ExplainSource,
+  id: string,
+  info: ExplainState,
+): Promise<LaneState | undefined> {
+  const { lane, state } = info;
   // Another client may have written an invalid lane name. No lane blocks the job in that case.
   if (lane === undefined || state !== "pending" || !isName(lane)) return undefined;
   const lanes = new Lanes(engine);
@@ -145,7 +153,7 @@ async function readLane({ engine, keys }: ExplainSource, id: string, facts: Fact
 }
 
 /** Parses the reply of `EXPLAIN`. */
-export function factsOf(parts: readonly Reply[]): Facts {
+export function infoOf(parts: readonly Reply[]): ExplainState {
   const [now, state, score, rank, paused, active, attempts, name, group, owner, error, stalled, deferred, cancel] =
     parts;
   return {

@@ -8,7 +8,7 @@
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 
-export interface CommandFacts {
+export interface CommandInfo {
   /** Argument count, including the name. A negative value is a minimum. */
   readonly arity: number;
   readonly flags: readonly string[];
@@ -170,12 +170,12 @@ const FACTS = {
 export type CommandName = keyof typeof FACTS;
 
 /** Command metadata by name. */
-export const COMMAND_FACTS: ReadonlyMap<string, CommandFacts> = new Map(
-  Object.entries(FACTS).map(([name, line]) => [name, commandFacts(line)]),
+export const COMMAND_INFO: ReadonlyMap<string, CommandInfo> = new Map(
+  Object.entries(FACTS).map(([name, line]) => [name, commandInfo(line)]),
 );
 
 /** Parses a metadata line. Also used for the server's own commands. */
-export function commandFacts(line: string): CommandFacts {
+export function commandInfo(line: string): CommandInfo {
   const [arity, flags = "", firstKey, lastKey, keyStep, categories = ""] = line.split(" ");
   return {
     arity: Number(arity),
@@ -188,7 +188,7 @@ export function commandFacts(line: string): CommandFacts {
 }
 
 /** Whether a command accepts this many arguments, excluding its name. */
-export function takes(facts: CommandFacts, args: number): boolean {
+export function takes(facts: CommandInfo, args: number): boolean {
   return facts.arity < 0 ? args + 1 >= -facts.arity : args + 1 === facts.arity;
 }
 
@@ -196,7 +196,7 @@ export function takes(facts: CommandFacts, args: number): boolean {
  * Key indexes among the arguments, excluding the name. For `XREAD` and `XREADGROUP` they follow `STREAMS`, which the
  * metadata cannot express.
  */
-export function keyPositions(facts: CommandFacts, args: readonly Bytes[]): number[] {
+export function keyPositions(facts: CommandInfo, args: readonly Bytes[]): number[] {
   if (facts.flags.includes("movablekeys")) return streamPositions(args);
   const positions: number[] = [];
   if (facts.firstKey === 0) return positions;

@@ -40,9 +40,9 @@ interface Holding extends IdBlock {
 }
 
 /** The ID source of a connection to a server. */
-export class ReservedMint {
+export class ReservedIdGenerator {
   static {
-    shareClass(ReservedMint, "ReservedMint");
+    shareClass(ReservedIdGenerator, "ReservedIdGenerator");
   }
 
   readonly #engine: Engine;
@@ -65,7 +65,7 @@ export class ReservedMint {
     return this.#engine.ports.clock.now() + (this.#holding?.offsetMs ?? 0);
   }
 
-  tryMint(namespace: string): string | undefined {
+  tryGenerateId(namespace: string): string | undefined {
     const holding = this.#holding;
     // A new caller must not overtake those that wait.
     if (holding === undefined || this.#ready !== undefined) return undefined;

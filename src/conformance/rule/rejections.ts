@@ -42,7 +42,7 @@ const ROW_ID = "JOB00000000000";
 
 const VERB_NAMES = Object.keys(VERBS) as Verb[];
 
-export const refusalScenarios: readonly ScenarioDraft[] = [
+export const rejectionScenarios: readonly ScenarioDraft[] = [
   {
     name: "refuse_shape",
     contract: "Every command first rejects a wrong number of keys or arguments with its own error message.",

@@ -1,10 +1,10 @@
 /** How the ends of children reach parents in other queues: who carries them, when, and through which trouble. */
 
 import { describe, expect, it, onTestFinished } from "vitest";
+import { RELAY_RETRY_MS_MAX } from "../../../../src/features/flow/child-result-relay.ts";
 import { deliverSignals } from "../../../../src/features/flow/flow-delivery.ts";
 import type { FlowJob } from "../../../../src/features/flow/flow-literal.ts";
-import { FlowRelayCore, type FlowRelayOptions } from "../../../../src/features/flow/flow-pump.ts";
-import { PUMP_REST_MS_MAX } from "../../../../src/features/flow/outbox-pump.ts";
+import { FlowRelayCore, type FlowRelayOptions } from "../../../../src/features/flow/flow-relay.ts";
 import { EchoMQError } from "../../../../src/protocol/errors.ts";
 import type { RemoteEngine } from "../worker/remote-engine.ts";
 import { FlowWorld } from "./flow-world.ts";
@@ -108,11 +108,11 @@ describe("a worker", () => {
     await world.advance(60_000);
     const rests = [...new Set(tries)].map((at, index, all) => at - (all[index - 1] ?? at)).slice(1);
     expect(rests.slice(0, 3)).toEqual([50, 100, 200]);
-    expect(Math.max(...rests)).toBe(PUMP_REST_MS_MAX);
+    expect(Math.max(...rests)).toBe(RELAY_RETRY_MS_MAX);
     expect(tries.length).toBeLessThan(200);
     expect(await outboxOf(world)).toBe(5);
     engine.faultOf = () => undefined;
-    await world.advance(PUMP_REST_MS_MAX);
+    await world.advance(RELAY_RETRY_MS_MAX);
     expect(await job.getState()).toBe("pending");
     expect(await outboxOf(world)).toBe(0);
   });

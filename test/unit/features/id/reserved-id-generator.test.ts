@@ -1,11 +1,11 @@
 import { describe, expect, it } from "vitest";
-import { openMint } from "../../../../src/features/id/id-source.ts";
+import { openIdGenerator } from "../../../../src/features/id/id-source.ts";
 import { EchoMQError } from "../../../../src/protocol/errors.ts";
 import { idParts } from "../../../../src/protocol/id.ts";
 import { errorOf, ScriptedEngine } from "../queue/scripted-engine.ts";
-import { startWorld } from "./mint-world.ts";
+import { startWorld } from "./id-world.ts";
 
-describe("ReservedMint", () => {
+describe("ReservedIdGenerator", () => {
   it("generates no ID before a block is reserved", async () => {
     const { startProcess } = startWorld();
     const { source, mint } = startProcess(1);
@@ -160,36 +160,42 @@ describe("ReservedMint", () => {
   });
 });
 
-describe("openMint", () => {
+describe("openIdGenerator", () => {
   it("shares one generator among the queues of an engine", async () => {
     const engine = new ScriptedEngine();
-    const [a, b] = [openMint(engine, undefined, () => undefined), openMint(engine, undefined, () => undefined)];
-    const ids = Array.from({ length: 50 }, (_, at) => (at % 2 === 0 ? a : b).tryMint("JOB") ?? "");
+    const [a, b] = [
+      openIdGenerator(engine, undefined, () => undefined),
+      openIdGenerator(engine, undefined, () => undefined),
+    ];
+    const ids = Array.from({ length: 50 }, (_, at) => (at % 2 === 0 ? a : b).tryGenerateId("JOB") ?? "");
     expect(ids).toEqual([...new Set(ids)].sort());
     await a.release();
-    expect((b.tryMint("JOB") ?? "") > (ids.at(-1) ?? "")).toBe(true);
+    expect((b.tryGenerateId("JOB") ?? "") > (ids.at(-1) ?? "")).toBe(true);
   });
 
   it("uses the given node number", () => {
-    const mint = openMint(new ScriptedEngine(undefined, "valkey"), 9, () => undefined);
-    expect(idParts(mint.tryMint("JOB") ?? "").node).toBe(9);
+    const mint = openIdGenerator(new ScriptedEngine(undefined, "valkey"), 9, () => undefined);
+    expect(idParts(mint.tryGenerateId("JOB") ?? "").node).toBe(9);
   });
 
   it("reserves no block on an embedded engine", () => {
     const engine = new ScriptedEngine();
-    openMint(engine, undefined, () => undefined).tryMint("JOB");
+    openIdGenerator(engine, undefined, () => undefined).tryGenerateId("JOB");
     expect(engine.asks).toEqual([]);
   });
 
   it("closes a shared source with its last user", async () => {
     const { startProcess } = startWorld();
     const { engine } = startProcess(3);
-    const [a, b] = [openMint(engine, undefined, () => undefined), openMint(engine, undefined, () => undefined)];
+    const [a, b] = [
+      openIdGenerator(engine, undefined, () => undefined),
+      openIdGenerator(engine, undefined, () => undefined),
+    ];
     await a.whenReady();
     await a.release();
     await a.release();
-    expect(b.tryMint("JOB")).toBeDefined();
+    expect(b.tryGenerateId("JOB")).toBeDefined();
     await b.release();
-    expect(b.tryMint("JOB")).toBeUndefined();
+    expect(b.tryGenerateId("JOB")).toBeUndefined();
   });
 });

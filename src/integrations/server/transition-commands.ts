@@ -8,11 +8,11 @@ import type { Bytes } from "../../protocol/bytes.ts";
 import { REVISION } from "../../protocol/revision.generated.ts";
 import { VERBS, type Verb, type VerbShape } from "../../protocol/verbs.generated.ts";
 import { CommandError } from "../../storage/embedded/store/command-error.ts";
-import { actFrame, bulk, OK } from "./frames.ts";
+import { bulk, OK, transitionFrame } from "./frames.ts";
 import type { ServedRows } from "./served-command.ts";
 import type { Session } from "./session.ts";
 
-export const actCommands: ServedRows = {
+export const transitionCommands: ServedRows = {
   "EMQ.FENCE": ["-1 readonly,fast 0 0 0 read,fast", fence],
   "EMQ.REVISION": ["1 readonly,fast 0 0 0 read,fast", () => bulk(REVISION)],
   ...Object.fromEntries(
@@ -29,7 +29,7 @@ function actOf(verb: Verb) {
     if (count === undefined) throw new CommandError(`ERR wrong number of arguments for 'EMQ.${verb}' command`);
     const keys = keyCount(count, rest.length);
     if (keys === undefined) throw new CommandError(`ERR EMQ.${verb} takes ${VERBS[verb].keys.length} keys`);
-    return actFrame(session.hub.adapter.act(verb, rest.slice(0, keys), rest.slice(keys)), session.resp);
+    return transitionFrame(session.hub.adapter.act(verb, rest.slice(0, keys), rest.slice(keys)), session.resp);
   };
 }
 
@@ -47,7 +47,7 @@ function fence({ hub }: Session, words: readonly Bytes[]): Bytes {
     throw new CommandError("ERR wrong number of arguments for 'EMQ.FENCE' command");
   }
   if (count !== "0") throw new CommandError("ERR EMQ.FENCE takes 0 keys");
-  const refusal = hub.adapter.fenceRefusal();
+  const refusal = hub.adapter.versionRejection();
   if (refusal !== undefined) throw refusal;
   const own = hub.adapter.wireVersion;
   if (version === own) return OK;

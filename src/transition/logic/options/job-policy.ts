@@ -2,7 +2,7 @@
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
-import { ALL, plainTerms, type Terms } from "../finish/retention.ts";
+import { ALL, defaultPolicy, type RetentionPolicy } from "../finish/retention.ts";
 import { integerMember, jsonMember } from "./json-member.ts";
 
 /** How many dead jobs are kept by default. */
@@ -32,15 +32,15 @@ function retainedCount(s: Server, option: Bytes): number {
 }
 
 /** Returns the policy that a Node.js worker with default settings would send for a job. */
-export function jobTerms(s: Server, opts: Bytes): Terms {
-  const terms = plainTerms();
+export function jobPolicy(s: Server, opts: Bytes): RetentionPolicy {
+  const policy = defaultPolicy();
   const completed = jsonMember(s, opts, "removeOnComplete");
   const dead = jsonMember(s, opts, "removeOnFail");
-  terms.doneCount = retainedCount(s, completed);
-  if (terms.doneCount >= 0) terms.doneMs = integerMember(s, completed, "age", ALL, 0);
-  terms.deadCount = retainedCount(s, dead);
-  if (terms.deadCount >= 0) terms.deadMs = integerMember(s, dead, "age", ALL, 0);
-  else terms.deadCount = DEAD_KEPT;
-  terms.resultMs = keepResultOf(s, opts);
-  return terms;
+  policy.doneCount = retainedCount(s, completed);
+  if (policy.doneCount >= 0) policy.doneMs = integerMember(s, completed, "age", ALL, 0);
+  policy.deadCount = retainedCount(s, dead);
+  if (policy.deadCount >= 0) policy.deadMs = integerMember(s, dead, "age", ALL, 0);
+  else policy.deadCount = DEAD_KEPT;
+  policy.resultMs = keepResultOf(s, opts);
+  return policy;
 }

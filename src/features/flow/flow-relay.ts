@@ -7,11 +7,11 @@
  */
 
 import type { Logger } from "../../core/engine/ports.ts";
-import { BEAT_MS_DEFAULT, FLOW_PUMP_QUEUES_MAX } from "../../core/support/defaults.ts";
+import { FLOW_RELAY_QUEUES_MAX, HEARTBEAT_MS_DEFAULT } from "../../core/support/defaults.ts";
 import type { Duration } from "../../core/support/duration.ts";
 import type { EngineLease } from "../../core/support/engine-lease.ts";
 import { type QueueServiceKind, QueueServices } from "../command/queue-services.ts";
-import { OutboxPump } from "./outbox-pump.ts";
+import { ChildResultRelay } from "./child-result-relay.ts";
 
 /** Options of a flow relay. */
 export interface FlowRelayOptions {
@@ -23,14 +23,14 @@ export interface FlowRelayOptions {
   readonly logger?: Logger;
 }
 
-const KIND: QueueServiceKind<OutboxPump> = {
+const KIND: QueueServiceKind<ChildResultRelay> = {
   owner: "FlowRelay",
   example: 'new FlowRelay(["files"], { connection })',
-  queuesMax: FLOW_PUMP_QUEUES_MAX,
-  beatMsDefault: BEAT_MS_DEFAULT,
-  make: (options) => new OutboxPump(options),
-  cue: "f",
-  deafText: "Could not subscribe to child results; polling instead",
+  queuesMax: FLOW_RELAY_QUEUES_MAX,
+  heartbeatMsDefault: HEARTBEAT_MS_DEFAULT,
+  make: (options) => new ChildResultRelay(options),
+  trigger: "f",
+  unsubscribedText: "Could not subscribe to child results; polling instead",
   failureText: "could not deliver child results",
   beforeStop: (pump) => pump.drained(),
 };
@@ -38,7 +38,7 @@ const KIND: QueueServiceKind<OutboxPump> = {
 /** Delivers child outcomes to parents in other queues. */
 export class FlowRelayCore implements AsyncDisposable {
   readonly queueNames: readonly string[];
-  readonly #pumps: QueueServices<OutboxPump>;
+  readonly #pumps: QueueServices<ChildResultRelay>;
 
   /**
    * Starts delivering.

@@ -10,7 +10,7 @@ import { type ErrorCode, WIRE_ERRORS } from "../../protocol/error-codes.generate
 import { EchoMQError } from "../../protocol/errors.ts";
 
 /** Error prefixes that mean the call did not run and can be retried (docs/protocol/calls.md). */
-const BUSY_WORDS: ReadonlySet<string> = new Set([
+const BUSY_PREFIXES: ReadonlySet<string> = new Set([
   "TRYAGAIN",
   "ASK",
   "MOVED",
@@ -30,7 +30,7 @@ const CODES: ReadonlyMap<string, ErrorCode> = new Map<string, ErrorCode>([
   ["NOAUTH", "auth"],
   ["WRONGPASS", "auth"],
   ["OOM", "out_of_memory"],
-  ...[...BUSY_WORDS].map((word): [string, ErrorCode] => [word, "server_busy"]),
+  ...[...BUSY_PREFIXES].map((word): [string, ErrorCode] => [word, "server_busy"]),
 ]);
 
 /** Advice appended to server errors. */
@@ -45,15 +45,15 @@ const ADVICE: ReadonlyMap<string, string> = new Map([
 const CLUSTER_DOWN = /^ERR .* while the cluster is down/;
 
 /** Returns the first word of an error reply, which is its class. */
-export function refusalWord(text: Bytes): string {
+export function errorPrefix(text: Bytes): string {
   if (CLUSTER_DOWN.test(text)) return "CLUSTERDOWN";
   const end = text.indexOf(" ");
   return end < 0 ? text : text.slice(0, end);
 }
 
 /** Whether this error prefix means that the call did not run and can be resent. */
-export function isBusyWord(word: string): boolean {
-  return BUSY_WORDS.has(word);
+export function isBusyPrefix(word: string): boolean {
+  return BUSY_PREFIXES.has(word);
 }
 
 const UNKNOWN_COMMAND =
@@ -75,8 +75,8 @@ export function withoutScriptPrefix(text: Bytes): Bytes {
 const SCRIPT_PERMISSION = /^ERR (?:ACL failure in script|The user executing the script can't)/;
 
 /** Builds an error from the server's text, with advice where needed. */
-export function refusalError(text: Bytes): EchoMQError {
-  const word = refusalWord(text);
+export function errorFromReply(text: Bytes): EchoMQError {
+  const word = errorPrefix(text);
   const code = SCRIPT_PERMISSION.test(text) ? "permission" : CODES.get(word);
   return new EchoMQError(code ?? "refused", advised(textOf(text), ADVICE.get(word)));
 }

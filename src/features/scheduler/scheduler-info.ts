@@ -13,13 +13,13 @@ import { ENDED_AT, wholeOf } from "./repeat-commands.ts";
 import type { OverlapPolicy, RepeatPlan } from "./scheduler-options.ts";
 
 /** The fields derived from the rule and policy. */
-type ScheduleFacts = Pick<
+type ScheduleInfo = Pick<
   JobSchedulerInfo,
   "every" | "pattern" | "tz" | "dst" | "offset" | "startDate" | "missed" | "jitter"
 >;
 
 /** Converts a rule and policy to public fields. */
-function scheduleFacts(rule: RecurrenceRule, policy: FiringPolicy): ScheduleFacts {
+function scheduleInfo(rule: RecurrenceRule, policy: FiringPolicy): ScheduleInfo {
   const { every, pattern, tz = "UTC", missing = "shift", repeated = defaultRepeated(rule), offset = 0, start } = rule;
   return {
     every,
@@ -34,7 +34,7 @@ function scheduleFacts(rule: RecurrenceRule, policy: FiringPolicy): ScheduleFact
 }
 
 /** Converts a stored record and its payload to public fields. */
-export function storedFacts(
+export function storedInfo(
   id: string,
   stored: { readonly record: ReadonlyMap<string, Bytes>; readonly nextAtMs: number; readonly data: unknown },
 ): JobSchedulerInfo {
@@ -48,7 +48,7 @@ export function storedFacts(
     id,
     name: text("name") ?? NAME_DEFAULT,
     data,
-    ...scheduleFacts(jsonOr(text("rule")), jsonOr(text("policy"))),
+    ...scheduleInfo(jsonOr(text("rule")), jsonOr(text("policy"))),
     endDate: dateOf(number("until")),
     limit: number("limit"),
     overlap: (text("overlap") ?? "allow") as OverlapPolicy,
@@ -62,7 +62,7 @@ export function storedFacts(
 }
 
 /** Builds the public fields of a newly created scheduler. */
-export function freshFacts(
+export function freshInfo(
   id: string,
   made: { readonly plan: RepeatPlan; readonly draft: Draft; readonly firstAtMs: number },
 ): JobSchedulerInfo {
@@ -71,7 +71,7 @@ export function freshFacts(
     id,
     name: draft.name,
     data: draft.data,
-    ...scheduleFacts(plan.recurrence.rule, plan.policy),
+    ...scheduleInfo(plan.recurrence.rule, plan.policy),
     endDate: dateOf(plan.untilMs),
     limit: plan.limit,
     overlap: plan.overlap,

@@ -4,7 +4,7 @@
  */
 
 import type { Engine, Reply } from "../../../../src/core/engine/engine.ts";
-import { ReservedMint } from "../../../../src/features/id/reserved-mint.ts";
+import { ReservedIdGenerator } from "../../../../src/features/id/reserved-id-generator.ts";
 import { createTestPorts } from "../../../../src/integrations/testing/test-ports.ts";
 import { VirtualClock } from "../../../../src/integrations/testing/virtual-clock.ts";
 import { EmbeddedEngine } from "../../../../src/storage/embedded/embedded-engine.ts";
@@ -39,8 +39,8 @@ export function startWorld() {
         return await server.command(parts);
       },
     } as unknown as Engine;
-    const source = new ReservedMint(engine, (error) => errors.push(error));
-    const mint = () => source.tryMint("JOB");
+    const source = new ReservedIdGenerator(engine, (error) => errors.push(error));
+    const mint = () => source.tryGenerateId("JOB");
     const mintSoon = async () => {
       const id = mint();
       if (id !== undefined) return id;

@@ -104,7 +104,7 @@ export interface TermsSource {
 }
 
 /** A {@link TermsSource} pre-encoded as `TURN` arguments, for cheap comparison. */
-export class Terms {
+export class RetentionPolicy {
   /** keep_n, keep_ms, dead_n, dead_ms, result_ms. */
   readonly args: readonly Bytes[];
   /** The joined arguments, for equality checks. */

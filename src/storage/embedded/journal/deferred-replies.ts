@@ -15,7 +15,7 @@ export interface Held {
   readonly lost: (error: EchoMQError) => void;
 }
 
-export class HeldAnswers {
+export class DeferredReplies {
   readonly #keyspace: Keyspace;
   /** The last completed and last acknowledged record numbers. */
   #ended = 0;

@@ -1,6 +1,6 @@
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
-import { startWorld } from "./mint-world.ts";
+import { startWorld } from "./id-world.ts";
 
 const PROCESSES = 3;
 const process = fc.nat(PROCESSES - 1);
@@ -40,7 +40,7 @@ function setup() {
   return { ids, run };
 }
 
-describe("ReservedMint", () => {
+describe("ReservedIdGenerator", () => {
   it("never repeats an ID, whatever the clocks, the server and the processes do", async () => {
     await fc.assert(
       fc.asyncProperty(fc.array(step, { maxLength: 60 }), async (steps) => {

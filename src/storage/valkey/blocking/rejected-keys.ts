@@ -5,16 +5,16 @@
 import type { Clock } from "../../../core/engine/ports.ts";
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { EchoMQError } from "../../../protocol/errors.ts";
-import type { Ask } from "../fence.ts";
+import type { RunCommand } from "../fence.ts";
 
 /** How long a rejected key is excluded, in ms. */
-const ASIDE_MS = 30_000;
+const EXCLUDE_MS = 30_000;
 
-/** Dependencies of {@link RefusedKeys}. */
-export interface RefusedKeysOptions {
+/** Dependencies of {@link RejectedKeys}. */
+export interface RejectedKeysOptions {
   readonly clock: Clock;
   /** Runs a command on the command socket. */
-  readonly run: Ask;
+  readonly run: RunCommand;
   /** A length command that fails for an unusable key. */
   readonly probe: "LLEN" | "XLEN";
   /** Called when a key's exclusion expires. */
@@ -22,12 +22,12 @@ export interface RefusedKeysOptions {
 }
 
 /** The excluded keys of one blocking socket. */
-export class RefusedKeys {
-  readonly #options: RefusedKeysOptions;
+export class RejectedKeys {
+  readonly #options: RejectedKeysOptions;
   /** Expiry times, by the client clock. */
   readonly #until = new Map<Bytes, number>();
 
-  constructor(options: RefusedKeysOptions) {
+  constructor(options: RejectedKeysOptions) {
     this.#options = options;
   }
 
@@ -50,7 +50,7 @@ export class RefusedKeys {
   #setAside(key: Bytes, error: EchoMQError): void {
     if (error.code !== "refused" && error.code !== "permission") return;
     const { clock, onOver } = this.#options;
-    this.#until.set(key, clock.now() + ASIDE_MS);
-    clock.after(ASIDE_MS, onOver, { background: true });
+    this.#until.set(key, clock.now() + EXCLUDE_MS);
+    clock.after(EXCLUDE_MS, onOver, { background: true });
   }
 }

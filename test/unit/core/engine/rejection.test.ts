@@ -1,7 +1,7 @@
 /** The code and the words of a server's refusal. */
 
 import { describe, expect, it } from "vitest";
-import { refusalError } from "../../../../src/core/engine/refusal.ts";
+import { errorFromReply } from "../../../../src/core/engine/rejection.ts";
 
 describe("a server error", () => {
   it.each([
@@ -22,7 +22,7 @@ describe("a server error", () => {
         "Raise maxmemory or let workers drain the queue.",
     ],
   ])("gets advice appended if it names only the problem: %s", (text, code, message) => {
-    expect(refusalError(text)).toMatchObject({ code, message });
+    expect(errorFromReply(text)).toMatchObject({ code, message });
   });
 
   it.each([
@@ -34,6 +34,6 @@ describe("a server error", () => {
     ["ERR something else", "refused"],
     ["NOAUTHOR is no word that is known", "refused"],
   ])("of any other class keeps its text: %s", (text, code) => {
-    expect(refusalError(text)).toMatchObject({ code, message: text });
+    expect(errorFromReply(text)).toMatchObject({ code, message: text });
   });
 });
