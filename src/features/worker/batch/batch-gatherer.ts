@@ -81,8 +81,9 @@ interface Member {
 interface Gathering {
   readonly lane: string | undefined;
   readonly members: Member[];
-  readonly openedAt: number;
   timer: Timer | undefined;
+  /** Set by the timer, because the wall clock can lag behind it and nothing would check the batch again. */
+  hasTimedOut: boolean;
   /** Whether a readiness check is scheduled. */
   isRefreshPlanned: boolean;
 }
@@ -200,11 +201,14 @@ export class BatchGatherer extends HandlerHost {
     const gathering: Gathering = {
       lane,
       members: [],
-      openedAt: clock.now(),
       timer: undefined,
+      hasTimedOut: false,
       isRefreshPlanned: false,
     };
-    gathering.timer = clock.after(this.#options.timeoutMs, () => this.#look(gathering));
+    gathering.timer = clock.after(this.#options.timeoutMs, () => {
+      gathering.hasTimedOut = true;
+      this.#look(gathering);
+    });
     this.#gatherings.set(key, gathering);
     return gathering;
   }
@@ -221,8 +225,8 @@ export class BatchGatherer extends HandlerHost {
 
   #look(gathering: Gathering): void {
     if (this.#gatherings.get(gathering.lane ?? "") !== gathering) return;
-    const { minSize, timeoutMs, ports } = this.#options;
-    const elapsedMs = Math.max(0, Math.floor(ports.clock.now() - gathering.openedAt));
+    const { minSize, timeoutMs } = this.#options;
+    const elapsedMs = gathering.hasTimedOut ? timeoutMs : 0;
     // Crash suspects run one at a time, and each would hold up the whole worker for `timeout`.
     const sizeNeeded = gathering.members[0]?.job.crashes === 0 ? minSize : 1;
     if (decide(gathering.members.length, elapsedMs, sizeNeeded, timeoutMs) === "wait") return;

@@ -82,6 +82,19 @@ describe("a batch starts", () => {
     await world.end();
   });
 
+  // Node.js timers can fire a millisecond before Date.now() says that they are due.
+  it.each([1, 60_000])("at the timeout, even if the wall clock is %i ms behind the timer", async (behindMs) => {
+    const world = new BatchWorld();
+    const { sizes, handler } = noting();
+    world.batchWorker(handler, { minSize: 2, maxSize: 2, timeout: 200 });
+    await world.addMany(1);
+    await world.advance(100);
+    world.ports.clock.shift(-behindMs);
+    await world.advance(100);
+    expect(sizes()).toEqual([1]);
+    await world.end();
+  });
+
   it("as soon as it is full, and never exceeds maxSize", async () => {
     const world = new BatchWorld();
     const { sizes, handler } = noting();
