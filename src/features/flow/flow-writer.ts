@@ -35,7 +35,7 @@ import type { FlowIds } from "./flow-ids.ts";
 import type { ChildPolicy } from "./flow-literal.ts";
 import { waitsFor } from "./flow-parents.ts";
 import type { FlowItem, FlowLink, FlowPlan } from "./flow-plan.ts";
-import { readFields } from "./job-place.ts";
+import { readEach, readFields } from "./job-place.ts";
 import { CYCLE_ERROR } from "./stranded-children.ts";
 
 /** Dependencies and options for writing a flow. */
@@ -53,6 +53,8 @@ export interface FlowWriterOptions {
   };
   /** An earlier run stored the root, so only descendants can be missing. */
   readonly isRootStored?: boolean;
+  /** The plan comes from the `details.flow` of a failed add, which may have stored any part of it. */
+  readonly isResumed?: boolean;
   /** Client time until which to retry during an outage; 0 disables retries. */
   readonly retryUntil: number;
   /** Traces the flow as one add and stores the trace context with each job. */
@@ -95,10 +97,11 @@ export class FlowWriter {
   readonly #stored = new Set<FlowItem>();
   #carrier: TraceCarrier | undefined;
   /** A reply was lost, so existing jobs may be our own. */
-  #mayBeStored = false;
+  #mayBeStored: boolean;
 
   constructor(options: FlowWriterOptions) {
     this.#options = options;
+    this.#mayBeStored = options.isResumed === true;
   }
 
   /**
@@ -140,10 +143,8 @@ export class FlowWriter {
 
   async #writeAll(plan: FlowPlan): Promise<void> {
     if (this.#options.anchor === undefined) {
-      const isAtomic = fitsOneCall(plan);
-      if (!isAtomic) await this.#rejectExisting(plan);
-      else if (await this.#writeAtomically(plan)) return;
-      if (!isAtomic) await this.#rejectIfFull(plan);
+      const isDone = fitsOneCall(plan) ? await this.#writeAtomically(plan) : await this.#checkBeforeLevels(plan);
+      if (isDone) return;
     }
     if (this.#options.isRootStored === true) this.#markStored(plan.root);
     await this.#writeLevels(plan.items);
@@ -159,17 +160,33 @@ export class FlowWriter {
     }
   }
 
-  /** Throws if a job with an explicit ID exists but none of its parents does. */
-  async #rejectExisting({ items }: FlowPlan): Promise<void> {
+  /** Throws if the flow must not be stored. Returns true for a resumed flow that has ended and left a job behind. */
+  async #checkBeforeLevels(plan: FlowPlan): Promise<boolean> {
+    const orphan = await this.#findOrphan(plan);
+    if (orphan === undefined) {
+      await this.#rejectIfFull(plan);
+      return false;
+    }
+    const isOwn = this.#options.isResumed === true && (await this.#isStoredEarlier(orphan));
+    if (!isOwn) throw childExists(this.#options.ids.jobId(orphan), orphan.at);
+    await readEach(plan.items, async (item) => this.#outcomes.set(item, await this.#found(item)));
+    return true;
+  }
+
+  /** Finds a job with an explicit ID that exists although no root does. */
+  async #findOrphan({ items }: FlowPlan): Promise<FlowItem | undefined> {
     const named = items.filter(({ draft, parents }) => draft.plan.id !== undefined && parents.length > 0);
-    if (named.length === 0) return;
-    for (const root of items.filter(({ parents }) => parents.length === 0)) if (await this.#exists(root)) return;
+    if (named.length === 0) return undefined;
+    for (const root of items.filter(({ parents }) => parents.length === 0)) {
+      if (await this.#exists(root)) return undefined;
+    }
     for (let at = 0; at < named.length; at += FLOW_CALLS_AT_ONCE) {
       const slice = named.slice(at, at + FLOW_CALLS_AT_ONCE);
       const found = await Promise.all(slice.map((item) => this.#exists(item)));
       const item = slice[found.indexOf(true)];
-      if (item !== undefined) throw childExists(this.#options.ids.jobId(item), item.at);
+      if (item !== undefined) return item;
     }
+    return undefined;
   }
 
   /** Throws if a backlog cap has no room for a new flow. A flow that was begun earlier may always be finished. */
@@ -201,29 +218,27 @@ export class FlowWriter {
       isNew = (await this.#withRetries(() => this.#options.flows.flow(root.queue, this.#rowOf(root), children))) > 0;
     } catch (error) {
       if (isTooLarge(error, [this.#rowOf(root), ...children.map(({ row }) => row)])) {
-        await this.#rejectExisting(plan);
-        await this.#rejectIfFull(plan);
-        return false;
+        return await this.#checkBeforeLevels(plan);
       }
       const id = /^EMQSTATE child exists (.+)$/.exec(isEchoMQError(error, "state") ? error.message : "")?.[1];
       if (id === undefined) rethrowForQueue(root.queue, error);
       const child = root.children.find((one) => this.#options.ids.jobId(one) === id);
       if (child === undefined) throw childExists(id, "");
       // After a lost reply, the flow may have run already and left this child behind.
-      isNew = await this.#isStoredBy(child, root);
+      isNew = await this.#isStoredEarlier(child);
       if (!isNew && !hasGeneratedId(child)) throw childExists(id, child.at);
     }
     if (isNew) for (const item of [root, ...root.children]) this.#outcomes.set(item, ADDED);
     return isNew;
   }
 
-  /** Whether an earlier try of this call stored a child. */
-  async #isStoredBy(child: FlowItem, parent: FlowItem): Promise<boolean> {
+  /** Whether an earlier try of this flow stored a child. */
+  async #isStoredEarlier(child: FlowItem): Promise<boolean> {
     if (!this.#mayBeStored) return false;
     const { engine, ids } = this.#options;
     const place = { id: ids.jobId(child), queueName: child.queue };
     const [linked] = await this.#withRetries(() => readFields(engine, place, "parent"));
-    return linked === ids.jobId(parent);
+    return child.parents.some(({ parent }) => ids.jobId(parent) === linked);
   }
 
   async #writeItem(item: FlowItem): Promise<void> {

@@ -109,6 +109,9 @@ const PRODUCER_TABLE = {
 /** Maximum flows in flight per `addBulk`. */
 const FLOWS_AT_ONCE = 16;
 
+/** Every `details.flow` handed out. Any other flow with the same IDs may be meant as a new run. */
+const resumableFlows = new WeakSet<object>();
+
 interface OpenQueue extends FlowQueue, FlowReader<QueueCore> {}
 
 /** Adds flows through an engine. */
@@ -401,7 +404,8 @@ export class FlowProducerCore<Queues = AnyQueues> implements AsyncDisposable {
     try {
       const onAdded = (jobs: readonly AddedFlowJob[]) => this.tellAdded(jobs);
       const means = { engine, jobs: this.#jobs, flows: this.#flows, telemetry: this.#telemetry, onAdded };
-      return { ids, outcomes: await new FlowWriter({ ...means, ids, retryUntil }).write(plan) };
+      const isResumed = resumableFlows.has(literal as object);
+      return { ids, outcomes: await new FlowWriter({ ...means, ids, isResumed, retryUntil }).write(plan) };
     } catch (error) {
       throw isEchoMQError(error) ? resumable(error, withIds(literal, plan, idOf)) : error;
     }
@@ -462,6 +466,7 @@ function retryMsOf(option: boolean | Duration): number {
 /** Attaches the flow that the caller can add to resume. */
 function resumable(error: EchoMQError, flow: unknown): EchoMQError {
   if (error.code.startsWith("flow_")) return error;
+  resumableFlows.add(flow as object);
   const { code, message, details } = error;
   return new EchoMQError(code, `${message}; the flow may be partly stored: add details.flow again to resume it`, {
     cause: error,

@@ -250,3 +250,41 @@ describe("a flow with more children than fit in one command", () => {
     expect(await world.flowKeys("a")).toEqual([]);
   }, 200_000);
 });
+
+describe.each([
+  ["one queue", "a", 1],
+  ["two queues", "b", 2],
+])("a flow in %s whose add was interrupted", (_, queueName, commands) => {
+  const flowOf = (opts = {}): FlowJob => ({
+    name: "top",
+    queueName: "a",
+    children: [{ name: "kept", queueName, opts: { removeOnComplete: false, ...opts } }],
+  });
+  const resumeOf = (added: Promise<unknown>) =>
+    added.then(
+      () => expect.fail("The add resolved"),
+      (error: EchoMQError) => error.details["flow"] as FlowJob,
+    );
+
+  it("is resumed without running again after it has finished and left a child behind", async () => {
+    const world = setup();
+    const flows = world.producer();
+    breakAt(world, commands, "after");
+    const flow = await resumeOf(flows.add(flowOf()));
+    const runs = await runAll(world);
+    const { job, children } = await flows.add(flow);
+    await world.advance(3000);
+    expect([await job.getState(), await children[0]?.job.getState()]).toEqual(["absent", "completed"]);
+    expect(runs).toEqual({ top: 1, kept: 1 });
+  });
+
+  it("is rejected on resuming if its child is a separate job", async () => {
+    const world = setup();
+    const flows = world.producer();
+    const id = "JOB0Nb1VTbfnu4";
+    breakAt(world, 1, "before");
+    const flow = await resumeOf(flows.add(flowOf({ id })));
+    await flows.add(flowOf({ id }));
+    await expect(flows.add(flow)).rejects.toMatchObject({ code: "flow_child_exists", details: { id } });
+  });
+});
