@@ -263,11 +263,12 @@ it("lets another SQLite connection of this process commit while the relay waits 
 
 it("stores nothing without permission to write receipts, and works with the documented ACL", async () => {
   const { outbox, waiting } = setUp("mail");
-  const grant = (page, edit = (text) => text) => {
-    const [line] = /^ACL SETUSER producer .*/m.exec(edit(readText(page)));
-    return valkey.command(...line.match(/"[^"]+"|\S+/g).map((word) => word.replaceAll('"', "")));
+  const grant = async (page, edit = (text) => text) => {
+    for (const line of edit(readText(page)).match(/^ACL SETUSER producer .*/gm)) {
+      await valkey.command(...line.match(/"[^"]+"|\S+/g).map((word) => word.replaceAll('"', "")));
+    }
   };
-  await grant("docs/operate/access.md", (text) => text.replaceAll(":de:*", ":none"));
+  await grant("acl/producer.txt", (text) => text.replaceAll(":de:*", ":none"));
   await valkey.command("ACL", "SETUSER", "producer", "+get");
   await outbox.add(client, "a", 1);
   const relay = startRelay(pool, { connection: connection.replace("//", "//producer:PASSWORD@") });

@@ -169,9 +169,8 @@ describe("a read-only user", () => {
   it("can run read-only commands", async () => {
     const { queue, add } = setup("readers");
     const id = await add();
-    const reader = accessCommands("readers").find(([, , user]) => user === "reader") ?? [];
     // Who must not ask the server about itself is told so, and may do the rest.
-    await server().command(...reader, "-info");
+    for (const rule of accessCommands("readers", ["acl/reader.txt"])) await server().command(...rule, "-info");
     const env = { ECHOMQ_URL: server().url.replace("//", `//reader:${PASSWORD}@`) };
     expect((await run(["counts", queue], { env })).err).toBe("");
     expect((await run(["jobs", queue, "pending"], { env })).out).toContain(id);

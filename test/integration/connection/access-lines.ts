@@ -1,16 +1,18 @@
 /** Reads the users of docs/operate/access.md, so that the page and the test can never differ. */
 
-import { readFileSync } from "node:fs";
-import { fileURLToPath } from "node:url";
+import { readText } from "../../tidy/repository.ts";
 
-const PAGE = fileURLToPath(new URL("../../../docs/operate/access.md", import.meta.url));
+const SOURCES = [
+  ...["producer", "worker", "reader", "operator"].map((role) => `acl/${role}.txt`),
+  "docs/operate/access.md",
+];
 
 /** The password in place of the one that the page leaves open. */
 export const PASSWORD = "open-sesame";
 
 /** The commands of the page in its order, each as its parts, for the queue given in place of `mail`. */
-export function accessCommands(queue: string): string[][] {
-  const lines = readFileSync(PAGE, "utf8").split("\n");
+export function accessCommands(queue: string, sources = SOURCES): string[][] {
+  const lines = sources.flatMap((path) => readText(path).split("\n"));
   return lines
     .filter((line) => line.startsWith("ACL SETUSER "))
     .map((line) => line.replaceAll("{mail}", `{${queue}}`).replaceAll("PASSWORD", PASSWORD))

@@ -25,6 +25,7 @@ import { accessCommands, PASSWORD } from "./access-lines.ts";
 import { lookFromAbove, newIds, operate, produce, read, work } from "./whole-api.ts";
 
 const QUEUE = "mail";
+const BASIC_PRODUCER = accessCommands(QUEUE, ["acl/producer.txt"]);
 
 /** A server with the users of the page, and nobody else but the default user, who is the test itself. */
 async function setup() {
@@ -61,7 +62,7 @@ describe("a user with the documented ACL rules", () => {
   ] as const)("can add twice with %j under the basic producer rule", async (options) => {
     const { server, connectionOf } = await setup();
     // The first rule resets what the later ones granted.
-    await server.command(...accessCommands(QUEUE)[0]!);
+    for (const rule of BASIC_PRODUCER) await server.command(...rule);
     const queue = new Queue(QUEUE, { connection: connectionOf("producer") });
     onTestFinished(() => queue.close());
     expect((await queue.add("a", 1, options)).outcome).toBe("added");
@@ -70,7 +71,7 @@ describe("a user with the documented ACL rules", () => {
 
   it("can replace a job as a producer with the extra permissions", async () => {
     const { server, connectionOf } = await setup();
-    await server.command(...accessCommands(QUEUE)[0]!, "+hdel", "+lrem", "+zrem");
+    for (const rule of BASIC_PRODUCER) await server.command(...rule, "+hdel", "+lrem", "+zrem");
     const queue = new Queue(QUEUE, { connection: connectionOf("producer") });
     onTestFinished(() => queue.close());
     const add = (delay: number) => queue.add("a", delay, { delay, deduplication: { id: "d", replace: true } });
@@ -80,7 +81,7 @@ describe("a user with the documented ACL rules", () => {
 
   it("keeps the lane index current in every role, and counts without it as a reader", async () => {
     const { server, engineOf } = await setup();
-    await server.command(...accessCommands(QUEUE)[0]!);
+    for (const rule of BASIC_PRODUCER) await server.command(...rule);
     const [producer, operator, reader] = ["producer", "operator", "reader"].map((user) => {
       const queue = new Queue(QUEUE, { connection: engineOf(user) });
       onTestFinished(() => queue.close());
@@ -138,7 +139,7 @@ describe("a user with the documented ACL rules", () => {
   it("can run steps as a worker, send messages as a sender, and read steps as a reader", async () => {
     const { server, connectionOf, admin } = await setup();
     const rules = accessCommands(QUEUE);
-    await server.command(...rules[0]!.with(2, "sender"));
+    for (const rule of BASIC_PRODUCER) await server.command(...rule.with(2, "sender"));
     await server.command(...rules.find((rule) => rule[2] === "sender")!);
     const [producer, reader, operator] = [
       connectionOf("sender"),
