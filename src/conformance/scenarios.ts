@@ -48,7 +48,9 @@ import { takeScenarios } from "./job/take.ts";
 import { turnScenarios } from "./job/turn.ts";
 import { updateScenarios } from "./job/update.ts";
 import { gbclaimScenarios } from "./lane/gbclaim.ts";
+import { gcapScenarios } from "./lane/gcap.ts";
 import { gclaimScenarios } from "./lane/gclaim.ts";
+import { gdefaultsScenarios } from "./lane/gdefaults.ts";
 import { gdrainScenarios } from "./lane/gdrain.ts";
 import { genqueueScenarios } from "./lane/genqueue.ts";
 import { gindexScenarios } from "./lane/gindex.ts";
@@ -59,11 +61,13 @@ import { grateScenarios } from "./lane/grate.ts";
 import { greapScenarios } from "./lane/greap.ts";
 import { greassignScenarios } from "./lane/greassign.ts";
 import { gresumeScenarios } from "./lane/gresume.ts";
+import { greviewScenarios } from "./lane/greview.ts";
 import { grouteScenarios } from "./lane/groute.ts";
 import { gwclaimScenarios } from "./lane/gwclaim.ts";
 import { gweightScenarios } from "./lane/gweight.ts";
 import { lanecountsScenarios } from "./lane/lanecounts.ts";
 import { lanesScenarios } from "./lane/lanes.ts";
+import { lanestatusScenarios } from "./lane/lanestatus.ts";
 import { acquireScenarios } from "./limiter/acquire.ts";
 import { permitScenarios } from "./limiter/permit.ts";
 import { cleanScenarios } from "./operator/clean.ts";
@@ -94,7 +98,6 @@ import { rpauseScenarios } from "./repeat/rpause.ts";
 import { showScenarios } from "./repeat/show.ts";
 import { skipScenarios } from "./repeat/skip.ts";
 import { unrepeatScenarios } from "./repeat/unrepeat.ts";
-import { backlogScenarios } from "./rule/backlog.ts";
 import { bytesScenarios } from "./rule/bytes.ts";
 import { dedupScenarios } from "./rule/dedup.ts";
 import { discardScenarios } from "./rule/discards.ts";
@@ -102,7 +105,6 @@ import { eventScenarios } from "./rule/events.ts";
 import { fieldExpiryScenarios } from "./rule/field-expiry.ts";
 import { foreignTypeScenarios } from "./rule/foreign-types.ts";
 import { historyScenarios } from "./rule/history.ts";
-import { laneDefaultScenarios } from "./rule/lane-defaults.ts";
 import { laneHoldScenarios } from "./rule/lane-holds.ts";
 import { laneScenarios } from "./rule/lanes.ts";
 import { limitScenarios } from "./rule/limits.ts";
@@ -184,6 +186,10 @@ const FILES: Readonly<Record<ScenarioGroup, readonly (readonly ScenarioDraft[])[
     lanesScenarios,
     lanecountsScenarios,
     gindexScenarios,
+    gdefaultsScenarios,
+    greviewScenarios,
+    gcapScenarios,
+    lanestatusScenarios,
   ],
   repeat: [
     repeatScenarios,
@@ -210,8 +216,6 @@ const FILES: Readonly<Record<ScenarioGroup, readonly (readonly ScenarioDraft[])[
     feditScenarios,
     discardScenarios,
     laneHoldScenarios,
-    laneDefaultScenarios,
-    backlogScenarios,
   ],
   steps: [
     sreadScenarios,

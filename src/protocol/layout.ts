@@ -22,13 +22,17 @@ const ID_BYTES = 14;
  */
 export function checkLayout(verb: Verb, keys: readonly string[], args: readonly string[]): string | undefined {
   const shape = VERBS[verb];
-  if (!hasRightKeyCount(shape, keys.length)) return `ERR EMQ.${verb} takes ${shape.keys.length} keys`;
+  if (!hasRightKeyCount(shape, keys)) return `ERR EMQ.${verb} takes ${shape.keys.length} keys`;
   if (!hasRightArgumentCount(shape, args.length)) return `ERR wrong number of arguments for 'EMQ.${verb}' command`;
   return isLaidOut(shape, keys, args) ? undefined : `ERR EMQ.${verb} keys do not match the wire-4 layout`;
 }
 
-function hasRightKeyCount(shape: VerbShape, count: number): boolean {
-  return shape.moreKeys.length > 0 ? count >= shape.keys.length : count === shape.keys.length;
+function hasRightKeyCount({ keys: fixed, moreKeys }: VerbShape, keys: readonly string[]): boolean {
+  const extra = keys.length - fixed.length;
+  // A released command that gained an optional base key still rejects any other extra key as a wrong count.
+  if (moreKeys.length === 1 && moreKeys[0] === "")
+    return extra === 0 || (extra === 1 && keys.at(-1)?.endsWith("}:") === true);
+  return moreKeys.length > 0 ? extra >= 0 : extra === 0;
 }
 
 function hasRightArgumentCount(shape: VerbShape, count: number): boolean {

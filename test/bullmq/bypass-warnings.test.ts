@@ -2,16 +2,19 @@
 
 import { createRequire } from "node:module";
 import { expect, it, onTestFinished, vi } from "vitest";
+import type { Logger } from "../../src/core/engine/ports.ts";
 import { createBackend } from "../../src/integrations/bullmq/index.ts";
 import { nodePorts } from "../../src/runtime/platform/node-ports.ts";
+import { EmbeddedEngine } from "../../src/storage/embedded/embedded-engine.ts";
 import { Application, contents, emitted } from "./application.ts";
 
 function open(prefix: string) {
-  const warn = vi.spyOn(nodePorts().logger, "warn").mockImplementation(() => undefined);
-  const app = new Application(createBackend({ connection: "memory:bullmq-warnings" }), { prefix, connection: {} });
+  const warn = vi.fn<Logger["warn"]>();
+  const engine = new EmbeddedEngine({ ports: { ...nodePorts(), logger: { ...nodePorts().logger, warn } } });
+  const app = new Application(createBackend({ connection: engine }), { prefix, connection: {} });
   onTestFinished(async () => {
     await app.close();
-    warn.mockRestore();
+    await engine.close();
   });
   return { app, warnings: () => warn.mock.calls.map(([, fields]) => fields) };
 }

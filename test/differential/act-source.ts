@@ -394,7 +394,11 @@ export class ActSource {
   }
 
   #acquire() {
-    const rates = this.#some(2, () => this.#rate().with(0, this.#one(["1", "3"]))).flat();
+    const rates = this.#some(2, () =>
+      this.#rate()
+        .with(0, this.#one(["1", "3"]))
+        .with(1, "5000"),
+    ).flat();
     const terms = [this.#one(["0", "1", "2"]), "600000", this.#one(["0", "60000"])];
     return this.#act("ACQUIRE", [this.#one(WORKERS), this.#one(["", "a", "b"]), ...terms, ...rates]);
   }

@@ -158,9 +158,12 @@ class Run {
       case "command":
         return await this.#ask((engine) => engine.command(step.parts));
       case "act":
-        return await this.#ask(async (engine) =>
-          orderless(step.verb, await engine.act(step.verb, step.keys, step.args)),
-        );
+        return await this.#ask(async (engine) => {
+          const reply = orderless(step.verb, await engine.act(step.verb, step.keys, step.args));
+          // A limiter's keys expire after a relative time, which the server measures by its real clock.
+          for (const key of step.keys) if (key.includes("}:permits")) await engine.command(["PERSIST", key]);
+          return reply;
+        });
     }
   }
 

@@ -111,7 +111,7 @@ describe("command limits", () => {
 /** By file, the members with a docstring, and what it must say. */
 const DOCSTRINGS: Readonly<Record<string, readonly (readonly [member: string, words: string])[]>> = {
   "src/features/worker/worker-options.ts": [
-    ["concurrency?", `1 to ${count(CONCURRENCY_MAX)}. Default ${concurrency}.`],
+    ["concurrency?", `1 to ${count(CONCURRENCY_MAX)}. Default ${concurrency}, or the pool's.`],
     ["lease?", `${LEASE_MS_MIN} ms to 2^31 ms. Default ${seconds(LEASE_MS_DEFAULT)}.`],
     [
       "heartbeatInterval?",

@@ -51,7 +51,7 @@ export async function tourDashboard(connection: string): Promise<void> {
     failures: [{}, { groups: [{ cause: "Error: no" }] }],
     flows: [all, { roots: some({ id: parent }) }],
     flow: [{ id: parent }, { nodes: [{ queue: "a" }, { queue: "b" }] }],
-    lanes: [{}, { lanes: some({ lane: "l0" }) }],
+    lanes: [{ sort: "turn" }, { lanes: some({ lane: "l0" }) }],
     schedulers: [all, { rows: some({ id: "yearly" }) }],
     streams: [all, { rows: some(...NAMES.map((name) => ({ queue: name, length: 1 }))) }],
     addJob: [{ name: "new", payload: "{}" }],

@@ -6,7 +6,8 @@ import * as protocol from "../../../src/protocol/index.ts";
 const KEY_TYPES = `gindex:<part>
   permits permits:waiting permits:deferred permits:usage
   pending active schedule dead completed job:<id> job:<id>:logs job:<id>:lock job:<id>:dependencies
-  job:<id>:processed job:<id>:failed job:<id>:unsuccessful job:<id>:parents job:<id>:result meta ring wake paused
+  job:<id>:processed job:<id>:failed job:<id>:unsuccessful job:<id>:parents job:<id>:result job:<id>:sent
+  job:<id>:steps meta ring wake paused
   gactive glimit gweight gordered gheld g:<group>:hold ginherited gexempt gcap gbackoff g:<group>:usage
   gimplicit g:<group>:away g:<group>:pending de:<dedup> limiter rate rest cursor repeat repeat:<name> cron
   cron:<name> flow:outbox flow:outbox:bad stream:<name> stream:<name>:archived workers metrics:completed metrics:failed

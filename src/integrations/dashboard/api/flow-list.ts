@@ -93,6 +93,8 @@ export const flows = endpoint(
     const page = await scanQueues(services, { ...input, states, rowOf });
     const rank = (row: (typeof page.rows)[number]) => STATUSES.indexOf(row.status);
     page.rows.sort((a, b) => rank(a) - rank(b) || (a.createdAt - b.createdAt) * (a.status === "dead" ? -1 : 1));
-    return page;
+    // The released fields of this route.
+    const roots = page.rows.filter((row) => row.status !== "dead").sort((a, b) => a.createdAt - b.createdAt);
+    return { ...page, roots, isTruncated: page.cursor !== undefined };
   },
 );

@@ -39,6 +39,8 @@ describe("completion bash", () => {
       "--tls-servername",
       "--tls-insecure",
       "--all",
+      "--flow",
+      "--skip-failed-children",
       "--help",
     ]);
     expect(complete("--v")).toEqual(["--version"]);

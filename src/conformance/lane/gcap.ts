@@ -7,10 +7,10 @@ import { TenantScene } from "../tenant-scene.ts";
 /** The most lanes that can have one kind of setting. */
 const SETTINGS_MAX = 100_000;
 
-export const backlogScenarios: readonly ScenarioDraft[] = [
+export const gcapScenarios: readonly ScenarioDraft[] = [
   {
     name: "backlog_lane",
-    contract: "`ADMIT` rejects each row that its lane has no room for, and stores the others.",
+    contract: "Each job that its lane has no room for is rejected, and the others are stored.",
     async run(t) {
       const scene = new TenantScene(t);
       await scene.set({ lanes: { maxWaiting: 1 } });
@@ -50,7 +50,7 @@ export const backlogScenarios: readonly ScenarioDraft[] = [
   },
   {
     name: "backlog_flow",
-    contract: "`FLOW` stores nothing unless there is room for every child.",
+    contract: "A flow is not stored unless there is room for every child.",
     async run(t) {
       const scene = new TenantScene(t);
       const [parent, one, two] = t.ids(3);

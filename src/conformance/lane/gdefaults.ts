@@ -9,7 +9,7 @@ const HOUR = { max: 1, duration: 3_600_000 };
 
 const times = (count: number, lane: string): string[] => Array<string>(count).fill(lane);
 
-export const laneDefaultScenarios: readonly ScenarioDraft[] = [
+export const gdefaultsScenarios: readonly ScenarioDraft[] = [
   {
     name: "default_concurrency",
     contract: "The default limit applies to every lane from the next claim, and is stored only for a full lane.",
@@ -41,24 +41,6 @@ export const laneDefaultScenarios: readonly ScenarioDraft[] = [
       await scene.turn(99);
       const counts = (await t.lanes.counts(t.queue, lanes)).map(({ active, limit }) => `${active}/${limit ?? "-"}`);
       same(counts, ["2/2", "3/-", "1/1", "3/-", "3/-"], "active jobs and limits");
-    },
-  },
-  {
-    name: "default_changed",
-    contract: "`GREVIEW` releases the lanes that an earlier default limit or rate held back.",
-    async run(t) {
-      const scene = new TenantScene(t);
-      await scene.set({ lanes: { concurrency: 1 } });
-      await scene.add(...times(9, "a"));
-      same((await scene.turn(9)).length, 1, "claims under a limit of 1");
-      await scene.set({ lanes: { concurrency: 3 } });
-      same((await scene.turn(9)).length, 2, "further claims under a limit of 3");
-      await scene.set({ lanes: { concurrency: null, rate: HOUR } });
-      same((await scene.turn(9)).length, 1, "claims under a rate of 1");
-      await scene.set({ lanes: { rate: { ...HOUR, max: 3 } } });
-      same((await scene.turn(9)).length, 2, "further claims under a rate of 3");
-      await scene.set({ lanes: null });
-      same([(await scene.turn(9)).length, await t.exists(t.key("meta"))], [3, false], "claims and settings after that");
     },
   },
   {
@@ -98,7 +80,7 @@ export const laneDefaultScenarios: readonly ScenarioDraft[] = [
   },
   {
     name: "lane_backoff",
-    contract: "`g` requeues a job and holds back only its lane, whatever pauses and resumes that lane meanwhile.",
+    contract: "The run `g` requeues a job and holds back only its lane, whatever pauses and resumes that lane meanwhile.",
     async run(t) {
       const scene = new TenantScene(t);
       const { ids } = await scene.add("a", "a", "b", "b");
@@ -117,7 +99,7 @@ export const laneDefaultScenarios: readonly ScenarioDraft[] = [
   },
   {
     name: "lane_backoff_without_lane",
-    contract: "`g` delays a job that has no lane.",
+    contract: "The run `g` delays a job that has no lane.",
     async run(t) {
       const { id } = await t.active();
       await new TenantScene(t).turn(0, "g", "1", id, "1", "3600000");
@@ -145,7 +127,7 @@ export const laneDefaultScenarios: readonly ScenarioDraft[] = [
   },
   {
     name: "lane_batches",
-    contract: "`o` gives each lane a turn of that size.",
+    contract: "The run `o` gives each lane a turn of that size.",
     async run(t) {
       const scene = new TenantScene(t);
       await scene.add(...["a", "b", "c", "d"].flatMap((lane) => times(3, lane)));
