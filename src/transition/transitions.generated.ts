@@ -97,6 +97,7 @@ import { rpause } from "./repeat/rpause.ts";
 import { show } from "./repeat/show.ts";
 import { skip } from "./repeat/skip.ts";
 import { unrepeat } from "./repeat/unrepeat.ts";
+import type { Transition } from "./server.ts";
 import { spark } from "./steps/spark.ts";
 import { spoll } from "./steps/spoll.ts";
 import { sread } from "./steps/sread.ts";
@@ -107,7 +108,6 @@ import { ssave } from "./steps/ssave.ts";
 import { ssend } from "./steps/ssend.ts";
 import { sappend } from "./stream/sappend.ts";
 import { sleave } from "./stream/sleave.ts";
-import type { Transition } from "./server.ts";
 
 /** All transitions by command name. */
 export const TRANSITIONS: Readonly<Record<Verb, Transition>> = {

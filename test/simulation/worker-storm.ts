@@ -8,7 +8,7 @@
 import { Jobs } from "../../src/features/command/job-commands.ts";
 import { Lanes } from "../../src/features/command/lane-commands.ts";
 import { QueueKeys } from "../../src/features/command/queue-keys.ts";
-import { claimBehind } from "../../src/features/job/local-workers.ts";
+import { claimAfterAdd } from "../../src/features/job/local-workers.ts";
 import { snooze, UnrecoverableError } from "../../src/features/retry/control-error.ts";
 import { WorkerCore } from "../../src/features/worker/worker.ts";
 import { checkInvariants } from "../../src/integrations/testing/invariants.ts";
@@ -174,7 +174,7 @@ class Storm {
     // Noted before it is added, since a worker may begin it at once.
     for (const { id, lane } of rows) if (lane === ORDERED) this.#ordered.push(id);
     const admitted = this.#jobs.admit(QUEUE, rows);
-    if (process !== undefined) claimBehind(process.engine, WAKE_KEY);
+    if (process !== undefined) claimAfterAdd(process.engine, WAKE_KEY);
     await admitted;
     for (const { id } of rows) this.#ids.push(id);
   }

@@ -148,6 +148,7 @@ function planeOf(verb) {
 function otherKey(type) {
   if (type === "job:<id>")
     return `(keys[i] !== \`\${base}job:\${keys[i].slice(-14)}\` || !s.branded(keys[i].slice(-14)))`;
+  if (type === "") return "keys[i] !== base";
   if (type !== "*") return `keys[i] !== \`\${base}${type}\``;
   return "(keys[i].indexOf(base) !== 0 || keys[i] === base)";
 }

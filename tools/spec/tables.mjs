@@ -178,11 +178,13 @@ export type StateAnswer = (typeof STATE_ANSWERS)[number];
 export function transitionTable(verbs) {
   const name = (verb) => verb.verb.toLowerCase();
   const imports = verbs.map((verb) => `import { ${functionName(verb)} } from "./${verb.plane}/${name(verb)}.ts";`);
+  // The formatter wants imports in the order of their paths.
+  const before = verbs.filter(({ plane }) => plane < "server").length;
+  imports.splice(before, 0, 'import type { Transition } from "./server.ts";');
   const rows = verbs.map((verb) => `  ${verb.verb}: ${functionName(verb)},`);
   return `${HEADER}
 import type { Verb } from "../protocol/verbs.generated.ts";
 ${imports.join("\n")}
-import type { Transition } from "./server.ts";
 
 /** All transitions by command name. */
 export const TRANSITIONS: Readonly<Record<Verb, Transition>> = {

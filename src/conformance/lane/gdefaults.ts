@@ -80,7 +80,8 @@ export const gdefaultsScenarios: readonly ScenarioDraft[] = [
   },
   {
     name: "lane_backoff",
-    contract: "The run `g` requeues a job and holds back only its lane, whatever pauses and resumes that lane meanwhile.",
+    contract:
+      "The run `g` requeues a job and holds back only its lane, whatever pauses and resumes that lane meanwhile.",
     async run(t) {
       const scene = new TenantScene(t);
       const { ids } = await scene.add("a", "a", "b", "b");

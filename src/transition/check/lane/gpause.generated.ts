@@ -14,7 +14,7 @@ export function checkGpause(s: Server, keys: Bytes[], args: Bytes[]): Bytes {
   if (!s.base(base) || keys[0] !== `${base}paused` || keys[1] !== `${base}ring`)
     return "ERR EMQ.GPAUSE keys do not match the wire-4 layout";
   for (let i = 2; i < keys.length; i += 1) {
-    if (keys[i] !== `${base}`) return "ERR EMQ.GPAUSE keys do not match the wire-4 layout";
+    if (keys[i] !== base) return "ERR EMQ.GPAUSE keys do not match the wire-4 layout";
   }
   return "";
 }
