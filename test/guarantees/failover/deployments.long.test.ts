@@ -12,6 +12,7 @@ import { currentBuild } from "../../upgrade/release.ts";
 import { check, featuresOf, type Result, reportOf } from "../checker.ts";
 import { FEATURES } from "../features.ts";
 import { generateProgram } from "../generator.ts";
+import type { JobSpec, Options, Program } from "../program.ts";
 import { realTimeTarget, SILENT, type Target } from "../target.ts";
 import {
   clusterDeployment,
@@ -79,6 +80,23 @@ function openScene(deployment: Deployment, { engine }: Column, toClose: (() => P
   return { scene, hurry: () => (deadline = performance.now() + GRACE_MS) };
 }
 
+/**
+ * Turns off `retryOnDisconnect` for adds that replace a waiting job. The server does not remember such an add, so its
+ * retry stores a second job if the first has started. retried-replacement.test.ts shows it. Delete this with the fix.
+ */
+function withoutRetriedReplacements(program: Program): Program {
+  const unretried = (job: JobSpec): JobSpec => {
+    const { opts = {} } = job;
+    const { replace, keepLastIfActive } = (opts["deduplication"] ?? {}) as Options;
+    const replaces = opts["debounce"] !== undefined || replace === true || keepLastIfActive === true;
+    return replaces ? { ...job, opts: { ...opts, retryOnDisconnect: false } } : job;
+  };
+  const steps = program.steps.map((step) =>
+    "jobs" in step && /^add(?:Bulk|AndWait)?$/.test(step.do) ? { ...step, jobs: step.jobs.map(unretried) } : step,
+  );
+  return { ...program, steps };
+}
+
 /** Sets up the column's programs. They start on `go`, and lift their restrictions on `over`. */
 function startPrograms(
   { engine, setting, isPromised }: Column,
@@ -98,10 +116,8 @@ function startPrograms(
     const open: Target["open"] = (each) => ({ ...base.open(each), onSetUp, onLastStep: () => signals.over });
     const target = { ...base, open, unitMs: UNIT_MS, patienceMs: mayGetStuck ? GRACE_MS : base.patienceMs };
     const own = seed + 100 * Object.keys(SETTINGS).indexOf(setting) + at;
-    const result = check(
-      generateProgram(own, { unitMs: UNIT_MS, available, required: [THEMES[at % THEMES.length]] }),
-      target,
-    );
+    const program = generateProgram(own, { unitMs: UNIT_MS, available, required: [THEMES[at % THEMES.length]] });
+    const result = check(withoutRetriedReplacements(program), target);
     return { setUp: Promise.race([setUp.promise, result]), result };
   });
   return {
