@@ -219,6 +219,8 @@ export class AttemptChildren implements Children {
     const { flows, queue } = this.#source;
     const { id, claimed } = this.#attempt;
     for (let at = 0; at < children.length; at += LINKS_PER_CALL) {
+      // After a failover the next run can have the same token, and would record the same keys under other IDs.
+      if (this.#attempt.isLost) throw leaseLost();
       const answer = await flows
         .expect(queue, id, children.slice(at, at + LINKS_PER_CALL), claimed.token)
         .finally(() => this.#reader.invalidate());

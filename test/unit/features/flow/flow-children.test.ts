@@ -614,3 +614,30 @@ describe("children.run", () => {
     expect(await world.flowKeys("c")).toEqual([]);
   });
 });
+
+describe("a run whose claim a failover has undone", () => {
+  it("adds no children once it has lost its lease, although the next run has the same token", async () => {
+    const world = setup();
+    // Validating the child is slow, so that both runs have read the children before either records one.
+    const validate = (value: unknown) => world.pause(5000).then(() => ({ value }));
+    const schemas = { child: { "~standard": { version: 1, vendor: "test", validate } } } as const;
+    const [tokens, children] = [[], new Set()];
+    world.worker(
+      "q",
+      async ({ id, name }, context) => {
+        if (name === "child") return void children.add(id);
+        tokens.push(context.token);
+        await context.children.add({ only: { name: "child", queueName: "q" } });
+        await world.pause(1000);
+      },
+      { concurrency: 4, schemas },
+    );
+    const { id } = await world.queue("q").add("parent", {});
+    await world.advance(100);
+    await world.engine.store.command(["ZREM", "emq:{q}:active", id]);
+    await world.engine.store.command(["DEL", `emq:{q}:job:${id}`]);
+    await world.queue("q").add("parent", {}, { id });
+    await world.advance(20_000);
+    expect([tokens, children.size]).toEqual([[1, 1], 1]);
+  });
+});
