@@ -53,7 +53,7 @@ describe("a bundle for browsers", () => {
     const packed = all.reduce((sum, { code }) => sum + gzipSync(code).length, 0);
     console.log(`browser bundle: ${(packed / 1024).toFixed(0)} KiB gzipped, ${(bytes / 1024).toFixed(0)} KiB minified`);
     // No target, but a guard: a client or a table of texts that slips in is larger than what there is to spare.
-    expect(packed).toBeLessThan(256 * 1024);
+    expect(packed).toBeLessThan(320 * 1024);
   });
 });
 

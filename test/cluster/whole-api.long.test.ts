@@ -193,6 +193,10 @@ async function operateQueue(queue: Queue, name: string, usage: Usage): Promise<v
   expect([await stored.changeDelay(5), await stored.changePriority(0)]).toEqual(["not_scheduled", "ok"]);
   expect((await queue.listIds("pending", { lane: "l" })).ids).toEqual([now.id]);
   expect((await queue.listJobs("scheduled")).jobs.map(({ id }) => id)).toEqual([later.id]);
+  expect(await queue.topLanes()).toMatchObject([{ lane: "l", depth: 1 }]);
+  expect(await queue.getRunnableCount()).toBe(0);
+  expect([await queue.send(later.id, "hello", 1), await queue.getSteps(later.id)]).toEqual(["sent", []]);
+  expect((await queue.retryFlow(later.id)).outcome).toBe("not_dead");
   await useLane(queue, now.id, usage);
   await expect.poll(() => queue.oldestPendingAge(), { timeout: 30_000 }).toBeGreaterThan(0);
   expect(await queue.throughput()).toHaveLength(60);
@@ -219,7 +223,8 @@ async function operateQueue(queue: Queue, name: string, usage: Usage): Promise<v
 }
 
 /** What tells the occurrence of a scheduler from other jobs. */
-function occurrenceOf({ schedulerId, slotAt }: Job): unknown[] {
+function occurrenceOf({ schedulerId, scheduledAt, slotAt }: Job): unknown[] {
+  expect(scheduledAt).toEqual(slotAt);
   return [schedulerId, slotAt];
 }
 
@@ -273,6 +278,9 @@ async function useLane(queue: Queue, id: string, usage: Usage): Promise<void> {
   await lane.weight(3);
   await lane.rate({ max: 100, duration: "1s" });
   expect((await queue.lanes()).lanes).toEqual([expect.objectContaining({ lane: "l", limit: 2, weight: 3 })]);
+  await lane.maxWaiting(9);
+  expect(await lane.status()).toMatchObject({ depth: 1, maxWaiting: 9 });
+  await lane.maxWaiting(null);
   await lane.limit(null);
   await lane.weight(null);
   await lane.rate(null);

@@ -78,7 +78,8 @@ describe("durability.claims", () => {
     const job = await queue.add("charge", {}, { expireIn: 3000 });
     replica.freeze();
     worker.resume();
-    await Promise.all([unconfirmed(worker), sleep(3200)]);
+    await unconfirmed(worker);
+    await sleep(3200);
     replica.thaw();
     await until(async () => ["dead", "absent"].includes(await job.getState()));
     expect([(await queue.getJob(job.id))?.deathReason, handler.mock.calls.length]).toEqual(["expired", 0]);

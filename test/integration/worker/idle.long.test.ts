@@ -1,7 +1,10 @@
 /** What a worker costs a server while there is nothing to do. */
 
+import { once } from "node:events";
+import { type AddressInfo, connect, createServer } from "node:net";
 import { describe, expect, it, onTestFinished } from "vitest";
 import { Worker } from "../../../src/index.ts";
+import { ValkeyEngine } from "../../../src/storage/valkey/valkey-engine.ts";
 import { nativeModule, whyNoNative } from "../../server/native-module.ts";
 import { useServer } from "../../server/use-server.ts";
 import { withReason } from "../../support/skip-reason.ts";
@@ -11,7 +14,7 @@ import { pause, portsOff, WorkerSetup } from "./setup-worker.ts";
 /** How often each socket asks for a sign of life, in ms. */
 const PING_MS = 5000;
 
-/** What the clients have sent, by the server's own count: acts, parks, and all commands of each socket. */
+/** What the clients have sent, by the server's own count: transitions, blocking waits and sockets. */
 async function sentTo({ server }: WorkerSetup) {
   const stats = String(await server.command("INFO", "commandstats"));
   const callsOf = (pattern: RegExp): number =>
@@ -21,9 +24,23 @@ async function sentTo({ server }: WorkerSetup) {
   return {
     acts: callsOf(/cmdstat_(?:evalsha|eval|emq\.[a-z]+):calls=(\d+)/g),
     parks: callsOf(/cmdstat_blpop:calls=(\d+)/g),
-    commands: sockets.reduce((sum, line) => sum + Number(/tot-cmds=(\d+)/.exec(line)?.[1] ?? Number.NaN), 0),
     sockets: sockets.length,
   };
+}
+
+/** Counts the commands that pass through it. The server's own count includes the calls that a transition makes. */
+async function countingProxy(socketPath: string) {
+  const counted = { url: "", commands: 0 };
+  const proxy = createServer((client) => {
+    const upstream = connect(socketPath).on("error", () => client.destroy());
+    client.on("error", () => upstream.destroy());
+    client.on("data", (bytes) => (counted.commands += String(bytes).match(/^\*\d+$/gm)?.length ?? 0));
+    client.pipe(upstream).pipe(client);
+  });
+  await once(proxy.listen(0, "127.0.0.1"), "listening");
+  onTestFinished(() => void proxy.close());
+  counted.url = `redis://127.0.0.1:${(proxy.address() as AddressInfo).port}`;
+  return counted;
 }
 
 const why = whyNoNative();
@@ -43,32 +60,33 @@ describe.each([
         Array.from({ length: 200 }, (_, at) => ({ name: "later", data: {}, opts: { delay: 3_600_000 + at } })),
       );
       const beatMs = 200;
-      const engine = test.openEngine(portsOff(0), 30_000, beatMs);
+      const proxy = await countingProxy(server().socketPath);
+      const engine = new ValkeyEngine({ connection: proxy.url, ports: portsOff(0), commandTimeoutMs: 30_000, beatMs });
+      onTestFinished(() => engine.close());
       const worker = new Worker(test.name, () => {}, { connection: engine, beat: beatMs });
       onTestFinished(() => worker.close({ timeout: 0 }));
       await worker.waitUntilReady();
       await until(() => worker.health().lastAnsweredAt !== undefined, "the worker never asked");
       await pause(1000);
-      const before = await sentTo(test);
       const startedAt = performance.now();
+      proxy.commands = 0;
+      const before = await sentTo(test);
       await pause(4000);
       const after = await sentTo(test);
+      const { commands } = proxy;
       const elapsedMs = performance.now() - startedAt;
       const beats = elapsedMs / beatMs;
       const [acts, parks] = [after.acts - before.acts, after.parks - before.parks];
-      const commands = after.commands - before.commands;
       console.log(`${beats.toFixed(1)} beats: ${acts} acts, ${parks} parks, ${commands} commands`);
       expect(acts).toBeGreaterThan(1);
       // An act that the event loop was late for is followed by one in time, and the edges may cut one off.
       expect(acts).toBeLessThanOrEqual(beats + 3);
       expect(parks).toBeLessThanOrEqual(beats / 15 + 2);
-      // No socket is opened meanwhile, and nothing else is sent but pings. The server also counts a script's own
-      // calls, so only the native module can show that.
+      // No socket is opened meanwhile, and nothing else is sent but pings.
       expect(after.sockets).toBe(before.sockets);
-      expect(commands).toBeGreaterThanOrEqual(acts + parks);
-      if (args.length > 0) {
-        expect(commands).toBeLessThanOrEqual(1.2 * beats + 5 + after.sockets * (elapsedMs / PING_MS + 1));
-      }
+      // One command may have passed the proxy just before counting began.
+      expect(commands + 1).toBeGreaterThanOrEqual(acts + parks);
+      expect(commands).toBeLessThanOrEqual(1.2 * beats + 5 + after.sockets * (elapsedMs / PING_MS + 1));
     },
   );
 });
