@@ -2767,6 +2767,7 @@ export const VERBS: Readonly<Record<Verb, VerbShape>> = {
       "active",
       "g:<group>:pending",
       "gordered",
+      "job:<id>",
       "pending",
       "rest",
       "g:<group>:hold",

@@ -9,6 +9,7 @@
 
 import { setTimeout as pause } from "node:timers/promises";
 import { isDeepStrictEqual } from "node:util";
+import { callKeys } from "../../src/conformance/call-keys.ts";
 import type { Engine, Reply, Subscription } from "../../src/core/engine/engine.ts";
 import { errorPrefix } from "../../src/core/engine/rejection.ts";
 import { dumpQueue, type KeyDump } from "../../src/integrations/testing/dump.ts";
@@ -144,8 +145,11 @@ class Run {
     if (!isDeepStrictEqual(embedded, server)) {
       return `answers differ\n  embedded ${JSON.stringify(embedded)}\n  server   ${JSON.stringify(server)}`;
     }
-    if (!isRejected(embedded)) this.#source.learn(step, embedded);
-    return undefined;
+    if (isRejected(embedded)) return undefined;
+    this.#source.learn(step, embedded);
+    if (step.kind !== "act" || step.verb !== "GDEFAULTS" || this.#options.mode !== "clean") return undefined;
+    // A client that follows the protocol reviews the lanes after it changes their defaults.
+    return (await this.#take(review("limits"))) ?? (await this.#take(review("rates")));
   }
 
   async #both(step: Step): Promise<[CommandReply, CommandReply]> {
@@ -194,6 +198,11 @@ class Run {
     if (isDeepStrictEqual(embedded, server)) return undefined;
     return `messages differ\n  embedded ${JSON.stringify(embedded)}\n  server   ${JSON.stringify(server)}`;
   }
+}
+
+function review(what: "limits" | "rates"): Step {
+  const args = [what, "0"];
+  return { kind: "act", verb: "GREVIEW", keys: callKeys("GREVIEW", args, { base: `emq:{${QUEUE}}:` }), args };
 }
 
 /** A reply, or the text of a refusal. */
