@@ -3297,6 +3297,7 @@ export const VERBS: Readonly<Record<Verb, VerbShape>> = {
       "g:<group>:usage",
       "g:<group>:pending",
       "gordered",
+      "job:<id>",
       "g:<group>:hold",
       "gheld",
       "g:<group>:away",

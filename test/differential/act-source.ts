@@ -696,6 +696,8 @@ export class ActSource {
       const op = this.#one(["c", "c", "c", "r", "f", "f", "k", "d", "a", "b", "l", "g", "u", "s", "x"]);
       const rows = this.#some(4, () => this.#settlement(op));
       if (rows.length > 0) args.push(op, String(rows.length), ...rows.flat());
+      // The protocol restores a deadline only for a job that the same call requeues.
+      if (op === "x" && rows.length > 0) args.push("b", String(rows.length), ...rows.flatMap((row) => row.slice(0, 2)));
     }
     if (this.#chance(0.5))
       args.push(this.#one(["p", "q"]), "1", this.#one(["0", "2", "20"]), this.#one(["0", "1", "2"]));

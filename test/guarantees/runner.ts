@@ -204,5 +204,6 @@ async function undoSetting(step: Step, { observers }: Session): Promise<void> {
   const lane = queue.lane(step.lane);
   // `false` would be an explicit exemption from the lane default, but earlier releases reject `null`.
   const unorder = async (value: false | null) => await lane.ordered(value);
-  await Promise.all([unorder(null).catch(() => unorder(false)), lane.limit(null), lane.weight(null), lane.rate(null)]);
+  await unorder(null).catch(() => unorder(false));
+  await Promise.all([lane.limit(null), lane.weight(null), lane.rate(null)]);
 }
