@@ -18,7 +18,7 @@ const ALLOWED = [
   /^dist\/.+\.(?:c?js|d\.c?ts)$/,
   /^dist\/cjs\/package\.json$/,
   /^dist\/(?:playground\/.+|integrations\/dashboard\/LICENSES\.txt)$/,
-  /^(?:lua|spec|docs\/protocol)\/.+/,
+  /^(?:acl|lua|spec|docs\/protocol)\/.+/,
   /^docs\/(?:reference\/\w+|internals\/glossary)\.md$/,
   /^(?:README|LICENSE|CHANGELOG)/,
 ];
