@@ -151,7 +151,7 @@ export class LeaseKeeper extends PeriodicService {
       if (!this.#isAtWork(attempt) || attempt.stopReason !== undefined) continue;
       const reply = listOf(await engine.command(["HMGET", keys.row(attempt.id), "attempts", "cancel", "steps"]));
       const [token, reason, steps] = reply;
-      if (token === null && this.#isAtWork(attempt)) this.#options.onLost(attempt, "the job was removed");
+      if (token === null && this.#isAtWork(attempt)) this.#options.onLost(attempt, "the job no longer exists");
       // Ignore flags for other claims and for finished attempts.
       if (String(token) !== String(attempt.claimed.token) || typeof reason !== "string") continue;
       if (!this.#isAtWork(attempt)) continue;
