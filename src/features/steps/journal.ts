@@ -57,6 +57,8 @@ export interface StepEntry {
   readonly finishedAt?: number | undefined;
   /** When its sleep, timeout or backoff ends. */
   readonly dueAt?: number | undefined;
+  /** Set while a sleep or wait is `waiting`, but has lost a race. */
+  readonly lost?: true | undefined;
   /** How many attempts have failed since the last manual retry, and the latest failures. */
   readonly failed?: number | undefined;
   readonly failures?: readonly StepFailure[] | undefined;

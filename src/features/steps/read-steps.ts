@@ -13,6 +13,7 @@ import { StepCommands } from "./step-commands.ts";
 export interface StepInfo<Result = unknown> {
   readonly name: string;
   readonly kind: StepKind;
+  /** A sleep or wait that has lost a race is `cancelled`, until the handler awaits it again. */
   readonly state: StepState;
   readonly startedAt: number;
   readonly finishedAt: number | undefined;
@@ -58,7 +59,8 @@ export async function readSteps(
 }
 
 function infoOf(name: string, entry: StepEntry): StepInfo {
-  const { kind, state, startedAt, finishedAt, failed = 0, failures = [], message, child } = entry;
+  const { kind, startedAt, finishedAt, failed = 0, failures = [], message, child } = entry;
+  const state = entry.lost === true ? "cancelled" : entry.state;
   return {
     name,
     kind,

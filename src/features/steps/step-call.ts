@@ -3,6 +3,7 @@
  */
 
 import type { StepEntry } from "./journal.ts";
+import type { StepPromise } from "./step-promise.ts";
 import type { StepRequest } from "./step-request.ts";
 
 /** A step between its call and the delivery of its outcome. */
@@ -15,8 +16,14 @@ export interface StepCall {
   isStored: boolean;
   /** Runs a function in the async context of the call. */
   readonly inContext: <Result>(action: () => Result) => Result;
+  readonly outcome: StepPromise;
   readonly resolve: (value: unknown) => void;
   readonly reject: (error: unknown) => void;
+}
+
+/** Whether it is a sleep or wait that has lost a race. Functions and children go on, because their work has begun. */
+export function hasLost({ request, outcome }: StepCall): boolean {
+  return (request.kind === "sleep" || request.kind === "wait") && outcome.isAbandoned;
 }
 
 /** Steps with a stored outcome, by the order of those outcomes. */

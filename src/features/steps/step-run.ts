@@ -18,10 +18,11 @@ import { ParkedError } from "../retry/control-error.ts";
 import { type Change, counterOf, type StepEntry } from "./journal.ts";
 import { RunningStep } from "./running-step.ts";
 import { judgeAttempt } from "./step-attempt.ts";
-import { OutcomeQueue, type StepCall } from "./step-call.ts";
+import { hasLost, OutcomeQueue, type StepCall } from "./step-call.ts";
 import { cancelledError, finalStepError, invalidStep, stepFailed, storedError, withFailure } from "./step-errors.ts";
 import type { OpenedJournal, StepHost } from "./step-host.ts";
 import { StepLedger } from "./step-ledger.ts";
+import { StepPromise } from "./step-promise.ts";
 import type { Deadline, RunRequest, StepRequest } from "./step-request.ts";
 import { type BeginStep, traceEnded, traceWork } from "./step-trace.ts";
 import { type EndedWait, WaitingSteps } from "./waiting-steps.ts";
@@ -51,6 +52,10 @@ export class StepRun {
   readonly #outcomes = new OutcomeQueue();
   /** Waiting steps whose deadline starts at the next snapshot. */
   readonly #deadlines = new Map<StepCall, Deadline | undefined>();
+  /** Sleeps and waits that have lost a race. They do nothing unless the handler awaits them again. */
+  readonly #lost = new Set<StepCall>();
+  /** Outcomes that have their place in the order, but are not stored yet. */
+  #storing = 0;
   /** Functions, writes and other work in progress. */
   #tasks = 0;
   /** Set by the loop before anything uses them. */
@@ -85,11 +90,15 @@ export class StepRun {
     const index = this.#names.size;
     this.#names.add(name);
     const entry: StepEntry = { kind: request.kind, state: "waiting", index, after: this.#lastDelivered, startedAt: 0 };
-    const outcome = new Promise((resolve, reject) => {
-      this.#called.push({ name, request, entry, isStored: false, inContext: captureContext(), resolve, reject });
-    });
-    // A handler may start a step and await it later. An unhandled rejection in between would end the process.
-    outcome.catch(() => {});
+    let settle!: Pick<StepCall, "resolve" | "reject">;
+    const outcome = StepPromise.of(
+      (resolve, reject) => {
+        settle = { resolve, reject };
+      },
+      () => this.#revive(call),
+    );
+    const call: StepCall = { name, request, entry, isStored: false, inContext: captureContext(), outcome, ...settle };
+    this.#called.push(call);
     this.#noteProgress();
     return outcome;
   }
@@ -182,9 +191,10 @@ export class StepRun {
     if (this.#restart !== undefined) return await this.#startOver(this.#restart.data);
     if (this.#cancel !== undefined) return await this.#cancelPending(this.#cancel);
     if (this.#unstarted.length > 0) return this.#startSteps();
-    if (this.#waiting.calls.size === 0) return await this.#idle(Number.POSITIVE_INFINITY);
     if (this.#deadlines.size > 0) return await this.#poll();
-    const ended = this.#waiting.takeEnded();
+    this.#setLosersAside();
+    if (this.#waiting.calls.size === 0) return await this.#idle(Number.POSITIVE_INFINITY);
+    const ended = this.#waiting.takeEnded(this.#storing > 0);
     if (ended.length > 0) return await this.#endWaits(ended);
     const { pollInMs } = this.#waiting;
     if (pollInMs === 0) return await this.#poll();
@@ -235,6 +245,23 @@ export class StepRun {
     this.#waiting.calls.add(call);
   }
 
+  /** Keeps the losers of races from taking messages and from resuming the job. The stored mark is only for readers. */
+  #setLosersAside(): void {
+    for (const call of this.#waiting.calls) {
+      const lost = hasLost(call) || undefined;
+      if (lost !== call.entry.lost) this.#spawn(this.#record(call, { ...call.entry, lost }));
+      if (lost === undefined) continue;
+      this.#waiting.calls.delete(call);
+      this.#lost.add(call);
+    }
+  }
+
+  #revive(call: StepCall): void {
+    if (!this.#lost.delete(call)) return;
+    this.#unstarted.push(call);
+    this.#noteActivity();
+  }
+
   async #attempt(call: StepCall, request: RunRequest): Promise<void> {
     const { id, host, ports, beginStep } = this.#source;
     const { attempts, timeoutMs, stopGraceMs } = this.#opened;
@@ -254,6 +281,8 @@ export class StepRun {
     // An attempt that failed because its job is stopping does not count.
     if ("error" in ending && step.stopReason !== undefined && step.stopReason.code !== "job_timeout") {
       this.#unstarted.push(call);
+      // The handler has ended. The entry keeps the step's key through a retry from one of its siblings.
+      if (!call.isStored && this.#stop !== undefined && !("error" in this.#stop)) await this.#record(call, entry);
       return;
     }
     const ended = { entry, request, ending, startedAt, finishedAt: this.#waiting.now };
@@ -277,7 +306,10 @@ export class StepRun {
 
   /** Stores a step's new state, and queues it for delivery if that is an outcome. */
   async #record(call: StepCall, entry: StepEntry, ...others: Change[]): Promise<void> {
+    const outcomes = Number(entry.state !== "waiting");
+    this.#storing += outcomes;
     await this.#source.host.save([this.#ledger.update(call, entry, this.#waiting.now), ...others]);
+    this.#storing -= outcomes;
     this.#extendTimeout();
     if (entry.state === "waiting") return;
     if (entry.kind !== "run") call.inContext(() => traceEnded(this.#source.beginStep, call.name, entry));
@@ -311,14 +343,16 @@ export class StepRun {
 
   /** Makes every pending step throw, once the running ones have ended. The steps after that are clean-up steps. */
   async #cancelPending(reason: string): Promise<void> {
-    const pending = [...this.#unstarted, ...this.#waiting.calls];
-    if (this.#tasks > 0 || pending.length === 0) return await this.#idle(Number.POSITIVE_INFINITY);
+    const pending = [...this.#unstarted, ...this.#waiting.calls, ...this.#lost];
+    // The handler would not notice a cancellation that only the loser of a race throws.
+    if (this.#tasks > 0 || pending.every(hasLost)) return await this.#idle(Number.POSITIVE_INFINITY);
     const { host } = this.#source;
     await Promise.all(
       pending.flatMap(({ entry }) => (entry.child === undefined ? [] : host.cancelChild(entry.child, reason))),
     );
     this.#unstarted = [];
     this.#waiting.calls.clear();
+    this.#lost.clear();
     this.#deadlines.clear();
     this.#cancel = undefined;
     this.#isCleaningUp = true;
@@ -342,7 +376,7 @@ export class StepRun {
     if (!(await this.#source.host.suspend(this.#waiting.suspension))) return this.#waiting.setStale(true);
     this.#stop = { error: new ParkedError() };
     this.#suspendedAt = calls;
-    if (this.#mustYield) this.#noteProgress();
+    if (this.#mustYield) this.#noteActivity();
   }
 
   /** Whether an earlier run found that the handler goes on by itself from here. */
@@ -353,12 +387,17 @@ export class StepRun {
     return now < this.#lingerUntil;
   }
 
-  /**
-   * The handler called a step or ended. If its job is suspended, it was not waiting for its steps after all, as after a
-   * race that a sleep lost, and nothing else would resume the job in time.
-   */
+  /** The handler called a step or ended. */
   #noteProgress(): void {
     this.#unsettled += 1;
+    this.#noteActivity();
+  }
+
+  /**
+   * The handler went on. If its job is suspended, it was not waiting for its steps after all, as when it awaits a wait
+   * later than it starts it, and nothing else would resume the job in time.
+   */
+  #noteActivity(): void {
     this.#mustYield = true;
     this.#lingerUntil = undefined;
     this.#wake?.();

@@ -90,12 +90,14 @@ export class WaitingSteps {
 
   /**
    * Removes and returns the waits that have ended, earliest first. It stops after one message, because the handler's
-   * reaction decides which wait should get the next.
+   * reaction decides which wait should get the next. A wait in a race gets its message only once every earlier outcome
+   * is delivered, because one of them may win. `isStoring` says that some are still being written.
    */
-  takeEnded(): EndedWait[] {
+  takeEnded(isStoring: boolean): EndedWait[] {
     const ended = [...this.calls].flatMap((call) => this.#endOf(call) ?? []).sort(byTime);
     const firstMessage = ended.findIndex(({ message }) => message !== undefined);
-    if (firstMessage >= 0) ended.length = firstMessage + 1;
+    const mayLose = (isStoring || firstMessage > 0) && ended[firstMessage]?.call.outcome.hasRival;
+    if (firstMessage >= 0) ended.length = mayLose ? firstMessage : firstMessage + 1;
     for (const { call, message } of ended) {
       this.calls.delete(call);
       if (message !== undefined) this.#messages = this.#messages.filter((other) => other !== message);
@@ -147,7 +149,7 @@ export class WaitingSteps {
 
 const NO_RESULT = /^JOB[0-9A-Za-z]{11}$/;
 
-/** Of two waits for one message, the later call gets it: the earlier one has probably lost a race. */
+/** Of two waits for one message, the later call gets it: the earlier one may have lost a race unnoticed. */
 function byTime(a: EndedWait, b: EndedWait): number {
   const byMessage = (a.message?.number ?? PARKED_AT) - (b.message?.number ?? PARKED_AT);
   return (

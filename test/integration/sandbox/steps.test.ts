@@ -13,7 +13,7 @@ export default {
     await step.sleep("rest", 1);
     const { data } = await step.wait("go");
     const doubled = await step.call("double", { queueName: job.data, name: "double", data });
-    await Promise.race([step.wait("never"), step.run("quick", () => {})]);
+    void step.wait("never");
     await pause();
     return [attempt, doubled];
   },

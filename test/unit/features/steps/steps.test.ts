@@ -228,10 +228,11 @@ describe("a suspended job", () => {
     expect(await job.getState()).toBe("completed");
   });
 
-  it("resumes if its handler was busy outside a step while a losing wait was pending", async () => {
+  it("resumes if its handler was busy outside a step while a wait was pending", async () => {
     const { world, queue } = stepWorld(async (_, { step }) => {
       const pause = () => new Promise((resolve) => world.clock.after(50, resolve));
-      await Promise.race([step.wait("never"), step.run("quick", () => 1)]);
+      void step.wait("never");
+      await step.run("quick", () => 1);
       await pause();
       await step.run("next", () => 2);
       await pause();
@@ -527,6 +528,18 @@ describe("a manual retry", () => {
     expect(await queue.retry(job.id, { fromStep: "charge" })).toBe("ok");
     await finished(job);
     expect([keys, await queue.retry(job.id, { fromStep: "charge" })]).toEqual([["1:charge", "1:ship"], "not_dead"]);
+  });
+
+  it("keeps the key of a step that was aborted beside fromStep", async () => {
+    const charge = vi.fn<(context: StepContext) => unknown>().mockImplementationOnce(untilAborted);
+    const reserve = vi.fn().mockRejectedValueOnce(new UnrecoverableError());
+    const { queue, started, finished } = stepWorld((_, { step }) =>
+      Promise.all([step.run("charge", charge), step.run("reserve", reserve)]),
+    );
+    const job = await finished(await started(), "dead");
+    await queue.retry(job.id, { fromStep: "reserve" });
+    await finished(job);
+    expect(charge.mock.calls.map(([{ key }]) => key)).toEqual([`${job.id}:0:charge`, `${job.id}:0:charge`]);
   });
 
   it("reruns every step of a completed job", async () => {
