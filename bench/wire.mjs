@@ -92,9 +92,9 @@ export class Exchange {
       wait.replies.push(reply);
       if (wait.replies.length < wait.count) continue;
       this.#waits.shift();
-      const refusal = wait.replies.find((one) => one instanceof Error);
-      if (refusal === undefined) wait.resolve(wait.replies);
-      else wait.reject(refusal);
+      const rejection = wait.replies.find((one) => one instanceof Error);
+      if (rejection === undefined) wait.resolve(wait.replies);
+      else wait.reject(rejection);
     }
     this.#text = this.#text.slice(start);
   }

@@ -63,15 +63,15 @@ export async function open(url, { native, fsync, folder } = {}) {
 
 /** Calls that send one protocol command each. `turn` completes the given jobs and returns those it claimed. */
 function protocolOf(jobs) {
-  const mint = createIdGenerator({ node: 1023, clock: Date.now });
+  const generateId = createIdGenerator({ node: 1023, clock: Date.now });
   const payload = JSON.stringify(PAYLOAD);
   return {
-    newId: () => mint("JOB"),
-    enqueue: () => jobs.enqueue("bench", mint("JOB"), payload),
+    newId: () => generateId("JOB"),
+    enqueue: () => jobs.enqueue("bench", generateId("JOB"), payload),
     admit: (count) =>
       jobs.admit(
         "bench",
-        Array.from({ length: count }, () => ({ id: mint("JOB"), payload, name: JOB_NAME })),
+        Array.from({ length: count }, () => ({ id: generateId("JOB"), payload, name: JOB_NAME })),
       ),
     turn: async (held, { want, leaseMs }) => {
       const settlements = held.map(({ id, token }) => ({ op: "c", id, token }));

@@ -43,7 +43,7 @@ export class FlowProducer<Queues = AnyQueues> extends FlowProducerCore<Queues> {
     keep();
   }
 
-  protected override tellAdded(jobs: readonly AddedFlowJob[]): void {
+  protected override onFlowAdded(jobs: readonly AddedFlowJob[]): void {
     publishFlow(jobs);
   }
 }

@@ -57,7 +57,7 @@ export class Worker<Payloads = Record<string, unknown>, Result = RequiredResult<
     publishWorkerEvents(this, lease.engine.ports.clock);
   }
 
-  protected override tellAdded(jobs: readonly AddedFlowJob[]): void {
+  protected override onFlowAdded(jobs: readonly AddedFlowJob[]): void {
     publishFlow(jobs);
   }
 }

@@ -133,8 +133,8 @@ function inputOf(stream: NodeJS.ReadStream): Input {
       const lines = createInterface({ input: stream, output: process.stderr, terminal: false });
       return new Promise((resolve) => {
         lines.once("close", () => resolve(""));
-        lines.question(question, (answer) => {
-          resolve(answer);
+        lines.question(question, (reply) => {
+          resolve(reply);
           lines.close();
         });
       });

@@ -26,12 +26,12 @@ import { replyFault } from "./reply-schema.ts";
 export interface Exercised {
   readonly verbs: Set<Verb>;
   /** `<command> <text>` of each error seen. */
-  readonly refusals: Set<string>;
+  readonly rejections: Set<string>;
 }
 
 /** Creates an empty coverage record. */
 export function nothingExercised(): Exercised {
-  return { verbs: new Set(), refusals: new Set() };
+  return { verbs: new Set(), rejections: new Set() };
 }
 
 /** Errors that precede command-specific ones: shape, values, layout and wrong type. */
@@ -110,7 +110,7 @@ export class CheckedEngine implements Engine {
     if (!isEchoMQError(error)) return;
     const { message } = error;
     const named = REFUSALS[verb].find((text) => isSaid(text, message));
-    if (named !== undefined) this.#exercised.refusals.add(`${verb} ${named}`);
+    if (named !== undefined) this.#exercised.rejections.add(`${verb} ${named}`);
     else if (isRejection(error) && !COMMON_REJECTION.test(message)) {
       this.#fail(`${verb} failed with an error that is not in its specification: ${message}`);
     }

@@ -113,9 +113,9 @@ async function judgeQueues(port: ConformancePort, scenario: Scenario, trial: Tri
 }
 
 /** Returns the commands and errors that the run never exercised. */
-export function neverExercised({ verbs, refusals }: Exercised): string[] {
+export function neverExercised({ verbs, rejections }: Exercised): string[] {
   return (Object.keys(VERBS) as Verb[]).flatMap((verb) => {
-    const missed = REFUSALS[verb].filter((text) => !refusals.has(`${verb} ${text}`)).map((text) => `${verb} ${text}`);
+    const missed = REFUSALS[verb].filter((text) => !rejections.has(`${verb} ${text}`)).map((text) => `${verb} ${text}`);
     return verbs.has(verb) ? missed : [verb, ...missed];
   });
 }

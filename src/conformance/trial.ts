@@ -96,7 +96,7 @@ export class Trial {
   }
 
   /** Returns an operation's error text. Fails if it succeeds. */
-  async refusal(verb: Verb, keys: readonly Bytes[], args: readonly Bytes[]): Promise<string> {
+  async rejection(verb: Verb, keys: readonly Bytes[], args: readonly Bytes[]): Promise<string> {
     try {
       const reply = await this.engine.act(verb, keys, args);
       return fail(`${verb} ${JSON.stringify(args).slice(0, 200)}: expected an error, got ${JSON.stringify(reply)}`);
@@ -107,8 +107,8 @@ export class Trial {
   }
 
   /** Returns the error text of a raw call on this queue. */
-  async refusalOf(verb: Verb, args: readonly Bytes[], place: Omit<CallPlace, "base"> = {}): Promise<string> {
-    return await this.refusal(verb, callKeys(verb, args, { base: this.base, ...place }), args);
+  async rejectionOf(verb: Verb, args: readonly Bytes[], place: Omit<CallPlace, "base"> = {}): Promise<string> {
+    return await this.rejection(verb, callKeys(verb, args, { base: this.base, ...place }), args);
   }
 
   /** Enqueues one job into the default pending set and returns its id. */

@@ -79,10 +79,10 @@ export function isNamespace(namespace: unknown): namespace is string {
 export function encodeId(namespace: string, value: bigint | number): string {
   const whole = Number.isSafeInteger(value) ? BigInt(value) : value;
   if (typeof whole !== "bigint" || whole < 0n || whole > VALUE_MAX) {
-    throw refusal(value, "range", `${quote(value)} is not a valid ID number: use a bigint from 0 to 2^63 - 1`);
+    throw rejection(value, "range", `${quote(value)} is not a valid ID number: use a bigint from 0 to 2^63 - 1`);
   }
   if (!isNamespace(namespace)) {
-    throw refusal(
+    throw rejection(
       namespace,
       "namespace",
       `${quote(namespace)} is not a valid namespace: use three uppercase letters (A-Z)`,
@@ -122,7 +122,7 @@ export function assertValidId(id: unknown): string {
   const text = idText(id);
   const fault = faultOf(text);
   if (fault === undefined) return text;
-  throw refusal(id, fault, `${quote(id)} is not a valid ID: ${FAULTS[fault]}; generate IDs with createIdGenerator`);
+  throw rejection(id, fault, `${quote(id)} is not a valid ID: ${FAULTS[fault]}; generate IDs with createIdGenerator`);
 }
 
 /** Returns an ID's creation time. Throws `invalid_id`. */
@@ -175,6 +175,6 @@ function valueOf(id: string): bigint {
   return BigInt(fromBase62(id, NAMESPACE_BYTES, cut)) * LOW_RANGE + BigInt(fromBase62(id, cut, ID_BYTES));
 }
 
-function refusal(id: unknown, fault: IdFault, message: string): EchoMQError {
+function rejection(id: unknown, fault: IdFault, message: string): EchoMQError {
   return new EchoMQError("invalid_id", message, { details: { id, fault } });
 }

@@ -95,7 +95,7 @@ export function isValidQueue(name: unknown): boolean {
 export function assertValidQueue(name: unknown): asserts name is string | Uint8Array {
   if (isValidQueue(name)) return;
   if (typeof name !== "string" && !(name instanceof Uint8Array)) throw notText(name);
-  throw refusal(name, "contains a brace or NUL: remove it, because braces mark the cluster hash tag");
+  throw rejection(name, "contains a brace or NUL: remove it, because braces mark the cluster hash tag");
 }
 
 /**
@@ -104,14 +104,15 @@ export function assertValidQueue(name: unknown): asserts name is string | Uint8A
  */
 export function assertQueueName(name: unknown): asserts name is string {
   if (typeof name !== "string") throw notText(name);
-  if (name === "") throw refusal(name, "is empty: use at least one character");
-  if (name === "emq") throw refusal(name, "is reserved for the {emq} keys: choose another name");
+  if (name === "") throw rejection(name, "is empty: use at least one character");
+  if (name === "emq") throw rejection(name, "is reserved for the {emq} keys: choose another name");
   assertValidQueue(name);
   // The string length is a lower bound on the byte count, so check it before encoding.
   if (name.length > QUEUE_NAME_BYTES_MAX || bytesOf(name).length > QUEUE_NAME_BYTES_MAX) {
-    throw refusal(name, `is longer than ${QUEUE_NAME_BYTES_MAX} bytes of UTF-8: shorten it`);
+    throw rejection(name, `is longer than ${QUEUE_NAME_BYTES_MAX} bytes of UTF-8: shorten it`);
   }
-  if (LONE_SURROGATE.test(name)) throw refusal(name, "contains a lone surrogate, which UTF-8 cannot encode: remove it");
+  if (LONE_SURROGATE.test(name))
+    throw rejection(name, "contains a lone surrogate, which UTF-8 cannot encode: remove it");
 }
 
 /** Converts a key part to a byte string. An unsupported type is a programming error. */
@@ -138,6 +139,6 @@ function notText(name: unknown): EchoMQError {
   return new EchoMQError("invalid_queue", `a queue name must be a string, not ${quote(name)}`);
 }
 
-function refusal(name: string | Uint8Array, fault: string): EchoMQError {
+function rejection(name: string | Uint8Array, fault: string): EchoMQError {
   return new EchoMQError("invalid_queue", `queue name ${quote(name)} ${fault}`, { details: { queue: name } });
 }

@@ -153,9 +153,9 @@ function folder(): unknown {
 
 async function server(): Promise<unknown> {
   const queue = new Queue("server", { connection: "valkey://127.0.0.1:6379" });
-  const refusal = await queue.add("x", {}).catch((error: unknown) => error as { code: string; message: string });
+  const rejection = await queue.add("x", {}).catch((error: unknown) => error as { code: string; message: string });
   await queue.close().catch(() => {});
-  return { code: "code" in refusal && refusal.code, message: "message" in refusal && refusal.message };
+  return { code: "code" in rejection && rejection.code, message: "message" in rejection && rejection.message };
 }
 
 const CHECKS = { addAndWork, retry, delay, flow, repeats, events, virtualTime, folder, server };

@@ -3,7 +3,7 @@
 import { describe, expect, it } from "vitest";
 import { slot } from "../../src/protocol/slot.ts";
 import { Calls, Crowd, idOf, idsOf, LONG_MS } from "../integration/native/blocking-world.ts";
-import { answerOf } from "../integration/native/native-world.ts";
+import { replyOf } from "../integration/native/native-world.ts";
 import { nativeModule, whyNoNative } from "../server/native-module.ts";
 import type { TestServer } from "../server/start-server.ts";
 import { useCluster } from "../server/use-server.ts";
@@ -33,7 +33,7 @@ describe.skipIf(why !== undefined)(withReason("a slot migration", why), () => {
     expect(await second.reply).toMatch(/^TRYAGAIN /);
     expect(await client.command("HGET", q.row(1), "state")).toBe("scheduled");
     await client.command("CLUSTER", "SETSLOT", SLOT, "STABLE");
-    expect(idsOf(await answerOf(client, turn))).toEqual([idOf(1)]);
+    expect(idsOf(await replyOf(client, turn))).toEqual([idOf(1)]);
     await crowd.close();
     client.close();
   });
@@ -49,8 +49,8 @@ describe.skipIf(why !== undefined)(withReason("a slot migration", why), () => {
     for (const node of [to, from]) await node.command("CLUSTER", "SETSLOT", SLOT, "NODE", id);
     expect(await reply).toMatch(new RegExp(`^MOVED ${SLOT} `));
     const heir = await to.client();
-    await until(async () => !String(await answerOf(heir, q.turn(1))).startsWith("MOVED"));
-    const served = answerOf(heir, turn);
+    await until(async () => !String(await replyOf(heir, q.turn(1))).startsWith("MOVED"));
+    const served = replyOf(heir, turn);
     await to.command(...q.enqueue(2));
     expect(idsOf(await served)).toEqual([idOf(2)]);
     heir.close();

@@ -32,7 +32,7 @@ const HIDDEN: ReadonlySet<PropertyKey> = new Set([
   "keysOf",
   "occurrence",
   "requeueUnstarted",
-  "tellAdded",
+  "onFlowAdded",
 ]);
 
 /** Which members of which classes were used, and which they have. */

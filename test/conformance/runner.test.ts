@@ -61,8 +61,8 @@ describe("runScenario", () => {
       },
     });
     expect(verdict).toEqual({ kind: "fail", why: "the PROMOTE reply does not match its schema: reply is -1, below 0" });
-    const answer = await run({ run: async (t) => void (await t.jobs.getState(t.queue, t.id())) });
-    expect(answer).toEqual({
+    const reply = await run({ run: async (t) => void (await t.jobs.getState(t.queue, t.id())) });
+    expect(reply).toEqual({
       kind: "fail",
       why: 'the STATE reply does not match its schema: reply is "waiting", not an allowed value',
     });

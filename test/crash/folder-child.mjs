@@ -73,10 +73,10 @@ async function judge(engine, jobs, ledger) {
 }
 
 async function work(jobs, life) {
-  const mint = createIdGenerator({ node: life % 1024, clock: Date.now });
+  const generateId = createIdGenerator({ node: life % 1024, clock: Date.now });
   const add = async () => {
     for (let at = 0; ; at++) {
-      const id = mint("JOB");
+      const id = generateId("JOB");
       await jobs.enqueue(QUEUE, id, "x".repeat((at * 37) % 500));
       say("added", id);
     }

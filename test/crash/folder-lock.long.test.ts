@@ -101,11 +101,11 @@ describe("a folder with competing processes", () => {
     const link = join(temporaryFolder(), "link");
     symlinkSync(folder, link);
     const [owner, other] = await Promise.all([LockProcess.start({ folder }), LockProcess.start({ folder: link })]);
-    expect(await owner.ask("open")).toBe("opened");
-    expect(await other.ask("open")).toBe(`refused folder_in_use ${owner.pid}`);
+    expect(await owner.send("open")).toBe("opened");
+    expect(await other.send("open")).toBe(`refused folder_in_use ${owner.pid}`);
     await expect(take(link)).rejects.toMatchObject({ code: "folder_in_use", details: { folder, pid: owner.pid } });
-    expect(await owner.ask("close")).toBe("closed");
-    expect(await other.ask("open")).toBe("opened");
+    expect(await owner.send("close")).toBe("closed");
+    expect(await other.send("open")).toBe("opened");
   });
 });
 
@@ -115,8 +115,8 @@ describe("the lock of a dead owner", () => {
     async () => {
       const folder = temporaryFolder();
       const owner = await LockProcess.start({ folder });
-      await owner.ask("open");
-      await owner.ask("write a");
+      await owner.send("open");
+      await owner.send("write a");
       await owner.kill();
       // The number goes to a process that lives and began at another time: this one.
       const lock = join(folder, readdirSync(folder).find((name) => name.startsWith("lock-")) as string);
@@ -133,8 +133,8 @@ describe("the lock of a dead owner", () => {
   it.skipIf(whyNoShm)(withReason("is taken over at once after a reboot", whyNoShm), async () => {
     const folder = temporaryFolder();
     const owner = await LockProcess.start({ folder });
-    await owner.ask("open");
-    await owner.ask("write a");
+    await owner.send("open");
+    await owner.send("write a");
     await owner.kill();
     const lock = join(folder, readdirSync(folder).find((name) => name.startsWith("lock-")) as string);
     const [boot] = readFileSync("/proc/sys/kernel/random/boot_id", "utf8").trim().split("\n");
@@ -154,8 +154,8 @@ describe("the lock of a dead owner", () => {
   it("on another host is taken over after ten seconds without a heartbeat", async () => {
     const folder = temporaryFolder();
     const owner = await LockProcess.start({ folder, space: ELSEWHERE });
-    await owner.ask("open");
-    await owner.ask("write a");
+    await owner.send("open");
+    await owner.send("write a");
     await owner.kill();
     const taken = await take(folder);
     expect(taken.waitedMs).toBe(SILENCE_MS);
@@ -187,7 +187,7 @@ describe("the lock of a dead owner", () => {
     const folder = temporaryFolder();
     const at = { operation, count: 2, signal: "SIGKILL" } as const;
     const owner = await LockProcess.start({ folder, at });
-    await owner.ask("open");
+    await owner.send("open");
     owner.tell("load");
     await owner.ended();
     expect(owner.wrote.length).toBeGreaterThan(10);
@@ -203,8 +203,8 @@ describe.skipIf(whyNoProc)(withReason("a frozen owner on another host whose fold
   it("stops writing, reports the loss, and does not damage the new owner's store on close", async () => {
     const folder = temporaryFolder();
     const owner = await LockProcess.start({ folder, space: ELSEWHERE });
-    await owner.ask("open");
-    await owner.ask("write a");
+    await owner.send("open");
+    await owner.send("write a");
     owner.tell("stop");
     await owner.stopped();
     const taken = await take(folder);
@@ -213,11 +213,11 @@ describe.skipIf(whyNoProc)(withReason("a frozen owner on another host whose fold
     const before = contentOf(folder);
     owner.goOn(SILENCE_MS);
     await owner.next("went on");
-    expect(await owner.ask("write a")).toBe("failed folder_in_use");
-    expect(await owner.ask("write b")).toBe("failed folder_in_use");
-    expect(await owner.ask("close")).toBe("closed");
+    expect(await owner.send("write a")).toBe("failed folder_in_use");
+    expect(await owner.send("write b")).toBe("failed folder_in_use");
+    expect(await owner.send("close")).toBe("closed");
     expect(contentOf(folder)).toEqual(before);
-    expect(await owner.ask("open")).toBe(`refused folder_in_use ${process.pid}`);
+    expect(await owner.send("open")).toBe(`refused folder_in_use ${process.pid}`);
     await expectToHoldOn(folder, taken);
   });
 
@@ -235,7 +235,7 @@ describe.skipIf(whyNoProc)(withReason("a frozen owner on another host whose fold
     const folder = temporaryFolder();
     const at = { operation, count, signal: "SIGSTOP" } as const;
     const owner = await LockProcess.start({ folder, space: ELSEWHERE, fsync, at });
-    await owner.ask("open");
+    await owner.send("open");
     owner.tell("load");
     await owner.next("at");
     await owner.stopped();
@@ -248,7 +248,7 @@ describe.skipIf(whyNoProc)(withReason("a frozen owner on another host whose fold
     owner.goOn(SILENCE_MS);
     expect(await owner.next("failed")).toBe("failed folder_in_use");
     await taken.engine.command(["SET", "mine", "y".repeat(5000)]);
-    expect(await owner.ask("close")).toBe("closed");
+    expect(await owner.send("close")).toBe("closed");
     await expectToHoldOn(folder, taken);
   });
 });
@@ -258,8 +258,8 @@ describe.skipIf(whyNoFlock)(withReason("an owner in another container", whyNoFlo
     const folder = temporaryFolder();
     const space = nodeFileLayer().process.space.replace(/pid:.*/, "pid:[1]");
     const owner = await LockProcess.start({ folder, space });
-    await owner.ask("open");
-    await owner.ask("write a");
+    await owner.send("open");
+    await owner.send("write a");
     owner.tell("stop");
     await owner.stopped();
     await expect(take(folder)).rejects.toMatchObject({ code: "folder_in_use" });
@@ -274,7 +274,7 @@ describe("a lock that only root can read", () => {
   async function setup(onRead: (path: string) => void = () => {}) {
     const folder = temporaryFolder();
     const owner = await LockProcess.start({ folder });
-    await owner.ask("open");
+    await owner.send("open");
     const layer = nodeFileLayer();
     const readText = (path: string) => {
       if (!path.endsWith("lock-000001")) return layer.readText(path);
@@ -289,7 +289,7 @@ describe("a lock that only root can read", () => {
     ["killed", SILENCE_MS],
   ] as const)("is taken over from an owner that was %s after %i ms", async ([end, waitedMs]) => {
     const { owner, open } = await setup();
-    await (end === "closed" ? owner.ask("close") : owner.kill());
+    await (end === "closed" ? owner.send("close") : owner.kill());
     const taken = await open();
     await taken.engine.close();
     expect(taken.waitedMs).toBe(waitedMs);

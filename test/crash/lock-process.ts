@@ -91,7 +91,7 @@ export class LockProcess {
   }
 
   /** Tells it one thing and resolves with its answer. */
-  async ask(command: string): Promise<string> {
+  async send(command: string): Promise<string> {
     this.tell(command);
     return await this.next("");
   }

@@ -91,13 +91,13 @@ export class ActSource {
   #hasGroup = false;
 
   constructor(options: ActSourceOptions) {
-    const mint = createIdGenerator({ node: 1, clock: () => options.now });
+    const generateId = createIdGenerator({ node: 1, clock: () => options.now });
     this.#random = options.random;
     this.#queue = options.queue;
     this.#base = `emq:{${options.queue}}:`;
     this.#now = options.now;
-    this.#ids = Array.from({ length: IDS }, () => mint("JOB"));
-    this.#orders = Array.from({ length: 3 }, () => mint("ORD"));
+    this.#ids = Array.from({ length: IDS }, () => generateId("JOB"));
+    this.#orders = Array.from({ length: 3 }, () => generateId("ORD"));
     this.#draws = options.isForeign
       ? [
           ...this.#actDraws(),

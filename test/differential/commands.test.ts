@@ -36,7 +36,7 @@ describe("commands", () => {
       fc.asyncProperty(
         fc.array(anyCommand, { minLength: 1, maxLength: COMMANDS_MAX, size: "max" }),
         async (commands) => {
-          const [theirs, ours] = await Promise.all(both.map((ask) => transcript(ask, commands)));
+          const [theirs, ours] = await Promise.all(both.map((send) => transcript(send, commands)));
           expect(ours).toEqual(theirs);
         },
       ),
@@ -47,16 +47,16 @@ describe("commands", () => {
 
   it("a scan returns every key that exists throughout, despite concurrent changes", async () => {
     const { both, close } = await setup();
-    for (const ask of both) {
-      await ask(["FLUSHALL"]);
-      for (let at = 0; at < 300; at++) await ask(["SET", `stays:${at}`, ""]);
+    for (const send of both) {
+      await send(["FLUSHALL"]);
+      for (let at = 0; at < 300; at++) await send(["SET", `stays:${at}`, ""]);
       const found = new Set<string>();
       let cursor = "0";
       let step = 0;
       do {
-        await ask(["SET", `comes:${step}`, ""]);
-        await ask(["DEL", `comes:${step - 3}`]);
-        const [next, keys] = (await ask(["SCAN", cursor, "MATCH", "stays:*", "COUNT", "7"])) as [string, string[]];
+        await send(["SET", `comes:${step}`, ""]);
+        await send(["DEL", `comes:${step - 3}`]);
+        const [next, keys] = (await send(["SCAN", cursor, "MATCH", "stays:*", "COUNT", "7"])) as [string, string[]];
         for (const key of keys) found.add(key);
         cursor = next;
         step++;
@@ -68,15 +68,15 @@ describe("commands", () => {
 });
 
 /** What one side answers to a sequence that begins with an empty keyspace, and what it stores at the end. */
-async function transcript(ask: RunCommand, commands: readonly string[][]): Promise<unknown> {
-  await ask(["FLUSHALL"]);
-  const answers = await Promise.all(commands.map(async (parts) => [parts.join(" "), await answer(ask, parts)]));
-  return { answers, stored: await stored(ask) };
+async function transcript(send: RunCommand, commands: readonly string[][]): Promise<unknown> {
+  await send(["FLUSHALL"]);
+  const answers = await Promise.all(commands.map(async (parts) => [parts.join(" "), await response(send, parts)]));
+  return { answers, stored: await stored(send) };
 }
 
-async function answer(ask: RunCommand, parts: readonly string[]): Promise<unknown> {
+async function response(send: RunCommand, parts: readonly string[]): Promise<unknown> {
   try {
-    const reply = await ask(parts);
+    const reply = await send(parts);
     if (parts[0] === "XPENDING" && Array.isArray(reply)) return reply.map(withoutIdleTime);
     return UNORDERED.has(parts[0] ?? "") && Array.isArray(reply) ? reply.sort() : reply;
   } catch (error) {
@@ -89,13 +89,13 @@ function withoutIdleTime(row: unknown): unknown {
   return Array.isArray(row) && row.length === 4 ? [row[0], row[1], row[3]] : row;
 }
 
-async function stored(ask: RunCommand): Promise<unknown> {
-  const keys = ((await ask(["KEYS", "*"])) as string[]).sort();
+async function stored(send: RunCommand): Promise<unknown> {
+  const keys = ((await send(["KEYS", "*"])) as string[]).sort();
   return Promise.all(
     keys.map(async (key) => {
-      const type = (await ask(["TYPE", key])) as string;
-      const value = await answer(ask, readCommand(key, type));
-      return { key, type, value, expires: Number(await ask(["PTTL", key])) > 0 };
+      const type = (await send(["TYPE", key])) as string;
+      const value = await response(send, readCommand(key, type));
+      return { key, type, value, expires: Number(await send(["PTTL", key])) > 0 };
     }),
   );
 }

@@ -25,18 +25,18 @@ async function exchange(path: string, input: string): Promise<string> {
   const socket = connect(path);
   socket.setEncoding("latin1");
   let output = "";
-  let answer: string | undefined;
+  let reply: string | undefined;
   return await new Promise((resolve, reject) => {
     const late = setTimeout(() => {
       socket.destroy();
       reject(new Error(`no end of the answer to ${JSON.stringify(input.slice(0, 200))}: ${output.slice(0, 500)}`));
     }, REPLY_MS_MAX);
     const end = (text: string) => {
-      answer = text;
+      reply = text;
       socket.end();
     };
     socket.on("data", (text) => {
-      if (answer !== undefined) return;
+      if (reply !== undefined) return;
       output += String(text);
       if (output.endsWith(PONG)) end(output.slice(0, -PONG.length));
       else if (output.endsWith("*2\r\n$4\r\npong\r\n$3\r\nend\r\n")) end(output);
@@ -44,7 +44,7 @@ async function exchange(path: string, input: string): Promise<string> {
     socket.on("error", () => {});
     socket.on("close", () => {
       clearTimeout(late);
-      resolve(answer ?? `${output}<closed>`);
+      resolve(reply ?? `${output}<closed>`);
     });
     // A server that closes with bytes unread takes its last words with it.
     socket.write(input.length > 60_000 ? input : input + PING, "latin1");

@@ -68,8 +68,8 @@ describe("the driver", () => {
 
   it("detects differing replies and messages", async () => {
     const lie = async () => await Promise.reject(errorFromReply("EMQLOCK job is locked"));
-    const answer = await play(broken("STATE", lie), { seed: 7, steps: 500, mode: "clean" });
-    expect(answer).toMatch(/step \d+: answers differ\n.*\n {2}server {3}\{"refused":"EMQLOCK job is locked"\}/);
+    const reply = await play(broken("STATE", lie), { seed: 7, steps: 500, mode: "clean" });
+    expect(reply).toMatch(/step \d+: answers differ\n.*\n {2}server {3}\{"refused":"EMQLOCK job is locked"\}/);
     const shout = async (server: ServerSide["server"]) => await server.command(["PUBLISH", "emq:{twin}:events", "odd"]);
     const message = await play(broken("CLAIM", shout), { seed: 7, steps: 500, mode: "clean" });
     expect(message).toMatch(/step \d+: messages differ/);

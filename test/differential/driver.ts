@@ -160,9 +160,9 @@ class Run {
         await server.setClock(this.#ports.clock.now());
         return [null, null];
       case "command":
-        return await this.#ask((engine) => engine.command(step.parts));
+        return await this.#send((engine) => engine.command(step.parts));
       case "act":
-        return await this.#ask(async (engine) => {
+        return await this.#send(async (engine) => {
           const reply = orderless(step.verb, await engine.act(step.verb, step.keys, step.args));
           // A limiter's keys expire after a relative time, which the server measures by its real clock.
           for (const key of step.keys) if (key.includes("}:permits")) await engine.command(["PERSIST", key]);
@@ -171,8 +171,8 @@ class Run {
     }
   }
 
-  async #ask(call: (engine: Engine) => Promise<Reply>): Promise<[CommandReply, CommandReply]> {
-    return await Promise.all([answerOf(call(this.#embedded)), answerOf(call(this.#side.server))]);
+  async #send(call: (engine: Engine) => Promise<Reply>): Promise<[CommandReply, CommandReply]> {
+    return await Promise.all([replyOf(call(this.#embedded)), replyOf(call(this.#side.server))]);
   }
 
   /** Compares keys and messages, and judges the invariants of a clean run. */
@@ -222,12 +222,12 @@ function orderless(verb: Verb, reply: Reply): Reply {
   return [now, lane, dedup, sorted];
 }
 
-function isRejected(answer: CommandReply): answer is { readonly refused: string } {
-  return typeof answer === "object" && answer !== null && "refused" in answer;
+function isRejected(reply: CommandReply): reply is { readonly refused: string } {
+  return typeof reply === "object" && reply !== null && "refused" in reply;
 }
 
 /** Our own refusals are compared whole, the server's by their first word. */
-async function answerOf(reply: Promise<Reply>): Promise<CommandReply> {
+async function replyOf(reply: Promise<Reply>): Promise<CommandReply> {
   try {
     return await reply;
   } catch (error) {

@@ -18,7 +18,7 @@ const STEPS = 1200;
 /** How often a step is followed by the end of the process, of one kind or the other. */
 const END_CHANCE = 0.02;
 
-async function answer(engine: Engine, step: Step): Promise<unknown> {
+async function reply(engine: Engine, step: Step): Promise<unknown> {
   if (step.kind === "clock") return undefined;
   const call = step.kind === "act" ? engine.act(step.verb, step.keys, step.args) : engine.command(step.parts);
   return await call.catch((error: unknown) => String(error));
@@ -35,7 +35,7 @@ async function play(seed: number, isForeign: boolean): Promise<string | undefine
   for (const [at, prepared] of steps.entries()) {
     const step = prepared ?? source.next();
     if (step.kind === "clock") ports.clock.shift(step.ms);
-    const [one, other] = [await answer(memory, step), await answer(engine, step)];
+    const [one, other] = [await reply(memory, step), await reply(engine, step)];
     if (!isDeepStrictEqual(one, other)) {
       return `seed ${seed}, step ${at}: ${JSON.stringify([step, one, other]).slice(0, 2000)}`;
     }

@@ -63,8 +63,8 @@ async function compareCalls({ client, resp }: Sides, given: readonly Call[]): Pr
   const comparison = { table, hasLong, resp };
   const refused = calls.filter((parts) => table.refuses(parts));
   const rest = calls.filter((parts) => !table.refuses(parts));
-  const [, ...refusals] = await client.all([["FLUSHALL"], ...refused]);
-  compare(refused, refusals, comparison);
+  const [, ...rejections] = await client.all([["FLUSHALL"], ...refused]);
+  compare(refused, rejections, comparison);
 
   const [clock, ...frames] = await transaction(client, rest);
   table.keyspace.now = Number(clock?.slice(1)) - CLOCK_MS;

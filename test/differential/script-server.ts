@@ -75,14 +75,14 @@ export class ScriptServer implements ClockedEngine {
 
   async act(verb: Verb, keys: readonly string[], args: readonly string[]): Promise<Reply> {
     const head = this.#heads.get(verb) ?? [];
-    return await this.#ask([...head, String(keys.length), ...keys, ...args]);
+    return await this.#send([...head, String(keys.length), ...keys, ...args]);
   }
 
   async command(parts: readonly string[]): Promise<Reply> {
-    return await this.#ask(parts);
+    return await this.#send(parts);
   }
 
-  async #ask(parts: readonly string[]): Promise<Reply> {
+  async #send(parts: readonly string[]): Promise<Reply> {
     try {
       return await this.#client.command(...parts);
     } catch (error) {

@@ -45,14 +45,14 @@ export async function cutFromAll(cluster: TestCluster, outageMs: number): Promis
   await expect.poll(() => openLinks("blocking"), PATIENCE).toBe(names.length);
   const socketsBefore = openLinks();
 
-  const refusals = proxies.map((proxy) => proxy.inject({ does: "refuse" }));
+  const rejections = proxies.map((proxy) => proxy.inject({ does: "refuse" }));
   for (const proxy of proxies) proxy.cut();
   await expect.poll(() => engine.state, PATIENCE).toBe("down");
   const during = addAll("during");
   await last(outageMs);
   // Each worker says of its queue that it is not consumed.
   for (const { worker } of pairs) expect(worker.health()).toMatchObject({ state: "running", isConsuming: false });
-  for (const refusal of refusals) refusal.lift();
+  for (const rejection of rejections) rejection.lift();
   const backAt = performance.now();
   await during;
   await addAll("after");

@@ -87,7 +87,7 @@ export class FaultWorld {
   /** Ids of adds that ended without an answer, so that their jobs may exist. */
   readonly doubtful = new Set<string>();
   readonly #timers = new Set<object>();
-  readonly #mint = createIdGenerator({ node: 1, clock: Date.now });
+  readonly #generateId = createIdGenerator({ node: 1, clock: Date.now });
 
   /** Use {@link openWorld}. */
   constructor(server: TestServer, proxy: FaultProxy, options: WorldOptions) {
@@ -148,7 +148,7 @@ export class FaultWorld {
 
   /** An id for an add that is to be repeated. */
   newId(): string {
-    return this.#mint("JOB");
+    return this.#generateId("JOB");
   }
 
   /** Stores jobs past the proxy, as another process does. */

@@ -36,10 +36,10 @@ const words = {
   },
 };
 
-async function answer(word) {
+async function response(word) {
   const reply = await words[word]();
   if (process.connected) process.send(reply);
 }
 
-process.on("message", (word) => void answer(word));
+process.on("message", (word) => void response(word));
 process.send("begun");

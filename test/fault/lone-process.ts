@@ -8,8 +8,8 @@ export type Word = "add" | "completed" | "health" | "cpu" | "close";
 
 export class LoneProcess {
   readonly #child: ChildProcess;
-  readonly #answers: unknown[] = [];
-  readonly #asking: ((answer: unknown) => void)[] = [];
+  readonly #replies: unknown[] = [];
+  readonly #asking: ((reply: unknown) => void)[] = [];
   #stderr = "";
   /** Its exit code, once it has ended. */
   readonly ended: Promise<number | null>;
@@ -22,10 +22,10 @@ export class LoneProcess {
     this.#child.stderr?.on("data", (text) => {
       this.#stderr += String(text);
     });
-    this.#child.on("message", (answer) => {
+    this.#child.on("message", (reply) => {
       const next = this.#asking.shift();
-      if (next === undefined) this.#answers.push(answer);
-      else next(answer);
+      if (next === undefined) this.#replies.push(reply);
+      else next(reply);
     });
     this.ended = new Promise((resolve) => this.#child.once("exit", resolve));
     onTestFinished(() => void this.#child.kill("SIGKILL"));
@@ -34,14 +34,14 @@ export class LoneProcess {
   /** Starts it and resolves when its queue and worker were made. */
   static async start(url: string): Promise<LoneProcess> {
     const started = new LoneProcess(url);
-    await started.#answer();
+    await started.#reply();
     return started;
   }
 
   /** Tells it something and resolves with its answer. One at a time. */
   async tell(word: Word): Promise<unknown> {
     this.#child.send(word);
-    return word === "close" ? await this.ended : await this.#answer();
+    return word === "close" ? await this.ended : await this.#reply();
   }
 
   /** Lines that it wrote to its log so far. */
@@ -49,8 +49,8 @@ export class LoneProcess {
     return this.#stderr.split("\n").filter((line) => line !== "");
   }
 
-  async #answer(): Promise<unknown> {
-    if (this.#answers.length > 0) return this.#answers.shift();
+  async #reply(): Promise<unknown> {
+    if (this.#replies.length > 0) return this.#replies.shift();
     const ended = this.ended.then((code) => {
       throw new Error(`it ended with ${code}: ${this.#stderr}`);
     });

@@ -125,7 +125,7 @@ export async function halfOpen(server: TestServer, options: OutageCase): Promise
 export async function startWithout(server: TestServer, outageMs: number): Promise<void> {
   const proxy = await startFaultProxy({ path: server.socketPath });
   onTestFinished(() => proxy.close());
-  const refusal = proxy.inject({ does: "refuse" });
+  const rejection = proxy.inject({ does: "refuse" });
   const program = await LoneProcess.start(proxy.url);
   const cpuBefore = Number(await program.tell("cpu"));
   const [triesBefore, begunAt] = [proxy.acceptedCount, performance.now()];
@@ -139,7 +139,7 @@ export async function startWithout(server: TestServer, outageMs: number): Promis
   expect(program.lines.length, program.lines.join("\n")).toBeGreaterThan(0);
   expect(program.lines.length, program.lines.join("\n")).toBeLessThanOrEqual(20);
   await expect.poll(() => program.tell("health"), PATIENCE).toBe(false);
-  refusal.lift();
+  rejection.lift();
   expect(await program.tell("add")).toBe("added");
   await expect.poll(() => program.tell("completed"), PATIENCE).toBe(1);
   expect(await program.tell("close")).toBe(0);

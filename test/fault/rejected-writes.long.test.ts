@@ -79,7 +79,7 @@ describe("a server that rejects everything", () => {
       const word = errorPrefix(error);
       const world = await openWorld(server(), { commandTimeoutMs: 3000 });
       const before = await world.footprint();
-      const refusal = world.proxy.inject({ does: "answer", error, to: { when: ({ name }) => name !== "PING" } });
+      const rejection = world.proxy.inject({ does: "answer", error, to: { when: ({ name }) => name !== "PING" } });
       const ids = await world.addElsewhere(5);
       const errors = await world.refusedAdds(5);
       expectRefusals(errors, 5, word);
@@ -87,7 +87,7 @@ describe("a server that rejects everything", () => {
       await expect.poll(() => world.worker.health().lastError, PATIENCE).toMatchObject({ message });
       await expect.poll(() => world.worker.health().isConsuming, PATIENCE).toBe(false);
       expect(world.runs.size).toBe(0);
-      refusal.lift();
+      rejection.lift();
       const backAt = performance.now();
       await world.untilCompleted(5);
       report(`5 jobs are done after ${word} in`, performance.now() - backAt);

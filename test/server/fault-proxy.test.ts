@@ -46,9 +46,9 @@ describe("the fault proxy", () => {
     return { proxy, connect, client: await connect() };
   };
   /** Whether an answer has come when another connection has had one meanwhile. */
-  const hasReply = async (answer: Promise<unknown>) => {
+  const hasReply = async (reply: Promise<unknown>) => {
     let came = false;
-    answer.then(
+    reply.then(
       () => {
         came = true;
       },
@@ -64,7 +64,7 @@ describe("the fault proxy", () => {
   it("forwards traffic unchanged, even if large or fragmented", async () => {
     const { client } = await setup();
     const large = "x".repeat(5_000_000);
-    const answers = await Promise.all([
+    const replies = await Promise.all([
       client.command("SET", "k", large),
       client.command("GET", "k"),
       client.command("RPUSH", "list", "a", "", "c\r\n$3\r\n"),
@@ -72,8 +72,8 @@ describe("the fault proxy", () => {
       ended(client.command("GET", "list")),
       client.command("GET", "none"),
     ]);
-    expect(answers[1] === large).toBe(true);
-    expect(answers.slice(2)).toEqual([3, ["a", "", "c\r\n$3\r\n"], expect.stringMatching(/^WRONGTYPE/), null]);
+    expect(replies[1] === large).toBe(true);
+    expect(replies.slice(2)).toEqual([3, ["a", "", "c\r\n$3\r\n"], expect.stringMatching(/^WRONGTYPE/), null]);
   });
 
   it("injects replies in protocol order, the requested number of times", async () => {
@@ -180,13 +180,13 @@ describe("the fault proxy", () => {
   it("refuses, cuts and redirects connections", async () => {
     const { client, proxy, connect } = await setup();
     await client.command("PING");
-    const refusal = proxy.inject({ does: "refuse" });
+    const rejection = proxy.inject({ does: "refuse" });
     const refused = connect().then((late) => late.command("PING"));
     expect(await ended(refused)).toMatch(/closed|ECONNRESET|EPIPE/);
     expect(await client.command("PING")).toBe("PONG");
     proxy.cut();
     expect(await ended(client.command("PING"))).toMatch(/closed|ECONNRESET/);
-    refusal.lift();
+    rejection.lift();
     const other = await startFaultProxy({ path: server().socketPath });
     onTestFinished(() => other.close());
     proxy.target = { port: other.port };

@@ -434,16 +434,16 @@ export class ProxyLink {
 
   /** Answers in the server's place that have come to the head of the order. */
   #answersNow(): Buffer[] {
-    const answers: Buffer[] = [];
+    const replies: Buffer[] = [];
     for (let first = this.#expected[0]; first?.answer !== undefined; first = this.#expected[0]) {
       this.#expected.shift();
-      answers.push(Buffer.from(first.answer, "utf8"));
+      replies.push(Buffer.from(first.answer, "utf8"));
     }
-    return answers;
+    return replies;
   }
 
   #answerFirst(): void {
-    const answers = this.#answersNow();
-    if (answers.length > 0) this.#write(this.#near, Buffer.concat(answers), "down");
+    const replies = this.#answersNow();
+    if (replies.length > 0) this.#write(this.#near, Buffer.concat(replies), "down");
   }
 }

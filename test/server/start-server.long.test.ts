@@ -74,7 +74,7 @@ describe("startServer", () => {
     server.freeze();
     let hasAnswered = false;
     const client = await server.client();
-    const answer = client.command("PING").then((reply) => {
+    const response = client.command("PING").then((reply) => {
       hasAnswered = true;
       return reply;
     });
@@ -83,7 +83,7 @@ describe("startServer", () => {
     await other.command("PING");
     expect(hasAnswered).toBe(false);
     server.thaw();
-    expect(await answer).toBe("PONG");
+    expect(await response).toBe("PONG");
     client.close();
   });
 

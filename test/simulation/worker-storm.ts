@@ -52,7 +52,7 @@ class Storm {
   readonly #first = new RemoteEngine(this.#ports);
   readonly #jobs = new Jobs(this.#first.store);
   readonly #lanes = new Lanes(this.#first.store);
-  readonly #mint = createIdGenerator({ node: 3, clock: () => this.#ports.clock.now() });
+  readonly #generateId = createIdGenerator({ node: 3, clock: () => this.#ports.clock.now() });
   readonly #processes: Process[] = [];
   readonly #everyWorker: WorkerCore[] = [];
   readonly #ids: string[] = [];
@@ -164,7 +164,7 @@ class Storm {
       const chance = this.#random();
       const lane = chance < 0.2 ? `lane${this.#below(3)}` : undefined;
       return {
-        id: this.#mint("JOB"),
+        id: this.#generateId("JOB"),
         payload: "{}",
         ...(lane === undefined ? {} : { lane }),
         ...(chance > 0.8 || chance < 0.05 ? { dueInMs: this.#below(400) } : {}),

@@ -25,18 +25,18 @@ export class SoakProcess {
   /** It was killed, so what it held and said nothing of is explained. */
   wasKilled = false;
   readonly #process: ChildProcess;
-  readonly #answers: { readonly word: string; readonly resolve: (value: string) => void }[] = [];
+  readonly #replies: { readonly word: string; readonly resolve: (value: string) => void }[] = [];
 
   constructor({ url, queue, seed, perSecond, onLine }: SoakProcessOptions) {
     if (!existsSync(built)) throw new Error("the package is not built: run npm run build");
     const args = ["--expose-gc", child, url, queue, String(seed), String(perSecond)];
     const spawned = spawn(process.execPath, args, { stdio: ["pipe", "pipe", "ignore"] });
     this.#process = spawned;
-    this.ready = this.#answer("ready").then(() => {});
+    this.ready = this.#reply("ready").then(() => {});
     createInterface({ input: spawned.stdout }).on("line", (line) => {
       const words = line.split(" ");
-      const at = this.#answers.findIndex(({ word }) => word === words[0]);
-      if (at >= 0) this.#answers.splice(at, 1)[0]?.resolve(words[1] ?? "");
+      const at = this.#replies.findIndex(({ word }) => word === words[0]);
+      if (at >= 0) this.#replies.splice(at, 1)[0]?.resolve(words[1] ?? "");
       else onLine(words, this);
     });
     // A child that was killed takes no more words.
@@ -46,16 +46,16 @@ export class SoakProcess {
 
   /** Bytes of its heap that are used after a collection. */
   async heapBytes(): Promise<number> {
-    const answer = this.#answer("heap");
+    const reply = this.#reply("heap");
     this.#process.stdin?.write("heap\n");
-    return Number(await answer);
+    return Number(await reply);
   }
 
   /** Ends its producer; resolves when every add is acknowledged. */
   async stopAdding(): Promise<void> {
-    const answer = this.#answer("drained");
+    const reply = this.#reply("drained");
     this.#process.stdin?.write("stop\n");
-    await answer;
+    await reply;
   }
 
   kill(): void {
@@ -78,9 +78,9 @@ export class SoakProcess {
     return (await this.ended).code;
   }
 
-  #answer(word: string): Promise<string> {
+  #reply(word: string): Promise<string> {
     return new Promise((resolve) => {
-      this.#answers.push({ word, resolve });
+      this.#replies.push({ word, resolve });
     });
   }
 }

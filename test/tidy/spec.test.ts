@@ -74,8 +74,8 @@ describe("every command", () => {
   });
 
   rule("refuses by words of spec/errors.json", verbFiles, (path) => {
-    const { refusals } = readJson(path) as VerbSpec;
-    const words = refusals.map((text) => text.split(" ")[0] ?? "");
+    const { refusals: rejections } = readJson(path) as VerbSpec;
+    const words = rejections.map((text) => text.split(" ")[0] ?? "");
     expect(words.filter((word) => word !== "ERR" && !wireWords.includes(word))).toEqual([]);
   });
 

@@ -41,11 +41,13 @@ function allowingNewArguments(scenario: Scenario, oldVerbs: typeof VERBS): Scena
   if (scenario.name !== "refuse_shape") return scenario;
   const most = ({ args, optional, rest }: VerbShape) => (rest === undefined ? args.length + optional.length : Infinity);
   const run: Scenario["run"] = (trial) => {
-    const refusal = trial.refusal.bind(trial);
-    trial.refusal = async (verb, keys, args) =>
+    // The released `Trial` has `rejection` under its former name.
+    const released = trial as unknown as { refusal: typeof trial.rejection };
+    const rejection = released.refusal.bind(trial);
+    released.refusal = async (verb, keys, args) =>
       args.length > most(oldVerbs[verb]) && args.length <= most(VERBS[verb])
         ? `ERR wrong number of arguments for 'EMQ.${verb}' command`
-        : await refusal(verb, keys, args);
+        : await rejection(verb, keys, args);
     return scenario.run(trial);
   };
   return { ...scenario, run };

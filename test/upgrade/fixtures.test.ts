@@ -16,6 +16,9 @@ function eachName(line: string): string[] {
   return names.split(" ").map((name) => `${owner}: ${name}`);
 }
 
+/** `names.txt` lists whole prototypes, so it includes this protected hook, which was never part of the API. */
+const PROTECTED_MEMBER = /: tellAdded$/;
+
 describe.each(RELEASES)("after an upgrade from %s", (release) => {
   const fixtures = fixturesOf(release);
 
@@ -29,7 +32,7 @@ describe.each(RELEASES)("after an upgrade from %s", (release) => {
     expect(released).toEqual(
       expect.arrayContaining(["echomq Queue: add", "error codes: fence", "cli echomq add: --delay"]),
     );
-    expect(released.filter((name) => !current.has(name))).toEqual([]);
+    expect(released.filter((name) => !current.has(name) && !PROTECTED_MEMBER.test(name))).toEqual([]);
   });
 });
 

@@ -126,11 +126,9 @@ export class ModuleWriter extends ExpressionWriter {
     if (fact.needsServer) parameters.unshift("s: &Server<'a>");
     this.useType(fact.type);
     const type = rustType(fact.type);
-    const answer = fact.fails ? `Act<${type}>` : type;
+    const reply = fact.fails ? `Act<${type}>` : type;
     if (isCold) this.line("#[cold]");
-    this.line(
-      `pub fn ${snake(node.name.text)}<'a>(${parameters.join(", ")})${answer === "()" ? "" : ` -> ${answer}`} {`,
-    );
+    this.line(`pub fn ${snake(node.name.text)}<'a>(${parameters.join(", ")})${reply === "()" ? "" : ` -> ${reply}`} {`);
     this.depth += 1;
     for (const statement of node.body.statements) this.statement(statement);
     if (fact.type.kind === "unit" && fact.fails) this.line("Ok(())");

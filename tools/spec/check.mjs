@@ -82,11 +82,11 @@ function values(verb) {
   }
   if (verb.rest?.kind === "names") {
     const fixed = verb.args.length;
-    const refusal = `return "${badArgument(verb, verb.rest.name)}";`;
+    const rejection = `return "${badArgument(verb, verb.rest.name)}";`;
     lines.push(
-      `if (args.length > ${fixed + NAMES_MAX}) ${refusal}`,
+      `if (args.length > ${fixed + NAMES_MAX}) ${rejection}`,
       `for (let i = ${fixed}; i < args.length; i += 1) {`,
-      `  if (!s.name(args[i])) ${refusal}`,
+      `  if (!s.name(args[i])) ${rejection}`,
       "}",
     );
   }
@@ -118,7 +118,7 @@ function restCheck(verb, rest) {
 }
 
 function layout(verb) {
-  const refusal = `return "ERR EMQ.${verb.verb} keys do not match the wire-4 layout";`;
+  const rejection = `return "ERR EMQ.${verb.verb} keys do not match the wire-4 layout";`;
   const [anchor, base] = anchorOf(verb);
   const conditions = ["!s.base(base)"];
   verb.keys.forEach((key, at) => {
@@ -128,10 +128,10 @@ function layout(verb) {
     }
     conditions.push(`keys[${at}] !== ${keyText(verb, key, anchor)}`);
   });
-  const lines = [`const base = ${base};`, ...planeOf(verb), `if (${conditions.join(" || ")}) ${refusal}`];
+  const lines = [`const base = ${base};`, ...planeOf(verb), `if (${conditions.join(" || ")}) ${rejection}`];
   if (verb.moreKeys) {
     const other = verb.moreKeys.map(otherKey).join(" && ");
-    lines.push(`for (let i = ${verb.keys.length}; i < keys.length; i += 1) {`, `  if (${other}) ${refusal}`, "}");
+    lines.push(`for (let i = ${verb.keys.length}; i < keys.length; i += 1) {`, `  if (${other}) ${rejection}`, "}");
   }
   return lines;
 }

@@ -41,8 +41,8 @@ export interface SummaryInput {
 }
 
 /** The summary of a run, as `--json` prints it. */
-export function summaryOf(tally: RunTally, facts: SummaryInput): DemoSummary {
-  const { folder, concurrency, ms, isInterrupted, walk } = facts;
+export function summaryOf(tally: RunTally, info: SummaryInput): DemoSummary {
+  const { folder, concurrency, ms, isInterrupted, walk } = info;
   return {
     folder,
     jobs: walk.files,

@@ -81,8 +81,11 @@ function mintCommand(context: CommandContext): Command {
     .option("--json", "print one JSON document")
     .addHelpText("after", "\nExample:\n  echomq id mint JOB --count 3 --node 7")
     .action((namespace: string, options: { count: number; node?: number; json?: boolean }) => {
-      const mint = createIdGenerator({ node: options.node ?? randomInt(NODE_MAX + 1), clock: context.host.unixMs });
-      const ids = Array.from({ length: options.count }, () => mint(namespace));
+      const generateId = createIdGenerator({
+        node: options.node ?? randomInt(NODE_MAX + 1),
+        clock: context.host.unixMs,
+      });
+      const ids = Array.from({ length: options.count }, () => generateId(namespace));
       const { out } = context.host;
       if (options.json === true) return out.write(`${JSON.stringify({ ids })}\n`);
       for (let from = 0; from < ids.length; from += WRITE_COUNT) {

@@ -174,8 +174,8 @@ function serverVerdict(key: string): Verdict {
 /** Validates a job hash key as `ENQUEUE` does: with its ID and the queue's pending key. */
 function rowVerdict(key: string, queue: string, id: string): Verdict {
   if (!isValidId(id)) return { isAccepted: false, reason: `${JSON.stringify(id)} is not a valid ID` };
-  const refusal = checkLayout("ENQUEUE", [key, queueKey(queue, "pending")], [id, ""]);
-  if (refusal !== undefined) return { isAccepted: false, reason: refusal };
+  const rejection = checkLayout("ENQUEUE", [key, queueKey(queue, "pending")], [id, ""]);
+  if (rejection !== undefined) return { isAccepted: false, reason: rejection };
   const kind = id.startsWith("JOB") ? "" : "; the operation will reject it, because job IDs begin with JOB";
   return { isAccepted: true, reason: `the job hash of ${id}, checked with its queue's pending key${kind}` };
 }

@@ -101,17 +101,17 @@ function pageText(
 
 function laneLine(status: LaneStatus, out: Output): string {
   const { lane, depth, active, ageMs, limit, rate, maxWaiting, weight, isOrdered } = status;
-  const facts = [`${depth} pending`, `${active} active`];
-  if (ageMs !== undefined) facts.push(`age ${Math.floor(ageMs / 1000)}s`);
-  if (isOrdered) facts.push("ordered");
-  else if (limit !== undefined) facts.push(`limit ${limit}`);
-  if (rate !== undefined) facts.push(`rate ${rate.max}/${rate.duration}ms`);
-  if (maxWaiting !== undefined) facts.push(`cap ${maxWaiting}`);
-  if (weight !== 1) facts.push(`weight ${weight}`);
+  const info = [`${depth} pending`, `${active} active`];
+  if (ageMs !== undefined) info.push(`age ${Math.floor(ageMs / 1000)}s`);
+  if (isOrdered) info.push("ordered");
+  else if (limit !== undefined) info.push(`limit ${limit}`);
+  if (rate !== undefined) info.push(`rate ${rate.max}/${rate.duration}ms`);
+  if (maxWaiting !== undefined) info.push(`cap ${maxWaiting}`);
+  if (weight !== 1) info.push(`weight ${weight}`);
   const obstacle = obstacleText(status);
-  if (obstacle !== undefined) facts.push(paint(out, "note", obstacle));
-  if (maxWaiting !== undefined && depth >= maxWaiting) facts.push(paint(out, "note", "full"));
-  return `${paint(out, "strong", printable(lane))}  ${facts.join("  ")}`;
+  if (obstacle !== undefined) info.push(paint(out, "note", obstacle));
+  if (maxWaiting !== undefined && depth >= maxWaiting) info.push(paint(out, "note", "full"));
+  return `${paint(out, "strong", printable(lane))}  ${info.join("  ")}`;
 }
 
 function obstacleText({ heldBy, restMs }: LaneStatus): string | undefined {

@@ -180,7 +180,7 @@ function listCommand(context: CommandContext): Command {
         writeJson(host, { queue, schedulers: schedulers.map(report), next });
         return;
       }
-      const lines = schedulers.map((facts) => schedulerLine(facts, host.out));
+      const lines = schedulers.map((info) => schedulerLine(info, host.out));
       if (schedulers.length === 0) lines.push("no schedulers found");
       if (next !== null) {
         const size = limit === PAGE_SCHEDULERS_DEFAULT ? "" : ` --limit ${limit}`;
@@ -339,14 +339,14 @@ function missedOf(text: string): MissedPolicy {
 }
 
 /** A scheduler as JSON. Unset fields are `null`. */
-function report(facts: JobSchedulerInfo): Record<string, unknown> {
-  return Object.fromEntries(Object.entries(facts).map(([name, value]) => [name, value ?? null]));
+function report(info: JobSchedulerInfo): Record<string, unknown> {
+  return Object.fromEntries(Object.entries(info).map(([name, value]) => [name, value ?? null]));
 }
 
-function schedulerLine(facts: JobSchedulerInfo, out: Output): string {
-  const { id, name, every, pattern, tz, nextAt, fired, skipped, limit } = facts;
+function schedulerLine(info: JobSchedulerInfo, out: Output): string {
+  const { id, name, every, pattern, tz, nextAt, fired, skipped, limit } = info;
   const when = pattern === undefined ? `every ${every ?? 0} ms` : `${pattern} ${tz ?? "UTC"}`;
-  const parts = [when, facts.isPaused ? "paused" : nextAt === undefined ? "ended" : `next ${nextAt.toISOString()}`];
+  const parts = [when, info.isPaused ? "paused" : nextAt === undefined ? "ended" : `next ${nextAt.toISOString()}`];
   parts.push(limit === undefined ? `${fired} fired` : `${fired} of ${limit} fired`);
   if (skipped.count > 0) parts.push(`${skipped.count} skipped (${skipped.why ?? ""})`);
   if (name !== id) parts.push(`job ${name}`);

@@ -54,8 +54,8 @@ export function pingCommand(context: CommandContext): Command {
       const call = { context, spec: PING, options };
       const url = safeUrl(serverUrl(call));
       const found = await pastFence(call, async (engine, fence) => {
-        const facts = await infoOf(engine);
-        return { url, ...facts, fence, latencyMs: await latencyOf(engine, host), warnings: warningsOf(facts) };
+        const info = await infoOf(engine);
+        return { url, ...info, fence, latencyMs: await latencyOf(engine, host), warnings: warningsOf(info) };
       });
       if (options.json === true) writeJson(host, found);
       else host.out.write(pingText(found, host.out));

@@ -36,6 +36,6 @@ export function assertCanConfirm({ context, options }: ServerCall, { isSure, loo
 
 /** Prompts the user. Only `y` and `yes` confirm. */
 export async function isConfirmed({ input }: Host, question: string): Promise<boolean> {
-  const answer = await input.ask(`${question} [y/N] `);
-  return /^y(?:es)?$/i.test(answer.trim());
+  const reply = await input.ask(`${question} [y/N] `);
+  return /^y(?:es)?$/i.test(reply.trim());
 }

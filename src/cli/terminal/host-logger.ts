@@ -12,8 +12,8 @@ export const SILENT_LOGGER: Logger = { debug() {}, info() {}, warn() {}, error()
 /** Logs one line per message to stderr, omitting `debug`. */
 export function hostLogger({ error }: Host): Logger {
   const write = (level: string, message: string, fields: Record<string, unknown> = {}) => {
-    const facts = Object.entries(fields).map(([name, value]) => ` ${name}=${shown(value)}`);
-    error.write(`${level} ${printable(message + facts.join(""))}\n`);
+    const info = Object.entries(fields).map(([name, value]) => ` ${name}=${shown(value)}`);
+    error.write(`${level} ${printable(message + info.join(""))}\n`);
   };
   return {
     debug() {},

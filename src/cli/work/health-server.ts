@@ -83,7 +83,7 @@ export class HealthServer {
    * @throws CliError `port_in_use`, `port_refused`.
    */
   static listen({ host, port }: HealthAddress, sources: HealthSources): Promise<HealthServer> {
-    const server = createServer((request, response) => answer(request, response, sources));
+    const server = createServer((request, response) => reply(request, response, sources));
     server.requestTimeout = REQUEST_MS_MAX;
     server.headersTimeout = REQUEST_MS_MAX;
     return new Promise((resolve, reject) => {
@@ -164,7 +164,7 @@ export function healthAddress(text: string): HealthAddress {
   return { host: (match[1] ?? HOST_DEFAULT).replace(/^\[|\]$/g, ""), port };
 }
 
-function answer(request: IncomingMessage, response: ServerResponse, sources: HealthSources): void {
+function reply(request: IncomingMessage, response: ServerResponse, sources: HealthSources): void {
   const path = request.url?.split("?")[0];
   const isRead = request.method === "GET" || request.method === "HEAD";
   response.setHeader("cache-control", "no-store");

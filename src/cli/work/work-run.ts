@@ -92,7 +92,7 @@ export class WorkRun {
     try {
       if (handler instanceof HandlerHost) await Promise.race([asked, handler.ready().catch(rejectModule)]);
       if (signal === undefined) void this.#worker.run();
-      return await Promise.race([asked, refusal(engine)]);
+      return await Promise.race([asked, rejection(engine)]);
     } finally {
       await this.#worker.close({ timeout: closeMs });
       for (const end of ends) end();
@@ -105,12 +105,12 @@ function rejectModule(cause: unknown): never {
 }
 
 /** Rejects when the engine fails permanently, but not during an outage. */
-function refusal(engine: Engine): Promise<never> {
+function rejection(engine: Engine): Promise<never> {
   return new Promise((_, reject) => {
-    const ask = () => void engine.ready().catch(reject);
-    ask();
+    const send = () => void engine.ready().catch(reject);
+    send();
     engine.onState((state) => {
-      if (state === "down") ask();
+      if (state === "down") send();
     });
   });
 }

@@ -15,11 +15,11 @@ export const idGeneratorScenarios: readonly ScenarioDraft[] = [
     async run(t) {
       const start = 1_750_000_000_000;
       let now = start;
-      const mint = createIdGenerator({ node: 1023, clock: () => now });
+      const generateId = createIdGenerator({ node: 1023, clock: () => now });
       const neighbour = createIdGenerator({ node: 0, clock: () => now });
-      const ids = Array.from({ length: SEQUENCES * 2 + 10 }, () => mint("JOB"));
+      const ids = Array.from({ length: SEQUENCES * 2 + 10 }, () => generateId("JOB"));
       now = start - 5000;
-      ids.push(mint("JOB"), mint("JOB"));
+      ids.push(generateId("JOB"), generateId("JOB"));
       const theirs = Array.from({ length: SEQUENCES * 2 }, () => neighbour("JOB"));
       holds(
         ids.every((id, at) => at === 0 || id > (ids[at - 1] ?? "")),
@@ -28,8 +28,8 @@ export const idGeneratorScenarios: readonly ScenarioDraft[] = [
       same(new Set(ids.map((id) => idParts(id).node)), new Set([1023]), "the nodes of the IDs");
       same(idParts(ids[SEQUENCES + 1] ?? "").ms, start + 1, "the millisecond after the carry");
       same(new Set([...ids, ...theirs]).size, ids.length + theirs.length, "distinct IDs from both generators");
-      const minted = t.ids(50);
-      same(minted.toSorted(), minted, "the order of this client's IDs");
+      const generated = t.ids(50);
+      same(generated.toSorted(), generated, "the order of this client's IDs");
     },
   },
 ];

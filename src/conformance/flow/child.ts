@@ -24,7 +24,7 @@ export const childScenarios: readonly ScenarioDraft[] = [
       const link = { base: world.key("", far), id: order };
       const args = [third, t.queue, "fp", "", order, "c"];
       const keys = [world.row(order, far), `${link.base}pending`, link.base];
-      same(await t.refusal("CHILD", keys, args), "EMQKIND job id must be JOB-namespaced", "its child");
+      same(await t.rejection("CHILD", keys, args), "EMQKIND job id must be JOB-namespaced", "its child");
       for (const parent of [one, two, third]) {
         same([await world.state(parent), await world.open(parent)], ["awaiting_children", "1"], "a parent");
       }
@@ -160,8 +160,8 @@ export const childScenarios: readonly ScenarioDraft[] = [
       );
       same(await t.jobs.getDedup(t.queue, "d1"), fresh, "the holder of the ID");
       const again = { id: t.id(), payload: "fourth", shape: "j", values: ["order-7"] };
-      const answer = await world.flows.child(t.queue, again, [{ id: next, queue: "", policy: "fp" }]);
-      same(answer, { outcome: "duplicate", id: fresh, state: "pending" }, "a taken alias");
+      const reply = await world.flows.child(t.queue, again, [{ id: next, queue: "", policy: "fp" }]);
+      same(reply, { outcome: "duplicate", id: fresh, state: "pending" }, "a taken alias");
       await world.complete(fresh, "r");
       same(await t.jobs.getDedup(t.queue, "d1"), undefined, "the ID afterwards");
     },
@@ -176,7 +176,7 @@ export const childScenarios: readonly ScenarioDraft[] = [
       await t.command("SET", t.key("de:self"), parent);
       await t.command("HSET", t.row(parent), "dedup", "self");
       const args = [parent, "", "fp", "d", child, "c", "self"];
-      same(await t.refusalOf("CHILD", args), "EMQSTATE job is its own parent", "the error");
+      same(await t.rejectionOf("CHILD", args), "EMQSTATE job is its own parent", "the error");
     },
   },
   {
@@ -190,8 +190,8 @@ export const childScenarios: readonly ScenarioDraft[] = [
       same((await world.flows.child(t.queue, row, parents)).outcome, "added", "a child with many parents");
       await world.hold({ id: late, children: [{ id: child }] });
       const before = await t.snapshot();
-      same(await t.refusalOf("CHILD", [late, "", "fp", "", child, "c"]), "EMQFULL parents of a job", "by CHILD");
-      same(await t.refusalOf("HOLD", ["1", "", child, "c", late, "", "fp"]), "EMQFULL parents of a job", "by HOLD");
+      same(await t.rejectionOf("CHILD", [late, "", "fp", "", child, "c"]), "EMQFULL parents of a job", "by CHILD");
+      same(await t.rejectionOf("HOLD", ["1", "", child, "c", late, "", "fp"]), "EMQFULL parents of a job", "by HOLD");
       same(await t.snapshot(), before, "keys after the calls");
     },
   },

@@ -54,11 +54,15 @@ export const expectScenarios: readonly ScenarioDraft[] = [
       const group = [child, "", "fp", "", ""];
       const before = await t.snapshot();
       same(await t.act("EXPECT", [t.id(), "1", ...group]), -1, "a deleted parent");
-      same(await t.refusalOf("EXPECT", [parent.id, "7", ...group]), "EMQSTALE expect token mismatch", "a stale token");
-      same(await t.refusalOf("EXPECT", [idle, "0", ...group]), "EMQSTALE expect token mismatch", "the token 0");
+      same(
+        await t.rejectionOf("EXPECT", [parent.id, "7", ...group]),
+        "EMQSTALE expect token mismatch",
+        "a stale token",
+      );
+      same(await t.rejectionOf("EXPECT", [idle, "0", ...group]), "EMQSTALE expect token mismatch", "the token 0");
       const dead = await t.dead();
       const then = await t.snapshot();
-      same(await t.refusalOf("EXPECT", [dead, "1", ...group]), "EMQSTATE job is not active", "a dead parent");
+      same(await t.rejectionOf("EXPECT", [dead, "1", ...group]), "EMQSTATE job is not active", "a dead parent");
       same(await t.snapshot(), then, "keys after the calls");
       same(before.has(t.row(parent.id)), true, "the parent's hash");
       for (let count = 0; count < CHILDREN_MAX; count += GROUPS_MAX) {
@@ -66,7 +70,7 @@ export const expectScenarios: readonly ScenarioDraft[] = [
         same((await world.flows.expect(t.queue, parent.id, ids, 1)).length, GROUPS_MAX, "the reply");
       }
       same(await world.open(parent.id), String(CHILDREN_MAX), "the count");
-      same(await t.refusalOf("EXPECT", [parent.id, "1", ...group]), "EMQFULL children of a job", "one more");
+      same(await t.rejectionOf("EXPECT", [parent.id, "1", ...group]), "EMQFULL children of a job", "one more");
       same(await t.jobs.removeJob(t.queue, parent.id), "ok", "its removal");
     },
   },
@@ -98,7 +102,7 @@ export const expectScenarios: readonly ScenarioDraft[] = [
       const world = new FlowWorld(t);
       const [parent, child, other] = t.ids(3);
       await world.land({ id: parent, children: [{ id: child }] });
-      const links = [{ id: child, queue: "", policy: "fp", key: "", stands: other }];
+      const links = [{ id: child, queue: "", policy: "fp", key: "", substituteId: other }];
       same(await world.flows.expect(t.queue, parent, links), [child], "the reply");
       same(await world.said(parent, "children"), { [child]: `fp\0\0${other}` }, "its registered children");
       same(await world.open(parent), "1", "open children");

@@ -22,8 +22,8 @@ export const fclearScenarios: readonly ScenarioDraft[] = [
       await world.complete(one, "1", far);
       const read = await world.outbox(far);
       for (const deliverer of ["one", "another"]) {
-        const answer = await world.flows.deliver(t.queue, { parent, child: one, result: "1" });
-        same(answer, deliverer === "one" ? "counted" : "idle", `the delivery by ${deliverer}`);
+        const reply = await world.flows.deliver(t.queue, { parent, child: one, result: "1" });
+        same(reply, deliverer === "one" ? "counted" : "idle", `the delivery by ${deliverer}`);
       }
       await world.complete(two, "2", far);
       same(await world.flows.clear(far, "done", read), 1, "signals removed by the first relay");

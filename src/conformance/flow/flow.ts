@@ -151,21 +151,25 @@ export const flowScenarios: readonly ScenarioDraft[] = [
         const keys = [t.row(root), t.key("pending"), t.base, ...children.map((child) => t.row(child))];
         return { keys, args };
       };
-      const refusal = async (root: string, ...children: string[]) => {
+      const rejection = async (root: string, ...children: string[]) => {
         const { keys, args } = await flow(root, ...children);
-        return await t.refusal("FLOW", keys, args);
+        return await t.rejection("FLOW", keys, args);
       };
-      same(await refusal(parent, fresh, taken), `EMQSTATE child exists ${taken}`, "an existing child");
-      same(await refusal(order, fresh), "EMQKIND job id must be JOB-namespaced", "a parent from another namespace");
+      same(await rejection(parent, fresh, taken), `EMQSTATE child exists ${taken}`, "an existing child");
+      same(await rejection(order, fresh), "EMQKIND job id must be JOB-namespaced", "a parent from another namespace");
       same(
-        await refusal(parent, fresh, order),
+        await rejection(parent, fresh, order),
         "EMQKIND job id must be JOB-namespaced",
         "a child from another namespace",
       );
       const { keys, args } = await flow(parent, fresh);
       const layout = "ERR EMQ.FLOW keys do not match the wire-4 layout";
-      same(await t.refusal("FLOW", keys.slice(0, 3), args), layout, "a job hash that is not declared");
-      same(await t.refusal("FLOW", [...keys.slice(0, 3), t.row(t.id())], args), layout, "the job hash of another job");
+      same(await t.rejection("FLOW", keys.slice(0, 3), args), layout, "a job hash that is not declared");
+      same(
+        await t.rejection("FLOW", [...keys.slice(0, 3), t.row(t.id())], args),
+        layout,
+        "the job hash of another job",
+      );
       same(
         await world.flows.flow(t.queue, { id: taken, payload: "p", shape: "", values: [] }, [
           { policy: "fp", row: { id: fresh, payload: "c", shape: "", values: [] } },

@@ -132,13 +132,13 @@ export const holdScenarios: readonly ScenarioDraft[] = [
       const twice = ["", parent, "p", "2", "fp", "", child, "c", "fp", "", child, "c"];
       const itself = ["", parent, "p", "1", "fp", "", parent, "c"];
       const bad = "ERR EMQ.FLOW bad argument id";
-      same(await t.refusalOf("FLOW", twice, rows), bad, "a child listed twice");
-      same(await t.refusalOf("FLOW", itself, { more: [`job:${parent}`] }), bad, "a parent as child");
+      same(await t.rejectionOf("FLOW", twice, rows), bad, "a child listed twice");
+      same(await t.rejectionOf("FLOW", itself, { more: [`job:${parent}`] }), bad, "a parent as child");
       const groups = (...ids: string[]) => ids.flatMap((id) => ["c", id, "", "fp", ""]);
       const hold = (...ids: string[]) => [String(ids.length), "", parent, "p", "", "", "", ...groups(...ids)];
       const held = "ERR EMQ.HOLD bad argument child_id";
-      same(await t.refusalOf("HOLD", hold(child, child)), held, "a child that HOLD names twice");
-      same(await t.refusalOf("HOLD", hold(parent)), held, "a parent that HOLD names as its child");
+      same(await t.rejectionOf("HOLD", hold(child, child)), held, "a child that HOLD names twice");
+      same(await t.rejectionOf("HOLD", hold(parent)), held, "a parent that HOLD names as its child");
       same((await t.snapshot()).size, 0, "keys created");
     },
   },

@@ -178,9 +178,9 @@ export const parkScenarios: readonly ScenarioDraft[] = [
       const parent = await t.active();
       const idle = await t.dead();
       const before = await t.snapshot();
-      same(await t.refusalOf("PARK", [t.id(), "1", "0"]), "EMQSTALE job gone", "a deleted job");
-      same(await t.refusalOf("PARK", [parent.id, "7", "0"]), "EMQSTALE park token mismatch", "a stale token");
-      same(await t.refusalOf("PARK", [idle, "1", "0"]), "EMQSTATE job is not active", "a dead job");
+      same(await t.rejectionOf("PARK", [t.id(), "1", "0"]), "EMQSTALE job gone", "a deleted job");
+      same(await t.rejectionOf("PARK", [parent.id, "7", "0"]), "EMQSTALE park token mismatch", "a stale token");
+      same(await t.rejectionOf("PARK", [idle, "1", "0"]), "EMQSTATE job is not active", "a dead job");
       same(await t.snapshot(), before, "keys after the calls");
     },
   },

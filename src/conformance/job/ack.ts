@@ -11,11 +11,11 @@ export const ackScenarios: readonly ScenarioDraft[] = [
       const id = await t.activeWith(
         String.raw`{"x": {"removeOnComplete": true}, "y": "\"}", "removeOnComplete": {"age": 60000}}`,
       );
-      same(await t.refusalOf("ACK", [id, "2"]), "EMQSTALE complete token mismatch", "a stale token");
+      same(await t.rejectionOf("ACK", [id, "2"]), "EMQSTALE complete token mismatch", "a stale token");
       same(await t.act("ACK", [id, "1"]), 1, "the reply");
       same(await t.act("RESULT", [id, "0"]), ["completed", "c"], "the outcome");
       same(await t.score("expiry", id), Number(await t.field(id, "finished_at")) + 60_000, "the expiry");
-      same(await t.refusalOf("ACK", [id, "1"]), "EMQSTATE job is not active", "a repeated call");
+      same(await t.rejectionOf("ACK", [id, "1"]), "EMQSTATE job is not active", "a repeated call");
       same(await t.act("ACK", [t.id(), "1"]), 0, "the reply for a missing job");
     },
   },

@@ -162,19 +162,19 @@ export const admitScenarios: readonly ScenarioDraft[] = [
       const before = await t.snapshot();
       const foreign = t.port.mint("ORD");
       const kind = "EMQKIND job id must be JOB-namespaced";
-      same(await t.refusalOf("ADMIT", ["", "2", good, "p", foreign, "p"]), kind, "an ID from another namespace");
-      same(await t.refusalOf("ADMIT", ["", "1", good, "p", "p", "1", foreign, "p", "5"]), kind, "in a later run");
+      same(await t.rejectionOf("ADMIT", ["", "2", good, "p", foreign, "p"]), kind, "an ID from another namespace");
+      same(await t.rejectionOf("ADMIT", ["", "1", good, "p", "p", "1", foreign, "p", "5"]), kind, "in a later run");
       const bad = { priority: ["p", "-1"], lane: ["g", ""], name: ["n", "x".repeat(257)], due: ["a", "soon"] } as const;
       for (const [name, [shape, value]] of Object.entries(bad)) {
-        const text = await t.refusalOf("ADMIT", ["", "1", good, "p", shape, "1", other, "p", value]);
+        const text = await t.rejectionOf("ADMIT", ["", "1", good, "p", shape, "1", other, "p", value]);
         same(text, `ERR EMQ.ADMIT bad argument ${name}`, `a bad ${name}`);
       }
       for (const shape of ["no", "np"]) {
         const rows = [good, "p", "short", "1", other, "p", "x".repeat(257), "1"];
-        const text = await t.refusalOf("ADMIT", [shape, "2", ...rows]);
+        const text = await t.rejectionOf("ADMIT", [shape, "2", ...rows]);
         same(text, "ERR EMQ.ADMIT bad argument name", `a long name in the second job of ${shape}`);
       }
-      same(await t.refusalOf("ADMIT", ["p", "1", foreign, "p", "-1"]), "ERR EMQ.ADMIT bad argument priority", "both");
+      same(await t.rejectionOf("ADMIT", ["p", "1", foreign, "p", "-1"]), "ERR EMQ.ADMIT bad argument priority", "both");
       same(await t.snapshot(), before, "keys after the call");
     },
   },
@@ -186,11 +186,11 @@ export const admitScenarios: readonly ScenarioDraft[] = [
       same(await t.act("ADMIT", ["", "1000", ...rows(1000)]), [], "1000 jobs");
       same(await t.jobs.pendingSize(t.queue), 1000, "pending");
       const count = "ERR EMQ.ADMIT bad argument count";
-      same(await t.refusalOf("ADMIT", ["", "1001", ...rows(1001)]), count, "1001 items");
-      same(await t.refusalOf("ADMIT", ["", "600", ...rows(600), "", "401", ...rows(401)]), count, "in two runs");
+      same(await t.rejectionOf("ADMIT", ["", "1001", ...rows(1001)]), count, "1001 items");
+      same(await t.rejectionOf("ADMIT", ["", "600", ...rows(600), "", "401", ...rows(401)]), count, "in two runs");
       const large = "x".repeat(2 ** 20);
       const payload = "ERR EMQ.ADMIT bad argument payload";
-      same(await t.refusalOf("ADMIT", ["", "2", t.id(), large, t.id(), "p"]), payload, "two jobs above the budget");
+      same(await t.rejectionOf("ADMIT", ["", "2", t.id(), large, t.id(), "p"]), payload, "two jobs above the budget");
       same(await t.act("ADMIT", ["", "1", t.id(), `${large}p`]), [], "one job above the budget");
     },
   },
@@ -234,7 +234,7 @@ export const admitScenarios: readonly ScenarioDraft[] = [
       for (const type of ["pending", "schedule", "g:lane-a:pending", "ring", "meta", "glimit"]) {
         await t.command("SET", t.key(type), "foreign");
         const before = await t.snapshot();
-        const text = await t.refusalOf("ADMIT", rows);
+        const text = await t.rejectionOf("ADMIT", rows);
         holds(text.startsWith("WRONGTYPE "), `${type}: expected a WRONGTYPE error, got ${text}`);
         same(await t.snapshot(), before, `keys after the call when ${type} has the wrong type`);
         await t.command("DEL", t.key(type));

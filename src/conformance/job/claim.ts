@@ -140,7 +140,7 @@ export const claimScenarios: readonly ScenarioDraft[] = [
         ["TURN", ["w", "60000", "5"]],
       ] as const;
       for (const [verb, args] of calls) {
-        const text = await t.refusalOf(verb, args);
+        const text = await t.rejectionOf(verb, args);
         holds(text.startsWith("WRONGTYPE "), `${verb}: expected a WRONGTYPE error, got ${text}`);
       }
       same(await t.members("pending"), [id], "pending");
@@ -162,7 +162,7 @@ export const claimScenarios: readonly ScenarioDraft[] = [
         ["TURN", ["w", "60000", "5"]],
       ] as const;
       for (const [verb, args] of calls) {
-        const text = await t.refusalOf(verb, args);
+        const text = await t.rejectionOf(verb, args);
         holds(text.startsWith("WRONGTYPE "), `${verb}: expected a WRONGTYPE error, got ${text}`);
       }
       same(await t.members("pending"), [id], "pending");

@@ -81,8 +81,8 @@ export const completeScenarios: readonly ScenarioDraft[] = [
         const id = await lapsed(t, "");
         same((await t.claimed()).attempts, 2, "the token of the second claim");
         const before = await t.snapshot();
-        const answer = await settle(t, id);
-        same(answer, "stale", `${name} by the previous owner`);
+        const reply = await settle(t, id);
+        same(reply, "stale", `${name} by the previous owner`);
         same(await t.snapshot(), before, `keys after ${name}`);
         same(await t.jobs.complete(t.queue, id, 2), "ok", "complete by the new owner");
       }

@@ -80,7 +80,7 @@ export const enqueueScenarios: readonly ScenarioDraft[] = [
     async run(t) {
       const id = t.id();
       await t.command("SET", t.key("pending"), "foreign");
-      const text = await t.refusalOf("ENQUEUE", [id, "cargo"]);
+      const text = await t.rejectionOf("ENQUEUE", [id, "cargo"]);
       holds(text.startsWith("WRONGTYPE "), `expected a WRONGTYPE error, got ${text}`);
       same(await t.exists(t.row(id)), false, "a job hash");
     },

@@ -23,9 +23,9 @@ export const nackScenarios: readonly ScenarioDraft[] = [
         await t.claimed();
       }
       same(await t.act("NACK", [id, "4", "boom"]), "dead", "the last reply");
-      same(await t.refusalOf("NACK", [id, "4", "boom"]), "EMQSTATE job is not active", "a repeated call");
-      same(await t.refusalOf("NACK", [id, "3", "boom"]), "EMQSTALE retry token mismatch", "a stale token");
-      same(await t.refusalOf("NACK", [t.id(), "1", "boom"]), "EMQSTALE job gone", "a missing job");
+      same(await t.rejectionOf("NACK", [id, "4", "boom"]), "EMQSTATE job is not active", "a repeated call");
+      same(await t.rejectionOf("NACK", [id, "3", "boom"]), "EMQSTALE retry token mismatch", "a stale token");
+      same(await t.rejectionOf("NACK", [t.id(), "1", "boom"]), "EMQSTALE job gone", "a missing job");
     },
   },
   {

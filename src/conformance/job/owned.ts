@@ -41,10 +41,10 @@ export const ownedScenarios: readonly ScenarioDraft[] = [
       await t.jobs.turn(t.queue, { worker: "me", leaseMs: 10, want: 1 });
       await t.advance(20);
       same(await t.jobs.reap(t.queue), 1, "reaped");
-      const ask = async () => await t.jobs.owned(t.queue, { worker: "me", leaseMs: LEASE_MS, known: [] });
-      same(await ask(), [], "after the reap");
+      const send = async () => await t.jobs.owned(t.queue, { worker: "me", leaseMs: LEASE_MS, known: [] });
+      same(await send(), [], "after the reap");
       await t.jobs.turn(t.queue, { worker: "you", leaseMs: LEASE_MS, want: 1 });
-      same(await ask(), [], "after another worker's claim");
+      same(await send(), [], "after another worker's claim");
       same(await t.field(id, "owner"), "you", "the owner");
     },
   },
@@ -76,13 +76,13 @@ export const ownedScenarios: readonly ScenarioDraft[] = [
       const ids = t.ids(3);
       for (const id of ids) await t.jobs.admit(t.queue, [{ id, payload: half }]);
       for (let at = 0; at < 3; at++) await t.jobs.turn(t.queue, { worker: "me", leaseMs: LEASE_MS, want: 1 });
-      const ask = async (known: string[]) => {
+      const send = async (known: string[]) => {
         const found = await t.jobs.owned(t.queue, { worker: "me", leaseMs: LEASE_MS, known });
         return found.map(({ id }) => id);
       };
-      const first = await ask([]);
+      const first = await send([]);
       same(first.length, 2, "the first call");
-      same([...first, ...(await ask(first))].sort(), ids, "both calls");
+      same([...first, ...(await send(first))].sort(), ids, "both calls");
     },
   },
 ];

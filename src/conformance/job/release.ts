@@ -27,7 +27,7 @@ export const releaseScenarios: readonly ScenarioDraft[] = [
     contract: "Only a scheduled job can be released; an unknown job is reported as gone.",
     async run(t) {
       const { id } = await t.active();
-      same(await t.refusalOf("RELEASE", [id]), "EMQSTATE not scheduled", "an active job");
+      same(await t.rejectionOf("RELEASE", [id]), "EMQSTATE not scheduled", "an active job");
       same(await t.act("RELEASE", [t.id()]), -1, "an unknown ID");
       same(await t.members("active"), [id], "active");
     },

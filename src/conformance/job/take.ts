@@ -20,7 +20,7 @@ export const takeScenarios: readonly ScenarioDraft[] = [
       same((await take())[3], [id, 1, "work", "mail", "", "acme", "", ""], "the claim");
       holds((await t.field(id, "started_at")) !== null, "the start time was not recorded");
       const tooLong = ["w", "60000", "1", "1", "n".repeat(1025)];
-      same(await t.refusalOf("TAKE", tooLong), "ERR EMQ.TAKE bad argument names", "too many names");
+      same(await t.rejectionOf("TAKE", tooLong), "ERR EMQ.TAKE bad argument names", "too many names");
     },
   },
 ];

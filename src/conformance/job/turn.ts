@@ -468,7 +468,7 @@ export const turnScenarios: readonly ScenarioDraft[] = [
       const done = (count: number) => ["c", String(count), ...t.ids(count).flatMap((id) => [id, "1"])];
       same(((await t.act("TURN", ["w", "60000", "400", ...done(600)])) as unknown[]).length, 4, "1000 items");
       const count = "ERR EMQ.TURN bad argument count";
-      same(await t.refusalOf("TURN", ["w", "60000", "400", ...done(601)]), count, "1001 items");
+      same(await t.rejectionOf("TURN", ["w", "60000", "400", ...done(601)]), count, "1001 items");
       const third = "x".repeat(400_000);
       const ids = t.ids(4);
       for (const id of ids) await t.jobs.admit(t.queue, [{ id, payload: third }]);
@@ -579,7 +579,7 @@ export const turnScenarios: readonly ScenarioDraft[] = [
     name: "turn_presence_silent",
     contract: "Registration prunes only workers that have missed ten of their own heartbeats.",
     async run(t) {
-      const ask = async (worker: string, beat: string) =>
+      const send = async (worker: string, beat: string) =>
         await t.act("TURN", [worker, "1", "0", "w", "1", beat, "1", "null"]);
       const entry = (askedAt: number, beatMs: number) =>
         `{"askedAt":${askedAt},"beatMs":${beatMs},"concurrency":1,"names":null}`;
@@ -587,11 +587,11 @@ export const turnScenarios: readonly ScenarioDraft[] = [
       await t.command("HSET", t.key("workers"), "silent", entry(now - 11_000, 1000));
       await t.command("HSET", t.key("workers"), "slow", entry(now - 11_000, 60_000));
       await t.command("HSET", t.key("workers"), "foreign", "x");
-      await ask("worker-1", "1000");
+      await send("worker-1", "1000");
       const fields = async () => [...((await t.command("HKEYS", t.key("workers"))) as string[])].sort();
       same(await fields(), ["pruned", "slow", "worker-1"], "listed workers");
       await t.command("HSET", t.key("workers"), "silent", entry(now - 11_000, 1000));
-      await ask("worker-2", "1000");
+      await send("worker-2", "1000");
       same(
         await fields(),
         ["pruned", "silent", "slow", "worker-1", "worker-2"],
@@ -603,7 +603,7 @@ export const turnScenarios: readonly ScenarioDraft[] = [
     name: "turn_presence_bound",
     contract: "Up to 1000 workers are listed; an additional one still works and is listed once another leaves.",
     async run(t) {
-      const ask = async (worker: string, concurrency: string) =>
+      const send = async (worker: string, concurrency: string) =>
         await t.act("TURN", [worker, "1", "0", "w", "1", "1000", concurrency, "null"]);
       const now = await t.port.serverNow();
       const text = `{"askedAt":${now},"beatMs":60000,"concurrency":1,"names":null}`;
@@ -611,11 +611,11 @@ export const turnScenarios: readonly ScenarioDraft[] = [
         const part = Array.from({ length: 100 }, (_, at) => [`worker-${from + at}`, text]).flat();
         await t.command("HSET", t.key("workers"), ...part);
       }
-      await ask("one-more", "1");
+      await send("one-more", "1");
       const isListed = async (worker: string) => (await t.command("HEXISTS", t.key("workers"), worker)) === 1;
       same([await isListed("one-more"), await isListed("worker-999")], [false, true], "listed workers");
-      await ask("worker-0", "0");
-      await ask("one-more", "1");
+      await send("worker-0", "0");
+      await send("one-more", "1");
       same([await isListed("one-more"), await isListed("worker-0")], [true, false], "listed workers after one left");
     },
   },
@@ -634,8 +634,8 @@ export const turnScenarios: readonly ScenarioDraft[] = [
         ["op", ["c", "1", id, "1", "w", "1", "1000", "1", "null"]],
       ];
       for (const [argument, settlements] of bad) {
-        const refusal = await t.refusalOf("TURN", ["worker-1", "1", "0", ...settlements]);
-        same(refusal, `ERR EMQ.TURN bad argument ${argument}`, "the error");
+        const rejection = await t.rejectionOf("TURN", ["worker-1", "1", "0", ...settlements]);
+        same(rejection, `ERR EMQ.TURN bad argument ${argument}`, "the error");
       }
       same([await t.exists(t.key("workers")), await t.members("active")], [false, [id]], "workers and active");
     },

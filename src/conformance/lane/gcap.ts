@@ -57,9 +57,9 @@ export const gcapScenarios: readonly ScenarioDraft[] = [
       const keys = [t.row(parent), t.key("pending"), t.base, t.row(one), t.row(two)];
       const args = ["", parent, "p", "2", "fp", "g", one, "p", "a", "fp", "g", two, "p", "a"];
       await scene.set({ lanes: { maxWaiting: 1 } });
-      same(await t.refusal("FLOW", keys, args), "EMQBACKLOG no room in lane a", "the error for a full lane");
+      same(await t.rejection("FLOW", keys, args), "EMQBACKLOG no room in lane a", "the error for a full lane");
       await scene.set({ lanes: null, maxWaiting: 1 });
-      same(await t.refusal("FLOW", keys, args), "EMQBACKLOG the queue is full", "the error for a full queue");
+      same(await t.rejection("FLOW", keys, args), "EMQBACKLOG the queue is full", "the error for a full queue");
       same(await t.exists(t.row(parent)), false, "whether the parent is stored");
     },
   },
@@ -75,12 +75,16 @@ export const gcapScenarios: readonly ScenarioDraft[] = [
       const keys = (job: string) => [t.key("cron"), t.key("cron:s"), t.row(job), t.base];
       same(await t.engine.act("FIRE", keys(id), ["s", id, String(firstAtMs), ""]), 2, "the reply");
       same(await t.command("HMGET", t.key("cron:s"), "skipped", "skip_why"), ["1", "backlog"], "the record");
-      same(await t.refusal("FIRENOW", keys(manual), ["s", manual]), "EMQBACKLOG the queue is full", "the error");
+      same(await t.rejection("FIRENOW", keys(manual), ["s", manual]), "EMQBACKLOG the queue is full", "the error");
       const scene = new TenantScene(t);
       await scene.set({ maxWaiting: null, lanes: { maxWaiting: 1 } });
       await scene.add("a");
       await t.command("HSET", t.key("cron:s"), "group", "a");
-      same(await t.refusal("FIRENOW", keys(manual), ["s", manual]), "EMQBACKLOG no room in lane a", "the lane's error");
+      same(
+        await t.rejection("FIRENOW", keys(manual), ["s", manual]),
+        "EMQBACKLOG no room in lane a",
+        "the lane's error",
+      );
     },
   },
   {
@@ -91,7 +95,7 @@ export const gcapScenarios: readonly ScenarioDraft[] = [
         const pairs = Array.from({ length: 2000 }, (_, at) => [`l${from + at}`, "1"]);
         await t.command("HSET", t.key("gcap"), ...pairs.flat());
       }
-      same(await t.refusalOf("GCAP", ["new", "1"]), "EMQFULL settings of lanes", "the error");
+      same(await t.rejectionOf("GCAP", ["new", "1"]), "EMQFULL settings of lanes", "the error");
       same(await t.act("GCAP", ["l7", "2"]), 1, "the reply for a lane that has a cap");
       await t.command("UNLINK", t.key("gcap"));
     },

@@ -169,7 +169,7 @@ export const gorderScenarios: readonly ScenarioDraft[] = [
     contract: "Disabling ordering removes the limit; a started job in the schedule counts as active until it is due.",
     async run(t) {
       await t.lanes.order(t.queue, "o", true);
-      same(await t.refusalOf("GLIMIT", ["o", "5"]), "EMQSTATE lane is ordered", "another limit");
+      same(await t.rejectionOf("GLIMIT", ["o", "5"]), "EMQSTATE lane is ordered", "another limit");
       const [a, b] = await fill(t, 2);
       await t.lanes.claim(t.queue, LEASE_MS);
       await t.jobs.retry(t.queue, a, 1, failure);

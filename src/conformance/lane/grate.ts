@@ -13,7 +13,7 @@ export const grateScenarios: readonly ScenarioDraft[] = [
         await t.command("HSET", t.key("rate"), ...fields.slice(at, at + 1000).flat());
       }
       const rate = ["2", "1000", "window", "0"];
-      same(await t.refusalOf("GRATE", ["x", ...rate]), "EMQFULL settings of lanes", "one more lane");
+      same(await t.rejectionOf("GRATE", ["x", ...rate]), "EMQFULL settings of lanes", "one more lane");
       same(await t.act("GRATE", ["l7", ...rate]), 1, "a lane that has a rate");
       same(await t.act("GRATE", ["x", "0", "1", "window", "0"]), 1, "removing a rate that is not set");
     },

@@ -40,7 +40,7 @@ export const gweightScenarios: readonly ScenarioDraft[] = [
         }
         const verb = { gweight: "GWEIGHT", paused: "GPAUSE", glimit: "GLIMIT", gordered: "GORDER" }[key] as "GPAUSE";
         const args = { gweight: ["x", "2"], paused: ["x"], glimit: ["x", "2"], gordered: ["x", "on"] }[key] ?? [];
-        same(await t.refusalOf(verb, args), "EMQFULL settings of lanes", `${verb} for one more lane`);
+        same(await t.rejectionOf(verb, args), "EMQFULL settings of lanes", `${verb} for one more lane`);
         same(await set("l7"), 1, `${verb} of a lane that has it`);
         await t.command("DEL", t.key(key));
       }

@@ -45,7 +45,7 @@ export const cleanScenarios: readonly ScenarioDraft[] = [
     contract: "More than 1000 ids are rejected, and nothing is removed.",
     async run(t) {
       const id = await t.enqueued();
-      const text = await t.refusalOf("CLEAN", ["pending", ...Array<string>(1001).fill(id)]);
+      const text = await t.rejectionOf("CLEAN", ["pending", ...Array<string>(1001).fill(id)]);
       same(text, "ERR EMQ.CLEAN bad argument ids", "the error");
       same(await t.jobs.getState(t.queue, id), "pending", "the job");
     },

@@ -16,10 +16,10 @@ export const purgeScenarios: readonly ScenarioDraft[] = [
       const declared = [t.key("meta"), t.base];
       const layout = "ERR EMQ.PURGE keys do not match the wire-4 layout";
       for (const foreign of ["emq:{other}:pending", t.base, `x${t.key("pending")}`]) {
-        same(await t.refusal("PURGE", [...declared, t.row(id), foreign], []), layout, `with ${foreign}`);
+        same(await t.rejection("PURGE", [...declared, t.row(id), foreign], []), layout, `with ${foreign}`);
       }
       const many = Array.from({ length: 1001 }, (_, at) => t.key(`x${at}`));
-      same(await t.refusal("PURGE", [...declared, ...many], []), "ERR EMQ.PURGE bad argument keys", "too many");
+      same(await t.rejection("PURGE", [...declared, ...many], []), "ERR EMQ.PURGE bad argument keys", "too many");
       same(await t.exists(t.row(id)), true, "whether the job hash exists");
       same(await t.jobs.purge(t.queue, keys), 3, "unlinked");
       same(await t.jobs.purge(t.queue, [t.key("meta")]), 1, "deleting the pause flag last");

@@ -214,7 +214,7 @@ export const repairScenarios: readonly ScenarioDraft[] = [
     async run(t) {
       const many = Array.from({ length: 1001 }, () => "x");
       const text = "ERR EMQ.REPAIR bad argument more";
-      same(await t.refusalOf("REPAIR", ["job", t.id(), "", "keep", ...many]), text, "one too many");
+      same(await t.rejectionOf("REPAIR", ["job", t.id(), "", "keep", ...many]), text, "one too many");
       same(await repaired(t, "job", t.id(), "destroy", "", ...many.slice(1)), 0, "the maximum number");
     },
   },

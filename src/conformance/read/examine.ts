@@ -154,7 +154,7 @@ export const examineScenarios: readonly ScenarioDraft[] = [
     contract: "One call examines at most 1000 IDs.",
     async run(t) {
       const many = Array.from({ length: 1001 }, () => "x");
-      same(await t.refusalOf("EXAMINE", ["", "", "0", ...many]), "ERR EMQ.EXAMINE bad argument id", "one too many");
+      same(await t.rejectionOf("EXAMINE", ["", "", "0", ...many]), "ERR EMQ.EXAMINE bad argument id", "one too many");
       const [, , , jobs] = await examined(t, "", "", "0", ...many.slice(1));
       same((jobs as Reply[]).length, 1000, "the maximum number");
     },

@@ -232,8 +232,8 @@ export const fireScenarios: readonly ScenarioDraft[] = [
         await t.command("SADD", t.key("gordered"), ...Array.from({ length: 1000 }, (_, index) => `l${at + index}`));
       }
       const full = "EMQFULL settings of lanes";
-      same(await t.refusalOf("FIRE", ["s", t.id(), String(now), ""], { isOther: true }), full, "FIRE");
-      same(await t.refusalOf("FIRENOW", ["s", t.id()], { isOther: true }), full, "FIRENOW");
+      same(await t.rejectionOf("FIRE", ["s", t.id(), String(now), ""], { isOther: true }), full, "FIRE");
+      same(await t.rejectionOf("FIRENOW", ["s", t.id()], { isOther: true }), full, "FIRENOW");
       same(await t.score("cron", "s"), now, "the next occurrence");
       await t.command("DEL", t.key("gordered"));
     },

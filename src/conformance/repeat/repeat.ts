@@ -141,7 +141,7 @@ export const repeatScenarios: readonly ScenarioDraft[] = [
         await t.command("ZADD", t.key("cron"), ...members);
       }
       const args = (name: string) => [name, "replace", "1000", "p", late];
-      same(await t.refusalOf("REPEAT", args("more"), { isOther: true }), "EMQFULL repeats", "one more");
+      same(await t.rejectionOf("REPEAT", args("more"), { isOther: true }), "EMQFULL repeats", "one more");
       same(await t.act("REPEAT", args("s7"), { isOther: true }), 1, "an existing scheduler");
       await t.command("DEL", t.key("cron"), t.key("cron:s7"));
     },

@@ -19,7 +19,7 @@ export const showScenarios: readonly ScenarioDraft[] = [
       same(shown, [[at, ...record], ["5"], ["6"], loose, [""]], "the reply");
       same(await t.act("SHOW", ["r"], { isOther: true }), [[""]], "the same name in the other set");
       const many = Array.from({ length: 101 }, () => "r");
-      same(await t.refusalOf("SHOW", many), "ERR EMQ.SHOW bad argument name", "too many");
+      same(await t.rejectionOf("SHOW", many), "ERR EMQ.SHOW bad argument name", "too many");
     },
   },
 ];

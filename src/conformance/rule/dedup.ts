@@ -505,8 +505,8 @@ export const dedupScenarios: readonly ScenarioDraft[] = [
       for (let from = 0; from < names.length; from += 1000) {
         await t.command("HSET", t.key("glimit"), ...names.slice(from, from + 1000).flatMap((name) => [name, "1"]));
       }
-      const refusal = await t.refusalOf("ADMIT", ["", "1", t.id(), "p", "gl", "1", t.id(), "p", "lane-a", "1"]);
-      same(refusal, "EMQFULL settings of lanes", "the error");
+      const rejection = await t.rejectionOf("ADMIT", ["", "1", t.id(), "p", "gl", "1", t.id(), "p", "lane-a", "1"]);
+      same(rejection, "EMQFULL settings of lanes", "the error");
       same(await t.members("pending"), [], "enqueued jobs");
       await t.command("DEL", t.key("glimit"));
     },
@@ -535,10 +535,10 @@ export const dedupScenarios: readonly ScenarioDraft[] = [
           const isText = target.startsWith("de:");
           await t.command("DEL", t.key(target));
           await t.command(isText ? "RPUSH" : "SET", t.key(target), "x");
-          const answer = await wordOf(t, verb, args, id);
-          if (answer === "done") continue;
+          const reply = await wordOf(t, verb, args, id);
+          if (reply === "done") continue;
           const where = `${verb} with ${args.join(" ")} when ${target} has the wrong type`;
-          same(answer, "WRONGTYPE", `the error of ${where}`);
+          same(reply, "WRONGTYPE", `the error of ${where}`);
           const after = await t.snapshot();
           const keys = [...new Set([...before.keys(), ...after.keys()])].filter((key) => key !== t.key(target));
           const changed = keys.filter((key) => before.get(key) !== after.get(key));
@@ -575,11 +575,11 @@ export const dedupScenarios: readonly ScenarioDraft[] = [
         ["shape", "jd", "1", t.id(), "p", "a", "a"],
       ];
       for (const [what, ...args] of bad) {
-        same(await t.refusalOf("ADMIT", args), `ERR EMQ.ADMIT bad argument ${what}`, args.join(" "));
+        same(await t.rejectionOf("ADMIT", args), `ERR EMQ.ADMIT bad argument ${what}`, args.join(" "));
       }
       const many = (count: number) => ["j", String(count), ...t.ids(count).flatMap((id) => [id, "p", id])];
-      const refusal = await t.refusalOf("ADMIT", ["", "1", t.id(), "p", ...many(251)]);
-      same(refusal, "ERR EMQ.ADMIT bad argument count", "251 jobs with names");
+      const rejection = await t.rejectionOf("ADMIT", ["", "1", t.id(), "p", ...many(251)]);
+      same(rejection, "ERR EMQ.ADMIT bad argument count", "251 jobs with names");
       same(await t.snapshot(), before, "keys after the call");
       same(await t.act("ADMIT", ["", "1", t.id(), "p", ...many(250)]), [], "250 jobs with names");
     },

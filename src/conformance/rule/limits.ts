@@ -248,7 +248,7 @@ export const limitScenarios: readonly ScenarioDraft[] = [
     async run(t) {
       for (const cost of ["0", "1048577", "01", "x", ""]) {
         same(
-          await t.refusalOf("ADMIT", ["c", "1", t.id(), "p", cost]),
+          await t.rejectionOf("ADMIT", ["c", "1", t.id(), "p", cost]),
           "ERR EMQ.ADMIT bad argument cost",
           `cost ${cost}`,
         );
@@ -353,7 +353,7 @@ export const limitScenarios: readonly ScenarioDraft[] = [
       await admitFive(t, { lane: "a" });
       await t.command("SET", t.key("rest"), "x");
       const before = await t.snapshot();
-      holds((await t.refusalOf("GRESUME", ["a"])).startsWith("WRONGTYPE"), "GRESUME was not rejected");
+      holds((await t.rejectionOf("GRESUME", ["a"])).startsWith("WRONGTYPE"), "GRESUME was not rejected");
       same(await t.snapshot(), before, "all keys");
       await t.command("DEL", t.key("rest"));
       await t.lanes.resume(t.queue, "a");

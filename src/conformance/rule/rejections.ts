@@ -156,7 +156,7 @@ export const rejectionScenarios: readonly ScenarioDraft[] = [
         DELAY: [id, "9", "in", "1"],
       } as const;
       for (const [verb, args] of Object.entries(calls)) {
-        same(await t.refusalOf(verb as Verb, args), kind, `the error of ${verb}`);
+        same(await t.rejectionOf(verb as Verb, args), kind, `the error of ${verb}`);
       }
       same(await t.snapshot(), before, "keys after the calls");
     },
@@ -166,7 +166,7 @@ export const rejectionScenarios: readonly ScenarioDraft[] = [
     contract: "A missing job is reported before its token is checked, as an outcome or as the command's error.",
     async run(t) {
       const id = t.id();
-      const answers: readonly [Verb, readonly Bytes[], unknown][] = [
+      const replies: readonly [Verb, readonly Bytes[], unknown][] = [
         ["COMPLETE", [id, "0"], 0],
         ["EXTEND", [id, "0", "1"], -1],
         ["EXTENDM", ["1", id, "0"], [[id], []]],
@@ -179,9 +179,9 @@ export const rejectionScenarios: readonly ScenarioDraft[] = [
         ["RELEASE", [id], -1],
         ["STATE", [id], "absent"],
       ];
-      for (const [verb, args, answer] of answers) same(await t.act(verb, args, { id }), answer, `the ${verb} reply`);
+      for (const [verb, args, reply] of replies) same(await t.act(verb, args, { id }), reply, `the ${verb} reply`);
       for (const [verb, args] of settlementCalls(id, "0")) {
-        if (verb !== "COMPLETE") same(await t.refusalOf(verb, args), "EMQSTALE job gone", `the error of ${verb}`);
+        if (verb !== "COMPLETE") same(await t.rejectionOf(verb, args), "EMQSTALE job gone", `the error of ${verb}`);
       }
       same((await t.snapshot()).size, 0, "keys created");
     },
@@ -204,7 +204,7 @@ export const rejectionScenarios: readonly ScenarioDraft[] = [
         ];
         for (const [verb, args] of calls) {
           const text = `EMQSTALE ${verb.toLowerCase()} token mismatch`;
-          same(await t.refusalOf(verb, args, { id: job }), text, `the error of ${verb}`);
+          same(await t.rejectionOf(verb, args, { id: job }), text, `the error of ${verb}`);
         }
       }
       same(await t.act("EXTENDM", ["60000", id, "7", dead, "1"]), [[id, dead], []], "the EXTENDM reply");
@@ -225,7 +225,7 @@ export const rejectionScenarios: readonly ScenarioDraft[] = [
       ];
       for (const [verb, args] of calls) {
         const text = `EMQSTALE ${verb.toLowerCase()} token mismatch`;
-        same(await t.refusalOf(verb, args, { id }), text, `the error of ${verb}`);
+        same(await t.rejectionOf(verb, args, { id }), text, `the error of ${verb}`);
       }
       same(await t.snapshot(), before, "keys after the calls");
     },
@@ -242,16 +242,16 @@ export const rejectionScenarios: readonly ScenarioDraft[] = [
       const before = await t.snapshot();
       const inactive = "EMQSTATE job is not active";
       for (const [verb, args] of settlementCalls(dead, "1")) {
-        same(await t.refusalOf(verb, args), inactive, `the error of ${verb}`);
+        same(await t.rejectionOf(verb, args), inactive, `the error of ${verb}`);
       }
-      same(await t.refusalOf("EXTEND", [dead, "1", "60000"]), "EMQSTALE extend token mismatch", "the EXTEND error");
-      same(await t.refusalOf("REPROCESS", [id]), "EMQSTATE not dead", "the REPROCESS error");
-      same(await t.refusalOf("RELEASE", [id]), "EMQSTATE not scheduled", "the RELEASE error");
-      same(await t.refusalOf("MAXED", []), "EMQRATE at concurrency ceiling", "the MAXED error");
+      same(await t.rejectionOf("EXTEND", [dead, "1", "60000"]), "EMQSTALE extend token mismatch", "the EXTEND error");
+      same(await t.rejectionOf("REPROCESS", [id]), "EMQSTATE not dead", "the REPROCESS error");
+      same(await t.rejectionOf("RELEASE", [id]), "EMQSTATE not scheduled", "the RELEASE error");
+      same(await t.rejectionOf("MAXED", []), "EMQRATE at concurrency ceiling", "the MAXED error");
       const lock = "EMQLOCK job is locked";
       for (const job of [locked, id].filter((one) => one !== undefined)) {
         if (job === id) await t.command("SET", `${t.row(id)}:lock`, "w");
-        same(await t.refusalOf("REMOVE", [job, ""]), lock, "the REMOVE error");
+        same(await t.rejectionOf("REMOVE", [job, ""]), lock, "the REMOVE error");
       }
       await t.command("DEL", `${t.row(id)}:lock`);
       same(await t.snapshot(), before, "keys after the calls");
@@ -288,7 +288,7 @@ async function refused(
   text: string,
 ): Promise<void> {
   const shown = JSON.stringify([keys, args.slice(0, 20)]).slice(0, 300);
-  same(await t.refusal(call.verb, keys, args), text, `the error of ${call.verb} ${shown}`);
+  same(await t.rejection(call.verb, keys, args), text, `the error of ${call.verb} ${shown}`);
 }
 
 /** Returns arguments that pass value validation. */

@@ -112,7 +112,7 @@ export const retentionScenarios: readonly ScenarioDraft[] = [
       await t.command("RPUSH", t.key("de:a"), "x");
       const before = await t.snapshot();
       const sweep = ["9", "9", String(ALL), "0", "0"];
-      holds((await t.refusalOf("SWEEP", sweep)).startsWith("WRONGTYPE"), "SWEEP was not rejected");
+      holds((await t.rejectionOf("SWEEP", sweep)).startsWith("WRONGTYPE"), "SWEEP was not rejected");
       same(await t.snapshot(), before, "all keys");
       await t.command("DEL", t.key("de:a"));
       await t.act("SWEEP", sweep);
@@ -250,13 +250,13 @@ export const retentionScenarios: readonly ScenarioDraft[] = [
       "Non-numeric retention arguments are rejected by name; retention does not shift acknowledgement positions.",
     async run(t) {
       const bad = async (...values: Bytes[]) =>
-        await t.refusalOf("TURN", ["w", "1", "0", "t", "1", ...values, ...Array<Bytes>(5 - values.length).fill("0")]);
+        await t.rejectionOf("TURN", ["w", "1", "0", "t", "1", ...values, ...Array<Bytes>(5 - values.length).fill("0")]);
       const names = ["keep_n", "keep_ms", "dead_n", "dead_ms", "result_ms"];
       for (const [at, name] of names.entries()) {
         same(await bad(...Array<Bytes>(at).fill("1"), "x"), `ERR EMQ.TURN bad argument ${name}`, name);
       }
-      same(await t.refusalOf("TURN", ["w", "1", "0", "t", "2"]), "ERR EMQ.TURN bad argument count", "two of them");
-      same(await t.refusalOf("TURN", ["w", "1", "0", "t", "1", "1"]), "ERR EMQ.TURN bad argument row", "a part");
+      same(await t.rejectionOf("TURN", ["w", "1", "0", "t", "2"]), "ERR EMQ.TURN bad argument count", "two of them");
+      same(await t.rejectionOf("TURN", ["w", "1", "0", "t", "1", "1"]), "ERR EMQ.TURN bad argument row", "a part");
       const { id } = await t.active();
       const terms = { completed: { count: 1, ms: 0 } };
       const settlements = [

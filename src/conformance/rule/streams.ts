@@ -46,8 +46,8 @@ export const streamScenarios: readonly ScenarioDraft[] = [
       );
 
       const foreign = t.port.mint("ORD");
-      const refusal = await codeOf(streams.append(t.queue, "kd", { id: foreign, fields: {} }));
-      same([refusal, await t.exists(t.key("stream:kd"))], ["kind", false], "a record from another namespace");
+      const rejection = await codeOf(streams.append(t.queue, "kd", { id: foreign, fields: {} }));
+      same([rejection, await t.exists(t.key("stream:kd"))], ["kind", false], "a record from another namespace");
       same(
         await streams.append(t.queue, "kd", { id: t.port.mint("EVT"), fields: {} }),
         "appended",
@@ -87,9 +87,9 @@ export const streamScenarios: readonly ScenarioDraft[] = [
       same(ids(await streams.read(t.queue, "ret_ml")), six.slice(4), "records kept by length");
 
       const dt = Date.parse("2025-03-01T12:00:00.500Z");
-      const minted = await appendedAt(t, "ret_mi", [dt - 3, dt - 2, dt - 1, dt, dt + 1, dt + 2]);
+      const generated = await appendedAt(t, "ret_mi", [dt - 3, dt - 2, dt - 1, dt, dt + 1, dt + 2]);
       same(await streams.trim(t.queue, "ret_mi", { from: dt }), 3, "records removed by age");
-      same(ids(await streams.read(t.queue, "ret_mi")), minted.slice(3), "records kept by age");
+      same(ids(await streams.read(t.queue, "ret_mi")), generated.slice(3), "records kept by age");
       same(windowFloor(dt), `${dt}-0`, "the range bound of a timestamp");
     },
   },
@@ -121,7 +121,7 @@ export const streamScenarios: readonly ScenarioDraft[] = [
       const streams = new Streams(t.engine);
       const t0 = Date.parse("2025-05-01T09:00:00.000Z");
       const offsets = [-3, -2, -1, 0, 100, 300, 301, 302, 303];
-      const minted = await appendedAt(
+      const generated = await appendedAt(
         t,
         "tt",
         offsets.map((ms) => t0 + ms),
@@ -129,10 +129,10 @@ export const streamScenarios: readonly ScenarioDraft[] = [
       const window = ids(await streams.readWindow(t.queue, "tt", { from: t0, to: t0 + 300 }));
       same(
         window,
-        minted.filter((id) => isWithin(id, t0, t0 + 300)),
+        generated.filter((id) => isWithin(id, t0, t0 + 300)),
         "the window",
       );
-      same(window, minted.slice(3, 6), "the three records in the range");
+      same(window, generated.slice(3, 6), "the three records in the range");
       holds((await streams.read(t.queue, "tt")).length > window.length, "the stream has no records outside the range");
 
       const edge = Date.parse("2025-06-10T06:30:00.000Z");
@@ -151,11 +151,11 @@ export const streamScenarios: readonly ScenarioDraft[] = [
     contract: "Reading a backlog terminates even if records fail again or were trimmed; a missing group is reported.",
     async run(t) {
       const streams = new Streams(t.engine);
-      const minted = await appended(t, "bl", 5);
+      const generated = await appended(t, "bl", 5);
       const group = new StreamGroup(t.engine, { queue: t.queue, stream: "bl", group: "g", consumer: "c" });
       same([await group.create("start"), await group.create("end")], [true, false], "creating the group twice");
-      same(ids(await group.readNew(10)), minted, "delivered records");
-      await t.command("XDEL", t.key("stream:bl"), entryIdOf(minted[1] ?? ""));
+      same(ids(await group.readNew(10)), generated, "delivered records");
+      await t.command("XDEL", t.key("stream:bl"), entryIdOf(generated[1] ?? ""));
       await streams.trim(t.queue, "bl", { maxLength: 4 });
 
       const walked: StreamRecord[] = [];
@@ -171,7 +171,7 @@ export const streamScenarios: readonly ScenarioDraft[] = [
         );
         after = page.next;
       }
-      same(ids(walked), [minted[0], ...minted.slice(2)], "the backlog, with each record once");
+      same(ids(walked), [generated[0], ...generated.slice(2)], "the backlog, with each record once");
       same(await t.command("XPENDING", t.key("stream:bl"), "g").then((reply) => (reply as Reply[])[0]), 4, "pending");
 
       await streams.remove(t.queue, "bl");
@@ -183,14 +183,14 @@ export const streamScenarios: readonly ScenarioDraft[] = [
     name: "c25_stream_take_over",
     contract: "Reclaiming scans all pending records, however many are too recent, and skips renewed ones.",
     async run(t) {
-      const minted = await appended(t, "to", 40);
+      const generated = await appended(t, "to", 40);
       const at = { queue: t.queue, stream: "to", group: "g" };
       const busy = new StreamGroup(t.engine, { ...at, consumer: "busy" });
       const peer = new StreamGroup(t.engine, { ...at, consumer: "peer" });
       await busy.create("start");
       await busy.readNew(40);
       await t.advance(60);
-      const held = minted.slice(0, 30).map((id) => entryIdOf(id));
+      const held = generated.slice(0, 30).map((id) => entryIdOf(id));
       same(await busy.renew(held), [], "records lost before the renewal");
 
       const taken: StreamRecord[] = [];
@@ -199,10 +199,10 @@ export const streamScenarios: readonly ScenarioDraft[] = [
         taken.push(...page.deliveries);
         cursor = page.next;
       }
-      same(ids(taken), minted.slice(30), "records reclaimed by the other consumer");
+      same(ids(taken), generated.slice(30), "records reclaimed by the other consumer");
       same(
-        await busy.renew([held[0] ?? "", entryIdOf(minted[35] ?? "")]),
-        [entryIdOf(minted[35] ?? "")],
+        await busy.renew([held[0] ?? "", entryIdOf(generated[35] ?? "")]),
+        [entryIdOf(generated[35] ?? "")],
         "the lost record",
       );
       same(
@@ -211,12 +211,12 @@ export const streamScenarios: readonly ScenarioDraft[] = [
         "reclaiming with a longer idle time",
       );
       same(
-        await peer.retake([entryIdOf(minted[30] ?? "")]).then(([first]) => first?.attempts),
+        await peer.retake([entryIdOf(generated[30] ?? "")]).then(([first]) => first?.attempts),
         3,
         "the third delivery",
       );
       same(await peer.leave(), false, "leaving with pending records");
-      same(await peer.acknowledge(minted.slice(30).map((id) => entryIdOf(id))), 10, "acknowledged");
+      same(await peer.acknowledge(generated.slice(30).map((id) => entryIdOf(id))), 10, "acknowledged");
       same(await peer.leave(), true, "leaving without pending records");
     },
   },

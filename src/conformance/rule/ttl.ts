@@ -253,11 +253,11 @@ export const ttlScenarios: readonly ScenarioDraft[] = [
     contract: "A zero or excessive time to live is rejected by name, and the shape allows only one.",
     async run(t) {
       for (const bad of ["0", "-1", "x", "1.5", "9007199254740992"]) {
-        same(await t.refusalOf("ADMIT", ["x", "1", t.id(), "p", bad]), "ERR EMQ.ADMIT bad argument expire_ms", bad);
+        same(await t.rejectionOf("ADMIT", ["x", "1", t.id(), "p", bad]), "ERR EMQ.ADMIT bad argument expire_ms", bad);
       }
       for (const shape of ["xp", "xx"]) {
         const row = [shape, "1", t.id(), "p", "1", "1"];
-        same(await t.refusalOf("ADMIT", row), "ERR EMQ.ADMIT bad argument shape", shape);
+        same(await t.rejectionOf("ADMIT", row), "ERR EMQ.ADMIT bad argument shape", shape);
       }
     },
   },

@@ -22,7 +22,7 @@ export const sparkScenarios: readonly ScenarioDraft[] = [
         "the job",
       );
       same(
-        await t.refusalOf("SPARK", [(await t.active()).id, "1", "0", "0", "0", ""]),
+        await t.rejectionOf("SPARK", [(await t.active()).id, "1", "0", "0", "0", ""]),
         "EMQSTATE job has no steps",
         "another job",
       );

@@ -21,9 +21,9 @@ export const sresetScenarios: readonly ScenarioDraft[] = [
         ["SRESET", []],
         ["SPARK", ["0", "0", "0", ""]],
       ] as const) {
-        same(await t.refusalOf(verb, [t.id(), "1", ...rest]), "EMQSTALE job gone", "a deleted job");
-        same(await t.refusalOf(verb, [id, "1", ...rest]), "EMQSTALE step token mismatch", "a stale token");
-        same(await t.refusalOf(verb, [dead, "1", ...rest]), "EMQSTATE job is not active", "a dead job");
+        same(await t.rejectionOf(verb, [t.id(), "1", ...rest]), "EMQSTALE job gone", "a deleted job");
+        same(await t.rejectionOf(verb, [id, "1", ...rest]), "EMQSTALE step token mismatch", "a stale token");
+        same(await t.rejectionOf(verb, [dead, "1", ...rest]), "EMQSTATE job is not active", "a dead job");
       }
       await t.jobs.cancel(t.queue, id, "enough");
       same(await t.act("SRESET", [id, "2"]), 0, "a cancelled job");

@@ -14,9 +14,9 @@ export const ssaveScenarios: readonly ScenarioDraft[] = [
       const dead = await t.dead();
       const before = await t.snapshot();
       await t.act("SSAVE", [id, "1", "1", "s:a", "done"]);
-      same(await t.refusalOf("SSAVE", [id, "2", "3", "s:b", "x"]), "EMQSTALE step token mismatch", "a stale token");
-      same(await t.refusalOf("SSAVE", [t.id(), "1", "3", "s:b", "x"]), "EMQSTALE job gone", "a deleted job");
-      same(await t.refusalOf("SSAVE", [dead, "1", "3", "s:b", "x"]), "EMQSTATE job is not active", "a dead job");
+      same(await t.rejectionOf("SSAVE", [id, "2", "3", "s:b", "x"]), "EMQSTALE step token mismatch", "a stale token");
+      same(await t.rejectionOf("SSAVE", [t.id(), "1", "3", "s:b", "x"]), "EMQSTALE job gone", "a deleted job");
+      same(await t.rejectionOf("SSAVE", [dead, "1", "3", "s:b", "x"]), "EMQSTATE job is not active", "a dead job");
       same(await t.snapshot(), before, "keys after the calls");
     },
   },

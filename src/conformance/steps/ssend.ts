@@ -27,7 +27,7 @@ export const ssendScenarios: readonly ScenarioDraft[] = [
       const id = await withStep(t);
       await t.act("SSEND", [id, "go", "", ""]);
       await t.command("HSET", `${t.row(id)}:steps`, "buffered", "1000");
-      same(await t.refusalOf("SSEND", [id, "go", "", "k"]), "EMQFULL messages of a job", "a full mailbox");
+      same(await t.rejectionOf("SSEND", [id, "go", "", "k"]), "EMQFULL messages of a job", "a full mailbox");
       await t.act("SSAVE", [id, "1", "2", "m:1", ""]);
       same(await journalOf(t, id, "buffered", "buffered_bytes"), ["999", "0"], "the counters");
       same(await t.act("SSEND", [id, "go", "", "k"]), "sent", "the rejected key");

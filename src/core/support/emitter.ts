@@ -106,8 +106,8 @@ export class Emitter<Events extends { [Name in keyof Events]: readonly unknown[]
       // A nested emit may already have called this listener.
       if (isOnce && !this.#remove(name, (other) => other === entry)) continue;
       try {
-        const answer = runInCleanContext(listener as Listener<Events[Name]>, ...args);
-        if (isThenable(answer)) Promise.resolve(answer).catch(this.#onListenerError);
+        const reply = runInCleanContext(listener as Listener<Events[Name]>, ...args);
+        if (isThenable(reply)) Promise.resolve(reply).catch(this.#onListenerError);
       } catch (error) {
         this.#onListenerError(error);
       }

@@ -202,14 +202,14 @@ export function hindrancesOf(info: ExplainState, workers: readonly WorkerInfo[])
  */
 function silenceOf(info: ExplainState, workers: readonly WorkerInfo[]): Reason[] {
   const living = workers.filter((worker) => !isSilent(worker, info, SILENT_HEARTBEATS));
-  const beats = info.active < slotsOf(living) ? FREE_SILENT_HEARTBEATS : SILENT_HEARTBEATS;
-  if (living.some((worker) => !isSilent(worker, info, beats))) return [];
+  const heartbeats = info.active < slotsOf(living) ? FREE_SILENT_HEARTBEATS : SILENT_HEARTBEATS;
+  if (living.some((worker) => !isSilent(worker, info, heartbeats))) return [];
   const last = workers[0];
   return [{ kind: "no-worker", silentMs: last === undefined ? undefined : Math.max(0, info.now - last.askedAt) }];
 }
 
-function isSilent({ askedAt, beatMs }: WorkerInfo, { now }: ExplainState, beats: number): boolean {
-  return now - askedAt > beats * beatMs;
+function isSilent({ askedAt, beatMs }: WorkerInfo, { now }: ExplainState, heartbeats: number): boolean {
+  return now - askedAt > heartbeats * beatMs;
 }
 
 function slotsOf(workers: readonly WorkerInfo[]): number {

@@ -92,7 +92,7 @@ async function readWait(
   const names = openOf(children).slice(0, LISTED_NAMES_MAX);
   return {
     open,
-    children: names.map((child) => ({ id: child.standIn ?? child.id, queueName: child.queueName })),
+    children: names.map((child) => ({ id: child.substituteId ?? child.id, queueName: child.queueName })),
     until: until === null ? undefined : numberReply(until),
   };
 }

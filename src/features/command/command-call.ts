@@ -12,23 +12,23 @@ import type { Verb } from "../../protocol/verbs.generated.ts";
 /** Rejections that can be returned as values. */
 export type Rejection = "gone" | "stale" | "kind" | "state" | "locked" | "rate";
 
-/** Runs a command. Returns rejections listed in `refusals` and throws all others. */
+/** Runs a command. Returns rejections listed in `rejections` and throws all others. */
 export async function actOrRejection(
   engine: Engine,
   call: { readonly verb: Verb; readonly keys: readonly Bytes[]; readonly args: readonly Bytes[] },
-  refusals: readonly Rejection[],
+  rejections: readonly Rejection[],
 ): Promise<Reply> {
   try {
     return await engine.act(call.verb, call.keys, call.args);
   } catch (error) {
-    const word = refusalOf(error);
-    if (word !== undefined && refusals.includes(word)) return word;
+    const word = rejectionOf(error);
+    if (word !== undefined && rejections.includes(word)) return word;
     throw error;
   }
 }
 
 /** Classifies an error. The protocol reports `gone` as a kind of `stale`. */
-function refusalOf(error: unknown): Rejection | undefined {
+function rejectionOf(error: unknown): Rejection | undefined {
   if (!isEchoMQError(error)) return undefined;
   switch (error.code) {
     case "stale":

@@ -19,21 +19,21 @@ type RunCommand = (parts: readonly Bytes[]) => Promise<Reply>;
  */
 export async function* keyPages(engine: Engine, prefix: Bytes): AsyncGenerator<Bytes[]> {
   // The pattern's hash tag routes the scan to the node that holds the queue.
-  const ask: RunCommand = async (parts) => await engine.command(parts);
-  for await (const page of pages(ask, `${escapeGlob(prefix)}*`)) yield page.filter((key) => key.startsWith(prefix));
+  const send: RunCommand = async (parts) => await engine.command(parts);
+  for await (const page of pages(send, `${escapeGlob(prefix)}*`)) yield page.filter((key) => key.startsWith(prefix));
 }
 
 /** Yields the keys that match `pattern` on all primaries, in pages of about 1000. */
 export async function* keyPagesEverywhere(engine: Engine, pattern: Bytes): AsyncGenerator<Bytes[]> {
   const alone: RunCommand = async (parts) => await engine.command(parts);
   const servers = (await engine.primaries?.()) ?? [alone];
-  for (const ask of servers) yield* pages(ask, pattern);
+  for (const send of servers) yield* pages(send, pattern);
 }
 
-async function* pages(ask: RunCommand, pattern: Bytes): AsyncGenerator<Bytes[]> {
+async function* pages(send: RunCommand, pattern: Bytes): AsyncGenerator<Bytes[]> {
   let cursor = "0";
   do {
-    const [next, keys] = listOf(await ask(["SCAN", cursor, "MATCH", pattern, "COUNT", SCAN_COUNT]));
+    const [next, keys] = listOf(await send(["SCAN", cursor, "MATCH", pattern, "COUNT", SCAN_COUNT]));
     cursor = bytesReply(next);
     yield listOf(keys ?? []).map((key) => bytesReply(key));
   } while (cursor !== "0");

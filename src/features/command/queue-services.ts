@@ -95,13 +95,13 @@ export class QueueServices<S extends PeriodicService> {
     });
     this.queueNames = checkedNames(queueNames, kind);
     const [interval, intervalName] = renamedOption(options, "heartbeatInterval");
-    const beatMs = durationMs(interval ?? kind.heartbeatMsDefault, intervalName);
-    assertWhole(beatMs, intervalName, { min: HEARTBEAT_MS_MIN, max: HEARTBEAT_MS_MAX });
+    const heartbeatMs = durationMs(interval ?? kind.heartbeatMsDefault, intervalName);
+    assertWhole(heartbeatMs, intervalName, { min: HEARTBEAT_MS_MIN, max: HEARTBEAT_MS_MAX });
     const { engine } = lease;
     this.#kind = kind;
     this.#lease = lease;
     this.#logger = checkedLogger(options.logger, engine.ports.logger);
-    this.#services = this.queueNames.map((queue) => this.#start(engine, queue, beatMs));
+    this.#services = this.queueNames.map((queue) => this.#start(engine, queue, heartbeatMs));
     this.#stopWatching = engine.onState((state) => {
       if (state === "ready") for (const service of this.#services) service.kick();
     });

@@ -116,8 +116,8 @@ export function presenceArguments({ beatMs, concurrency, names, details }: Prese
 }
 
 /** Encodes the retention settings for the acknowledgements that follow. */
-export function policyArguments(terms: RetentionPolicy): Bytes[] {
-  return ["t", "1", ...terms.args];
+export function policyArguments(retention: RetentionPolicy): Bytes[] {
+  return ["t", "1", ...retention.args];
 }
 
 /** Encodes the acknowledgements. */

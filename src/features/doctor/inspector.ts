@@ -66,7 +66,7 @@ export class Inspector {
     const ids = options.holders ?? [];
     const count = options.isCounted === true ? "1" : "0";
     try {
-      const evidence = await this.#ask({ lane, dedup: "", ids }, count);
+      const evidence = await this.#send({ lane, dedup: "", ids }, count);
       this.scanned.lanes += 1;
       return evidence.lane;
     } catch (error) {
@@ -78,7 +78,7 @@ export class Inspector {
   /** Reads a deduplication key. Returns `undefined` if it no longer exists. */
   async examineDedup(dedup: Bytes): Promise<Evidence["dedup"]> {
     try {
-      return (await this.#ask({ lane: "", dedup, ids: [] }, "0")).dedup;
+      return (await this.#send({ lane: "", dedup, ids: [] }, "0")).dedup;
     } catch (error) {
       this.#skip(error, `de:${dedup}`);
       return undefined;
@@ -97,7 +97,7 @@ export class Inspector {
 
   /** The server's clock, in Unix ms. */
   async serverTime(): Promise<number> {
-    return (await this.#ask({ lane: "", dedup: "", ids: [] }, "0")).nowMs;
+    return (await this.#send({ lane: "", dedup: "", ids: [] }, "0")).nowMs;
   }
 
   /** Repairs a fault if repairs are enabled and it still exists. */
@@ -137,7 +137,7 @@ export class Inspector {
 
   async #examineSlice(ids: readonly Bytes[], lane: Bytes): Promise<JobEvidence[]> {
     try {
-      const { jobs } = await this.#ask({ lane, dedup: "", ids }, "0");
+      const { jobs } = await this.#send({ lane, dedup: "", ids }, "0");
       this.scanned.jobs += jobs.length;
       return [...jobs];
     } catch (error) {
@@ -151,7 +151,7 @@ export class Inspector {
     }
   }
 
-  async #ask(question: { lane: Bytes; dedup: Bytes; ids: readonly Bytes[] }, count: Bytes): Promise<Evidence> {
+  async #send(question: { lane: Bytes; dedup: Bytes; ids: readonly Bytes[] }, count: Bytes): Promise<Evidence> {
     const { lane, dedup, ids } = question;
     const reply = await this.engine.act("EXAMINE", [`${this.base}pending`, this.base], [lane, dedup, count, ...ids]);
     const evidence = evidenceOf(question, reply);

@@ -15,7 +15,7 @@ import { quote } from "../../protocol/quote.ts";
 import { Jobs } from "../command/job-commands.ts";
 import { QueueKeys } from "../command/queue-keys.ts";
 import { NamedQueues } from "../command/queue-names.ts";
-import { type IdGeneratorSource, mintAll, openIdGenerator } from "../id/id-source.ts";
+import { generateIds, type IdGeneratorSource, openIdGenerator } from "../id/id-source.ts";
 import type { Telemetry } from "../job/telemetry.ts";
 import { BatchingFlows } from "./batching-flows.ts";
 import { flushFinished } from "./finished-children.ts";
@@ -75,7 +75,7 @@ export class ChildAdder {
   readonly #flows: Flows;
   readonly #names: NamedQueues;
   /** Opened lazily, because most workers never add children. */
-  #mint: IdGeneratorSource | undefined;
+  #idSource: IdGeneratorSource | undefined;
 
   constructor(options: ChildAdderOptions) {
     this.#options = options;
@@ -121,8 +121,8 @@ export class ChildAdder {
     const { engine, telemetry, onAdded, logger = engine.ports.logger } = this.#options;
     for (const { queue } of plan.items) this.#names.note(queue);
     warnOfIgnoredFlowOptions(engine, logger, plan);
-    const onSubstitute = (stands: string) =>
-      addition.expect([{ ...knownOf(addition, key, plan.root, progress.ids), stands }]);
+    const onSubstitute = (substituteId: string) =>
+      addition.expect([{ ...knownOf(addition, key, plan.root, progress.ids), substituteId }]);
     const anchor = { id: addition.id, queue: addition.queue, onSubstitute };
     const dependencies = { engine, jobs: this.#jobs, flows: this.#flows, telemetry, onAdded };
     await new FlowWriter({ ...dependencies, ...progress, anchor, retryUntil: 0 }).write(plan);
@@ -142,7 +142,7 @@ export class ChildAdder {
 
   /** Closes the ID source. */
   async release(): Promise<void> {
-    await this.#mint?.release();
+    await this.#idSource?.release();
   }
 
   async #plan({ children, lane }: ChildAddition): Promise<Omit<Planned, "known">[]> {
@@ -169,15 +169,15 @@ export class ChildAdder {
 
   async #idsOf(open: readonly Planned[]): Promise<FlowIds> {
     const { engine, onError } = this.#options;
-    this.#mint ??= openIdGenerator(engine, undefined, onError);
-    const mint = this.#mint;
-    const ids = new FlowIds(mint);
+    this.#idSource ??= openIdGenerator(engine, undefined, onError);
+    const idSource = this.#idSource;
+    const ids = new FlowIds(idSource);
     for (const { plan, known } of open) {
       if (known !== undefined) {
         ids.restore(plan.root, known);
         await this.#recognize(plan.root, ids);
       }
-      await ids.assign(plan.items, (count) => mintAll(mint, count));
+      await ids.assign(plan.items, (count) => generateIds(idSource, count));
     }
     return ids;
   }

@@ -23,7 +23,7 @@ export interface Child {
   /** Its graph node name or the key passed to `add`, if any. */
   readonly key: string | undefined;
   /** The existing job that replaced it through deduplication or `jobId`, if any. */
-  readonly standIn: string | undefined;
+  readonly substituteId: string | undefined;
   readonly policy: ChildPolicy;
   /** Whether the parent keeps waiting if the child dies, as is the default in the BullMQ backend. */
   readonly isAwaitedWhenDead: boolean;
@@ -121,8 +121,8 @@ export function byKey(children: readonly Child[]): Map<string, Child> {
 }
 
 /** The location of a child's job, or of its substitute. */
-export function placeOf({ id, standIn, queueName }: Child): JobPlace {
-  return { id: standIn ?? id, queueName };
+export function placeOf({ id, substituteId, queueName }: Child): JobPlace {
+  return { id: substituteId ?? id, queueName };
 }
 
 /** Counts a job's pending children; 0 if it has none. */
@@ -150,12 +150,12 @@ export function childOf(
   entry: Bytes,
   ends: Readonly<Record<"done" | "failed" | "ignored", Reply | undefined>>,
 ): Child {
-  const [word = "", queueName = "", standIn = "", key = ""] = entry.split("\0");
+  const [word = "", queueName = "", substituteId = "", key = ""] = entry.split("\0");
   const own = {
     id,
     queueName: queueName === "" ? queue : textOf(queueName),
     key: key === "" ? undefined : textOf(key),
-    standIn: standIn === "" ? undefined : standIn,
+    substituteId: substituteId === "" ? undefined : substituteId,
     policy: POLICY_OF_WORD.get(word) ?? "fail-parent",
     isAwaitedWhenDead: word === "wt",
   };
@@ -172,8 +172,8 @@ export function childOf(
 
 /** Decodes a child's result; `undefined` if it has not completed or returned nothing. */
 export async function childResult(child: Child, codec: PayloadCodec, bytesMax?: number): Promise<unknown> {
-  const { result, id, standIn } = child;
+  const { result, id, substituteId } = child;
   // A child without a result stores its ID, which is not JSON.
-  if (result === undefined || result === id || result === standIn) return undefined;
+  if (result === undefined || result === id || result === substituteId) return undefined;
   return await codec.decodeResult(result, bytesMax ?? PAYLOAD_BYTES_MAX_DEFAULT);
 }

@@ -50,7 +50,7 @@ export interface KnownChild extends ParentLink {
   /** The child's key in its parent; empty if it has none. */
   readonly key: Bytes;
   /** The ID of its substitute job, if any. */
-  readonly stands?: string;
+  readonly substituteId?: string;
 }
 
 /** Whether a child was stored or matched an existing job, whose ID is given if it differs. */
@@ -165,8 +165,8 @@ export class Flows {
   async expect(queue: string, id: string, children: readonly KnownChild[], token?: number): Promise<Expected> {
     const keys = new QueueKeys(queue);
     const args = [assertValidId(id), token === undefined ? "" : decimal(token, "token")];
-    for (const { id: child, queue: of, policy, stands, key } of children) {
-      args.push(child, of, policy, stands ?? "", key);
+    for (const { id: child, queue: of, policy, substituteId, key } of children) {
+      args.push(child, of, policy, substituteId ?? "", key);
     }
     const call = { verb: "EXPECT", keys: [keys.row(id), keys.base], args } as const;
     const reply = await actOrRejection(this.#engine, call, ["gone", "stale", "state"]);
@@ -177,14 +177,20 @@ export class Flows {
   }
 
   /**
-   * Ends a parent's claim and suspends it until its children finish or `timeoutMs` passes (0: no limit). `terms` is its
-   * retention if a child has failed it.
+   * Ends a parent's claim and suspends it until its children finish or `timeoutMs` passes (0: no limit). `retention` is
+   * its retention if a child has failed it.
    */
-  async park(queue: string, id: string, token: number, timeoutMs: number, terms?: RetentionPolicy): Promise<Parked> {
+  async park(
+    queue: string,
+    id: string,
+    token: number,
+    timeoutMs: number,
+    retention?: RetentionPolicy,
+  ): Promise<Parked> {
     const keys = new QueueKeys(queue);
     const args = [assertValidId(id), decimal(token, "token"), decimal(timeoutMs, "timeoutMs")];
     // The first two values only apply to completed jobs.
-    if (terms !== undefined) args.push(...terms.args.slice(2), ...this.parkFlags);
+    if (retention !== undefined) args.push(...retention.args.slice(2), ...this.parkFlags);
     const call = { verb: "PARK", keys: [keys.active, keys.row(id), keys.base], args } as const;
     const reply = await actOrRejection(this.#engine, call, PARK_REJECTIONS);
     if (reply === 1) return "parked";

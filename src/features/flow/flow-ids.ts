@@ -6,7 +6,7 @@
  */
 
 import { COLLISIONS_MAX, idCollision } from "../id/id-collision.ts";
-import { type IdGeneratorSource, mintAll } from "../id/id-source.ts";
+import { generateIds, type IdGeneratorSource } from "../id/id-source.ts";
 import type { Child } from "./flow-children.ts";
 import type { FlowItem } from "./flow-plan.ts";
 
@@ -15,12 +15,12 @@ const NAMED = /[dj]/;
 
 /** Maps the items of flow plans to their IDs. */
 export class FlowIds {
-  readonly #mint: IdGeneratorSource;
+  readonly #idSource: IdGeneratorSource;
   readonly #known = new Map<FlowItem, string>();
   readonly #moved = new Map<FlowItem, { readonly id: string; readonly collisions: number }>();
 
-  constructor(mint: IdGeneratorSource) {
-    this.#mint = mint;
+  constructor(idSource: IdGeneratorSource) {
+    this.#idSource = idSource;
   }
 
   /** The ID recorded in the item's parents; empty until assigned. */
@@ -41,18 +41,18 @@ export class FlowIds {
   }
 
   /** Gives an item the IDs that an earlier run recorded in its parent. */
-  restore(item: FlowItem, { id, standIn }: Child): void {
+  restore(item: FlowItem, { id, substituteId }: Child): void {
     this.#known.set(item, id);
-    if (standIn === undefined || NAMED.test(item.draft.plan.shape)) return;
-    this.#moved.set(item, { id: standIn, collisions: 0 });
+    if (substituteId === undefined || NAMED.test(item.draft.plan.shape)) return;
+    this.#moved.set(item, { id: substituteId, collisions: 0 });
   }
 
   /** Replaces a job ID that is taken. Throws `id_collision` after too many tries. */
   async move(item: FlowItem): Promise<void> {
     const collisions = (this.#moved.get(item)?.collisions ?? 0) + 1;
     if (collisions > COLLISIONS_MAX) throw idCollision(this.jobId(item));
-    this.#mint.noteCollision(collisions);
-    const [id = ""] = await mintAll(this.#mint, 1);
+    this.#idSource.noteCollision(collisions);
+    const [id = ""] = await generateIds(this.#idSource, 1);
     this.#moved.set(item, { id, collisions });
   }
 }

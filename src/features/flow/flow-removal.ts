@@ -125,9 +125,9 @@ async function readMember(engine: Engine, job: Place): Promise<Member> {
 
 /** Whether the flow stored this child. It did store a substitute that only replaces a generated ID that was taken. */
 async function isCreatedAs(engine: Engine, child: Child): Promise<boolean> {
-  if (child.standIn === undefined) return true;
+  if (child.substituteId === undefined) return true;
   const [dedup, knownAs] = await readFields(engine, placeOf(child), "dedup", "parent_as");
-  return dedup === undefined && knownAs === child.id && idTime(child.standIn) >= idTime(child.id);
+  return dedup === undefined && knownAs === child.id && idTime(child.substituteId) >= idTime(child.id);
 }
 
 /** Whether a parent outside the removed ones needs this job, now or when it is retried. */

@@ -112,7 +112,7 @@ class Reading {
     level: number,
   ): Promise<FlowTree> {
     const { core, codec } = this.#source.queueOf(place.queueName);
-    const job = await core.getJob(child?.standIn ?? place.id);
+    const job = await core.getJob(child?.substituteId ?? place.id);
     const id = job?.id ?? place.id;
     const state = job === undefined ? "absent" : await core.getState(id);
     const name = `${place.queueName}\0${id}`;

@@ -290,9 +290,9 @@ export class FlowWriter {
   async #move(item: FlowItem, links: readonly FlowLink[]): Promise<void> {
     const { ids, anchor } = this.#options;
     await ids.move(item);
-    const stands = ids.jobId(item);
-    for (const { parent } of links) await this.#expected(parent, [{ ...this.#knownOf(item, parent), stands }]);
-    if (item.parents.length === 0) await anchor?.onSubstitute(stands);
+    const substituteId = ids.jobId(item);
+    for (const { parent } of links) await this.#expected(parent, [{ ...this.#knownOf(item, parent), substituteId }]);
+    if (item.parents.length === 0) await anchor?.onSubstitute(substituteId);
     await this.#writeItem(item);
   }
 
@@ -384,14 +384,15 @@ export class FlowWriter {
     this.#outcomes.set(item, outcome.outcome === "added" ? ADDED : await this.#found(item, outcome));
     if (outcome.id === undefined) return;
     // Record the substitute job, so that tree readers can find it.
-    const stands = outcome.id;
-    for (const { parent } of links) await this.#expected(parent, [{ ...this.#knownOf(item, parent), stands }]);
+    const substituteId = outcome.id;
+    for (const { parent } of links) await this.#expected(parent, [{ ...this.#knownOf(item, parent), substituteId }]);
     const { anchor, engine } = this.#options;
     if (anchor === undefined) return;
-    if (item.parents.length === 0) await anchor.onSubstitute(stands);
+    if (item.parents.length === 0) await anchor.onSubstitute(substituteId);
     // Checked after linking, so that of two jobs that adopt each other at once, at least one notices.
     const running = { id: anchor.id, queueName: anchor.queue };
-    if (await waitsFor(engine, { id: stands, queueName: item.queue }, running)) await this.#failCycle(item, links);
+    if (await waitsFor(engine, { id: substituteId, queueName: item.queue }, running))
+      await this.#failCycle(item, links);
   }
 
   /** Fails a child whose substitute waits for it, so that no parent waits even if the handler catches the error. */

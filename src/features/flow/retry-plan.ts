@@ -86,7 +86,7 @@ export class RetryPlan {
     }
     this.#heights.set(keyOf(job), height);
     const mode = !addsChildAgain && (job.diedWaiting || awaited.length > 0) ? "wait" : "run";
-    const substitutes = awaited.filter(({ standIn }) => standIn !== undefined);
+    const substitutes = awaited.filter(({ substituteId }) => substituteId !== undefined);
     if (state === "dead") this.retries.push({ id, queueName, height, mode, skipped, substitutes });
     return height;
   }

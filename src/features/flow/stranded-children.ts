@@ -109,7 +109,7 @@ async function suspicionOf(engine: Engine, parent: JobPlace, child: Child): Prom
     return [{ child, reason: state }];
   }
   // Only a substitute can close a cycle.
-  const mayCycle = state === "awaiting_children" && child.standIn !== undefined;
+  const mayCycle = state === "awaiting_children" && child.substituteId !== undefined;
   return mayCycle && (await waitsFor(engine, place, parent)) ? [{ child, reason: "cycle" }] : [];
 }
 

@@ -112,7 +112,7 @@ const RETRY_MS = 500;
  *
  * @throws EchoMQError `timeout` if the clock keeps jumping, and reservation errors.
  */
-export async function mintAll(source: IdGeneratorSource, count: number): Promise<string[]> {
+export async function generateIds(source: IdGeneratorSource, count: number): Promise<string[]> {
   const ids: string[] = [];
   for (let tries = 0; tries <= TRIES_MAX; tries++) {
     if (tries > 0) await source.whenReady();
@@ -130,7 +130,7 @@ export async function mintAll(source: IdGeneratorSource, count: number): Promise
 }
 
 /**
- * Like {@link mintAll}, but retries during an outage while `mayWait` returns true.
+ * Like {@link generateIds}, but retries during an outage while `mayWait` returns true.
  */
 export async function generateThroughOutage(
   source: IdGeneratorSource,
@@ -139,7 +139,7 @@ export async function generateThroughOutage(
 ): Promise<string[]> {
   for (;;) {
     try {
-      return await mintAll(source, count);
+      return await generateIds(source, count);
     } catch (error) {
       if (!isOutage(error) || !mayWait()) throw error;
     }

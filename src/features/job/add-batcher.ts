@@ -215,12 +215,12 @@ export class AddBatcher {
     let rejected: ReadonlyMap<number, EchoMQError> | undefined;
     try {
       const { jobs, queue, onSent } = this.#options;
-      const answer = jobs.admitBytes(queue, adds, (errors) => {
+      const reply = jobs.admitBytes(queue, adds, (errors) => {
         rejected = errors;
       });
       this.#options.onBatch?.(adds);
       if (onSent !== undefined && adds.some(({ shape }) => !DELAYED_SHAPE.test(shape))) onSent();
-      outcomes = await answer;
+      outcomes = await reply;
     } catch (error) {
       return await this.#fail(adds, error);
     }

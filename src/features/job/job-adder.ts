@@ -17,7 +17,7 @@ import type { Jobs } from "../command/job-commands.ts";
 import { QueueKeys } from "../command/queue-keys.ts";
 import { NamedQueues } from "../command/queue-names.ts";
 import { COLLISIONS_MAX, idCollision, isOtherJob } from "../id/id-collision.ts";
-import { generateThroughOutage, type IdGeneratorSource, mintAll, openIdGenerator } from "../id/id-source.ts";
+import { generateIds, generateThroughOutage, type IdGeneratorSource, openIdGenerator } from "../id/id-source.ts";
 import type { PayloadCodec } from "../payload/payload-codec.ts";
 import { type CheckedSchemas, checkedSchemas, type StandardSchema, validated } from "../payload/schema.ts";
 import { AddBatcher, type WaitingAdd } from "./add-batcher.ts";
@@ -89,7 +89,7 @@ export class JobAdder {
   readonly #schemas: CheckedSchemas | undefined;
   readonly #telemetry: Telemetry | undefined;
   readonly #batcher: AddBatcher;
-  readonly #mint: IdGeneratorSource;
+  readonly #idSource: IdGeneratorSource;
   readonly #names: NamedQueues;
   readonly #sequence: AddSequence;
   /** Whether the queue is open, so that an outage is worth waiting for. */
@@ -123,7 +123,7 @@ export class JobAdder {
       onSent,
       onBatch: (adds) => this.resultMarks.mark(adds),
     });
-    this.#mint = openIdGenerator(engine, node, onError);
+    this.#idSource = openIdGenerator(engine, node, onError);
     this.#names = new NamedQueues(engine);
   }
 
@@ -148,7 +148,7 @@ export class JobAdder {
     try {
       const schema = this.#schemas?.[draft.name];
       // Generate the ID now, so that async codecs and validators do not reorder jobs.
-      const id = draft.plan.id ?? this.#mint.tryGenerateId("JOB");
+      const id = draft.plan.id ?? this.#idSource.tryGenerateId("JOB");
       const { payload } = draft;
       const retryUntil = draft.plan.retryMs === 0 ? 0 : retryUntilOf(draft, this.#options.engine.ports.clock.now());
       if (id === undefined || schema !== undefined || typeof payload !== "string" || !this.#sequence.isEmpty) {
@@ -204,7 +204,7 @@ export class JobAdder {
   async release(): Promise<void> {
     this.#mayRetry = false;
     this.#batcher.stopRetrying();
-    await this.#mint.release();
+    await this.#idSource.release();
   }
 
   /** The slow path: waits for the ID, codec, validator and earlier adds. */
@@ -235,7 +235,7 @@ export class JobAdder {
     }
     const ids: string[] = [];
     for (const draft of drafts) {
-      const id = draft.plan.id ?? this.#mint.tryGenerateId("JOB");
+      const id = draft.plan.id ?? this.#idSource.tryGenerateId("JOB");
       ids.push(id ?? (await this.#generateLater(retryUntilOf(draft, calledAt))));
     }
     return { drafts, ids, calledAt };
@@ -267,7 +267,7 @@ export class JobAdder {
   async #generateLater(retryUntil: number): Promise<string> {
     const { clock } = this.#options.engine.ports;
     const mayWait = () => this.#mayRetry && clock.now() < retryUntil;
-    const [id = ""] = await generateThroughOutage(this.#mint, 1, { clock, mayWait });
+    const [id = ""] = await generateThroughOutage(this.#idSource, 1, { clock, mayWait });
     return id;
   }
 
@@ -282,8 +282,8 @@ export class JobAdder {
     if (first === undefined) return [];
     const count = (first.collisions ?? 0) + 1;
     if (count > COLLISIONS_MAX) throw idCollision(first.id);
-    this.#mint.noteCollision(count);
-    const ids = await mintAll(this.#mint, collided.length);
+    this.#idSource.noteCollision(count);
+    const ids = await generateIds(this.#idSource, collided.length);
     for (const [at, add] of collided.entries()) {
       add.collisions = count;
       add.rename?.(ids[at] ?? "");
@@ -321,8 +321,8 @@ export class JobAdder {
 
   /** Generates an ID for a job that a scheduler creates. `collisions` is how many IDs for it were already taken. */
   async mintId(collisions: number): Promise<string> {
-    if (collisions > 0) this.#mint.noteCollision(collisions);
-    return this.#mint.tryGenerateId("JOB") ?? (await this.#generateLater(0));
+    if (collisions > 0) this.#idSource.noteCollision(collisions);
+    return this.#idSource.tryGenerateId("JOB") ?? (await this.#generateLater(0));
   }
 
   /** Makes the next add register the queue name again. */

@@ -123,7 +123,7 @@ export class FlowProducerCore<Queues = AnyQueues> implements AsyncDisposable {
   readonly #jobs: Jobs;
   readonly #flows: Flows;
   readonly #planner: FlowPlanner;
-  readonly #mint: IdGeneratorSource;
+  readonly #idSource: IdGeneratorSource;
   readonly #telemetry: Telemetry | undefined;
   readonly #names: NamedQueues;
   /** One entry per queue used, so bounded by the application's queue count. */
@@ -153,7 +153,9 @@ export class FlowProducerCore<Queues = AnyQueues> implements AsyncDisposable {
     this.#planner = new FlowPlanner({ queueOf: (name) => this.#queueOf(name), maxDepth });
     assertKnownOptions(queues, { owner: "queues of FlowProducer", known: Object.keys(queues) });
     for (const name of Object.keys(queues)) this.#queueOf(name);
-    this.#mint = openIdGenerator(engine, node, (error) => this.#logger.warn("Could not reserve new IDs", { error }));
+    this.#idSource = openIdGenerator(engine, node, (error) =>
+      this.#logger.warn("Could not reserve new IDs", { error }),
+    );
   }
 
   /**
@@ -356,12 +358,12 @@ export class FlowProducerCore<Queues = AnyQueues> implements AsyncDisposable {
   }
 
   /** Monitoring hook, called with the jobs of each added flow. */
-  protected tellAdded(_jobs: readonly AddedFlowJob[]): void {}
+  protected onFlowAdded(_jobs: readonly AddedFlowJob[]): void {}
 
   async #close(): Promise<void> {
     await Promise.allSettled(this.#running);
     await Promise.all([...this.#queues.values()].map(({ core }) => core.close()));
-    await this.#mint.release();
+    await this.#idSource.release();
     await this.#lease.release();
   }
 
@@ -378,9 +380,9 @@ export class FlowProducerCore<Queues = AnyQueues> implements AsyncDisposable {
   }
 
   /** Generates IDs, waiting out an outage until `retryUntil`. */
-  async #mintAll(count: number, retryUntil: number): Promise<string[]> {
+  async #generateIds(count: number, retryUntil: number): Promise<string[]> {
     const { clock } = this.#lease.engine.ports;
-    return await generateThroughOutage(this.#mint, count, { clock, mayWait: () => clock.now() < retryUntil });
+    return await generateThroughOutage(this.#idSource, count, { clock, mayWait: () => clock.now() < retryUntil });
   }
 
   async #planOf(flow: unknown, index: number): Promise<FlowPlan> {
@@ -396,13 +398,13 @@ export class FlowProducerCore<Queues = AnyQueues> implements AsyncDisposable {
       assertOwnWire(this.#lease.engine, "Jobs with multiple parents");
     }
     warnOfIgnoredFlowOptions(this.#lease.engine, this.#logger, plan);
-    const ids = new FlowIds(this.#mint);
-    await ids.assign(plan.items, (count) => this.#mintAll(count, retryUntil));
+    const ids = new FlowIds(this.#idSource);
+    await ids.assign(plan.items, (count) => this.#generateIds(count, retryUntil));
     const idOf = (item: FlowItem) => (item.parents.length === 0 ? ids.jobId(item) : ids.knownId(item));
     for (const { queue } of plan.items) this.#names.note(queue);
     const { engine } = this.#lease;
     try {
-      const onAdded = (jobs: readonly AddedFlowJob[]) => this.tellAdded(jobs);
+      const onAdded = (jobs: readonly AddedFlowJob[]) => this.onFlowAdded(jobs);
       const means = { engine, jobs: this.#jobs, flows: this.#flows, telemetry: this.#telemetry, onAdded };
       const isResumed = resumableFlows.has(literal as object);
       return { ids, outcomes: await new FlowWriter({ ...means, ids, isResumed, retryUntil }).write(plan) };

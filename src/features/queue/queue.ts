@@ -1025,7 +1025,7 @@ export class QueueCore<Payloads extends PayloadMap<Payloads> = Record<string, un
 }
 
 /** Narrows the reply of a command sent without a fencing token, which cannot be stale. */
-function unfenced<CommandReply extends string>(answer: CommandReply): Exclude<CommandReply, "stale"> {
-  if (answer !== "stale") return answer as Exclude<CommandReply, "stale">;
+function unfenced<CommandReply extends string>(reply: CommandReply): Exclude<CommandReply, "stale"> {
+  if (reply !== "stale") return reply as Exclude<CommandReply, "stale">;
   throw new EchoMQError("internal", "The server reported a stale token, but no token was sent");
 }

@@ -17,7 +17,7 @@ import { EchoMQError, isEchoMQError } from "../../protocol/errors.ts";
 import { quote } from "../../protocol/quote.ts";
 import { QueueKeys } from "../command/queue-keys.ts";
 import { COLLISIONS_MAX, idCollision } from "../id/id-collision.ts";
-import { type IdGeneratorSource, mintAll, openIdGenerator } from "../id/id-source.ts";
+import { generateIds, type IdGeneratorSource, openIdGenerator } from "../id/id-source.ts";
 import { ClockCorrection } from "./clock-correction.ts";
 import { type FiringDecision, type FiringPolicy, firingDecision } from "./firing-plan.ts";
 import { OccurrenceIds } from "./occurrence-ids.ts";
@@ -74,7 +74,7 @@ export class SchedulerLoop extends PeriodicService {
   readonly #rules: Map<string, Recurrence | EchoMQError> = new Map();
   /** When each failing scheduler was last logged. */
   readonly #loggedAt: Map<string, number> = new Map();
-  #mint: IdGeneratorSource | undefined;
+  #idSource: IdGeneratorSource | undefined;
   #nextInMs = Number.POSITIVE_INFINITY;
   /** Client time of the round scheduled by {@link SchedulerLoop.#nextInMs}. */
   #nextRoundAt = Number.POSITIVE_INFINITY;
@@ -99,7 +99,7 @@ export class SchedulerLoop extends PeriodicService {
 
   override async stop(): Promise<void> {
     await super.stop();
-    await this.#mint?.release();
+    await this.#idSource?.release();
   }
 
   protected override firstDelayMs(): number {
@@ -211,15 +211,17 @@ export class SchedulerLoop extends PeriodicService {
     fire: (id: string) => Promise<FiringOutcome | "kind">,
   ): Promise<FiringOutcome | "kind"> {
     const { engine, queue, logger } = this.#options;
-    this.#mint ??= openIdGenerator(engine, undefined, (error) => logger.debug("Could not reserve new IDs", { error }));
+    this.#idSource ??= openIdGenerator(engine, undefined, (error) =>
+      logger.debug("Could not reserve new IDs", { error }),
+    );
     for (let collisions = 1; ; collisions++) {
-      const [id = ""] = collisions === 1 && ownId !== undefined ? [ownId] : await mintAll(this.#mint, 1);
+      const [id = ""] = collisions === 1 && ownId !== undefined ? [ownId] : await generateIds(this.#idSource, 1);
       const outcome = await fire(id);
       // The reply is the same as when another worker fired first.
       if (outcome !== "not_due" || (await engine.command(["EXISTS", new QueueKeys(queue).row(id)])) === 0)
         return outcome;
       if (collisions > COLLISIONS_MAX) throw idCollision(id);
-      if (id !== ownId) this.#mint.noteCollision(collisions);
+      if (id !== ownId) this.#idSource.noteCollision(collisions);
     }
   }
 

@@ -59,7 +59,7 @@ export class EventStreamCore implements AsyncDisposable {
   readonly #engine: Engine;
   readonly #streams: Streams;
   readonly #writer: StreamWriter;
-  readonly #mint: IdGeneratorSource;
+  readonly #idSource: IdGeneratorSource;
   readonly #logger: Logger;
   readonly #maxLength: number | undefined;
   readonly #maxAgeMs: number | undefined;
@@ -90,7 +90,7 @@ export class EventStreamCore implements AsyncDisposable {
     this.#logger = checkedLogger(options.logger, this.#engine.ports.logger);
     this.#streams = new Streams(this.#engine);
     this.#writer = new StreamWriter(this.#engine, queueName, name);
-    this.#mint = openIdGenerator(this.#engine, node, (error) => this.#warn("Could not reserve new IDs", error));
+    this.#idSource = openIdGenerator(this.#engine, node, (error) => this.#warn("Could not reserve new IDs", error));
   }
 
   /**
@@ -204,7 +204,7 @@ export class EventStreamCore implements AsyncDisposable {
 
   async #close(): Promise<void> {
     for (const end of this.#closers) end();
-    await this.#mint.release();
+    await this.#idSource.release();
     await this.#lease.release();
   }
 
@@ -220,12 +220,12 @@ export class EventStreamCore implements AsyncDisposable {
 
   #tryGenerateId(): string | undefined {
     if (this.#closing !== undefined) throw new EchoMQError("closed", "The stream was closed.");
-    return this.#mint.tryGenerateId("EVT");
+    return this.#idSource.tryGenerateId("EVT");
   }
 
   async #generateLater(): Promise<string> {
     for (;;) {
-      await this.#mint.whenReady();
+      await this.#idSource.whenReady();
       const id = this.#tryGenerateId();
       if (id !== undefined) return id;
     }
@@ -247,7 +247,7 @@ export class EventStreamCore implements AsyncDisposable {
   async #trimToBounds(): Promise<void> {
     if (this.#maxLength !== undefined) await this.trim({ maxLength: this.#maxLength }, { approximate: true });
     if (this.#maxAgeMs === undefined) return;
-    const from = Math.max(0, this.#mint.now() - this.#maxAgeMs);
+    const from = Math.max(0, this.#idSource.now() - this.#maxAgeMs);
     await this.trim({ from }, { approximate: true });
   }
 

@@ -38,27 +38,27 @@ const LONE_SURROGATE = /\p{Surrogate}/u;
  */
 export function fieldBytes(fields: RecordFields): Bytes[] {
   if (typeof fields !== "object" || fields === null || Array.isArray(fields)) {
-    throw refusal(`A record must be an object with string values, not ${quote(fields)}`);
+    throw rejection(`A record must be an object with string values, not ${quote(fields)}`);
   }
   const entries = Object.entries(fields);
-  if (entries.length > RECORD_FIELDS_MAX) throw refusal(`A record can have at most ${RECORD_FIELDS_MAX} fields`);
+  if (entries.length > RECORD_FIELDS_MAX) throw rejection(`A record can have at most ${RECORD_FIELDS_MAX} fields`);
   const flat: Bytes[] = [];
   let bytes = 0;
   for (const [name, value] of entries) {
-    if (name === "id") throw refusal("The field name id is reserved for the record's ID; rename the field");
-    if (name === "") throw refusal("Record field names must not be empty");
-    if (typeof value !== "string") throw refusal(`The field ${quote(name)} must be a string, not ${quote(value)}`);
+    if (name === "id") throw rejection("The field name id is reserved for the record's ID; rename the field");
+    if (name === "") throw rejection("Record field names must not be empty");
+    if (typeof value !== "string") throw rejection(`The field ${quote(name)} must be a string, not ${quote(value)}`);
     if (LONE_SURROGATE.test(name) || LONE_SURROGATE.test(value)) {
-      throw refusal(`The field ${quote(name)} contains a lone surrogate, which UTF-8 cannot encode`);
+      throw rejection(`The field ${quote(name)} contains a lone surrogate, which UTF-8 cannot encode`);
     }
     flat.push(bytesOf(name), bytesOf(value));
     bytes += (flat.at(-2)?.length ?? 0) + (flat.at(-1)?.length ?? 0);
   }
-  if (bytes > RECORD_BYTES_MAX) throw refusal(`A record can have at most ${RECORD_BYTES_MAX} bytes, not ${bytes}`);
+  if (bytes > RECORD_BYTES_MAX) throw rejection(`A record can have at most ${RECORD_BYTES_MAX} bytes, not ${bytes}`);
   return flat;
 }
 
-function refusal(message: string): EchoMQError {
+function rejection(message: string): EchoMQError {
   return new EchoMQError("invalid_record", message);
 }
 

@@ -70,7 +70,7 @@ export class Attempt {
   /** The settlement arguments after the ID and token: a result, an error, or a delay, attempts and error. */
   values: readonly Bytes[] = [];
   /** The job's retention; `undefined` uses the worker's. */
-  terms: RetentionPolicy | undefined;
+  retention: RetentionPolicy | undefined;
   /** What the handler returned or threw, for listeners. */
   outcome: unknown;
   /** The settlement got no reply, so it may have been applied. */

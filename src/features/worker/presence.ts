@@ -15,7 +15,7 @@ const OVERDUE_HEARTBEATS = 4;
 /** Dependencies of {@link Presence}. */
 export interface PresenceOptions {
   readonly clock: Clock;
-  readonly beatMs: number;
+  readonly heartbeatMs: number;
   /** The current polling interval. Updates are sent with every second poll. */
   readonly pollMs: () => number;
   /** The handled job names; `undefined` for all. */
@@ -46,10 +46,10 @@ export class Presence {
     return this.#options.clock.now() - this.#updatedAt >= OVERDUE_HEARTBEATS * this.#listedHeartbeatMs;
   }
 
-  /** Whether the last update is `beats` heartbeat intervals old. */
-  isDue(beats: number): boolean {
+  /** Whether the last update is `heartbeats` heartbeat intervals old. */
+  isDue(heartbeats: number): boolean {
     const sinceMs = this.#options.clock.now() - this.#updatedAt;
-    return sinceMs < 0 || sinceMs >= beats * this.#options.beatMs;
+    return sinceMs < 0 || sinceMs >= heartbeats * this.#options.heartbeatMs;
   }
 
   /**
@@ -61,11 +61,11 @@ export class Presence {
     const leaves = concurrency === 0;
     if (leaves ? !this.#isListed : !this.isDue(1)) return false;
     const { clock, pollMs, names } = this.#options;
-    const beatMs = Math.max(this.#options.beatMs, Math.ceil(pollMs() / 2));
-    this.#listedHeartbeatMs = beatMs;
+    const heartbeatMs = Math.max(this.#options.heartbeatMs, Math.ceil(pollMs() / 2));
+    this.#listedHeartbeatMs = heartbeatMs;
     this.#startedAt ??= clock.now();
     const details = { active, startedAt: this.#startedAt, version: PACKAGE_VERSION };
-    args.push(...presenceArguments({ beatMs, concurrency, names: names(), details }));
+    args.push(...presenceArguments({ beatMs: heartbeatMs, concurrency, names: names(), details }));
     this.#updatedAt = clock.now();
     this.#isListed = !leaves;
     return true;

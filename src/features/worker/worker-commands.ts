@@ -105,8 +105,8 @@ export class WorkerCommands implements JobActions {
   }
 }
 
-function unlessStale<CommandReply>(answer: CommandReply | "stale"): CommandReply {
-  if (answer !== "stale") return answer;
+function unlessStale<CommandReply>(reply: CommandReply | "stale"): CommandReply {
+  if (reply !== "stale") return reply;
   throw new EchoMQError(
     "lease_lost",
     "This job's lease was lost; another worker may be running it, so nothing was written",

@@ -71,7 +71,7 @@ export interface HealthInput {
   readonly state: WorkerState;
   readonly engine: EngineState;
   readonly now: number;
-  readonly beatMs: number;
+  readonly heartbeatMs: number;
   /** The polling interval, if it differs from the heartbeat. */
   readonly pollMs?: number;
   readonly begunAt: number;
@@ -102,7 +102,7 @@ export function judgeHealth(info: HealthInput): WorkerHealth {
   const since = Math.max(lastAnsweredAt, info.begunAt);
   const reason = reasonOf(info, since);
   const isWilled = reason === undefined || reason === "idle" || reason === "paused" || reason === "closing";
-  const needsRestartNow = reason === "silent" && info.now - since > RESTART_HEARTBEATS * info.beatMs;
+  const needsRestartNow = reason === "silent" && info.now - since > RESTART_HEARTBEATS * info.heartbeatMs;
   return {
     state,
     engine,
@@ -140,11 +140,11 @@ function reasonOf(info: HealthInput, since: number): NotConsuming | undefined {
 
 /** Why a started worker is not consuming. */
 function lackOf(info: HealthInput, since: number): NotConsuming | undefined {
-  const { engine, now, beatMs, pollMs = beatMs, running, stuck, buffered, concurrency } = info;
+  const { engine, now, heartbeatMs, pollMs = heartbeatMs, running, stuck, buffered, concurrency } = info;
   if (engine !== "ready") return "away";
   if (info.isFailing) return "refused";
   if (stuck >= concurrency) return "stuck";
-  const isSilent = now - since > pollMs + (SILENT_HEARTBEATS - 1) * beatMs;
+  const isSilent = now - since > pollMs + (SILENT_HEARTBEATS - 1) * heartbeatMs;
   if (!isSilent && info.lastAnsweredAt === 0) return "starting";
   return isSilent && running + buffered < concurrency ? "silent" : undefined;
 }
@@ -152,7 +152,7 @@ function lackOf(info: HealthInput, since: number): NotConsuming | undefined {
 function wordsOf(reason: NotConsuming, info: HealthInput, since: number): string {
   const { state, lastError, stuck, lastAnsweredAt } = info;
   const because = lastError === undefined ? "" : `: ${causeText(lastError)}`;
-  const answered = lastAnsweredAt === 0 ? "no reply received yet" : `last reply at ${instant(since)}`;
+  const replied = lastAnsweredAt === 0 ? "no reply received yet" : `last reply at ${instant(since)}`;
   switch (reason) {
     case "idle":
       return "the worker has not started";
@@ -163,13 +163,13 @@ function wordsOf(reason: NotConsuming, info: HealthInput, since: number): string
     case "closing":
       return state === "closed" ? "the worker is closed" : "the worker is closing";
     case "away":
-      return `there is no connection to the server, ${answered}${because}`;
+      return `there is no connection to the server, ${replied}${because}`;
     case "refused":
-      return `the server is rejecting this worker's requests, ${answered}${because}`;
+      return `the server is rejecting this worker's requests, ${replied}${because}`;
     case "failed":
       return `the server permanently rejected this worker${because}`;
     case "silent":
-      return `the server is not responding to job requests, ${answered}`;
+      return `the server is not responding to job requests, ${replied}`;
     case "stuck":
       return `all slots are taken by ${stuck} handlers that ignored their abort signal`;
   }

@@ -152,7 +152,7 @@ export interface WorkerSettings {
   readonly concurrency: number;
   readonly joinPool: JoinPool | undefined;
   readonly leaseMs: number;
-  readonly beatMs: number;
+  readonly heartbeatMs: number;
   /** The polling interval while idle. */
   readonly idleMs: number;
   readonly crashLimit: number;
@@ -273,7 +273,7 @@ export function workerSettings(
   assertBoolean(runsSchedulers, "schedulers");
   assertBoolean(relaysChildResults, flowRelayName);
   const leaseMs = boundedMs(lease, "lease", { min: LEASE_MS_MIN, max: LEASE_MS_MAX });
-  const beatMs = boundedMs(heartbeat === undefined ? HEARTBEAT_MS_DEFAULT : heartbeat, heartbeatName, {
+  const heartbeatMs = boundedMs(heartbeat === undefined ? HEARTBEAT_MS_DEFAULT : heartbeat, heartbeatName, {
     min: HEARTBEAT_MS_MIN,
     max: HEARTBEAT_MS_MAX,
   });
@@ -290,8 +290,8 @@ export function workerSettings(
     resultBytesMax,
     autorun,
     leaseMs,
-    beatMs,
-    idleMs: slowsDown ? idleIntervalMs(beatMs, leaseMs) : beatMs,
+    heartbeatMs,
+    idleMs: slowsDown ? idleIntervalMs(heartbeatMs, leaseMs) : heartbeatMs,
     timeoutMs: durationMs(timeout, "timeout"),
     timeoutsMs: checkedTimeouts(options.timeouts),
     stopGraceMs: boundedMs(stopGrace, "stopGrace", { min: 0, max: STOP_GRACE_MS_MAX }),

@@ -113,11 +113,11 @@ export class WorkerParts {
     this.wake = new WakeKeeper({
       engine,
       key: keys.wake,
-      beatMs: settings.beatMs,
-      onDebt: () => this.loop.wakeUp(),
+      heartbeatMs: settings.heartbeatMs,
+      onTurnRequired: () => this.loop.wakeUp(),
       onHeartbeat: () => {
         this.sweeper.catchUp();
-        return this.loop.onHeartbeat(settings.beatMs);
+        return this.loop.onHeartbeat(settings.heartbeatMs);
       },
     });
     const jobs = new Jobs(engine);
@@ -136,7 +136,7 @@ export class WorkerParts {
       workerId: this.#options.workerId,
       names: () => handlers.names,
       leaseMs: settings.leaseMs,
-      terms: new RetentionPolicy({ completed: settings.keepCompleted, dead: settings.keepDead }),
+      retention: new RetentionPolicy({ completed: settings.keepCompleted, dead: settings.keepDead }),
       concurrency: settings.concurrency,
       joinPool: settings.joinPool,
       crashLimit: settings.crashLimit,
@@ -145,7 +145,7 @@ export class WorkerParts {
       wake: this.wake,
       pace: this.pace,
       onStart: this.#createStarter(keys),
-      sweepInstead: () => this.sweeper.standIn(),
+      sweepInstead: () => this.sweeper.sweepIfDue(),
       onAcknowledged: (attempt, verdict) => this.#reporter.acknowledged(attempt, verdict, this.stats),
       onSuperseded: (attempt) => this.#loseLease(attempt, "the job was claimed again"),
       onIdle: () => this.#reporter.events.emit("drained"),
@@ -178,9 +178,9 @@ export class WorkerParts {
   }
 
   #createPollPace(): PollPace {
-    const { beatMs, idleMs } = this.#settings;
+    const { heartbeatMs, idleMs } = this.#settings;
     const isIdle = (): boolean => this.loop.holdsNothing && !this.outage.isOn && this.wake.isConnected;
-    return new PollPace({ clock: this.#ports.clock, beatMs, idleMs, isIdle });
+    return new PollPace({ clock: this.#ports.clock, heartbeatMs, idleMs, isIdle });
   }
 
   #attachHost(): void {
@@ -232,7 +232,7 @@ export class WorkerParts {
       adder: this.adder,
       codecOf: (queue) => this.#settings.queues.get(queue)?.codec ?? codec,
       resultBytesMax,
-      terms: new RetentionPolicy({ completed: this.#settings.keepCompleted, dead: this.#settings.keepDead }),
+      retention: new RetentionPolicy({ completed: this.#settings.keepCompleted, dead: this.#settings.keepDead }),
       onParked: (attempt, outcome) => {
         runner.park(attempt);
         if (outcome === "dead") this.#reporter.endedByChild(attempt);
@@ -397,7 +397,7 @@ export class WorkerParts {
       clock: this.#ports.clock,
       keys,
       logger: this.#settings.logger,
-      beatMs: this.#settings.beatMs,
+      heartbeatMs: this.#settings.heartbeatMs,
       pace: this.pace,
       crashLimit: this.#settings.crashLimit,
       keepDead: this.#keepStalled(),

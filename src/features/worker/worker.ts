@@ -69,7 +69,7 @@ export class WorkerCore<Payloads = Record<string, unknown>, Result = unknown> im
       isClosing: () => this.#life.isClosing,
       isPaused: () => this.#life.isPaused,
       onPause: () => this.requeueUnstarted(),
-      onAdded: (jobs) => this.tellAdded(jobs),
+      onAdded: (jobs) => this.onFlowAdded(jobs),
     });
     this.#life = new WorkerLifecycle(lease, this.#parts, reporter);
     if (settings.autorun) void this.run();
@@ -164,7 +164,7 @@ export class WorkerCore<Payloads = Record<string, unknown>, Result = unknown> im
       state: this.#life.state,
       engine: this.#engine.state,
       now: this.#engine.ports.clock.now(),
-      beatMs: this.#settings.beatMs,
+      heartbeatMs: this.#settings.heartbeatMs,
       pollMs: this.#parts.pace.recentIntervalMs,
       begunAt: this.#life.begunAt,
       lastAskedAt,
@@ -214,5 +214,5 @@ export class WorkerCore<Payloads = Record<string, unknown>, Result = unknown> im
   }
 
   /** Monitoring hook for children that a handler adds. */
-  protected tellAdded(_jobs: readonly AddedFlowJob[]): void {}
+  protected onFlowAdded(_jobs: readonly AddedFlowJob[]): void {}
 }

@@ -169,9 +169,9 @@ export class Dependencies {
   }
 
   #childOf(id: Bytes, entry: Bytes, value: Bytes): Child {
-    const [, queue = "", standIn] = entry.split("\0");
+    const [, queue = "", substituteId] = entry.split("\0");
     return {
-      id: standIn || id,
+      id: substituteId || id,
       key: childKeyOf(entry, id, this.#store.name),
       store: this.#store.other(textOf(queue)),
       // An EchoMQ worker stores the child's ID when the handler returns nothing.

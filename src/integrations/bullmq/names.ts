@@ -48,9 +48,9 @@ export function splitJobKey(key: string): { prefix: string; queueName: string; i
 
 /** The BullMQ key of a child, from its entry in the parent's `children` hash. */
 export function childKeyOf(entry: Bytes, id: Bytes, parentQueue: string): string {
-  const [, stored = "", standIn = "", key = ""] = entry.split("\0");
+  const [, stored = "", substituteId = "", key = ""] = entry.split("\0");
   const queue = stored === "" ? bytesOf(parentQueue) : stored;
-  const ref = key.startsWith(`${queue}:`) ? key.slice(queue.length + 1) : standIn || id;
+  const ref = key.startsWith(`${queue}:`) ? key.slice(queue.length + 1) : substituteId || id;
   return `${qualifiedNameOf(textOf(queue))}:${jobIdOf(ref)}`;
 }
 

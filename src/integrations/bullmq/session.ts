@@ -4,7 +4,7 @@ import type { Engine } from "../../core/engine/engine.ts";
 import type { Clock, Timer } from "../../core/engine/ports.ts";
 import type { EngineLease } from "../../core/support/engine-lease.ts";
 import { NamedQueues } from "../../features/command/queue-names.ts";
-import { type IdGeneratorSource, mintAll, openIdGenerator } from "../../features/id/id-source.ts";
+import { generateIds, type IdGeneratorSource, openIdGenerator } from "../../features/id/id-source.ts";
 import { nodePorts } from "../../runtime/platform/node-ports.ts";
 import { CallSender, FIRST_CONNECTION_MS, type SenderOptions } from "./call-sender.ts";
 import { connectionClosed, translateError } from "./errors.ts";
@@ -109,7 +109,7 @@ export class Session {
   }
 
   generateIds(count: number): Promise<string[]> {
-    return this.call(() => mintAll(this.#idSource(), count));
+    return this.call(() => generateIds(this.#idSource(), count));
   }
 
   /** Calls `use` with new job IDs, at once if possible. Callers are served in order, so jobs are added in order. */

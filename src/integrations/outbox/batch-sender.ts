@@ -14,7 +14,7 @@ import { bytesReply } from "../../features/command/command-reply.ts";
 import { QueueKeys } from "../../features/command/queue-keys.ts";
 import { NamedQueues } from "../../features/command/queue-names.ts";
 import { COLLISIONS_MAX, idCollision } from "../../features/id/id-collision.ts";
-import { type IdGeneratorSource, mintAll, openIdGenerator } from "../../features/id/id-source.ts";
+import { generateIds, type IdGeneratorSource, openIdGenerator } from "../../features/id/id-source.ts";
 import { EchoMQError, isEchoMQError } from "../../protocol/errors.ts";
 import { BatchTokens, idsOfBatch } from "./batch-ids.ts";
 import type { BatchRecord, DeferredRows } from "./deferred-rows.ts";
@@ -51,7 +51,7 @@ interface SenderOptions {
 export class BatchSender {
   readonly #engine: Engine;
   readonly #logger: Logger;
-  readonly #mint: IdGeneratorSource;
+  readonly #idSource: IdGeneratorSource;
   readonly #names: NamedQueues;
   readonly #tokens: BatchTokens;
   readonly #deferred: DeferredRows;
@@ -60,7 +60,7 @@ export class BatchSender {
     this.#deferred = deferred;
     this.#logger = logger;
     this.#engine = engine;
-    this.#mint = openIdGenerator(engine, undefined, onError);
+    this.#idSource = openIdGenerator(engine, undefined, onError);
     this.#names = new NamedQueues(engine);
     this.#tokens = new BatchTokens(engine);
   }
@@ -99,7 +99,7 @@ export class BatchSender {
 
   close(): Promise<void> {
     this.#tokens.close();
-    return this.#mint.release();
+    return this.#idSource.release();
   }
 
   async #sendQueue(attempt: Attempt, queue: string, all: readonly OutboxJob[]): Promise<void> {
@@ -149,7 +149,7 @@ export class BatchSender {
         return idAt(index);
       });
     for (let tries = 1; ; tries++) {
-      const ids = (tries === 1 ? ownIds : undefined) ?? (await mintAll(this.#mint, chunk.length));
+      const ids = (tries === 1 ? ownIds : undefined) ?? (await generateIds(this.#idSource, chunk.length));
       const runs = admitArguments(
         chunk.map(({ shape, values, payload }, at) => ({ id: ids[at] ?? "", shape, values, payload })),
       );
@@ -160,7 +160,7 @@ export class BatchSender {
       if (reached !== position) return reached;
       if (tries > COLLISIONS_MAX) throw idCollision(ids[0] ?? "");
       if (ids === ownIds) this.#tokens.replaceBlock();
-      else this.#mint.noteCollision(tries);
+      else this.#idSource.noteCollision(tries);
     }
   }
 }

@@ -72,9 +72,9 @@ function read(session: Session, args: readonly Bytes[], command: "XREAD" | "XREA
   const { adapter } = session.hub;
   const plain = adapter.table.find(command, args);
   const tried = (words: readonly Bytes[]): Bytes | undefined => {
-    const answer = adapter.run(command, words);
-    if (answer === false) return undefined;
-    return encodeReply(answer, adapter.table.replyForm(plain, words), session.resp);
+    const reply = adapter.run(command, words);
+    if (reply === false) return undefined;
+    return encodeReply(reply, adapter.table.replyForm(plain, words), session.resp);
   };
   const frame = tried(args);
   if (frame !== undefined) return frame;

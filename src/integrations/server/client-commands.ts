@@ -3,7 +3,7 @@
  */
 
 import type { Bytes } from "../../protocol/bytes.ts";
-import { integerAt, integerOf, refuse } from "../../storage/embedded/command/argument.ts";
+import { integerAt, integerOf, throwError } from "../../storage/embedded/command/argument.ts";
 import { CommandError } from "../../storage/embedded/store/command-error.ts";
 import { bulkOrNull, integer, OK, verbatim } from "./frames.ts";
 import type { ServedRows } from "./served-command.ts";
@@ -89,7 +89,7 @@ function list(session: Session, args: readonly Bytes[]): Bytes {
     const type = typeAt(rest[0] ?? "");
     sessions = sessions.filter((one) => typeOf(one) === type);
   } else if (word?.toUpperCase() === "ID" && rest.length > 0) {
-    const ids = rest.map((id) => Number(integerOf(id) ?? refuse(new CommandError("ERR Invalid client ID"))));
+    const ids = rest.map((id) => Number(integerOf(id) ?? throwError(new CommandError("ERR Invalid client ID"))));
     sessions = ids.flatMap((id) => hub.session(id) ?? []);
   } else if (word !== undefined) throw syntaxError();
   return verbatim(sessions.map((one) => `${line(one)}\n`).join(""), session.resp);
@@ -105,9 +105,9 @@ function typeOf(session: Session): string {
   return session.isSubscribed ? "pubsub" : "normal";
 }
 
-function idOf(text: Bytes, refusal: string): number {
+function idOf(text: Bytes, rejection: string): number {
   const id = Number(integerOf(text) ?? 0);
-  if (id < 1) throw new CommandError(refusal);
+  if (id < 1) throw new CommandError(rejection);
   return id;
 }
 
@@ -208,7 +208,7 @@ function unblock({ hub }: Session, args: readonly Bytes[]): Bytes {
 function line(session: Session): Bytes {
   const { hub, peer } = session;
   const now = hub.now();
-  const facts: readonly (readonly [string, string | number])[] = [
+  const info: readonly (readonly [string, string | number])[] = [
     ["id", session.id],
     ["addr", peer.address],
     ["laddr", peer.localAddress],
@@ -242,7 +242,7 @@ function line(session: Session): Bytes {
     ["lib-ver", session.libraryVersion],
     ["tot-cmds", session.commandCount],
   ];
-  return facts.map(([name, value]) => `${name}=${value}`).join(" ");
+  return info.map(([name, value]) => `${name}=${value}`).join(" ");
 }
 
 /** Valkey unwatches all of a client's keys once one is modified. */

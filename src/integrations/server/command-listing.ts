@@ -74,12 +74,12 @@ function isListed(all: ReadonlyMap<string, Listed>, name: string): boolean {
 function entry(session: Session, name: string, all: ReadonlyMap<string, Listed>): Bytes {
   const [container = "", subcommand] = name.split("|");
   const found = all.get(container);
-  const facts = subcommand === undefined ? found?.facts : found?.subcommands.get(subcommand);
+  const info = subcommand === undefined ? found?.facts : found?.subcommands.get(subcommand);
   const inner = subcommand === undefined ? [...(found?.subcommands ?? [])] : [];
   const { resp } = session;
   return commandInfoFrame(
     name,
-    facts ?? CONTAINER,
+    info ?? CONTAINER,
     inner.map(([word, its]) => commandInfoFrame(`${container}|${word}`, its, [], resp)),
     resp,
   );
@@ -87,24 +87,24 @@ function entry(session: Session, name: string, all: ReadonlyMap<string, Listed>)
 
 function commandInfoFrame(
   name: string,
-  facts: CommandInfo,
+  info: CommandInfo,
   subcommands: readonly Bytes[],
   resp: Session["resp"],
 ): Bytes {
   return array([
     bulk(name),
-    integer(facts.arity),
-    set(facts.flags.map(status), resp),
-    integer(facts.firstKey),
-    integer(facts.lastKey),
-    integer(facts.keyStep),
+    integer(info.arity),
+    set(info.flags.map(status), resp),
+    integer(info.firstKey),
+    integer(info.lastKey),
+    integer(info.keyStep),
     set(
-      facts.categories.filter((category) => category !== "").map((category) => status(`@${category}`)),
+      info.categories.filter((category) => category !== "").map((category) => status(`@${category}`)),
       resp,
     ),
     // No tips.
     set([], resp),
-    keySpecificationsFrame(name, facts, resp),
+    keySpecificationsFrame(name, info, resp),
     subcommands.length > 0 ? array(subcommands) : set([], resp),
   ]);
 }
@@ -124,13 +124,13 @@ function getKeys(args: readonly Bytes[], all: ReadonlyMap<string, Listed>): Byte
   const [, name = "", ...words] = args;
   const found = all.get(name.toLowerCase());
   const hasPart = found !== undefined && found.subcommands.size > 0 && words.length > 0;
-  const facts = hasPart ? found.subcommands.get(words[0]?.toLowerCase() ?? "") : found?.facts;
-  if (facts === undefined) throw new CommandError("ERR Invalid command specified");
-  const isMovable = facts.flags.includes("movablekeys");
-  if (facts.firstKey === 0 && !isMovable) throw new CommandError("ERR The command has no key arguments");
-  if (!takes(facts, words.length)) throw new CommandError("ERR Invalid number of arguments specified for command");
-  const keys = isMovable ? movableKeys(name, words) : keyPositions(facts, words).map((at) => words[at] ?? "");
-  if (keys.length === 0 && !facts.flags.includes("no_mandatory_keys")) {
+  const info = hasPart ? found.subcommands.get(words[0]?.toLowerCase() ?? "") : found?.facts;
+  if (info === undefined) throw new CommandError("ERR Invalid command specified");
+  const isMovable = info.flags.includes("movablekeys");
+  if (info.firstKey === 0 && !isMovable) throw new CommandError("ERR The command has no key arguments");
+  if (!takes(info, words.length)) throw new CommandError("ERR Invalid number of arguments specified for command");
+  const keys = isMovable ? movableKeys(name, words) : keyPositions(info, words).map((at) => words[at] ?? "");
+  if (keys.length === 0 && !info.flags.includes("no_mandatory_keys")) {
     throw new CommandError("ERR Invalid arguments specified for command");
   }
   return array(keys.map(bulk));

@@ -87,7 +87,7 @@ function hello(session: Session, args: readonly Bytes[]): Bytes {
 }
 
 function greeting({ id, resp }: Session): Bytes {
-  const facts: readonly (readonly [string, Bytes])[] = [
+  const info: readonly (readonly [string, Bytes])[] = [
     ["server", bulk("echomq")],
     ["version", bulk(SERVER_VERSION)],
     ["proto", integer(resp)],
@@ -97,7 +97,7 @@ function greeting({ id, resp }: Session): Bytes {
     ["modules", array([])],
   ];
   return map(
-    facts.flatMap(([name, frame]) => [bulk(name), frame]),
+    info.flatMap(([name, frame]) => [bulk(name), frame]),
     resp,
   );
 }

@@ -47,12 +47,12 @@ function info({ hub, resp }: Session, args: readonly Bytes[]): Bytes {
   const isAll = wanted.length === 0 || wanted.some((word) => ALL.has(word));
   const parts = Object.entries(SECTIONS)
     .filter(([name]) => isAll || wanted.includes(name.toLowerCase()))
-    .map(([name, facts]) => `# ${name}\r\n${lines(facts(hub))}`);
+    .map(([name, info]) => `# ${name}\r\n${lines(info(hub))}`);
   return verbatim(parts.join("\r\n"), resp);
 }
 
-function lines(facts: ExplainState): string {
-  return Object.entries(facts)
+function lines(info: ExplainState): string {
+  return Object.entries(info)
     .map(([name, value]) => `${name}:${value}\r\n`)
     .join("");
 }

@@ -23,18 +23,18 @@ const BY_NAME: Readonly<Record<string, Specification>> = {
   evalsha_ro: counted(2),
 };
 
-export function keySpecificationsFrame(name: string, facts: CommandInfo, resp: Resp): Bytes {
+export function keySpecificationsFrame(name: string, info: CommandInfo, resp: Resp): Bytes {
   return set(
-    specifications(name, facts).map((each) => frameOf(each, facts, resp)),
+    specifications(name, info).map((each) => frameOf(each, info, resp)),
     resp,
   );
 }
 
-function specifications(name: string, facts: CommandInfo): readonly Specification[] {
+function specifications(name: string, info: CommandInfo): readonly Specification[] {
   const named = BY_NAME[name];
   if (named !== undefined) return [named];
-  if (name.startsWith("emq.") && facts.flags.includes("movablekeys")) return [counted(1)];
-  const { firstKey, lastKey, keyStep } = facts;
+  if (name.startsWith("emq.") && info.flags.includes("movablekeys")) return [counted(1)];
+  const { firstKey, lastKey, keyStep } = info;
   if (firstKey === 0) return [];
   if (lastKey < 0) return [ranged(firstKey, lastKey, keyStep)];
   // Fixed keys may have different roles, so each gets its own specification.

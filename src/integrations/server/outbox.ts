@@ -51,8 +51,8 @@ export class Outbox {
     if (this.#bytes > WRITE_BYTES) this.flush();
   }
 
-  /** Holds a reply until `until` resolves. Sends `refusal` instead if it rejects. */
-  addHeld(text: Bytes, until: Promise<void>, refusal: (reason: unknown) => Bytes): void {
+  /** Holds a reply until `until` resolves. Sends `rejection` instead if it rejects. */
+  addHeld(text: Bytes, until: Promise<void>, rejection: (reason: unknown) => Bytes): void {
     const entry: Entry = { text, isHeld: true };
     this.#entries.push(entry);
     this.#bytes += text.length;
@@ -63,7 +63,7 @@ export class Outbox {
     };
     until.then(release, (reason: unknown) => {
       this.#bytes -= entry.text.length;
-      entry.text = refusal(reason);
+      entry.text = rejection(reason);
       this.#bytes += entry.text.length;
       release();
     });

@@ -124,8 +124,8 @@ function runPlain(name: string): ServedRun {
   return (session, args) => {
     const { table } = session.hub.adapter;
     const command = table.find(name, args);
-    const answer = session.hub.adapter.run(name, args);
-    return encodeReply(answer, table.replyForm(command, args), session.resp);
+    const reply = session.hub.adapter.run(name, args);
+    return encodeReply(reply, table.replyForm(command, args), session.resp);
   };
 }
 

@@ -25,5 +25,5 @@ export interface ServedCommand {
 export type ServedRows = Readonly<Record<string, readonly [facts: string, run: ServedRun]>>;
 
 export function served(rows: ServedRows): ServedCommand[] {
-  return Object.entries(rows).map(([name, [facts, run]]) => ({ name, facts: commandInfo(facts), run }));
+  return Object.entries(rows).map(([name, [info, run]]) => ({ name, facts: commandInfo(info), run }));
 }

@@ -47,8 +47,8 @@ function fence({ hub }: Session, words: readonly Bytes[]): Bytes {
     throw new CommandError("ERR wrong number of arguments for 'EMQ.FENCE' command");
   }
   if (count !== "0") throw new CommandError("ERR EMQ.FENCE takes 0 keys");
-  const refusal = hub.adapter.versionRejection();
-  if (refusal !== undefined) throw refusal;
+  const rejection = hub.adapter.versionRejection();
+  if (rejection !== undefined) throw rejection;
   const own = hub.adapter.wireVersion;
   if (version === own) return OK;
   throw new CommandError(`EMQFENCE wire version is ${version}, this server speaks ${own}`);

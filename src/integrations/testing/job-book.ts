@@ -192,14 +192,14 @@ export class JobBook {
     if (verb === "COMPLETE") for (const arg of args) if (this.#places.has(arg)) asked.push({ op: "c", id: arg });
     // Read in this tick. If a job still has a hash, that determines its state.
     const rows = Promise.all(asked.map(({ id }) => this.#fields({ queue, id }, ["state"])));
-    let answer: Reply;
+    let response: Reply;
     try {
-      answer = await reply;
+      response = await reply;
     } catch {
       return;
     }
     if (verb !== "TURN") return this.#noteGone(asked, await rows, new Map());
-    const { exceptions, jobs, moved } = turnReply(answer);
+    const { exceptions, jobs, moved } = turnReply(response);
     if (asked.length + jobs.length + moved > 0) this.#changes += 1;
     for (const { id, token } of jobs) this.#held.set(id, { queue, id, token });
     this.#noteGone(asked, await rows, exceptions);

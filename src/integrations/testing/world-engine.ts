@@ -130,7 +130,7 @@ export class WorldEngine implements Engine {
     this.book.noteDone(verb, keys, args, reply);
     if (!this.book.isAdding(verb)) return reply;
     const after = this.#options.afterAdding();
-    return after === undefined ? reply : reply.then((answer) => after.then(() => answer));
+    return after === undefined ? reply : reply.then((reply) => after.then(() => reply));
   }
 
   /** A disconnect cancels blocking reads on wake lists and streams, so notify their listeners. */

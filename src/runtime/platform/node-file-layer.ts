@@ -85,7 +85,7 @@ class NodeFile implements OpenFile {
 
 /** Returns a file layer backed by the local file system. */
 export function nodeFileLayer(): FileLayer {
-  const facts = ownInfo();
+  const info = ownInfo();
   return {
     makeFolder(path) {
       makeFolder(resolve(path));
@@ -105,12 +105,12 @@ export function nodeFileLayer(): FileLayer {
     crc32: (bytes, { from, to, seed }) => crc32(bytes.subarray(from, to), seed),
     putText: (bytes, at, text) => void (bytes as Buffer).write(text, at, "latin1"),
     textAt: (bytes, from, to) => (bytes as Buffer).toString("latin1", from, to),
-    process: facts,
-    isRunning: (other) => isRunning(facts, other),
+    process: info,
+    isRunning: (other) => isRunning(info, other),
     takeKernelLock,
-    holdsKernelLock: (other, path, fileId) => (isSameKernel(facts, other) ? isKernelLockHeld(path, fileId) : undefined),
+    holdsKernelLock: (other, path, fileId) => (isSameKernel(info, other) ? isKernelLockHeld(path, fileId) : undefined),
     uptimeMs,
-    isOfEarlierStart: (other, seen) => isOfEarlierStart(facts, other, seen),
+    isOfEarlierStart: (other, seen) => isOfEarlierStart(info, other, seen),
   };
 }
 

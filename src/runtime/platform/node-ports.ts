@@ -99,8 +99,8 @@ function laterByMessage(): (action: () => void) => void {
 }
 
 function write(level: string, message: string, fields: Record<string, unknown> = {}): void {
-  const facts = Object.entries(fields).map(([name, value]) => ` ${name}=${shown(value)}`);
-  const line = printable(`echomq ${level}: ${message}${facts.join("")}`.replaceAll(/\r?\n/g, " "));
+  const info = Object.entries(fields).map(([name, value]) => ` ${name}=${shown(value)}`);
+  const line = printable(`echomq ${level}: ${message}${info.join("")}`.replaceAll(/\r?\n/g, " "));
   const stderr = platform.process?.stderr;
   if (stderr === undefined) console.error(line);
   else stderr.write(`${line}\n`);

@@ -163,17 +163,17 @@ export class EmbeddedEngine implements Engine {
 
   act(verb: Verb, keys: readonly Bytes[], args: readonly Bytes[]): Promise<Reply> {
     try {
-      return this.#answer(this.#act(verb, keys, args));
+      return this.#reply(this.#act(verb, keys, args));
     } catch (error) {
-      return this.#refuse(hostError(error));
+      return this.#rejectCall(hostError(error));
     }
   }
 
   command(parts: readonly Bytes[]): Promise<Reply> {
     try {
-      return this.#answer(this.#command(parts));
+      return this.#reply(this.#command(parts));
     } catch (error) {
-      return this.#refuse(hostError(error));
+      return this.#rejectCall(hostError(error));
     }
   }
 
@@ -241,13 +241,13 @@ export class EmbeddedEngine implements Engine {
     this.#setExpiryTimer();
   }
 
-  #answer(reply: Reply): Promise<Reply> {
+  #reply(reply: Reply): Promise<Reply> {
     if (this.#journal?.isPending === true) return this.#whenStored(this.#journal, reply);
     if (!this.#loopYield.mustHold()) return Promise.resolve(reply);
     return new Promise((resolve) => this.#loopYield.hold(() => resolve(reply)));
   }
 
-  #refuse(error: EchoMQError): Promise<Reply> {
+  #rejectCall(error: EchoMQError): Promise<Reply> {
     // An error may depend on writes that are not yet persisted.
     if (this.#journal?.isPending === true) return this.#whenStored(this.#journal, error);
     if (!this.#loopYield.mustHold()) return Promise.reject(error);
@@ -354,8 +354,8 @@ export class EmbeddedEngine implements Engine {
   #judge(verb: Verb, keys: readonly Bytes[], reply: TransitionReply): void {
     // Shape, value and layout errors precede the version check. Type errors come last.
     if (isError(reply) && reply.err.startsWith("ERR ")) return;
-    const refusal = this.#versionRejection();
-    if (refusal !== undefined) throw refusal;
+    const rejection = this.#versionRejection();
+    if (rejection !== undefined) throw rejection;
     if (isError(reply) || !this.#keyspace.undo.hasRecords) return;
     if (this.#foreignKeys.any && this.#foreignKeys.concern(verb, keys)) throw wrongType();
     this.#claimFence();

@@ -24,7 +24,7 @@ export class EventLoopYield {
   /** When the pending turn was requested; `undefined` if there is none. */
   #waitsSince: number | undefined;
   /** Replies passed through since the last turn or request. */
-  #answers = 0;
+  #replies = 0;
   /** Callbacks that release the held replies. */
   #held: (() => void)[] = [];
 
@@ -34,7 +34,7 @@ export class EventLoopYield {
 
   /** Whether the current reply must wait for a loop turn. */
   mustHold(): boolean {
-    this.#answers += 1;
+    this.#replies += 1;
     if (this.#held.length > 0) return true;
     const now = this.#ports.clock.now();
     if (this.#waitsSince !== undefined) return this.#isLong(now - this.#waitsSince, YIELD_AFTER_MS);
@@ -49,18 +49,18 @@ export class EventLoopYield {
 
   #isLong(passedMs: number, ms: number): boolean {
     // A clock that was set back counts as well.
-    return Math.abs(passedMs) >= ms || this.#answers > YIELD_AFTER_REPLIES;
+    return Math.abs(passedMs) >= ms || this.#replies > YIELD_AFTER_REPLIES;
   }
 
   #await(now: number): void {
     this.#waitsSince = now;
-    this.#answers = 0;
+    this.#replies = 0;
     this.#ports.later(() => {
       const held = this.#held;
       this.#held = [];
       this.#turnedAt = this.#ports.clock.now();
       this.#waitsSince = undefined;
-      this.#answers = 0;
+      this.#replies = 0;
       for (const give of held) give();
     });
   }

@@ -31,9 +31,9 @@ const MINUS = 0x2d;
 export function createServer(table: CommandTable, keyspace: Keyspace): Server {
   return {
     call: <C extends Command>(command: C, ...args: Argument[]) => {
-      const answer = table.run(command, args);
+      const reply = table.run(command, args);
       // As in the server's Lua, whose numbers are doubles.
-      return (typeof answer === "bigint" ? Number(answer) : answer) as CommandReply[C];
+      return (typeof reply === "bigint" ? Number(reply) : reply) as CommandReply[C];
     },
     num: Number,
     scaled: (score, factor) => Math.floor(Number(score) * factor + 0.5),

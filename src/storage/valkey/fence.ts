@@ -32,14 +32,14 @@ const CLAIMS_MAX = 10;
  * @throws EchoMQError `fence` (with `details.found` and `details.expected`), `auth` or `permission`, which are
  * permanent. Other errors are temporary.
  */
-export async function passFence(ask: RunCommand, options: FenceOptions): Promise<void> {
+export async function passFence(runCommand: RunCommand, options: FenceOptions): Promise<void> {
   const key = reserveKey("version");
   const own = bytesOf(options.wireVersion);
   for (let claims = 0; claims < CLAIMS_MAX; claims++) {
-    const found = await read(ask, key, options);
+    const found = await read(runCommand, key, options);
     if (found === own || (found === null && options.isReadonly)) return;
     if (found !== null) throw mismatch(String(found), options);
-    await ask(["SET", key, own, "NX"]);
+    await runCommand(["SET", key, own, "NX"]);
   }
   throw new EchoMQError("server_busy", `The key ${key} was deleted ${CLAIMS_MAX} times right after it was set.`);
 }
@@ -50,9 +50,9 @@ export function isFinalRejection(error: unknown): error is EchoMQError {
   return ["fence", "auth", "permission", "unsuitable_server", "invalid_connection"].includes(error.code);
 }
 
-async function read(ask: RunCommand, key: Bytes, options: FenceOptions): Promise<Reply> {
+async function read(runCommand: RunCommand, key: Bytes, options: FenceOptions): Promise<Reply> {
   try {
-    return await ask(["GET", key]);
+    return await runCommand(["GET", key]);
   } catch (error) {
     if (isEchoMQError(error, "refused") && errorPrefix(error.message) === "WRONGTYPE") {
       throw mismatch("a non-string value", options, error);

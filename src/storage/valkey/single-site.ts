@@ -50,7 +50,7 @@ export class SingleSite implements Site {
       makeHub: (start) =>
         new WakeHub({
           ports: options.ports,
-          beatMs: options.beatMs,
+          heartbeatMs: options.heartbeatMs,
           start,
           run: (parts) => options.dispatcher.run(parts),
           onReadonly: () => this.renew(),
@@ -63,7 +63,7 @@ export class SingleSite implements Site {
       makeHub: (start) =>
         new EntryHub({
           ports: options.ports,
-          beatMs: options.beatMs,
+          heartbeatMs: options.heartbeatMs,
           start,
           run: (parts) => options.dispatcher.run(parts),
           separate: () => this.#entryGroups.separate(),
@@ -137,7 +137,7 @@ export class SingleSite implements Site {
     if (role === "command") {
       return new Link({
         ...common,
-        prepare: (ask) => this.#prepare(ask),
+        prepare: (runCommand) => this.#prepare(runCommand),
         onUp: (session) => {
           this.#isUp = true;
           durableWrites?.onUp(session, client);
@@ -172,7 +172,7 @@ export class SingleSite implements Site {
       onFinal,
       logThrottle: this.#logThrottle,
       isServerUp: () => this.#isUp,
-      prepare: (ask) => fence(ask).then(() => hub.prepare(ask)),
+      prepare: (runCommand) => fence(runCommand).then(() => hub.prepare(runCommand)),
       onUp: (session) => hub.onUp(session),
       onDown: () => hub.onDown(),
     });
@@ -201,11 +201,11 @@ export class SingleSite implements Site {
     };
   }
 
-  async #prepare(ask: RunCommand): Promise<void> {
-    await this.#options.fence(ask);
-    await this.#options.probe(ask);
+  async #prepare(runCommand: RunCommand): Promise<void> {
+    await this.#options.fence(runCommand);
+    await this.#options.probe(runCommand);
     if (this.#isInspected) return;
-    await this.#options.inspect(ask);
+    await this.#options.inspect(runCommand);
     this.#isInspected = true;
   }
 }

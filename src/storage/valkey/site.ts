@@ -16,17 +16,17 @@ import type { Subscriber } from "./subscriber.ts";
 export interface SiteOptions {
   readonly ports: Ports;
   /** The `XREAD` timeout in ms. The `BLPOP` timeout is a multiple of it. */
-  readonly beatMs: number;
+  readonly heartbeatMs: number;
   readonly dispatcher: Dispatcher;
   /** Notified of each command session when `durability` is set. */
   readonly durableWrites: DurableWrites | undefined;
   readonly subscriber: Subscriber;
   /** Runs the version check on a new session. Rejects like `passFence`. */
-  readonly fence: (ask: RunCommand) => Promise<void>;
+  readonly fence: (runCommand: RunCommand) => Promise<void>;
   /** Checks that the server is supported, after a new session passes the version check. */
-  readonly inspect: (ask: RunCommand) => Promise<void>;
+  readonly inspect: (runCommand: RunCommand) => Promise<void>;
   /** Probes each new session for the native module, and again after cluster slots move. */
-  readonly probe: (ask: RunCommand) => Promise<void>;
+  readonly probe: (runCommand: RunCommand) => Promise<void>;
   /** All required servers are reachable. May be called repeatedly. */
   readonly onReady: () => void;
   /** A required server is unreachable. May be called repeatedly. */

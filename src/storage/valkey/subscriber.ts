@@ -8,8 +8,8 @@ import type { Ports, Timer } from "../../core/engine/ports.ts";
 import type { Bytes } from "../../protocol/bytes.ts";
 import { textOf } from "../../protocol/bytes.ts";
 import { EchoMQError, isEchoMQError } from "../../protocol/errors.ts";
-import { ask } from "./call/ask.ts";
 import { replyTimeout } from "./call/reply-timeout.ts";
+import { runOnSession } from "./call/run-on-session.ts";
 import type { Session } from "./client-types.ts";
 
 /** Dependencies of {@link Subscriber}. */
@@ -87,7 +87,7 @@ export class Subscriber {
   }
 
   /** Ends all subscriptions and rejects unconfirmed ones with `reason`. */
-  refuse(reason: EchoMQError): void {
+  rejectAll(reason: EchoMQError): void {
     for (const channel of this.#channels.values()) this.#settle(channel, reason);
     this.#channels.clear();
   }
@@ -118,7 +118,7 @@ export class Subscriber {
   #join(channel: Channel, session: Session): void {
     const { clock } = this.#options.ports;
     channel.asked = session;
-    ask(session, ["SUBSCRIBE", channel.name], { clock, timeoutMs: this.#options.timeoutMs }).then(
+    runOnSession(session, ["SUBSCRIBE", channel.name], { clock, timeoutMs: this.#options.timeoutMs }).then(
       () => this.#joined(channel, session),
       (error: unknown) => this.#refused(channel, session, error),
     );
@@ -158,7 +158,9 @@ export class Subscriber {
     if (channel.listeners.size > 0 || session === undefined) return;
     const { clock } = this.#options.ports;
     // A failure means that the session is closed or unresponsive. The next one will not resubscribe.
-    await ask(session, ["UNSUBSCRIBE", channel.name], { clock, timeoutMs: this.#options.timeoutMs }).catch(() => null);
+    await runOnSession(session, ["UNSUBSCRIBE", channel.name], { clock, timeoutMs: this.#options.timeoutMs }).catch(
+      () => null,
+    );
   }
 
   #remove(channel: Channel, listener: Listener): void {

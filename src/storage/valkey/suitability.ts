@@ -16,8 +16,8 @@ const TOO_OLD = /^(?:[0-5]|6\.[01])\./;
  *
  * @throws EchoMQError `unsuitable_server`, which is permanent. Other errors are temporary.
  */
-export async function assertSuitable(ask: RunCommand, logger: Logger): Promise<void> {
-  const [server, memory] = await Promise.all([inform(ask, "server"), inform(ask, "memory")]);
+export async function assertSuitable(runCommand: RunCommand, logger: Logger): Promise<void> {
+  const [server, memory] = await Promise.all([inform(runCommand, "server"), inform(runCommand, "memory")]);
   const version = infoField(server, "redis_version");
   if (version !== undefined && TOO_OLD.test(version)) {
     throw new EchoMQError(
@@ -37,9 +37,9 @@ export async function assertSuitable(ask: RunCommand, logger: Logger): Promise<v
   );
 }
 
-async function inform(ask: RunCommand, section: string): Promise<Reply> {
+async function inform(runCommand: RunCommand, section: string): Promise<Reply> {
   try {
-    return await ask(["INFO", section]);
+    return await runCommand(["INFO", section]);
   } catch (error) {
     if (isEchoMQError(error, "permission") || isEchoMQError(error, "refused")) return null;
     throw error;

@@ -105,7 +105,7 @@ export class ValkeyEngine implements Engine {
   readonly #listeners = new Set<(state: EngineState) => void>();
   #state: EngineState = "connecting";
   /** The permanent failure, if any. */
-  #refusal: EchoMQError | undefined;
+  #rejection: EchoMQError | undefined;
   /** Pending `ready` calls. */
   #waiters: { resolve(): void; reject(error: EchoMQError): void }[] = [];
   #closed: Promise<void> | undefined;
@@ -146,20 +146,20 @@ export class ValkeyEngine implements Engine {
     this.#subscriber = new Subscriber({ ports, timeoutMs, start: () => this.#site.startSubscriber() });
     this.#site = open({
       ports,
-      beatMs: options.beatMs ?? HEARTBEAT_MS_DEFAULT,
+      heartbeatMs: options.beatMs ?? HEARTBEAT_MS_DEFAULT,
       dispatcher: this.#dispatcher,
       durableWrites: this.#durableWrites,
       subscriber: this.#subscriber,
-      fence: (ask) => this.#fence(ask),
-      inspect: async (ask) => {
-        await assertSuitable(ask, ports.logger);
+      fence: (runCommand) => this.#fence(runCommand),
+      inspect: async (runCommand) => {
+        await assertSuitable(runCommand, ports.logger);
         // A misconfigured node that joins later fails its own adds, not the whole connection.
-        if (durability !== undefined && !this.#hasBeenReady) await assertCanConfirm(durability, ask);
+        if (durability !== undefined && !this.#hasBeenReady) await assertCanConfirm(durability, runCommand);
       },
-      probe: (ask) => this.#native.probe(ask),
+      probe: (runCommand) => this.#native.probe(runCommand),
       onReady: () => this.#risen(),
       onDown: () => this.#setState("down"),
-      onFinal: (error) => this.#refuse(error),
+      onFinal: (error) => this.#rejectAll(error),
     });
     this.#site.start();
   }
@@ -178,18 +178,18 @@ export class ValkeyEngine implements Engine {
 
   get whyDown(): unknown {
     if (this.#state === "ready" || this.#state === "closed") return undefined;
-    return this.#refusal ?? this.#site.cause;
+    return this.#rejection ?? this.#site.cause;
   }
 
   ready(): Promise<void> {
-    if (this.#refusal !== undefined) return Promise.reject(this.#refusal);
+    if (this.#rejection !== undefined) return Promise.reject(this.#rejection);
     if (this.#state === "ready") return Promise.resolve();
     return new Promise((resolve, reject) => this.#waiters.push({ resolve, reject }));
   }
 
   act(verb: Verb, keys: readonly Bytes[], args: readonly Bytes[]): Promise<Reply> {
     return new Promise((resolve, reject) => {
-      if (this.#refusal !== undefined) return reject(this.#refusal);
+      if (this.#rejection !== undefined) return reject(this.#rejection);
       if (this.#isReadonly && !SCRIPTS[verb].readonly) return reject(onlyReads(verb));
       const content = this.#native.contentOf({ verb, keys, args });
       const end = { onDone: resolve, onFailed: reject };
@@ -199,7 +199,7 @@ export class ValkeyEngine implements Engine {
 
   command(parts: readonly Bytes[]): Promise<Reply> {
     return new Promise((resolve, reject) => {
-      if (this.#refusal !== undefined) return reject(this.#refusal);
+      if (this.#rejection !== undefined) return reject(this.#rejection);
       const head = commandHead(parts[0] ?? "");
       const args = parts.slice(1);
       // A blocking stream read would also stall the shared socket.
@@ -239,7 +239,7 @@ export class ValkeyEngine implements Engine {
   }
 
   subscribe(channel: Bytes, onMessage: (payload: Bytes) => void, onResumed?: () => void): Promise<Subscription> {
-    if (this.#refusal !== undefined) return Promise.reject(this.#refusal);
+    if (this.#rejection !== undefined) return Promise.reject(this.#rejection);
     const writes = this.#durableWrites;
     if (writes === undefined || !isConfirmedChannel(writes.requirement, channel)) {
       return this.#subscriber.subscribe(channel, onMessage, onResumed);
@@ -265,35 +265,35 @@ export class ValkeyEngine implements Engine {
 
   async #shut(): Promise<void> {
     const reason = new EchoMQError("closed", "The engine was closed.");
-    this.#refusal = reason;
+    this.#rejection = reason;
     this.#setState("closed");
     this.#notifyWaiters(reason);
     // Ending waits needs the command socket, to unblock them and to return tokens.
     await this.#site.endWaits();
-    this.#dispatcher.refuse(reason);
-    this.#subscriber.refuse(reason);
+    this.#dispatcher.rejectAll(reason);
+    this.#subscriber.rejectAll(reason);
     await Promise.all([this.#site.close(), this.#durableWrites?.close(reason)]);
     this.#listeners.clear();
   }
 
   #risen(): void {
-    if (this.#refusal !== undefined) return;
+    if (this.#rejection !== undefined) return;
     this.#hasBeenReady = true;
     this.#setState("ready");
     this.#notifyWaiters(undefined);
   }
 
-  #fence(ask: RunCommand): Promise<void> {
-    return passFence(ask, { wireVersion: this.wireVersion, isReadonly: this.#isReadonly });
+  #fence(runCommand: RunCommand): Promise<void> {
+    return passFence(runCommand, { wireVersion: this.wireVersion, isReadonly: this.#isReadonly });
   }
 
   /** Fails the engine permanently. */
-  #refuse(error: EchoMQError): void {
-    if (this.#refusal !== undefined) return;
-    this.#refusal = error;
+  #rejectAll(error: EchoMQError): void {
+    if (this.#rejection !== undefined) return;
+    this.#rejection = error;
     this.ports.logger.error(error.message, { code: error.code });
-    this.#dispatcher.refuse(error);
-    this.#subscriber.refuse(error);
+    this.#dispatcher.rejectAll(error);
+    this.#subscriber.rejectAll(error);
     this.#setState("down");
     this.#notifyWaiters(error);
     void this.#site.close();

@@ -46,7 +46,7 @@ function writeNames(s: Server, base: Bytes, id: Bytes, dedup: Bytes, ms: Bytes, 
 }
 
 /** Substitutes job `id` for the child. Returns `reply` or an error. */
-function standIn(
+function awaitSubstitute(
   s: Server,
   base: Bytes,
   id: Bytes,
@@ -63,8 +63,8 @@ function standIn(
 
 /** Keys: row, pending, base. Arguments: link, job, groups. Returns 1, 0, -1, or the deduplication result. */
 export function child(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
-  const refusal = checkChild(s, keys, args);
-  if (refusal !== "") return s.error(refusal);
+  const rejection = checkChild(s, keys, args);
+  if (rejection !== "") return s.error(rejection);
   return addChild(s, keys[2], args, false);
 }
 
@@ -76,15 +76,15 @@ export function addChild(s: Server, base: Bytes, args: Bytes[], isStep: boolean)
   const known = knownAs(args, JOB_AT + widthOfJob(args[JOB_AT]));
   if (s.call("EXISTS", row) === 1) {
     if (known !== "" && !isLinked(s, base, id, args, 0, known)) return -1;
-    return standIn(s, base, id, args, 0, isStep);
+    return awaitSubstitute(s, base, id, args, 0, isStep);
   }
   const alias = valueOf(args, JOB_AT, "j");
   const named = alias === "" ? [] : holderOf(s, base, alias);
-  if (named.length > 0) return standIn(s, base, named[0], args, [1, named[0], named[1]], isStep);
+  if (named.length > 0) return awaitSubstitute(s, base, named[0], args, [1, named[0], named[1]], isStep);
   const dedup = valueOf(args, JOB_AT, "d");
   const held = dedup === "" ? [] : holderOf(s, base, dedup);
   if (held.length > 0 && held[1] !== "dead" && held[1] !== "completed") {
-    return standIn(s, base, held[0], args, [2, held[0]], isStep);
+    return awaitSubstitute(s, base, held[0], args, [2, held[0]], isStep);
   }
   const open = isOpen(s, base);
   readJobPlace(s, base, args, JOB_AT);

@@ -53,8 +53,8 @@ function openOnes(s: Server, row: Bytes, args: Bytes[]): Bytes[] {
 
 /** Keys: row, base. Arguments: id, token or empty, children. Returns the unfinished children, 0 or -1. */
 export function expect(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
-  const refusal = checkExpect(s, keys, args);
-  if (refusal !== "") return s.error(refusal);
+  const rejection = checkExpect(s, keys, args);
+  if (rejection !== "") return s.error(rejection);
   const call = s.call;
   const row = keys[0];
   const base = keys[1];

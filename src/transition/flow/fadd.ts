@@ -11,8 +11,8 @@ import { addParentJob } from "./hold.ts";
 
 /** Keys: pending, base. Arguments: steps. Returns the reply of each step, or its error as a string. */
 export function fadd(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
-  const refusal = checkFadd(s, keys, args);
-  if (refusal !== "") return s.error(refusal);
+  const rejection = checkFadd(s, keys, args);
+  if (rejection !== "") return s.error(rejection);
   const base = keys[1];
   const replies: TransitionReply[] = [];
   let at = 0;

@@ -13,8 +13,8 @@ const BAD_MAX = 1000;
 
 /** Keys: outbox, base. Arguments: mode, signals. Returns how many were removed. */
 export function fclear(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
-  const refusal = checkFclear(s, keys, args);
-  if (refusal !== "") return s.error(refusal);
+  const rejection = checkFclear(s, keys, args);
+  if (rejection !== "") return s.error(rejection);
   const call = s.call;
   const bad = `${keys[1]}flow:outbox:bad`;
   const isBad = args[0] === "bad";

@@ -11,8 +11,8 @@ import type { Server, TransitionReply } from "../server.ts";
 
 /** Keys: dependencies, processed, row, base. Arguments: child_id, result, parent_id. Returns 1, or 0 for a no-op. */
 export function fdeliver(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
-  const refusal = checkFdeliver(s, keys, args);
-  if (refusal !== "") return s.error(refusal);
+  const rejection = checkFdeliver(s, keys, args);
+  if (rejection !== "") return s.error(rejection);
   const base = keys[3];
   const open = isOpen(s, base);
   readParent(s, base, args[2], args[0], "done", "fp", "", startNotified());

@@ -149,8 +149,8 @@ function applyStep(s: Server, base: Bytes, name: Bytes, values: Bytes[], open: b
 
 /** Keys: pending, base. Arguments: steps. Returns the reply of each step. */
 export function fedit(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
-  const refusal = checkFedit(s, keys, args);
-  if (refusal !== "") return s.error(refusal);
+  const rejection = checkFedit(s, keys, args);
+  if (rejection !== "") return s.error(rejection);
   const base = keys[1];
   const open = isOpen(s, base);
   const replies: TransitionReply[] = [];

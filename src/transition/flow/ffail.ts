@@ -16,8 +16,8 @@ import type { Server, TransitionReply } from "../server.ts";
  * it also wrote to this queue's outbox, or 0 for a no-op.
  */
 export function ffail(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
-  const refusal = checkFfail(s, keys, args);
-  if (refusal !== "") return s.error(refusal);
+  const rejection = checkFfail(s, keys, args);
+  if (rejection !== "") return s.error(rejection);
   return deliverFailure(s, keys[4], args[3], args[0], args[2], args[1]);
 }
 

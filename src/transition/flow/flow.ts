@@ -122,8 +122,8 @@ function emitAllAdded(s: Server, base: Bytes, args: Bytes[], jobs: number[]): vo
 
 /** Keys: row, pending, base, rows of the children. Arguments: parent, n, children. Returns n, or 0 for a duplicate. */
 export function flow(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
-  const refusal = checkFlow(s, keys, args);
-  if (refusal !== "") return s.error(refusal);
+  const rejection = checkFlow(s, keys, args);
+  if (rejection !== "") return s.error(rejection);
   const base = keys[2];
   const jobs = jobsOf(args);
   if (!isLaidOut(keys, args, jobs)) return s.error("ERR EMQ.FLOW keys do not match the wire-4 layout");

@@ -41,8 +41,8 @@ function childrenOf(base: Bytes, args: Bytes[], from: number): Bytes[] {
 
 /** Keys: row, pending, base. Arguments: n, job, link, groups. Returns 1, 0 if the job exists, or -1. */
 export function hold(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
-  const refusal = checkHold(s, keys, args);
-  if (refusal !== "") return s.error(refusal);
+  const rejection = checkHold(s, keys, args);
+  if (rejection !== "") return s.error(rejection);
   return addParentJob(s, keys[2], args, false);
 }
 

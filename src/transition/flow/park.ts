@@ -46,8 +46,8 @@ function waitForChildren(s: Server, base: Bytes, id: Bytes, holder: (Bytes | fal
  * 1 parked, 0 nothing to wait for, or `dead`.
  */
 export function park(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
-  const refusal = checkPark(s, keys, args);
-  if (refusal !== "") return s.error(refusal);
+  const rejection = checkPark(s, keys, args);
+  if (rejection !== "") return s.error(rejection);
   const call = s.call;
   const id = args[0];
   const row = keys[1];

@@ -8,8 +8,8 @@ import { completeWith } from "./complete.ts";
 
 /** Keys: base, pending. Arguments: id, token, optionally a result. Returns 1, or 0 when the job is gone. */
 export function ack(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
-  const refusal = checkAck(s, keys, args);
-  if (refusal !== "") return s.error(refusal);
+  const rejection = checkAck(s, keys, args);
+  if (rejection !== "") return s.error(rejection);
   const base = keys[0];
   const row = `${base}job:${args[0]}`;
   const completeKeys: Bytes[] = [`${base}active`, row, base];

@@ -21,7 +21,7 @@ export function generalAdmit(s: Server, keys: Bytes[], args: Bytes[]): Transitio
 
 /** Keys: base, pending. Arguments: runs of (shape, count, row…). Returns the exceptions. */
 export function admit(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
-  const refusal = checkAdmit(s, keys, args);
-  if (refusal !== "") return s.error(refusal);
+  const rejection = checkAdmit(s, keys, args);
+  if (rejection !== "") return s.error(rejection);
   return plainAdmit(s, keys[0], keys[1], args) ? [] : generalAdmit(s, keys, args);
 }

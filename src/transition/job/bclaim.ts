@@ -9,7 +9,7 @@ import type { Server, TransitionReply } from "../server.ts";
 
 /** Keys: pending, active, base. Arguments: lease_ms, size. Returns a list of id, payload, attempts. */
 export function bclaim(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
-  const refusal = checkBclaim(s, keys, args);
-  if (refusal !== "") return s.error(refusal);
+  const rejection = checkBclaim(s, keys, args);
+  if (rejection !== "") return s.error(rejection);
   return claimPending(s, keys[2], s.num(args[0]), s.num(args[1]));
 }

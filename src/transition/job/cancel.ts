@@ -26,8 +26,8 @@ const STEPS = 3;
 
 /** Keys: row, active, base. Arguments: id, reason, optionally `fail`. Returns 1 marked, 2 removed, -1 otherwise. */
 export function cancel(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
-  const refusal = checkCancel(s, keys, args);
-  if (refusal !== "") return s.error(refusal);
+  const rejection = checkCancel(s, keys, args);
+  if (rejection !== "") return s.error(rejection);
   const call = s.call;
   const fields = call("HMGET", keys[0], "state", "group", "dedup", "steps");
   const state = fields[STATE];

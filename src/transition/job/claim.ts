@@ -11,8 +11,8 @@ import type { Server, TransitionReply } from "../server.ts";
 
 /** Keys: pending, active, base. Arguments: lease_ms. Returns id, payload, attempts, or an empty list. */
 export function claim(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
-  const refusal = checkClaim(s, keys, args);
-  if (refusal !== "") return s.error(refusal);
+  const rejection = checkClaim(s, keys, args);
+  if (rejection !== "") return s.error(rejection);
   const jobs = claimPending(s, keys[2], s.num(args[0]), 1);
   return jobs.length > 0 ? jobs[0] : [];
 }

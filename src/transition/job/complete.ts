@@ -59,8 +59,8 @@ export function completeWith(s: Server, keys: Bytes[], args: Bytes[], policy: Re
  * when the job is gone.
  */
 export function complete(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
-  const refusal = checkComplete(s, keys, args);
-  if (refusal !== "") return s.error(refusal);
+  const rejection = checkComplete(s, keys, args);
+  if (rejection !== "") return s.error(rejection);
   const policy = completedPolicy(s, args, 3);
   if (args.length < 6) policy.resultMs = keepResultOf(s, readOptions(s, keys[1]));
   return completeWith(s, keys, args, policy);

@@ -54,7 +54,7 @@ export function runCycle(s: Server, keys: Bytes[], args: Bytes[], usesShortcuts:
  * Keys: base, pending. Arguments: the caller's time, worker, lease, rate limit and its window, data points, then steps.
  */
 export function cycle(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
-  const refusal = checkCycle(s, keys, args);
-  if (refusal !== "") return s.error(refusal);
+  const rejection = checkCycle(s, keys, args);
+  if (rejection !== "") return s.error(rejection);
   return runCycle(s, keys, args, true);
 }

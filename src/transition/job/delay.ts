@@ -16,8 +16,8 @@ import type { Server, TransitionReply } from "../server.ts";
 
 /** Keys: row, active, schedule, base. Arguments: id, token, in or at, ms. Returns 1. */
 export function delay(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
-  const refusal = checkDelay(s, keys, args);
-  if (refusal !== "") return s.error(refusal);
+  const rejection = checkDelay(s, keys, args);
+  if (rejection !== "") return s.error(rejection);
   const id = args[0];
   const base = keys[3];
   if (!isJobId(id)) return s.error(NO_JOB_ID);

@@ -10,8 +10,8 @@ import type { Server, TransitionReply } from "../server.ts";
 
 /** Keys: base, pending. Arguments: the caller's time, then steps. */
 export function edit(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
-  const refusal = checkEdit(s, keys, args);
-  if (refusal !== "") return s.error(refusal);
+  const rejection = checkEdit(s, keys, args);
+  if (rejection !== "") return s.error(rejection);
   const base = keys[0];
   const batch = startBatch(s, base, args[0]);
   const replies: TransitionReply[] = [];

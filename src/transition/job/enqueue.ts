@@ -12,8 +12,8 @@ import type { Server, TransitionReply } from "../server.ts";
 
 /** Keys: row, pending. Arguments: id, payload. Returns 1, or 0 for a duplicate. */
 export function enqueue(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
-  const refusal = checkEnqueue(s, keys, args);
-  if (refusal !== "") return s.error(refusal);
+  const rejection = checkEnqueue(s, keys, args);
+  if (rejection !== "") return s.error(rejection);
   const id = args[0];
   if (!isJobId(id)) return s.error(NO_JOB_ID);
   const call = s.call;

@@ -11,8 +11,8 @@ import type { Server, TransitionReply } from "../server.ts";
 
 /** Keys: active, row. Arguments: id, token, lease_ms. Returns 1, 2 when a cancel was requested, -1 when gone. */
 export function extend(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
-  const refusal = checkExtend(s, keys, args);
-  if (refusal !== "") return s.error(refusal);
+  const rejection = checkExtend(s, keys, args);
+  if (rejection !== "") return s.error(rejection);
   const call = s.call;
   const fields = call("HMGET", keys[1], "attempts", "cancel");
   if (fields[0] === false) return -1;

@@ -13,8 +13,8 @@ import type { Server, TransitionReply } from "../server.ts";
 
 /** Keys: active, base. Arguments: lease_ms, then pairs of id and token. Returns ids not renewed, ids to cancel. */
 export function extendm(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
-  const refusal = checkExtendm(s, keys, args);
-  if (refusal !== "") return s.error(refusal);
+  const rejection = checkExtendm(s, keys, args);
+  if (rejection !== "") return s.error(rejection);
   const call = s.call;
   const failed: Bytes[] = [];
   const cancelled: Bytes[] = [];

@@ -11,8 +11,8 @@ import type { Server, TransitionReply } from "../server.ts";
 
 /** Keys: active, row, pending, base. Arguments: id, token. Returns 1. */
 export function giveback(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
-  const refusal = checkGiveback(s, keys, args);
-  if (refusal !== "") return s.error(refusal);
+  const rejection = checkGiveback(s, keys, args);
+  if (rejection !== "") return s.error(rejection);
   const holder = readHolder(s, keys[1]);
   const verdict = judge(holder, args[1], "EMQSTALE job gone", "EMQSTALE giveback token mismatch");
   if (verdict !== "") return s.error(verdict);

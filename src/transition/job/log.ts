@@ -18,8 +18,8 @@ function stampLine(s: Server, row: Bytes, next: Bytes | false, attempts: Bytes, 
 
 /** Keys: row, row:logs. Arguments: line, keep and optionally a token. Returns the lines kept, or -1 when gone. */
 export function log(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
-  const refusal = checkLog(s, keys, args);
-  if (refusal !== "") return s.error(refusal);
+  const rejection = checkLog(s, keys, args);
+  if (rejection !== "") return s.error(rejection);
   const fields = s.call("HMGET", keys[0], "attempts", "log_next");
   const attempts = fields[0];
   if (attempts === false) return -1;

@@ -13,8 +13,8 @@ const SIGNAL_BYTES_MAX = 1048576;
 
 /** Keys: base, pending. Arguments: optionally max_stalled. Returns the oldest signals of the outbox. */
 export function maintain(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
-  const refusal = checkMaintain(s, keys, args);
-  if (refusal !== "") return s.error(refusal);
+  const rejection = checkMaintain(s, keys, args);
+  if (rejection !== "") return s.error(rejection);
   const base = keys[0];
   const outbox = `${base}flow:outbox`;
   // Type-check before the first write.

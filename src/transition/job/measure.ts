@@ -40,8 +40,8 @@ function addAmounts(s: Server, key: Bytes, args: Bytes[]): void {
 
 /** Keys: base, pending. Arguments: minute, hour, pairs of counter and amount. Returns the server time. */
 export function measure(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
-  const refusal = checkMeasure(s, keys, args);
-  if (refusal !== "") return s.error(refusal);
+  const rejection = checkMeasure(s, keys, args);
+  if (rejection !== "") return s.error(rejection);
   const call = s.call;
   const base = keys[0];
   const now = s.now();

@@ -12,8 +12,8 @@ import { retry } from "./retry.ts";
 
 /** Keys: base, pending. Arguments: id, token, error, optionally a mode. Returns `scheduled` or `dead`. */
 export function nack(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
-  const refusal = checkNack(s, keys, args);
-  if (refusal !== "") return s.error(refusal);
+  const rejection = checkNack(s, keys, args);
+  if (rejection !== "") return s.error(rejection);
   const base = keys[0];
   const id = args[0];
   const row = `${base}job:${id}`;

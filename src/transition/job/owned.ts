@@ -29,8 +29,8 @@ function appendFields(jobs: (Bytes | number)[], fields: (Bytes | false)[]): void
 
 /** Keys: active, base. Arguments: worker, lease_ms, then known ids. Returns jobs in the form of TURN. */
 export function owned(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
-  const refusal = checkOwned(s, keys, args);
-  if (refusal !== "") return s.error(refusal);
+  const rejection = checkOwned(s, keys, args);
+  if (rejection !== "") return s.error(rejection);
   const call = s.call;
   const known: Record<string, boolean> = {};
   const stop = args.length;

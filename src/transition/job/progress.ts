@@ -11,8 +11,8 @@ import type { Server, TransitionReply } from "../server.ts";
 
 /** Keys: row, base. Arguments: progress, id and optionally a token. Returns 1, or -1 when the job is gone. */
 export function progress(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
-  const refusal = checkProgress(s, keys, args);
-  if (refusal !== "") return s.error(refusal);
+  const rejection = checkProgress(s, keys, args);
+  if (rejection !== "") return s.error(rejection);
   const fields = s.call("HMGET", keys[0], "attempts", "alias");
   const attempts = fields[0];
   const alias = fields[1] === false ? "" : `,"alias":${s.json(fields[1])}`;

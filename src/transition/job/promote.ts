@@ -13,8 +13,8 @@ const SCANS_MAX = 1000;
 
 /** Keys: schedule, pending, base. Arguments: batch. Returns how many jobs were moved. */
 export function promote(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
-  const refusal = checkPromote(s, keys, args);
-  if (refusal !== "") return s.error(refusal);
+  const rejection = checkPromote(s, keys, args);
+  if (rejection !== "") return s.error(rejection);
   const open = isOpen(s, keys[2]);
   const moved = promoteDue(s, keys[0], keys[2], s.num(args[0]), SCANS_MAX).moved;
   if (moved > 0) pushIfClaimable(s, keys[2], open);

@@ -63,8 +63,8 @@ export function generalPut(s: Server, base: Bytes, args: Bytes[], from: number, 
 
 /** Keys: base, pending. Arguments: the caller's time, then steps. */
 export function put(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
-  const refusal = checkPut(s, keys, args);
-  if (refusal !== "") return s.error(refusal);
+  const rejection = checkPut(s, keys, args);
+  if (rejection !== "") return s.error(rejection);
   const replies: TransitionReply[] = [];
   let at = 1;
   let before = 0;

@@ -12,8 +12,8 @@ import type { Server, TransitionReply } from "../server.ts";
 
 /** Keys: active, pending, base. Arguments: limit. Returns the number of jobs requeued. */
 export function reap(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
-  const refusal = checkReap(s, keys, args);
-  if (refusal !== "") return s.error(refusal);
+  const rejection = checkReap(s, keys, args);
+  if (rejection !== "") return s.error(rejection);
   const open = isOpen(s, keys[2]);
   const expiredLeases = takeBack(s, keys[0], keys[2], -1, s.num(args[0]), defaultPolicy());
   // Dropping a stale member may have freed a concurrency slot.

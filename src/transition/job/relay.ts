@@ -25,8 +25,8 @@ function hasTakenId(s: Server, base: Bytes, runs: Bytes[]): boolean {
 
 /** Keys: base, pending. Arguments: receipt, from, to, keep_ms, then runs as in `ADMIT`. Returns the position. */
 export function relay(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
-  const refusal = checkRelay(s, keys, args);
-  if (refusal !== "") return s.error(refusal);
+  const rejection = checkRelay(s, keys, args);
+  if (rejection !== "") return s.error(rejection);
   const base = keys[0];
   const receipt = `${base}de:${args[0]}`;
   const stored = s.call("GET", receipt);

@@ -17,8 +17,8 @@ const STEPS = 5;
 
 /** Keys: row, schedule, pending, base. Arguments: id, optionally `keep`. Returns 1, or -1 when the job is gone. */
 export function release(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
-  const refusal = checkRelease(s, keys, args);
-  if (refusal !== "") return s.error(refusal);
+  const rejection = checkRelease(s, keys, args);
+  if (rejection !== "") return s.error(rejection);
   const call = s.call;
   const fields = call("HMGET", keys[0], "state", "group", "priority", "owner", "attempts", "steps");
   if (fields[0] === false) return -1;

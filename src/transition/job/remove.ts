@@ -24,8 +24,8 @@ const LOCK = 3;
  * Keys: row, pending, active, schedule, dead, base. Arguments: id, dedup or empty, optionally force. Returns 1 or -1.
  */
 export function remove(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
-  const refusal = checkRemove(s, keys, args);
-  if (refusal !== "") return s.error(refusal);
+  const rejection = checkRemove(s, keys, args);
+  if (rejection !== "") return s.error(rejection);
   const call = s.call;
   const base = keys[5];
   const fields = call("HMGET", keys[0], "state", "group", "dedup", "lock");

@@ -10,8 +10,8 @@ import type { Server, TransitionReply } from "../server.ts";
 
 /** Keys: row, dead, pending, base. Arguments: id, optionally `completed`. Returns 1, or -1 when the job is gone. */
 export function reprocess(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
-  const refusal = checkReprocess(s, keys, args);
-  if (refusal !== "") return s.error(refusal);
+  const rejection = checkReprocess(s, keys, args);
+  if (rejection !== "") return s.error(rejection);
   const call = s.call;
   const id = args[0];
   const fields = readFinished(s, keys[0]);

@@ -22,8 +22,8 @@ const WAITERS = 4;
  * is none.
  */
 export function result(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
-  const refusal = checkResult(s, keys, args);
-  if (refusal !== "") return s.error(refusal);
+  const rejection = checkResult(s, keys, args);
+  if (rejection !== "") return s.error(rejection);
   const call = s.call;
   const fields = call("HMGET", keys[0], "state", "wait", "result", "last_error", "waiters");
   const state = fields[STATE];

@@ -19,8 +19,8 @@ import type { Server, TransitionReply } from "../server.ts";
  * dead_ms and result_ms.
  */
 export function retry(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
-  const refusal = checkRetry(s, keys, args);
-  if (refusal !== "") return s.error(refusal);
+  const rejection = checkRetry(s, keys, args);
+  if (rejection !== "") return s.error(rejection);
   const id = args[0];
   const base = keys[4];
   const holder = readHolder(s, keys[3]);

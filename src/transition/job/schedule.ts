@@ -13,8 +13,8 @@ import type { Server, TransitionReply } from "../server.ts";
 
 /** Keys: row, schedule. Arguments: id, payload, at or in, ms. Returns 1, or 0 for a duplicate. */
 export function schedule(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
-  const refusal = checkSchedule(s, keys, args);
-  if (refusal !== "") return s.error(refusal);
+  const rejection = checkSchedule(s, keys, args);
+  if (rejection !== "") return s.error(rejection);
   const id = args[0];
   if (!isJobId(id)) return s.error(NO_JOB_ID);
   const call = s.call;

@@ -68,8 +68,8 @@ function nextDeadlineIn(s: Server, base: Bytes, horizon: number): number {
  * also returns {@link upkeepOf}.
  */
 export function sweep(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
-  const refusal = checkSweep(s, keys, args);
-  if (refusal !== "") return s.error(refusal);
+  const rejection = checkSweep(s, keys, args);
+  if (rejection !== "") return s.error(rejection);
   const base = keys[3];
   const wake = `${base}wake`;
   const open = isOpen(s, base);

@@ -8,8 +8,8 @@ import { turn } from "./turn.ts";
 
 /** Keys: base, pending. Arguments: worker, lease_ms, want, optionally concurrency and names. */
 export function take(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
-  const refusal = checkTake(s, keys, args);
-  if (refusal !== "") return s.error(refusal);
+  const rejection = checkTake(s, keys, args);
+  if (rejection !== "") return s.error(rejection);
   const base = keys[0];
   const concurrency = args.length > 3 ? args[3] : "1";
   const names = args.length > 4 ? args[4] : "null";

@@ -132,8 +132,8 @@ function noteCooldowns(claim: Claim, started: Bytes[]): void {
 
 /** Keys: pending, active, schedule, wake, base. Arguments: worker, lease_ms, want, presence, settlements. */
 export function turn(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
-  const refusal = checkTurn(s, keys, args);
-  if (refusal !== "") return s.error(refusal);
+  const rejection = checkTurn(s, keys, args);
+  if (rejection !== "") return s.error(rejection);
   const base = keys[BASE];
   const want = s.num(args[WANT]);
   // These reads also type-check the keys before the first write.

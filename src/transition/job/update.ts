@@ -9,8 +9,8 @@ import type { Server, TransitionReply } from "../server.ts";
 
 /** Keys: row. Arguments: payload and optionally a token. Returns 1, or -1 when the job is gone. */
 export function update(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
-  const refusal = checkUpdate(s, keys, args);
-  if (refusal !== "") return s.error(refusal);
+  const rejection = checkUpdate(s, keys, args);
+  if (rejection !== "") return s.error(rejection);
   const attempts = s.call("HGET", keys[0], "attempts");
   if (attempts === false) return -1;
   if (args.length > 1 && !isCurrent(attempts, args[1])) return s.error("EMQSTALE update token mismatch");

@@ -10,8 +10,8 @@ import type { Server, TransitionReply } from "../server.ts";
 
 /** Keys: ring, active, base. Arguments: lease_ms, size or 0. Returns a list of id, payload, attempts, group. */
 export function gbclaim(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
-  const refusal = checkGbclaim(s, keys, args);
-  if (refusal !== "") return s.error(refusal);
+  const rejection = checkGbclaim(s, keys, args);
+  if (rejection !== "") return s.error(rejection);
   const size = s.num(args[1]);
   return claimLane(s, keys[2], s.num(args[0]), size === 0 ? SCANS_MAX : size);
 }

@@ -10,8 +10,8 @@ import type { Server, TransitionReply } from "../server.ts";
 
 /** Keys: gcap, base. Arguments: group, cap or 0, optionally `exempt`. Returns 1. */
 export function gcap(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
-  const refusal = checkGcap(s, keys, args);
-  if (refusal !== "") return s.error(refusal);
+  const rejection = checkGcap(s, keys, args);
+  if (rejection !== "") return s.error(rejection);
   const call = s.call;
   const base = keys[1];
   const lane = args[0];

@@ -9,8 +9,8 @@ import type { Server, TransitionReply } from "../server.ts";
 
 /** Keys: ring, active, base. Arguments: lease_ms. Returns id, payload, attempts, group, or an empty list. */
 export function gclaim(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
-  const refusal = checkGclaim(s, keys, args);
-  if (refusal !== "") return s.error(refusal);
+  const rejection = checkGclaim(s, keys, args);
+  if (rejection !== "") return s.error(rejection);
   const jobs = claimLane(s, keys[2], s.num(args[0]), 1);
   return jobs.length > 0 ? jobs[0] : [];
 }

@@ -41,8 +41,8 @@ function storeRate(s: Server, meta: Bytes, args: Bytes[]): number {
 
 /** Keys: meta, base. Returns how many lanes `GREVIEW` must look at for their limits, and for their rates. */
 export function gdefaults(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
-  const refusal = checkGdefaults(s, keys, args);
-  if (refusal !== "") return s.error(refusal);
+  const rejection = checkGdefaults(s, keys, args);
+  if (rejection !== "") return s.error(rejection);
   const meta = keys[0];
   const base = keys[1];
   const full = s.call("HLEN", `${base}ginherited`);

@@ -30,8 +30,8 @@ const PARENT = 5;
  * Keys: lane, ring, base. Arguments: group, budget, optionally `fail`. Returns the number removed, up to the budget.
  */
 export function gdrain(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
-  const refusal = checkGdrain(s, keys, args);
-  if (refusal !== "") return s.error(refusal);
+  const rejection = checkGdrain(s, keys, args);
+  if (rejection !== "") return s.error(rejection);
   const call = s.call;
   const base = keys[2];
   const group = args[0];

@@ -17,8 +17,8 @@ import type { Server, TransitionReply } from "../server.ts";
  * Keys: row, lane, ring, paused, glimit, gactive, wake. Arguments: id, payload, group. Returns 1, or 0 for a duplicate.
  */
 export function genqueue(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
-  const refusal = checkGenqueue(s, keys, args);
-  if (refusal !== "") return s.error(refusal);
+  const rejection = checkGenqueue(s, keys, args);
+  if (rejection !== "") return s.error(rejection);
   const id = args[0];
   const group = args[2];
   if (!isJobId(id)) return s.error(NO_JOB_ID);

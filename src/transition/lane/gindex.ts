@@ -71,8 +71,8 @@ function renewAges(s: Server, base: Bytes): void {
  * finished passes.
  */
 export function gindex(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
-  const refusal = checkGindex(s, keys, args);
-  if (refusal !== "") return s.error(refusal);
+  const rejection = checkGindex(s, keys, args);
+  if (rejection !== "") return s.error(rejection);
   const call = s.call;
   const base = keys[1];
   const depths = `${base}gindex:depths`;

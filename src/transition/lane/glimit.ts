@@ -21,8 +21,8 @@ import type { Server, TransitionReply } from "../server.ts";
 
 /** Keys: glimit, gactive, ring, paused, wake, base. Arguments: group, limit or 0, optionally `exempt`. Returns 1. */
 export function glimit(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
-  const refusal = checkGlimit(s, keys, args);
-  if (refusal !== "") return s.error(refusal);
+  const rejection = checkGlimit(s, keys, args);
+  if (rejection !== "") return s.error(rejection);
   const call = s.call;
   const base = keys[5];
   const group = args[0];

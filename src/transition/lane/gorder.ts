@@ -26,8 +26,8 @@ import type { Server, TransitionReply } from "../server.ts";
  * 1.
  */
 export function gorder(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
-  const refusal = checkGorder(s, keys, args);
-  if (refusal !== "") return s.error(refusal);
+  const rejection = checkGorder(s, keys, args);
+  if (rejection !== "") return s.error(rejection);
   const call = s.call;
   const base = keys[6];
   const group = args[0];

@@ -12,8 +12,8 @@ import type { Server, TransitionReply } from "../server.ts";
 
 /** Keys: paused, ring, optionally base. Arguments: group. Returns 1. */
 export function gpause(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
-  const refusal = checkGpause(s, keys, args);
-  if (refusal !== "") return s.error(refusal);
+  const rejection = checkGpause(s, keys, args);
+  if (rejection !== "") return s.error(rejection);
   const call = s.call;
   if (call("SISMEMBER", keys[0], args[0]) === 1) return 1;
   if (call("SCARD", keys[0]) >= LANE_SETTINGS_MAX) return s.error(SETTINGS_FULL);

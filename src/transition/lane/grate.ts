@@ -35,8 +35,8 @@ function setRate(s: Server, rate: Bytes, args: Bytes[], burst: Bytes): void {
  * Keys: rate, rest, ring, wake, base. Arguments: group, max or 0, duration, way, burst, optionally `exempt`. Returns 1.
  */
 export function grate(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
-  const refusal = checkGrate(s, keys, args);
-  if (refusal !== "") return s.error(refusal);
+  const rejection = checkGrate(s, keys, args);
+  if (rejection !== "") return s.error(rejection);
   const call = s.call;
   const rate = keys[0];
   const base = keys[4];

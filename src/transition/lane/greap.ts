@@ -10,8 +10,8 @@ import type { Server, TransitionReply } from "../server.ts";
 
 /** Keys: active, base. Arguments: group, limit. Returns the number of jobs requeued. */
 export function greap(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
-  const refusal = checkGreap(s, keys, args);
-  if (refusal !== "") return s.error(refusal);
+  const rejection = checkGreap(s, keys, args);
+  if (rejection !== "") return s.error(rejection);
   const open = isOpen(s, keys[1]);
   const taken = takeBackLane(s, keys[0], keys[1], args[0], s.num(args[1]));
   // Even if nothing was requeued, dropping a stale member may have freed a concurrency slot.

@@ -11,8 +11,8 @@ import type { Server, TransitionReply } from "../server.ts";
 
 /** Keys: row, lane, ring, paused, glimit, gactive, wake, base. Arguments: id, dst. Returns 1, 0, -1 or -2. */
 export function greassign(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
-  const refusal = checkGreassign(s, keys, args);
-  if (refusal !== "") return s.error(refusal);
+  const rejection = checkGreassign(s, keys, args);
+  if (rejection !== "") return s.error(rejection);
   const call = s.call;
   const base = keys[7];
   const id = args[0];

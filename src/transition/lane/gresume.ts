@@ -9,8 +9,8 @@ import type { Server, TransitionReply } from "../server.ts";
 
 /** Keys: paused, ring, glimit, gactive, wake, base. Arguments: group. Returns 1. */
 export function gresume(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
-  const refusal = checkGresume(s, keys, args);
-  if (refusal !== "") return s.error(refusal);
+  const rejection = checkGresume(s, keys, args);
+  if (rejection !== "") return s.error(rejection);
   const call = s.call;
   const base = keys[5];
   const group = args[0];

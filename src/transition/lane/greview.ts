@@ -42,8 +42,8 @@ function reviewRates(s: Server, base: Bytes, cursor: number): number {
 
 /** Keys: ring, base. Arguments: part, cursor. Returns the next cursor, or -1 after the last page. */
 export function greview(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
-  const refusal = checkGreview(s, keys, args);
-  if (refusal !== "") return s.error(refusal);
+  const rejection = checkGreview(s, keys, args);
+  if (rejection !== "") return s.error(rejection);
   const base = keys[1];
   const open = isOpen(s, base);
   const next = args[0] === "limits" ? reviewLimits(s, base, args[1]) : reviewRates(s, base, s.num(args[1]));

@@ -14,8 +14,8 @@ import type { Server, TransitionReply } from "../server.ts";
 
 /** Keys: rate, glimit, gweight, paused. Arguments: group. Returns 1 if a setting routes the name, otherwise 0. */
 export function groute(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
-  const refusal = checkGroute(s, keys, args);
-  if (refusal !== "") return s.error(refusal);
+  const rejection = checkGroute(s, keys, args);
+  if (rejection !== "") return s.error(rejection);
   const call = s.call;
   const rate = keys[0];
   const lane = args[0];

@@ -9,7 +9,7 @@ import type { Server, TransitionReply } from "../server.ts";
 
 /** Keys: ring, active, base. Arguments: lease_ms. Returns a list of id, payload, attempts, group. */
 export function gwclaim(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
-  const refusal = checkGwclaim(s, keys, args);
-  if (refusal !== "") return s.error(refusal);
+  const rejection = checkGwclaim(s, keys, args);
+  if (rejection !== "") return s.error(rejection);
   return claimLane(s, keys[2], s.num(args[0]), BY_WEIGHT);
 }

@@ -11,8 +11,8 @@ import type { Server, TransitionReply } from "../server.ts";
 
 /** Keys: gweight. Arguments: group, weight or 0. Returns 1. */
 export function gweight(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
-  const refusal = checkGweight(s, keys, args);
-  if (refusal !== "") return s.error(refusal);
+  const rejection = checkGweight(s, keys, args);
+  if (rejection !== "") return s.error(rejection);
   const call = s.call;
   const known = call("HEXISTS", keys[0], args[0]) === 1;
   if (args[1] !== "0" && !known && call("HLEN", keys[0]) >= LANE_SETTINGS_MAX) return s.error(SETTINGS_FULL);

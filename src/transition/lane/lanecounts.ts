@@ -10,8 +10,8 @@ import type { Server, TransitionReply } from "../server.ts";
 
 /** Keys: ring, base. Arguments: lanes. Returns seven numbers for each. */
 export function lanecounts(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
-  const refusal = checkLanecounts(s, keys, args);
-  if (refusal !== "") return s.error(refusal);
+  const rejection = checkLanecounts(s, keys, args);
+  if (rejection !== "") return s.error(rejection);
   const defaults = readLaneDefaults(s, keys[1]);
   const out: number[] = [];
   for (const group of args) {

@@ -11,8 +11,8 @@ import type { Server, TransitionReply } from "../server.ts";
 
 /** Keys: ring, base. Arguments: cursor or empty, n. Returns the lane count and names, or nothing for a lost cursor. */
 export function lanes(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
-  const refusal = checkLanes(s, keys, args);
-  if (refusal !== "") return s.error(refusal);
+  const rejection = checkLanes(s, keys, args);
+  if (rejection !== "") return s.error(rejection);
   const call = s.call;
   const ring = keys[0];
   const most = s.num(args[1]);

@@ -67,8 +67,8 @@ function statusOf(s: Server, base: Bytes, lane: Bytes, defaults: LaneDefaults, d
 
 /** Keys: ring, base. Arguments: lanes. Returns the server time, then one list for each lane. */
 export function lanestatus(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
-  const refusal = checkLanestatus(s, keys, args);
-  if (refusal !== "") return s.error(refusal);
+  const rejection = checkLanestatus(s, keys, args);
+  if (rejection !== "") return s.error(rejection);
   const base = keys[1];
   const defaults = readLaneDefaults(s, base);
   const defaultCap = numberIn(s, s.call("HGET", `${base}meta`, "lane_max_waiting"), NUMBER_MAX, 0);

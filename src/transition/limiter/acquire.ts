@@ -126,8 +126,8 @@ function defer(s: Server, deferred: Bytes, job: Bytes, supply: Supply, waiting: 
 
 /** Keys: permits, waiting, deferred, usage. Arguments: permit, job, concurrency, lease, wait, rate limits. */
 export function acquire(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
-  const refusal = checkAcquire(s, keys, args);
-  if (refusal !== "") return s.error(refusal);
+  const rejection = checkAcquire(s, keys, args);
+  if (rejection !== "") return s.error(rejection);
   const call = s.call;
   const now = s.now();
   const permits = keys[PERMITS];

@@ -20,8 +20,8 @@ function noteHold(s: Server, usage: Bytes, stored: Bytes | false, heldMs: number
 
 /** Keys: permits, waiting, deferred, usage. Arguments: permit, lease or 0, time held. Returns 1 if it was held. */
 export function permit(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
-  const refusal = checkPermit(s, keys, args);
-  if (refusal !== "") return s.error(refusal);
+  const rejection = checkPermit(s, keys, args);
+  if (rejection !== "") return s.error(rejection);
   const call = s.call;
   const permits = keys[PERMITS];
   const name = args[0];

@@ -30,8 +30,8 @@ function placeOf(base: Bytes, state: Bytes, group: Bytes | false): Bytes {
 
 /** Keys: pending, schedule, dead, base. Arguments: state, ids, optionally `fail`. Returns how many were removed. */
 export function clean(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
-  const refusal = checkClean(s, keys, args);
-  if (refusal !== "") return s.error(refusal);
+  const rejection = checkClean(s, keys, args);
+  if (rejection !== "") return s.error(rejection);
   const call = s.call;
   const base = keys[3];
   const state = args[0];

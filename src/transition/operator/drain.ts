@@ -61,8 +61,8 @@ function drainNamed(s: Server, base: Bytes, settings: LaneSettings, budget: numb
  * removed.
  */
 export function drain(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
-  const refusal = checkDrain(s, keys, args);
-  if (refusal !== "") return s.error(refusal);
+  const rejection = checkDrain(s, keys, args);
+  if (rejection !== "") return s.error(rejection);
   const base = keys[1];
   const budget = s.num(args[0]);
   const open = isOpen(s, base);

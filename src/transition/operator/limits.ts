@@ -29,8 +29,8 @@ function setRate(s: Server, keys: Bytes[], args: Bytes[]): void {
 
 /** Keys: meta, limiter, wake, base. Arguments: concurrency, max, duration, way, burst, part. Returns 1. */
 export function limits(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
-  const refusal = checkLimits(s, keys, args);
-  if (refusal !== "") return s.error(refusal);
+  const rejection = checkLimits(s, keys, args);
+  if (rejection !== "") return s.error(rejection);
   const call = s.call;
   const base = keys[3];
   const open = isOpen(s, base);

@@ -96,8 +96,8 @@ function wipeNamed(s: Server, base: Bytes, settings: LaneSettings, budget: numbe
  * Keys: meta, base. Arguments: force or empty, budget, optionally `fail`. Returns 1 if more may remain, otherwise 0.
  */
 export function obliterate(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
-  const refusal = checkObliterate(s, keys, args);
-  if (refusal !== "") return s.error(refusal);
+  const rejection = checkObliterate(s, keys, args);
+  if (rejection !== "") return s.error(rejection);
   const base = keys[1];
   if (isOpen(s, base)) return s.error("EMQSTATE not paused");
   if (args[0] === "" && s.call("ZCARD", `${base}active`) > 0) return s.error("EMQSTATE active jobs present");

@@ -12,8 +12,8 @@ import type { Server, TransitionReply } from "../server.ts";
 
 /** Keys: row, pending, schedule, base. Arguments: id, priority, optionally lifo. Returns 1, or -1 if it is gone. */
 export function priority(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
-  const refusal = checkPriority(s, keys, args);
-  if (refusal !== "") return s.error(refusal);
+  const rejection = checkPriority(s, keys, args);
+  if (rejection !== "") return s.error(rejection);
   const call = s.call;
   const id = args[0];
   const fields = call("HMGET", keys[0], "state", "group");

@@ -16,8 +16,8 @@ const KEYS_MAX = 1000;
 
 /** Keys: meta, base, then the keys to unlink. No arguments. Returns how many existed. */
 export function purge(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
-  const refusal = checkPurge(s, keys, args);
-  if (refusal !== "") return s.error(refusal);
+  const rejection = checkPurge(s, keys, args);
+  if (rejection !== "") return s.error(rejection);
   const stop = keys.length;
   if (stop > KEYS_MAX + 2) return s.error("ERR EMQ.PURGE bad argument keys");
   if (isOpen(s, keys[1])) return s.error("EMQSTATE not paused");

@@ -10,8 +10,8 @@ import type { Server, TransitionReply } from "../server.ts";
 
 /** Keys: meta. No arguments. Returns 1. */
 export function qpause(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
-  const refusal = checkQpause(s, keys, args);
-  if (refusal !== "") return s.error(refusal);
+  const rejection = checkQpause(s, keys, args);
+  if (rejection !== "") return s.error(rejection);
   s.call("HDEL", keys[0], "paused");
   s.call("HSET", keys[0], "paused", "1");
   return 1;

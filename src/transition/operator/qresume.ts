@@ -9,8 +9,8 @@ import type { Server, TransitionReply } from "../server.ts";
 
 /** Keys: meta, wake. No arguments. Returns 1. */
 export function qresume(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
-  const refusal = checkQresume(s, keys, args);
-  if (refusal !== "") return s.error(refusal);
+  const rejection = checkQresume(s, keys, args);
+  if (rejection !== "") return s.error(rejection);
   if (s.call("HDEL", keys[0], "paused") === 1) push(s, keys[1]);
   return 1;
 }

@@ -56,8 +56,8 @@ function repairSubject(s: Server, base: Bytes, args: Bytes[], more: Bytes[], ope
  * 0, 1 or 2.
  */
 export function repair(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
-  const refusal = checkRepair(s, keys, args);
-  if (refusal !== "") return s.error(refusal);
+  const rejection = checkRepair(s, keys, args);
+  if (rejection !== "") return s.error(rejection);
   const stop = args.length;
   if (stop > MORE_MAX + FIXED) return s.error("ERR EMQ.REPAIR bad argument more");
   const more: Bytes[] = [];

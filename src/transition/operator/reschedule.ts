@@ -36,8 +36,8 @@ function moveStart(s: Server, base: Bytes, id: Bytes, fields: (Bytes | false)[],
 
 /** Keys: row, schedule, base. Arguments: id, mode, ms, optionally `keep`. Returns 1, or -1 when the job is gone. */
 export function reschedule(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
-  const refusal = checkReschedule(s, keys, args);
-  if (refusal !== "") return s.error(refusal);
+  const rejection = checkReschedule(s, keys, args);
+  if (rejection !== "") return s.error(rejection);
   const call = s.call;
   const base = keys[2];
   const id = args[0];

@@ -13,8 +13,8 @@ import type { Server, TransitionReply } from "../server.ts";
 
 /** Keys: dead, pending, base. Arguments: ids. Returns the number of jobs requeued. */
 export function revive(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
-  const refusal = checkRevive(s, keys, args);
-  if (refusal !== "") return s.error(refusal);
+  const rejection = checkRevive(s, keys, args);
+  if (rejection !== "") return s.error(rejection);
   const call = s.call;
   const base = keys[2];
   const open = isOpen(s, base);

@@ -12,8 +12,8 @@ import type { Server, TransitionReply } from "../server.ts";
 
 /** Keys: workers, base. Arguments: worker, on or off. Returns 1, 0 if unchanged, or -1 for an unknown worker. */
 export function wpause(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
-  const refusal = checkWpause(s, keys, args);
-  if (refusal !== "") return s.error(refusal);
+  const rejection = checkWpause(s, keys, args);
+  if (rejection !== "") return s.error(rejection);
   const call = s.call;
   const worker = args[0];
   const entry = call("HGET", keys[0], worker);

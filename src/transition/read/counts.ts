@@ -41,8 +41,8 @@ function countLanes(s: Server, base: Bytes): number {
 
 /** Keys: base, pending, further sets. Arguments: counters. Returns one number each, in this order. */
 export function counts(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
-  const refusal = checkCounts(s, keys, args);
-  if (refusal !== "") return s.error(refusal);
+  const rejection = checkCounts(s, keys, args);
+  if (rejection !== "") return s.error(rejection);
   const out: number[] = [];
   const sets = keys.length;
   for (let i = 1; i < sets; i += 1) out[out.length] = s.call("ZCARD", keys[i]);

@@ -19,8 +19,8 @@ const CHILDREN_MAX = 1000;
 
 /** Keys: pending, base. Arguments: lane or empty, deduplication id or empty, count, ids. Returns the snapshot. */
 export function examine(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
-  const refusal = checkExamine(s, keys, args);
-  if (refusal !== "") return s.error(refusal);
+  const rejection = checkExamine(s, keys, args);
+  if (rejection !== "") return s.error(rejection);
   const stop = args.length;
   if (stop > EXAMINED_MAX + FIXED) return s.error("ERR EMQ.EXAMINE bad argument id");
   const base = keys[1];

@@ -28,8 +28,8 @@ function look(s: Server, place: Place, key: Bytes, id: Bytes, state: Bytes): voi
 
 /** Keys: pending, active, schedule, dead, row, base. Arguments: id. Returns time, location, queue and job fields. */
 export function explain(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
-  const refusal = checkExplain(s, keys, args);
-  if (refusal !== "") return s.error(refusal);
+  const rejection = checkExplain(s, keys, args);
+  if (rejection !== "") return s.error(rejection);
   const call = s.call;
   const id = args[0];
   const base = keys[5];

@@ -9,8 +9,8 @@ import type { Server, TransitionReply } from "../server.ts";
 
 /** Keys: meta, active. No arguments. Returns 0, or an error at the concurrency limit. */
 export function maxed(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
-  const refusal = checkMaxed(s, keys, args);
-  if (refusal !== "") return s.error(refusal);
+  const rejection = checkMaxed(s, keys, args);
+  if (rejection !== "") return s.error(rejection);
   const ceiling = countOf(s, s.call("HGET", keys[0], "concurrency"));
   if (ceiling > 0 && s.call("ZCARD", keys[1]) >= ceiling) return s.error("EMQRATE at concurrency ceiling");
   return 0;

@@ -9,8 +9,8 @@ import type { Server, TransitionReply } from "../server.ts";
 
 /** Keys: limiter, meta. Arguments: max, or 0 for the queue's. Returns the delay in ms, or 0 if not rate-limited. */
 export function ratettl(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
-  const refusal = checkRatettl(s, keys, args);
-  if (refusal !== "") return s.error(refusal);
+  const rejection = checkRatettl(s, keys, args);
+  if (rejection !== "") return s.error(rejection);
   const call = s.call;
   let text: Bytes | false = args[0];
   if (text === "0") text = call("HGET", keys[1], "max");

@@ -9,8 +9,8 @@ import type { Server, TransitionReply } from "../server.ts";
 
 /** Keys: pending, active, schedule, dead, row, base. Arguments: id. Returns the state name. */
 export function state(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
-  const refusal = checkState(s, keys, args);
-  if (refusal !== "") return s.error(refusal);
+  const rejection = checkState(s, keys, args);
+  if (rejection !== "") return s.error(rejection);
   const call = s.call;
   const id = args[0];
   if (call("ZSCORE", keys[0], id) !== false) return "pending";

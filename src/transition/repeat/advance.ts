@@ -10,8 +10,8 @@ import type { Server, TransitionReply } from "../server.ts";
 
 /** Keys: set, record. Arguments: name, next_at. Returns 1, or 0 when there is no record. */
 export function advance(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
-  const refusal = checkAdvance(s, keys, args);
-  if (refusal !== "") return s.error(refusal);
+  const rejection = checkAdvance(s, keys, args);
+  if (rejection !== "") return s.error(rejection);
   const call = s.call;
   const exists = call("HEXISTS", keys[1], "template") === 1;
   call("ZREM", keys[0], args[0]);

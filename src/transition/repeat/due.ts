@@ -39,8 +39,8 @@ function comingOf(s: Server, set: Bytes): number {
  * occurrence or -1, and the due entries.
  */
 export function due(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
-  const refusal = checkDue(s, keys, args);
-  if (refusal !== "") return s.error(refusal);
+  const rejection = checkDue(s, keys, args);
+  if (rejection !== "") return s.error(rejection);
   const entries: Bytes[] = [];
   const limit = s.num(args[2]);
   addDue(s, entries, keys[2], "cron", s.num(args[0]), limit);

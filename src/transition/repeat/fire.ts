@@ -62,8 +62,8 @@ function skipReason(outcome: number | Bytes): Bytes {
  * skip_slot and why. Returns 1, 2, 3, 0 or -1.
  */
 export function fire(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
-  const refusal = checkFire(s, keys, args);
-  if (refusal !== "") return s.error(refusal);
+  const rejection = checkFire(s, keys, args);
+  if (rejection !== "") return s.error(rejection);
   if (!isJobId(args[1])) return s.error(NO_JOB_ID);
   const call = s.call;
   const name = args[0];

@@ -20,8 +20,8 @@ import type { Server, TransitionReply } from "../server.ts";
 
 /** Keys: set, record, row, base. Arguments: name, id. Returns 1, 2, 3, 0 or -1. */
 export function firenow(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
-  const refusal = checkFirenow(s, keys, args);
-  if (refusal !== "") return s.error(refusal);
+  const rejection = checkFirenow(s, keys, args);
+  if (rejection !== "") return s.error(rejection);
   if (!isJobId(args[1])) return s.error(NO_JOB_ID);
   const fields = readRecord(s, keys[1]);
   if (fields[TEMPLATE_FIELD] === false || s.call("ZSCORE", keys[0], args[0]) === false) return -1;

@@ -10,8 +10,8 @@ const SUFFIX_MAX = 1048575;
 
 /** Keys: set, record. Arguments: name, mode, suffix. Returns the stored number, or -1 when there is no record. */
 export function idsuffix(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
-  const refusal = checkIdsuffix(s, keys, args);
-  if (refusal !== "") return s.error(refusal);
+  const rejection = checkIdsuffix(s, keys, args);
+  if (rejection !== "") return s.error(rejection);
   if (s.call("HEXISTS", keys[1], "template") === 0) return -1;
   const stored = s.call("HGET", keys[1], "id_suffix");
   if (args[1] === "create" && stored !== false && s.int(stored, 0, SUFFIX_MAX)) return s.num(stored);

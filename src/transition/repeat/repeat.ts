@@ -131,8 +131,8 @@ function writeContent(
 
 /** Keys: set, record, base. Arguments: name, mode, every_ms, template, first_at, pairs. Returns 1, 0 or 2. */
 export function repeatAct(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
-  const refusal = checkRepeat(s, keys, args);
-  if (refusal !== "") return s.error(refusal);
+  const rejection = checkRepeat(s, keys, args);
+  if (rejection !== "") return s.error(rejection);
   const call = s.call;
   const name = args[0];
   const fields = contentFields();

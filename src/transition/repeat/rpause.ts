@@ -20,8 +20,8 @@ import type { Server, TransitionReply } from "../server.ts";
 
 /** Keys: set, record, base. Arguments: name, on or off, rev, next_at. Returns 1, 0 or -1. */
 export function rpause(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
-  const refusal = checkRpause(s, keys, args);
-  if (refusal !== "") return s.error(refusal);
+  const rejection = checkRpause(s, keys, args);
+  if (rejection !== "") return s.error(rejection);
   const call = s.call;
   const name = args[0];
   const score = call("ZSCORE", keys[0], name);

@@ -8,8 +8,8 @@ import type { Server, TransitionReply } from "../server.ts";
 
 /** Keys: set, base. Arguments: names. Returns each scheduler's score (or an empty string) and record. */
 export function show(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
-  const refusal = checkShow(s, keys, args);
-  if (refusal !== "") return s.error(refusal);
+  const rejection = checkShow(s, keys, args);
+  if (rejection !== "") return s.error(rejection);
   const call = s.call;
   const shown: TransitionReply[] = [];
   for (const name of args) {

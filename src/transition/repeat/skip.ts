@@ -23,8 +23,8 @@ import type { Server, TransitionReply } from "../server.ts";
 
 /** Keys: set, record, base. Arguments: name, due_at, rev, next_at, skipped, skip_slot, why. Returns 1, 0 or -1. */
 export function skip(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
-  const refusal = checkSkip(s, keys, args);
-  if (refusal !== "") return s.error(refusal);
+  const rejection = checkSkip(s, keys, args);
+  if (rejection !== "") return s.error(rejection);
   const call = s.call;
   const name = args[0];
   const score = call("ZSCORE", keys[0], name);

@@ -10,8 +10,8 @@ import type { Server, TransitionReply } from "../server.ts";
 
 /** Keys: set, record, base. Argument: name. Returns 1, or 0 if it was not in the set. */
 export function unrepeat(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
-  const refusal = checkUnrepeat(s, keys, args);
-  if (refusal !== "") return s.error(refusal);
+  const rejection = checkUnrepeat(s, keys, args);
+  if (rejection !== "") return s.error(rejection);
   const call = s.call;
   const base = keys[2];
   const fields = readRecord(s, keys[1]);

@@ -39,8 +39,8 @@ function deferHolder(s: Server, base: Bytes, id: Bytes, holder: (Bytes | false)[
 
 /** Keys: row, base. Arguments: id, token, version, due, children, messages. Returns 1 suspended, 0 look again. */
 export function spark(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
-  const refusal = checkSpark(s, keys, args);
-  if (refusal !== "") return s.error(refusal);
+  const rejection = checkSpark(s, keys, args);
+  if (rejection !== "") return s.error(rejection);
   const call = s.call;
   const row = keys[0];
   const base = keys[1];

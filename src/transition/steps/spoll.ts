@@ -51,8 +51,8 @@ function childOutcomes(s: Server, row: Bytes, args: Bytes[]): Bytes[] {
  * gone.
  */
 export function spoll(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
-  const refusal = checkSpoll(s, keys, args);
-  if (refusal !== "") return s.error(refusal);
+  const rejection = checkSpoll(s, keys, args);
+  if (rejection !== "") return s.error(rejection);
   const row = keys[0];
   const fields = s.call("HMGET", row, "state", "cancel", "steps");
   if (fields[STATE] === false) return -1;

@@ -16,8 +16,8 @@ const STEPS = 2;
  * when gone.
  */
 export function sread(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
-  const refusal = checkSread(s, keys, args);
-  if (refusal !== "") return s.error(refusal);
+  const rejection = checkSread(s, keys, args);
+  if (rejection !== "") return s.error(rejection);
   const fields = s.call("HMGET", keys[0], "state", "cancel", "steps");
   if (fields[STATE] === false) return -1;
   const journal: Bytes[] = fields[STEPS] === false ? [] : s.call("HGETALL", `${keys[0]}:steps`);

@@ -30,8 +30,8 @@ function lastingFields(s: Server, journal: Bytes): Bytes[] {
 
 /** Keys: row, base. Arguments: id, token, optionally the new payload. Returns 1, or 0 if the job was cancelled. */
 export function sreset(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
-  const refusal = checkSreset(s, keys, args);
-  if (refusal !== "") return s.error(refusal);
+  const rejection = checkSreset(s, keys, args);
+  if (rejection !== "") return s.error(rejection);
   const call = s.call;
   const row = keys[0];
   const base = keys[1];

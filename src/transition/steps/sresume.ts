@@ -10,8 +10,8 @@ import type { Server, TransitionReply } from "../server.ts";
 
 /** Keys: row, base. Arguments: id, token, calls. Returns 1, or 0 if that token did not make the latest suspension. */
 export function sresume(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
-  const refusal = checkSresume(s, keys, args);
-  if (refusal !== "") return s.error(refusal);
+  const rejection = checkSresume(s, keys, args);
+  if (rejection !== "") return s.error(rejection);
   if (s.call("HGET", keys[0], "steps") !== args[1]) return 0;
   const open = isOpen(s, keys[1]);
   s.call("HDEL", `${keys[0]}:steps`, "busy");

@@ -13,8 +13,8 @@ const STEPS = 1;
 
 /** Keys: row, base. Arguments: id, state, step or empty. Returns `ok`, `gone`, `wrong_state` or `no_step`. */
 export function srewind(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
-  const refusal = checkSrewind(s, keys, args);
-  if (refusal !== "") return s.error(refusal);
+  const rejection = checkSrewind(s, keys, args);
+  if (rejection !== "") return s.error(rejection);
   const journal = `${keys[0]}:steps`;
   const step = args[2];
   const fields = s.call("HMGET", keys[0], "state", "steps");

@@ -34,8 +34,8 @@ function deleteField(s: Server, journal: Bytes, field: Bytes): void {
 
 /** Keys: row, base. Arguments: id, token, write number, changes. Returns the time and the cancellation reason. */
 export function ssave(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
-  const refusal = checkSsave(s, keys, args);
-  if (refusal !== "") return s.error(refusal);
+  const rejection = checkSsave(s, keys, args);
+  if (rejection !== "") return s.error(rejection);
   const call = s.call;
   const row = keys[0];
   const journal = `${row}:steps`;

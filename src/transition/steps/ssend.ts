@@ -28,8 +28,8 @@ const AWAITS = 4;
 
 /** Keys: row, base. Arguments: id, name, data, key. Returns `sent`, `duplicate`, `finished` or `gone`. */
 export function ssend(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
-  const refusal = checkSsend(s, keys, args);
-  if (refusal !== "") return s.error(refusal);
+  const rejection = checkSsend(s, keys, args);
+  if (rejection !== "") return s.error(rejection);
   const call = s.call;
   const row = keys[0];
   const base = keys[1];

@@ -26,8 +26,8 @@ function textBetween(s: Server, text: Bytes, from: number, past: number): Bytes 
 
 /** Keys: stream, base. Arguments: name, records. Returns the record IDs. */
 export function sappend(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
-  const refusal = checkSappend(s, keys, args);
-  if (refusal !== "") return s.error(refusal);
+  const rejection = checkSappend(s, keys, args);
+  if (rejection !== "") return s.error(rejection);
   const last = s.call("XREVRANGE", keys[0], "+", "-", "COUNT", 1);
   const top = last.length === 0 ? "0-0" : last[0][0];
   const dash = top.indexOf("-");

@@ -56,12 +56,12 @@ describe("durability.claims", () => {
     await events.waitUntilReady();
     const queue = closing(new Queue("finish", durable(true)));
     const job = await closing(new Queue("finish", plain())).add("charge", {}, { removeOnComplete: false });
-    const ask = (who: string) => queue.getJob(job.id).then((found) => found?.result().then(() => told.push(who)));
-    const early = ask("early caller");
+    const send = (who: string) => queue.getJob(job.id).then((found) => found?.result().then(() => told.push(who)));
+    const early = send("early caller");
     const worker = closing(new Worker("finish", () => replica.freeze(), durable(true)));
     worker.on("completed", () => told.push("worker"));
     await until(async () => (await job.getState()) === "completed");
-    const late = ask("late caller");
+    const late = send("late caller");
     await sleep(1500);
     expect(told).toEqual([]);
     replica.thaw();

@@ -10,7 +10,7 @@ export type CommandReply = (parts: readonly string[]) => string;
 
 /** Listens on a free port of 127.0.0.1 until the test ends, and counts the connections that came. */
 export async function startFakeServer(
-  answer: CommandReply,
+  reply: CommandReply,
 ): Promise<{ readonly port: number; connectionCount(): number }> {
   const sockets = new Set<Socket>();
   let count = 0;
@@ -25,7 +25,7 @@ export async function startFakeServer(
       for (let parts = firstCommand(input); parts !== undefined; parts = firstCommand(input)) {
         input = input.slice(parts.end);
         const [name = "", ...rest] = parts.words;
-        socket.write(answer([name.toUpperCase(), ...rest]), "latin1");
+        socket.write(reply([name.toUpperCase(), ...rest]), "latin1");
       }
     });
   });

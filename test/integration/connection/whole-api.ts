@@ -28,8 +28,8 @@ function jobsOn(target: Target): Jobs {
 
 /** Mints ids of jobs; two of these may collide, so use one for a queue at a time. */
 export function newIds(): () => string {
-  const mint = createIdGenerator({ clock: () => Date.now(), node: Math.floor(Math.random() * 1024) });
-  return () => mint("JOB");
+  const generateId = createIdGenerator({ clock: () => Date.now(), node: Math.floor(Math.random() * 1024) });
+  return () => generateId("JOB");
 }
 
 /** What a producer does. */

@@ -29,10 +29,10 @@ async function openEngine(): Promise<ValkeyEngine> {
 it("finds and repairs damage among 200,000 jobs in 5,000 lanes while workers run", async () => {
   const [engine, working] = await Promise.all([openEngine(), openEngine()]);
   const jobs = new Jobs(engine);
-  const mint = createIdGenerator({ node: 1, clock: () => Date.now() });
+  const generateId = createIdGenerator({ node: 1, clock: () => Date.now() });
   for (let at = 0; at < JOBS; at += 1000) {
     const rows = Array.from({ length: 1000 }, (_, index) => ({
-      id: mint("JOB"),
+      id: generateId("JOB"),
       payload: "1",
       lane: `lane-${(at + index) % LANES}`,
     }));
@@ -46,12 +46,12 @@ it("finds and repairs damage among 200,000 jobs in 5,000 lanes while workers run
   };
   const worker = new WorkerCore(QUEUE, handle, { engine: working, release }, { concurrency: 10 });
 
-  const lost = mint("JOB");
+  const lost = generateId("JOB");
   await engine.command(["HSET", KEY(`job:${lost}`), "state", "pending", "attempts", "0", "payload", "p"]);
-  await engine.command(["ZADD", KEY("g:lane-77:pending"), "0", mint("JOB")]);
+  await engine.command(["ZADD", KEY("g:lane-77:pending"), "0", generateId("JOB")]);
   await engine.command(["HSET", KEY("gactive"), "lane-none", "3"]);
   await engine.command(["RPUSH", KEY("ring"), "lane-gone"]);
-  await engine.command(["RPUSH", KEY(`job:${mint("JOB")}:logs`), "line"]);
+  await engine.command(["RPUSH", KEY(`job:${generateId("JOB")}:logs`), "line"]);
   const wrong = { "row-place": 1, "member-row": 1, "lane-active": 1, "lane-ring": 1, "side-key": 1 };
 
   // Each sample forces a full garbage collection. Memory that grows with the queue shows in any late sample.

@@ -14,7 +14,7 @@ import { startServer } from "../../server/start-server.ts";
 import type { ReplyValue, WireClient } from "../../server/wire-client.ts";
 import { withReason } from "../../support/skip-reason.ts";
 import { act, Calls, Crowd, LONG_MS } from "./blocking-world.ts";
-import { answerOf } from "./native-world.ts";
+import { replyOf } from "./native-world.ts";
 
 const STEPS = 1500;
 const CLOCK = "test:clock";
@@ -64,7 +64,7 @@ describe.skipIf(why !== undefined)(withReason("a blocked client", why), () => {
 
 /** Takes what is there until somebody can wait. */
 async function waitAgain(crowd: Crowd, client: WireClient): ReturnType<Crowd["wait"]> {
-  while (jobsOf(await answerOf(client, q.turn(100))).length > 0);
+  while (jobsOf(await replyOf(client, q.turn(100))).length > 0);
   return await crowd.wait(q.turn(1, "BLOCK", LONG_MS));
 }
 
@@ -81,7 +81,7 @@ function jobsOf(reply: ReplyValue | undefined): ReplyValue[] {
 }
 
 async function play(client: WireClient, source: ActSource, step: Exclude<Step, { kind: "clock" }>): Promise<void> {
-  if (step.kind === "command") return void (await answerOf(client, step.parts));
+  if (step.kind === "command") return void (await replyOf(client, step.parts));
   try {
     source.learn(step, await client.command(...act(step.verb, step.keys, ...step.args)));
   } catch {

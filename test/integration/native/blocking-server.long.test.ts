@@ -7,7 +7,7 @@ import type { WireClient } from "../../server/wire-client.ts";
 import { withReason } from "../../support/skip-reason.ts";
 import { until } from "../../support/until.ts";
 import { Calls, Crowd, idOf, idsOf, LONG_MS } from "./blocking-world.ts";
-import { answerOf, dumpAll } from "./native-world.ts";
+import { dumpAll, replyOf } from "./native-world.ts";
 
 const MODULE = ["--loadmodule", nativeModule()];
 const q = new Calls("q");
@@ -57,11 +57,11 @@ describe.skipIf(why !== undefined)(withReason("a server with blocked clients", w
 
   it("rejects a blocking claim at once on a replica, with too few replicas or with a failing disk", async () => {
     const reader = await (await replica()).client();
-    expect(await answerOf(reader, turn)).toMatch(/^READONLY /);
-    expect(await answerOf(reader, q.turn(1))).toEqual([[], -1, 0, []]);
+    expect(await replyOf(reader, turn)).toMatch(/^READONLY /);
+    expect(await replyOf(reader, q.turn(1))).toEqual([[], -1, 0, []]);
     reader.close();
     await client.command("CONFIG", "SET", "min-replicas-to-write", "5");
-    expect(await answerOf(client, turn)).toMatch(/^NOREPLICAS /);
+    expect(await replyOf(client, turn)).toMatch(/^NOREPLICAS /);
     expect(await crowd.waiting()).toBe(0);
   });
 
@@ -87,7 +87,7 @@ describe.skipIf(why !== undefined)(withReason("a server with blocked clients", w
     await until(async () => (await client.command("EXISTS", q.row(1))) === 1);
     expect(await client.command("HGET", q.row(1), "state")).toBe("pending");
     await client.command("REPLICAOF", "NO", "ONE");
-    expect(idsOf(await answerOf(client, turn))).toEqual([idOf(1)]);
+    expect(idsOf(await replyOf(client, turn))).toEqual([idOf(1)]);
   });
 
   it("fails over to its replica without claiming a job twice", async () => {
@@ -98,7 +98,7 @@ describe.skipIf(why !== undefined)(withReason("a server with blocked clients", w
     expect(await reply).toMatch(/^UNBLOCKED |is closed/);
     await until(async () => String(await heir.command("ROLE")).startsWith("master"));
     const next = await heir.client();
-    const served = answerOf(next, turn);
+    const served = replyOf(next, turn);
     await heir.command(...q.enqueue(1));
     expect(idsOf(await served)).toEqual([idOf(1)]);
     next.close();
@@ -122,11 +122,11 @@ describe.skipIf(why !== undefined)(withReason("a server with blocked clients", w
   it("refuses to unload the module until they leave, and wakes clients after a reload", async () => {
     await client.command(...q.schedule(9, 600_000));
     const { id, reply } = await crowd.wait(turn);
-    expect(await answerOf(client, ["MODULE", "UNLOAD", "trafikey"])).toMatch(/blocked clients/);
+    expect(await replyOf(client, ["MODULE", "UNLOAD", "trafikey"])).toMatch(/blocked clients/);
     await client.command("CLIENT", "UNBLOCK", id);
     await reply;
     // Neither a client nor a timer is left.
-    await until(async () => (await answerOf(client, ["MODULE", "UNLOAD", "trafikey"])) === "OK");
+    await until(async () => (await replyOf(client, ["MODULE", "UNLOAD", "trafikey"])) === "OK");
     await client.command("MODULE", "LOAD", nativeModule());
     const again = await crowd.wait(turn);
     await client.command(...q.enqueue(1));
@@ -144,6 +144,6 @@ describe.skipIf(why !== undefined)(withReason("a server with blocked clients", w
     for (let at = 0; at < 50; at += 1) await round();
     const clients = String(await client.command("CLIENT", "LIST"));
     expect(clients.trim().split("\n")).toHaveLength(1);
-    expect(await answerOf(client, ["MODULE", "UNLOAD", "trafikey"])).toBe("OK");
+    expect(await replyOf(client, ["MODULE", "UNLOAD", "trafikey"])).toBe("OK");
   });
 });

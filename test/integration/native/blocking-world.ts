@@ -6,7 +6,7 @@ import { SCRIPTS } from "../../../src/storage/valkey/scripts.generated.ts";
 import type { TestServer } from "../../server/start-server.ts";
 import type { ReplyValue, WireClient } from "../../server/wire-client.ts";
 import { until } from "../../support/until.ts";
-import { answerOf } from "./native-world.ts";
+import { replyOf } from "./native-world.ts";
 
 /** Longer than any test waits, in ms. */
 export const LONG_MS = "600000";
@@ -96,7 +96,7 @@ export class Crowd {
     this.#clients.push(client);
     const id = String(await client.command("CLIENT", "ID"));
     const before = await this.waiting();
-    const reply = answerOf(client, parts);
+    const reply = replyOf(client, parts);
     await this.untilWaiting(before + 1);
     return { client, id, reply };
   }

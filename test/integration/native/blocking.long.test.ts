@@ -7,7 +7,7 @@ import type { ReplyValue, WireClient } from "../../server/wire-client.ts";
 import { withReason } from "../../support/skip-reason.ts";
 import { until } from "../../support/until.ts";
 import { act, Calls, Crowd, idOf, idsOf, LONG_MS, script } from "./blocking-world.ts";
-import { answerOf, dumpAll } from "./native-world.ts";
+import { dumpAll, replyOf } from "./native-world.ts";
 
 const CLOCK = "test:clock";
 const NOTHING = [[], -1, 0, []];
@@ -273,12 +273,12 @@ describe.skipIf(why !== undefined)(withReason("a blocking claim", why), () => {
     await send(q.enqueue(3));
     expect(idsOf(await reply)).toEqual([idOf(3)]);
     const stale = q.turn(1, "c", 1, idOf(2), 7, "BLOCK", LONG_MS);
-    expect(await answerOf(client, stale)).toEqual([[0, "EMQSTALE complete token mismatch"], -1, 0, []]);
+    expect(await replyOf(client, stale)).toEqual([[0, "EMQSTALE complete token mismatch"], -1, 0, []]);
     const full = q.turn(0, "c", 1, idOf(2), 1, "BLOCK", LONG_MS);
-    expect(await answerOf(client, full)).toEqual(NOTHING);
+    expect(await replyOf(client, full)).toEqual(NOTHING);
     await send(q.enqueue(4), q.enqueue(5));
     const both = q.turn(1, "c", 1, idOf(3), 1, "BLOCK", LONG_MS);
-    expect(idsOf(await answerOf(client, both))).toEqual([idOf(4)]);
+    expect(idsOf(await replyOf(client, both))).toEqual([idOf(4)]);
     expect(await client.command("EXISTS", q.row(3))).toBe(0);
   });
 
@@ -288,21 +288,21 @@ describe.skipIf(why !== undefined)(withReason("a blocking claim", why), () => {
     await send(q.enqueue(1));
     expect(await reply).toEqual([[], -1, 0, [idOf(1), 1, "x", "", "", "", "", ""], 0]);
     await send(act("WPAUSE", q.keys("workers", ""), "worker", "on"));
-    expect(await answerOf(client, q.turn(1, ...told))).toEqual([...NOTHING, 1]);
+    expect(await replyOf(client, q.turn(1, ...told))).toEqual([...NOTHING, 1]);
     await send(act("WPAUSE", q.keys("workers", ""), "worker", "off"));
-    expect(await answerOf(client, q.turn(1, "w", "1", "1000", "1", "[]", "BLOCK", 1))).toEqual([...NOTHING, 0]);
+    expect(await replyOf(client, q.turn(1, "w", "1", "1000", "1", "[]", "BLOCK", 1))).toEqual([...NOTHING, 0]);
   });
 
   it("returns nothing on timeout or CLIENT UNBLOCK", async () => {
-    expect(await answerOf(client, q.claim("BLOCK", 5))).toEqual([]);
-    expect(await answerOf(client, q.bclaim(3, "BLOCK", 5))).toEqual([]);
-    expect(await answerOf(client, q.turn(1, "BLOCK", 5))).toEqual(NOTHING);
+    expect(await replyOf(client, q.claim("BLOCK", 5))).toEqual([]);
+    expect(await replyOf(client, q.bclaim(3, "BLOCK", 5))).toEqual([]);
+    expect(await replyOf(client, q.turn(1, "BLOCK", 5))).toEqual(NOTHING);
     const [over, ended] = [await crowd.wait(turn), await crowd.wait(turn)];
     await send(["CLIENT", "UNBLOCK", over.id], ["CLIENT", "UNBLOCK", ended.id, "ERROR"]);
     expect(await over.reply).toEqual(NOTHING);
     expect(await ended.reply).toMatch(/^UNBLOCKED /);
     // Both may wait again, and the first of them is served.
-    const again = answerOf(over.client, turn);
+    const again = replyOf(over.client, turn);
     await crowd.untilWaiting(1);
     await send(q.enqueue(1));
     expect(idsOf(await again)).toEqual([idOf(1)]);
@@ -310,7 +310,7 @@ describe.skipIf(why !== undefined)(withReason("a blocking claim", why), () => {
 
   it("returns the time until the next due job when a TURN times out", async () => {
     await send(q.schedule(1, 600_000));
-    const [exceptions, dueMs, moved, jobs] = (await answerOf(client, q.turn(1, "BLOCK", 5))) as ReplyValue[];
+    const [exceptions, dueMs, moved, jobs] = (await replyOf(client, q.turn(1, "BLOCK", 5))) as ReplyValue[];
     expect([exceptions, moved, jobs]).toEqual([[], 0, []]);
     expect(dueMs).toBeGreaterThan(0);
     expect(dueMs).toBeLessThanOrEqual(600_000);
@@ -320,7 +320,7 @@ describe.skipIf(why !== undefined)(withReason("a blocking claim", why), () => {
     await send(["MULTI"], turn, claim);
     expect(await client.command("EXEC")).toEqual([NOTHING, []]);
     expect(await client.command("EVAL", "return redis.call(unpack(ARGV))", "0", ...turn)).toEqual(NOTHING);
-    expect(await answerOf(client, q.turn(1, "BLOCK", 0))).toEqual(NOTHING);
+    expect(await replyOf(client, q.turn(1, "BLOCK", 0))).toEqual(NOTHING);
     await send(q.enqueue(1), ["MULTI"], claim);
     expect(idsOf(await client.command("EXEC"))).toEqual([idOf(1)]);
   });
@@ -343,16 +343,16 @@ describe.skipIf(why !== undefined)(withReason("a blocking claim", why), () => {
       "ERR wrong number of arguments for 'EMQ.REAP' command",
     ],
   ])("rejects %j before any write", async (parts, text) => {
-    expect(await answerOf(client, parts)).toBe(text);
+    expect(await replyOf(client, parts)).toBe(text);
     expect(await client.command("DBSIZE")).toBe(0);
   });
 
   it("is not available in scripts", async () => {
     const keys = q.keys("pending", "active", "");
     const text = "ERR wrong number of arguments for 'EMQ.CLAIM' command";
-    expect(await answerOf(client, script("CLAIM", keys, 1000, "BLOCK", 5))).toBe(text);
+    expect(await replyOf(client, script("CLAIM", keys, 1000, "BLOCK", 5))).toBe(text);
     const turnKeys = q.keys("pending", "active", "schedule", "wake", "");
-    expect(await answerOf(client, script("TURN", turnKeys, "w", 1000, 1, "BLOCK", 5))).toMatch(
+    expect(await replyOf(client, script("TURN", turnKeys, "w", 1000, 1, "BLOCK", 5))).toMatch(
       /^ERR EMQ.TURN bad argument /,
     );
   });

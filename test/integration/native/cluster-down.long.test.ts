@@ -5,7 +5,7 @@ import { Queue } from "../../../src/index.ts";
 import { nativeModule, whyNoNative } from "../../server/native-module.ts";
 import { startCluster } from "../../server/start-cluster.ts";
 import { withReason } from "../../support/skip-reason.ts";
-import { answerOf, claimOf, enqueueOf } from "./native-world.ts";
+import { claimOf, enqueueOf, replyOf } from "./native-world.ts";
 
 it.skipIf(whyNoNative()).each(["yes", "no"])(
   withReason("writes nothing while the cluster is down, with cluster-allow-reads-when-down %s", whyNoNative()),
@@ -17,9 +17,9 @@ it.skipIf(whyNoNative()).each(["yes", "no"])(
     onTestFinished(() => client.close());
     const untilState = (state) =>
       expect.poll(() => client.command("CLUSTER", "INFO"), { timeout: 30_000 }).toContain(`cluster_state:${state}`);
-    expect(await answerOf(client, enqueueOf("a"))).toBe(1);
+    expect(await replyOf(client, enqueueOf("a"))).toBe(1);
     await client.command("CONFIG", "SET", "cluster-allow-reads-when-down", allowsReads);
-    expect(await answerOf(client, enqueueOf("b"))).toBe(1);
+    expect(await replyOf(client, enqueueOf("b"))).toBe(1);
     const queues = (["require", "off"] as const).map(
       (native) => new Queue("d", { connection: { url: cluster.url, native, commandTimeoutMs: 2000 } }),
     );
@@ -28,12 +28,12 @@ it.skipIf(whyNoNative()).each(["yes", "no"])(
     await client.command("CLUSTER", "DELSLOTS", "1");
     await untilState("fail");
     const keys = await client.command("DBSIZE");
-    expect(await answerOf(client, enqueueOf("c"))).toMatch(/cluster is down/);
-    expect(await answerOf(client, claimOf("a"))).toMatch(/cluster is down/);
+    expect(await replyOf(client, enqueueOf("c"))).toMatch(/cluster is down/);
+    expect(await replyOf(client, claimOf("a"))).toMatch(/cluster is down/);
     for (const queue of queues) await expect(queue.add("during", {})).rejects.toMatchObject({ retryable: true });
     expect(await client.command("DBSIZE")).toBe(keys);
     await client.command("CLUSTER", "ADDSLOTS", "1");
     await untilState("ok");
-    expect(await answerOf(client, enqueueOf("c"))).toBe(1);
+    expect(await replyOf(client, enqueueOf("c"))).toBe(1);
   },
 );

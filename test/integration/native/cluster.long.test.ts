@@ -9,7 +9,7 @@ import { startCluster, type TestCluster } from "../../server/start-cluster.ts";
 import type { TestServer } from "../../server/start-server.ts";
 import { withReason } from "../../support/skip-reason.ts";
 import { openEngine } from "../valkey/setup-engine.ts";
-import { answerOf, claimOf, enqueueOf } from "./native-world.ts";
+import { claimOf, enqueueOf, replyOf } from "./native-world.ts";
 
 const VERSION_KEY = "{emq}:version";
 const VERSION_SLOT = slot(VERSION_KEY);
@@ -39,17 +39,17 @@ describe.skipIf(why !== undefined)(withReason("the native module on a cluster", 
     const [here, there] = await Promise.all([owner.client(), to.client()]);
     onTestFinished(() => [here, there].forEach((client) => void client.close()));
     for (const call of [enqueueOf(queue), claimOf(queue), counts]) {
-      expect(await answerOf(there, call)).toBe(`MOVED ${place} 127.0.0.1:${owner.port}`);
+      expect(await replyOf(there, call)).toBe(`MOVED ${place} 127.0.0.1:${owner.port}`);
     }
     expect(await here.command(...enqueueOf(queue))).toBe(1);
     await there.command("CLUSTER", "SETSLOT", place, "IMPORTING", await cluster.idOf(owner));
     await here.command("CLUSTER", "SETSLOT", place, "MIGRATING", await cluster.idOf(to));
     // The base key never exists, so no act of several keys finds all of them on either side.
-    expect(await answerOf(here, claimOf(queue))).toMatch(/^TRYAGAIN /);
+    expect(await replyOf(here, claimOf(queue))).toMatch(/^TRYAGAIN /);
     await there.command("ASKING");
-    expect(await answerOf(there, claimOf(queue))).toMatch(/^TRYAGAIN /);
+    expect(await replyOf(there, claimOf(queue))).toMatch(/^TRYAGAIN /);
     const next = "JOB0Nb1VTbfnu5";
-    expect(await answerOf(here, enqueueOf(queue, next))).toMatch(/^TRYAGAIN /);
+    expect(await replyOf(here, enqueueOf(queue, next))).toMatch(/^TRYAGAIN /);
     await here.command("CLUSTER", "SETSLOT", place, "STABLE");
     await there.command("CLUSTER", "SETSLOT", place, "STABLE");
     expect(await here.command("EXISTS", `emq:{${queue}}:job:${next}`)).toBe(0);
@@ -59,14 +59,14 @@ describe.skipIf(why !== undefined)(withReason("the native module on a cluster", 
   it("verifies the version on every node, caches it where the key is remote, and never writes it there", async () => {
     const { owner, others } = await setup();
     expect(await owner.command("SET", VERSION_KEY, OWN)).toBe("OK");
-    const refusal = `EMQFENCE wire version is ${OTHER}, this server speaks ${OWN}`;
+    const rejection = `EMQFENCE wire version is ${OTHER}, this server speaks ${OWN}`;
     for (const node of others) {
-      await expect(node.command("EMQ.FENCE", "0", OTHER)).rejects.toThrow(refusal);
+      await expect(node.command("EMQ.FENCE", "0", OTHER)).rejects.toThrow(rejection);
       expect(await verdictOf(node)).toBe("0");
       expect(await node.command("EMQ.FENCE", "0", OWN)).toBe("OK");
       expect(await verdictOf(node)).toBe("1");
       // Whoever comes with another version does not turn the yes into a no.
-      await expect(node.command("EMQ.FENCE", "0", OTHER)).rejects.toThrow(refusal);
+      await expect(node.command("EMQ.FENCE", "0", OTHER)).rejects.toThrow(rejection);
       expect(await verdictOf(node)).toBe("1");
       expect(await node.command(...enqueueOf(await queueOn(node)))).toBe(1);
       expect(await node.command("DBSIZE")).toBe(2);
@@ -85,11 +85,11 @@ describe.skipIf(why !== undefined)(withReason("the native module on a cluster", 
   it("rejects commands on the owning node if the protocol version differs", async () => {
     const { owner } = await setup();
     await owner.command("SET", VERSION_KEY, OTHER);
-    const refusal = `EMQFENCE wire version is ${OTHER}, this server speaks ${OWN}`;
+    const rejection = `EMQFENCE wire version is ${OTHER}, this server speaks ${OWN}`;
     // Whoever asks, and were it with the version that stands, lets the node read it.
-    await expect(owner.command("EMQ.FENCE", "0", OTHER)).rejects.toThrow(refusal);
+    await expect(owner.command("EMQ.FENCE", "0", OTHER)).rejects.toThrow(rejection);
     const queue = await queueOn(owner);
-    await expect(owner.command(...enqueueOf(queue))).rejects.toThrow(refusal);
+    await expect(owner.command(...enqueueOf(queue))).rejects.toThrow(rejection);
     expect(await owner.command("DBSIZE")).toBe(1);
   }, 60_000);
 

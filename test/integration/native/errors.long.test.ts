@@ -9,7 +9,7 @@ import { nativeModule, whyNoNative } from "../../server/native-module.ts";
 import { startReplica, startServer, type TestServer } from "../../server/start-server.ts";
 import type { ReplyValue, WireClient } from "../../server/wire-client.ts";
 import { withReason } from "../../support/skip-reason.ts";
-import { answerOf, claimOf, completeOf, dumpAll, enqueueOf, ID } from "./native-world.ts";
+import { claimOf, completeOf, dumpAll, enqueueOf, ID, replyOf } from "./native-world.ts";
 
 const MODULE = ["--loadmodule", nativeModule()];
 const LAYOUT = "ERR EMQ.ENQUEUE keys do not match the wire-4 layout";
@@ -45,7 +45,7 @@ describe.skipIf(why !== undefined)(withReason("the native module", why), () => {
     ["another beginning", "mq:{a}:job:JOB0Nb1VTbfnu4", "mq:{a}:pending"],
     ["no colon behind the name", "emq:{a}job:JOB0Nb1VTbfnu4", "emq:{a}pending"],
   ])("rejects keys with %s, and writes nothing", async (_, row, pending) => {
-    expect(await answerOf(client, ["EMQ.ENQUEUE", "2", row, pending, ID, "x"])).toBe(LAYOUT);
+    expect(await replyOf(client, ["EMQ.ENQUEUE", "2", row, pending, ID, "x"])).toBe(LAYOUT);
     expect(await client.command("DBSIZE")).toBe(0);
   });
 
@@ -60,28 +60,28 @@ describe.skipIf(why !== undefined)(withReason("the native module", why), () => {
     [["EMQ.FENCE", "0"], "ERR wrong number of arguments for 'EMQ.FENCE' command"],
     [["EMQ.FENCE", "1", "echomq:4.0.0"], "ERR EMQ.FENCE takes 0 keys"],
   ])("rejects %j with its own message", async (parts, text) => {
-    expect(await answerOf(client, parts)).toBe(text);
+    expect(await replyOf(client, parts)).toBe(text);
     expect(await client.command("DBSIZE")).toBe(0);
   });
 
   it("checks the protocol version right after the key layout, and sets it on an empty server", async () => {
     const fence = "EMQFENCE wire version is echomq:3.0.0, this server speaks echomq:4.0.0";
     await client.command("SET", "{emq}:version", "echomq:3.0.0");
-    expect(await answerOf(client, enqueueOf("a", "ORG0Nb1VTbfnu4"))).toBe(fence);
-    expect(await answerOf(client, enqueueOf(""))).toBe(LAYOUT);
-    expect(await answerOf(client, ["EMQ.FENCE", "0", "echomq:4.0.0"])).toBe(fence);
+    expect(await replyOf(client, enqueueOf("a", "ORG0Nb1VTbfnu4"))).toBe(fence);
+    expect(await replyOf(client, enqueueOf(""))).toBe(LAYOUT);
+    expect(await replyOf(client, ["EMQ.FENCE", "0", "echomq:4.0.0"])).toBe(fence);
     await client.command("FLUSHALL");
-    expect(await answerOf(client, ["EMQ.FENCE", "0", "echomq:4.0.0"])).toBe("OK");
-    expect(await answerOf(client, ["EMQ.FENCE", "0", "echomq:3.0.0"])).toBe(fence);
+    expect(await replyOf(client, ["EMQ.FENCE", "0", "echomq:4.0.0"])).toBe("OK");
+    expect(await replyOf(client, ["EMQ.FENCE", "0", "echomq:3.0.0"])).toBe(fence);
     expect(await client.command("DBSIZE")).toBe(0);
-    expect(await answerOf(client, enqueueOf("a"))).toBe(1);
+    expect(await replyOf(client, enqueueOf("a"))).toBe(1);
     expect(await client.command("GET", "{emq}:version")).toBe("echomq:4.0.0");
     await client.command("FLUSHALL");
   });
 
   it("rejects a key of the wrong type, and writes nothing", async () => {
     await client.command("SET", "emq:{a}:pending", "foreign");
-    expect(await answerOf(client, enqueueOf("a"))).toMatch(/^WRONGTYPE /);
+    expect(await replyOf(client, enqueueOf("a"))).toMatch(/^WRONGTYPE /);
     expect(await client.command("EXISTS", `emq:{a}:job:${ID}`)).toBe(0);
     await client.command("FLUSHALL");
   });
@@ -91,41 +91,41 @@ describe.skipIf(why !== undefined)(withReason("the native module", why), () => {
     await client.command(...claimOf("a"));
     await client.command("CONFIG", "SET", "maxmemory", "1");
     const id = "JOB0Nb1VTbfnu5";
-    expect(await answerOf(client, enqueueOf("a", id))).toMatch(/^OOM /);
+    expect(await replyOf(client, enqueueOf("a", id))).toMatch(/^OOM /);
     expect(await client.command("EXISTS", `emq:{a}:job:${id}`)).toBe(0);
-    expect(await answerOf(client, completeOf("a"))).toBe(1);
+    expect(await replyOf(client, completeOf("a"))).toBe(1);
     await client.command("CONFIG", "SET", "maxmemory", "0");
-    expect(await answerOf(client, enqueueOf("a", id))).toBe(1);
+    expect(await replyOf(client, enqueueOf("a", id))).toBe(1);
     await client.command("FLUSHALL");
   });
 
   it("rejects writes with too few replicas, and accepts them once none is required", async () => {
-    expect(await answerOf(client, enqueueOf("a"))).toBe(1);
+    expect(await replyOf(client, enqueueOf("a"))).toBe(1);
     await client.command("CONFIG", "SET", "min-replicas-to-write", "1");
-    expect(await answerOf(client, claimOf("a"))).toMatch(/^NOREPLICAS /);
+    expect(await replyOf(client, claimOf("a"))).toMatch(/^NOREPLICAS /);
     expect(await client.command("ZCARD", "emq:{a}:active")).toBe(0);
     await client.command("CONFIG", "SET", "min-replicas-to-write", "0");
-    expect(await answerOf(client, claimOf("a"))).toEqual([ID, "x", 1]);
+    expect(await replyOf(client, claimOf("a"))).toEqual([ID, "x", 1]);
     await client.command("FLUSHALL");
   });
 
   it("rejects writes with the server's error while snapshots fail, and accepts them after one succeeds", async () => {
     await client.command("CONFIG", "SET", "save", "3600 1");
     const [, folder] = (await client.command("CONFIG", "GET", "dir")) as [string, string];
-    expect(await answerOf(client, enqueueOf("a"))).toBe(1);
+    expect(await replyOf(client, enqueueOf("a"))).toBe(1);
     // A snapshot to a name that is a folder cannot be put into its place.
     await client.command("CONFIG", "SET", "dbfilename", "taken");
     mkdirSync(join(folder, "taken"));
     await client.command("BGSAVE");
     await expect.poll(() => client.command("INFO", "persistence")).toMatch(/rdb_last_bgsave_status:err/);
     const before = await dumpAll(client);
-    expect(await answerOf(client, claimOf("a"))).toMatch(/^MISCONF /);
-    expect(await answerOf(client, enqueueOf("b"))).toMatch(/^MISCONF /);
+    expect(await replyOf(client, claimOf("a"))).toMatch(/^MISCONF /);
+    expect(await replyOf(client, enqueueOf("b"))).toMatch(/^MISCONF /);
     expect(await dumpAll(client)).toEqual(before);
     rmdirSync(join(folder, "taken"));
     await client.command("BGSAVE");
     await expect.poll(() => client.command("INFO", "persistence")).toMatch(/rdb_last_bgsave_status:ok/);
-    expect(await answerOf(client, claimOf("a"))).toEqual([ID, "x", 1]);
+    expect(await replyOf(client, claimOf("a"))).toEqual([ID, "x", 1]);
     await client.command("CONFIG", "SET", "save", "");
     await client.command("FLUSHALL");
   }, 120_000);
@@ -135,9 +135,9 @@ describe.skipIf(why !== undefined)(withReason("the native module", why), () => {
     const replica = await startReplica(server, { args: MODULE });
     const reader = await replica.client();
     try {
-      expect(await answerOf(reader, claimOf("a"))).toMatch(/^READONLY /);
+      expect(await replyOf(reader, claimOf("a"))).toMatch(/^READONLY /);
       const counts = ["EMQ.COUNTS", "2", "emq:{a}:", "emq:{a}:pending"];
-      expect(await answerOf(reader, counts)).toEqual(await answerOf(client, counts));
+      expect(await replyOf(reader, counts)).toEqual(await replyOf(client, counts));
     } finally {
       reader.close();
       await replica.stop();
@@ -148,7 +148,7 @@ describe.skipIf(why !== undefined)(withReason("the native module", why), () => {
   it("delays writes during a write pause instead of rejecting them", async () => {
     await client.command("CLIENT", "PAUSE", "60000", "WRITE");
     const other = await server.client();
-    const waiting = answerOf(other, enqueueOf("a"));
+    const waiting = replyOf(other, enqueueOf("a"));
     expect(await client.command("EXISTS", `emq:{a}:job:${ID}`)).toBe(0);
     await client.command("CLIENT", "UNPAUSE");
     expect(await waiting).toBe(1);
@@ -162,9 +162,9 @@ describe.skipIf(why !== undefined)(withReason("the native module", why), () => {
     await client.command("ACL", "SETUSER", "worker", "on", ">secret", "resetkeys", "~emq:{a}:*", "-@all", "+@echomq");
     const worker = await server.client();
     await worker.command("AUTH", "worker", "secret");
-    expect(await answerOf(worker, enqueueOf("a"))).toBe(1);
-    expect(await answerOf(worker, enqueueOf("b"))).toMatch(/^NOPERM /);
-    expect(await answerOf(worker, ["GET", "x"])).toMatch(/^NOPERM /);
+    expect(await replyOf(worker, enqueueOf("a"))).toBe(1);
+    expect(await replyOf(worker, enqueueOf("b"))).toMatch(/^NOPERM /);
+    expect(await replyOf(worker, ["GET", "x"])).toMatch(/^NOPERM /);
     worker.close();
     await client.command("FLUSHALL");
   });
@@ -181,11 +181,11 @@ describe.skipIf(why !== undefined)(withReason("the native module", why), () => {
     await client.command("ACL", "SETUSER", "reader", "on", ">secret", "resetkeys", "%R~emq:{a}:*", "-@all", "+@echomq");
     const reader = await server.client();
     await reader.command("AUTH", "reader", "secret");
-    expect(await answerOf(reader, counts)).toEqual(await answerOf(client, counts));
-    expect(await answerOf(reader, enqueueOf("a"))).toMatch(/^NOPERM /);
+    expect(await replyOf(reader, counts)).toEqual(await replyOf(client, counts));
+    expect(await replyOf(reader, enqueueOf("a"))).toMatch(/^NOPERM /);
     await client.command("ACL", "SETUSER", "reader", "~emq:{a}:*", "-@all", "+@read");
-    expect(await answerOf(reader, counts)).toEqual(await answerOf(client, counts));
-    expect(await answerOf(reader, enqueueOf("a"))).toMatch(/^NOPERM /);
+    expect(await replyOf(reader, counts)).toEqual(await replyOf(client, counts));
+    expect(await replyOf(reader, enqueueOf("a"))).toMatch(/^NOPERM /);
     expect(await client.command("DBSIZE")).toBe(0);
     reader.close();
   });
@@ -205,9 +205,9 @@ describe.skipIf(why !== undefined)(withReason("the native module", why), () => {
 
   it("can be unloaded and loaded again", async () => {
     expect(await client.command("MODULE", "UNLOAD", "trafikey")).toBe("OK");
-    expect(await answerOf(client, enqueueOf("a"))).toMatch(/unknown command/);
+    expect(await replyOf(client, enqueueOf("a"))).toMatch(/unknown command/);
     expect(await client.command("MODULE", "LOAD", nativeModule())).toBe("OK");
-    expect(await answerOf(client, enqueueOf("a"))).toBe(1);
+    expect(await replyOf(client, enqueueOf("a"))).toBe(1);
     await client.command("FLUSHALL");
   });
 });

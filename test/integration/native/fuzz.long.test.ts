@@ -67,7 +67,7 @@ describe.skipIf(why !== undefined)(withReason("the native module under fuzzing",
         const args = Array.from({ length: Math.floor(random() * 8) }, () => pick(random() < 0.8 ? WORDS : ODD));
         const keys = keysOf(verb, args, random, pick);
         const before = await client.command("DEBUG", "DIGEST");
-        const error = await refusalOf(client, [`EMQ.${verb}`, String(keys.length), ...keys, ...args]);
+        const error = await rejectionOf(client, [`EMQ.${verb}`, String(keys.length), ...keys, ...args]);
         if (error === undefined) continue;
         refused += 1;
         // A fault of the module itself would be one of its acts that met what it does not reckon with.
@@ -99,7 +99,7 @@ describe.skipIf(why !== undefined)(withReason("the native module under fuzzing",
     const call = fc.tuple(fc.constantFrom(...Object.keys(VERBS), "FENCE"), fc.array(word, { maxLength: 30 }));
     const property = fc.asyncProperty(call, async ([verb, words]) => {
       const before = [await client.command("DEBUG", "DIGEST"), await client.command("DBSIZE")];
-      const error = await refusalOf(client, [`EMQ.${verb}`, ...words]);
+      const error = await rejectionOf(client, [`EMQ.${verb}`, ...words]);
       if (error === undefined) return;
       expect(error).not.toContain("fault of the module");
       expect([await client.command("DEBUG", "DIGEST"), await client.command("DBSIZE")]).toEqual(before);
@@ -124,7 +124,7 @@ function keysOf(
   return keys.map((key, place) => (place === at ? pick(["emq:{p}:pending", "emq:{}:", "", `${key}x`]) : key));
 }
 
-async function refusalOf(client: WireClient, parts: readonly string[]): Promise<string | undefined> {
+async function rejectionOf(client: WireClient, parts: readonly string[]): Promise<string | undefined> {
   try {
     await client.command(...parts);
     return undefined;

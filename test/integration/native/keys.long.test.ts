@@ -8,7 +8,7 @@ import { nativeModule, whyNoNative } from "../../server/native-module.ts";
 import { startServer, type TestServer } from "../../server/start-server.ts";
 import type { ReplyValue, WireClient } from "../../server/wire-client.ts";
 import { withReason } from "../../support/skip-reason.ts";
-import { answerOf, dumpAll, type Head, ID, nativeHead, scriptHead } from "./native-world.ts";
+import { dumpAll, type Head, ID, nativeHead, replyOf, scriptHead } from "./native-world.ts";
 
 const B = "emq:{q}:";
 const ROW = `${B}job:${ID}`;
@@ -108,7 +108,7 @@ describe.skipIf(why !== undefined)(withReason("the native module's key access", 
 
   /** The answer to a turn; of an error by script without the place in it. */
   async function turn(head: Head, args: readonly string[]): Promise<ReplyValue> {
-    const reply = await answerOf(client, [...head("TURN"), String(TURN_KEYS.length), ...TURN_KEYS, ...args]);
+    const reply = await replyOf(client, [...head("TURN"), String(TURN_KEYS.length), ...TURN_KEYS, ...args]);
     return typeof reply === "string" ? reply.replace(/ script: .*$/, "") : reply;
   }
 });

@@ -5,7 +5,7 @@ import { nativeModule, whyNoNative } from "../../server/native-module.ts";
 import { type ServerOptions, startReplica, startServer, type TestServer } from "../../server/start-server.ts";
 import type { WireClient } from "../../server/wire-client.ts";
 import { withReason } from "../../support/skip-reason.ts";
-import { answerOf, claimOf, dumpAll, enqueueOf, ID, playActs } from "./native-world.ts";
+import { claimOf, dumpAll, enqueueOf, ID, playActs, replyOf } from "./native-world.ts";
 
 const STEPS = 600;
 const MODULE = ["--loadmodule", nativeModule()];
@@ -64,7 +64,7 @@ describe.skipIf(why !== undefined)(withReason("keys written by the native module
       .toMatch(/role:master[\s\S]*slave0:[^\r]*state=online/);
     await same(replica, expected);
     await expect.poll(() => server.command("INFO", "replication"), { timeout: 60_000 }).toContain("role:slave");
-    expect(await answerOf(client, enqueueOf("after"))).toMatch(/^READONLY /);
+    expect(await replyOf(client, enqueueOf("after"))).toMatch(/^READONLY /);
     const next = await replica.client();
     onTestFinished(() => next.close());
     expect(await next.command(...enqueueOf("after"))).toBe(1);

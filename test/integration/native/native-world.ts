@@ -28,7 +28,7 @@ export function completeOf(queue: string, id: string = ID): string[] {
 }
 
 /** The reply, or the text of the refusal. */
-export async function answerOf(client: WireClient, parts: readonly string[]): Promise<ReplyValue> {
+export async function replyOf(client: WireClient, parts: readonly string[]): Promise<ReplyValue> {
   try {
     return await client.command(...parts);
   } catch (error) {

@@ -44,8 +44,8 @@ it.each(["always", "everysec", "no"] as const)(
     ];
     const outcomes = await Promise.allSettled(calls);
     expect(outcomes.map(({ status }) => status)).toContain("rejected");
-    const refusals = outcomes.flatMap((outcome) => (outcome.status === "rejected" ? [String(outcome.reason)] : []));
-    for (const refusal of refusals) expect(refusal).toMatch(/MISCONF /);
+    const rejections = outcomes.flatMap((outcome) => (outcome.status === "rejected" ? [String(outcome.reason)] : []));
+    for (const rejection of rejections) expect(rejection).toMatch(/MISCONF /);
     expect(await client.command("GET", "a")).toBe("1");
     expect(await client.command("EXISTS", "list")).toBe(0);
     files.plan = () => undefined;

@@ -119,7 +119,7 @@ describe("clients blocked on a group", () => {
       ["SET", "s", "x"],
       "WRONGTYPE Operation against a key holding the wrong kind of value",
     ],
-  ])("are unblocked when %s, while plain stream readers stay blocked", async (_, command, refusal) => {
+  ])("are unblocked when %s, while plain stream readers stay blocked", async (_, command, rejection) => {
     const { writer, wait, blocked } = await setup();
     await writer.command("XGROUP", "CREATE", "s", "g", "$", "MKSTREAM");
     await writer.command("XGROUP", "CREATE", "s", "other", "$");
@@ -128,7 +128,7 @@ describe("clients blocked on a group", () => {
       ["XREAD", "BLOCK", "0", "STREAMS", "s", "$"],
     );
     await writer.command(...command);
-    expect(await waits[0]).toBe(refusal);
+    expect(await waits[0]).toBe(rejection);
     await blocked(1);
   });
 });

@@ -160,8 +160,8 @@ describe.each(LIBRARIES)("a supplied %s client", (_name, make) => {
     const client = await setup({ protocol: 2 });
     await client.subscribe("mine");
     const engine = openEngine({ connection: client });
-    const refusal = { code: "invalid_connection", message: expect.stringContaining("subscribed") };
-    expect(await errorOf(engine.ready())).toMatchObject(refusal);
-    expect(await errorOf(engine.command(["PING"]))).toMatchObject(refusal);
+    const rejection = { code: "invalid_connection", message: expect.stringContaining("subscribed") };
+    expect(await errorOf(engine.ready())).toMatchObject(rejection);
+    expect(await errorOf(engine.command(["PING"]))).toMatchObject(rejection);
   });
 });

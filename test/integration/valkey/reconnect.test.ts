@@ -94,8 +94,8 @@ describe.each(WAYS)("connections with %s", (_name, way) => {
     onTestFinished(() => late.stop());
     await ready;
     expect(engine.state).toBe("ready");
-    const refusals = ports.logger.messages("warn").filter((line) => line.includes("ECONNREFUSED"));
-    expect([refusals.length, ports.logger.messages("info").length]).toEqual([1, 1]);
+    const rejections = ports.logger.messages("warn").filter((line) => line.includes("ECONNREFUSED"));
+    expect([rejections.length, ports.logger.messages("info").length]).toEqual([1, 1]);
   });
 
   it("reload a script after a server restart", async () => {

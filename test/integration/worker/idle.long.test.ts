@@ -75,18 +75,18 @@ describe.each([
       const after = await sentTo(test);
       const { commands } = proxy;
       const elapsedMs = performance.now() - startedAt;
-      const beats = elapsedMs / beatMs;
+      const heartbeats = elapsedMs / beatMs;
       const [acts, parks] = [after.acts - before.acts, after.parks - before.parks];
-      console.log(`${beats.toFixed(1)} beats: ${acts} acts, ${parks} parks, ${commands} commands`);
+      console.log(`${heartbeats.toFixed(1)} beats: ${acts} acts, ${parks} parks, ${commands} commands`);
       expect(acts).toBeGreaterThan(1);
       // An act that the event loop was late for is followed by one in time, and the edges may cut one off.
-      expect(acts).toBeLessThanOrEqual(beats + 3);
-      expect(parks).toBeLessThanOrEqual(beats / 15 + 2);
+      expect(acts).toBeLessThanOrEqual(heartbeats + 3);
+      expect(parks).toBeLessThanOrEqual(heartbeats / 15 + 2);
       // No socket is opened meanwhile, and nothing else is sent but pings.
       expect(after.sockets).toBe(before.sockets);
       // One command may have passed the proxy just before counting began.
       expect(commands + 1).toBeGreaterThanOrEqual(acts + parks);
-      expect(commands).toBeLessThanOrEqual(1.2 * beats + 5 + after.sockets * (elapsedMs / PING_MS + 1));
+      expect(commands).toBeLessThanOrEqual(1.2 * heartbeats + 5 + after.sockets * (elapsedMs / PING_MS + 1));
     },
   );
 });

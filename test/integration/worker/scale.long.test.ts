@@ -50,11 +50,13 @@ describe("a thousand queues in one process", () => {
     await pause(3000);
     const after = await counted();
     // The beat is a second; an act that was late is followed by one in time, and the edges may cut one off.
-    const beats = (performance.now() - startedAt) / 1000 + 2;
-    console.log(`acts ${after.acts - before.acts}, parks ${after.parks - before.parks} in ${beats.toFixed(1)} beats`);
+    const heartbeats = (performance.now() - startedAt) / 1000 + 2;
+    console.log(
+      `acts ${after.acts - before.acts}, parks ${after.parks - before.parks} in ${heartbeats.toFixed(1)} beats`,
+    );
     expect(after.acts - before.acts).toBeGreaterThan(1000);
-    expect(after.acts - before.acts).toBeLessThanOrEqual(beats * 1000);
-    expect(after.parks - before.parks).toBeLessThanOrEqual((beats / 5 + 1) * GROUPS);
+    expect(after.acts - before.acts).toBeLessThanOrEqual(heartbeats * 1000);
+    expect(after.parks - before.parks).toBeLessThanOrEqual((heartbeats / 5 + 1) * GROUPS);
     // One job wakes its own worker only.
     const queues = names.slice(0, JOBS).map((name) => new Queue(name, { connection: setup.engine }));
     const addedAt = performance.now();

@@ -408,11 +408,11 @@ describe("workers", () => {
   it("are listed with the most recently seen first", async () => {
     const { run, runJson, jobs } = setupStore();
     expect((await run(["workers", "mail"])).out).toBe("no workers found for this queue\n");
-    const ask = (worker: string, concurrency: number, names?: readonly string[]) =>
+    const send = (worker: string, concurrency: number, names?: readonly string[]) =>
       jobs.turn("mail", { worker, leaseMs: 1, want: 0, presence: { beatMs: 1000, concurrency, names } });
-    await ask("host:1:a", 4, ["welcome", "digest"]);
+    await send("host:1:a", 4, ["welcome", "digest"]);
     await new Promise((resolve) => setTimeout(resolve, 2));
-    await ask("host:2:b", 20);
+    await send("host:2:b", 20);
     const lines = (await run(["workers", "mail"])).out.trimEnd().split("\n");
     expect(lines[0]).toMatch(/^host:2:b {2}last seen \d{4}-\S+Z {2}20 at once {2}all names$/);
     expect(lines[1]).toMatch(/^host:1:a {2}last seen \d{4}-\S+Z {2}4 at once {2}welcome, digest$/);
@@ -427,20 +427,20 @@ describe("workers", () => {
 
   it("can be paused individually from their next claim on, and resumed", async () => {
     const { run, runJson, jobs } = setupStore();
-    const ask = async (worker: string) =>
+    const send = async (worker: string) =>
       await jobs.turn("mail", { worker, leaseMs: 1, want: 1, presence: { beatMs: 1000, concurrency: 1 } });
-    await ask("host:1:a");
-    await ask("host:2:b");
+    await send("host:1:a");
+    await send("host:2:b");
     const paused = await run(["workers", "mail", "--pause", "host:1:a"]);
     expect(paused).toEqual({ code: 0, out: "ok  host:1:a is paused\n", err: "" });
     expect((await run(["workers", "mail"])).out).toMatch(/^host:1:a .* {2}paused$/m);
-    expect([(await ask("host:1:a")).isPaused, (await ask("host:2:b")).isPaused]).toEqual([true, false]);
+    expect([(await send("host:1:a")).isPaused, (await send("host:2:b")).isPaused]).toEqual([true, false]);
     expect(await runJson(["workers", "mail", "--pause", "host:1:a"])).toMatchObject({
       code: 0,
       json: { queue: "mail", outcome: "unchanged" },
     });
     expect((await run(["workers", "mail", "--resume", "host:1:a"])).out).toBe("ok  host:1:a was resumed\n");
-    expect((await ask("host:1:a")).isPaused).toBe(false);
+    expect((await send("host:1:a")).isPaused).toBe(false);
     expect(await runJson(["workers", "mail", "--pause", "host:9:z"])).toMatchObject({
       code: 1,
       json: { outcome: "gone" },

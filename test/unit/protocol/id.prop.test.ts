@@ -3,7 +3,7 @@
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { decodeId, encodeId, hash32, idParts, isValidId, parseId } from "../../../src/protocol/id.ts";
-import { refusalOf } from "./rejection.ts";
+import { rejectionOf } from "./rejection.ts";
 
 const DIGITS = "0123456789ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz";
 const VALUE_MAX = 2n ** 63n - 1n;
@@ -65,7 +65,7 @@ describe("branded IDs", () => {
           const legal = at < 3 ? /^[A-Z]$/ : /^[0-9A-Za-z]$/;
           const good = legal.test(other) && numberOf(changed.slice(3)) <= VALUE_MAX;
           expect(isValidId(changed)).toBe(good);
-          if (!good) expect(refusalOf(() => decodeId(changed)).code).toBe("invalid_id");
+          if (!good) expect(rejectionOf(() => decodeId(changed)).code).toBe("invalid_id");
         },
       ),
       { numRuns: 1000 },

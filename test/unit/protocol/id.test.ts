@@ -12,7 +12,7 @@ import {
   isValidId,
   parseId,
 } from "../../../src/protocol/id.ts";
-import { refusalOf } from "./rejection.ts";
+import { rejectionOf } from "./rejection.ts";
 import { createXorshift } from "./xorshift.ts";
 
 /** Number, payload, hash32, and milliseconds since 2024, node and sequence. */
@@ -88,7 +88,7 @@ describe("encodeId and decodeId", () => {
   it.each([2n ** 63n, -1n, 2n ** 64n, -1, 0.5, Number.NaN, 2 ** 53, Number.POSITIVE_INFINITY, "0", undefined, null])(
     "reject %s as a number",
     (value) => {
-      expect(refusalOf(() => encodeId("USR", value as bigint))).toMatchObject({
+      expect(rejectionOf(() => encodeId("USR", value as bigint))).toMatchObject({
         code: "invalid_id",
         details: { fault: "range" },
       });
@@ -98,7 +98,7 @@ describe("encodeId and decodeId", () => {
   it.each(["usr", "US", "USER", "U5R", "", "ÄBC", "US\n", "USR\n", undefined, 123, null])(
     "reject %j as a namespace",
     (namespace) => {
-      expect(refusalOf(() => encodeId(namespace as string, 1n))).toMatchObject({
+      expect(rejectionOf(() => encodeId(namespace as string, 1n))).toMatchObject({
         code: "invalid_id",
         details: { fault: "namespace" },
       });
@@ -106,7 +106,7 @@ describe("encodeId and decodeId", () => {
   );
 
   it("validate the number before the namespace", () => {
-    expect(refusalOf(() => encodeId("usr", 2n ** 63n))).toMatchObject({ details: { fault: "range" } });
+    expect(rejectionOf(() => encodeId("usr", 2n ** 63n))).toMatchObject({ details: { fault: "range" } });
   });
 
   it("round-trip the numbers of a xorshift sequence", () => {
@@ -136,24 +136,24 @@ describe("an invalid ID", () => {
   it.each(FAULTS)("%j fails on %s", (id, fault) => {
     expect(parseId(id)).toEqual({ error: fault });
     expect(isValidId(id)).toBe(false);
-    expect(refusalOf(() => decodeId(id))).toMatchObject({
+    expect(rejectionOf(() => decodeId(id))).toMatchObject({
       code: "invalid_id",
       retryable: false,
       details: { id, fault },
     });
-    expect(refusalOf(() => assertValidId(id)).message).toContain("generate IDs with createIdGenerator");
+    expect(rejectionOf(() => assertValidId(id)).message).toContain("generate IDs with createIdGenerator");
   });
 
   it("fails by length when it is neither text nor bytes", () => {
     for (const id of NO_IDS) {
       expect(parseId(id)).toEqual({ error: "length" });
       expect(isValidId(id)).toBe(false);
-      expect(refusalOf(() => decodeId(id as string)).code).toBe("invalid_id");
+      expect(rejectionOf(() => decodeId(id as string)).code).toBe("invalid_id");
     }
   });
 
   it("is truncated in the message", () => {
-    expect(refusalOf(() => decodeId("x".repeat(100_000))).message.length).toBeLessThan(200);
+    expect(rejectionOf(() => decodeId("x".repeat(100_000))).message.length).toBeLessThan(200);
   });
 });
 
@@ -192,7 +192,7 @@ describe("the parts of an ID", () => {
 
   it("are rejected for a malformed ID", () => {
     for (const read of [idParts, idTime, hash32, decodeId]) {
-      expect(refusalOf(() => read("USRzzzzzzzzzzz")).code).toBe("invalid_id");
+      expect(rejectionOf(() => read("USRzzzzzzzzzzz")).code).toBe("invalid_id");
     }
   });
 });

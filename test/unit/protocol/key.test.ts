@@ -12,7 +12,7 @@ import {
   reserveKey,
   splitQueueKey,
 } from "../../../src/protocol/key.ts";
-import { refusalOf } from "./rejection.ts";
+import { rejectionOf } from "./rejection.ts";
 
 const utf8 = (text: string) => new TextEncoder().encode(text);
 const NOT_TEXT = [undefined, null, 5, true, {}, [], ["orders"], Symbol("q"), () => "orders"];
@@ -77,13 +77,13 @@ describe("jobKey", () => {
   it.each(["", "JOB", "JOB1", "job0Nb1VTbfnu4", "JOB0Nb1VTbfnu!", "USRzzzzzzzzzzz", "JOB0Nb1VTbfnu4:logs"])(
     "rejects the malformed ID %j",
     (id) => {
-      expect(refusalOf(() => jobKey("orders", id)).code).toBe("invalid_id");
-      expect(refusalOf(() => jobKey(utf8("orders"), utf8(id))).code).toBe("invalid_id");
+      expect(rejectionOf(() => jobKey("orders", id)).code).toBe("invalid_id");
+      expect(rejectionOf(() => jobKey(utf8("orders"), utf8(id))).code).toBe("invalid_id");
     },
   );
 
   it("rejects an ID that is not a string", () => {
-    for (const id of NOT_TEXT) expect(refusalOf(() => jobKey("orders", id as string)).code).toBe("invalid_id");
+    for (const id of NOT_TEXT) expect(rejectionOf(() => jobKey("orders", id as string)).code).toBe("invalid_id");
   });
 });
 
@@ -147,16 +147,16 @@ describe("the protocol's rule for a queue name", () => {
   it.each(["{", "}", "a}b", "a{b", "{x}", "\u0000", "a\u0000", `${"x".repeat(300)}}`])("rejects %j", (name) => {
     expect(isValidQueue(name)).toBe(false);
     expect(isValidQueue(utf8(name))).toBe(false);
-    const refusal = refusalOf(() => assertValidQueue(name));
-    expect(refusal).toMatchObject({ code: "invalid_queue", details: { queue: name } });
-    expect(refusal.message).toContain("remove it");
-    expect(refusalOf(() => assertValidQueue(utf8(name))).code).toBe("invalid_queue");
+    const rejection = rejectionOf(() => assertValidQueue(name));
+    expect(rejection).toMatchObject({ code: "invalid_queue", details: { queue: name } });
+    expect(rejection.message).toContain("remove it");
+    expect(rejectionOf(() => assertValidQueue(utf8(name))).code).toBe("invalid_queue");
   });
 
   it("rejects what is neither text nor bytes", () => {
     for (const name of NOT_TEXT) {
       expect(isValidQueue(name)).toBe(false);
-      expect(refusalOf(() => assertValidQueue(name)).message).toContain("must be a string");
+      expect(rejectionOf(() => assertValidQueue(name)).message).toContain("must be a string");
     }
   });
 
@@ -196,14 +196,14 @@ describe("the stricter rule for Queue and Worker", () => {
     ["a\udc00b", "lone surrogate"],
     ["\ude00\ud83d", "lone surrogate"],
   ])("rejects %j and says what to do", (name, advice) => {
-    const refusal = refusalOf(() => assertQueueName(name));
-    expect(refusal).toMatchObject({ code: "invalid_queue", retryable: false, details: { queue: name } });
-    expect(refusal.message).toContain(advice);
+    const rejection = rejectionOf(() => assertQueueName(name));
+    expect(rejection).toMatchObject({ code: "invalid_queue", retryable: false, details: { queue: name } });
+    expect(rejection.message).toContain(advice);
   });
 
   it("rejects non-strings, including bytes", () => {
     for (const name of [...NOT_TEXT, utf8("orders")]) {
-      expect(refusalOf(() => assertQueueName(name)).message).toContain("must be a string");
+      expect(rejectionOf(() => assertQueueName(name)).message).toContain("must be a string");
     }
   });
 });

@@ -19,14 +19,14 @@ describe("an ID generator", () => {
     fc.assert(
       fc.property(fc.nat(1023), fc.array(step, { minLength: 1, maxLength: 12 }), (node, steps) => {
         let now = START;
-        const mint = createIdGenerator({ node, clock: () => now });
+        const generateId = createIdGenerator({ node, clock: () => now });
         let last = -1n;
         let highest = 0;
         for (const { ms, burst, namespace } of steps) {
           now += ms;
           highest = Math.max(highest, now);
-          for (let minted = 0; minted < burst; minted++) {
-            const id = mint(namespace);
+          for (let generated = 0; generated < burst; generated++) {
+            const id = generateId(namespace);
             const value = decodeId(id);
             const parts = idParts(id);
             if (value <= last || parts.node !== node || parts.ms < highest || !id.startsWith(namespace)) {
@@ -46,8 +46,8 @@ describe("an ID generator", () => {
         fc.pre(a !== b);
         const ids = new Set<string>();
         for (const node of [a, b]) {
-          const mint = createIdGenerator({ node, clock: () => START });
-          for (let minted = 0; minted < 5000; minted++) ids.add(mint("JOB"));
+          const generateId = createIdGenerator({ node, clock: () => START });
+          for (let generated = 0; generated < 5000; generated++) ids.add(generateId("JOB"));
         }
         expect(ids.size).toBe(10_000);
       }),

@@ -3,7 +3,7 @@
 import { describe, expect, it } from "vitest";
 import { ID_EPOCH_MS, idParts, isValidId } from "../../../src/protocol/id.ts";
 import { createIdGenerator } from "../../../src/protocol/mint.ts";
-import { refusalOf } from "./rejection.ts";
+import { rejectionOf } from "./rejection.ts";
 
 const NOW = 1769526697641;
 
@@ -42,7 +42,7 @@ describe("an ID generator", () => {
 
   it("continues from the carried timestamp until the clock passes it", () => {
     const { clock, mint } = setup();
-    for (let minted = 0; minted < 8193; minted++) mint("JOB");
+    for (let generated = 0; generated < 8193; generated++) mint("JOB");
     clock.now = NOW + 2;
     expect(idParts(mint("JOB"))).toEqual({ ms: NOW + 2, node: 5, sequence: 1 });
     clock.now = NOW + 3;
@@ -92,9 +92,9 @@ describe("an ID generator", () => {
   it("reaches the first and last timestamp that an ID can hold", () => {
     expect(setup({ node: 0, now: ID_EPOCH_MS }).mint("JOB")).toBe("JOB00000000000");
     const { mint } = setup({ node: 1023, now: ID_EPOCH_MS + 2 ** 41 - 1 });
-    for (let minted = 0; minted < 4095; minted++) mint("JOB");
+    for (let generated = 0; generated < 4095; generated++) mint("JOB");
     expect(mint("JOB")).toBe("JOBAzL8n0Y58m7");
-    expect(refusalOf(() => mint("JOB"))).toMatchObject({ code: "invalid_option" });
+    expect(rejectionOf(() => mint("JOB"))).toMatchObject({ code: "invalid_option" });
   });
 
   it.each([
@@ -106,18 +106,18 @@ describe("an ID generator", () => {
     Number.POSITIVE_INFINITY,
     Number.NEGATIVE_INFINITY,
   ])("rejects a clock at %d", (now) => {
-    const refusal = refusalOf(() => setup({ now }).mint("JOB"));
-    expect(refusal.code).toBe("invalid_option");
-    expect(refusal.message).toContain("2024-01-01");
+    const rejection = rejectionOf(() => setup({ now }).mint("JOB"));
+    expect(rejection.code).toBe("invalid_option");
+    expect(rejection.message).toContain("2024-01-01");
   });
 
   it("recovers once its clock is valid again", () => {
     const { clock, mint } = setup({ now: Number.NaN });
-    expect(refusalOf(() => mint("JOB")).code).toBe("invalid_option");
+    expect(rejectionOf(() => mint("JOB")).code).toBe("invalid_option");
     clock.now = NOW;
     const id = mint("JOB");
     clock.now = Number.NaN;
-    expect(refusalOf(() => mint("JOB")).code).toBe("invalid_option");
+    expect(rejectionOf(() => mint("JOB")).code).toBe("invalid_option");
     clock.now = NOW;
     expect(mint("JOB") > id).toBe(true);
   });
@@ -127,7 +127,7 @@ describe("an ID generator", () => {
     (namespace) => {
       const { mint } = setup();
       for (const _ of [1, 2]) {
-        expect(refusalOf(() => mint(namespace as string))).toMatchObject({
+        expect(rejectionOf(() => mint(namespace as string))).toMatchObject({
           code: "invalid_id",
           details: { fault: "namespace" },
         });
@@ -137,16 +137,16 @@ describe("an ID generator", () => {
   );
 
   it.each([-1, 1024, 1.5, Number.NaN, "5", undefined, null])("rejects the node %j", (node) => {
-    const refusal = refusalOf(() => createIdGenerator({ node: node as number, clock: () => NOW }));
-    expect(refusal.code).toBe("invalid_option");
-    expect(refusal.message).toContain("0 to 1023");
+    const rejection = rejectionOf(() => createIdGenerator({ node: node as number, clock: () => NOW }));
+    expect(rejection.code).toBe("invalid_option");
+    expect(rejection.message).toContain("0 to 1023");
   });
 
   it("rejects a clock that is not a function, and an unknown option", () => {
-    expect(refusalOf(() => createIdGenerator({ node: 1, clock: NOW as never })).code).toBe("invalid_option");
+    expect(rejectionOf(() => createIdGenerator({ node: 1, clock: NOW as never })).code).toBe("invalid_option");
     const options = { node: 1, clock: () => NOW, nodes: 2 };
-    const refusal = refusalOf(() => createIdGenerator(options));
-    expect(refusal.code).toBe("unknown_option");
-    expect(refusal.message).toContain('"nodes"');
+    const rejection = rejectionOf(() => createIdGenerator(options));
+    expect(rejection.code).toBe("unknown_option");
+    expect(rejection.message).toContain('"nodes"');
   });
 });

@@ -27,8 +27,8 @@ describe("a record ID", () => {
   });
 
   it("preserves generation order in numeric entry order", () => {
-    const mint = createIdGenerator({ node: 7, clock: () => 1_750_000_000_000 });
-    const entries = Array.from({ length: 5000 }, () => entryIdOf(mint("EVT")).split("-").map(Number));
+    const generateId = createIdGenerator({ node: 7, clock: () => 1_750_000_000_000 });
+    const entries = Array.from({ length: 5000 }, () => entryIdOf(generateId("EVT")).split("-").map(Number));
     const isRising = ([ms = 0, tail = 0]: number[], [laterMs = 0, laterTail = 0]: number[]) =>
       laterMs > ms || (laterMs === ms && laterTail > tail);
     expect(entries.every((entry, at) => at === 0 || isRising(entries[at - 1] ?? [], entry))).toBe(true);

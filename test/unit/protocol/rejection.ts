@@ -3,13 +3,13 @@
 import { type EchoMQError, isEchoMQError } from "../../../src/protocol/errors.ts";
 
 /** Runs `action` and gives its error; anything but an error of EchoMQ fails the test. */
-export function refusalOf(action: () => unknown): EchoMQError {
-  let answer: unknown;
+export function rejectionOf(action: () => unknown): EchoMQError {
+  let reply: unknown;
   try {
-    answer = action();
+    reply = action();
   } catch (error) {
     if (isEchoMQError(error)) return error;
     throw error;
   }
-  throw new Error(`expected a refusal, got ${String(answer)}`);
+  throw new Error(`expected a refusal, got ${String(reply)}`);
 }

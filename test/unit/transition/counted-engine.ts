@@ -34,8 +34,8 @@ export function countedEngine() {
   const calls: Call[] = [];
   const ports = createTestPorts();
   const engine = new EmbeddedEngine({ ports, transitions: counted(calls) });
-  const mint = createIdGenerator({ node: 1, clock: () => ports.clock.now() });
-  const rows = (count: number) => Array.from({ length: count }, () => ({ id: mint("JOB"), payload: "p" }));
+  const generateId = createIdGenerator({ node: 1, clock: () => ports.clock.now() });
+  const rows = (count: number) => Array.from({ length: count }, () => ({ id: generateId("JOB"), payload: "p" }));
   const take = () => calls.splice(0);
   return { engine, jobs: new Jobs(engine), lanes: new Lanes(engine), rows, take, clock: ports.clock };
 }

@@ -40,9 +40,9 @@ function workload(seed: number, clock: { now(): number }) {
   const random = createRandom(seed);
   const one = <Item>(...list: Item[]) => list[Math.floor(random() * list.length)];
   const rarely = <Item>(usual: Item, ...others: Item[]) => (random() < 0.04 ? one(...others) : usual);
-  const mint = createIdGenerator({ node: 1, clock: () => clock.now() });
+  const generateId = createIdGenerator({ node: 1, clock: () => clock.now() });
   const held: string[][] = [];
-  let lastId = mint("JOB");
+  let lastId = generateId("JOB");
   const valueOf = (letter: string) =>
     ({
       n: one("mail", "", "default", 'a"\xe9'),
@@ -57,7 +57,7 @@ function workload(seed: number, clock: { now(): number }) {
   const add = () => {
     const shape = rarely(rarely(one("", "n", "o", "no"), "i", "or", "nor"), "p", "g", "x", "f", "d", "j");
     const rows = Array.from({ length: one(1, 1, 2, 5) }, () => {
-      lastId = rarely(mint("JOB"), lastId);
+      lastId = rarely(generateId("JOB"), lastId);
       return [lastId, one("", "{}"), ...shape.split("").map(valueOf)];
     });
     return [shape, String(rows.length), ...rarely(rows, rows.toReversed()).flat()];

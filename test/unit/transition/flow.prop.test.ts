@@ -50,10 +50,10 @@ class World {
     this.engine = new EmbeddedEngine({ ports: this.ports });
     this.jobs = new Jobs(this.engine);
     this.flows = new Flows(this.engine);
-    const mint = createIdGenerator({ node: 1, clock: () => this.ports.clock.now() });
+    const generateId = createIdGenerator({ node: 1, clock: () => this.ports.clock.now() });
     const count = this.whole(2, 12);
     this.nodes = Array.from({ length: count }, (_, at) => ({
-      id: mint("JOB"),
+      id: generateId("JOB"),
       queue: this.one(QUEUES),
       edges: this.edgesOf(at, count),
       isGood: this.random() < 0.75,

@@ -146,7 +146,7 @@ class Import {
       this.#arrivals.set(queue, { queue, keys, stage: await this.#stageOf(keys), settings: new Map() });
     }
     for (const { keys, stage } of this.#arrivals.values()) {
-      if (stage === "new") await this.#ask(["HSET", keys.meta, "paused", "1", IMPORT_FIELD, this.#header.id]);
+      if (stage === "new") await this.#request(["HSET", keys.meta, "paused", "1", IMPORT_FIELD, this.#header.id]);
     }
   }
 
@@ -179,7 +179,7 @@ class Import {
     const mended = new Map<string, number>();
     for (const arrival of this.#arrivals.values()) {
       mended.set(arrival.queue, await this.#judge(arrival, trailer));
-      await this.#ask(["HSET", arrival.keys.meta, IMPORT_FIELD, `${this.#header.id} done`]);
+      await this.#request(["HSET", arrival.keys.meta, IMPORT_FIELD, `${this.#header.id} done`]);
     }
     // Jobs can signal parents in other queues, so no queue starts until all are imported.
     for (const arrival of this.#arrivals.values()) {
@@ -238,10 +238,10 @@ class Import {
   /** Restores the queue's settings and removes the marker, which lets workers claim jobs. */
   async #open({ queue, keys, settings }: Arrival): Promise<void> {
     const fields = [...settings].filter(([name]) => name !== "paused" && name !== IMPORT_FIELD).flat();
-    if (fields.length > 0) await this.#ask(["HSET", keys.meta, ...fields]);
-    await this.#ask(["SADD", QUEUES_KEY, bytesOf(queue)]);
+    if (fields.length > 0) await this.#request(["HSET", keys.meta, ...fields]);
+    await this.#request(["SADD", QUEUES_KEY, bytesOf(queue)]);
     if (!settings.has("paused")) await this.#engine.act("QRESUME", [keys.meta, keys.wake], []);
-    await this.#ask(["HDEL", keys.meta, IMPORT_FIELD]);
+    await this.#request(["HDEL", keys.meta, IMPORT_FIELD]);
   }
 
   /** Raises the ID high-water marks so that the target never generates an ID that the source used. */
@@ -256,7 +256,7 @@ class Import {
     await this.#settle();
   }
 
-  async #ask(parts: readonly Bytes[]): Promise<number> {
+  async #request(parts: readonly Bytes[]): Promise<number> {
     return numberReply(await this.#engine.command(parts));
   }
 

@@ -89,7 +89,7 @@ export class QueueReader {
   }
 
   async #readRows(suffixes: readonly Bytes[]): Promise<KeyRecord[]> {
-    const rows = await Promise.all(suffixes.map((suffix) => this.#ask("HGETALL", suffix)));
+    const rows = await Promise.all(suffixes.map((suffix) => this.#send("HGETALL", suffix)));
     return suffixes.flatMap((suffix, at): KeyRecord[] => {
       const items = flatBytes(rows[at] ?? []);
       return items.length === 0 ? [] : [{ suffix, type: "hash", items, isFirst: true, expiresAt: undefined }];
@@ -122,10 +122,10 @@ export class QueueReader {
   /** `PEXPIRETIME`, computed from the TTL on Redis 6.2. */
   async #expiryOf(suffix: Bytes): Promise<number> {
     try {
-      return numberReply(await this.#ask("PEXPIRETIME", suffix));
+      return numberReply(await this.#send("PEXPIRETIME", suffix));
     } catch (error) {
       if (!(error instanceof Error && isUnknownCommand(error.message))) throw error;
-      const [now, ttl] = await Promise.all([readServerNow(this.#engine), this.#ask("PTTL", suffix).then(numberReply)]);
+      const [now, ttl] = await Promise.all([readServerNow(this.#engine), this.#send("PTTL", suffix).then(numberReply)]);
       return ttl < 0 ? ttl : now + ttl;
     }
   }
@@ -133,14 +133,14 @@ export class QueueReader {
   /** Reads a key that fits in one slice. Returns `undefined` for larger keys and streams. */
   async #readSmall(suffix: Bytes, valkey: string): Promise<readonly Item[] | undefined> {
     if (valkey === "string") {
-      const value = await this.#ask("GET", suffix);
+      const value = await this.#send("GET", suffix);
       return value === null ? [] : [bytesReply(value)];
     }
     if (valkey === "stream") return undefined;
     const { count, slice, all } = WHOLE[valkey] ?? unknownType(valkey);
-    if (numberReply(await this.#ask(count, suffix)) > slice) return undefined;
+    if (numberReply(await this.#send(count, suffix)) > slice) return undefined;
     const [name, ...rest] = all;
-    return flatBytes(await this.#ask(name, suffix, ...rest));
+    return flatBytes(await this.#send(name, suffix, ...rest));
   }
 
   #slices(suffix: Bytes, valkey: string): AsyncGenerator<[RecordType, readonly Item[]]> {
@@ -163,7 +163,7 @@ export class QueueReader {
   async *#hashSlices(suffix: Bytes): AsyncGenerator<[RecordType, readonly Item[]]> {
     let cursor = "0";
     do {
-      const [next, pairs] = listOf(await this.#ask("HSCAN", suffix, cursor, "COUNT", String(VALUES_OF_SLICE)));
+      const [next, pairs] = listOf(await this.#send("HSCAN", suffix, cursor, "COUNT", String(VALUES_OF_SLICE)));
       cursor = bytesReply(next);
       yield ["hash", flatBytes(pairs ?? [])];
     } while (cursor !== "0");
@@ -178,7 +178,7 @@ export class QueueReader {
     for (let from = 0; ; from += size) {
       const range = [String(from), String(from + size - 1)];
       const asked = type === "list" ? ["LRANGE", ...range] : ["ZRANGE", ...range, "WITHSCORES"];
-      const items = flatBytes(await this.#ask(asked[0] ?? "", suffix, ...asked.slice(1)));
+      const items = flatBytes(await this.#send(asked[0] ?? "", suffix, ...asked.slice(1)));
       if (items.length > 0) yield [type, items];
       if (items.length < (type === "list" ? size : 2 * size)) return;
     }
@@ -186,20 +186,20 @@ export class QueueReader {
 
   async *#streamSlices(suffix: Bytes): AsyncGenerator<[RecordType, readonly Item[]]> {
     for (let start = "-"; ; ) {
-      const page = listOf(await this.#ask("XRANGE", suffix, start, "+", "COUNT", String(VALUES_OF_SLICE)));
+      const page = listOf(await this.#send("XRANGE", suffix, start, "+", "COUNT", String(VALUES_OF_SLICE)));
       const entries = page.map((entry) => flatBytes(entry));
       if (entries.length > 0) yield ["stream", entries];
       if (entries.length < VALUES_OF_SLICE) break;
       start = `(${entries.at(-1)?.[0] ?? ""}`;
     }
     // Save the last ID, which cannot be derived from the entries if the newest were deleted.
-    const facts = infoOf(await this.#ask("XINFO", suffix, "STREAM"));
-    const end = ["last-generated-id", "entries-added", "max-deleted-entry-id"].map((name) => facts.get(name) ?? "");
+    const info = infoOf(await this.#send("XINFO", suffix, "STREAM"));
+    const end = ["last-generated-id", "entries-added", "max-deleted-entry-id"].map((name) => info.get(name) ?? "");
     yield ["stream-end", [end]];
-    const groups = listOf(await this.#ask("XINFO", suffix, "GROUPS")).map((group) => infoOf(group));
-    for (const facts of groups) {
-      const name = facts.get("name") ?? "";
-      yield ["stream-group", [[name, facts.get("last-delivered-id") ?? "", facts.get("entries-read") ?? ""]]];
+    const groups = listOf(await this.#send("XINFO", suffix, "GROUPS")).map((group) => infoOf(group));
+    for (const info of groups) {
+      const name = info.get("name") ?? "";
+      yield ["stream-group", [[name, info.get("last-delivered-id") ?? "", info.get("entries-read") ?? ""]]];
       yield* this.#givenSlices(suffix, name);
     }
   }
@@ -209,7 +209,7 @@ export class QueueReader {
     for (let start = "-"; ; ) {
       const [time, reply] = await Promise.all([
         this.#engine.command(["TIME"]),
-        this.#ask("XPENDING", suffix, group, start, "+", String(VALUES_OF_SLICE)),
+        this.#send("XPENDING", suffix, group, start, "+", String(VALUES_OF_SLICE)),
       ]);
       const nowMs = Math.floor(numberReply(listOf(time)[0]) * 1000 + numberReply(listOf(time)[1]) / 1000);
       const given = listOf(reply).map((entry) => {
@@ -223,7 +223,7 @@ export class QueueReader {
   }
 
   /** Runs a command on a queue key. `XINFO` takes the key last. */
-  async #ask(name: string, suffix: Bytes, ...rest: readonly Bytes[]): Promise<Reply> {
+  async #send(name: string, suffix: Bytes, ...rest: readonly Bytes[]): Promise<Reply> {
     const key = this.#base + suffix;
     return await this.#engine.command(name === "XINFO" ? [name, ...rest, key] : [name, key, ...rest]);
   }
@@ -252,12 +252,12 @@ function flatBytes(reply: Reply): Bytes[] {
 /** Converts a field-value reply to a map, skipping nil and list values. */
 function infoOf(reply: Reply): Map<string, Bytes> {
   const parts = listOf(reply);
-  const facts = new Map<string, Bytes>();
+  const info = new Map<string, Bytes>();
   for (let at = 0; at + 1 < parts.length; at += 2) {
     const value = parts[at + 1];
-    if (typeof value === "string" || typeof value === "number") facts.set(bytesReply(parts[at]), String(value));
+    if (typeof value === "string" || typeof value === "number") info.set(bytesReply(parts[at]), String(value));
   }
-  return facts;
+  return info;
 }
 
 function unknownType(valkey: string): never {

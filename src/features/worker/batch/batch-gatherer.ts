@@ -310,17 +310,17 @@ export class BatchGatherer extends HandlerHost {
     this.#pool?.changed();
   }
 
-  #applyVerdicts(members: readonly Member[], answer: unknown): void {
-    if (answer === undefined) {
+  #applyVerdicts(members: readonly Member[], reply: unknown): void {
+    if (reply === undefined) {
       for (const { resolve } of members) resolve(undefined);
       return;
     }
-    if (!(answer instanceof Map)) {
-      const text = `bad verdict: a batch handler must return nothing or a Map of outcomes by job ID, not ${quote(answer)}`;
+    if (!(reply instanceof Map)) {
+      const text = `bad verdict: a batch handler must return nothing or a Map of outcomes by job ID, not ${quote(reply)}`;
       for (const { reject } of members) reject(new Error(text));
       return;
     }
-    const verdicts = answer as ReadonlyMap<string, unknown>;
+    const verdicts = reply as ReadonlyMap<string, unknown>;
     for (const member of members) this.#applyVerdict(member, verdicts.get(member.job.id), verdicts.has(member.job.id));
   }
 

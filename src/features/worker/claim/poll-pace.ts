@@ -17,15 +17,15 @@ const POLLS_PER_LEASE = 5;
 const ALERT_MS = 60_000;
 
 /** The idle polling interval of a worker whose `heartbeatInterval` is not set. */
-export function idleIntervalMs(beatMs: number, leaseMs: number): number {
-  return Math.max(beatMs, Math.min(IDLE_MS_MAX, Math.floor(leaseMs / POLLS_PER_LEASE)));
+export function idleIntervalMs(heartbeatMs: number, leaseMs: number): number {
+  return Math.max(heartbeatMs, Math.min(IDLE_MS_MAX, Math.floor(leaseMs / POLLS_PER_LEASE)));
 }
 
 /** Dependencies of {@link PollPace}. */
 export interface PollPaceOptions {
   readonly clock: Clock;
-  readonly beatMs: number;
-  /** Equal to `beatMs` if the worker never slows down. */
+  readonly heartbeatMs: number;
+  /** Equal to `heartbeatMs` if the worker never slows down. */
   readonly idleMs: number;
   /** Whether the worker holds no job, its requests succeed, and tokens reach it. */
   readonly isIdle: () => boolean;
@@ -44,21 +44,21 @@ export class PollPace {
 
   /** How far ahead a sweep looks for deadlines: beyond the next sweep. 0 if the worker never slows down. */
   get horizonMs(): number {
-    const { beatMs, idleMs } = this.#options;
-    return idleMs > beatMs ? 3 * idleMs : 0;
+    const { heartbeatMs, idleMs } = this.#options;
+    return idleMs > heartbeatMs ? 3 * idleMs : 0;
   }
 
   /** The longest recent polling interval. A gap of this length between replies is healthy. */
   get recentIntervalMs(): number {
-    const { clock, beatMs, idleMs } = this.#options;
-    return clock.now() - this.#slowAt <= idleMs ? idleMs : beatMs;
+    const { clock, heartbeatMs, idleMs } = this.#options;
+    return clock.now() - this.#slowAt <= idleMs ? idleMs : heartbeatMs;
   }
 
   /** Computes the current polling interval. */
   intervalMs(): number {
-    const { clock, beatMs, idleMs, isIdle } = this.#options;
+    const { clock, heartbeatMs, idleMs, isIdle } = this.#options;
     const now = clock.now();
-    if (now >= this.#deadlineAt || now - this.#alertAt < ALERT_MS || !isIdle()) return beatMs;
+    if (now >= this.#deadlineAt || now - this.#alertAt < ALERT_MS || !isIdle()) return heartbeatMs;
     this.#slowAt = now;
     return idleMs;
   }

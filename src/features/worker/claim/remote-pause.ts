@@ -29,7 +29,7 @@ export class RemotePause {
     if (isPaused) {
       this.#wake.disarm();
       this.#buffer.requeueAll();
-    } else this.#wake.ask();
+    } else this.#wake.requestTurn();
     return true;
   }
 }

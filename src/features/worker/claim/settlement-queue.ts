@@ -29,12 +29,12 @@ function expiryRun(attempts: readonly Attempt[]): Bytes[] {
 
 /** A worker's unsent settlements. */
 export class SettlementQueue {
-  readonly #terms: RetentionPolicy;
+  readonly #retention: RetentionPolicy;
   readonly #waiting: Ring<Attempt> = new Ring();
 
-  /** @param terms the default retention. */
-  constructor(terms: RetentionPolicy) {
-    this.#terms = terms;
+  /** @param retention the default retention. */
+  constructor(retention: RetentionPolicy) {
+    this.#retention = retention;
   }
 
   get length(): number {
@@ -59,12 +59,12 @@ export class SettlementQueue {
       if (attempts.length === SETTLEMENTS_PER_TURN_MAX) break;
       if (bytes > SETTLEMENT_BYTES_MAX && attempts.length > 0) break;
       this.#waiting.shift();
-      const terms = this.#policyToSend(next, sent);
-      if (next.op !== op || terms !== undefined) {
+      const retention = this.#policyToSend(next, sent);
+      if (next.op !== op || retention !== undefined) {
         if (op !== undefined) args[countAt] = String(count);
-        if (terms !== undefined) {
-          args.push(...policyArguments(terms));
-          sent = terms;
+        if (retention !== undefined) {
+          args.push(...policyArguments(retention));
+          sent = retention;
         }
         op = next.op;
         count = 0;
@@ -81,9 +81,12 @@ export class SettlementQueue {
   }
 
   /** The retention to send before a settlement; `undefined` if `sent` still applies. */
-  #policyToSend({ op, terms = this.#terms }: Attempt, sent: RetentionPolicy | undefined): RetentionPolicy | undefined {
+  #policyToSend(
+    { op, retention = this.#retention }: Attempt,
+    sent: RetentionPolicy | undefined,
+  ): RetentionPolicy | undefined {
     if (op === "d" || op === "a" || op === "b" || op === "l" || op === "g" || op === "u") return undefined;
-    if (sent === undefined) return terms.isPlain && (op === "c" || op === "r") ? undefined : terms;
-    return sent === terms || sent.key === terms.key ? undefined : terms;
+    if (sent === undefined) return retention.isPlain && (op === "c" || op === "r") ? undefined : retention;
+    return sent === retention || sent.key === retention.key ? undefined : retention;
   }
 }

@@ -64,7 +64,7 @@ export interface TurnLoopOptions {
   readonly names: () => readonly string[] | undefined;
   readonly leaseMs: number;
   /** The default retention. */
-  readonly terms: RetentionPolicy;
+  readonly retention: RetentionPolicy;
   readonly concurrency: number;
   readonly crashLimit: number;
   /** A pool further limits the claims. Prefetch must be off. */
@@ -145,13 +145,13 @@ export class TurnLoop {
     this.#engine = options.engine;
     this.#clock = options.engine.ports.clock;
     this.#concurrency = options.concurrency;
-    this.#settled = new SettlementQueue(options.terms);
+    this.#settled = new SettlementQueue(options.retention);
     this.#ackDelay = new AckDelay(this.#clock, this.#step);
-    this.#times = new RequestTimes(this.#clock, options.wake.beatMs);
+    this.#times = new RequestTimes(this.#clock, options.wake.heartbeatMs);
     const { names } = options;
     this.#presence = new Presence({
       clock: this.#clock,
-      beatMs: options.wake.beatMs,
+      heartbeatMs: options.wake.heartbeatMs,
       pollMs: () => options.pace.intervalMs(),
       names,
     });
@@ -237,7 +237,7 @@ export class TurnLoop {
   start(): void {
     if (!this.#changeState("start")) return;
     this.#removeLocalWorker = addLocalWorker(this.#engine, this.#options.keys.wake, this);
-    this.#options.wake.ask();
+    this.#options.wake.requestTurn();
   }
 
   /**
@@ -261,7 +261,7 @@ export class TurnLoop {
   /** Handles another worker's wake token if delayed completions need a TURN anyway. Returns whether it does. */
   adoptToken(): boolean {
     if (!this.#ackDelay.isOn || this.#isClaimingPaused() || this.#hasNoSlot() || !this.#maySend()) return false;
-    this.#options.wake.owe();
+    this.#options.wake.requireTurn();
     return true;
   }
 
@@ -279,7 +279,7 @@ export class TurnLoop {
     if (this.#state !== "claiming") return;
     this.#buffer.recall();
     this.#presence.forget();
-    this.#options.wake.ask();
+    this.#options.wake.requestTurn();
   }
 
   /** Requeues the prefetched jobs that have not started, including those still in flight. */
@@ -307,7 +307,7 @@ export class TurnLoop {
     this.#options.wake.disarm();
     this.#buffer.requeueAll();
     // Remove the worker from the worker list.
-    if (this.#presence.isListed) this.#options.wake.ask();
+    if (this.#presence.isListed) this.#options.wake.requestTurn();
     this.wakeUp();
   }
 
@@ -316,7 +316,7 @@ export class TurnLoop {
     if (!this.#changeState("resume")) return;
     this.#queue = "backlog";
     this.#presence.forget();
-    this.#options.wake.ask();
+    this.#options.wake.requestTurn();
   }
 
   /** Schedules a check for anything to send or start. */
@@ -330,28 +330,28 @@ export class TurnLoop {
   }
 
   /** Polls if a slot is free and the polling interval has passed. Returns the ms until the next check. */
-  onHeartbeat(beatMs: number): number {
+  onHeartbeat(heartbeatMs: number): number {
     this.#starts.addRunning(this.#held);
     if (!this.#starts.isEmpty || !this.#suspects.isEmpty) this.wakeUp();
-    if (this.#isPaused() || this.#inFlight > 0) return beatMs;
+    if (this.#isPaused() || this.#inFlight > 0) return heartbeatMs;
     if (this.#remotePause.isOn) {
-      this.#options.wake.ask();
-      return beatMs;
+      this.#options.wake.requestTurn();
+      return heartbeatMs;
     }
     if (this.#hasNoSlot()) {
-      if (this.#presence.isDue(BUSY_HEARTBEATS)) this.#options.wake.ask();
-      return beatMs;
+      if (this.#presence.isDue(BUSY_HEARTBEATS)) this.#options.wake.requestTurn();
+      return heartbeatMs;
     }
     // A negative age means that the clock was set back, so poll now.
     const sinceMs = this.#clock.now() - this.#times.checkedAt;
     const pollMs = this.#options.pace.intervalMs();
-    const mustRegister = pollMs > beatMs && this.#presence.isOverdue;
-    if (sinceMs >= 0 && sinceMs < pollMs && !mustRegister) return Math.min(beatMs, pollMs - sinceMs);
+    const mustRegister = pollMs > heartbeatMs && this.#presence.isOverdue;
+    if (sinceMs >= 0 && sinceMs < pollMs && !mustRegister) return Math.min(heartbeatMs, pollMs - sinceMs);
     if (mustRegister || !this.#maySend() || this.#options.outage.isOn || !this.#options.sweepInstead()) {
       this.#times.notePoll();
-      this.#options.wake.ask();
+      this.#options.wake.requestTurn();
     }
-    return beatMs;
+    return heartbeatMs;
   }
 
   sweepSent(): void {
@@ -367,12 +367,12 @@ export class TurnLoop {
     if (this.#options.outage.isOn) return;
     this.#times.sentAt = Math.max(this.#times.sentAt, sentAt);
     this.#times.repliedAt = this.#clock.now();
-    if (mayHaveWork && !this.#hasNoSlot()) this.#options.wake.ask();
+    if (mayHaveWork && !this.#hasNoSlot()) this.#options.wake.requestTurn();
   }
 
   sweepFailed(): void {
     if (this.#state !== "claiming" || this.#hasNoSlot()) return;
-    this.#options.wake.ask();
+    this.#options.wake.requestTurn();
   }
 
   /** Stops pipelining claims after local adds, because the queue has jobs that this worker cannot handle. */

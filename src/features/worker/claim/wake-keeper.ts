@@ -41,9 +41,9 @@ export interface WakeKeeperOptions {
   readonly engine: Engine;
   /** The key of the queue's wake list. */
   readonly key: Bytes;
-  readonly beatMs: number;
+  readonly heartbeatMs: number;
   /** Requests a TURN as soon as possible. */
-  readonly onDebt: () => void;
+  readonly onTurnRequired: () => void;
   /** Polls if due. Returns the ms until the next check. */
   readonly onHeartbeat: () => number;
 }
@@ -72,10 +72,10 @@ export class WakeKeeper {
     this.#handle = options.engine.listenForWake(options.key, {
       onToken: () => {
         this.#isTokenExpected = false;
-        if (passToken(options.engine, options.key)) options.onDebt();
-        else this.owe();
+        if (passToken(options.engine, options.key)) options.onTurnRequired();
+        else this.requireTurn();
       },
-      onLost: () => this.owe(),
+      onLost: () => this.requireTurn(),
     });
   }
 
@@ -84,8 +84,8 @@ export class WakeKeeper {
     return this.#handle.isConnected === true;
   }
 
-  get beatMs(): number {
-    return this.#options.beatMs;
+  get heartbeatMs(): number {
+    return this.#options.heartbeatMs;
   }
 
   /** Whether this worker is the schedule's timekeeper. */
@@ -101,7 +101,7 @@ export class WakeKeeper {
   /** Starts the heartbeat timer, which keeps the process alive. */
   start(): void {
     if (this.#isStopped || this.#heartbeatTimer !== undefined) return;
-    this.#setHeartbeat(this.#options.beatMs);
+    this.#setHeartbeat(this.#options.heartbeatMs);
   }
 
   /** Whether an expected token is missing. Another worker may have taken it. */
@@ -129,15 +129,15 @@ export class WakeKeeper {
   }
 
   /** Requires a TURN for a token that was taken or possibly lost. */
-  owe(): void {
+  requireTurn(): void {
     this.#hasToken = true;
-    this.#options.onDebt();
+    this.#options.onTurnRequired();
   }
 
   /** Requests one TURN after a capacity change. */
-  ask(): void {
+  requestTurn(): void {
     this.#isTurnRequested = true;
-    this.#options.onDebt();
+    this.#options.onTurnRequired();
   }
 
   /** Waits for a token. */
@@ -205,7 +205,7 @@ export class WakeKeeper {
       () => {
         this.#scheduleTimer = undefined;
         this.#firedTimer = number;
-        this.#options.onDebt();
+        this.#options.onTurnRequired();
       },
       { background: true },
     );

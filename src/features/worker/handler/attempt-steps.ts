@@ -210,9 +210,9 @@ export class AttemptSteps implements StepHost {
     const attempt = this.#attempt;
     if (attempt.phase !== "running") throw leaseLost();
     const reply = await this.#source.calls.retrying(attempt, async () => {
-      const answer = await send();
-      if (typeof answer === "string") throw leaseLost();
-      return answer;
+      const reply = await send();
+      if (typeof reply === "string") throw leaseLost();
+      return reply;
     });
     if (reply.cancel !== undefined) this.#source.runner.cancel(attempt, cancelledError(reply.cancel));
     return reply;
@@ -226,13 +226,13 @@ export class AttemptSteps implements StepHost {
     let mayBeReleased = false;
     const isReleased = await calls.retrying(attempt, async () => {
       attempt.isParking = true;
-      const answer = await send().catch((error: unknown) => {
+      const reply = await send().catch((error: unknown) => {
         mayBeReleased ||= isUncertain(error);
         attempt.isParking = mayBeReleased;
         throw error;
       });
-      attempt.isParking = answer === true || (answer === "lost" && mayBeReleased);
-      if (answer === "lost" && !mayBeReleased) throw leaseLost();
+      attempt.isParking = reply === true || (reply === "lost" && mayBeReleased);
+      if (reply === "lost" && !mayBeReleased) throw leaseLost();
       return attempt.isParking;
     });
     if (isReleased) runner.park(attempt);
@@ -242,7 +242,7 @@ export class AttemptSteps implements StepHost {
 
 function openChild({ id, queueName, key }: StepChild): Child {
   const outcome = { state: "open", result: undefined, error: undefined } as const;
-  return { id, queueName, key, standIn: undefined, policy: "ignore", isAwaitedWhenDead: false, ...outcome };
+  return { id, queueName, key, substituteId: undefined, policy: "ignore", isAwaitedWhenDead: false, ...outcome };
 }
 
 function resumerOf(commands: StepCommands, { id, token }: TurnJob, logger: Logger): StepHost["resume"] {

@@ -111,7 +111,7 @@ export interface ChildrenSource {
   readonly codecOf: (queue: string) => PayloadCodec;
   readonly resultBytesMax: number;
   /** The default retention. */
-  readonly terms: RetentionPolicy;
+  readonly retention: RetentionPolicy;
   /** The job was suspended or failed by a child, so the attempt needs no settlement. */
   readonly onParked: (attempt: Attempt, outcome: "parked" | "dead") => void;
 }
@@ -172,11 +172,11 @@ export class AttemptChildren implements Children {
     await this.#retrying(() => this.#assertInTime());
     // Only a rerun can find unstored children.
     if (this.#attempt.claimed.token > 1 && (await this.#retrying(() => this.#lacksOne()))) return;
-    const answer = await this.#retrying(() => this.#park(timeoutMs));
-    if (answer === "open") return;
-    this.#source.onParked(this.#attempt, answer);
+    const reply = await this.#retrying(() => this.#park(timeoutMs));
+    if (reply === "open") return;
+    this.#source.onParked(this.#attempt, reply);
     const { engine, queue } = this.#source;
-    if (answer === "parked") await markIfHolding(engine, { id: this.#attempt.id, queueName: queue }).catch(() => {});
+    if (reply === "parked") await markIfHolding(engine, { id: this.#attempt.id, queueName: queue }).catch(() => {});
     throw new ParkedError();
   }
 
@@ -221,10 +221,10 @@ export class AttemptChildren implements Children {
     for (let at = 0; at < children.length; at += LINKS_PER_CALL) {
       // After a failover the next run can have the same token, and would record the same keys under other IDs.
       if (this.#attempt.isLost) throw leaseLost();
-      const answer = await flows
+      const reply = await flows
         .expect(queue, id, children.slice(at, at + LINKS_PER_CALL), claimed.token)
         .finally(() => this.#reader.invalidate());
-      if (typeof answer === "string") throw leaseLost();
+      if (typeof reply === "string") throw leaseLost();
     }
   }
 
@@ -294,12 +294,12 @@ export class AttemptChildren implements Children {
 
   async #withRetriesOnPark(timeoutMs: number): Promise<"parked" | "dead" | "open"> {
     const { engine, flows, queue } = this.#source;
-    const { id, claimed, phase, terms = this.#source.terms } = this.#attempt;
+    const { id, claimed, phase, retention = this.#source.retention } = this.#attempt;
     let mayBeParked = false;
     while (this.#attempt.phase === phase) {
       try {
-        const answer = await flows.park(queue, id, claimed.token, timeoutMs, terms);
-        if (answer === "parked" || answer === "dead" || answer === "open") return answer;
+        const reply = await flows.park(queue, id, claimed.token, timeoutMs, retention);
+        if (reply === "parked" || reply === "dead" || reply === "open") return reply;
         if (mayBeParked) return "parked";
         throw leaseLost();
       } catch (error) {

@@ -122,8 +122,8 @@ export class HandlerRunner {
   readonly #start = (attempt: Attempt): void => {
     const { settings } = this.#options;
     const { opts } = attempt.claimed;
-    const { overrides, terms } = this.#parsed.read(opts, settings);
-    attempt.terms = terms;
+    const { overrides, retention } = this.#parsed.read(opts, settings);
+    attempt.retention = retention;
     if (overrides.runsIf === undefined) this.#begin(attempt, overrides);
     else void this.#beginIf(attempt, overrides, overrides.runsIf);
   };

@@ -9,12 +9,12 @@ import { retentionFor } from "./settlement.ts";
 interface ParsedOptions {
   readonly opts: string;
   readonly overrides: JobOverrides;
-  readonly terms: RetentionPolicy | undefined;
+  readonly retention: RetentionPolicy | undefined;
 }
 
 /** The one-entry cache of a worker. */
 export class OptionCache {
-  #last: ParsedOptions = { opts: "", overrides: {}, terms: undefined };
+  #last: ParsedOptions = { opts: "", overrides: {}, retention: undefined };
   readonly #onInvalid: (error: unknown) => void;
 
   /** @param onInvalid receives the error of each option that is ignored. */
@@ -26,7 +26,7 @@ export class OptionCache {
   read(opts: string, settings: Pick<WorkerSettings, "keepCompleted" | "keepDead">): ParsedOptions {
     if (opts !== this.#last.opts) {
       const overrides = readOverrides(opts, this.#onInvalid);
-      this.#last = { opts, overrides, terms: retentionFor(overrides, settings) };
+      this.#last = { opts, overrides, retention: retentionFor(overrides, settings) };
     }
     return this.#last;
   }

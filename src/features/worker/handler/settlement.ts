@@ -121,9 +121,9 @@ export function retryDelayMs(
     return BACKOFF_MS_DEFAULT;
   };
   try {
-    const answer = backoff(attempt.failureNumber, error, attempt.job);
-    if (typeof answer === "number") return checkedDelay(answer, onBadDelay);
-    return Promise.resolve(answer).then((ms) => checkedDelay(ms, onBadDelay), fallback);
+    const reply = backoff(attempt.failureNumber, error, attempt.job);
+    if (typeof reply === "number") return checkedDelay(reply, onBadDelay);
+    return Promise.resolve(reply).then((ms) => checkedDelay(ms, onBadDelay), fallback);
   } catch (fault) {
     return fallback(fault);
   }

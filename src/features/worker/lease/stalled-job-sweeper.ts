@@ -31,7 +31,7 @@ export interface StalledJobSweeperOptions extends PeriodicOptions {
   readonly engine: Engine;
   readonly keys: QueueKeys;
   readonly logger: Logger;
-  readonly beatMs: number;
+  readonly heartbeatMs: number;
   readonly pace: PollPace;
   readonly crashLimit: number;
   /** Retention for dead jobs. */
@@ -70,7 +70,7 @@ export class StalledJobSweeper extends PeriodicService {
   }
 
   /** Sweeps instead of polling if a round is due within half a polling interval. Returns whether it did. */
-  standIn(): boolean {
+  sweepIfDue(): boolean {
     const { clock, pace, engine } = this.#options;
     const sinceMs = clock.now() - this.#beganAt;
     const isDue = sinceMs < 0 || this.#isBehind || sinceMs >= (HEARTBEATS_PER_SWEEP - 0.5) * pace.intervalMs();
@@ -81,17 +81,17 @@ export class StalledJobSweeper extends PeriodicService {
 
   /** Moves the next round earlier if it was scheduled at the idle interval and the worker is now busy. */
   catchUp(): void {
-    if (this.#plannedForMs > this.#options.pace.intervalMs()) this.standIn();
+    if (this.#plannedForMs > this.#options.pace.intervalMs()) this.sweepIfDue();
   }
 
   protected override firstDelayMs(): number {
-    return Math.floor(this.#options.engine.ports.random() * this.#options.beatMs);
+    return Math.floor(this.#options.engine.ports.random() * this.#options.heartbeatMs);
   }
 
   protected override nextDelayMs(): number {
-    const { beatMs, pace } = this.#options;
+    const { heartbeatMs, pace } = this.#options;
     this.#plannedForMs = pace.intervalMs();
-    return this.#isBehind ? beatMs : HEARTBEATS_PER_SWEEP * this.#plannedForMs;
+    return this.#isBehind ? heartbeatMs : HEARTBEATS_PER_SWEEP * this.#plannedForMs;
   }
 
   protected override async round(): Promise<void> {

@@ -164,7 +164,7 @@ export class WorkerLifecycle {
     if (this.#state !== "running" && this.#state !== "paused" && this.#state !== "closing") return;
     if (state === "ready") {
       // Wake tokens and renewals may have been lost with the connection.
-      this.#parts.wake.owe();
+      this.#parts.wake.requireTurn();
       this.#parts.leases.kick();
       this.#parts.control.start();
       this.#parts.pump?.kick();
@@ -253,7 +253,7 @@ export class WorkerLifecycle {
     await within(clock, this.#parts.loop.quiet(), leftMs());
     await within(clock, this.#parts.wake.stop(), until.endAt - clock.now());
     if (this.#engine.state === "ready") {
-      this.#parts.wake.owe();
+      this.#parts.wake.requireTurn();
       this.#parts.loop.wakeUp();
       await within(clock, this.#parts.loop.quiet(), leftMs());
     }

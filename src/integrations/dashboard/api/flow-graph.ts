@@ -77,7 +77,11 @@ async function readNode({ engine, directory }: Services, place: Place) {
       durationMs: head?.durationMs,
     },
     parents,
-    children: children.map((child) => ({ ...child, id: child.standIn ?? child.id, state: CHILD_STATES[child.state] })),
+    children: children.map((child) => ({
+      ...child,
+      id: child.substituteId ?? child.id,
+      state: CHILD_STATES[child.state],
+    })),
     completed,
     isTruncated: blockers > NODES_MAX,
   };

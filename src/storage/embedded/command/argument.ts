@@ -37,7 +37,7 @@ export function integerAt(args: readonly Argument[], index: number): number {
 
 /** The exact integer at `index`. @throws CommandError if invalid. */
 export function wideAt(args: readonly Argument[], index: number): Whole {
-  return integerOf(args[index] as Argument) ?? refuse(notAnInteger());
+  return integerOf(args[index] as Argument) ?? throwError(notAnInteger());
 }
 
 /** Parses a canonical 64-bit decimal; `undefined` if invalid. */
@@ -74,6 +74,6 @@ export function wrongNumber(name: string): CommandError {
   return new CommandError(`ERR wrong number of arguments for '${name}' command`);
 }
 
-export function refuse(error: CommandError): never {
+export function throwError(error: CommandError): never {
   throw error;
 }

@@ -188,20 +188,20 @@ export function commandInfo(line: string): CommandInfo {
 }
 
 /** Whether a command accepts this many arguments, excluding its name. */
-export function takes(facts: CommandInfo, args: number): boolean {
-  return facts.arity < 0 ? args + 1 >= -facts.arity : args + 1 === facts.arity;
+export function takes(info: CommandInfo, args: number): boolean {
+  return info.arity < 0 ? args + 1 >= -info.arity : args + 1 === info.arity;
 }
 
 /**
  * Key indexes among the arguments, excluding the name. For `XREAD` and `XREADGROUP` they follow `STREAMS`, which the
  * metadata cannot express.
  */
-export function keyPositions(facts: CommandInfo, args: readonly Bytes[]): number[] {
-  if (facts.flags.includes("movablekeys")) return streamPositions(args);
+export function keyPositions(info: CommandInfo, args: readonly Bytes[]): number[] {
+  if (info.flags.includes("movablekeys")) return streamPositions(args);
   const positions: number[] = [];
-  if (facts.firstKey === 0) return positions;
-  const last = facts.lastKey < 0 ? args.length + facts.lastKey : facts.lastKey - 1;
-  for (let at = facts.firstKey - 1; at <= last; at += facts.keyStep) positions.push(at);
+  if (info.firstKey === 0) return positions;
+  const last = info.lastKey < 0 ? args.length + info.lastKey : info.lastKey - 1;
+  for (let at = info.firstKey - 1; at <= last; at += info.keyStep) positions.push(at);
   return positions;
 }
 

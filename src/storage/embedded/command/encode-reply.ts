@@ -10,13 +10,13 @@ import type { ListForm, ReplyForm } from "./reply-form.ts";
 
 export type Resp = 2 | 3;
 
-export function encodeReply(answer: CommandReply, form: ReplyForm, resp: Resp): Bytes {
-  if (answer === false) return nullFrame(form, resp);
-  if (Array.isArray(answer)) return listFrame(answer, form as ListForm, resp);
-  if (form === "integer") return `:${answer}\r\n`;
-  if (form === "status") return `+${answer}\r\n`;
-  if (form === "double" && resp === 3) return `,${answer}\r\n`;
-  const text = String(answer);
+export function encodeReply(reply: CommandReply, form: ReplyForm, resp: Resp): Bytes {
+  if (reply === false) return nullFrame(form, resp);
+  if (Array.isArray(reply)) return listFrame(reply, form as ListForm, resp);
+  if (form === "integer") return `:${reply}\r\n`;
+  if (form === "status") return `+${reply}\r\n`;
+  if (form === "double" && resp === 3) return `,${reply}\r\n`;
+  const text = String(reply);
   return `$${text.length}\r\n${text}\r\n`;
 }
 

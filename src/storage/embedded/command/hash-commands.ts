@@ -8,7 +8,7 @@ import { CommandError } from "../store/command-error.ts";
 import { FLAT_FIELDS_MAX, HashValue } from "../store/hash-value.ts";
 import type { Keyspace } from "../store/keyspace.ts";
 import { isRowKey } from "../store/row-key.ts";
-import { bytesAt, integerOf, refuse, sumOf, wideAt, wrongNumber } from "./argument.ts";
+import { bytesAt, integerOf, sumOf, throwError, wideAt, wrongNumber } from "./argument.ts";
 import { type CommandReply, type CommandShapes, shape } from "./command.ts";
 import { emptyStep, scanCursorAt, scanReply } from "./member-scan.ts";
 import { BULK_MAP, BULKS, SCAN_STEP } from "./reply-form.ts";
@@ -107,7 +107,7 @@ function hincrby(keyspace: Keyspace, args: readonly Argument[]): CommandReply {
   const key = bytesAt(args, 0);
   const field = bytesAt(args, 1);
   const old = keyspace.hash(key)?.get(field);
-  const number = integerOf(old ?? 0) ?? refuse(new CommandError("ERR hash value is not an integer"));
+  const number = integerOf(old ?? 0) ?? throwError(new CommandError("ERR hash value is not an integer"));
   const sum = sumOf(number, by);
   const hash = hashForWrite(keyspace, key);
   keyspace.undo.field(hash, field, old);

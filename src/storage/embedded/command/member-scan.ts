@@ -10,7 +10,7 @@ import { CommandError, syntaxError } from "../store/command-error.ts";
 import type { Keyspace } from "../store/keyspace.ts";
 import { COMPACT_ENTRIES_MAX, type Value } from "../store/value.ts";
 import { unsignedOf } from "../store/whole.ts";
-import { bytesAt, integerAt, refuse, wordAt } from "./argument.ts";
+import { bytesAt, integerAt, throwError, wordAt } from "./argument.ts";
 import type { CommandReply } from "./command.ts";
 import { matchesGlob } from "./glob.ts";
 
@@ -34,7 +34,7 @@ export interface ScanOptions {
 /** The cursor at `index`. @throws CommandError if it is invalid. */
 export function scanCursorAt(args: readonly Argument[], index: number): number {
   const text = bytesAt(args, index).split("\0", 1)[0] ?? "";
-  return Number(unsignedOf(text) ?? refuse(new CommandError("ERR invalid cursor")));
+  return Number(unsignedOf(text) ?? throwError(new CommandError("ERR invalid cursor")));
 }
 
 /** The options from `first` on. */

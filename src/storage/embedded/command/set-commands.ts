@@ -70,9 +70,9 @@ function removeMember(keyspace: Keyspace, set: SetValue, member: Bytes): boolean
 
 function smismember(keyspace: Keyspace, args: readonly Argument[]): CommandReply {
   const set = keyspace.set(bytesAt(args, 0));
-  const answers: CommandReply[] = [];
-  for (let at = 1; at < args.length; at++) answers.push(isMember(set, args, at));
-  return answers;
+  const replies: CommandReply[] = [];
+  for (let at = 1; at < args.length; at++) replies.push(isMember(set, args, at));
+  return replies;
 }
 
 function sscan(keyspace: Keyspace, args: readonly Argument[]): CommandReply {

@@ -7,7 +7,7 @@ import type { Argument } from "../../../transition/server.ts";
 import { CommandError, syntaxError } from "../store/command-error.ts";
 import type { Keyspace } from "../store/keyspace.ts";
 import { SortedSetValue } from "../store/sorted-set-value.ts";
-import { bytesAt, countAt, refuse, rejectExtra, wordAt } from "./argument.ts";
+import { bytesAt, countAt, rejectExtra, throwError, wordAt } from "./argument.ts";
 import { type CommandReply, type CommandShapes, shape } from "./command.ts";
 import { emptyStep, scanCursorAt, scanReply } from "./member-scan.ts";
 import { type ReplyForm, SCAN_STEP, SCORED } from "./reply-form.ts";
@@ -264,5 +264,5 @@ function pop(keyspace: Keyspace, args: readonly Argument[], fromFront: boolean):
 function scoreAt(args: readonly Argument[], at: number): number {
   const argument = args[at] as Argument;
   if (typeof argument === "number") return argument;
-  return scoreOf(argument) ?? refuse(new CommandError("ERR value is not a valid float"));
+  return scoreOf(argument) ?? throwError(new CommandError("ERR value is not a valid float"));
 }

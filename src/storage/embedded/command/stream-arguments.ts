@@ -18,7 +18,7 @@ import {
 } from "../store/stream-id.ts";
 import type { StreamEntry, StreamValue } from "../store/stream-value.ts";
 import { INTEGER_MAX, type Whole } from "../store/whole.ts";
-import { bytesAt, integerAt, integerOf, refuse, wordAt } from "./argument.ts";
+import { bytesAt, integerAt, integerOf, throwError, wordAt } from "./argument.ts";
 import type { CommandReply } from "./command.ts";
 
 /** Entries per stream node in Valkey. Approximate trimming removes whole nodes. */
@@ -33,29 +33,29 @@ export function invalidId(): CommandError {
 
 /** The ID at an index. The sequence number is optional; `-` and `+` are invalid. */
 export function idAt(args: readonly Argument[], index: number): StreamId {
-  return parseId(bytesAt(args, index), 0) ?? refuse(invalidId());
+  return parseId(bytesAt(args, index), 0) ?? throwError(invalidId());
 }
 
 /** Parses a range's lower bound as an inclusive ID. */
 export function startAt(args: readonly Argument[], index: number): StreamId {
   const text = bytesAt(args, index);
   if (text.length < 2 || !text.startsWith("(")) return endOf(text, 0);
-  const next = idAfter(parseId(text.slice(1), 0) ?? refuse(invalidId()));
-  return next ?? refuse(new CommandError("ERR invalid start ID for the interval"));
+  const next = idAfter(parseId(text.slice(1), 0) ?? throwError(invalidId()));
+  return next ?? throwError(new CommandError("ERR invalid start ID for the interval"));
 }
 
 /** Parses a range's upper bound as an inclusive ID. */
 export function endAt(args: readonly Argument[], index: number): StreamId {
   const text = bytesAt(args, index);
   if (text.length < 2 || !text.startsWith("(")) return endOf(text, HIGHEST_ID.seq);
-  const before = idBefore(parseId(text.slice(1), HIGHEST_ID.seq) ?? refuse(invalidId()));
-  return before ?? refuse(new CommandError("ERR invalid end ID for the interval"));
+  const before = idBefore(parseId(text.slice(1), HIGHEST_ID.seq) ?? throwError(invalidId()));
+  return before ?? throwError(new CommandError("ERR invalid end ID for the interval"));
 }
 
 function endOf(text: Bytes, seq: Whole): StreamId {
   if (text === "-") return LOWEST_ID;
   if (text === "+") return HIGHEST_ID;
-  return parseId(text, seq) ?? refuse(invalidId());
+  return parseId(text, seq) ?? throwError(invalidId());
 }
 
 /** Formats an entry for a reply. */

@@ -8,7 +8,7 @@ import { CommandError, syntaxError } from "../store/command-error.ts";
 import type { Keyspace } from "../store/keyspace.ts";
 import { compareIds, idText, LOWEST_ID, parseId, type StreamId } from "../store/stream-id.ts";
 import type { PendingEntry, StreamConsumer } from "../store/stream-value.ts";
-import { bytesAt, integerOf, refuse, wordAt } from "./argument.ts";
+import { bytesAt, integerOf, throwError, wordAt } from "./argument.ts";
 import { type CommandReply, type CommandShapes, shape } from "./command.ts";
 import { BULKS, ENTRIES, type ReplyForm } from "./reply-form.ts";
 import { entryReply, idAt, startAt } from "./stream-arguments.ts";
@@ -193,10 +193,10 @@ function undefinedIfNegative(number: number | undefined): number | undefined {
 
 function idleAt(args: readonly Argument[], command: string): number {
   const idleMs = integerOf(args[3] as Argument);
-  return Number(idleMs ?? refuse(new CommandError(`ERR Invalid min-idle-time argument for ${command}`)));
+  return Number(idleMs ?? throwError(new CommandError(`ERR Invalid min-idle-time argument for ${command}`)));
 }
 
 function claimNumber(args: readonly Argument[], at: number, word: Bytes): number {
   const number = integerOf(args[at] as Argument);
-  return Number(number ?? refuse(new CommandError(`ERR Invalid ${word} option argument for XCLAIM`)));
+  return Number(number ?? throwError(new CommandError(`ERR Invalid ${word} option argument for XCLAIM`)));
 }

@@ -20,7 +20,7 @@ import {
   type StreamId,
 } from "../store/stream-id.ts";
 import { StreamValue } from "../store/stream-value.ts";
-import { bytesAt, bytesFrom, integerAt, refuse, wordAt, wrongNumber } from "./argument.ts";
+import { bytesAt, bytesFrom, integerAt, throwError, wordAt, wrongNumber } from "./argument.ts";
 import { type CommandReply, type CommandShapes, shape } from "./command.ts";
 import { ENTRIES, STREAMS } from "./reply-form.ts";
 import {
@@ -73,7 +73,7 @@ function xadd(keyspace: Keyspace, args: readonly Argument[]): CommandReply {
 }
 
 function idForm(text: Bytes): "*" | GivenId {
-  return text === "*" ? "*" : (parseGivenId(text, 0) ?? refuse(invalidId()));
+  return text === "*" ? "*" : (parseGivenId(text, 0) ?? throwError(invalidId()));
 }
 
 function newId(given: "*" | GivenId, last: StreamId, now: number): StreamId {
@@ -139,7 +139,7 @@ function xdel(keyspace: Keyspace, args: readonly Argument[]): number {
 function xsetid(keyspace: Keyspace, args: readonly Argument[]): CommandReply {
   const id = idAt(args, 1);
   const { addedCount, highestDeleted } = setOptions(args, id);
-  const stream = keyspace.stream(bytesAt(args, 0)) ?? refuse(new CommandError("ERR no such key"));
+  const stream = keyspace.stream(bytesAt(args, 0)) ?? throwError(new CommandError("ERR no such key"));
   const mark = stream.mark;
   if (compareIds(id, mark.highestDeleted) < 0) {
     throw new CommandError("ERR The ID specified in XSETID is smaller than current max_deleted_entry_id");
@@ -210,12 +210,12 @@ function readStart(keyspace: Keyspace, key: Bytes, from: Bytes): StreamId | unde
       "ERR The > ID can be specified only when calling XREADGROUP using the GROUP <group> <consumer> option.",
     );
   }
-  return idAfter(parseId(from, 0) ?? refuse(invalidId()));
+  return idAfter(parseId(from, 0) ?? throwError(invalidId()));
 }
 
 /** Selects only the last entry, unless it was deleted. */
 function lastIdOf({ lastId }: StreamValue): StreamId {
-  return isLowest(lastId) ? refuse(new CommandError("ERR the stream last element ID is 0-0")) : lastId;
+  return isLowest(lastId) ? throwError(new CommandError("ERR the stream last element ID is 0-0")) : lastId;
 }
 
 interface ReadForm extends StreamsForm {

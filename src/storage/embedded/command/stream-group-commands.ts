@@ -8,7 +8,7 @@ import { CommandError, syntaxError } from "../store/command-error.ts";
 import type { Keyspace } from "../store/keyspace.ts";
 import { compareIds, HIGHEST_ID, idAfter, idText, LOWEST_ID, parseId, type StreamId } from "../store/stream-id.ts";
 import { type StreamConsumer, type StreamGroup, StreamValue } from "../store/stream-value.ts";
-import { bytesAt, integerAt, refuse, wordAt } from "./argument.ts";
+import { bytesAt, integerAt, throwError, wordAt } from "./argument.ts";
 import { type CommandReply, type CommandShapes, shape } from "./command.ts";
 import { BULKS, type ReplyForm, STREAMS } from "./reply-form.ts";
 import {
@@ -147,7 +147,7 @@ function deleteConsumer(keyspace: Keyspace, args: readonly Argument[]): CommandR
 }
 
 function requiredStream(keyspace: Keyspace, args: readonly Argument[]): StreamValue {
-  return keyspace.stream(bytesAt(args, 1)) ?? refuse(keyRequired());
+  return keyspace.stream(bytesAt(args, 1)) ?? throwError(keyRequired());
 }
 
 function requiredGroup(keyspace: Keyspace, args: readonly Argument[]): FoundGroup {
@@ -206,7 +206,7 @@ function readPart(keyspace: Keyspace, form: GroupReadForm, key: Bytes, from: Byt
         "specifying a proper ID, or use the > ID to get new messages. The + ID would just return an empty result set.",
     );
   }
-  const after = parseId(from, 0) ?? refuse(invalidId());
+  const after = parseId(from, 0) ?? throwError(invalidId());
   // Valkey treats the maximum ID as `>`.
   return { key, stream, group, after: compareIds(after, HIGHEST_ID) === 0 ? undefined : after };
 }

@@ -13,7 +13,7 @@ import {
   type StreamGroup,
   type StreamValue,
 } from "../store/stream-value.ts";
-import { bytesAt, refuse } from "./argument.ts";
+import { bytesAt, throwError } from "./argument.ts";
 
 export interface FoundGroup {
   readonly stream: StreamValue;
@@ -33,7 +33,7 @@ export function groupAt(keyspace: Keyspace, args: readonly Argument[], at: numbe
 /** Like `groupAt`, for a stream that was already looked up. @throws CommandError if the group is missing. */
 export function groupOf(stream: StreamValue, args: readonly Argument[], at: number): FoundGroup {
   const name = bytesAt(args, at + 1);
-  const group = stream.groups.get(name) ?? refuse(noGroup(bytesAt(args, at), name));
+  const group = stream.groups.get(name) ?? throwError(noGroup(bytesAt(args, at), name));
   return { stream, group };
 }
 

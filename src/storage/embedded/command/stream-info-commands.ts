@@ -9,7 +9,7 @@ import { CommandError } from "../store/command-error.ts";
 import type { Keyspace } from "../store/keyspace.ts";
 import { idText, LOWEST_ID } from "../store/stream-id.ts";
 import type { StreamConsumer, StreamGroup, StreamValue } from "../store/stream-value.ts";
-import { bytesAt, integerAt, refuse, wordAt } from "./argument.ts";
+import { bytesAt, integerAt, throwError, wordAt } from "./argument.ts";
 import { type CommandReply, type CommandShapes, shape } from "./command.ts";
 import { BULKS, ENTRIES, type ReplyForm } from "./reply-form.ts";
 import { entryReply, NODE_ENTRIES } from "./stream-arguments.ts";
@@ -177,7 +177,7 @@ function consumersInfo(keyspace: Keyspace, args: readonly Argument[]): CommandRe
 }
 
 function streamOf(keyspace: Keyspace, args: readonly Argument[]): StreamValue {
-  return keyspace.stream(bytesAt(args, 1)) ?? refuse(new CommandError("ERR no such key"));
+  return keyspace.stream(bytesAt(args, 1)) ?? throwError(new CommandError("ERR no such key"));
 }
 
 /** The number of undelivered entries; nil if deletions make it unknown. */

@@ -8,7 +8,7 @@ import { CommandError, notAnInteger, syntaxError } from "../store/command-error.
 import type { Keyspace } from "../store/keyspace.ts";
 import { StringValue } from "../store/string-value.ts";
 import type { Whole } from "../store/whole.ts";
-import { bytesAt, integerAt, integerOf, refuse, sumOf, wideAt, wordAt, wrongNumber } from "./argument.ts";
+import { bytesAt, integerAt, integerOf, sumOf, throwError, wideAt, wordAt, wrongNumber } from "./argument.ts";
 import { type CommandReply, type CommandShapes, shape } from "./command.ts";
 import { BULKS, type ReplyForm } from "./reply-form.ts";
 
@@ -157,7 +157,7 @@ interface ExpiryForm {
 }
 
 function instantOf(keyspace: Keyspace, value: Argument, { name, unit }: ExpiryForm): number {
-  const number = Number(integerOf(value) ?? refuse(notAnInteger()));
+  const number = Number(integerOf(value) ?? throwError(notAnInteger()));
   const ms = unit.startsWith("EX") ? number * 1000 : number;
   const at = unit.endsWith("AT") ? ms : keyspace.now + ms;
   if (number <= 0 || !Number.isSafeInteger(at)) throw new CommandError(`ERR invalid expire time in '${name}' command`);
@@ -238,7 +238,7 @@ function negated(by: Whole): Whole {
 
 function increment(keyspace: Keyspace, key: Bytes, by: Whole): Whole {
   const value = keyspace.string(key);
-  const number = value === undefined ? 0 : (integerOf(value.text) ?? refuse(notAnInteger()));
+  const number = value === undefined ? 0 : (integerOf(value.text) ?? throwError(notAnInteger()));
   const sum = sumOf(number, by);
   keyspace.put(key, new StringValue(String(sum)), true);
   return sum;

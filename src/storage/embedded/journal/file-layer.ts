@@ -77,13 +77,13 @@ export interface FileLayer {
   /** This process. */
   readonly process: ProcessInfo;
   /** Whether the process is running; `undefined` if its {@link ProcessInfo.space} is different or unknown. */
-  isRunning(facts: ProcessInfo): boolean | undefined;
+  isRunning(info: ProcessInfo): boolean | undefined;
   /** Locks a file; `undefined` where that is not possible. */
   takeKernelLock?(path: string): KernelLock | undefined;
   /** Whether the process still holds its lock on the file; `undefined` if unknown, as under another kernel. */
-  holdsKernelLock?(facts: ProcessInfo, path: string, fileId: string): boolean | undefined;
+  holdsKernelLock?(info: ProcessInfo, path: string, fileId: string): boolean | undefined;
   /** Kernel uptime, which is monotonic until reboot. */
   uptimeMs(): number;
   /** Whether a process that recorded this uptime certainly predates the last reboot. False if unknown. */
-  isOfEarlierStart(facts: ProcessInfo, seen: { readonly folder: string; readonly uptimeMs: number }): boolean;
+  isOfEarlierStart(info: ProcessInfo, seen: { readonly folder: string; readonly uptimeMs: number }): boolean;
 }

@@ -83,7 +83,7 @@ export class FolderLock {
   /** Whether the previous owner may still be alive, so its late writes must be ignored. */
   readonly followsSilence: boolean;
   #kernelLock: KernelLock | undefined;
-  #beats = 0;
+  #heartbeats = 0;
   #heartbeatAt: number;
   #timer: Timer | undefined;
   #isLost = false;
@@ -157,7 +157,7 @@ export class FolderLock {
     try {
       this.#options.layer.writeText(
         this.#path,
-        lockText(this.#owner, { beats: ++this.#beats, uptimeMs: this.#options.layer.uptimeMs() }),
+        lockText(this.#owner, { beats: ++this.#heartbeats, uptimeMs: this.#options.layer.uptimeMs() }),
       );
       // A competing process is either detected here or sees this write.
       if (!this.#isMine()) this.#isLost = true;
@@ -249,8 +249,8 @@ function make({ layer, folder }: LockOptions, number: number, owner: Owner): boo
 }
 
 function lockText(owner: Owner, shown: { readonly beats: number; readonly uptimeMs: number }): string {
-  const [beats, uptimeMs] = [shown.beats, shown.uptimeMs].map((number) => String(number).padStart(DIGITS, "0"));
-  return `${JSON.stringify({ ...owner, beats, uptimeMs })}\n`;
+  const [heartbeats, uptimeMs] = [shown.beats, shown.uptimeMs].map((number) => String(number).padStart(DIGITS, "0"));
+  return `${JSON.stringify({ ...owner, beats: heartbeats, uptimeMs })}\n`;
 }
 
 function ownerOf(text: string | undefined): SeenOwner | undefined {

@@ -49,7 +49,7 @@ export class Journal {
   readonly #start: JournalStart;
   readonly #keyspace: Keyspace;
   readonly #buffer: RecordBuffer;
-  readonly #answers: DeferredReplies;
+  readonly #replies: DeferredReplies;
   readonly #files: JournalSequence;
   readonly #syncs: SyncRhythm;
   readonly #compaction: Compaction;
@@ -72,7 +72,7 @@ export class Journal {
     this.#start = start;
     this.#keyspace = keyspace;
     this.#buffer = new RecordBuffer(layer, end);
-    this.#answers = new DeferredReplies(keyspace);
+    this.#replies = new DeferredReplies(keyspace);
     this.#files = new JournalSequence(start, current, { end, highest });
     this.#isSealed = start.isSealed;
     this.#syncs = new SyncRhythm({
@@ -84,7 +84,7 @@ export class Journal {
     this.#compaction = new Compaction(start, {
       end: () => this.#buffer.end,
       isWritable: () => this.#files.current !== undefined,
-      ended: () => this.#answers.ended,
+      ended: () => this.#replies.ended,
       create: () => this.#files.create(),
       switchTo: (next) => this.#switchTo(next),
       whenSynced: async (file, record) => await this.#whenSynced(file, record),
@@ -99,7 +99,7 @@ export class Journal {
 
   /** Whether any write is not yet persisted as the fsync mode requires. */
   get isPending(): boolean {
-    return this.#answers.isPending || this.#buffer.isOpen;
+    return this.#replies.isPending || this.#buffer.isOpen;
   }
 
   /** Flushes full buffers before an operation. May release held replies. */
@@ -114,9 +114,9 @@ export class Journal {
     const before = undo.writes;
     const position = undo.position;
     try {
-      const answer = command.run(this.#keyspace, args);
+      const reply = command.run(this.#keyspace, args);
       if (undo.writes !== before) this.#buffer.add(command.name, args, this.#keyspace);
-      return answer;
+      return reply;
     } catch (error) {
       // Operations are rolled back as a whole. A partly applied plain command is rolled back here.
       if (!this.#keyspace.isInOperation && undo.position > position) this.#keyspace.rollBackTo(position);
@@ -138,7 +138,7 @@ export class Journal {
   end(): void {
     if (this.#buffer.isOpen) {
       this.#buffer.seal(this.#stamp());
-      this.#answers.count();
+      this.#replies.count();
       this.#setFlush();
     } else if (!this.isPending) {
       const { undo } = this.#keyspace;
@@ -149,15 +149,15 @@ export class Journal {
   /** Records that the clock is about to move back and that expired data was removed. */
   setBack(): void {
     this.#buffer.addRecord(RECORD.clock, this.#stamp(), this.#keyspace.now);
-    this.#answers.count();
+    this.#replies.count();
     this.#setFlush();
   }
 
   /** Calls `kept` once all writes so far are persisted, or `lost` on rollback. Requires pending writes. */
   hold(kept: () => void, lost: (error: EchoMQError) => void): void {
     // Include the record in progress.
-    const record = this.#answers.ended + (this.#buffer.isOpen ? 1 : 0);
-    this.#answers.hold({ record, kept, lost });
+    const record = this.#replies.ended + (this.#buffer.isOpen ? 1 : 0);
+    this.#replies.hold({ record, kept, lost });
   }
 
   /**
@@ -219,7 +219,7 @@ export class Journal {
     this.#isSealed = false;
     try {
       this.#buffer.writeTo(current);
-      this.#written = this.#answers.ended;
+      this.#written = this.#replies.ended;
       return undefined;
     } catch (error) {
       this.#written += this.#buffer.keepWhole(error instanceof ShortWrite ? error.written : 0);
@@ -247,7 +247,7 @@ export class Journal {
   // Acknowledging.
 
   #release(record: number): void {
-    if (this.#answers.release(record)) this.#listener?.onKept();
+    if (this.#replies.release(record)) this.#listener?.onKept();
   }
 
   /** Rolls back everything after a record and notifies the callers. */
@@ -256,9 +256,9 @@ export class Journal {
   }
 
   #takeBackAfter(record: number): Held[] {
-    if (record >= this.#answers.ended) return [];
+    if (record >= this.#replies.ended) return [];
     this.#compaction.abandon();
-    const lost = this.#answers.takeBackAfter(record);
+    const lost = this.#replies.takeBackAfter(record);
     this.#buffer.dropUnwritten();
     this.#listener?.onLost();
     return lost;
@@ -397,7 +397,7 @@ export class Journal {
   /** Writes the clean-shutdown record, which proves that all earlier records are durable. */
   #writeSeal(): void {
     this.#buffer.addRecord(RECORD.seal, this.#stamp());
-    this.#answers.count();
+    this.#replies.count();
     if (this.#write() !== undefined) {
       // Without the seal the store opens as after a crash, with no data loss.
       this.#takeBackAfter(this.#written);

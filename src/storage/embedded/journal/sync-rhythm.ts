@@ -22,7 +22,7 @@ export class SyncRhythm {
   #running: Promise<void> | undefined;
   #timer: Timer | undefined;
   /** Whether a timer fired during a round, which may not cover the writes that set it. */
-  #isOwed = false;
+  #isSyncPending = false;
   #isEnded = false;
 
   constructor(options: SyncRhythmOptions) {
@@ -38,10 +38,10 @@ export class SyncRhythm {
   now(): void {
     const { round, isAnything, isDue } = this.#options;
     if (this.#running !== undefined || this.#isEnded || !isAnything()) return;
-    this.#isOwed = false;
+    this.#isSyncPending = false;
     this.#running = round().finally(() => {
       this.#running = undefined;
-      if (this.#isOwed || isDue()) this.now();
+      if (this.#isSyncPending || isDue()) this.now();
     });
   }
 
@@ -51,7 +51,7 @@ export class SyncRhythm {
     const begin = () => {
       this.#timer = undefined;
       if (this.#running === undefined) this.now();
-      else this.#isOwed = true;
+      else this.#isSyncPending = true;
     };
     this.#timer = this.#options.clock.after(SYNC_MS, begin, { background: true });
   }

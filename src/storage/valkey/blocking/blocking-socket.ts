@@ -57,11 +57,11 @@ export class BlockingSocket<Wait extends object> {
   }
 
   /** Names a new session and reads its client ID, if the server permits it. */
-  async identify(ask: RunCommand, suffix: string): Promise<void> {
+  async identify(runCommand: RunCommand, suffix: string): Promise<void> {
     const name = `echomq:${this.#options.ports.processName}:${suffix}`.replace(/[^\x21-\x7e]/g, "_");
     const [, id] = await Promise.all([
-      ask(["CLIENT", "SETNAME", name]).catch(() => null),
-      ask(["CLIENT", "ID"]).catch(() => null),
+      runCommand(["CLIENT", "SETNAME", name]).catch(() => null),
+      runCommand(["CLIENT", "ID"]).catch(() => null),
     ]);
     this.identity = id === null ? undefined : { id: String(id), name };
   }

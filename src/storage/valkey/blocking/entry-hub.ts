@@ -27,7 +27,7 @@ const XREAD = commandHead("XREAD");
 export interface EntryHubOptions {
   readonly ports: Ports;
   /** The `XREAD` timeout in ms, at least 1. */
-  readonly beatMs: number;
+  readonly heartbeatMs: number;
   /** Opens the blocking socket. Called at the first `arm`; calling it again does nothing. */
   readonly start: () => void;
   /** Runs a command on the command socket. */
@@ -58,7 +58,7 @@ export class EntryHub implements CallOwner {
     this.#socket = new BlockingSocket({
       ports,
       run,
-      backoffMs: options.beatMs,
+      backoffMs: options.heartbeatMs,
       update: () => this.#update(),
       onForbidden: () => options.separate?.(),
     });
@@ -81,8 +81,8 @@ export class EntryHub implements CallOwner {
   }
 
   /** Reads a new session's client ID, if the server permits it. */
-  prepare(ask: RunCommand): Promise<void> {
-    return this.#socket.identify(ask, "streams");
+  prepare(runCommand: RunCommand): Promise<void> {
+    return this.#socket.identify(runCommand, "streams");
   }
 
   onUp(session: Session): void {
@@ -161,7 +161,7 @@ export class EntryHub implements CallOwner {
     if (!isUsable) return;
     const afters = this.#usableStreams();
     if (afters.size === 0) return;
-    const blockMs = String(Math.max(1, Math.round(this.#options.beatMs)));
+    const blockMs = String(Math.max(1, Math.round(this.#options.heartbeatMs)));
     const args = ["COUNT", "1", "BLOCK", blockMs, "STREAMS", ...afters.keys(), ...afters.values()];
     this.#socket.send(afters, new Call(this, { head: XREAD, args }));
   }

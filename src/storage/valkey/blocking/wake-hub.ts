@@ -37,7 +37,7 @@ const BLPOP = commandHead("BLPOP");
 export interface WakeHubOptions {
   readonly ports: Ports;
   /** The listeners' polling interval, 1 to 5000 ms. */
-  readonly beatMs: number;
+  readonly heartbeatMs: number;
   /** Opens the blocking socket. Called at the first `arm`; calling it again does nothing. */
   readonly start: () => void;
   /** Runs a command on the command socket. */
@@ -78,7 +78,7 @@ export class WakeHub implements CallOwner {
     this.#socket = new BlockingSocket({
       ports,
       run,
-      backoffMs: options.beatMs,
+      backoffMs: options.heartbeatMs,
       update: () => this.#update(),
       // No token can reach a closing handle any more.
       onUnblocked: () => {
@@ -102,9 +102,9 @@ export class WakeHub implements CallOwner {
   }
 
   /** Names a new session and reads its client ID, if the server permits it. */
-  prepare(ask: RunCommand): Promise<void> {
+  prepare(runCommand: RunCommand): Promise<void> {
     const nonce = Math.floor(this.#options.ports.random() * 2 ** 32).toString(36);
-    return this.#socket.identify(ask, `${nonce}:blocking`);
+    return this.#socket.identify(runCommand, `${nonce}:blocking`);
   }
 
   onUp(session: Session): void {
@@ -172,7 +172,7 @@ export class WakeHub implements CallOwner {
       return done();
     }
     // A wait that cannot be interrupted must not delay the close. A token that it takes later is put back.
-    const timer = this.#options.ports.clock.after(this.#options.beatMs, () => this.#release(registration), {
+    const timer = this.#options.ports.clock.after(this.#options.heartbeatMs, () => this.#release(registration), {
       background: true,
     });
     registration.onDropped = () => {
@@ -248,10 +248,10 @@ export class WakeHub implements CallOwner {
   }
 
   #waitMs(): number {
-    const { beatMs } = this.#options;
+    const { heartbeatMs } = this.#options;
     return this.#socket.canInterrupt || this.#registrations.size === 1
-      ? Math.min(beatMs * HEARTBEATS_PER_WAIT, WAIT_MS_MAX)
-      : beatMs;
+      ? Math.min(heartbeatMs * HEARTBEATS_PER_WAIT, WAIT_MS_MAX)
+      : heartbeatMs;
   }
 
   #release(registration: Registration): void {

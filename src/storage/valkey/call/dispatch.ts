@@ -93,7 +93,7 @@ export class Dispatcher implements CallOwner {
   #session: Session | undefined;
   readonly #sessions = new Set<Session>();
   /** Once set, all calls reject with this error. */
-  #refusal: EchoMQError | undefined;
+  #rejection: EchoMQError | undefined;
   #timer: Timer | undefined;
   #isTimerBackground = true;
   /** False once the server has rejected `EVALSHA_RO`, as Redis 6.2 does. */
@@ -107,10 +107,10 @@ export class Dispatcher implements CallOwner {
 
   constructor(options: DispatcherOptions) {
     this.#options = options;
-    const refusals = this.#loadRejections;
+    const rejections = this.#loadRejections;
     this.#loader = {
-      onReply: (call) => void refusals.delete(call.keys[0] ?? ""),
-      onErrorReply: (call, text) => void refusals.set(call.keys[0] ?? "", text),
+      onReply: (call) => void rejections.delete(call.keys[0] ?? ""),
+      onErrorReply: (call, text) => void rejections.set(call.keys[0] ?? "", text),
       // The calls after it fail too, and report the error.
       onLost() {},
     };
@@ -123,7 +123,7 @@ export class Dispatcher implements CallOwner {
   /** Sends or queues a call. `end` is called once, possibly synchronously. */
   start(content: PendingContent, end: CallEnd): void {
     const { ports, timeoutMs, pendingMax, offline } = this.#options;
-    if (this.#refusal !== undefined) return end.onFailed(this.#refusal);
+    if (this.#rejection !== undefined) return end.onFailed(this.#rejection);
     if (this.#pending.count + (this.#options.unconfirmedCount?.() ?? 0) >= pendingMax) {
       return end.onFailed(
         new EchoMQError(
@@ -180,9 +180,9 @@ export class Dispatcher implements CallOwner {
   }
 
   /** Rejects all pending and future calls. The first reason is kept. */
-  refuse(reason: EchoMQError): void {
-    this.#refusal ??= reason;
-    for (const call of this.#all()) this.#fail(call, this.#refusal);
+  rejectAll(reason: EchoMQError): void {
+    this.#rejection ??= reason;
+    for (const call of this.#all()) this.#fail(call, this.#rejection);
     this.#timer?.cancel();
     this.#timer = undefined;
   }

@@ -89,8 +89,8 @@ export class NativeForm {
    * @throws EchoMQError `unsuitable_server`, which is final, if the module is required and missing. Any other error
    *   means that the server cannot reply now.
    */
-  async probe(ask: RunCommand): Promise<void> {
-    const target = this.#options.mode === "off" ? await serveTarget(ask) : await this.#nativeTarget(ask);
+  async probe(runCommand: RunCommand): Promise<void> {
+    const target = this.#options.mode === "off" ? await serveTarget(runCommand) : await this.#nativeTarget(runCommand);
     const release = releaseOf(target);
     if (release !== undefined && release !== this.outdatedServer) {
       this.#options.logger.warn(
@@ -107,9 +107,9 @@ export class NativeForm {
     return this.#target === "lua" ? HEADS[verb].lua : HEADS[verb].native;
   }
 
-  async #nativeTarget(ask: RunCommand): Promise<Target | undefined> {
+  async #nativeTarget(runCommand: RunCommand): Promise<Target | undefined> {
     const { mode, wireVersion, logger } = this.#options;
-    const fence = await optional(ask(["EMQ.FENCE", "0", bytesOf(wireVersion)]));
+    const fence = await optional(runCommand(["EMQ.FENCE", "0", bytesOf(wireVersion)]));
     if (isEchoMQError(fence)) {
       if (mode === "auto") return undefined;
       throw new EchoMQError(
@@ -118,9 +118,9 @@ export class NativeForm {
           'Load trafikey with this protocol version, or remove native: "require".',
       );
     }
-    const revision = await optional(ask(["EMQ.REVISION"]));
+    const revision = await optional(runCommand(["EMQ.REVISION"]));
     if (revision === REVISION) return "module";
-    const serve = await serveTarget(ask);
+    const serve = await serveTarget(runCommand);
     if (serve !== undefined || this.#hasMetOtherModule) return serve;
     this.#hasMetOtherModule = true;
     logger.warn(
@@ -138,10 +138,10 @@ function headsOf(verb: Verb): Heads {
 }
 
 /** Recognises an `echomq serve` that may not know this client's scripts. */
-async function serveTarget(ask: RunCommand): Promise<Target | undefined> {
-  const info = await optional(ask(["INFO", "server"]));
+async function serveTarget(runCommand: RunCommand): Promise<Target | undefined> {
+  const info = await optional(runCommand(["INFO", "server"]));
   if (typeof info !== "string" || !/^server_name:echomq$/m.test(info)) return undefined;
-  const revision = await optional(ask(["EMQ.REVISION"]));
+  const revision = await optional(runCommand(["EMQ.REVISION"]));
   if (isEchoMQError(revision)) return "0.1.0";
   return revision === REVISION ? undefined : (RELEASE_OF_REVISION.get(revision) ?? "serve");
 }

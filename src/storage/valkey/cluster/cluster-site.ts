@@ -17,7 +17,7 @@ import { EchoMQError, isEchoMQError } from "../../../protocol/errors.ts";
 import { reserveKey, splitQueueKey } from "../../../protocol/key.ts";
 import { EntryHub, type EntryHubOptions } from "../blocking/entry-hub.ts";
 import { WakeHub, type WakeHubOptions } from "../blocking/wake-hub.ts";
-import { ask as runOnSession } from "../call/ask.ts";
+import { runOnSession } from "../call/run-on-session.ts";
 import type { Client, Session } from "../client-types.ts";
 import { isFinalRejection, type RunCommand } from "../fence.ts";
 import { Link } from "../session/link.ts";
@@ -303,7 +303,7 @@ export class ClusterSite implements Site {
       role: "command",
       ports,
       isProven: () => this.#hasBeenReady,
-      prepare: (ask) => this.#prepare(ask, address),
+      prepare: (runCommand) => this.#prepare(runCommand, address),
       onUp: (session) => this.#risen(address, session),
       onDown: (cause) => this.#fallen(address, cause),
       onFinal: (error) => this.#options.onFinal(error),
@@ -327,12 +327,12 @@ export class ClusterSite implements Site {
     if (isAnyKept) this.#options.ports.clock.after(SPARE_MS, () => this.#isClosed || this.#dropSpare(), SPARE_TIMER);
   }
 
-  async #prepare(ask: RunCommand, address: string): Promise<void> {
-    await this.#passFence(ask, address);
-    await this.#options.probe(ask);
+  async #prepare(runCommand: RunCommand, address: string): Promise<void> {
+    await this.#passFence(runCommand, address);
+    await this.#options.probe(runCommand);
     const node = this.#nodes.get(address);
     if (node === undefined || node.isInspected) return;
-    await this.#options.inspect(ask);
+    await this.#options.inspect(runCommand);
     node.isInspected = true;
   }
 
@@ -370,9 +370,9 @@ export class ClusterSite implements Site {
 
   // Version check.
 
-  async #passFence(ask: RunCommand, address: string): Promise<void> {
+  async #passFence(runCommand: RunCommand, address: string): Promise<void> {
     try {
-      await this.#options.fence(ask);
+      await this.#options.fence(runCommand);
     } catch (error) {
       const owner = this.#map.ownerOf(this.#fenceSlot);
       if (!isRedirect(error)) throw error;
@@ -436,16 +436,16 @@ export class ClusterSite implements Site {
   }
 
   #newLine<H extends WakeHub | EntryHub>(name: Bytes, makeHub: MakeHub<H>, key: Bytes): WakeLine<H> {
-    const { ports, beatMs, dispatcher, onFinal } = this.#options;
+    const { ports, heartbeatMs, dispatcher, onFinal } = this.#options;
     const line: WakeLine<H> = new WakeLine({
       ports,
-      beatMs,
+      heartbeatMs,
       key,
       makeHub,
       ownerOf: (slot) => (this.#source === undefined ? undefined : this.#map.ownerOf(slot)),
       clientOf: (address) => this.#sourceNow().client(address),
       isNodeUp: (address) => this.#map.sessionOf(address) !== undefined,
-      fence: (ask, address) => this.#passFence(ask, address),
+      fence: (runCommand, address) => this.#passFence(runCommand, address),
       runAt: (address, parts) => this.#runAt(address, parts),
       run: (parts) => dispatcher.run(parts),
       onRedirect: (text, from) => {
@@ -507,7 +507,7 @@ export class ClusterSite implements Site {
       },
       role: "subscriber",
       ports,
-      prepare: (ask) => this.#passFence(ask, this.#subscriberAddress),
+      prepare: (runCommand) => this.#passFence(runCommand, this.#subscriberAddress),
       onUp: (session) => subscriber.onUp(session),
       onDown: () => subscriber.onDown(),
       onMessage: (channel, payload) => subscriber.onMessage(channel, payload),

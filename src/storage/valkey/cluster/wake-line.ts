@@ -16,7 +16,7 @@ import { keySlot } from "./call-slot.ts";
 /** Dependencies of {@link WakeLine}. */
 export interface WakeLineOptions<H extends WakeHub | EntryHub> {
   readonly ports: Ports;
-  readonly beatMs: number;
+  readonly heartbeatMs: number;
   /** Any key of the queue, since they share a hash slot. */
   readonly key: Bytes;
   /** Creates the hub that drives the socket. */
@@ -27,7 +27,7 @@ export interface WakeLineOptions<H extends WakeHub | EntryHub> {
   /** Whether a node's command socket is connected. */
   readonly isNodeUp: (address: string) => boolean;
   /** Runs the version check on a new session. Rejects like `passFence`. */
-  readonly fence: (ask: RunCommand, address: string) => Promise<void>;
+  readonly fence: (runCommand: RunCommand, address: string) => Promise<void>;
   /** Runs a command on a specific node, to manage the blocking socket. */
   readonly runAt: (address: string | undefined, parts: readonly Bytes[]) => ReturnType<RunCommand>;
   /** Runs a command on the node that owns its key. */
@@ -58,7 +58,7 @@ export class WakeLine<H extends WakeHub | EntryHub = WakeHub | EntryHub> {
     this.#slot = keySlot(options.key);
     this.hub = options.makeHub({
       ports: options.ports,
-      beatMs: options.beatMs,
+      heartbeatMs: options.heartbeatMs,
       start: () => {
         this.#isWanted = true;
         this.settle();
@@ -110,7 +110,7 @@ export class WakeLine<H extends WakeHub | EntryHub = WakeHub | EntryHub> {
       role: "blocking",
       ports,
       isServerUp: () => isNodeUp(this.#address ?? ""),
-      prepare: (ask) => fence(ask, this.#address ?? "").then(() => this.hub.prepare(ask)),
+      prepare: (runCommand) => fence(runCommand, this.#address ?? "").then(() => this.hub.prepare(runCommand)),
       onUp: (session) => {
         this.#session = session;
         this.hub.onUp(session);

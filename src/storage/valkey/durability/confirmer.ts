@@ -13,8 +13,8 @@ import type { Ports, Timer } from "../../../core/engine/ports.ts";
 import type { Bytes } from "../../../protocol/bytes.ts";
 import { causeText } from "../../../protocol/cause-text.ts";
 import { EchoMQError, isEchoMQError } from "../../../protocol/errors.ts";
-import { ask } from "../call/ask.ts";
 import { replyTimeout } from "../call/reply-timeout.ts";
+import { runOnSession } from "../call/run-on-session.ts";
 import type { Client, Session } from "../client-types.ts";
 import type { RunCommand } from "../fence.ts";
 import { HEARTBEAT_TIMEOUT_MS, Link } from "../session/link.ts";
@@ -110,7 +110,10 @@ export class Confirmer {
 
   async #assertSameServer(question: RunCommand): Promise<void> {
     const { session, durability } = this.#options;
-    const [own, other] = await Promise.all([question(["INFO", "server"]), this.#ask(session)(["INFO", "server"])]);
+    const [own, other] = await Promise.all([
+      question(["INFO", "server"]),
+      this.#runCommand(session)(["INFO", "server"]),
+    ]);
     if (infoField(own, "run_id") !== infoField(other, "run_id")) {
       throw new Error("the address now points to a different server from the one that stored the job");
     }
@@ -124,7 +127,7 @@ export class Confirmer {
       const socket = this.#socket;
       const round = [...this.#waiters];
       try {
-        if (this.#needsWait) await this.#waitFor(round, this.#ask(socket));
+        if (this.#needsWait) await this.#waitFor(round, this.#runCommand(socket));
         this.#settle(round);
       } catch (error) {
         this.#onRoundFailed(round, socket, error);
@@ -167,8 +170,9 @@ export class Confirmer {
     }
   }
 
-  #ask(session: Session): RunCommand {
-    return (parts) => ask(session, parts, { clock: this.#options.ports.clock, timeoutMs: HEARTBEAT_TIMEOUT_MS });
+  #runCommand(session: Session): RunCommand {
+    return (parts) =>
+      runOnSession(session, parts, { clock: this.#options.ports.clock, timeoutMs: HEARTBEAT_TIMEOUT_MS });
   }
 }
 

@@ -46,10 +46,10 @@ export function repliesAreDurable({ replicas }: Durability, info: Reply): boolea
  *
  * @throws EchoMQError `unsuitable_server` or `permission`.
  */
-export async function assertCanConfirm(durability: Durability, ask: RunCommand): Promise<void> {
-  if (repliesAreDurable(durability, await ask(["INFO", "server"]))) return;
+export async function assertCanConfirm(durability: Durability, runCommand: RunCommand): Promise<void> {
+  if (repliesAreDurable(durability, await runCommand(["INFO", "server"]))) return;
   try {
-    await ask(waitCommand({ ...durability, replicas: 0 }, 1));
+    await runCommand(waitCommand({ ...durability, replicas: 0 }, 1));
   } catch (error) {
     if (!isEchoMQError(error, "refused")) throw error;
     // The address may lead to a replica for a moment during a failover.

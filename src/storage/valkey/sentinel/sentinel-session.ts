@@ -8,8 +8,8 @@
 import type { Reply } from "../../../core/engine/engine.ts";
 import type { Clock } from "../../../core/engine/ports.ts";
 import { isEchoMQError } from "../../../protocol/errors.ts";
-import { ask } from "../call/ask.ts";
 import type { Call } from "../call/call.ts";
+import { runOnSession } from "../call/run-on-session.ts";
 import type { Session, SessionEvents } from "../client-types.ts";
 import { type Address, addressText } from "../cluster/address.ts";
 import type { SentinelPlace } from "../connection.ts";
@@ -98,7 +98,7 @@ export class SentinelSession implements Session {
       const session: Session = openSentinel(sentinel)({
         onOpen: () => {
           const question = ["SENTINEL", "GET-MASTER-ADDR-BY-NAME", place.name];
-          ask(session, question, { clock, timeoutMs: SENTINEL_MS_MAX }).then(
+          runOnSession(session, question, { clock, timeoutMs: SENTINEL_MS_MAX }).then(
             (reply) => over(() => resolve(reply)),
             (error: unknown) => over(() => reject(asError(session.loginRejection ?? error))),
           );
@@ -126,7 +126,7 @@ export class SentinelSession implements Session {
 
   #assertPrimary(session: Session): void {
     this.#isOpen = true;
-    ask(session, ["ROLE"], { clock: this.#options.clock, timeoutMs: ROLE_MS_MAX }).then(
+    runOnSession(session, ["ROLE"], { clock: this.#options.clock, timeoutMs: ROLE_MS_MAX }).then(
       (reply) => {
         if (this.#isOver) return;
         const role = Array.isArray(reply) ? (reply as readonly Reply[])[0] : undefined;

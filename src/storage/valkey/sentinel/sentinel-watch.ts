@@ -40,7 +40,7 @@ export interface SentinelWatchOptions {
 export class SentinelWatch {
   readonly #options: SentinelWatchOptions;
   /** The primary that each sentinel named last. */
-  readonly #answers = new Map<Address, string>();
+  readonly #replies = new Map<Address, string>();
   #sentinels: readonly Address[];
   #links: Link[] = [];
   #listener: FailoverListener | undefined;
@@ -57,7 +57,7 @@ export class SentinelWatch {
 
   /** Records a sentinel's first answer, so that a switch before the subscription is noticed. */
   noteLookup(sentinel: Address, primary: Address): void {
-    if (!this.#answers.has(sentinel)) this.#answers.set(sentinel, addressText(primary));
+    if (!this.#replies.has(sentinel)) this.#replies.set(sentinel, addressText(primary));
   }
 
   start(listener: FailoverListener): void {
@@ -80,7 +80,7 @@ export class SentinelWatch {
       isUrgent: true,
       ports,
       isServerUp: () => true,
-      prepare: (ask) => this.#subscribe(sentinel, ask),
+      prepare: (runCommand) => this.#subscribe(sentinel, runCommand),
       onUp() {},
       onDown() {},
       onMessage: (channel, payload) => this.#onMessage(sentinel, channel, payload),
@@ -92,11 +92,11 @@ export class SentinelWatch {
   }
 
   /** The commands are pipelined, which leaves no gap between the answer and the subscription. */
-  async #subscribe(sentinel: Address, ask: RunCommand): Promise<void> {
-    const lookup = ask(["SENTINEL", "GET-MASTER-ADDR-BY-NAME", bytesOf(this.#options.name)]);
+  async #subscribe(sentinel: Address, runCommand: RunCommand): Promise<void> {
+    const lookup = runCommand(["SENTINEL", "GET-MASTER-ADDR-BY-NAME", bytesOf(this.#options.name)]);
     await Promise.all([
       lookup.then((reply) => this.#learn(sentinel, addressOf(reply))),
-      ...[SWITCHED, PROMOTED, STARTED, ...ABORTED].map((channel) => ask(["SUBSCRIBE", channel])),
+      ...[SWITCHED, PROMOTED, STARTED, ...ABORTED].map((channel) => runCommand(["SUBSCRIBE", channel])),
     ]);
   }
 
@@ -118,8 +118,8 @@ export class SentinelWatch {
 
   #learn(sentinel: Address, primary: Address | undefined): void {
     if (primary === undefined) return;
-    const before = this.#answers.get(sentinel);
-    this.#answers.set(sentinel, addressText(primary));
+    const before = this.#replies.get(sentinel);
+    this.#replies.set(sentinel, addressText(primary));
     if (before === undefined || before === addressText(primary)) return;
     this.#sentinels = [sentinel, ...this.#sentinels.filter((other) => other !== sentinel)];
     this.#listener?.onSwitched(primary);

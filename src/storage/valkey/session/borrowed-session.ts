@@ -6,8 +6,8 @@
  */
 
 import type { Ports, Timer } from "../../../core/engine/ports.ts";
-import { ask } from "../call/ask.ts";
 import type { Call } from "../call/call.ts";
+import { runOnSession } from "../call/run-on-session.ts";
 import type { LibraryClient, Session, SessionEvents } from "../client-types.ts";
 import type { OpenSession } from "../sentinel/sentinel-session.ts";
 import { OPEN_MS_MAX } from "./link.ts";
@@ -48,7 +48,7 @@ export class BorrowedSession implements Session {
     this.#reason = new Error("the client was closed");
     const end = (): void => this.end("closing");
     // Replies arrive in order, so this one follows those of all calls in flight.
-    ask(this.#session, ["PING"], { clock: this.#ports.clock, timeoutMs: DRAIN_MS_MAX }).then(end, end);
+    runOnSession(this.#session, ["PING"], { clock: this.#ports.clock, timeoutMs: DRAIN_MS_MAX }).then(end, end);
   };
   /** Without a listener, the library prints every failed reconnect to the console. */
   readonly #onError = (): void => {};

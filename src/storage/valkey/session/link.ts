@@ -16,7 +16,7 @@ import { LogThrottle } from "../../../core/support/log-throttle.ts";
 import type { Bytes } from "../../../protocol/bytes.ts";
 import { causeText } from "../../../protocol/cause-text.ts";
 import { EchoMQError, isEchoMQError } from "../../../protocol/errors.ts";
-import { ask } from "../call/ask.ts";
+import { runOnSession } from "../call/run-on-session.ts";
 import type { Client, Session, SocketRole } from "../client-types.ts";
 import { isFinalRejection, type RunCommand } from "../fence.ts";
 import { isTlsFault } from "./tls-fault.ts";
@@ -52,7 +52,7 @@ export interface LinkOptions {
   /** Checks the socket as often as a command socket, whatever its role. */
   readonly isUrgent?: boolean;
   /** Sets up a new session. A permanent error ends the link; other errors only fail this attempt. */
-  readonly prepare: (ask: RunCommand) => Promise<void>;
+  readonly prepare: (runCommand: RunCommand) => Promise<void>;
   readonly onUp: (session: Session) => void;
   /** A connected session has ended. */
   readonly onDown: (cause: unknown, session: Session) => void;
@@ -173,7 +173,8 @@ export class Link {
     const { ports, prepare } = this.#options;
     this.#state = "preparing";
     this.#setTimer(undefined);
-    const question: RunCommand = (parts) => ask(session, parts, { clock: ports.clock, timeoutMs: OPEN_MS_MAX });
+    const question: RunCommand = (parts) =>
+      runOnSession(session, parts, { clock: ports.clock, timeoutMs: OPEN_MS_MAX });
     prepare(question).then(
       // After a failed login, commands run as the default user. The library reports the failure one turn later.
       () => ports.later(() => this.#rise(session)),
@@ -221,7 +222,7 @@ export class Link {
   #ping(session: Session): void {
     const { role, ports, isUrgent = false } = this.#options;
     const timeoutMs = role === "blocking" && !isUrgent ? WAIT_MS_MAX + 3000 : HEARTBEAT_TIMEOUT_MS;
-    ask(session, ["PING"], { clock: ports.clock, timeoutMs }).then(
+    runOnSession(session, ["PING"], { clock: ports.clock, timeoutMs }).then(
       () => this.#scheduleHeartbeat(session),
       (error: unknown) => {
         if (isEchoMQError(error, "timeout")) this.#giveUp(session, error);

@@ -6,8 +6,8 @@
 
 import type { Ports } from "../../../core/engine/ports.ts";
 import { isEchoMQError } from "../../../protocol/errors.ts";
-import { ask } from "../call/ask.ts";
 import type { Call } from "../call/call.ts";
+import { runOnSession } from "../call/run-on-session.ts";
 import type { LibraryClient, Session, SessionEvents } from "../client-types.ts";
 import type { OpenSession } from "../sentinel/sentinel-session.ts";
 import { OPEN_MS_MAX } from "./link.ts";
@@ -61,7 +61,8 @@ export class LoginFallbackSession implements Session {
   async #checkLogin(duplicate: Session): Promise<void> {
     try {
       const { password } = this.#client.options as { readonly password?: unknown };
-      if ((password ?? "") === "") await ask(duplicate, ["PING"], { clock: this.#ports.clock, timeoutMs: OPEN_MS_MAX });
+      if ((password ?? "") === "")
+        await runOnSession(duplicate, ["PING"], { clock: this.#ports.clock, timeoutMs: OPEN_MS_MAX });
     } catch (error) {
       if (error instanceof Error && error.message.includes("NOAUTH")) {
         this.loginRejection = error;

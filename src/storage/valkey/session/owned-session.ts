@@ -37,12 +37,12 @@ export class OwnedSession implements Session {
     if (origin !== "duplicate" || areTicksFaked()) bypassFakeTicks(client, soon);
     let isOver = false;
     client.on("error", (error: Error) => {
-      const refusal = loginRejection(error);
-      const known = refusal ?? tlsFault(error);
+      const rejection = loginRejection(error);
+      const known = rejection ?? tlsFault(error);
       // A write may fail before the reason for it has been read.
       if (this.#error === undefined || known !== undefined) this.#error = known ?? error;
       // Libraries continue with the wrong database or user after SELECT or AUTH fails.
-      if (refusal !== undefined) client.disconnect();
+      if (rejection !== undefined) client.disconnect();
     });
     if (origin === "duplicate") this.#hasReply = true;
     else client.on("connect", () => this.#watchSocket());
@@ -106,9 +106,9 @@ function isCut(error: Error | undefined): boolean {
 function loginRejection(error: Error): EchoMQError | undefined {
   const text = rejectionText(error);
   if (text === undefined) return undefined;
-  const refusal = errorFromReply(text);
+  const rejection = errorFromReply(text);
   const { command } = error as { command?: { readonly name?: string; readonly args?: readonly unknown[] } };
-  if (command?.name !== "select" || refusal.code !== "refused") return refusal;
-  const message = `The server has no database ${String(command.args?.[0])}: ${refusal.message}`;
+  if (command?.name !== "select" || rejection.code !== "refused") return rejection;
+  const message = `The server has no database ${String(command.args?.[0])}: ${rejection.message}`;
   return new EchoMQError("invalid_connection", message, { cause: error });
 }

@@ -78,8 +78,8 @@ function judgeRows(
     if (admitted[id] !== undefined || (mixed && s.call("EXISTS", key) === 1)) {
       exceptTwin(s, admission, id, key, position + index);
     } else if (run.isNamed) {
-      const refusal = judgeNamed(s, admission, run, args, row, position + index);
-      if (refusal !== "") return refusal;
+      const rejection = judgeNamed(s, admission, run, args, row, position + index);
+      if (rejection !== "") return rejection;
     } else if (admission.backlog === false || passCaps(s, admission, run, args, row, position + index)) {
       admitted[id] = place(s, admission, run, args, row, id, dueOf(s, run, args, row));
       keys[fresh.length] = key;

@@ -59,8 +59,8 @@ function settleOne(s: Server, base: Bytes, settled: Settled, run: Requeue, args:
   const id = args[at];
   if ((op === "d" || op === "a") && !isJobId(id)) return NO_JOB_ID;
   const holder = readHolder(s, `${base}job:${id}`);
-  const refusal = judge(holder, args[at + 1], "EMQSTALE job gone", staleText(op));
-  if (refusal !== "") return refusal;
+  const rejection = judge(holder, args[at + 1], "EMQSTALE job gone", staleText(op));
+  if (rejection !== "") return rejection;
   if (op === "u") {
     const verdict = unclaim(s, base, id, holder, args[0]);
     if (verdict === "") run.returned[run.returned.length] = id;

@@ -115,8 +115,8 @@ describe("work", () => {
 
   it("exits with the error of a permanent connection failure", async () => {
     const { openEngine: openStore } = setupStore();
-    const refusal = new EchoMQError("auth", "WRONGPASS");
-    const openEngine: OpenEngine = (request) => ({ ...openStore(request), ready: () => Promise.reject(refusal) });
+    const rejection = new EchoMQError("auth", "WRONGPASS");
+    const openEngine: OpenEngine = (request) => ({ ...openStore(request), ready: () => Promise.reject(rejection) });
     const { work, host, ends } = setup({ openEngine });
     expect(await work()).toBe(1);
     expect(host.stderr()).toContain("echomq: WRONGPASS [auth]");

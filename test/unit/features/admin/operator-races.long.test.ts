@@ -20,7 +20,7 @@ class Race {
   readonly jobs = new Jobs(this.engine);
   readonly random = createRandom(196);
   readonly truth = { completed: 0, failed: 0 };
-  readonly #mint = createIdGenerator({ node: 1, clock: () => this.ports.clock.now() });
+  readonly #generateId = createIdGenerator({ node: 1, clock: () => this.ports.clock.now() });
   /** Every lease that was ever given out, by id: its tokens, the old ones too. */
   readonly #leases: { readonly id: string; readonly token: number }[] = [];
 
@@ -58,7 +58,7 @@ class Race {
   }
 
   async add(): Promise<string> {
-    const id = this.#mint("JOB");
+    const id = this.#generateId("JOB");
     const lane = this.#below(3);
     await this.jobs.admit(QUEUE, [{ id, payload: "p", ...(lane === 0 ? {} : { lane: `lane-${lane}` }) }]);
     return id;
@@ -83,7 +83,7 @@ class Race {
   /** A lease among the newest forty: most of them are over, and some are open. */
   #lease(): { readonly id: string; readonly token: number } {
     const from = Math.max(0, this.#leases.length - 40);
-    return this.#leases[from + this.#below(this.#leases.length - from)] ?? { id: this.#mint("JOB"), token: 1 };
+    return this.#leases[from + this.#below(this.#leases.length - from)] ?? { id: this.#generateId("JOB"), token: 1 };
   }
 
   #below(count: number): number {

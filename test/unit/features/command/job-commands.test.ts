@@ -10,8 +10,14 @@ const LEASE_MS = 60_000;
 function setup() {
   const ports = createTestPorts();
   const engine = new EmbeddedEngine({ ports });
-  const mint = createIdGenerator({ node: 1, clock: () => ports.clock.now() });
-  return { ports, engine, clock: ports.clock, jobs: new Jobs(engine), newId: (namespace = "JOB") => mint(namespace) };
+  const generateId = createIdGenerator({ node: 1, clock: () => ports.clock.now() });
+  return {
+    ports,
+    engine,
+    clock: ports.clock,
+    jobs: new Jobs(engine),
+    newId: (namespace = "JOB") => generateId(namespace),
+  };
 }
 
 const bytes = (text: string) => new TextEncoder().encode(text);
@@ -44,7 +50,7 @@ describe("enqueueing", () => {
     const jobs = new Jobs(engine);
     await jobs.pause("");
     await jobs.pause("ü");
-    expect(engine.asks.map((ask) => ask.keys[0])).toEqual(["emq:{}:meta", "emq:{\u00c3\u00bc}:meta"]);
+    expect(engine.asks.map((send) => send.keys[0])).toEqual(["emq:{}:meta", "emq:{\u00c3\u00bc}:meta"]);
     expect((await errorOf(() => jobs.pause("a{b"))).code).toBe("invalid_queue");
   });
 

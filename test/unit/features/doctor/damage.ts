@@ -13,12 +13,12 @@ import { createIdGenerator } from "../../../../src/protocol/mint.ts";
 export class Patient {
   readonly engine: Engine;
   readonly queue: string;
-  readonly #mint: (namespace: string) => string;
+  readonly #generateId: (namespace: string) => string;
 
   constructor(engine: Engine, queue: string) {
     this.engine = engine;
     this.queue = queue;
-    this.#mint = createIdGenerator({ node: 1, clock: () => engine.ports.clock.now() });
+    this.#generateId = createIdGenerator({ node: 1, clock: () => engine.ports.clock.now() });
   }
 
   key(suffix: string): string {
@@ -32,7 +32,7 @@ export class Patient {
 
   /** An id of no job. */
   id(): string {
-    return this.#mint("JOB");
+    return this.#generateId("JOB");
   }
 
   /** A job's row as an act would write it; it lies nowhere yet. */

@@ -262,10 +262,10 @@ describe("children.run", () => {
   it("stores a child that its parent expects but that does not exist", async () => {
     const world = setup();
     const ran: string[] = [];
-    let refusals = 1;
+    let rejections = 1;
     world.engine.faultOf = ({ verb }) => {
-      if ((verb !== "CHILD" && verb !== "FADD") || refusals === 0) return undefined;
-      refusals -= 1;
+      if ((verb !== "CHILD" && verb !== "FADD") || rejections === 0) return undefined;
+      rejections -= 1;
       return { error: Object.assign(new Error("cut"), {}) as EchoMQError, when: "before" };
     };
     world.worker("p", async (_, { children }) => void (await children.run(parts)), { backoff: 10 });
@@ -322,10 +322,10 @@ describe("children.run", () => {
     const world = setup();
     const ran: string[] = [];
     let runs = 0;
-    let refusals = 6;
+    let rejections = 6;
     world.engine.faultOf = ({ verb }) => {
-      if ((verb !== "FDELIVER" && verb !== "FEDIT") || refusals === 0) return undefined;
-      refusals -= 1;
+      if ((verb !== "FDELIVER" && verb !== "FEDIT") || rejections === 0) return undefined;
+      rejections -= 1;
       return { error: new EchoMQError("server_busy", "BUSY"), when: "before" };
     };
     const handler = async (_: WorkerJob, { children }: Context) => {
@@ -340,7 +340,7 @@ describe("children.run", () => {
     world.worker("c", async (job) => void ran.push(job.id), { pump: false });
     await world.queue("p").add("whole", {});
     await world.advance(3000);
-    expect([ran.length, refusals]).toEqual([2, 0]);
+    expect([ran.length, rejections]).toEqual([2, 0]);
     expect([await world.flowKeys("p"), await world.flowKeys("c")]).toEqual([[], []]);
   });
 

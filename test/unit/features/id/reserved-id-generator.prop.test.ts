@@ -20,7 +20,7 @@ function setup() {
   const start = () => ({ ...world.startProcess(1), last: "" });
   const processes = Array.from({ length: PROCESSES }, start);
   const ids: string[] = [];
-  const mint = async (at: number, count: number) => {
+  const generateId = async (at: number, count: number) => {
     const one = processes[at]!;
     if (one.mint() === undefined) one.source.whenReady().catch(() => undefined);
     await world.clock.settle();
@@ -32,7 +32,7 @@ function setup() {
   };
   const run = async (one: Step) => {
     if (one.kind === "pass") await world.clock.advance(one.ms);
-    else if (one.kind === "mint") await mint(one.process, one.count);
+    else if (one.kind === "mint") await generateId(one.process, one.count);
     else if (one.kind === "skew") processes[one.process]!.process.skewMs = one.ms;
     else if (one.kind === "away") processes[one.process]!.process.isAway = one.isAway;
     else processes[one.process] = start();

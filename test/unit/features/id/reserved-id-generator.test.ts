@@ -174,8 +174,8 @@ describe("openIdGenerator", () => {
   });
 
   it("uses the given node number", () => {
-    const mint = openIdGenerator(new ScriptedEngine(undefined, "valkey"), 9, () => undefined);
-    expect(idParts(mint.tryGenerateId("JOB") ?? "").node).toBe(9);
+    const generateId = openIdGenerator(new ScriptedEngine(undefined, "valkey"), 9, () => undefined);
+    expect(idParts(generateId.tryGenerateId("JOB") ?? "").node).toBe(9);
   });
 
   it("reserves no block on an embedded engine", () => {

@@ -17,11 +17,11 @@ function setup(pendingMax = 10_000) {
     pendingMax,
     onError: (error) => errors.push(error),
   });
-  const mint = createIdGenerator({ node: 1, clock: () => engine.ports.clock.now() });
+  const generateId = createIdGenerator({ node: 1, clock: () => engine.ports.clock.now() });
   const settled: string[] = [];
   const failed: EchoMQError[] = [];
   const add = (row: Partial<AdmitBytesRow> = {}, retryUntil = 0) => {
-    const id = mint("JOB");
+    const id = generateId("JOB");
     batcher.push({
       retryUntil,
       id,
@@ -39,17 +39,17 @@ function setup(pendingMax = 10_000) {
 }
 
 /** Rows of an act whose rows all have one shape. */
-const rowsOf = (ask: RunCommand | undefined) => Number(ask?.args[1]);
+const rowsOf = (send: RunCommand | undefined) => Number(send?.args[1]);
 
 /** An engine that answers when it is told to. */
 function held(engine: ScriptedEngine) {
-  const answers: ReturnType<typeof later>[] = [];
+  const replies: ReturnType<typeof later>[] = [];
   engine.answer = () => {
-    const answer = later();
-    answers.push(answer);
-    return answer.promise;
+    const reply = later();
+    replies.push(reply);
+    return reply.promise;
   };
-  return answers;
+  return replies;
 }
 
 /** The first acts of what is added in one step, with more behind them. */
@@ -77,16 +77,16 @@ describe("AddBatcher", () => {
 
   it("has at most four commands in flight, and buffers meanwhile", async () => {
     const { engine, batcher, addMany, settled, settle } = setup();
-    const answers = held(engine);
+    const replies = held(engine);
     addMany(700);
     await settle();
     expect(engine.asks.map(rowsOf)).toEqual(FOUR_ACTS);
     expect(batcher.pendingCount).toBe(700);
     addMany(20);
-    answers[0]?.give([]);
+    replies[0]?.give([]);
     await settle();
     expect(engine.asks.map(rowsOf)).toEqual([...FOUR_ACTS, 120]);
-    for (const answer of answers) answer.give([]);
+    for (const reply of replies) reply.give([]);
     await settle();
     expect(settled).toHaveLength(720);
     expect(batcher.pendingCount).toBe(0);
@@ -94,11 +94,11 @@ describe("AddBatcher", () => {
 
   it("sends at most half of the unconfirmed adds per command, so that the server always has another", async () => {
     const { engine, addMany, settle } = setup();
-    const answers = held(engine);
+    const replies = held(engine);
     addMany(200);
     await settle();
     expect(engine.asks.map(rowsOf)).toEqual([100, 100]);
-    for (const answer of answers.splice(0)) answer.give([]);
+    for (const reply of replies.splice(0)) reply.give([]);
     await settle();
     addMany(200);
     await settle();
@@ -110,7 +110,7 @@ describe("AddBatcher", () => {
 
   it("lets resolved callers add again before the next command is sent", async () => {
     const { engine, addMany, add, batcher, settle } = setup();
-    const answers = held(engine);
+    const replies = held(engine);
     addMany(601);
     await settle();
     batcher.push({
@@ -121,10 +121,10 @@ describe("AddBatcher", () => {
       settle: () => add(),
       fail: () => undefined,
     });
-    answers[0]?.give([]);
+    replies[0]?.give([]);
     await settle();
     expect(rowsOf(engine.asks[4])).toBe(2);
-    answers[4]?.give([]);
+    replies[4]?.give([]);
     await settle();
     expect(rowsOf(engine.asks[5])).toBe(1);
   });
@@ -147,8 +147,8 @@ describe("AddBatcher", () => {
 
   it("fails only the job that the server rejects", async () => {
     const { engine, add, addMany, settled, failed, errors, settle } = setup();
-    engine.answer = (ask): Reply => {
-      if (ask.args.includes("bad")) throw new EchoMQError("refused", "WRONGTYPE a foreign key");
+    engine.answer = (send): Reply => {
+      if (send.args.includes("bad")) throw new EchoMQError("refused", "WRONGTYPE a foreign key");
       return [];
     };
     addMany(40);
@@ -179,14 +179,14 @@ describe("AddBatcher", () => {
 
   it("limits pending adds, including those in flight", async () => {
     const { engine, batcher, addMany, settle } = setup(150);
-    const answers = held(engine);
+    const replies = held(engine);
     addMany(149);
     await settle();
     expect(() => batcher.assertRoom(1)).not.toThrow();
     const error = await errorOf(() => batcher.assertRoom(2));
     expect(error.code).toBe("overloaded");
     expect(error.retryable).toBe(true);
-    for (const answer of answers) answer.give([]);
+    for (const reply of replies) reply.give([]);
     await settle();
     expect(() => batcher.assertRoom(150)).not.toThrow();
   });
@@ -194,7 +194,7 @@ describe("AddBatcher", () => {
   it("is idle once every add has a reply", async () => {
     const { engine, batcher, addMany, settle } = setup();
     await batcher.idle();
-    const answers = held(engine);
+    const replies = held(engine);
     addMany(2);
     let isIdle = false;
     void batcher.idle().then(() => {
@@ -202,7 +202,7 @@ describe("AddBatcher", () => {
     });
     await settle();
     expect(isIdle).toBe(false);
-    answers[0]?.give([]);
+    replies[0]?.give([]);
     await settle();
     expect(isIdle).toBe(true);
   });
@@ -218,37 +218,37 @@ describe("AddBatcher", () => {
 
   it("buffers no add for longer than the command timeout", async () => {
     const { engine, addMany, failed, settled, errors, settle } = setup();
-    const answers = held(engine);
+    const replies = held(engine);
     const ids = addMany(950);
     await settle();
     await engine.ports.clock.advance(1000);
     const late = addMany(10);
     await engine.ports.clock.advance(1000);
     const notSent = { details: { sent: false } };
-    for (const answer of answers.slice(0, 4)) answer.refuse(new EchoMQError("disconnected", "no way", notSent));
+    for (const reply of replies.slice(0, 4)) reply.refuse(new EchoMQError("disconnected", "no way", notSent));
     await settle();
     // Those that came later wait for acts of their own.
     expect(failed.map((error) => error.details["id"]).sort()).toEqual(ids);
     expect(failed.every(({ code, details }) => code === "disconnected" && details["sent"] === false)).toBe(true);
     expect(errors.length).toBeLessThanOrEqual(5);
     expect(rowsOf(engine.asks.at(-1))).toBe(10);
-    answers.at(-1)?.give([]);
+    replies.at(-1)?.give([]);
     await settle();
     expect(settled).toEqual(late.map((id) => `${id} added`));
   });
 
   it("sends adds buffered behind a broken connection with the next command", async () => {
     const { engine, addMany, failed, settled, settle } = setup();
-    const answers = held(engine);
+    const replies = held(engine);
     const ids = addMany(700);
     await settle();
     await engine.ports.clock.advance(5);
     const cut = { details: { sent: true } };
-    for (const answer of answers.slice(0, 4)) answer.refuse(new EchoMQError("disconnected", "cut", cut));
+    for (const reply of replies.slice(0, 4)) reply.refuse(new EchoMQError("disconnected", "cut", cut));
     await settle();
     expect(failed.map((error) => error.details["id"]).sort()).toEqual(ids.slice(0, 600));
     expect(engine.asks.map(rowsOf)).toEqual([...FOUR_ACTS, 100]);
-    answers.at(-1)?.give([]);
+    replies.at(-1)?.give([]);
     await settle();
     expect(settled).toEqual(ids.slice(600).map((id) => `${id} added`));
   });

@@ -28,12 +28,12 @@ const line = fc.record({
 function setup() {
   const ports = createTestPorts();
   const engine = new EmbeddedEngine({ ports });
-  const mint = createIdGenerator({ node: 1, clock: () => ports.clock.now() });
+  const generateId = createIdGenerator({ node: 1, clock: () => ports.clock.now() });
   const jobs = new Jobs(engine);
   const lanes = new Lanes(engine);
   const add = async (lane: string, count: number) => {
     const rows = Array.from({ length: count }, () => ({
-      id: mint("JOB"),
+      id: generateId("JOB"),
       payload: "p",
       ...(lane === "" ? {} : { lane }),
     }));

@@ -133,8 +133,8 @@ describe("add", () => {
 
   it("does not fail other jobs batched with a rejected one", async () => {
     const { engine, queue } = scripted();
-    engine.answer = (ask) => {
-      if (ask.args.includes('"bad"')) throw new EchoMQError("refused", "WRONGTYPE");
+    engine.answer = (send) => {
+      if (send.args.includes('"bad"')) throw new EchoMQError("refused", "WRONGTYPE");
       return [];
     };
     const adds = await Promise.allSettled([queue.add("a", "x"), queue.add("a", "bad"), queue.add("a", "y")]);
@@ -172,13 +172,13 @@ describe("add", () => {
 
   it("rejects adds beyond maxPending", async () => {
     const { engine, queue, clock } = scripted({ maxPending: 3 });
-    const answer = later();
-    engine.answer = () => answer.promise;
+    const reply = later();
+    engine.answer = () => reply.promise;
     const adds = [queue.add("a", 1), queue.add("a", 2), queue.add("a", 3)];
     expect((await errorOf(() => queue.add("a", 4))).code).toBe("overloaded");
     expect((await errorOf(() => queue.addBulk([{ name: "a", data: 1 }]))).code).toBe("overloaded");
     await clock.settle();
-    answer.give([]);
+    reply.give([]);
     await Promise.all(adds);
     engine.answer = () => [];
     await queue.add("a", 5);
@@ -189,9 +189,9 @@ describe("add", () => {
     // The act is done and its answer lost, twice.
     let losses = 2;
     const engine = new ScriptedEngine(ports);
-    engine.answer = async (ask) => {
-      if (ask.verb === "command") return await store.command(ask.args);
-      const reply = await store.act(ask.verb, ask.keys, ask.args);
+    engine.answer = async (send) => {
+      if (send.verb === "command") return await store.command(send.args);
+      const reply = await store.act(send.verb, send.keys, send.args);
       losses -= 1;
       if (losses >= 0) throw away();
       return reply;
@@ -255,10 +255,10 @@ describe("add", () => {
     const queue: AnyQueue = new QueueCore("q", lease(engine), { retryOnDisconnect: true });
     const adds = Promise.all([queue.add("a", 1), queue.addBulk([{ name: "a", data: 2 }])]);
     await ports.clock.advance(20_000);
-    engine.answer = (ask) => {
-      if (ask.args[0] === "SET") return "OK";
-      if (ask.args[0] === "TIME") return TIME;
-      return ask.args[0] === "HINCRBY" ? Number(ask.args[3]) : [];
+    engine.answer = (send) => {
+      if (send.args[0] === "SET") return "OK";
+      if (send.args[0] === "TIME") return TIME;
+      return send.args[0] === "HINCRBY" ? Number(send.args[3]) : [];
     };
     await ports.clock.advance(5000);
     expect((await adds).flat().map(({ outcome }) => outcome)).toEqual(["added", "added"]);
@@ -304,8 +304,8 @@ describe("add", () => {
 
   it("succeeds without permission to register the queue, and retries that once a minute", async () => {
     const { queue, engine } = scripted();
-    engine.answer = (ask) => {
-      if (ask.args[0] === "SADD") throw new EchoMQError("permission", "NOPERM");
+    engine.answer = (send) => {
+      if (send.args[0] === "SADD") throw new EchoMQError("permission", "NOPERM");
       return [];
     };
     for (let job = 0; job < 5; job++) await queue.add("a", job);
@@ -316,10 +316,10 @@ describe("add", () => {
     const engine = new ScriptedEngine(createTestPorts(), "valkey");
     const queue: AnyQueue = new QueueCore("q", lease(engine), { maxPending: 2 });
     const time = later();
-    engine.answer = (ask) => {
-      if (ask.args[0] === "TIME") return time.promise;
-      if (ask.args[0] === "SET") return "OK";
-      return ask.args[0] === "HINCRBY" ? Number(ask.args[3]) : [];
+    engine.answer = (send) => {
+      if (send.args[0] === "TIME") return time.promise;
+      if (send.args[0] === "SET") return "OK";
+      return send.args[0] === "HINCRBY" ? Number(send.args[3]) : [];
     };
     const adds = [queue.add("a", 1), queue.add("a", 2)];
     expect((await errorOf(() => queue.add("a", 3))).code).toBe("overloaded");
@@ -333,8 +333,8 @@ describe("add", () => {
 
   it("needs no ID block for a job with an explicit ID", async () => {
     const engine = new ScriptedEngine(createTestPorts(), "valkey");
-    engine.answer = (ask) => {
-      if (ask.args[0] === "HINCRBY") throw away();
+    engine.answer = (send) => {
+      if (send.args[0] === "HINCRBY") throw away();
       return [];
     };
     const queue: AnyQueue = new QueueCore("q", lease(engine));
@@ -347,8 +347,8 @@ describe("addBulk", () => {
     const { engine, queue } = scripted();
     let underWay = 0;
     let most = 0;
-    engine.answer = async (ask) => {
-      if (ask.verb !== "ADMIT") return 1;
+    engine.answer = async (send) => {
+      if (send.verb !== "ADMIT") return 1;
       underWay++;
       most = Math.max(most, underWay);
       await Promise.resolve();
@@ -359,7 +359,7 @@ describe("addBulk", () => {
     const jobs = await queue.addBulk(items);
     expect(jobs.map((job) => job.data)).toEqual(items.map((item) => item.data));
     expect(jobs.every((job) => job.outcome === "added")).toBe(true);
-    const rows = engine.actsOf("ADMIT").map((ask) => Number(ask.args[1]));
+    const rows = engine.actsOf("ADMIT").map((send) => Number(send.args[1]));
     expect(rows.reduce((sum, count) => sum + count, 0)).toBe(5000);
     expect(Math.max(...rows)).toBeLessThanOrEqual(200);
     expect(most).toBe(4);
@@ -400,8 +400,8 @@ describe("addBulk", () => {
   it("can be retried with the IDs from its error, and stores each job once", async () => {
     const { queue, engine } = scripted();
     let acts = 0;
-    engine.answer = (ask) => {
-      if (ask.verb === "ADMIT" && ++acts === 2) throw away();
+    engine.answer = (send) => {
+      if (send.verb === "ADMIT" && ++acts === 2) throw away();
       return [];
     };
     const items = Array.from({ length: 250 }, (_, at) => ({ name: "a", data: at }));
@@ -745,13 +745,13 @@ describe("reading a queue", () => {
 describe("close", () => {
   it("waits for in-flight adds, then releases the connection once", async () => {
     const { engine, queue, share, clock } = scripted();
-    const answer = later();
-    engine.answer = () => answer.promise;
+    const reply = later();
+    engine.answer = () => reply.promise;
     const add = queue.add("a", 1);
     const closing = queue.close();
     await clock.settle();
     expect(share.counter.released).toBe(0);
-    answer.give([]);
+    reply.give([]);
     await closing;
     expect((await add).outcome).toBe("added");
     await queue.close();
@@ -788,11 +788,11 @@ describe("close", () => {
     const share = lease(engine);
     const queue: AnyQueue = new QueueCore("q", share);
     const time = later();
-    engine.answer = (ask) => {
-      if (ask.args[0] === "TIME") return time.promise;
-      if (ask.args[0] === "SET") return "OK";
-      if (ask.args[0] === "HINCRBY") return Number(ask.args[3]);
-      return ask.args[0] === "GET" ? null : [];
+    engine.answer = (send) => {
+      if (send.args[0] === "TIME") return time.promise;
+      if (send.args[0] === "SET") return "OK";
+      if (send.args[0] === "HINCRBY") return Number(send.args[3]);
+      return send.args[0] === "GET" ? null : [];
     };
     const add = queue.add("a", 1);
     const closing = queue.close();
@@ -809,10 +809,10 @@ describe("close", () => {
     const { clock } = engine.ports;
     const share = lease(engine);
     const queue: AnyQueue = new QueueCore("q", share);
-    engine.answer = (ask) => {
-      if (ask.args[0] === "SET") return "OK";
-      if (ask.args[0] === "TIME") return TIME;
-      return ask.args[0] === "HINCRBY" ? Number(ask.args[3]) : [];
+    engine.answer = (send) => {
+      if (send.args[0] === "SET") return "OK";
+      if (send.args[0] === "TIME") return TIME;
+      return send.args[0] === "HINCRBY" ? Number(send.args[3]) : [];
     };
     await queue.add("a", 1);
     engine.answer = () => later().promise;
@@ -888,8 +888,8 @@ describe("close", () => {
 
   it("accepts an ID from another generator", async () => {
     const { queue, clock } = setup();
-    const mint = createIdGenerator({ node: 1000, clock: () => clock.now() });
-    const id = mint("JOB");
+    const generateId = createIdGenerator({ node: 1000, clock: () => clock.now() });
+    const id = generateId("JOB");
     expect((await queue.add("a", 1, { id })).id).toBe(id);
   });
 });

@@ -22,7 +22,7 @@ export class ScriptedEngine implements Engine {
   /** Everything that was asked, in order. */
   readonly asks: RunCommand[] = [];
   /** Answers an ask; by default every admission is taken and every other act answers 1. */
-  answer: (ask: RunCommand) => Reply | Promise<Reply> = (ask) => (ask.verb === "ADMIT" ? [] : 1);
+  answer: (send: RunCommand) => Reply | Promise<Reply> = (send) => (send.verb === "ADMIT" ? [] : 1);
 
   constructor(ports: TestPorts = createTestPorts(), kind: "embedded" | "valkey" = "embedded") {
     this.ports = ports;
@@ -31,7 +31,7 @@ export class ScriptedEngine implements Engine {
 
   /** The acts of one verb. */
   actsOf(verb: Verb): RunCommand[] {
-    return this.asks.filter((ask) => ask.verb === verb);
+    return this.asks.filter((send) => send.verb === verb);
   }
 
   ready(): Promise<void> {
@@ -39,11 +39,11 @@ export class ScriptedEngine implements Engine {
   }
 
   act(verb: Verb, keys: readonly string[], args: readonly string[]): Promise<Reply> {
-    return this.#ask({ verb, keys, args });
+    return this.#send({ verb, keys, args });
   }
 
   command(parts: readonly string[]): Promise<Reply> {
-    return this.#ask({ verb: "command", keys: [], args: parts });
+    return this.#send({ verb: "command", keys: [], args: parts });
   }
 
   listenForWake(): WakeHandle {
@@ -67,9 +67,9 @@ export class ScriptedEngine implements Engine {
     return Promise.resolve();
   }
 
-  async #ask(ask: RunCommand): Promise<Reply> {
-    this.asks.push(ask);
-    return await this.answer(ask);
+  async #send(send: RunCommand): Promise<Reply> {
+    this.asks.push(send);
+    return await this.answer(send);
   }
 }
 

@@ -221,9 +221,9 @@ describe("following", () => {
     await ports.clock.advance(0);
     engine.goDown();
     const streams = new Streams(engine.store);
-    const mint = createIdGenerator({ node: 5, clock: () => ports.clock.now() });
+    const generateId = createIdGenerator({ node: 5, clock: () => ports.clock.now() });
     await ports.clock.advance(1);
-    for (const n of ["b", "c"]) await streams.append("q", "s", { id: mint("EVT"), fields: { n } });
+    for (const n of ["b", "c"]) await streams.append("q", "s", { id: generateId("EVT"), fields: { n } });
     await ports.clock.advance(20_000);
     expect(seen).toEqual(["a"]);
     engine.comeBack();

@@ -14,7 +14,7 @@ export class StreamWorld {
   readonly ports = createTestPorts({ now: 1_750_000_000_000 });
   readonly engine = new RemoteEngine(this.ports);
   readonly streams = new Streams(this.engine.store);
-  readonly #mint = createIdGenerator({ node: 1, clock: () => this.ports.clock.now() });
+  readonly #generateId = createIdGenerator({ node: 1, clock: () => this.ports.clock.now() });
   #seed = 1;
 
   /** An engine of a host whose clock is set apart from the server's, by as much as `skew` says at the time. */
@@ -41,7 +41,7 @@ export class StreamWorld {
   }
 
   async append(...names: string[]): Promise<string[]> {
-    const drafts = names.map((n) => ({ id: this.#mint("EVT"), fields: { n } }));
+    const drafts = names.map((n) => ({ id: this.#generateId("EVT"), fields: { n } }));
     await this.streams.appendMany("q", "s", drafts);
     return drafts.map(({ id }) => id);
   }

@@ -40,11 +40,11 @@ describe("an idle worker", () => {
     world.worker(run);
     await world.advance(5000);
     const before = world.engine.acts.length;
-    const beats = 600;
-    await world.advance(beats * HEARTBEAT_MS);
+    const heartbeats = 600;
+    await world.advance(heartbeats * HEARTBEAT_MS);
     const acts = world.engine.acts.slice(before);
-    expect(acts.length).toBeLessThanOrEqual(beats);
-    expect(acts.length).toBeGreaterThanOrEqual(beats - 1);
+    expect(acts.length).toBeLessThanOrEqual(heartbeats);
+    expect(acts.length).toBeGreaterThanOrEqual(heartbeats - 1);
     const verbs = acts.map(({ verb }) => verb);
     expect(new Set(verbs)).toEqual(new Set(["TURN", "SWEEP"]));
     expect(verbs.filter((verb, at) => verb === verbs[at + 1])).toEqual([]);

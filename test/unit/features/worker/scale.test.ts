@@ -32,10 +32,10 @@ describe("a thousand queues in one process", () => {
     // The beat, the renewal of leases, the sweep. Delivery and schedulers set none while there is nothing of theirs.
     expect(world.ports.clock.timerCount - timersBefore).toBeLessThanOrEqual(3 * THOUSAND);
     const before = world.engine.acts.length;
-    const beats = 10;
-    await world.advance(beats * HEARTBEAT_MS);
+    const heartbeats = 10;
+    await world.advance(heartbeats * HEARTBEAT_MS);
     const acts = world.engine.acts.slice(before);
-    expect(acts.length).toBeLessThanOrEqual(beats * THOUSAND);
+    expect(acts.length).toBeLessThanOrEqual(heartbeats * THOUSAND);
     // All were started in one step; in step they would send a thousand acts at once, evenly spread ten in 10 ms.
     expect(busiestWindow(acts, 10)).toBeLessThanOrEqual(30);
     await world.closeAll();

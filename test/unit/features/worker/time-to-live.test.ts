@@ -6,11 +6,11 @@ import { QUEUE, WorkerWorld } from "./worker-world.ts";
 
 function setup() {
   const world = new WorkerWorld();
-  const mint = createIdGenerator({ node: 2, clock: () => world.ports.clock.now() });
+  const generateId = createIdGenerator({ node: 2, clock: () => world.ports.clock.now() });
   /** Adds so many jobs that must begin within `expireInMs`. */
   const add = async (count: number, expireInMs: number, lane?: string): Promise<string[]> => {
     const rows = Array.from({ length: count }, () => ({
-      id: mint("JOB"),
+      id: generateId("JOB"),
       payload: "{}",
       expireInMs,
       ...(lane === undefined ? {} : { lane }),

@@ -9,7 +9,7 @@ const FACTS: HealthInput = {
   state: "running",
   engine: "ready",
   now: 100_000,
-  beatMs: 1000,
+  heartbeatMs: 1000,
   begunAt: 10_000,
   lastAskedAt: 99_500,
   lastAnsweredAt: 99_501,
@@ -128,15 +128,15 @@ describe("the health of a worker", () => {
     const world = new WorkerWorld();
     const worker = world.worker(async () => {});
     await world.advance(1500);
-    const refusal = new EchoMQError("auth", "WRONGPASS invalid username-password pair");
-    world.engine.whyDown = refusal;
+    const rejection = new EchoMQError("auth", "WRONGPASS invalid username-password pair");
+    world.engine.whyDown = rejection;
     world.engine.goDown();
-    world.engine.refuse(refusal);
+    world.engine.refuse(rejection);
     await world.advance(10);
     expect(worker.health()).toMatchObject({
       reason: "failed",
       reasonText: "the server permanently rejected this worker: WRONGPASS invalid username-password pair",
-      lastError: refusal,
+      lastError: rejection,
       needsRestart: true,
     });
     await world.closeAll();

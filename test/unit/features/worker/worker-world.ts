@@ -25,7 +25,7 @@ export interface Added {
 export class WorkerWorld extends VirtualWorld {
   readonly jobs = new Jobs(this.engine.store);
   releases = 0;
-  readonly #mint = createIdGenerator({ node: 1, clock: () => this.ports.clock.now() });
+  readonly #generateId = createIdGenerator({ node: 1, clock: () => this.ports.clock.now() });
 
   /** A worker of its own process on the same store. */
   worker(handler: Handler | Handlers, options: WorkerOptions = {}): WorkerCore {
@@ -47,7 +47,7 @@ export class WorkerWorld extends VirtualWorld {
   /** Adds jobs in one act; answers their ids. */
   async add(...jobs: readonly Added[]): Promise<string[]> {
     const rows = (jobs.length === 0 ? [{}] : jobs).map((job) => ({
-      id: this.#mint("JOB"),
+      id: this.#generateId("JOB"),
       payload: job.payload ?? JSON.stringify(job.data ?? {}),
       ...(job.name === undefined ? {} : { name: job.name }),
       ...(job.lane === undefined ? {} : { lane: job.lane }),

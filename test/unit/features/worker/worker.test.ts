@@ -1286,12 +1286,12 @@ describe("a handler's job", () => {
 
   test("writes data, progress and logs with its token, which fails after a lost lease", async () => {
     const world = setup();
-    const answers: unknown[] = [];
+    const replies: unknown[] = [];
     const errors: unknown[] = [];
     world.worker(
       async (job, context) => {
-        answers.push(await context.log("one"), await job.log("two"), await context.progress(50));
-        answers.push(await job.updateData({ step: 2 }), await job.getState(), await job.getLogs());
+        replies.push(await context.log("one"), await job.log("two"), await context.progress(50));
+        replies.push(await job.updateData({ step: 2 }), await job.getState(), await job.getLogs());
         await world.jobs.giveBack(QUEUE, job.id, job.token);
         await world.jobs.claim(QUEUE, 60_000);
         for (const write of [() => context.log("x"), () => context.progress(1), () => job.updateData({})]) {
@@ -1302,7 +1302,7 @@ describe("a handler's job", () => {
     );
     const [id = ""] = await world.add();
     await world.advance(10);
-    expect(answers).toEqual([1, 2, "ok", "ok", "active", ["one", "two"]]);
+    expect(replies).toEqual([1, 2, "ok", "ok", "active", ["one", "two"]]);
     expect(errors).toEqual(["lease_lost", "lease_lost", "lease_lost"]);
     expect((await world.jobs.getRow(QUEUE, id))?.get("payload")).toBe('{"step":2}');
     await world.closeAll();

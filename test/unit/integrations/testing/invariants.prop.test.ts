@@ -23,14 +23,14 @@ class Play {
   readonly #engine = new EmbeddedEngine({ ports: createTestPorts() });
   readonly #ports = this.#engine.ports as ReturnType<typeof createTestPorts>;
   readonly #jobs = new Jobs(this.#engine);
-  readonly #mint = createIdGenerator({ node: 1, clock: () => this.#ports.clock.now() });
+  readonly #generateId = createIdGenerator({ node: 1, clock: () => this.#ports.clock.now() });
   readonly #ids: string[] = [];
   readonly #held: Held[] = [];
 
   /** One step: what to do, and a number that picks among jobs and lanes. */
   async step(kind: number, pick: number): Promise<void> {
     const jobs = this.#jobs;
-    const id = this.#ids[pick % Math.max(1, this.#ids.length)] ?? this.#mint("JOB");
+    const id = this.#ids[pick % Math.max(1, this.#ids.length)] ?? this.#generateId("JOB");
     const held = this.#held[pick % Math.max(1, this.#held.length)] ?? { id, token: 1 };
     const steps: readonly (() => Promise<unknown>)[] = [
       () => jobs.enqueue(QUEUE, this.#fresh(), "p"),
@@ -63,7 +63,7 @@ class Play {
   }
 
   #fresh(): string {
-    const id = this.#mint("JOB");
+    const id = this.#generateId("JOB");
     this.#ids.push(id);
     return id;
   }

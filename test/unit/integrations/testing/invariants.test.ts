@@ -13,7 +13,7 @@ const key = (suffix: string) => `emq:{q}:${suffix}`;
 function setup() {
   const ports = createTestPorts();
   const engine = new EmbeddedEngine({ ports });
-  const mint = createIdGenerator({ node: 1, clock: () => ports.clock.now() });
+  const generateId = createIdGenerator({ node: 1, clock: () => ports.clock.now() });
   const run = (...parts: string[]) => engine.command(parts);
   const bundle = {
     ports,
@@ -21,7 +21,7 @@ function setup() {
     run,
     /** A job as an act would write it. */
     job: async (fields: Record<string, string> = {}) => {
-      const id = mint("JOB");
+      const id = generateId("JOB");
       const row = { state: "pending", attempts: "0", payload: "p", ...fields };
       await run("HSET", key(`job:${id}`), ...Object.entries(row).flat());
       return id;

@@ -20,7 +20,7 @@ function setup(options: TestWorldOptions = {}) {
 }
 
 /** What a promise rejects with, as text. */
-async function refusal(promise: Promise<unknown>): Promise<string> {
+async function rejection(promise: Promise<unknown>): Promise<string> {
   try {
     await promise;
   } catch (error) {
@@ -141,14 +141,16 @@ describe("drain", () => {
   it("reports jobs that no worker takes, and why", async () => {
     const { world, mail } = setup();
     await mail.add("digest", { day: 1 });
-    expect(await refusal(world.drain())).toMatch(/^Error: queue "mail" still has 1 unprocessed job\b.*: .*no worker/i);
-    expect(await refusal(world.drain({ scheduled: true }))).toMatch(/no worker/i);
+    expect(await rejection(world.drain())).toMatch(
+      /^Error: queue "mail" still has 1 unprocessed job\b.*: .*no worker/i,
+    );
+    expect(await rejection(world.drain({ scheduled: true }))).toMatch(/no worker/i);
     world.worker<Mail>("mail", () => {});
     await mail.pause();
-    expect(await refusal(world.drain({ scheduled: true }))).toMatch(/paused/);
+    expect(await rejection(world.drain({ scheduled: true }))).toMatch(/paused/);
     await mail.resume();
     await mail.add("digest", { day: 2 }, { delay: "8d" });
-    expect(await refusal(world.drain({ scheduled: true }))).toMatch(/still has 1 unprocessed job:/);
+    expect(await rejection(world.drain({ scheduled: true }))).toMatch(/still has 1 unprocessed job:/);
     await world.close();
   });
 
@@ -173,7 +175,7 @@ describe("drain", () => {
     const { world, mail } = setup({ patience: 50 });
     world.worker<Mail>("mail", () => new Promise(() => {}));
     const { id } = await mail.add("digest", { day: 1 });
-    expect(await refusal(world.drain())).toContain(`the handler of job ${id} of queue "mail" is still running`);
+    expect(await rejection(world.drain())).toContain(`the handler of job ${id} of queue "mail" is still running`);
     await world.close();
   });
 
@@ -304,7 +306,7 @@ describe("waiting for a state", () => {
     go();
     await world.waitForState(job, "completed");
     await world.waitForState(job, "completed");
-    expect(await refusal(world.waitForState(gone, "completed", { within: 0 }))).toContain("is absent");
+    expect(await rejection(world.waitForState(gone, "completed", { within: 0 }))).toContain("is absent");
     await world.close();
   });
 
@@ -321,11 +323,11 @@ describe("waiting for a state", () => {
   it("reports the job's state and why it is blocked", async () => {
     const { world, mail } = setup();
     const job = await mail.add("digest", { day: 1 });
-    expect(await refusal(world.waitForState(job, "completed"))).toMatch(
+    expect(await rejection(world.waitForState(job, "completed"))).toMatch(
       /^Error: job JOB\w+ of queue "mail" is pending and did not become completed within 7d\. .*no worker/i,
     );
-    expect(await refusal(world.waitForState("JOB0000000000x", "dead"))).toMatch(/no job .* was added in this world/);
-    expect(await refusal(world.waitForState(job, "complete" as "completed"))).toMatch(
+    expect(await rejection(world.waitForState("JOB0000000000x", "dead"))).toMatch(/no job .* was added in this world/);
+    expect(await rejection(world.waitForState(job, "complete" as "completed"))).toMatch(
       /^unknown_state: .*did you mean completed\?/,
     );
     await world.close();
@@ -355,12 +357,12 @@ describe("added jobs", () => {
 
   it("that do not match are reported with the closest job and its differences", async () => {
     const { world, mail } = setup();
-    expect(await refusal(world.assertAdded(mail, { name: "welcome" }))).toBe(
+    expect(await rejection(world.assertAdded(mail, { name: "welcome" }))).toBe(
       'AssertionError: expected a job matching {"name":"welcome"} in queue mail, found 0: no jobs were added to this queue',
     );
     await mail.add("digest", { day: 1 });
     await mail.add("welcome", { to: "bob", tags: ["a"] }, { delay: "1m" });
-    const text = await refusal(world.assertAdded(mail, { name: "welcome", data: { to: "ada" }, delay: "1h" }));
+    const text = await rejection(world.assertAdded(mail, { name: "welcome", data: { to: "ada" }, delay: "1h" }));
     expect(text.replaceAll(/JOB\w{11}/g, "JOB…")).toBe(
       [
         'AssertionError: expected a job matching {"name":"welcome","data":{"to":"ada"},"delay":"1h"} in queue mail, found 0',
@@ -369,13 +371,13 @@ describe("added jobs", () => {
         "  delayMs: expected 3600000, got 60000",
       ].join("\n"),
     );
-    expect(await refusal(world.assertAdded(mail, {}, { times: 3 }))).toMatch(
+    expect(await rejection(world.assertAdded(mail, {}, { times: 3 }))).toMatch(
       /^AssertionError: expected 3 jobs matching \{\} in queue mail, found 2\n {2}JOB\w+ \(digest, pending\): /,
     );
-    expect(await refusal(world.assertNotAdded(mail, { name: "digest" }))).toMatch(
+    expect(await rejection(world.assertNotAdded(mail, { name: "digest" }))).toMatch(
       /^AssertionError: expected no job matching \{"name":"digest"\} in queue mail, found 1\n {2}JOB/,
     );
-    expect(await refusal(world.assertAdded("mail", { nam: "x" } as object))).toMatch(/^unknown_option: .*name\?/);
+    expect(await rejection(world.assertAdded("mail", { nam: "x" } as object))).toMatch(/^unknown_option: .*name\?/);
     await world.close();
   });
 
@@ -408,7 +410,7 @@ describe("added jobs", () => {
 describe("faults", () => {
   it("reject a fault that can never trigger", async () => {
     const { world } = setup();
-    const arm = (options: object) => refusal((async () => world.faults.rejectNext(options))());
+    const arm = (options: object) => rejection((async () => world.faults.rejectNext(options))());
     expect(await arm({ verb: "ADMTI" })).toContain('Unknown fault verb: "ADMTI": did you mean ADMIT?');
     expect(await arm({ verb: "toString" })).toContain("invalid_option");
     expect(await arm({ code: "server_bussy" })).toContain("did you mean server_busy?");
@@ -418,12 +420,12 @@ describe("faults", () => {
   it("reject the next operation without executing it", async () => {
     const { world, mail } = setup();
     world.faults.rejectNext({ verb: "ADMIT" });
-    expect(await refusal(mail.add("digest", { day: 1 }))).toMatch(/^server_busy: /);
+    expect(await rejection(mail.add("digest", { day: 1 }))).toMatch(/^server_busy: /);
     expect(await mail.count()).toBe(0);
     await mail.add("digest", { day: 1 });
     world.faults.rejectNext({ verb: "ADMIT", code: "out_of_memory", times: 2 });
-    expect(await refusal(mail.add("digest", { day: 1 }))).toMatch(/^out_of_memory: /);
-    expect(await refusal(mail.add("digest", { day: 1 }))).toMatch(/^out_of_memory: /);
+    expect(await rejection(mail.add("digest", { day: 1 }))).toMatch(/^out_of_memory: /);
+    expect(await rejection(mail.add("digest", { day: 1 }))).toMatch(/^out_of_memory: /);
     expect(await mail.count()).toBe(1);
     await world.close();
   });
@@ -431,7 +433,7 @@ describe("faults", () => {
   it("lose the reply of the next operation after executing it", async () => {
     const { world, mail } = setup();
     world.faults.dropNextReply({ verb: "ADMIT" });
-    expect(await refusal(mail.add("digest", { day: 1 }))).toMatch(/^disconnected: /);
+    expect(await rejection(mail.add("digest", { day: 1 }))).toMatch(/^disconnected: /);
     expect(await mail.count()).toBe(1);
     await world.close();
   });
@@ -461,7 +463,7 @@ describe("faults", () => {
     world.worker<Mail>("mail", { digest: ({ data }) => void ran.push(data.day) });
     await world.drain();
     const outage = world.faults.outage();
-    const refused = refusal(mail.add("digest", { day: 1 }));
+    const refused = rejection(mail.add("digest", { day: 1 }));
     await world.clock.advance("5s");
     expect(await refused).toMatch(/^disconnected: /);
     const added = mail.add("digest", { day: 2 });
@@ -498,7 +500,7 @@ describe("a test world", () => {
     await world.close();
     expect(reasons).toMatchObject([{ code: "closing" }]);
     expect(worker.isRunning()).toBe(false);
-    expect(await refusal(mail.add("digest", { day: 2 }))).toMatch(/^closed: /);
+    expect(await rejection(mail.add("digest", { day: 2 }))).toMatch(/^closed: /);
     expect(world.clock.timerCount).toBe(0);
   });
 

@@ -69,7 +69,7 @@ describe("DeferredEngine", () => {
     arrive();
     expect(await Promise.all(replies)).toEqual([1, 1, 1]);
     await ready;
-    expect(inner.asks.map((ask) => ask.keys[0] ?? ask.args[0])).toEqual(["k", "GET", "l"]);
+    expect(inner.asks.map((send) => send.keys[0] ?? send.args[0])).toEqual(["k", "GET", "l"]);
     expect(engine.state).toBe("ready");
   });
 

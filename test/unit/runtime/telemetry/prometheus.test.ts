@@ -116,12 +116,12 @@ it("reads a queue once for a scrape, whatever the number of its metrics", async 
 it("shows a queue as down, without its counts, if its server is unreachable or rejects the read", async () => {
   const never = () => new Promise<never>(() => {});
   const refuses = () => Promise.reject(new Error("NOAUTH"));
-  const queueOf = (name: string, ask: () => Promise<never>) => ({
+  const queueOf = (name: string, send: () => Promise<never>) => ({
     name,
-    getJobCounts: ask,
-    oldestPendingAge: ask,
-    isPaused: ask,
-    workers: ask,
+    getJobCounts: send,
+    oldestPendingAge: send,
+    isPaused: send,
+    workers: send,
   });
   const { metrics } = setup("down", { queues: [queueOf("silent", never), queueOf("shut", refuses)], timeoutMs: 5 });
   const text = await metrics.text();

@@ -21,7 +21,7 @@ function setup(options: { wireVersion?: string; transitions?: Partial<Record<Ver
 }
 
 /** The code and text of the refusal that a promise ends with. */
-async function refusal(promise: Promise<unknown>): Promise<readonly [code: string, text: string]> {
+async function rejection(promise: Promise<unknown>): Promise<readonly [code: string, text: string]> {
   try {
     await promise;
   } catch (error) {
@@ -65,13 +65,13 @@ describe("transitions", () => {
     const { engine, enqueue } = setup();
     await enqueue();
     const stale = engine.act("COMPLETE", [ACTIVE, ROW, BASE], [ID, "7"]);
-    expect(await refusal(stale)).toEqual(["stale", "EMQSTALE complete token mismatch"]);
-    expect((await refusal(engine.act("CLAIM", [PENDING, ACTIVE, BASE], ["0"])))[0]).toBe("refused");
+    expect(await rejection(stale)).toEqual(["stale", "EMQSTALE complete token mismatch"]);
+    expect((await rejection(engine.act("CLAIM", [PENDING, ACTIVE, BASE], ["0"])))[0]).toBe("refused");
   });
 
   it("reject an unknown command", async () => {
     const { engine } = setup({ transitions: {} });
-    expect((await refusal(engine.act("CLAIM", [], [])))[1]).toMatch(/^ERR unknown command/);
+    expect((await rejection(engine.act("CLAIM", [], [])))[1]).toMatch(/^ERR unknown command/);
   });
 
   it("leave no trace and publish nothing if they fail midway", async () => {
@@ -87,7 +87,7 @@ describe("transitions", () => {
     let heard = 0;
     await broken.subscribe("channel", () => heard++);
     broken.listenForWake(WAKE, { onToken: () => heard++, onLost: () => heard++ }).arm();
-    const [code, text] = await refusal(broken.act("CLAIM", [], []));
+    const [code, text] = await rejection(broken.act("CLAIM", [], []));
     expect(code).toBe("internal");
     expect(text).toContain("a fault of the act");
     await clock.settle();
@@ -100,7 +100,7 @@ describe("transitions", () => {
     await enqueue();
     await engine.command(["SET", ROW, "no hash"]);
     const claimed = engine.act("CLAIM", [PENDING, ACTIVE, BASE], ["1000"]);
-    expect(await refusal(claimed)).toEqual(["refused", WRONG_TYPE]);
+    expect(await rejection(claimed)).toEqual(["refused", WRONG_TYPE]);
     expect(await engine.command(["ZRANGE", PENDING, "0", "-1"])).toEqual([ID]);
     expect(await keys()).toEqual([ROW, PENDING]);
   });
@@ -111,7 +111,7 @@ describe("types of keys", () => {
     const add: Transition = (s, keys, args) => s.call("ZADD", keys[1] ?? "", 0, args[0] ?? "");
     const { engine, keys } = setup({ transitions: { CLAIM: add } });
     await engine.command(["SET", ACTIVE, "no sorted set"]);
-    expect(await refusal(engine.act("CLAIM", [ACTIVE, PENDING, BASE], [ID]))).toEqual(["refused", WRONG_TYPE]);
+    expect(await rejection(engine.act("CLAIM", [ACTIVE, PENDING, BASE], [ID]))).toEqual(["refused", WRONG_TYPE]);
     expect(await keys()).toEqual([ACTIVE]);
   });
 
@@ -121,7 +121,7 @@ describe("types of keys", () => {
     await engine.command(["SET", "emq:{other}:ring", "no list"]);
     expect(await engine.act("CLAIM", [PENDING, ACTIVE, BASE], [ID])).toBe(1);
     await engine.command(["SET", `${BASE}ring`, "no list"]);
-    expect(await refusal(engine.act("CLAIM", [PENDING, ACTIVE, BASE], ["JOB2"]))).toEqual(["refused", WRONG_TYPE]);
+    expect(await rejection(engine.act("CLAIM", [PENDING, ACTIVE, BASE], ["JOB2"]))).toEqual(["refused", WRONG_TYPE]);
     await engine.command(["DEL", `${BASE}ring`]);
     expect(await engine.act("CLAIM", [PENDING, ACTIVE, BASE], ["JOB2"])).toBe(1);
   });
@@ -133,13 +133,13 @@ describe("types of keys", () => {
     await engine.command(["SET", PENDING, "no sorted set"]);
     expect(await enqueue()).toBe(0);
     const wrongKind = engine.act("ENQUEUE", [`${BASE}job:USR00000000001`, PENDING], ["USR00000000001", ""]);
-    expect((await refusal(wrongKind))[0]).toBe("kind");
+    expect((await rejection(wrongKind))[0]).toBe("kind");
   });
 
   it("a key that has the right type again rejects nothing", async () => {
     const { engine, enqueue } = setup();
     await engine.command(["SET", PENDING, "no sorted set"]);
-    expect((await refusal(enqueue()))[1]).toBe(WRONG_TYPE);
+    expect((await rejection(enqueue()))[1]).toBe(WRONG_TYPE);
     await engine.command(["DEL", PENDING]);
     await engine.command(["ZADD", PENDING, "0", "JOB00000000000"]);
     expect(await enqueue()).toBe(1);
@@ -157,12 +157,12 @@ describe("the protocol version check", () => {
     const { engine, enqueue, keys } = setup({ wireVersion: "echomq:9.0.0" });
     await engine.command(["SET", "{emq}:version", "echomq:3.0.0"]);
     const text = "EMQFENCE wire version is echomq:3.0.0, this server speaks echomq:9.0.0";
-    expect(await refusal(enqueue())).toEqual(["fence", text]);
+    expect(await rejection(enqueue())).toEqual(["fence", text]);
     const wrongKind = engine.act("ENQUEUE", [`${BASE}job:USR00000000001`, PENDING], ["USR00000000001", ""]);
-    expect(await refusal(wrongKind)).toEqual(["fence", text]);
+    expect(await rejection(wrongKind)).toEqual(["fence", text]);
     const wrongLayout = engine.act("ENQUEUE", [ROW, "emq:{other}:pending"], [ID, ""]);
-    expect((await refusal(wrongLayout))[1]).toMatch(/layout$/);
-    expect((await refusal(engine.act("MAXED", [`${BASE}meta`, ACTIVE], [])))[0]).toBe("fence");
+    expect((await rejection(wrongLayout))[1]).toMatch(/layout$/);
+    expect((await rejection(engine.act("MAXED", [`${BASE}meta`, ACTIVE], [])))[0]).toBe("fence");
     expect(await keys()).toEqual([]);
   });
 
@@ -322,9 +322,9 @@ describe("state", () => {
     expect(states).toEqual(["closed"]);
     expect(clock.timerCount).toBe(0);
     for (const late of [engine.ready(), engine.command(["PING"]), engine.act("QPAUSE", [], [])]) {
-      expect((await refusal(late))[0]).toBe("closed");
+      expect((await rejection(late))[0]).toBe("closed");
     }
-    expect((await refusal(engine.subscribe("c", () => {})))[0]).toBe("closed");
+    expect((await rejection(engine.subscribe("c", () => {})))[0]).toBe("closed");
   });
 
   it("delivers nothing once closed", async () => {
@@ -343,12 +343,12 @@ describe("plain commands", () => {
   it("are case-insensitive, and fail with Valkey's messages", async () => {
     const { engine } = setup();
     expect(await engine.command(["ping"])).toBe("PONG");
-    expect(await refusal(engine.command(["get"]))).toEqual([
+    expect(await rejection(engine.command(["get"]))).toEqual([
       "refused",
       "ERR wrong number of arguments for 'get' command",
     ]);
-    expect((await refusal(engine.command(["constructor"])))[1]).toMatch(/^ERR unknown command/);
-    expect((await refusal(engine.command([])))[1]).toMatch(/^ERR unknown command/);
+    expect((await rejection(engine.command(["constructor"])))[1]).toMatch(/^ERR unknown command/);
+    expect((await rejection(engine.command([])))[1]).toMatch(/^ERR unknown command/);
   });
 
   it("report the time of the ports' clock", async () => {

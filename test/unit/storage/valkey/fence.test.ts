@@ -7,15 +7,15 @@ import { isFinalRejection, passFence, type RunCommand } from "../../../../src/st
 const OWN = { wireVersion: "echomq:4.0.0", isReadonly: false };
 
 /** Answers one question after the other from a list; texts of refusals begin with `-`. */
-function setup(answers: readonly Reply[]) {
+function setup(replies: readonly Reply[]) {
   const asked: string[] = [];
-  const left = [...answers];
+  const left = [...replies];
   const ask: RunCommand = (parts) => {
     asked.push(parts.join(" "));
-    const answer = left.shift();
-    if (answer === undefined) throw new Error(`asked too much: ${asked.join(", ")}`);
-    if (typeof answer === "string" && answer.startsWith("-")) return Promise.reject(errorFromReply(answer.slice(1)));
-    return Promise.resolve(answer);
+    const reply = left.shift();
+    if (reply === undefined) throw new Error(`asked too much: ${asked.join(", ")}`);
+    if (typeof reply === "string" && reply.startsWith("-")) return Promise.reject(errorFromReply(reply.slice(1)));
+    return Promise.resolve(reply);
   };
   return { ask, asked };
 }
@@ -61,16 +61,16 @@ describe("the protocol version check", () => {
     ["NOAUTH Authentication required.", "auth"],
     ["WRONGPASS invalid username-password pair", "auth"],
     ["NOPERM this user has no permissions", "permission"],
-  ])("fails permanently on %s", async (refusal, code) => {
-    const error: unknown = await passFence(setup([`-${refusal}`]).ask, OWN).catch((thrown: unknown) => thrown);
+  ])("fails permanently on %s", async (rejection, code) => {
+    const error: unknown = await passFence(setup([`-${rejection}`]).ask, OWN).catch((thrown: unknown) => thrown);
     expect(error).toMatchObject({ code });
     expect(isFinalRejection(error)).toBe(true);
   });
 
   it.each(["LOADING", "BUSY", "READONLY", "CLUSTERDOWN", "MASTERDOWN", "OOM", "NOREPLICAS", "TRYAGAIN", "ERR what"])(
     "is retried after %s",
-    async (refusal) => {
-      const claimed: unknown = await passFence(setup([null, `-${refusal}`]).ask, OWN).catch(
+    async (rejection) => {
+      const claimed: unknown = await passFence(setup([null, `-${rejection}`]).ask, OWN).catch(
         (thrown: unknown) => thrown,
       );
       expect(claimed).toBeInstanceOf(EchoMQError);

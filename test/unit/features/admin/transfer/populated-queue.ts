@@ -59,8 +59,8 @@ export async function furnish(engine: Engine, names: readonly [string, string] =
   await queue.add("once", 1, { deduplication: { id: "for-ever" } });
   await queue.add("throttled", 1, { deduplication: { id: "a while", ttl: 3_600_000 } });
   await queue.upsertJobScheduler("nightly", { pattern: "0 3 * * *" }, { name: "report", data: { deep: [1, 2] } });
-  const mint = createIdGenerator({ node: 7, clock: () => engine.ports.clock.now() });
-  await jobs.enqueue(name, mint("JOB"), BINARY);
+  const generateId = createIdGenerator({ node: 7, clock: () => engine.ports.clock.now() });
+  await jobs.enqueue(name, generateId("JOB"), BINARY);
   await furnishFlows(engine, [name, partner]);
   await furnishStreams(engine, name);
   await queue.pause();

@@ -131,8 +131,8 @@ describe("importing an export", () => {
   it("fails for a missing queue, and is empty for an empty one", async () => {
     const { source, queue } = setup();
     await queue(source).add("welcome", {});
-    const refusal = await errorOf(() => exported(source, { queues: ["mail", "mial"] }));
-    expect(refusal).toMatchObject({ code: "queue_absent", retryable: false, details: { queue: "mial" } });
+    const rejection = await errorOf(() => exported(source, { queues: ["mail", "mial"] }));
+    expect(rejection).toMatchObject({ code: "queue_absent", retryable: false, details: { queue: "mial" } });
     await queue(source, "paused").pause();
     await source.command(["SADD", "{emq}:queues", "listed"]);
     const { report } = await exported(source, { queues: ["paused", "listed"] });
@@ -187,16 +187,16 @@ describe("an import", () => {
   it("rejects another protocol version, another format and a non-export", async () => {
     const { source, target } = setup();
     const { text } = await exported(source);
-    const refusal = async (changed: string) => {
+    const rejection = async (changed: string) => {
       const { code, details } = await errorOf(() => importChunks(target, [changed]));
       return [code, details["reason"]];
     };
-    expect(await refusal(text.replace("echomq:4.0.0", "echomq:3.0.0"))).toEqual(["bad_export", "wire"]);
-    expect(await refusal(text.replace('"version":1', '"version":2'))).toEqual(["bad_export", "version"]);
-    expect(await refusal("{}\n")).toEqual(["bad_export", "format"]);
-    expect(await refusal("")).toEqual(["bad_export", "cut"]);
+    expect(await rejection(text.replace("echomq:4.0.0", "echomq:3.0.0"))).toEqual(["bad_export", "wire"]);
+    expect(await rejection(text.replace('"version":1', '"version":2'))).toEqual(["bad_export", "version"]);
+    expect(await rejection("{}\n")).toEqual(["bad_export", "format"]);
+    expect(await rejection("")).toEqual(["bad_export", "cut"]);
     expect((await errorOf(() => importChunks(target, []))).message).toContain("There is nothing to import");
-    expect(await refusal(`${text}{"queue":"mail"}\n`)).toEqual(["bad_export", "format"]);
+    expect(await rejection(`${text}{"queue":"mail"}\n`)).toEqual(["bad_export", "format"]);
   });
 
   it("does not touch a queue that has data, and says what to do", async () => {

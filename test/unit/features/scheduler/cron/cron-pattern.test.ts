@@ -7,7 +7,7 @@ import { CronPattern, portablePattern } from "../../../../../src/features/schedu
 import { createRandom } from "../../../../../src/integrations/testing/test-ports.ts";
 import { EchoMQError } from "../../../../../src/protocol/errors.ts";
 
-function refusal(text: unknown): EchoMQError {
+function rejection(text: unknown): EchoMQError {
   try {
     text = new CronPattern(text as string).text;
   } catch (error) {
@@ -71,7 +71,7 @@ const GOOD = [
 
 describe("a pattern", () => {
   it.each(BAD)("%s is rejected for its %s at %i: %j", (text, field, position, value) => {
-    const error = refusal(text);
+    const error = rejection(text);
     expect(error.code).toBe("invalid_pattern");
     expect(error.details).toEqual({ field, position, value });
     expect(error.message).toContain(`character ${position + 1}`);
@@ -80,10 +80,10 @@ describe("a pattern", () => {
 
   it("is rejected for a wrong field count, a wrong type or an unknown name", () => {
     for (const text of ["", " ", "* * * *", "* * * * * * * *", "@reboot", "@every 5m", 5, null, undefined, {}]) {
-      expect(refusal(text).code).toBe("invalid_pattern");
+      expect(rejection(text).code).toBe("invalid_pattern");
     }
-    expect(refusal("x".repeat(257)).message).toContain("256 characters");
-    expect(refusal("* * * *").message).toContain("4 fields");
+    expect(rejection("x".repeat(257)).message).toContain("256 characters");
+    expect(rejection("* * * *").message).toContain("4 fields");
   });
 
   it.each(GOOD)("%s is accepted", (text) => {

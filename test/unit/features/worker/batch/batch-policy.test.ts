@@ -12,8 +12,8 @@ describe("decide", () => {
     [0, 200, 5, 200, "wait"],
   ] as const)(
     "for a depth of %d after %d ms (minimum %d, window %d) returns %o",
-    (depth, elapsed, size, window, answer) => {
-      expect(decide(depth, elapsed, size, window)).toEqual(answer);
+    (depth, elapsed, size, window, reply) => {
+      expect(decide(depth, elapsed, size, window)).toEqual(reply);
     },
   );
 

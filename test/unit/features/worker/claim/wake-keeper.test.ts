@@ -9,7 +9,13 @@ function setup() {
   const ports = createTestPorts();
   const engine = new EmbeddedEngine({ ports });
   let debts = 0;
-  const keeper = new WakeKeeper({ engine, key: KEY, beatMs: 1000, onDebt: () => debts++, onHeartbeat: () => 1000 });
+  const keeper = new WakeKeeper({
+    engine,
+    key: KEY,
+    heartbeatMs: 1000,
+    onTurnRequired: () => debts++,
+    onHeartbeat: () => 1000,
+  });
   const push = async () => await engine.command(["LPUSH", KEY, "1"]);
   const news = (dueMs: number | undefined, more: Partial<ScheduleState> = {}) => ({
     moved: 0,

@@ -134,8 +134,8 @@ describe("many sweepers", () => {
     const sweepers = Array.from({ length: 20 }, () => world.otherEngine());
     const recovered: string[] = [];
     for (let pass = 0; pass < 2; pass++) {
-      const answers = await Promise.all(sweepers.map(({ store }) => store.act("SWEEP", sweepKeys(), ["3", "100"])));
-      for (const answer of answers) recovered.push(...((answer as string[][])[0] ?? []));
+      const replies = await Promise.all(sweepers.map(({ store }) => store.act("SWEEP", sweepKeys(), ["3", "100"])));
+      for (const reply of replies) recovered.push(...((reply as string[][])[0] ?? []));
     }
     expect(recovered).toHaveLength(1000);
     expect(new Set(recovered).size).toBe(1000);

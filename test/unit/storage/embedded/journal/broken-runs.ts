@@ -85,7 +85,7 @@ async function gather(plan: RunPlan, images: Map<string, Image>): Promise<Omit<R
   const { course, fsync, cutsMax, random } = plan;
   const disk = new TornDisk();
   const ports = createTestPorts();
-  let answered = 0;
+  let replied = 0;
   let isExhaustive = random === undefined;
   const add = (broken: TornDisk, how: string, least: number) => {
     const key = `${least} ${broken.content}`;
@@ -95,7 +95,7 @@ async function gather(plan: RunPlan, images: Map<string, Image>): Promise<Omit<R
   const opened = disk.operations;
   disk.plan = (operation, path) => {
     const place = `before operation ${disk.operations - opened}, ${operation} of ${path}`;
-    add(disk.afterKill(), `killed ${place}`, answered);
+    add(disk.afterKill(), `killed ${place}`, replied);
     const cut = (choose: Choose) => {
       const ways: number[] = [];
       const noted: Choose = (count) => {
@@ -104,7 +104,7 @@ async function gather(plan: RunPlan, images: Map<string, Image>): Promise<Omit<R
         return way;
       };
       const broken = disk.afterPowerCut(noted);
-      add(broken, `cut ${place}, in the way ${ways.join(".")}`, fsync === "always" ? answered : 0);
+      add(broken, `cut ${place}, in the way ${ways.join(".")}`, fsync === "always" ? replied : 0);
     };
     if (random === undefined) isExhaustive = everyWay(cutsMax, cut) && isExhaustive;
     else for (let at = 0; at < cutsMax; at++) cut((count) => Math.floor(random() * count));
@@ -112,7 +112,7 @@ async function gather(plan: RunPlan, images: Map<string, Image>): Promise<Omit<R
   };
   await follow(engine, ports, course, (_, error) => {
     if (error !== undefined) throw error;
-    answered += 1;
+    replied += 1;
   });
   await engine.close();
   return { operations: disk.operations - opened, isExhaustive };

@@ -195,9 +195,9 @@ describe("a write that fails", () => {
         ["FLUSHALL"],
         ["INCR", "count"],
       ];
-      const answers = await Promise.allSettled(calls.map(async (call) => await engine.command(call)));
-      const kept = answers.filter(({ status }) => status === "fulfilled").length;
-      expect(answers.slice(kept).every(({ status }) => status === "rejected")).toBe(true);
+      const replies = await Promise.allSettled(calls.map(async (call) => await engine.command(call)));
+      const kept = replies.filter(({ status }) => status === "fulfilled").length;
+      expect(replies.slice(kept).every(({ status }) => status === "rejected")).toBe(true);
       files.plan = () => undefined;
       const now = await everything(engine);
       const again = await openStore(files.afterKill(), {}, ports);

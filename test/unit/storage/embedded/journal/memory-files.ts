@@ -102,7 +102,7 @@ export class MemoryFiles {
           .map((path) => path.slice(folder.length + 1)),
       open: (path, mode) => this.#open(path, mode),
       rename: (from, to) => {
-        this.#ask("rename", from);
+        this.#send("rename", from);
         this.#files.set(to, this.#get(from));
         this.#files.delete(from);
       },
@@ -118,7 +118,7 @@ export class MemoryFiles {
       syncFolderNow: (folder) => this.#syncFolder(folder),
       readText: (path) => this.#files.get(path)?.bytes.toString("utf8"),
       writeText: (path, text) => {
-        this.#ask("text", path);
+        this.#send("text", path);
         this.#get(path).bytes = Buffer.from(text);
       },
       allocate: (size) => Buffer.alloc(size),
@@ -132,11 +132,11 @@ export class MemoryFiles {
     };
   }
 
-  #ask(operation: FileOperation, path: string, bytes = 0): number {
+  #send(operation: FileOperation, path: string, bytes = 0): number {
     this.operations++;
-    const answer = this.plan(operation, path, bytes);
-    if (answer instanceof Error) throw answer;
-    return answer ?? bytes;
+    const reply = this.plan(operation, path, bytes);
+    if (reply instanceof Error) throw reply;
+    return reply ?? bytes;
   }
 
   #get(path: string): Content {
@@ -146,12 +146,12 @@ export class MemoryFiles {
   }
 
   #remove(path: string, operation: FileOperation): void {
-    this.#ask(operation, path);
+    this.#send(operation, path);
     this.#files.delete(path);
   }
 
   #syncFolder(folder: string): void {
-    this.#ask("syncFolder", folder);
+    this.#send("syncFolder", folder);
     for (const path of this.#names.keys()) {
       if (path.startsWith(`${folder}/`) && !this.#files.has(path)) this.#names.delete(path);
     }
@@ -161,18 +161,18 @@ export class MemoryFiles {
   #open(path: string, mode: "create" | "write" | "read"): OpenFile {
     if (mode === "create") {
       if (this.#files.has(path)) throw systemError("EEXIST");
-      this.#ask("create", path);
+      this.#send("create", path);
       this.#files.set(path, { bytes: Buffer.alloc(0), durable: Buffer.alloc(0) });
     }
     const content = this.#get(path);
     const sync = (bytes: Buffer) => {
-      this.#ask("sync", path);
+      this.#send("sync", path);
       content.durable = Buffer.from(bytes);
     };
     return {
       size: () => content.bytes.length,
       write: (source, { from, to, at }) => {
-        const count = this.#ask("write", path, to - from);
+        const count = this.#send("write", path, to - from);
         const bytes = Buffer.alloc(Math.max(content.bytes.length, at + count));
         content.bytes.copy(bytes);
         Buffer.from(source.buffer, source.byteOffset + from, count).copy(bytes, at);
@@ -181,7 +181,7 @@ export class MemoryFiles {
       },
       read: async (target, at) => await Promise.resolve(content.bytes.copy(target, 0, at)),
       truncate: (size) => {
-        this.#ask("truncate", path);
+        this.#send("truncate", path);
         content.bytes = Buffer.from(content.bytes.subarray(0, size));
       },
       sync: async () => {

@@ -51,18 +51,18 @@ export async function everything(engine: Engine): Promise<Record<string, unknown
 }
 
 async function content(engine: Engine, key: string, type: string): Promise<unknown> {
-  const ask = async (...parts: string[]): Promise<Reply> => await engine.command(parts);
+  const send = async (...parts: string[]): Promise<Reply> => await engine.command(parts);
   switch (type) {
     case "string":
-      return await ask("GET", key);
+      return await send("GET", key);
     case "hash":
       return await hashContent(engine, key);
     case "list":
-      return await ask("LRANGE", key, "0", "-1");
+      return await send("LRANGE", key, "0", "-1");
     case "set":
-      return [...((await ask("SMEMBERS", key)) as string[])].sort();
+      return [...((await send("SMEMBERS", key)) as string[])].sort();
     case "zset":
-      return await ask("ZRANGE", key, "0", "-1", "WITHSCORES");
+      return await send("ZRANGE", key, "0", "-1", "WITHSCORES");
     default:
       return await streamContent(engine, key);
   }

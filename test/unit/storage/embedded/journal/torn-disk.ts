@@ -83,7 +83,7 @@ export class TornDisk {
       list: (folder) => [...this.#shown.keys()].map((path) => path.slice(folder.length + 1)),
       open: (path, mode) => this.#open(path, mode),
       rename: (from, to) => {
-        this.#ask("rename", from);
+        this.#send("rename", from);
         this.#change({ does: "move", path: from, to });
       },
       remove: async (path) => {
@@ -98,7 +98,7 @@ export class TornDisk {
       syncFolderNow: (folder) => this.#syncFolder(folder),
       readText: (path) => this.#shown.get(path)?.shown.toString("utf8"),
       writeText: (path, text) => {
-        this.#ask("text", path);
+        this.#send("text", path);
         const file = this.#get(path);
         resize(file, 0);
         writeInto(file, Buffer.from(text), 0);
@@ -115,7 +115,7 @@ export class TornDisk {
     };
   }
 
-  #ask(operation: DiskOperation, path: string, bytes = 0): number | "lie" {
+  #send(operation: DiskOperation, path: string, bytes = 0): number | "lie" {
     this.operations++;
     const fault = this.plan(operation, path, bytes);
     if (fault instanceof Error) throw fault;
@@ -135,19 +135,19 @@ export class TornDisk {
 
   #remove(path: string): void {
     if (!this.#shown.has(path)) return;
-    this.#ask("remove", path);
+    this.#send("remove", path);
     this.#change({ does: "remove", path });
   }
 
   #syncFolder(folder: string): void {
-    if (this.#ask("syncFolder", folder) === "lie") return;
+    if (this.#send("syncFolder", folder) === "lie") return;
     for (const change of this.#changes.splice(0)) applyChange(this.#device, change);
   }
 
   #open(path: string, mode: "create" | "write" | "read"): OpenFile {
     if (mode === "create") {
       if (this.#shown.has(path)) throw diskError("EEXIST");
-      this.#ask("create", path);
+      this.#send("create", path);
       this.#change({ does: "make", path, file: diskFile(Buffer.alloc(0)) });
     }
     const file = this.#get(path);
@@ -155,14 +155,14 @@ export class TornDisk {
     return {
       size: () => file.shown.length,
       write: (source, { from, to, at }) => {
-        const count = this.#ask("write", path, to - from);
+        const count = this.#send("write", path, to - from);
         if (count === "lie") throw new Error("only a sync can lie");
         writeInto(file, Buffer.from(source.buffer, source.byteOffset + from, count), at);
         return count;
       },
       read: async (target, at) => await Promise.resolve(file.shown.copy(target, 0, at)),
       truncate: (size) => {
-        this.#ask("truncate", path);
+        this.#send("truncate", path);
         resize(file, size);
       },
       sync: async () => {
@@ -176,7 +176,7 @@ export class TornDisk {
 
   #sync(path: string, file: DiskFile): void {
     try {
-      if (this.#ask("sync", path) === "lie") return;
+      if (this.#send("sync", path) === "lie") return;
     } catch (error) {
       // The system takes what it could not write for written; whether the device has it nobody knows.
       file.device = survivorOf(file, (count) => this.operations % count);

@@ -80,13 +80,13 @@ export async function follow(
   let first = 0;
   for (const { calls, restMs } of course) {
     const begun = first;
-    const answers = calls.map((call, at) =>
+    const replies = calls.map((call, at) =>
       call(engine).then(
         () => onAnswer(begun + at, undefined),
         (error: Error) => onAnswer(begun + at, error),
       ),
     );
-    await Promise.all(answers);
+    await Promise.all(replies);
     await ports.clock.advance(restMs);
     first += calls.length;
   }

@@ -44,7 +44,7 @@ function setup() {
   const run = () => Promise.resolve(1);
   const logThrottle = new LogThrottle(ports.clock);
   const groups = new WakeGroups({
-    makeHub: (start) => new WakeHub({ ports, beatMs: 1000, start, run, logThrottle }),
+    makeHub: (start) => new WakeHub({ ports, heartbeatMs: 1000, start, run, logThrottle }),
     makeSocket(hub) {
       const socket = new FakeSocket(hub);
       sockets.push(socket);

@@ -6,14 +6,14 @@ import { FakeSession } from "../fake-session.ts";
 
 const bytes = (...parts: string[]): Buffer[] => parts.map((part) => Buffer.from(part));
 
-async function setup(beatMs = 1000, onRedirect?: (text: string) => void) {
+async function setup(heartbeatMs = 1000, onRedirect?: (text: string) => void) {
   let readonlyCount = 0;
   const ports = createTestPorts();
   const commands: { text: string; resolve(reply: unknown): void; reject(error: Error): void }[] = [];
   let starts = 0;
   const hub = new WakeHub({
     ports,
-    beatMs,
+    heartbeatMs,
     ...(onRedirect === undefined ? {} : { onRedirect }),
     start: () => {
       starts += 1;
@@ -76,13 +76,13 @@ describe("the wake hub", () => {
   });
 
   it("blocks for at most 15 heartbeats and 15 seconds, with three decimals and never 0", async () => {
-    for (const [beatMs, text] of [
+    for (const [heartbeatMs, text] of [
       [1, "BLPOP a 0.015"],
       [50, "BLPOP a 0.750"],
       [1000, "BLPOP a 15.000"],
       [5000, "BLPOP a 15.000"],
     ] as const) {
-      const { session, listen, ports } = await setup(beatMs);
+      const { session, listen, ports } = await setup(heartbeatMs);
       listen("a").arm();
       await ports.clock.settle();
       expect(session.texts).toEqual([text]);
@@ -327,8 +327,8 @@ describe("the wake hub", () => {
     const { ports, session, listen, texts, readonlyCount } = await setup();
     listen("a").arm();
     await ports.clock.settle();
-    for (let beats = 0; beats < 30; beats++) {
-      session.refuse(beats % 2 === 0 ? "NOREPLICAS not enough good replicas." : "READONLY replica.");
+    for (let heartbeats = 0; heartbeats < 30; heartbeats++) {
+      session.refuse(heartbeats % 2 === 0 ? "NOREPLICAS not enough good replicas." : "READONLY replica.");
       await ports.clock.advance(1000);
     }
     expect(session.texts).toEqual(["BLPOP a 15.000"]);

@@ -120,12 +120,12 @@ describe("calls in a cluster", () => {
   it("back off in a redirect loop", async () => {
     const { act, a, b, ports } = setup();
     act();
-    let refusals = 0;
-    for (; a.texts.length + b.texts.length > 0 && refusals < 100; refusals++) {
+    let rejections = 0;
+    for (; a.texts.length + b.texts.length > 0 && rejections < 100; rejections++) {
       if (a.texts.length > 0) a.refuse(`MOVED ${SLOT} b:2`);
       else b.refuse(`MOVED ${SLOT} a:1`);
     }
-    expect(refusals).toBe(6);
+    expect(rejections).toBe(6);
     await ports.clock.advance(10);
     expect(a.texts.length + b.texts.length).toBe(1);
   });

@@ -12,8 +12,8 @@ type Opened = FakeSession & { readonly events: SessionEvents };
 
 const IGNORE = { onOpen() {}, onMessage() {}, onEnd() {}, onReply() {}, onErrorReply() {}, onLost() {} };
 
-/** Four sockets to `a:1`, which the first sentinel named. Sentinels name `answers` on subscribing. */
-async function setup(answers = ["a", "a"]) {
+/** Four sockets to `a:1`, which the first sentinel named. Sentinels name `replies` on subscribing. */
+async function setup(replies = ["a", "a"]) {
   const ports = createTestPorts();
   const [sockets, subscribers]: [Opened[], Opened[]] = [[], []];
   const openInto = (list: Opened[]) => (events: SessionEvents) => {
@@ -37,7 +37,7 @@ async function setup(answers = ["a", "a"]) {
   for (const socket of sockets) socket.events.onOpen();
   for (const [at, subscriber] of subscribers.entries()) {
     subscriber.events.onOpen();
-    subscriber.answer([Buffer.from(answers[at] ?? ""), Buffer.from("1")]);
+    subscriber.answer([Buffer.from(replies[at] ?? ""), Buffer.from("1")]);
   }
   await ports.clock.advance(0);
   return {

@@ -17,7 +17,7 @@ import { replyTimeout } from "./reply-timeout.ts";
  *
  * @throws EchoMQError for an error reply, `disconnected` when the session ends first, `timeout` after `timeoutMs`.
  */
-export function ask(
+export function runOnSession(
   session: Session,
   parts: readonly Bytes[],
   options: { readonly clock: Clock; readonly timeoutMs: number },
