@@ -3,4 +3,4 @@
  */
 
 /** A digest of all transitions. `EMQ.REVISION` returns the server's. */
-export const REVISION: string = "305abb0efc99fc0e";
+export const REVISION: string = "de341be68bcb5683";

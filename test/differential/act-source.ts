@@ -622,6 +622,7 @@ export class ActSource {
       if (this.#chance(0.2)) shape += "c";
       if (this.#chance(0.15)) shape += "f";
       if (this.#chance(0.15)) shape += "r";
+      if (shape.includes("d") && this.#chance(0.3)) shape += "qu";
       const rows = this.#some(5, () => [this.#id(), this.#text(), ...[...shape].map((letter) => this.#value(letter))]);
       if (rows.length > 0) args.push(shape, String(rows.length), ...rows.flat());
     }
@@ -650,7 +651,10 @@ export class ActSource {
         return this.#one(DEDUPS);
       case "m":
         return this.#one(MODES);
+      case "q":
+        return this.#one(["%rq:a", "%rq:b", "%rq:c", "%rq:d"]);
       case "t":
+      case "u":
         // Expiry goes by the server's own clock, which the driver cannot set, so no name expires within a run.
         return this.#one(["100000000000", "9007199254740991"]);
       case "w":

@@ -157,6 +157,30 @@ export const dedupScenarios: readonly ScenarioDraft[] = [
     },
   },
   {
+    name: "c27_dedup_receipt",
+    contract: "A row whose receipt exists changes nothing and is reported as before, even after its job has finished.",
+    async run(t) {
+      const withReceipt = (name: string): Row => ({
+        ...named("replace", [
+          ["q", name],
+          ["u", String(LONG_MS)],
+        ]),
+        id: t.id(),
+      });
+      const [first, second] = [withReceipt("%rq:a"), withReceipt("%rq:b")];
+      const id = await admitted(t, first);
+      same((await admit(t, second))[1], [3, id], "the verdict of the replacement");
+      holds(Number(await t.command("PTTL", t.key("de:%rq:b"))) > 0, "the receipt expires");
+      await end(t, id, "complete");
+      await admitted(t, named("replace", [], "newer"));
+      const newer = await holder(t);
+      await admitted(t, first);
+      same((await admit(t, second))[1], [3, id], "the verdict of the resent replacement");
+      same(await t.members("pending"), [newer], "the waiting jobs");
+      same((await t.fields(newer ?? ""))["payload"], "newer", "the payload of the newer job");
+    },
+  },
+  {
     name: "c27_dedup_own_job",
     contract: "A finishing job releases its deduplication ID and alias only if it still holds them.",
     async run(t) {

@@ -19,6 +19,7 @@ import { isOtherJob } from "../id/id-collision.ts";
 import { rowOf } from "../job/job-draft.ts";
 import { beginAdd, type Telemetry, tracedDraft, unlessThrown } from "../job/telemetry.ts";
 import type { TraceCarrier } from "../job/trace-carrier.ts";
+import { withReceipt } from "../job/with-receipt.ts";
 import { flushFinished } from "./finished-children.ts";
 import { assertFlowFits } from "./flow-backlog.ts";
 import { readChildStates } from "./flow-children.ts";
@@ -426,7 +427,10 @@ export class FlowWriter {
 
   /** Enqueues a job without parents or children. */
   async #admit(item: FlowItem): Promise<void> {
-    const [outcome] = await this.#withRetries(() => this.#options.jobs.admitBytes(item.queue, [this.#rowOf(item)]));
+    const { engine, jobs, ids, retryUntil } = this.#options;
+    const retryMs = Math.max(0, Math.ceil(retryUntil - engine.ports.clock.now()));
+    const draft = withReceipt(item.draft, ids.jobId(item), retryMs, engine.ports);
+    const [outcome] = await this.#withRetries(() => jobs.admitBytes(item.queue, [this.#rowOf(item, draft)]));
     if (outcome?.outcome === "duplicate" && outcome.id === undefined && (await this.#isTaken(item))) {
       await this.#move(item, []);
       return;
@@ -473,8 +477,8 @@ export class FlowWriter {
     }
   }
 
-  #rowOf(item: FlowItem): AdmitBytesRow {
-    return rowOf(tracedDraft(item.draft, this.#carrier), this.#options.ids.jobId(item), item.payload);
+  #rowOf(item: FlowItem, draft = item.draft): AdmitBytesRow {
+    return rowOf(tracedDraft(draft, this.#carrier), this.#options.ids.jobId(item), item.payload);
   }
 
   /** A parent's record of a child. */

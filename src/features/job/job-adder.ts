@@ -41,6 +41,7 @@ import { assertValidUpdate } from "./job-schema.ts";
 import { claimAfterAdd } from "./local-workers.ts";
 import { ResultMarks } from "./result-marks.ts";
 import { type AddSpan, beginAdd, checkedTelemetry, type Telemetry, tracedAdd, tracedDraft } from "./telemetry.ts";
+import { withReceipt } from "./with-receipt.ts";
 
 /** The queue options that apply to adds. `QueueOptions` documents them. */
 interface AddSettings {
@@ -179,13 +180,13 @@ export class JobAdder {
   /** Queues all jobs. The first batches are sent while the loop is still running. */
   async #admitAll({ drafts, ids, calledAt }: ReadyBulk): Promise<AddedJob[]> {
     if (drafts.length === 0) return [];
-    const { verbs } = this.#options;
+    const { verbs, engine } = this.#options;
     const bulk = new Bulk(ids);
     let index = 0;
     for (const draft of drafts) {
       const { payload } = draft;
       const own = { id: ids[index] ?? "", payload, retryUntil: retryUntilOf(draft, calledAt), bulk, index };
-      this.#batcher.push(new BulkAdd(verbs, draft, own));
+      this.#batcher.push(new BulkAdd(verbs, withReceipt(draft, own.id, draft.plan.retryMs, engine.ports), own));
       index += 1;
     }
     const { jobs, failures } = await bulk.ended;
@@ -292,7 +293,8 @@ export class JobAdder {
   }
 
   #admit(draft: Draft, own: OwnPart): Promise<AddedJob> {
-    const add = new DraftAdd(this.#options.verbs, draft, own);
+    const { verbs, engine } = this.#options;
+    const add = new DraftAdd(verbs, withReceipt(draft, own.id, draft.plan.retryMs, engine.ports), own);
     this.#batcher.push(add);
     return add.promise;
   }

@@ -34,7 +34,7 @@ export class ResultMarks {
   mark(adds: readonly { readonly id: string; readonly shape: string }[]): void {
     for (const { id, shape } of adds) {
       if (this.#left === 0) return;
-      if (shape.endsWith("r")) continue;
+      if (shape.includes("r")) continue;
       this.#left--;
       // `result()` sends the same command and reports its errors.
       this.#jobs.outcome(this.#queue, id, MARK_MS).catch(() => undefined);

@@ -81,8 +81,8 @@ function openScene(deployment: Deployment, { engine }: Column, toClose: (() => P
 }
 
 /**
- * Turns off `retryOnDisconnect` for adds that replace a waiting job. The server does not remember such an add, so its
- * retry stores a second job if the first has started. retried-replacement.test.ts shows it. Delete this with the fix.
+ * Turns off `retryOnDisconnect` for adds that replace a waiting job. As the page says, a failover that loses claims can
+ * undo such an add, with its receipt, after it has run under the other job's ID.
  */
 function withoutRetriedReplacements(program: Program): Program {
   const unretried = (job: JobSpec): JobSpec => {
@@ -107,6 +107,7 @@ function startPrograms(
   // Sandboxes only add processes: the worker makes their calls.
   const available = featuresOf(base).filter((name) => !FEATURES[name].needsRealTime);
   const mayGetStuck = !isPromised(Object.keys(ROWS)[0]);
+  const mayLoseClaims = !isPromised("Tokens increase, and completed jobs stay completed");
   const runs = Array.from({ length: rounds(5) * THEMES.length }, (_, at) => {
     const setUp = signal();
     const onSetUp = () => {
@@ -117,7 +118,7 @@ function startPrograms(
     const target = { ...base, open, unitMs: UNIT_MS, patienceMs: mayGetStuck ? GRACE_MS : base.patienceMs };
     const own = seed + 100 * Object.keys(SETTINGS).indexOf(setting) + at;
     const program = generateProgram(own, { unitMs: UNIT_MS, available, required: [THEMES[at % THEMES.length]] });
-    const result = check(withoutRetriedReplacements(program), target);
+    const result = check(mayLoseClaims ? withoutRetriedReplacements(program) : program, target);
     return { setUp: Promise.race([setUp.promise, result]), result };
   });
   return {

@@ -42,12 +42,12 @@ const unlessLifo: Downgrade = (args) => {
   return args;
 };
 
-/** Drops the letter `r` (a waiting caller), which is the last of a shape. */
-const withoutWaits: Downgrade = (args) => {
+/** Drops the letters `r` (a waiting caller), `q` and `u` (a receipt), which are the last of a shape. */
+const withoutWaitsOrReceipts: Downgrade = (args) => {
   const plain: Bytes[] = [];
   for (let at = 0; at < args.length; ) {
     const shape = args[at] ?? "";
-    const kept = shape.replace(/r$/, "");
+    const kept = shape.replace(/r?(?:qu)?$/, "");
     const past = Math.min(at + 2 + Math.max(0, Number(args[at + 1])) * (2 + shape.length), args.length);
     plain.push(kept, args[at + 1] ?? "");
     for (at += 2; at < past; at += 2 + shape.length) plain.push(...args.slice(at, at + 2 + kept.length));
@@ -59,7 +59,7 @@ const withoutWaits: Downgrade = (args) => {
 export const DOWNGRADES: Record<OutdatedRelease, Partial<Record<Verb, Downgrade>>> = {
   "0.2.0": {
     // One line per command, in alphabetical order.
-    ADMIT: withoutWaits,
+    ADMIT: withoutWaitsOrReceipts,
     CANCEL: dropAfter(2),
     CLEAN: (args) => (args.at(-1) === "fail" ? args.slice(0, -1) : args),
     DRAIN: dropAfter(2),

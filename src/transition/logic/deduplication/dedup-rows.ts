@@ -5,7 +5,8 @@
  * blocks nothing. Each name is read once per call and cached in a slot, so rows see each other and share one write.
  *
  * A replaced job keeps its ID and lane position. Waiting callers still get a result, and repeated replacements cannot
- * starve it.
+ * starve it. The replacing row's own ID is never stored, so a resend is recognised by its receipt: an expiring name for
+ * the job that took the row's values.
  */
 
 import type { Bytes } from "../../../protocol/bytes.ts";
@@ -269,7 +270,7 @@ function admitNew(
   admission.admitted[id] = plannedState(s, entry, args);
 }
 
-/** Adds a successor to the active holder, or updates the existing successor. */
+/** Adds a successor to the active holder, or updates the existing successor. Returns its ID. */
 function follow(
   s: Server,
   admission: Admission,
@@ -279,7 +280,7 @@ function follow(
   at: number,
   slot: Slot,
   position: number,
-): void {
+): Bytes {
   if (slot.follower === false && slot.nextId !== "") {
     const next = addEntry(s, admission, named, run, at, slot.nextId, slot.nextFields, slot.id);
     next.dedup = args[at + run.dedup];
@@ -290,10 +291,11 @@ function follow(
   const follower = slot.follower;
   if (follower === false) {
     admitNew(s, admission, named, run, args, at, slot, slot.id);
-  } else {
-    rework(s, admission, named, follower, run, args, at);
-    except(admission, position, [3, follower.id]);
+    return args[at];
   }
+  rework(s, admission, named, follower, run, args, at);
+  except(admission, position, [3, follower.id]);
+  return follower.id;
 }
 
 /** Replaces the deduplication holder's values with a row's. */
@@ -362,7 +364,7 @@ function passAlias(
   return true;
 }
 
-/** Plans a named row with a new job ID. */
+/** Plans a named row with a new job ID. Returns the ID of the job that takes its values, or an empty string. */
 function judgeRow(
   s: Server,
   admission: Admission,
@@ -371,25 +373,28 @@ function judgeRow(
   args: Bytes[],
   at: number,
   position: number,
-): void {
+): Bytes {
   const dedupAt = run.dedup;
   const slot = dedupAt > 0 ? slotOf(s, admission.base, named, args[at + dedupAt]) : false;
   const mode = modeOf(run, args, at);
   const what = slot === false ? FRESH : decide(slot, mode, holderState(s, slot, args));
   if (slot !== false && what === FOLLOW) seekNext(s, admission.base, slot);
   if (aliasOf(run, args, at) !== "") {
-    if (!passAlias(s, admission, named, run, args, at, slot, what, position)) return;
-  } else if (what === FRESH && admission.backlog !== false && !passCaps(s, admission, run, args, at, position)) return;
+    if (!passAlias(s, admission, named, run, args, at, slot, what, position)) return "";
+  } else if (what === FRESH && admission.backlog !== false && !passCaps(s, admission, run, args, at, position))
+    return "";
   if (slot === false || what === FRESH) {
     admitNew(s, admission, named, run, args, at, slot, "");
-  } else if (what === REPLACE) {
-    replace(s, admission, named, run, args, at, slot, position);
-  } else if (what === FOLLOW) {
-    follow(s, admission, named, run, args, at, slot, position);
-  } else {
-    except(admission, position, [2, slot.id]);
-    if (mode === "extend" || mode === "slide") slot.ms = msOf(run, args, at);
+    return args[at];
   }
+  if (what === REPLACE) {
+    replace(s, admission, named, run, args, at, slot, position);
+    return slot.id;
+  }
+  if (what === FOLLOW) return follow(s, admission, named, run, args, at, slot, position);
+  except(admission, position, [2, slot.id]);
+  if (mode === "extend" || mode === "slide") slot.ms = msOf(run, args, at);
+  return "";
 }
 
 /** Records a row's lane limit unless the lane has one. Returns false if lane settings are full. */
@@ -441,8 +446,18 @@ export function judgeNamed(s: Server, admission: Admission, run: Run, args: Byte
     };
     admission.named = named;
   }
+  const receipt = run.receipt > 0 ? slotOf(s, admission.base, named, args[at + run.receipt]) : false;
+  if (receipt !== false && receipt.id !== "") {
+    if (receipt.id !== args[at]) except(admission, pos, [3, receipt.id]);
+    return "";
+  }
   if (!noteLimit(s, admission, named, run, args, at)) return SETTINGS_FULL;
-  judgeRow(s, admission, named, run, args, at, pos);
+  const taker = judgeRow(s, admission, named, run, args, at, pos);
+  if (receipt !== false && taker !== "") {
+    receipt.id = taker;
+    receipt.isWritten = true;
+    receipt.ms = args[at + run.receipt + 1];
+  }
   return "";
 }
 

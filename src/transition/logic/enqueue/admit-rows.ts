@@ -19,7 +19,7 @@ const NAMED_MAX = 250;
 const PAYLOAD_MAX = 1048576;
 
 /** The letters of a shape in their order; `a` and `i` exclude each other, and so do `j` and `k`. */
-const LETTERS = "npgoaidmtwjklxcfr";
+const LETTERS = "npgoaidmtwjklxcfrqu";
 
 /** The space-delimited values of the letter `m`. */
 const MODES = " keep extend replace throttle slide debounce short follow latest ";
@@ -47,14 +47,17 @@ export function lettersOf(s: Server, shape: Bytes): Bytes[] {
     const letter = s.char(shape, i);
     const at = LETTERS.indexOf(letter);
     const isExcluded = (letter === "i" || letter === "k") && at === last + 1;
-    const needsDedup = letter === "m" || letter === "t" || letter === "w";
+    const needsDedup = letter === "m" || letter === "t" || letter === "w" || letter === "q";
     if (at <= last || isExcluded || (needsDedup && !hasDedup) || (letter === "l" && !hasLane)) return [""];
     if (letter === "g") hasLane = true;
     if (letter === "d") hasDedup = true;
     last = at;
     letters[i] = letter;
   }
-  return letters;
+  // A receipt has both a name and a lifetime.
+  const hasReceipt = shape.indexOf("q") >= 0;
+  const hasLifetime = shape.indexOf("u") >= 0;
+  return hasReceipt === hasLifetime ? letters : [""];
 }
 
 /** Whether a space-delimited list contains a word. */
@@ -74,6 +77,8 @@ function badRareValue(s: Server, letter: Bytes, value: Bytes): Bytes {
   if (letter === "w") return s.int(value, 0, NUMBER_MAX) ? "" : "max_wait_ms";
   if (letter === "l") return s.int(value, 1, LIMIT_MAX) ? "" : "limit";
   if (letter === "r") return s.int(value, 1, WAIT_MS_MAX) ? "" : "wait_ms";
+  if (letter === "q") return s.name(value) ? "" : "receipt";
+  if (letter === "u") return s.int(value, 1, NUMBER_MAX) ? "" : "receipt_ms";
   return s.name(value) ? "" : "alias";
 }
 

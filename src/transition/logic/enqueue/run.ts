@@ -23,6 +23,8 @@ export interface Run {
   expire: number;
   cost: number;
   lifo: number;
+  /** The name of a receipt. Its lifetime is the next value. */
+  receipt: number;
   /** Whether an alias may be taken from a finished job. */
   reusesAlias: boolean;
   /** Whether the rows have a deduplication ID, an alias or a lane limit. */
@@ -48,6 +50,7 @@ function setOffset(run: Run, letter: Bytes, offset: number): void {
   else if (letter === "l") run.limit = offset;
   else if (letter === "c") run.cost = offset;
   else if (letter === "f") run.lifo = offset;
+  else if (letter === "q") run.receipt = offset;
   if (letter === "k") run.reusesAlias = true;
 }
 
@@ -70,6 +73,7 @@ export function startRun(s: Server, shape: Bytes, keys: Bytes[]): Run {
     expire: 0,
     cost: 0,
     lifo: 0,
+    receipt: 0,
     reusesAlias: false,
     isNamed: false,
     fresh: [],
