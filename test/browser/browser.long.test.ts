@@ -107,7 +107,7 @@ describe.skipIf(why !== undefined)(withReason("in Chromium", why), { timeout: 60
   });
 
   it("runs a delayed job at its time", async () => {
-    expect(await check("delay")).toEqual({ state: "scheduled", order: ["soon", "late"] });
+    expect(await check("delay")).toEqual({ state: "scheduled", isEarly: false });
   });
 
   it("runs a flow across two queues", async () => {

@@ -52,15 +52,15 @@ async function retry(): Promise<unknown> {
 async function delay(): Promise<unknown> {
   const connection = "memory:delay";
   const queue = new Queue("delay", { connection });
-  const order: string[] = [];
-  const worker = new Worker("delay", (job) => void order.push(job.name), { connection });
-  const added = await queue.add("late", {}, { delay: 60, keepResult: "1m" });
-  const state = await added.getState();
-  await queue.addAndWait("soon", {});
-  await added.result();
+  const worker = new Worker("delay", () => Date.now(), { connection });
+  const distant = await queue.add("distant", {}, { delay: "1h" });
+  const addedAt = Date.now();
+  const startedAt = Number(await queue.addAndWait("soon", {}, { delay: 60 }));
+  const state = await distant.getState();
   await worker.close();
   await queue.close();
-  return { state, order };
+  // The engine's clock and `Date` may round differently.
+  return { state, isEarly: startedAt - addedAt < 55 };
 }
 
 async function flow(): Promise<unknown> {

@@ -20,9 +20,6 @@ export interface SuiteTarget {
   close(): Promise<void>;
 }
 
-/** Longest time of one scenario, in ms: ten times what the longest takes. */
-const SCENARIO_MS_MAX = 120_000;
-
 /** Describes the suite for the engine that `open` makes; `reason` leaves it out, as one skipped test that says why. */
 export function describeSuite(name: string, open: () => Promise<SuiteTarget>, reason?: string): void {
   if (reason !== undefined) return it.skip(`${name} (${reason})`);
@@ -35,16 +32,12 @@ export function describeSuite(name: string, open: () => Promise<SuiteTarget>, re
     afterAll(async () => await target?.close());
 
     for (const scenario of SCENARIOS) {
-      it(
-        `${scenario.name}: ${scenario.contract}`,
-        async ({ skip }) => {
-          const verdict = await runScenario(target!.port, scenario, { queue: "conf", exercised });
-          if (verdict.kind === "skip" && target!.mayLack === true) skip(verdict.lacks);
-          expect(verdict).toEqual({ kind: "ok" });
-          expect(target!.faults?.() ?? []).toEqual([]);
-        },
-        SCENARIO_MS_MAX,
-      );
+      it(`${scenario.name}: ${scenario.contract}`, async ({ skip }) => {
+        const verdict = await runScenario(target!.port, scenario, { queue: "conf", exercised });
+        if (verdict.kind === "skip" && target!.mayLack === true) skip(verdict.lacks);
+        expect(verdict).toEqual({ kind: "ok" });
+        expect(target!.faults?.() ?? []).toEqual([]);
+      });
     }
 
     it("exercises every command and declared error, and leaves no key behind", async () => {

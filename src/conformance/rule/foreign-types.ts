@@ -5,13 +5,11 @@
  */
 
 import type { Bytes } from "../../protocol/bytes.ts";
-import { isEchoMQError } from "../../protocol/errors.ts";
-import { KEY_VALKEY_TYPES } from "../../protocol/registry.generated.ts";
 import { VERBS, type Verb } from "../../protocol/verbs.generated.ts";
-import { holds, same } from "../expectation.ts";
-import { arrangeFlows, type FlowCall, type FlowScene, flowCalls, flowScene } from "../flow-scene.ts";
+import { holds } from "../expectation.ts";
+import { arrangeFlows, type FlowScene, flowCalls, flowScene } from "../flow-scene.ts";
 import { addGroup } from "../job/put.ts";
-import { keysWith } from "../key-scan.ts";
+import { probeKeyTypes } from "../key-type-probe.ts";
 import type { ScenarioDraft } from "../scenario.ts";
 import { LEASE_MS, type Trial } from "../trial.ts";
 
@@ -147,7 +145,6 @@ export const foreignTypeScenarios: readonly ScenarioDraft[] = [
   {
     name: "foreign_types",
     contract: "A wrong key type fails an operation before any write; TURN never loses or duplicates a job.",
-    expectFindings: ["key-type"],
     async run(t) {
       await tryEveryKey(t, ACTS);
     },
@@ -155,7 +152,6 @@ export const foreignTypeScenarios: readonly ScenarioDraft[] = [
   {
     name: "batch_foreign_types",
     contract: "A wrong key type never makes PUT, EDIT or CYCLE lose or duplicate a job.",
-    expectFindings: ["key-type"],
     async run(t) {
       await tryEveryKey(t, BATCHES);
     },
@@ -163,29 +159,16 @@ export const foreignTypeScenarios: readonly ScenarioDraft[] = [
   {
     name: "flow_foreign_types",
     contract: "A wrong key type fails a flow operation before any write.",
-    expectFindings: ["key-type"],
     async run(t) {
       const scene = flowScene(t);
       const far = String((await t.port.serverNow()) + 10 * LEASE_MS);
-      const clear = async () => await t.command("DEL", ...(await keysWith(t.engine, t.base)), t.key("nothing"));
-      const ask = async (act: FlowCall) => await outcome(t, act.verb, act.args, "", act.more);
       for (const act of flowCalls(t, scene)) {
-        const what = `${act.verb} with ${act.args.join(" ").slice(0, 80)}`;
-        await clear();
-        await arrangeFlows(t, scene, far);
-        same(await ask(act), "done", what);
-        for (const suffix of flowTargets(act.verb, scene)) {
-          await clear();
-          await arrangeFlows(t, scene, far);
-          const foreign = isText(suffix) || suffix.endsWith(":dependencies") ? "RPUSH" : "SET";
-          await t.command("DEL", t.key(suffix));
-          await t.command(foreign, t.key(suffix), "x");
-          const before = await t.snapshot();
-          const answer = await ask(act);
-          if (answer === "done") continue;
-          same(answer, "WRONGTYPE", `the error of ${what} when ${suffix} has the wrong type`);
-          same(changes(before, await t.snapshot()), [], `keys changed by ${what} when ${suffix} has the wrong type`);
-        }
+        await probeKeyTypes(t, {
+          what: `${act.verb} with ${act.args.join(" ").slice(0, 80)}`,
+          groups: flowTargets(act.verb, scene).map((suffix) => [suffix]),
+          arrange: () => arrangeFlows(t, scene, far),
+          call: () => t.act(act.verb, act.args, { id: "", more: act.more ?? [] }),
+        });
       }
     },
   },
@@ -194,28 +177,23 @@ export const foreignTypeScenarios: readonly ScenarioDraft[] = [
 async function tryEveryKey(t: Trial, acts: readonly Act[]): Promise<void> {
   const scene = Object.fromEntries(Object.keys(PLACES).map((place) => [place, t.id()])) as Scene;
   const far = String((await t.port.serverNow()) + 10 * LEASE_MS);
-  await arrange(t, scene, far);
-  const before = await t.snapshot();
   for (const [verb, about, args] of acts) {
     const id = about === "" ? "" : scene[about];
-    const what = `${verb} of ${about === "" ? "the queue" : about} with ${args(id, t).slice(-4).join(" ")}`;
-    await arrange(t, scene, far);
-    same(await outcome(t, verb, args(id, t), id), "done", what);
-    for (const suffix of targets(verb, scene)) {
-      await arrange(t, scene, far);
-      const foreign = isText(suffix) ? "list" : "string";
-      await t.command("DEL", t.key(suffix));
-      await t.command(foreign === "list" ? "RPUSH" : "SET", t.key(suffix), "x");
-      const answer = await outcome(t, verb, args(id, t), id);
-      if (answer === "done") continue;
-      const where = `${what} when ${suffix} has the wrong type`;
-      same(answer, "WRONGTYPE", `the error of ${where}`);
-      const after = await t.snapshot();
-      const changed = changes(before, after).filter((key) => key !== t.key(suffix));
-      const isAtomic = verb === "TURN" ? AHEAD_OF_TURN.has(suffix) : acts !== BATCHES;
-      if (isAtomic) same(changed, [], `keys changed by ${where}`);
-      else await everyJobInItsPlace(t, after, where);
-    }
+    const suffixes = targets(verb, scene);
+    const isOtherJob = (suffix: string): boolean => id !== "" && suffix.startsWith("job:") && suffix !== `job:${id}`;
+    await probeKeyTypes(t, {
+      what: `${verb} of ${about === "" ? "the queue" : about} with ${args(id, t).slice(-4).join(" ")}`,
+      groups: [
+        ...suffixes.filter((suffix) => !isOtherJob(suffix)).map((suffix) => [suffix]),
+        suffixes.filter(isOtherJob),
+      ],
+      arrange: () => arrange(t, scene, far),
+      call: () => t.act(verb, args(id, t), { id, more: [] }),
+      partial: {
+        isAllowed: (suffix) => (verb === "TURN" ? !AHEAD_OF_TURN.has(suffix) : acts === BATCHES),
+        check: async (where) => await everyJobInItsPlace(t, await t.snapshot(), where),
+      },
+    });
   }
 }
 
@@ -247,30 +225,9 @@ function targets(verb: Verb, scene: Scene): string[] {
   });
 }
 
-/** Whether the key should be a string, making a list the wrong type. */
-function isText(target: string): boolean {
-  return target.startsWith("de:") || (KEY_VALKEY_TYPES as Readonly<Record<string, string>>)[target] === "string";
-}
-
-async function outcome(
-  t: Trial,
-  verb: Verb,
-  args: readonly Bytes[],
-  id: string,
-  more: readonly string[] = [],
-): Promise<string> {
-  try {
-    await t.act(verb, args, { id, more });
-    return "done";
-  } catch (error) {
-    if (!isEchoMQError(error)) throw error;
-    return error.message.split(" ", 1)[0] ?? "";
-  }
-}
-
 /** Builds the fixture with basic commands, sent together. */
 async function arrange(t: Trial, scene: Scene, far: string): Promise<void> {
-  const commands: Bytes[][] = [["DEL", ...(await keysWith(t.engine, t.base)), t.key("nothing")]];
+  const commands: Bytes[][] = [];
   for (const [place, { set, state, score, ...more }] of Object.entries(PLACES)) {
     const id = scene[place as Place];
     const fields = ["state", state, "attempts", "1", "payload", "p", "dedup", DEDUP];
@@ -310,10 +267,4 @@ async function everyJobInItsPlace(t: Trial, content: ReadonlyMap<Bytes, string>,
       `${id} is ${state} but is in [${found.join()}] after ${where}`,
     );
   }
-}
-
-/** The keys that differ between two snapshots. */
-function changes(before: ReadonlyMap<Bytes, string>, after: ReadonlyMap<Bytes, string>): string[] {
-  const keys = new Set([...before.keys(), ...after.keys()]);
-  return [...keys].filter((key) => before.get(key) !== after.get(key));
 }
