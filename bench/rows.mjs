@@ -42,7 +42,6 @@ const TIME = { unit: "ms", isMoreBetter: false };
  * @property {boolean} [isPinned] Pins client and server to one core each, because placement would dominate the result.
  * @property {boolean} [isIdle] Mostly sleeps, so its columns run concurrently.
  * @property {boolean} [countsTraffic] Adds the server's command and byte counts to the figures.
- * @property {boolean} [countsInstructions] Runs the server under Valgrind and returns only its instruction count.
  * @property {number} [delayMs] Network delay added to each round trip.
  */
 

@@ -26,6 +26,8 @@ const COUNTED_FEATURES = Object.keys(FEATURES).filter((name) => !FEATURES[name].
 
 /** Returns the figures by baseline key. `column` is `lua` or `native`. */
 export async function featureCosts(column, { names = COUNTED_FEATURES, countsInstructions = false } = {}) {
+  const unknown = names.find((name) => !COUNTED_FEATURES.includes(name));
+  if (unknown !== undefined) throw new Error(`--row must be one of ${COUNTED_FEATURES.join(", ")}, not ${unknown}.`);
   const folder = mkdtempSync(join(tmpdir(), "echomq-bench-"));
   // Callgrind writes its count whenever the server calls `getcwd`, which `CONFIG GET dir` does.
   const callgrind = ["valgrind", "--tool=callgrind", "--trace-children=yes", "--dump-before=getcwd"];

@@ -23,31 +23,13 @@ const TRAFFIC_ROWS = ["add-200", "bulk-1000", "process-10", "process-100"].map((
   countsTraffic: true,
 }));
 
-/** The difference between a short and a long run excludes the server's startup. */
-const [SHORT, LONG] = [2000, 4000].map((jobs) => ({
-  ...resized("process-10", jobs),
-  name: `instructions-${jobs}`,
-  columns: SERVERS,
-  countsInstructions: true,
-  rounds: 1,
-}));
-
 function resized(name, jobs) {
   const { work, full } = ROWS.find((row) => row.name === name);
   return { name, work, full: { ...full, jobs }, isDefault: true };
 }
 
 export async function guard(options) {
-  const usesValgrind = options.instructions && spawnSync("valgrind", ["--version"]).status === 0;
-  const selected = selectRows(TRAFFIC_ROWS, options);
-  if (usesValgrind) selected.push(...selectRows([SHORT, LONG], { column: options.column }));
-  const { rows, lacking, hasFailed } = await runRows(selected, options);
-  if (options.instructions && !usesValgrind) lacking.push("Instructions were not counted: Valgrind is not installed.");
-  const measured = Object.fromEntries([...costsOf(rows)].filter(([, value]) => Number.isFinite(value)));
-  for (const column of COLUMNS.filter(({ name }) => SERVERS.includes(name) && options.row === undefined)) {
-    if (skipReason(column) !== undefined || options.column?.includes(column.name) === false) continue;
-    Object.assign(measured, await featureCosts(column.name, { countsInstructions: usesValgrind }));
-  }
+  const { measured, lacking, hasFailed } = await (options.instructions ? countInstructions : measureTraffic)(options);
   const baseline = JSON.parse(readFileSync(BASELINE, "utf8"));
   if (options.save) {
     const round = (_, value) => (typeof value === "number" ? Number(value.toPrecision(4)) : value);
@@ -55,6 +37,27 @@ export async function guard(options) {
   }
   const lines = compare(baseline, measured);
   return { report: { lacks: lacking, lines }, text: guardTable(lines, lacking), hasFailed };
+}
+
+async function measureTraffic(options) {
+  const { rows, lacking, hasFailed } = await runRows(selectRows(TRAFFIC_ROWS, options), options);
+  const measured = Object.fromEntries([...costsOf(rows)].filter(([, value]) => Number.isFinite(value)));
+  if (options.row === undefined) Object.assign(measured, await countFeatures(options.column));
+  return { measured, lacking, hasFailed };
+}
+
+/** Runs no timed rounds, so a busy machine gives the same figures. A row is a feature. */
+async function countInstructions({ column, row }) {
+  const countsInstructions = spawnSync("valgrind", ["--version"]).status === 0;
+  const measured = await countFeatures(column, { names: row, countsInstructions });
+  const lacking = countsInstructions ? [] : ["Instructions were not counted: Valgrind is not installed."];
+  return { measured, lacking, hasFailed: false };
+}
+
+async function countFeatures(wanted = SERVERS, settings = {}) {
+  const columns = COLUMNS.filter(({ name }) => SERVERS.includes(name) && wanted.includes(name));
+  const usable = columns.filter((column) => skipReason(column) === undefined);
+  return Object.assign({}, ...(await Promise.all(usable.map(({ name }) => featureCosts(name, settings)))));
 }
 
 /** Yields each baseline key with its value, which is not a finite number if it was not measured. */
@@ -72,9 +75,5 @@ function* costsOf(results) {
     const totalUs = serverUs + median(row, "lua", "clientUs");
     yield [`${row.name}: server time, native over scripts`, median(row, "native", "serverUs") / serverUs];
     yield [`${row.name}: processor time, embedded over scripts`, median(row, "embedded", "clientUs") / totalUs];
-  }
-  for (const column of SERVERS) {
-    const extra = median(LONG, column, "instructions") - median(SHORT, column, "instructions");
-    yield [`process-10 ${column}: instructions a job`, extra / (LONG.full.jobs - SHORT.full.jobs)];
   }
 }

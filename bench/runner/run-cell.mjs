@@ -2,7 +2,7 @@
 
 import { spawn } from "node:child_process";
 import { once } from "node:events";
-import { mkdtempSync, readFileSync, rmSync } from "node:fs";
+import { mkdtempSync, rmSync } from "node:fs";
 import { availableParallelism, tmpdir } from "node:os";
 import { join } from "node:path";
 import { text } from "node:stream/consumers";
@@ -13,7 +13,6 @@ import { infoOf } from "../wire.mjs";
 import { startDelayProxy } from "./delay-proxy.mjs";
 
 const CLIENT = fileURLToPath(new URL("client.mjs", import.meta.url));
-const CALLGRIND = ["valgrind", "--tool=callgrind", "--trace-children=yes", "--callgrind-out-file=/dev/null"];
 const RUN_MS_MAX = 300_000;
 
 /** The share of a row's jobs that a slow column runs. */
@@ -22,29 +21,22 @@ const SLOW_SHARE = 0.05;
 /** Returns the figures of the run. */
 export async function runCell(row, column) {
   const folder = mkdtempSync(join(tmpdir(), "echomq-bench-"));
-  const log = join(folder, "callgrind.log");
   try {
-    const server = await startServer(column, row.countsInstructions ? [...CALLGRIND, `--log-file=${log}`] : []);
-    let figures;
+    const server = await startServer(column);
     try {
-      figures = await measure(row, column, server, folder);
+      return await measure(row, column, server, folder);
     } finally {
       await server?.stop();
     }
-    if (!row.countsInstructions) return figures;
-    return { instructions: Number(/Collected : (\d+)/.exec(readFileSync(log, "utf8"))[1]) };
   } finally {
     rmSync(folder, { recursive: true, force: true });
   }
 }
 
-async function startServer({ server, serverArgs = [] }, wrapper) {
+async function startServer({ server, serverArgs = [] }) {
   if (server === "none") return undefined;
   if (server === "serve") return await startServe();
-  return await startBenchServer(
-    [...serverArgs, ...(server === "module" ? ["--loadmodule", MODULE_PATH] : [])],
-    wrapper,
-  );
+  return await startBenchServer([...serverArgs, ...(server === "module" ? ["--loadmodule", MODULE_PATH] : [])]);
 }
 
 async function measure(row, column, server, folder) {
