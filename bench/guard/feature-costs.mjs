@@ -21,6 +21,14 @@ const BACKLOG = 400;
 const CONCURRENCY = 10;
 const PREFETCH = 190;
 
+const CALLGRIND = [
+  ...["valgrind", "--tool=callgrind", "--trace-children=yes"],
+  // Writes the count whenever the server calls `getcwd`, which `CONFIG GET dir` does.
+  "--dump-before=getcwd",
+  // Excludes the server's periodic work, whose share grows with the machine's load.
+  ...["--toggle-collect=serverCron", "--collect-atstart=yes"],
+];
+
 /** Retries and flows need a real worker. */
 const COUNTED_FEATURES = Object.keys(FEATURES).filter((name) => !FEATURES[name].failsOnce && !FEATURES[name].children);
 
@@ -29,11 +37,9 @@ export async function featureCosts(column, { names = COUNTED_FEATURES, countsIns
   const unknown = names.find((name) => !COUNTED_FEATURES.includes(name));
   if (unknown !== undefined) throw new Error(`--row must be one of ${COUNTED_FEATURES.join(", ")}, not ${unknown}.`);
   const folder = mkdtempSync(join(tmpdir(), "echomq-bench-"));
-  // Callgrind writes its count whenever the server calls `getcwd`, which `CONFIG GET dir` does.
-  const callgrind = ["valgrind", "--tool=callgrind", "--trace-children=yes", "--dump-before=getcwd"];
   const server = await startBenchServer(
     ["--hz", "1", ...(column === "native" ? ["--loadmodule", MODULE_PATH] : [])],
-    countsInstructions ? [...callgrind, `--callgrind-out-file=${folder}/count`] : [],
+    countsInstructions ? [...CALLGRIND, `--callgrind-out-file=${folder}/count`] : [],
   );
   const exchange = await Exchange.open(server.url);
   const read = async () => {

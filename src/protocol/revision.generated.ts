@@ -3,4 +3,4 @@
  */
 
 /** A digest of all transitions. `EMQ.REVISION` returns the server's. */
-export const REVISION: string = "de341be68bcb5683";
+export const REVISION: string = "919246081f294c5f";

@@ -1,4 +1,4 @@
-/** The fast path of `ADMIT` gives the same replies, events and keys as the general path. */
+/** The shortcuts of `ADMIT` give the same replies, events and keys as the general path. */
 
 import { expect, it } from "vitest";
 import { dumpQueue } from "../../../src/integrations/testing/dump.ts";
@@ -123,4 +123,65 @@ it("matches the general path on random workloads", async () => {
     await both((engine) => engine.close());
   }
   for (const [path, count] of Object.entries(paths)) expect(count, path).toBeGreaterThan(100);
+});
+
+const FAR = "9000000000000";
+
+/** Everything that is stored about a queue and that can affect an add. */
+const SETUPS: Record<string, string[][]> = {
+  nothing: [],
+  "a listener": [["SET", "listeners", FAR]],
+  "an event stream": [
+    ["SET", "listeners", FAR],
+    ["HSET", "meta", "events_bytes", "999999"],
+  ],
+  "a pause": [["HSET", "meta", "paused", "1"]],
+  "a concurrency limit": [["HSET", "meta", "concurrency", "1"]],
+  "a rate limit": [["HSET", "meta", "max", "9", "duration", "900"]],
+  "a cooldown": [["ZADD", "rest", FAR, ""]],
+  "FIFO order": [["HSET", "meta", "order", "fifo"]],
+  "LIFO order": [["HSET", "meta", "order", "lifo"]],
+  "a backlog cap": [["HSET", "meta", "tenancy", "1", "max_waiting", "1"]],
+  "lane defaults": [["HSET", "meta", "tenancy", "1", "lane_ordered", "1", "lane_concurrency", "1"]],
+  "a paused lane": [["SADD", "paused", "lane"]],
+  "a lane limit": [["HSET", "glimit", "lane", "1"]],
+  "a lane cooldown": [["ZADD", "rest", FAR, "lane"]],
+  "an ordered lane": [["SADD", "gordered", "lane"]],
+  "a lane index": [
+    ["ZADD", "gindex:depths", "0", "{total}"],
+    ["ZADD", "gindex:names", "0", ""],
+  ],
+};
+
+/** Every combination of the letters that the single-job shortcut takes, and one shape for each other letter. */
+const SHAPES = [
+  ...[["no"], ["p"], ["g"], ["d"], ["j", "k"], ["x"]]
+    .reduce((shapes, choices) => shapes.flatMap((shape) => [shape, ...choices.map((next) => shape + next)]), [""])
+    .map((shape) => shape.replace(/o(p?g?)/, "$1o")),
+  ...["a", "i", "dm", "dt", "dw", "gl", "c", "f", "r", "pr"],
+];
+
+it.each(Object.keys(SETUPS))("adds single jobs as the general path does on a queue with %s", async (name) => {
+  const paths = { fastAdds: 0, generalAdds: 0 };
+  const { clock, events, both } = await openPair(paths);
+  for (const [command, key, ...rest] of SETUPS[name])
+    await both((engine) => engine.command([command, BASE + key, ...rest]));
+  const mint = createIdGenerator({ node: 1, clock: () => clock.now() });
+  for (const [at, shape] of SHAPES.entries()) {
+    // The second ID is the lower one, and the third add repeats the names of the first.
+    const [low, high, other] = [mint("JOB"), mint("JOB"), mint("JOB")];
+    for (const [id, key] of [high, low, other].map((each, place) => [each, `${at}-${place % 2}`])) {
+      const values: Record<string, string> = { g: "lane", d: `d${key}`, j: key, k: key, m: "replace", f: "1" };
+      const args = [shape, "1", id, "{}", ...shape.split("").map((letter) => values[letter] ?? "900")];
+      await both((engine) => engine.act("ADMIT", [BASE, TURN_KEYS[0]], args));
+      await both((engine) => engine.command(["DEL", `${BASE}wake`]));
+    }
+    await both((engine) => engine.act("TURN", TURN_KEYS, ["w", "30000", "3"]));
+    await both((engine) => engine.command(["DEL", `${BASE}wake`]));
+  }
+  await both((engine) => dumpQueue(engine, "q"));
+  await clock.settle();
+  expect(events[0]).toEqual(events[1]);
+  expect(paths.fastAdds > 200).toBe(!SETUPS[name].flat().includes("tenancy"));
+  await both((engine) => engine.close());
 });

@@ -19,7 +19,7 @@ function valueOf(args: Bytes[], at: number, offset: number): Bytes {
  *
  * @cold
  */
-function emitAdded(s: Server, base: Bytes, run: Run, args: Bytes[], at: number, id: Bytes, state: Bytes): void {
+export function emitAdded(s: Server, base: Bytes, run: Run, args: Bytes[], at: number, id: Bytes, state: Bytes): void {
   const name = valueOf(args, at, run.name);
   const alias = valueOf(args, at, run.alias);
   const more = ["state", state, "name", name, "lane", valueOf(args, at, run.lane), "alias", alias];

@@ -1,8 +1,8 @@
 /**
- * The fast path of `ADMIT`: one run of new jobs with at most a name, options and a waiting caller, on a queue
- * without settings.
+ * The shortcuts of `ADMIT`, which give up before their first write if anything is unusual.
  *
- * Like the fast path of `TURN`, it gives up before its first write if anything is unusual.
+ * This file adds one run of new jobs with at most a name, options and a waiting caller, on a queue without settings.
+ * single-admit.ts adds one job that uses further features.
  */
 
 import type { Bytes } from "../../../protocol/bytes.ts";
@@ -12,6 +12,7 @@ import { writePlainRow } from "../enqueue/admit-jobs.ts";
 import { isPlainShape } from "../enqueue/admit-rows.ts";
 import { eventField, publishEvent } from "../event/event.ts";
 import { isJobId } from "../row.ts";
+import { admitSingle } from "./single-admit.ts";
 
 /** Maximum jobs that fit in one command. */
 const JOBS_MAX = 250;
@@ -22,8 +23,14 @@ export function plainAdmit(s: Server, base: Bytes, pending: Bytes, args: Bytes[]
   const width = 2 + shape.length;
   const isAwaited = shape === "nor" || shape === "or";
   const count = s.num(args[1]);
-  if (!(isAwaited || isPlainShape(shape)) || count > JOBS_MAX || args.length !== 2 + count * width) return false;
+  const isPlain = isAwaited || isPlainShape(shape);
+  if (count > (isPlain ? JOBS_MAX : 1) || args.length !== 2 + count * width) return false;
   const call = s.call;
+  // `EXISTS` counts a repeated key each time.
+  const listeners = `${base}listeners`;
+  const found = call("EXISTS", `${base}meta`, `${base}rest`, listeners, listeners, listeners);
+  const hasSettings = found !== 0 && found !== 3;
+  if (hasSettings || !isPlain) return count === 1 && admitSingle(s, base, args, hasSettings, found >= 3);
   const ids: Bytes[] = [""];
   const rows: Bytes[] = [""];
   const members: Bytes[] = ["0", ""];
@@ -35,10 +42,7 @@ export function plainAdmit(s: Server, base: Bytes, pending: Bytes, args: Bytes[]
     members[i * 2] = "0";
     members[i * 2 + 1] = id;
   }
-  // `EXISTS` counts a repeated key each time.
-  const listeners = `${base}listeners`;
-  const found = call("EXISTS", `${base}meta`, `${base}rest`, listeners, listeners, listeners);
-  if ((found !== 0 && found !== 3) || call("EXISTS", ...rows) > 0 || !areDistinct(ids)) return false;
+  if (call("EXISTS", ...rows) > 0 || !areDistinct(ids)) return false;
   const hasName = shape.indexOf("n") === 0;
   const optionsAt = shape.indexOf("o");
   if (found > 0) {

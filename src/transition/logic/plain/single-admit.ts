@@ -1,0 +1,116 @@
+/**
+ * The shortcut of `ADMIT` for one new job that is ready at once, which needs none of the general path's planning.
+ *
+ * It gives up before its first write if the job's ID or one of its names is in use, if the queue has backlog caps or
+ * lane defaults, or if the row has a letter that is not listed here.
+ */
+
+import type { Bytes } from "../../../protocol/bytes.ts";
+import type { Server } from "../../server.ts";
+import { limitTime } from "../claim/ttl.ts";
+import { BY_ID, placeOne, sideOf } from "../claim/waiting.ts";
+import { isOpen, pushIfClaimable } from "../claim/wake.ts";
+import { addLetters } from "../enqueue/admission.ts";
+import { emitAdded } from "../enqueue/admit-event.ts";
+import { hasTenancy } from "../enqueue/backlog.ts";
+import { type Run, startRun } from "../enqueue/run.ts";
+import { hasOwnOrder, laneKey, readLanes } from "../lane/lane.ts";
+import { joinRing } from "../lane/ring.ts";
+import { isLimited } from "../rate-limit/limit.ts";
+import { isJobId } from "../row.ts";
+
+/** The position of the row in the arguments. */
+const ROW = 2;
+
+/** Whether the shape has only these letters. The offsets of all its letters are 2, 3 and so on. */
+function isSupported(run: Run): boolean {
+  const count = run.shape.length;
+  const offsets = run.name + run.priority + run.lane + run.opts + run.dedup + run.alias + run.expire;
+  return offsets * 2 === count * (count + 3);
+}
+
+/** Whether the job's hash or one of its names exists. An empty key stands for no name. */
+function isTaken(s: Server, row: Bytes, dedupKey: Bytes, aliasKey: Bytes): boolean {
+  if (dedupKey === "") return (aliasKey === "" ? s.call("EXISTS", row) : s.call("EXISTS", row, aliasKey)) > 0;
+  return (aliasKey === "" ? s.call("EXISTS", row, dedupKey) : s.call("EXISTS", row, dedupKey, aliasKey)) > 0;
+}
+
+/** Whether any lane is ordered, paused, limited or indexed. If none is, a lane with a job is on the ring. */
+function hasLaneSettings(s: Server, base: Bytes): boolean {
+  return (
+    s.call("EXISTS", `${base}gordered`, `${base}paused`, `${base}glimit`, `${base}rest`, `${base}gindex:depths`) > 0
+  );
+}
+
+/** Type-checks the keys of a lane without settings, and returns whether it is empty. */
+function isLaneEmpty(s: Server, base: Bytes, group: Bytes): boolean {
+  s.call("LLEN", `${base}ring`);
+  return s.call("ZCARD", laneKey(base, group)) === 0;
+}
+
+function writeHash(s: Server, row: Bytes, run: Run, args: Bytes[]): void {
+  const fields: Bytes[] = ["state", "pending", "attempts", "0", "payload", args[ROW + 1]];
+  addLetters(fields, run, args, ROW);
+  if (run.isNamed) {
+    fields[fields.length] = "dedup";
+    fields[fields.length] = run.dedup > 0 ? args[ROW + run.dedup] : "";
+  }
+  if (run.alias > 0) {
+    fields[fields.length] = "alias";
+    fields[fields.length] = args[ROW + run.alias];
+  }
+  s.call("HSET", row, ...fields);
+}
+
+/** Returns the queue's order, as `orderOf` does. */
+function readOrder(s: Server, base: Bytes): Bytes {
+  const order = s.call("HGET", `${base}meta`, "order");
+  return order === "fifo" || order === "lifo" ? order : "";
+}
+
+/**
+ * Adds the one validated row in `args`. Returns `false` without any effect if it needs the general path.
+ *
+ * @cold
+ */
+export function admitSingle(
+  s: Server,
+  base: Bytes,
+  args: Bytes[],
+  hasSettings: boolean,
+  hasAudience: boolean,
+): boolean {
+  const id = args[ROW];
+  const row = `${base}job:${id}`;
+  const run = startRun(s, args[0], [row]);
+  if (!isSupported(run) || !isJobId(id) || (hasSettings && hasTenancy(s, base))) return false;
+  const dedupKey = run.dedup > 0 ? `${base}de:${args[ROW + run.dedup]}` : "";
+  const aliasKey = run.alias > 0 ? `${base}de:${args[ROW + run.alias]}` : "";
+  if (isTaken(s, row, dedupKey, aliasKey)) return false;
+  const group = run.lane > 0 ? args[ROW + run.lane] : false;
+  const mayBeBlocked = group !== false && hasLaneSettings(s, base);
+  if (group !== false && mayBeBlocked) readLanes(s, base, [group], 1);
+  const opensLane = group !== false && !mayBeBlocked && isLaneEmpty(s, base, group);
+  const isOrdered = group !== false && mayBeBlocked && hasOwnOrder(s, base, group);
+  const order = isOrdered ? "fifo" : hasSettings ? readOrder(s, base) : "";
+  const side = order === "" ? BY_ID : sideOf(order, true, false);
+  const priority = run.priority > 0 ? s.num(args[ROW + run.priority]) : 0;
+  if (run.expire > 0) s.call("ZCARD", `${base}ttl`);
+
+  if (hasAudience) emitAdded(s, base, run, args, ROW, id, "pending");
+  if (mayBeBlocked || side !== BY_ID) placeOne(s, base, id, group, priority, side);
+  else {
+    s.call("ZADD", group === false ? `${base}pending` : laneKey(base, group), priority, id);
+    if (group !== false && opensLane) joinRing(s, base, group);
+  }
+  writeHash(s, row, run, args);
+  if (run.expire > 0) limitTime(s, base, id, -1, args[ROW + run.expire]);
+  if (dedupKey !== "") s.call("SET", dedupKey, id);
+  if (aliasKey !== "") s.call("SET", aliasKey, id);
+  const wake = `${base}wake`;
+  if (mayBeBlocked) pushIfClaimable(s, base, isOpen(s, base));
+  else if (s.call("EXISTS", wake) === 0 && (!hasSettings || (isOpen(s, base) && !isLimited(s, base)))) {
+    s.call("LPUSH", wake, "1");
+  }
+  return true;
+}
