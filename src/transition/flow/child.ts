@@ -68,6 +68,10 @@ export function child(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply 
   return addChild(s, keys[2], args, false);
 }
 
+/** Positions in the reply of {@link holderOf}. */
+const HOLDER_ID = 0;
+const HOLDER_STATE = 1;
+
 /** Adds a child, given the validated arguments of `CHILD`. */
 export function addChild(s: Server, base: Bytes, args: Bytes[], isStep: boolean): TransitionReply {
   const id = args[JOB_AT + 1];
@@ -80,11 +84,12 @@ export function addChild(s: Server, base: Bytes, args: Bytes[], isStep: boolean)
   }
   const alias = valueOf(args, JOB_AT, "j");
   const named = alias === "" ? [] : holderOf(s, base, alias);
-  if (named.length > 0) return awaitSubstitute(s, base, named[0], args, [1, named[0], named[1]], isStep);
+  if (named.length > 0)
+    return awaitSubstitute(s, base, named[HOLDER_ID], args, [1, named[HOLDER_ID], named[HOLDER_STATE]], isStep);
   const dedup = valueOf(args, JOB_AT, "d");
   const held = dedup === "" ? [] : holderOf(s, base, dedup);
-  if (held.length > 0 && held[1] !== "dead" && held[1] !== "completed") {
-    return awaitSubstitute(s, base, held[0], args, [2, held[0]], isStep);
+  if (held.length > 0 && held[HOLDER_STATE] !== "dead" && held[HOLDER_STATE] !== "completed") {
+    return awaitSubstitute(s, base, held[HOLDER_ID], args, [2, held[HOLDER_ID]], isStep);
   }
   const open = isOpen(s, base);
   readJobPlace(s, base, args, JOB_AT);

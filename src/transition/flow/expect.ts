@@ -51,6 +51,10 @@ function openOnes(s: Server, row: Bytes, args: Bytes[]): Bytes[] {
   return open;
 }
 
+/** Positions in the fields that {@link expect} reads. */
+const ATTEMPTS = 0;
+const STATE = 1;
+
 /** Keys: row, base. Arguments: id, token or empty, children. Returns the unfinished children, 0 or -1. */
 export function expect(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
   const rejection = checkExpect(s, keys, args);
@@ -60,11 +64,11 @@ export function expect(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply
   const base = keys[1];
   const token = args[1];
   const fields = call("HMGET", row, "attempts", "state");
-  if (fields[0] === false) return -1;
-  if (token !== "" && !isCurrent(fields[0], token)) return s.error("EMQSTALE expect token mismatch");
-  if (token !== "" && fields[1] !== "active") return s.error("EMQSTATE job is not active");
-  if (token === "" && fields[1] !== "awaiting_children") {
-    return fields[1] === "dead" || fields[1] === "completed" ? 0 : openOnes(s, row, args);
+  if (fields[ATTEMPTS] === false) return -1;
+  if (token !== "" && !isCurrent(fields[ATTEMPTS], token)) return s.error("EMQSTALE expect token mismatch");
+  if (token !== "" && fields[STATE] !== "active") return s.error("EMQSTATE job is not active");
+  if (token === "" && fields[STATE] !== "awaiting_children") {
+    return fields[STATE] === "dead" || fields[STATE] === "completed" ? 0 : openOnes(s, row, args);
   }
   const stop = args.length;
   if (call("HLEN", `${row}:children`) + (stop - 2) / 5 > CHILDREN_MAX) return s.error("EMQFULL children of a job");

@@ -41,6 +41,10 @@ function waitForChildren(s: Server, base: Bytes, id: Bytes, holder: (Bytes | fal
   }
 }
 
+/** Positions in the reply of {@link failureOf}. */
+const FAILED_CHILD = 0;
+const FAILED_ERROR = 1;
+
 /**
  * Keys: active, row, base. Arguments: id, token, timeout_ms, optionally dead_n, dead_ms, result_ms and `hold`. Returns
  * 1 parked, 0 nothing to wait for, or `dead`.
@@ -61,8 +65,8 @@ export function park(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
   if (failure.length > 0) {
     const policy = deadPolicy(s, args, 3);
     policy.audience = findAudience(s, base);
-    kill(s, base, id, holder, failure[1], policy);
-    if (policy.deadCount > 0) call("HSET", row, "failed_child", failure[0]);
+    kill(s, base, id, holder, failure[FAILED_ERROR], policy);
+    if (policy.deadCount > 0) call("HSET", row, "failed_child", failure[FAILED_CHILD]);
     if (frees) pushIfClaimable(s, base, open);
     return "dead";
   }

@@ -3,7 +3,7 @@
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkEdit } from "../check/job/edit.generated.ts";
 import { endBatch, startBatch } from "../logic/batch/batch.ts";
-import { runStep, startGroup } from "../logic/batch/edit-steps.ts";
+import { REPLY_STATUS, runStep, startGroup } from "../logic/batch/edit-steps.ts";
 import { putSignature } from "../logic/batch/step-syntax.ts";
 import { isOpen, pushIfClaimable } from "../logic/claim/wake.ts";
 import type { Server, TransitionReply } from "../server.ts";
@@ -23,9 +23,9 @@ export function edit(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
     if (op === "job") {
       if (at > 1) replies[replies.length] = group.reply;
       group = startGroup(s, base, args[at + 1]);
-    } else if (group.reply[0] === "ok") {
+    } else if (group.reply[REPLY_STATUS] === "ok") {
       const fault = runStep(s, batch, group, args, at);
-      if (fault !== "") group.reply[0] = fault;
+      if (fault !== "") group.reply[REPLY_STATUS] = fault;
       if (op === "remove" || op === "worker") wakes = true;
     }
     at += 1 + putSignature(op).length;

@@ -9,17 +9,21 @@ import { checkExtend } from "../check/job/extend.generated.ts";
 import { isCurrent } from "../logic/finish/settle.ts";
 import type { Server, TransitionReply } from "../server.ts";
 
+/** Positions in the fields that {@link extend} reads. */
+const ATTEMPTS = 0;
+const CANCEL = 1;
+
 /** Keys: active, row. Arguments: id, token, lease_ms. Returns 1, 2 when a cancel was requested, -1 when gone. */
 export function extend(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
   const rejection = checkExtend(s, keys, args);
   if (rejection !== "") return s.error(rejection);
   const call = s.call;
   const fields = call("HMGET", keys[1], "attempts", "cancel");
-  if (fields[0] === false) return -1;
-  if (!isCurrent(fields[0], args[1]) || call("ZSCORE", keys[0], args[0]) === false) {
+  if (fields[ATTEMPTS] === false) return -1;
+  if (!isCurrent(fields[ATTEMPTS], args[1]) || call("ZSCORE", keys[0], args[0]) === false) {
     return s.error("EMQSTALE extend token mismatch");
   }
   call("ZREM", keys[0], args[0]);
   call("ZADD", keys[0], s.now() + s.num(args[2]), args[0]);
-  return fields[1] === false ? 1 : 2;
+  return fields[CANCEL] === false ? 1 : 2;
 }

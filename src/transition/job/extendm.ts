@@ -11,6 +11,10 @@ import { writeLeases } from "../logic/claim/lease.ts";
 import { isCurrent } from "../logic/finish/settle.ts";
 import type { Server, TransitionReply } from "../server.ts";
 
+/** Positions in the fields that {@link extendm} reads. */
+const ATTEMPTS = 0;
+const CANCEL = 1;
+
 /** Keys: active, base. Arguments: lease_ms, then pairs of id and token. Returns ids not renewed, ids to cancel. */
 export function extendm(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
   const rejection = checkExtendm(s, keys, args);
@@ -23,11 +27,11 @@ export function extendm(s: Server, keys: Bytes[], args: Bytes[]): TransitionRepl
   for (let i = 1; i < stop; i += 2) {
     const id = args[i];
     const fields = call("HMGET", `${keys[1]}job:${id}`, "attempts", "cancel");
-    if (!isCurrent(fields[0], args[i + 1]) || call("ZSCORE", keys[0], id) === false) {
+    if (!isCurrent(fields[ATTEMPTS], args[i + 1]) || call("ZSCORE", keys[0], id) === false) {
       failed[failed.length] = id;
     } else {
       renewed[renewed.length] = id;
-      if (fields[1] !== false) cancelled[cancelled.length] = id;
+      if (fields[CANCEL] !== false) cancelled[cancelled.length] = id;
     }
   }
   removeMembers(s, keys[0], renewed);

@@ -9,13 +9,17 @@ import { checkProgress } from "../check/job/progress.generated.ts";
 import { isCurrent } from "../logic/finish/settle.ts";
 import type { Server, TransitionReply } from "../server.ts";
 
+/** Positions in the fields that {@link progress} reads. */
+const ATTEMPTS = 0;
+const ALIAS = 1;
+
 /** Keys: row, base. Arguments: progress, id and optionally a token. Returns 1, or -1 when the job is gone. */
 export function progress(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
   const rejection = checkProgress(s, keys, args);
   if (rejection !== "") return s.error(rejection);
   const fields = s.call("HMGET", keys[0], "attempts", "alias");
-  const attempts = fields[0];
-  const alias = fields[1] === false ? "" : `,"alias":${s.json(fields[1])}`;
+  const attempts = fields[ATTEMPTS];
+  const alias = fields[ALIAS] === false ? "" : `,"alias":${s.json(fields[ALIAS])}`;
   if (attempts === false) return -1;
   if (args.length > 2 && !isCurrent(attempts, args[2])) return s.error("EMQSTALE progress token mismatch");
   const job = s.json(args[1]);

@@ -3,7 +3,7 @@
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkPut } from "../check/job/put.generated.ts";
 import { type Batch, endBatch, startBatch, wholeOr } from "../logic/batch/batch.ts";
-import { runStep, type StepGroup, startGroup } from "../logic/batch/edit-steps.ts";
+import { REPLY_REF, REPLY_STATUS, runStep, type StepGroup, startGroup } from "../logic/batch/edit-steps.ts";
 import { plainPut } from "../logic/batch/plain-put.ts";
 import { flushTail, type Putting, putJob } from "../logic/batch/put-job.ts";
 import { isBareAdd, putSignature } from "../logic/batch/step-syntax.ts";
@@ -17,9 +17,14 @@ function runOtherStep(s: Server, batch: Batch, group: StepGroup, args: Bytes[], 
 
 /** A list in a reply costs the server about as much as a command, so a successful bare add returns only a reference. */
 function appendReply(replies: TransitionReply[], group: StepGroup, isBare: boolean): void {
-  if (isBare && group.reply[0] === "ok") replies[replies.length] = group.reply[1];
+  if (isBare && group.reply[REPLY_STATUS] === "ok") replies[replies.length] = group.reply[REPLY_REF];
   else replies[replies.length] = group.reply;
 }
+
+/** Positions in the fields that {@link generalPut} reads. */
+const SERIAL = 0;
+const ORDER = 1;
+const PAUSED = 2;
 
 /**
  * Runs any groups. Returns 1 if it wrote a signal to the outbox.
@@ -29,10 +34,10 @@ function appendReply(replies: TransitionReply[], group: StepGroup, isBare: boole
 export function generalPut(s: Server, base: Bytes, args: Bytes[], from: number, replies: TransitionReply[]): number {
   const batch = startBatch(s, base, args[0]);
   const settings = s.call("HMGET", `${base}meta`, "serial", "order", "paused");
-  const putting: Putting = { serial: wholeOr(s, settings[0], 0), dedupAt: 0, parentAt: 0, tail: [], level: "0" };
+  const putting: Putting = { serial: wholeOr(s, settings[SERIAL], 0), dedupAt: 0, parentAt: 0, tail: [], level: "0" };
   s.call("ZCARD", `${base}pending`);
   // The first write allocates memory, so a server at `maxmemory` rejects the whole call.
-  s.call("HSET", `${base}meta`, "order", settings[1] === false ? "fifo" : settings[1]);
+  s.call("HSET", `${base}meta`, "order", settings[ORDER] === false ? "fifo" : settings[ORDER]);
   let isBare = false;
   let group = startGroup(s, base, "");
   let at = from;
@@ -46,10 +51,10 @@ export function generalPut(s: Server, base: Bytes, args: Bytes[], from: number, 
       putting.parentAt = 0;
     } else if (op === "dedup") putting.dedupAt = at;
     else if (op === "parent") putting.parentAt = at;
-    else if (group.reply[0] === "ok") {
+    else if (group.reply[REPLY_STATUS] === "ok") {
       if (op !== "add") flushTail(s, base, putting);
       const fault = op === "add" ? putJob(s, batch, putting, group, args, at) : runOtherStep(s, batch, group, args, at);
-      if (fault !== "") group.reply[0] = fault;
+      if (fault !== "") group.reply[REPLY_STATUS] = fault;
     }
     at += 1 + putSignature(op).length;
   }
@@ -57,7 +62,7 @@ export function generalPut(s: Server, base: Bytes, args: Bytes[], from: number, 
   flushTail(s, base, putting);
   s.call("HSET", `${base}meta`, "serial", putting.serial);
   endBatch(s, batch);
-  pushIfClaimable(s, base, settings[2] === false);
+  pushIfClaimable(s, base, settings[PAUSED] === false);
   return batch.signalled;
 }
 

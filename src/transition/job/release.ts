@@ -12,6 +12,8 @@ import { isSuspended, moveSleeps } from "../logic/steps/journal.ts";
 import type { Server, TransitionReply } from "../server.ts";
 
 /** Positions in the job's fields, after those that `promoteJob` takes. */
+const STATE = 0;
+const GROUP = 1;
 const ATTEMPTS = 4;
 const STEPS = 5;
 
@@ -21,16 +23,16 @@ export function release(s: Server, keys: Bytes[], args: Bytes[]): TransitionRepl
   if (rejection !== "") return s.error(rejection);
   const call = s.call;
   const fields = call("HMGET", keys[0], "state", "group", "priority", "owner", "attempts", "steps");
-  if (fields[0] === false) return -1;
+  if (fields[STATE] === false) return -1;
   // A delayed job in an ordered lane is already in position; only its due time blocks it.
-  if (fields[0] === "pending" && call("HDEL", keys[0], "due") === 1) return 1;
-  if (fields[0] !== "scheduled") return s.error("EMQSTATE not scheduled");
+  if (fields[STATE] === "pending" && call("HDEL", keys[0], "due") === 1) return 1;
+  if (fields[STATE] !== "scheduled") return s.error("EMQSTATE not scheduled");
   if (args.length > 1 && isSuccessor(s, keys[3], args[0])) {
     call("HDEL", keys[0], "follow_at");
     return 1;
   }
   const open = isOpen(s, keys[3]);
-  readPlace(s, keys[3], fields[1]);
+  readPlace(s, keys[3], fields[GROUP]);
   call("ZREM", keys[1], args[0]);
   if (isSuspended(fields[STEPS], fields[ATTEMPTS])) moveSleeps(s, keys[0], s.now());
   promoteJob(s, keys[3], args[0], fields);

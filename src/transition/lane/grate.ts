@@ -31,6 +31,9 @@ function setRate(s: Server, rate: Bytes, args: Bytes[], burst: Bytes): void {
   if (burst !== "") call("HSET", rate, `b${lane}`, burst);
 }
 
+/** Positions in a lane's stored rate. */
+const DURATION = 0;
+
 /**
  * Keys: rate, rest, ring, wake, base. Arguments: group, max or 0, duration, way, burst, optionally `exempt`. Returns 1.
  */
@@ -44,7 +47,7 @@ export function grate(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply 
   const before = call("HMGET", rate, `d${lane}`, `b${lane}`);
   const burst = burstOf(args, 1);
   const isWanted = args[1] !== "0";
-  if (isWanted && before[0] === false && call("HLEN", rate) >= FIELDS_MAX) return s.error(SETTINGS_FULL);
+  if (isWanted && before[DURATION] === false && call("HLEN", rate) >= FIELDS_MAX) return s.error(SETTINGS_FULL);
   const isExempt = args.length > 5 && !isWanted;
   if (isExemptionFull(s, base, lane, isExempt)) return s.error(SETTINGS_FULL);
   call("ZCARD", `${base}gbackoff`);
@@ -53,7 +56,7 @@ export function grate(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply 
   endLaneCooldown(s, base, lane);
   if (!isWanted || changesCounting(before, args[2], burst)) forgetSpent(s, base, lane);
   setRate(s, rate, args, burst);
-  if (s.char(lane, 0) === "@" && isWanted !== (before[0] !== false)) {
+  if (s.char(lane, 0) === "@" && isWanted !== (before[DURATION] !== false)) {
     if (call("HINCRBY", rate, "n", isWanted ? 1 : -1) <= 0) call("HDEL", rate, "n");
   }
   setFlag(s, base, lane, EXEMPT_RATE, isExempt);

@@ -9,6 +9,10 @@ import { isOpen, pushIfClaimable } from "../logic/claim/wake.ts";
 import { laneKey, leaveLane, readLanes } from "../logic/lane/lane.ts";
 import type { Server, TransitionReply } from "../server.ts";
 
+/** Positions in the fields that {@link greassign} reads. */
+const GROUP = 0;
+const PRIORITY = 1;
+
 /** Keys: row, lane, ring, paused, glimit, gactive, wake, base. Arguments: id, dst. Returns 1, 0, -1 or -2. */
 export function greassign(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
   const rejection = checkGreassign(s, keys, args);
@@ -17,7 +21,7 @@ export function greassign(s: Server, keys: Bytes[], args: Bytes[]): TransitionRe
   const base = keys[7];
   const id = args[0];
   const fields = call("HMGET", keys[0], "group", "priority");
-  const source = fields[0];
+  const source = fields[GROUP];
   if (source === false) return -1;
   if (source === args[1]) return 0;
   if (call("ZSCORE", laneKey(base, source), id) === false) return -2;
@@ -26,7 +30,7 @@ export function greassign(s: Server, keys: Bytes[], args: Bytes[]): TransitionRe
   leaveLane(s, base, source, id);
   call("HDEL", keys[0], "held");
   call("HSET", keys[0], "group", args[1]);
-  placeReady(s, base, id, args[1], fields[1]);
+  placeReady(s, base, id, args[1], fields[PRIORITY]);
   pushIfClaimable(s, base, open);
   return 1;
 }

@@ -21,6 +21,10 @@ import type { Server, TransitionReply } from "../server.ts";
 /** Keys that name lanes which may not be on the ring. */
 const LANE_SETTINGS: LaneSettings[] = ["paused", "glimit", "gweight", "gactive", "rate", "rest"];
 
+/** Positions in the fields that {@link noteGone} reads. */
+const STATE = 0;
+const PARENT = 1;
+
 /** Prepares signals to an unfinished job's parents in other queues. */
 function noteGone(s: Server, base: Bytes, ids: Bytes[], failure: Bytes): Notice[] {
   const notices: Notice[] = [];
@@ -29,8 +33,8 @@ function noteGone(s: Server, base: Bytes, ids: Bytes[], failure: Bytes): Notice[
     const row = `${base}job:${id}`;
     const fields: (Bytes | false)[] =
       s.holds(row) === "hash" ? s.call("HMGET", row, "state", "parent") : [false, false];
-    const state = fields[0];
-    const parent = fields[1];
+    const state = fields[STATE];
+    const parent = fields[PARENT];
     if (parent !== false && state !== "dead" && state !== "completed") {
       const notice = noteLast(s, base, id, parent, failure, notified);
       if (notice !== false) notices[notices.length] = notice;

@@ -10,6 +10,10 @@ import { FRONT, orderOf, placeOne, sideOf } from "../logic/claim/waiting.ts";
 import { laneKey } from "../logic/lane/lane.ts";
 import type { Server, TransitionReply } from "../server.ts";
 
+/** Positions in the fields that {@link priority} reads. */
+const STATE = 0;
+const GROUP = 1;
+
 /** Keys: row, pending, schedule, base. Arguments: id, priority, optionally lifo. Returns 1, or -1 if it is gone. */
 export function priority(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
   const rejection = checkPriority(s, keys, args);
@@ -17,8 +21,8 @@ export function priority(s: Server, keys: Bytes[], args: Bytes[]): TransitionRep
   const call = s.call;
   const id = args[0];
   const fields = call("HMGET", keys[0], "state", "group");
-  const state = fields[0];
-  const group = fields[1];
+  const state = fields[STATE];
+  const group = fields[GROUP];
   if (state === false) return -1;
   const lane = group === false ? keys[1] : laneKey(keys[3], group);
   const place = state === "scheduled" ? keys[2] : lane;

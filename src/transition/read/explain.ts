@@ -15,7 +15,7 @@ interface Place {
 }
 
 /** Looks for a job in one set, unless it was found already. */
-function look(s: Server, place: Place, key: Bytes, id: Bytes, state: Bytes): void {
+function findIn(s: Server, place: Place, key: Bytes, id: Bytes, state: Bytes): void {
   if (place.score !== false) return;
   place.score = s.call("ZSCORE", key, id);
   if (place.score === false) return;
@@ -26,6 +26,10 @@ function look(s: Server, place: Place, key: Bytes, id: Bytes, state: Bytes): voi
   if (rank !== false && (state === "pending" || state === "scheduled")) place.rank = rank;
 }
 
+/** Positions in the fields that {@link explain} reads. */
+const GROUP = 2;
+const STATE = 8;
+
 /** Keys: pending, active, schedule, dead, row, base. Arguments: id. Returns time, location, queue and job fields. */
 export function explain(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
   const rejection = checkExplain(s, keys, args);
@@ -35,17 +39,17 @@ export function explain(s: Server, keys: Bytes[], args: Bytes[]): TransitionRepl
   const base = keys[5];
   const fieldNames = ["attempts", "name", "group", "owner", "last_error", "stalled", "deferred", "cancel", "state"];
   const fields = call("HMGET", keys[4], ...fieldNames);
-  const group = fields[2];
-  const place: Place = { state: fields[8] === false ? "absent" : "unknown", score: false, rank: -1 };
-  look(s, place, keys[0], id, "pending");
-  look(s, place, keys[1], id, "active");
-  look(s, place, keys[2], id, "scheduled");
-  look(s, place, keys[3], id, "dead");
-  if (fields[8] === "awaiting_children" && place.score === false) {
-    place.state = fields[8];
-  } else if (fields[8] !== false) {
-    if (group !== false) look(s, place, laneKey(base, group), id, "pending");
-    look(s, place, `${base}completed`, id, "completed");
+  const group = fields[GROUP];
+  const place: Place = { state: fields[STATE] === false ? "absent" : "unknown", score: false, rank: -1 };
+  findIn(s, place, keys[0], id, "pending");
+  findIn(s, place, keys[1], id, "active");
+  findIn(s, place, keys[2], id, "scheduled");
+  findIn(s, place, keys[3], id, "dead");
+  if (fields[STATE] === "awaiting_children" && place.score === false) {
+    place.state = fields[STATE];
+  } else if (fields[STATE] !== false) {
+    if (group !== false) findIn(s, place, laneKey(base, group), id, "pending");
+    findIn(s, place, `${base}completed`, id, "completed");
   }
   const paused = call("HEXISTS", `${base}meta`, "paused");
   const score = place.score === false ? "" : place.score;

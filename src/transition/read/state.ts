@@ -7,6 +7,10 @@ import { checkState } from "../check/read/state.generated.ts";
 import { laneKey } from "../logic/lane/lane.ts";
 import type { Server, TransitionReply } from "../server.ts";
 
+/** Positions in the fields that {@link state} reads. */
+const STATE = 0;
+const GROUP = 1;
+
 /** Keys: pending, active, schedule, dead, row, base. Arguments: id. Returns the state name. */
 export function state(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
   const rejection = checkState(s, keys, args);
@@ -18,8 +22,8 @@ export function state(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply 
   if (call("ZSCORE", keys[2], id) !== false) return "scheduled";
   if (call("ZSCORE", keys[3], id) !== false) return "dead";
   const fields = call("HMGET", keys[4], "state", "group");
-  const state = fields[0];
-  const group = fields[1];
+  const state = fields[STATE];
+  const group = fields[GROUP];
   if (state === false) return "absent";
   if (state === "awaiting_children") return state;
   if (group !== false && call("ZSCORE", laneKey(keys[5], group), id) !== false) return "pending";

@@ -47,8 +47,10 @@ function contentFields(): Bytes[] {
   ];
 }
 
-/** The number of definition fields, the first field after them, and the positions of the timing fields. */
+/** The number of definition fields, the first field after them, and the positions of single fields. */
 const CONTENT = 20;
+const EVERY_AT = 0;
+const TEMPLATE_AT = 1;
 const GROUP_AT = 4;
 const LIMIT_AT = 14;
 const UNTIL_AT = 15;
@@ -60,14 +62,14 @@ const PAUSED_AT = 22;
 
 /** Whether the stored definition equals the call's. */
 function isSame(fields: Bytes[], before: (Bytes | false)[], args: Bytes[]): boolean {
-  if (before[0] !== args[2] || before[1] !== args[3]) return false;
+  if (before[EVERY_AT] !== args[2] || before[TEMPLATE_AT] !== args[3]) return false;
   for (let i = 2; i < CONTENT; i += 1) if (before[i] !== pairOf(args, fields[i])) return false;
   return true;
 }
 
 /** Whether the call leaves the timing unchanged. */
 function isSameRule(before: (Bytes | false)[], args: Bytes[]): boolean {
-  return before[0] === args[2] && before[RULE_AT] === pairOf(args, "rule");
+  return before[EVERY_AT] === args[2] && before[RULE_AT] === pairOf(args, "rule");
 }
 
 /** Returns the next occurrence after an upsert: unchanged, `first_at`, or none. */
@@ -137,7 +139,7 @@ export function repeatAct(s: Server, keys: Bytes[], args: Bytes[]): TransitionRe
   const name = args[0];
   const fields = contentFields();
   const before = call("HMGET", keys[1], ...fields);
-  const exists = before[1] !== false;
+  const exists = before[TEMPLATE_AT] !== false;
   const score = call("ZSCORE", keys[0], name);
   const mayReplace = args[1] !== "create";
   if (exists && (!mayReplace || (score !== false && isSame(fields, before, args)))) return 0;

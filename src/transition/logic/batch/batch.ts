@@ -71,6 +71,10 @@ export function readState(s: Server, base: Bytes, state: Bytes): void {
   s.call("ZCARD", `${base}${state === "scheduled" ? "schedule" : state === "awaiting_children" ? "awaiting" : state}`);
 }
 
+/** Positions in a change log entry. */
+const ENTRY_EVENT = 1;
+const ENTRY_FROM = 3;
+
 /** Appends to the change log. The call must finish with {@link endBatch}. */
 export function logChange(batch: Batch, event: Bytes, ref: Bytes, from: Bytes, value: Bytes): void {
   const entries = batch.entries;
@@ -78,7 +82,7 @@ export function logChange(batch: Batch, event: Bytes, ref: Bytes, from: Bytes, v
   if (entries.length > 0) {
     const last = entries[entries.length - 1];
     const at = last.length;
-    if (last[1] === event && last[3] === from && at < ENTRY_PARTS_MAX) {
+    if (last[ENTRY_EVENT] === event && last[ENTRY_FROM] === from && at < ENTRY_PARTS_MAX) {
       last[at] = ref;
       last[at + 1] = value;
       return;
@@ -88,6 +92,10 @@ export function logChange(batch: Batch, event: Bytes, ref: Bytes, from: Bytes, v
   entries[entries.length] = entry;
 }
 
+/** Positions in the fields that {@link trimChanges} reads. */
+const LOG_SIZE = 0;
+const LOG_SINCE = 1;
+
 /**
  * Runs after every `changes_max` changes, and deletes those from before its previous run.
  *
@@ -96,8 +104,8 @@ export function logChange(batch: Batch, event: Bytes, ref: Bytes, from: Bytes, v
 function trimChanges(s: Server, batch: Batch): void {
   const key = `${batch.base}stream:changes`;
   const settings = s.call("HMGET", `${batch.base}meta`, "changes_max", "changes_since");
-  const most = Math.max(CHANGES_MIN, wholeOr(s, settings[0], CHANGES_DEFAULT));
-  s.call("XTRIM", key, "MINID", Math.min(wholeOr(s, settings[1], 0), s.now()));
+  const most = Math.max(CHANGES_MIN, wholeOr(s, settings[LOG_SIZE], CHANGES_DEFAULT));
+  s.call("XTRIM", key, "MINID", Math.min(wholeOr(s, settings[LOG_SINCE], 0), s.now()));
   // Bounds the log even if the clock stands still.
   s.call("XTRIM", key, "MAXLEN", Math.max(most, batch.logged));
   s.call("HSET", `${batch.base}meta`, "changes_left", most, "changes_since", s.now());

@@ -107,6 +107,11 @@ export function areChildless(s: Server, base: Bytes, args: Bytes[], from: number
   return keys.length > 0 && s.call("EXISTS", ...keys) === 0;
 }
 
+/** Positions in the fields that {@link finishAnyDone} reads. */
+const ANY_STATE = 0;
+const ANY_OWNER = 1;
+const ANY_ALIAS = 2;
+
 /**
  * Completes a job that {@link finishDone} cannot.
  *
@@ -118,13 +123,13 @@ function finishAnyDone(s: Server, batch: Batch, run: Finishing, args: Bytes[], a
   if (id === "") return "gone";
   const row = `${batch.base}job:${id}`;
   const fields = s.call("HMGET", row, "state", "owner", "alias");
-  if (fields[0] === false) return "gone";
+  if (fields[ANY_STATE] === false) return "gone";
   const open = s.call("GET", `${row}:dependencies`);
   if (open !== false && open !== "0")
     return wholeOr(s, open, 0) > s.call("HLEN", `${row}:failed`) ? "children" : "failed_child";
-  const fault = ownerFault(fields[0], fields[1], args[at + 2]);
+  const fault = ownerFault(fields[ANY_STATE], fields[ANY_OWNER], args[at + 2]);
   if (fault !== "") return fault;
-  const ref = fields[2] === false ? id : fields[2];
+  const ref = fields[ANY_ALIAS] === false ? id : fields[ANY_ALIAS];
   allowWrites(s, batch.base);
   logChange(batch, "completed", ref, "active", args[at + 3]);
   if (batch.audience > 0) publishCompleted(s, batch, id, ref, args[at + 3]);
@@ -132,6 +137,15 @@ function finishAnyDone(s: Server, batch: Batch, run: Finishing, args: Bytes[], a
   finishLinked(s, batch, run, id, true, args[at + 3]);
   return "ok";
 }
+
+/** Positions in the fields that {@link finishDone} reads. */
+const DONE_STATE = 0;
+const DONE_OWNER = 1;
+const DONE_GROUP = 2;
+const DONE_DEDUP = 3;
+const DONE_WAIT = 4;
+const DONE_PARENT = 5;
+const DONE_ALIAS = 6;
 
 /** `done`: reference, token, result. Returns `ok` or the failed condition. */
 export function finishDone(
@@ -149,9 +163,13 @@ export function finishDone(
   const result = args[at + 3];
   const row = `${base}job:${id}`;
   const fields = call("HMGET", row, "state", "owner", "group", "dedup", "wait", "parent", "alias");
-  const ref = fields[6];
-  const isPlain = fields[2] === false && fields[3] === "" && fields[4] === false && fields[5] === false;
-  if (ref === false || !isPlain || fields[0] !== "active" || fields[1] !== args[at + 2])
+  const ref = fields[DONE_ALIAS];
+  const isPlain =
+    fields[DONE_GROUP] === false &&
+    fields[DONE_DEDUP] === "" &&
+    fields[DONE_WAIT] === false &&
+    fields[DONE_PARENT] === false;
+  if (ref === false || !isPlain || fields[DONE_STATE] !== "active" || fields[DONE_OWNER] !== args[at + 2])
     return finishAnyDone(s, batch, run, args, at);
   logChange(batch, "completed", ref, "active", result);
   if (batch.audience > 0) publishCompleted(s, batch, id, ref, result);
@@ -166,6 +184,13 @@ export function finishDone(
   return "ok";
 }
 
+/** Positions in the fields that {@link finishFailed} reads. */
+const FAILED_STATE = 0;
+const FAILED_OWNER = 1;
+const FAILED_ATTEMPTS = 2;
+const FAILED_STALLED = 3;
+const FAILED_DEFERRED = 4;
+
 /** `fail`: reference, token, error, stack traces, allowed attempts. Returns `ok` or the failed condition. @cold */
 export function finishFailed(s: Server, batch: Batch, run: Finishing, args: Bytes[], at: number): Bytes {
   const error = args[at + 3];
@@ -175,13 +200,15 @@ export function finishFailed(s: Server, batch: Batch, run: Finishing, args: Byte
   const ref = refOf(s, batch.base, id);
   const row = `${batch.base}job:${id}`;
   const fields = s.call("HMGET", row, "state", "owner", "attempts", "stalled", "deferred");
-  const fault = fields[0] === false ? "gone" : ownerFault(fields[0], fields[1], args[at + 2]);
+  const fault =
+    fields[FAILED_STATE] === false ? "gone" : ownerFault(fields[FAILED_STATE], fields[FAILED_OWNER], args[at + 2]);
   if (fault !== "") return fault;
-  const failures = countOf(s, fields[2]) - countOf(s, fields[3]) - countOf(s, fields[4]);
+  const failures =
+    countOf(s, fields[FAILED_ATTEMPTS]) - countOf(s, fields[FAILED_STALLED]) - countOf(s, fields[FAILED_DEFERRED]);
   allowWrites(s, batch.base);
   logChange(batch, "dead", ref, "active", error);
   if (failures >= s.num(args[at + 5])) logChange(batch, "exhausted", ref, "", s.text(failures));
-  publishChange(s, batch, "failed", id, ["attempts", orEmpty(fields[2]), "error", error]);
+  publishChange(s, batch, "failed", id, ["attempts", orEmpty(fields[FAILED_ATTEMPTS]), "error", error]);
   publishChange(s, batch, "dead", id, ["error", error]);
   s.call("HDEL", row, "doomed");
   if (args[at + 4] !== "") s.call("HSET", row, "stacktrace", args[at + 4]);
@@ -209,15 +236,23 @@ function evictFinished(s: Server, batch: Batch, run: Finishing, state: Bytes, ad
   dropOldest(s, base, state, leavers);
 }
 
+/** Positions in the fields that {@link sampleMinutes} reads. */
+const SAMPLED_AT = 0;
+const SAMPLED_BEFORE = 1;
+
 /** Counts jobs, and closes one data point for each minute that has passed. @cold */
 function sampleMinutes(s: Server, batch: Batch, which: Bytes, added: number, points: number): void {
   const call = s.call;
   const key = `${batch.base}metrics:${which}`;
   const before = call("HINCRBY", key, "sampled", added) - added;
   const last = call("HMGET", key, "sampled_at", "sampled_before");
-  const minutes = Math.min(points, Math.floor(batch.now / 60000) - Math.floor(wholeOr(s, last[0], batch.now) / 60000));
-  if (last[0] !== false && minutes <= 0) return;
-  for (let i = 0; i < minutes; i += 1) call("LPUSH", `${key}:points`, i === 0 ? before - wholeOr(s, last[1], 0) : 0);
+  const minutes = Math.min(
+    points,
+    Math.floor(batch.now / 60000) - Math.floor(wholeOr(s, last[SAMPLED_AT], batch.now) / 60000),
+  );
+  if (last[SAMPLED_AT] !== false && minutes <= 0) return;
+  for (let i = 0; i < minutes; i += 1)
+    call("LPUSH", `${key}:points`, i === 0 ? before - wholeOr(s, last[SAMPLED_BEFORE], 0) : 0);
   call("LTRIM", `${key}:points`, 0, points - 1);
   call("HSET", key, "sampled_at", batch.now, "sampled_before", before);
 }

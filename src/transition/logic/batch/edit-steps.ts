@@ -38,6 +38,10 @@ export interface StepGroup {
   readonly reply: Bytes[];
 }
 
+/** Positions in a group's reply. Only `PUT` adds the reference. */
+export const REPLY_STATUS = 0;
+export const REPLY_REF = 1;
+
 export function startGroup(s: Server, base: Bytes, ref: Bytes): StepGroup {
   const id = resolveRef(s, base, ref);
   const isFound = ref === "" || (id !== "" && s.call("HEXISTS", `${base}job:${id}`, "state") === 1);
@@ -77,17 +81,26 @@ function noteFailure(s: Server, batch: Batch, id: Bytes, error: Bytes): void {
   publishChange(s, batch, "failed", id, ["attempts", orEmpty(s.call("HGET", row, "attempts")), "error", error]);
 }
 
+/** Positions in the fields that {@link resetCounter} reads. */
+const ATTEMPTS = 0;
+const STALLED = 1;
+
 function resetCounter(s: Server, row: Bytes, counter: Bytes): void {
   const fields = s.call("HMGET", row, "attempts", "stalled");
-  if (counter === "starts") setCount(s, row, "starts_from", countOf(s, fields[0]));
-  else setCount(s, row, "deferred", countOf(s, fields[0]) - countOf(s, fields[1]));
+  if (counter === "starts") setCount(s, row, "starts_from", countOf(s, fields[ATTEMPTS]));
+  else setCount(s, row, "deferred", countOf(s, fields[ATTEMPTS]) - countOf(s, fields[STALLED]));
 }
+
+/** Positions in the fields that {@link reprioritize} reads. */
+const STATE = 0;
+const GROUP = 1;
+const HELD = 2;
 
 function reprioritize(s: Server, base: Bytes, id: Bytes, level: number, side: Bytes): void {
   const fields = s.call("HMGET", `${base}job:${id}`, "state", "group", "held");
   setCount(s, `${base}job:${id}`, "priority", level);
-  if (fields[0] === "pending" && fields[2] === false)
-    placeOne(s, base, id, fields[1], level, sideOf("fifo", true, side === "front"));
+  if (fields[STATE] === "pending" && fields[HELD] === false)
+    placeOne(s, base, id, fields[GROUP], level, sideOf("fifo", true, side === "front"));
 }
 
 function appendLog(s: Server, row: Bytes, line: Bytes, most: number): number {
@@ -206,7 +219,7 @@ function runJobStep(s: Server, batch: Batch, group: StepGroup, args: Bytes[], at
 export function runStep(s: Server, batch: Batch, group: StepGroup, args: Bytes[], at: number): Bytes {
   const op = args[at];
   if (op === "series") return swapSeries(s, batch.base, args, at);
-  if (op === "absent") return startGroup(s, batch.base, args[at + 1]).reply[0] === "ok" ? "exists" : "";
+  if (op === "absent") return startGroup(s, batch.base, args[at + 1]).reply[REPLY_STATUS] === "ok" ? "exists" : "";
   if (op === "worker") return notePresence(s, batch.base, args[at + 1], args, at + 1) === 1 ? "paused" : "";
   if (op !== "emit") return group.id === "" ? "gone" : runJobStep(s, batch, group, args, at);
   emitChange(s, batch, group.id, args[at + 1], args[at + 2]);

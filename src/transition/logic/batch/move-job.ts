@@ -72,6 +72,10 @@ export function startOrDelay(s: Server, batch: Batch, id: Bytes, side: Bytes): v
   moveJob(s, batch, id, delay > 0 ? "scheduled" : side, Math.min(batch.now + delay, NUMBER_MAX));
 }
 
+/** Positions in the fields that {@link promoteByCaller} reads. */
+const STATE = 0;
+const GROUP = 1;
+
 /**
  * Promotes jobs that are due on the caller's clock.
  *
@@ -82,10 +86,10 @@ export function promoteByCaller(s: Server, batch: Batch): void {
   const due = s.call("ZRANGEBYSCORE", `${base}schedule`, "-inf", batch.now, "LIMIT", 0, DUE_MAX);
   for (const id of due) {
     const fields = s.call("HMGET", `${base}job:${id}`, "state", "group", "priority", "owner");
-    readPlace(s, base, fields[1]);
-    if (fields[0] === "awaiting_children") s.call("ZREM", `${base}awaiting`, id);
+    readPlace(s, base, fields[GROUP]);
+    if (fields[STATE] === "awaiting_children") s.call("ZREM", `${base}awaiting`, id);
     s.call("ZREM", `${base}schedule`, id);
-    if (fields[0] === "scheduled" || fields[0] === "awaiting_children") {
+    if (fields[STATE] === "scheduled" || fields[STATE] === "awaiting_children") {
       promoteJob(s, base, id, fields);
       s.call("HDEL", `${base}job:${id}`, "delay");
       logChange(batch, "pending", refOf(s, base, id), "scheduled", "");

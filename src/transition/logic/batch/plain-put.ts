@@ -45,6 +45,12 @@ function appendNew(s: Server, keys: Bytes[], ids: Bytes[], level: Bytes): void {
   if (at < stop) moveToBack(s, keys[0], ids, level);
 }
 
+/** Positions in the fields that {@link plainPut} reads. */
+const SERIAL = 0;
+const CHANGES_LEFT = 1;
+const ORDER = 2;
+const PAUSED = 3;
+
 /** Runs the groups at `from` and appends their replies. Returns where it stopped. */
 export function plainPut(s: Server, keys: Bytes[], args: Bytes[], from: number, replies: TransitionReply[]): number {
   if (!isBareAdd(args, from)) return from;
@@ -52,7 +58,7 @@ export function plainPut(s: Server, keys: Bytes[], args: Bytes[], from: number, 
   const base = keys[0];
   const level = args[from + 8];
   const settings = call("HMGET", `${base}meta`, "serial", "changes_left", "order", "paused");
-  const serial = wholeOr(s, settings[0], 0);
+  const serial = wholeOr(s, settings[SERIAL], 0);
   const ids: Bytes[] = [""];
   const free: Bytes[] = ["", ""];
   const changes: Bytes[] = ["", ""];
@@ -71,8 +77,8 @@ export function plainPut(s: Server, keys: Bytes[], args: Bytes[], from: number, 
     count += 1;
     at += BARE_ADD_WIDTH;
   }
-  const left = wholeOr(s, settings[1], 0) - count;
-  if (left <= 0 || settings[2] === false || !areDistinct(hasAliases ? free : ids)) return from;
+  const left = wholeOr(s, settings[CHANGES_LEFT], 0) - count;
+  if (left <= 0 || settings[ORDER] === false || !areDistinct(hasAliases ? free : ids)) return from;
   const hasAudience = call("EXISTS", `${base}listeners`, ...free) > 0;
   if (hasAudience && call("EXISTS", ...free) > 0) return from;
   appendNew(s, keys, ids, level);
@@ -82,7 +88,7 @@ export function plainPut(s: Server, keys: Bytes[], args: Bytes[], from: number, 
   }
   call("HSET", `${base}meta`, "serial", serial + count, "changes_left", left);
   call("XADD", `${base}stream:changes`, "*", "event", "enqueued", "from", "", ...changes);
-  pushIfClaimable(s, base, settings[3] === false);
+  pushIfClaimable(s, base, settings[PAUSED] === false);
   if (hasAudience) publishAdded(s, base, args[0], ids, changes);
   return at;
 }

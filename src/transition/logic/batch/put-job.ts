@@ -39,15 +39,21 @@ function attachParent(s: Server, batch: Batch, id: Bytes, ref: Bytes, parent: By
   else s.call("HSET", row, "parent_queue", args[at + 2]);
 }
 
+/** Positions in the fields that {@link reparent} reads. */
+const PARENT = 0;
+const STATE = 1;
+const RESULT = 2;
+
 /** Gives an existing job a parent. Returns false if it has another one. @cold */
 function reparent(s: Server, batch: Batch, id: Bytes, ref: Bytes, parent: Bytes, args: Bytes[], at: number): boolean {
   const fields = s.call("HMGET", `${batch.base}job:${id}`, "parent", "state", "result");
-  if (id === parent || (fields[0] !== false && fields[0] !== parent)) {
+  if (id === parent || (fields[PARENT] !== false && fields[PARENT] !== parent)) {
     batch.incomplete[`${batch.base}job:${parent}`] = true;
     return false;
   }
   attachParent(s, batch, id, ref, parent, args, at);
-  if (fields[1] === "completed") reportAndResume(s, batch, id, "done", fields[2] === false ? "null" : fields[2]);
+  if (fields[STATE] === "completed")
+    reportAndResume(s, batch, id, "done", fields[RESULT] === false ? "null" : fields[RESULT]);
   return true;
 }
 
@@ -182,6 +188,10 @@ function putUnlessHeld(
   return held === "" ? "" : "held";
 }
 
+/** Positions in the fields that {@link putJob} reads. */
+const STORED_PAYLOAD = 0;
+const STORED_OPTS = 1;
+
 /** Adds a job and selects it. Returns why it was not added, or an empty string. */
 export function putJob(s: Server, batch: Batch, putting: Putting, group: StepGroup, args: Bytes[], at: number): Bytes {
   const base = batch.base;
@@ -190,7 +200,7 @@ export function putJob(s: Server, batch: Batch, putting: Putting, group: StepGro
   if (s.call("EXISTS", `${base}job:${id}`) === 1) {
     const stored = s.call("HMGET", `${base}job:${id}`, "payload", "opts");
     replyWithJob(group, id, refOf(s, base, id));
-    return stored[0] === args[at + 4] && stored[1] === args[at + 5] ? "duplicate" : "collision";
+    return stored[STORED_PAYLOAD] === args[at + 4] && stored[STORED_OPTS] === args[at + 5] ? "duplicate" : "collision";
   }
   let parent = "";
   if (link > 0) {

@@ -50,14 +50,18 @@ import { takeTurns } from "./waiting.ts";
 /** Members per pass, well below Lua's unpack limit. */
 export const PASS_MAX = 400;
 
+/** Positions in the fields that {@link readCounters} reads. */
+const COUNTER_STALLED = 0;
+const COUNTER_DEFERRED = 1;
+
 /** Completes the reply entry of a job that was claimed before. @cold */
 function readCounters(s: Server, claim: Claim, row: Bytes, at: number, attempts: Bytes): void {
   const jobs = claim.jobs;
   // Parsed now, because an invalid number must abort before IDs leave the set.
   jobs[at + CLAIMED_TOKEN] = s.num(attempts) + 1;
   const counters = s.call("HMGET", row, "stalled", "deferred");
-  const stalls = counters[0];
-  const interruptions = counters[1];
+  const stalls = counters[COUNTER_STALLED];
+  const interruptions = counters[COUNTER_DEFERRED];
   if (interruptions !== false) jobs[at + CLAIMED_DEFERRED] = interruptions;
   if (stalls === false) return;
   jobs[at + CLAIMED_STALLED] = stalls;

@@ -78,6 +78,9 @@ function positionOf(field: Bytes): number {
   return field === "events_bytes" ? META_EVENT_STREAM : -1;
 }
 
+/** Positions in the fields that {@link readEach} reads. */
+const ANY_RATE = 0;
+
 /** Reads the features of a queue on which `found` of their keys exist. The most common come first. @cold */
 function readEach(s: Server, base: Bytes, features: Features, found: number): void {
   const call = s.call;
@@ -99,7 +102,7 @@ function readEach(s: Server, base: Bytes, features: Features, found: number): vo
   let restricts = features.isPaused || meta[META_CONCURRENCY] !== false;
   if (meta[META_RATE_MAX] !== false) {
     const rates = call("HMGET", `${base}rate`, "a", "l", "p", "n");
-    if (rates[0] !== false) left -= 1;
+    if (rates[ANY_RATE] !== false) left -= 1;
     features.rates = rates;
     restricts = true;
   }

@@ -18,15 +18,21 @@ export interface Promoted {
   scans: number;
 }
 
+/** Positions in the fields that {@link readDue} reads. */
+const STATE = 0;
+const GROUP = 1;
+const PRIORITY = 2;
+const OWNER = 3;
+
 /** Reads due jobs and type-checks their destination keys. */
 function readDue(s: Server, base: Bytes, due: Bytes[]): (Bytes | false)[][] {
   const rows: (Bytes | false)[][] = [];
   const groups: Bytes[] = [];
   for (const id of due) {
     const fields = s.call("HMGET", `${base}job:${id}`, "state", "group", "priority", "owner");
-    const group = fields[1];
+    const group = fields[GROUP];
     if (group !== false) groups[groups.length] = group;
-    if (fields[0] === "awaiting_children") s.call("ZCARD", `${base}awaiting`);
+    if (fields[STATE] === "awaiting_children") s.call("ZCARD", `${base}awaiting`);
     rows[rows.length] = fields;
   }
   s.call("ZCARD", `${base}pending`);
@@ -66,11 +72,11 @@ function enterAgain(s: Server, base: Bytes, id: Bytes, group: Bytes, priority: B
 export function promoteJob(s: Server, base: Bytes, id: Bytes, fields: (Bytes | false)[]): void {
   const row = `${base}job:${id}`;
   s.call("HSET", row, "state", "pending", "ready_at", s.now());
-  if (fields[3] !== false) s.call("HDEL", row, "owner");
-  const group = fields[1];
-  if (group === false) placeDue(s, base, id, group, fields[2]);
-  else if (fields[0] !== "awaiting_children" || !resumeHolder(s, base, id, group)) {
-    enterAgain(s, base, id, group, fields[2]);
+  if (fields[OWNER] !== false) s.call("HDEL", row, "owner");
+  const group = fields[GROUP];
+  if (group === false) placeDue(s, base, id, group, fields[PRIORITY]);
+  else if (fields[STATE] !== "awaiting_children" || !resumeHolder(s, base, id, group)) {
+    enterAgain(s, base, id, group, fields[PRIORITY]);
   }
 }
 
@@ -86,9 +92,9 @@ export function promoteDue(s: Server, schedule: Bytes, base: Bytes, batch: numbe
     const rows = readDue(s, base, due);
     removeMembers(s, schedule, due);
     for (let i = 0; i < stop; i += 1) {
-      const isParent = rows[i][0] === "awaiting_children";
+      const isParent = rows[i][STATE] === "awaiting_children";
       if (isParent) endWait(s, base, due[i]);
-      if (isParent || rows[i][0] === "scheduled") {
+      if (isParent || rows[i][STATE] === "scheduled") {
         promoteJob(s, base, due[i], rows[i]);
         promoted.moved += 1;
       }

@@ -25,6 +25,10 @@ import { hasStarted } from "../steps/journal.ts";
 /** The most active jobs that one drain checks for reservations. */
 const DRAIN_SCANS_MAX = 1000;
 
+/** Positions in the fields that {@link reserveSuspects} reads. */
+const ATTEMPTS = 0;
+const STALLED = 1;
+
 /**
  * Reserves the claims of jobs that have stalled at least `suspectAt` times.
  *
@@ -34,8 +38,8 @@ export function reserveSuspects(s: Server, base: Bytes, ids: Bytes[], suspectAt:
   for (const id of ids) {
     const row = `${base}job:${id}`;
     const fields = s.call("HMGET", row, "attempts", "stalled");
-    const token = fields[0];
-    if (token !== false && countOf(s, fields[1]) >= suspectAt) s.call("HSET", row, "reserved", token);
+    const token = fields[ATTEMPTS];
+    if (token !== false && countOf(s, fields[STALLED]) >= suspectAt) s.call("HSET", row, "reserved", token);
   }
 }
 

@@ -96,22 +96,33 @@ function arriveInLane(s: Server, base: Bytes, id: Bytes, lane: Bytes, awaitedBy:
   if (awaitedBy !== false) allowPass(s, base, id, lane, awaitedBy);
 }
 
+/** Positions in the fields that {@link placeReady} reads. */
+const READY_ATTEMPTS = 0;
+const READY_LIFO = 1;
+const READY_AWAITED_BY = 2;
+
 /** Places a stored job that becomes ready: it is due, retried, moved, or its children have finished. */
 export function placeReady(s: Server, base: Bytes, id: Bytes, group: Bytes | false, priority: Bytes | false): void {
   const fields = s.call("HMGET", `${base}job:${id}`, "attempts", "lifo", "awaited_by");
-  const side = sideOf(orderOf(s, base, group), fields[0] === "0", fields[1] !== false);
-  const awaitedBy = fields[2];
+  const side = sideOf(orderOf(s, base, group), fields[READY_ATTEMPTS] === "0", fields[READY_LIFO] !== false);
+  const awaitedBy = fields[READY_AWAITED_BY];
   placeOne(s, base, id, group, scoreOf(s, priority), side);
   if (group !== false) arriveInLane(s, base, id, group, awaitedBy);
 }
 
+/** Positions in the fields that {@link placeDue} reads. */
+const DUE_ATTEMPTS = 0;
+const DUE_LIFO = 1;
+const DUE_DEFERRED = 2;
+const DUE_AWAITED_BY = 3;
+
 /** Places a job that leaves the schedule. In ID order, one that keeps snoozing yields to the jobs that wait. */
 export function placeDue(s: Server, base: Bytes, id: Bytes, group: Bytes | false, priority: Bytes | false): void {
   const fields = s.call("HMGET", `${base}job:${id}`, "attempts", "lifo", "deferred", "awaited_by");
-  const side = sideOf(orderOf(s, base, group), fields[0] === "0", fields[1] !== false);
-  const keepsSnoozing = fields[2] !== false && fields[2] !== "1";
+  const side = sideOf(orderOf(s, base, group), fields[DUE_ATTEMPTS] === "0", fields[DUE_LIFO] !== false);
+  const keepsSnoozing = fields[DUE_DEFERRED] !== false && fields[DUE_DEFERRED] !== "1";
   placeOne(s, base, id, group, scoreOf(s, priority), side === BY_ID && keepsSnoozing ? YIELDING : side);
-  const awaitedBy = fields[3];
+  const awaitedBy = fields[DUE_AWAITED_BY];
   if (group !== false) arriveInLane(s, base, id, group, awaitedBy);
 }
 
@@ -121,13 +132,24 @@ export function placeReturned(s: Server, base: Bytes, id: Bytes, group: Bytes | 
   placeOne(s, base, id, group, scoreOf(s, priority), isById ? BY_ID : FRONT);
 }
 
+/** Positions in the fields that {@link restoreOrder} reads. */
+const RESTORED_GROUP = 0;
+const RESTORED_PRIORITY = 1;
+const RESTORED_HELD = 2;
+const RESTORED_LIFO = 3;
+const RESTORED_STATE = 4;
+
 /** Restores the order of jobs that `placeReturned` has just returned one by one, which reverses them at the front. */
 export function restoreOrder(s: Server, base: Bytes, ids: Bytes[]): void {
   const isById = orderOf(s, base, false) === "";
   for (let i = ids.length - 2; i >= 0; i -= 1) {
     const fields = s.call("HMGET", `${base}job:${ids[i]}`, "group", "priority", "held", "lifo", "state");
-    if (fields[4] === "pending" && fields[2] === false && (!isById || fields[3] !== false)) {
-      placeOne(s, base, ids[i], fields[0], scoreOf(s, fields[1]), FRONT);
+    if (
+      fields[RESTORED_STATE] === "pending" &&
+      fields[RESTORED_HELD] === false &&
+      (!isById || fields[RESTORED_LIFO] !== false)
+    ) {
+      placeOne(s, base, ids[i], fields[RESTORED_GROUP], scoreOf(s, fields[RESTORED_PRIORITY]), FRONT);
     }
   }
 }

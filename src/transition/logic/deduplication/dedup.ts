@@ -31,6 +31,16 @@ function isFree(held: Bytes | false, id: Bytes): boolean {
   return held === false || held === id;
 }
 
+/** Positions in a job's own names. */
+const OWN_ALIAS = 0;
+const OWN_NEXT = 1;
+
+/** Positions in its successor's fields. */
+const NEXT_STATE = 0;
+const NEXT_ALIAS = 1;
+const NEXT_FOLLOW_AT = 2;
+const NEXT_DEDUP = 3;
+
 /**
  * Reads a finishing job's names. `rowGoes` means its hash and alias are deleted too.
  *
@@ -44,25 +54,25 @@ function readNamesOf(s: Server, base: Bytes, id: Bytes, dedup: Bytes, rowGoes: b
   const holder = key === "" ? false : call("GET", key);
   if (holder === id) keys[0] = key;
   if (!isFree(holder, id)) key = "";
-  if (rowGoes && own[0] !== false && own[0] !== "") {
-    const alias = `${base}de:${own[0]}`;
+  if (rowGoes && own[OWN_ALIAS] !== false && own[OWN_ALIAS] !== "") {
+    const alias = `${base}de:${own[OWN_ALIAS]}`;
     if (call("GET", alias) === id) keys[keys.length] = alias;
   }
-  const next = own[1];
+  const next = own[OWN_NEXT];
   if (next === false) return { keys, key, next: "", at: false, alias: "" };
   const fields = call("HMGET", `${base}job:${next}`, "state", "alias", "follow_at", "dedup");
   // A successor under another name (this job's alias) would never release this one.
-  if (fields[3] !== dedup) key = "";
+  if (fields[NEXT_DEDUP] !== dedup) key = "";
   const score = call("ZSCORE", `${base}schedule`, next);
-  if (fields[0] !== "scheduled" || score === false || s.num(score) !== PARKED_AT) {
+  if (fields[NEXT_STATE] !== "scheduled" || score === false || s.num(score) !== PARKED_AT) {
     return { keys, key, next: "", at: false, alias: "" };
   }
   let alias = "";
-  if (fields[1] !== false && fields[1] !== "") {
-    alias = `${base}de:${fields[1]}`;
+  if (fields[NEXT_ALIAS] !== false && fields[NEXT_ALIAS] !== "") {
+    alias = `${base}de:${fields[NEXT_ALIAS]}`;
     if (!isFree(call("GET", alias), id)) alias = "";
   }
-  return { keys, key, next, at: fields[2], alias };
+  return { keys, key, next, at: fields[NEXT_FOLLOW_AT], alias };
 }
 
 /**
@@ -96,6 +106,17 @@ export function releaseNames(s: Server, base: Bytes, names: Names | false): void
   if (names.next !== "") startNext(s, base, names);
 }
 
+/** Positions in a stray successor's fields. */
+const STRAY_STATE = 0;
+const STRAY_FOLLOWS = 1;
+const STRAY_FOLLOW_AT = 2;
+const STRAY_DEDUP = 3;
+const STRAY_ALIAS = 4;
+
+/** Positions in its leader's fields. */
+const LEADER_STATE = 0;
+const LEADER_NEXT = 1;
+
 /**
  * Plans the release of a successor whose predecessor is missing, finished or not linked to it; otherwise `false`. Read
  * before the first write and release after the last.
@@ -103,21 +124,26 @@ export function releaseNames(s: Server, base: Bytes, names: Names | false): void
 export function readStray(s: Server, base: Bytes, id: Bytes): Names | false {
   const call = s.call;
   const own = call("HMGET", `${base}job:${id}`, "state", "follows", "follow_at", "dedup", "alias");
-  const leader = own[1];
+  const leader = own[STRAY_FOLLOWS];
   const score = call("ZSCORE", `${base}schedule`, id);
-  if (own[0] !== "scheduled" || leader === false || score === false || s.num(score) !== PARKED_AT) return false;
+  if (own[STRAY_STATE] !== "scheduled" || leader === false || score === false || s.num(score) !== PARKED_AT)
+    return false;
   const led: (Bytes | false)[] = s.branded(leader) ? call("HMGET", `${base}job:${leader}`, "state", "next") : [false];
-  const isOver = led[0] === false || led[0] === "dead" || led[0] === "completed";
-  if (!isOver && led[1] === id) return false;
-  let key = own[3] === false || own[3] === "" ? "" : `${base}de:${own[3]}`;
-  let alias = own[4] === false || own[4] === "" ? "" : `${base}de:${own[4]}`;
+  const isOver = led[LEADER_STATE] === false || led[LEADER_STATE] === "dead" || led[LEADER_STATE] === "completed";
+  if (!isOver && led[LEADER_NEXT] === id) return false;
+  let key = own[STRAY_DEDUP] === false || own[STRAY_DEDUP] === "" ? "" : `${base}de:${own[STRAY_DEDUP]}`;
+  let alias = own[STRAY_ALIAS] === false || own[STRAY_ALIAS] === "" ? "" : `${base}de:${own[STRAY_ALIAS]}`;
   // The predecessor keeps its name until it finishes.
   const holder = isOver ? leader : id;
   if (key !== "" && !isFree(call("GET", key), holder)) key = "";
   if (alias !== "" && !isFree(call("GET", alias), holder)) alias = "";
   call("LLEN", `${base}wake`);
-  return { keys: [], key, next: id, at: own[2], alias };
+  return { keys: [], key, next: id, at: own[STRAY_FOLLOW_AT], alias };
 }
+
+/** Positions in the fields that {@link aliasesOf} reads. */
+const DEDUP = 0;
+const ALIAS = 1;
 
 /**
  * Reads the alias keys of retained jobs about to be deleted; their other names are already released. Call before the
@@ -128,8 +154,8 @@ export function aliasesOf(s: Server, base: Bytes, ids: Bytes[]): Bytes[] {
   const keys: Bytes[] = [];
   for (const id of ids) {
     const fields = call("HMGET", `${base}job:${id}`, "dedup", "alias");
-    if (fields[0] !== false && fields[1] !== false) {
-      const alias = `${base}de:${fields[1]}`;
+    if (fields[DEDUP] !== false && fields[ALIAS] !== false) {
+      const alias = `${base}de:${fields[ALIAS]}`;
       if (call("GET", alias) === id) keys[keys.length] = alias;
     }
   }

@@ -43,6 +43,10 @@ function cutHead(s: Server, key: Bytes, sum: number, most: number): void {
   if (keep !== "") s.call("XTRIM", key, "MINID", "=", keep);
 }
 
+/** Positions in the fields that {@link mirror} reads. */
+const EVENTS_BYTES = 0;
+const EVENTS_MS = 1;
+
 /**
  * Appends an event of about `bytes` bytes, if the stream is enabled. `more` alternates names and values. Empty values
  * are omitted, and long ones truncated, except results.
@@ -51,10 +55,10 @@ function cutHead(s: Server, key: Bytes, sum: number, most: number): void {
  */
 export function mirror(s: Server, base: Bytes, event: Bytes, id: Bytes, more: Bytes[], bytes: number): void {
   const settings = s.call("HMGET", `${base}meta`, "events_bytes", "events_ms");
-  const most = settings[0];
+  const most = settings[EVENTS_BYTES];
   if (most === false || !s.int(most, MIRROR_BYTES_MIN, NUMBER_MAX)) return;
   const key = `${base}stream:events`;
-  const age = settings[1];
+  const age = settings[EVENTS_MS];
   const now = s.now();
   const from = age !== false && s.int(age, 1, now) ? now - s.num(age) : 0;
   const oldest = `${s.text(from)}-0`;

@@ -67,11 +67,15 @@ export function deadPolicy(s: Server, args: Bytes[], at: number): RetentionPolic
   return policy;
 }
 
+/** Positions in the fields that {@link readQueueRetention} reads. */
+const STORED_KEEP_N = 0;
+const STORED_KEEP_MS = 1;
+
 /** Fills unspecified retention of completed jobs from the queue's settings. */
 export function readQueueRetention(s: Server, base: Bytes, policy: RetentionPolicy): void {
   if (policy.doneCount >= 0) return;
   const settings = s.call("HMGET", `${base}meta`, "keep_n", "keep_ms");
-  applyRetention(s, policy, settings[0], settings[1]);
+  applyRetention(s, policy, settings[STORED_KEEP_N], settings[STORED_KEEP_MS]);
 }
 
 /** Applies the `meta` fields `keep_n` and `keep_ms`. @cold */
@@ -137,6 +141,10 @@ export interface Expired {
   readonly aliases: Record<string, Bytes[]>;
 }
 
+/** Positions in the fields that {@link findExpired} reads. */
+const STATE = 0;
+const ATTEMPTS = 1;
+
 /** Finds at most `limit` entries that are due, before the first write. */
 export function findExpired(s: Server, base: Bytes, limit: number): Expired {
   const call = s.call;
@@ -152,8 +160,8 @@ export function findExpired(s: Server, base: Bytes, limit: number): Expired {
   }
   for (const id of ids) {
     const fields = call("HMGET", `${base}job:${id}`, "state", "attempts");
-    over[`over:${id}`] = fields[0] === "completed" || fields[0] === "dead";
-    tokens[`over:${id}`] = fields[0] === "dead" ? lastToken(s, base, fields[1]) : 0;
+    over[`over:${id}`] = fields[STATE] === "completed" || fields[STATE] === "dead";
+    tokens[`over:${id}`] = fields[STATE] === "dead" ? lastToken(s, base, fields[ATTEMPTS]) : 0;
     aliases[`over:${id}`] = aliasesOf(s, base, [id]);
   }
   return { ids, over, tokens, aliases };

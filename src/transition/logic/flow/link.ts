@@ -70,13 +70,18 @@ export function addParent(s: Server, base: Bytes, row: Bytes, args: Bytes[], at:
   s.call("HSET", `${row}:parents`, field, `${storedPolicy(args[at + 2])}\0${storedQueue(base, args[at + 1])}`);
 }
 
+/** Positions in the fields that {@link isLinked} reads. */
+const LINK_PARENT = 0;
+const LINK_PARENT_QUEUE = 1;
+const LINK_PARENT_AS = 2;
+
 /** Whether a job is linked to the parent of the link at `at` under this id. */
 export function isLinked(s: Server, base: Bytes, id: Bytes, args: Bytes[], at: number, childId: Bytes): boolean {
   const row = `${base}job:${id}`;
   const fields = s.call("HMGET", row, "parent", "parent_queue", "parent_as");
-  const queue = fields[1] === false ? "" : fields[1];
-  const known = fields[2] === false ? id : fields[2];
-  if (fields[0] === args[at] && queue === storedQueue(base, args[at + 1]) && known === childId) return true;
+  const queue = fields[LINK_PARENT_QUEUE] === false ? "" : fields[LINK_PARENT_QUEUE];
+  const known = fields[LINK_PARENT_AS] === false ? id : fields[LINK_PARENT_AS];
+  if (fields[LINK_PARENT] === args[at] && queue === storedQueue(base, args[at + 1]) && known === childId) return true;
   return s.call("HEXISTS", `${row}:parents`, childId === id ? args[at] : `${args[at]}\0${childId}`) === 1;
 }
 

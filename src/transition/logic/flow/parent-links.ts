@@ -49,6 +49,11 @@ export function policyOf(word: Bytes | false): Bytes {
   return word === "id" ? IGNORE : FAIL_PARENT;
 }
 
+/** Positions in the fields that {@link readParentLinks} reads. */
+const PARENT_QUEUE = 0;
+const PARENT_POLICY = 1;
+const PARENT_AS = 2;
+
 /**
  * Reads a job's parents. With `near`, a first parent in the same queue is updated directly.
  *
@@ -61,9 +66,9 @@ export function readParentLinks(s: Server, base: Bytes, id: Bytes, parent: Bytes
   const fields = call("HMGET", row, "parent_queue", "parent_policy", "parent_as");
   const further = call("HGETALL", `${row}:parents`);
   const far: Bytes[] = [];
-  const child = fields[2] === false ? id : fields[2];
-  const policy = policyOf(fields[1]);
-  const queue: Bytes = fields[0] === false || fields[0] === "" ? own : fields[0];
+  const child = fields[PARENT_AS] === false ? id : fields[PARENT_AS];
+  const policy = policyOf(fields[PARENT_POLICY]);
+  const queue: Bytes = fields[PARENT_QUEUE] === false || fields[PARENT_QUEUE] === "" ? own : fields[PARENT_QUEUE];
   const isNear = near && queue === own;
   if (s.branded(parent) && parent !== id && !isNear) {
     far[0] = queue;

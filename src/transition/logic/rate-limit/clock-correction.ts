@@ -23,6 +23,11 @@ function endIfRewound(s: Server, base: Bytes, rate: Rate | false): boolean {
   return true;
 }
 
+/** Positions in the fields that {@link endRewoundCooldowns} reads. */
+const MAX = 0;
+const DURATION = 1;
+const BURST = 2;
+
 /** Returns whether a cooldown became due. `meta` and `rest` must be type-checked. @cold */
 export function endRewoundCooldowns(s: Server, base: Bytes): boolean {
   const call = s.call;
@@ -32,7 +37,11 @@ export function endRewoundCooldowns(s: Server, base: Bytes): boolean {
   const defaults = hasDefault ? readLaneDefaults(s, base) : false;
   const settings = call("HMGET", `${base}meta`, "max", "duration", "burst");
   const usage = call("HMGET", `${base}rate`, "a", "l", "p");
-  let hasEnded = endIfRewound(s, base, readQueueRate(s, base, settings[0], settings[1], settings[2], usage));
+  let hasEnded = endIfRewound(
+    s,
+    base,
+    readQueueRate(s, base, settings[MAX], settings[DURATION], settings[BURST], usage),
+  );
   const pages = Math.max(1, Math.ceil(call("ZCARD", `${base}rest`) / PAGE));
   const second = Math.floor(s.now() / 1000);
   const from = (second - Math.floor(second / pages) * pages) * PAGE;

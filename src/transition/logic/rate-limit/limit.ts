@@ -269,9 +269,13 @@ export function burstOf(args: Bytes[], from: number): Bytes {
   return args[from + 3] === "0" ? args[from] : args[from + 3];
 }
 
+/** Positions in a stored rate. */
+const STORED_DURATION = 0;
+const STORED_BURST = 1;
+
 /** Whether a changed duration or burst invalidates the recorded usage. */
 export function changesCounting(before: (Bytes | false)[], duration: Bytes, burst: Bytes): boolean {
-  return before[0] !== duration || (before[1] === false ? "" : before[1]) !== burst;
+  return before[STORED_DURATION] !== duration || (before[STORED_BURST] === false ? "" : before[STORED_BURST]) !== burst;
 }
 
 /** Resets a rate limit's usage. */

@@ -65,6 +65,13 @@ function familyOf(s: Server, row: Bytes, budget: ChildBudget): (Bytes | number)[
   return [count, countOpen(s, row), children];
 }
 
+/** Positions in an examined job's fields. */
+const GROUP = 2;
+
+/** Positions in an examined job's scores. */
+const OWN_LANE_SCORE = 5;
+const GIVEN_LANE_SCORE = 6;
+
 /** Returns a job's field values, field names, set scores, orphaned keys, predecessor and child counts. */
 export function examineJob(s: Server, base: Bytes, id: Bytes, lane: Bytes, budget: ChildBudget): TransitionReply[] {
   const call = s.call;
@@ -95,7 +102,7 @@ export function examineJob(s: Server, base: Bytes, id: Bytes, lane: Bytes, budge
         "expires",
         "cost",
       );
-      group = fields[2];
+      group = fields[GROUP];
       leader = leaderOf(s, base, row);
       family = familyOf(s, row, budget);
     } else {
@@ -114,10 +121,14 @@ export function examineJob(s: Server, base: Bytes, id: Bytes, lane: Bytes, budge
     call("ZSCORE", `${base}awaiting`, id),
     call("ZSCORE", `${base}ttl`, id),
   ];
-  if (group !== false && s.name(group)) scores[5] = call("ZSCORE", laneKey(base, group), id);
-  if (lane !== "" && lane !== group) scores[6] = call("ZSCORE", laneKey(base, lane), id);
+  if (group !== false && s.name(group)) scores[OWN_LANE_SCORE] = call("ZSCORE", laneKey(base, group), id);
+  if (lane !== "" && lane !== group) scores[GIVEN_LANE_SCORE] = call("ZSCORE", laneKey(base, lane), id);
   return [fields, names, scores, side, leader, family];
 }
+
+/** Positions in the fields that {@link countLeased} reads. */
+const LEASED_GROUP = 0;
+const LEASED_STATE = 1;
 
 /** Counts a lane's leased jobs. Returns -1 if there are too many leases to examine. */
 export function countLeased(s: Server, base: Bytes, lane: Bytes): number {
@@ -128,7 +139,7 @@ export function countLeased(s: Server, base: Bytes, lane: Bytes): number {
   for (const id of call("ZRANGE", active, 0, -1)) {
     if (s.branded(id)) {
       const fields = call("HMGET", `${base}job:${id}`, "group", "state");
-      if (fields[0] === lane && fields[1] === "active") count += 1;
+      if (fields[LEASED_GROUP] === lane && fields[LEASED_STATE] === "active") count += 1;
     }
   }
   return count;

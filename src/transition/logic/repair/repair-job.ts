@@ -64,13 +64,21 @@ function isState(word: Bytes | false): boolean {
   return word === "pending" || word === "active" || word === "dead" || word === "completed";
 }
 
+/** Positions in a job's scores. */
+const IN_PENDING = 0;
+const IN_ACTIVE = 1;
+const IN_SCHEDULE = 2;
+const IN_DEAD = 3;
+const IN_COMPLETED = 4;
+const IN_AWAITING = 5;
+
 /** Infers a missing state from set membership, defaulting to pending. */
 function stateByPlace(scores: (Bytes | false)[]): Bytes {
-  if (scores[1] !== false) return "active";
-  if (scores[2] !== false) return "scheduled";
-  if (scores[3] !== false) return "dead";
-  if (scores[4] !== false) return "completed";
-  return scores[5] === false ? "pending" : "awaiting_children";
+  if (scores[IN_ACTIVE] !== false) return "active";
+  if (scores[IN_SCHEDULE] !== false) return "scheduled";
+  if (scores[IN_DEAD] !== false) return "dead";
+  if (scores[IN_COMPLETED] !== false) return "completed";
+  return scores[IN_AWAITING] === false ? "pending" : "awaiting_children";
 }
 
 /** Removes a job from every set and lane except the correct one. Returns the number of removals. */
@@ -101,8 +109,8 @@ function enterSet(s: Server, found: Found, set: Bytes, score: number, isAny: boo
 
 /** Places a job in its waiting set and returns the number of scores written. */
 function enterWaiting(s: Server, found: Found, priority: number, isHeld: boolean): number {
-  if (isScoreOf(s, found.group === "" ? found.scores[0] : found.laneScore, priority)) return 0;
-  if (found.group === "") return enterSet(s, found, "pending", priority, false, 0);
+  if (isScoreOf(s, found.group === "" ? found.scores[IN_PENDING] : found.laneScore, priority)) return 0;
+  if (found.group === "") return enterSet(s, found, "pending", priority, false, IN_PENDING);
   const present = found.laneScore;
   if (present === "-1" && isHeld) return 0;
   const score = isHeld ? BEGUN_SCORE : priority;
@@ -113,39 +121,49 @@ function enterWaiting(s: Server, found: Found, priority: number, isHeld: boolean
 
 /** Scores a dead job by its failure time. The score 0, which older clients write, is also valid. */
 function enterDead(s: Server, found: Found, finished: Bytes | false): number {
-  if (found.scores[3] === "0") return 0;
+  if (found.scores[IN_DEAD] === "0") return 0;
   const score = finished !== false && s.int(finished, 0, NUMBER_MAX) ? s.num(finished) : 0;
-  return enterSet(s, found, "dead", score, false, 3);
+  return enterSet(s, found, "dead", score, false, IN_DEAD);
 }
+
+/** Positions in the fields that {@link repairJob} reads. */
+const STATE = 0;
+const ATTEMPTS = 1;
+const GROUP = 2;
+const PRIORITY = 3;
+const OWNER = 4;
+const HELD = 5;
+const FINISHED_AT = 6;
 
 /** Ensures that a job is in its state's set with the correct score. Returns the number of scores written. */
 function enterPlace(s: Server, found: Found, state: Bytes, fields: (Bytes | false)[]): number {
   const now = s.now();
   if (state === "pending") {
-    const priority = fields[3];
+    const priority = fields[PRIORITY];
     const rank = priority !== false && s.int(priority, 1, PRIORITY_MAX) ? s.num(priority) : 0;
-    return enterWaiting(s, found, rank, fields[5] !== false);
+    return enterWaiting(s, found, rank, fields[HELD] !== false);
   }
-  if (state === "active") return enterSet(s, found, "active", now + AGAIN_MS, true, 1);
-  if (state === "scheduled") return enterSet(s, found, "schedule", now, true, 2);
-  if (state === "awaiting_children") return enterSet(s, found, "awaiting", now, true, 5);
-  const finished = fields[6];
+  if (state === "active") return enterSet(s, found, "active", now + AGAIN_MS, true, IN_ACTIVE);
+  if (state === "scheduled") return enterSet(s, found, "schedule", now, true, IN_SCHEDULE);
+  if (state === "awaiting_children") return enterSet(s, found, "awaiting", now, true, IN_AWAITING);
+  const finished = fields[FINISHED_AT];
   if (state === "dead") return enterDead(s, found, finished);
   if (state !== "completed") return 0;
   if (finished !== false && s.int(finished, 0, NUMBER_MAX)) {
-    return enterSet(s, found, "completed", s.num(finished), false, 4);
+    return enterSet(s, found, "completed", s.num(finished), false, IN_COMPLETED);
   }
   s.call("HSET", found.row, "finished_at", now);
-  return enterSet(s, found, "completed", now, false, 4);
+  return enterSet(s, found, "completed", now, false, IN_COMPLETED);
 }
 
 /** Deletes invalid fields and the unknown fields in `more`. Returns the count. */
 function dropFields(s: Server, found: Found, state: Bytes, fields: (Bytes | false)[], more: Bytes[]): number {
   const call = s.call;
   let dropped = 0;
-  if (fields[3] !== false && !s.int(fields[3], 1, PRIORITY_MAX)) dropped += call("HDEL", found.row, "priority");
-  if (fields[2] !== false && found.group === "") dropped += call("HDEL", found.row, "group");
-  const owner = fields[4];
+  if (fields[PRIORITY] !== false && !s.int(fields[PRIORITY], 1, PRIORITY_MAX))
+    dropped += call("HDEL", found.row, "priority");
+  if (fields[GROUP] !== false && found.group === "") dropped += call("HDEL", found.row, "group");
+  const owner = fields[OWNER];
   const mayHaveOwner = state === "active" || (state === "pending" && owner === "");
   if (owner !== false && !mayHaveOwner) dropped += call("HDEL", found.row, "owner");
   for (let i = 0; i < COUNTERS.length; i += 1) {
@@ -217,7 +235,7 @@ function listTime(s: Server, found: Found, state: Bytes): number {
 /** Repairs a runnable job's hash and membership. Returns {@link REPAIRED} if anything changed. */
 function repairRow(s: Server, found: Found, fields: (Bytes | false)[], more: Bytes[]): number {
   const call = s.call;
-  const word = fields[0];
+  const word = fields[STATE];
   let state: Bytes = word !== false && isState(word) ? word : stateByPlace(found.scores);
   const count = call("GET", `${found.row}:dependencies`);
   let changes = count === false ? 0 : repairCount(s, found.row, count);
@@ -228,7 +246,7 @@ function repairRow(s: Server, found: Found, fields: (Bytes | false)[], more: Byt
     call("HSET", found.row, "state", state);
     changes += 1;
   }
-  if (!isWhole(s, fields[1], 0, NUMBER_MAX)) {
+  if (!isWhole(s, fields[ATTEMPTS], 0, NUMBER_MAX)) {
     call("HSET", found.row, "attempts", 0);
     changes += 1;
   }
@@ -243,7 +261,7 @@ export function repairJob(s: Server, base: Bytes, id: Bytes, lane: Bytes, mayDes
   const row = `${base}job:${id}`;
   if (!s.branded(id) || call("EXISTS", row) === 0) return dropGhost(s, find(s, base, id, lane, ""), mayDestroy);
   const fields = call("HMGET", row, "state", "attempts", "group", "priority", "owner", "held", "finished_at");
-  const named = fields[2];
+  const named = fields[GROUP];
   const group = named !== false && s.name(named) ? named : "";
   const found = find(s, base, id, lane, group);
   if (call("HEXISTS", row, "payload") === 1) {

@@ -67,10 +67,15 @@ function isSigned(s: Server, text: Bytes | false): boolean {
   return s.int(s.char(text, 0) === "-" ? text.slice(1) : text, 0, NUMBER_MAX);
 }
 
+/** Positions in the fields that {@link repairCursor} reads. */
+const PASSED = 0;
+const CREDIT = 1;
+const SHARE = 2;
+
 /** Resets a malformed round-robin cursor. */
 export function repairCursor(s: Server, base: Bytes): number {
   const fields = s.call("HMGET", `${base}cursor`, "passed", "credit", "share");
-  if (isCount(s, fields[0]) && isSigned(s, fields[1]) && isCount(s, fields[2])) return RIGHT;
+  if (isCount(s, fields[PASSED]) && isSigned(s, fields[CREDIT]) && isCount(s, fields[SHARE])) return RIGHT;
   s.call("DEL", `${base}cursor`);
   return REPAIRED;
 }

@@ -30,13 +30,18 @@ function dropName(s: Server, base: Bytes, name: Bytes): number {
   return dropped > 0 ? REPAIRED : RIGHT;
 }
 
+/** Positions in the fields that {@link countHolding} reads. */
+const STATE = 0;
+const GROUP = 1;
+const HELD = 2;
+
 /** How many of the given jobs are scheduled and hold the lane. */
 function countHolding(s: Server, base: Bytes, lane: Bytes, ids: Bytes[]): number {
   let count = 0;
   for (const id of ids) {
     if (s.branded(id)) {
       const fields = s.call("HMGET", `${base}job:${id}`, "state", "group", "held");
-      if (fields[0] === "scheduled" && fields[1] === lane && fields[2] !== false) count += 1;
+      if (fields[STATE] === "scheduled" && fields[GROUP] === lane && fields[HELD] !== false) count += 1;
     }
   }
   return count;

@@ -15,6 +15,12 @@ function jsonNumber(s: Server, field: Bytes | false): Bytes {
   return field !== false && s.int(field, 0, NUMBER_MAX) ? field : "null";
 }
 
+/** Positions in the fields that {@link recordAttempt} reads. */
+const ATTEMPTS = 0;
+const STARTED_AT = 1;
+const WORKER = 2;
+const HISTORY_NEXT = 3;
+
 /**
  * Records that the current attempt failed with `error`, or stalled if that is `false`. Jobs without `started_at` have
  * no history. The write grows, so it must not be the first of an operation.
@@ -25,13 +31,13 @@ export function recordAttempt(s: Server, row: Bytes, owner: Bytes | false, error
   if (owner === false) return;
   const fields = s.call("HMGET", row, "attempts", "started_at", "worker", "history_next");
   // A late acknowledgement has an empty owner, but its stall recorded the worker.
-  const former = fields[2];
+  const former = fields[WORKER];
   const worker = owner === "" && former !== false ? former : owner;
-  if (fields[1] === false) return;
-  const times = `"startedAt":${jsonNumber(s, fields[1])},"finishedAt":${s.text(s.now())}`;
+  if (fields[STARTED_AT] === false) return;
+  const times = `"startedAt":${jsonNumber(s, fields[STARTED_AT])},"finishedAt":${s.text(s.now())}`;
   const cause = error === false ? "null" : s.json(error.slice(0, 4096));
-  const entry = `{"attempt":${jsonNumber(s, fields[0])},${times},"worker":${s.json(worker)},"error":${cause}}`;
-  const next = fields[3];
+  const entry = `{"attempt":${jsonNumber(s, fields[ATTEMPTS])},${times},"worker":${s.json(worker)},"error":${cause}}`;
+  const next = fields[HISTORY_NEXT];
   const at = next !== false && s.int(next, 0, HISTORY_MAX - 1) ? s.num(next) : 0;
   const following = at + 1 < HISTORY_MAX ? at + 1 : 0;
   s.call("HSET", row, "worker", worker, `history:${s.text(at)}`, entry, "history_next", following);

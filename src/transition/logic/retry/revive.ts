@@ -16,6 +16,10 @@ import { openIn } from "../flow/parent.ts";
 import { queueOf } from "../flow/parent-links.ts";
 import { hasStarted, noteRetry } from "../steps/journal.ts";
 
+/** Positions in the fields that {@link reopenChild} reads. */
+const PARENT_QUEUE = 0;
+const PARENT_AS = 1;
+
 /**
  * Marks a child as unfinished again, if its parent is in the same queue.
  *
@@ -24,9 +28,9 @@ import { hasStarted, noteRetry } from "../steps/journal.ts";
 function reopenChild(s: Server, base: Bytes, id: Bytes, parent: Bytes): void {
   const call = s.call;
   const own = call("HMGET", `${base}job:${id}`, "parent_queue", "parent_as");
-  const isNear = own[0] === false || own[0] === "" || own[0] === queueOf(base);
+  const isNear = own[PARENT_QUEUE] === false || own[PARENT_QUEUE] === "" || own[PARENT_QUEUE] === queueOf(base);
   if (!isNear || !s.branded(parent)) return;
-  call("HDEL", `${base}job:${parent}:failed`, own[1] === false ? id : own[1]);
+  call("HDEL", `${base}job:${parent}:failed`, own[PARENT_AS] === false ? id : own[PARENT_AS]);
 }
 
 /** Counts a parent's failed children as finished, keeping their errors. Returns the number still unfinished. */

@@ -23,9 +23,6 @@ import { hasStarted } from "../steps/journal.ts";
 import { bury, readDeaths } from "./dead-letter.ts";
 import { recordAttempt } from "./history.ts";
 
-/** The position of `cancel` in a stalled job's fields. */
-const CANCEL = 4;
-
 /** A sweep's results. */
 export interface StalledJobs {
   readonly recovered: Bytes[];
@@ -52,15 +49,29 @@ function killStalled(
   bury(s, base, id, error, policy, until);
 }
 
+/** Positions in a stalled job's fields. */
+const STATE = 0;
+const GROUP = 1;
+const PRIORITY = 2;
+const STALLED = 3;
+const CANCEL = 4;
+const DEDUP = 5;
+const WAIT = 6;
+const PARENT = 7;
+const DEFERRED = 8;
+const RESERVED = 9;
+const ATTEMPTS = 10;
+const KEEPS_LANE = 11;
+
 /** Whether the expired claim was only reserved. */
 function isReserved(fields: (Bytes | false)[]): boolean {
-  return fields[9] !== false && fields[9] === fields[10];
+  return fields[RESERVED] !== false && fields[RESERVED] === fields[ATTEMPTS];
 }
 
 /** Whether this stall fails the job, because it reached the limit or was cancelled. */
 function isDoomed(s: Server, fields: (Bytes | false)[], maxStalled: number): boolean {
-  if (maxStalled < 0 || fields[0] !== "active") return false;
-  return (!isReserved(fields) && countOf(s, fields[3]) + 1 >= maxStalled) || fields[CANCEL] !== false;
+  if (maxStalled < 0 || fields[STATE] !== "active") return false;
+  return (!isReserved(fields) && countOf(s, fields[STALLED]) + 1 >= maxStalled) || fields[CANCEL] !== false;
 }
 
 /** Counts the stalls that fail their jobs. */
@@ -72,9 +83,9 @@ function countDoomed(s: Server, rows: (Bytes | false)[][], maxStalled: number): 
 
 /** Requeues a stalled job, at the front in an ordered lane. */
 function recover(s: Server, base: Bytes, id: Bytes, fields: (Bytes | false)[], stalled: number): void {
-  const group = fields[1];
+  const group = fields[GROUP];
   const row = `${base}job:${id}`;
-  const token = fields[10];
+  const token = fields[ATTEMPTS];
   if (token !== false && isReserved(fields)) {
     s.call(
       "HSET",
@@ -82,7 +93,7 @@ function recover(s: Server, base: Bytes, id: Bytes, fields: (Bytes | false)[], s
       "state",
       "pending",
       "deferred",
-      countOf(s, fields[8]) + 1,
+      countOf(s, fields[DEFERRED]) + 1,
       "owner",
       "",
       "reserved",
@@ -92,8 +103,8 @@ function recover(s: Server, base: Bytes, id: Bytes, fields: (Bytes | false)[], s
     recordAttempt(s, row, s.call("HGET", row, "owner"), false);
     s.call("HSET", row, "state", "pending", "stalled", stalled, "owner", "");
   }
-  if (fields[11] !== false && group !== false) placeAtLaneFront(s, base, id, group);
-  else placeReturned(s, base, id, group, fields[2]);
+  if (fields[KEEPS_LANE] !== false && group !== false) placeAtLaneFront(s, base, id, group);
+  else placeReturned(s, base, id, group, fields[PRIORITY]);
 }
 
 /** Reads stalled jobs and type-checks the keys needed to recover them. */
@@ -119,9 +130,9 @@ function readStalled(s: Server, base: Bytes, ids: Bytes[]): (Bytes | false)[][] 
     );
     // A cancelled job with steps runs again, to finish its clean-up.
     if (fields[CANCEL] !== false && hasStarted(call("HGET", `${base}job:${id}`, "steps"))) fields[CANCEL] = false;
-    const group = fields[1];
+    const group = fields[GROUP];
     if (group !== false) groups[groups.length] = group;
-    fields[11] = keepsLane(s, base, id, group) ? "1" : false;
+    fields[KEEPS_LANE] = keepsLane(s, base, id, group) ? "1" : false;
     rows[rows.length] = fields;
   }
   call("ZCARD", `${base}pending`);
@@ -142,7 +153,7 @@ function readNamesOfDead(
   const stop = ids.length;
   for (let i = 0; i < stop; i += 1) {
     const fields = rows[i];
-    const dedup = isDoomed(s, fields, maxStalled) ? fields[5] : false;
+    const dedup = isDoomed(s, fields, maxStalled) ? fields[DEDUP] : false;
     names[i] = readNames(s, base, ids[i], dedup, policy.deadCount === 0);
   }
   return names;
@@ -161,7 +172,7 @@ function notifyOfDeaths(
   const stop = ids.length;
   for (let i = 0; i < stop; i += 1) {
     const fields = rows[i];
-    const until = isDoomed(s, fields, maxStalled) ? waitedUntil(s, fields[6], policy.resultMs) : 0;
+    const until = isDoomed(s, fields, maxStalled) ? waitedUntil(s, fields[WAIT], policy.resultMs) : 0;
     if (until > 0) notifyWaiters(s, base, ids[i]);
     untils[i] = until;
   }
@@ -186,7 +197,7 @@ function noteDeaths(
   const stop = ids.length;
   for (let i = 0; i < stop; i += 1) {
     const fields = rows[i];
-    const parent = isDoomed(s, fields, maxStalled) ? fields[7] : false;
+    const parent = isDoomed(s, fields, maxStalled) ? fields[PARENT] : false;
     notices[i] = noteEnd(s, base, ids[i], parent, "failed", lastError(fields), true, notified);
   }
   return notices;
@@ -201,11 +212,11 @@ function emitStalled(s: Server, base: Bytes, ids: Bytes[], rows: (Bytes | false)
   const stop = ids.length;
   for (let i = 0; i < stop; i += 1) {
     const fields = rows[i];
-    if (fields[0] === "active") {
-      const stalled = countOf(s, fields[3]) + (isReserved(fields) ? 0 : 1);
-      emitJobEvent(s, base, "stalled", ids[i], fields[5], ["stalled", s.text(stalled)]);
+    if (fields[STATE] === "active") {
+      const stalled = countOf(s, fields[STALLED]) + (isReserved(fields) ? 0 : 1);
+      emitJobEvent(s, base, "stalled", ids[i], fields[DEDUP], ["stalled", s.text(stalled)]);
       if (isDoomed(s, fields, maxStalled)) {
-        emitJobEvent(s, base, "dead", ids[i], fields[5], ["error", lastError(fields)]);
+        emitJobEvent(s, base, "dead", ids[i], fields[DEDUP], ["error", lastError(fields)]);
       }
     }
   }
@@ -240,9 +251,9 @@ export function takeBack(
   for (let i = 0; i < stop; i += 1) {
     const id = ids[i];
     const fields = rows[i];
-    if (fields[0] === "active") {
-      const group = fields[1];
-      const stalled = countOf(s, fields[3]) + 1;
+    if (fields[STATE] === "active") {
+      const group = fields[GROUP];
+      const stalled = countOf(s, fields[STALLED]) + 1;
       if (group !== false) releaseLane(s, base, group);
       if (isDoomed(s, fields, maxStalled)) {
         killStalled(s, base, id, stalled, lastError(fields), policy, untils[i]);
@@ -281,9 +292,9 @@ export function takeBackLane(s: Server, active: Bytes, base: Bytes, lane: Bytes,
   const stop = ids.length;
   const taken: Bytes[] = [];
   for (let i = 0; i < stop; i += 1) {
-    if (rows[i][0] === "active") {
+    if (rows[i][STATE] === "active") {
       releaseLane(s, base, lane);
-      recover(s, base, ids[i], rows[i], countOf(s, rows[i][3]) + 1);
+      recover(s, base, ids[i], rows[i], countOf(s, rows[i][STALLED]) + 1);
       taken[taken.length] = ids[i];
     }
   }

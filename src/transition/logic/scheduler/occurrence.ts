@@ -44,6 +44,10 @@ function occurrenceOpts(s: Server, name: Bytes, slot: number, opts: Bytes | fals
   return opts === false || opts.length <= 2 ? `${own}}` : `${own},${opts.slice(1)}`;
 }
 
+/** Positions in the fields that {@link occurrenceRow} reads. */
+const OPTS = 3;
+const DUE_IN = 4;
+
 /** Builds the single-row `ADMIT` run for an occurrence. `dueAt` is 0 for no delay. */
 function occurrenceRow(
   s: Server,
@@ -72,10 +76,11 @@ function occurrenceRow(
     "lifo",
   );
   const letters = "npgoadmtwlxcf";
-  const dueIn = has[4];
+  const dueIn = has[DUE_IN];
   const dueAt = Math.min(slot + delayMs + (dueIn === false ? 0 : s.num(dueIn)), NUMBER_MAX);
-  has[3] = occurrenceOpts(s, name, slot, has[3]);
-  has[4] = dueAt > s.now() ? s.text(dueAt) : false;
+  const opts = occurrenceOpts(s, name, slot, has[OPTS]);
+  has[OPTS] = opts;
+  has[DUE_IN] = dueAt > s.now() ? s.text(dueAt) : false;
   const row: Bytes[] = ["", "1", id, template];
   let shape = "";
   const stop = letters.length;
