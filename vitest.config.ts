@@ -36,8 +36,8 @@ export default defineConfig({
     pool: "threads",
     isolate: false,
     sequence: { sequencer: SlowFirst },
-    // One more than the two cores of CI, because many tests wait for servers, processes and leases.
-    maxWorkers: 3,
+    // More than the two cores of CI, because many tests wait for servers, processes and leases.
+    maxWorkers: long ? 4 : 3,
     // These timeouts only catch hangs. On a busy machine a test can take ten times as long as usual.
     testTimeout: long ? 1_200_000 : 180_000,
     hookTimeout: 180_000,

@@ -9,6 +9,7 @@ import { nothingExercised } from "../../src/conformance/checked-engine.ts";
 import type { ConformancePort } from "../../src/conformance/port.ts";
 import { neverExercised, runScenario } from "../../src/conformance/runner.ts";
 import { SCENARIOS } from "../../src/conformance/scenarios.ts";
+import { IS_STRESS } from "../random/rounds.ts";
 
 /** An engine for the suite. */
 export interface SuiteTarget {
@@ -20,8 +21,24 @@ export interface SuiteTarget {
   close(): Promise<void>;
 }
 
+type Open = () => Promise<SuiteTarget>;
+
 /** Describes the suite for the engine that `open` makes; `reason` leaves it out, as one skipped test that says why. */
-export function describeSuite(name: string, open: () => Promise<SuiteTarget>, reason?: string): void {
+export function describeSuite(name: string, open: Open, reason?: string): void {
+  describeScenarios(SCENARIOS, name, open, reason);
+}
+
+/**
+ * Describes the suite for another client of an engine that {@link describeSuite} covers. The two largest wrong-type
+ * scenarios test the engine alone and make most of the calls, so only `npm run test:stress` repeats them here.
+ */
+export function describeClientSuite(name: string, open: Open, reason?: string): void {
+  const omitted = IS_STRESS ? [] : ["foreign_types", "flow_foreign_types"];
+  const scenarios = SCENARIOS.filter((scenario) => !omitted.includes(scenario.name));
+  describeScenarios(scenarios, name, open, reason);
+}
+
+function describeScenarios(scenarios: typeof SCENARIOS, name: string, open: Open, reason?: string): void {
   if (reason !== undefined) return it.skip(`${name} (${reason})`);
   describe(name, () => {
     const exercised = nothingExercised();
@@ -31,7 +48,7 @@ export function describeSuite(name: string, open: () => Promise<SuiteTarget>, re
     });
     afterAll(async () => await target?.close());
 
-    for (const scenario of SCENARIOS) {
+    for (const scenario of scenarios) {
       it(`${scenario.name}: ${scenario.contract}`, async ({ skip }) => {
         const verdict = await runScenario(target!.port, scenario, { queue: "conf", exercised });
         if (verdict.kind === "skip" && target!.mayLack === true) skip(verdict.lacks);

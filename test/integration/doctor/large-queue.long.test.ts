@@ -1,5 +1,5 @@
 /**
- * The doctor on 200,000 jobs in 5,000 lanes, with workers running. It finds exactly the planted damage, keeps every
+ * The doctor on a large queue with many lanes, with workers running. It finds exactly the planted damage, keeps every
  * reply within its bound, and does not need more memory for a larger queue.
  */
 
@@ -10,13 +10,14 @@ import { WorkerCore } from "../../../src/features/worker/worker.ts";
 import { createIdGenerator } from "../../../src/protocol/mint.ts";
 import { nodePorts } from "../../../src/runtime/platform/node-ports.ts";
 import { ValkeyEngine } from "../../../src/storage/valkey/valkey-engine.ts";
+import { rounds } from "../../random/rounds.ts";
 import { useServer } from "../../server/use-server.ts";
 import { HEAP_BYTES_MAX, heldBytes, MEMBERS_MAX, measured } from "./measured-engine.ts";
 
 const server = useServer();
 
 const QUEUE = "large";
-const JOBS = 200_000;
+const JOBS = rounds(200_000);
 const LANES = 5000;
 const KEY = (suffix: string) => `emq:{${QUEUE}}:${suffix}`;
 
@@ -26,7 +27,7 @@ async function openEngine(): Promise<ValkeyEngine> {
   return engine;
 }
 
-it("finds and repairs damage among 200,000 jobs in 5,000 lanes while workers run", async () => {
+it(`finds and repairs damage among ${JOBS} jobs in ${LANES} lanes while workers run`, async () => {
   const [engine, working] = await Promise.all([openEngine(), openEngine()]);
   const jobs = new Jobs(engine);
   const generateId = createIdGenerator({ node: 1, clock: () => Date.now() });
@@ -42,7 +43,7 @@ it("finds and repairs damage among 200,000 jobs in 5,000 lanes while workers run
   let runs = 0;
   const handle = async () => {
     runs += 1;
-    await new Promise((resolve) => setTimeout(resolve, 5));
+    await new Promise((resolve) => setTimeout(resolve, 100));
   };
   const worker = new WorkerCore(QUEUE, handle, { engine: working, release }, { concurrency: 10 });
 

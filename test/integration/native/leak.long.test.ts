@@ -1,16 +1,17 @@
-/** Ten million mixed calls leave the server's memory where it was: nothing of an act outlives it. */
+/** Millions of mixed calls leave the server's memory where it was: nothing of an act outlives it. */
 
 import { readFileSync } from "node:fs";
 import { connect } from "node:net";
 import { expect, it } from "vitest";
+import { rounds } from "../../random/rounds.ts";
 import { nativeModule, whyNoNative } from "../../server/native-module.ts";
 import { startServer, type TestServer } from "../../server/start-server.ts";
 import { commandFrame } from "../../server/wire-frame.ts";
 import { withReason } from "../../support/skip-reason.ts";
 
-const CALLS = 10_000_000;
+const CALLS = rounds(10_000_000);
 /** Calls after which everything that is made once has been made. */
-const WARM_UP = 500_000;
+const WARM_UP = rounds(500_000);
 /** Calls of one write; the next goes out when the replies of all are there. */
 const BATCH = 4000;
 /** A byte lost in one call of each hundred would show: allocators themselves keep some more or less. */
@@ -55,7 +56,7 @@ const ROUND: readonly (readonly [string, readonly string[], readonly string[]])[
 const why = process.platform === "linux" ? whyNoNative() : "needs /proc, which only Linux has";
 
 it.skipIf(why !== undefined)(
-  withReason("leaks no memory over ten million calls", why),
+  withReason(`leaks no memory over ${CALLS} calls`, why),
   async () => {
     const server = await startServer({ args: ["--loadmodule", nativeModule()] });
     try {
@@ -78,15 +79,15 @@ it.skipIf(why !== undefined)(
 
 /** Sends the rounds of so many calls; counts replies by their first bytes alone, so that the server is what is busy. */
 async function callMany(server: TestServer, calls: number): Promise<void> {
-  const rounds = Math.ceil(BATCH / ROUND.length);
+  const repeats = Math.ceil(BATCH / ROUND.length);
   const text = ROUND.map(([verb, keys, args]) =>
     commandFrame([`EMQ.${verb}`, String(keys.length), ...keys, ...args]),
   ).join("");
-  const batch = Buffer.from(text.repeat(rounds) + commandFrame(["ECHO", "end-of-batch"]), "latin1");
+  const batch = Buffer.from(text.repeat(repeats) + commandFrame(["ECHO", "end-of-batch"]), "latin1");
   const socket = connect(server.socketPath);
   const mark = Buffer.from("end-of-batch\r\n");
   await new Promise<void>((resolve, reject) => {
-    let left = Math.ceil(calls / (rounds * ROUND.length));
+    let left = Math.ceil(calls / (repeats * ROUND.length));
     let tail = Buffer.alloc(0);
     socket.once("error", reject);
     socket.once("close", () => reject(new Error("the server closed the connection")));

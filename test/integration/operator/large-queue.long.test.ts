@@ -1,5 +1,5 @@
 /**
- * Two hundred thousand jobs in five thousand lanes on a real server: listed, counted, drained and taken away in slices.
+ * Many jobs in many lanes on a real server: listed, counted, drained and taken away in slices.
  * That no slice is larger than its budget is shown in `test/unit/features/admin/operator.test.ts`, by counting members,
  * since the time that an act takes is the machine's; here is shown that the whole comes to an end and leaves nothing.
  */
@@ -7,10 +7,11 @@
 import { expect, it, onTestFinished } from "vitest";
 import { Queue, Worker } from "../../../src/index.ts";
 import { RecordingLogger } from "../../../src/integrations/testing/test-ports.ts";
+import { rounds } from "../../random/rounds.ts";
 import { useServer } from "../../server/use-server.ts";
 import { until } from "../../support/until.ts";
 
-const JOBS = 200_000;
+const JOBS = rounds(200_000);
 const LANES = 5000;
 const PART = 10_000;
 
@@ -32,7 +33,7 @@ function setup(name: string) {
   return { queue, fill };
 }
 
-it("pages through two hundred thousand jobs without blocking the server", async () => {
+it(`pages through ${JOBS} jobs without blocking the server`, async () => {
   const { queue, fill } = setup("listed");
   await fill(false);
   const seen = new Set<string>();
@@ -69,7 +70,7 @@ it("obliterates the queue while workers run, deleting all its keys and none of a
   expect(await neighbour.queue.getJobCounts("pending")).toEqual({ pending: 1 });
 }, 300_000);
 
-it("drains two hundred thousand jobs of five thousand lanes", async () => {
+it(`drains ${JOBS} jobs of ${LANES} lanes`, async () => {
   const { queue, fill } = setup("drained");
   await fill(true);
   expect(await queue.drain({ lanes: true })).toBe(JOBS);

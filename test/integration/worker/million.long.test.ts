@@ -7,11 +7,12 @@ import { expect, it, onTestFinished } from "vitest";
 import { inspectQueue, Queue, Worker } from "../../../src/index.ts";
 import { nodePorts } from "../../../src/runtime/platform/node-ports.ts";
 import { ValkeyEngine } from "../../../src/storage/valkey/valkey-engine.ts";
+import { rounds } from "../../random/rounds.ts";
 import { useServer } from "../../server/use-server.ts";
 import { HEAP_BYTES_MAX, heldBytes, MEMBERS_MAX, measured } from "../doctor/measured-engine.ts";
 import { DEADLINE_MS } from "./setup-worker.ts";
 
-const JOBS = 1_000_000;
+const JOBS = rounds(1_000_000);
 const BULK = 10_000;
 const CONCURRENCY = 100;
 const WORKERS = 2;
@@ -37,7 +38,7 @@ async function infoOf(pattern: RegExp): Promise<number> {
 const usedBytes = () => infoOf(/used_memory:(\d+)/);
 const actCount = () => infoOf(/cmdstat_evalsha:calls=(\d+)/);
 
-it("a job costs no more commands and bytes among a million jobs than among a thousand", async () => {
+it(`a job costs no more commands and bytes among ${JOBS} jobs than among a thousand`, async () => {
   const engine = openEngine();
   const queue = new Queue<{ job: { at: number; text: string } }>("million", { connection: engine });
   const fill = async (from: number, to: number) => {
