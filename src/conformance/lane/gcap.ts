@@ -23,6 +23,16 @@ export const gcapScenarios: readonly ScenarioDraft[] = [
     },
   },
   {
+    name: "backlog_delayed",
+    contract: "Delayed jobs take room in their lane only if it is ordered, also within one call.",
+    async run(t) {
+      await new TenantScene(t).set({ lanes: { maxWaiting: 1 } });
+      await t.act("GORDER", ["ordered", "on"]);
+      const rows = ["a", "a", "ordered", "ordered"].flatMap((lane) => [t.id(), "p", lane, "3600000"]);
+      same(await t.act("ADMIT", ["gi", "4", ...rows]), [3, [5, "lane"]], "the exceptions");
+    },
+  },
+  {
     name: "backlog_queue",
     contract: "The queue's cap counts pending and scheduled jobs in all lanes, and never rejects a retry.",
     async run(t) {

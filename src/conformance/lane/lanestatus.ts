@@ -26,4 +26,16 @@ export const lanestatusScenarios: readonly ScenarioDraft[] = [
       same(await status(), ["concurrency", 0], "the status at the limit");
     },
   },
+  {
+    name: "lane_status_delayed",
+    contract: "An ordered lane whose next job is not due has no job that could start.",
+    async run(t) {
+      const scene = new TenantScene(t);
+      await scene.set({ lanes: { ordered: true } });
+      await t.act("ADMIT", ["gi", "1", t.id(), "p", "a", "3600000"]);
+      await scene.add("a");
+      const lane = listOf(listOf(await t.act("LANESTATUS", ["a"]))[1] ?? null);
+      same([lane[HELD_BY], lane[RUNNABLE]], ["order", 0], "the status");
+    },
+  },
 ];

@@ -29,12 +29,19 @@ function ownFlags(s: Server, base: Bytes, lane: Bytes, rate: Rate | false): numb
   return hasOwnOrder(s, base, lane) ? flags + OWN_ORDER : flags;
 }
 
+/** Whether the next job of an ordered lane is not due. In a held lane, another job may pass it. */
+function awaitsDelay(s: Server, base: Bytes, lane: Bytes): boolean {
+  const head = s.call("ZRANGE", laneKey(base, lane), 0, 0);
+  if (head.length === 0 || s.call("ZCARD", `${base}g:${lane}:hold`) > 0) return false;
+  return numberIn(s, s.call("HGET", `${base}job:${head[0]}`, "due"), NUMBER_MAX, 0) > s.now();
+}
+
 /** Returns why a lane can start no job, or an empty string. */
 function obstacleOf(s: Server, base: Bytes, lane: Bytes, counts: LaneCounts, rate: Rate | false): Bytes {
   if (counts.paused === 1) return "paused";
   if (restsUntil(s, base, lane) > s.now()) return isBackingOff(s, base, lane) ? "backoff" : "rate";
   if (counts.limit > 0 && counts.active >= counts.limit) return counts.ordered === 1 ? "order" : "concurrency";
-  if (counts.ordered === 1 && isSuspended(s, base, lane)) return "order";
+  if (counts.ordered === 1 && (isSuspended(s, base, lane) || awaitsDelay(s, base, lane))) return "order";
   return rate !== false && rate.left === 0 ? "rate" : "";
 }
 

@@ -63,6 +63,12 @@ export function takeRoom(s: Server, backlog: Backlog, lane: Bytes | false): Byte
   return "";
 }
 
+/** Gives back the room in a lane that {@link takeRoom} has just taken. @cold */
+export function returnLaneRoom(backlog: Backlog, lane: Bytes): void {
+  const room = backlog.laneRooms[`l:${lane}`];
+  if (room !== undefined) backlog.laneRooms[`l:${lane}`] = room + 1;
+}
+
 function laneRoom(s: Server, backlog: Backlog, lane: Bytes): number {
   const cap = capOf(s, backlog.base, lane, backlog.laneCap);
   return cap === 0 ? NUMBER_MAX : cap - s.call("ZCARD", laneKey(backlog.base, lane));
