@@ -11,9 +11,9 @@ import { textOf } from "../../protocol/bytes.ts";
 import { bytesReply, listOf, numberReply } from "../command/command-reply.ts";
 import { QueueKeys } from "../command/queue-keys.ts";
 import { readServerNow } from "../command/server-clock.ts";
-import { readLaneStatuses } from "./lane-status.ts";
+import { type LaneStatus, readLaneStatuses } from "./lane-status.ts";
 
-/** Lanes examined from the ring, and from the ended cooldowns. Each further lane counts as one job. */
+/** How many lanes of the ring, ended cooldowns and due jobs are examined. The rest of each is estimated. */
 const SAMPLE_MAX = 500;
 
 /**
@@ -30,7 +30,6 @@ export async function countRunnable(engine: Engine, queue: string): Promise<numb
     engine.command(["ZCARD", keys.pending]),
     engine.command(["ZCARD", keys.active]),
     due("active"),
-    due("schedule"),
     due("cron"),
     due("repeat"),
   ]);
@@ -43,19 +42,60 @@ export async function countRunnable(engine: Engine, queue: string): Promise<numb
   const rate = rateOf(max, duration, burst);
   // The BullMQ backend keeps only this counter, and its manual rate limit sets it to the largest value.
   if (Number(windowCount) >= (rate?.max ?? Number.MAX_SAFE_INTEGER)) return 0;
-  const jobs = outsideLanes + (await countInLanes(engine, keys, now));
+  const jobs = outsideLanes + (await countByLane(engine, keys, now));
   return Math.max(0, Math.min(jobs, slots, rate?.burst ?? rate?.max ?? Infinity));
 }
 
-async function countInLanes(engine: Engine, { base, queue }: QueueKeys, now: string): Promise<number> {
-  const [ring, ringSize, cooled, cooledSize] = await Promise.all([
+/** Counts the jobs in lanes and the due jobs. A lane beyond the sample counts as one job. */
+async function countByLane(engine: Engine, keys: QueueKeys, now: string): Promise<number> {
+  const { base, queue } = keys;
+  const [ring, ringSize, cooled, cooledSize, due] = await Promise.all([
     engine.command(["LRANGE", `${base}ring`, "0", String(SAMPLE_MAX - 1)]),
     engine.command(["LLEN", `${base}ring`]),
     engine.command(["ZRANGEBYSCORE", `${base}rest`, "-inf", now, "LIMIT", "0", String(SAMPLE_MAX)]),
     engine.command(["ZCOUNT", `${base}rest`, "-inf", now]),
+    readDueJobs(engine, keys, now),
   ]);
   const sample = [...listOf(ring), ...listOf(cooled)].map((name) => textOf(bytesReply(name)));
   const unexamined = Math.max(0, numberReply(ringSize) + numberReply(cooledSize) - sample.length);
-  const statuses = await readLaneStatuses(engine, queue, [...new Set(sample)].filter(isName));
-  return statuses.reduce((sum, { runnable }) => sum + runnable, unexamined);
+  // The empty name stands for the queue's own cooldown, or for jobs without a lane.
+  const lanes = [...new Set([...sample, ...due.byLane.keys()])].filter((lane) => lane !== "" && isName(lane));
+  const statuses = await readLaneStatuses(engine, queue, lanes);
+  const pending = statuses.reduce((sum, { runnable }) => sum + runnable, unexamined);
+  const startable = statuses.reduce(
+    (sum, status) => sum + countStartable(status, due.byLane.get(status.lane) ?? 0),
+    due.byLane.get("") ?? 0,
+  );
+  if (due.total <= SAMPLE_MAX) return pending + startable;
+  // At least one worker must promote the sampled jobs, because runnable ones may be behind them.
+  return pending + Math.max(1, Math.round((startable * due.total) / SAMPLE_MAX));
+}
+
+interface DueJobs {
+  readonly total: number;
+  /** The sampled jobs per lane. The empty name stands for no lane. */
+  readonly byLane: ReadonlyMap<string, number>;
+}
+
+async function readDueJobs(engine: Engine, keys: QueueKeys, now: string): Promise<DueJobs> {
+  const [ids, total] = await Promise.all([
+    engine.command(["ZRANGEBYSCORE", keys.schedule, "-inf", now, "LIMIT", "0", String(SAMPLE_MAX)]),
+    engine.command(["ZCOUNT", keys.schedule, "-inf", now]),
+  ]);
+  const rows = listOf(ids).map((id) => `${keys.base}job:${bytesReply(id)}`);
+  const lanes = await Promise.all(rows.map((row) => engine.command(["HGET", row, "group"])));
+  const byLane = new Map<string, number>();
+  for (const reply of lanes) {
+    const lane = reply === null ? "" : textOf(bytesReply(reply));
+    byLane.set(lane, (byLane.get(lane) ?? 0) + 1);
+  }
+  return { total: numberReply(total), byLane };
+}
+
+/** Returns how many of a lane's due jobs could start beside its runnable ones. */
+function countStartable({ heldBy, limit = Infinity, active, rate, runnable }: LaneStatus, due: number): number {
+  if (heldBy === "paused" || heldBy === "backoff" || heldBy === "rate") return 0;
+  // A due job may itself be what blocks its lane.
+  const room = Math.min(Math.max(1, limit - active), rate?.burst ?? rate?.max ?? Infinity);
+  return Math.max(0, Math.min(due, room - runnable));
 }

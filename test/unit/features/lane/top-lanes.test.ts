@@ -47,6 +47,15 @@ describe("topLanes", () => {
     expect(calls[1]).toBe(calls[0]);
   });
 
+  it.each([false, true])("does not count a delay towards a lane's age (ordered: %s)", async (ordered) => {
+    const world = await tenantWorld({ lanes: { ordered } });
+    await world.queue.lane("a").pause();
+    await world.fill("a", 1, { delay: 5000 });
+    world.worker(() => {});
+    await world.advance(5300);
+    expect(await world.queue.topLanes({ by: "age" })).toMatchObject([{ lane: "a", ageMs: expect.closeTo(300, -2) }]);
+  });
+
   it("rejects an unknown measure", async () => {
     const { queue } = await tenantWorld();
     await expect(queue.topLanes({ by: "name" as never })).rejects.toMatchObject({ code: "invalid_option" });
@@ -64,6 +73,44 @@ describe("getRunnableCount", () => {
     expect(await queue.getRunnableCount()).toBe(2);
     await queue.pause();
     expect(await queue.getRunnableCount()).toBe(0);
+  });
+
+  it("counts due jobs only as far as their lanes would let them start", async () => {
+    const world = await tenantWorld({ lanes: { concurrency: 2 } });
+    await world.queue.lane("paused").pause();
+    for (const lane of ["paused", "limited"]) await world.fill(lane, 5, { delay: 10 });
+    await world.advance(10);
+    expect(await world.queue.getRunnableCount()).toBe(2);
+  });
+
+  it("asks for one worker if more due jobs of a paused lane may hide a runnable one", async () => {
+    const world = await tenantWorld();
+    await world.queue.lane("paused").pause();
+    await world.fill("paused", 501, { delay: 10 });
+    await world.advance(10);
+    expect(await world.queue.getRunnableCount()).toBe(1);
+  });
+
+  it("counts a due retry that blocks its own ordered lane", async () => {
+    const world = await tenantWorld({ lanes: { ordered: true } });
+    await world.fill("a", 3, { attempts: 2, backoff: 1000 });
+    const worker = world.worker(() => Promise.reject(new Error("no")));
+    await world.advance(10);
+    await worker.close();
+    expect(await world.queue.getRunnableCount()).toBe(0);
+    await world.advance(2000);
+    expect(await world.queue.getRunnableCount()).toBe(1);
+  });
+
+  it("counts the backlog again when the queue's rate limit ends while no worker runs", async () => {
+    const world = await tenantWorld({ rate: HOUR });
+    await world.fill("a", 3);
+    await world.jobs.turn(world.queue.name, { worker: "w", leaseMs: 7_200_000, want: 5 });
+    expect(await world.queue.getRunnableCount()).toBe(0);
+    await world.advance(3_601_000);
+    expect(await world.queue.getRunnableCount()).toBe(1);
+    expect(await world.queue.topLanes()).toMatchObject([{ lane: "a" }]);
+    expect((await world.queue.lanes()).lanes).toMatchObject([{ lane: "a" }]);
   });
 
   it("counts the work that becomes due while no worker runs", async () => {
