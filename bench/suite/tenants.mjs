@@ -93,12 +93,12 @@ async function costsBeside(lanes) {
   const ids = await fill(queue, lanes, (at) => ({ lane: `t${at}` }));
   await admin.config("SET", "slowlog-log-slower-than", "500", "slowlog-max-len", "100000");
   const before = await measure(queue, ids);
-  await queue.getJobCounts();
+  const firstCountUs = await scriptUs([0], () => queue.getJobCounts());
   const after = await measure(queue, ids);
   after["count the jobs"] = await scriptUs(Array(20).fill(0), () => queue.getJobCounts());
   const longestUs = (await admin.slowlog("GET", "100000")).reduce((most, entry) => Math.max(most, entry[2]), 0);
   await queue.close();
-  return { before, after, longestMs: longestUs / 1000 };
+  return { before, after, firstCountMs: firstCountUs / 1000, longestMs: longestUs / 1000 };
 }
 
 /** Returns the ms from the add to the start of a quiet tenant's job, beside the jobs of a noisy one. */
@@ -141,8 +141,10 @@ async function orderedCosts(lanes) {
 const lease = connect(connection);
 const { engine } = lease;
 try {
+  // Loads the scripts and warms the server up, so that the small queue is not measured cold.
+  await costsBeside(FEW);
   const [few, many] = [await costsBeside(FEW), await costsBeside(MANY)];
-  console.log(`Server µs per operation, with a default lane limit. Medians of ${ROUNDS} rounds.\n`);
+  console.log(`Server µs per operation with Lua, under a default lane limit. Medians of ${ROUNDS} rounds.\n`);
   console.log(`| Operation | ${format(FEW)} lanes | ${format(MANY)} lanes | The same, once counted | Highest ratio |`);
   console.log("| --- | ---: | ---: | ---: | ---: |");
   for (const [name, us] of Object.entries(few.after)) {
@@ -152,7 +154,8 @@ try {
       `| ${name} | ${[us, ...large].map((value) => (value ? format(value) : "")).join(" | ")} | ${ratio.toFixed(2)} |`,
     );
   }
-  console.log(`| longest call, ms | ${format(few.longestMs)} | | ${format(many.longestMs)} | |\n`);
+  console.log(`| longest of these calls, ms | ${format(few.longestMs)} | | ${format(many.longestMs)} | |\n`);
+  console.log(`The first count builds an index in short calls, which took ${format(many.firstCountMs)} ms in all.\n`);
   const waits = await quietWaits();
   console.log(
     `Beside ${format(MANY)} jobs of 5 ms in one lane, another lane's job started ${format(median(waits))} ms after its add`,
