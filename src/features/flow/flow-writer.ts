@@ -99,6 +99,8 @@ export class FlowWriter {
   #carrier: TraceCarrier | undefined;
   /** A reply was lost, so existing jobs may be our own. */
   #mayBeStored: boolean;
+  /** A flow of several calls has passed its checks. */
+  #hasBegun = false;
 
   constructor(options: FlowWriterOptions) {
     this.#options = options;
@@ -128,6 +130,11 @@ export class FlowWriter {
     return this.#outcomes;
   }
 
+  /** Whether {@link FlowWriter.write} failed at a backlog cap before any part of the flow could be stored. */
+  isRejectedWhole(error: unknown): boolean {
+    return isEchoMQError(error, "backlog_full") && !this.#hasBegun && !this.#mayBeStored;
+  }
+
   /** A repeated flow skips the jobs that it finds stored, so no add has confirmed their durability. */
   async #confirmFound({ items }: FlowPlan): Promise<void> {
     if (!this.#mayBeStored && items.every((item) => this.#outcomes.get(item) === ADDED)) return;
@@ -148,6 +155,7 @@ export class FlowWriter {
       if (isDone) return;
     }
     if (this.#options.isRootStored === true) this.#markStored(plan.root);
+    this.#hasBegun = plan.items.length > 1;
     await this.#writeLevels(plan.items);
   }
 

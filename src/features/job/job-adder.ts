@@ -356,7 +356,8 @@ function bulkFailure(
 ): unknown {
   if (!isEchoMQError(reason)) return reason;
   const [index = 0] = failed;
-  return new EchoMQError(reason.code, `Item ${index} of addBulk failed: ${reason.message}`, {
+  const tally = `${ids.length - failed.length} of ${ids.length} items succeeded; details.failed lists the others`;
+  return new EchoMQError(reason.code, `Item ${index} of addBulk failed: ${reason.message} (${tally})`, {
     cause: reason,
     details: { ...reason.details, index, ids, failed },
   });

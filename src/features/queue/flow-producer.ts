@@ -186,10 +186,11 @@ export class FlowProducerCore<Queues = AnyQueues> implements AsyncDisposable {
 
   /**
    * Validates all trees, adds them and returns them in order. Not atomic: trees are sent in groups of 16, and a failure
-   * stops later groups.
+   * other than `backlog_full` stops later groups.
    *
    * @throws EchoMQError `invalid_bulk` with `details.index` and `cause`, and what
-   *   {@link FlowProducerCore.add} throws, with `details.index`.
+   *   {@link FlowProducerCore.add} throws, with `details.index`. `details.failed` lists every tree that failed or was
+   *   not sent.
    */
   async addBulk(flows: readonly FlowJob<Queues>[]): Promise<AddedFlow[]> {
     if (!Array.isArray(flows)) throw new EchoMQError("invalid_option", "addBulk takes an array of flows");
@@ -198,17 +199,7 @@ export class FlowProducerCore<Queues = AnyQueues> implements AsyncDisposable {
       for (const [index, flow] of (flows as readonly unknown[]).entries()) {
         plans.push(await this.#planOf(flow, index));
       }
-      const added: AddedFlow[] = [];
-      for (let at = 0; at < plans.length; at += FLOWS_AT_ONCE) {
-        const slice = plans.slice(at, at + FLOWS_AT_ONCE);
-        const writes = await Promise.allSettled(slice.map((plan, of) => this.#write(plan, flows[at + of], retryUntil)));
-        for (const [of, written] of writes.entries()) {
-          if (written.status === "rejected") throw atIndex(written.reason, at + of);
-          const plan = slice[of];
-          if (plan !== undefined) added.push(this.#addedFlow(plan.root, written.value));
-        }
-      }
-      return added;
+      return await this.#writeAll(plans, flows, retryUntil);
     });
   }
 
@@ -393,6 +384,29 @@ export class FlowProducerCore<Queues = AnyQueues> implements AsyncDisposable {
     }
   }
 
+  async #writeAll(plans: readonly FlowPlan[], flows: readonly unknown[], retryUntil: number): Promise<AddedFlow[]> {
+    const added: AddedFlow[] = [];
+    const failures: FlowFailure[] = [];
+    let stop: FlowFailure | undefined;
+    let sent = 0;
+    // One tenant's full lane must not hold back the flows of others.
+    for (; sent < plans.length && stop === undefined; sent += FLOWS_AT_ONCE) {
+      const writes = await Promise.allSettled(
+        plans
+          .slice(sent, sent + FLOWS_AT_ONCE)
+          .map(async (plan, of) => this.#addedFlow(plan.root, await this.#write(plan, flows[sent + of], retryUntil))),
+      );
+      for (const [of, written] of writes.entries()) {
+        if (written.status === "fulfilled") added.push(written.value);
+        else failures.push({ index: sent + of, error: written.reason });
+      }
+      stop = failures.find(({ error }) => !isEchoMQError(error, "backlog_full"));
+    }
+    const reported = stop ?? failures[0];
+    if (reported === undefined) return added;
+    throw bulkFailure(reported, [...failures.map(({ index }) => index), ...[...plans.keys()].slice(sent)]);
+  }
+
   async #write(plan: FlowPlan, literal: unknown, retryUntil: number): Promise<WrittenFlow> {
     if (plan.items.some(({ parents }) => parents.length > 1)) {
       assertOwnWire(this.#lease.engine, "Jobs with multiple parents");
@@ -403,13 +417,14 @@ export class FlowProducerCore<Queues = AnyQueues> implements AsyncDisposable {
     const idOf = (item: FlowItem) => (item.parents.length === 0 ? ids.jobId(item) : ids.knownId(item));
     for (const { queue } of plan.items) this.#names.note(queue);
     const { engine } = this.#lease;
+    const onAdded = (jobs: readonly AddedFlowJob[]) => this.onFlowAdded(jobs);
+    const means = { engine, jobs: this.#jobs, flows: this.#flows, telemetry: this.#telemetry, onAdded };
+    const writer = new FlowWriter({ ...means, ids, isResumed: resumableFlows.has(literal as object), retryUntil });
     try {
-      const onAdded = (jobs: readonly AddedFlowJob[]) => this.onFlowAdded(jobs);
-      const means = { engine, jobs: this.#jobs, flows: this.#flows, telemetry: this.#telemetry, onAdded };
-      const isResumed = resumableFlows.has(literal as object);
-      return { ids, outcomes: await new FlowWriter({ ...means, ids, isResumed, retryUntil }).write(plan) };
+      return { ids, outcomes: await writer.write(plan) };
     } catch (error) {
-      throw isEchoMQError(error) ? resumable(error, withIds(literal, plan, idOf)) : error;
+      if (!isEchoMQError(error)) throw error;
+      throw writer.isRejectedWhole(error) ? notStored(error, literal) : resumable(error, withIds(literal, plan, idOf));
     }
   }
 
@@ -455,6 +470,11 @@ export class FlowProducerCore<Queues = AnyQueues> implements AsyncDisposable {
   }
 }
 
+interface FlowFailure {
+  readonly index: number;
+  readonly error: unknown;
+}
+
 interface WrittenFlow {
   readonly ids: FlowIds;
   readonly outcomes: ReadonlyMap<FlowItem, WriteOutcome>;
@@ -476,6 +496,14 @@ function resumable(error: EchoMQError, flow: unknown): EchoMQError {
   });
 }
 
+function notStored(error: EchoMQError, flow: unknown): EchoMQError {
+  const { code, message, details } = error;
+  return new EchoMQError(code, `${message}; no job of the flow was stored`, {
+    cause: error,
+    details: { ...details, flow },
+  });
+}
+
 function badItem(cause: unknown, index: number): EchoMQError {
   const why = cause instanceof Error ? cause.message : quote(cause);
   return new EchoMQError("invalid_bulk", `Flow ${index} is invalid, so nothing was stored: ${why}`, {
@@ -484,8 +512,8 @@ function badItem(cause: unknown, index: number): EchoMQError {
   });
 }
 
-function atIndex(error: unknown, index: number): unknown {
+function bulkFailure({ error, index }: FlowFailure, failed: readonly number[]): unknown {
   if (!isEchoMQError(error)) return error;
   const { code, message, details } = error;
-  return new EchoMQError(code, `Flow ${index}: ${message}`, { cause: error, details: { ...details, index } });
+  return new EchoMQError(code, `Flow ${index}: ${message}`, { cause: error, details: { ...details, index, failed } });
 }

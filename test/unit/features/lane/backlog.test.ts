@@ -1,5 +1,7 @@
+import { Queue as BullQueue } from "bullmq";
 import { expect, it } from "vitest";
 import { FlowProducerCore } from "../../../../src/features/queue/flow-producer.ts";
+import { createBackend } from "../../../../src/integrations/bullmq/index.ts";
 import { QUEUE } from "../worker/worker-world.ts";
 import { tenantWorld } from "./tenant-world.ts";
 
@@ -19,7 +21,8 @@ it("rejects only the adds of a full lane, also among concurrent adds, and report
 it("stores the items of a bulk that fit, and lists the others", async () => {
   const { queue } = await tenantWorld({ lanes: { maxWaiting: 2 } });
   const items = ["a", "a", "a", "b", "a"].map((lane) => ({ name: "job", data: 1, opts: { lane } }));
-  await expect(queue.addBulk(items)).rejects.toMatchObject({ ...FULL, details: { failed: [2, 4] } });
+  const message = expect.stringContaining("3 of 5 items succeeded");
+  await expect(queue.addBulk(items)).rejects.toMatchObject({ ...FULL, message, details: { failed: [2, 4] } });
   expect(await queue.count()).toBe(3);
 });
 
@@ -60,12 +63,34 @@ it.each([
     { ...job, opts: { lane: "a" } },
     { ...job, opts: { lane: "a", ...opts } },
   ];
-  await expect(flows.add({ ...job, children })).rejects.toMatchObject({ ...FULL, details: { lane: "a" } });
+  const message = expect.stringMatching(/; no job of the flow was stored$/);
+  await expect(flows.add({ ...job, children })).rejects.toMatchObject({ ...FULL, message, details: { lane: "a" } });
   expect(await world.engine.store.command(["KEYS", "*:job:*"])).toEqual([]);
   await world.queue.lane("a").maxWaiting(2);
   await flows.add({ ...job, children });
   expect(await world.queue.lane("a").depth()).toBe(2);
   await flows.close();
+});
+
+it("adds the flows of a bulk that fit, also after a rejected one, and lists the others", async () => {
+  const world = await tenantWorld({ lanes: { maxWaiting: 1 } });
+  const flows = new FlowProducerCore({ engine: world.engine.store, release: async () => {} }, { logger: world.logger });
+  const job = { name: "job", queueName: QUEUE, data: 1 };
+  const lanes = ["a", "a", ...Array.from({ length: 20 }, (_, at) => `other-${at}`), "a"];
+  const bulk = flows.addBulk(lanes.map((lane) => ({ ...job, children: [{ ...job, opts: { lane } }] })));
+  await expect(bulk).rejects.toMatchObject({ ...FULL, details: { index: 1, failed: [1, 22] } });
+  expect(await world.queue.lane("other-19").depth()).toBe(1);
+  await flows.close();
+});
+
+it("lets the BullMQ backend add beyond the cap", async () => {
+  const world = await tenantWorld({ maxWaiting: 1 });
+  const bull = new BullQueue(QUEUE, { connection: {} }, createBackend({ connection: world.engine.store }));
+  await bull.addBulk([1, 2].map((data) => ({ name: "job", data })));
+  await bull.add("job", 3);
+  expect(await bull.getWaitingCount()).toBe(3);
+  await expect(world.queue.add("job", 4)).rejects.toMatchObject(FULL);
+  await bull.close();
 });
 
 it("lets a running job add its children at the cap", async () => {
