@@ -106,7 +106,7 @@ function stepWords({ completed, waiting }: Extract<Reason, { kind: "steps" }>): 
     }[kind];
     return `Step ${quote(name)} ${action}${dueAt === undefined ? "" : ` until ${isoOf(dueAt)}`}.`;
   });
-  return [`It has completed ${countOf(completed, "step")}.`, ...sentences].join(" ");
+  return [`It has completed ${completed === 1 ? "1 step" : `${completed} steps`}.`, ...sentences].join(" ");
 }
 
 function delayWords({ dueAt, inMs, lastError }: Extract<Reason, { kind: "delayed" }>): string {
