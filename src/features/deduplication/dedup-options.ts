@@ -39,7 +39,7 @@ export interface DeduplicationOptions {
   /**
    * `exclusive` (default): one job, waiting or running. `short`: one waits, any number run. `singleton`: any number
    * wait and one runs, in ID order, using a lane named after the ID with a default limit of 1. `stately`: one waits,
-   * one runs.
+   * one runs. That lane inherits no lane defaults, so the ID must not be the name of a tenant's lane.
    */
   readonly policy?: DedupPolicy;
 }
