@@ -21,6 +21,8 @@ import { removeCommand } from "./job/remove.ts";
 import { resultCommand } from "./job/result.ts";
 import { retryCommand } from "./job/retry.ts";
 import { searchCommand } from "./job/search.ts";
+import { sendCommand } from "./job/send.ts";
+import { stepsCommand } from "./job/steps.ts";
 import { metricsCommand } from "./metrics/metrics.ts";
 import { migrateCommand } from "./migrate/migrate.ts";
 import { packageVersion } from "./package-root.ts";
@@ -74,6 +76,7 @@ const COMMANDS: readonly (readonly [heading: string, makers: readonly CommandMak
       searchCommand,
       deadCommand,
       jobCommand,
+      stepsCommand,
       flowCommand,
       explainCommand,
       workersCommand,
@@ -84,7 +87,7 @@ const COMMANDS: readonly (readonly [heading: string, makers: readonly CommandMak
       repeatCommand,
     ],
   ],
-  ["Change a job:", [retryCommand, promoteCommand, delayCommand, priorityCommand, cancelCommand, removeCommand]],
+  ["Change a job:", [retryCommand, sendCommand, promoteCommand, delayCommand, priorityCommand, cancelCommand, removeCommand]],
   [
     "Change a queue or a lane:",
     [

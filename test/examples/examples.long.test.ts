@@ -21,6 +21,15 @@ const OUTPUT: Readonly<Record<string, readonly string[]>> = {
     "kept: broken, ok",
   ],
   "flow.mjs": ["stored: 3 children", "page of 3 rows", "page of 4 rows", "without Error: july.csv is not there"],
+  "steps.mjs": [
+    "charging the card, attempt 1",
+    "charging the card, attempt 2",
+    "charge: completed",
+    "cool-off: completed",
+    "review: waiting",
+    "approval: sent, then duplicate",
+    "shipped a lamp, approved by ada",
+  ],
   "encrypted-payloads.mjs": [
     "stored: unreadable by others",
     "with one key, paid to DE",

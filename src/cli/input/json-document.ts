@@ -4,9 +4,11 @@ import { PAYLOAD_BYTES_MAX_DEFAULT } from "../../core/support/defaults.ts";
 import { exceededJsonLimit } from "../../core/support/json-limits.ts";
 import { causeText } from "../../protocol/cause-text.ts";
 import { CliError } from "../cli-error.ts";
+import type { Host } from "../host.ts";
 import { printable } from "../terminal/printable.ts";
 import { exceededHeap } from "./heap-limit.ts";
 import { tooLong } from "./job-record.ts";
+import { textChunks } from "./text-input.ts";
 
 /** Common causes of a syntax error that the parser's message does not explain. */
 const MISTAKES: readonly (readonly [RegExp, string])[] = [
@@ -25,8 +27,13 @@ const MISTAKES: readonly (readonly [RegExp, string])[] = [
   [/^'|^{\s*['A-Za-z]/, "keys and strings need double quotes. If your shell removes them, pass the JSON on stdin"],
 ];
 
+/** Parses a command's JSON argument, or stdin if that is `-`. Throws CliError `bad_json`, naming `what`. */
+export async function readJsonArgument(text: string, what: string, host: Host): Promise<unknown> {
+  return text === "-" ? await readJsonDocument(textChunks("-", host)) : parseJson(Buffer.from(text), what, "bad_json");
+}
+
 /** One JSON document from a whole stream, such as a payload that is piped in. Throws CliError `bad_json`. */
-export async function readJsonDocument(chunks: AsyncIterable<Uint8Array>): Promise<unknown> {
+async function readJsonDocument(chunks: AsyncIterable<Uint8Array>): Promise<unknown> {
   const parts: Uint8Array[] = [];
   let length = 0;
   for await (const chunk of chunks) {

@@ -22,8 +22,7 @@ import {
   writeJson,
 } from "../connection/server-command.ts";
 import { type Host, paint } from "../host.ts";
-import { parseJson, readJsonDocument } from "../input/json-document.ts";
-import { textChunks } from "../input/text-input.ts";
+import { readJsonArgument } from "../input/json-document.ts";
 import { addFile } from "./add-file.ts";
 import { FILE_OPTIONS, type FileFlags, fileOptions } from "./file-options.ts";
 import { printResult, resultReport } from "./result.ts";
@@ -154,9 +153,7 @@ function addedText({ id, outcome, existing }: AddedJob, { out }: Host): string {
 }
 
 async function payloadOf(data: string | undefined, host: Host): Promise<unknown> {
-  if (data === undefined) return {};
-  if (data === "-") return await readJsonDocument(textChunks("-", host));
-  return parseJson(Buffer.from(data), "the payload", "bad_json");
+  return data === undefined ? {} : await readJsonArgument(data, "the payload", host);
 }
 
 /** Converts flags to job options, omitting unset ones. */

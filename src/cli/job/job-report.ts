@@ -52,6 +52,8 @@ export interface JobReport {
   readonly fields?: Readonly<Record<string, string>>;
 }
 
+type PayloadReport = Pick<JobReport, "data" | "dataText" | "payloadBase64">;
+
 /** Job hash fields that {@link StoredJob} reads. */
 const READ_FIELDS: ReadonlySet<string> = new Set(
   "state attempts payload name priority group opts owner last_error progress stalled deferred finished_at result dedup alias parent parent_queue".split(
@@ -102,7 +104,8 @@ function resultReport(job: StoredJob, row?: ReadonlyMap<string, Bytes>): Pick<Jo
   }
 }
 
-function payloadReport(payload: Uint8Array): Pick<JobReport, "data" | "dataText" | "payloadBase64"> {
+/** Reports stored bytes as JSON, or else as base64. */
+export function payloadReport(payload: Uint8Array): PayloadReport {
   try {
     const text = new TextDecoder("utf-8", { fatal: true }).decode(payload);
     return { data: JSON.parse(text), ...(exceededJsonLimit(payload) === undefined ? {} : { dataText: text }) };
@@ -162,7 +165,8 @@ function parentText({ parent }: JobReport): string | undefined {
   return parent.queueName === undefined ? parent.id : `${parent.id} of ${parent.queueName}`;
 }
 
-function dataText(report: JobReport): string {
+/** Formats a payload for one line. */
+export function dataText(report: PayloadReport): string {
   if (report.payloadBase64 === undefined) return report.dataText ?? JSON.stringify(report.data);
   const payload = Buffer.from(report.payloadBase64, "base64");
   try {

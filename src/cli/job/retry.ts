@@ -2,7 +2,7 @@
  * `echomq retry`: requeues dead jobs and resets their retry counts, in interruptible batches.
  */
 
-import type { Command } from "commander";
+import { type Command, Option } from "commander";
 import type { RetryFlowOptions } from "../../features/job/job-arguments.ts";
 import { CliError } from "../cli-error.ts";
 import type { CommandContext } from "../command-context.ts";
@@ -33,6 +33,7 @@ const RETRY: ServerCommandSpec = {
 interface RetryOptions extends ServerOptions {
   readonly all?: boolean;
   readonly flow?: boolean;
+  readonly fromStep?: string;
   readonly skipFailedChildren?: boolean;
 }
 
@@ -50,6 +51,9 @@ export function retryCommand(context: CommandContext): Command {
     .argument("[id]", "job ID or custom jobId")
     .option("--all", "retry all dead jobs in batches; Ctrl-C stops after the current batch")
     .option("--flow", "retry the whole flow that contains the job, including its dead parents")
+    .addOption(
+      new Option("--from-step <name>", "rerun this step and the later ones (default: the failed step)").conflicts(["all", "flow"]),
+    )
     .option(
       "--skip-failed-children",
       "run a parent without required children that are gone, or dead if it is the only job retried",
@@ -64,7 +68,7 @@ export function retryCommand(context: CommandContext): Command {
       if (options.all === true) throw new CliError("usage", "specify an ID or --all, not both");
       if (options.flow === true) return await retryFlow(call, id, how);
       const meanings = { ...MEANINGS, not_completed: MEANINGS.not_dead };
-      await reportOutcome(call, { id, act: (core) => core.retry(id, how), meanings });
+      await reportOutcome(call, { id, act: (core) => core.retry(id, { ...how, fromStep: options.fromStep }), meanings });
     });
 }
 

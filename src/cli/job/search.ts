@@ -21,7 +21,7 @@ import {
   writeJson,
 } from "../connection/server-command.ts";
 import { EXIT } from "../exit-codes.ts";
-import { type RemovalOptions, runRemoval } from "../queue/removal.ts";
+import { type RemovalOptions, runRemoval, SUSPENDED_OPTION } from "../queue/removal.ts";
 import { DRY_RUN_OPTION, YES_OPTION } from "../terminal/confirm.ts";
 import { cut, jobCount, printable, shellWord } from "../terminal/printable.ts";
 import { inSlices } from "../terminal/sliced-work.ts";
@@ -79,11 +79,13 @@ export function searchCommand(context: CommandContext): Command {
     .addOption(new Option("--retry", "requeue matching dead jobs").conflicts([...paging, "promote", "remove"]))
     .addOption(new Option("--promote", "make matching scheduled jobs ready").conflicts([...paging, "remove"]))
     .addOption(new Option("--remove", "remove matching jobs of a state, after confirmation").conflicts(paging))
+    .option(SUSPENDED_OPTION[0], `with --promote or --remove, ${SUSPENDED_OPTION[1]}`)
     .option(DRY_RUN_OPTION[0], "count the jobs that would change")
     .option(...YES_OPTION)
     .action(async (queue: string, named: ListedState | undefined, flags: Flags) => {
       const state = named === undefined ? flags.state : chosenState(named, flags.state, LISTED_STATES);
       const call = { context, spec: SEARCH, queue, options: { ...flags, state } };
+      if (flags.suspended === true && flags.promote !== true && flags.remove !== true) throw new CliError("usage", "--suspended requires --promote or --remove");
       if (flags.remove === true) await removeMatches({ ...call, spec: CHANGE });
       else if (flags.retry === true || flags.promote === true) await requeueMatches(call);
       else await listMatches(call);
@@ -129,14 +131,14 @@ function summaryLine({ id, state, name, lane, error, createdAt, finishedAt }: Jo
 
 async function requeueMatches(call: SearchCall): Promise<void> {
   const { context, queue, options } = call;
-  const { limit, dryRun = false } = options;
+  const { limit, suspended, dryRun = false } = options;
   const [method, word] =
     options.retry === true ? (["retryJobs", "retried"] as const) : (["promoteJobs", "promoted"] as const);
   const { done, isInterrupted } = await withQueue({ ...call, spec: dryRun ? SEARCH : CHANGE }, async (core, engine) => {
     const filter = await filterOf(options, engine);
-    const total = await core[method](filter, { limit, dryRun: true });
+    const total = await core[method](filter, { limit, suspended, dryRun: true });
     if (dryRun) return { done: total, isInterrupted: false };
-    return await inSlices(call, { total, work: (onProgress) => core[method](filter, { limit, onProgress }) });
+    return await inSlices(call, { total, work: (onProgress) => core[method](filter, { limit, suspended, onProgress }) });
   });
   const text = `${isInterrupted ? "interrupted: " : ""}${jobCount(done, "matching")} ${dryRun ? "would be " : ""}${word}`;
   if (options.json === true) writeJson(context.host, { queue, [dryRun ? "found" : word]: done, isInterrupted });
@@ -146,7 +148,7 @@ async function requeueMatches(call: SearchCall): Promise<void> {
 
 async function removeMatches(call: SearchCall): Promise<void> {
   const { options, queue } = call;
-  const { state, limit } = options;
+  const { state, limit, suspended } = options;
   if (state === undefined) throw new CliError("usage", "--remove needs a state, such as dead");
   let filter: JobFilter = {};
   await runRemoval(call, {
@@ -154,10 +156,10 @@ async function removeMatches(call: SearchCall): Promise<void> {
     wish: { state },
     look: async (core, engine) => {
       filter = await filterOf(options, engine);
-      const total = await core.removeJobs(filter, { limit, dryRun: true });
+      const total = await core.removeJobs(filter, { limit, suspended, dryRun: true });
       return { total, text: `${jobCount(total, `matching ${state}`)} of ${printable(queue)}` };
     },
-    remove: (core, { total }, onProgress) => core.removeJobs(filter, { limit: total, onProgress }),
+    remove: (core, { total }, onProgress) => core.removeJobs(filter, { limit: total, suspended, onProgress }),
     successText: (removed) => `removed ${jobCount(removed, state)}`,
   });
 }

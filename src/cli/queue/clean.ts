@@ -5,11 +5,12 @@ import { CLEANED_STATES, type CleanedState } from "../../features/command/operat
 import { durationOption, durationText } from "../argument/duration-option.ts";
 import { addStateChoice, chosenState } from "../argument/state-choice.ts";
 import { wholeNumber } from "../argument/whole-number.ts";
+import { CliError } from "../cli-error.ts";
 import type { CommandContext } from "../command-context.ts";
 import { type ServerCommandSpec, serverCommand } from "../connection/server-command.ts";
 import { DRY_RUN_OPTION, YES_OPTION } from "../terminal/confirm.ts";
 import { jobCount, printable } from "../terminal/printable.ts";
-import { type Removal, type RemovalOptions, runRemoval } from "./removal.ts";
+import { type Removal, type RemovalOptions, runRemoval, SUSPENDED_OPTION } from "./removal.ts";
 
 const CLEAN: ServerCommandSpec = {
   name: "clean",
@@ -46,10 +47,12 @@ export function cleanCommand(context: CommandContext): Command {
       wholeNumber({ min: 1, max: LIMIT_MAX }),
     )
     .option("--lane <name>", "only pending jobs in this lane (default: jobs without a lane)")
+    .option(...SUSPENDED_OPTION)
     .option(...DRY_RUN_OPTION)
     .option(...YES_OPTION)
     .action(async (queue: string, named: CleanedState | undefined, options: CleanCommandOptions) => {
       const state = chosenState(named, options.state, CLEANED_STATES);
+      if (options.suspended === true && state !== "scheduled") throw new CliError("usage", "--suspended applies only to the state scheduled");
       await runRemoval({ context, spec: CLEAN, options, queue }, removalOf({ queue, state, options }));
     });
 }
@@ -61,8 +64,8 @@ interface CleanWish {
 }
 
 function removalOf({ queue, state, options }: CleanWish): Removal {
-  const { olderThan = 0, limit, lane } = options;
-  const wish = { state, olderThan, ...(limit === undefined ? {} : { limit }), ...(lane === undefined ? {} : { lane }) };
+  const { olderThan = 0, limit, lane, suspended = false } = options;
+  const wish = { state, olderThan, suspended, ...(limit === undefined ? {} : { limit }), ...(lane === undefined ? {} : { lane }) };
   const place = lane === undefined ? "" : ` in lane ${printable(lane)}`;
   const age = olderThan === 0 ? "" : ` of at least ${durationText(olderThan)}`;
   return {

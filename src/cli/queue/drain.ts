@@ -4,12 +4,13 @@
 
 import type { Command } from "commander";
 import type { QueueCore } from "../../features/queue/queue.ts";
+import { countSuspended } from "../../features/steps/suspended-jobs.ts";
 import { CliError } from "../cli-error.ts";
 import type { CommandContext } from "../command-context.ts";
 import { type QueueCall, type ServerCommandSpec, serverCommand } from "../connection/server-command.ts";
 import { DRY_RUN_OPTION, YES_OPTION } from "../terminal/confirm.ts";
 import { jobCount, printable } from "../terminal/printable.ts";
-import { type Doomed, type Removal, type RemovalOptions, runRemoval } from "./removal.ts";
+import { type Doomed, type Removal, type RemovalOptions, runRemoval, SUSPENDED_OPTION } from "./removal.ts";
 
 const DRAIN: ServerCommandSpec = {
   name: "drain",
@@ -34,12 +35,14 @@ export function drainCommand(context: CommandContext): Command {
     .argument("<queue>", "queue name")
     .option("--lanes", "include jobs in lanes")
     .option("--schedule", "include delayed jobs and jobs waiting to retry")
+    .option(SUSPENDED_OPTION[0], `with --schedule, ${SUSPENDED_OPTION[1]}`)
     .option("--lane <name>", "only jobs waiting in this lane")
     .option(...DRY_RUN_OPTION)
     .option(...YES_OPTION)
     .action(async (queue: string, options: DrainCommandOptions) => {
       const call = { context, spec: DRAIN, options, queue };
       const { lane } = options;
+      if (options.suspended === true && options.schedule !== true) throw new CliError("usage", "--suspended requires --schedule");
       if (lane === undefined) return await runRemoval(call, queueRemoval(call, options));
       if (options.lanes === true || options.schedule === true) {
         throw new CliError("usage", "--lane cannot be used with --lanes or --schedule");
@@ -49,16 +52,18 @@ export function drainCommand(context: CommandContext): Command {
 }
 
 function queueRemoval({ queue }: QueueCall, options: DrainCommandOptions): Removal {
-  const { lanes = false, schedule = false } = options;
+  const { lanes = false, schedule = false, suspended = false } = options;
   return {
     options,
     wish: { lanes, schedule },
-    look: async (core) => {
+    look: async (core, engine) => {
       const counts = await core.getJobCounts("pending", "lanes", "schedule");
+      const kept = schedule && !suspended ? Math.min(counts.schedule, await countSuspended(engine, queue)) : 0;
       const parts = [
         { count: counts.pending, kind: "pending", goes: true },
         { count: counts.lanes, kind: "in lanes", goes: lanes },
-        { count: counts.schedule, kind: "scheduled", goes: schedule },
+        { count: counts.schedule - kept, kind: "scheduled", goes: schedule },
+        { count: kept, kind: "suspended", goes: false },
       ];
       const going = parts.filter(({ goes }) => goes);
       const stays = parts.filter(({ count, goes }) => !goes && count > 0);
@@ -70,7 +75,7 @@ function queueRemoval({ queue }: QueueCall, options: DrainCommandOptions): Remov
         ...(stays.length === 0 ? {} : { stays: `${stays.map(partText).join(" and ")} stay` }),
       };
     },
-    remove: async (core, _doomed, onProgress) => await core.drain({ lanes, scheduled: schedule, onProgress }),
+    remove: async (core, _doomed, onProgress) => await core.drain({ lanes, scheduled: schedule, suspended, onProgress }),
     successText: (removed) => `removed ${jobCount(removed)}`,
   };
 }

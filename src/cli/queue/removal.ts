@@ -10,10 +10,14 @@ import { paint } from "../host.ts";
 import { assertCanConfirm, isConfirmed } from "../terminal/confirm.ts";
 import { inSlices } from "../terminal/sliced-work.ts";
 
+/** The option that lets a bulk action on scheduled jobs include workflows in progress. */
+export const SUSPENDED_OPTION = ["--suspended", "include scheduled jobs that sleep or wait at a step"] as const;
+
 /** Options shared by removal commands. */
 export interface RemovalOptions extends ServerOptions {
   readonly yes?: boolean;
   readonly dryRun?: boolean;
+  readonly suspended?: boolean;
 }
 
 /** A preview of a removal. */

@@ -1,0 +1,44 @@
+/**
+ * A workflow with durable steps.
+ *
+ * An order is charged, waits for approval and is shipped by a child job. Its worker is replaced while it waits. The new
+ * worker replays the handler, but does not charge the card again.
+ *
+ *   node examples/steps.mjs
+ */
+
+import { setTimeout } from "node:timers/promises";
+import { Queue, Worker } from "echomq";
+
+function charge({ attempt }) {
+  console.log(`charging the card, attempt ${attempt}`);
+  if (attempt === 1) throw new Error("the bank is busy");
+  return { payment: "pay-1" };
+}
+
+async function fulfil(job, { step }) {
+  const { payment } = await step.run("charge", charge, { attempts: 3, backoff: "10ms" });
+  await step.sleep("cool-off", "50ms");
+  const reply = await step.wait("review", { for: ["approve", "reject"], timeout: "3d" });
+  if (reply?.name !== "approve") return step.run("refund", () => `refunded ${payment}`);
+  const parcel = await step.call("ship", { queueName: "warehouse", name: "ship", data: job.data });
+  return `${parcel}, approved by ${reply.data.by}`;
+}
+
+const orders = new Queue("orders");
+const warehouse = new Worker("warehouse", (job) => `shipped a ${job.data.item}`);
+const oldWorker = new Worker("orders", fulfil);
+const order = await orders.add("order", { item: "lamp" }, { jobId: "order-4711", keepResult: "1m" });
+
+while ((await orders.getSteps(order.id)).length < 3) await setTimeout(10);
+await oldWorker.close();
+for (const { name, state } of await orders.getSteps(order.id)) console.log(`${name}: ${state}`);
+
+// The key makes a double click harmless.
+const approve = () => orders.send("order-4711", "approve", { by: "ada" }, { key: "click-1" });
+console.log(`approval: ${await approve()}, then ${await approve()}`);
+
+const newWorker = new Worker("orders", fulfil);
+console.log(await order.result());
+
+await Promise.all([newWorker.close(), warehouse.close(), orders.close()]);

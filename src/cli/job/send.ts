@@ -1,0 +1,48 @@
+/** `echomq send`: sends a message to a job's `step.wait`. */
+
+import type { Command } from "commander";
+import type { CommandContext } from "../command-context.ts";
+import { type ServerCommandSpec, type ServerOptions, serverCommand } from "../connection/server-command.ts";
+import { readJsonArgument } from "../input/json-document.ts";
+import { GONE, reportOutcome } from "./outcome.ts";
+
+const SEND: ServerCommandSpec = {
+  name: "send",
+  summary: "send a message to a job",
+  description:
+    "Send a message to a job's step.wait. It is kept until a wait takes it. The data is stored as plain JSON, " +
+    "which a worker that requires encryption rejects.",
+  example: `send orders order-4711 approve '{"by":"ada"}' --key click-1`,
+  memory: "blind",
+  isReadonly: false,
+};
+
+const MEANINGS = {
+  sent: { isGood: true, text: "has the message" },
+  duplicate: { isGood: true, text: "already had a message with this key, so nothing was changed" },
+  finished: { isGood: false, text: "is completed or dead, so the message was not sent" },
+  gone: GONE,
+};
+
+type Arguments = [queue: string, id: string, name: string, data: string | undefined, options: SendOptions];
+
+interface SendOptions extends ServerOptions {
+  readonly key?: string;
+}
+
+/** Creates the `echomq send` command. */
+export function sendCommand(context: CommandContext): Command {
+  return serverCommand(SEND)
+    .argument("<queue>", "queue name")
+    .argument("<id>", "job ID or custom jobId")
+    .argument("<name>", "message name")
+    .argument("[data]", "JSON data, or - for stdin (default: none)")
+    .option("--key <text>", "identifies the message, so that sending it again has no effect")
+    .action(async (...[queue, id, name, text, options]: Arguments) => {
+      const data = text === undefined ? undefined : await readJsonArgument(text, "the data", context.host);
+      await reportOutcome(
+        { context, spec: SEND, options, queue },
+        { id, act: (core) => core.send(id, name, data, { key: options.key }), meanings: MEANINGS },
+      );
+    });
+}

@@ -1,0 +1,60 @@
+/** Formats steps as JSON or as lines. The CLI has no codecs, so results are shown like payloads in job-report.ts. */
+
+import type { StepInfo } from "../../features/steps/read-steps.ts";
+import { arrayOf, type Bytes } from "../../protocol/bytes.ts";
+import { quote } from "../../protocol/quote.ts";
+import { printable } from "../terminal/printable.ts";
+import { dataText, payloadReport } from "./job-report.ts";
+
+/** Longer names do not widen the column. */
+const NAME_COLUMNS_MAX = 24;
+
+/** A step as JSON. Like a payload, its result is in `result`, `resultText` or `resultBase64`. Times are Unix ms. */
+export interface StepReport extends Omit<StepInfo, "decodeError"> {
+  readonly resultText: string | undefined;
+  readonly resultBase64: string | undefined;
+}
+
+/** Builds the report of a step whose `result` has its stored bytes. */
+export function stepReport({ result: stored, decodeError: _, ...step }: StepInfo): StepReport {
+  const shown = stored === undefined ? {} : payloadReport(arrayOf(stored as Bytes));
+  return { ...step, result: shown.data, resultText: shown.dataText, resultBase64: shown.payloadBase64 };
+}
+
+/** Formats one line per step, and with `isFull` one more per failed attempt. */
+export function stepLines(steps: readonly StepReport[], { isFull }: { readonly isFull: boolean }): string[] {
+  const longest = steps.reduce((most, { name }) => Math.max(most, printable(name).length), 0);
+  const width = Math.min(longest, NAME_COLUMNS_MAX);
+  return steps.flatMap((step) => {
+    const head = [printable(step.name).padEnd(width), step.kind.padEnd(5), step.state.padEnd(9)];
+    const failures = (isFull ? step.failures : []).map(
+      ({ finishedAt, error }) => `  failed at ${timeText(finishedAt)}  ${error.name}: ${error.message}`,
+    );
+    return [[...head, ...detailsOf(step)].join("  ").trimEnd(), ...failures].map(printable);
+  });
+}
+
+function detailsOf(step: StepReport): string[] {
+  const { kind, state, dueAt, attempts, child, message } = step;
+  const error = state === "failed" || state === "waiting" ? step.failures.at(-1)?.error : undefined;
+  const details = [
+    child && `job ${child.id} of ${child.queueName}`,
+    state === "waiting" && step.for && `for ${step.for.map((name) => quote(name)).join(" or ")}`,
+    dueAt !== undefined && `${kind === "run" ? "retries at" : "until"} ${timeText(dueAt)}`,
+    (attempts > 1 || (error && kind === "run")) && `attempts ${attempts}`,
+    error && `${error.name}: ${error.message}`,
+    message !== undefined && `received ${quote(message)}`,
+    resultOf(step),
+  ];
+  return details.filter((detail) => typeof detail === "string");
+}
+
+function resultOf({ result, resultText, resultBase64 }: StepReport): string | undefined {
+  if (resultBase64 !== undefined) return dataText({ payloadBase64: resultBase64 });
+  return resultText ?? JSON.stringify(result);
+}
+
+/** A sleep may end after the last valid date. */
+function timeText(at: number): string {
+  return new Date(at).toJSON() ?? `${at} ms`;
+}

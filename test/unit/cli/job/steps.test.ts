@@ -1,0 +1,108 @@
+/** The commands for jobs with steps: steps, send, promote, retry --from-step and --suspended. */
+
+import { expect, it, onTestFinished, vi } from "vitest";
+import { WorkerCore } from "../../../../src/features/worker/worker.ts";
+import type { Handler, StepInfo, WorkerOptions } from "../../../../src/index.ts";
+import { until } from "../../../support/until.ts";
+import { setupStore } from "../store.ts";
+
+/** Runs the job `order` until it is suspended at, or has died at, the step `last`. */
+async function workflow(last: string, handler: Handler, options: WorkerOptions = {}) {
+  const store = setupStore();
+  const { engine, queue } = store;
+  const lease = { engine, release: () => Promise.resolve() };
+  const worker = new WorkerCore("mail", handler, lease, { removeOnComplete: false, ...options });
+  onTestFinished(() => worker.close());
+  const { id } = await queue.add("flow", {}, { jobId: "order" });
+  const hasLast = async () => ((await queue.getSteps(id)) as StepInfo[]).some(({ name }) => name === last);
+  await until(async () => (await hasLast()) && /scheduled|dead/.test(await queue.getState(id)));
+  return { ...store, worker, id };
+}
+
+const LATER = new Date("2200-01-01");
+
+it("steps shows results, failures and waits, with control characters escaped", async () => {
+  const { run, runJson, id } = await workflow("review", async (_, { step }) => {
+    const charge = vi.fn(() => ({ paid: 30 })).mockRejectedValueOnce(new Error("busy\u001b[2J"));
+    await step.run("charge", charge, { backoff: 0 });
+    await step.run("mail\u001b", () => Promise.reject(new TypeError("no\naddress")), { attempts: 1 }).catch(String);
+    await step.wait("review", { for: ["yes", "no"], timeout: LATER });
+  });
+  const { out } = await run(["steps", "mail", "order", "--full"]);
+  expect(out.replace(/failed at \S+/g, "failed at T").split("\n")).toEqual([
+    `${id}  scheduled`,
+    expect.stringMatching(/^ {2}charge +run {4}completed {2}attempts 2 {2}{"paid":30}$/),
+    expect.stringMatching(/^ {4}failed at T {2}Error: busy\\\w+\[2J$/),
+    expect.stringMatching(/^ {2}mail\\\w+ {2}run {4}failed +attempts 1 {2}TypeError: no\\\w+address$/),
+    expect.stringContaining("failed at T  TypeError"),
+    expect.stringMatching(/^ {2}review +wait {3}waiting +for "yes" or "no" {2}until 2200-01-01T00:00:00.000Z$/),
+    "",
+  ]);
+  expect((await runJson(["steps", "mail", id])).json).toMatchObject({
+    id,
+    state: "scheduled",
+    steps: [{ result: { paid: 30 } }, { state: "failed" }, { for: ["yes", "no"], dueAt: LATER.getTime() }],
+  });
+  expect(await runJson(["steps", "mail", "other"])).toMatchObject({ code: 1, json: { state: "absent" } });
+});
+
+it("steps shows the size of a result that needs a codec", async () => {
+  const codec = { name: "secret", encode: () => "hidden", decode: () => 1 };
+  const handler: Handler = (_, { step }) => step.run("a", () => 1).then(() => step.wait("b"));
+  const { run, runJson } = await workflow("b", handler, { codec });
+  expect((await run(["steps", "mail", "order"])).out).toContain("completed  17 bytes of binary data\n");
+  expect((await runJson(["steps", "mail", "order"])).json).toMatchObject({
+    steps: [{ resultBase64: expect.any(String) }, {}],
+  });
+});
+
+it("promote ends a sleep, and send delivers each message once", async () => {
+  const { run, runJson, queue, id } = await workflow("rest", async (_, { step }) => {
+    await step.sleep("rest", LATER);
+    return [await step.wait("a", { for: "go" }), await step.wait("b", { for: "go" })];
+  });
+  const send = ["send", "mail", "order", "go", '{"by":"ada"}', "--key", "k"];
+  expect(await run(send)).toEqual({ code: 0, out: "sent  order has the message\n", err: "" });
+  expect(await runJson(send)).toMatchObject({ code: 0, json: { outcome: "duplicate" } });
+  expect(await run(["send", "mail", "order", "go", "{by}"])).toMatchObject({ code: 2 });
+  await run(["send", "mail", id, "go"]);
+  await run(["promote", "mail", "order"]);
+  expect(await queue.result(id)).toEqual([{ name: "go", data: { by: "ada" } }, { name: "go" }]);
+  expect(await runJson(["send", "mail", id, "go"])).toMatchObject({ code: 1, json: { outcome: "finished" } });
+  expect(await runJson(["send", "mail", "other", "go"])).toMatchObject({ code: 1, json: { outcome: "gone" } });
+});
+
+it("retry --from-step reruns that step", async () => {
+  let runs = 0;
+  const { run, queue, id } = await workflow("check", async (_, { step }) => {
+    const count = await step.run("count", () => ++runs);
+    return await step.run("check", () => (count > 1 ? count : Promise.reject(new Error("low"))), { attempts: 1 });
+  });
+  const unknown = await run(["retry", "mail", "order", "--from-step", "cuont"]);
+  expect([unknown.code, unknown.err]).toEqual([2, expect.stringContaining('"cuont" is not a step')]);
+  expect((await run(["retry", "mail", "--all", "--from-step", "count"])).code).toBe(2);
+  expect((await run(["retry", "mail", "order", "--from-step", "count"])).code).toBe(0);
+  expect(await queue.result(id)).toBe(2);
+});
+
+it.each([
+  [["drain", "mail", "--schedule", "--yes"], { found: 1, removed: 1 }],
+  [["clean", "mail", "scheduled", "--yes"], { found: 1, removed: 1 }],
+  [["search", "mail", "scheduled", "--remove", "--yes"], { found: 1, removed: 1 }],
+  [["search", "mail", "--promote"], { promoted: 1 }],
+])("%j skips a suspended job without --suspended", async (args, json) => {
+  const { runJson, queue, worker, id } = await workflow("go", (_, { step }) => step.wait("go"));
+  await worker.close();
+  await queue.add("later", {}, { delay: "1d" });
+  expect([(await runJson(args)).json, await queue.getState(id)]).toMatchObject([json, "scheduled"]);
+  expect((await runJson([...args, "--suspended"])).json).toMatchObject(json);
+  expect(await queue.getState(id)).not.toBe("scheduled");
+});
+
+it("drain says that suspended jobs stay, and --suspended is rejected where it has no effect", async () => {
+  const { run } = await workflow("go", (_, { step }) => step.wait("go"));
+  expect((await run(["drain", "mail", "--schedule", "--yes"])).out).toBe("nothing to remove; 1 suspended stay\n");
+  for (const args of [["drain", "mail"], ["clean", "mail", "dead"], ["search", "mail"]]) {
+    expect(await run([...args, "--suspended"])).toMatchObject({ code: 2, err: expect.stringContaining("--suspended") });
+  }
+});
