@@ -5,7 +5,7 @@ from typing import Any
 
 from hatchling.builders.hooks.plugin.interface import BuildHookInterface
 
-FOLDERS = ("lua/job", "lua/flow", "spec/job", "spec/flow")
+FOLDERS = ("lua/job", "lua/flow", "lua/steps", "spec/job", "spec/flow", "spec/steps")
 
 
 class ProtocolFiles(BuildHookInterface):

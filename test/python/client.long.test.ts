@@ -8,7 +8,7 @@ import { promisify } from "node:util";
 import { beforeAll, describe, expect, it, type TestContext, vi } from "vitest";
 import ids from "../../spec/ids.json" with { type: "json" };
 import { bytes } from "../../src/features/payload/payload-codec.ts";
-import { FlowProducer, Queue, Worker } from "../../src/index.ts";
+import { FlowProducer, type Handler, Queue, Worker } from "../../src/index.ts";
 import { PACKAGE_VERSION } from "../../src/protocol/version.generated.ts";
 import { normalizeConnection } from "../../src/runtime/connection/connection-forms.ts";
 import { parseConnection } from "../../src/storage/valkey/connection.ts";
@@ -203,6 +203,38 @@ for (const [kind, start] of Object.entries(SERVERS)) {
           "unknown_option",
         ]);
         expect(names).toEqual(["high", "low", "good", "bad", "bad"]);
+      });
+
+      it("sends messages to a workflow in Node.js", async (context) => {
+        const { name, queue, call, closing } = setUp(connection, context);
+        const waits: Handler = async (_, { step }) => [await step.wait("a"), await step.wait("b")];
+        closing(new Worker(name, waits, { connection, removeOnComplete: false }));
+        const [job, full] = [await queue.add("flow", 0, { jobId: "50% {off}" }), await queue.add("flow", 0)];
+        await vi.waitUntil(async () => (await job.getState()) === "scheduled", PATIENT);
+        await queue.send(job.id, "other", 0, { key: "from-node" });
+        await Promise.all(Array.from({ length: 1000 }, () => queue.send(full.id, "other")));
+        expect(
+          await call(
+            ["send", ["50% {off}", "a", "żółw"], { key: "k" }],
+            ["send", [job.id, "b", "again"], { key: "k" }],
+            ["send", [job.id, "b", "again"], { key: "from-node" }],
+            ["send", [job.id, "b"], {}],
+            ["result", [job.id], {}],
+            ["send", [job.id, "b"], {}],
+            ["send", [4711, "b"], {}],
+            ["send", ["JOB0Nb1VTbfnu4", "b"], {}],
+            ["send", [full.id, "b"], {}],
+            ["send", ["", "b"], {}],
+            ["send", [job.id, "b"], { key: "" }],
+          ),
+        ).toEqual([
+          ...["sent", "duplicate", "duplicate", "sent"],
+          [
+            { name: "a", data: "żółw" },
+            { name: "b", data: null },
+          ],
+          ...["finished", "gone", "gone", "full", "invalid_job_id", "invalid_name"],
+        ]);
       });
 
       it("runs flows across queues and skips the batch callback that does not apply", async (context) => {

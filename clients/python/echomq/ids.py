@@ -1,9 +1,14 @@
-"""Generates job IDs (spec/ids.json)."""
+"""Generates job IDs (spec/ids.json), and encodes custom ones (docs/protocol/jobs.md)."""
 
+import re
 import string
+
+from .errors import EchoMQError
 
 ALPHABET = string.digits + string.ascii_uppercase + string.ascii_lowercase
 EPOCH_MS = 1_704_067_200_000
+ID_MAX = "JOBAzL8n0Y58m7"
+ALIAS_BYTES_MAX = 252
 
 
 def job_id(unix_ms: int, counter: int) -> str:
@@ -17,3 +22,16 @@ def created_at(job_id: str) -> int:
     """Returns the Unix time in an ID, in milliseconds."""
     number = sum(ALPHABET.find(digit) * 62**place for place, digit in enumerate(reversed(job_id[3:])))
     return (number >> 22) + EPOCH_MS
+
+
+def is_job_id(text: object) -> bool:
+    """Whether this is a generated ID, and not a custom `jobId`."""
+    return isinstance(text, str) and re.fullmatch("JOB[0-9A-Za-z]{11}", text) is not None and text <= ID_MAX
+
+
+def alias_key(alias: str | int) -> str:
+    """Returns the key that holds the ID of the job with this custom `jobId`, without the queue's prefix."""
+    escaped = re.sub("[%{}\0]", lambda found: f"%{ord(found[0]):02X}", str(alias))
+    if type(alias) is bool or not isinstance(alias, str | int) or not 0 < len(escaped.encode()) <= ALIAS_BYTES_MAX:
+        raise EchoMQError("invalid_job_id", f"A jobId must be an integer or 1 to 252 bytes of text, not {alias!r}")
+    return f"de:%id:{escaped}"

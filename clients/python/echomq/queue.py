@@ -1,7 +1,10 @@
-"""Adds jobs, cancels them and waits for their results."""
+"""Adds jobs, cancels them, sends them messages and waits for their results."""
 
 import time
-from typing import Any, Literal, Self, Unpack
+import uuid
+from typing import Any, Literal, Self, Unpack, cast
+
+from valkey.exceptions import ResponseError
 
 from . import ids
 from .connection import Argument, Connection
@@ -12,6 +15,7 @@ from .payload import decode, encode
 BACKLOG_FULL = 5  # The verdict of ADMIT for a job that a backlog cap rejects.
 ID_TRIES = 12
 POLL_SECONDS_MAX = 0.25
+SendOutcome = Literal["sent", "duplicate", "finished", "gone"]
 
 
 class Queue:
@@ -74,8 +78,34 @@ class Queue:
         reply = self._connection.call("job/cancel", job_id, reason, job=job_id)
         return "marked" if reply == 1 else "removed" if reply == 2 else "gone"
 
+    def send(self, job_id: str | int, name: str, data: object = None, *, key: str | None = None) -> SendOutcome:
+        """Sends a message to the `step.wait` of the job with this ID or `jobId`. `key` makes a repeat harmless."""
+        checked_name("The message name", name, "invalid_name")
+        payload = encode(data)
+        if key is not None:
+            checked_name("The message key", key, "invalid_name")
+        if (target := self._find(job_id)) is None:
+            return "gone"
+        # The `valkey` package may repeat the call, which must not deliver the message twice.
+        own_key = uuid.uuid4().hex if self._connection.may_resend else ""
+        try:
+            outcome = self._connection.call("steps/ssend", target, name, payload, key or own_key, job=target).decode()
+        except ResponseError as error:
+            if "EMQFULL" not in str(error):
+                raise
+            message = f"The message was not sent: job {target} can buffer 1000 messages or 16 MiB"
+            raise EchoMQError("full", message) from None
+        return "sent" if key is None and outcome == "duplicate" else cast(SendOutcome, outcome)
+
     def close(self) -> None:
         self._connection.close()
+
+    def _find(self, job_id: str | int) -> str | None:
+        """Returns the ID for an ID or a custom `jobId`, or `None` if no job has that `jobId`."""
+        if ids.is_job_id(job_id):
+            return str(job_id)
+        found = self._connection.send("GET", self._connection.prefix + ids.alias_key(job_id))
+        return None if found is None else str(found.decode())
 
     def _was_resent(self, job_id: str, name: str, payload: bytes) -> bool:
         """Whether the job that has this ID was stored by an earlier copy of the call (docs/protocol/ids.md)."""
