@@ -209,6 +209,7 @@ for (const [kind, start] of Object.entries(SERVERS)) {
         const { name, queue, call, closing } = setUp(connection, context);
         const waits: Handler = async (_, { step }) => [await step.wait("a"), await step.wait("b")];
         closing(new Worker(name, waits, { connection, removeOnComplete: false }));
+        await queue.waitUntilReady();
         const [job, full] = [await queue.add("flow", 0, { jobId: "50% {off}" }), await queue.add("flow", 0)];
         await vi.waitUntil(async () => (await job.getState()) === "scheduled", PATIENT);
         await queue.send(job.id, "other", 0, { key: "from-node" });

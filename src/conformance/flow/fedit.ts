@@ -3,6 +3,7 @@
 import { same } from "../expectation.ts";
 import { FlowWorld } from "../flow-world.ts";
 import type { ScenarioDraft } from "../scenario.ts";
+import { withStep } from "../step-world.ts";
 
 export const feditScenarios: readonly ScenarioDraft[] = [
   {
@@ -34,6 +35,24 @@ export const feditScenarios: readonly ScenarioDraft[] = [
       same([await world.state(parent), await world.said(parent, "failed")], ["awaiting_children", {}], "the parent");
       await world.complete(child, "r");
       await world.complete(parent, "r");
+    },
+  },
+  {
+    name: "fedit_retry_bulk",
+    contract: "Mode `bulk` skips a cancelled job that has stored a step, and is otherwise like `leaf`.",
+    async run(t) {
+      const world = new FlowWorld(t);
+      const [parent, child] = t.ids(2);
+      await world.land({ id: parent, children: [{ id: child }] });
+      await world.die(child, "boom");
+      const [cancelled, failed, { id: plain }] = [await withStep(t), await withStep(t), await t.active()];
+      for (const id of [cancelled, plain]) await t.jobs.cancel(t.queue, id, "enough");
+      for (const id of [cancelled, failed, plain]) {
+        await t.jobs.retry(t.queue, id, 1, { delayMs: 1, maxAttempts: 1, error: "e" });
+      }
+      same(await world.edit(["retry", "bulk", cancelled, failed, plain, parent]), [[0, 1, 1, 2]], "the outcomes");
+      same((await t.members("dead")).includes(cancelled), true, "the skipped job is still listed");
+      same(await world.edit(["retry", "leaf", cancelled]), [[1]], "the outcome in mode leaf");
     },
   },
   {

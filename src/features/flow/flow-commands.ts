@@ -50,7 +50,7 @@ export interface KnownChild extends ParentLink {
   /** The child's key in its parent; empty if it has none. */
   readonly key: Bytes;
   /** The ID of its substitute job, if any. */
-  readonly substituteId?: string;
+  readonly substituteId?: string | undefined;
 }
 
 /** Whether a child was stored or matched an existing job, whose ID is given if it differs. */

@@ -44,6 +44,15 @@ export async function waitsFor(engine: Engine, job: JobPlace, target: JobPlace):
   return seen.has(keyOf(job));
 }
 
+/** Whether a parent that has not been cancelled still waits for this job. */
+export async function hasWaitingParent(engine: Engine, job: JobPlace): Promise<boolean> {
+  for (const link of await readLinks(engine, job)) {
+    const [cancel] = await readFields(engine, link, "cancel");
+    if (cancel === undefined && (await isStillWaiting(engine, link))) return true;
+  }
+  return false;
+}
+
 async function isStillWaiting(engine: Engine, parent: LinkedParent): Promise<boolean> {
   const row = new QueueKeys(parent.queueName).row(parent.id);
   const [state, ...outcomes] = await Promise.all([

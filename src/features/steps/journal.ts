@@ -39,6 +39,18 @@ export interface StepChild {
   readonly id: string;
   readonly queueName: string;
   readonly key: string;
+  /** The existing job that took its place through deduplication or `jobId`. */
+  readonly substituteId?: string | undefined;
+}
+
+/** The key of a call's child, which is the `count`th that the run with this token added. */
+export function stepChildKey(token: number, count: number): string {
+  return `step:${token}:${count}`;
+}
+
+/** Whether a child with this key belongs to a call. */
+export function isStepChildKey(key: string | undefined): boolean {
+  return /^step:\d+:\d+$/.test(key ?? "");
 }
 
 /** One step of a journal. */

@@ -74,6 +74,6 @@ function infoOf(name: string, entry: StepEntry): StepInfo {
     decodeError: undefined,
     for: entry.for,
     message,
-    child: child && { id: child.id, queueName: child.queueName },
+    child: child && { id: child.substituteId ?? child.id, queueName: child.queueName },
   };
 }

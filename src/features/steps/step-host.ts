@@ -33,11 +33,13 @@ export interface StepHost {
   /** Resumes the job, because its handler went on after a suspension at `calls` steps. Retains no job data. */
   readonly resume: (calls: number) => Promise<void>;
   encode(value: unknown): Promise<Bytes>;
-  decode(bytes: Bytes): Promise<unknown>;
+  /** `queue` is the queue of the child that returned the result, if any. */
+  decode(bytes: Bytes, queue: string | undefined): Promise<unknown>;
   /** The job's retry delay after this many failures. */
   backoffMs(failures: number, error: unknown): Promise<number>;
   /** Records a call's child in its entry, then stores the child unless that has happened. */
   addChild(name: string, entry: StepEntry, job: FlowJob): Promise<StepChild>;
+  /** Cancels a call's child, unless it is shared with someone who still needs it. */
   cancelChild(child: StepChild, reason: string): Promise<void>;
   /** Restarts the job's timeout, extended by the time for which running steps may still run; 0 if there are none. */
   extendTimeout(ms: number): void;

@@ -217,7 +217,7 @@ export class StepRun {
 
   async #deliver({ name, entry, resolve, reject }: StepCall): Promise<void> {
     const { state, result, message, order = 0 } = entry;
-    const data = result === undefined ? undefined : await this.#source.host.decode(result);
+    const data = result === undefined ? undefined : await this.#source.host.decode(result, entry.child?.queueName);
     if (this.#stop !== undefined) return;
     this.#unsettled -= 1;
     this.#lastDelivered = Math.max(this.#lastDelivered, order);

@@ -6,7 +6,7 @@ import { join } from "node:path";
 import { Redis } from "iovalkey";
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from "vitest";
 import { StreamGroup } from "../../../src/features/stream/stream-group.ts";
-import { connect, EventStream, FlowProducer, Queue, type QueueOptions } from "../../../src/index.ts";
+import { connect, EventStream, FlowProducer, type Handler, Queue, type QueueOptions, Worker } from "../../../src/index.ts";
 import { createServer } from "../../../src/integrations/server/index.ts";
 import { openFileEngine } from "../../../src/runtime/platform/node-file-engine.ts";
 import { startFaultProxy } from "../../server/fault-proxy.ts";
@@ -97,6 +97,42 @@ describe("durability.replicas", () => {
       closedAfterTest(new EventStream("kinds", "paid", { connection })).append({ order: "1" }),
     ];
     expect(await Promise.all(adds.map(errorOf))).toMatchObject(adds.map(() => ({ code: "not_durable" })));
+  });
+
+  it("rejects a message, and its duplicate, until the replica has it", async () => {
+    const { id } = await openQueue("messages", { connection: primary.url }).add("a", {});
+    const queue = openQueue("messages", { connection: primary.url, durability: { replicas: 1, timeout: 100 } });
+    const send = () => queue.send(id, "go", 1, { key: "k" }).catch(({ code }: { code: string }) => code);
+    freezeReplica();
+    expect([await send(), await send()]).toEqual(["not_durable", "not_durable"]);
+    replica.thaw();
+    await until(async () => (await send()) === "duplicate");
+    expect(await replica.command("HGET", `emq:{messages}:job:${id}:steps`, "buffered")).toBe("1");
+  });
+
+  it.each([true, false])("makes a step wait for the replica only with claims (%s)", async (claims) => {
+    const name = `steps-${claims}`;
+    const queue = openQueue(name, { connection: primary.url });
+    const { id } = await queue.add("a", {}, { keepResult: "1m" });
+    const ran: string[] = [];
+    const handler: Handler = async (_, { step }) => {
+      await step.run("first", () => {
+        ran.push("first");
+        replica.freeze();
+      });
+      await step.run("second", () => void ran.push("second"));
+    };
+    const connection = { url: primary.url, durability: { ...ONE_REPLICA, claims } };
+    closedAfterTest(new Worker(name, handler, { connection, lease: 90_000, logger: recordingPorts().logger }));
+    onTestFinished(() => replica.thaw());
+    if (claims) {
+      await until(async () => (await queue.getSteps(id)).length === 1);
+      await until(async () => (await blockedLines(primary)).some((line) => line.includes("cmd=wait")));
+      expect(ran).toEqual(["first"]);
+      replica.thaw();
+    }
+    await queue.result(id);
+    expect(ran).toEqual(["first", "second"]);
   });
 
   it("does not confirm a duplicate of a job that only the primary has", async () => {

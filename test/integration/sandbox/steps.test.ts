@@ -1,6 +1,11 @@
 /** Steps in a sandbox behave like those in the worker's thread. */
 
-import { expect, it } from "vitest";
+import { context, propagation, trace } from "@opentelemetry/api";
+import { AsyncLocalStorageContextManager } from "@opentelemetry/context-async-hooks";
+import { W3CTraceContextPropagator } from "@opentelemetry/core";
+import { BasicTracerProvider, InMemorySpanExporter, SimpleSpanProcessor } from "@opentelemetry/sdk-trace-base";
+import { expect, it, onTestFinished } from "vitest";
+import { openTelemetry } from "../../../src/runtime/telemetry/opentelemetry.ts";
 import { until } from "../../support/until.ts";
 import { MODES, sandboxed, writeModule } from "./sandboxed.ts";
 
@@ -34,4 +39,36 @@ it.each(MODES)("a %s runs, suspends, cancels and times out steps", async (sandbo
   expect(await queue.getSteps(undo.id)).toMatchObject([{ state: "cancelled" }, { result: "cancelled" }]);
 
   expect(await fail("blocks")).toMatchObject({ code: "job_timeout" });
+});
+
+const TRACED = `
+import { context, propagation, trace } from "@opentelemetry/api";
+import { AsyncLocalStorageContextManager } from "@opentelemetry/context-async-hooks";
+import { W3CTraceContextPropagator } from "@opentelemetry/core";
+import { BasicTracerProvider, InMemorySpanExporter, SimpleSpanProcessor } from "@opentelemetry/sdk-trace-base";
+const exporter = new InMemorySpanExporter();
+trace.setGlobalTracerProvider(new BasicTracerProvider({ spanProcessors: [new SimpleSpanProcessor(exporter)] }));
+context.setGlobalContextManager(new AsyncLocalStorageContextManager().enable());
+propagation.setGlobalPropagator(new W3CTraceContextPropagator());
+export default async (job, { step }) => {
+  await step.run("charge", () => {});
+  await step.sleep("rest", 20);
+  return exporter.getFinishedSpans().map((span) => [span.attributes["echomq.step.name"], span.parentSpanContext?.spanId]);
+};`;
+
+it("a step in a sandbox is one span under the worker's span for that run", async () => {
+  const exporter = new InMemorySpanExporter();
+  trace.setGlobalTracerProvider(new BasicTracerProvider({ spanProcessors: [new SimpleSpanProcessor(exporter)] }));
+  context.setGlobalContextManager(new AsyncLocalStorageContextManager().enable());
+  propagation.setGlobalPropagator(new W3CTraceContextPropagator());
+  onTestFinished(() => {
+    for (const api of [trace, context, propagation]) api.disable();
+  });
+  const { run } = sandboxed(writeModule(TRACED), { sandbox: "thread", concurrency: 1, telemetry: openTelemetry() });
+  const spans = await run("order");
+  const runs = exporter.getFinishedSpans().map((span) => span.spanContext().spanId);
+  expect(spans).toEqual([
+    ["charge", runs[0]],
+    ["rest", runs.at(-1)],
+  ]);
 });

@@ -15,13 +15,15 @@ import { QueueKeys } from "../../command/queue-keys.ts";
 import type { TurnJob } from "../../command/turn-call.ts";
 import { markIfHolding } from "../../flow/awaited-jobs.ts";
 import type { ChildAdder } from "../../flow/flow-child-adder.ts";
-import type { Child } from "../../flow/flow-children.ts";
+import { type Child, placeOf } from "../../flow/flow-children.ts";
 import { type Flows, type KnownChild, POLICY_WORDS } from "../../flow/flow-commands.ts";
 import type { FlowJob } from "../../flow/flow-literal.ts";
+import { hasWaitingParent } from "../../flow/flow-parents.ts";
 import { retryJob } from "../../flow/flow-retry.ts";
 import { cancelJob } from "../../flow/job-actions.ts";
 import { assertValidUpdate } from "../../job/job-schema.ts";
 import type { JobOverrides } from "../../job/stored-options.ts";
+import type { PayloadCodec } from "../../payload/payload-codec.ts";
 import type { CheckedSchemas } from "../../payload/schema.ts";
 import {
   type Change,
@@ -30,6 +32,7 @@ import {
   parseJournal,
   type StepChild,
   type StepEntry,
+  stepChildKey,
 } from "../../steps/journal.ts";
 import { JournalWriter } from "../../steps/journal-writer.ts";
 import { applyOperatorChanges } from "../../steps/operator-changes.ts";
@@ -52,6 +55,8 @@ export interface StepsSource {
   readonly calls: HandlerCalls;
   readonly flows: Flows;
   readonly adder: ChildAdder;
+  /** The codec of a child's queue. */
+  readonly codecOf: (queue: string) => PayloadCodec;
   readonly runner: Pick<HandlerRunner, "cancel" | "park" | "extendTimeout">;
 }
 
@@ -126,9 +131,9 @@ export class AttemptSteps implements StepHost {
     return await codec.encodeResult(value, resultBytesMax);
   }
 
-  async decode(bytes: Bytes): Promise<unknown> {
+  async decode(bytes: Bytes, queue: string | undefined): Promise<unknown> {
     const { codec, resultBytesMax } = this.#source.settings;
-    return await codec.decodeResult(bytes, resultBytesMax);
+    return await (queue === undefined ? codec : this.#source.codecOf(queue)).decodeResult(bytes, resultBytesMax);
   }
 
   async backoffMs(failureNumber: number, error: unknown): Promise<number> {
@@ -154,15 +159,18 @@ export class AttemptSteps implements StepHost {
       await calls.retrying(this.#attempt, () => this.#retryChild(dead));
       await this.save([entryChange(name, { ...entry, failures: undefined })]);
     }
-    const key = child?.key ?? `step:${claimed.token}:${++this.#childCount}`;
+    const key = child?.key ?? stepChildKey(claimed.token, ++this.#childCount);
+    const note = async (link: KnownChild, substituteId: string | undefined): Promise<void> => {
+      if (link.id === child?.id && substituteId === child.substituteId) return;
+      const next = { id: link.id, queueName: textOf(link.queue) || queue, key, substituteId };
+      await this.save([entryChange(name, { ...entry, failures: undefined, child: next })]);
+      child = next;
+    };
+    // The entry names a child before the parent does, but a substitute only afterwards, because a replay trusts it.
     const expect = async (links: readonly KnownChild[]): Promise<void> => {
-      for (const link of links) {
-        if (link.id === child?.id) continue;
-        const next = { id: link.id, queueName: textOf(link.queue) || queue, key };
-        await this.save([entryChange(name, { ...entry, child: next })]);
-        child = next;
-      }
+      for (const link of links) await note(link, undefined);
       if (typeof (await flows.expect(queue, id, links, claimed.token)) === "string") throw leaseLost();
+      for (const link of links) await note(link, link.substituteId);
     };
     const add = () => {
       const known = new Map(child === undefined ? [] : [[key, openChild(child)]]);
@@ -185,15 +193,20 @@ export class AttemptSteps implements StepHost {
       for (const side of ["children", "unsuccessful"]) await engine.command(["HDEL", `${row}:${side}`, child.id]);
     }
     const childQueue = child.queueName === queue ? "" : bytesOf(child.queueName);
-    const link = { id: child.id, queue: childQueue, policy: POLICY_WORDS.ignore, key: child.key };
+    const { key, substituteId } = child;
+    const link = { id: child.id, queue: childQueue, policy: POLICY_WORDS.ignore, key, substituteId };
     if (typeof (await flows.expect(queue, id, [link], claimed.token)) === "string") throw leaseLost();
-    await retryJob(engine, child, { state: "dead", skipFailedChildren: false });
+    await retryJob(engine, placeOf(openChild(child)), { state: "dead", skipFailedChildren: false });
   }
 
   async cancelChild(child: StepChild, reason: string): Promise<void> {
     const { engine, calls } = this.#source;
-    // In an object, because `gone` is about the child here.
-    await calls.retrying(this.#attempt, async () => ({ outcome: await cancelJob(engine, child, reason) }));
+    const place = placeOf(openChild(child));
+    await calls.retrying(this.#attempt, async () => {
+      // A substitute existed before the call, so it is not this job's to cancel.
+      if (child.substituteId !== undefined || (await hasWaitingParent(engine, place))) return;
+      await cancelJob(engine, place, reason);
+    });
   }
 
   extendTimeout(ms: number): void {
@@ -240,9 +253,9 @@ export class AttemptSteps implements StepHost {
   }
 }
 
-function openChild({ id, queueName, key }: StepChild): Child {
+function openChild({ id, queueName, key, substituteId }: StepChild): Child {
   const outcome = { state: "open", result: undefined, error: undefined } as const;
-  return { id, queueName, key, substituteId: undefined, policy: "ignore", isAwaitedWhenDead: false, ...outcome };
+  return { id, queueName, key, substituteId, policy: "ignore", isAwaitedWhenDead: false, ...outcome };
 }
 
 function resumerOf(commands: StepCommands, { id, token }: TurnJob, logger: Logger): StepHost["resume"] {

@@ -1,5 +1,7 @@
 /** What each step method promises, on virtual time. */
 
+import { setFlagsFromString } from "node:v8";
+import { runInNewContext } from "node:vm";
 import { describe, expect, it, vi } from "vitest";
 import { RateLimitError, snooze, UnrecoverableError } from "../../../../src/features/retry/control-error.ts";
 import type { EchoMQError, Queue, Step, StepContext, StepInfo } from "../../../../src/index.ts";
@@ -241,6 +243,37 @@ describe("a suspended job", () => {
     await world.clock.advance("1s");
     expect(await job.getState()).toBe("completed");
   });
+});
+
+it("a full journal starts no further step", async () => {
+  const work = vi.fn();
+  const { world, queue, started, finished } = stepWorld(async (_, { step }) => {
+    await step.wait("go");
+    await step.run("last", work);
+    await step.run("extra", work);
+  });
+  const job = await started();
+  const stored = JSON.stringify({ kind: "run", state: "completed", index: 0, after: 0, startedAt: 0 });
+  const earlier = Array.from({ length: 24_998 }, (_, at) => [`s:${at}`, stored]);
+  await world.connection.command(["HSET", `emq:{q}:job:${job.id}:steps`, ...earlier.flat()]);
+  await queue.send(job.id, "go");
+  expect((await finished(job, "dead")).lastError).toMatch(/"extra" was not started.* 25000 steps/);
+  expect(work).toHaveBeenCalledOnce();
+});
+
+it("a suspended job's handler and data can be collected", async () => {
+  const held: WeakRef<object>[] = [];
+  const { world, started } = stepWorld(async (job, { step, signal }) => {
+    const local = await step.run("a", () => ({}));
+    held.push(new WeakRef(local), new WeakRef(job.data as object));
+    await Promise.race([step.wait("go"), step.sleep("rest", "1d")]);
+    return [local, job.data, signal];
+  });
+  for (let count = 0; count < 3; count++) await started({ timeout: "1h" });
+  await world.clock.advance("1s");
+  setFlagsFromString("--expose-gc");
+  (runInNewContext("gc") as () => void)();
+  expect(held.map((reference) => reference.deref())).toEqual(Array.from({ length: 6 }));
 });
 
 it("a three-day workflow runs on the virtual clock", async () => {
