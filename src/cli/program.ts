@@ -87,7 +87,10 @@ const COMMANDS: readonly (readonly [heading: string, makers: readonly CommandMak
       repeatCommand,
     ],
   ],
-  ["Change a job:", [retryCommand, sendCommand, promoteCommand, delayCommand, priorityCommand, cancelCommand, removeCommand]],
+  [
+    "Change a job:",
+    [retryCommand, sendCommand, promoteCommand, delayCommand, priorityCommand, cancelCommand, removeCommand],
+  ],
   [
     "Change a queue or a lane:",
     [

@@ -229,12 +229,20 @@ for (const [kind, start] of Object.entries(SERVERS)) {
             ["send", [job.id, "b"], { key: "" }],
           ),
         ).toEqual([
-          ...["sent", "duplicate", "duplicate", "sent"],
+          "sent",
+          "duplicate",
+          "duplicate",
+          "sent",
           [
             { name: "a", data: "żółw" },
             { name: "b", data: null },
           ],
-          ...["finished", "gone", "gone", "full", "invalid_job_id", "invalid_name"],
+          "finished",
+          "gone",
+          "gone",
+          "full",
+          "invalid_job_id",
+          "invalid_name",
         ]);
       });
 

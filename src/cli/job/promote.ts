@@ -8,7 +8,8 @@ import { GONE, reportOutcome } from "./outcome.ts";
 const PROMOTE: ServerCommandSpec = {
   name: "promote",
   summary: "run a scheduled job now, or end its sleep",
-  description: "Make a scheduled job ready to run now. For a job with steps, end its sleeps and backoffs, but not its waits.",
+  description:
+    "Make a scheduled job ready to run now. For a job with steps, end its sleeps and backoffs, but not its waits.",
   example: "promote mail JOB0Nb1VTbfnu4",
   memory: "blind",
   isReadonly: false,

@@ -52,7 +52,10 @@ export function retryCommand(context: CommandContext): Command {
     .option("--all", "retry all dead jobs in batches; Ctrl-C stops after the current batch")
     .option("--flow", "retry the whole flow that contains the job, including its dead parents")
     .addOption(
-      new Option("--from-step <name>", "rerun this step and the later ones (default: the failed step)").conflicts(["all", "flow"]),
+      new Option("--from-step <name>", "rerun this step and the later ones (default: the failed step)").conflicts([
+        "all",
+        "flow",
+      ]),
     )
     .option(
       "--skip-failed-children",
@@ -68,7 +71,11 @@ export function retryCommand(context: CommandContext): Command {
       if (options.all === true) throw new CliError("usage", "specify an ID or --all, not both");
       if (options.flow === true) return await retryFlow(call, id, how);
       const meanings = { ...MEANINGS, not_completed: MEANINGS.not_dead };
-      await reportOutcome(call, { id, act: (core) => core.retry(id, { ...how, fromStep: options.fromStep }), meanings });
+      await reportOutcome(call, {
+        id,
+        act: (core) => core.retry(id, { ...how, fromStep: options.fromStep }),
+        meanings,
+      });
     });
 }
 

@@ -85,7 +85,8 @@ export function searchCommand(context: CommandContext): Command {
     .action(async (queue: string, named: ListedState | undefined, flags: Flags) => {
       const state = named === undefined ? flags.state : chosenState(named, flags.state, LISTED_STATES);
       const call = { context, spec: SEARCH, queue, options: { ...flags, state } };
-      if (flags.suspended === true && flags.promote !== true && flags.remove !== true) throw new CliError("usage", "--suspended requires --promote or --remove");
+      if (flags.suspended === true && flags.promote !== true && flags.remove !== true)
+        throw new CliError("usage", "--suspended requires --promote or --remove");
       if (flags.remove === true) await removeMatches({ ...call, spec: CHANGE });
       else if (flags.retry === true || flags.promote === true) await requeueMatches(call);
       else await listMatches(call);
@@ -138,7 +139,10 @@ async function requeueMatches(call: SearchCall): Promise<void> {
     const filter = await filterOf(options, engine);
     const total = await core[method](filter, { limit, suspended, dryRun: true });
     if (dryRun) return { done: total, isInterrupted: false };
-    return await inSlices(call, { total, work: (onProgress) => core[method](filter, { limit, suspended, onProgress }) });
+    return await inSlices(call, {
+      total,
+      work: (onProgress) => core[method](filter, { limit, suspended, onProgress }),
+    });
   });
   const text = `${isInterrupted ? "interrupted: " : ""}${jobCount(done, "matching")} ${dryRun ? "would be " : ""}${word}`;
   if (options.json === true) writeJson(context.host, { queue, [dryRun ? "found" : word]: done, isInterrupted });

@@ -52,7 +52,8 @@ export function cleanCommand(context: CommandContext): Command {
     .option(...YES_OPTION)
     .action(async (queue: string, named: CleanedState | undefined, options: CleanCommandOptions) => {
       const state = chosenState(named, options.state, CLEANED_STATES);
-      if (options.suspended === true && state !== "scheduled") throw new CliError("usage", "--suspended applies only to the state scheduled");
+      if (options.suspended === true && state !== "scheduled")
+        throw new CliError("usage", "--suspended applies only to the state scheduled");
       await runRemoval({ context, spec: CLEAN, options, queue }, removalOf({ queue, state, options }));
     });
 }
@@ -65,7 +66,13 @@ interface CleanWish {
 
 function removalOf({ queue, state, options }: CleanWish): Removal {
   const { olderThan = 0, limit, lane, suspended = false } = options;
-  const wish = { state, olderThan, suspended, ...(limit === undefined ? {} : { limit }), ...(lane === undefined ? {} : { lane }) };
+  const wish = {
+    state,
+    olderThan,
+    suspended,
+    ...(limit === undefined ? {} : { limit }),
+    ...(lane === undefined ? {} : { lane }),
+  };
   const place = lane === undefined ? "" : ` in lane ${printable(lane)}`;
   const age = olderThan === 0 ? "" : ` of at least ${durationText(olderThan)}`;
   return {

@@ -42,7 +42,8 @@ export function drainCommand(context: CommandContext): Command {
     .action(async (queue: string, options: DrainCommandOptions) => {
       const call = { context, spec: DRAIN, options, queue };
       const { lane } = options;
-      if (options.suspended === true && options.schedule !== true) throw new CliError("usage", "--suspended requires --schedule");
+      if (options.suspended === true && options.schedule !== true)
+        throw new CliError("usage", "--suspended requires --schedule");
       if (lane === undefined) return await runRemoval(call, queueRemoval(call, options));
       if (options.lanes === true || options.schedule === true) {
         throw new CliError("usage", "--lane cannot be used with --lanes or --schedule");
@@ -75,7 +76,8 @@ function queueRemoval({ queue }: QueueCall, options: DrainCommandOptions): Remov
         ...(stays.length === 0 ? {} : { stays: `${stays.map(partText).join(" and ")} stay` }),
       };
     },
-    remove: async (core, _doomed, onProgress) => await core.drain({ lanes, scheduled: schedule, suspended, onProgress }),
+    remove: async (core, _doomed, onProgress) =>
+      await core.drain({ lanes, scheduled: schedule, suspended, onProgress }),
     successText: (removed) => `removed ${jobCount(removed)}`,
   };
 }

@@ -54,7 +54,11 @@ export function stepFailed(step: string, { failures = [], failed = 1, child }: S
   const cause = Object.assign(new Error(message), code === undefined ? { name } : { name, code });
   cause.stack = stack === undefined ? `${name}: ${message}` : `${name}: ${message}\n${stack}`;
   const times = failed > 1 ? ` after ${failed} attempts` : "";
-  const details = { step, attempts: failed, ...(child === undefined ? {} : { childId: child.substituteId ?? child.id }) };
+  const details = {
+    step,
+    attempts: failed,
+    ...(child === undefined ? {} : { childId: child.substituteId ?? child.id }),
+  };
   return new EchoMQError("step_failed", `Step ${quote(step)} failed${times}: ${message}`, { cause, details });
 }
 

@@ -6,7 +6,15 @@ import { join } from "node:path";
 import { Redis } from "iovalkey";
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from "vitest";
 import { StreamGroup } from "../../../src/features/stream/stream-group.ts";
-import { connect, EventStream, FlowProducer, type Handler, Queue, type QueueOptions, Worker } from "../../../src/index.ts";
+import {
+  connect,
+  EventStream,
+  FlowProducer,
+  type Handler,
+  Queue,
+  type QueueOptions,
+  Worker,
+} from "../../../src/index.ts";
 import { createServer } from "../../../src/integrations/server/index.ts";
 import { openFileEngine } from "../../../src/runtime/platform/node-file-engine.ts";
 import { startFaultProxy } from "../../server/fault-proxy.ts";

@@ -40,6 +40,7 @@ describe("completion bash", () => {
       "--tls-insecure",
       "--all",
       "--flow",
+      "--from-step",
       "--skip-failed-children",
       "--help",
     ]);

@@ -102,7 +102,11 @@ it.each([
 it("drain says that suspended jobs stay, and --suspended is rejected where it has no effect", async () => {
   const { run } = await workflow("go", (_, { step }) => step.wait("go"));
   expect((await run(["drain", "mail", "--schedule", "--yes"])).out).toBe("nothing to remove; 1 suspended stay\n");
-  for (const args of [["drain", "mail"], ["clean", "mail", "dead"], ["search", "mail"]]) {
+  for (const args of [
+    ["drain", "mail"],
+    ["clean", "mail", "dead"],
+    ["search", "mail"],
+  ]) {
     expect(await run([...args, "--suspended"])).toMatchObject({ code: 2, err: expect.stringContaining("--suspended") });
   }
 });

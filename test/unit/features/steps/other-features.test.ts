@@ -110,9 +110,12 @@ it("a flow's parent keeps early messages, and lists the same children on replay"
 
 it("a call decodes its result with the codec of the child's queue", async () => {
   const codec = { name: "number", encode: String, decode: (bytes: Uint8Array) => Number(Buffer.from(bytes)) };
-  const { world, queue, result } = stepWorld((_, { step }) => step.call("c", { queueName: "other", name: "c", data: 3 }), {
-    worker: { queues: { other: { codec } } },
-  });
+  const { world, queue, result } = stepWorld(
+    (_, { step }) => step.call("c", { queueName: "other", name: "c", data: 3 }),
+    {
+      worker: { queues: { other: { codec } } },
+    },
+  );
   world.worker("other", (job) => job.data * 2, { codec });
   expect(await result(await queue.add("flow", {}))).toBe(6);
 });
@@ -134,7 +137,11 @@ it("a batch waits for a suspended member, and fails if that is cancelled", async
   const ran: string[] = [];
   const setup = stepWorld({ waits, good: () => ran.push("good"), bad: () => ran.push("bad") });
   const job = (name: string) => ({ queueName: "q", name });
-  await flowsOf(setup).addBatch({ jobs: [{ ...job("waits"), opts: { jobId: "w" } }], onSuccess: job("good"), onDeath: job("bad") });
+  await flowsOf(setup).addBatch({
+    jobs: [{ ...job("waits"), opts: { jobId: "w" } }],
+    onSuccess: job("good"),
+    onDeath: job("bad"),
+  });
   await setup.world.clock.advance("1m");
   expect(ran).toEqual([]);
   await setup.queue.cancel("w");
@@ -159,7 +166,7 @@ it.each(["returns", "restarts"])("a child that outlives a parent that %s disturb
 
 it.each(["remove", "cancel", "drain"] as const)("a call throws if its child goes by %s", async (how) => {
   const { world, queue, result } = stepWorld((_, { step }) =>
-    step.call("c", { queueName: "other", name: "c" }).catch(({ code }) => code),
+    step.call("c", { queueName: "other", name: "c" }).catch(({ code }: { code: string }) => code),
   );
   const job = await queue.add("flow", {});
   await world.clock.advance(1);
