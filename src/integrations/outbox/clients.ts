@@ -17,6 +17,7 @@ export interface PostgresPool extends PostgresClient {
 /** A connection checked out of a `pg.Pool`. */
 export interface PooledClient extends PostgresClient {
   on(event: "error" | "notification", listener: () => void): unknown;
+  off?(event: "error", listener: () => void): unknown;
   release(destroy: boolean): void;
 }
 

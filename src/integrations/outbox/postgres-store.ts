@@ -4,7 +4,8 @@
  * They avoid joins, whose plans depend on statistics that are out of date whenever a backlog forms.
  */
 
-import { isPool, type PostgresClient, rowsOf } from "./clients.ts";
+import { type PostgresClient, rowsOf } from "./clients.ts";
+import { readCommitted } from "./read-committed.ts";
 import {
   BATCH_BYTES_MAX,
   BATCH_ROWS_MAX,
@@ -61,19 +62,11 @@ const FAILED = `count(*) FILTER (WHERE NOT ${IS_DEFERRED})`;
 const BACKLOG = `SELECT count(*) - ${FAILED} AS pending, ${FAILED} AS failed,
   extract(epoch FROM clock_timestamp() - min(created_at) FILTER (WHERE error IS NULL)) * 1000 AS lag FROM echomq_outbox`;
 
-/** `pg` has no default timeout. When one expires, the pool destroys the connection, which may be half-open. */
-const QUERY_MS_MAX = 30_000;
-
-function send(client: PostgresClient, text: string, values: unknown[]): ReturnType<PostgresClient["query"]> {
-  if (!isPool(client) || client.options.query_timeout) return client.query(text, values);
-  // A pool also takes a query object, which the minimal client type leaves out.
-  return client.query({ text, query_timeout: QUERY_MS_MAX } as unknown as string, values);
-}
-
 /** @param prefix from `schemaPrefix`. */
 export function postgresStore(client: PostgresClient, prefix = ""): OutboxStore {
+  const send = readCommitted(client);
   const query = async (text: string, ...values: unknown[]) =>
-    rowsOf(await send(client, text.replaceAll("echomq_outbox", `${prefix}echomq_outbox`), values));
+    rowsOf(await send(text.replaceAll("echomq_outbox", `${prefix}echomq_outbox`), values));
   const countOf = ([row]: unknown[]) => Number((row as { count: unknown }).count);
   return {
     pollMs: 1000,
