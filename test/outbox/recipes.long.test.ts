@@ -19,7 +19,7 @@ import { LIBRARIES, loadLibraries, loadOrms } from "./libraries.ts";
 
 const { pg, Database, Kysely, PostgresDialect, SqliteDialect, kyselySql, drizzle, drizzleSqlite, drizzleSql } =
   await loadLibraries();
-const { PrismaClient, PrismaPg, knex, postgresJs, DataSource } = await loadOrms();
+const { PrismaClient, PrismaPg, knex, postgresJs, DataSource, prismaCommands, onPostgres, onSqlite } = await loadOrms();
 const run = promisify(execFile);
 const postgres = await startPostgres();
 const connectionString = postgres.url;
@@ -92,15 +92,14 @@ const ON_POSTGRES = [
   ["Knex", (work) => knexPostgres.transaction(work)],
   ["TypeORM", (work) => typeorm.transaction(work)],
   ["postgres.js", (work) => sql.begin(work)],
+  [
+    "Prisma with $executeRaw",
+    (work) => prisma.$transaction((tx) => work((...query) => tx.$executeRaw(...query)), { timeout: 60_000 }),
+  ],
 ];
 
 const ASYNC_RECIPES = [
   ...ON_POSTGRES.map(([name, transact]) => [name, POSTGRES, transact]),
-  [
-    "Prisma with $executeRaw",
-    POSTGRES,
-    (work) => prisma.$transaction((tx) => work((...query) => tx.$executeRaw(...query)), { timeout: 60_000 }),
-  ],
   ["Kysely on SQLite", SQLITE, withKysely(new SqliteDialect({ database: sqlite }))],
   ["Knex on SQLite", SQLITE, (work) => knexSqlite.transaction(work)],
 ];
@@ -154,7 +153,7 @@ it.each(ASYNC_RECIPES)(
 );
 
 describe("with an async schema", () => {
-  const schemas = { a: z.any().refine(async () => true) };
+  const schemas = { a: z.any().refine(async (data) => data !== "invalid") };
 
   it.each(ON_POSTGRES)(
     "%s takes no predicate lock that could abort a SERIALIZABLE transaction",
@@ -162,19 +161,36 @@ describe("with an async schema", () => {
       const { outbox, relayed } = setUp(POSTGRES, schemas);
       const other = await pool.connect();
       onTestFinished(() => other.release(true));
+      // The planner prefers to scan a table that it knows to be small.
+      await other.query(`ANALYZE "${POSTGRES.databaseSchema}".echomq_outbox`);
       // An overlapping transaction keeps the locks of a committed one alive.
       await other.query("BEGIN ISOLATION LEVEL SERIALIZABLE; SELECT 1");
       await transact(async (tx) => {
         const text = "SET TRANSACTION ISOLATION LEVEL SERIALIZABLE";
         const strings = Object.assign([text], { raw: [text] });
         await (tx.$executeRaw?.(strings) ?? tx.raw?.(text) ?? tx.query?.(text) ?? tx(strings));
-        await outbox.add(tx, "a", 1);
+        const adds = await Promise.allSettled(["invalid", 1].map((data) => outbox.add(tx, "a", data)));
+        expect(adds).toMatchObject([{ reason: { code: "invalid_payload" } }, { status: "fulfilled" }]);
       });
       const { rows } = await pool.query("SELECT relation::regclass FROM pg_locks WHERE mode = 'SIReadLock'");
       await other.query("COMMIT");
       expect([rows, await relayed()]).toEqual([[], [1]]);
     },
   );
+
+  it("leaves the transaction's planner settings as they were", async () => {
+    const { outbox } = setUp(POSTGRES, schemas);
+    await withPg(async () => {
+      await expect(outbox.add(client, "a", "invalid")).rejects.toMatchObject({ code: "invalid_payload" });
+      expect((await client.query("SHOW enable_seqscan")).rows).toEqual([{ enable_seqscan: "on" }]);
+    });
+  });
+
+  it("adds or discards a job outside a transaction, where each statement may use another connection", async () => {
+    const { outbox, relayed } = setUp(POSTGRES, schemas);
+    await Promise.allSettled(["invalid", 1].map((data) => outbox.add(prisma, "a", data)));
+    expect(await relayed()).toEqual([1]);
+  });
 
   it("a job that is rolled back to a savepoint stays undone", async () => {
     const { outbox, relayed } = setUp(POSTGRES, schemas);
@@ -185,6 +201,17 @@ describe("with an async schema", () => {
     });
     expect(await relayed()).toEqual([1]);
   });
+});
+
+it("the relay takes no predicate lock in a database whose default is SERIALIZABLE", async () => {
+  const database = new pg.Pool({ connectionString, options: "-c default_transaction_isolation=serializable" });
+  const other = await database.connect();
+  onTestFinished(() => other.release(true) ?? database.end());
+  const { outbox, relayed } = setUp({ ...POSTGRES, database });
+  await other.query("BEGIN; SELECT 1");
+  await withPg((tx) => outbox.add(tx, "a", 1));
+  expect(await relayed()).toEqual([1]);
+  expect((await pool.query("SELECT relation::regclass FROM pg_locks WHERE mode = 'SIReadLock'")).rows).toEqual([]);
 });
 
 it.each([
@@ -259,6 +286,50 @@ it.each([
   const { outbox, relayed } = setUp(store);
   await outbox.add(store === SQLITE ? sqlite : client, "a", 1);
   expect(await relayed()).toEqual([1]);
+});
+
+describe("Prisma's migration engine", () => {
+  const TABLES = ["echomq_outbox", "echomq_outbox_batch"];
+
+  async function newDatabase(name: string) {
+    await pool.query(`CREATE DATABASE ${name}`);
+    const database = new pg.Pool({ connectionString: connectionString.replace(/postgres$/, name) });
+    onTestFinished(() => database.end());
+    return database;
+  }
+
+  it("leaves the tables alone in their own schema, and drops them from the default one", async () => {
+    const [database, shadow] = [await newDatabase("prisma"), await newDatabase("shadow")];
+    const migration = outboxMigration("postgres", { notify: false, databaseSchema: "echomq" });
+    const commands = await prismaCommands(onPostgres(database, shadow), { migration });
+    const { outbox, relayed } = setUp({ database, databaseSchema: "echomq" });
+    await commands.deploy();
+    await outbox.add({ query: (...query) => database.query(...query) }, "a", 1);
+    const { action, sql: next } = await commands.dev();
+    expect([action, next.match(/(CREATE|DROP) TABLE \S+/g)]).toEqual(["createMigration", ['CREATE TABLE "User"']]);
+    await commands.reset();
+    await commands.deploy();
+    await database.query(outboxMigration("postgres"));
+    await commands.push();
+    const { rows } = await database.query("SELECT schemaname FROM pg_tables WHERE tablename = ANY ($1)", [TABLES]);
+    expect([rows, await relayed()]).toEqual([TABLES.map(() => ({ schemaname: "echomq" })), [1]]);
+  });
+
+  it("leaves external tables alone on SQLite", async () => {
+    const path = join(folder, "prisma.db");
+    const adapter = onSqlite(path);
+    const commands = await prismaCommands(adapter, { migration: outboxMigration("sqlite"), externalTables: TABLES });
+    await commands.deploy();
+    const { action, sql: next } = await commands.dev();
+    expect([action, next.match(/(CREATE|DROP) TABLE \S+/g)]).toEqual(["createMigration", ['CREATE TABLE "User"']]);
+    await commands.push();
+    await adapter.close();
+    const database = new Database(path);
+    onTestFinished(() => database.close());
+    const { outbox, relayed } = setUp({ ...SQLITE, database });
+    await outbox.add(database, "a", 1);
+    expect([database.prepare("SELECT * FROM User").all(), await relayed()]).toEqual([[], [1]]);
+  });
 });
 
 it("the recipes type-check", () => {
