@@ -11,6 +11,7 @@ import * as bullmq6 from "bullmq";
 import { beforeAll, beforeEach, expect, it, onTestFinished, vi } from "vitest";
 import { createBackend } from "../../src/integrations/bullmq/index.ts";
 import { queueNameOf } from "../../src/integrations/bullmq/names.ts";
+import { bytesOf } from "../../src/protocol/bytes.ts";
 import { Application, connectionTo, emitted, take } from "../bullmq/application.ts";
 import { useServer } from "../server/use-server.ts";
 import { fill, snapshot } from "./bullmq-data.ts";
@@ -173,20 +174,27 @@ it("turns BullMQ 5's repeatable jobs into schedulers that keep their data, optio
   const add = (name: string, repeat: object) => queue.add(name, { name }, { attempts: 4, repeat } as object);
   await add("cron", { pattern: "* * * * * *", tz: "Asia/Tokyo", limit: 3 });
   await add("every", { every: 200, key: "own", limit: 3 });
-  await add("colons", { every: 3_600_000, key: "a:b:c" });
+  await add("colons", { every: 200, key: "a:b:c", limit: 3 });
+  // Older versions wrote such a key and no hash, and BullMQ 5 keeps using it.
+  const oldKey = "é:old::::* * * * * *";
+  await source().command("ZADD", "bull:main:repeat", "1", bytesOf(oldKey));
+  await add("é:old", { cron: "* * * * * *", limit: 3 });
+  await source().command("DEL", bytesOf(`bull:main:repeat:${oldKey}`));
+  await source().command("ZADD", "bull:main:repeat", "1", "ended::::1000");
   await queue.close();
   expect(await report()).toMatchObject({
     code: 1,
     outcome: "migrated",
-    problems: [{ kind: "scheduler", id: "a:b:c", reason: expect.stringContaining('"every":"3600000"') }],
+    problems: [{ kind: "scheduler", id: "ended::::1000", reason: expect.stringContaining("no next run") }],
   });
   const after = open(target().url);
+  expect(await after.queue.getJobScheduler(oldKey)).toMatchObject({ name: "é:old", pattern: "* * * * * *", limit: 3 });
   const runs: unknown[] = [];
   const worker = after.worker(async ({ name, data, opts }) => void runs.push([name, data, opts.attempts].flat()));
-  await emitted(worker, "completed", 6);
-  for (const name of ["cron", "every"])
+  await emitted(worker, "completed", 12);
+  for (const name of ["cron", "every", "colons", "é:old"])
     expect(runs.filter((run) => (run as string[])[0] === name)).toEqual([1, 2, 3].map(() => [name, { name }, 4]));
-  expect((await after.queue.getDelayed()).map(({ name }) => name)).toEqual(["colons"]);
+  expect(await after.queue.getDelayed()).toEqual([]);
   expect(await after.queue.removeJobScheduler("own")).toBe(true);
 });
 

@@ -4,9 +4,10 @@ import type { RepeatOptions } from "bullmq";
 import { whole } from "../../integrations/bullmq/queue-store.ts";
 import { type SchedulerRecord, schedulerJobId } from "../../integrations/bullmq/schedulers.ts";
 import { bytesOf, textOf } from "../../protocol/bytes.ts";
+import { colonKeyedRuns } from "./colon-keys.ts";
 import type { QueuePair } from "./copy-jobs.ts";
 import { type OnProblem, orSkip, Unreadable } from "./problems.ts";
-import { jsonField, optionsOf } from "./source-jobs.ts";
+import { jobHash, jsonField, optionsOf } from "./source-jobs.ts";
 import type { Entry, SourceQueue } from "./source-queue.ts";
 
 type Hash = Record<string, string>;
@@ -18,12 +19,15 @@ function repeatableFields(fields: Hash, job: Hash): Hash {
     // The ID is usually a hash, which does not tell the user what to recreate.
     const { name, pattern, every, tz } = fields;
     throw new Unreadable(
-      `the repeatable job ${JSON.stringify({ name, pattern, every, tz })} has ended, or has a key in a format that ` +
-        "BullMQ 6 does not continue. If you need it, recreate it with upsertJobScheduler",
+      `the repeatable job ${JSON.stringify({ name, pattern, every, tz })} has no next run. If it has not ended, ` +
+        "recreate it with upsertJobScheduler",
     );
   }
-  const { count = 1, limit, startDate } = repeat;
+  const { count = 1, limit, startDate, endDate, pattern, every, tz } = repeat;
+  // Older versions keep the schedule only in the key and the job.
+  const schedule = { name: job["name"], pattern, every, tz, endDate: endDate && new Date(endDate).getTime() };
   return {
+    ...Object.fromEntries(Object.entries(schedule).flatMap(([name, value]) => (value ? [[name, String(value)]] : []))),
     ...fields,
     ic: String(count),
     ...(job["data"] && job["data"] !== "{}" ? { data: job["data"] } : {}),
@@ -34,7 +38,9 @@ function repeatableFields(fields: Hash, job: Hash): Hash {
 
 async function readScheduler(source: SourceQueue, [id, score]: Entry) {
   const next = Number(score);
-  const [stored, job] = await Promise.all([source.hash(`repeat:${id}`), source.hash(schedulerJobId(id, next))]);
+  const jobId = schedulerJobId(id, next);
+  const jobKey = (await colonKeyedRuns(source)).sourceIds.get(jobId) ?? jobId;
+  const [stored, job] = await Promise.all([source.hash(`repeat:${id}`), jobHash(source, jobKey, jobId)]);
   const fields = stored["ic"] === undefined ? repeatableFields(stored, job) : stored;
   jsonField(fields, "data");
   if (fields["opts"]) fields["opts"] = JSON.stringify(optionsOf(fields));

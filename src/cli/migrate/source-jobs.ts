@@ -5,6 +5,7 @@ import { PRIORITY_MAX } from "../../core/support/defaults.ts";
 import { aliasOf } from "../../integrations/bullmq/names.ts";
 import { whole } from "../../integrations/bullmq/queue-store.ts";
 import { type Bytes, textOf } from "../../protocol/bytes.ts";
+import { colonKeyedRuns } from "./colon-keys.ts";
 import { type OnProblem, orSkip, Unreadable } from "./problems.ts";
 import type { Entry, SourceQueue } from "./source-queue.ts";
 
@@ -117,12 +118,22 @@ function decode(id: string, hash: Hash, state: State) {
   };
 }
 
+/** Reads the job `key` as if its ID were `id`. The ID is part of the options, where `cron` is the old `pattern`. */
+export async function jobHash(source: SourceQueue, key: Bytes, id: Bytes): Promise<Hash> {
+  const hash = await source.hash(key);
+  if (id === key) return hash;
+  const opts = optionsOf(hash) as { repeat?: { cron?: string } };
+  const { cron, ...repeat } = opts.repeat ?? {};
+  return { ...hash, opts: JSON.stringify({ ...opts, jobId: textOf(id), repeat: { pattern: cron, ...repeat } }) };
+}
+
 async function readJob(source: SourceQueue, [key, score]: Entry, state: State): Promise<SourceJob> {
+  const id = (await colonKeyedRuns(source)).newIds.get(key) ?? key;
   const [hash, hasMore] = await Promise.all([
-    source.hash(key),
+    jobHash(source, key, id),
     source.hasAny(`${key}:logs`, ...CHILD_SETS.map((set) => `${key}:${set.key}`)),
   ]);
-  const json = decode(textOf(key), hash, state);
+  const json = decode(textOf(id), hash, state);
   const [logCount = 0, ...sizes] = hasMore
     ? await Promise.all([
         source.read("LLEN", `${key}:logs`),

@@ -17,6 +17,7 @@ type Read =
   | "GET"
   | "PTTL"
   | "EXISTS"
+  | "HGET"
   | "HGETALL"
   | `${"H" | "L"}LEN`
   | `${"S" | "Z"}CARD`
