@@ -5,16 +5,21 @@ import { describe, expect, it } from "vitest";
 import { MODES, sandboxed, writeModule } from "./sandboxed.ts";
 
 const POLL = { timeout: 60_000 };
-const LINES = Array.from({ length: 400 }, (_, n) => String(n));
+/** Together they overfill the channel to the worker. */
+const LINES = Array.from({ length: 400 }, (_, n) => String(n).padEnd(2000, "."));
 
-/** Exports spans by name, slowly, and never by its own schedule. */
+/** Exports spans by name, slowly except for `exits`, and never by its own schedule. */
 const TRACED = `
 const { appendFileSync, existsSync } = require("node:fs");
 const { trace } = require("@opentelemetry/api");
 const { BasicTracerProvider, BatchSpanProcessor } = require("@opentelemetry/sdk-trace-base");
 const save = (text) => appendFileSync(__filename + ".out", text + " ");
 const exporter = {
-  export: (spans, done) => setTimeout(() => done({ code: spans.forEach(({ name }) => save(name)) ?? 0 }), 20),
+  export(spans, done) {
+    const write = () => done({ code: spans.forEach(({ name }) => save(name)) ?? 0 });
+    if (spans.at(-1).name === "exits") write();
+    else setTimeout(write, 20);
+  },
   shutdown: async () => {},
 };
 const spanProcessors = [new BatchSpanProcessor(exporter, { scheduledDelayMillis: 3_600_000 })];
@@ -29,7 +34,7 @@ const endings = {
 exports.__esModule = true;
 exports.default = (job) => {
   span(job.name);
-  for (let n = 0; n < ${LINES.length}; n++) job.log(String(n));
+  for (let n = 0; n < ${LINES.length}; n++) job.log(String(n).padEnd(2000, "."));
   return endings[job.name]();
 };
 exports.onSandboxExit = async () => { await new Promise(setImmediate); span("hook"); };`;
@@ -58,9 +63,10 @@ describe.each(MODES)("a sandbox %s", (mode) => {
     await expect.poll(() => logsOf("dead"), POLL).toEqual(LINES);
   });
 
-  it("keeps its job's logs through process.exit", async () => {
-    const { fail, logsOf } = traced();
+  it("keeps its job's logs, and the spans of a synchronous exporter, through process.exit", async () => {
+    const { fail, spans, logsOf } = traced();
     await fail("exits");
+    expect(spans()).toBe("exits");
     await expect.poll(() => logsOf("dead"), POLL).toEqual(LINES);
   });
 

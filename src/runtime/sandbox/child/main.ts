@@ -8,7 +8,7 @@ import { thisThread } from "../this-thread.ts";
 import { JobRunner } from "./job-runner.ts";
 import { killGroup } from "./kill-group.ts";
 import { loadHandlers } from "./load-handlers.ts";
-import { unbufferOutput } from "./output.ts";
+import { unbuffered, unbufferOutput } from "./output.ts";
 import { flushTelemetry, windDown } from "./wind-down.ts";
 
 let runner: JobRunner | undefined;
@@ -20,8 +20,13 @@ function send(message: FromSandbox): void {
   // After a crash the sandbox must not look ready, and its job must not complete.
   if (hasCrashed && (message.emq === "done" || message.emq === "loaded")) return;
   if (parentPort !== null) parentPort.postMessage(message, []);
-  // A failed write means that the parent is gone, and "disconnect" follows.
-  else process.send?.(message, undefined, undefined, () => {});
+  else if (message.emq === "call") unbuffered(() => sendToParent(message));
+  else sendToParent(message);
+}
+
+/** A failed write means that the parent is gone, and "disconnect" follows. */
+function sendToParent(message: FromSandbox): void {
+  process.send?.(message, undefined, undefined, () => {});
 }
 
 function afterWindDown(action: () => void): void {
@@ -61,7 +66,12 @@ function receive(message: ToSandbox): void {
 
 thisThread().isSandbox = true;
 process.on("uncaughtException", reportFatal);
-process.on("exit", () => runner?.releaseHeld());
+process.on("exit", () => {
+  runner?.releaseHeld();
+  // The event loop has ended, so only a synchronous exporter gets its spans. To wait for others, `process.exit` would
+  // have to return or throw, and the handler could then run on.
+  if (windingDown === undefined) void flushTelemetry();
+});
 // Node.js turns a rejection that nothing listens for into an uncaught exception. Bun exits without an event.
 if ("bun" in process.versions)
   process.on("unhandledRejection", (error) => process.listenerCount("unhandledRejection") > 1 || reportFatal(error));
