@@ -4,6 +4,7 @@ import { useEffect, useState } from "preact/hooks";
 import type { ACTIONS, READS } from "../../src/integrations/dashboard/api/endpoints.ts";
 import type { Viewer } from "../../src/integrations/dashboard/http/guard.ts";
 import { Store, useStore } from "../component/store.ts";
+import { postAction } from "./post-action.ts";
 
 type Reads = typeof READS & { viewer: { parse(): object; run(): Viewer } };
 type Endpoints = Reads & typeof ACTIONS;
@@ -42,8 +43,9 @@ export function urlOf(name: string, input: object): string {
 /** The server asked for a sign-in or denied access. */
 export class SignedOutError extends Error {}
 
-async function request<Result>(url: string, init: RequestInit): Promise<Result> {
-  const response = await fetch(url, { ...init, redirect: "manual" }).catch((cause: unknown) => {
+async function request<Result>(url: string, init: RequestInit, action?: string): Promise<Result> {
+  const send = (more?: RequestInit) => fetch(url, { ...init, ...more, redirect: "manual" });
+  const response = await (action === undefined ? send() : postAction(send, action)).catch((cause: unknown) => {
     throw new Error("The dashboard server is not responding.", { cause });
   });
   const body: unknown = await response.json().catch(() => undefined);
@@ -65,11 +67,7 @@ export function read<Name extends keyof Reads>(name: Name, input: Input<Name>): 
 }
 
 export function act<Name extends keyof typeof ACTIONS>(name: Name, input: Input<Name>): Promise<Output<Name>> {
-  return request(`${BASE}_api/${name}`, {
-    method: "POST",
-    headers: { "Content-Type": "application/vnd.echomq+json" },
-    body: JSON.stringify(input),
-  });
+  return request(`${BASE}_api/${name}`, {}, JSON.stringify(input));
 }
 
 /** Loads on mount and after each action, and polls while the tab is visible. With `pollMs` 0 it only retries errors. */

@@ -23,8 +23,8 @@ export interface Environment {
   Variables: { viewer: Viewer };
 }
 
-/** Another site cannot send this type without a preflight, and most JSON parsers leave it unread. */
-const ACTION_TYPE = "application/vnd.echomq+json";
+/** Another site cannot send these without a preflight. */
+const ACTION_TYPES = ["application/vnd.echomq+json", "application/json"];
 
 const HEADERS = {
   "Content-Security-Policy": [
@@ -100,6 +100,6 @@ function checkWrite(headers: Headers, host: string, allowed: readonly string[]):
       "Cross-site changes are not allowed. Behind a proxy, add its host name to allowedHosts.",
     );
   }
-  if (headers.get("Content-Type")?.split(";")[0] !== ACTION_TYPE)
-    throw new EchoMQError("forbidden", `Changes require Content-Type: ${ACTION_TYPE}`);
+  if (!ACTION_TYPES.includes(headers.get("Content-Type")?.split(";")[0] ?? ""))
+    throw new EchoMQError("forbidden", `Changes require Content-Type: ${ACTION_TYPES.join(" or ")}`);
 }

@@ -11,6 +11,7 @@ import { VirtualClock } from "../../../../src/integrations/testing/virtual-clock
 import { nodePorts } from "../../../../src/runtime/platform/node-ports.ts";
 import { EmbeddedEngine } from "../../../../src/storage/embedded/embedded-engine.ts";
 
+import { postAction } from "../../../../ui/dashboard/post-action.ts";
 async function setup(options: Partial<DashboardOptions> = {}) {
   const clock = new VirtualClock();
   const logger = { debug() {}, info() {}, warn() {}, error() {} };
@@ -101,10 +102,26 @@ describe("access", () => {
     [{ Origin: "null" }, false],
     [{ "Content-Type": "text/plain" }, false],
     [{ Origin: "http://localhost" }, true],
+    [{ "Content-Type": "application/json", Origin: "http://localhost:81" }, false],
   ])("applies a write with %j: %s", async (headers, applies) => {
     const { post, queue } = await setup();
     expect((await post("changeQueue", { change: "pause" }, headers)).ok).toBe(applies);
     expect(await queue.isPaused()).toBe(applies);
+  });
+
+  it.each([
+    ["repeats an action as plain JSON after a firewall rejects it", false, 2],
+    ["does not repeat an action that the dashboard rejects", true, 1],
+  ])("the page %s", async (_, readOnly, requestCount) => {
+    const { app, queue } = await setup({ readOnly });
+    const types: unknown[] = [];
+    const send = async (init: RequestInit) => {
+      types.push(new Headers(init.headers).get("Content-Type"));
+      if (!readOnly && types.at(-1) !== "application/json") return new Response("Forbidden", { status: 403 });
+      return await app.request("/api/queues/_api/changeQueue", init);
+    };
+    const { status } = await postAction(send, JSON.stringify({ queue: "mail", change: "pause" }));
+    expect([status, types.length, await queue.isPaused()]).toEqual([readOnly ? 403 : 200, requestCount, !readOnly]);
   });
 
   it.each([{ readOnly: true }, { authorize: () => ({ user: "a", readOnly: true }) }])(
