@@ -4,6 +4,7 @@ import { Valkey } from "iovalkey";
 import { expect, it, onTestFinished, vi } from "vitest";
 import { connectionOf, withTimeouts } from "../../src/integrations/bullmq/connection-options.ts";
 import { createBackend } from "../../src/integrations/bullmq/index.ts";
+import { nodePorts } from "../../src/runtime/platform/node-ports.ts";
 import { startFaultProxy } from "../server/fault-proxy.ts";
 import { useServer } from "../server/use-server.ts";
 import { Application, connectionTo } from "./application.ts";
@@ -64,12 +65,18 @@ it("holds the first calls until it has connected, even without an offline queue"
   expect([one.id, two.id, await queue.getGlobalConcurrency()]).toEqual(["1", "2", 1]);
 });
 
-it("stores jobs in the database of a shared client's options, as released, even after select()", async () => {
+it("stores jobs in the database of a shared client's options, as released, and warns of select()", async () => {
+  const warn = vi.spyOn(nodePorts().logger, "warn").mockImplementation(() => {});
+  onTestFinished(() => warn.mockRestore());
   const client = sharedClient(server());
+  await client.ping();
+  await open("unselected", client).queue.waitUntilReady();
+  expect(warn).not.toHaveBeenCalled();
   await client.select(5);
   await open("select", client).queue.add("a", {});
   await client.select(0);
   expect(await client.zcard("emq:{select:main}:pending")).toBe(1);
+  expect(warn.mock.calls).toMatchObject([[expect.any(String), { code: "bullmq_select_ignored" }]]);
 });
 
 it("keeps a job usable after its queue has closed, until the shared client closes", async () => {

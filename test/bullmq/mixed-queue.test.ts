@@ -170,6 +170,15 @@ describe.each(["memory", "valkey"])("on %s", (engine) => {
     expect(results).toMatchObject([{ status: "fulfilled" }, { reason: { code: "invalid_option" } }]);
     expect(await app.queue.getJob(job.id!)).toMatchObject({ data: { step: 2 }, priority: 0 });
   });
+
+  it("accepts a number as a scheduler ID, as Redis does, without affecting other calls", async () => {
+    const { app } = open("numeric");
+    const id = 7 as unknown as string;
+    const job = await app.queue.upsertJobScheduler(id, { every: 3_600_000 });
+    expect(await app.queue.getJob(job.id!)).toMatchObject({ repeatJobKey: "7" });
+    const [isRemoved, other] = await Promise.all([app.queue.removeJobScheduler(id), app.queue.add("a", {})]);
+    expect([isRemoved, other.name]).toEqual([true, "a"]);
+  });
 });
 
 it("removes the children in another queue in batches", async () => {

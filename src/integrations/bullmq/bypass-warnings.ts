@@ -60,6 +60,18 @@ export class KeyNames {
   }
 }
 
+/** Whether it warned that an ioredis client has called `select()`, which the backend does not follow. */
+export function warnOfSelect(connection: unknown, { logger }: Ports): boolean {
+  const { options, condition } = (connection ?? {}) as { options?: { db?: unknown }; condition?: { select?: unknown } };
+  const db = Number(options?.db ?? 0);
+  if (condition?.select === undefined || Number(condition.select) === db) return false;
+  logger.warn(`The client has selected another database, but its queues use database ${db}`, {
+    code: "bullmq_select_ignored",
+    action: "set db in the client's options instead of calling select()",
+  });
+  return true;
+}
+
 /** `setDefaultBackendFactory` reaches one copy of BullMQ. Only copies that were loaded as CommonJS can be found. */
 export function warnOfOtherCopies({ logger }: Ports): void {
   const copies = loadedModules(/[\\/]bullmq[\\/]dist[\\/]cjs[\\/]index\.js$/);

@@ -5,7 +5,7 @@ import { assertKnownOptions } from "../../core/support/option-check.ts";
 import type { ConnectionInput } from "../../runtime/connection/engine-registry.ts";
 import { connectWithRealClock } from "../../runtime/connection/real-clock.ts";
 import { assembleBackend } from "./backend/echomq-backend.ts";
-import { warnOfOtherCopies } from "./bypass-warnings.ts";
+import { warnOfOtherCopies, warnOfSelect } from "./bypass-warnings.ts";
 import { connectionOf, isClientInstance, isClientOpen, withTimeouts } from "./connection-options.ts";
 
 export { serverInfo } from "./server-info.ts";
@@ -24,6 +24,7 @@ export interface BackendOptions {
 export function createBackend(options: BackendOptions = {}): BackendFactory {
   assertKnownOptions(options, { owner: "createBackend", known: ["connection"] });
   let hasCheckedCopies = false;
+  let hasWarnedOfSelect = false;
   return (name, opts, { blocking = false, withBlockingConnection = false } = {}) => {
     // QueueEvents duplicates a client for its backend to own. EchoMQ does not use that copy.
     if (blocking && isClientInstance(opts.connection)) opts.connection.disconnect();
@@ -37,7 +38,9 @@ export function createBackend(options: BackendOptions = {}): BackendFactory {
       source: () => connectWithRealClock(connection),
       mayReconnect: () => !blocking && isClientOpen(opts.connection),
     });
-    if (!hasCheckedCopies) warnOfOtherCopies(backend.store.session.engine.ports);
+    const { ports } = backend.store.session.engine;
+    if (options.connection === undefined) hasWarnedOfSelect ||= warnOfSelect(opts.connection, ports);
+    if (!hasCheckedCopies) warnOfOtherCopies(ports);
     hasCheckedCopies = true;
     return backend;
   };

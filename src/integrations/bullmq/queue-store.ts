@@ -187,7 +187,9 @@ export class QueueStore {
     this.#call ??= this.#open(command);
     const call = this.#call;
     const index = call.groups++;
-    for (const arg of steps) {
+    for (const step of steps as readonly unknown[]) {
+      // ioredis sends any value as text. One that is not text would fail the whole call here.
+      const arg = typeof step === "string" ? step : bytesOf(String(step));
       call.args.push(arg);
       call.bytes += arg.length;
     }

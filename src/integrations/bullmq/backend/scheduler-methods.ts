@@ -20,7 +20,7 @@ export class SchedulerMethods {
     const fields = given.filter(([, value]) => value !== undefined && value !== null && value !== "{}");
     return upsertScheduler(
       this.#store,
-      { id, next, jobOpts },
+      { id: `${id as string | number}`, next, jobOpts },
       Object.fromEntries(fields.map(([name, value]) => [name, String(value)])),
     );
   }
