@@ -5,6 +5,7 @@ import type { CsvRow } from "./csv-rows.ts";
 
 const TOTAL = /^(?:(?:grand |sub[- ]?)?totals?|sum|summe|gesamt|totale|totaal)(?: ?:| \(.*\))?$/i;
 const RULE = /^:?[-=]{3,}:?$/;
+const MISSING = /^(?:|[-–—?]|#?n\/?a|nan|null|none|-?inf(?:inity)?)$/i;
 const NUMBER = /^[-+$€£]?\d[\d\s.,]*%?$/;
 
 /** Longer cells are neither labels nor numbers. */
@@ -32,8 +33,8 @@ export function watchForNonData(warn: (text: string) => void): (row: CsvRow) => 
   };
 }
 
-/** Whether a row has no numbers, and has text above a number. */
+/** Whether a row has no numbers, and has text above a number that does not stand for a missing one. */
 function holdsUnits({ cells }: CsvRow, next: CsvRow): boolean {
   if (cells.some((cell) => matches(NUMBER, cell))) return false;
-  return cells.some((cell, at) => cell !== "" && matches(NUMBER, next.cells[at]));
+  return cells.some((cell, at) => !matches(MISSING, cell) && matches(NUMBER, next.cells[at]));
 }

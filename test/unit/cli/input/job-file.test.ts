@@ -67,6 +67,11 @@ describe("a CSV file", () => {
     expect(err.trim().split("\n")).toEqual([expect.stringContaining(warning)]);
   });
 
+  it("does not take a missing number for a unit", async () => {
+    const { err, data } = await add("list.csv", "item,weight\nbolt,N/A\nnut,1.5\n");
+    expect([err, data.length]).toEqual(["", 2]);
+  });
+
   it.each<[string | Uint8Array, unknown[], ...string[]]>([
     ['"email"\r\n"a@b.example"\r\n', [{ email: "a@b.example" }]],
     ["name\nLovelace, Ada\n", [{ name: "Lovelace, Ada" }]],
