@@ -39,7 +39,8 @@ export function createBackend(options: BackendOptions = {}): BackendFactory {
       mayReconnect: () => !blocking && isClientOpen(opts.connection),
     });
     const { ports } = backend.store.session.engine;
-    if (options.connection === undefined) hasWarnedOfSelect ||= warnOfSelect(opts.connection, ports);
+    if (options.connection === undefined && !hasWarnedOfSelect)
+      hasWarnedOfSelect = warnOfSelect(opts.connection, ports);
     if (!hasCheckedCopies) warnOfOtherCopies(ports);
     hasCheckedCopies = true;
     return backend;

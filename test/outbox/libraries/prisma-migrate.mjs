@@ -15,8 +15,8 @@ const TEXT_OID = 25;
 const read = (path) => readFileSync(new URL(path, import.meta.url));
 const binary = read("node_modules/@prisma/schema-engine-wasm/schema_engine_bg.wasm");
 const { instance } = await WebAssembly.instantiate(binary, { "./schema_engine_bg.js": bindings });
-bindings["__wbg_set_wasm"](instance.exports);
-instance.exports["__wbindgen_start"]();
+bindings.__wbg_set_wasm(instance.exports);
+instance.exports.__wbindgen_start();
 
 /** The engine reads `"char"` columns of the system catalogs, for which the adapter has no type. */
 function withCharType(adapter) {
@@ -26,7 +26,10 @@ function withCharType(adapter) {
     const isChar = result.fields.map((field) => field.dataTypeID === CHAR_OID);
     const fields = result.fields.map((field, at) => (isChar[at] ? { ...field, dataTypeID: TEXT_OID } : field));
     const typed = await queryRaw.call({ performIO: () => ({ ...result, fields }) }, query);
-    return { ...typed, columnTypes: typed.columnTypes.map((type, at) => (isChar[at] ? ColumnTypeEnum.Character : type)) };
+    return {
+      ...typed,
+      columnTypes: typed.columnTypes.map((type, at) => (isChar[at] ? ColumnTypeEnum.Character : type)),
+    };
   };
   return adapter;
 }

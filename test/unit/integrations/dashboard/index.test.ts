@@ -12,6 +12,7 @@ import { nodePorts } from "../../../../src/runtime/platform/node-ports.ts";
 import { EmbeddedEngine } from "../../../../src/storage/embedded/embedded-engine.ts";
 
 import { postAction } from "../../../../ui/dashboard/post-action.ts";
+
 async function setup(options: Partial<DashboardOptions> = {}) {
   const clock = new VirtualClock();
   const logger = { debug() {}, info() {}, warn() {}, error() {} };
