@@ -15,6 +15,7 @@ const TEXT_OID = 25;
 const read = (path) => readFileSync(new URL(path, import.meta.url));
 const binary = read("node_modules/@prisma/schema-engine-wasm/schema_engine_bg.wasm");
 const { instance } = await WebAssembly.instantiate(binary, { "./schema_engine_bg.js": bindings });
+/* oxlint-disable no-underscore-dangle -- names that wasm-bindgen generates */
 bindings.__wbg_set_wasm(instance.exports);
 instance.exports.__wbindgen_start();
 
