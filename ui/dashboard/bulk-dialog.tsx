@@ -12,21 +12,38 @@ export const CHANGES = {
   remove: { verb: "Remove", past: "Removed", effect: "They are deleted permanently, with their payloads and logs." },
 };
 
-type Props = Omit<Input<"bulk">, "limit" | "cursor">;
+/** What an action does to suspended workflows, if the operator includes them. */
+const WORKFLOW_EFFECTS: Partial<Record<keyof typeof CHANGES, string>> = {
+  promote: "Their sleeps and backoffs end, but not their waits.",
+  remove: "Their clean-up steps do not run.",
+};
 
-function useBulk({ change, ids, ...filter }: Props) {
-  const [target, setTarget] = useState({ total: ids?.length ?? 0, until: filter.until, isCounted: ids !== undefined });
+/** Without `selected`, the action applies to every match. */
+type Props = Omit<Input<"bulk">, "limit" | "cursor" | "ids" | "suspended"> & {
+  selected?: readonly { id: string; isSuspended?: true }[];
+};
+
+function useBulk({ change, selected, ...filter }: Props, includesSuspended: boolean) {
+  const ids = selected?.map(({ id }) => id);
+  const [target, setTarget] = useState({
+    matches: ids?.length ?? 0,
+    suspended: selected?.filter((job) => job.isSuspended).length ?? 0,
+    until: filter.until,
+    isCounted: ids !== undefined,
+  });
+  const total = target.matches - (includesSuspended ? 0 : target.suspended);
   const [done, setDone] = useState<number>();
   const [error, setError] = useState<Error>();
   const isOpen = useRef(true);
   async function count() {
-    let { total, until } = target;
+    let { matches, suspended, until } = target;
     let cursor: string | undefined;
     do {
       const page = await read("count", { ...filter, until, cursor });
       ({ cursor, until } = page);
-      total += page.count;
-      setTarget({ total, until, isCounted: cursor === undefined });
+      matches += page.count;
+      suspended += page.suspended;
+      setTarget({ matches, suspended, until, isCounted: cursor === undefined });
     } while (cursor !== undefined && isOpen.current);
   }
   async function run() {
@@ -38,18 +55,17 @@ function useBulk({ change, ids, ...filter }: Props) {
         ...filter,
         change,
         ids,
+        suspended: includesSuspended || undefined,
         cursor,
         until: target.until,
-        limit: target.total - changed,
+        limit: total - changed,
       });
       cursor = page.cursor;
       changed += page.count;
       setDone(changed);
-    } while (cursor !== undefined && changed < target.total && isOpen.current);
+    } while (cursor !== undefined && changed < total && isOpen.current);
     if (isOpen.current) closeDialog();
-    report(
-      `${CHANGES[change].past} ${changed < target.total ? `${number(changed)} of ` : ""}${plural(target.total, "job")}.`,
-    );
+    report(`${CHANGES[change].past} ${changed < total ? `${number(changed)} of ` : ""}${plural(total, "job")}.`);
   }
   useEffect(() => {
     if (ids === undefined) count().catch(setError);
@@ -57,11 +73,12 @@ function useBulk({ change, ids, ...filter }: Props) {
       isOpen.current = false;
     };
   }, []);
-  return { ...target, done, error, start: () => void run().catch(setError) };
+  return { ...target, total, done, error, start: () => void run().catch(setError) };
 }
 
 export function BulkDialog(props: Props) {
-  const { total, isCounted, done, error, start } = useBulk(props);
+  const [includesSuspended, setIncludesSuspended] = useState(false);
+  const { total, suspended, isCounted, done, error, start } = useBulk(props, includesSuspended);
   const { verb, effect } = CHANGES[props.change];
   const label = `${verb} ${plural(total, "job")}`;
   return (
@@ -83,6 +100,22 @@ export function BulkDialog(props: Props) {
           }}
         />
       </div>
+      {suspended > 0 && (
+        <Notice
+          tone="warn"
+          title={`This ${includesSuspended ? "includes" : "skips"} ${plural(suspended, "suspended workflow")}`}
+        >
+          <label>
+            <input
+              type="checkbox"
+              checked={includesSuspended}
+              disabled={done !== undefined}
+              onChange={() => setIncludesSuspended(!includesSuspended)}
+            />{" "}
+            Include suspended workflows. {WORKFLOW_EFFECTS[props.change]}
+          </label>
+        </Notice>
+      )}
       {done !== undefined && (
         <label class="field">
           {number(done)} of {number(total)} done

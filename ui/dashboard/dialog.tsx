@@ -112,6 +112,7 @@ export function Field({
   type?: "number" | "datetime-local";
   placeholder?: string;
   required?: boolean;
+  list?: string;
   onInput?: (event: { currentTarget: HTMLInputElement }) => void;
 }) {
   return (

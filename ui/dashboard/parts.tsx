@@ -67,11 +67,22 @@ export function QueueLink({ queue, view = "jobs" }: { queue: string; view?: stri
   );
 }
 
-export function JobLink({ queue, id, name }: { queue: string; id: string; name: string }) {
+export function JobLink({
+  queue,
+  id,
+  name,
+  isSuspended,
+}: {
+  queue: string;
+  id: string;
+  name: string;
+  isSuspended?: true;
+}) {
   return (
     <a href={href("job", { queue, id })} data-row>
       <strong class="clip">{name || "(unnamed)"}</strong>
       <code class="muted">{id}</code>
+      {isSuspended && <small class="clip toned scheduled">Suspended workflow</small>}
     </a>
   );
 }

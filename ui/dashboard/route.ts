@@ -35,7 +35,7 @@ export function href(view: string, params: Params = {}): string {
 /** The current view with changed parameters, from its first page. */
 export function hrefWith(params: Params): string {
   const current = parse(location.hash);
-  return href(current.view, { ...current.params, cursor: undefined, ...params });
+  return href(current.view, { ...current.params, cursor: undefined, offset: undefined, ...params });
 }
 
 /** Whether text has the form of a generated job ID. */

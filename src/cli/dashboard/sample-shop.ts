@@ -12,6 +12,7 @@ import {
   Worker,
   type WorkerJob,
 } from "../../index.ts";
+import { startOrderWorkflow } from "./order-workflow.ts";
 
 const TENANTS = ["store-berlin", "store-lagos", "store-lima", "store-osaka", "store-oslo"];
 
@@ -79,6 +80,7 @@ export class SampleShop {
     this.#startBursts();
     this.#startFlows();
     this.#startStream();
+    await startOrderWorkflow(this.#connection);
   }
 
   async #startQueue(name: string, { names, rate, runMs, failing }: (typeof QUEUES)["emails"]): Promise<void> {

@@ -21,6 +21,8 @@ export interface JobSummary {
   readonly priority: number;
   /** Whether it is pending or scheduled after a failed attempt. */
   readonly isRetrying: boolean;
+  /** Present if it is scheduled because it sleeps or waits at a step. */
+  readonly isSuspended?: true;
   readonly jobId: string | undefined;
   readonly lane: string | undefined;
   /** The worker that runs it or ran it last. */
@@ -43,7 +45,9 @@ export interface Candidate {
   readonly lastError: string | undefined;
 }
 
-const FIELDS = "state name attempts priority alias group owner worker last_error started_at finished_at".split(" ");
+const FIELDS = "state name attempts priority alias group owner worker last_error started_at finished_at steps".split(
+  " ",
+);
 
 const HEADLINE_MAX = 500;
 
@@ -61,6 +65,7 @@ export async function readCandidate(engine: Engine, keys: QueueKeys, id: string)
   const text = (field: string) => (row.has(field) ? textOf(row.get(field) ?? "") : undefined);
   const lastError = text("last_error");
   const errorCode = lastError === undefined ? undefined : CODE_LINE.exec(lastError)?.[1];
+  const isSuspended = state === "scheduled" && row.has("steps") && row.get("steps") === row.get("attempts");
   const job: JobSummary = {
     id,
     name: text("name") ?? NAME_DEFAULT,
@@ -68,6 +73,7 @@ export async function readCandidate(engine: Engine, keys: QueueKeys, id: string)
     attempts: Number(row.get("attempts") ?? 0),
     priority: Number(row.get("priority") ?? 0),
     isRetrying: lastError !== undefined && (state === "pending" || state === "scheduled"),
+    ...(isSuspended ? { isSuspended } : {}),
     jobId: aliasText(row.get("alias") ?? ""),
     lane: text("group"),
     error: lastError?.slice(0, HEADLINE_MAX).split("\n", 1)[0],

@@ -103,9 +103,14 @@ export interface Journal {
   readonly bytes: number;
 }
 
+/** The journal field that holds a step. */
+export function entryField(name: string): Bytes {
+  return `s:${bytesOf(name)}`;
+}
+
 /** The change that stores a step, or deletes it. */
 export function entryChange(name: string, entry: StepEntry | undefined): Change {
-  const field = `s:${bytesOf(name)}`;
+  const field = entryField(name);
   if (entry === undefined) return [field, ""];
   const header = bytesOf(JSON.stringify({ ...entry, result: undefined }));
   return [field, entry.result === undefined ? header : `${header}\n${entry.result}`];
@@ -133,7 +138,8 @@ export function counterOf({ fields }: Journal, name: string): number {
   return Number(fields.get(name) ?? 0);
 }
 
-function parseEntry(name: string, value: Bytes): StepEntry {
+/** Parses one step. Throws `invalid_step` if it is damaged. */
+export function parseEntry(name: string, value: Bytes): StepEntry {
   const end = value.indexOf("\n");
   try {
     const header = JSON.parse(textOf(end < 0 ? value : value.slice(0, end))) as StepEntry;

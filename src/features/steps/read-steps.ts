@@ -5,7 +5,7 @@
 import type { Engine } from "../../core/engine/engine.ts";
 import type { Bytes } from "../../protocol/bytes.ts";
 import type { JobPlace } from "../flow/job-place.ts";
-import type { StepEntry, StepFailure, StepKind, StepState } from "./journal.ts";
+import type { Journal, StepEntry, StepFailure, StepKind, StepState } from "./journal.ts";
 import { applyOperatorChanges } from "./operator-changes.ts";
 import { StepCommands } from "./step-commands.ts";
 
@@ -42,23 +42,25 @@ export async function readSteps(
 ): Promise<StepInfo[] | "gone"> {
   const read = await new StepCommands(engine, job).read();
   if (read === "gone") return read;
-  applyOperatorChanges(read.journal);
-  const entries = [...read.journal.entries].sort(([, a], [, b]) => a.after - b.after || a.index - b.index);
   const steps: StepInfo[] = [];
-  for (const [name, entry] of entries) {
+  for (const step of listSteps(read.journal)) {
     try {
-      steps.push({
-        ...infoOf(name, entry),
-        result: entry.result === undefined ? undefined : await decode(entry.result),
-      });
+      steps.push({ ...step, result: step.result === undefined ? undefined : await decode(step.result) });
     } catch (decodeError) {
-      steps.push({ ...infoOf(name, entry), decodeError });
+      steps.push({ ...step, result: undefined, decodeError });
     }
   }
   return steps;
 }
 
-function infoOf(name: string, entry: StepEntry): StepInfo {
+/** Applies an operator's changes to `journal`, and lists its steps with their results still encoded. */
+export function listSteps(journal: Journal): StepInfo<Bytes>[] {
+  applyOperatorChanges(journal);
+  const entries = [...journal.entries].sort(([, a], [, b]) => a.after - b.after || a.index - b.index);
+  return entries.map(([name, entry]) => infoOf(name, entry));
+}
+
+function infoOf(name: string, entry: StepEntry): StepInfo<Bytes> {
   const { kind, startedAt, finishedAt, failed = 0, failures = [], message, child } = entry;
   const state = entry.lost === true ? "cancelled" : entry.state;
   return {
@@ -70,7 +72,7 @@ function infoOf(name: string, entry: StepEntry): StepInfo {
     dueAt: state === "waiting" ? entry.dueAt : undefined,
     attempts: failed + Number(state === "completed" || state === "timed_out"),
     failures,
-    result: undefined,
+    result: entry.result,
     decodeError: undefined,
     for: entry.for,
     message,

@@ -59,8 +59,12 @@ export async function previewOf(
   return { text: shown, bytes, kind: isJson && !isCustom ? "json" : "text" };
 }
 
-/** Encodes JSON text from a form. @throws EchoMQError `invalid_payload`. */
-export async function encodeText(text: string, codec: PayloadCodec): Promise<Bytes> {
+/** Encodes JSON text from a form. Messages are encoded like results. @throws EchoMQError `invalid_payload`. */
+export async function encodeText(
+  text: string,
+  codec: PayloadCodec,
+  method: "encode" | "encodeResult" = "encode",
+): Promise<Bytes> {
   const error = syntaxErrorOf(text);
   if (error !== undefined) throw new EchoMQError("invalid_payload", `The payload is not valid JSON: ${error}`);
   const tokens = tokensOf(text);
@@ -68,7 +72,7 @@ export async function encodeText(text: string, codec: PayloadCodec): Promise<Byt
   const rounded = tokens.find((token) => /^-?\d{16,}$/.test(token) && String(Number(token)) !== token);
   if (rounded !== undefined)
     throw new EchoMQError("invalid_payload", `This queue's codec would round ${rounded}. Write it as a string.`);
-  return await codec.encode(JSON.parse(text), PAYLOAD_BYTES_MAX);
+  return await codec[method](JSON.parse(text), PAYLOAD_BYTES_MAX);
 }
 
 function syntaxErrorOf(text: string): string | undefined {

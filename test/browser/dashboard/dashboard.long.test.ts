@@ -1,5 +1,5 @@
 import { statSync } from "node:fs";
-import { connect, EventStream, FlowProducer, Queue, Worker } from "echomq";
+import { connect, EventStream, FlowProducer, type Handler, Queue, Worker } from "echomq";
 import { createDashboard, type DashboardOptions } from "echomq/dashboard";
 import { describe, expect, it, onTestFinished } from "vitest";
 import { bytesOf } from "../../../src/protocol/bytes.ts";
@@ -302,6 +302,35 @@ describe.skipIf(whyNoChromium()).each(["embedded", "Valkey behind a proxy"])(
       isSignedIn = false;
       await see("Your access has ended");
       expect(await page.locator("body").textContent()).not.toContain("blurred");
+    });
+
+    it("takes a workflow through its steps, and leaves it out of bulk actions", async () => {
+      const { page, open, see, press, submit, queue, connection, own, count } = await setup();
+      let runs = 0;
+      const workflow: Handler = async (_, { step }) => {
+        await step.sleep("nap", "1d");
+        const { data } = await step.wait(HOSTILE);
+        await step.run("ship", () => (runs++ === 0 ? Promise.reject(new Error(`lost ${HOSTILE}`)) : [data, runs]));
+      };
+      own(new Worker(NAME, workflow, { connection, attempts: 1, removeOnComplete: false })).on("failed", () => {});
+      const { id } = await queue.add("order", {});
+      await eventually(() => count("scheduled")).toBe(1);
+      await open("jobs", { state: "scheduled" });
+      await see("Suspended workflow");
+      await press("Remove all");
+      for (const text of ["This skips 1 suspended workflow", "Remove 0 jobs?"]) await see(text);
+      await open("job", { id });
+      await press("End sleep");
+      await submit("End sleep");
+      await see("Accepts");
+      await press("Send message");
+      await submit("Send", { payload: JSON.stringify(HOSTILE) });
+      await page.locator(".moment.bad", { hasText: "Attempt 1 failed after" }).getByText("Retry from here").click();
+      if (kind === "embedded") await expectAccessible(page);
+      await submit("Retry from step");
+      await see(", 2 ]");
+      expect(await page.locator("body img, body script").count()).toBe(0);
+      if (kind === "embedded") await expectAccessible(page);
     });
 
     it("previews and downloads a 16 MiB payload", async () => {

@@ -1,7 +1,7 @@
 /** Calls every endpoint of the dashboard's API, for the engines that the browser tests do not use. */
 
 import { expect, onTestFinished } from "vitest";
-import { EventStream, FlowProducer, Queue, Worker } from "../../../src/index.ts";
+import { EventStream, FlowProducer, type Handler, Queue, Worker } from "../../../src/index.ts";
 import { ACTIONS, READS } from "../../../src/integrations/dashboard/api/endpoints.ts";
 import { createDashboard } from "../../../src/integrations/dashboard/index.ts";
 
@@ -23,16 +23,24 @@ async function seed(connection: string) {
   const children = [{ name: "child", queueName: "b", data: {} }];
   await own(new FlowProducer({ connection })).add({ name: "parent", queueName: "a", data: {}, children });
   for (const name of NAMES) await own(new EventStream(name, "ledger", { connection })).append({ n: "1" });
-  own(new Worker("c", async () => {}, { connection }));
+  const handlers: Record<string, Handler> = {
+    register() {},
+    nap: (_, { step }) => Promise.all([step.sleep("nap", "1d"), step.wait("go")]),
+    once: (_, { step }) => step.run("only", () => 1),
+  };
+  own(new Worker("c", handlers, { connection, removeOnComplete: false }));
   const served = own(new Queue("c", { connection }));
   await served.addAndWait("register", {});
   await expect.poll(() => served.workers(), { timeout: 30_000 }).toHaveLength(1);
+  const [napping, done] = [await served.add("nap", {}), await served.add("once", {})];
+  await expect.poll(() => napping.getState(), { timeout: 30_000 }).toBe("scheduled");
+  await expect.poll(() => done.getState(), { timeout: 30_000 }).toBe("completed");
   const [parent] = (await queue.listIds("awaiting_children")).ids;
-  return { queue, id, parent, worker: (await served.workers())[0]!.id };
+  return { queue, id, parent, napping: napping.id, done: done.id, worker: (await served.workers())[0]!.id };
 }
 
 export async function tourDashboard(connection: string): Promise<void> {
-  const { queue, id, parent, worker } = await seed(connection);
+  const { queue, id, parent, napping, done, worker } = await seed(connection);
   const dashboard = own(createDashboard({ connection, authorize: () => true, onAction() {} }));
   const all = { queue: undefined };
   const some = (...items: object[]): unknown =>
@@ -48,6 +56,7 @@ export async function tourDashboard(connection: string): Promise<void> {
     findJob: [{ ...all, id }, [{ queue: "a", id }]],
     content: [{ id, field: "payload" }, { preview: { kind: "json", bytes: 7 } }],
     progress: [{ id, field: "progress" }],
+    steps: [{ queue: "c", id: napping }, { rows: [{ name: "nap" }, { name: "go" }] }],
     failures: [{}, { groups: [{ cause: "Error: no" }] }],
     flows: [all, { roots: some({ id: parent }) }],
     flow: [{ id: parent }, { nodes: [{ queue: "a" }, { queue: "b" }] }],
@@ -57,6 +66,9 @@ export async function tourDashboard(connection: string): Promise<void> {
     addJob: [{ name: "new", payload: "{}" }],
     editJob: [{ id, payload: "2", retry: false }],
     changeJob: [{ id, change: "retry" }],
+    sendMessage: [{ queue: "c", id: napping, name: "other" }],
+    endSleep: [{ queue: "c", id: napping, step: "nap" }],
+    retryFromStep: [{ queue: "c", id: done, step: "only", state: "completed" }],
     bulk: [{ change: "remove", state: "pending", name: "bulk", limit: 50 }, { count: 50 }],
     changeQueue: [{ change: "pause" }],
     keepCompleted: [{ count: 5 }],

@@ -24,6 +24,7 @@ function highlighted(json: string) {
   });
 }
 
+/** With `step`, shows that step's result. */
 export function Content({ state, ...input }: Input<"content"> & { state: string }) {
   const { queue, id, field } = input;
   const [force, setForce] = useState(false);

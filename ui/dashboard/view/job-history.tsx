@@ -9,7 +9,11 @@ type Details = NonNullable<Output<"job">["details"]>;
 
 const TONES = { failed: "bad", stalled: "warn", completed: "good", active: "active" };
 
-function ErrorTree({ error: { name, message, code, stack, cause, errors } }: { error: NonNullable<Details["error"]> }) {
+export function ErrorTree({
+  error: { name, message, code, stack, cause, errors },
+}: {
+  error: NonNullable<Details["error"]>;
+}) {
   return (
     <div>
       <p class="toned bad">

@@ -1,5 +1,6 @@
 /** One job: why it is in its state, its data and its history. */
 
+import { useState } from "preact/hooks";
 import { Card, ExplainState, Heading, Notice } from "../../component/surfaces.tsx";
 import { act, type Input, type Output, useRead } from "../api.ts";
 import { Action, FormDialog } from "../dialog.tsx";
@@ -9,6 +10,7 @@ import { href } from "../route.ts";
 import { FlowGraph } from "./flow-graph.tsx";
 import { Content } from "./job-content.tsx";
 import { Logs, Timeline } from "./job-history.tsx";
+import { Steps } from "./job-steps.tsx";
 import { NotKeptNotice } from "./retention.tsx";
 
 type Job = Output<"job">;
@@ -31,16 +33,26 @@ const REMEDIES: [kinds: RegExp, view: string, label: string][] = [
   [/^dead$/, "failures", "View all failures"],
 ];
 
-function Actions({ job: { state, hasChildren, isInFlow }, ...place }: Place & { job: Job }) {
+const isSuspended = ({ reasons }: Job) => reasons.some(({ kind }) => kind === "steps");
+
+function Actions({ job, ...place }: Place & { job: Job }) {
+  const { state, hasChildren, hasParents, isWorkflow, diedOfChild } = job;
+  // A plain retry of a workflow also retries the jobs that its failed steps called.
+  const isParent = hasChildren && (!isWorkflow || diedOfChild);
+  const isInFlow = isParent || hasParents;
+  const canCancel = state === "active" || (isWorkflow && state !== "dead" && state !== "completed");
   const run = (change: Input<"changeJob">["change"]) => () => act("changeJob", { ...place, change });
   const cancel = (
     <FormDialog danger title="Cancel 1 job?" submit="Cancel job" done="Cancellation was requested." run={run("cancel")}>
-      Its handler is asked to stop, and the job is not retried.
+      {isWorkflow
+        ? "Its pending steps throw and the jobs that they called are cancelled. It is dead once its clean-up has run."
+        : "Its handler is asked to stop, and the job is not retried."}
     </FormDialog>
   );
   const remove = (
     <FormDialog danger title="Remove 1 job?" submit="Remove job" done="The job was removed." run={run("remove")}>
       It is deleted permanently, with its payload and logs.
+      {canCancel && " Its clean-up steps do not run."}
       {hasChildren && " Its children are not removed and still run."}
     </FormDialog>
   );
@@ -62,10 +74,17 @@ function Actions({ job: { state, hasChildren, isInFlow }, ...place }: Place & { 
   );
   return (
     <>
-      <Action class="danger" opens={state === "active" ? cancel : remove}>
-        {state === "active" ? "Cancel job" : "Remove"}
-      </Action>
-      {state === "dead" && hasChildren && <Action opens={retryAlone}>Retry alone</Action>}
+      {state !== "active" && (
+        <Action class="danger" opens={remove}>
+          Remove
+        </Action>
+      )}
+      {canCancel && (
+        <Action class="danger" opens={cancel}>
+          Cancel job
+        </Action>
+      )}
+      {state === "dead" && isParent && <Action opens={retryAlone}>Retry alone</Action>}
       {state === "dead" && (
         <Action class={isInFlow ? "" : "primary"} run={run("retry")} done="The job was requeued.">
           Retry
@@ -76,7 +95,7 @@ function Actions({ job: { state, hasChildren, isInFlow }, ...place }: Place & { 
           Retry flow
         </Action>
       )}
-      {state === "scheduled" && (
+      {state === "scheduled" && !isSuspended(job) && (
         <Action class="primary" run={run("promote")} done="The job was promoted.">
           Run now
         </Action>
@@ -86,14 +105,16 @@ function Actions({ job: { state, hasChildren, isInFlow }, ...place }: Place & { 
   );
 }
 
-function Explanation({ queue, job: { state, reasons, failedChild } }: { queue: string; job: Job }) {
+function Explanation({ queue, job }: { queue: string; job: Job }) {
+  const { state, reasons, failedChild } = job;
+  const headline = isSuspended(job) ? "This workflow is suspended" : HEADLINES[state];
   const links = REMEDIES.filter(([kinds]) => reasons.some(({ kind }) => kinds.test(kind))).map(([, view, label]) => (
     <a key={view} class="button" href={href(view, { queue })}>
       {label}
     </a>
   ));
   return (
-    <Notice tone={state} title={HEADLINES[state] ?? "Why this job is not running"} tools={links}>
+    <Notice tone={state} title={headline ?? "Why this job is not running"} tools={links}>
       {reasons.map(({ kind, text, blockers }) => (
         <p key={kind} class="row">
           {text}
@@ -117,7 +138,12 @@ function Explanation({ queue, job: { state, reasons, failedChild } }: { queue: s
   );
 }
 
-function Details({ queue, id, dueAt, details }: Place & { dueAt?: number; details: NonNullable<Job["details"]> }) {
+function Details({
+  queue,
+  id,
+  job: { dueAt, isWorkflow },
+  details,
+}: Place & { job: Job; details: NonNullable<Job["details"]> }) {
   const { lane, startedAt, finishedAt } = details;
   return (
     <Card title="Details">
@@ -131,7 +157,7 @@ function Details({ queue, id, dueAt, details }: Place & { dueAt?: number; detail
             </a>
           ),
           Priority: details.priority,
-          Attempts: details.attempts,
+          [isWorkflow ? "Attempts and resumptions" : "Attempts"]: details.attempts,
           "Attempt limit": details.attemptsMax,
           Timeout: optionalDuration(details.timeoutMs),
           Added: dateTime(details.createdAt),
@@ -155,6 +181,8 @@ function RetentionHint({ queue }: { queue: string }) {
 
 export function JobPage(place: Place) {
   const { queue, id } = place;
+  // Explaining a suspended job reads its whole journal too, so both reads slow down with its size.
+  const [pollMs, setPollMs] = useState<number>();
   return (
     <>
       <nav class="row muted" aria-label="Breadcrumb">
@@ -163,7 +191,7 @@ export function JobPage(place: Place) {
         </a>
         /<code>{id}</code>
       </nav>
-      <Loaded of={useRead("job", place)}>
+      <Loaded of={useRead("job", place, pollMs)}>
         {(job) => (
           <>
             <Heading title={job.details?.name || id} tools={job.details && <Actions {...place} job={job} />}>
@@ -171,10 +199,11 @@ export function JobPage(place: Place) {
             </Heading>
             {job.state !== "completed" && <Explanation queue={queue} job={job} />}
             {job.state === "absent" && <RetentionHint queue={queue} />}
-            {job.isInFlow && <FlowGraph {...place} />}
+            {job.isInFlow && !job.isWorkflow && <FlowGraph {...place} />}
             {job.details && (
               <div class="split">
                 <div class="stack">
+                  {job.hasJournal && <Steps {...place} pollMs={pollMs} onPollMs={setPollMs} />}
                   <Content {...place} field="payload" state={job.state} />
                   {job.state === "completed" && (
                     <Content {...place} key={job.details.attempts} field="result" state={job.state} />
@@ -182,12 +211,13 @@ export function JobPage(place: Place) {
                   <Timeline {...job.details} />
                 </div>
                 <div class="stack">
-                  <Details {...place} dueAt={job.dueAt} details={job.details} />
+                  <Details {...place} job={job} details={job.details} />
                   <Content {...place} field="progress" state={job.state} />
                   <Logs {...job} />
                 </div>
               </div>
             )}
+            {job.isInFlow && job.isWorkflow && <FlowGraph {...place} />}
           </>
         )}
       </Loaded>

@@ -31,7 +31,7 @@ const VIEWS: Record<State, { changes: (keyof typeof CHANGES)[]; time: [string, k
 const MEANINGS: Record<State, string> = {
   pending: "Pending jobs are ready to run and wait for a worker.",
   active: "Active jobs are running in a worker.",
-  scheduled: "Scheduled jobs wait for their delay or their next retry.",
+  scheduled: "Scheduled jobs wait for their delay, their next retry or a step.",
   awaiting_children: "A flow's parents wait here until their children finish.",
   dead: "Dead jobs have failed and will not be retried automatically.",
   completed: "Jobs that succeed are listed here if they are kept.",
@@ -41,7 +41,7 @@ function columnsOf({ queue, state }: Filter, jobs: readonly Job[]): (Column<Job>
   const [timeLabel, timeField] = VIEWS[state ?? "pending"].time;
   const hasErrors = jobs.some((job) => job.error);
   return [
-    ["Job", (job) => <JobLink queue={queue} id={job.id} name={job.name} />],
+    ["Job", (job) => <JobLink {...job} queue={queue} />],
     state === undefined && ["State", (job) => <StateBadge state={job.state} />],
     hasErrors && [
       "Last error",
@@ -125,7 +125,14 @@ function JobList({ filter, cursor, isFiltered }: { filter: Filter; cursor?: stri
       <Action
         key={change}
         class={change === "remove" ? "danger" : ""}
-        opens={<BulkDialog {...filter} state={state} change={change} ids={ids} />}
+        opens={
+          <BulkDialog
+            {...filter}
+            state={state}
+            change={change}
+            selected={ids && jobs.filter(({ id }) => ids.includes(id))}
+          />
+        }
       >
         {CHANGES[change].verb} {ids ? `${ids.length} selected` : everything}
       </Action>

@@ -85,6 +85,8 @@ const CONFLICTS: Readonly<Record<string, string>> = {
   child_missing: "A child job that it requires no longer exists. Use Retry alone to run it without that child.",
   not_completed: "The job is no longer completed.",
   not_scheduled: "The job is no longer scheduled.",
+  finished: "The job has finished, so it cannot receive a message.",
+  not_waiting: "The step is no longer waiting.",
   overlapping: "The previous run has not finished, and this scheduler does not allow overlap.",
   held: "Another job holds this scheduler's deduplication ID.",
 };

@@ -13,6 +13,7 @@ import { lanes, setLane, setLimits } from "./limits.ts";
 import { overview } from "./overview.ts";
 import { changeQueue, doctor, keepCompleted, queue, repair, stats } from "./queues.ts";
 import { changeScheduler, schedulers } from "./schedulers.ts";
+import { endSleep, retryFromStep, sendMessage, steps } from "./steps.ts";
 import { streams } from "./streams.ts";
 import { changeWorker, workers } from "./workers.ts";
 
@@ -31,6 +32,7 @@ export const READS = {
   // Payloads and results are read once rather than polled, so a cached value would stay on the page.
   content: { ...content, isFresh: true },
   progress: content,
+  steps,
   failures,
   flows,
   flow,
@@ -47,6 +49,9 @@ export const ACTIONS = {
   addJob,
   editJob,
   changeJob,
+  sendMessage,
+  endSleep,
+  retryFromStep,
   bulk,
   changeQueue,
   keepCompleted,

@@ -6,16 +6,25 @@ import type { Reason } from "../../../features/admin/explain-reasons.ts";
 import { wordsOf } from "../../../features/admin/explain-text.ts";
 import { listOf } from "../../../features/command/command-reply.ts";
 import type { ParentName } from "../../../features/flow/flow-parents.ts";
+import { readFields } from "../../../features/flow/job-place.ts";
 import { StoredJob } from "../../../features/job/job.ts";
 import { PayloadCodec } from "../../../features/payload/payload-codec.ts";
 import { HEADER_MARK } from "../../../features/payload/payload-header.ts";
 import type { QueueCore } from "../../../features/queue/queue.ts";
+import { entryField, parseEntry } from "../../../features/steps/journal.ts";
 import { arrayOf, type Bytes, bytesOf } from "../../../protocol/bytes.ts";
 import { EchoMQError } from "../../../protocol/errors.ts";
 import { jobKey } from "../../../protocol/key.ts";
 import { decodeText, type Preview, previewOf } from "../payload-text.ts";
-import type { TextRedactor } from "../text-redactor.ts";
-import { assertUnredacted, type InputOf, ignoreDenied, queueEndpoint, type Services, TEXT } from "./endpoint.ts";
+import {
+  assertUnredacted,
+  type InputOf,
+  ignoreDenied,
+  OPTIONAL_TEXT,
+  queueEndpoint,
+  type Services,
+  TEXT,
+} from "./endpoint.ts";
 import { findCause } from "./flow-list.ts";
 
 /** The server cannot send part of a hash field, and serves no other client while it copies one. */
@@ -25,7 +34,9 @@ const BLOCKERS_MAX = 5;
 const LOG_LINES_MAX = 500;
 const LOG_LINE_MAX = 2000;
 const LARGE_FIELDS = ["payload", "result", "progress"] as const;
-const FIELD = { id: TEXT, field: v.picklist(LARGE_FIELDS) };
+
+/** With `step`, the value is that step's result. */
+const FIELD = { id: TEXT, field: v.picklist(LARGE_FIELDS), step: OPTIONAL_TEXT };
 
 /** The codec that the options give a queue. */
 export function codecOf({ options }: Services, queue: string): PayloadCodec {
@@ -54,36 +65,51 @@ export async function readHead(engine: Engine, queue: QueueCore, id: string): Pr
 export async function readField(
   engine: Engine,
   queue: string,
-  { id, field }: InputOf<typeof FIELD>,
+  input: InputOf<typeof FIELD>,
 ): Promise<Bytes | undefined> {
-  const value = await engine.command(["HGET", jobKey(bytesOf(queue), id), field]);
-  return typeof value === "string" ? value : undefined;
+  const value = await engine.command(["HGET", ...locate(queue, input)]);
+  if (typeof value !== "string") return undefined;
+  return input.step === undefined ? value : parseEntry(input.step, value).result;
+}
+
+function locate(queue: string, { id, field, step }: InputOf<typeof FIELD>): [key: Bytes, field: Bytes] {
+  const row = jobKey(bytesOf(queue), id);
+  return step === undefined ? [row, field] : [`${row}:steps`, entryField(step)];
 }
 
 /** A job's details, history, logs and the reasons for its state. */
 export const job = queueEndpoint({ id: TEXT }, async (queue, { id }, services) => {
   const { engine, redactor, directory } = services;
-  const [head, explanation, entries, childCount] = await Promise.all([
+  const [head, explanation, entries, childCount, [journal]] = await Promise.all([
     readHead(engine, queue, id),
     queue.explain(id),
     queue.getLogEntries(id),
     countChildren(engine, queue, id),
+    readFields(engine, { id, queueName: queue.name }, "steps"),
   ]);
   const logs = entries === "gone" ? [] : entries;
   const isDeadParent = explanation.state === "dead" && childCount > 0;
   const cause = isDeadParent ? await findCause(services, { id, queueName: queue.name }) : undefined;
+  const hasParents = explanation.parents.length > 0 || head?.parent !== undefined;
   return {
     state: explanation.state,
     /** The job at the bottom of the flow whose failure reached this one. */
     failedChild: cause?.problem === "dead" ? cause : undefined,
     reasons: explanation.reasons.map((reason) => ({
       kind: reason.kind,
-      text: wordsOf(abridged(reason, redactor)),
+      text: wordsOf(abridged(reason, services)),
       blockers: blockersOf(reason, queue.name).filter(({ queueName }) => directory.isShown(queueName)),
     })),
     dueAt: explanation.reasons.find((reason) => reason.kind === "delayed")?.dueAt,
+    /** Whether it has steps or has been sent a message. */
+    hasJournal: journal !== undefined,
+    /** Whether it has stored a step, so that a cancellation lets it clean up. */
+    isWorkflow: journal !== undefined && journal !== "messages",
     hasChildren: childCount !== 0,
-    isInFlow: explanation.parents.length > 0 || head?.parent !== undefined || childCount !== 0,
+    hasParents,
+    isInFlow: hasParents || childCount !== 0,
+    /** Unlike the child of a `step.call`, a required child takes its parent down with it. */
+    diedOfChild: explanation.reasons.some((reason) => reason.kind === "dead" && reason.failedChild !== undefined),
     logs: logs.slice(-LOG_LINES_MAX).map((entry) => ({
       ...entry,
       line: shortened(redactor.text(entry.line)),
@@ -125,8 +151,8 @@ export const content = queueEndpoint(
 );
 
 /** Returns 0 for an ACL user without `HSTRLEN`. */
-async function sizeOfField(engine: Engine, queue: string, { id, field }: InputOf<typeof FIELD>): Promise<number> {
-  return Number((await engine.command(["HSTRLEN", jobKey(bytesOf(queue), id), field]).catch(ignoreDenied)) ?? 0);
+async function sizeOfField(engine: Engine, queue: string, input: InputOf<typeof FIELD>): Promise<number> {
+  return Number((await engine.command(["HSTRLEN", ...locate(queue, input)]).catch(ignoreDenied)) ?? 0);
 }
 
 /** The whole of a large field. */
@@ -144,11 +170,16 @@ function shortened(line: string): string {
 /** The jobs that this one waits for. */
 function blockersOf(reason: Reason, queueName: string): readonly ParentName[] {
   if (reason.kind === "follows" || reason.kind === "lane-held") return [{ id: reason.id, queueName }];
+  if (reason.kind === "steps") return reason.waiting.flatMap(({ child }) => child ?? []).slice(0, BLOCKERS_MAX);
   return reason.kind === "awaiting_children" ? reason.children.slice(0, BLOCKERS_MAX) : [];
 }
 
 /** The timeline shows errors in full, and children become links. */
-function abridged(reason: Reason, redactor: TextRedactor): Reason {
+function abridged(reason: Reason, { redactor, directory }: Services): Reason {
+  if (reason.kind === "steps") {
+    const waiting = reason.waiting.filter(({ child }) => child === undefined || directory.isShown(child.queueName));
+    return { ...reason, waiting: waiting.slice(0, BLOCKERS_MAX) };
+  }
   if (reason.kind === "awaiting_children") return { ...reason, children: [] };
   const firstLine = (text: string) => redactor.errorText(text).replace(/\.?(?:\n.*|$)/s, "");
   if (reason.kind === "dead") return { ...reason, error: firstLine(reason.error) };

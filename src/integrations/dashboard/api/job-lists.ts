@@ -10,6 +10,7 @@ import { LISTED_STATES } from "../../../features/command/state-names.ts";
 import { retryDeadJobs } from "../../../features/flow/flow-retry.ts";
 import { discardJobs } from "../../../features/flow/job-actions.ts";
 import type { QueueCore } from "../../../features/queue/queue.ts";
+import { withoutSuspended } from "../../../features/steps/suspended-jobs.ts";
 import { EchoMQError } from "../../../protocol/errors.ts";
 import { hasCause } from "../failure-cause.ts";
 import {
@@ -61,32 +62,41 @@ export const jobs = queueEndpoint(FILTER, (queue, input, services) =>
   search(queue, { ...input, limit: input.cause === undefined ? PAGE_JOBS : BATCH_JOBS }, services),
 );
 
-/** Counts matches for a confirmation. Passing `until` on to the action protects jobs that arrive afterwards. */
+/**
+ * Counts matches for a confirmation, and how many of them are suspended at a step. Passing `until` on to the action
+ * protects jobs that arrive afterwards.
+ */
 export const count = {
   isFresh: true,
   ...queueEndpoint(FILTER, async (queue, input, services) => {
     const until = Math.min(input.until ?? Number.POSITIVE_INFINITY, await readServerNow(services.engine));
-    if (input.state !== undefined && Object.keys(input).length === 1) {
+    if (input.state !== undefined && input.state !== "scheduled" && Object.keys(input).length === 1) {
       const { counts } = await queue.getOverview();
-      return { count: counts[input.state], cursor: undefined, until };
+      return { count: counts[input.state], suspended: 0, cursor: undefined, until };
     }
-    const page = await search(queue, { ...input, until, limit: 1000 }, services);
-    return { count: page.jobs.length, cursor: page.cursor, until };
+    const { jobs: found, cursor } = await search(queue, { ...input, until, limit: 1000 }, services);
+    return { count: found.length, suspended: found.filter((job) => job.isSuspended).length, cursor, until };
   }),
 };
 
-/** Changes the given jobs, or the next batch of matches. Never changes more than `limit`. */
+/**
+ * Changes the given jobs, or the next batch of matches. Never changes more than `limit`, and skips jobs that are
+ * suspended at a step unless `suspended` is set.
+ */
 export const bulk = queueEndpoint(
   {
     ...FILTER,
     state: v.picklist(CLEANED_STATES),
     change: v.picklist(["retry", "promote", "remove"]),
     limit: WHOLE,
+    suspended: v.exactOptional(v.boolean()),
     ids: v.exactOptional(v.pipe(v.array(TEXT), v.maxLength(BATCH_JOBS))),
   },
-  async (queue, { change, limit, ids, ...filter }, services) => {
+  async (queue, { change, limit, ids, suspended, ...filter }, services) => {
     const page = ids === undefined ? await search(queue, { ...filter, limit: BATCH_JOBS }, services) : undefined;
-    const chosen = (ids ?? page?.jobs.map(({ id }) => id) ?? []).slice(0, limit);
+    const found = ids ?? page?.jobs.map(({ id }) => id) ?? [];
+    const skips = filter.state === "scheduled" && !suspended;
+    const chosen = (skips ? await withoutSuspended(services.engine, queue.name, found) : found).slice(0, limit);
     let changed = 0;
     while (chosen.length > 0)
       changed += await apply({ queue, engine: services.engine }, change, filter.state, chosen.splice(0, CALL_JOBS));

@@ -1,0 +1,131 @@
+/** Reads a job's steps in pages, and acts on them. */
+
+import * as v from "valibot";
+import type { PayloadCodec } from "../../../features/payload/payload-codec.ts";
+import type { StepError } from "../../../features/steps/journal.ts";
+import { listSteps, type StepInfo } from "../../../features/steps/read-steps.ts";
+import { sendMessage as send } from "../../../features/steps/send-message.ts";
+import { StepCommands } from "../../../features/steps/step-commands.ts";
+import type { JobError } from "../../../index.ts";
+import type { Bytes } from "../../../protocol/bytes.ts";
+import { EchoMQError } from "../../../protocol/errors.ts";
+import { encodeText, previewOf } from "../payload-text.ts";
+import { assertApplied, OPTIONAL_TEXT, queueEndpoint, type Services, TEXT, WHOLE } from "./endpoint.ts";
+import { codecOf } from "./job-details.ts";
+
+const PAGE_STEPS = 25;
+
+/** The most buffered messages, and the most message names of a wait, that are listed. */
+const NAMES_MAX = 20;
+
+/** A page decodes results up to this stored size, and shows this many characters of each. */
+const EXCERPT_BYTES_MAX = 4096;
+const EXCERPT_MAX = 160;
+
+/** The server can only send a journal whole, so the page waits this long between reads for each `POLL_BYTES`. */
+const POLL_MS = 2000;
+const POLL_BYTES = 512 * 1024;
+
+type Step = StepInfo<Bytes>;
+
+const FILTERS = {
+  all: () => true,
+  waiting: ({ state }: Step) => state === "waiting",
+  failures: ({ failures }: Step) => failures.length > 0,
+};
+
+/**
+ * One page of the steps that pass a filter and have `search` in their name, in the order in which they started. Without
+ * `offset`, the latest.
+ */
+export const steps = queueEndpoint(
+  {
+    id: TEXT,
+    only: v.exactOptional(v.picklist(["all", "waiting", "failures"])),
+    search: OPTIONAL_TEXT,
+    offset: v.exactOptional(WHOLE),
+  },
+  async ({ name: queueName }, { id, only = "all", search = "", offset = Number.POSITIVE_INFINITY }, services) => {
+    const { state, journal } = await readJournal(services, queueName, id);
+    const all = listSteps(journal);
+    const text = search.trim().toLowerCase();
+    const found = all.filter(FILTERS[only]).filter(({ name }) => name.toLowerCase().includes(text));
+    const start = offset < found.length ? offset : Math.max(0, found.length - PAGE_STEPS);
+    const codec = codecOf(services, queueName);
+    const bytes = journal.messages.reduce((sum, { data }) => sum + data.length, journal.bytes);
+    return {
+      state,
+      rows: await Promise.all(found.slice(start, start + PAGE_STEPS).map((step) => rowOf(step, codec, services))),
+      offset: start,
+      total: found.length,
+      earlier: start > 0 ? Math.max(0, start - PAGE_STEPS) : undefined,
+      later: start + PAGE_STEPS < found.length ? start + PAGE_STEPS : undefined,
+      counts: {
+        all: all.length,
+        waiting: all.filter(FILTERS.waiting).length,
+        failures: all.filter(FILTERS.failures).length,
+      },
+      /** Messages that no wait has taken yet, oldest first. */
+      messages: journal.messages.slice(0, NAMES_MAX).map(({ number, name, sentAt }) => ({ number, name, sentAt })),
+      messageCount: journal.messages.length,
+      pollMs: POLL_MS * Math.max(1, Math.ceil(bytes / POLL_BYTES)),
+    };
+  },
+);
+
+/** Sends JSON text, or a message without data. Repeating a `key` has no effect. */
+export const sendMessage = queueEndpoint(
+  { id: TEXT, name: TEXT, payload: v.exactOptional(v.string()), key: OPTIONAL_TEXT },
+  async ({ name: queueName }, { id, name, payload, key }, services) => {
+    const encode = () => encodeText(payload ?? "", codecOf(services, queueName), "encodeResult");
+    const outcome = await send({ engine: services.engine, job: { id, queueName }, encode }, [name, payload, { key }]);
+    if (outcome === "duplicate") throw new EchoMQError("state", "This message was already sent.");
+    assertApplied(outcome);
+  },
+);
+
+/** Ends the job's sleeps and backoffs. Naming one of them keeps an outdated page from ending a later sleep. */
+export const endSleep = queueEndpoint({ id: TEXT, step: TEXT }, async (queue, { id, step }, services) => {
+  const { journal } = await readJournal(services, queue.name, id);
+  const { kind, state } = listSteps(journal).find(({ name }) => name === step) ?? {};
+  if (state !== "waiting") assertApplied("not_waiting");
+  if (kind !== "sleep" && kind !== "run") throw new EchoMQError("state", "Only a sleep or a backoff can be ended.");
+  assertApplied(await queue.promote(id));
+});
+
+/** Reruns a step of a finished job, and the steps that started after it ended. */
+export const retryFromStep = queueEndpoint(
+  { id: TEXT, step: TEXT, state: v.picklist(["dead", "completed"]) },
+  async (queue, { id, step, state }) => assertApplied(await queue.retry(id, { state, fromStep: step })),
+);
+
+async function readJournal({ engine }: Services, queueName: string, id: string) {
+  const read = await new StepCommands(engine, { id, queueName }).read();
+  if (read === "gone") throw new EchoMQError("job_removed", "The job is no longer stored.");
+  return read;
+}
+
+async function rowOf({ result, decodeError: _, ...step }: Step, codec: PayloadCodec, services: Services) {
+  const { options, redactor, directory } = services;
+  const isShort = result !== undefined && result.length <= EXCERPT_BYTES_MAX;
+  const preview = isShort ? await previewOf(result, codec, options.redact) : undefined;
+  return {
+    ...step,
+    for: step.for?.slice(0, NAMES_MAX),
+    child: step.child && directory.isShown(step.child.queueName) ? step.child : undefined,
+    failures: step.failures.map((failure) => ({ ...failure, error: redactor.error(jobErrorOf(failure.error)) })),
+    resultBytes: result?.length,
+    excerpt: preview?.text.replace(/\n */g, " ").slice(0, EXCERPT_MAX),
+  };
+}
+
+function jobErrorOf({ name, message, code, stack }: StepError): JobError {
+  return {
+    name,
+    message,
+    code,
+    stack: stack?.split("\n").map((line) => line.trim()) ?? [],
+    cause: undefined,
+    errors: [],
+  };
+}

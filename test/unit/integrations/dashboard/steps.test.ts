@@ -1,0 +1,147 @@
+/** The routes that show a job's steps and act on them. */
+
+/* oxlint-disable typescript/no-unsafe-argument, typescript/no-unsafe-assignment, typescript/no-unsafe-call */
+/* oxlint-disable typescript/no-unsafe-member-access, typescript/no-unsafe-return -- responses are untyped JSON */
+
+import { expect, it, onTestFinished } from "vitest";
+import { json, withEncryption } from "../../../../src/entry/codec.ts";
+import { entryChange } from "../../../../src/features/steps/journal.ts";
+import type { CodecOption, Handler } from "../../../../src/index.ts";
+import { createDashboard, type DashboardOptions } from "../../../../src/integrations/dashboard/index.ts";
+import { failing, stepWorld } from "../../features/steps/step-world.ts";
+
+function setup(handler: Handler, options: Partial<DashboardOptions> = {}, codec?: CodecOption) {
+  const site = stepWorld(handler, codec && { queue: { codec }, worker: { codec } });
+  const { connection } = site.world;
+  site.world.worker("hidden", (_, { step }) => step.wait("never"));
+  const dashboard = createDashboard({
+    connection,
+    authorize: () => true,
+    onAction() {},
+    codec: () => codec,
+    ...options,
+  });
+  onTestFinished(() => dashboard.close());
+  const text = (input: object) => JSON.stringify({ queue: "q", ...input });
+  const call = async (path: string, init?: RequestInit) =>
+    await (await dashboard.fetch(new Request(`http://localhost/_api/${path}`, init))).json();
+  const headers = { "Content-Type": "application/vnd.echomq+json" };
+  return {
+    ...site,
+    get: (name: string, input: object) => call(`${name}?input=${encodeURIComponent(text(input))}`),
+    post: (name: string, input: object) => call(name, { method: "POST", headers, body: text(input) }),
+  };
+}
+
+const order: Handler = async (_, { step }) => {
+  const charge = ({ attempt }) => (attempt === 1 ? failing("secret card")() : { card: "secret", cents: 5 });
+  await step.run("charge", charge, { attempts: 2, backoff: 0 });
+  await step.run("receipt", () => ({ card: "secret".repeat(1000) }));
+  await Promise.all([
+    step.wait("review", { for: ["yes", "no"] }),
+    step.call("ship", { queueName: "hidden", name: "box" }),
+  ]);
+};
+
+it("lists attempts, results, waits and buffered messages, and reads a long result only on request", async () => {
+  const { get, started, queue } = setup(order);
+  const { id } = await started();
+  await queue.send(id, "early");
+  const page = await get("steps", { id });
+  expect(page).toMatchObject({ counts: { all: 4, waiting: 2, failures: 1 }, messages: [{ name: "early" }] });
+  expect(page.rows).toMatchObject([
+    { attempts: 2, excerpt: '{ "card": "secret", "cents": 5 }', failures: [{ error: { message: "secret card" } }] },
+    { name: "receipt", resultBytes: 6011 },
+    { state: "waiting", for: ["yes", "no"] },
+    { state: "waiting", child: { queueName: "hidden" } },
+  ]);
+  expect(page.rows[1].excerpt).toBeUndefined();
+  const { preview } = await get("content", { id, field: "result", step: "receipt" });
+  expect(JSON.parse(preview.text).card).toHaveLength(6000);
+  expect((await get("job", { id })).reasons[0]).toMatchObject({ kind: "steps", blockers: [{ queueName: "hidden" }] });
+});
+
+it("redacts results and errors, and names no job of a queue that is not shown", async () => {
+  const { get, started } = setup(order, { redact: ["card"], queues: ["q"] });
+  const { id } = await started();
+  const result = { id, field: "result", step: "receipt" };
+  const shown = JSON.stringify([await get("steps", { id }), await get("job", { id }), await get("content", result)]);
+  expect(shown).not.toMatch(/secret|hidden/);
+  for (const kept of ["cents", "review", "[redacted]"]) expect(shown).toContain(kept);
+  expect(await get("download", result)).toMatchObject({ code: "forbidden" });
+});
+
+it("pages through 10,000 steps from the latest, filters them, and asks for slower polling", async () => {
+  const { get, started, world } = setup((_, { step }) => step.wait("first"));
+  const { id } = await started();
+  const entry = { kind: "run", state: "completed", after: 0, startedAt: 0, result: "1" } as const;
+  const stored = Array.from({ length: 9999 }, (_, at) => entryChange(`s${at + 1}`, { ...entry, index: at + 1 }));
+  await world.connection.command(["HSET", `emq:{q}:job:${id}:steps`, ...stored.flat()]);
+  const latest = await get("steps", { id });
+  expect(latest).toMatchObject({ offset: 9975, earlier: 9950, counts: { all: 10_000 }, pollMs: 4000 });
+  expect([latest.rows.length, latest.rows.at(-1).name, latest.later]).toEqual([25, "s9999", undefined]);
+  expect(await get("steps", { id, search: "S99", offset: 0 })).toMatchObject({ offset: 0, later: 25, total: 111 });
+  expect((await get("steps", { id, only: "waiting" })).rows).toMatchObject([{ name: "first" }]);
+});
+
+it("sends a message once through the queue's codec, and logs it without its data", async () => {
+  const codec = withEncryption(json, { keys: [{ id: "one", key: new Uint8Array(32) }] });
+  const { get, post, started, result, world } = setup((_, { step }) => step.wait("go"), {}, codec);
+  const { id } = await started();
+  const message = { id, name: "other", payload: '{"pin": "secret"}', key: "k" };
+  expect(await post("sendMessage", { ...message, payload: "{" })).toMatchObject({ code: "invalid_payload" });
+  expect(await post("sendMessage", message)).toEqual({});
+  expect(await post("sendMessage", message)).toMatchObject({ code: "state" });
+  await post("sendMessage", { ...message, name: "go", key: "l" });
+  expect(await result({ id })).toEqual({ name: "go", data: { pin: "secret" } });
+  expect(JSON.stringify(await world.connection.command(["HGETALL", `emq:{q}:job:${id}:steps`]))).not.toContain(
+    "secret",
+  );
+  expect(await get("steps", { id })).toMatchObject({ rows: [{ excerpt: '{ "pin": "secret" }' }], messageCount: 1 });
+  expect((await post("sendMessage", { id, name: "go" })).message).toContain("has finished");
+  const log = await get("activity", { queue: undefined });
+  expect(log[1]).toMatchObject({ action: "sendMessage", outcome: "ok", input: { name: "go", payload: "[omitted]" } });
+});
+
+it.each([undefined, "ordered"])("ends only the sleep that the page showed (lane: %s)", async (lane) => {
+  const { post, started, states, world, queue } = setup(async (_, { step }) => {
+    await step.sleep("one", "1d");
+    await Promise.all([step.sleep("two", "1d"), step.wait("go")]);
+  });
+  await queue.setLimits({ lanes: { ordered: true } });
+  const job = await started(lane === undefined ? {} : { lane });
+  expect(await post("endSleep", { id: job.id, step: "one" })).toEqual({});
+  await world.drain();
+  for (const step of ["one", "go", "unknown"]) {
+    expect(await post("endSleep", { id: job.id, step })).toMatchObject({ code: "state" });
+  }
+  await world.drain();
+  expect(await states(job)).toEqual(["one completed", "two waiting", "go waiting"]);
+});
+
+it("retries from a step, and keeps the results before it", async () => {
+  const runs: string[] = [];
+  const { post, started, finished } = setup(async (_, { step }) => {
+    for (const name of "abc") await step.run(name, () => runs.push(name));
+  });
+  const { id } = await started();
+  expect(await post("retryFromStep", { id, step: "b", state: "dead" })).toMatchObject({ code: "state" });
+  expect(await post("retryFromStep", { id, step: "x", state: "completed" })).toMatchObject({ code: "invalid_step" });
+  await post("retryFromStep", { id, step: "b", state: "completed" });
+  await finished({ id });
+  expect(runs.join("")).toBe("abcbc");
+});
+
+it.each(["remove", "promote"])("marks suspended workflows, and a bulk %s skips them unless asked", async (change) => {
+  const { get, post, started, queue, worker } = setup((_, { step }) => step.sleep("nap", "1m"));
+  const workflow = await started();
+  await worker.close();
+  await queue.add("later", {}, { delay: "1h" });
+  const state = "scheduled";
+  expect((await get("jobs", { state })).jobs.map((job) => job.isSuspended)).toEqual([true, undefined]);
+  expect(await get("count", { state })).toMatchObject({ count: 2, suspended: 1 });
+  expect(await post("bulk", { state, change, limit: 1 })).toEqual({ count: 1 });
+  expect(await post("bulk", { state, change, limit: 1, ids: [workflow.id] })).toEqual({ count: 0 });
+  expect(await workflow.getState()).toBe(state);
+  expect(await post("bulk", { state, change, limit: 1, suspended: true })).toEqual({ count: 1 });
+});

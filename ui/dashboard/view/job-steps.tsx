@@ -1,0 +1,260 @@
+/** The timeline of a job's steps, oldest first. */
+
+import { useEffect, useState } from "preact/hooks";
+import { Badge, Card } from "../../component/surfaces.tsx";
+import { type Input, type Output, useRead } from "../api.ts";
+import { Action } from "../dialog.tsx";
+import { byteSize, duration, number, plural } from "../format.ts";
+import { FilterTabs, Loaded, SearchBox, Time } from "../parts.tsx";
+import { href, hrefWith, useView } from "../route.ts";
+import { Content } from "./job-content.tsx";
+import { ErrorTree } from "./job-history.tsx";
+import { EndSleepForm, RetryFromStepForm, SendForm } from "./step-forms.tsx";
+
+type Page = Output<"steps">;
+type Step = Page["rows"][number];
+type Filter = NonNullable<Input<"steps">["only"]>;
+interface Place {
+  queue: string;
+  id: string;
+}
+type StepProps = Place & { step: Step; state: string };
+
+const FILTERS: Record<Filter, string> = { all: "All", waiting: "Waiting", failures: "With failures" };
+const WAITS = { run: "Retrying", sleep: "Sleeping", wait: "Waiting", call: "Waiting" };
+const ENDS = {
+  completed: ["Completed", "good"],
+  timed_out: ["Timed out", "warn"],
+  failed: ["Failed", "bad"],
+  cancelled: ["Cancelled", "awaiting_children"],
+} as const;
+
+const isFinished = (state: string) => state === "dead" || state === "completed";
+
+const isPartial = ({ counts, rows }: Page) => counts.all > rows.length;
+
+function statusOf({ step, state }: StepProps): readonly [label: string, tone: string] {
+  if (step.state !== "waiting") return ENDS[step.state];
+  // The handler ended without it, as after a race that it lost.
+  return isFinished(state) ? ["Unfinished", ""] : [WAITS[step.kind], "warn"];
+}
+
+/** What the step waits for, or what ended it. */
+function Subject({ step: { kind, dueAt, child, message, for: names = [] }, state }: StepProps) {
+  const due = dueAt !== undefined && !isFinished(state) && <Time at={dueAt} />;
+  if (message !== undefined)
+    return (
+      <p class="muted">
+        Received <code>{message}</code>.
+      </p>
+    );
+  if (kind === "wait")
+    return (
+      <p class="muted">
+        Accepts <code>{names.join(", ")}</code>.{due && <> Times out {due}.</>}
+      </p>
+    );
+  if (child !== undefined)
+    return (
+      <p class="muted">
+        Called{" "}
+        <a class="link" href={href("job", { queue: child.queueName, id: child.id })}>
+          <code>{child.id}</code>
+        </a>{" "}
+        in the queue {child.queueName}.
+      </p>
+    );
+  return due ? (
+    <p class="muted">
+      {kind === "run" ? "Next attempt" : "Ends"} {due}.
+    </p>
+  ) : null;
+}
+
+/** Only the latest attempts are stored. A manual retry keeps them, and restarts the count. */
+function Failures({ failures, state, attempts }: Step) {
+  const failed = attempts - Number(state === "completed");
+  const list = failures.map(({ startedAt, finishedAt, error }, at) => {
+    const attempt = failed - failures.length + at + 1;
+    return (
+      <div key={at} class="cause">
+        <small>
+          {attempt > 0 ? `Attempt ${attempt}` : "An attempt before the manual retry"} failed after{" "}
+          {duration(finishedAt - startedAt)} · <Time at={finishedAt} />
+        </small>
+        <ErrorTree error={error} />
+      </div>
+    );
+  });
+  const latest = state === "completed" ? undefined : list.pop();
+  return (
+    <>
+      {list.length > 0 && (
+        <details>
+          <summary>{plural(list.length, latest ? "earlier failure" : "failure")}</summary>
+          {list}
+        </details>
+      )}
+      {latest}
+    </>
+  );
+}
+
+/** The whole value is read when it is opened. */
+function Result({ queue, id, step: { name, excerpt, resultBytes = 0, finishedAt }, state }: StepProps) {
+  const [isOpen, setIsOpen] = useState(false);
+  return (
+    <details class="step-result" onToggle={(event) => setIsOpen(event.currentTarget.open)}>
+      <summary>{excerpt ? <code>{excerpt}</code> : `Result of ${byteSize(resultBytes)}`}</summary>
+      {isOpen && <Content key={finishedAt} queue={queue} id={id} field="result" step={name} state={state} />}
+    </details>
+  );
+}
+
+function StepAction({ queue, id, step, state }: StepProps) {
+  const target = { queue, id, step: step.name };
+  if (state === "dead" || state === "completed")
+    return (
+      <Action class="small" opens={<RetryFromStepForm {...target} state={state} />}>
+        Retry from here
+      </Action>
+    );
+  if (step.state !== "waiting" || step.kind === "call") return null;
+  if (step.kind === "wait")
+    return (
+      <Action class="small primary" opens={<SendForm queue={queue} id={id} names={step.for ?? []} />}>
+        Send message
+      </Action>
+    );
+  const label = step.kind === "sleep" ? "End sleep" : "End backoff";
+  return state === "scheduled" ? (
+    <Action class="small" opens={<EndSleepForm {...target} label={label} />}>
+      {label}
+    </Action>
+  ) : null;
+}
+
+function StepMoment(props: StepProps) {
+  const { step } = props;
+  const { name, kind, attempts, startedAt, finishedAt } = step;
+  const [label, tone] = statusOf(props);
+  const facts = [
+    kind,
+    attempts > 1 && plural(attempts, "attempt"),
+    finishedAt !== undefined && duration(finishedAt - startedAt),
+  ];
+  return (
+    <li class={`moment ${tone}`}>
+      <div class="row">
+        <div class="row grow">
+          <strong>{name}</strong>
+          <Badge>{label}</Badge>
+          <small>
+            {facts.map((fact) => fact && `${fact} · `)}
+            <Time at={startedAt} />
+          </small>
+        </div>
+        <StepAction {...props} />
+      </div>
+      <Failures {...step} />
+      <Subject {...props} />
+      {step.resultBytes !== undefined && <Result {...props} />}
+    </li>
+  );
+}
+
+function Mailbox({ messages, messageCount }: Page) {
+  return (
+    <div class="card-foot">
+      <strong>{plural(messageCount, "message")} not yet received</strong>
+      {messages.map(({ number: key, name, sentAt }) => (
+        <p key={key} class="row spread">
+          <code class="clip">{name}</code>
+          <small>
+            <Time at={sentAt} />
+          </small>
+        </p>
+      ))}
+    </div>
+  );
+}
+
+function StepPager({ rows, offset, earlier, later, total }: Page) {
+  const links = [
+    earlier !== undefined && ["First", "0"],
+    earlier !== undefined && ["Earlier", String(earlier)],
+    later !== undefined && ["Later", String(later)],
+    later !== undefined && ["Latest", ""],
+  ].filter((link) => link !== false);
+  return (
+    <nav class="entry row steps-pager" aria-label="Step pages">
+      <small class="grow">
+        {number(offset + 1)} to {number(offset + rows.length)} of {number(total)}
+      </small>
+      {links.map(([label, to]) => (
+        <a key={label} class="button small" href={hrefWith({ offset: to })}>
+          {label}
+        </a>
+      ))}
+    </nav>
+  );
+}
+
+function StepList({ page, only, ...place }: Place & { page: Page; only: Filter }) {
+  const { rows, state, counts, total, later } = page;
+  const isRunning = state === "active" && later === undefined && total === counts.all;
+  const choices = Object.entries(FILTERS).map(
+    ([one, label]) => [one, `${label} (${number(counts[one as Filter])})`] as const,
+  );
+  return (
+    <>
+      {(isPartial(page) || only !== "all") && (
+        <FilterTabs name="steps" label="Step filter" current={only} choices={Object.fromEntries(choices)} />
+      )}
+      {total > rows.length && <StepPager {...page} />}
+      {rows.length === 0 && !isRunning ? (
+        <p class="pad muted">No steps to show.</p>
+      ) : (
+        <ol class="timeline">
+          {rows.map((step) => (
+            <StepMoment key={step.name} {...place} step={step} state={state} />
+          ))}
+          {isRunning && (
+            <li class="moment active">
+              <Badge>Running</Badge>
+              <p class="muted">A running step appears here when its attempt ends.</p>
+            </li>
+          )}
+        </ol>
+      )}
+      {page.messageCount > 0 && <Mailbox {...page} />}
+    </>
+  );
+}
+
+/** `onPollMs` receives the interval that suits the size of the journal. */
+export function Steps({ pollMs, onPollMs, ...place }: Place & { pollMs?: number; onPollMs: (ms: number) => void }) {
+  const { steps = "all", search, offset } = useView().params;
+  const only = Object.hasOwn(FILTERS, steps) ? (steps as Filter) : "all";
+  const reading = useRead(
+    "steps",
+    { ...place, only, search, offset: offset === undefined ? undefined : Number(offset) },
+    pollMs,
+  );
+  const page = reading.data;
+  useEffect(() => page && onPollMs(page.pollMs), [page?.pollMs]);
+  // A pending wait has a button of its own.
+  const canSend =
+    page && !isFinished(page.state) && !page.rows.some((step) => step.kind === "wait" && step.state === "waiting");
+  const tools = (
+    <>
+      {(search !== undefined || (page && isPartial(page))) && <SearchBox name="search" label="Step name" />}
+      {canSend && <Action opens={<SendForm {...place} names={[]} />}>Send message</Action>}
+    </>
+  );
+  return (
+    <Card title="Steps" tools={tools}>
+      <Loaded of={reading}>{(loaded) => <StepList {...place} page={loaded} only={only} />}</Loaded>
+    </Card>
+  );
+}

@@ -1,0 +1,68 @@
+/** The dialogs that act on a job's steps. */
+
+import { useState } from "preact/hooks";
+import { act, type Input } from "../api.ts";
+import { Field, FormDialog } from "../dialog.tsx";
+
+/** `names` are the messages that the job waits for. */
+export function SendForm({ names, ...job }: { queue: string; id: string; names: readonly string[] }) {
+  // Submitting again after a lost response must not deliver a second message.
+  const [key] = useState(() => `dashboard-${crypto.getRandomValues(new Uint32Array(2)).join("-")}`);
+  return (
+    <FormDialog
+      title="Send a message"
+      submit="Send"
+      done="The message was sent."
+      run={({ name = "", payload }) =>
+        act("sendMessage", {
+          ...job,
+          key,
+          name: names.includes(name) ? name : name.trim(),
+          payload: payload?.trim() || undefined,
+        })
+      }
+    >
+      <Field label="Name" name="name" initial={names.length === 1 ? names[0] : ""} list="message-names" required />
+      <datalist id="message-names">
+        {names.map((name) => (
+          <option key={name} value={name} />
+        ))}
+      </datalist>
+      <label class="field full">
+        Data (JSON)
+        <textarea name="payload" rows={5} spellcheck={false} placeholder="Optional" />
+      </label>
+      <p class="full muted">
+        {names.length > 0 && `The job waits for ${names.join(" or ")}. `}A message is kept until a wait takes it.
+      </p>
+    </FormDialog>
+  );
+}
+
+export function EndSleepForm({ label, ...input }: Input<"endSleep"> & { label: string }) {
+  return (
+    <FormDialog
+      title={`${label} of ${input.step}?`}
+      submit={label}
+      done="The job was resumed."
+      run={() => act("endSleep", input)}
+    >
+      The job continues now. This also ends its other pending sleeps and backoffs, but not its waits.
+    </FormDialog>
+  );
+}
+
+export function RetryFromStepForm(input: Input<"retryFromStep">) {
+  return (
+    <FormDialog
+      danger
+      title={`Retry from ${input.step}?`}
+      submit="Retry from step"
+      done="The job was requeued."
+      run={() => act("retryFromStep", input)}
+    >
+      This step and those that started after it ended lose their results. They run again with new idempotency keys, so
+      their side effects are repeated. A wait needs a new message.
+    </FormDialog>
+  );
+}
