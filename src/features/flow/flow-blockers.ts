@@ -2,6 +2,8 @@
  * Reads the children that hold up a parent, without reading all children of a large one.
  *
  * Unfinished children have no key of their own, so they are found by scanning the parent's list until there are enough.
+ * If they are few, that reads every ID, up to the limit of 10,000 children. A caller that polls avoids repeating the
+ * scan by passing {@link KnownBlockers}.
  */
 
 import type { Engine } from "../../core/engine/engine.ts";
@@ -25,6 +27,25 @@ interface Limits {
   /** The most children that have not completed. */
   readonly blockers: number;
   readonly completed: number;
+  readonly known?: KnownBlockers;
+}
+
+/** The most scans that {@link KnownBlockers} remembers. */
+const SCANS_MAX = 1000;
+
+/** The unfinished children that recent scans found. They are checked again before each use. */
+export class KnownBlockers {
+  readonly #scans = new Map<string, readonly Bytes[]>();
+
+  get(key: string): readonly Bytes[] {
+    return this.#scans.get(key) ?? [];
+  }
+
+  set(key: string, ids: readonly Bytes[]): void {
+    this.#scans.delete(key);
+    const [oldest = ""] = this.#scans.set(key, ids).keys();
+    if (this.#scans.size > SCANS_MAX) this.#scans.delete(oldest);
+  }
 }
 
 /** Reads some children, without results: failed ones, then unfinished ones, then the rest. The counts cover all. */
@@ -70,7 +91,7 @@ class ParentRecord {
     const ended = sizes.reduce((sum, size) => sum + size);
     const groups = await Promise.all([
       this.#ended("failed", limits.blockers),
-      this.#unfinished({ count: total - ended, ended, most: limits.blockers }),
+      this.#unfinished({ count: total - ended, ended }, limits),
       this.#ended("ignored", limits.blockers),
       this.#ended("done", limits.completed),
     ]);
@@ -91,11 +112,14 @@ class ParentRecord {
     }));
   }
 
-  async #unfinished({ count, ended, most }: { count: number; ended: number; most: number }): Promise<Child[]> {
-    const wanted = Math.min(count, most);
+  async #unfinished({ count, ended }: { count: number; ended: number }, { blockers, known }: Limits): Promise<Child[]> {
+    const wanted = Math.min(count, blockers);
     if (wanted <= 0) return [];
     const expectedChecks = Math.ceil((wanted * (count + ended)) / count);
     const isRare = expectedChecks * IDS_PER_CHECK >= ended;
+    const scan = `${blockers}:${this.#row}`;
+    const remaining = isRare ? await this.#stillUnfinished(known?.get(scan) ?? [], wanted) : [];
+    if (remaining.length >= wanted) return remaining;
     const endedIds = isRare ? await this.#endedIds() : undefined;
     const children: Child[] = [];
     for await (const page of this.#pages("children", Math.min(PAGE, expectedChecks))) {
@@ -103,7 +127,25 @@ class ParentRecord {
       const open = page.filter((_, at) => !hasEnded[at]);
       if (children.push(...open.map(([id, entry]) => childOf(this.#queue, id, entry, NO_END))) >= wanted) break;
     }
+    if (isRare)
+      known?.set(
+        scan,
+        children.slice(0, blockers).map(({ id }) => id),
+      );
     return children;
+  }
+
+  /** Checks nothing if there are fewer than `wanted`. */
+  async #stillUnfinished(ids: readonly Bytes[], wanted: number): Promise<Child[]> {
+    if (ids.length < wanted) return [];
+    const [entries, hasEnded] = await Promise.all([
+      this.#read("HMGET", "children", ...ids).then(listOf),
+      Promise.all(ids.map((id) => this.#hasEnded(id))),
+    ]);
+    return ids.flatMap((id, at) => {
+      const entry = entries[at];
+      return typeof entry === "string" && !hasEnded[at] ? [childOf(this.#queue, id, entry, NO_END)] : [];
+    });
   }
 
   async #endedIds(): Promise<Set<Bytes>> {

@@ -4,7 +4,7 @@
 /* oxlint-disable typescript/no-unsafe-member-access, typescript/no-unsafe-return -- responses are untyped JSON */
 
 import { expect, it, onTestFinished, vi } from "vitest";
-import { readBlockersFirst } from "../../../../src/features/flow/flow-blockers.ts";
+import { KnownBlockers, readBlockersFirst } from "../../../../src/features/flow/flow-blockers.ts";
 import { FlowProducer, Queue, Worker } from "../../../../src/index.ts";
 import { createDashboard } from "../../../../src/integrations/dashboard/index.ts";
 import { nodePorts } from "../../../../src/runtime/platform/node-ports.ts";
@@ -107,10 +107,19 @@ it.each([
   const results = ids.filter((_id, at) => isDone(at)).flatMap((id) => [id, "1"]);
   if (done > 0) await connection.command(["HSET", `emq:{reports}:job:${job.id}:processed`, ...results]);
   const command = vi.spyOn(connection, "command");
-  const read = await readBlockersFirst(connection, { id: job.id, queueName: "reports" }, { blockers: 4, completed: 1 });
+  const limits = { blockers: 4, completed: 1, known: new KnownBlockers() };
+  const readAgain = () => readBlockersFirst(connection, { id: job.id, queueName: "reports" }, limits);
+  const idsRead = async () =>
+    JSON.stringify(await Promise.all(command.mock.results.map(({ value }) => value))).match(/JOB/g).length;
+  const read = await readAgain();
   expect(read).toMatchObject({ total: 1000, completed: done });
   const open = read.children.filter(({ state }) => state === "open").map(({ id }) => isDone(ids.indexOf(id)));
   expect(open).toEqual(Array.from({ length: Math.min(4, 1000 - done) }, () => false));
-  const replies = await Promise.all(command.mock.results.map(({ value }) => value));
-  expect(JSON.stringify(replies).match(/JOB/g).length).toBeLessThan(idsMax);
+  expect(await idsRead()).toBeLessThan(idsMax);
+  const finished = read.children[0]!.id;
+  await connection.command(["HSET", `emq:{reports}:job:${job.id}:processed`, finished, "1"]);
+  command.mockClear();
+  const blockers = (await readAgain()).children.filter(({ state }) => state === "open").map(({ id }) => id);
+  expect([blockers.length, blockers.includes(finished)]).toEqual([Math.min(4, 999 - done), false]);
+  expect(await idsRead()).toBeLessThan(200);
 });
