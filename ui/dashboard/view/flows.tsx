@@ -27,7 +27,7 @@ function Cause({ cause, error }: Flow) {
   const { id, queueName, name, problem } = cause;
   return (
     <a href={href("job", { queue: queueName, id })}>
-      <span class={problem ? "clip toned bad" : "clip"}>
+      <span class={problem ? "lines toned bad" : "lines"}>
         {name || id} {problem && PROBLEMS[problem]}
       </span>
       <small class="clip">{queueName}</small>

@@ -33,7 +33,8 @@ function Obstacle({ heldBy, restMs, active, depth, queueHold }: Lane & { queueHo
   };
   const hold = heldBy ? held[heldBy] : depth > 0 && queueHold;
   if (hold) return <Badge tone="warn">{hold}</Badge>;
-  return active > 0 ? <Badge tone="good">Running</Badge> : <Badge>{depth > 0 ? "Waiting for a worker" : "Idle"}</Badge>;
+  if (depth > 0) return <Badge>Waiting for a worker</Badge>;
+  return active > 0 ? <Badge tone="good">Running</Badge> : <Badge>Idle</Badge>;
 }
 
 /** What holds back every lane of the queue. */
@@ -54,6 +55,17 @@ function Backlog({ depth, maxWaiting }: Lane) {
   );
 }
 
+function Activity({ active, limit, isOrdered }: Lane) {
+  return (
+    <>
+      {number(active)}
+      {(isOrdered || limit !== undefined) && (
+        <small class="clip">{isOrdered ? "in order" : `of ${jobsText(limit)}`}</small>
+      )}
+    </>
+  );
+}
+
 function SortButtons({ sort }: { sort: Sort }) {
   return Object.entries(SORTS).map(([one, label]) => (
     <button type="button" key={one} aria-pressed={one === sort} onClick={() => go(hrefWith({ sort: one, lane: "" }))}>
@@ -66,7 +78,7 @@ function Limits({ queue, status }: Props) {
   const { limits, retention } = status;
   const names = Object.entries(limits.names);
   return (
-    <div class="thirds">
+    <div class="thirds limits">
       <Card
         title="Queue limits"
         tools={
@@ -125,15 +137,17 @@ function LaneTable({ queue, status, lanes }: Props & { lanes: Lane[] }) {
           "Lane",
           ({ lane }) => (
             <a data-row href={href("jobs", { queue, lane, state: "all" })}>
-              <strong class="clip">{lane}</strong>
+              <strong class="clip" title={lane}>
+                {lane}
+              </strong>
             </a>
           ),
+          "fill",
         ],
-        ["Status", (lane) => <Obstacle {...lane} queueHold={queueHold} />],
+        ["Status", (lane) => <Obstacle {...lane} queueHold={queueHold} />, "wide"],
         ["Pending", (lane) => <Backlog {...lane} />, "number"],
         ["Age", (lane) => optionalDuration(lane.ageMs), "number"],
-        ["Active", (lane) => number(lane.active), "number"],
-        ["Concurrency", (lane) => (lane.isOrdered ? "1, in order" : lane.limit), "number"],
+        ["Active", (lane) => <Activity {...lane} />, "number"],
         ["Weight", (lane) => lane.weight, "number"],
         ["Rate limit", (lane) => rateText(lane.rate), "number"],
         !viewer.value.isReadOnly && [
