@@ -157,7 +157,7 @@ function Details({
             </a>
           ),
           Priority: details.priority,
-          [isWorkflow ? "Attempts and resumptions" : "Attempts"]: details.attempts,
+          [isWorkflow ? "Runs" : "Attempts"]: details.attempts,
           "Attempt limit": details.attemptsMax,
           Timeout: optionalDuration(details.timeoutMs),
           Added: dateTime(details.createdAt),
