@@ -65,10 +65,10 @@ pub fn own() -> &'static [u8] {
 pub fn compare<'a>(s: &Server<'a>) -> Text<'a> {
     if IS_CLUSTER.load(Ordering::Relaxed) {
         check_soon(s);
-        return other().map_or(Text(&[]), |other| refusal(s, &other));
+        return other().map_or(Text(&[]), |other| rejection(s, &other));
     }
     match s.plain_text_at(KEY) {
-        Some(found) if found.0 != own() => refusal(s, found.0),
+        Some(found) if found.0 != own() => rejection(s, found.0),
         found => {
             s.is_marked.set(found.is_some());
             Text(&[])
@@ -80,7 +80,7 @@ fn other() -> Option<Vec<u8>> {
     OTHER.lock().unwrap_or_else(PoisonError::into_inner).clone()
 }
 
-fn refusal<'a>(s: &Server<'a>, found: &[u8]) -> Text<'a> {
+fn rejection<'a>(s: &Server<'a>, found: &[u8]) -> Text<'a> {
     s.concat(&[text!(b"EMQFENCE wire version is "), Text(found), text!(b", this server speaks "), Text(own())])
 }
 
@@ -151,7 +151,7 @@ pub fn verify<'a>(s: &Server<'a>, version: Text<'a>) -> Value<'a> {
         }
         return Value::Text(text!(b"OK"));
     }
-    Value::Error(refusal(s, if found == own() { version.0 } else { found }))
+    Value::Error(rejection(s, if found == own() { version.0 } else { found }))
 }
 
 /// Adds the protocol version and the client verification flag to `INFO trafikey`.

@@ -10,128 +10,89 @@ export interface FindingMeaning {
   /** The violated rule. */
   readonly rule: string;
   /** A description of the repair. */
+  readonly repair: string;
+  /** @deprecated Use `repair`. */
   readonly mend: string;
+}
+
+function meaning(rule: string, repair: string): FindingMeaning {
+  return { rule, repair, mend: repair };
 }
 
 /** Every code with its rule and repair. */
 export const FINDINGS = {
-  "key-known": {
-    rule: "every key of the queue has a type that the protocol defines",
-    mend: "delete the key",
-  },
-  "key-type": {
-    rule: "every key has the expected data type",
-    mend: "delete the key; rebuild its contents from the job hashes",
-  },
-  "row-empty": {
-    rule: "every job hash has a payload",
-    mend: "delete the job hash and its set entries, because it cannot run",
-  },
-  "row-fields": {
-    rule: "every job hash has state and attempts, and no unknown fields",
-    mend: "derive state from the job's set, reset attempts to 0 and remove unknown fields",
-  },
-  "row-numbers": {
-    rule: "numeric job fields are integers within range",
-    mend: "remove the field; attempts resets to 0",
-  },
-  "row-owner": {
-    rule: "only an active job has an owner",
-    mend: "remove the owner",
-  },
-  "row-place": {
-    rule: "a job is only in the set that matches its state",
-    mend: "move the job to the set for its state",
-  },
-  "row-follows": {
-    rule: "a job that runs after another is the successor of an unfinished job",
-    mend: "make it due under the shared deduplication ID",
-  },
-  "row-expires": {
-    rule: "a waiting job with a time to live is in the expiry index",
-    mend: "add the job to the expiry index",
-  },
-  "flow-count": {
-    rule: "a parent's count matches its unfinished children, and a waiting parent has at least one",
-    mend: "correct the count; release the parent if all its children have finished",
-  },
-  "flow-stranded": {
-    rule: "every child that a parent waits for exists, is unfinished, and does not wait for that parent",
-    mend: "deliver the lost outcome; fail a missing child, or rerun the handler that adds it",
-  },
-  "member-row": {
-    rule: "every set member has a job hash",
-    mend: "remove the member",
-  },
-  "member-score": {
-    rule: "a member's score is its priority, its timestamp, or 0",
-    mend: "correct the score",
-  },
-  "lane-active": {
-    rule: "a lane's active count equals its active jobs plus the scheduled jobs that block it",
-    mend: "correct the count",
-  },
-  "lane-ring": {
-    rule: "a lane is in the rotation exactly once if it can be served, and otherwise not at all",
-    mend: "add the lane to the rotation or remove it",
-  },
-  "lane-hold": {
-    rule: "a lane is held only while one of its jobs is suspended",
-    mend: "end the hold, and return the lane to the rotation",
-  },
-  "lane-rest": {
-    rule: "only a lane with a rate limit is throttled",
-    mend: "clear the throttle, and return the lane to the rotation if it can be served",
-  },
-  "lane-settings": {
-    rule: "lane names are valid, limits and weights are positive integers, and an ordered lane's limit is 1",
-    mend: "delete the setting, or set an ordered lane's limit to 1",
-  },
-  "side-key": {
-    rule: "logs, lock, flow counts and results belong to an existing job",
-    mend: "delete the key",
-  },
-  "dedup-holder": {
-    rule: "a deduplication key that does not expire belongs to an existing job",
-    mend: "release the key",
-  },
-  "wake-tokens": {
-    rule: "the wake-up list has at most 64 signals, each with the value 1",
-    mend: "clear the list, and send one signal if jobs are waiting",
-  },
-  "wake-idle": {
-    rule: "claimable work has a wake-up signal while no worker is busy",
-    mend: "send a wake-up signal",
-  },
-  "lease-overdue": {
-    rule: "an expired lease is recovered by a worker's sweep",
-    mend: "requeue the jobs",
-  },
-  "cursor-value": {
-    rule: "the round-robin cursor consists of three integers",
-    mend: "reset the cursor",
-  },
-  "counter-value": {
-    rule: "the completed and failed counters are integers",
-    mend: "reset the counter",
-  },
-  "limiter-stuck": {
-    rule: "the rate limit window has an integer count and an expiry",
-    mend: "reset the window",
-  },
-  "repeat-place": {
-    rule: "every scheduler has a record and one next occurrence, either a timestamp or an end marker",
-    mend: "have the scheduler recompute the next occurrence; delete entries without a record",
-  },
-  "size-bound": {
-    rule: "at most 10,000 fencing tokens of removed jobs are kept, with an expiry, and at most 1,000 workers",
-    mend: "delete the oldest tokens, or clear the registry; workers register again at their next heartbeat",
-  },
-  "setting-value": {
-    rule: "numeric queue settings are integers",
-    mend: "delete the setting",
-  },
-} as const satisfies Readonly<Record<string, FindingMeaning>>;
+  "key-known": meaning("every key of the queue has a type that the protocol defines", "delete the key"),
+  "key-type": meaning(
+    "every key has the expected data type",
+    "delete the key; rebuild its contents from the job hashes",
+  ),
+  "row-empty": meaning(
+    "every job hash has a payload",
+    "delete the job hash and its set entries, because it cannot run",
+  ),
+  "row-fields": meaning(
+    "every job hash has state and attempts, and no unknown fields",
+    "derive state from the job's set, reset attempts to 0 and remove unknown fields",
+  ),
+  "row-numbers": meaning("numeric job fields are integers within range", "remove the field; attempts resets to 0"),
+  "row-owner": meaning("only an active job has an owner", "remove the owner"),
+  "row-place": meaning("a job is only in the set that matches its state", "move the job to the set for its state"),
+  "row-follows": meaning(
+    "a job that runs after another is the successor of an unfinished job",
+    "make it due under the shared deduplication ID",
+  ),
+  "row-expires": meaning("a waiting job with a time to live is in the expiry index", "add the job to the expiry index"),
+  "flow-count": meaning(
+    "a parent's count matches its unfinished children, and a waiting parent has at least one",
+    "correct the count; release the parent if all its children have finished",
+  ),
+  "flow-stranded": meaning(
+    "every child that a parent waits for exists, is unfinished, and does not wait for that parent",
+    "deliver the lost outcome; fail a missing child, or rerun the handler that adds it",
+  ),
+  "member-row": meaning("every set member has a job hash", "remove the member"),
+  "member-score": meaning("a member's score is its priority, its timestamp, or 0", "correct the score"),
+  "lane-active": meaning(
+    "a lane's active count equals its active jobs plus the scheduled jobs that block it",
+    "correct the count",
+  ),
+  "lane-ring": meaning(
+    "a lane is in the rotation exactly once if it can be served, and otherwise not at all",
+    "add the lane to the rotation or remove it",
+  ),
+  "lane-hold": meaning(
+    "a lane is held only while one of its jobs is suspended",
+    "end the hold, and return the lane to the rotation",
+  ),
+  "lane-rest": meaning(
+    "only a lane with a rate limit is throttled",
+    "clear the throttle, and return the lane to the rotation if it can be served",
+  ),
+  "lane-settings": meaning(
+    "lane names are valid, limits and weights are positive integers, and an ordered lane's limit is 1",
+    "delete the setting, or set an ordered lane's limit to 1",
+  ),
+  "side-key": meaning("logs, lock, flow counts and results belong to an existing job", "delete the key"),
+  "dedup-holder": meaning("a deduplication key that does not expire belongs to an existing job", "release the key"),
+  "wake-tokens": meaning(
+    "the wake-up list has at most 64 signals, each with the value 1",
+    "clear the list, and send one signal if jobs are waiting",
+  ),
+  "wake-idle": meaning("claimable work has a wake-up signal while no worker is busy", "send a wake-up signal"),
+  "lease-overdue": meaning("an expired lease is recovered by a worker's sweep", "requeue the jobs"),
+  "cursor-value": meaning("the round-robin cursor consists of three integers", "reset the cursor"),
+  "counter-value": meaning("the completed and failed counters are integers", "reset the counter"),
+  "limiter-stuck": meaning("the rate limit window has an integer count and an expiry", "reset the window"),
+  "repeat-place": meaning(
+    "every scheduler has a record and one next occurrence, either a timestamp or an end marker",
+    "have the scheduler recompute the next occurrence; delete entries without a record",
+  ),
+  "size-bound": meaning(
+    "at most 10,000 fencing tokens of removed jobs are kept, with an expiry, and at most 1,000 workers",
+    "delete the oldest tokens, or clear the registry; workers register again at their next heartbeat",
+  ),
+  "setting-value": meaning("numeric queue settings are integers", "delete the setting"),
+} as const;
 
 /** A code of {@link FINDINGS}. */
 export type FindingCode = keyof typeof FINDINGS;

@@ -876,7 +876,7 @@ export class QueueCore<Payloads extends PayloadMap<Payloads> = Record<string, un
    * @throws EchoMQError `unknown_option` or `invalid_option`, before anything is read.
    * @example
    * const { isClean, findings } = await queue.doctor();
-   * for (const { code, key, detail, mend } of findings) console.log(code, key, detail, mend);
+   * for (const { code, key, detail, repair } of findings) console.log(code, key, detail, repair);
    */
   async doctor(options: DoctorOptions = {}): Promise<DoctorReport> {
     this.#assertOpen();

@@ -8,6 +8,20 @@ import type { Server } from "../server.ts";
 /** Keys per `DEL`: as many as fit the server's script argument cache. */
 const DOOMED_MAX = 28;
 
+/** A job's related keys that never expire. */
+export const SIDE_TYPES = [
+  "logs",
+  "lock",
+  "dependencies",
+  "processed",
+  "failed",
+  "unsuccessful",
+  "children",
+  "parents",
+  "steps",
+  "sent",
+];
+
 /** The error for an ID from another namespace. */
 export const NO_JOB_ID = "EMQKIND job id must be JOB-namespaced";
 
@@ -37,14 +51,14 @@ export function deleteJournal(s: Server, row: Bytes): void {
   s.call("DEL", `${row}:steps`, `${row}:sent`);
 }
 
-/** Deletes a job hash and all its related keys. */
-export function deleteRow(s: Server, row: Bytes): void {
+/** Deletes a job hash, `extra` and the keys of {@link SIDE_TYPES}. Every deletion runs this, so it builds no list. */
+function deleteWith(s: Server, row: Bytes, extra: Bytes): void {
   const deleted = s.call(
     "DEL",
     row,
+    extra,
     `${row}:logs`,
     `${row}:lock`,
-    `${row}:result`,
     `${row}:dependencies`,
     `${row}:processed`,
     `${row}:failed`,
@@ -55,21 +69,14 @@ export function deleteRow(s: Server, row: Bytes): void {
   if (deleted > 1) deleteJournal(s, row);
 }
 
+/** Deletes a job hash and all its related keys. */
+export function deleteRow(s: Server, row: Bytes): void {
+  deleteWith(s, row, `${row}:result`);
+}
+
 /** Deletes a retained job and its related keys. A stored outcome is left to expire. */
 export function deleteKept(s: Server, row: Bytes): void {
-  const deleted = s.call(
-    "DEL",
-    row,
-    `${row}:logs`,
-    `${row}:lock`,
-    `${row}:dependencies`,
-    `${row}:processed`,
-    `${row}:failed`,
-    `${row}:unsuccessful`,
-    `${row}:children`,
-    `${row}:parents`,
-  );
-  if (deleted > 1) deleteJournal(s, row);
+  deleteWith(s, row, row);
 }
 
 /**
@@ -110,19 +117,11 @@ export function deleteRows(s: Server, rows: Bytes[], withOutcomes: boolean): voi
   }
 }
 
-/** Appends a job hash and its related keys, except those of {@link deleteJournal}, to a deletion list. */
+/** Appends a job hash and all its related keys to a deletion list. */
 export function gatherRow(doomed: Bytes[], row: Bytes): void {
-  const next = doomed.length;
-  doomed[next] = row;
-  doomed[next + 1] = `${row}:logs`;
-  doomed[next + 2] = `${row}:lock`;
-  doomed[next + 3] = `${row}:result`;
-  doomed[next + 4] = `${row}:dependencies`;
-  doomed[next + 5] = `${row}:processed`;
-  doomed[next + 6] = `${row}:failed`;
-  doomed[next + 7] = `${row}:unsuccessful`;
-  doomed[next + 8] = `${row}:parents`;
-  doomed[next + 9] = `${row}:children`;
+  doomed[doomed.length] = row;
+  doomed[doomed.length] = `${row}:result`;
+  for (const type of SIDE_TYPES) doomed[doomed.length] = `${row}:${type}`;
 }
 
 /**

@@ -220,7 +220,7 @@ unsafe extern "C" fn on_call(ctx: *mut raw::RedisModuleCtx, _: *mut *mut raw::Re
     let tried = catch_unwind(AssertUnwindSafe(|| with_arena(|arena| attempt(ctx, arena, parked))));
     let outcome = tried.unwrap_or_else(|_| {
         reply_error(ctx, format!("ERR EMQ.{} failed by a fault of the module", parked.verb.verb).as_bytes());
-        Outcome::Refused
+        Outcome::Rejected
     });
     // SAFETY: as above.
     unsafe {
@@ -233,7 +233,7 @@ unsafe extern "C" fn on_call(ctx: *mut raw::RedisModuleCtx, _: *mut *mut raw::Re
         leave(ctx, parked);
         set_timer(ctx, &parked.queue_key);
         // Wake the next client for any remaining work. An error may affect all clients, so it forces a retry.
-        on_change(ctx, parked.queue_key.db, &parked.queue_key.base, outcome == Outcome::Refused);
+        on_change(ctx, parked.queue_key.db, &parked.queue_key.base, outcome == Outcome::Rejected);
     }
     SERVED
 }
@@ -243,7 +243,7 @@ unsafe extern "C" fn on_call(ctx: *mut raw::RedisModuleCtx, _: *mut *mut raw::Re
 enum Outcome {
     Nothing,
     Served,
-    Refused,
+    Rejected,
 }
 
 /// Reruns a blocked client's operation.
@@ -264,20 +264,20 @@ fn attempt<'a>(ctx: *mut raw::RedisModuleCtx, arena: &'a Bump, parked: &'a Parke
     }
     if let Err(fault) = is_here(&server, &keys) {
         finish(ctx, Err(fault));
-        return Outcome::Refused;
+        return Outcome::Rejected;
     }
     for _ in 0..TRIES_MAX {
         let before = amounts(ctx, arena, base);
         let outcome = trying(|| act(ctx, arena, parked.verb, &keys, &args));
         let Ok(value) = outcome else {
             finish(ctx, outcome);
-            return Outcome::Refused;
+            return Outcome::Rejected;
         };
         if !is_idle(parked.kind, &args, value) {
             note_due(parked, due_after(&server, parked.kind, base, value));
             server.end();
             send(ctx, parked, value);
-            return if matches!(value, Value::Error(_)) { Outcome::Refused } else { Outcome::Served };
+            return if matches!(value, Value::Error(_)) { Outcome::Rejected } else { Outcome::Served };
         }
         if amounts(ctx, arena, base) == before {
             note_due(parked, due_after(&server, parked.kind, base, value));

@@ -89,7 +89,7 @@ impl<'a> Server<'a> {
         match command.0 {
             b"DEL" => self.del(args),
             b"UNLINK" => self.unlink(args),
-            _ => Err(Fault::new(b"ERR no such command in an act")),
+            _ => Err(Fault::new(b"ERR no such command in a transition")),
         }
     }
 

@@ -28,17 +28,17 @@ impl<'a> Server<'a> {
 
     pub fn hmget(&self, args: &[Arg<'a>]) -> Act<List<'a, Option<Text<'a>>>> {
         let open = self.open(key_of(args), HASH)?;
-        let asked = &args[1..];
-        let fields = self.sized_list(asked.len());
+        let requested = &args[1..];
+        let fields = self.sized_list(requested.len());
         // Missing fields are the slowest to look up. A call's static field names are distinct, so once all of the
         // hash's fields are accounted for, the rest must be missing.
-        let counts = asked.iter().all(|field| matches!(field, Arg::Word(_)));
+        let counts = requested.iter().all(|field| matches!(field, Arg::Word(_)));
         let mut left = if counts { self.length(open) } else { usize::MAX };
         let mut may_be_usual = true;
-        for (at, field) in asked.iter().enumerate() {
-            if may_be_usual && (2..=USUAL.len()).contains(&left) && asked.len() - at > left {
+        for (at, field) in requested.iter().enumerate() {
+            if may_be_usual && (2..=USUAL.len()).contains(&left) && requested.len() - at > left {
                 may_be_usual = false;
-                if self.are_usual(open, asked, left) {
+                if self.are_usual(open, requested, left) {
                     left = 0;
                 }
             }
@@ -50,11 +50,11 @@ impl<'a> Server<'a> {
     }
 
     /// Whether the given number of unrequested fields are all in `USUAL`.
-    fn are_usual(&self, open: Open, asked: &[Arg<'a>], count: usize) -> bool {
+    fn are_usual(&self, open: Open, requested: &[Arg<'a>], count: usize) -> bool {
         let mut spare = USUAL.len() - count;
         for usual in USUAL {
-            let is_asked = asked.iter().any(|arg| matches!(arg, Arg::Word(word) if *word == usual));
-            if is_asked || !self.holds_field(open, &Arg::Word(usual)) {
+            let is_requested = requested.iter().any(|arg| matches!(arg, Arg::Word(word) if *word == usual));
+            if is_requested || !self.holds_field(open, &Arg::Word(usual)) {
                 if spare == 0 {
                     return false;
                 }

@@ -362,12 +362,12 @@ export class Journal {
   /** Retries in the background, because the files may still contain rolled-back writes. */
   #setRecoverTimer(): void {
     if (this.#recoverTimer !== undefined || this.#isEnding) return;
-    const mend = () => {
+    const recover = () => {
       this.#recoverTimer = undefined;
       this.#recover();
       this.#compaction.hurry();
     };
-    this.#recoverTimer = this.#start.ports.clock.after(RECOVER_MS, mend, { background: true });
+    this.#recoverTimer = this.#start.ports.clock.after(RECOVER_MS, recover, { background: true });
   }
 
   /** Creates a journal with a header and link record. */

@@ -14,7 +14,7 @@ import { emitJobEvent } from "../event/event.ts";
 import { notifyWaiters, waitedUntil } from "../finish/result.ts";
 import { type Notice, noteRemoval, notifyRemoved } from "../flow/notify-parents.ts";
 import { startNotified } from "../flow/parent-links.ts";
-import { deleteJournal, gatherRow } from "../row.ts";
+import { gatherRow } from "../row.ts";
 import { isSuspended } from "../steps/journal.ts";
 import { discard } from "./erase.ts";
 import { lastToken, rememberTokens } from "./tokens.ts";
@@ -67,7 +67,7 @@ export function drainWaiting(s: Server, base: Bytes, set: Bytes, most: number, d
   for (const id of waited) notifyWaiters(s, base, id);
   removeMembers(s, set, ids);
   if (timed > 0) removeMembers(s, `${base}ttl`, ids);
-  if (deleteKeys(s, "DEL", doomed) > ids.length) for (const id of ids) deleteJournal(s, `${base}job:${id}`);
+  deleteKeys(s, "DEL", doomed);
   rememberTokens(s, base, ids, tokens);
   for (const notice of notices) notifyRemoved(s, base, notice);
   for (const names of held) releaseNames(s, base, names);

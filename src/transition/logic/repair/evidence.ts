@@ -10,23 +10,10 @@ import { countOpen } from "../flow/open-children.ts";
 import { laneKey } from "../lane/lane.ts";
 import { findOnRing } from "../lane/ring.ts";
 import { isThrottled } from "../rate-limit/limit.ts";
+import { SIDE_TYPES } from "../row.ts";
 
 /** Maximum leases examined to count a lane's active jobs. Equals one operation's budget. */
 const LEASED_MAX = 1000;
-
-/** A job's related keys that never expire. */
-const SIDE_TYPES = [
-  "logs",
-  "lock",
-  "dependencies",
-  "processed",
-  "failed",
-  "unsuccessful",
-  "children",
-  "parents",
-  "steps",
-  "sent",
-];
 
 /** Returns a job's existing related keys. An expiring result is excluded, because it may outlive the hash. */
 export function sideKeysOf(s: Server, row: Bytes): Bytes[] {
