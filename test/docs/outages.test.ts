@@ -1,12 +1,15 @@
-/** Every situation on the outages page is covered by a test. */
+/** Every situation on the outages page has a test, which checks the errors that the page names. */
 
-import { expect, it } from "vitest";
-import { readText, trackedFiles } from "../tidy/repository.ts";
+import { describe, expect, it } from "vitest";
+import { ERROR_CODES } from "../../src/protocol/index.ts";
+import { readText } from "../tidy/repository.ts";
+import { testCode } from "./test-code.ts";
 
 /** A row of the page, a test file without its suffix, and part of a test title in that file. */
 const COVERAGE: readonly (readonly [situation: string, file: string, title: string])[] = [
   ["Server down", "fault/outage", "jobs added before, during and after a restart all complete"],
   ["Server down", "unit/features/worker/worker", "is retried until it replies, and all jobs then run"],
+  ["Server down", "fault/outage", "makes adds time out, and none of them is stored later"],
   ["Down at startup", "fault/outage", "costs a waiting worker little CPU and few log lines"],
   ["Down at startup", "unit/features/worker/worker", "causes few log lines and little load"],
   ["No error listener", "fault/outage", "does not end a program without an error listener, and jobs"],
@@ -22,7 +25,9 @@ const COVERAGE: readonly (readonly [situation: string, file: string, title: stri
     "all 20 jobs finish within 5 s of a 10 s pause",
   ],
   ["Restart without data", "fault/outage", "after %s between two adds, the second is stored once"],
+  ["Restart without data", "fault/outage", "running handlers lose their leases, and new jobs are processed"],
   ["Scripts flushed", "fault/outage", "after %s between two adds, the second is stored once"],
+  ["Connection killed", "integration/valkey/reconnect", "reject calls in flight when the socket dies"],
   ["Connection killed", "fault/network", "the worker polls when a wake-up signal is lost with the"],
   ["Blocking connection killed", "fault/network", "the worker polls when a wake-up signal is lost with the"],
   ["Blocking connection killed", "unit/features/worker/worker", "a lost blocking connection makes the worker poll"],
@@ -65,18 +70,22 @@ const COVERAGE: readonly (readonly [situation: string, file: string, title: stri
   ],
 ];
 
-const TITLE = /\b(?:it|test|describe)(?:\.each\([\s\S]*?\))?\(\s*["`][^"`]+["`]|^\s+"[A-Z]+ [^"]+",$/gm;
+const ROWS = [...readText("docs/operate/outages.md").matchAll(/^\| (?!---|Situation)(.+?) \| (.+) \|$/gm)].map(
+  ([, situation = "", promise = ""]) => ({ situation, promise }),
+);
 
 it("lists a test for every row of the page", () => {
-  const rows = [...readText("docs/operate/outages.md").matchAll(/^\| (?!---|Situation)(.+?) \|/gm)];
-  expect(new Set(rows.map(([, situation]) => situation))).toEqual(new Set(COVERAGE.map(([situation]) => situation)));
+  expect(new Set(ROWS.map(({ situation }) => situation))).toEqual(new Set(COVERAGE.map(([situation]) => situation)));
 });
 
-it("lists only tests that exist", () => {
-  const files = trackedFiles();
-  const missing = COVERAGE.filter(([, file, title]) => {
-    const paths = files.filter((path) => path === `test/${file}.test.ts` || path === `test/${file}.long.test.ts`);
-    return !paths.flatMap((path) => readText(path).match(TITLE) ?? []).some((found) => found.includes(title));
+describe.each(ROWS)("$situation", ({ situation, promise }) => {
+  it("has tests that make assertions, and that expect each error code in the row", () => {
+    const tests = COVERAGE.filter(([covered]) => covered === situation).map(([, file, title]) => ({
+      title,
+      code: testCode(file, title),
+    }));
+    expect(tests.filter(({ code }) => !/\bexpect\w*\(/.test(code)).map(({ title }) => title)).toEqual([]);
+    const named = Object.keys(ERROR_CODES).filter((error) => promise.includes(`\`${error}\``));
+    expect(named.filter((error) => !tests.some(({ code }) => code.includes(`"${error}"`)))).toEqual([]);
   });
-  expect(missing).toEqual([]);
 });

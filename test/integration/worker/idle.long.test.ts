@@ -1,17 +1,16 @@
 /** What a worker costs a server while there is nothing to do. */
 
-import { once } from "node:events";
-import { type AddressInfo, connect, createServer } from "node:net";
 import { describe, expect, it, onTestFinished } from "vitest";
 import { Worker } from "../../../src/index.ts";
 import { ValkeyEngine } from "../../../src/storage/valkey/valkey-engine.ts";
+import { startFaultProxy } from "../../server/fault-proxy.ts";
 import { nativeModule, whyNoNative } from "../../server/native-module.ts";
 import { useServer } from "../../server/use-server.ts";
 import { withReason } from "../../support/skip-reason.ts";
 import { until } from "../../support/until.ts";
 import { pause, portsOff, WorkerSetup } from "./setup-worker.ts";
 
-/** How often each socket asks for a sign of life, in ms. */
+/** The interval between pings on each socket, in ms. */
 const PING_MS = 5000;
 
 /** What the clients have sent, by the server's own count: transitions, blocking waits and sockets. */
@@ -28,27 +27,12 @@ async function sentTo({ server }: WorkerSetup) {
   };
 }
 
-/** Counts the commands that pass through it. The server's own count includes the calls that a transition makes. */
-async function countingProxy(socketPath: string) {
-  const counted = { url: "", commands: 0 };
-  const proxy = createServer((client) => {
-    const upstream = connect(socketPath).on("error", () => client.destroy());
-    client.on("error", () => upstream.destroy());
-    client.on("data", (bytes) => (counted.commands += String(bytes).match(/^\*\d+$/gm)?.length ?? 0));
-    client.pipe(upstream).pipe(client);
-  });
-  await once(proxy.listen(0, "127.0.0.1"), "listening");
-  onTestFinished(() => void proxy.close());
-  counted.url = `redis://127.0.0.1:${(proxy.address() as AddressInfo).port}`;
-  return counted;
-}
-
 const why = whyNoNative();
 
 describe.each([
   { form: "scripts", args: [], lack: undefined },
-  { form: "the native half", args: ["--loadmodule", nativeModule()], lack: why },
-])("an idle worker by $form", ({ args, lack }) => {
+  { form: "the native module", args: ["--loadmodule", nativeModule()], lack: why },
+])("an idle worker using $form", ({ args, lack }) => {
   const server = lack === undefined ? useServer({ args }) : undefined;
 
   it.skipIf(lack)(
@@ -60,26 +44,31 @@ describe.each([
         Array.from({ length: 200 }, (_, at) => ({ name: "later", data: {}, opts: { delay: 3_600_000 + at } })),
       );
       const beatMs = 200;
-      const proxy = await countingProxy(server().socketPath);
+      // The server's own count would include the calls that a transition makes.
+      const proxy = await startFaultProxy({ path: server().socketPath });
+      onTestFinished(() => proxy.close());
+      const commandCount = () => proxy.links().reduce((sum, link) => sum + link.commandCount, 0);
       const engine = new ValkeyEngine({ connection: proxy.url, ports: portsOff(0), commandTimeoutMs: 30_000, beatMs });
       onTestFinished(() => engine.close());
-      const worker = new Worker(test.name, () => {}, { connection: engine, beat: beatMs });
+      const worker = new Worker(test.name, () => {}, { connection: engine, heartbeatInterval: beatMs });
       onTestFinished(() => worker.close({ timeout: 0 }));
       await worker.waitUntilReady();
-      await until(() => worker.health().lastAnsweredAt !== undefined, "the worker never asked");
+      await until(() => worker.health().lastAnsweredAt !== undefined, "the worker got no reply");
       await pause(1000);
       const startedAt = performance.now();
-      proxy.commands = 0;
+      const commandsBefore = commandCount();
       const before = await sentTo(test);
       await pause(4000);
       const after = await sentTo(test);
-      const { commands } = proxy;
+      const commands = commandCount() - commandsBefore;
       const elapsedMs = performance.now() - startedAt;
       const heartbeats = elapsedMs / beatMs;
       const [acts, parks] = [after.acts - before.acts, after.parks - before.parks];
-      console.log(`${heartbeats.toFixed(1)} beats: ${acts} acts, ${parks} parks, ${commands} commands`);
+      console.log(
+        `${heartbeats.toFixed(1)} heartbeats: ${acts} transitions, ${parks} blocking waits, ${commands} commands`,
+      );
       expect(acts).toBeGreaterThan(1);
-      // An act that the event loop was late for is followed by one in time, and the edges may cut one off.
+      // A late command can be followed by a punctual one, and the interval's edges can add one.
       expect(acts).toBeLessThanOrEqual(heartbeats + 3);
       expect(parks).toBeLessThanOrEqual(heartbeats / 15 + 2);
       // No socket is opened meanwhile, and nothing else is sent but pings.
@@ -97,8 +86,8 @@ describe("an idle worker", () => {
   it("finds jobs from a producer that sends no wake-up signal, by claim and by sweep", async () => {
     const test = new WorkerSetup(server(), "foreign");
     const ran: string[] = [];
-    const worker = test.worker((job) => void ran.push(job.id), { beat: 200 });
-    await until(() => worker.health().lastAnsweredAt !== undefined, "the worker never asked");
+    const worker = test.worker((job) => void ran.push(job.id), { heartbeatInterval: 200 });
+    await until(() => worker.health().lastAnsweredAt !== undefined, "the worker got no reply");
     const ids = (
       await test.queue.addBulk(Array.from({ length: 6 }, () => ({ name: "a", data: {}, opts: { delay: 9e5 } })))
     ).map(({ id }) => id);
