@@ -13,7 +13,7 @@ import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { withReason } from "../support/skip-reason.ts";
 import { findChromium, whyNoChromium } from "./find-chromium.ts";
 
-/** An address that no name server knows: the test answers for it. */
+/** A host name that does not resolve. The test serves its requests. */
 const ORIGIN = "http://echomq.test";
 
 type Chunk = Rolldown.OutputChunk;
@@ -68,7 +68,7 @@ describe.skipIf(why !== undefined)(withReason("in Chromium", why), { timeout: 60
     const all = await chunks;
     browser = await chromium.launch({
       executablePath: findChromium() ?? "chromium",
-      // Chromium refuses to make its sandbox as root, where there is nothing to protect: the page is ours.
+      // Chromium cannot create its sandbox as root. It loads only our own page.
       args: process.getuid?.() === 0 ? ["--no-sandbox"] : [],
     });
     page = await browser.newPage();

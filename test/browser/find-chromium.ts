@@ -1,4 +1,4 @@
-/** Where a Chromium lies on this machine, and why there is none. */
+/** Finds Chromium on this machine, or explains why it is missing. */
 
 import { accessSync, constants } from "node:fs";
 import { delimiter, join } from "node:path";

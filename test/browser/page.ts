@@ -1,6 +1,6 @@
 /**
- * What the browser runs: a program as a user writes it, bundled from the built package. Each check answers plain data,
- * which the test outside compares.
+ * A user's program for the browser, bundled from the built package. Each check returns plain data for the test to
+ * compare.
  */
 
 import { FlowProducer, type JobEvent, Queue, QueueEvents, scheduleSlots, Worker } from "echomq";
@@ -141,7 +141,7 @@ async function virtualTime(): Promise<unknown> {
   return report;
 }
 
-/** What a browser cannot do is refused by a sentence. */
+/** Features that a browser lacks throw a clear error. */
 function folder(): unknown {
   try {
     void new Queue("folder", { connection: "file:jobs" }).close();

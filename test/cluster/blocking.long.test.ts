@@ -1,4 +1,4 @@
-/** Clients that wait in a claim of the native half while the slot of their queue moves to another node. */
+/** Clients that block in a claim of the native module while their queue's slot moves to another node. */
 
 import { describe, expect, it } from "vitest";
 import { slot } from "../../src/protocol/slot.ts";

@@ -19,7 +19,7 @@ import { until } from "../support/until.ts";
 
 const NAMES = Array.from({ length: 20 }, (_, at) => `queue-${at}`);
 
-/** How many connections of clients a node has, the one that asks and the cluster's own left out. */
+/** Counts a node's client connections, excluding this one and the cluster's own. */
 async function connectionCount(node: TestServer): Promise<number> {
   const lines = String(await node.command("CLIENT", "LIST"))
     .trim()
@@ -46,7 +46,7 @@ describe("a cluster", () => {
     }
     expect(ports.logger.lines).toEqual([]);
     for (const node of cluster().primaries) {
-      // Every refusal that a server ever gave is counted there, by its first word.
+      // The server counts every error reply there, by its first word.
       expect(String(await node.command("INFO", "errorstats"))).not.toMatch(/CROSSSLOT|TRYAGAIN/);
     }
     await engine.close();
@@ -66,12 +66,12 @@ describe("a cluster", () => {
       const lists = await Promise.all(primaries.map((node) => node.command("CLIENT", "LIST")));
       return lists.join("\n").split("cmd=blpop").length - 1 === NAMES.length;
     });
-    // The beat is a minute away, so only a token can have woken the workers.
+    // The next heartbeat is a minute away, so only a wake-up signal can have woken the workers.
     await Promise.all(queues.map((queue) => queue.add("job", {})));
     await until(() => seen.size === NAMES.length || [...seen].join(" "));
     const open = await Promise.all(primaries.map(connectionCount));
     const opened = open.reduce((sum, count) => sum + count, 0) - before.reduce((sum, count) => sum + count, 0);
-    // One for the acts on each node, one a worker that waits, and one that listens for all of them.
+    // One command connection per node, one per blocked worker, and one shared subscriber.
     expect(opened).toBe(primaries.length + NAMES.length + 1);
     await close();
     await until(async () => {
@@ -135,7 +135,7 @@ describe("a cluster", () => {
       expect(bytes).toBeGreaterThan(0);
       expect(bytes).toBeLessThan(500);
     }
-    // Nothing of a job goes to a node that its queue does not lie on; what is left is the connection's own talk.
+    // A node receives no job commands for queues on other nodes, only connection upkeep.
     for (const { acts } of one.slice(1)) expect(acts).toBeLessThan(0.03);
   });
 
@@ -154,7 +154,7 @@ describe("a cluster", () => {
     await until(async () => (await waiting()) === WAKE_LINES_MAX);
     const last = keys.at(-1) as string;
     await engine.command(["LPUSH", last, "1"]);
-    // The others were asked later, so a token for the last would have come by now.
+    // The others were queried later, so a signal for the last one would have arrived by now.
     for (const key of keys.slice(0, 5)) await engine.command(["LPUSH", key, "1"]);
     await until(() => tokens.length === 5);
     expect(tokens).not.toContain(last);

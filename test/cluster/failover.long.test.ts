@@ -19,7 +19,7 @@ describe("a cluster that loses a primary", () => {
     const cluster = await startCluster({ nodeTimeoutMs: 1500, server });
     onTestFinished(() => cluster.stop());
     const { url } = cluster;
-    // The one that has the key of the fence, so that nobody may be connected anew before it is followed.
+    // The node with the version key, so that no new connection can succeed until the client follows the failover.
     const victim = await cluster.ownerOf(slot("{emq}:version"));
     const owners = new Map<string, unknown>();
     for (const name of NAMES) owners.set(name, await cluster.ownerOf(slot(`emq:{${name}}:`)));

@@ -1,15 +1,14 @@
 /**
- * A process with a worker, and so a pump, on each of several queues, which tests kill. It runs on the built package.
+ * A process that tests kill, with a worker and its flow relay on each of several queues. It uses the built package.
  *
- * Arguments: URL, names of the queues as JSON. Each step is one line on standard output, written at once and past every
- * buffer, so that what a killed process said is what it did:
+ * Arguments: URL, queue names as JSON. Each step prints one unbuffered line, so the output is complete after a kill:
  *
  * - `ready`
- * - `start <queue> <job> <token>`: a handler begins
- * - `end <queue> <job> <token>`: the server took its end
+ * - `start <queue> <job> <token>`: a handler starts
+ * - `end <queue> <job> <token>`: the server stored the outcome
  *
- * A job's data say what its handler does: wait for `ms`, add the children of each of its `stages` and wait for them
- * where the stage says so, then fail for good if it `fails`.
+ * A job's data controls its handler: wait for `ms`, add the children of each of its `stages` and wait for them if the
+ * stage requires it, then fail permanently if `fails` is set.
  */
 
 import { writeSync } from "node:fs";

@@ -43,7 +43,7 @@ export class FlowProcess {
     this.#ended = new Promise((resolve) => spawned.once("close", () => resolve()));
   }
 
-  /** Why it ended although nobody killed it; `undefined` for one that did not. */
+  /** Why it exited without being killed, or `undefined` if it did not. */
   get whyGone(): string | undefined {
     const { exitCode, signalCode } = this.#process;
     if (this.#isKilled || (exitCode === null && signalCode === null)) return undefined;

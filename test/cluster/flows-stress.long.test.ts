@@ -1,4 +1,4 @@
-/** Many flows over three primaries whose workers and pumps are killed; the test of every run has one seed. */
+/** Runs many flows on three primaries and kills their workers and relays. The regular test uses only one seed. */
 
 import { expect, test } from "vitest";
 import { rounds } from "../random/rounds.ts";

@@ -1,6 +1,6 @@
 /**
- * Flows over queues on three primaries: no act touches two of them, so what a parent learns of a child goes by the
- * outbox. Order and counts are looked at, never time.
+ * Flows across queues on three primaries. No transition spans two primaries, so child outcomes reach their parents
+ * through the outbox. The tests check order and counts, never timing.
  */
 
 import { describe, expect, it, onTestFinished } from "vitest";

@@ -1,8 +1,8 @@
 /**
- * Random trees and graphs over queues of a real cluster, whose workers and pumps are killed at random points.
+ * Random trees and graphs on a real cluster, whose workers and relays are killed at random points.
  *
- * All jobs are kept, so that afterwards the state of each can be compared with those that its children imply, and the
- * count of each parent with its open children. When they are cleaned away, nothing may be left.
+ * All jobs are retained. Afterwards, each job's state is compared with those that its children allow, and each parent's
+ * count with its open children. No key may remain once the jobs are cleaned.
  */
 
 import { onTestFinished } from "vitest";
@@ -17,7 +17,7 @@ import { allOf, type End, endsOf, FlowDrawer, graphOf, literalOf, type Node } fr
 import { until } from "../support/until.ts";
 import { type FlowLine, FlowProcess } from "./flow-process.ts";
 
-/** Processes that are alive at once, each with a worker and a pump on every queue. */
+/** The number of live processes. Each has a worker and a relay on every queue. */
 const PROCESSES = 2;
 
 /** Lines from one kill to the next, as many at least, and so many more at random. */
@@ -53,7 +53,7 @@ export class KilledFlows {
   readonly #processes = new Set<FlowProcess>();
   readonly #killed: Promise<void>[] = [];
   readonly #nodes = new Map<string, Node>();
-  /** The latest claim under which each job ran, and that under which it ended, as far as it was told. */
+  /** The latest claim under which each job ran, and the one under which it reportedly finished. */
   readonly #ran = new Map<string, number>();
   readonly #ended = new Map<string, number>();
   readonly #endedTwice: string[] = [];
@@ -96,7 +96,7 @@ export class KilledFlows {
     await Promise.all(this.#killed);
   }
 
-  /** Removes all jobs, and answers the keys of jobs and flows that are left. */
+  /** Removes all jobs, and returns the remaining job and flow keys. */
   async clean(): Promise<string[]> {
     await Promise.all([...this.#processes].map((one) => one.kill()));
     const { connection, queues } = this.#options;
@@ -166,7 +166,7 @@ export class KilledFlows {
     return faults.join("; ");
   }
 
-  /** Why more is going to happen, as far as a look at each queue by itself can tell. */
+  /** Why more work is expected, judging each queue separately. */
   async #whyBusy(): Promise<string> {
     for (const queue of this.#options.queues) {
       const base = `emq:{${queue}}:`;

@@ -17,7 +17,7 @@ const SLOT = slot(`emq:{${QUEUE}}:`);
 /** Keys that one MIGRATE takes. */
 const KEYS_PER_MOVE = 4;
 
-/** Opens the move: from now on keys may lie on either node. */
+/** Starts the migration. From now on, keys may be on either node. */
 async function beginMove(cluster: TestCluster, from: TestServer, to: TestServer): Promise<void> {
   await to.command("CLUSTER", "SETSLOT", String(SLOT), "IMPORTING", await cluster.idOf(from));
   await from.command("CLUSTER", "SETSLOT", String(SLOT), "MIGRATING", await cluster.idOf(to));
@@ -31,7 +31,7 @@ async function moveSome(from: TestServer, to: TestServer): Promise<boolean> {
   return true;
 }
 
-/** Moves the rest; more may come into being meanwhile. Answers how many moves it took. */
+/** Moves the remaining keys, including any created meanwhile. Returns the number of moves. */
 async function moveRest(from: TestServer, to: TestServer): Promise<number> {
   let moves = 0;
   while (await moveSome(from, to)) moves += 1;
@@ -45,7 +45,7 @@ async function endMove(cluster: TestCluster, to: TestServer): Promise<void> {
   await cluster.untilHeard();
 }
 
-/** How often a node gave a refusal of a class so far. */
+/** Counts a node's error replies of one class. */
 async function refusalCount(node: TestServer, word: string): Promise<number> {
   const info = String(await node.command("INFO", "errorstats"));
   return Number(new RegExp(`errorstat_${word}:count=(\\d+)`).exec(info)?.[1] ?? 0);
@@ -109,7 +109,7 @@ describe("a slot migration under load", () => {
     await beginMove(cluster(), from, to);
     await moveSome(from, to);
     const before = [await refusalCount(from, "TRYAGAIN"), await refusalCount(from, "ASK")] as const;
-    // Its keys are apart now: neither node can do it, and both say that nothing happened.
+    // Its keys are now split between the nodes, so both reject the command without effect.
     const claims = jobs.claimBatch(QUEUE, 60, 30_000);
     const rows = await Promise.all(items.map(({ id }) => jobs.getRow(QUEUE, id)));
     expect(rows.every((row) => row?.get("payload") === "x")).toBe(true);

@@ -63,7 +63,7 @@ class Usage {
     });
   }
 
-  /** `Class.member` of what nobody used. */
+  /** The unused members, as `Class.member`. */
   unused(): string[] {
     const names = [...this.#members].flatMap(([name, members]) => {
       const used = this.#setOf(this.#used, name);
@@ -88,7 +88,7 @@ function borrowed(client: IoValkeyCluster | IoRedisCluster): LibraryClient {
   return client as unknown as LibraryClient;
 }
 
-/** How many refusals of a class all nodes gave so far. */
+/** Counts the error replies of one class on all nodes. */
 async function refusalCount(cluster: TestCluster, word: string): Promise<number> {
   const pattern = new RegExp(`errorstat_${word}:count=(\\d+)`);
   const infos = await Promise.all(cluster.primaries.map((node) => node.command("INFO", "errorstats")));
@@ -222,7 +222,7 @@ async function operateQueue(queue: Queue, name: string, usage: Usage): Promise<v
   expect(await queue.getJobCounts("schedule")).toEqual({ schedule: 0 });
 }
 
-/** What tells the occurrence of a scheduler from other jobs. */
+/** Distinguishes a scheduler's occurrence from other jobs. */
 function occurrenceOf({ schedulerId, scheduledAt, slotAt }: Job): unknown[] {
   expect(scheduledAt).toEqual(slotAt);
   return [schedulerId, slotAt];
@@ -292,7 +292,7 @@ async function useLane(queue: Queue, id: string, usage: Usage): Promise<void> {
   expect([await lane.drain(), await lane.reassign(id)]).toEqual([0, "reassigned"]);
 }
 
-/** The worker's methods and those of the job in its hand: done, put off, failed, dead and mended, cancelled. */
+/** The methods of the worker and its running job: complete, delay, fail, retry a dead job and cancel. */
 async function useWorker(connection: ConnectionInput, name: string, usage: Usage): Promise<void> {
   const { queue, logger } = openQueue(connection, name, usage);
   const runs: string[] = [];
@@ -388,7 +388,7 @@ async function useWorker(connection: ConnectionInput, name: string, usage: Usage
   await queue.jobs.removeJob(name, cancelled.id);
 }
 
-/** What the sorted lists of verbs leave out of the low-level methods. */
+/** The low-level methods that the shared command lists omit. */
 async function useRest(jobs: Jobs, name: string): Promise<void> {
   const id = newIds()();
   expect(await jobs.admitBytes(name, [{ id, payload: bytesOf("x"), shape: "", values: [] }])).toHaveLength(1);

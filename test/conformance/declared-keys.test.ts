@@ -1,4 +1,4 @@
-/** The watch over declared keys must itself be able to see what no act does. */
+/** The declared-keys check must detect violations that no real transition commits. */
 
 import { describe, expect, it } from "vitest";
 import { createTestPorts } from "../../src/integrations/testing/test-ports.ts";
@@ -10,7 +10,7 @@ import { watchedTransitions } from "./declared-keys.ts";
 const BASE = "emq:{q}:";
 const ID = "JOB00000000001";
 
-/** Lets `act` run in place of CLAIM, on a queue with one job of the lane `l`; answers what the watch says. */
+/** Runs `act` instead of CLAIM on a queue with one job in lane `l`. Returns the violations. */
 async function setup(act: (s: Server, keys: string[]) => void) {
   const claim: Transition = (s, keys) => {
     act(s, keys);

@@ -1,10 +1,10 @@
 /**
- * The rule of declared keys, watched while acts run in process.
+ * Checks the declared-keys rule while transitions run in-process.
  *
- * A transition may touch a key that it declares, or a key of a declared base whose type its verb names in `uses` and
- * whose variable part it was given: as an argument, as a member or field name that this act read, as a field of a row
- * that this act read, or as the id that a deduplication key held. Anything else would run on the wrong node of a
- * cluster or leave the queue, and no other test would see it, because a single server finds every key.
+ * A transition may access a key that it declares. It may also access a key under a declared base if its command lists
+ * the key's type in `uses` and it was given the variable part: as an argument, as a member, field name or field value
+ * that it read, or as the ID in a deduplication key. Any other key could be on another cluster node or outside the
+ * queue. No other test would notice, because a single server has every key.
  */
 
 import { VERBS, type Verb } from "../../src/protocol/verbs.generated.ts";
@@ -14,7 +14,7 @@ import { TRANSITIONS } from "../../src/transition/transitions.generated.ts";
 /** Commands whose arguments are all keys. */
 const ALL_KEYS: ReadonlySet<Command> = new Set(["DEL", "EXISTS", "UNLINK"]);
 
-/** Commands that answer members of a set or items of a list; some with scores between them, which name no key. */
+/** Commands that return set members or list items. Some interleave scores, which name no key. */
 const MEMBER_READERS: ReadonlySet<Command> = new Set([
   "ZPOPMIN",
   "ZRANGE",
@@ -66,7 +66,7 @@ const REPEAT_FIELDS: ReadonlySet<string> = new Set(["group", "dedup", "last"]);
 /** The counters, the event streams and the parts of the lane index, which are named in the keys of all queues alike. */
 const COMMON_NAMES = ["completed", "failed", "events", "changes", "depths", "names", "ages", "places"];
 
-/** What one act was given that may become part of a key. */
+/** The values available to one transition that may become part of a key. */
 class Watch {
   readonly #verb: Verb;
   readonly #declared: ReadonlySet<string>;
@@ -100,12 +100,12 @@ class Watch {
     return isAllowed ? undefined : `${this.#verb} touched ${key}, of which it was not given the name`;
   }
 
-  /** Remembers what a command answered. */
+  /** Records a command's reply. */
   learn(command: Command, args: readonly Argument[], reply: unknown): void {
     const [key, ...rest] = args.map(String);
     if (this.#base === undefined || key === undefined || !key.startsWith(this.#base)) return;
     const suffix = key.slice(this.#base.length);
-    // A step of a scan answers its cursor and then the names, one level deeper.
+    // A scan step returns its cursor, then a nested list of names.
     const values = Array.isArray(reply) ? reply.flat() : [reply];
     if (MEMBER_READERS.has(command) && MEMBER_SOURCES.some((type) => fits(type, suffix))) this.#add(values);
     // A field of `rate` is a letter and a lane.
@@ -130,7 +130,7 @@ class Watch {
   }
 }
 
-/** The text that stands for the variable part of a type; `undefined` for a key of another type. */
+/** Returns the variable part of a key of this type, or `undefined` for a key of another type. */
 function nameIn(type: string, suffix: string): string | undefined {
   const [before = "", after = ""] = type.split(/<[a-z]+>/);
   if (!suffix.startsWith(before) || !suffix.endsWith(after)) return undefined;
@@ -141,14 +141,14 @@ function fits(type: string, suffix: string): boolean {
   return type.includes("<") ? nameIn(type, suffix) !== undefined : type === suffix;
 }
 
-/** Acts under watch, and what they touched without right. */
+/** The checked transitions, and the undeclared keys that they accessed. */
 export interface WatchedTransitions {
   readonly transitions: Readonly<Record<Verb, Transition>>;
-  /** Every fault so far; an act that has one also fails. */
+  /** Every violation so far. A transition with a violation also fails. */
   readonly faults: string[];
 }
 
-/** Puts each act under watch. */
+/** Wraps each transition with the check. */
 export function watchedTransitions(transitions: Readonly<Record<Verb, Transition>> = TRANSITIONS): WatchedTransitions {
   const faults: string[] = [];
   const watched = (verb: Verb): Transition => {

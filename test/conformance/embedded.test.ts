@@ -1,4 +1,4 @@
-/** The embedded engine under the suite, on a virtual clock, with every act under the watch over declared keys. */
+/** Runs the conformance suite on the embedded engine, with a virtual clock and the declared-keys check. */
 
 import { EnginePort } from "../../src/conformance/engine-port.ts";
 import { createTestPorts } from "../../src/integrations/testing/test-ports.ts";
@@ -6,7 +6,7 @@ import { EmbeddedEngine } from "../../src/storage/embedded/embedded-engine.ts";
 import { watchedTransitions } from "./declared-keys.ts";
 import { describeSuite } from "./describe-suite.ts";
 
-describeSuite("the embedded engine conforms", async () => {
+describeSuite("conformance of the embedded engine in memory", async () => {
   const ports = createTestPorts();
   const { transitions, faults } = watchedTransitions();
   const engine = new EmbeddedEngine({ ports, transitions });

@@ -21,7 +21,7 @@ const STORE = { folder, fsync: "everysec", compactBytesMin: 1 << 16 } as const;
 
 afterAll(() => rmSync(folder, { recursive: true }));
 
-describeSuite("the embedded engine over a folder conforms", async () => {
+describeSuite("conformance of the embedded engine with a file store", async () => {
   const ports = createTestPorts();
   const open = async () => await EmbeddedEngine.open({ ports, store: { ...STORE, layer: nodeFileLayer() } });
   let engine = await open();

@@ -1,4 +1,4 @@
-/** The native half under the suite, the way that `native.long.test.ts` leaves out. */
+/** Runs the conformance suite on the native module over RESP2. */
 
 import { nativeModule, whyNoNative } from "../server/native-module.ts";
 import { describeSuite } from "./describe-suite.ts";
@@ -7,7 +7,7 @@ import { serverTarget } from "./server-target.ts";
 const args = ["--loadmodule", nativeModule()];
 
 describeSuite(
-  "the native half by iovalkey conforms",
+  "conformance of the native module with iovalkey",
   async () => await serverTarget({ client: "iovalkey", protocol: 2, native: "require", args }),
   whyNoNative(),
 );

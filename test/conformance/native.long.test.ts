@@ -7,7 +7,7 @@ import { serverTarget } from "./server-target.ts";
 const args = ["--loadmodule", nativeModule()];
 
 describeClientSuite(
-  "the native half by ioredis on RESP3 conforms",
+  "conformance of the native module with ioredis on RESP3",
   async () => await serverTarget({ client: "ioredis", protocol: 3, native: "require", args }),
   whyNoNative(),
 );

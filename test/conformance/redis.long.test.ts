@@ -5,7 +5,7 @@ import { describeSuite } from "./describe-suite.ts";
 import { serverTarget } from "./server-target.ts";
 
 describeSuite(
-  "Redis conforms",
+  "conformance of Redis",
   async () => await serverTarget({ kind: "redis", client: "iovalkey", protocol: 2 }),
   whyNoRedis(),
 );

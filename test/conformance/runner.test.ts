@@ -12,7 +12,7 @@ import { EmbeddedEngine } from "../../src/storage/embedded/embedded-engine.ts";
 import type { Transition } from "../../src/transition/server.ts";
 import { TRANSITIONS } from "../../src/transition/transitions.generated.ts";
 
-/** A port on an engine of its own, some of whose acts do something else. */
+/** A port on a separate engine in which some transitions are replaced. */
 function setup(instead: Record<string, Transition> = {}) {
   const ports = createTestPorts();
   const engine = new EmbeddedEngine({ ports, transitions: { ...TRANSITIONS, ...instead } });

@@ -4,14 +4,14 @@ import { describeClientSuite } from "./describe-suite.ts";
 import { servedTarget } from "./served-target.ts";
 
 describeClientSuite(
-  "the server by ioredis on RESP3 and commands of its own conforms",
+  "conformance of echomq serve with ioredis on RESP3 and EMQ commands",
   async () => await servedTarget({ client: "ioredis", protocol: 3, native: "require" }),
 );
 describeClientSuite(
-  "the server by iovalkey and scripts conforms",
+  "conformance of echomq serve with iovalkey and scripts",
   async () => await servedTarget({ client: "iovalkey", protocol: 2, native: "off" }),
 );
 describeClientSuite(
-  "the server by ioredis on RESP3 and scripts conforms",
+  "conformance of echomq serve with ioredis on RESP3 and scripts",
   async () => await servedTarget({ client: "ioredis", protocol: 3, native: "off" }),
 );

@@ -4,6 +4,6 @@ import { describeSuite } from "./describe-suite.ts";
 import { servedTarget } from "./served-target.ts";
 
 describeSuite(
-  "the server by iovalkey and commands of its own conforms",
+  "conformance of echomq serve with iovalkey and EMQ commands",
   async () => await servedTarget({ client: "iovalkey", protocol: 2, native: "require" }),
 );

@@ -1,7 +1,7 @@
 /**
- * Makes a target of the suite from the project's own server.
+ * Makes `echomq serve` a target of the conformance suite.
  *
- * The server's clock is a virtual one, so nobody waits for leases to end; hosts have the real one.
+ * The server has a virtual clock, so no test waits for a lease to expire. Clients use the real clock.
  */
 
 import { EnginePort } from "../../src/conformance/engine-port.ts";

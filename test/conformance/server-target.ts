@@ -13,7 +13,7 @@ import type { SuiteTarget } from "./describe-suite.ts";
 export interface ServerTargetOptions extends ServerOptions {
   readonly client: "iovalkey" | "ioredis";
   readonly protocol: 2 | 3;
-  /** Whether acts go to the native half; default `off`. */
+  /** Whether commands use the native module. Default `off`. */
   readonly native?: NativeMode;
 }
 

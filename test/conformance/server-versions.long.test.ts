@@ -6,7 +6,7 @@ import { serverTarget } from "./server-target.ts";
 
 for (const name of Object.keys(CONDA_SERVERS) as (keyof typeof CONDA_SERVERS)[]) {
   describeSuite(
-    `${name} conforms`,
+    `conformance of ${name}`,
     async () => await serverTarget({ ...(await condaServer(name)), client: "iovalkey", protocol: 2 }),
   );
 }

@@ -3,8 +3,8 @@
 import { describeClientSuite } from "./describe-suite.ts";
 import { serverTarget } from "./server-target.ts";
 
-describeClientSuite("Valkey by ioredis conforms", async () => await serverTarget({ client: "ioredis", protocol: 2 }));
+describeClientSuite("conformance of Valkey with ioredis", async () => await serverTarget({ client: "ioredis", protocol: 2 }));
 describeClientSuite(
-  "Valkey by ioredis on RESP3 conforms",
+  "conformance of Valkey with ioredis on RESP3",
   async () => await serverTarget({ client: "ioredis", protocol: 3 }),
 );

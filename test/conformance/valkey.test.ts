@@ -3,4 +3,7 @@
 import { describeSuite } from "./describe-suite.ts";
 import { serverTarget } from "./server-target.ts";
 
-describeSuite("Valkey by iovalkey conforms", async () => await serverTarget({ client: "iovalkey", protocol: 2 }));
+describeSuite(
+  "conformance of Valkey with iovalkey",
+  async () => await serverTarget({ client: "iovalkey", protocol: 2 }),
+);

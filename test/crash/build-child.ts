@@ -15,7 +15,7 @@ export const MEMORY = existsSync("/dev/shm") ? "/dev/shm" : tmpdir();
 
 /** A child that can be started. */
 export interface BuiltChild {
-  /** What stands before its own arguments on the command line of Node.js. */
+  /** The Node.js arguments that precede its own. */
   readonly args: readonly string[];
   /** Takes its files away. */
   remove(): void;

@@ -1,16 +1,16 @@
 /**
- * A process that judges the store that the dead before it left in a folder, works on it, and is killed by a test.
- * build-child.ts makes one file of it and of what it needs of the built package, since hundreds are started.
+ * A process that verifies the store left by its killed predecessors, works on it, and is killed by a test.
+ * build-child.ts bundles it with the built package, because hundreds are started.
  *
- * Arguments: the folder; the number of this life; the file of the ledger, which has one line `<id> <state>,<state>` for
- * each job that was told of, with all that it may be now; and what kind of a life it is:
+ * Arguments: the folder; this process's sequence number; the ledger file, with one line `<id> <state>,<state>` for each
+ * reported job and its possible states; and the mode:
  *
- * - `works`: adds jobs, claims and ends them, several at a time, with `fsync: always` and snapshots all the while.
- * - `lies`: does so on files that get the last writes only later, as a test of the test.
- * - `looks`: ends well after its judgement.
+ * - `works`: adds, claims and finishes jobs concurrently, with `fsync: always` and frequent snapshots.
+ * - `lies`: does the same on files that delay their last writes, to show that the test detects the loss.
+ * - `looks`: exits after the verification.
  *
- * Each line is written at once and past every buffer: `opening`, `fault <what>`, `ready`, `added <id>`, `ending <id>`
- * before a job is ended, `done <id>` or `dead <id>` once that was acknowledged.
+ * It prints unbuffered lines: `opening`, `fault <what>`, `ready`, `added <id>`, `ending <id>` before it finishes a job,
+ * and `done <id>` or `dead <id>` once that is acknowledged.
  */
 
 import { readFileSync, writeSync } from "node:fs";
@@ -25,12 +25,12 @@ import { EmbeddedEngine } from "../../dist/storage/embedded/embedded-engine.js";
 const QUEUE = "q";
 const LEASE_MS = 600_000;
 
-/** Writes that a file which lies has not made yet, at most. */
+/** The most writes that a file delays in `lies` mode. */
 const HELD_BACK = 3;
 
 const say = (...words) => writeSync(1, `${words.join(" ")}\n`);
 
-/** A layer that answers before it has written. */
+/** A file layer that reports success before it writes. */
 function lyingLayer() {
   const layer = nodeFileLayer();
   const open = (path, mode) => {
@@ -58,7 +58,7 @@ function lyingLayer() {
   return Object.create(layer, { open: { value: open } });
 }
 
-/** Holds the store against what was told, and takes from the dead what they had in hand, as a sweep would. */
+/** Compares the store with the ledger, and recovers the killed processes' active jobs as a sweep would. */
 async function judge(engine, jobs, ledger) {
   for (const line of readFileSync(ledger, "utf8").split("\n")) {
     if (line === "") continue;

@@ -1,8 +1,8 @@
 /**
- * Stores in folders whose processes are killed, one after another: the parent's side of `folder-child.mjs`.
+ * Kills a series of processes that use a file store. This is the parent's side of `folder-child.mjs`.
  *
- * Each process first holds the store against all that those before it were told to be true, and is killed then, or
- * already while it opens what a kill left. The last one only looks.
+ * Each process first compares the store with everything acknowledged to its predecessors. It is killed after that, or
+ * while it is still opening the store. The last one only verifies.
  */
 
 import { spawn } from "node:child_process";
@@ -28,10 +28,10 @@ const FOLDERS_AT_ONCE = 3;
 /** What is known of the jobs of one folder. */
 interface Ledger {
   readonly added: Set<string>;
-  /** Jobs whose end was asked for, and those whose end was acknowledged, with how. */
+  /** Jobs whose finish was requested, and those whose finish was acknowledged, with the outcome. */
   readonly ending: Set<string>;
   readonly ended: Map<string, "done" | "dead">;
-  /** What a process said that must not be. */
+  /** The faults that a process reported. */
   readonly faults: string[];
 }
 
@@ -111,7 +111,7 @@ function expectNoFaults({ faults }: Ledger, where: string): void {
 interface Life {
   readonly ledger: Ledger;
   readonly life: number;
-  /** The process is killed when it has said so many lines. */
+  /** The process is killed after printing this many lines. */
   readonly lines: number;
   readonly kind: "works" | "lies" | "looks";
 }

@@ -1,6 +1,6 @@
 /**
- * The lock of a folder between real processes: one has it, whoever races for it, and nobody for ever, in whichever
- * instant its owner dies or is stopped. What takes seconds by the clock takes them on a virtual one.
+ * The folder lock between real processes. Exactly one wins a race, and the lock is freed whenever its owner dies or is
+ * stopped. Waits of several seconds use a virtual clock.
  */
 
 import {
@@ -27,7 +27,7 @@ import { everything } from "../unit/storage/embedded/journal/open-store.ts";
 import { raceForFolder } from "./folder-races.ts";
 import { ELSEWHERE, LockProcess, temporaryFolder } from "./lock-process.ts";
 
-/** Where the system tells which process is which, and which of them stands still. */
+/** Systems that can identify a process and report whether it is stopped. */
 const whyNoProc = !existsSync("/proc/self/stat") && "needs /proc";
 const whyNoShm = whyNoProc || (!existsSync("/dev/shm") && "needs /dev/shm");
 const whyNoFlock = whyNoProc || (!existsSync("/usr/bin/flock") && "needs flock");
@@ -64,7 +64,7 @@ async function take(folder: string, layer = nodeFileLayer()): Promise<Taken> {
   }
 }
 
-/** Names, sizes and checksums of what lies in a folder. */
+/** The names, sizes and checksums of a folder's files. */
 function contentOf(folder: string): string[] {
   const content: string[] = [];
   for (const name of readdirSync(folder).sort()) {

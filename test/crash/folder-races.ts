@@ -32,6 +32,6 @@ export async function raceForFolder(names: readonly string[], { rounds, killEver
       racers[winner] = await LockProcess.start({ folder: name });
     } else expect(await owner.send("close")).toBe("closed");
   }
-  // Whoever is always the first to be asked is not always the first to come.
+  // The process that is instructed first does not always arrive first.
   expect(winners.size).toBeGreaterThan(1);
 }

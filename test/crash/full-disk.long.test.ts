@@ -1,6 +1,6 @@
 /**
- * A real device runs full under load: a small tmpfs, which takes root to mount. The calls that it could not take are
- * refused, memory and device stay equal, and when there is room again everything goes on.
+ * Fills a real device under load: a small tmpfs, which only root can mount. Calls that do not fit are rejected, memory
+ * and disk stay consistent, and work resumes once there is space.
  */
 
 import { execFileSync } from "node:child_process";

@@ -1,9 +1,8 @@
 /**
- * Worker processes that are killed and frozen in the middle of their work.
+ * Kills and freezes worker processes while they run jobs.
  *
- * Two facts are demanded, whatever dies when: every job runs at least once, and the server takes one settlement a job
- * and no more. The children say what they did line by line, the server counts what it took, and afterwards the keys of
- * the queue are looked at.
+ * Whenever a process dies, every job must run at least once, and the server must accept exactly one acknowledgement per
+ * job. The tests compare the children's output with the server's counters, then check the queue's keys.
  */
 
 import { setTimeout as pause } from "node:timers/promises";
@@ -111,7 +110,7 @@ describe("a worker process that is killed", () => {
 
     expect(kills).toBe(6);
     expectEachSettledOnce(test);
-    // The counter of the server is the witness for what killed processes settled and could not tell any more.
+    // The server's counter includes acknowledgements that killed processes could no longer report.
     expect(await test.queue.getJobCounts("completed", "failed", "dead")).toEqual({
       completed: 1000,
       failed: 0,

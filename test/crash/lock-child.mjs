@@ -1,15 +1,15 @@
 /**
- * A process that opens a folder, writes to it and closes it as it is told, and that stops or dies in the middle of a
- * chosen file operation. It runs on the built package.
+ * A process that opens, writes to and closes a folder on request, and stops or dies during a chosen file operation. It
+ * uses the built package.
  *
- * Its one argument is JSON: `folder`; `lateFile`, whose number of ms is added to its clock, so that a test can say how
- * long it was held up; `space`, to be a process of another machine or container as far as anybody can tell; `fsync`;
- * and `at`: the operation (`operations` below), the how manieth of them, and the signal that it then sends itself.
+ * Its one argument is JSON: `folder`; `lateFile`, whose content in ms is added to its clock to simulate a delay;
+ * `space`, to appear as a process on another machine or container; `fsync`; and `at`: the operation (see `operations`),
+ * which occurrence of it, and the signal that the process then sends itself.
  *
- * It reads one word a line and answers each with one line, written past every buffer: `open` with `opened` or
- * `refused CODE PID`; `load`, which writes a key at a time until it may no longer, with `wrote KEY` for each and
- * `failed CODE`; `write KEY` with `wrote KEY` or `failed CODE`; `read KEY` with `value TEXT`; `close` with `closed` or
- * `failed CODE`; `stop`, which stops it, with `went on`. Before it signals itself in an operation it writes `at`.
+ * It reads one command per line and replies with one unbuffered line: `open` with `opened` or `refused CODE PID`;
+ * `load`, which writes keys until a write fails, with `wrote KEY` for each and `failed CODE`; `write KEY` with
+ * `wrote KEY` or `failed CODE`; `read KEY` with `value TEXT`; `close` with `closed` or `failed CODE`; `stop`, which
+ * stops it, with `went on`. It prints `at` before it signals itself during an operation.
  */
 
 import { readFileSync, writeSync } from "node:fs";

@@ -1,4 +1,4 @@
-/** The parent's side of `lock-child.mjs`: starts it, tells it what to do, and waits for what it says. */
+/** The parent's side of `lock-child.mjs`: starts it, sends commands and waits for the replies. */
 
 import { type ChildProcessByStdio, spawn } from "node:child_process";
 import { existsSync, readFileSync, writeFileSync } from "node:fs";
@@ -16,7 +16,7 @@ const child = fileURLToPath(new URL("lock-child.mjs", import.meta.url));
 /** What ends or stops a process leaves is with the system, so no device is needed; one would only be slow. */
 const MEMORY = existsSync("/dev/shm") ? "/dev/shm" : tmpdir();
 
-/** The space of a process that is elsewhere as far as anybody can tell. */
+/** The PID space of a process that appears to be on another machine. */
 export const ELSEWHERE = "another machine";
 
 export interface LockProcessOptions {
@@ -43,7 +43,7 @@ export class LockProcess {
   readonly #ended: Promise<void>;
   #waiting: (() => void)[] = [];
   #hasEnded = false;
-  /** Lines before this one have been asked for. */
+  /** Earlier lines have been consumed. */
   #seen = 0;
 
   private constructor(options: LockProcessOptions, lateFile: string) {
@@ -81,7 +81,7 @@ export class LockProcess {
     return this.#process.pid as number;
   }
 
-  /** The keys whose writing it has been told of. */
+  /** The keys that it has reported as written. */
   get wrote(): string[] {
     return this.lines.filter((line) => line.startsWith("wrote ")).map((line) => line.slice("wrote ".length));
   }
@@ -90,7 +90,7 @@ export class LockProcess {
     this.#process.stdin.write(`${command}\n`);
   }
 
-  /** Tells it one thing and resolves with its answer. */
+  /** Sends one command and resolves with the reply. */
   async send(command: string): Promise<string> {
     this.tell(command);
     return await this.next("");

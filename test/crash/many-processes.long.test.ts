@@ -20,7 +20,7 @@ describe("sixteen processes on one queue", () => {
     const connection = { url: server().url, commandTimeoutMs: DEADLINE_MS };
     const queue = new Queue<{ step: { ms: number } }>("shared", { connection });
     const lease = connect(connection);
-    // All of them begin together, whoever of them was started first.
+    // All begin together, regardless of which process started first.
     await queue.pause();
     const added = await queue.addBulk(Array.from({ length: JOBS }, () => ({ name: "step", data: { ms: 2 } })));
     const lines: ChildLine[] = [];

@@ -111,7 +111,7 @@ describe("a handler that exits its process", () => {
     supervisor.worker?.signal("SIGKILL");
     await supervised;
 
-    // The server's count is the witness: a process may have ended before it could tell what it had settled.
+    // Use the server's count, because a process may have died before reporting an acknowledgement.
     expect(await test.queue.getJobCounts("completed", "dead")).toEqual({ completed: 20, dead: 1 });
     expect(new Set(test.idsOf("start"))).toEqual(new Set([id, ...innocents]));
     expect(test.lines.filter((line) => line.event === "start" && line.id === id)).toHaveLength(CRASH_LIMIT);
@@ -133,7 +133,7 @@ describe("workers with handlers for different names", () => {
     await doomed.ended;
     await test.queue.updateData(id, { ms: 1 });
     test.start({ names: ["a"] });
-    // It takes the lapsed lease back, meets the job, and puts it off.
+    // It recovers the expired lease, claims the job and delays it.
     await until(
       async () => ((await test.queue.getJob(id))?.interruptions ?? 0) > 0,
       () => "nobody gave the job back",

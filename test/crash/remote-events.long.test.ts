@@ -1,5 +1,5 @@
 /**
- * What one process says to the worker of another: to stop a job, and to take no further ones.
+ * Control messages to a worker in another process: cancel a job, and pause.
  */
 
 import { describe, expect, it } from "vitest";
@@ -20,7 +20,7 @@ describe("a worker in another process", () => {
     test.start();
     await test.add(1, { ms: 300_000, does: "heed" });
     await test.heard("start", 1);
-    // It listens on a connection of its own, which may stand later than its first job begins.
+    // It subscribes on a separate connection, which may be ready only after its first job starts.
     const subscribers = async () => ((await test.engine.command(["PUBSUB", "NUMSUB", CHANNEL])) as unknown[])[1];
     await until(
       async () => Number(await subscribers()) === 1,
@@ -49,7 +49,7 @@ describe("a worker in another process", () => {
     );
     expect(await test.queue.pauseWorker(paused)).toBe("ok");
     await test.start().ready;
-    // What it took before it heard of the pause is given back, so every one of these runs in the other process.
+    // It requeues the jobs that it claimed before learning of the pause, so all of these run in the other process.
     await test.add(20, {});
     await test.heard("settled", 20);
     expect((await test.queue.workers()).find(({ id }) => id === paused)?.isPaused).toBe(true);

@@ -8,7 +8,7 @@ import { connect } from "../../src/runtime/connection/connect.ts";
 import { until } from "../support/until.ts";
 import { type ChildLine, type ChildOptions, WorkerProcess } from "./worker-process.ts";
 
-/** What the data of a child's job say, see `worker-child.mjs`. */
+/** The data of a child's job. See `worker-child.mjs`. */
 export interface ChildData {
   readonly ms?: number;
   readonly does?: "exit" | "throw" | "heed";
@@ -44,7 +44,7 @@ export class CrashSetup {
     });
   }
 
-  /** Starts a process. `onLine` hears its lines after they were gathered. */
+  /** Starts a process. `onLine` receives each line after it is recorded. */
   start(options: ChildOptions = {}, onLine: OnLine = () => {}): WorkerProcess {
     const worker = new WorkerProcess({
       url: this.url,
@@ -59,7 +59,7 @@ export class CrashSetup {
     return worker;
   }
 
-  /** Adds jobs of one name; answers their ids. */
+  /** Adds jobs with one name and returns their IDs. */
   async add(count: number, data: ChildData = {}, name = "step"): Promise<string[]> {
     // Connecting may take long on a busy machine, and an add waits for it only so long.
     await this.engine.ready();
@@ -79,7 +79,7 @@ export class CrashSetup {
     );
   }
 
-  /** Resolves when no job is left that would run; other processes do the work, so only the counts can be asked. */
+  /** Resolves when no runnable job remains. Other processes do the work, so it polls the counts. */
   async emptied(): Promise<void> {
     let left = "";
     const isEmpty = async () => {

@@ -71,7 +71,7 @@ describe("a process that was frozen for longer than its lease", () => {
     expect(test.lines.find(({ event }) => event === "aborted")).toMatchObject({ id, why: "lease_lost", from: first });
     await test.heard("settled");
     expect(test.lines.filter(({ event }) => event === "settled")).toMatchObject([{ id, token: 2, from: second }]);
-    // The second was never told to stop, and nobody ran the job a third time.
+    // The second run was never aborted, and there was no third.
     expect(test.lines.filter(({ event }) => event === "aborted")).toHaveLength(1);
     expect(test.idsOf("start")).toHaveLength(2);
   }, 200_000);

@@ -1,18 +1,17 @@
 /**
- * A worker process that tests kill. It runs on the built package, as a user's process would.
+ * A worker process that tests kill. It uses the built package, as a user's process would.
  *
- * Arguments: URL, queue, options of the worker as JSON, and among them `names`, for a worker that knows some names
- * only. Each step is one line on standard output, written at once and past every buffer, so that what a killed process
- * said is what it did:
+ * Arguments: URL, queue, and worker options as JSON, in which `names` limits the job names that it handles. Each step
+ * prints one unbuffered line, so the output is complete after a kill:
  *
- * - `ready <id>`: signals are heard from now on; the id of the worker
- * - `start <job> <token>`: a handler begins; `aborted <job> <token> <code>`: it was told to stop, and why
- * - `settled <job> <token>`: the server took the completion; `failed <job> <token>`: it took the failure
- * - `lost <job> <token>`: it did not
- * - `poison <job> <token>`: the hook was told of a job that died of crashes
+ * - `ready <id>`: it now handles signals; the worker's ID
+ * - `start <job> <token>`: a handler starts; `aborted <job> <token> <code>`: its signal was aborted, and why
+ * - `settled <job> <token>`: the server accepted the completion; `failed <job> <token>`: it accepted the failure
+ * - `lost <job> <token>`: it accepted neither
+ * - `poison <job> <token>`: the hook was called for a job that reached the crash limit
  *
- * A job's data say what its handler does: wait for `ms` (`signal` is not heeded unless it does `heed`), then `exit` the
- * process, `throw`, or return. SIGTERM closes the worker.
+ * A job's data controls its handler: wait for `ms` (ignoring `signal` unless `heed` is set), then `exit` the process,
+ * `throw` or return. SIGTERM closes the worker.
  */
 
 import { writeSync } from "node:fs";

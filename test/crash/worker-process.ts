@@ -13,7 +13,7 @@ export interface ChildLine {
   readonly event: "start" | "aborted" | "settled" | "failed" | "lost" | "poison";
   readonly id: string;
   readonly token: number;
-  /** Why a handler was told to stop; empty for every other event. */
+  /** Why a handler was aborted. Empty for other events. */
   readonly why: string;
 }
 
@@ -39,9 +39,7 @@ const built = fileURLToPath(new URL("../../dist/index.js", import.meta.url));
 export class WorkerProcess {
   /** Resolves with how it ended, once every line of it was read. */
   readonly ended: Promise<{ code: number | null; signal: NodeJS.Signals | null }>;
-  /**
-   * Resolves with its worker's id when it hears signals; one that comes earlier would end it as it ends any program.
-   */
+  /** Resolves with the worker's ID once it handles signals. An earlier signal would terminate it. */
   readonly ready: Promise<string>;
   readonly #process: ChildProcess;
 

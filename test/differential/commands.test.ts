@@ -1,6 +1,6 @@
 /**
- * The command table of the embedded engine against a real server: the same random commands into both, every reply and
- * everything that is stored afterwards compared. Refusals are compared by their whole text.
+ * Sends the same random commands to the embedded engine's command table and a real server, and compares every reply and
+ * all stored data. Errors are compared by their full text.
  */
 
 import fc from "fast-check";
@@ -67,7 +67,7 @@ describe("commands", () => {
   });
 });
 
-/** What one side answers to a sequence that begins with an empty keyspace, and what it stores at the end. */
+/** One side's replies to a sequence that starts with an empty keyspace, and its final data. */
 async function transcript(send: RunCommand, commands: readonly string[][]): Promise<unknown> {
   await send(["FLUSHALL"]);
   const answers = await Promise.all(commands.map(async (parts) => [parts.join(" "), await response(send, parts)]));
@@ -84,7 +84,7 @@ async function response(send: RunCommand, parts: readonly string[]): Promise<unk
   }
 }
 
-/** A pending entry of `XPENDING` says how long it has been so, which is no two engines' same number. */
+/** An `XPENDING` entry includes its idle time, which differs between engines. */
 function withoutIdleTime(row: unknown): unknown {
   return Array.isArray(row) && row.length === 4 ? [row[0], row[1], row[3]] : row;
 }

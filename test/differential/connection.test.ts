@@ -1,8 +1,8 @@
 /**
- * The project's own server beside Valkey: the same bytes into both, the same bytes out of both.
+ * Sends the same bytes to `echomq serve` and Valkey, and expects the same bytes back.
  *
- * These are the commands of a connection and the faults of the protocol. What may differ (ids, addresses, counters) is
- * blotted out in both. Where ours must differ by design, the test of the feature says so.
+ * It covers connection commands and protocol errors. Values that may differ (IDs, addresses, counters) are masked.
+ * Intended differences are covered by the feature's own test.
  */
 
 import { connect } from "node:net";
@@ -18,8 +18,8 @@ const PING = "*2\r\n$4\r\nECHO\r\n$4\r\nover\r\n";
 const PONG = "$4\r\nover\r\n";
 
 /**
- * Sends texts, and answers everything up to the end of the connection or the answer to a last command. The server has
- * let go of the connection then, so that no later one meets its channels and watches.
+ * Sends the texts, and returns everything received until the connection closes or a final command is answered. The
+ * server has released the connection by then, so its subscriptions and watches cannot affect a later one.
  */
 async function exchange(path: string, input: string): Promise<string> {
   const socket = connect(path);
@@ -90,7 +90,10 @@ const GROUP_WRITES = [
   "XAUTOCLAIM c:x g you 0 0",
 ] as const;
 
-/** Watches a stream of two entries, of which a consumer has the first, and tells by `EXEC` whether a call wrote it. */
+/**
+ * Watches a stream of two entries, the first delivered to a consumer, and uses `EXEC` to detect whether a call wrote
+ * it.
+ */
 const watchedStream = (call: string) =>
   lines(
     "XADD c:x 1-1 a b",
@@ -140,7 +143,7 @@ const CASES: readonly string[] = [
   // Making acquaintance.
   lines("HELLO", "HELLO 2", "HELLO 3", "HELLO", "HELLO 2"),
   lines("HELLO 4", "HELLO x", "HELLO 3 foo", "HELLO 3 AUTH a", "HELLO 3 SETNAME", "PING"),
-  // Valkey 8.0 loses this refusal where it is not the first reply of a pipeline.
+  // Valkey 8.0 drops this error unless it is the first reply of a pipeline.
   lines("HELLO 3 AUTH a b"),
   lines("AUTH other x"),
   lines("HELLO 3 AUTH default x SETNAME me", "CLIENT GETNAME"),
@@ -239,7 +242,7 @@ describe("echomq serve sends the same bytes as Valkey for", () => {
     await compare(watchedStream(call));
   });
 
-  // Valkey does not count the groups of a stream, and the transaction runs; here it is refused, and tried again.
+  // Valkey ignores changes to a stream's groups and runs the transaction. Here it is aborted and retried.
   it.each(GROUP_WRITES)("a watched stream and %s, except that WATCH detects it", async (call) => {
     const ours = await exchange(served!.socketPath, watchedStream(call));
     const theirs = await exchange(valkey().socketPath, watchedStream(call));

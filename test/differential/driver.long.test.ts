@@ -34,7 +34,7 @@ const unused = {
 describe("the driver", () => {
   const side = useServerSide();
 
-  /** The server side with one verb that does something else. */
+  /** The server side with one command replaced. */
   function broken(verb: string, instead: (server: ServerSide["server"]) => Promise<unknown>): ServerSide {
     const { server, listener } = side();
     const act: ServerSide["server"]["act"] = async (name, keys, args) => {

@@ -1,10 +1,9 @@
 /**
- * Plays one random sequence of acts on two engines and compares all that can be seen: each reply, each message, and
- * every key of the queue.
+ * Runs one random sequence of transitions on two engines, and compares every reply, message and key of the queue.
  *
- * Both sides read the same clock (`script-server.ts` says how), so equality is exact. A difference of keys is found at
- * the next comparison; the run is then repeated from its seed up to there, with a comparison after every step, which
- * names the first step that differed.
+ * Both sides read the same clock (see `script-server.ts`), so they must match exactly. Keys are compared periodically.
+ * After a mismatch, the run is repeated from its seed with a comparison after every step, to find the first that
+ * differs.
  */
 
 import { setTimeout as pause } from "node:timers/promises";
@@ -38,7 +37,7 @@ const MESSAGE_MS_MAX = 5000;
 /** The server side of a run. */
 export interface ServerSide {
   readonly server: ClockedEngine;
-  /** Hears the channels of the same server. */
+  /** Subscribes to the same server's channels. */
   readonly listener: Engine;
 }
 
@@ -72,7 +71,7 @@ export class Divergence {
     this.history = history;
   }
 
-  /** A report that says how to see it again. */
+  /** A report with the steps to reproduce it. */
   text({ seed, mode }: RunOptions): string {
     return `seed ${seed} (${mode}), step ${this.step}: ${this.what}\n${this.history.join("\n")}`;
   }
@@ -136,7 +135,7 @@ class Run {
     }
   }
 
-  /** Takes one step on both sides; what differed in the answers. */
+  /** Runs one step on both sides, and returns any difference between the replies. */
   async #take(step: Step): Promise<string | undefined> {
     const [embedded, server] = await this.#both(step);
     this.#history.push(`${JSON.stringify(step).slice(0, 500)} -> ${JSON.stringify(embedded).slice(0, 300)}`);
@@ -205,7 +204,7 @@ function review(what: "limits" | "rates"): Step {
   return { kind: "act", verb: "GREVIEW", keys: callKeys("GREVIEW", args, { base: `emq:{${QUEUE}}:` }), args };
 }
 
-/** A reply, or the text of a refusal. */
+/** A reply, or an error's text. */
 type CommandReply = Reply | { readonly refused: string };
 
 /** The reply with the names of fields in an order of their own: no two hashes keep the same one. */
@@ -226,7 +225,7 @@ function isRejected(reply: CommandReply): reply is { readonly refused: string } 
   return typeof reply === "object" && reply !== null && "refused" in reply;
 }
 
-/** Our own refusals are compared whole, the server's by their first word. */
+/** EchoMQ's errors are compared in full, and the server's by their first word. */
 async function replyOf(reply: Promise<Reply>): Promise<CommandReply> {
   try {
     return await reply;

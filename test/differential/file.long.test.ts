@@ -1,6 +1,6 @@
 /**
- * Random acts on a store in memory and on one in a folder, which is closed, killed and opened again at random points:
- * answers and every key stay the same.
+ * Runs random transitions on a memory store and on a file store that is closed, killed and reopened at random points.
+ * All replies and keys must match.
  */
 
 import { isDeepStrictEqual } from "node:util";

@@ -1,4 +1,4 @@
-/** Random steps on the embedded engine and on the native half, every reply, message and key compared. */
+/** Runs random steps on the embedded engine and the native module, and compares every reply, message and key. */
 
 import { describe, expect, it } from "vitest";
 import { whyNoNative } from "../server/native-module.ts";

@@ -1,6 +1,5 @@
 /**
- * What random calls and sessions once showed to be answered in another way than by the server, in the shortest form.
- * They run each time, whatever the seed.
+ * Minimal calls and sessions for which random tests once found a difference from the server. They run with every seed.
  */
 
 import type { Call } from "./plain-commands.ts";

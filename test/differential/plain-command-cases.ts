@@ -540,13 +540,12 @@ export const anyCall: fc.Arbitrary<string[]> = fc
   )
   .filter((parts) => !isLeftOut(parts));
 
-/** Whether a call is one that docs/operate/serve.md names as answered in another way. */
+/** Whether docs/operate/serve.md lists this call as behaving differently. */
 function isLeftOut([name = "", ...args]: readonly string[]): boolean {
   const subcommand = args[0]?.toUpperCase() ?? "";
   if (name === "OBJECT") return ["REFCOUNT", "FREQ", "IDLETIME", "HELP"].includes(subcommand);
   if (name === "XINFO" || name === "XGROUP") return subcommand === "HELP";
-  // The server takes memory for as many ids as are asked for, and has it or has not.
-  // Instants beyond 2^53 are refused.
+  // The server allocates memory for the requested number of IDs, which may fail. Timestamps above 2^53 are rejected.
   if (/^(?:SET|GETEX|SETEX|PSETEX|P?EXPIRE|P?EXPIREAT)$/.test(name)) {
     return args.slice(1).some((argument, at) => /^-?[0-9]{16,}$/.test(argument) || mayPass(name, args, at + 1));
   }

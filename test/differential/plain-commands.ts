@@ -1,10 +1,8 @@
 /**
- * The same plain calls into the embedded engine's command table and into a real server, their replies compared as
- * bytes.
+ * Sends the same plain commands to the embedded engine's command table and a real server, and compares the reply bytes.
  *
- * The server runs the calls in one transaction, in which its clock stands still, and tells what it shows; the table
- * runs them at that instant. So also what goes by the clock is the same to the byte: ids of entries, idle times, time
- * left.
+ * The server runs them in one transaction, during which its clock is frozen, and reports that time. The table runs them
+ * at the same time, so entry IDs, idle times and TTLs also match exactly.
  */
 
 import fc from "fast-check";
@@ -24,14 +22,14 @@ interface Sides {
 
 export type Call = readonly string[];
 
-/** A key that the calls do not use; its expiry tells the server's clock. */
+/** A key that the calls do not use. Its expiry reveals the server's clock. */
 const CLOCK_KEY = "clock";
 export const CLOCK_MS = 1_000_000;
 
 /** Up to so many bytes a text may have in the compact form of a collection. */
 export const COMPACT_BYTES_MAX = 64;
 
-/** What the transaction runs in front of the calls; the second reply tells the time. */
+/** The commands that precede the calls in the transaction. The second reply gives the time. */
 export const CLOCK_CALLS: readonly Call[] = [
   ["SET", CLOCK_KEY, "", "PX", String(CLOCK_MS)],
   ["PEXPIRETIME", CLOCK_KEY],
@@ -98,7 +96,7 @@ function createTable() {
   const ignore = () => {};
   const keyspace = new Keyspace({ onPush: ignore, onAppend: ignore, onForeignWrite: ignore, onExpiryChange: ignore });
   const table = new CommandTable(keyspace, () => 0);
-  /** Whether the call is refused before it is run, which ends a transaction of the server. */
+  /** Whether the call is rejected before it runs, which aborts a transaction on the server. */
   const refuses = ([name = "", ...args]: Call) => {
     try {
       table.find(name, args);
@@ -138,8 +136,8 @@ function compare(calls: readonly Call[], theirs: readonly string[], comparison: 
 }
 
 /**
- * What the server answers, or does, by how it keeps a collection of long texts: the steps of a scan, and a range from
- * before its start.
+ * Calls whose result depends on how the server encodes a collection of long strings: scan steps, and a range that
+ * begins before the start.
  */
 export function hasOwnWay(parts: Call): boolean {
   const options = parts.slice(3).join(" ").toUpperCase();

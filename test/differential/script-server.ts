@@ -17,15 +17,15 @@ import { SCRIPTS } from "../../src/storage/valkey/scripts.generated.ts";
 import type { TestServer } from "../server/start-server.ts";
 import type { WireClient } from "../server/wire-client.ts";
 
-/** The key that acts take the instant from. */
+/** The key from which transitions read the time. */
 export const CLOCK_KEY = "driver:clock";
 
 /** The lines of `tools/lua/prelude/now.lua` that read the clock. */
 const CLOCK_LINES = /local \w+=redis\.call\("TIME"\)s\.instant=.*?\/1000\)/g;
 
-/** An engine whose clock stands where it was set. */
+/** An engine whose clock changes only when it is set. */
 export interface ClockedEngine extends Engine {
-  /** Sets the clock that acts read, in Unix ms. */
+  /** Sets the clock that transitions read, in Unix ms. */
   setClock(now: number): Promise<void>;
 }
 
@@ -44,7 +44,7 @@ export class ScriptServer implements ClockedEngine {
     this.#heads = heads;
   }
 
-  /** Connects to a server that has loaded the native half with {@link CLOCK_KEY}. */
+  /** Connects to a server that has loaded the native module with {@link CLOCK_KEY}. */
   static async openNative(server: TestServer, ports: Ports): Promise<ScriptServer> {
     const heads = (Object.keys(SCRIPTS) as Verb[]).map((verb): [Verb, readonly string[]] => [verb, [`EMQ.${verb}`]]);
     return new ScriptServer(ports, await server.client(), new Map(heads));

@@ -1,9 +1,9 @@
 /**
- * The same plain calls to the project's own server and to a real one, in transactions and in pipelines, compared as
- * bytes: what comes for each call before `EXEC`, and what `EXEC` brings.
+ * Sends the same plain commands to `echomq serve` and a real server, in transactions and pipelines. Compares the bytes
+ * of each reply before `EXEC`, and of the `EXEC` reply.
  *
- * In a transaction the clocks stand still, and the own server's is set to what the real one shows. Behind it comes a
- * pipeline of calls that neither show nor take time, at what the transaction left.
+ * Clocks are frozen during a transaction, and that of `echomq serve` is set to the real server's. A pipeline of calls
+ * that do not depend on time then runs on the transaction's result.
  */
 
 import fc from "fast-check";
@@ -85,7 +85,7 @@ async function compareSequence(sides: Sides, given: Sequence): Promise<void> {
   compareFrames(apart, { theirs, ours, hasLong });
 }
 
-/** Answers the calls that were not refused, for the refused ones keep the others from running. */
+/** Returns the accepted calls, because a rejected one would abort the others. */
 async function compareTransaction(
   { real, own, clock }: Sides,
   calls: readonly Call[],

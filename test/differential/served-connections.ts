@@ -1,8 +1,8 @@
 /**
- * Random calls of the commands of a connection to the project's own server and to a real one, compared byte by byte:
- * what clients say of themselves and of one another, what they are told of commands, and who is disconnected.
+ * Sends random connection commands to `echomq serve` and a real server, and compares the bytes: client information,
+ * command information, and which clients are disconnected.
  *
- * `@me` and `@other` in a call stand for the ids of the client and of another one, which each server chose.
+ * `@me` and `@other` in a call are replaced with the IDs that each server gave this client and another one.
  */
 
 import fc from "fast-check";
@@ -80,7 +80,7 @@ function isLeftOut([name = "", ...args]: Call): boolean {
   const text = args.join(" ").toLowerCase();
   // The server cuts the number of keys to 32 bits.
   if (name === "COMMAND") return args.some((part) => /^-?[0-9]{10,}$/.test(part));
-  // The server has settings that this one has not, and tells several in no order.
+  // The real server has more settings, and returns them in no fixed order.
   if (name === "CONFIG") return !/^get (?:max[a-z-]+|nothing)$/.test(text);
   // Where a name goes on behind a NUL, the server does not look at it.
   if (args.some((part) => part.includes("\0"))) return true;
@@ -130,7 +130,7 @@ async function idOf(client: FrameClient): Promise<string> {
   return frame.slice(1, -2);
 }
 
-/** What two servers may say differently of the same thing: ids, and lines of clients. */
+/** Values that may differ between two servers: IDs and client lines. */
 function comparable([name = "", word = ""]: Call, frame: string, id: string): string {
   if (frame.startsWith("-")) return frame.replaceAll(/'\d+'/g, "'<number>'");
   if (name === "CLIENT" && /^(?:list|info)$/i.test(word)) return `${frame.split(" ").filter(isName).length} clients`;

@@ -1,9 +1,9 @@
 /**
- * The same sessions of several clients at the project's own server and at a real one, compared byte by byte: who waits,
- * who is served by whom and in which order, transactions and what spoils them, watched keys, channels.
+ * Runs the same multi-client sessions on `echomq serve` and a real server, and compares the bytes: which clients block,
+ * the order in which they are served, transactions and their aborts, watched keys and channels.
  *
- * After each step both servers are asked until what the step caused has been sent, so every byte is compared with the
- * step that it belongs to, and so is what each server tells of its clients.
+ * After each step, both servers are polled until they have sent its effects. Every byte, and each server's client list,
+ * is therefore compared at the step that caused it.
  */
 
 import fc from "fast-check";
@@ -32,7 +32,7 @@ interface Side {
 const CLIENTS = 4;
 const STEPS_MAX = 40;
 
-/** Fields of `CLIENT LIST` that tell what a connection remembers. */
+/** The fields of `CLIENT LIST` that describe a connection's state. */
 const FIELDS = ["flags", "sub", "psub", "multi", "watch", "resp", "cmd"];
 
 const list = fc.constantFrom("l1", "l2");
@@ -257,7 +257,7 @@ function isLeave(words: Call): boolean {
   return words.length === 1 && /UNSUBSCRIBE/.test(words[0] ?? "");
 }
 
-/** Whether a client has begun a transaction, in which a command to leave may stand. */
+/** Whether a client has begun a transaction, which may contain a command that disconnects it. */
 function hasBegun(told: string | undefined): boolean {
   return told === undefined || !/multi=-1/.test(told);
 }
@@ -265,7 +265,7 @@ function hasBegun(told: string | undefined): boolean {
 interface Outcome {
   /** What each client was sent. */
   readonly sent: string[];
-  /** What the server tells of each. */
+  /** The server's description of each. */
   readonly told: readonly string[];
 }
 
@@ -289,7 +289,7 @@ async function outcome({ control, clients, ids, trips }: Side): Promise<Outcome>
   };
 }
 
-/** What two servers may say differently when they greet a client. */
+/** The parts of a greeting that may differ between two servers. */
 export function blotted(text: string): string {
   return text
     .replaceAll(/\$2\r\nid\r\n:\d+/g, "<id>")

@@ -1,5 +1,5 @@
 /**
- * The project's own server against a real one, over the wire and at length; see `served.long.test.ts`.
+ * A longer run of `served.long.test.ts`, which compares `echomq serve` with a real server.
  */
 
 import { describe, it } from "vitest";

@@ -1,8 +1,8 @@
 /**
- * The project's own server against a real one, over the wire: random sessions of several clients, and random plain
- * commands in transactions and pipelines.
+ * Compares `echomq serve` with a real server over sockets, using random multi-client sessions and random plain commands
+ * in transactions and pipelines.
  *
- * `served-stress.long.test.ts` does the same at length.
+ * `served-stress.long.test.ts` is a longer run.
  */
 
 import { describe, expect, it } from "vitest";
@@ -53,7 +53,7 @@ describe("echomq serve", () => {
         const [name, places] = keyPlaces(listed);
         const [theirs = ""] = await real.all([["COMMAND", "INFO", name]]);
         const known = framesIn(theirs)[0] ?? "";
-        // The server has no acts, and some of these commands only from version 9 on.
+        // The real server has no EMQ commands, and has some of these commands only from version 9.
         if (/^(?:_|\*-1|\$-1)\r/.test(known)) continue;
         expect([name, ...places]).toEqual([name, ...keyPlaces(known)[1]]);
         compared += places.length;

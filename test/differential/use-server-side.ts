@@ -8,7 +8,7 @@ import { useServer } from "../server/use-server.ts";
 import type { ServerSide } from "./driver.ts";
 import { CLOCK_KEY, ScriptServer } from "./script-server.ts";
 
-/** How acts reach the server: as scripts, or as commands of the native half. */
+/** Whether transitions run as scripts or as commands of the native module. */
 export type ServerForm = "script" | "native";
 
 /** Call it in the body of a file; call what it returns inside tests. */

@@ -1,7 +1,7 @@
 /**
- * What pages and docstrings say of defaults and bounds is what `src/core/support/defaults.ts` says.
+ * The defaults and limits in pages and docstrings match `src/core/support/defaults.ts`.
  *
- * Numbers that are typed twice drift apart, and a reader sees only the copy.
+ * A number that is typed twice drifts, and readers see only the copy.
  */
 
 import { describe, expect, it } from "vitest";
@@ -108,7 +108,7 @@ describe("command limits", () => {
   });
 });
 
-/** By file, the members with a docstring, and what it must say. */
+/** The documented members of each file, and the text that each docstring must contain. */
 const DOCSTRINGS: Readonly<Record<string, readonly (readonly [member: string, words: string])[]>> = {
   "src/features/worker/worker-options.ts": [
     ["concurrency?", `1 to ${count(CONCURRENCY_MAX)}. Default ${concurrency}, or the pool's.`],

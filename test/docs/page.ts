@@ -1,11 +1,10 @@
 /**
- * The code of a page, ready to be compiled and run.
+ * Extracts a page's code for compiling and running.
  *
- * A fence that begins with `ts` is compiled, one that begins with `ts run` is run as well, and one that begins with
- * `ts run server` is run with a real server, whose address stands in `ECHOMQ_URL`. What readers need not
- * see, such as a function that an example calls, stands in a comment of the page that begins with `<!-- ts`; it is put
- * in front of every block, which may declare the same names for itself. The first block of a page that is run has to do
- * without: who copies it has a whole program. Lines that print and end in `// → text` say what they print.
+ * A `ts` fence is compiled. A `ts run` fence is also run, and `ts run server` runs with a real server at `ECHOMQ_URL`.
+ * Code that readers need not see, such as a function that an example calls, goes in a comment that begins with
+ * `<!-- ts`. It is prepended to every block, which may redeclare its names. The first block that a page runs does not
+ * get it, so that readers can copy a whole program. A line that ends in `// → text` must print that text.
  */
 
 import { readText } from "../tidy/repository.ts";
@@ -21,7 +20,7 @@ export interface Block {
   readonly code: string;
   /** The whole module: the page's hidden part, unless it is a whole program, then the block in a scope of its own. */
   readonly module: string;
-  /** What the block says that it prints, line by line. */
+  /** The block's expected output, line by line. */
   readonly output: readonly string[];
 }
 

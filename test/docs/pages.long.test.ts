@@ -1,5 +1,5 @@
 /**
- * What the pages show compiles, and what they say runs does run, on the embedded engine of the built package.
+ * The pages' code samples compile, and the runnable ones run on the built package's embedded engine.
  */
 
 import { execFile, execFileSync } from "node:child_process";
@@ -18,7 +18,7 @@ const pages = trackedFiles().filter((path) => path.endsWith(".md") && !path.star
 const blocks = pages.flatMap(blocksOf);
 const run = promisify(execFile);
 
-/** Packages lie above it, and nothing there is tracked. */
+/** It is below the installed packages, and git ignores it. */
 const CACHE = join(root, "node_modules", ".cache", "echomq");
 
 const { exports } = readJson("package.json") as { exports: Record<string, { default?: string }> };

@@ -50,7 +50,7 @@ export async function cutFromAll(cluster: TestCluster, outageMs: number): Promis
   await expect.poll(() => engine.state, PATIENCE).toBe("down");
   const during = addAll("during");
   await last(outageMs);
-  // Each worker says of its queue that it is not consumed.
+  // Each worker reports that it is not consuming.
   for (const { worker } of pairs) expect(worker.health()).toMatchObject({ state: "running", isConsuming: false });
   for (const rejection of rejections) rejection.lift();
   const backAt = performance.now();

@@ -94,7 +94,7 @@ describe("Sentinel", { timeout: 120_000 }, () => {
       startLoad,
     );
     await Promise.all(loads.map((load) => load.progress()));
-    // The last sentinel leads, so the one that clients ask first learns of the switch late.
+    // The last sentinel leads, so the one that clients query first learns of the switch late.
     await until(async () => (await sentinels.at(-1)?.command("SENTINEL", "FAILOVER", name).catch(String)) === "OK");
     await untilPrimary(replica);
     const results = await Promise.all(loads.map((load) => load.finish(replica)));

@@ -1,10 +1,10 @@
 /**
- * One queue and one worker on a real server with a proxy in between, and what an outage may not change about them.
+ * One queue and one worker on a real server behind a proxy, with the checks that must hold after an outage.
  *
- * The tests of this folder break the server or the way to it and then ask the same every time: is every job done, and
- * once; how soon did the backlog move; are there as many sockets and timers as before; and how many lines were written.
- * Times on a real server depend on the machine, so they are printed, and a test fails only at ten times what is
- * promised; the very numbers are proved on virtual time in `test/unit/`.
+ * The tests in this folder break the server or the network. They then check that every job completed once, how soon the
+ * backlog moved, that no sockets or timers leaked, and how many lines were logged. Real timings depend on the machine,
+ * so they are printed, and a test fails only at ten times the documented time. `test/unit/` checks the exact times on a
+ * virtual clock.
  */
 
 import { expect, onTestFinished } from "vitest";
@@ -37,7 +37,7 @@ export const PATIENCE = { timeout: 10 * BACK_MS, interval: 5 } as const;
 type RecordingPorts = Ports & { readonly logger: RecordingLogger };
 
 export interface WorldOptions {
-  /** The client library, its protocol and what else tells the engine how to connect. */
+  /** The client library, its protocol and other connection options. */
   readonly way?: ValkeyConnectionOptions;
   /** Where to connect in place of the proxy in front of the server. */
   readonly connection?: ValkeyConnectionOptions;
@@ -60,7 +60,7 @@ export interface Footprint {
 export async function openWorld(server: TestServer, options: WorldOptions = {}): Promise<FaultWorld> {
   if (server.isRunning) {
     await server.command("FLUSHALL");
-    // A reply that a test loses must be that of the act, and not of a script that was not there.
+    // Load the scripts first, so that a dropped reply is the command's and not a `NOSCRIPT` error.
     for (const { text } of Object.values(SCRIPTS)) await server.command("SCRIPT", "LOAD", bytesOf(text));
   }
   const proxy = await startFaultProxy(server.port === undefined ? { path: server.socketPath } : { port: server.port });
@@ -84,7 +84,7 @@ export class FaultWorld {
   readonly tokens: number[] = [];
   /** Ids of jobs whose completion was acknowledged, in that order. */
   readonly completed: string[] = [];
-  /** Ids of adds that ended without an answer, so that their jobs may exist. */
+  /** The IDs of adds that got no reply, whose jobs may exist. */
   readonly doubtful = new Set<string>();
   readonly #timers = new Set<object>();
   readonly #generateId = createIdGenerator({ node: 1, clock: Date.now });
@@ -115,7 +115,7 @@ export class FaultWorld {
     });
   }
 
-  /** Resolves when the worker waits for work at the blocking connection, and nobody else is at the server. */
+  /** Resolves when the worker is blocked waiting for work and the server has no other client. */
   async awake(): Promise<void> {
     await expect.poll(() => this.worker.health().state, PATIENCE).toBe("running");
     await expect.poll(() => this.clients().then((list) => list.includes("cmd=blpop")), PATIENCE).toBe(true);
@@ -131,8 +131,8 @@ export class FaultWorld {
   }
 
   /**
-   * Adds so many jobs that are to be refused; resolves with the errors. What was on its way when its time was up may
-   * have been stored, as its error says, and is {@link doubtful} then.
+   * Adds jobs that must be rejected, and resolves with the errors. An add that timed out in flight may have been
+   * stored, so it joins {@link doubtful}.
    */
   async refusedAdds(count: number): Promise<EchoMQError[]> {
     const errors: EchoMQError[] = [];
@@ -166,7 +166,9 @@ export class FaultWorld {
     await expect.poll(() => this.completed.length, { ...PATIENCE, ...patience }).toBeGreaterThanOrEqual(count);
   }
 
-  /** Every job that was stored is done, each in one run, and the queue's keys are in order where they lie now. */
+  /**
+   * Checks that every stored job completed in one run, and that the queue's keys on the current server are consistent.
+   */
   async expectAllDone(ids: readonly string[], server: TestServer = this.server): Promise<void> {
     await expect.poll(() => ids.filter((id) => !this.completed.includes(id)), PATIENCE).toEqual([]);
     expect([...this.runs].filter(([, times]) => times !== 1)).toEqual([]);
@@ -250,7 +252,7 @@ export function report(what: string, ms: number, promisedMs = BACK_MS): void {
   console.info(`measured: ${what} ${Math.round(ms)} ms (promised ${promisedMs} ms)`);
 }
 
-/** Passes after so much real time: the length of an outage, whose end nothing else tells. */
+/** Waits in real time. Use it for the length of an outage, whose end has no signal. */
 export function last(ms: number): Promise<void> {
   return new Promise((resolve) => setTimeout(resolve, ms));
 }

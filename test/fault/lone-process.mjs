@@ -1,7 +1,7 @@
 /**
- * A program with a queue and a worker that listens to nothing: what becomes of it, and of its log, in an outage?
+ * A program with a queue and a worker but no listeners, to test what it does and logs during an outage.
  *
- * It runs what was built, as a program of a user does. Its parent tells it what to do by words, and it answers each.
+ * It uses the built package, as a user's program does, and replies to each command from its parent.
  */
 
 import { Queue, Worker } from "../../dist/index.js";

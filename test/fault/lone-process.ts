@@ -3,7 +3,7 @@
 import { type ChildProcess, fork } from "node:child_process";
 import { onTestFinished } from "vitest";
 
-/** What it can be told. */
+/** The commands that it accepts. */
 export type Word = "add" | "completed" | "health" | "cpu" | "close";
 
 export class LoneProcess {
@@ -38,7 +38,7 @@ export class LoneProcess {
     return started;
   }
 
-  /** Tells it something and resolves with its answer. One at a time. */
+  /** Sends a command and resolves with the reply. Send one at a time. */
   async tell(word: Word): Promise<unknown> {
     this.#child.send(word);
     return word === "close" ? await this.ended : await this.#reply();

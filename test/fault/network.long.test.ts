@@ -7,7 +7,7 @@ import { useServer } from "../server/use-server.ts";
 import { last, openWorld, PATIENCE, report } from "./fault-world.ts";
 import { halfOpen } from "./outage-case.ts";
 
-/** A beat that no test waits for: what a worker does before that, it does for another reason. */
+/** A heartbeat interval longer than any test, so that it cannot explain what a worker does. */
 const FAR_BEAT = { beat: 60_000 };
 
 /**

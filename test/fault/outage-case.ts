@@ -9,7 +9,7 @@ import type { TestServer } from "../server/start-server.ts";
 import { BACK_MS, last, openWorld, PATIENCE, report, type WorldOptions } from "./fault-world.ts";
 import { LoneProcess } from "./lone-process.ts";
 
-/** A connection that was tried while nothing answered is given up after so long, and the next one made. */
+/** A connection attempt that gets no reply is abandoned and retried after this time. */
 const OPEN_MS = 10_000;
 
 /** How an outage is played. */
@@ -77,7 +77,7 @@ export async function freezeAndRestart(
   world.expectFewLines();
 }
 
-/** Lets the server answer nobody for a while, with twenty jobs pending. */
+/** Pauses all of the server's clients for a while, with twenty jobs pending. */
 export async function pauseServer(server: TestServer, options: OutageCase): Promise<void> {
   const { outageMs } = options;
   const world = await openWorld(server, options);
@@ -121,7 +121,7 @@ export async function halfOpen(server: TestServer, options: OutageCase): Promise
   world.expectFewLines();
 }
 
-/** Starts a program without a server, and looks at what it costs and says. */
+/** Starts a program without a server, and checks its CPU use and log output. */
 export async function startWithout(server: TestServer, outageMs: number): Promise<void> {
   const proxy = await startFaultProxy({ path: server.socketPath });
   onTestFinished(() => proxy.close());

@@ -1,4 +1,4 @@
-/** A server that is away for a while, in every way in which a server can be away. */
+/** Every kind of temporary server outage. */
 
 import { describe, expect, it, onTestFinished } from "vitest";
 import { isEchoMQError } from "../../src/protocol/errors.ts";

@@ -8,10 +8,10 @@ import { startReplica, startServer } from "../server/start-server.ts";
 import { useServer } from "../server/use-server.ts";
 import { last, openWorld, PATIENCE, report } from "./fault-world.ts";
 
-/** Adds that are refused, each with the error of its caller. */
+/** Adds that must be rejected, each with its own error. */
 /**
- * Every caller was told in the server's own words. A machine that is busy may leave the last try of a call without an
- * answer; then these words stand behind the time-out.
+ * Every error includes the server's message. On a busy machine the last try may get no reply, and the message is then
+ * the timeout's cause.
  */
 function expectRefusals(errors: readonly EchoMQError[], count: number, word: string): void {
   expect(errors).toHaveLength(count);

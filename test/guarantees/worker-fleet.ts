@@ -13,7 +13,7 @@ interface Member {
   readonly step: WorkerStep;
   readonly worker: Api.Worker;
   readonly process: SimulatedProcess;
-  /** Crashed, or asked to close. */
+  /** Crashed, or closing. */
   isGone: boolean;
 }
 

@@ -1,6 +1,6 @@
 /**
- * The package as somebody else installs it: packed, unpacked in a folder that knows nothing of this repository, loaded
- * by both kinds of module on every supported Node.js, and compiled against under both ways of finding types.
+ * The package as a user installs it: packed, unpacked outside this repository, loaded as ESM and CommonJS on every
+ * supported Node.js, and compiled with both module resolution modes.
  */
 
 import { execFileSync } from "node:child_process";
@@ -107,7 +107,7 @@ function run(program: string, args: readonly string[], cwd = folder): string {
   });
 }
 
-/** What the compiler says; empty when all is well. */
+/** The compiler's output. Empty on success. */
 function compiled(file: string, flags: readonly string[]): string {
   const tsc = join(root, "node_modules", "typescript", "bin", "tsc");
   try {

@@ -1,8 +1,8 @@
 /**
- * The public surface: every name of every entry point and what it is, beside the list that is checked in.
+ * Compares the name and kind of every export with the committed list.
  *
- * A name that is gone or has become something else breaks somebody's program, and one that came by accident has to be
- * kept. So a change of the list is a decision: `npx vitest run test/package/surface.long.test.ts -u` writes it anew.
+ * A removed or changed name breaks users' programs, and an accidental one must be supported for ever. After an intended
+ * change, update the list with `npx vitest run test/package/surface.long.test.ts -u`.
  */
 
 import { readFileSync } from "node:fs";

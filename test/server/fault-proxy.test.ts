@@ -1,4 +1,4 @@
-/** The proxy of the fault tests does what a test tells it and nothing else. */
+/** The fault proxy injects exactly the requested faults. */
 
 import { describe, expect, it, onTestFinished } from "vitest";
 import { SCRIPTS } from "../../src/storage/valkey/scripts.generated.ts";
@@ -45,7 +45,7 @@ describe("the fault proxy", () => {
     };
     return { proxy, connect, client: await connect() };
   };
-  /** Whether an answer has come when another connection has had one meanwhile. */
+  /** Whether a reply has arrived by the time that another connection completes a round trip. */
   const hasReply = async (reply: Promise<unknown>) => {
     let came = false;
     reply.then(

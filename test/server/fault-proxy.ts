@@ -1,14 +1,12 @@
 /**
- * A way to a server on which everything goes wrong that a network and a server can do, one thing at a time.
+ * A proxy that injects network and server faults.
  *
- * A client connects to the proxy's port. The proxy knows of each connection what it is for (commands, blocking,
- * channels), by its commands, and holds command and reply together, so that it can lose the reply of one act after the
- * server has acted, answer in the server's place, or swallow wake tokens and nothing else. All of it in the order of
- * the wire, however much is pipelined.
+ * It classifies each connection by its commands (command, blocking or subscriber) and pairs commands with replies. It
+ * can therefore drop the reply to a command that has run, reply in the server's place, or drop only wake-up signals. It
+ * preserves order in pipelines.
  *
- * Bounds: what a side does not take is not read from the other (so nothing piles up here beyond what the sockets hold);
- * a frame may have {@link FRAME_BYTES_MAX} bytes and a delayed direction {@link DELAYED_BYTES_MAX}; more ends the
- * connection.
+ * Bounds: backpressure passes through, so only the sockets buffer data. A frame above {@link FRAME_BYTES_MAX}, or more
+ * than {@link DELAYED_BYTES_MAX} of delayed data in one direction, closes the connection.
  */
 
 import { type AddressInfo, connect, createServer, type Server, type Socket } from "node:net";
@@ -33,7 +31,7 @@ export interface SeenCommand {
   /** In capitals: `EVALSHA`, `BLPOP`. */
   readonly name: string;
   readonly parts: readonly string[];
-  /** The act that a script is; `undefined` for plain commands. */
+  /** The EchoMQ command that a script implements. `undefined` for plain commands. */
   readonly verb: Verb | undefined;
 }
 
@@ -47,9 +45,9 @@ export interface Match {
 
 /** What goes wrong. */
 export type Fault =
-  /** The server is not asked, and the client is told this: `BUSY …`, `READONLY …`. */
+  /** The client gets this error, such as `BUSY …` or `READONLY …`, and the server never sees the command. */
   | { readonly does: "answer"; readonly error: string; readonly to: Match; readonly times?: number }
-  /** The server acts and its reply is lost; the connection is cut behind it, or stays open and is silent for ever. */
+  /** The command runs but its reply is dropped. The connection is then cut, or stays open and silent. */
   | { readonly does: "lose-reply"; readonly to: Match; readonly leaves: "cut" | "silence"; readonly times?: number }
   /** Tokens of wake lists, or messages of channels, vanish; everything else passes. */
   | { readonly does: "mute"; readonly what: "wakes" | "messages" }
@@ -83,7 +81,7 @@ interface Counted {
   struck: number;
 }
 
-/** Verbs by the digest of their script. */
+/** EchoMQ commands by their script's digest. */
 const VERBS: ReadonlyMap<string, Verb> = new Map(
   Object.entries(SCRIPTS).map(([verb, { sha }]) => [sha, verb as Verb] as const),
 );
@@ -105,7 +103,7 @@ export class FaultProxy {
   target: Target;
   /** Ports of a cluster's nodes by their own number, as its clients must see them. */
   ports: ReadonlyMap<number, number> = new Map();
-  /** Connections that were accepted, those included that are over or were refused. */
+  /** The number of accepted connections, including closed and rejected ones. */
   acceptedCount = 0;
   readonly #server: Server;
   readonly #faults = new Set<Counted>();
@@ -193,7 +191,7 @@ interface Expected {
   readonly command: SeenCommand;
   /** Replies that the server gives to it; more than one for a subscription to several channels. */
   left: number;
-  /** Given in the server's place, which is not asked. */
+  /** A reply from the proxy. The server never sees the command. */
   readonly answer?: string;
   readonly loss?: Counted & { readonly fault: { readonly leaves: "cut" | "silence" } };
 }
@@ -322,7 +320,7 @@ export class ProxyLink {
     this.#upInput = Buffer.alloc(0);
   }
 
-  /** Notes a command; answers whether the server gets it. */
+  /** Records a command and returns whether to forward it. */
   #meet(frame: Buffer): boolean {
     const parts = partsOf(frame);
     const name = (parts[0] ?? "").toUpperCase();
@@ -411,7 +409,7 @@ export class ProxyLink {
 
   #lose(loss: NonNullable<Expected["loss"]>, before: readonly Buffer[]): "over" {
     loss.struck += 1;
-    // What the server said earlier did arrive, which a reset might undo.
+    // Deliver the earlier replies, which a reset could discard.
     if (before.length > 0) this.#near.write(Buffer.concat(before));
     if (loss.fault.leaves === "silence") {
       this.fallSilent();
@@ -432,7 +430,7 @@ export class ProxyLink {
     return command.name === "CLUSTER" ? renumbered(frame, ports) : frame;
   }
 
-  /** Answers in the server's place that have come to the head of the order. */
+  /** Takes the proxy's own replies that are next in order. */
   #answersNow(): Buffer[] {
     const replies: Buffer[] = [];
     for (let first = this.#expected[0]; first?.answer !== undefined; first = this.#expected[0]) {

@@ -1,7 +1,7 @@
 /**
- * The finder takes no server that would not do, and says what to do when there is none.
+ * The server finder rejects unsuitable servers, and explains what to install if there is none.
  *
- * Each case runs it as a program with an environment of its own; a server is played by a script that prints a version.
+ * Each case runs it in a separate environment, where a script that prints a version acts as the server.
  */
 
 import { spawnSync } from "node:child_process";

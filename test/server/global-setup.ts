@@ -1,6 +1,6 @@
 /**
- * Fetches missing servers once, before any worker asks for one. What cannot be had is no failure here: the tests that
- * need it say so, and a run of unit tests alone needs none.
+ * Downloads missing servers once, before any test needs one. A failure is ignored here: the affected tests report it,
+ * and unit tests need no server.
  */
 
 import { findRedis, findServer } from "../../scripts/server/find-server.mjs";

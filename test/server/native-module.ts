@@ -1,4 +1,4 @@
-/** Where the native half lies that `npm run build:native` has built, and why there is none. */
+/** Finds the native module that `npm run build:native` built, or explains why it is missing. */
 
 import { existsSync } from "node:fs";
 import { MODULE_PATH } from "../../tools/rust/module-path.mjs";

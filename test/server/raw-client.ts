@@ -1,5 +1,5 @@
 /**
- * A connection that keeps every byte that comes, asked for or not, for tests that compare what two servers send.
+ * A connection that records every received byte, for tests that compare two servers.
  */
 
 import { once } from "node:events";
@@ -16,7 +16,7 @@ export class RawClient {
     socket.on("data", (text) => {
       this.#text += String(text);
     });
-    // What the server says before it ends the connection is what a test looks at.
+    // Tests check what the server sends before it closes the connection.
     socket.on("error", () => {});
   }
 

@@ -1,5 +1,5 @@
 /**
- * The launcher: a server answers when it is said to have started, and nothing of it is left afterwards.
+ * A started server accepts commands, and a stopped one leaves nothing behind.
  */
 
 import { spawn } from "node:child_process";

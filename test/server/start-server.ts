@@ -44,7 +44,7 @@ export interface ServerTls {
   readonly asksClients: boolean;
 }
 
-/** Longest time from start to the first answer, and from a signal to the end, in ms. */
+/** The longest time from start to the first reply, and from a signal to exit, in ms. */
 const START_MS_MAX = 60_000;
 
 /** Pause between two attempts to reach a starting server, in ms. */
@@ -65,9 +65,9 @@ interface ServerPlace {
 export class TestServer {
   readonly kind: "valkey" | "redis";
   readonly socketPath: string;
-  /** The port on 127.0.0.1, when `tcp` was asked for. It stays the same over a restart. */
+  /** The port on 127.0.0.1, if `tcp` is set. It survives a restart. */
   readonly port: number | undefined;
-  /** The port of the cluster's bus, when `hasBus` was asked for. */
+  /** The cluster bus port, if `hasBus` is set. */
   readonly busPort: number | undefined;
   readonly #folder: string;
   readonly #options: ServerOptions;
@@ -86,7 +86,7 @@ export class TestServer {
     this.socketPath = join(place.folder, "s");
   }
 
-  /** What a connection takes: `unix:/path`, or `valkey://127.0.0.1:port` where a port was asked for. */
+  /** The connection URL: `unix:/path`, or `valkey://127.0.0.1:port` if it has a port. */
   get url(): string {
     if (this.port === undefined) return `unix:${this.socketPath}`;
     const scheme = this.kind === "valkey" ? "valkey" : "redis";
@@ -104,7 +104,7 @@ export class TestServer {
     return this.#child !== undefined;
   }
 
-  /** Starts the process and resolves when it answers. Part of {@link startServer} and {@link restart}. */
+  /** Starts the process and resolves when it replies. Used by {@link startServer} and {@link restart}. */
   async start(): Promise<void> {
     const { configFile } = this.#options;
     if (configFile !== undefined) writeFileSync(join(this.#folder, "conf"), configFile);
@@ -116,7 +116,7 @@ export class TestServer {
     await this.#untilReady(child);
   }
 
-  /** Runs one command on a connection of its own, bytes as Latin-1 text. A refusal is thrown as an `Error`. */
+  /** Runs one command on a new connection, with bytes as Latin-1 text. Throws an error reply as an `Error`. */
   async command(...parts: readonly string[]): Promise<ReplyValue> {
     const client = await this.client();
     try {
@@ -151,7 +151,7 @@ export class TestServer {
     await this.start();
   }
 
-  /** Stops the process where it stands: connections stay open and nothing is answered. */
+  /** Freezes the process. Connections stay open but get no replies. */
   freeze(): void {
     process.kill(this.pid, "SIGSTOP");
   }
@@ -181,7 +181,7 @@ export class TestServer {
       logfile: join(this.#folder, "log"),
       daemonize: "no",
       save: "",
-      // A replica of a test is the only one, so nobody is worth waiting for.
+      // A test has only one replica, so the primary need not wait for more.
       "repl-diskless-sync-delay": "0",
       ...this.#options.config,
     };
@@ -205,7 +205,7 @@ export class TestServer {
     try {
       return (await this.command("PING")) === "PONG";
     } catch (error) {
-      // A wrong password of the test's own making is an answer; LOADING and a missing socket are not.
+      // An authentication error shows that the server is up. LOADING and a missing socket do not.
       return error instanceof Error && /^(?:NOAUTH|WRONGPASS|NOPERM|MASTERDOWN)/.test(error.message);
     }
   }
@@ -230,7 +230,7 @@ export class TestServer {
   }
 }
 
-/** Starts a server and resolves when it answers. Throws when none is to be had; see `whyNoRedis` for Redis. */
+/** Starts a server and resolves when it replies. Throws if none is installed; see `whyNoRedis` for Redis. */
 export async function startServer(options: ServerOptions = {}): Promise<TestServer> {
   const path = options.program ?? (options.kind === "redis" ? findRedis() : findServer()).path;
   for (let attempt = 1; ; attempt++) {
@@ -276,13 +276,10 @@ export async function startReplica(primary: TestServer, options: ServerOptions =
   return replica;
 }
 
-/**
- * Ports that no system hands out by itself, neither to who connects nor to who asks for any: one that is free here may
- * stay so until its server is there, and while it is away.
- */
+/** Ports outside the ephemeral range, so that a free one stays free until its server starts, and during restarts. */
 const PORTS = { min: 10_000, max: 32_000 } as const;
 
-/** A port of 127.0.0.1 that nobody listens on at this moment. */
+/** Returns a currently free port on 127.0.0.1. */
 export async function freePort(): Promise<number> {
   for (;;) {
     const port = randomInt(PORTS.min, PORTS.max);

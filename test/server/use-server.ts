@@ -1,8 +1,8 @@
 /**
- * Servers with the life of a test file: started before its first test, stopped after its last.
+ * Servers that start before a file's first test and stop after its last.
  *
- * A missing Valkey is a failure with the words that say what to install. A missing Redis is a skip with its reason: the
- * project supports it, but a machine without it can still test everything else.
+ * A missing Valkey fails the test with installation advice. A missing Redis skips it with a reason, so that a machine
+ * without Redis can still test everything else.
  */
 
 import { afterAll, beforeAll } from "vitest";

@@ -1,19 +1,19 @@
 /**
- * Where one reply or command of the wire ends, in both protocols of the server.
+ * Finds the end of a RESP2 or RESP3 frame.
  *
- * The proxy of the fault tests must know whole replies, or it could lose none and answer nothing in a server's place
- * without mixing up what follows. It reads no values, so it shares nothing with the clients that it stands between.
+ * The fault proxy needs frame boundaries to drop or insert a reply without corrupting the rest. This code parses no
+ * values, and shares nothing with the clients under test.
  */
 
 const CR = 0x0d;
 const COLON = 0x3a;
 const DOLLAR = 0x24;
 
-/** What stands in front of a length of bytes that follow. */
+/** Type bytes that are followed by a byte length. */
 const BLOBS = new Set([..."$=!"].map((sign) => sign.charCodeAt(0)));
-/** What stands in front of a number of frames that follow. */
+/** Type bytes that are followed by a frame count. */
 const LISTS = new Set([..."*~>"].map((sign) => sign.charCodeAt(0)));
-/** What stands in front of a number of pairs that follow; an attribute has the frame that it belongs to behind it. */
+/** Type bytes that are followed by a pair count. An attribute also precedes the frame that it describes. */
 const MAP = "%".charCodeAt(0);
 const ATTRIBUTE = "|".charCodeAt(0);
 
@@ -54,7 +54,7 @@ export function partsOf(frame: Buffer): string[] {
   return parts;
 }
 
-/** A reply in which every whole number of `names` is replaced: what a cluster says of its ports. */
+/** Replaces every integer of `names` in a reply, to rewrite a cluster's ports. */
 export function renumbered(frame: Buffer, names: ReadonlyMap<number, number>): Buffer {
   const lines: string[] = [];
   let at = 0;
@@ -73,7 +73,7 @@ export function renumbered(frame: Buffer, names: ReadonlyMap<number, number>): B
   return Buffer.from(lines.map((line) => `${line}\r\n`).join(""), "latin1");
 }
 
-/** A refusal that points to another node, with the port under which a client must ask there. */
+/** Rewrites the port in a redirect to the one that clients must use. */
 export function redirected(text: string, names: ReadonlyMap<number, number>): string {
   return text.replace(/:(\d+)\r\n$/, (_, port: string) => `:${renamed(port, names)}\r\n`);
 }
@@ -82,7 +82,7 @@ function renamed(number: string, names: ReadonlyMap<number, number>): string {
   return String(names.get(Number(number)) ?? number);
 }
 
-/** Whether a reply is no answer to a command: a push of protocol 3, or a message of protocol 2. */
+/** Whether a frame is a RESP3 push or a RESP2 message, rather than a reply to a command. */
 export function isMessage(frame: Buffer): boolean {
   const head = frame.toString("latin1", 0, 40);
   return /^[*>]\d+\r\n\$\d+\r\n[ps]?message\r\n/.test(head);
@@ -93,12 +93,12 @@ export function isCommand(first: number): boolean {
   return first === "*".charCodeAt(0);
 }
 
-/** Whether a reply is a refusal. */
+/** Whether a reply is an error. */
 export function isRejection(frame: Buffer): boolean {
   return frame[0] === "-".charCodeAt(0);
 }
 
-/** A token of a wake list as `BLPOP` answers it: a list of two. */
+/** Whether a frame is a two-element list, as `BLPOP` returns for a wake-up signal. */
 export function isPair(frame: Buffer): boolean {
   return frame.toString("latin1", 0, 4) === "*2\r\n" && frame[2] === CR;
 }

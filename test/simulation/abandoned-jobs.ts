@@ -1,5 +1,5 @@
 /**
- * Finds the jobs that a broken adder has left for ever, so that a storm can tell them from those that it has lost.
+ * Finds the jobs that a crashed producer abandoned, so that a storm can distinguish them from lost jobs.
  */
 
 import type { Engine } from "../../src/core/engine/engine.ts";
@@ -14,8 +14,7 @@ export interface StormJobs {
 }
 
 /**
- * The ids of added jobs that wait for one that was never stored, or for such a job: whoever added them broke half-way,
- * and came to an end before it could add them again.
+ * Returns the IDs of jobs that wait, directly or not, for a job that was never stored because its producer died midway.
  */
 export async function abandonedJobs(
   engine: Engine,

@@ -23,7 +23,7 @@ export interface Stage {
   readonly how: "run" | "add-wait" | "add";
   /** `undefined` for a wait without limit. */
   readonly timeoutMs: number | undefined;
-  /** What the handler does when the time is over: it ends well, fails for good, or fails some times and ends well. */
+  /** What the handler does after a timeout: succeed, fail permanently, or fail a few times and then succeed. */
   readonly late: "end" | "die" | "again";
 }
 
@@ -157,7 +157,7 @@ export function allOf(nodes: Iterable<Node>): Node[] {
   return [...all];
 }
 
-/** A job that a handler adds, with what lies below it. */
+/** A job that a handler adds, with its descendants. */
 export function literalOf({ to, policy }: Edge, dataOf = NO_DATA): FlowJob {
   const { name, queueName, edges } = to;
   const children = edges.map((edge) => literalOf(edge, dataOf));
@@ -204,7 +204,7 @@ export function endsOf(node: Node): ReadonlySet<End> {
   if (known !== undefined) return known;
   const ends = new Set<End>();
   const awaited = awaitedBy(node);
-  // That the time of a rest is over is told to the first wait of the next run, whichever of them has set it.
+  // A timeout is reported to the next run's first wait, whichever wait set it.
   const waits = node.stages.filter(({ how }) => how !== "add");
   const timed = waits.some(({ timeoutMs }) => timeoutMs !== undefined) ? waits : [];
   const mayBeEnded = awaitableBy(node).some(({ to, policy }) => policy === "fail-parent" && endsOf(to).has("dead"));

@@ -150,7 +150,7 @@ class Exploration {
     return trace.reverse();
   }
 
-  /** With the beat: the end must be reachable from every state that has a worker. */
+  /** With heartbeats, the final state must be reachable from every state that has a worker. */
   #checkReachability(): void {
     const reached = new Uint8Array(this.#labels.length);
     const { heads, next } = this.#adjacency(this.#to);
@@ -174,7 +174,7 @@ class Exploration {
     }
   }
 
-  /** Without the beat: the graph has no circle, so every run is finite and nobody polls. */
+  /** Without heartbeats, the graph has no cycle, so every run ends and no worker polls. */
   #checkFiniteness(): void {
     const incoming = new Int32Array(this.#labels.length);
     for (let edge = 0; edge < this.#to.length; edge++) {

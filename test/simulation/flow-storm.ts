@@ -1,11 +1,10 @@
 /**
- * A storm over flows: random trees and graphs over three queues, on virtual time, while replies are lost, acts are
- * refused, processes with their pumps die at any moment and new ones come, and producers break half-way and add again.
+ * Runs random trees and graphs on three queues, on virtual time, under faults: replies are lost, commands are rejected,
+ * processes and their relays die and are replaced, and producers crash midway and retry.
  *
- * Each job is drawn with what its handler does, which may add trees of jobs and wait for them, so what must become of
- * every job follows from the flow alone. At each step the count of each parent that waits must be that of its children
- * which have not ended, and when the weather has cleared, every job must have come to an end that its children imply,
- * none may have run again after its end, and no key of a flow may be left.
+ * Each job's behaviour is generated with it, including children that it adds and awaits, so the flow determines every
+ * outcome. At each step, a waiting parent's count must equal its unfinished children. Once the faults stop, every job
+ * must have an outcome that its children allow, none may have run again after finishing, and no flow key may remain.
  */
 
 import { FlowRelayCore } from "../../src/features/flow/flow-relay.ts";
@@ -36,7 +35,7 @@ import {
 const QUEUES = ["red", "green", "blue"] as const;
 const LEASE_MS = 600;
 
-/** How the last wait of a job went, as far as its handler can tell, and in which of its runs. */
+/** The outcome of a job's last wait as its handler saw it, and the run in which it occurred. */
 interface Waited {
   readonly token: number;
   readonly how: "passed" | "rests" | "rests-in-time" | "unknown";
@@ -52,9 +51,9 @@ export interface FlowStormReport {
   readonly wrongResults: readonly string[];
   /** Jobs that ran although a child had to end them. */
   readonly ranInVain: readonly string[];
-  /** Jobs that ran again although their worker had heard that their end is stored. */
+  /** Jobs that ran again after their outcome was acknowledged. */
   readonly ranAgain: readonly string[];
-  /** Jobs that were told that their time is over although they had set none, or nothing is open. */
+  /** Jobs that got a timeout without having set one, or without open children. */
   readonly wrongTimeouts: readonly string[];
   /** Parents whose count was not that of their open children, at any step. */
   readonly wrongCounts: readonly string[];
@@ -82,11 +81,11 @@ class FlowStorm {
   readonly #ran = new Set<string>();
   /** The ids of jobs that ran. */
   readonly #ranAs = new Set<string>();
-  /** Jobs whose end a worker has told, so that it is stored. */
+  /** Jobs whose outcome a worker has reported, so it is stored. */
   readonly #settled = new Set<string>();
   /** Jobs of which a producer cannot know whether it has stored them. */
   readonly #unsure = new Set<string>();
-  /** How often a job was told that its time is over, and failed. */
+  /** How often a job timed out and failed. */
   readonly #lateTimes = new Map<string, number>();
   readonly #waited = new Map<string, Waited>();
   readonly #ranAgain: string[] = [];
@@ -138,7 +137,7 @@ class FlowStorm {
         concurrency: 1 + this.#below(5),
         lease: LEASE_MS,
         beat: 200,
-        // A handler whose call got no answer is tried again; one that is drawn to fail ends at once.
+        // A handler whose call got no reply is retried. One that is meant to fail ends at once.
         attempts: 1000,
         backoff: 20,
         crashLimit: 1000,
@@ -219,14 +218,14 @@ class FlowStorm {
     return state === "active" && Number(attempts) === token;
   }
 
-  /** Adds children, rests until they have ended or the time is over, and looks at what they returned. */
+  /** Adds children, waits until they finish or time out, and checks their results. */
   async #grow(node: Node, stage: Stage, token: number, children: Context["children"]): Promise<"passed" | "late"> {
     const literals = Object.fromEntries(stage.edges.map((edge) => [edge.to.name, literalOf(edge)]));
     if (stage.how !== "run") await children.add(literals);
     if (stage.how === "add") return "passed";
     const options = stage.timeoutMs === undefined ? {} : { timeout: stage.timeoutMs };
     const before = this.#waited.get(node.name);
-    // Where nobody hears what comes of it, it may rest.
+    // It may suspend even where the outcome is never observed.
     this.#noteWait(node, token, "unknown");
     try {
       if (stage.how === "run") this.#compare(node, stage, await children.run(literals, options));
@@ -254,9 +253,7 @@ class FlowStorm {
     return times <= 3;
   }
 
-  /**
-   * Remembers how a wait went, unless a later run of the job has waited since: an earlier one hears late of its end.
-   */
+  /** Records a wait's outcome, unless a later run has waited since. An earlier run can learn of its end late. */
   #noteWait({ name }: Node, token: number, how: Waited["how"]): void {
     if ((this.#waited.get(name)?.token ?? 0) <= token) this.#waited.set(name, { token, how });
   }
@@ -366,8 +363,8 @@ class FlowStorm {
       wrongEnds: nodes.flatMap((node) => {
         const ends = endsOf(node);
         const isOk = this.#completed.has(node.name);
-        // A completion may be acknowledged to nobody; a job that must complete has run at least. One is not sent again
-        // whose parents are gone, as it has most likely ended: another child may have ended them instead.
+        // A completion may go unreported, but a job that must complete has at least run. A job whose parents are gone
+        // is not resent, since it has probably finished, although another child may have ended them instead.
         const mayBeMissing = node.isAdded || this.#unsure.has(node.name);
         const isRight = isOk ? ends.has("ok") : ends.has("dead") || mayBeMissing || this.#ran.has(node.name);
         return isRight ? [] : [`${node.name} is ${isOk ? "ok" : "dead"}, allowed ${[...ends].join()}`];
@@ -383,7 +380,7 @@ class FlowStorm {
   }
 }
 
-/** Whether it says that the time of a wait is over. */
+/** Whether it reports a wait's timeout. */
 function isLate(error: unknown): boolean {
   return error instanceof EchoMQError && error.code === "children_timeout";
 }

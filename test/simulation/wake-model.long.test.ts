@@ -77,7 +77,7 @@ const NEEDED: readonly (readonly [string, Partial<Rules>, Configuration, Fault])
   ],
 ];
 
-/** Left out, these make nobody sleep: they only shorten what follows a lost token. */
+/** Omitting these strands no worker. They only speed up recovery from a lost token. */
 const HELPFUL: readonly (readonly [string, Partial<Rules>, Configuration])[] = [
   ["a worker asks at connect", { askAtConnect: false }, FLAT],
   ["making work pushes whenever no token lies there", { pushByLevel: false }, LANE],
@@ -98,7 +98,7 @@ describe("the wake-up rule", () => {
 
 describe("a heartbeat that only sweeps", () => {
   const UNREACHED: Fault = "the end cannot be reached";
-  // Whatever admits work wakes nobody, as a foreign producer; so nothing but the beat finds it.
+  // Enqueueing wakes no worker, as with a foreign producer, so only the heartbeat finds the work.
   const FOREIGN: Configuration = { workers: [1, 1], producers: [[{ flat: 2 }]], deaths: 1, beat: "sweep" };
   const faultsWithout = (rules: Partial<Rules>) =>
     explore({ ...FOREIGN, rules: { pushOnAdmit: false, ...rules } }, { statesMax: 400_000 }).faults;

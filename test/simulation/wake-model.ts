@@ -1,18 +1,18 @@
 /**
- * The wake rule as a model small enough to be explored without sampling.
+ * A model of the wake-up rules that is small enough to explore exhaustively.
  *
- * A world holds what the server holds (waiting work, one lane of limit 1, the schedule, the wake list), what every
- * worker knows, and what is on its way between them. `successors` lists every single thing that may happen next: a
- * producer's act, a token that arrives, an act that reaches the server, a handler that ends, a timer, a beat, a lost
- * connection, a death. A handler may also never end, so that "a busy worker will ask later" is never an excuse.
+ * A world holds the server's state (waiting work, one lane with limit 1, the schedule, the wake list), each worker's
+ * state, and the messages in flight. `successors` lists every possible next event: a producer's command, a token's
+ * arrival, a command reaching the server, a handler's end, a timer, a heartbeat, a lost connection or a death. A
+ * handler may also never end, so the rules cannot rely on a busy worker polling later.
  *
- * The invariant that carries the proof names no number of workers or jobs: claimable work implies a token in the list,
- * or a token in the custody of a live worker, or a token that went down with a dead client since the last TURN.
+ * The key invariant is independent of the number of workers and jobs: claimable work implies a token in the list, a
+ * token held by a live worker, or a token lost with a dead client since the last TURN.
  *
- * Times are ticks. Each rule can be left out (`Rules`), which is how the tests show that they would notice.
+ * Times are ticks. Each rule can be disabled (`Rules`), to show that the tests detect its absence.
  */
 
-/** One act of a producer or operator. `later` schedules one job for that tick. */
+/** One command of a producer or operator. `later` schedules one job for that tick. */
 export type Step =
   | { readonly flat: number }
   | { readonly lane: number }
@@ -24,11 +24,11 @@ export interface Rules {
   readonly pushOnAdmit: boolean;
   readonly pushOnResume: boolean;
   readonly pushOnSweep: boolean;
-  /** A sweep at a beat pushes for all that is claimable or due, not only for what it took back. */
+  /** A heartbeat's sweep pushes a token for any claimable or due work, not only for what it recovered. */
   readonly pushOnIdleSweep: boolean;
-  /** Whose sweep found a token in the list asks, whether or not one ever reaches it. */
+  /** A worker whose sweep found a token in the list sends a TURN, even if no token reaches it. */
   readonly askAfterSweep: boolean;
-  /** Push whenever the queue is claimable after an act; otherwise only when nothing was claimable before it. */
+  /** Push whenever the queue is claimable after a command. Otherwise, only when it was not claimable before. */
   readonly pushByLevel: boolean;
   readonly pushWorkLeft: boolean;
   readonly pushWorkLeftWhenNothingClaimed: boolean;
@@ -76,9 +76,9 @@ export interface Configuration {
   readonly failures?: number;
   readonly lapses?: number;
   readonly closes?: number;
-  /** TURNs that blocked workers with nothing in hand send behind an add, and stay blocked meanwhile. */
+  /** TURNs that idle workers send right after an add, while they remain blocked. */
   readonly asks?: number;
-  /** Whether a blocked worker may ask by itself; `sweep`: by sweeps alone, and never by a TURN. */
+  /** Whether a blocked worker may poll. With `sweep`, it polls only with sweeps, never with a TURN. */
   readonly beat?: boolean | "sweep";
   /** TURNs of one worker on their way at once; 1 unless given. */
   readonly turnsInFlight?: 1 | 2;
@@ -101,12 +101,12 @@ interface Turn {
   forToken: boolean;
   /** The tick that the timer behind it was set for, 0 when no timer is behind it. */
   byTimer: number;
-  /** The last act of a closing worker: what still runs goes back. */
+  /** A closing worker's last command, which requeues its running jobs. */
   last: boolean;
   moved: boolean;
   head: number;
   scheduled: boolean;
-  /** The act was before the loss of a keeper, so what it says of the head may be out of date. */
+  /** The command preceded the loss of a timekeeper, so its view of the schedule's head may be stale. */
   old: boolean;
 }
 
@@ -121,9 +121,9 @@ interface WorkerState {
   stray: number;
   finished: Load;
   line: number;
-  /** A token that was taken and not answered yet. */
+  /** A token that was received but has not led to a TURN yet. */
   token: boolean;
-  /** Another reason to ask: connect, beat, a slot freed by a stray. */
+  /** Another reason for a TURN: a connection, a heartbeat, or a slot freed by a stray job. */
   ask: boolean;
   timerFired: number;
   keepsTime: boolean;
@@ -149,7 +149,7 @@ export interface World {
   stalledLane: number;
   /** A token went down with a dead client, and no TURN came since. */
   tokenLost: boolean;
-  /** Whoever kept time, or was about to, died, and nobody took over since. */
+  /** The current or next timekeeper died, and no worker has taken over. */
   keeperLost: boolean;
   positions: number[];
   losses: number;
@@ -299,7 +299,7 @@ function headOf(world: World): number {
   return 0;
 }
 
-/** From now on nobody may keep time, until an act of later on makes somebody do so. */
+/** From now on there may be no timekeeper, until a later command creates one. */
 function loseKeeper(world: World): void {
   world.keeperLost = true;
   for (const worker of world.workers) for (const turn of worker.turns) if (!turn.sent) turn.old = true;
@@ -387,7 +387,7 @@ export class WakeModel {
     return !world.workers.some((worker) => isAlive(worker) && worker.timer > 0 && worker.timer <= world.now);
   }
 
-  /** Whether nothing moves by itself any more: only handlers that end, beats, timers and the outside remain. */
+  /** Whether only handler ends, heartbeats, timers and external events can still change the state. */
   #isQuiet(world: World): boolean {
     return world.workers.every((worker) => {
       if (!isAlive(worker)) return true;
@@ -409,7 +409,7 @@ export class WakeModel {
     return { next, worker };
   }
 
-  /** Ends an act that pushes, or not: the server gives the token to any one blocked client at once. */
+  /** Ends a command that may push a token. The server immediately gives it to any one blocked client. */
   #push(label: string, world: World, push: boolean): void {
     if (push && (world.wake === 0 || !this.#rules.guardPush)) world.wake += 1;
     const blocked = world.workers.flatMap((worker, index) => (worker.line === LINE.blocked ? [index] : []));
@@ -455,7 +455,7 @@ export class WakeModel {
     }
   }
 
-  /** Adds one job to the schedule; answers whether that act pushes for it. */
+  /** Schedules one job and returns whether that pushes a token. */
   #schedule(world: World, tick: number): boolean {
     const head = headOf(world);
     const at = Math.min(tick, LAST_TICK);
@@ -495,7 +495,7 @@ export class WakeModel {
     this.#add(`${index} starts`, next);
   }
 
-  /** Blocking, reaching the server, the token that arrives, the beat. */
+  /** Blocking, reaching the server, a token's arrival and the heartbeat. */
   #lineEvents(world: World, index: number): void {
     const current = world.workers[index];
     if (current === undefined || !isAlive(current)) return;
@@ -521,7 +521,7 @@ export class WakeModel {
     }
   }
 
-  /** A worker asks behind an add of its own process, whose token may come to it while that TURN is on its way. */
+  /** A worker sends a TURN right after a local add, whose token may arrive while that TURN is in flight. */
   #claimBehind(world: World, index: number): void {
     const { next, worker } = this.#with(world, index);
     if (worker.ask || worker.turns.length > 0 || sizeOf(worker.running) + sizeOf(worker.finished) > 0) return;
@@ -530,7 +530,7 @@ export class WakeModel {
     this.#add(`${index} asks behind an add`, next);
   }
 
-  /** The beat of a worker whose sweep stands for its ask. */
+  /** The heartbeat of a worker that sweeps instead of polling. */
   #sweepAtBeat(world: World, index: number): void {
     const { next, worker } = this.#with(world, index);
     const head = headOf(world);
@@ -593,7 +593,7 @@ export class WakeModel {
   #turnEvents(world: World, index: number): void {
     const turns = world.workers[index]?.turns ?? [];
     const waiting = turns.findIndex((turn) => turn.sent);
-    // The server answers in order, and replies arrive in order.
+    // The server replies in order, and replies arrive in order.
     if (waiting !== -1) {
       const both = world.flat > 0 && world.lane > 0;
       this.#act(world, index, waiting, true);
@@ -602,7 +602,7 @@ export class WakeModel {
     if (turns.length > 0 && turns[0]?.sent === false) this.#reply(world, index);
   }
 
-  /** The act itself: settle, promote, claim, and push for what is left. */
+  /** The transition: acknowledge, promote, claim, and push a token for remaining work. */
   #act(world: World, index: number, position: number, flatFirst: boolean): void {
     const { next, worker } = this.#with(world, index);
     const turn = worker.turns[position];
@@ -731,7 +731,7 @@ export class WakeModel {
     this.#add(`${index} timer`, next);
   }
 
-  /** Loss of the blocking connection, a lapsed lease, an orderly close, death. */
+  /** Loss of the blocking connection, an expired lease, a graceful close and death. */
   #misfortune(world: World, index: number): void {
     const current = world.workers[index];
     if (current === undefined || current.life !== LIFE.live) return;
@@ -783,7 +783,7 @@ export class WakeModel {
     if (!mayLinger) return;
     const lingering = cloneWorld(next);
     lingering.zombies += 1;
-    // A client that was about to block finds the token that lies there.
+    // A client that was about to block finds the waiting token.
     if (lingering.wake > 0) {
       lingering.wake -= 1;
       lingering.zombies -= 1;

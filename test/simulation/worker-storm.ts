@@ -1,8 +1,8 @@
 /**
- * A storm: several processes of workers on one store, on virtual time, with everything that may go wrong drawn from one
- * seed. Replies are lost, acts are refused, connections break, processes freeze and die, workers pause, close and are
- * started anew; of three lanes one has a limit, one is in strict order, and they are paused and resumed. Then the
- * weather clears, and what the queue promises must hold.
+ * Runs several worker processes on one store, on virtual time, with faults drawn from one seed. Replies are lost,
+ * commands are rejected, connections break, processes freeze and die, and workers pause, close and restart. Three
+ * lanes, one limited and one ordered, are paused and resumed. Then the faults stop, and the queue's guarantees must
+ * hold.
  */
 
 import { Jobs } from "../../src/features/command/job-commands.ts";
@@ -32,7 +32,7 @@ export interface StormReport {
   readonly neverRun: readonly string[];
   /** Jobs of the ordered lane that began before one that was added earlier. */
   readonly outOfOrder: readonly string[];
-  /** Jobs that more than one worker, or one worker twice, was told to have completed. */
+  /** Jobs whose completion was confirmed more than once. */
   readonly completedTwice: readonly string[];
   readonly violations: readonly unknown[];
   /** Timers that were left when everything was closed. */
@@ -158,7 +158,7 @@ class Storm {
     if (this.#processes.length < 3) this.#startProcess();
   }
 
-  /** Adds some jobs, and the worker of a process may ask behind the act as if that process had added them. */
+  /** Adds some jobs. One process's worker may claim right after the add, as if that process had sent it. */
   async #add(process: Process | undefined): Promise<void> {
     const rows = Array.from({ length: 1 + this.#below(12) }, () => {
       const chance = this.#random();

@@ -1,18 +1,17 @@
 /**
- * A process of the soak: a worker, and in one of them the producer too. It runs on the built package, as a user's
- * would.
+ * A soak process: a worker, and in one process also the producer. It uses the built package, as a user's would.
  *
- * Arguments: URL, queue, seed, and how many jobs it adds a second (0 for none). Each step is one line on standard
- * output, written at once and past every buffer, so that what a killed process said is what it did:
+ * Arguments: URL, queue, seed, and adds per second (0 for none). Each step prints one unbuffered line, so the output is
+ * complete after a kill:
  *
- * - `ready`: signals are heard from now on
- * - `added <job> <tries>`: an add was acknowledged, after so many that were not
- * - `start <job> <token>`: a handler begins; `threw <job> <token>`: it throws now
- * - `settled`, `failed`, `lost <job> <token>`: what became of it, once the server has said so
- * - `heap <bytes>`: what is used after a collection; `drained`: the producer has ended
- * - `broke <text>`: an error that nobody caught, which ends the process
+ * - `ready`: it now handles signals
+ * - `added <job> <tries>`: an add was acknowledged, after that many unacknowledged tries
+ * - `start <job> <token>`: a handler starts; `threw <job> <token>`: it throws
+ * - `settled`, `failed`, `lost <job> <token>`: the outcome, as confirmed by the server
+ * - `heap <bytes>`: the heap size after garbage collection; `drained`: the producer has stopped
+ * - `broke <text>`: an uncaught error, which ends the process
  *
- * `stop` on standard input ends the producer, `heap` asks for the heap. SIGTERM closes the worker.
+ * On standard input, `stop` stops the producer and `heap` requests the heap size. SIGTERM closes the worker.
  */
 
 import { writeSync } from "node:fs";
@@ -25,7 +24,7 @@ const [url, name, seed, perSecond] = process.argv.slice(2);
 /** How often the producer adds, in ms. */
 const TICK_MS = 100;
 
-/** Adds on their way, at most: while the server is away no more are begun. */
+/** The most adds in flight, which bounds them during an outage. */
 const ADDS_MAX = 500;
 
 /** Plain traffic, which takes the fast paths, alternates with mixed features after this many ms. */
@@ -103,7 +102,7 @@ async function addOne() {
   producer.adds -= 1;
 }
 
-/** Adds until it is told to stop, and waits for what is on its way. */
+/** Adds until it is stopped, then waits for the adds in flight. */
 async function produce() {
   new QueueEvents(name, { connection: url }).on("completed", () => {}).on("error", () => {});
   while (producer.isAdding) {

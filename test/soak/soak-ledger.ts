@@ -1,11 +1,11 @@
 /**
- * What became of every job of a soak, from the lines of the processes, and what of it cannot be explained.
+ * Derives each soak job's history from the processes' output, and reports what cannot be explained.
  *
- * A job may start more than once, but each start that was not its last has a reason: its handler threw, its lease was
- * lost, or its process was killed. A job that nobody said to be settled, and that is not dead, must have been in the
- * hands of a process that was killed before it could say so, or that never heard that its settlement was taken and
- * counted the lease as lost; the counters of the server say that none of them is missing. Adds that were repeated
- * because their answer was lost may run a job once more, as `add` says, so these are known.
+ * A job may start more than once, but each earlier start needs a reason: its handler threw, its lease was lost, or its
+ * process was killed. If a job is neither dead nor reported as acknowledged, its process must have been killed before
+ * reporting, or have missed the reply and treated the lease as lost. The server's counters show that no such job is
+ * missing. An add that was repeated after a lost reply may run its job once more, as `add` documents, so these are
+ * tracked.
  */
 
 /** One process, as far as its jobs depend on it. */
@@ -25,7 +25,7 @@ class Entry {
   readonly starts: Start[] = [];
   /** Tokens whose start has a reason to be followed by another. */
   readonly ended: number[] = [];
-  /** Whether a holder was left without the answer to its settlement. */
+  /** Whether a worker missed the reply to its acknowledgement. */
   isLost = false;
 }
 
@@ -36,9 +36,9 @@ export class SoakLedger {
   readonly #entries = new Map<string, Entry>();
   /** Adds that were acknowledged. */
   added = 0;
-  /** Those of them whose first answer was lost. */
+  /** Those whose first reply was lost. */
   repeated = 0;
-  /** Jobs that were said to be settled. */
+  /** Jobs that were reported as acknowledged. */
   settled = 0;
 
   /** Takes in one line of a process; lines of other words are none of its business. */
@@ -68,7 +68,7 @@ export class SoakLedger {
     }
   }
 
-  /** Jobs that were added and that no process said to be settled: they are dead, or their process was killed. */
+  /** Added jobs that no process reported as acknowledged. They are dead, or their process was killed. */
   unsettled(): string[] {
     return [...this.#entries].flatMap(([id, { isAdded, settled }]) => (isAdded && settled === 0 ? [id] : []));
   }

@@ -18,11 +18,11 @@ export interface SoakProcessOptions {
 }
 
 export class SoakProcess {
-  /** Resolves when it hears signals; one that comes earlier would end it as it ends any program. */
+  /** Resolves once it handles signals. An earlier signal would terminate it. */
   readonly ready: Promise<void>;
   /** Resolves with how it ended, once every line of it was read. */
   readonly ended: Promise<{ readonly code: number | null; readonly signal: NodeJS.Signals | null }>;
-  /** It was killed, so what it held and said nothing of is explained. */
+  /** It was killed, which explains any job that it held without reporting. */
   wasKilled = false;
   readonly #process: ChildProcess;
   readonly #replies: { readonly word: string; readonly resolve: (value: string) => void }[] = [];

@@ -1,9 +1,9 @@
 /**
- * One soak: jobs at a steady rate, faults at random every few seconds, and the accounts at the end.
+ * One soak run: jobs at a steady rate, a random fault every few seconds, and a final audit.
  *
- * The server keeps its data through every restart (it writes each change to disk before it answers), so jobs that went
- * in can be held against jobs that came out, one by one. The rate is bounded, and so are adds on their way. One process
- * lives through the whole run and adds all jobs: its heap is what must stay flat.
+ * The server syncs each change to disk before replying, so it keeps its data across restarts and every added job can be
+ * accounted for. The rate and the adds in flight are bounded. One process lives for the whole run and adds all jobs,
+ * and its heap must not grow.
  */
 
 import { setTimeout as pause } from "node:timers/promises";
@@ -39,13 +39,13 @@ export const HEAP_GROWTH_MAX = 20 * 2 ** 20;
 /** The same limit for the server. Per-minute statistics grow until their retention applies. */
 export const SERVER_GROWTH_MAX = 2 ** 20;
 
-/** How often a line tells how far it is, in ms. */
+/** The interval between progress lines, in ms. */
 const TELL_EVERY_MS = 10_000;
 
 export interface SoakOptions {
   readonly seconds: number;
   readonly seed: number;
-  /** Told how it goes. */
+  /** Receives progress reports. */
   readonly say: (line: string) => void;
 }
 
@@ -54,7 +54,7 @@ export interface SoakResult {
   readonly added: number;
   readonly completed: number;
   readonly dead: number;
-  /** Adds whose first answer was lost, each of which may have run its job once more. */
+  /** Adds whose first reply was lost. Each may have run its job once more. */
   readonly repeated: number;
   readonly faults: number;
   /** What cannot be explained; empty when all is well. */

@@ -1,7 +1,7 @@
 /**
- * The soak: `npm run soak` for half an hour with a seed that it prints, and a minute of it in `npm run test:long`.
+ * The soak test. `npm run soak` runs it for 30 minutes and prints its seed; `npm run test:long` runs a short version.
  *
- * `ECHOMQ_SOAK_SECONDS` and `ECHOMQ_SOAK_SEED` say how long and which faults.
+ * `ECHOMQ_SOAK_SECONDS` sets the duration, and `ECHOMQ_SOAK_SEED` the faults.
  */
 
 import { expect, it } from "vitest";

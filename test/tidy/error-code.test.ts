@@ -6,7 +6,7 @@ import { expect, it } from "vitest";
 import { ERROR_CODES } from "../../src/protocol/error-codes.generated.ts";
 import { lineAt, readText, trackedFiles } from "./repository.ts";
 
-/** Where contracts of the library stand. The command has codes of its own. */
+/** The files that define the library's contracts. The CLI has its own codes. */
 const sources = trackedFiles().filter((path) => /^src\/(?!cli\/).+\.ts$/.test(path) && !path.endsWith(".generated.ts"));
 
 /** A `@throws` of an `EchoMQError`, up to the next tag or the end of its comment. */

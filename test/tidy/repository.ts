@@ -1,8 +1,7 @@
 /**
- * The repository as tidy tests see it: the files that git tracks, their text, and where a hit stands.
+ * Lists and reads the repository's files for the tidy tests, and locates matches.
  *
- * Rules hold for what is committed or about to be, so untracked files that git does not ignore are included and build
- * output is not.
+ * The rules apply to what is or will be committed, so untracked files are included unless git ignores them.
  */
 
 import { execFileSync } from "node:child_process";
@@ -38,7 +37,7 @@ export function hits(path: string, text: string, pattern: RegExp): string[] {
   return [...text.matchAll(global)].map((match) => `${path}:${lineAt(text, match.index)}: ${match[0].trim()}`);
 }
 
-/** The number of the line, from 1, in which an offset lies. */
+/** Returns the 1-based line number of an offset. */
 export function lineAt(text: string, offset: number): number {
   let line = 1;
   for (let at = text.indexOf("\n"); at >= 0 && at < offset; at = text.indexOf("\n", at + 1)) line++;

@@ -1,6 +1,5 @@
 /**
- * One verb, one path: what the project knows of a verb lies under the same relative path in every tree, and every error
- * code is one that something can throw.
+ * Each command has the same relative path in every tree, and every error code is thrown somewhere.
  */
 
 import { existsSync } from "node:fs";
@@ -13,7 +12,7 @@ const verbs = trackedFiles()
   .filter((path) => /^spec\/\w+\/\w+\.json$/.test(path))
   .map((path) => path.slice("spec/".length, -".json".length));
 
-/** Where else a verb lies, with what to do when it does not. */
+/** The other trees with a file per command, and the advice when one is missing. */
 const TREES: readonly (readonly [string, string, string])[] = [
   ["src/transition", "ts", "write the transition"],
   ["lua", "lua", "run npm run generate"],

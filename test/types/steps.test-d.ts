@@ -1,4 +1,4 @@
-/** What the types of steps promise: results keep their type, and the name of a message tells its data. */
+/** Step types: results keep their type, and a message's name determines its data type. */
 
 import { expectTypeOf, it } from "vitest";
 import type { Queue, Step } from "../../src/index.ts";

@@ -1,5 +1,5 @@
 /**
- * What the types of a worker promise: the name of a job tells its data, in the handler and in events.
+ * Worker types: a job's name determines its data type, in the handler and in events.
  */
 
 import { describe, expectTypeOf, it } from "vitest";
@@ -42,7 +42,7 @@ describe("a handler", () => {
       expectTypeOf(job).toEqualTypeOf<WorkerJob<unknown, string>>();
       expectTypeOf(context).toEqualTypeOf<Context>();
     });
-    // @ts-expect-error the result is said to be a number
+    // @ts-expect-error the result is declared as a number
     void new Worker<Mails, number>("mail", () => "sent");
   });
 

@@ -1,4 +1,4 @@
-/** The outputs of the tool when nobody reads them any more, or when they cannot be written. */
+/** The CLI's behaviour when its output is closed or cannot be written. */
 
 import { closeSync, existsSync, openSync, writeFileSync } from "node:fs";
 import { describe, expect, it, onTestFinished } from "vitest";
@@ -15,7 +15,7 @@ const PATIENCE = { timeout: 30_000, interval: 10 };
 /** Linux has a file that is always full. */
 const FULL = "/dev/full";
 
-/** Says when it begins, and again when its data say that it is time. */
+/** Prints a line when it starts, and another after the time in its data. */
 const TALKS = `
 import { existsSync } from "node:fs";
 export default async (job) => {

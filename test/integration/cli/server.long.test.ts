@@ -19,7 +19,7 @@ function setup(queue: string) {
       const ran = await runJson(args, { env, ...options });
       return { code: ran.code, json: ran.json as Record<string, unknown> };
     },
-    /** Adds a job and answers its id. */
+    /** Adds a job and returns its ID. */
     add: async (...rest: readonly string[]): Promise<string> => {
       const { json } = await runJson(["add", queue, "welcome", ...rest], { env });
       return (json as { id: string }).id;
@@ -169,7 +169,7 @@ describe("a read-only user", () => {
   it("can run read-only commands", async () => {
     const { queue, add } = setup("readers");
     const id = await add();
-    // Who must not ask the server about itself is told so, and may do the rest.
+    // A user without permission to query the server gets a clear message, and can do everything else.
     for (const rule of accessCommands("readers", ["acl/reader.txt"])) await server().command(...rule, "-info");
     const env = { ECHOMQ_URL: server().url.replace("//", `//reader:${PASSWORD}@`) };
     expect((await run(["counts", queue], { env })).err).toBe("");

@@ -12,7 +12,7 @@ import { handlerModule, ToolProcess } from "./tool-process.ts";
 
 const server = useServer({ tcp: true });
 
-/** Says when it begins, then takes its time, whatever is asked of it. */
+/** Prints a line when it starts, then keeps running even if aborted. */
 const SLOW = `
 export default async (job) => {
   console.log("begins " + job.id);

@@ -27,7 +27,7 @@ import { lookFromAbove, newIds, operate, produce, read, work } from "./whole-api
 const QUEUE = "mail";
 const BASIC_PRODUCER = accessCommands(QUEUE, ["acl/producer.txt"]);
 
-/** A server with the users of the page, and nobody else but the default user, who is the test itself. */
+/** A server with only the page's users and the default user, which the test itself uses. */
 async function setup() {
   const server = await startServer({ tcp: true });
   onTestFinished(() => server.stop());
@@ -292,7 +292,7 @@ describe("a user with the documented ACL rules", () => {
     onTestFinished(() => operator.close());
     const reasons: unknown[] = [];
     const connection = connectionOf("worker");
-    // With so long a lease and beat, nothing but the channel can tell in the time of a test.
+    // With this lease and heartbeat interval, only the channel can notify the worker during the test.
     const options = { connection, lease: "10m", beat: "1m" } as const;
     const worker = new Worker(
       QUEUE,
@@ -489,7 +489,7 @@ describe("a user with the documented ACL rules", () => {
 });
 
 describe("an operation outside a user's role", () => {
-  /** Acts that the user may not do; each is tried on a queue that has a job in every state. */
+  /** Commands that the user may not run. Each is tried on a queue with a job in every state. */
   type Try = (
     jobs: Jobs,
     ids: Readonly<Record<"pending" | "active" | "dead" | "scheduled", string>>,

@@ -1,11 +1,11 @@
 /**
- * A server that gives the answers of a test, for what no real one can be brought to say: an old version, a long load.
+ * A server with scripted replies, for states that a real one cannot be put in, such as an old version or a long load.
  */
 
 import { type AddressInfo, createServer, type Socket } from "node:net";
 import { onTestFinished } from "vitest";
 
-/** Answers a command, its name in capitals first, in the form of the wire. */
+/** Returns the RESP reply to a command, whose first part is its name in upper case. */
 export type CommandReply = (parts: readonly string[]) => string;
 
 /** Listens on a free port of 127.0.0.1 until the test ends, and counts the connections that came. */

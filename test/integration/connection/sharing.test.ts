@@ -14,7 +14,7 @@ import { runClasses } from "./whole-api.ts";
 
 const NAMES = Array.from({ length: 20 }, (_, at) => `shared-${at}`);
 
-/** Connections of a server, the one that asks left out. */
+/** A server's connections, excluding this one. */
 async function connectionsOf(server: TestServer): Promise<string[]> {
   const client = await server.client();
   try {
@@ -28,7 +28,7 @@ async function connectionsOf(server: TestServer): Promise<string[]> {
   }
 }
 
-/** Twenty queues, workers and readers of events, each with a job that was run and told of, all still open. */
+/** Twenty open queues, workers and event readers, each with one job that has run and been reported. */
 async function runTwenty(connection: ConnectionInput) {
   const seen = new Set<string>();
   const workers = NAMES.map((name) => new Worker(name, async () => void seen.add(name), { connection }));

@@ -105,7 +105,7 @@ describe.each(CLIENTS)("TLS with %s", (client) => {
       isFirst = false;
       for (const socket of [near, far]) socket.on("error", () => {});
       near.pipe(far);
-      // The server says hello, then what it has against the certificate.
+      // The server completes the handshake, then rejects the certificate.
       far.once("data", (hello) => {
         near.write(hello);
         if (swallows) far.once("data", () => near.resetAndDestroy());

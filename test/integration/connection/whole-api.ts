@@ -1,7 +1,7 @@
 /**
- * Every verb of the job plane, sorted by who uses it, so that one run per kind of connection or user proves them all.
+ * Calls every job command, grouped by role, so that one run covers them all for a connection type or user.
  *
- * Each function leaves nothing behind that another would trip over: a queue may be used by all of them in any order.
+ * The functions do not interfere with each other, so they can use one queue in any order.
  */
 
 import { expect, onTestFinished } from "vitest";
@@ -19,14 +19,14 @@ const LEASE_MS = 30_000;
 /** How long a replica may take to have what its primary has. */
 const PATIENCE = { timeout: 30_000, interval: 10 };
 
-/** What the verbs go to: an engine, or the verbs themselves where their use is recorded. */
+/** The target of the commands: an engine, or a `Jobs` object that records their use. */
 type Target = Engine | Jobs;
 
 function jobsOn(target: Target): Jobs {
   return target instanceof Jobs ? target : new Jobs(target);
 }
 
-/** Mints ids of jobs; two of these may collide, so use one for a queue at a time. */
+/** Generates job IDs. Two generators may collide, so use one per queue at a time. */
 export function newIds(): () => string {
   const generateId = createIdGenerator({ clock: () => Date.now(), node: Math.floor(Math.random() * 1024) });
   return () => generateId("JOB");
@@ -153,7 +153,7 @@ export async function operate(target: Target, queue: string, producer: Target = 
   await operateWhole(jobs, queue, adder);
 }
 
-/** The operator's verbs for many jobs, each as one act. */
+/** The operator's bulk commands, each as one call. */
 async function operateWhole(jobs: Jobs, queue: string, adder: Jobs): Promise<void> {
   const newId = newIds();
   const [waiting, later, dead] = [newId(), newId(), newId()];

@@ -1,4 +1,4 @@
-/** An engine that is watched: how large its answers are, and what the process holds while keys are gone through. */
+/** An engine that measures the size of its replies, and the heap during key scans. */
 
 import { setFlagsFromString } from "node:v8";
 import { runInNewContext } from "node:vm";
@@ -7,7 +7,7 @@ import type { Engine, Reply } from "../../../src/core/engine/engine.ts";
 /** Heap that a pass may hold beyond what it began with: far below the size of the ids alone. */
 export const HEAP_BYTES_MAX = 64 * 1024 * 1024;
 
-/** Members that an answer may have: the budget, and what one step of a scan may give beyond its count. */
+/** The most members in a reply: the budget, plus what one scan step may return beyond its count. */
 export const MEMBERS_MAX = 2000;
 
 /** Bytes of the heap that something still holds. */
@@ -18,9 +18,9 @@ export function heldBytes(): number {
 }
 
 /**
- * The engine, with the largest answer that it gave, and the most that was held at any step of a scan of keys.
+ * Returns the engine, its largest reply, and the peak heap use during a key scan.
  *
- * @param stepsPerLook Steps of the scan from one look at the heap to the next.
+ * @param stepsPerLook The number of scan steps between heap samples.
  */
 export function measured(engine: Engine, stepsPerLook = 1) {
   let largest = 0;

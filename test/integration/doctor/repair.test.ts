@@ -1,4 +1,4 @@
-/** Every kind of damage is found and mended on a real server as it is in process, over both client libraries. */
+/** The doctor finds and repairs every kind of damage on a real server, with both client libraries. */
 
 import { describe, expect, it } from "vitest";
 import { inspectQueue } from "../../../src/features/doctor/doctor.ts";

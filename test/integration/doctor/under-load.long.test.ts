@@ -31,7 +31,7 @@ async function openEngine(): Promise<ValkeyEngine> {
   return engine;
 }
 
-/** What becomes of a job, by its number: most are done, some are put off, tried again, or dead at last. */
+/** A job's outcome depends on its number: most complete, and some are delayed, retried or dead. */
 function handle(runs: Map<number, number>, at: number): void {
   const run = (runs.get(at) ?? 0) + 1;
   runs.set(at, run);

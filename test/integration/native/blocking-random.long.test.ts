@@ -1,9 +1,9 @@
 /**
- * Nobody who waits sleeps through work: random acts and commands are played beside a client that waits in a `TURN`.
+ * A blocked client never misses work. Random transitions and commands run while a client blocks in a `TURN`.
  *
- * After each of them the client is either served, or a `TURN` that does not wait finds nothing either. That one runs in
- * one transaction with the end of the wait, so nothing lies between the two. The clock stands still, so what moves is
- * what the acts move.
+ * After each one, either the client is served, or a non-blocking `TURN` also finds nothing. That `TURN` shares a
+ * transaction with the unblocking, so nothing runs between them. The clock is frozen, so only the commands change
+ * state.
  */
 
 import { describe, expect, it } from "vitest";
@@ -62,13 +62,13 @@ describe.skipIf(why !== undefined)(withReason("a blocked client", why), () => {
   );
 });
 
-/** Takes what is there until somebody can wait. */
+/** Claims all available jobs, so that the next claim blocks. */
 async function waitAgain(crowd: Crowd, client: WireClient): ReturnType<Crowd["wait"]> {
   while (jobsOf(await replyOf(client, q.turn(100))).length > 0);
   return await crowd.wait(q.turn(1, "BLOCK", LONG_MS));
 }
 
-/** Ends a wait and asks without waiting, in one. */
+/** Atomically unblocks the client and sends a non-blocking claim. */
 async function endWait(client: WireClient, id: string): Promise<ReplyValue[]> {
   await client.command("MULTI");
   await client.command("CLIENT", "UNBLOCK", id);
@@ -85,6 +85,6 @@ async function play(client: WireClient, source: ActSource, step: Exclude<Step, {
   try {
     source.learn(step, await client.command(...act(step.verb, step.keys, ...step.args)));
   } catch {
-    // A refusal is as good a step as any.
+    // A rejected command is also a valid step.
   }
 }

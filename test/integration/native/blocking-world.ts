@@ -1,4 +1,4 @@
-/** What the tests of claims that block share: clients that wait, calls as they stand on the wire, and who waits. */
+/** Helpers for the tests of blocking claims: blocked clients, raw commands, and the list of waiters. */
 
 import { bytesOf } from "../../../src/protocol/bytes.ts";
 import type { Verb } from "../../../src/protocol/verbs.generated.ts";
@@ -16,12 +16,12 @@ export function idOf(number: number): string {
   return `JOB0Nb1VTbf${String(number).padStart(3, "0")}`;
 }
 
-/** An act by the native half. */
+/** A call of the native module. */
 export function act(verb: Verb, keys: readonly string[], ...args: readonly (string | number)[]): string[] {
   return [`EMQ.${verb}`, String(keys.length), ...keys, ...args.map(String)];
 }
 
-/** The same act as a script, whole. */
+/** The same call as a full script. */
 export function script(verb: Verb, keys: readonly string[], ...args: readonly (string | number)[]): string[] {
   return ["EVAL", bytesOf(SCRIPTS[verb].text), String(keys.length), ...keys, ...args.map(String)];
 }
@@ -79,7 +79,7 @@ export function idsOf(reply: ReplyValue): string[] {
   return (JSON.stringify(reply).match(/JOB0Nb1VTbf\d{3}/g) ?? []) as string[];
 }
 
-/** Clients of one server that wait, in the order in which they were asked to. */
+/** The blocked clients of one server, in the order in which they blocked. */
 export class Crowd {
   readonly #server: TestServer;
   readonly #eye: WireClient;
@@ -90,7 +90,7 @@ export class Crowd {
     this.#eye = eye;
   }
 
-  /** Has a client of its own ask, and resolves when it waits: to it, its id and its reply to come. */
+  /** Sends the command on a new client. Once it blocks, resolves with the client, its ID and its future reply. */
   async wait(parts: readonly string[]): Promise<{ client: WireClient; id: string; reply: Promise<ReplyValue> }> {
     const client = await this.#server.client();
     this.#clients.push(client);

@@ -1,4 +1,4 @@
-/** Claims of the native half that wait on the server: what wakes them, whom, and what they answer. */
+/** Blocking claims of the native module: what wakes them, which client wakes, and what they return. */
 
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from "vitest";
 import { nativeModule, whyNoNative } from "../../server/native-module.ts";
@@ -14,10 +14,10 @@ const NOTHING = [[], -1, 0, []];
 
 const q = new Calls("q");
 
-/** What is sent before somebody waits, who waits, and what then wakes them, in one go. */
+/** The setup commands, the blocking command, and the commands that then wake it. */
 type Cause = [name: string, before: string[][], call: string[], causes: string[][]];
 
-/** The keys of acts that know the lanes. */
+/** The keys of lane-aware commands. */
 const limitKeys = q.keys("glimit", "gactive", "ring", "paused", "wake", "");
 const settings = q.keys("meta", "limiter", "wake", "");
 const limits = (ceiling: number, max: number, durationMs: number) =>
@@ -161,7 +161,7 @@ describe.skipIf(why !== undefined)(withReason("a blocking claim", why), () => {
     await server?.stop();
   });
 
-  /** Sends commands one after another; answers what they came to. */
+  /** Sends commands in sequence and returns their replies. */
   async function send(...commands: readonly string[][]): Promise<ReplyValue[]> {
     const replies = [];
     for (const parts of commands) replies.push(await client.command(...parts));
@@ -245,7 +245,7 @@ describe.skipIf(why !== undefined)(withReason("a blocking claim", why), () => {
     const third = await crowd.wait(turn);
     first.client.close();
     await crowd.untilWaiting(2);
-    // The one that is called is gone before it can answer.
+    // The woken client disconnects before it is served.
     await send(["MULTI"], q.enqueue(1), ["CLIENT", "KILL", "ID", second.id], ["EXEC"]);
     expect(idsOf(await third.reply)).toEqual([idOf(1)]);
     expect(await client.command("HGET", q.row(1), "attempts")).toBe("1");

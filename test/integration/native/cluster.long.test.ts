@@ -1,4 +1,6 @@
-/** The native half on a cluster: what each node knows of the wire's version, and a slot that moves under its acts. */
+/**
+ * The native module on a cluster: each node's knowledge of the protocol version, and commands during a slot migration.
+ */
 
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from "vitest";
 import { Queue, Worker } from "../../../src/index.ts";
@@ -44,7 +46,7 @@ describe.skipIf(why !== undefined)(withReason("the native module on a cluster", 
     expect(await here.command(...enqueueOf(queue))).toBe(1);
     await there.command("CLUSTER", "SETSLOT", place, "IMPORTING", await cluster.idOf(owner));
     await here.command("CLUSTER", "SETSLOT", place, "MIGRATING", await cluster.idOf(to));
-    // The base key never exists, so no act of several keys finds all of them on either side.
+    // The base key never exists, so a multi-key command never finds all its keys on either node.
     expect(await replyOf(here, claimOf(queue))).toMatch(/^TRYAGAIN /);
     await there.command("ASKING");
     expect(await replyOf(there, claimOf(queue))).toMatch(/^TRYAGAIN /);
@@ -65,7 +67,7 @@ describe.skipIf(why !== undefined)(withReason("the native module on a cluster", 
       expect(await verdictOf(node)).toBe("0");
       expect(await node.command("EMQ.FENCE", "0", OWN)).toBe("OK");
       expect(await verdictOf(node)).toBe("1");
-      // Whoever comes with another version does not turn the yes into a no.
+      // A client with another version does not undo the successful check.
       await expect(node.command("EMQ.FENCE", "0", OTHER)).rejects.toThrow(rejection);
       expect(await verdictOf(node)).toBe("1");
       expect(await node.command(...enqueueOf(await queueOn(node)))).toBe(1);
@@ -86,7 +88,7 @@ describe.skipIf(why !== undefined)(withReason("the native module on a cluster", 
     const { owner } = await setup();
     await owner.command("SET", VERSION_KEY, OTHER);
     const rejection = `EMQFENCE wire version is ${OTHER}, this server speaks ${OWN}`;
-    // Whoever asks, and were it with the version that stands, lets the node read it.
+    // Any version check, even with the current version, makes the node read it.
     await expect(owner.command("EMQ.FENCE", "0", OTHER)).rejects.toThrow(rejection);
     const queue = await queueOn(owner);
     await expect(owner.command(...enqueueOf(queue))).rejects.toThrow(rejection);
@@ -105,7 +107,7 @@ describe.skipIf(why !== undefined)(withReason("the native module on a cluster", 
     const told = await fencesAt(first);
     const queue = await queueOn(second);
     await move(queue, second, first);
-    // The next act goes to the old owner and is sent on, so the host learns of the move and tells every primary.
+    // The next command is redirected by the old owner, so the client learns of the move and notifies every primary.
     await engine.act("ENQUEUE", enqueueOf(queue).slice(2, 4), enqueueOf(queue).slice(4));
     await expect.poll(() => fencesAt(first), { timeout: 60_000 }).toBeGreaterThan(told);
   }, 120_000);
@@ -198,7 +200,7 @@ async function verdictOf(node: TestServer): Promise<string | undefined> {
   return /trafikey_fence_verified:(\d)/.exec(info)?.[1];
 }
 
-/** How often a node was asked for the version. */
+/** Counts a node's version checks. */
 async function fencesAt(node: TestServer): Promise<number> {
   const stats = String(await node.command("INFO", "commandstats"));
   return Number(/cmdstat_emq\.fence:calls=(\d+)/.exec(stats)?.[1] ?? 0);

@@ -1,4 +1,4 @@
-/** The native half replicates what it did and never itself: whoever gets its effects needs no module. */
+/** The native module replicates its effects, not its commands, so a replica needs no module. */
 
 import { setTimeout as pause } from "node:timers/promises";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
@@ -14,7 +14,7 @@ import { dumpAll, type Head, nativeHead, playActs, scriptHead } from "./native-w
 const STEPS = 1500;
 const MODULE = ["--loadmodule", nativeModule()];
 
-/** The events that acts cause. */
+/** The keyspace events that transitions cause. */
 const EVENTS = [
   "set",
   "del",
@@ -37,7 +37,7 @@ const [FIRST, SECOND, THIRD] = ["JOB0Nb1VTbfnu4", "JOB0Nb1VTbfnu5", "JOB0Nb1VTbf
 const TURN_KEYS = [`${B}pending`, `${B}active`, `${B}schedule`, `${B}wake`, B];
 const SETS = [`${B}active`, `${B}schedule`, `${B}dead`];
 
-/** Acts whose effects do not hang on the clock, so that two runs are alike. */
+/** Commands whose effects do not depend on the clock, so that two runs match. */
 const ACTS: readonly [Verb, readonly string[], readonly string[]][] = [
   ["ENQUEUE", [`${B}job:${FIRST}`, `${B}pending`], [FIRST, "x"]],
   ["ADMIT", [B, `${B}pending`], ["np", "1", SECOND, "y", "mail", "7", "g", "1", THIRD, "z", "lane"]],
@@ -120,7 +120,7 @@ describe.skipIf(why !== undefined)(withReason("the native module's writes", why)
     expect(native).toEqual(scripted);
   });
 
-  /** What is heard while the same acts run in one form. The channel of the mark is the last to speak. */
+  /** The events received while the same commands run in one form. The marker's channel is published last. */
   async function eventsOf(heard: string[], head: Head): Promise<string[]> {
     await client.command("FLUSHALL");
     await client.command("SET", "{emq}:version", "echomq:4.0.0");

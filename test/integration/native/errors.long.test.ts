@@ -1,4 +1,4 @@
-/** The native half refuses in the order of the wire, and writes nothing before the last question is answered. */
+/** The native module rejects calls in the protocol's order, and writes nothing until every check has passed. */
 
 import { mkdirSync, rmdirSync } from "node:fs";
 import { join } from "node:path";

@@ -1,4 +1,4 @@
-/** Hosts of both forms on one queue: who uses the native half, who does not, and what happens when it goes away. */
+/** Script and module clients on one queue: which use the native module, and what happens when it is unloaded. */
 
 import { describe, expect, it, onTestFinished } from "vitest";
 import { Queue, Worker } from "../../../src/index.ts";

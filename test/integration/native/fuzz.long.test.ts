@@ -1,4 +1,4 @@
-/** Whatever is sent, the native half neither ends the server nor writes anything in a call that it refuses. */
+/** No input makes the native module crash the server, or write anything in a call that it rejects. */
 
 import fc from "fast-check";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
@@ -70,7 +70,7 @@ describe.skipIf(why !== undefined)(withReason("the native module under fuzzing",
         const error = await rejectionOf(client, [`EMQ.${verb}`, String(keys.length), ...keys, ...args]);
         if (error === undefined) continue;
         refused += 1;
-        // A fault of the module itself would be one of its acts that met what it does not reckon with.
+        // An internal error would mean that a transition met input that it does not handle.
         expect(error, `${verb} ${JSON.stringify([keys, args])}`).not.toContain("fault of the module");
         if (error.startsWith("EMQ") || error.startsWith("ERR EMQ.") || error.startsWith("ERR wrong")) {
           expect(await client.command("DEBUG", "DIGEST"), `${verb} ${error} ${JSON.stringify([keys, args])}`).toBe(

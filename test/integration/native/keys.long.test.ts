@@ -1,6 +1,6 @@
 /**
- * The native half reads and writes keys by other ways than commands, and takes short cuts where it knows enough of a
- * key. What it does there is what the scripts do: for rows with any set of fields, and for counters with any text.
+ * The native module accesses keys directly and takes shortcuts for keys of known shape. The results must match the
+ * scripts, for job hashes with any fields and counters with any content.
  */
 
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from "vitest";
@@ -100,13 +100,13 @@ describe.skipIf(why !== undefined)(withReason("the native module's key access", 
     watcher.close();
   });
 
-  /** A keyspace that holds nothing but the version, which an act by script does not claim. */
+  /** A keyspace with only the version key, which scripts do not create. */
   async function clear(): Promise<void> {
     await client.command("FLUSHALL");
     await client.command("SET", "{emq}:version", "echomq:4.0.0");
   }
 
-  /** The answer to a turn; of an error by script without the place in it. */
+  /** The reply to a turn. A script error's location is removed. */
   async function turn(head: Head, args: readonly string[]): Promise<ReplyValue> {
     const reply = await replyOf(client, [...head("TURN"), String(TURN_KEYS.length), ...TURN_KEYS, ...args]);
     return typeof reply === "string" ? reply.replace(/ script: .*$/, "") : reply;

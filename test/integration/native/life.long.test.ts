@@ -1,4 +1,4 @@
-/** What the native half wrote outlives the server's restarts, a failover and the module itself, key by key. */
+/** Every key that the native module wrote survives a restart, a failover and the module's removal. */
 
 import { describe, expect, it, onTestFinished } from "vitest";
 import { nativeModule, whyNoNative } from "../../server/native-module.ts";
@@ -102,7 +102,7 @@ async function setup(options: ServerOptions = {}): Promise<{ server: TestServer;
   return { server, client };
 }
 
-/** Every key after random acts. */
+/** Every key after random transitions. */
 async function played(client: WireClient, seed: number, steps = STEPS): Promise<string[]> {
   await playActs(client, { seed, steps });
   const keys = await dumpAll(client);

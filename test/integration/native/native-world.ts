@@ -1,4 +1,4 @@
-/** What the tests of the native half share: calls as they stand on the wire, keys as bytes, and random acts. */
+/** Helpers for the native module's tests: raw commands, keys as bytes, and random transitions. */
 
 import { createRandom } from "../../../src/integrations/testing/test-ports.ts";
 import { bytesOf } from "../../../src/protocol/bytes.ts";
@@ -27,7 +27,7 @@ export function completeOf(queue: string, id: string = ID): string[] {
   return ["EMQ.COMPLETE", "3", `${base}active`, `${base}job:${id}`, base, id, "1"];
 }
 
-/** The reply, or the text of the refusal. */
+/** The reply, or the error's text. */
 export async function replyOf(client: WireClient, parts: readonly string[]): Promise<ReplyValue> {
   try {
     return await client.command(...parts);
@@ -70,12 +70,12 @@ function sortedIf(isSet: boolean, value: ReplyValue): ReplyValue {
   return isSet ? [...(value as string[])].sort() : value;
 }
 
-/** What calls an act: its name on the wire, or a script. */
+/** How a transition is called: by its command name or as a script. */
 export type Head = (verb: Verb) => readonly string[];
 
 export const nativeHead: Head = (verb) => [`EMQ.${verb}`];
 
-/** The acts as scripts, which are loaded into the server. */
+/** Loads the transitions into the server as scripts. */
 export async function scriptHead(client: WireClient): Promise<Head> {
   const digests = new Map<string, string>();
   for (const [verb, { text }] of Object.entries(SCRIPTS)) {
@@ -84,13 +84,13 @@ export async function scriptHead(client: WireClient): Promise<Head> {
   return (verb) => ["EVALSHA", digests.get(verb) ?? ""];
 }
 
-/** How a run of random acts begins. */
+/** The settings for a run of random transitions. */
 export interface PlayOptions {
   readonly seed: number;
   readonly steps: number;
 }
 
-/** Plays random acts on a server; answers how many were refused. */
+/** Runs random transitions on a server and returns the number rejected. */
 export async function playActs(client: WireClient, options: PlayOptions): Promise<number> {
   const { seed, steps } = options;
   const source = new ActSource({ queue: "q", random: createRandom(seed), now: Date.now(), isForeign: false });

@@ -56,7 +56,7 @@ describe("a pause", () => {
     await until(() => started.length === 1);
     await queue.pause();
     await addMany(queue, 10);
-    // Every worker has asked for work several times since, and has been answered.
+    // Every worker has since completed several polls.
     const from = Date.now();
     await until(() => workers.every((each) => (each.health().lastAnsweredAt ?? 0) > from + 200));
     expect(started).toEqual([-1]);
@@ -86,8 +86,8 @@ describe("a pause", () => {
     }
     over.abort();
     await watch;
-    // An idle machine needs less than 20 ms. What would block waits for a beat, so a third of one tells them apart even
-    // where others take the processor.
+    // An idle machine needs less than 20 ms. A blocked call would wait a whole heartbeat, so a third of one
+    // distinguishes them even on a busy machine.
     expect(longestMs).toBeLessThan(10_000);
   });
 });

@@ -26,7 +26,7 @@ async function clientOf({ socketPath, server }: Served): Promise<WireClient> {
   return client;
 }
 
-/** A socket that reads nothing unless it is told to. */
+/** A socket that reads only on request. */
 function rawSocket({ socketPath }: Served): Promise<Socket> {
   return new Promise((resolve, reject) => {
     const socket = connect(socketPath);

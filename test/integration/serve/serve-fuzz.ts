@@ -1,7 +1,7 @@
 /**
- * Sends a server what nobody should send it: commands with arguments of all kinds, and the bytes of these, mutated.
+ * Sends a server invalid input: commands with arbitrary arguments, and mutations of their bytes.
  *
- * Whatever comes, the server must go on to serve others, say nothing but replies, log nothing and keep nothing.
+ * The server must keep serving other clients, send only valid replies, log nothing and leak nothing.
  */
 
 import { connect } from "node:net";
@@ -17,7 +17,7 @@ const COMMANDS_A_ROUND = 60;
 /** How long a round may take, in ms: far beyond what the slowest takes, so what is later hangs. */
 const ROUND_MS_MAX = 60_000;
 
-/** A command that there is not: its refusal says that all before it was answered, whatever state these left. */
+/** An unknown command. Its error shows that all earlier commands got replies, whatever state they left. */
 const LAST = "THE-LAST";
 
 const ID = "JOB0Nb1VTbfnu4";
@@ -96,7 +96,7 @@ export async function fuzzRound(served: Served, commands: readonly string[][], s
   return countReplies(output, { isMutated, input, seed });
 }
 
-/** The bytes with some of them changed, taken out, said twice or cut off. */
+/** Returns the bytes with some changed, removed, repeated or truncated. */
 function mutated(input: string, random: () => number): string {
   let text = input;
   for (let count = 1 + Math.floor(random() * 8); count > 0; count--) {
@@ -111,7 +111,7 @@ function mutated(input: string, random: () => number): string {
   return text;
 }
 
-/** Sends in pieces, ends its side, at the latest when all was answered, and takes all that comes. */
+/** Sends in chunks, half-closes no later than the last reply, and collects all output. */
 function send(path: string, input: string, random: () => number): Promise<Buffer> {
   return new Promise((resolve, reject) => {
     const socket = connect({ path, allowHalfOpen: true });
@@ -138,7 +138,7 @@ function send(path: string, input: string, random: () => number): Promise<Buffer
   });
 }
 
-/** What came must be whole frames; a connection that was not mutated gets an answer to each command. */
+/** The output must be whole frames. Without mutations, each command gets a reply. */
 function countReplies(
   output: Buffer,
   { isMutated, input, seed }: { readonly isMutated: boolean; readonly input: string; readonly seed: number },
@@ -161,7 +161,7 @@ function countReplies(
   return replies;
 }
 
-/** The server serves another client, keeps nobody, logged nothing, and its store is in order. */
+/** Checks that the server serves another client, holds no connections, logged nothing and has a consistent store. */
 export async function expectSound(served: Served): Promise<void> {
   expect(served.logged.filter((line) => !/HTTP/.test(line))).toEqual([]);
   const client = await WireClient.connect(served.socketPath);

@@ -1,4 +1,4 @@
-/** A server over a folder: nobody is told of what the folder does not have. */
+/** A server with a file store reports only what is already on disk. */
 
 import { expect, it, onTestFinished } from "vitest";
 import { createServer } from "../../../src/integrations/server/index.ts";

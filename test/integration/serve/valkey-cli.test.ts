@@ -34,7 +34,7 @@ describe("valkey-cli on echomq serve", () => {
     expect(await cli(...flags, "emq.fence", "0", WIRE_VERSION)).toBe("OK\n");
   });
 
-  // `COMMAND DOCS` is refused as by servers before 7.0, and the client goes by the documents that it has.
+  // `COMMAND DOCS` is rejected, as on servers before 7.0, so the client uses its built-in help.
   it("shows help for Valkey's commands and for unknown ones", async () => {
     const cli = await setup();
     expect(await cli("command", "docs", "get")).toContain("unknown subcommand 'docs'");

@@ -1,6 +1,5 @@
 /**
- * Queues on their way between stores in memory and real servers, over both client libraries, while nobody works on them
- * and while everybody does.
+ * Copies idle and busy queues between memory stores and real servers, with both client libraries.
  */
 
 import { describe, expect, it, onTestFinished } from "vitest";

@@ -92,7 +92,7 @@ describe.each(LIBRARIES)("a supplied %s client", (_name, make) => {
     for (const end of ends.slice(1))
       expect(end).toMatchObject({ status: "rejected", reason: { code: "disconnected" } });
     await untilState(engine, "ready");
-    // What the library sent again before this came first; nothing of it was an act.
+    // Commands that the library resent came first, and none was a transition.
     expect(await engine.command(["GET", "n"])).toBeNull();
     expect(await client.get("n")).toBeNull();
   });

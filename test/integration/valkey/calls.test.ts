@@ -1,4 +1,4 @@
-/** What goes to a server and comes back: bytes, acts, refusals, scripts that were lost. */
+/** Calls to a real server: bytes, transitions, errors and flushed scripts. */
 
 import { describe, expect, it } from "vitest";
 import { WIRE_VERSION } from "../../../src/protocol/wire-version.ts";
@@ -88,7 +88,7 @@ describe.each(WAYS)("calls with %s", (_name, way) => {
     }
     const replies = await Promise.all(acts);
     expect(replies.filter((reply) => reply === 1)).toHaveLength(200);
-    // Every act ran once, those behind the gap in their order, and the script was loaded once for all of them.
+    // Every call ran once, those after the flush in order, and the script was loaded only once.
     expect(await engine.command(["ZCARD", "emq:{storm}:pending"])).toBe(201);
     expect(order).toEqual(Array.from({ length: 200 }, (_, at) => at + 2));
     const statistics = String(await server().command("INFO", "commandstats"));

@@ -49,7 +49,7 @@ it("a deduplication ID is free after a server crash exactly when its job is gone
   await server().restart();
   const survived = await queue.add("job", 2, options);
   expect(survived).toMatchObject({ outcome: "deduplicated", existing: { id: first.id, state: "pending" } });
-  // The job alone is lost, as by a foreign speaker that knows of no names.
+  // Only the job is deleted, as by another client implementation that ignores deduplication keys.
   await server().command("DEL", `emq:{crash}:job:${first.id}`);
   await server().command("ZREM", "emq:{crash}:pending", first.id);
   await server().kill();

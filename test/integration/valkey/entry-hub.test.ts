@@ -1,4 +1,4 @@
-/** The socket that waits at streams: whoever waits is told, nobody's command is held up, and nothing polls. */
+/** The blocking socket for streams notifies every waiter, delays no commands and never polls. */
 
 import { describe, expect, it } from "vitest";
 import type { EntryListener } from "../../../src/core/engine/engine.ts";

@@ -1,4 +1,4 @@
-/** The fence on a real server: who may pass, who is refused for good, and with what. */
+/** The version check on a real server: which clients pass, and the permanent errors of the others. */
 
 import { describe, expect, it } from "vitest";
 import type { ValkeyEngineOptions } from "../../../src/storage/valkey/valkey-engine.ts";

@@ -1,6 +1,5 @@
 /**
- * The acts of flows on a real server: what a full server lets pass, and a parent with as many children as one act
- * lands.
+ * Flow commands on a real server: at `maxmemory`, and for a parent with the most children that one command can add.
  */
 
 import { describe, expect, it } from "vitest";

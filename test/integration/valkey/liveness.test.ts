@@ -1,6 +1,5 @@
 /**
- * Liveness on a real server: what a worker says of itself, and what a queue says of its workers, while the server goes
- * away and comes back, and while a worker dies.
+ * Worker health and the queue's worker list on a real server, during a server restart and after a worker dies.
  */
 
 import { describe, expect, it, onTestFinished } from "vitest";
@@ -22,7 +21,7 @@ async function setup(options: WorkerOptions = {}) {
     release: () => Promise.resolve(),
   });
   const create = () => {
-    // A turn that has no answer is over soon.
+    // A turn without a reply times out quickly.
     const engine = openEngine({ connection: server.url, commandTimeoutMs: 500 });
     const worker = new WorkerCore(
       "mail",

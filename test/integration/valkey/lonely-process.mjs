@@ -1,8 +1,8 @@
 /**
- * A program that uses an engine and listens to nothing: what happens to it when its server goes away?
+ * A program with an engine but no listeners, to test what happens when its server stops.
  *
- * It runs what was built, as a program of a user does. It tells its parent each state and ends when it is told to close
- * and nothing keeps it any more.
+ * It uses the built package, as a user's program does. It reports each state to its parent, and exits after a close
+ * request once nothing keeps it alive.
  */
 
 import { once } from "node:events";

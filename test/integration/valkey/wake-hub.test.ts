@@ -1,4 +1,4 @@
-/** The blocking socket: tokens reach who waits, none is lost, and nobody is left behind. */
+/** The blocking socket delivers every wake-up signal, and leaves no waiter stranded. */
 
 import { describe, expect, it } from "vitest";
 import type { WakeListener } from "../../../src/core/engine/engine.ts";

@@ -1,9 +1,9 @@
 /**
- * A program with a queue and workers that ends by itself once they are closed. It runs on the built package.
+ * A program with a queue and workers that exits once they are closed. It uses the built package.
  *
- * Arguments: URL, and what it does: `idle` closes after a moment of its own; `signal` hears signals by `closeOnSignal`;
- * `stuck` does so as well, with a handler that never ends; `patient` is `stuck` with a long timeout. It prints `ready`
- * when they are heard, and at its end what keeps the process, in a line `left <kinds>`.
+ * Arguments: URL, and the mode: `idle` closes by itself after a moment; `signal` uses `closeOnSignal`; `stuck` also has
+ * a handler that never ends; `patient` is `stuck` with a long timeout. It prints `ready` once it handles signals, and
+ * finally `left <kinds>` with the resources that keep the process alive.
  */
 
 import { setTimeout as pause } from "node:timers/promises";

@@ -59,7 +59,7 @@ describe("a delay", () => {
     const lost: unknown[] = [];
     const handler = async (job: { readonly attempt: number; readonly crashes: number }) => {
       seen.push({ at: await test.serverNow(), attempt: job.attempt, crashes: job.crashes });
-      // Longer than the lease: it must be renewed, and nobody may take it for lapsed.
+      // Longer than the lease, which must be renewed and never treated as expired.
       await pause(5000);
     };
     const worker = test.worker(handler, { lease: 3000 }, workerPorts);

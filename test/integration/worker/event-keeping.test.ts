@@ -1,4 +1,4 @@
-/** Kept events on a real server: they must never keep an act from passing that shrinks a full one. */
+/** Stored events must never block a command that frees memory on a full server. */
 
 import { describe, expect, it, onTestFinished } from "vitest";
 import { Jobs } from "../../../src/features/command/job-commands.ts";

@@ -71,7 +71,7 @@ describe("flows across two queues", () => {
         const part = { name: "part", queueName: children };
         ids.push((await flows.add({ name: "all", queueName: parents, children: [part, part] })).job.id);
       }
-      // Without a deadline: what it has in hand goes to the next one.
+      // Without a deadline, its active jobs pass to the next worker.
       const closed = worker.close({ timeout: 0 });
       worker = open(children, async () => {});
       await closed;

@@ -1,9 +1,9 @@
 /**
- * A program that adds and runs jobs of 1 MiB on the built package, with a heap that holds a part of them only.
+ * A program that adds and runs 1 MiB jobs on the built package, with a heap too small to hold them all.
  *
- * Arguments: URL, queue, jobs, adds at once. It adds as fast as the queue takes them and rests where the queue says
- * that too much is under way (`overloaded`); a worker beside it runs them. At its end it prints `done <runs> <times
- * that it was told to wait> <different ids>`. A heap that does not suffice ends it by a signal instead.
+ * Arguments: URL, queue, job count, concurrent adds. It adds as fast as possible and pauses on `overloaded`, while a
+ * worker runs the jobs. It finally prints `done <runs> <overloaded errors> <distinct IDs>`. If the heap runs out, it
+ * dies from a signal instead.
  */
 
 import { setTimeout as pause } from "node:timers/promises";
@@ -34,7 +34,7 @@ const run = async (job) => {
 const worker = new Worker(name, run, { connection, concurrency: 4 });
 for (const one of [queue, worker]) one.on("error", () => {});
 
-// So many adds are under way at once that the queue has to refuse some.
+// Enough concurrent adds that the queue must reject some.
 const addAll = async (from) => {
   for (let at = from; at < jobs; ) {
     try {

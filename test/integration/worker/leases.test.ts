@@ -1,4 +1,4 @@
-/** Leases on a real server: who may settle, and what becomes of those that lapse. */
+/** Leases on a real server: which worker may acknowledge a job, and what happens on expiry. */
 
 import { describe, expect, it } from "vitest";
 import { SWEEP_LIMIT_DEFAULT } from "../../../src/core/support/defaults.ts";
@@ -128,7 +128,7 @@ describe("a free slot", () => {
     await pause(100);
     const addedAt = performance.now();
     await test.queue.add("b", {});
-    // No beat comes in this time, so only the token of the add can have started it.
+    // No heartbeat occurs in this time, so only the add's wake-up signal can have started it.
     await until(() => startedAt.length === 2, "the second job never started");
     console.log(`started ${Math.round((startedAt[1] ?? 0) - addedAt)} ms after its add`);
     release();

@@ -12,7 +12,7 @@ import { pause, WorkerSetup } from "./setup-worker.ts";
 const server = useServer();
 /** Groups of a thousand queues. */
 const GROUPS = Math.ceil(1000 / QUEUES_PER_GROUP);
-/** What is sent, at least, for the act of a beat and for a park of a group. */
+/** The minimum traffic for a heartbeat's command and a group's blocking wait. */
 const ACT_BYTES = 200;
 const PARK_BYTES = 600;
 const JOBS = 200;
@@ -49,7 +49,8 @@ describe("a thousand queues in one process", () => {
     const startedAt = performance.now();
     await pause(3000);
     const after = await counted();
-    // The beat is a second; an act that was late is followed by one in time, and the edges may cut one off.
+    // The heartbeat interval is 1 s. A late command can be followed by a punctual one, and the interval's edges can add
+    // one.
     const heartbeats = (performance.now() - startedAt) / 1000 + 2;
     console.log(
       `acts ${after.acts - before.acts}, parks ${after.parks - before.parks} in ${heartbeats.toFixed(1)} beats`,

@@ -1,4 +1,6 @@
-/** Streams on real servers, by each client and protocol: nothing is lost when connections are, and nobody polls. */
+/**
+ * Streams on real servers, with each client and protocol. Lost connections lose no records, and consumers do not poll.
+ */
 
 import { describe, expect, it, onTestFinished } from "vitest";
 import { EventStreamCore } from "../../../src/features/stream/event-stream.ts";

@@ -1,4 +1,4 @@
-/** The guard tells what has grown beyond what timing alone can do. */
+/** The guard reports increases that timing noise cannot explain. */
 
 import { describe, expect, it } from "vitest";
 import { compare, guardTable } from "../../../bench/guard/compare.mjs";

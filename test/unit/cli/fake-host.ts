@@ -21,7 +21,7 @@ export interface FakeHostOptions {
   readonly env?: Readonly<Record<string, string>>;
   /** What is piped in; each text is a chunk of its own. */
   readonly input?: readonly (string | Uint8Array)[];
-  /** What a person types when asked; nobody can be asked without it. */
+  /** The user's input at prompts. Without it, there is no terminal to prompt on. */
   readonly answer?: string;
 }
 
@@ -54,7 +54,7 @@ export function fakeHost(options: FakeHostOptions = {}): FakeHost {
     abandon: (code) => {
       abandonedWith = code;
     },
-    // Whoever ends a run reads its code; a test process is not to be ended.
+    // Callers read the exit code, so the test process keeps running.
     abandonAfter: () => {},
     stdout: () => out.text,
     stderr: () => error.text,

@@ -87,7 +87,7 @@ describe("jobs", () => {
       const page = json as { next: string | null; total: number; jobs: { id: string }[] };
       seen.push(...page.jobs.map(({ id }) => id));
       if (page.next === null) break;
-      // Whoever leaves from the front moves no place behind it.
+      // Removing jobs from the front does not shift the position of later ones.
       await queue.remove(page.jobs[0]?.id ?? "");
       rest.splice(0, 2, "--cursor", page.next);
     }

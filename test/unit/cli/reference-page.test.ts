@@ -1,4 +1,4 @@
-/** The reference page says what the program understands, today. */
+/** The reference page matches the current CLI. */
 
 import { fileURLToPath } from "node:url";
 import { expect, it } from "vitest";

@@ -20,7 +20,7 @@ export interface Store {
   /** Runs a command on the store. */
   run(args: readonly string[], options?: RunOptions): Promise<Ran>;
   runJson(args: readonly string[], options?: RunOptions): Promise<RanJson>;
-  /** Adds a job and lets it fail until it is dead; answers its id. */
+  /** Adds a job, fails it until it is dead, and returns its ID. */
   addDead(): Promise<string>;
 }
 
@@ -50,7 +50,7 @@ export function setupStore({ isBare = false }: { readonly isBare?: boolean } = {
   };
 }
 
-/** The same engine, which nobody can end. */
+/** The same engine, protected from being closed. */
 function lasting(engine: EmbeddedEngine): Engine {
   return {
     kind: engine.kind,

@@ -1,4 +1,4 @@
-/** `echomq export` and `echomq import`: what they write, tell and refuse. */
+/** `echomq export` and `echomq import`: what they write, report and reject. */
 
 import { execFileSync } from "node:child_process";
 import {

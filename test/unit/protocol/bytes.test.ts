@@ -1,4 +1,4 @@
-/** The codec of byte strings: every byte and every text that the wire may carry. */
+/** The byte string codec, for every byte and every text that the protocol can carry. */
 
 import { describe, expect, it } from "vitest";
 import { arrayOf, bytesFrom, bytesOf, isAscii, textOf } from "../../../src/protocol/bytes.ts";

@@ -1,4 +1,4 @@
-/** What messages say of a cause. */
+/** How messages describe a cause. */
 
 import { describe, expect, it } from "vitest";
 import { causeText } from "../../../src/protocol/cause-text.ts";

@@ -1,4 +1,4 @@
-/** Branded ids, for arbitrary numbers and texts: round trip, order and refusal. */
+/** Branded IDs for arbitrary numbers and texts: round trips, order and rejection. */
 
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";

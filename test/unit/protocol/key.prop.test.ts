@@ -1,4 +1,4 @@
-/** Keys for arbitrary names and types: round trip, agreement of text and bytes, and refusal. */
+/** Keys for arbitrary names and types: round trips, agreement of text and bytes, and rejection. */
 
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";

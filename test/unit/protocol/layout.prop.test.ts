@@ -1,6 +1,6 @@
 /**
- * The layout check of the host against the checks inside the transitions, which are generated as code from the same
- * specification: for any call, right or damaged, both must say the same.
+ * The client's layout check agrees with the transitions' generated checks for every valid or damaged call. Both derive
+ * from the same specification.
  */
 
 import fc from "fast-check";
@@ -24,7 +24,9 @@ interface Call {
   readonly args: string[];
 }
 
-/** What the checks ask of a server, in the strict form that refuses an empty name; anything else would be a fault. */
+/**
+ * The server functions that the checks use, in the strict form that rejects an empty name. Using any other is a bug.
+ */
 const strictServer = {
   num: Number,
   int: (text: string, min: number, max: number) => /^(0|-?[1-9]\d*)$/.test(text) && +text >= min && +text <= max,
@@ -158,7 +160,7 @@ describe("the client's layout check", () => {
         const { keys, args } = DAMAGES[name]?.(good, at, other, id) ?? good;
         const server = check(strictServer, keys, args);
         const host = checkLayout(verb, keys, args);
-        // Values stand between shape and layout; where one of them is bad, the shape at least was right.
+        // Values are checked after the shape and before the layout, so a bad value implies a valid shape.
         if (server.includes(" bad argument ")) expect(host ?? "layout").toContain("layout");
         else expect(host ?? "").toBe(server);
       }),

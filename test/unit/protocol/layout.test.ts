@@ -1,4 +1,4 @@
-/** The layout check: the seed's call, and one refusal for each rule. */
+/** The layout check: a valid call, and one rejection for each rule. */
 
 import { describe, expect, it } from "vitest";
 import { baseKey, jobKey, queueKey } from "../../../src/protocol/key.ts";
@@ -70,7 +70,7 @@ describe("checkLayout", () => {
   });
 
   it("compares a job key only with the argument that holds its ID", () => {
-    // Kind and form of that id are judged by the act, after the layout.
+    // The transition checks that ID's namespace and form after the layout.
     expect(checkLayout("ENQUEUE", ["emq:{q}:job:x", "emq:{q}:pending"], ["x", ""])).toBeUndefined();
     expect(checkLayout("ENQUEUE", ["emq:{q}:job:$&", "emq:{q}:pending"], ["$&", ""])).toBeUndefined();
     expect(checkLayout("PROGRESS", [`emq:{q}:job:${ID}`, "emq:{q}:"], [OTHER, ID])).toBeUndefined();

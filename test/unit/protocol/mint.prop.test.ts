@@ -1,4 +1,4 @@
-/** The minter under arbitrary clocks: always rising, always its own node, never behind its clock. */
+/** With any clock, generated IDs always increase, carry their own node and never lag the clock. */
 
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
@@ -7,7 +7,7 @@ import { createIdGenerator } from "../../../src/protocol/mint.ts";
 
 const START = 1769526697641;
 
-/** One step of the clock and the number of ids minted there; bursts are long enough to use a millisecond up. */
+/** One clock step and the number of IDs generated at it. Bursts can exhaust a millisecond. */
 const step = fc.record({
   ms: fc.oneof(fc.integer({ min: -5, max: 5 }), fc.integer({ min: -100_000, max: 100_000 })),
   burst: fc.oneof(fc.integer({ min: 1, max: 20 }), fc.constantFrom(4095, 4096, 4097)),

@@ -1,4 +1,4 @@
-/** The minter: the rules of order, and every option that it refuses. */
+/** The ID generator: its ordering rules, and every option that it rejects. */
 
 import { describe, expect, it } from "vitest";
 import { ID_EPOCH_MS, idParts, isValidId } from "../../../src/protocol/id.ts";
@@ -7,7 +7,7 @@ import { rejectionOf } from "./rejection.ts";
 
 const NOW = 1769526697641;
 
-/** A minter whose clock stands still until it is set. */
+/** An ID generator whose clock changes only when it is set. */
 function setup({ node = 5, now = NOW } = {}) {
   const clock = { now };
   return { clock, mint: createIdGenerator({ node, clock: () => clock.now }) };

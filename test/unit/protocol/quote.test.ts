@@ -1,4 +1,4 @@
-/** How a refused value is shown inside a message. */
+/** How an invalid value appears in a message. */
 
 import { describe, expect, it } from "vitest";
 import { quote } from "../../../src/protocol/quote.ts";

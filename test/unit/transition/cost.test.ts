@@ -1,4 +1,4 @@
-/** What acts cost a server, as numbers of commands and of their arguments: a bound that no busy machine moves. */
+/** The cost of transitions, counted in commands and arguments so that machine load cannot affect it. */
 
 import { describe, expect, it } from "vitest";
 import type { Settlement } from "../../../src/features/command/turn-call.ts";
@@ -6,7 +6,7 @@ import { type Call, countedEngine } from "./counted-engine.ts";
 
 const TURN = { worker: "w", leaseMs: 60_000, want: 128 };
 
-/** Arguments of one command, at most, in an act that works on many jobs. */
+/** The most arguments of one command in a bulk transition. */
 const ARGUMENTS_MAX = 802;
 
 const names = (calls: readonly Call[]): string[] => calls.map(({ command }) => command);

@@ -1,4 +1,4 @@
-/** An embedded engine that notes every command of its acts: what an act costs a server, whatever machine runs it. */
+/** An embedded engine that records every command of its transitions, to measure their cost on any machine. */
 
 import { Jobs } from "../../../src/features/command/job-commands.ts";
 import { Lanes } from "../../../src/features/command/lane-commands.ts";
@@ -9,7 +9,7 @@ import { EmbeddedEngine } from "../../../src/storage/embedded/embedded-engine.ts
 import type { Argument, Command, Server, Transition } from "../../../src/transition/server.ts";
 import { TRANSITIONS } from "../../../src/transition/transitions.generated.ts";
 
-/** One command of an act. */
+/** One command of a transition. */
 export interface Call {
   readonly command: Command;
   readonly parts: readonly Argument[];
@@ -29,7 +29,7 @@ function counted(calls: Call[]): Readonly<Record<Verb, Transition>> {
   return Object.fromEntries(verbs.map((verb) => [verb, wrap(TRANSITIONS[verb])])) as Record<Verb, Transition>;
 }
 
-/** One engine; `take` answers the commands since it was last called. */
+/** One engine. `take` returns the commands since its last call. */
 export function countedEngine() {
   const calls: Call[] = [];
   const ports = createTestPorts();

@@ -1,4 +1,4 @@
-/** What events cost an act: nothing while nobody listens, and a bounded number of bounded messages otherwise. */
+/** Events cost a transition nothing without listeners, and otherwise a bounded number of bounded messages. */
 
 import { describe, expect, it } from "vitest";
 import type { Settlement } from "../../../src/features/command/turn-call.ts";
@@ -55,7 +55,7 @@ describe("a command on a queue with listeners", () => {
     await jobs.admit("q", batch);
     expect(published(take()).length).toBe(1000);
     await jobs.turn("q", { ...TURN, want: 1000 });
-    // The last one tells that nothing is left.
+    // The last one reports that the queue is drained.
     expect(published(take()).length).toBe(1001);
     const settlements: Settlement[] = batch.map(({ id }) => ({ op: "c", id, token: 1 }));
     await jobs.turn("q", { ...TURN, want: 0, settlements });

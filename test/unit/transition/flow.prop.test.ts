@@ -84,7 +84,7 @@ class World {
     return this.nodes[at] as Node;
   }
 
-  /** Lands the graph, parents first, up to `most` jobs: then whoever added it has died. */
+  /** Adds the graph, parents first, and stops after `most` jobs as if the producer had died. */
   async land(most: number): Promise<void> {
     for (const [at, node] of this.nodes.slice(0, most).entries()) {
       const row = { id: node.id, payload: "p", shape: "", values: [] };
@@ -215,7 +215,7 @@ class World {
     }
   }
 
-  /** All that is left is what says nothing of these jobs. */
+  /** No remaining key refers to these jobs. */
   async expectNothingLeft(): Promise<void> {
     for (const { queue, id } of this.nodes) await this.jobs.removeJob(queue, id);
     for (const queue of QUEUES) {

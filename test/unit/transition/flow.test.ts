@@ -1,4 +1,4 @@
-/** What flows cost an act that finds none: no call, since what it must know comes with what it reads anyway. */
+/** Flow support adds no call to a transition without flow jobs, because it uses fields that are read anyway. */
 
 import { describe, expect, it } from "vitest";
 import { Jobs } from "../../../src/features/command/job-commands.ts";
@@ -23,7 +23,7 @@ function setup() {
     (transition: Transition): Transition =>
     (server, keys, args) => {
       const call = (command: Command, ...parts: Argument[]): unknown => {
-        // Whoever deletes a row deletes what may hang on it by the same command.
+        // The command that deletes a job hash also deletes its related keys.
         const isFlow = parts.some((part) => FLOW_KEY.test(String(part))) && command !== "DEL" && command !== "UNLINK";
         if (isFlow) calls.push(`${command} ${parts.join(" ")}`);
         return server.call(command, ...parts);

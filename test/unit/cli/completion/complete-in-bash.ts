@@ -1,5 +1,5 @@
 /**
- * Sources the script in a real bash and asks it what it would complete.
+ * Sources the script in a real bash and returns its completions.
  */
 
 import { execFileSync } from "node:child_process";

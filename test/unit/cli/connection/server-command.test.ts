@@ -1,4 +1,4 @@
-/** What all commands that look at a server share: where it is, and the refusal of a store in memory. */
+/** The shared behaviour of commands that need a server: locating it, and rejecting a memory store. */
 
 import { describe, expect, it } from "vitest";
 import type { EngineRequest, OpenEngine } from "../../../../src/cli/connection/open-server.ts";
@@ -76,7 +76,7 @@ function isWriting(args: readonly string[]): boolean {
   return WRITING.has(args[0] ?? "") || args.includes("--repair");
 }
 
-/** Notes what was asked for and refuses it. */
+/** Records the requested connection and rejects it. */
 function setupRefusal() {
   const asked: EngineRequest[] = [];
   const openEngine: OpenEngine = (request) => {

@@ -80,7 +80,7 @@ describe("one job", () => {
     const { run, queue } = setupStore();
     await run(["add", "mail", "first"]);
     await run(["add", "mail", "second", "-"], { input: ['{"to":', '"ada"}\n'] });
-    // Two processes that mint in one millisecond have no order between them.
+    // IDs that two processes generate in the same millisecond are unordered.
     const jobs = await queue.getJobs("pending");
     const data = Object.fromEntries(jobs.map((job) => [job.name, job.data]));
     expect(data).toEqual({ first: {}, second: { to: "ada" } });
@@ -116,7 +116,7 @@ describe("a file", () => {
     const { run, queue } = setupStore();
     const { code, out } = await run(["add", "mail", "n", "--file", fileOf(numbers(2500)), "--priority", "2"]);
     expect(code).toBe(0);
-    // A machine under load takes long enough to be told of the work in between.
+    // A busy machine is slow enough to print progress in between.
     expect(out).toMatch(/^(?:\d+ of 2500 jobs\n)*2500 of 2500 jobs\nadded {2}2500 jobs to mail\n$/);
     const first = await queue.getJobs("pending", 0, 2, true);
     expect(first.map(({ data, priority }) => [data, priority])).toEqual([

@@ -14,8 +14,8 @@ interface Item {
 }
 
 /**
- * A queue whose first `losses` answers are lost after the jobs were stored, with an error of `code`; of each such bulk
- * the first `answered` jobs were answered, and are over before anything is repeated.
+ * A queue that stores the jobs but loses its first `losses` replies, with an error of `code`. In each such bulk, the
+ * first `answered` jobs are confirmed, and finish before any retry.
  */
 function setup(options: { losses?: number; code?: ErrorCode; count?: number; answered?: number } = {}) {
   const { code = "disconnected", count = 2500, answered = 0 } = options;

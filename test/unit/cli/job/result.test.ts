@@ -11,7 +11,7 @@ function setup() {
     const job = await store.jobs.claim("mail", 30_000);
     return { id: job?.id ?? "", token: job?.attempts ?? 0 };
   };
-  /** Ends the next job as soon as it is there and somebody waits for it. */
+  /** Finishes the next job once it exists and a caller waits for it. */
   const endNext = async (end: (id: string, token: number) => Promise<unknown>) => {
     for (;;) {
       const [id] = (await store.engine.command(["ZRANGE", "emq:{mail}:pending", "0", "0"])) as string[];

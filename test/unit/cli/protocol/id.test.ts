@@ -1,4 +1,4 @@
-/** `echomq id`: minting and taking apart. */
+/** `echomq id`: generating and parsing IDs. */
 
 import { describe, expect, it } from "vitest";
 import { idParts, isValidId } from "../../../../src/protocol/id.ts";

@@ -1,11 +1,11 @@
-/** `echomq doctor`: what it says, what it asks before it deletes, and how it ends. */
+/** `echomq doctor`: its output, its confirmation before deleting, and its exit codes. */
 
 import { describe, expect, it } from "vitest";
 import { runCli } from "../../../../src/cli/cli.ts";
 import { fakeHost } from "../fake-host.ts";
 import { setupStore } from "../store.ts";
 
-/** A store whose queue has a job that lies nowhere, and logs of a job that is gone. */
+/** A store whose queue has a job in no set, and logs of a deleted job. */
 async function setup() {
   const store = setupStore();
   const { engine, queue } = store;

@@ -7,12 +7,12 @@ import { setupStore } from "../store.ts";
 
 const LISTENERS = "emq:{mail}:listeners";
 
-/** The command, running until it has told of a cancel; resolves to its end. */
+/** Runs the command until it prints a cancellation, and resolves to its result. */
 async function listen(args: readonly string[], act: (store: ReturnType<typeof setupStore>) => Promise<void>) {
   const store = setupStore();
   const host = fakeHost({ env: { ECHOMQ_URL: "valkey://store" } });
   const end = runCli(["events", "mail", ...args], host, store.openEngine);
-  // The mark is what makes the acts tell.
+  // The marker makes transitions publish events.
   while ((await store.engine.command(["EXISTS", LISTENERS])) === 0) await new Promise(setImmediate);
   await act(store);
   while (!host.stdout().includes("cancelled")) await new Promise(setImmediate);

@@ -1,4 +1,4 @@
-/** `echomq ping`: what is told of servers of every kind. */
+/** `echomq ping`: its report for each kind of server. */
 
 import { describe, expect, it } from "vitest";
 import type { OpenEngine } from "../../../../src/cli/connection/open-server.ts";
@@ -13,7 +13,7 @@ const VALKEY = {
   replication: "role:master\r\n",
 };
 
-/** A server that says this of itself; an absent section may not be asked for. */
+/** A server with this `INFO` output. Querying an absent section is forbidden. */
 function setup(info: Readonly<Record<string, string>>) {
   const { openEngine: openStore } = setupStore();
   const openEngine: OpenEngine = (request) => {

@@ -1,4 +1,4 @@
-/** The code and the words of a server's refusal. */
+/** The code and message of a server's error reply. */
 
 import { describe, expect, it } from "vitest";
 import { errorFromReply } from "../../../../src/core/engine/rejection.ts";

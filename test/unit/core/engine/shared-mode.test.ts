@@ -1,4 +1,4 @@
-/** What is refused, and what goes on, where programs of wire 3 may share the queues. */
+/** What is rejected and what works when programs using protocol 3 may share the queues. */
 
 import { describe, expect, it } from "vitest";
 import { assertOwnWire, isSharedMode } from "../../../../src/core/engine/shared-mode.ts";

@@ -19,7 +19,7 @@ describe("server trouble", () => {
     const { world, ranAt, run } = setup();
     world.worker(run, { concurrency: 5 });
     await world.advance(100);
-    // Frozen: what is sent gets no answer in the time of a call.
+    // Frozen: commands get no reply before their timeout.
     world.engine.faultOf = () => ({ error: new EchoMQError("timeout", "no answer"), when: "before" });
     await world.advance(15_000);
     world.engine.faultOf = () => undefined;
@@ -138,7 +138,7 @@ describe("server trouble", () => {
   test("all jobs of a lost claim reply are recovered, whatever their size", async () => {
     const { world, ranAt, run } = setup();
     for (let job = 0; job < 4; job++) await world.add({ data: String(job).padEnd(400_000, "x") });
-    // Two turns are on their way with two of these each, and the act that looks for them hands over two as well.
+    // Two turns are in flight with two of these each, and the command that recovers them returns two more.
     let lost = 0;
     world.engine.faultOf = (act) => {
       if (act.verb !== "TURN" || lost === 2) return undefined;

@@ -1,4 +1,4 @@
-/** Long work tells its caller how far it is, and ends where the caller ends it. */
+/** Long operations report their progress, and stop when the caller aborts. */
 
 import { describe, expect, it } from "vitest";
 import type { SliceOptions } from "../../../../src/core/support/slice-options.ts";
@@ -95,7 +95,7 @@ describe("retryDead", () => {
     engine.act = async (verb, keys, args) => {
       const reply = await act(verb, keys, args);
       if (verb !== "FEDIT") return reply;
-      // As many as the act revived, new ones among them, are dead at once, behind those that are walked over.
+      // As many jobs as were revived, including new ones, die at once and join the set behind those being scanned.
       await queue.addBulk(Array.from({ length: 250 }, (_, data) => ({ name: "a", data, opts: { priority: 0 } })));
       for (const { id, attempts } of await queue.jobs.claimBatch("q", 1000, 60_000)) {
         await queue.jobs.retry("q", id, attempts, { delayMs: 0, maxAttempts: 1, error: "e" });

@@ -11,7 +11,7 @@ function setup() {
   const engine = new EmbeddedEngine({ ports });
   const queue = new QueueCore("mail", { engine, release: () => Promise.resolve() });
   const { jobs } = queue;
-  /** A worker that asks for nothing and tells that it is there. */
+  /** A worker that registers itself but claims nothing. */
   const ask = (worker: string, concurrency = 5, names?: readonly string[]) =>
     jobs.turn("mail", { worker, leaseMs: 30_000, want: 0, presence: { beatMs: 1000, concurrency, names } });
   const kinds = async (id: string) => (await queue.explain(id)).reasons.map(({ kind }) => kind);

@@ -13,7 +13,7 @@ import { errorOf } from "../queue/scripted-engine.ts";
 const LEASE_MS = 60_000;
 type AnyQueue = QueueCore<Record<string, unknown>>;
 
-/** An engine that remembers the most members that any one act took out of sorted sets, by verb. */
+/** An engine that records, per command, the most members that one call removed from sorted sets. */
 function countingEngine() {
   const ports = createTestPorts();
   const most = new Map<Verb, number>();
@@ -124,7 +124,7 @@ describe("drain", () => {
   });
 });
 
-/** Lets some acts of others go by. */
+/** Lets other clients' commands run. */
 async function letActsPass(queue: AnyQueue, acts: number): Promise<void> {
   for (let act = 0; act < acts; act++) await queue.getJobCounts();
 }
@@ -257,7 +257,7 @@ describe("clean", () => {
     expect((await queue.listIds("pending", { limit: 1 })).ids).toEqual([ids[10]]);
     expect(await queue.clean({ state: "pending", limit: 600 })).toBe(600);
     expect(await queue.clean({ state: "pending" })).toBe(290);
-    // Each erased job is asked for in seven sets.
+    // Each erased job is looked up in seven sets.
     expect(most.get("CLEAN")).toBeLessThanOrEqual(100 * 7);
   });
 

@@ -1,4 +1,4 @@
-/** One worker is paused from anywhere: it takes nothing, goes on telling of itself, and hears when it is over. */
+/** Pausing one worker remotely: it claims nothing, stays registered, and notices when it is resumed. */
 
 import { describe, expect, test } from "vitest";
 import { QueueCore } from "../../../../src/features/queue/queue.ts";

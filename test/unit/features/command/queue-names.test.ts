@@ -1,4 +1,4 @@
-/** The list of queues as flows keep it: each name once a minute, and back again after somebody has taken it away. */
+/** The queue registry that flows maintain: each name is written once a minute, and restored after a deletion. */
 
 import { describe, expect, it } from "vitest";
 import { FlowProducerCore } from "../../../../src/features/queue/flow-producer.ts";

@@ -14,7 +14,7 @@ const texts = fc.array(
   { minLength: 1, maxLength: 8 },
 );
 
-/** The name of a text, `undefined` when it is refused by the code that says so. */
+/** Returns the name for a text, or `undefined` if it is rejected with the expected code. */
 function nameOr(make: (text: string) => string, code: "invalid_job_id" | "invalid_deduplication", text: string) {
   try {
     return make(text);

@@ -1,4 +1,4 @@
-/** What options that say which jobs are the same become, and which of them cannot be. */
+/** How deduplication options are normalised, and which combinations are invalid. */
 
 import { describe, expect, it } from "vitest";
 import { type JobOptions, JobPlanner } from "../../../../src/features/job/job-options.ts";

@@ -118,7 +118,7 @@ describe("a deduplication ID", () => {
       world.engine.faultOf = () => undefined;
       const known = when === "before" ? ["added", undefined, undefined] : ["deduplicated", lost.details.id, "pending"];
       expect(told(await second)).toEqual(known);
-      // Whoever repeats it under its id learns what became of it.
+      // Repeating the add with its ID returns the original outcome.
       const again = await add("first", { ...X, id: lost.details.id });
       expect(again.outcome).toBe(when === "before" ? "deduplicated" : "duplicate");
       work();
@@ -534,7 +534,7 @@ describe("a jobId", () => {
     const first = await add(1, options);
     await world.advance(10);
     expect(told(await add(2, options))).toEqual(["duplicate", first.id, "completed"]);
-    // Nobody beats meanwhile, so that a day takes no time.
+    // No heartbeat runs meanwhile, so simulating a day is fast.
     await world.closeAll();
     await world.advance(86_000_000);
     expect(told(await add(3, options))).toEqual(["duplicate", first.id, "completed"]);

@@ -1,5 +1,5 @@
 /**
- * Several kinds of damage at once: what mends one kind must not stand in the way of another, whatever comes together.
+ * Several kinds of damage at once. Repairing one must never prevent the repair of another.
  */
 
 import fc from "fast-check";

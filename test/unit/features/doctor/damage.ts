@@ -1,8 +1,8 @@
 /**
- * Seeded damage, one kind each: what the doctor must find, where, and which jobs must run once it has been mended.
+ * One case per kind of damage: what the doctor must find, where, and which jobs must run after the repair.
  *
- * It is done by plain commands, as half-finished migrations, other speakers and operators do, so any engine can be hurt
- * in the same way.
+ * The damage uses plain commands, like an interrupted migration, another client or an operator, so it works on any
+ * engine.
  */
 
 import type { Engine, Reply } from "../../../../src/core/engine/engine.ts";
@@ -35,7 +35,7 @@ export class Patient {
     return this.#generateId("JOB");
   }
 
-  /** A job's row as an act would write it; it lies nowhere yet. */
+  /** Writes a job hash as a transition would, without adding it to a set. */
   async row(fields: Record<string, string> = {}): Promise<string> {
     const id = this.id();
     const row = { state: "pending", attempts: "0", payload: "p", ...fields };
@@ -65,11 +65,11 @@ export interface Damage {
   readonly code: FindingCode;
   /** What was done. */
   readonly what: string;
-  /** The part of the key after the base that the finding names; `ID` stands for the first id that the seed answers. */
+  /** The finding's key after the base. `ID` is replaced with the first ID that the seed returns. */
   readonly suffix: string;
-  /** Whether mending it deletes something. */
+  /** Whether the repair deletes data. */
   readonly destroys?: boolean;
-  /** Hurts the queue; answers the ids that it is about, of which those that can run must run afterwards. */
+  /** Damages the queue and returns the affected IDs. The runnable ones must run after the repair. */
   seed(patient: Patient): Promise<readonly string[]>;
 }
 

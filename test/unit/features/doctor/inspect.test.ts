@@ -14,7 +14,7 @@ function setup() {
   return { ports, engine, jobs: new Jobs(engine), patient: new Patient(engine, "q") };
 }
 
-/** The engine, with something that happens before each act or command that `when` names. */
+/** Wraps the engine to run a callback before each command that `when` names. */
 function meddled(engine: Engine, when: string, meddle: () => Promise<unknown>): Engine {
   const before = async (name: string) => {
     if (name === when) await meddle();

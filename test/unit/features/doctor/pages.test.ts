@@ -9,7 +9,7 @@ function setup() {
   const engine = new EmbeddedEngine({ ports: createTestPorts() });
   const run = (...parts: string[]) => engine.command(parts);
   const name = (at: number) => `m${String(at).padStart(6, "0")}`;
-  /** Adds members `from` to `to`, which stand in that order. */
+  /** Adds members `from` to `to`, in that order. */
   const put = async (from: number, to: number) => {
     for (let at = from; at < to; at += PAGE) {
       const members = Array.from({ length: Math.min(PAGE, to - at) }, (_, index) => ["0", name(at + index)]);

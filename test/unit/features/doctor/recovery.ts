@@ -1,4 +1,4 @@
-/** What must be so once a queue has been mended: it is clean, and every job that can run runs. */
+/** The checks after a repair: the queue is consistent, and every runnable job runs. */
 
 import { expect } from "vitest";
 import { Jobs } from "../../../../src/features/command/job-commands.ts";
@@ -8,10 +8,10 @@ import type { Damage, Patient } from "./damage.ts";
 /** Times that everything is claimed, before a job that has not come is taken for lost. */
 const ROUNDS_MAX = 20;
 
-/** The states in which a job rests for good. */
+/** The final states of a job. */
 const THROTTLED = ["dead", "completed", "awaiting_children"];
 
-/** Hurts the queue, expects just that finding and no write, mends it, and expects a sound queue. */
+/** Damages the queue, expects exactly that finding and no write, repairs it, and expects a consistent queue. */
 export async function expectRecovery(patient: Patient, damage: Damage): Promise<void> {
   const { engine, queue } = patient;
   const ids = await damage.seed(patient);

@@ -1,4 +1,4 @@
-/** Every kind of damage is found where it is, mended when asked, and what can run runs afterwards. */
+/** Every kind of damage is located and repaired on request, and runnable jobs run afterwards. */
 
 import { describe, expect, it } from "vitest";
 import { FINDINGS } from "../../../../src/features/doctor/finding.ts";

@@ -1,4 +1,4 @@
-/** QueueEvents on virtual time: what is told, to whom, from when on, and what ends it. */
+/** QueueEvents on virtual time: which events reach which listeners, from when, and until when. */
 
 import { describe, expect, it } from "vitest";
 import type { Engine, EngineState } from "../../../../src/core/engine/engine.ts";
@@ -29,7 +29,7 @@ function setup() {
   return { ports, clock: ports.clock, store, queue, listen, worker, jobs: new Jobs(store) };
 }
 
-/** Everything that a reader hears, in a list that grows. */
+/** Collects every event that a reader receives. */
 function heardBy(events: QueueEventsCore): AnyQueueEvent[] {
   const heard: AnyQueueEvent[] = [];
   events.on("any", (event) => heard.push(event));

@@ -27,7 +27,7 @@ const callbacks = {
   onDeath: { name: "death", queueName: "calls" },
 } as const;
 
-/** Runs jobs, of which those whose name begins with `bad` fail, and callbacks; answers the names as they begin. */
+/** Runs jobs and callbacks. Jobs whose name begins with `bad` fail. Returns the names in start order. */
 function runAll(world: FlowWorld, seen: string[] = []): string[] {
   const handler = async ({ name }: WorkerJob) => {
     seen.push(name);
@@ -198,7 +198,7 @@ describe("the callbacks of a batch", () => {
     const runs: string[] = [];
     world.worker("work", async ({ name }) => {
       if (name !== "bad") return;
-      // It ends when the callback rests.
+      // It ends when the callback is suspended.
       await world.pause(100);
       throw new Error("no");
     });

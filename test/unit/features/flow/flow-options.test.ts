@@ -1,4 +1,4 @@
-/** What a flow producer is given, and what it refuses. */
+/** The options that a flow producer accepts and rejects. */
 
 import { describe, expect, it, onTestFinished } from "vitest";
 import type { Codec } from "../../../../src/features/payload/payload-codec.ts";
@@ -19,7 +19,7 @@ async function errorOf(promise: Promise<unknown>): Promise<EchoMQError | undefin
   );
 }
 
-/** Text turned round: readable by nobody who does not know. */
+/** Reverses the text, so that it is unreadable without the codec. */
 const mirror: Codec = {
   name: "mirror",
   encode: (data) => [...JSON.stringify(data)].reverse().join(""),

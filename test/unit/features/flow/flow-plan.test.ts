@@ -31,7 +31,7 @@ const job = (queueName: string, children: readonly object[] = [], opts: object =
 
 const node = (opts: object = {}) => ({ name: "step", queueName: "q", opts });
 
-/** The jobs of a plan, each with its queue and what it tells its parents. */
+/** A plan's jobs, each with its queue and its links to its parents. */
 function shape({ items }: FlowPlan): unknown[] {
   return items.map(({ at, queue, parents }) => [
     at,

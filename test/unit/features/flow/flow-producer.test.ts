@@ -21,7 +21,7 @@ const errorOf = async (promise: Promise<unknown>): Promise<EchoMQError> =>
 
 const firstLine = (text: string | undefined) => text?.split("\n")[0];
 
-/** A handler that tells the name of its job and, if it had children, what they left. */
+/** A handler that reports its job's name and any results of its children. */
 function telling(seen: unknown[]) {
   return async (job: WorkerJob, { children }: Context) => {
     const results = (await children.results()).map(({ result }) => result);
@@ -44,7 +44,7 @@ describe("a tree in one queue", () => {
     });
     expect([job.outcome, await job.getState()]).toEqual(["added", "awaiting_children"]);
     expect(await children[0]?.job.getState()).toBe("pending");
-    // One level in one queue is one act.
+    // One level in one queue takes one command.
     expect(world.engine.acts.map(({ verb }) => verb)).toEqual(["FLOW", "STATE", "STATE"]);
     const seen: unknown[] = [];
     world.worker("q", telling(seen));

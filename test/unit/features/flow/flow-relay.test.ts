@@ -31,7 +31,7 @@ const flow = (children: number): FlowJob => ({
   children: Array.from({ length: children }, () => ({ name: "one", queueName: "c" })),
 });
 
-/** Completes every job of a queue by hand, so that nobody of ours delivers. */
+/** Completes every job of a queue with raw commands, so that no relay delivers the outcomes. */
 async function completeAll(world: FlowWorld, queue: string): Promise<number> {
   let count = 0;
   for (;;) {
@@ -57,7 +57,7 @@ describe("a worker", () => {
     await world.advance(10_000);
     const idle = engine.acts.length;
     await world.advance(10_000);
-    // An act a beat for each of two workers, and none by their pumps.
+    // One command per heartbeat for each of two workers, and none from their relays.
     expect(engine.acts.length - idle).toBeLessThanOrEqual(22);
     await world.producer().add(flow(1));
     await world.advance(900);

@@ -15,7 +15,7 @@ function setup(): FlowWorld {
   return world;
 }
 
-/** Lets the n-th act of flows fail, before or after it is done. */
+/** Fails the n-th flow command, before or after it runs. */
 function breakAt(world: FlowWorld, n: number, when: "before" | "after"): void {
   const verbs: readonly Verb[] = ["FLOW", "HOLD", "CHILD", "FADD", "EXPECT"];
   let acts = 0;
@@ -26,7 +26,7 @@ function breakAt(world: FlowWorld, n: number, when: "before" | "after"): void {
   };
 }
 
-/** Runs everything to its end; answers how often each name ran. */
+/** Runs all jobs and returns how often each name ran. */
 async function runAll(world: FlowWorld): Promise<Record<string, number>> {
   world.engine.faultOf = () => undefined;
   const runs: Record<string, number> = {};
@@ -74,7 +74,7 @@ const adds: readonly (readonly [string, (flows: FlowProducerCore, again?: unknow
 ];
 
 describe.each(adds)("a %s", (_, add) => {
-  // Two jobs wait and three do not; each is one act.
+  // Two jobs wait and three do not. Each takes one command.
   const places = [1, 2, 3, 4, 5].flatMap((n) => [[n, "before"] as const, [n, "after"] as const]);
 
   it.each(places)("whose command %i failed %s it ran is resumed by details.flow, each job once", async (n, when) => {
@@ -226,7 +226,8 @@ describe("a job whose command was lost and whose parent finishes before the rese
       runs.push(name);
       if (name === "bad") throw new Error("broken");
     };
-    // A child is stored again by what the row above it says; one that waits itself needs no such word.
+    // Its parent's hash determines whether a child is stored again. A child that is itself a parent needs no such
+    // record.
     for (const queue of QUEUES) world.worker(queue, handler, { removeOnFail: !isChild });
     const bad = { name: "bad", queueName: "b", opts: { attempts: 1 } };
     const late = { name: "late", queueName: "c", children: isChild ? [] : [{ name: "below", queueName: "b" }] };

@@ -1,4 +1,4 @@
-/** Flows beside programs of wire 3: who carries signals there, and what is refused. */
+/** Flows beside programs that use protocol 3: which process relays outcomes, and what is rejected. */
 
 import { describe, expect, it } from "vitest";
 import { Jobs } from "../../../../src/features/command/job-commands.ts";

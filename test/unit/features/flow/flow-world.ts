@@ -1,4 +1,4 @@
-/** Several queues on one store, with flow producers, workers and their pumps, all on virtual time. */
+/** Several queues on one store, with flow producers, workers and relays, on virtual time. */
 
 import { Jobs } from "../../../../src/features/command/job-commands.ts";
 import { FlowProducerCore, type FlowProducerOptions } from "../../../../src/features/queue/flow-producer.ts";

@@ -38,10 +38,10 @@ function setup(pendingMax = 10_000) {
   return { engine, batcher, errors, add, addMany, settled, failed, settle: () => engine.ports.clock.settle() };
 }
 
-/** Rows of an act whose rows all have one shape. */
+/** The rows of a command whose rows share one shape. */
 const rowsOf = (send: RunCommand | undefined) => Number(send?.args[1]);
 
-/** An engine that answers when it is told to. */
+/** An engine that replies on request. */
 function held(engine: ScriptedEngine) {
   const replies: ReturnType<typeof later>[] = [];
   engine.answer = () => {
@@ -52,7 +52,7 @@ function held(engine: ScriptedEngine) {
   return replies;
 }
 
-/** The first acts of what is added in one step, with more behind them. */
+/** The first commands for adds made in one tick, with more queued behind them. */
 const FOUR_ACTS = [100, 100, 200, 200];
 
 describe("AddBatcher", () => {
@@ -227,7 +227,7 @@ describe("AddBatcher", () => {
     const notSent = { details: { sent: false } };
     for (const reply of replies.slice(0, 4)) reply.refuse(new EchoMQError("disconnected", "no way", notSent));
     await settle();
-    // Those that came later wait for acts of their own.
+    // Later adds wait for their own commands.
     expect(failed.map((error) => error.details["id"]).sort()).toEqual(ids);
     expect(failed.every(({ code, details }) => code === "disconnected" && details["sent"] === false)).toBe(true);
     expect(errors.length).toBeLessThanOrEqual(5);

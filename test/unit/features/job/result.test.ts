@@ -1,4 +1,4 @@
-/** Waiting for results on virtual time: who waits, what wakes, and what is left when nobody or nothing does. */
+/** Waiting for results on virtual time: what wakes a waiter, and what remains if there is no waiter or no result. */
 
 import { describe, expect, it } from "vitest";
 import type { Engine, EngineState, Reply } from "../../../../src/core/engine/engine.ts";
@@ -15,7 +15,7 @@ import { EchoMQError } from "../../../../src/protocol/errors.ts";
 import { EmbeddedEngine } from "../../../../src/storage/embedded/embedded-engine.ts";
 import { away, errorOf } from "../queue/scripted-engine.ts";
 
-/** An engine that counts what is asked about results, and whose messages or acts can be kept away. */
+/** An engine that counts result queries, and can withhold messages or commands. */
 class WatchedEngine {
   readonly inner: EmbeddedEngine;
   looks = 0;

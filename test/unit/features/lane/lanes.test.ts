@@ -33,7 +33,7 @@ function setup() {
   const world = new WorkerWorld();
   const lanes = new Lanes(world.engine.store);
   const trace = new Trace();
-  /** A worker whose jobs take so long; answers the worker. */
+  /** Returns a worker whose jobs take the given time. */
   const runFor = (ms: (data: unknown) => number, options = {}) =>
     world.worker(async (job) => {
       const lane = job.lane ?? "";
@@ -311,7 +311,7 @@ describe("lane rotation", () => {
     await fill("small", 1);
     const turns = [await claimOne(), await claimOne()];
     expect(turns).toContain("small");
-    // With more in one act, a lane's turn is its share, so the single job comes with the very next act.
+    // A command that claims several jobs gives each lane its share, so the single job comes with the next command.
     await fill("small", 1);
     const { jobs } = await world.jobs.turn(QUEUE, { worker: "w", leaseMs: 60_000, want: 100 });
     expect(jobs.map(({ lane }) => lane)).toContain("small");

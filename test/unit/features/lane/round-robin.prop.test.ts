@@ -1,4 +1,4 @@
-/** The round of `TURN` over flat work and lanes: whatever the weights, limits and sizes, nobody is passed over. */
+/** `TURN` starves neither a lane nor the jobs without one, whatever the weights, limits and sizes. */
 
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";

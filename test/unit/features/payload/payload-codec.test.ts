@@ -20,7 +20,7 @@ const mirrored: Codec<string> = {
   decode: async (array) => [...new TextDecoder().decode(array)].reverse().join(""),
 };
 
-/** Adds one to every byte and remembers what it was told. */
+/** Adds one to every byte, and records its context. */
 function shift(word: string, isRequired = false) {
   const asked: unknown[] = [];
   const layer: Layer = {

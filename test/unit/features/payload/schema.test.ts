@@ -8,7 +8,7 @@ interface Mail {
   to: { address: string }[];
 }
 
-/** A validator without a library, that says `path` in both forms that the Standard Schema allows. */
+/** A hand-written validator that reports `path` in both forms that Standard Schema allows. */
 function byHand(options: { readonly isAsync: boolean }): StandardSchema<Mail> {
   const validate = (value: unknown) => {
     const to: unknown = (value as { to?: { address?: unknown }[] }).to?.[0]?.address;

@@ -148,7 +148,7 @@ describe("add", () => {
     };
     const errors: unknown[] = [];
     queue.on("error", (error) => errors.push(error));
-    // Nobody waits for this one: an unhandled rejection would fail the test run.
+    // This promise is not awaited. An unhandled rejection would fail the test run.
     void queue.add("a", 1);
     await clock.settle();
     expect(errors).toHaveLength(1);
@@ -186,7 +186,7 @@ describe("add", () => {
 
   it("retries with the same ID after a lost reply, and stores one job", async () => {
     const { ports, engine: store } = setup();
-    // The act is done and its answer lost, twice.
+    // The command runs and its reply is lost, twice.
     let losses = 2;
     const engine = new ScriptedEngine(ports);
     engine.answer = async (send) => {
@@ -201,7 +201,7 @@ describe("add", () => {
     await ports.clock.advance(1000);
     expect(await added).toMatchObject({ outcome: "added", existing: undefined });
     expect([engine.actsOf("ADMIT").length, await queue.count()]).toEqual([3, 1]);
-    // Of an id that the caller gave nobody can know whose the job is that lies there.
+    // With a caller-supplied ID, the existing job could belong to any caller.
     losses = 1;
     const { id } = await added;
     const again = queue.add("a", 1, { id });
@@ -434,7 +434,7 @@ describe("addBulk", () => {
     expect(whole).toMatchObject({ status: "fulfilled", value: { length: 150 } });
     const { reason } = torn as PromiseRejectedResult;
     expect(reason).toMatchObject({ code: "disconnected" });
-    // What is not told as failed is stored, by the one act that was answered.
+    // Every job not reported as failed was stored by the one command that got a reply.
     const failed = (reason as EchoMQError).details["failed"] as number[];
     const admitted = engine.actsOf("ADMIT").find(({ keys }) => keys[0] === "emq:{files}:");
     expect(failed.length).toBe(150 - Number(admitted?.args[1]));

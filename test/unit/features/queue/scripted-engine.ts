@@ -1,5 +1,5 @@
 /**
- * An engine that answers what a test says, and remembers what it was asked.
+ * An engine with scripted replies, which records its calls.
  */
 
 import type { Engine, EntryHandle, Reply, WakeHandle } from "../../../../src/core/engine/engine.ts";
@@ -19,9 +19,9 @@ export class ScriptedEngine implements Engine {
   readonly ports: TestPorts;
   readonly wireVersion: string = WIRE_VERSION;
   state: Engine["state"] = "ready";
-  /** Everything that was asked, in order. */
+  /** Every call, in order. */
   readonly asks: RunCommand[] = [];
-  /** Answers an ask; by default every admission is taken and every other act answers 1. */
+  /** Replies to a call. By default, every add succeeds and every other command returns 1. */
   answer: (send: RunCommand) => Reply | Promise<Reply> = (send) => (send.verb === "ADMIT" ? [] : 1);
 
   constructor(ports: TestPorts = createTestPorts(), kind: "embedded" | "valkey" = "embedded") {
@@ -29,7 +29,7 @@ export class ScriptedEngine implements Engine {
     this.kind = kind;
   }
 
-  /** The acts of one verb. */
+  /** The calls of one command. */
   actsOf(verb: Verb): RunCommand[] {
     return this.asks.filter((send) => send.verb === verb);
   }
@@ -73,12 +73,12 @@ export class ScriptedEngine implements Engine {
   }
 }
 
-/** A server that is away. */
+/** The error of an unreachable server. */
 export function away(): EchoMQError {
   return new EchoMQError("disconnected", "the connection was lost");
 }
 
-/** An answer that the test gives later. */
+/** A reply that the test supplies later. */
 export function later(): { promise: Promise<Reply>; give: (reply: Reply) => void; refuse: (error: unknown) => void } {
   let give: (reply: Reply) => void = () => undefined;
   let refuse: (error: unknown) => void = () => undefined;

@@ -1,4 +1,4 @@
-/** Limits as a queue takes and tells them: what is refused, and by which code. */
+/** Setting and reading a queue's limits, and the error codes for invalid ones. */
 
 import { describe, expect, it, onTestFinished } from "vitest";
 import { Queue } from "../../../../src/index.ts";

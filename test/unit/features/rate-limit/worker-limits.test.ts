@@ -27,7 +27,7 @@ function setup() {
   return { world, lanes, starts, work, limit, most: () => most, times: () => starts.map(({ at }) => at) };
 }
 
-/** The most of `times` that lie in any span of so many ms. */
+/** Returns the most `times` within any span of the given length in ms. */
 function densest(times: readonly number[], spanMs: number): number {
   return Math.max(0, ...times.map((from) => times.filter((at) => at >= from && at < from + spanMs).length));
 }

@@ -16,7 +16,7 @@ function setup(options: QueueOptions = {}) {
   return { world, queue, kept };
 }
 
-/** The terms that the turns of a world said, those of one turn in one text. */
+/** The retention arguments of a world's turns, as one string per turn. */
 function saidTerms(world: WorkerWorld): string[] {
   return world.engine.sent("TURN").flatMap(({ args }) => {
     const said = args.flatMap((arg, at) =>
@@ -84,7 +84,7 @@ describe("a completed job", () => {
     await world.settle();
     const existing = { id, state: "completed" };
     expect(await queue.add("a", 2, { id })).toMatchObject({ outcome: "duplicate", existing });
-    // A day passes in one step: a worker that asked once a second would take long to play.
+    // Skip a day in one step. Simulating a poll every second would be slow.
     await worker.close();
     world.ports.clock.shift(24 * 3_600_000 - 10_000);
     world.worker(() => "done");

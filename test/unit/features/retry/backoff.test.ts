@@ -8,7 +8,7 @@ import {
 } from "../../../../src/features/retry/backoff.ts";
 import { errorOf } from "../queue/scripted-engine.ts";
 
-/** Chance is asked only where there is jitter. */
+/** Randomness is used only with jitter. */
 const noChance = () => {
   throw new Error("chance was asked");
 };

@@ -1,4 +1,4 @@
-/** Jobs that die lie in their own queue, whatever they are called. */
+/** Dead jobs stay in their own queue, whatever their name. */
 
 import { describe, expect, it } from "vitest";
 import { QueueCore } from "../../../../src/features/queue/queue.ts";

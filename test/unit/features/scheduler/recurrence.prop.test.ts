@@ -29,7 +29,7 @@ const ZONES = [
 /** Patterns of a zone. */
 const PATTERNS = 4;
 
-/** A pattern and the sets that it stands for. */
+/** A pattern and the sets of values that it matches. */
 interface Drawn {
   readonly text: string;
   readonly minutes: readonly number[];

@@ -1,4 +1,6 @@
-/** Slots in time zones: days of change against what a calendar says, ordinary days against another computation. */
+/**
+ * Occurrences in time zones. Transition days are compared with a calendar, and other days with a second implementation.
+ */
 
 import { describe, expect, it } from "vitest";
 import { Recurrence, type RecurrenceRule } from "../../../../src/features/scheduler/recurrence.ts";

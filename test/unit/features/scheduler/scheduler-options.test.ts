@@ -1,4 +1,4 @@
-/** What is refused of a scheduler, each by its code, and that nothing is written then. */
+/** Invalid scheduler options throw their error code and write nothing. */
 
 import { describe, expect, it } from "vitest";
 import { QueueCore } from "../../../../src/features/queue/queue.ts";

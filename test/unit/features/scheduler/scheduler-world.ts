@@ -51,7 +51,7 @@ export class SchedulerWorld extends VirtualWorld {
     return worker;
   }
 
-  /** A firing service alone, which nobody tells anything but what it finds. */
+  /** A scheduler service that gets no notifications and must poll. */
   keeper(engine: Engine = this.engine): SchedulerLoop {
     const keeper = new SchedulerLoop({
       engine,

@@ -162,7 +162,7 @@ describe("a scheduler", () => {
     const stopped = world.otherEngine();
     world.keeper(stopped);
     await world.queue.upsertJobScheduler("ten", { every: "10s" });
-    // It has read what is due, and its next act leaves a minute late.
+    // It has read what is due, and its next command is sent a minute late.
     stopped.faultOf = ({ verb }) => {
       if (verb === "FIRE" && stopped.latencyMs === 0) stopped.latencyMs = MINUTE;
       return undefined;
@@ -346,7 +346,7 @@ describe("a scheduler", () => {
 });
 
 describe("a firing process", () => {
-  /** What may happen to one act of the one that fires first. */
+  /** The faults that can hit one command of the scheduler that fires first. */
   const ends = ["before", "after", "never"] as const;
 
   test.each(ends.flatMap((when) => (["DUE", "FIRE"] as const).map((verb) => [when, verb] as const)))(
@@ -355,7 +355,7 @@ describe("a firing process", () => {
       const world = new SchedulerWorld();
       const dying = world.otherEngine();
       world.keeper(dying);
-      // Whoever has died is not closed.
+      // A dead scheduler is not closed.
       world.keepers.length = 0;
       await world.queue.upsertJobScheduler("s", { every: "1m" });
       await world.advance(30 * SECOND);

@@ -1,4 +1,4 @@
-/** The stream of a program: appending with minted ids, bounds, and following. */
+/** EventStream: appending with generated IDs, limits, and tailing. */
 
 import { describe, expect, it } from "vitest";
 import { EventStreamCore, type EventStreamOptions } from "../../../../src/features/stream/event-stream.ts";

@@ -1,4 +1,4 @@
-/** The low-level verbs of streams: what is refused before anything is sent, and how records are read. */
+/** The low-level stream commands: validation before sending, and reading records. */
 
 import { describe, expect, it } from "vitest";
 import { READ_COUNT_MAX, Streams } from "../../../../src/features/stream/stream-commands.ts";

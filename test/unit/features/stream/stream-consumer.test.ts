@@ -9,7 +9,7 @@ import { KEY, StreamWorld } from "./stream-world.ts";
 
 const IDLE_MS = 30_000;
 
-/** A handler that notes what it is given as `n#attempts`, and fails as it is told. */
+/** A handler that records its input as `n#attempts`, and fails on request. */
 function noting(fails: (note: string) => boolean = () => false) {
   const notes: string[] = [];
   const handler: StreamHandler = ({ fields, attempts }) => {

@@ -17,7 +17,7 @@ export class StreamWorld {
   readonly #generateId = createIdGenerator({ node: 1, clock: () => this.ports.clock.now() });
   #seed = 1;
 
-  /** An engine of a host whose clock is set apart from the server's, by as much as `skew` says at the time. */
+  /** An engine whose client clock differs from the server's by the current value of `skew`. */
   skewedEngine(skew: { ms: number }): RemoteEngine {
     const { ports } = this.otherEngine();
     const { clock } = ports;

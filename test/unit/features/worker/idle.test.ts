@@ -1,5 +1,5 @@
 /**
- * What an idle worker sends: one act a beat, a turn and a sweep by turns. What the one finds, the other finds as fast.
+ * An idle worker sends one command per heartbeat, alternating turns and sweeps. Both find work equally fast.
  */
 
 import { describe, expect, test } from "vitest";
@@ -17,14 +17,14 @@ function setup() {
   const world = new WorkerWorld();
   const startedAt: number[] = [];
   const run = () => void startedAt.push(world.elapsedMs);
-  /** An id that an act of the wire may enqueue, since no job holds it. */
+  /** An unused ID that a raw command can enqueue. */
   const freeId = async (): Promise<string> => {
     const [id = ""] = await world.add({ dueInMs: 900_000 });
     await world.jobs.removeJob(QUEUE, id);
     await world.advance(10);
     return id;
   };
-  /** Lets time pass until the next act is an ask of this kind, to the millisecond. */
+  /** Advances time to the millisecond at which the next command is a poll of this kind. */
   const untilJustBefore = async (verb: "TURN" | "SWEEP"): Promise<void> => {
     const count = world.engine.sent(verb).length;
     while (world.engine.sent(verb).length === count) await world.advance(1);

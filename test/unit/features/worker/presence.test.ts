@@ -1,4 +1,4 @@
-/** A worker says that it asks, no more often than once a beat and without a call of its own. */
+/** A worker registers its presence at most once per heartbeat, without an extra call. */
 
 import { describe, expect, test } from "vitest";
 import { explainJob } from "../../../../src/features/admin/explain.ts";
@@ -13,7 +13,7 @@ function setup() {
     world,
     workers: () => readWorkers(source),
     explain: (id: string) => explainJob(source, id),
-    /** TURNs so far that told who asks, by the concurrency that they told. */
+    /** The concurrency reported by each TURN that carried presence. */
     told: () => world.engine.sent("TURN").flatMap(({ args }) => (args[3] === "w" ? [Number(args[6])] : [])),
   };
 }

@@ -1,6 +1,6 @@
 /**
- * The embedded engine as if it stood on another machine: every act and command takes a while, and a test can cut the
- * way to it, lose replies, refuse acts and lose the blocking connection. All on virtual time.
+ * Makes the embedded engine behave like a remote one, on virtual time. Commands have latency, and a test can cut the
+ * network, drop replies, reject commands and break the blocking connection.
  */
 
 import type {
@@ -18,14 +18,14 @@ import { EchoMQError } from "../../../../src/protocol/errors.ts";
 import type { Verb } from "../../../../src/protocol/verbs.generated.ts";
 import { EmbeddedEngine } from "../../../../src/storage/embedded/embedded-engine.ts";
 
-/** One act as it was sent. */
+/** One command as it was sent. */
 export interface SentAct {
   readonly verb: Verb;
   readonly args: readonly string[];
   readonly at: number;
 }
 
-/** What happens to an act: `before` it is lost on the way, `after` its reply is, `never` no answer ever comes. */
+/** A command's fault: `before` loses the request, `after` loses the reply, and `never` leaves it without a reply. */
 export type Fault = { readonly error: EchoMQError; readonly when: "before" | "after" } | "never";
 
 export class RemoteEngine implements Engine {
@@ -37,12 +37,12 @@ export class RemoteEngine implements Engine {
   readonly wireVersion: string;
   state: EngineState = "ready";
   whyDown: unknown;
-  /** One way takes so long, in ms; 0 answers within the step. */
+  /** The one-way latency in ms. With 0, the reply comes in the same step. */
   latencyMs = 0;
   readonly acts: SentAct[] = [];
   /** Plain commands as they were sent. */
   readonly commands: (readonly string[])[] = [];
-  /** Asked before each act; answers what goes wrong with it. */
+  /** Called before each command. Returns its fault. */
   faultOf: (act: SentAct) => Fault | undefined = () => undefined;
   /** Engine state that `ready` waits for; rejects when it is an error. */
   readyFault: EchoMQError | undefined;
@@ -62,7 +62,7 @@ export class RemoteEngine implements Engine {
     this.wireVersion = store.wireVersion;
   }
 
-  /** Acts of one verb. */
+  /** The calls of one command. */
   sent(verb: Verb): SentAct[] {
     return this.acts.filter((act) => act.verb === verb);
   }
@@ -72,7 +72,7 @@ export class RemoteEngine implements Engine {
     for (const listener of this.#listeners) listener(state);
   }
 
-  /** The server is away: acts fail as a lost connection makes them. */
+  /** Makes the server unreachable, so that commands fail as on a lost connection. */
   goDown(): void {
     this.setState("down");
     for (const listener of this.#wakeListeners) listener.onLost();
@@ -83,7 +83,7 @@ export class RemoteEngine implements Engine {
     this.setState("ready");
   }
 
-  /** The server will never serve this process again: who waits for it is told. */
+  /** Fails the engine permanently, and rejects the callers that wait for it. */
   refuse(error: EchoMQError): void {
     this.readyFault = error;
     for (const reject of this.#readyRejections.splice(0)) reject(error);
@@ -127,7 +127,7 @@ export class RemoteEngine implements Engine {
     this.#wakeListeners.add(listener);
     const handle: WakeHandle = this.store.listenForWake(key, {
       onToken: () => {
-        // Whoever waits learns nothing, and waits on.
+        // Waiters are not notified and keep waiting.
         if (this.losesTokens) handle.arm();
         else listener.onToken();
       },

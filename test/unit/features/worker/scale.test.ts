@@ -1,6 +1,6 @@
 /**
- * What grows with the number of queues and of workers, counted on virtual time: timers, acts a beat, and who wakes.
- * docs/internals/scale.md is made of these counts.
+ * How timers, commands per heartbeat and wake-ups grow with the number of queues and workers, on virtual time.
+ * docs/internals/scale.md reports these counts.
  */
 
 import { describe, expect, test } from "vitest";
@@ -10,7 +10,7 @@ import { WorkerWorld } from "./worker-world.ts";
 const HEARTBEAT_MS = 1000;
 const THOUSAND = 1000;
 
-/** The most acts that leave within one window of so many ms. */
+/** Returns the most commands sent within any window of the given length in ms. */
 function busiestWindow(acts: readonly { readonly at: number }[], windowMs: number): number {
   const counts = new Map<number, number>();
   for (const { at } of acts) {
@@ -29,14 +29,15 @@ describe("a thousand queues in one process", () => {
       world.workers.push(new WorkerCore(`queue-${at}`, () => {}, lease));
     }
     await world.advance(5 * HEARTBEAT_MS);
-    // The beat, the renewal of leases, the sweep. Delivery and schedulers set none while there is nothing of theirs.
+    // The heartbeat, lease renewal and the sweep. Relays and schedulers set no timer while they have no work.
     expect(world.ports.clock.timerCount - timersBefore).toBeLessThanOrEqual(3 * THOUSAND);
     const before = world.engine.acts.length;
     const heartbeats = 10;
     await world.advance(heartbeats * HEARTBEAT_MS);
     const acts = world.engine.acts.slice(before);
     expect(acts.length).toBeLessThanOrEqual(heartbeats * THOUSAND);
-    // All were started in one step; in step they would send a thousand acts at once, evenly spread ten in 10 ms.
+    // All started in the same tick. In lockstep they would send a thousand commands at once; evenly spread, ten in 10
+    // ms.
     expect(busiestWindow(acts, 10)).toBeLessThanOrEqual(30);
     await world.closeAll();
     expect(world.ports.clock.timerCount).toBe(timersBefore);
@@ -60,7 +61,7 @@ describe("a thousand idle workers of one queue", () => {
       expect(await actsOf(1)).toBe(2);
       expect(runs).toBe(at);
     }
-    // Whoever takes a token takes one job, and its turn pushes the next token: a chain, and no crowd.
+    // The worker that gets a token claims one job and pushes the next token, so workers wake one by one.
     expect(await actsOf(100)).toBeLessThanOrEqual(200);
     expect(runs).toBe(120);
     await world.closeAll();

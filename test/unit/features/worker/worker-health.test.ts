@@ -1,4 +1,4 @@
-/** How a worker says that it does not work: the words, and when a restart is all that is left. */
+/** How a worker reports that it is unhealthy: the messages, and when only a restart can help. */
 
 import { describe, expect, it, test } from "vitest";
 import { type HealthInput, judgeHealth } from "../../../../src/features/worker/worker-health.ts";

@@ -44,7 +44,7 @@ export class WorkerWorld extends VirtualWorld {
     return worker;
   }
 
-  /** Adds jobs in one act; answers their ids. */
+  /** Adds jobs in one command and returns their IDs. */
   async add(...jobs: readonly Added[]): Promise<string[]> {
     const rows = (jobs.length === 0 ? [{}] : jobs).map((job) => ({
       id: this.#generateId("JOB"),

@@ -229,7 +229,7 @@ describe("a worker", () => {
     await world.add({ dueInMs: 650 });
     await world.advance(50);
     world.workerOn(world.otherEngine(), () => void startedAt.push(world.elapsedMs));
-    // Its own first turns are over, and its next beat comes too late.
+    // Its first turns are over, and its next heartbeat comes too late.
     await world.advance(550);
     expect(startedAt).toEqual([]);
     const closed = keeper.close();
@@ -350,7 +350,7 @@ describe("batching", () => {
       settled += count;
     }
     expect(settled).toBe(1000);
-    // Far fewer acts than jobs.
+    // Far fewer commands than jobs.
     expect(world.engine.sent("TURN").length).toBeLessThan(120);
     await world.closeAll();
   });
@@ -863,7 +863,7 @@ describe("leases", () => {
       },
       { lease: 1000 },
     );
-    // It has room, and would take the job as soon as its lease lapsed.
+    // It has a free slot, and would claim the job as soon as its lease expired.
     const waiting = world.workerOn(world.otherEngine(), () => void runs++, { concurrency: 5 });
     await world.advance(10);
     await waiting.pause();

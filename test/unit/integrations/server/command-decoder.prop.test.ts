@@ -1,4 +1,4 @@
-/** The decoder of commands: cut anywhere it reads the same, and whatever is sent to it is read or refused. */
+/** The command decoder gives the same result however its input is split, and parses or rejects any input. */
 
 import { array, assert, constantFrom, integer, oneof, property, string, uint8Array } from "fast-check";
 import { describe, expect, it } from "vitest";
@@ -7,7 +7,7 @@ import { commandFrame } from "../../../server/wire-frame.ts";
 
 const LIMITS = { bulkBytesMax: 1024, commandBytesMax: 4096 };
 
-/** Everything that the decoder says to input in these pieces: commands, and the fault that ends them. */
+/** Returns the decoder's output for these chunks: the commands, and any error that ends them. */
 function read(pieces: readonly Buffer[], isTrusted = true): (string[] | string)[] {
   const decoder = new CommandDecoder(LIMITS);
   decoder.isTrusted = isTrusted;

@@ -1,6 +1,6 @@
 /**
- * Whatever acts do in whatever order, the invariants hold after each: lanes, priorities, lapses and stale tokens
- * included. This tests the acts as much as the check.
+ * The invariants hold after any sequence of transitions, including lanes, priorities, expired leases and stale tokens.
+ * This tests both the transitions and the check.
  */
 
 import fc from "fast-check";

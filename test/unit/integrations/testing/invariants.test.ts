@@ -1,5 +1,5 @@
 /**
- * The invariant check: a queue that only acts have touched is clean, and each rule sees the damage that it is for.
+ * The invariant check passes for a queue changed only by transitions, and each rule detects its kind of damage.
  */
 
 import { describe, expect, it } from "vitest";
@@ -19,7 +19,7 @@ function setup() {
     ports,
     engine,
     run,
-    /** A job as an act would write it. */
+    /** A job as a transition would write it. */
     job: async (fields: Record<string, string> = {}) => {
       const id = generateId("JOB");
       const row = { state: "pending", attempts: "0", payload: "p", ...fields };

@@ -450,7 +450,7 @@ describe("faults", () => {
     const second = await mail.add("digest", { day: 2 });
     await world.waitForState(job, "completed");
     await world.waitForState(second, "completed");
-    // The store has it; the worker hears of it when it asks again.
+    // The store has the job, and the worker finds it at its next poll.
     await world.clock.advance("10s");
     expect(await world.drain()).toEqual({ completed: 2, failed: [] });
     expect(runs).toBe(2);

@@ -1,4 +1,4 @@
-/** When a world rests: what never comes to rest is an error, and no test that hangs. */
+/** Waiting for a world to become idle. One that never does throws instead of hanging the test. */
 
 import { expect, it } from "vitest";
 import type { JobBook } from "../../../../src/integrations/testing/job-book.ts";

@@ -6,7 +6,7 @@ import { WIRE_VERSION } from "../../../../src/protocol/wire-version.ts";
 import { DeferredEngine } from "../../../../src/runtime/connection/deferred-engine.ts";
 import { errorOf, ScriptedEngine } from "../../features/queue/scripted-engine.ts";
 
-/** An engine that also listens, and remembers what its wake handles were told. */
+/** An engine that also supports listeners, and records the calls on its wake handles. */
 class ListeningEngine extends ScriptedEngine {
   readonly told: string[] = [];
   readonly stateListeners = new Set<(state: EngineState) => void>();

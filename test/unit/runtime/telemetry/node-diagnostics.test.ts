@@ -1,4 +1,4 @@
-/** What monitoring hears of a program's own queues and workers by `node:diagnostics_channel`. */
+/** What a program's queues and workers publish on `node:diagnostics_channel`. */
 
 import { subscribe, unsubscribe } from "node:diagnostics_channel";
 import { expect, it, onTestFinished } from "vitest";

@@ -98,7 +98,7 @@ it("puts the add and the handler into one trace, through the job", async () => {
     "echomq.job.attempt": 1,
     "echomq.run.outcome": "returned",
   });
-  // What the handler traces lies inside its own span.
+  // The handler's spans are children of the job's span.
   expect(query?.parentSpanContext?.spanId).toBe(run?.spanContext().spanId);
 });
 
@@ -149,7 +149,7 @@ it("has one span for a flow, which is the parent of every run, and those of adde
   onTestFinished(() => flows.close());
   const child = { name: "part", queueName: "flow-parts" };
   const { job } = await flows.add({ name: "whole", queueName: "flow-wholes", children: [child, child] });
-  // One act stores this one.
+  // One command stores this one.
   await flows.add({ name: "part", queueName: "flow-parts", children: [child] });
   const parts = new Worker("flow-parts", () => {}, { connection, telemetry });
   const wholes = new Worker(
@@ -272,7 +272,7 @@ it("rejects an add as it does without tracing, and records the error on the span
   const { spans } = sdk();
   const { queue } = setup("rejected", openTelemetry());
   await expect(queue.add("a", 1n)).rejects.toThrow(expect.objectContaining({ code: "invalid_payload" }));
-  // A check refused it, so nothing was sent.
+  // Validation rejected it, so nothing was sent.
   expect(spans()).toEqual([]);
   const slow = new Queue("rejected", {
     connection: "memory:rejected",

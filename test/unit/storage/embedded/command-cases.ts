@@ -62,7 +62,7 @@ const anyKey = fc.constantFrom(
 
 type Part = fc.Arbitrary<string | readonly string[]>;
 
-/** A command of these parts; a part may stand for several arguments. */
+/** Builds a command from parts. A part may expand to several arguments. */
 function command(name: string, ...parts: readonly Part[]): fc.Arbitrary<string[]> {
   return fc.tuple(...parts).map((args) => [name, ...args.flat()]);
 }

@@ -20,7 +20,7 @@ function setup(options: { wireVersion?: string; transitions?: Partial<Record<Ver
   return { engine, ports, clock: ports.clock, keys, enqueue };
 }
 
-/** The code and text of the refusal that a promise ends with. */
+/** Returns the code and text of a promise's rejection. */
 async function rejection(promise: Promise<unknown>): Promise<readonly [code: string, text: string]> {
   try {
     await promise;

@@ -1,4 +1,4 @@
-/** A process on the embedded engine hears its timers, requests and signals while acts come without a pause. */
+/** Timers, requests and signals are still handled while the embedded engine runs commands continuously. */
 
 import { describe, expect, it } from "vitest";
 import type { Ports } from "../../../../src/core/engine/ports.ts";
@@ -9,7 +9,7 @@ import { nodePorts } from "../../../../src/runtime/platform/node-ports.ts";
 import { EmbeddedEngine } from "../../../../src/storage/embedded/embedded-engine.ts";
 import { POLL_MS, YIELD_AFTER_MS, YIELD_AFTER_REPLIES } from "../../../../src/storage/embedded/event-loop-yield.ts";
 
-/** An engine whose time passes and whose event loop turns when the test says so. */
+/** An engine whose clock and event loop the test advances. */
 function setup() {
   const turns: (() => void)[] = [];
   const time = { now: 1000 };
@@ -78,7 +78,7 @@ describe("replies of the embedded engine", () => {
     expect(answers).toEqual(["first ok", "second ok"]);
     time.now += 1;
     ask("third");
-    // Time may stand still or step back: whoever comes after one that waits does so as well.
+    // Even if the clock stops or goes back, a call behind a waiting call also waits.
     time.now -= YIELD_AFTER_MS;
     ask("bad");
     ask("fifth");

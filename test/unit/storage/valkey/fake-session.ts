@@ -1,5 +1,5 @@
 /**
- * A session without a socket: what is sent lies in a list until the test answers it.
+ * A session without a socket. Sent calls wait in a list until the test replies.
  */
 
 import type { Call } from "../../../../src/storage/valkey/call/call.ts";
@@ -7,7 +7,7 @@ import type { Session } from "../../../../src/storage/valkey/client-types.ts";
 
 export class FakeSession implements Session {
   readonly loginRejection = undefined;
-  /** Calls without an answer, oldest first, as text. */
+  /** The calls without a reply, oldest first, as text. */
   readonly sent: Call[] = [];
   readonly ends: string[] = [];
   /** Whether it takes calls. */
@@ -27,22 +27,22 @@ export class FakeSession implements Session {
     this.ends.push(why);
   }
 
-  /** What lies there, each as its parts joined by spaces. */
+  /** The waiting calls, each with its parts joined by spaces. */
   get texts(): string[] {
     return this.sent.map((call) => [call.name.toUpperCase(), ...call.keys, ...call.args].join(" "));
   }
 
-  /** Answers the oldest call. */
+  /** Replies to the oldest call. */
   answer(raw: unknown): void {
     this.sent.shift()?.resolve(raw);
   }
 
-  /** Refuses the oldest call. */
+  /** Rejects the oldest call. */
   refuse(text: string): void {
     this.sent.shift()?.reject(Object.assign(new Error(text), { name: "ReplyError" }));
   }
 
-  /** Dies: everything without an answer is given up. */
+  /** Ends the session, and fails every call without a reply. */
   die(): void {
     this.isOpen = false;
     for (const call of this.sent.splice(0)) call.reject(new Error("Connection is closed."));

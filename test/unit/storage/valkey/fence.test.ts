@@ -6,7 +6,7 @@ import { isFinalRejection, passFence, type RunCommand } from "../../../../src/st
 
 const OWN = { wireVersion: "echomq:4.0.0", isReadonly: false };
 
-/** Answers one question after the other from a list; texts of refusals begin with `-`. */
+/** Replies to each command from a list. Error texts begin with `-`. */
 function setup(replies: readonly Reply[]) {
   const asked: string[] = [];
   const left = [...replies];

@@ -11,7 +11,7 @@ describe("the subscriber", () => {
     const heard: string[] = [];
     const subscription = subscriber.subscribe("news", (payload) => void heard.push(payload));
     expect(session.texts).toEqual(["SUBSCRIBE news"]);
-    // One read of the socket may bring both, before anybody who waits for the answer runs.
+    // One socket read may deliver both before the code that awaits the reply runs.
     session.answer(["subscribe", "news", 1]);
     subscriber.onMessage("news", "first");
     await subscription;
@@ -31,7 +31,7 @@ describe("the subscriber", () => {
     subscriber.onUp(second);
     second.refuse("NOPERM No permissions to access a channel");
     await new Promise((resolve) => setImmediate(resolve));
-    // Two who come at once ask once.
+    // Two concurrent subscribers send one command.
     const late = [1, 2].map((number) => subscriber.subscribe("news", (text) => void heard.push(`${number} ${text}`)));
     expect(second.texts).toEqual(["SUBSCRIBE news"]);
     second.answer(["subscribe", "news", 1]);

@@ -1,6 +1,5 @@
 /**
- * Queues that hold something of everything that the wire knows, for tests that move them, and what is to be the same
- * afterwards.
+ * Queues that use every part of the protocol, for transfer tests, and the state that must survive a transfer.
  */
 
 import type { Engine } from "../../../../../src/core/engine/engine.ts";
@@ -80,7 +79,7 @@ async function furnishFlows(engine: Engine, [name, partner]: readonly [string, s
   });
   const files: AnyQueue = new QueueCore(partner, borrowed(engine));
   const claimed = await files.jobs.claim(partner, LEASE_MS);
-  // Its signal waits in the outbox, since nobody delivers it.
+  // Its signal stays in the outbox, because no relay runs.
   if (claimed !== undefined) await files.jobs.complete(partner, claimed.id, claimed.attempts, BINARY);
   await files.close();
   await flows.close();

@@ -1,4 +1,4 @@
-/** What a pattern may be, and that a refusal names the field, the place and the value. */
+/** Valid cron patterns, and errors that name the field, position and value. */
 
 import { Cron } from "croner";
 import { describe, expect, it } from "vitest";
@@ -107,7 +107,7 @@ describe("a pattern", () => {
       try {
         pattern = new CronPattern(text);
       } catch (error) {
-        // Each refusal is of the check, which names the field; none is left to croner's own words.
+        // Every error comes from our validation, which names the field, and none from croner.
         expect((error as EchoMQError).details).toHaveProperty("field");
         continue;
       }

@@ -48,7 +48,7 @@ function noting() {
   return { batches, handler, sizes: () => batches.map(({ length }) => length) };
 }
 
-/** A handler whose batches end when they are told to. */
+/** A handler whose batches finish on request. */
 function holding() {
   const running: { ids: string[]; end: () => void }[] = [];
   const handler: BatchHandler = (jobs) =>
@@ -82,7 +82,7 @@ describe("a batch starts", () => {
     await world.end();
   });
 
-  // Node.js timers can fire a millisecond before Date.now() says that they are due.
+  // Node.js timers can fire a millisecond early according to Date.now().
   it.each([1, 60_000])("at the timeout, even if the wall clock is %i ms behind the timer", async (behindMs) => {
     const world = new BatchWorld();
     const { sizes, handler } = noting();
@@ -404,7 +404,7 @@ it("an undefined member of a verdict is absent", async () => {
   await world.end();
 });
 
-/** Keys and arguments of an act that gives a job another priority. */
+/** The keys and arguments of a command that changes a job's priority. */
 function priority(id: string, value: number): [string[], string[]] {
   const args = [id, String(value)];
   return [callKeys("PRIORITY", args, { base: `emq:{${QUEUE}}:` }), args];

@@ -1,4 +1,4 @@
-/** A worker that rests beside a producer of its queue asks behind its adds: what that saves, and what it may cost. */
+/** An idle worker claims right after an add by a producer in its process: what that saves, and what it may cost. */
 
 import { describe, expect, test } from "vitest";
 import { QueueCore } from "../../../../../src/features/queue/queue.ts";
@@ -32,7 +32,7 @@ async function setup(handlerMs = 0) {
   return { world, queue, worker, run, startedAt, turns: turnsOf(world.engine), turnsOf };
 }
 
-/** Lets so much time pass that everything of an add is over, and no beat comes. */
+/** Advances time until an add is fully processed, but not to the next heartbeat. */
 const QUIET_MS = 450;
 
 describe("an idle worker in a producer's process", () => {

@@ -107,7 +107,7 @@ describe("a worker with a handler for each name", () => {
     expect(told).toEqual(["b", "c"]);
     const lines = world.ports.logger.messages("warn").filter((line) => line.includes("no handler for jobs named"));
     expect(lines).toHaveLength(2);
-    // Two minutes of waits that double up to 30 s: eight times for each, and not once a beat.
+    // Two minutes of delays that double up to 30 s: eight tries each, rather than one per heartbeat.
     const row = (await world.jobs.getIds("mail", "scheduled", { start: 0, end: 9, ascending: true })).length;
     expect(row).toBe(3);
     expect(world.engine.sent("TURN").filter(({ args }) => args.includes("d")).length).toBeLessThanOrEqual(24);

@@ -27,7 +27,7 @@ async function setup(handler: Handler, options: WorkerOptions = {}, added: Added
   return { world, worker, id, failures, results, row };
 }
 
-/** Throws anything, where only an expression may stand. */
+/** Throws any value from within an expression. */
 function raise(thrown: unknown): never {
   throw thrown as Error;
 }
@@ -151,7 +151,7 @@ describe("an error thrown by a handler", () => {
     await world.advance(10_000);
     expect(attempts).toEqual([1, 2, 3]);
     expect(failures.map(({ outcome }) => outcome)).toEqual(["scheduled", "scheduled", "dead"]);
-    // One second between two runs, unless told otherwise.
+    // One second between runs by default.
     expect(failures.map(({ at }) => at)).toEqual([0, 1000, 2000]);
     expect((await row())?.get("last_error")?.split("\n")[0]).toBe("Error: run 3");
     expect(await world.counts()).toMatchObject({ dead: 1, completed: 0 });

@@ -12,7 +12,7 @@ function setup() {
   const world = new WorkerWorld();
   const queue = new QueueCore(QUEUE, { engine: world.engine.store, release: async () => {} });
 
-  /** A process that claims what waits and dies with it; its leases lapse. */
+  /** A process that claims the waiting jobs and dies, so that its leases expire. */
   const crash = async (concurrency = 1) => {
     const engine = world.otherEngine();
     const doomed = world.workerOn(engine, () => new Promise(() => {}), { lease: 500, concurrency });
@@ -22,7 +22,7 @@ function setup() {
     await doomed.close({ timeout: 0 });
   };
 
-  /** A process that takes lapsed leases back and runs nothing. */
+  /** A process that recovers expired leases and runs no jobs. */
   const sweep = async (options: WorkerOptions = {}) => {
     const { logger } = world.ports;
     const worker = world.workerOn(world.otherEngine(), () => {}, { logger, ...options });

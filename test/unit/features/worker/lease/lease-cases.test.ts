@@ -1,4 +1,4 @@
-/** Lapsed leases by the number: on virtual time each case takes exactly as long as it may. */
+/** Lease expiry cases with exact timings, on virtual time. */
 
 import { describe, expect, test } from "vitest";
 import type { Engine } from "../../../../../src/core/engine/engine.ts";
@@ -100,7 +100,7 @@ describe("a process that dies with jobs in flight", () => {
     const owner = (await world.jobs.getRow(QUEUE, id))?.get("owner");
     const tokens: number[] = [];
     const successor = world.worker((job) => void tokens.push(job.token));
-    // The same host and process; the boot and a chance part tell them apart.
+    // The host and PID match. The boot ID and a random part distinguish them.
     expect(successor.id).not.toBe(owner);
     world.engine.faultOf = () => undefined;
     await world.advance(1000);

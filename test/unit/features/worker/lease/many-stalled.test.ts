@@ -43,7 +43,7 @@ describe("twenty thousand leases that expired at once", () => {
     const worker = new WorkerCore("q", (job) => void runs.set(job.data, (runs.get(job.data) ?? 0) + 1), lease, {
       concurrency: 100,
     });
-    // A thousand a beat, so twenty beats and a few more.
+    // A thousand per heartbeat, so a little over twenty heartbeats.
     for (let beat = 0; beat < 60 && runs.size < COUNT; beat++) await ports.clock.advance(1000);
     await worker.close();
     expect(runs.size).toBe(COUNT);

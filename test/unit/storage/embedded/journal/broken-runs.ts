@@ -24,7 +24,7 @@ export interface RunPlan {
   readonly cutsMax: number;
   /** Where the cuts are drawn at random; else all are gone through, up to `cutsMax`. */
   readonly random?: () => number;
-  /** The disk says of every sync that it is done, and does nothing. */
+  /** The disk reports every sync as successful but does nothing. */
   readonly lies?: boolean;
 }
 
@@ -46,8 +46,8 @@ export interface RunReport {
 }
 
 /**
- * Opens the store of a disk. A lock whose text a power cut has torn names nobody, so it is watched for a while before
- * it counts as given up: the clock is moved on then.
+ * Opens a disk's store. A lock torn by a power cut names no owner and counts as abandoned only after a while, so this
+ * advances the clock.
  */
 export async function openOn(
   disk: TornDisk,
@@ -67,9 +67,9 @@ export async function openOn(
 }
 
 /**
- * Follows the course once and breaks off before each operation of the disk: by a kill, and by power cuts. Each outcome
- * is opened, and must hold what the course held after one of its calls: after all that were answered, or with a power
- * cut and not `always`, any of them. It must be sound, and go on.
+ * Runs the workload once, simulating a kill and power cuts before each disk operation. Each resulting store must open,
+ * be consistent and keep working. It must hold the state after the last acknowledged call or a later one. After a power
+ * cut without `always`, the state after any call is allowed.
  */
 export async function breakEverywhere(plan: RunPlan): Promise<RunReport> {
   const history = await historyOf(plan.course);
@@ -147,16 +147,15 @@ async function judge(
   await engine.close();
 }
 
-/** A disk that refuses some operations. */
+/** A disk on which some operations fail. */
 export interface FaultyPlan extends Pick<RunPlan, "course" | "fsync" | "compactBytesMin"> {
   /** What becomes of an operation, by its number from the opening on. */
   readonly fault: (operation: number, what: DiskOperation, bytes: number) => DiskFault;
 }
 
 /**
- * Follows the course on a disk that refuses some operations. What the calls that were not refused lead to is what the
- * store must hold: in memory, after a kill, and once it was closed, after a power cut as well. Answers how many
- * operations there were, and how many calls were refused.
+ * Runs the workload on a disk on which some operations fail. The store must hold the result of the accepted calls: in
+ * memory, after a kill, and after a power cut once it is closed. Returns the numbers of operations and rejected calls.
  */
 export async function followWithFaults(plan: FaultyPlan): Promise<{ operations: number; refused: number }> {
   const disk = new TornDisk();
@@ -167,7 +166,7 @@ export async function followWithFaults(plan: FaultyPlan): Promise<{ operations: 
   const refused = new Set<number>();
   await follow(engine, ports, plan.course, (call, error) => {
     if (error === undefined) return;
-    // Any other refusal would say that something else broke.
+    // Any other error would mean that something else broke.
     if (!isEchoMQError(error, "not_stored")) throw error;
     refused.add(call);
   });

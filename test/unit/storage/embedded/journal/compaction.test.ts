@@ -220,7 +220,9 @@ async function closed(engine: EmbeddedEngine, files: MemoryFiles): Promise<Memor
 }
 
 describe("a crash at any file operation", () => {
-  /** Runs a load that compacts several times; answers what was acknowledged. Everything fails from an operation on. */
+  /**
+   * Runs a load that compacts several times, and fails every operation from a given one. Returns what was acknowledged.
+   */
   async function playUntil(operations: number, fsync: "always" | "everysec") {
     const files = new MemoryFiles();
     const acknowledged: string[] = [];

@@ -1,4 +1,4 @@
-/** Every place at which a disk may refuse, tried out over one course. */
+/** Injects a disk error at every operation of one workload. */
 
 import { expect } from "vitest";
 import type { FsyncMode } from "../../../../../src/storage/embedded/journal/journal-start.ts";
@@ -9,16 +9,16 @@ import { COURSE } from "./workload.ts";
 /** Bytes of journals with which a snapshot is written: all the time. */
 const OFTEN = 600;
 
-/** What refuses an operation, the `nth` of a row of them from 0 on. */
+/** Returns the fault for the `nth` consecutive failing operation, counted from 0. */
 export type Rejection = (what: DiskOperation, bytes: number, nth: number) => DiskFault;
 
-/** By what it stands for: a full device, half-way through a write, and an error of the device. */
+/** The faults by name: a full device, a partial write and an I/O error. */
 export const REFUSALS: readonly (readonly [string, Rejection])[] = [
   ["a full device", (what, bytes, nth) => (what === "write" && nth === 0 ? Math.ceil(bytes / 2) : diskError("ENOSPC"))],
   ["an error of the device", () => diskError("EIO")],
 ];
 
-/** Follows the course again and again, with `length` refused operations in a row that begin at every `step`th. */
+/** Repeats the workload with `length` consecutive failing operations, starting at every `step`th. */
 export async function sweepFaults(
   fsync: FsyncMode,
   refuse: Rejection,

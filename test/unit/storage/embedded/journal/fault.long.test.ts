@@ -1,6 +1,6 @@
 /**
- * A disk refuses an operation, any one of them and some in a row: the calls that it could not take are refused with a
- * code and leave nothing, all others are there, and memory and disk never part.
+ * Any disk operation fails, alone or with those that follow. The affected calls are rejected with a code and have no
+ * effect, all others are stored, and memory and disk stay consistent.
  */
 
 import { describe, it } from "vitest";

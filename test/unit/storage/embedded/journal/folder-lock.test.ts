@@ -57,7 +57,7 @@ describe("the lock of a folder", () => {
     await inTime(ports, refused);
     expect((await refused).code).toBe("folder_in_use");
     expect(first.isHeld()).toBe(true);
-    // The other process stands still: its clock does not go on.
+    // The other process is frozen, so its clock does not advance.
     const frozen = new MemoryFiles();
     await take(frozen, { pid: 42, space: "elsewhere" }, createTestPorts());
     const second = await inTime(ports, take(frozen, { pid: 43 }, ports));

@@ -1,9 +1,8 @@
 /**
- * A disk in memory, for stores under test: what the system has and what the device has are two things, and every
- * operation can be refused.
+ * An in-memory disk that separates the page cache from the device, and on which any operation can fail.
  *
- * A file's bytes are on the device after a sync of the file, its name after a sync of its folder. A power cut leaves
- * what the device has; the end of a process leaves everything.
+ * A file's bytes reach the device when it is synced, and its name when its folder is synced. A power cut keeps only
+ * what the device has. A process exit keeps everything.
  */
 
 import { crc32 } from "node:zlib";
@@ -26,12 +25,12 @@ export type FileOperation =
   | "syncFolder"
   | "text";
 
-/** What the system says when an operation fails. */
+/** The system error of a failed operation. */
 export function systemError(code: string): Error {
   return Object.assign(new Error(`${code}: the disk said so`), { code });
 }
 
-/** Decides about an operation before it is done: an error refuses it, a number lets that many bytes be written. */
+/** Runs before an operation. An error fails it, and a number limits the bytes written. */
 export type FaultPlan = (operation: FileOperation, path: string, bytes: number) => Error | number | undefined;
 
 let processes = 0;
@@ -41,7 +40,7 @@ export class MemoryFiles {
   readonly #names: Map<string, Content>;
   /** Operations that changed something so far. */
   operations = 0;
-  /** Asked before every operation that changes something. */
+  /** Called before every modifying operation. */
   plan: FaultPlan = () => undefined;
   /** What a sync that is waited for in the background takes. */
   device: () => Promise<void> = () => Promise.resolve();
@@ -87,7 +86,7 @@ export class MemoryFiles {
     this.#names.set(path, this.#files.get(path) as Content);
   }
 
-  /** How long the machine has run, of which a file that is written over tells. */
+  /** The machine's uptime, which an overwritten file records. */
   uptimeMs = 1000;
 
   /** The layer as one process sees it. */

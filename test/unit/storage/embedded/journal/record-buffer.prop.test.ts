@@ -143,7 +143,7 @@ describe("records in many buffers", () => {
   });
 });
 
-/** The file that is given up afterwards, for which nobody asks. */
+/** The file that is discarded afterwards and never read. */
 function writeNothing(_bytes: Uint8Array, { from, to }: { readonly from: number; readonly to: number }): number {
   return to - from;
 }

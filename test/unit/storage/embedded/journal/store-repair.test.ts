@@ -56,7 +56,7 @@ describe("a damaged store", () => {
     bytes[HEADER_BYTES] = (bytes[HEADER_BYTES] as number) ^ 1;
     const whole = Buffer.from(bytes);
     const { break: found, keys } = await checkStore(store);
-    // All but the record that was damaged as well: the seal, the mark of the wire and two keys.
+    // Everything except the other damaged record: the seal, the protocol version and two keys.
     expect([keys, found]).toMatchObject([0, { file: JOURNAL, offset: HEADER_BYTES, lostRecords: 4, isDamage: true }]);
     expect(await repairStore(store)).toEqual([`${JOURNAL}-${HEADER_BYTES}.cut`]);
     expect(disk.bytes(`${JOURNAL}-${HEADER_BYTES}.cut`).equals(whole.subarray(HEADER_BYTES))).toBe(true);

@@ -1,15 +1,15 @@
 /**
- * The worst disk that still keeps its word: until a sync has ended, a power cut may leave any block of what was
- * written and not another, half of a block, any size between, and any of the names that were made, changed and removed.
+ * The worst disk that still honours syncs. Before a sync ends, a power cut may keep any subset of the written blocks,
+ * half a block, any intermediate file size, and any subset of the created, renamed and removed names.
  *
- * It can also break its word, as real ones do: a sync that fails and forgets what it could not write, or one that says
- * that all is well and did nothing. And it runs full, stops in the middle of a write, and refuses any operation.
+ * Like real disks, it can also misbehave: a sync can fail and discard its data, or report success without writing. It
+ * can also fill up, write partially and fail any operation.
  */
 
 import { crc32 } from "node:zlib";
 import type { FileLayer, OpenFile } from "../../../../../src/storage/embedded/journal/file-layer.ts";
 
-/** Bytes that a device writes together: small, so that short records lie in several. */
+/** The size of an atomic write. It is small, so that short records span several blocks. */
 export const BLOCK_BYTES = 64;
 
 /** Takes one of `count` ways, numbered from 0. */
@@ -17,10 +17,10 @@ export type Choose = (count: number) => number;
 
 export type DiskOperation = "create" | "write" | "truncate" | "sync" | "rename" | "remove" | "syncFolder" | "text";
 
-/** What becomes of an operation: nothing special, an error, some bytes of a write, or a sync that lies. */
+/** An operation's fate: success, an error, a partial write, or a sync that falsely reports success. */
 export type DiskFault = undefined | Error | number | "lie";
 
-/** Asked before every operation that changes something. */
+/** Called before every modifying operation. */
 export type DiskPlan = (operation: DiskOperation, path: string, bytes: number) => DiskFault;
 
 export function diskError(code: string): Error {
@@ -47,7 +47,7 @@ export class TornDisk {
   readonly #shown: Map<string, DiskFile>;
   readonly #device: Map<string, DiskFile>;
   #changes: NameChange[] = [];
-  /** Operations that were asked for so far. */
+  /** The number of operations so far. */
   operations = 0;
   plan: DiskPlan = () => undefined;
 
@@ -108,7 +108,7 @@ export class TornDisk {
       putText: (bytes, at, text) => void (bytes as Buffer).write(text, at, "latin1"),
       textAt: (bytes, from, to) => (bytes as Buffer).toString("latin1", from, to),
       process: { host: "here", pid: 1, space: "one", startedAt: "1" },
-      // Whoever held a lock on this disk was ended.
+      // Any process that held a lock on this disk is dead.
       isRunning: () => false,
       uptimeMs: () => 1000,
       isOfEarlierStart: () => false,
@@ -178,7 +178,7 @@ export class TornDisk {
     try {
       if (this.#send("sync", path) === "lie") return;
     } catch (error) {
-      // The system takes what it could not write for written; whether the device has it nobody knows.
+      // The system marks the unwritten data as clean. It may or may not be on the device.
       file.device = survivorOf(file, (count) => this.operations % count);
       file.dirty.clear();
       file.sizes = [];
@@ -224,7 +224,7 @@ function resize(file: DiskFile, size: number): void {
   file.sizes.push(size);
 }
 
-/** A block in full length: what lies behind the end of the file is zero. */
+/** A full block, padded with zeros after the end of the file. */
 function blockOf(bytes: Buffer, block: number): Buffer {
   return Buffer.concat([bytes.subarray(block * BLOCK_BYTES, (block + 1) * BLOCK_BYTES)], BLOCK_BYTES);
 }
@@ -247,10 +247,7 @@ function survivorOf({ device, dirty, sizes }: DiskFile, choose: Choose): Buffer 
   return Buffer.from(bytes.subarray(0, size));
 }
 
-/**
- * Goes through all ways of choosing, at most `limit` of them: calls `visit` with a chooser for each. Answers whether
- * that were all.
- */
+/** Calls `visit` with a chooser for each combination of choices, up to `limit`. Returns whether it covered them all. */
 export function everyWay(limit: number, visit: (choose: Choose) => void): boolean {
   const taken: number[] = [];
   for (let runs = 0; runs < limit; runs++) {

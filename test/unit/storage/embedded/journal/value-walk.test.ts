@@ -138,7 +138,7 @@ function walked(kind: Kind) {
   const value = source.keyspace.find("k") as Value;
   const walk = walkOf({ key: "k", value, expiresAt: NOW + 9999 }, { writer, onPart: () => {} }) as ValueWalk;
   source.keyspace.undo.keeper = { keep: (changed, ...rest) => changed === value && walk.keep(...rest) };
-  /** Takes what was written into the other store; answers how many elements that were. */
+  /** Applies the written records to the other store, and returns the number of elements. */
   const take = () => {
     const size = () => Number(target.run(kind.sizeOf, "k"));
     const had = size();
@@ -150,7 +150,7 @@ function walked(kind: Kind) {
   return { ...source, walk, target, take, before };
 }
 
-/** Acts that change the value; one of three is taken back. */
+/** Transitions that change the value. One in three is rolled back. */
 function change(kind: Kind, { keyspace, run }: ReturnType<typeof store>, pick: (bound: number) => number): void {
   for (let left = CHANGES; left > 0; ) {
     keyspace.begin();
@@ -207,7 +207,9 @@ describe("a sorted set that grows ahead of the walk", () => {
 });
 
 describe("a stream whose groups have many pending entries", () => {
-  /** A group of which one of two consumers holds nearly all, and one that holds little; entries as `left` says. */
+  /**
+   * One group in which one of two consumers holds nearly all entries, and one that holds few. `left` sets the entries.
+   */
   function pendingStream(left: number) {
     const source = store();
     for (let at = 1; at <= SIZE; at++) source.run("XADD", "k", `${at}-0`, "f", "v");

@@ -1,10 +1,9 @@
 /**
- * A course of calls for stores that are to break: the acts of jobs and commands of every type, some at the same time,
- * and what a store holds after each of them when nothing breaks.
+ * A fixed workload for crash tests: job transitions and commands of every type, some concurrent, and the store's
+ * expected contents after each.
  *
- * Everything is fixed, ids and clock included, so the same calls lead to the same keys on any engine. A store that was
- * broken and opened again is right when it holds what the course held after some call, and not an earlier one than the
- * last that was acknowledged and safe.
+ * IDs and the clock are fixed, so the calls produce the same keys on any engine. A reopened store is correct if it
+ * holds the state after some call, no earlier than the last one that was acknowledged and durable.
  */
 
 import type { Engine } from "../../../../../src/core/engine/engine.ts";
@@ -70,7 +69,7 @@ export const COURSE: readonly Step[] = [
   },
 ];
 
-/** Makes the calls in order; `onCall` is told when one is answered, before the next step. */
+/** Makes the calls in order. `onCall` runs after each reply, before the next step. */
 export async function follow(
   engine: Engine,
   ports: TestPorts,

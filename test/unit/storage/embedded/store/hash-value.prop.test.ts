@@ -7,7 +7,7 @@ const value = fc.constantFrom("", "1", "\xff");
 
 const steps = fc.array(fc.tuple(field, fc.option(value, { nil: undefined })), { maxLength: 150 });
 
-/** Takes the steps in a hash and in a map, and compares what both say. */
+/** Applies the steps to a hash and a map, and compares the results. */
 function compare(hash: HashValue, each: readonly (readonly [string, string | undefined])[]): void {
   const model = new Map(pairsOf(hash));
   for (const [name, text] of each) {

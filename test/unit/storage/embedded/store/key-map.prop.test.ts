@@ -8,7 +8,7 @@ import type { Value } from "../../../../../src/storage/embedded/store/value.ts";
 
 const RUN_ROWS = 2;
 
-/** The key of the row that was minted as the `order`-th; several orders share one instant. */
+/** The key of the `order`-th generated job. Several orders share one timestamp. */
 function rowKey(order: number): string {
   return `emq:{q}:job:JOB${base62(Math.floor(order / 2), 7)}${base62(order, 4)}`;
 }
@@ -118,7 +118,7 @@ describe("a scan of the map", () => {
       values.set(rowKey(order), value);
     };
     for (let order = 0; order < 60; order++) if (order % 10 !== 7) add(order);
-    // These come late, so they lie among the other keys.
+    // These arrive late, so they are stored with the other keys.
     for (let order = 7; order < 60; order += 10) add(order);
     const newest = serial;
     const found = new Set<string>();

@@ -50,7 +50,7 @@ function walkBack(value: SortedSetValue): Pair[] {
   return pairs.reverse();
 }
 
-/** Everything that the set can tell about an order, beside what the model says. */
+/** Compares every order query of the set with the model. */
 function expectSame(value: SortedSetValue, pairs: readonly Pair[]): void {
   expect(value.size).toBe(pairs.length);
   expect(walk(value)).toEqual(pairs);

@@ -32,7 +32,7 @@ function setup() {
         // Its groups, and what their consumers have.
         value.type === "stream" ? run(["XINFO", "STREAM", key, "FULL", "COUNT", "0"]) : "",
       ])
-      // A hash goes when somebody looks at it after its last field has expired: here, at the latest.
+      // A hash is deleted on the first access after its last field expires, which is here at the latest.
       .filter(([, type, content]) => type !== "hash" || (content as unknown[]).length > 0)
       .sort(([one], [other]) => (String(one) < String(other) ? -1 : 1));
   return { keyspace, run, dump };
@@ -64,7 +64,7 @@ const expiryCommand: fc.Arbitrary<string[]> = fc.oneof(
   volatileField.map(([key, field]) => ["HSET", key, field, "1"]),
 );
 const volatileCommands = fc.array(fc.oneof(anyCommand, expiryCommand, expiryCommand), { maxLength: 40, size: "max" });
-/** The same with time that passes between two commands, which it never does within an act. */
+/** The same with time passing between two commands, which never happens within a transition. */
 const inTime = fc.array(fc.tuple(fc.constantFrom(0, 0, 1, 2), fc.oneof(anyCommand, expiryCommand)), {
   maxLength: 40,
   size: "max",
@@ -148,7 +148,7 @@ describe("a rolled-back transition", () => {
       }),
       { numRuns: 300 },
     );
-    // Keys lay there that had expired and that nobody had looked at when the act began.
+    // Some keys had expired but had not been accessed when the transition began.
     expect(expired).toBeGreaterThan(10);
   });
 

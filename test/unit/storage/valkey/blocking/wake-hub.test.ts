@@ -336,7 +336,7 @@ describe("the wake hub", () => {
       "The blocking wait for jobs failed: NOREPLICAS not enough good replicas.",
       "The blocking wait for jobs failed: READONLY replica.",
     ]);
-    // A busy server says nothing of the list, so the list is not looked at.
+    // A busy error reveals nothing about the list, so the list is not checked.
     expect([readonlyCount(), texts()]).toEqual([15, []]);
   });
 });
