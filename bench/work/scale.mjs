@@ -179,15 +179,15 @@ async function watchLoop() {
   const now = () => performance.now() - waitedMs();
   let startedAt = now();
   let used = process.cpuUsage();
-  const look = () => {
+  const check = () => {
     const { user, system } = process.cpuUsage(used);
     most = Math.max(most, Math.min(now() - startedAt, (user + system) / 1000));
     if (isOver) return;
     startedAt = now();
     used = process.cpuUsage();
-    setImmediate(look);
+    setImmediate(check);
   };
-  setImmediate(look);
+  setImmediate(check);
   return async () => {
     await new Promise((resolve) => setTimeout(resolve, 20));
     isOver = true;

@@ -109,7 +109,7 @@ export class CheckedEngine implements Engine {
   #classifyRejection(verb: Verb, error: unknown): void {
     if (!isEchoMQError(error)) return;
     const { message } = error;
-    const named = REFUSALS[verb].find((text) => isSaid(text, message));
+    const named = REFUSALS[verb].find((text) => matchesText(text, message));
     if (named !== undefined) this.#exercised.rejections.add(`${verb} ${named}`);
     else if (isRejection(error) && !COMMON_REJECTION.test(message)) {
       this.#fail(`${verb} failed with an error that is not in its specification: ${message}`);
@@ -123,7 +123,7 @@ export class CheckedEngine implements Engine {
 }
 
 /** Whether a message matches the specified text, where `<id>` matches any branded ID. */
-function isSaid(text: string, message: string): boolean {
+function matchesText(text: string, message: string): boolean {
   if (text.endsWith("<lane>")) return message.startsWith(text.slice(0, -"<lane>".length));
   const [head = "", tail] = text.split("<id>");
   if (tail === undefined) return message === text;

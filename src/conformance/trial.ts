@@ -203,7 +203,7 @@ export class Trial {
 
   /** Polls until `isThere` is true. Times out after at least two seconds of server time. */
   async until(isThere: () => boolean | Promise<boolean>, what: string): Promise<void> {
-    for (let look = 0; look < SCANS_MAX; look++) {
+    for (let scan = 0; scan < SCANS_MAX; scan++) {
       if (await isThere()) return;
       await this.port.advance(POLL_MS);
     }

@@ -92,7 +92,7 @@ describe.skipIf(why !== undefined)(withReason("in Chromium", why), { timeout: 60
   });
 
   const check = (name: string): Promise<unknown> =>
-    page.evaluate((asked) => (globalThis as unknown as { check(name: string): unknown }).check(asked), name);
+    page.evaluate((requested) => (globalThis as unknown as { check(name: string): unknown }).check(requested), name);
 
   it("adds and processes jobs in order", async () => {
     expect(await check("addAndWork")).toEqual({

@@ -113,10 +113,10 @@ async function repeats(): Promise<unknown> {
 
 async function events(): Promise<unknown> {
   const connection = "memory:events";
-  const told: string[] = [];
+  const reported: string[] = [];
   const reader = new QueueEvents("events", { connection });
   const end = nextCall<JobEvent>();
-  reader.on("any", ({ event }) => told.push(event));
+  reader.on("any", ({ event }) => reported.push(event));
   reader.on("completed", (event) => end.call(event));
   await reader.waitUntilReady();
   const queue = new Queue("events", { connection });
@@ -126,7 +126,7 @@ async function events(): Promise<unknown> {
   await worker.close();
   await reader.close();
   await queue.close();
-  return { told: told.filter((event) => event !== "drained"), isSame: completed.id === id };
+  return { told: reported.filter((event) => event !== "drained"), isSame: completed.id === id };
 }
 
 /** The testing kit runs there as well. */

@@ -170,9 +170,9 @@ it("finishes jobs and delivers their events after a restart", async () => {
     if (job.name !== "a") return;
     await Promise.all([emitted(app.queue, "error"), server().kill()]);
     const progress = job.updateProgress(50);
-    const refused: unknown = await app.queue.add("refused", {}).catch((error: Error) => error.message);
+    const rejected: unknown = await app.queue.add("refused", {}).catch((error: Error) => error.message);
     await Promise.all([progress, server().start()]);
-    return refused;
+    return rejected;
   }, NO_RETRY);
   await Promise.all([emitted(quiet(worker), "completed", 2), emitted(events, "completed", 2)]);
   expect(await app.queue.getJob("1")).toMatchObject({

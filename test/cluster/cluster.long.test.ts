@@ -212,12 +212,12 @@ describe("a cluster", () => {
 
   it("delivers messages published on any node", async () => {
     const engine = openEngine({ connection: cluster().url });
-    const heard: string[] = [];
-    await engine.subscribe("emq:{queue-1}:events", (payload) => heard.push(payload));
+    const received: string[] = [];
+    await engine.subscribe("emq:{queue-1}:events", (payload) => received.push(payload));
     for (const [at, node] of cluster().primaries.entries())
       await node.command("PUBLISH", "emq:{queue-1}:events", `${at}`);
-    await until(() => heard.length === 3);
-    expect([...heard].sort()).toEqual(["0", "1", "2"]);
+    await until(() => received.length === 3);
+    expect([...received].sort()).toEqual(["0", "1", "2"]);
   });
 
   it("checks the protocol version for every primary at the node that holds the key", async () => {

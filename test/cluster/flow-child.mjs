@@ -16,11 +16,11 @@ import { setTimeout as pause } from "node:timers/promises";
 import { UnrecoverableError, Worker } from "../../dist/index.js";
 
 const [url, queuesText] = process.argv.slice(2);
-const say = (...words) => writeSync(1, `${words.join(" ")}\n`);
+const print = (...words) => writeSync(1, `${words.join(" ")}\n`);
 
 for (const queue of JSON.parse(queuesText)) {
   const run = async ({ id, token, data: { ms, stages, fails } }, { children }) => {
-    say("start", queue, id, token);
+    print("start", queue, id, token);
     await pause(ms);
     for (const { how, literals } of stages) {
       if (how === "run") await children.run(literals);
@@ -41,9 +41,9 @@ for (const queue of JSON.parse(queuesText)) {
     removeOnComplete: false,
     removeOnFail: false,
   });
-  const end = ({ id, token }) => say("end", queue, id, token);
+  const end = ({ id, token }) => print("end", queue, id, token);
   worker.on("completed", end);
   worker.on("failed", (job, _error, outcome) => (outcome === "dead" ? end(job) : undefined));
   worker.on("error", () => {});
 }
-say("ready");
+print("ready");

@@ -93,11 +93,11 @@ describe("flows across three primaries", () => {
     const [first = "", second = "", third = ""] = queueNames("flow");
     const flows = new FlowProducer({ connection: connection() });
     onTestFinished(() => flows.close());
-    const told: unknown[] = [];
+    const reported: unknown[] = [];
     const handler = async (job: WorkerJob, { children }: Context) => {
       if (job.name === "fails") throw new Error("no such file");
-      if (job.name === "top") told.push((await children.failures()).map(({ error }) => error.split("\n")[0]));
-      if (job.name === "grows") told.push(await children.run({ leaf: { name: "leaf", queueName: third, data: 1 } }));
+      if (job.name === "top") reported.push((await children.failures()).map(({ error }) => error.split("\n")[0]));
+      if (job.name === "grows") reported.push(await children.run({ leaf: { name: "leaf", queueName: third, data: 1 } }));
       return job.name;
     };
     for (const name of [first, second, third]) {
@@ -120,8 +120,8 @@ describe("flows across three primaries", () => {
     const queue = new Queue(first, { connection: connection() });
     onTestFinished(() => queue.close());
     await queue.add("grows", {});
-    await until(() => told.length === 2);
-    expect(told).toEqual(expect.arrayContaining([["Error: no such file"], { leaf: "leaf" }]));
+    await until(() => reported.length === 2);
+    expect(reported).toEqual(expect.arrayContaining([["Error: no such file"], { leaf: "leaf" }]));
     await until(async () => (await leftKeys([first, second, third])).length === 0);
   }, 120_000);
 });

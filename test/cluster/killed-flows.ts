@@ -129,13 +129,13 @@ export class KilledFlows {
 
   #start(): FlowProcess {
     const { connection, queues } = this.#options;
-    const started = new FlowProcess(connection, queues, (line, from) => this.#hear(line, from));
+    const started = new FlowProcess(connection, queues, (line, from) => this.#onMessage(line, from));
     this.#processes.add(started);
     return started;
   }
 
   /** A process is killed in the middle of whatever it does at a line; a fresh one takes its place. */
-  #hear({ event, id, token }: FlowLine, from: FlowProcess): void {
+  #onMessage({ event, id, token }: FlowLine, from: FlowProcess): void {
     this.#lines += 1;
     if (event === "start") this.#ran.set(id, Math.max(token, this.#ran.get(id) ?? 0));
     else if (this.#ended.has(id)) this.#endedTwice.push(id);

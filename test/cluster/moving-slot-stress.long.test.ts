@@ -35,7 +35,7 @@ it(`loses no job and runs none twice in ${MOVES} moves`, async () => {
     }
     // The next move must not begin while an older view of a node is still on its way to another: servers give a slot
     // away by such a view, with its keys.
-    await cluster.untilHeard();
+    await cluster.untilReceived();
     for (const viewer of cluster.primaries) {
       await expect.poll(() => cluster.ownerOf(Number(SLOT), viewer), { timeout: 10_000, interval: 5 }).toBe(to);
     }

@@ -42,11 +42,11 @@ async function endMove(cluster: TestCluster, to: TestServer): Promise<void> {
   const id = await cluster.idOf(to);
   const others = cluster.primaries.filter((node) => node !== to);
   for (const node of [to, ...others]) await node.command("CLUSTER", "SETSLOT", String(SLOT), "NODE", id);
-  await cluster.untilHeard();
+  await cluster.untilReceived();
 }
 
 /** Counts a node's error replies of one class. */
-async function refusalCount(node: TestServer, word: string): Promise<number> {
+async function rejectionCount(node: TestServer, word: string): Promise<number> {
   const info = String(await node.command("INFO", "errorstats"));
   return Number(new RegExp(`errorstat_${word}:count=(\\d+)`).exec(info)?.[1] ?? 0);
 }
@@ -108,15 +108,15 @@ describe("a slot migration under load", () => {
     await jobs.enqueueMany(QUEUE, items);
     await beginMove(cluster(), from, to);
     await moveSome(from, to);
-    const before = [await refusalCount(from, "TRYAGAIN"), await refusalCount(from, "ASK")] as const;
+    const before = [await rejectionCount(from, "TRYAGAIN"), await rejectionCount(from, "ASK")] as const;
     // Its keys are now split between the nodes, so both reject the command without effect.
     const claims = jobs.claimBatch(QUEUE, 60, 30_000);
     const rows = await Promise.all(items.map(({ id }) => jobs.getRow(QUEUE, id)));
     expect(rows.every((row) => row?.get("payload") === "x")).toBe(true);
     await until(
-      async () => (await refusalCount(from, "TRYAGAIN")) > before[0] || (await refusalCount(to, "TRYAGAIN")) > 0,
+      async () => (await rejectionCount(from, "TRYAGAIN")) > before[0] || (await rejectionCount(to, "TRYAGAIN")) > 0,
     );
-    expect(await refusalCount(from, "ASK")).toBeGreaterThan(before[1]);
+    expect(await rejectionCount(from, "ASK")).toBeGreaterThan(before[1]);
     await moveRest(from, to);
     await endMove(cluster(), to);
     expect(await claims).toHaveLength(60);

@@ -89,7 +89,7 @@ function borrowed(client: IoValkeyCluster | IoRedisCluster): LibraryClient {
 }
 
 /** Counts the error replies of one class on all nodes. */
-async function refusalCount(cluster: TestCluster, word: string): Promise<number> {
+async function rejectionCount(cluster: TestCluster, word: string): Promise<number> {
   const pattern = new RegExp(`errorstat_${word}:count=(\\d+)`);
   const infos = await Promise.all(cluster.primaries.map((node) => node.command("INFO", "errorstats")));
   return infos.reduce<number>((sum, info) => sum + Number(pattern.exec(String(info))?.[1] ?? 0), 0);
@@ -107,12 +107,12 @@ function openQueue(connection: ConnectionInput, name: string, usage: Usage) {
 /** The producer's and the operator's methods, on jobs that no worker takes meanwhile. */
 async function useQueue(connection: ConnectionInput, name: string, usage: Usage): Promise<void> {
   const { queue, logger, added } = openQueue(connection, name, usage);
-  const heard: string[] = [];
-  const onError = (error: unknown) => void heard.push(String(error));
+  const received: string[] = [];
+  const onError = (error: unknown) => void received.push(String(error));
   queue.on("error", onError);
   queue.off("error", onError);
   queue.on("error", onError);
-  queue.once("closed", () => void heard.push("closed"));
+  queue.once("closed", () => void received.push("closed"));
   await queue.waitUntilReady();
   await queue.pause();
   expect(await queue.isPaused()).toBe(true);
@@ -179,7 +179,7 @@ async function useQueue(connection: ConnectionInput, name: string, usage: Usage)
   expect(await queue.getJobCounts()).toMatchObject({ pending: 0, active: 0, schedule: 0, dead: 0 });
   await queue.close();
   await queue[Symbol.asyncDispose]();
-  expect(heard).toEqual(["closed"]);
+  expect(received).toEqual(["closed"]);
   expect(logger.lines).toEqual([]);
 }
 
@@ -402,10 +402,10 @@ describe("the whole API on twenty queues of a cluster of three primaries", () =>
   it("spreads the queues over all three primaries, so CROSSSLOT errors would show", async () => {
     const owners = await Promise.all(NAMES.map((name) => cluster().ownerOf(slot(`emq:{${name}}:`))));
     expect(new Set(owners).size).toBe(3);
-    const before = await refusalCount(cluster(), "CROSSSLOT");
+    const before = await rejectionCount(cluster(), "CROSSSLOT");
     const [node] = cluster().primaries as [TestServer];
     await expect(node.command("MGET", "a", "b")).rejects.toThrow("CROSSSLOT");
-    expect(await refusalCount(cluster(), "CROSSSLOT")).toBe(before + 1);
+    expect(await rejectionCount(cluster(), "CROSSSLOT")).toBe(before + 1);
   });
 
   it.each([
@@ -417,11 +417,11 @@ describe("the whole API on twenty queues of a cluster of three primaries", () =>
     async (_, give) => {
       const connection = give(cluster());
       const usage = new Usage();
-      const before = await refusalCount(cluster(), "CROSSSLOT");
+      const before = await rejectionCount(cluster(), "CROSSSLOT");
       await Promise.all(NAMES.map((name) => useQueue(connection, name, usage)));
       await Promise.all(NAMES.map((name) => useWorker(connection, name, usage)));
       expect(usage.unused()).toEqual([]);
-      expect(await refusalCount(cluster(), "CROSSSLOT")).toBe(before);
+      expect(await rejectionCount(cluster(), "CROSSSLOT")).toBe(before);
       const engine = openEngine({ connection: cluster().url });
       for (const name of NAMES) expect(await checkInvariants(engine, name)).toEqual([]);
     },
@@ -430,7 +430,7 @@ describe("the whole API on twenty queues of a cluster of three primaries", () =>
 
   it("runs every method of Jobs without CROSSSLOT", async () => {
     const usage = new Usage();
-    const before = await refusalCount(cluster(), "CROSSSLOT");
+    const before = await rejectionCount(cluster(), "CROSSSLOT");
     const ports = recordingPorts();
     const engine = openEngine({ connection: cluster().url, ports });
     const watched = usage.watch(new Jobs(engine), "Jobs");
@@ -440,7 +440,7 @@ describe("the whole API on twenty queues of a cluster of three primaries", () =>
       expect(await checkInvariants(engine, name)).toEqual([]);
     }
     expect(usage.unused()).toEqual([]);
-    expect(await refusalCount(cluster(), "CROSSSLOT")).toBe(before);
+    expect(await rejectionCount(cluster(), "CROSSSLOT")).toBe(before);
     expect(ports.logger.lines).toEqual([]);
   }, 200_000);
 });

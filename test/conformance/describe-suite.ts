@@ -16,14 +16,14 @@ export interface SuiteTarget {
   readonly port: ConformancePort;
   /** What is wrong besides the verdict of the scenario that just ran. */
   readonly faults?: () => readonly string[];
-  /** Whether it may lack commands that a scenario says it needs; such a scenario is skipped with the reason. */
+  /** Whether it may lack commands that a scenario needs. Such a scenario is skipped with the reason. */
   readonly mayLack?: boolean;
   close(): Promise<void>;
 }
 
 type Open = () => Promise<SuiteTarget>;
 
-/** Describes the suite for the engine that `open` makes; `reason` leaves it out, as one skipped test that says why. */
+/** Defines the suite for the engine that `open` creates. With `reason`, defines one skipped test instead. */
 export function describeSuite(name: string, open: Open, reason?: string): void {
   describeScenarios(SCENARIOS, name, open, reason);
 }

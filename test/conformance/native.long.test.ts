@@ -1,4 +1,4 @@
-/** The native half under the suite, over RESP3; `native-resp2.long.test.ts` has RESP2. */
+/** Runs the conformance suite on the native module over RESP3. `native-resp2.long.test.ts` covers RESP2. */
 
 import { nativeModule, whyNoNative } from "../server/native-module.ts";
 import { describeClientSuite } from "./describe-suite.ts";

@@ -1,4 +1,4 @@
-/** The project's own server under the suite, the ways that `serve.long.test.ts` leaves out. */
+/** Runs the conformance suite on `echomq serve`, with the clients that `serve.long.test.ts` omits. */
 
 import { describeClientSuite } from "./describe-suite.ts";
 import { servedTarget } from "./served-target.ts";

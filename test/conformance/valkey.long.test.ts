@@ -1,4 +1,4 @@
-/** Valkey by Lua under the suite, the ways that `valkey.test.ts` leaves out. */
+/** Runs the conformance suite on Valkey with scripts, with the clients that `valkey.test.ts` omits. */
 
 import { describeClientSuite } from "./describe-suite.ts";
 import { serverTarget } from "./server-target.ts";

@@ -28,7 +28,7 @@ const LEASE_MS = 600_000;
 /** The most writes that a file delays in `lies` mode. */
 const HELD_BACK = 3;
 
-const say = (...words) => writeSync(1, `${words.join(" ")}\n`);
+const print = (...words) => writeSync(1, `${words.join(" ")}\n`);
 
 /** A file layer that reports success before it writes. */
 function lyingLayer() {
@@ -64,12 +64,12 @@ async function judge(engine, jobs, ledger) {
     if (line === "") continue;
     const [id, states] = line.split(" ");
     const state = await jobs.getState(QUEUE, id);
-    if (!states.split(",").includes(state)) say("fault", `${id} is ${state}, not ${states.replaceAll(",", " or ")}`);
+    if (!states.split(",").includes(state)) print("fault", `${id} is ${state}, not ${states.replaceAll(",", " or ")}`);
     if (state !== "active") continue;
     const row = await jobs.getRow(QUEUE, id);
     await jobs.giveBack(QUEUE, id, Number(row.get("attempts")));
   }
-  for (const { rule, key } of await checkInvariants(engine, QUEUE)) say("fault", rule, key);
+  for (const { rule, key } of await checkInvariants(engine, QUEUE)) print("fault", rule, key);
 }
 
 async function work(jobs, life) {
@@ -78,7 +78,7 @@ async function work(jobs, life) {
     for (let at = 0; ; at++) {
       const id = generateId("JOB");
       await jobs.enqueue(QUEUE, id, "x".repeat((at * 37) % 500));
-      say("added", id);
+      print("added", id);
     }
   };
   const end = async () => {
@@ -86,13 +86,13 @@ async function work(jobs, life) {
       const job = await jobs.claim(QUEUE, LEASE_MS);
       if (job === undefined) continue;
       const { id, attempts } = job;
-      say("ending", id);
+      print("ending", id);
       if (at % 4 === 0) {
         await jobs.retry(QUEUE, id, attempts, { delayMs: 0, maxAttempts: 1, error: "no" });
-        say("dead", id);
+        print("dead", id);
       } else {
         await jobs.complete(QUEUE, id, attempts, "ok");
-        say("done", id);
+        print("done", id);
       }
     }
   };
@@ -104,18 +104,18 @@ async function live(folder, life, ledger, kind) {
   // A snapshot whose journal lost its first write is reported as damage, which would hide the lost jobs.
   const compactBytesMin = kind === "lies" ? 2 ** 30 : 10_000;
   const store = { layer, folder, fsync: "always", compactBytesMin };
-  say("opening");
+  print("opening");
   const engine = await EmbeddedEngine.open({ ports: nodePorts(), store });
   const jobs = new Jobs(engine);
   await judge(engine, jobs, ledger);
-  say("ready");
+  print("ready");
   if (kind !== "looks") await work(jobs, Number(life));
   await engine.close();
 }
 
 startupSnapshot.setDeserializeMainFunction(() => {
   live(...process.argv.slice(-4)).catch((error) => {
-    say("fault", String(error).replaceAll("\n", " "));
+    print("fault", String(error).replaceAll("\n", " "));
     process.exit(1);
   });
 });

@@ -83,20 +83,20 @@ async function liveInFolder(options: LivesOptions, report: { -readonly [Key in k
     for (let life = 0; life < lives; life++) {
       const isOpening = random() * KILLED_OPENING < 1;
       const lines = isOpening ? 1 : 2 + Math.floor(random() * LINES_MAX);
-      const told = await liveOnce(options.child, place, {
+      const reported = await liveOnce(options.child, place, {
         ledger,
         life,
         lines,
         kind: lies === true ? "lies" : "works",
       });
       expectNoFaults(ledger, `seed ${seed}, life ${life}`);
-      expect(told.signal, `seed ${seed}, life ${life}`).toBe("SIGKILL");
+      expect(reported.signal, `seed ${seed}, life ${life}`).toBe("SIGKILL");
       report.killed++;
-      if (!told.isReady) report.killedOpening++;
+      if (!reported.isReady) report.killedOpening++;
     }
-    const told = await liveOnce(options.child, place, { ledger, life: lives, lines: 1000, kind: "looks" });
+    const reported = await liveOnce(options.child, place, { ledger, life: lives, lines: 1000, kind: "looks" });
     expectNoFaults(ledger, `seed ${seed}, at the end`);
-    expect(told, `seed ${seed}, at the end`).toEqual({ isReady: true, signal: null });
+    expect(reported, `seed ${seed}, at the end`).toEqual({ isReady: true, signal: null });
   } finally {
     rmSync(place, { recursive: true, force: true });
   }
@@ -117,12 +117,12 @@ interface Life {
 }
 
 /** How a life went. */
-interface Told {
+interface Reported {
   readonly isReady: boolean;
   readonly signal: NodeJS.Signals | null;
 }
 
-async function liveOnce(child: BuiltChild, place: string, { ledger, life, lines, kind }: Life): Promise<Told> {
+async function liveOnce(child: BuiltChild, place: string, { ledger, life, lines, kind }: Life): Promise<Reported> {
   const book = join(place, "ledger");
   writeFileSync(book, textOf(ledger));
   const args = [...child.args, join(place, "store"), String(life), book, kind];

@@ -239,11 +239,11 @@ describe.skipIf(whyNoProc)(withReason("a frozen owner on another host whose fold
     owner.tell("load");
     await owner.next("at");
     await owner.stopped();
-    const told = owner.wrote;
-    expect(told.length).toBeGreaterThan(3);
+    const reported = owner.wrote;
+    expect(reported.length).toBeGreaterThan(3);
     const taken = await take(folder);
     expect(taken.waitedMs).toBe(SILENCE_MS);
-    for (const key of told) expect([key, await taken.engine.command(["GET", key])]).toEqual([key, "1"]);
+    for (const key of reported) expect([key, await taken.engine.command(["GET", key])]).toEqual([key, "1"]);
     await taken.engine.command(["SET", "mine", "x".repeat(5000)]);
     owner.goOn(SILENCE_MS);
     expect(await owner.next("failed")).toBe("failed folder_in_use");

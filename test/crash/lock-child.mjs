@@ -19,14 +19,14 @@ import { nodePorts } from "../../dist/runtime/platform/node-ports.js";
 import { EmbeddedEngine } from "../../dist/storage/embedded/embedded-engine.js";
 
 const { folder, lateFile, space, fsync, at } = JSON.parse(process.argv[2]);
-const say = (...words) => writeSync(1, `${words.join(" ")}\n`);
+const print = (...words) => writeSync(1, `${words.join(" ")}\n`);
 const LOADED_KEYS = 50;
 
 let left = at?.count ?? 0;
 /** Before an operation: signals this process when it is the chosen one. */
 const pass = (operation) => {
   if (operation !== at?.operation || --left !== 0) return;
-  say("at");
+  print("at");
   process.kill(process.pid, at.signal);
 };
 
@@ -80,18 +80,18 @@ const commands = {
     const store = { layer: operations(nodeFileLayer()), folder, fsync, compactBytesMin: 30_000 };
     try {
       engine = await EmbeddedEngine.open({ ports: { ...ports, clock, logger }, store });
-      say("opened");
+      print("opened");
     } catch (error) {
-      say("refused", error.code, error.details?.pid);
+      print("refused", error.code, error.details?.pid);
     }
   },
   write: async (key) => {
     try {
       await engine.command(["INCR", key]);
-      say("wrote", key);
+      print("wrote", key);
       return true;
     } catch (error) {
-      say("failed", error.code);
+      print("failed", error.code);
       return false;
     }
   },
@@ -103,22 +103,22 @@ const commands = {
       if (!(await commands.write(`key${number}`))) return;
     }
   },
-  read: async (key) => say("value", await engine.command(["GET", key])),
+  read: async (key) => print("value", await engine.command(["GET", key])),
   close: async () => {
     try {
       await engine.close();
-      say("closed");
+      print("closed");
     } catch (error) {
-      say("failed", error.code);
+      print("failed", error.code);
     }
   },
   stop: () => {
     process.kill(process.pid, "SIGSTOP");
-    say("went on");
+    print("went on");
   },
 };
 
-say("ready");
+print("ready");
 for await (const line of createInterface({ input: process.stdin })) {
   const [name, argument] = line.split(" ");
   await commands[name](argument);

@@ -56,12 +56,12 @@ export class LockProcess {
     spawned.stdin.on("error", () => undefined);
     createInterface({ input: spawned.stdout }).on("line", (line) => {
       this.lines.push(line);
-      this.#tell();
+      this.#report();
     });
     this.#ended = new Promise((resolve) => {
       spawned.once("close", () => {
         this.#hasEnded = true;
-        this.#tell();
+        this.#report();
         resolve();
       });
     });
@@ -134,7 +134,7 @@ export class LockProcess {
     await this.#ended;
   }
 
-  #tell(): void {
+  #report(): void {
     for (const resolve of this.#waiting.splice(0)) resolve();
   }
 }

@@ -20,11 +20,11 @@ import { Queue, Worker } from "../../dist/index.js";
 
 const [url, queue, optionsText] = process.argv.slice(2);
 const { names, poisonQueue, ...options } = JSON.parse(optionsText);
-const say = (...words) => writeSync(1, `${words.join(" ")}\n`);
+const print = (...words) => writeSync(1, `${words.join(" ")}\n`);
 
 const run = async (job, { token, signal }) => {
-  signal.addEventListener("abort", () => say("aborted", job.id, token, signal.reason.code));
-  say("start", job.id, token);
+  signal.addEventListener("abort", () => print("aborted", job.id, token, signal.reason.code));
+  print("start", job.id, token);
   await pause(job.data.ms ?? 0, undefined, job.data.does === "heed" ? { signal } : {});
   if (job.data.does === "exit") process.exit(1);
   if (job.data.does === "throw") throw new Error("asked to");
@@ -34,7 +34,7 @@ const handler = names === undefined ? run : Object.fromEntries(names.map((name) 
 const poisoned = poisonQueue === undefined ? undefined : new Queue(poisonQueue, { connection: url });
 const onPoison = async (job) => {
   await poisoned.add(job.name, job.data);
-  say("poison", job.id, job.attempts);
+  print("poison", job.id, job.attempts);
 };
 
 const worker = new Worker(queue, handler, {
@@ -46,9 +46,9 @@ const worker = new Worker(queue, handler, {
   ...(poisoned === undefined ? {} : { onPoison }),
   ...options,
 });
-worker.on("completed", (job) => say("settled", job.id, job.token));
-worker.on("failed", (job) => say("failed", job.id, job.token));
-worker.on("lease-lost", (job, { id }) => say("lost", id, job?.token ?? 0));
+worker.on("completed", (job) => print("settled", job.id, job.token));
+worker.on("failed", (job) => print("failed", job.id, job.token));
+worker.on("lease-lost", (job, { id }) => print("lost", id, job?.token ?? 0));
 worker.on("error", () => {});
 process.on("SIGTERM", () => void worker.close().then(() => process.exit(0)));
-say("ready", worker.id);
+print("ready", worker.id);

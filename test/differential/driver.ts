@@ -95,7 +95,7 @@ class Run {
   readonly #faults: readonly string[];
   readonly #source: ActSource;
   readonly #history: string[] = [];
-  readonly #heard = { embedded: [] as string[], server: [] as string[] };
+  readonly #received = { embedded: [] as string[], server: [] as string[] };
 
   constructor(side: ServerSide, options: RunOptions) {
     const { transitions, faults } = watchedTransitions();
@@ -117,8 +117,8 @@ class Run {
     const subscriptions: Subscription[] = [];
     for (const channel of CHANNELS) {
       subscriptions.push(
-        await this.#embedded.subscribe(channel, (message) => this.#heard.embedded.push(message)),
-        await this.#side.listener.subscribe(channel, (message) => this.#heard.server.push(message)),
+        await this.#embedded.subscribe(channel, (message) => this.#received.embedded.push(message)),
+        await this.#side.listener.subscribe(channel, (message) => this.#received.server.push(message)),
       );
     }
     try {
@@ -190,7 +190,7 @@ class Run {
   }
 
   async #compareMessages(): Promise<string | undefined> {
-    const { embedded, server } = this.#heard;
+    const { embedded, server } = this.#received;
     await this.#ports.clock.settle();
     const end = performance.now() + MESSAGE_MS_MAX;
     while (server.length < embedded.length && performance.now() < end) await pause(1);

@@ -34,15 +34,15 @@ describe("plain commands", () => {
     );
     const client = await FrameClient.connect(server().socketPath, 2);
     const described: string[] = [];
-    for (const { name, facts } of table.commands()) {
+    for (const { name, info } of table.commands()) {
       // The server has these from version 9 on.
       if (/^H(?:P?EXPIRE|PERSIST|P?TTL)/.test(name)) continue;
       const [frame = ""] = await client.all([["COMMAND", "INFO", name]]);
       const [, arity, flags, first, last, step, categories] = framesIn(framesIn(frame)[0] ?? "");
-      const numbers = [facts.arity, facts.firstKey, facts.lastKey, facts.keyStep].map((number) => `:${number}\r\n`);
+      const numbers = [info.arity, info.firstKey, info.lastKey, info.keyStep].map((number) => `:${number}\r\n`);
       expect([name, arity, first, last, step]).toEqual([name, ...numbers]);
-      expect([name, words(flags)]).toEqual([name, facts.flags]);
-      expect([name, words(categories)]).toEqual([name, facts.categories.map((category) => `@${category}`)]);
+      expect([name, words(flags)]).toEqual([name, info.flags]);
+      expect([name, words(categories)]).toEqual([name, info.categories.map((category) => `@${category}`)]);
       described.push(name);
     }
     client.close();

@@ -59,10 +59,10 @@ async function compareCalls({ client, resp }: Sides, given: readonly Call[]): Pr
   const hasLong = given.some((parts) => parts.some((part) => part.length > COMPACT_BYTES_MAX));
   const calls = hasLong ? given.filter((parts) => !parts.includes(UNEVEN_KEY)) : given;
   const comparison = { table, hasLong, resp };
-  const refused = calls.filter((parts) => table.refuses(parts));
+  const rejected = calls.filter((parts) => table.refuses(parts));
   const rest = calls.filter((parts) => !table.refuses(parts));
-  const [, ...rejections] = await client.all([["FLUSHALL"], ...refused]);
-  compare(refused, rejections, comparison);
+  const [, ...rejections] = await client.all([["FLUSHALL"], ...rejected]);
+  compare(rejected, rejections, comparison);
 
   const [clock, ...frames] = await transaction(client, rest);
   table.keyspace.now = Number(clock?.slice(1)) - CLOCK_MS;

@@ -114,15 +114,15 @@ async function repliesTo(path: string, resp: 2 | 3, calls: readonly Call[]): Pro
   await me.all([["CLIENT", "KILL", "TYPE", "normal"]]);
   const other = await FrameClient.connect(path, resp);
   const ids = { "@me": await idOf(me), "@other": await idOf(other) };
-  const told: string[] = [];
+  const reported: string[] = [];
   for (const parts of calls) {
     const sent = parts.map((part) => ids[part as keyof typeof ids] ?? part);
     const [frame = ""] = await me.all([sent]).catch(() => [CLOSED]);
-    told.push(`${show(parts)} → ${comparable(parts, frame, ids["@me"])}`);
+    reported.push(`${show(parts)} → ${comparable(parts, frame, ids["@me"])}`);
     if (frame === CLOSED) break;
   }
   for (const client of [me, other]) client.close();
-  return told;
+  return reported;
 }
 
 async function idOf(client: FrameClient): Promise<string> {

@@ -258,8 +258,8 @@ function isLeave(words: Call): boolean {
 }
 
 /** Whether a client has begun a transaction, which may contain a command that disconnects it. */
-function hasBegun(told: string | undefined): boolean {
-  return told === undefined || !/multi=-1/.test(told);
+function hasBegun(reported: string | undefined): boolean {
+  return reported === undefined || !/multi=-1/.test(reported);
 }
 
 interface Outcome {

@@ -75,8 +75,8 @@ describe("echomq serve", () => {
         ["XREADGROUP", "GROUP", "g", "c", "BLOCK", "1", "STREAMS", "stream", ">"],
       ]) {
         const ours = own.all([call]);
-        const told = async () => (await control.all([["INFO", "clients"]]))[0];
-        await expect.poll(told, { timeout: 60_000, interval: 1 }).toContain("blocked_clients:1\r");
+        const reported = async () => (await control.all([["INFO", "clients"]]))[0];
+        await expect.poll(reported, { timeout: 60_000, interval: 1 }).toContain("blocked_clients:1\r");
         await served().ports.clock.advance(1);
         expect([call, ...(await ours)]).toEqual([call, ...(await real.all([call]))]);
       }

@@ -8,7 +8,7 @@ import { last, openWorld, PATIENCE, report } from "./fault-world.ts";
 import { halfOpen } from "./outage-case.ts";
 
 /** A heartbeat interval longer than any test, so that it cannot explain what a worker does. */
-const FAR_BEAT = { beat: 60_000 };
+const LONG_HEARTBEAT = { beat: 60_000 };
 
 /**
  * A clock that runs ten times too fast for the heartbeat, and a time of calls that a busy machine keeps all the same.
@@ -19,7 +19,7 @@ describe.each(WAYS)("a broken connection, with %s", (_name, way) => {
   const server = useServer({ tcp: true });
 
   it("the worker polls when a wake-up signal is lost with the blocking socket", async () => {
-    const world = await openWorld(server(), { way, worker: FAR_BEAT });
+    const world = await openWorld(server(), { way, worker: LONG_HEARTBEAT });
     const before = await world.footprint();
     const mute = world.proxy.inject({ does: "mute", what: "wakes" });
     const ids = [...(await world.addElsewhere(5)), ...(await world.addElsewhere(3, 1))];
@@ -147,8 +147,8 @@ describe("a reply lost after the command ran", () => {
 
   it("a resent acknowledgement counts as a success, and nothing runs twice", async () => {
     const world = await openWorld(server(), { worker: LONG_LEASE });
-    const told: string[] = [];
-    world.worker.on("lease-lost", () => void told.push("lease-lost"));
+    const reported: string[] = [];
+    world.worker.on("lease-lost", () => void reported.push("lease-lost"));
     const loss = world.proxy.inject({
       does: "lose-reply",
       to: { verb: "TURN", when: ({ parts }) => parts.slice(11).includes("c") },
@@ -161,7 +161,7 @@ describe("a reply lost after the command ran", () => {
       ids.push(job.id);
       await world.untilCompleted(jobs);
     }
-    expect([loss.struck, told]).toEqual([3, []]);
+    expect([loss.struck, reported]).toEqual([3, []]);
     await world.expectAllDone(ids);
   }, 120_000);
 });
@@ -206,7 +206,7 @@ describe("lost wake-up signals", () => {
     const startedMs: number[] = [];
     let dueFrom = 0;
     const world = await openWorld(server(), {
-      worker: FAR_BEAT,
+      worker: LONG_HEARTBEAT,
       handler: (job) => {
         order.push(job.data);
         startedMs.push(performance.now() - dueFrom);

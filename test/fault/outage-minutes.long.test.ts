@@ -57,8 +57,8 @@ describe("a long outage", () => {
     const ids = await world.add(5);
     await expect.poll(() => world.runs.size, PATIENCE).toBe(5);
     await server.command("CONFIG", "SET", "min-replicas-to-write", "1");
-    const refused = await world.queue.add("letter", 1).catch((error: unknown) => error);
-    expect(refused).toMatchObject({ retryable: true, message: expect.stringContaining("NOREPLICAS") });
+    const rejected = await world.queue.add("letter", 1).catch((error: unknown) => error);
+    expect(rejected).toMatchObject({ retryable: true, message: expect.stringContaining("NOREPLICAS") });
     const repeated = world.queue.add("letter", 2, { retryOnDisconnect: true });
     await last(10_000);
     await server.command("CONFIG", "SET", "min-replicas-to-write", "0");

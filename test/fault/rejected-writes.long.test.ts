@@ -13,7 +13,7 @@ import { last, openWorld, PATIENCE, report } from "./fault-world.ts";
  * Every error includes the server's message. On a busy machine the last try may get no reply, and the message is then
  * the timeout's cause.
  */
-function expectRefusals(errors: readonly EchoMQError[], count: number, word: string): void {
+function expectRejections(errors: readonly EchoMQError[], count: number, word: string): void {
   expect(errors).toHaveLength(count);
   for (const { code, retryable, message } of errors) {
     expect(["server_busy", "out_of_memory", "timeout"]).toContain(code);
@@ -38,7 +38,7 @@ describe.each(WAYS)("a server that rejects commands, with %s", (_name, way) => {
     onTestFinished(async () => void (await server().command("CONFIG", "SET", "min-replicas-to-write", "0")));
     release();
     const errors = await world.refusedAdds(5);
-    expectRefusals(errors, 5, "NOREPLICAS");
+    expectRejections(errors, 5, "NOREPLICAS");
     expect(world.completed).toEqual([]);
     await server().command("CONFIG", "SET", "min-replicas-to-write", "0");
     const backAt = performance.now();
@@ -82,7 +82,7 @@ describe("a server that rejects everything", () => {
       const rejection = world.proxy.inject({ does: "answer", error, to: { when: ({ name }) => name !== "PING" } });
       const ids = await world.addElsewhere(5);
       const errors = await world.refusedAdds(5);
-      expectRefusals(errors, 5, word);
+      expectRejections(errors, 5, word);
       const message = expect.stringContaining(word);
       await expect.poll(() => world.worker.health().lastError, PATIENCE).toMatchObject({ message });
       await expect.poll(() => world.worker.health().isConsuming, PATIENCE).toBe(false);

@@ -104,9 +104,9 @@ export class Facts {
 
   /** Whether an operator may have brought finished jobs back between two moments. */
   mayHaveRetried(from: Moment | undefined, to: Moment): boolean {
-    const isRefusal = (result: unknown) =>
+    const isRejection = (result: unknown) =>
       result === 0 || /^(?:gone|not_dead|not_completed|child_missing)$/.test(String(result));
-    return this.callsTo("retry retryDead retryJobs retryFlow", from, to).some(({ result }) => !isRefusal(result));
+    return this.callsTo("retry retryDead retryJobs retryFlow", from, to).some(({ result }) => !isRejection(result));
   }
 
   /** Whether a command may have been sent twice, or its reply missed. */

@@ -169,10 +169,10 @@ class Run {
   }
 
   /** After a failover, a connection can still be replaced while the runner looks at the queues. */
-  async #patiently<Result>(look: () => Promise<Result>): Promise<Result> {
+  async #patiently<Result>(check: () => Promise<Result>): Promise<Result> {
     for (let tries = 1; ; tries++) {
       try {
-        return await look();
+        return await check();
       } catch (error) {
         if (tries === 10 || (error as { retryable?: boolean }).retryable !== true) throw error;
       }

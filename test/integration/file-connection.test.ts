@@ -64,15 +64,15 @@ describe("file:", () => {
     const owner = spawn("node", ["--input-type=module", "-e", ownerProgram(folder)], {
       stdio: ["ignore", "pipe", "inherit"],
     });
-    const said = await new Promise<string>((resolve) => owner.stdout.once("data", (chunk) => resolve(String(chunk))));
-    expect(said.trim()).toBe("stored");
-    const refused = new Queue("mail", { connection: `file:${folder}` });
-    const error = await errorOf(() => refused.add("a", 1));
+    const messages = await new Promise<string>((resolve) => owner.stdout.once("data", (chunk) => resolve(String(chunk))));
+    expect(messages.trim()).toBe("stored");
+    const rejected = new Queue("mail", { connection: `file:${folder}` });
+    const error = await errorOf(() => rejected.add("a", 1));
     expect([error.code, error.message]).toEqual([
       "folder_in_use",
       expect.stringMatching(new RegExp(`process ${owner.pid} on .*echomq serve`)),
     ]);
-    await refused.close();
+    await rejected.close();
     const ended = new Promise((resolve) => owner.once("exit", resolve));
     owner.kill("SIGKILL");
     await ended;

@@ -118,12 +118,12 @@ describe("the fault proxy", () => {
     const { client, proxy, connect } = await setup();
     await client.command("PING");
     const silence = proxy.inject({ does: "silence" });
-    const asked = ended(client.command("SET", "k", "v"));
+    const requested = ended(client.command("SET", "k", "v"));
     const born = await connect();
     const unheard = ended(born.command("PING"));
-    expect(await hasReply(Promise.race([asked, unheard]))).toBe(false);
+    expect(await hasReply(Promise.race([requested, unheard]))).toBe(false);
     silence.lift();
-    expect(await hasReply(Promise.race([asked, unheard]))).toBe(false);
+    expect(await hasReply(Promise.race([requested, unheard]))).toBe(false);
     expect(await server().command("GET", "k")).toBeNull();
     client.close();
     const clients = String(await server().command("CLIENT", "LIST", "TYPE", "NORMAL"));
@@ -181,8 +181,8 @@ describe("the fault proxy", () => {
     const { client, proxy, connect } = await setup();
     await client.command("PING");
     const rejection = proxy.inject({ does: "refuse" });
-    const refused = connect().then((late) => late.command("PING"));
-    expect(await ended(refused)).toMatch(/closed|ECONNRESET|EPIPE/);
+    const rejected = connect().then((late) => late.command("PING"));
+    expect(await ended(rejected)).toMatch(/closed|ECONNRESET|EPIPE/);
     expect(await client.command("PING")).toBe("PONG");
     proxy.cut();
     expect(await ended(client.command("PING"))).toMatch(/closed|ECONNRESET/);

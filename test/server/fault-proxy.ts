@@ -311,7 +311,7 @@ export class ProxyLink {
     }
     this.#upInput = this.#upInput.subarray(passed);
     if (passing.length > 0) this.#write(this.#far, Buffer.concat(passing), "up");
-    this.#answerFirst();
+    this.#sendOwnReplies();
   }
 
   #passRaw(): void {
@@ -378,7 +378,7 @@ export class ProxyLink {
       const shown = this.#reply(frame, passing);
       if (shown === "over") return;
       if (shown !== undefined) passing.push(shown);
-      passing.push(...this.#answersNow());
+      passing.push(...this.#takeOwnReplies());
       if (at === this.#downInput.length) break;
     }
     this.#downInput = this.#downInput.subarray(at);
@@ -431,7 +431,7 @@ export class ProxyLink {
   }
 
   /** Takes the proxy's own replies that are next in order. */
-  #answersNow(): Buffer[] {
+  #takeOwnReplies(): Buffer[] {
     const replies: Buffer[] = [];
     for (let first = this.#expected[0]; first?.answer !== undefined; first = this.#expected[0]) {
       this.#expected.shift();
@@ -440,8 +440,8 @@ export class ProxyLink {
     return replies;
   }
 
-  #answerFirst(): void {
-    const replies = this.#answersNow();
+  #sendOwnReplies(): void {
+    const replies = this.#takeOwnReplies();
     if (replies.length > 0) this.#write(this.#near, Buffer.concat(replies), "down");
   }
 }

@@ -37,7 +37,7 @@ export interface TestCluster {
    * Resolves once every primary has received a new message from every other. Earlier messages have arrived by then, so
    * an old slot claim cannot overtake a newer one, which would make nodes disagree after quick ownership changes.
    */
-  untilHeard(): Promise<void>;
+  untilReceived(): Promise<void>;
   /** The id of a node. */
   idOf(node: TestServer): Promise<string>;
   stop(): Promise<void>;
@@ -61,7 +61,7 @@ export async function startCluster(options: ClusterOptions = {}): Promise<TestCl
     replicas: nodes.slice(count),
     url: `valkey-cluster://${primaries.slice(0, 2).map(hostOf).join(",")}`,
     ownerOf: (slot, viewer = nodes[0]) => ownerOf(nodes, slot, viewer as TestServer),
-    untilHeard: () => untilHeard(primaries),
+    untilReceived: () => untilReceived(primaries),
     idOf: async (node) => String(await node.command("CLUSTER", "MYID")),
     stop,
   };
@@ -116,7 +116,7 @@ async function ownerOf(nodes: readonly TestServer[], slot: number, viewer: TestS
 }
 
 /** The sixth word of a line of `CLUSTER NODES` is when the last pong of that node came, in Unix ms. */
-async function untilHeard(primaries: readonly TestServer[]): Promise<void> {
+async function untilReceived(primaries: readonly TestServer[]): Promise<void> {
   const since = Date.now();
   await untilAll(primaries, async (node) => {
     const lines = String(await node.command("CLUSTER", "NODES"))

@@ -202,7 +202,7 @@ class FlowStorm {
     this.#ran.add(node.name);
     this.#ranAs.add(job.id);
     if (this.#settled.has(node.name) && (await this.#isHeld(node, job))) this.#ranAgain.push(node.name);
-    if (node.edges.length > 0) await this.#look(node, children);
+    if (node.edges.length > 0) await this.#check(node, children);
     for (const stage of node.stages) {
       if ((await this.#grow(node, stage, job.token, children)) === "late") break;
     }
@@ -285,7 +285,7 @@ class FlowStorm {
   }
 
   /** Compares what the handler finds with the ends of its children, as far as they must be known. */
-  async #look(node: Node, children: Context["children"]): Promise<void> {
+  async #check(node: Node, children: Context["children"]): Promise<void> {
     const results = await children.results<string>();
     const added = new Set(node.stages.flatMap(({ edges }) => edges.map(({ to }) => to.name)));
     const pending = (await children.pending()).filter(({ key }) => key === undefined || !added.has(key));

@@ -30,7 +30,7 @@ const ADDS_MAX = 500;
 /** Plain traffic, which takes the fast paths, alternates with mixed features after this many ms. */
 const PHASE_MS = 15_000;
 
-const say = (...words) => writeSync(1, `${words.join(" ")}\n`);
+const print = (...words) => writeSync(1, `${words.join(" ")}\n`);
 
 let state = Number(seed) >>> 0;
 function random() {
@@ -41,11 +41,11 @@ function random() {
 const worker = new Worker(
   name,
   async (job, { token }) => {
-    say("start", job.id, token);
+    print("start", job.id, token);
     await pause(job.data.ms);
     if (job.data.reports) await Promise.allSettled([job.log("working"), job.updateProgress(50)]);
     if (job.data.does === "fail" || (job.data.does === "stumble" && job.attempts === 1)) {
-      say("threw", job.id, token);
+      print("threw", job.id, token);
       throw new Error(job.data.does);
     }
     return { ms: job.data.ms };
@@ -62,9 +62,9 @@ const worker = new Worker(
     logger: { debug() {}, info() {}, warn() {}, error() {} },
   },
 );
-worker.on("completed", (job) => say("settled", job.id, job.token));
-worker.on("failed", (job) => say("failed", job.id, job.token));
-worker.on("lease-lost", (job, { id }) => say("lost", id, job?.token ?? 0));
+worker.on("completed", (job) => print("settled", job.id, job.token));
+worker.on("failed", (job) => print("failed", job.id, job.token));
+worker.on("lease-lost", (job, { id }) => print("lost", id, job?.token ?? 0));
 worker.on("error", () => {});
 
 const queue = new Queue(name, { connection: url, logger: { debug() {}, info() {}, warn() {}, error() {} } });
@@ -92,7 +92,7 @@ async function addOne() {
   for (let tries = 0, isAdded = false; !isAdded; tries++) {
     try {
       const job = await queue.add("step", data, id === undefined ? options : { ...options, id });
-      say("added", job.id, tries);
+      print("added", job.id, tries);
       isAdded = true;
     } catch (error) {
       id ??= error.details?.id;
@@ -110,7 +110,7 @@ async function produce() {
     await pause(TICK_MS);
   }
   while (producer.adds > 0) await pause(10);
-  say("drained");
+  print("drained");
 }
 
 const words = {
@@ -119,12 +119,12 @@ const words = {
   },
   heap() {
     globalThis.gc();
-    say("heap", process.memoryUsage().heapUsed);
+    print("heap", process.memoryUsage().heapUsed);
   },
 };
 for (const event of ["uncaughtException", "unhandledRejection"]) {
   process.on(event, (error) => {
-    say("broke", JSON.stringify(String(error?.stack ?? error)));
+    print("broke", JSON.stringify(String(error?.stack ?? error)));
     process.exit(1);
   });
 }
@@ -137,4 +137,4 @@ async function close() {
 }
 process.on("SIGTERM", () => void close());
 if (producer.isAdding) void produce();
-say("ready");
+print("ready");

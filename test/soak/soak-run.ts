@@ -40,7 +40,7 @@ export const HEAP_GROWTH_MAX = 20 * 2 ** 20;
 export const SERVER_GROWTH_MAX = 2 ** 20;
 
 /** The interval between progress lines, in ms. */
-const TELL_EVERY_MS = 10_000;
+const REPORT_EVERY_MS = 10_000;
 
 export interface SoakOptions {
   readonly seconds: number;
@@ -111,7 +111,7 @@ class SoakRun {
     const { seconds, say } = this.#options;
     const startedAt = performance.now();
     const endsAt = startedAt + seconds * 1000;
-    let toldAt = startedAt;
+    let reportedAt = startedAt;
     let heapBytes = 0;
     let serverBytes = 0;
     await Promise.all([this.#resident, ...this.#mortals].map(({ ready }) => ready));
@@ -122,10 +122,10 @@ class SoakRun {
         heapBytes = await this.#resident.heapBytes();
         serverBytes = await retainedBytes(this.#subjects.server);
       }
-      if (performance.now() - toldAt < TELL_EVERY_MS) continue;
-      toldAt = performance.now();
+      if (performance.now() - reportedAt < REPORT_EVERY_MS) continue;
+      reportedAt = performance.now();
       const { added, settled } = this.#ledger;
-      say(`${Math.round((toldAt - startedAt) / 1000)} s: ${added} added, ${settled} done, ${this.#faults} faults`);
+      say(`${Math.round((reportedAt - startedAt) / 1000)} s: ${added} added, ${settled} done, ${this.#faults} faults`);
     }
     return await this.#account(heapBytes, serverBytes);
   }

@@ -42,10 +42,10 @@ describe("every code of spec/errors.json", () => {
     wire: Record<string, { code: string }>;
   };
   const sources = trackedFiles().filter((path) => /^src\/.+\.ts$/.test(path) && !path.endsWith(".generated.ts"));
-  const said = new Set(sources.flatMap((path) => readSource(path).strings.map((string) => string.text)));
-  for (const { code } of Object.values(wire)) said.add(code);
+  const messages = new Set(sources.flatMap((path) => readSource(path).strings.map((string) => string.text)));
+  for (const { code } of Object.values(wire)) messages.add(code);
 
   it("is either thrown somewhere or marked as reserved", () => {
-    expect(Object.keys(codes).filter((code) => said.has(code) === (codes[code]?.reserved !== undefined))).toEqual([]);
+    expect(Object.keys(codes).filter((code) => messages.has(code) === (codes[code]?.reserved !== undefined))).toEqual([]);
   });
 });

@@ -378,9 +378,9 @@ export class ExpressionWriter {
   }
 
   array(node, wanted) {
-    const asked = wanted?.kind === "opt" ? wanted.of : wanted;
-    let of = asked?.kind === "list" ? asked.of : undefined;
-    if (asked?.kind === "value") of = VALUE;
+    const requested = wanted?.kind === "opt" ? wanted.of : wanted;
+    let of = requested?.kind === "list" ? requested.of : undefined;
+    if (requested?.kind === "value") of = VALUE;
     if (!of) of = this.typeOf(this.checker.getTypeAtLocation(node)).of;
     if (!of) this.fail(node, "a list of what");
     if (of.kind === "never") return { code: "s.list(&[])", type: list(NEVER) };
@@ -390,8 +390,8 @@ export class ExpressionWriter {
   }
 
   object(node, wanted) {
-    const asked = wanted?.kind === "opt" ? wanted.of : wanted;
-    const type = asked ?? this.typeOf(this.checker.getContextualType(node));
+    const requested = wanted?.kind === "opt" ? wanted.of : wanted;
+    const type = requested ?? this.typeOf(this.checker.getContextualType(node));
     if (type.kind === "dict") return { code: "s.dict()", type };
     if (type.kind !== "struct") this.fail(node, `an object for ${keyOf(type)}`);
     const given = new Map(

@@ -70,7 +70,7 @@ function collect(facts, source) {
       declaration,
     }));
     const signature = facts.checker.getSignatureFromDeclaration(node);
-    const found = look(facts, node.body);
+    const found = check(facts, node.body);
     // The version check calls the server.
     if (facts.pathOf(source).startsWith("check/")) found.needsServer = true;
     facts.functions.set(node, {
@@ -83,7 +83,7 @@ function collect(facts, source) {
 }
 
 /** Records a function body's direct effects and the functions it calls. */
-function look(facts, body) {
+function check(facts, body) {
   const found = { fails: false, needsServer: false, calls: new Set() };
   const visit = (node) => {
     if (ts.isCallExpression(node)) {

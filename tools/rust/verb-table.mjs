@@ -28,7 +28,7 @@ export function verbTable(verbs, revision) {
   });
   return `// Generated from \`spec/\` by \`npm run generate:native\`. Do not edit: a test fails when this file is stale.
 
-//! Every verb of the wire, with its act.
+//! Every protocol command, with its transition.
 
 use crate::block::Kind;
 use crate::verb::Verb;

@@ -49,7 +49,7 @@ export function explainCommand(context: CommandContext): Command {
 }
 
 /** The ID followed by the requested jobId, or only the jobId if no job matches. */
-function headOf(asked: string, id: string): string {
-  if (asked === id) return id;
-  return id === NO_JOB_ID ? printable(asked) : `${id} (${printable(asked)})`;
+function headOf(requested: string, id: string): string {
+  if (requested === id) return id;
+  return id === NO_JOB_ID ? printable(requested) : `${id} (${printable(requested)})`;
 }

@@ -53,14 +53,14 @@ export async function readAgedJobs(
 ): Promise<JobPart> {
   const jobs: StoredJob[] = [];
   let cursor = from;
-  let looked = 0;
+  let scanned = 0;
   do {
     // Fetch only as many as needed, so the cursor never skips a match.
     const size = limit - jobs.length;
     const part = await readPart({ limit: size, ...(cursor === undefined ? {} : { cursor }) });
     jobs.push(...part.jobs.filter(isWanted));
     cursor = part.cursor;
-    looked += size;
-  } while (cursor !== undefined && jobs.length < limit && looked < SCANNED_MAX);
+    scanned += size;
+  } while (cursor !== undefined && jobs.length < limit && scanned < SCANNED_MAX);
   return { jobs, cursor };
 }

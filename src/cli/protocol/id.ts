@@ -61,7 +61,7 @@ export function idCommand(context: CommandContext): Command {
       out.write(json === true ? `${JSON.stringify(report)}\n` : reportText(report, out));
       context.setExitCode(report.isValid ? EXIT.ok : EXIT.failed);
     });
-  return command.addCommand(mintCommand(context));
+  return command.addCommand(generateCommand(context));
 }
 
 const ID_HELP = `
@@ -71,7 +71,7 @@ Examples:
 
 The exit code is 1 when the ID is invalid.`;
 
-function mintCommand(context: CommandContext): Command {
+function generateCommand(context: CommandContext): Command {
   return new Command("mint")
     .summary("generate IDs")
     .description("Generate strictly increasing IDs.")

@@ -25,7 +25,7 @@ import { isConfirmed } from "../terminal/confirm.ts";
 import { printable } from "../terminal/printable.ts";
 import { memoryAdvice } from "./memory-advice.ts";
 
-const LOOK: ServerCommandSpec = {
+const INSPECTION: ServerCommandSpec = {
   name: "doctor",
   summary: "check and repair a queue's keys",
   description:
@@ -37,7 +37,7 @@ const LOOK: ServerCommandSpec = {
   isReadonly: true,
 };
 
-const REPAIR: ServerCommandSpec = { ...LOOK, isReadonly: false };
+const REPAIR: ServerCommandSpec = { ...INSPECTION, isReadonly: false };
 
 interface DoctorCommandOptions extends ServerOptions {
   readonly queue?: string;
@@ -48,7 +48,7 @@ interface DoctorCommandOptions extends ServerOptions {
 
 /** Creates the `echomq doctor` command. */
 export function doctorCommand(context: CommandContext): Command {
-  return serverCommand(LOOK)
+  return serverCommand(INSPECTION)
     .argument("[queue]", "queue name")
     .option("--queue <queue>", "queue name (alternative to the argument)")
     .option("--repair", "repair the problems found")
@@ -64,7 +64,7 @@ export function doctorCommand(context: CommandContext): Command {
       if (options.yes === true && options.repair !== true) {
         throw new CliError("usage", "--yes requires --repair");
       }
-      const spec = options.repair === true ? REPAIR : LOOK;
+      const spec = options.repair === true ? REPAIR : INSPECTION;
       const { host } = context;
       const { report, advice } = await withQueue({ context, spec, options, queue }, async (core, engine) => {
         const found = await examine(core, host, options);
@@ -87,14 +87,14 @@ function queueOf(named: string | undefined, { queue }: DoctorCommandOptions): st
 
 async function examine(core: QueueCore, host: Host, options: DoctorCommandOptions): Promise<DoctorReport> {
   const { limit, repair = false, yes = false, json = false } = options;
-  const look = (more: DoctorOptions = {}) => core.doctor({ limit, ...more });
-  if (!repair) return await look();
-  if (yes) return await look({ repair, destroy: true });
-  const kept = await look({ repair });
+  const check = (more: DoctorOptions = {}) => core.doctor({ limit, ...more });
+  if (!repair) return await check();
+  if (yes) return await check({ repair, destroy: true });
+  const kept = await check({ repair });
   const doomed = kept.findings.filter(({ outcome, destroys }) => outcome === "left" && destroys);
   if (doomed.length === 0 || json || !host.input.isTerminal) return kept;
   if (!(await isDeletionConfirmed(host, doomed))) return kept;
-  return joined(kept, await look({ repair, destroy: true }));
+  return joined(kept, await check({ repair, destroy: true }));
 }
 
 async function isDeletionConfirmed(host: Host, doomed: readonly Finding[]): Promise<boolean> {

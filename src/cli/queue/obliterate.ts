@@ -48,7 +48,7 @@ function removalOf({ queue }: QueueCall, options: ObliterateCommandOptions): Rem
     wish: { force },
     // An empty queue can still have settings, counters and a pause flag.
     isAlwaysDue: true,
-    look: async (core) => await lookAt(core, queue, { isChecked: !force }),
+    look: async (core) => await inspect(core, queue, { isChecked: !force }),
     remove: async (core, { total }, onProgress) => {
       await core.obliterate({ force, onProgress });
       return total;
@@ -59,7 +59,7 @@ function removalOf({ queue }: QueueCall, options: ObliterateCommandOptions): Rem
 }
 
 /** Counts the jobs. Throws if deletion requires `--force`. */
-async function lookAt(core: QueueCore, queue: string, { isChecked }: { readonly isChecked: boolean }): Promise<Doomed> {
+async function inspect(core: QueueCore, queue: string, { isChecked }: { readonly isChecked: boolean }): Promise<Doomed> {
   const [counts, sizes, isPaused] = await Promise.all([
     core.getJobCounts(...COUNT_WORDS),
     core.jobs.getSizes(queue, ["completed"]),

@@ -116,13 +116,13 @@ async function untilSignal(
   flags: Flags,
 ): Promise<void> {
   const { host } = context;
-  const say = (text: string) => (flags.json === true ? undefined : host.out.write(`${text}\n`));
+  const print = (text: string) => (flags.json === true ? undefined : host.out.write(`${text}\n`));
   let relayed = 0;
   relay.on("relayed", (count) => {
     relayed += count;
   });
   await relay.stats().catch(throwUnreadable);
-  if (flags.retryFailed === true) say(`retrying ${await relay.retryFailed()} rows`);
+  if (flags.retryFailed === true) print(`retrying ${await relay.retryFailed()} rows`);
   const server = flags.metrics === undefined ? undefined : await serveMetrics(flags.metrics, () => relay.stats());
   const signal = await new Promise<InterruptSignal>((resolve, reject) => {
     const stop = host.onInterrupt((received) => {
@@ -133,10 +133,10 @@ async function untilSignal(
       stop();
       reject(error instanceof Error ? error : new Error(causeText(error)));
     });
-    say(server === undefined ? "relaying" : `relaying, metrics on port ${(server.address() as AddressInfo).port}`);
+    print(server === undefined ? "relaying" : `relaying, metrics on port ${(server.address() as AddressInfo).port}`);
   }).finally(() => server?.close().closeAllConnections());
   await relay.close();
   if (flags.json === true) writeJson(host, { signal, relayed });
-  say(`closed  relayed ${relayed}`);
+  print(`closed  relayed ${relayed}`);
   context.setExitCode(signal === "SIGINT" ? EXIT.interrupted : EXIT.ok);
 }

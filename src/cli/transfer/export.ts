@@ -119,7 +119,7 @@ async function fileTarget(path: string): Promise<Target> {
     const why = causeText(cause);
     return new CliError("failed", `the file ${printable(path)} cannot be written: ${why}`, { code: "bad_file", cause });
   };
-  const asked = async <Value>(work: Promise<Value>): Promise<Value> => {
+  const onFile = async <Value>(work: Promise<Value>): Promise<Value> => {
     try {
       return await work;
     } catch (cause) {
@@ -129,15 +129,15 @@ async function fileTarget(path: string): Promise<Target> {
   const there = await stat(path).catch(() => undefined);
   if (there?.isDirectory() === true) throw failed(new Error("it is a folder"));
   const isDraft = there === undefined || there.isFile();
-  const end = there?.isFile() === true ? await asked(realpath(path)) : path;
+  const end = there?.isFile() === true ? await onFile(realpath(path)) : path;
   const draft = isDraft ? `${end}.part` : path;
-  const file = await asked(open(draft, "w", FILE_MODE));
+  const file = await onFile(open(draft, "w", FILE_MODE));
   return {
-    write: async (chunk) => void (await asked(file.writeFile(chunk))),
+    write: async (chunk) => void (await onFile(file.writeFile(chunk))),
     keep: async () => {
-      if (isDraft) await asked(file.sync());
-      await asked(file.close());
-      if (isDraft) await asked(rename(draft, end));
+      if (isDraft) await onFile(file.sync());
+      await onFile(file.close());
+      if (isDraft) await onFile(rename(draft, end));
     },
     drop: async () => {
       await file.close().catch(() => undefined);

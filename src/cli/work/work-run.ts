@@ -79,20 +79,20 @@ export class WorkRun {
     const { host, engine, closeMs, handler } = this.#options;
     let signal: WorkSignal | undefined;
     const ends: (() => void)[] = [];
-    const asked = new Promise<WorkSignal>((resolve) => {
-      const hear = (name: WorkSignal) => {
+    const signalled = new Promise<WorkSignal>((resolve) => {
+      const onSignal = (name: WorkSignal) => {
         signal = name;
         resolve(name);
       };
       ends.push(
-        host.onInterrupt((name) => (signal === undefined ? hear(name) : host.abandon(EXIT.interrupted))),
-        host.onOutputLost(() => hear("SIGPIPE")),
+        host.onInterrupt((name) => (signal === undefined ? onSignal(name) : host.abandon(EXIT.interrupted))),
+        host.onOutputLost(() => onSignal("SIGPIPE")),
       );
     });
     try {
-      if (handler instanceof HandlerHost) await Promise.race([asked, handler.ready().catch(rejectModule)]);
+      if (handler instanceof HandlerHost) await Promise.race([signalled, handler.ready().catch(rejectModule)]);
       if (signal === undefined) void this.#worker.run();
-      return await Promise.race([asked, rejection(engine)]);
+      return await Promise.race([signalled, rejection(engine)]);
     } finally {
       await this.#worker.close({ timeout: closeMs });
       for (const end of ends) end();

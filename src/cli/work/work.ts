@@ -128,7 +128,7 @@ async function work(call: QueueCall, module: string, options: WorkOptions): Prom
   const sources = { health: () => run?.health(), metrics: () => metrics };
   const health = options.health === undefined ? undefined : await HealthServer.listen(options.health, sources);
   const isJson = options.json === true;
-  const say = (text: string) => (isJson ? undefined : host.out.write(`${text}\n`));
+  const print = (text: string) => (isJson ? undefined : host.out.write(`${text}\n`));
   try {
     const engine = openCallEngine({ ...call, logger });
     try {
@@ -141,14 +141,14 @@ async function work(call: QueueCall, module: string, options: WorkOptions): Prom
         logger,
         concurrency: options.concurrency,
         closeMs: options.timeout,
-        onNote: ({ kind, text }) => say(`${paint(host.out, kind === "dead" ? "bad" : "note", kind)}  ${text}`),
+        onNote: ({ kind, text }) => print(`${paint(host.out, kind === "dead" ? "bad" : "note", kind)}  ${text}`),
       });
-      say(`working on ${printable(queue)} with ${printable(module)}, ${options.concurrency} at once`);
-      if (health !== undefined) say(`health at ${health.url}`);
-      const stopPrinting = printCounts(run.tally, host, say);
+      print(`working on ${printable(queue)} with ${printable(module)}, ${options.concurrency} at once`);
+      if (health !== undefined) print(`health at ${health.url}`);
+      const stopPrinting = printCounts(run.tally, host, print);
       const signal = await run.untilSignal().finally(stopPrinting);
       if (isJson) writeJson(host, { queue, signal, ...run.tally });
-      else say(`closed  ${tallyText(run.tally)}`);
+      else print(`closed  ${tallyText(run.tally)}`);
       context.setExitCode(EXIT_OF[signal]);
       host.abandonAfter(END_MS, EXIT_OF[signal]);
     } finally {
@@ -164,11 +164,11 @@ async function work(call: QueueCall, module: string, options: WorkOptions): Prom
 }
 
 /** Prints counts periodically. Returns a function that stops it. */
-function printCounts(tally: WorkTally, host: Host, say: (text: string) => void): () => void {
+function printCounts(tally: WorkTally, host: Host, print: (text: string) => void): () => void {
   let printed = tallyText(tally);
   return host.every(NUMBERS_EVERY_MS, () => {
     const text = tallyText(tally);
-    if (text !== printed) say(text);
+    if (text !== printed) print(text);
     printed = text;
   });
 }

@@ -67,8 +67,8 @@ export const flowScenarios: readonly ScenarioDraft[] = [
       same(await world.open(parent), "1", "open children");
       await world.complete(two, `r-${two}`);
       const all = { [one]: `r-${one}`, [two]: `r-${two}` };
-      for (const look of ["the first read", "another"]) {
-        same([await world.said(parent, "processed"), await world.open(parent)], [all, "0"], look);
+      for (const read of ["the first read", "another"]) {
+        same([await world.said(parent, "processed"), await world.open(parent)], [all, "0"], read);
       }
     },
   },

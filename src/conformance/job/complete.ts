@@ -60,7 +60,7 @@ export const completeScenarios: readonly ScenarioDraft[] = [
     async run(t) {
       for (const lane of ["", "lane-a"]) {
         for (const [name, settle] of Object.entries(settlements)) {
-          const id = await lapsed(t, lane);
+          const id = await expired(t, lane);
           same(await settle(t, id), "accepted", `${name} after the reap${lane === "" ? "" : " in a lane"}`);
           const waits = name === "giveback" ? id : null;
           const place = lane === "" ? "pending" : `g:${lane}:pending`;
@@ -78,7 +78,7 @@ export const completeScenarios: readonly ScenarioDraft[] = [
     contract: "Once a job is claimed again, every acknowledgement rejects the previous owner's token.",
     async run(t) {
       for (const [name, settle] of Object.entries(settlements)) {
-        const id = await lapsed(t, "");
+        const id = await expired(t, "");
         same((await t.claimed()).attempts, 2, "the token of the second claim");
         const before = await t.snapshot();
         const reply = await settle(t, id);
@@ -154,7 +154,7 @@ async function turnReply(
 }
 
 /** Creates a job that was requeued after its first lease expired, with or without a lane. */
-async function lapsed(t: Trial, lane: string): Promise<string> {
+async function expired(t: Trial, lane: string): Promise<string> {
   const id = t.id();
   await t.jobs.admit(t.queue, [{ id, payload: "work", ...(lane === "" ? {} : { lane }) }]);
   await t.jobs.turn(t.queue, { worker: "w", leaseMs: 10, want: 1 });

@@ -39,7 +39,7 @@ const ENDINGS: Readonly<Record<string, readonly [outcome: Bytes, end: (t: Trial,
 };
 
 /** A job's outcome in raw protocol form. */
-const look = async (t: Trial, id: string, waitMs = 0) => await t.act("RESULT", [id, String(waitMs)]);
+const read = async (t: Trial, id: string, waitMs = 0) => await t.act("RESULT", [id, String(waitMs)]);
 
 export const resultScenarios: readonly ScenarioDraft[] = [
   {
@@ -50,17 +50,17 @@ export const resultScenarios: readonly ScenarioDraft[] = [
       const ended: string[] = [];
       for (const [name, [outcome, end]] of Object.entries(ENDINGS)) {
         const { id } = await t.active();
-        same(await look(t, id, WAIT_MS), ["active", ""], "the reply while it runs");
+        same(await read(t, id, WAIT_MS), ["active", ""], "the reply while it runs");
         await end(t, id);
         ended.push(id);
         await t.until(() => messages.length >= ended.length, `the message of ${name}`);
         same(messages, ended, `IDs published after ${name}`);
-        same(((await look(t, id)) as readonly Bytes[])[1], outcome, `the outcome after ${name}`);
+        same(((await read(t, id)) as readonly Bytes[])[1], outcome, `the outcome after ${name}`);
         // The outcome survives deletion of the job hash.
         await t.command("DEL", t.row(id));
         await t.command("ZREM", t.key("dead"), id);
         await t.command("ZREM", t.key("completed"), id);
-        same(await look(t, id), ["absent", outcome], `the outcome of ${name} without the job hash`);
+        same(await read(t, id), ["absent", outcome], `the outcome of ${name} without the job hash`);
       }
     },
   },
@@ -75,7 +75,7 @@ export const resultScenarios: readonly ScenarioDraft[] = [
       await t.jobs.complete(t.queue, id, 1, "{}");
       await t.until(() => messages.length >= 2, "both messages");
       same(messages, [`${id} 2 0 r{}`, id], "the messages");
-      same(await look(t, id), ["absent", "r{}"], "the stored outcome");
+      same(await read(t, id), ["absent", "r{}"], "the stored outcome");
     },
   },
   {
@@ -85,17 +85,17 @@ export const resultScenarios: readonly ScenarioDraft[] = [
       const messages = await t.messages(t.key("results"));
       for (const [name, [, end]] of Object.entries(ENDINGS)) {
         const { id } = await t.active();
-        same(await look(t, id, 0), ["active", ""], "a read without waiting");
+        same(await read(t, id, 0), ["active", ""], "a read without waiting");
         await end(t, id);
         same(await t.exists(`${t.row(id)}:result`), false, `an outcome after ${name}`);
       }
       const { id } = await t.active();
-      await look(t, id, 5);
+      await read(t, id, 5);
       await t.advance(10);
       await t.jobs.complete(t.queue, id, 1, "{}");
-      same(await look(t, id), ["absent", ""], "the outcome for a late waiter");
+      same(await read(t, id), ["absent", ""], "the outcome for a late waiter");
       const marked = await t.active();
-      await look(t, marked.id, WAIT_MS);
+      await read(t, marked.id, WAIT_MS);
       await t.jobs.complete(t.queue, marked.id, 1);
       await t.until(() => messages.length > 0, "the last message");
       same(messages, [marked.id], "published IDs");
@@ -106,18 +106,18 @@ export const resultScenarios: readonly ScenarioDraft[] = [
     contract: "The wait deadline never decreases, and the stored outcome expires with it.",
     async run(t) {
       const { id } = await t.active();
-      await look(t, id, 400);
+      await read(t, id, 400);
       const until = Number(await t.field(id, "wait"));
-      await look(t, id, 1);
+      await read(t, id, 1);
       same(Number(await t.field(id, "wait")), until, "the deadline after a shorter wait");
-      await look(t, id, WAIT_MS);
+      await read(t, id, WAIT_MS);
       same(Number(await t.field(id, "wait")) > until, true, "whether a longer wait moves it");
       const other = await t.active();
-      await look(t, other.id, 400);
+      await read(t, other.id, 400);
       await t.jobs.complete(t.queue, other.id, 1, "{}");
-      same(await look(t, other.id), ["absent", "r{}"], "the outcome at once");
+      same(await read(t, other.id), ["absent", "r{}"], "the outcome at once");
       await t.advance(500);
-      same(await look(t, other.id), ["absent", ""], "the outcome after the wait");
+      same(await read(t, other.id), ["absent", ""], "the outcome after the wait");
     },
   },
   {
@@ -129,7 +129,7 @@ export const resultScenarios: readonly ScenarioDraft[] = [
         [2 ** 20 + 1, "l"],
       ] as const) {
         const { id } = await t.active();
-        await look(t, id, WAIT_MS);
+        await read(t, id, WAIT_MS);
         await t.jobs.complete(t.queue, id, 1, "x".repeat(bytes));
         const left = String(await t.command("GET", `${t.row(id)}:result`));
         same(
@@ -151,11 +151,11 @@ export const resultScenarios: readonly ScenarioDraft[] = [
       ] as const;
       const terms = { dead: none, resultMs: WAIT_MS };
       await t.jobs.turn(t.queue, { worker: "w", leaseMs: LEASE_MS, want: 0, settlements, terms });
-      same(await look(t, done.id), ["absent", "r7"], "the completed job");
-      same(await look(t, dead.id), ["absent", "kboom"], "the dead job");
+      same(await read(t, done.id), ["absent", "r7"], "the completed job");
+      same(await read(t, dead.id), ["absent", "kboom"], "the dead job");
       const late = await t.active();
       await t.jobs.complete(t.queue, late.id, 1, "8", { ...none, resultMs: WAIT_MS });
-      same(await look(t, late.id), ["absent", "r8"], "the job finished by COMPLETE");
+      same(await read(t, late.id), ["absent", "r8"], "the job finished by COMPLETE");
     },
   },
   {
@@ -164,13 +164,13 @@ export const resultScenarios: readonly ScenarioDraft[] = [
     async run(t) {
       const messages = await t.messages(t.key("results"));
       const [removed, cancelled] = (await t.enqueuedMany(2)) as [string, string];
-      await look(t, removed, WAIT_MS);
-      await look(t, cancelled, WAIT_MS);
+      await read(t, removed, WAIT_MS);
+      await read(t, cancelled, WAIT_MS);
       await t.jobs.removeJob(t.queue, removed);
       await t.jobs.cancel(t.queue, cancelled, "enough");
       await t.until(() => messages.length === 2, "both messages");
       same(messages, [removed, cancelled], "published IDs");
-      same(await look(t, removed, WAIT_MS), ["absent", ""], "the outcome");
+      same(await read(t, removed, WAIT_MS), ["absent", ""], "the outcome");
       same([...(await t.snapshot()).keys()], [], "remaining keys");
     },
   },

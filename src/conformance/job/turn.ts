@@ -579,8 +579,8 @@ export const turnScenarios: readonly ScenarioDraft[] = [
     name: "turn_presence_silent",
     contract: "Registration prunes only workers that have missed ten of their own heartbeats.",
     async run(t) {
-      const send = async (worker: string, beat: string) =>
-        await t.act("TURN", [worker, "1", "0", "w", "1", beat, "1", "null"]);
+      const send = async (worker: string, heartbeatMs: string) =>
+        await t.act("TURN", [worker, "1", "0", "w", "1", heartbeatMs, "1", "null"]);
       const entry = (askedAt: number, beatMs: number) =>
         `{"askedAt":${askedAt},"beatMs":${beatMs},"concurrency":1,"names":null}`;
       const now = await t.port.serverNow();

@@ -15,7 +15,7 @@ interface Request {
 }
 
 /** Asks for a permit for the job of the same name. */
-export async function ask(t: Trial, name: string, request: Request): Promise<[outcome: string, ms: number]> {
+export async function requestPermit(t: Trial, name: string, request: Request): Promise<[outcome: string, ms: number]> {
   const { concurrency = 0, leaseMs = LEASE_MS, waitMs = 0, rates = [] } = request;
   const args = [name, name, String(concurrency), String(leaseMs), String(waitMs), ...rates];
   return (await t.act("ACQUIRE", args)) as [string, number];
@@ -23,7 +23,7 @@ export async function ask(t: Trial, name: string, request: Request): Promise<[ou
 
 async function outcomesOf(t: Trial, names: string, request: Request): Promise<string[]> {
   const outcomes: string[] = [];
-  for (const name of names) outcomes.push((await ask(t, name, request))[0]);
+  for (const name of names) outcomes.push((await requestPermit(t, name, request))[0]);
   return outcomes;
 }
 
@@ -61,7 +61,7 @@ export const acquireScenarios: readonly ScenarioDraft[] = [
       const rates = ["2", "100000", "window", "0"];
       await outcomesOf(t, "ab", { rates });
       const windows: number[] = [];
-      for (const name of "cdefg") windows.push(Math.ceil((await ask(t, name, { rates }))[1] / 100_000));
+      for (const name of "cdefg") windows.push(Math.ceil((await requestPermit(t, name, { rates }))[1] / 100_000));
       same(windows, [1, 1, 2, 2, 3], "the window that each job returns in");
     },
   },
@@ -73,7 +73,7 @@ export const acquireScenarios: readonly ScenarioDraft[] = [
       await t.advance(30);
       const rates = ["9", String(HOUR_MS), "sliding", "0"];
       same(await outcomesOf(t, "bc", { concurrency: 1, waitMs: 30_000, rates }), ["granted", "wait"], "later callers");
-      await ask(t, "d", { concurrency: 1 });
+      await requestPermit(t, "d", { concurrency: 1 });
       for (const type of ["permits", "permits:waiting", "permits:deferred", "permits:usage"]) {
         holds(Number(await t.command("PTTL", t.key(type))) > 0, `${type} has no expiry`);
       }

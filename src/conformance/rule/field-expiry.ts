@@ -18,7 +18,7 @@ async function marked(t: Trial): Promise<string> {
 }
 
 /** Expires the lock by setting its deadline to 1970. */
-async function lapsed(t: Trial, id: string): Promise<void> {
+async function expired(t: Trial, id: string): Promise<void> {
   await t.command("HPEXPIREAT", t.row(id), "1", "FIELDS", "1", "lock");
 }
 
@@ -34,7 +34,7 @@ export const fieldExpiryScenarios: readonly ScenarioDraft[] = [
       same(await t.command("HEXISTS", t.row(id), "lock"), 1, "the field");
       const [left] = (await t.command("HPTTL", t.row(id), "FIELDS", "1", "lock")) as number[];
       holds(Number(left) > 0 && Number(left) <= 30_000, `the field's time to live is wrong: ${left} ms`);
-      await lapsed(t, id);
+      await expired(t, id);
       same(await t.command("HEXISTS", t.row(id), "lock"), 0, "the field afterwards");
       same(await t.fields(id), { state: "pending", attempts: "0", payload: "work" }, "the job hash");
     },
@@ -48,7 +48,7 @@ export const fieldExpiryScenarios: readonly ScenarioDraft[] = [
       const id = await marked(t);
       same(await t.jobs.removeJob(t.queue, id), "locked", "remove while it is marked");
       same(await t.jobs.getState(t.queue, id), "pending", "its state");
-      await lapsed(t, id);
+      await expired(t, id);
       same(await t.jobs.removeJob(t.queue, id), "ok", "remove afterwards");
       same(await t.jobs.getState(t.queue, id), "absent", "its state afterwards");
     },

@@ -192,8 +192,8 @@ export const laneScenarios: readonly ScenarioDraft[] = [
     name: "c19_all_alike",
     contract: "One turn serves laneless, lane, due, stalled and revived jobs; laneless jobs count as one more lane.",
     async run(t) {
-      const lapsed = t.id();
-      await t.jobs.admit(t.queue, [{ id: lapsed, payload: "p", lane: LANE }]);
+      const expired = t.id();
+      await t.jobs.admit(t.queue, [{ id: expired, payload: "p", lane: LANE }]);
       await t.jobs.turn(t.queue, { ...worker, leaseMs: 1, want: 1 });
       await t.advance(5);
       await t.jobs.sweep(t.queue);
@@ -207,7 +207,7 @@ export const laneScenarios: readonly ScenarioDraft[] = [
         { id: other, payload: "p", lane: OTHER },
       ]);
       const { jobs } = await t.jobs.turn(t.queue, { ...worker, want: 20 });
-      same(jobs.map(({ id }) => id).sort(), [lapsed, flat, due, dueLane, other, dead].sort(), "the claimed jobs");
+      same(jobs.map(({ id }) => id).sort(), [expired, flat, due, dueLane, other, dead].sort(), "the claimed jobs");
     },
   },
   {

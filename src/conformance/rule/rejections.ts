@@ -52,17 +52,17 @@ export const rejectionScenarios: readonly ScenarioDraft[] = [
         const takes = `ERR EMQ.${verb} takes ${shape.keys.length} keys`;
         const wrong = `ERR wrong number of arguments for 'EMQ.${verb}' command`;
         const foreign = [...keys.slice(0, -1), "foreign"];
-        await refused(t, call, [], args, takes);
-        await refused(t, call, keys.slice(0, -1), args, takes);
-        if (shape.moreKeys.length === 0) await refused(t, call, [...keys, t.key("dead")], args, takes);
+        await rejected(t, call, [], args, takes);
+        await rejected(t, call, keys.slice(0, -1), args, takes);
+        if (shape.moreKeys.length === 0) await rejected(t, call, [...keys, t.key("dead")], args, takes);
         if (shape.args.length > 0) {
-          await refused(t, call, keys, args.slice(0, shape.args.length - 1), wrong);
-          await refused(t, call, foreign, [], wrong);
-          await refused(t, call, [], [], takes);
+          await rejected(t, call, keys, args.slice(0, shape.args.length - 1), wrong);
+          await rejected(t, call, foreign, [], wrong);
+          await rejected(t, call, [], [], takes);
         }
         if (shape.rest === undefined) {
           const more = shape.args.length + shape.optional.length + 1 - args.length;
-          await refused(t, call, keys, [...args, ...Array<Bytes>(more).fill("1")], wrong);
+          await rejected(t, call, keys, [...args, ...Array<Bytes>(more).fill("1")], wrong);
         }
       });
     },
@@ -76,11 +76,11 @@ export const rejectionScenarios: readonly ScenarioDraft[] = [
         const { verb, shape, keys } = call;
         const foreign = [...keys.slice(0, -1), "foreign"];
         for (const [bad, name] of badCalls(call)) {
-          await refused(t, call, keys, bad, `ERR EMQ.${verb} bad argument ${name}`);
-          await refused(t, call, foreign, bad, `ERR EMQ.${verb} bad argument ${name}`);
+          await rejected(t, call, keys, bad, `ERR EMQ.${verb} bad argument ${name}`);
+          await rejected(t, call, foreign, bad, `ERR EMQ.${verb} bad argument ${name}`);
         }
         for (const args of goodCalls(call)) {
-          await refused(t, call, foreign, args, `ERR EMQ.${verb} keys do not match the wire-4 layout`);
+          await rejected(t, call, foreign, args, `ERR EMQ.${verb} keys do not match the wire-4 layout`);
         }
         same(shape, VERBS[verb], "the command table");
       });
@@ -99,18 +99,18 @@ export const rejectionScenarios: readonly ScenarioDraft[] = [
           const type = key.slice(t.base.length);
           const swaps = [`${key}x`, key.slice(0, -1), `x${key}`, key.slice(1), `{emq}:${type}`, key.toUpperCase()];
           if (keys.length > 1) swaps.push(other + type);
-          for (const swap of swaps) await refused(t, call, keys.with(at, swap), args, text);
+          for (const swap of swaps) await rejected(t, call, keys.with(at, swap), args, text);
         }
         for (const name of [`${t.queue}{`, `a}b`, `a\0b`]) {
           const bad = keys.map((key) => `emq:{${name}}:${key.slice(t.base.length)}`);
-          await refused(t, call, bad, args, text);
+          await rejected(t, call, bad, args, text);
         }
         const [more] = VERBS[verb].moreKeys;
         if (more === undefined) return;
-        if (more === "") return await refused(t, call, [...keys, other], args, text);
-        if (more === "*") return await refused(t, call, [...keys, `${other}ring`], args, text);
-        await refused(t, call, [...keys, t.key("ring")], args, text);
-        await refused(t, call, [...keys, t.key(more), t.key("ring")], args, text);
+        if (more === "") return await rejected(t, call, [...keys, other], args, text);
+        if (more === "*") return await rejected(t, call, [...keys, `${other}ring`], args, text);
+        await rejected(t, call, [...keys, t.key("ring")], args, text);
+        await rejected(t, call, [...keys, t.key(more), t.key("ring")], args, text);
       });
     },
   },
@@ -123,7 +123,7 @@ export const rejectionScenarios: readonly ScenarioDraft[] = [
         const text = `ERR EMQ.${verb} keys do not match the wire-4 layout`;
         if (shape.keys.some(({ type, id }) => type === "job:<id>" && id === undefined)) {
           for (const id of ["", "JOB", "JOBzzzzzzzzzzz", "job00000000000", "JOB0000000000!"]) {
-            await refused(t, call, callKeys(verb, args, { base: t.base, id }), args, text);
+            await rejected(t, call, callKeys(verb, args, { base: t.base, id }), args, text);
           }
         }
         for (const [at, key] of shape.keys.entries()) {
@@ -131,8 +131,8 @@ export const rejectionScenarios: readonly ScenarioDraft[] = [
           // A different ID is an error only if an argument has the ID. Otherwise it just selects another job.
           const others = key.id === undefined && keys.length === 1 ? [] : [t.id()];
           const ids = [...others, "", "JOB", `${t.id()}x`, "JOBzzzzzzzzzzz", "job00000000000", "JOB0000000000!"];
-          for (const id of ids) await refused(t, call, keys.with(at, t.row(id)), args, text);
-          if (key.id !== undefined) await refused(t, call, keys, args.with(key.id, t.id()), text);
+          for (const id of ids) await rejected(t, call, keys.with(at, t.row(id)), args, text);
+          if (key.id !== undefined) await rejected(t, call, keys, args.with(key.id, t.id()), text);
         }
       });
     },
@@ -280,7 +280,7 @@ async function eachVerb(t: Trial, run: (call: Call) => Promise<void>): Promise<v
   same(await t.snapshot(), before, "keys after rejected calls");
 }
 
-async function refused(
+async function rejected(
   t: Trial,
   call: Call,
   keys: readonly Bytes[],

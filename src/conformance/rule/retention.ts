@@ -101,11 +101,11 @@ export const retentionScenarios: readonly ScenarioDraft[] = [
     name: "keep_age_foreign_alias",
     contract: "A sweep fails without changes if an expired job's alias key has the wrong type.",
     async run(t) {
-      const [kept, lapsed] = t.ids(2);
+      const [kept, expired] = t.ids(2);
       await t.act("ADMIT", ["j", "1", kept, "p", "a"]);
       await t.claimed();
       await t.jobs.complete(t.queue, kept, 1, "", { count: ALL, ms: 10 });
-      await t.jobs.enqueue(t.queue, lapsed, "p");
+      await t.jobs.enqueue(t.queue, expired, "p");
       await t.claimed(10);
       await t.advance(30);
       await t.command("DEL", t.key("de:a"));
@@ -116,7 +116,7 @@ export const retentionScenarios: readonly ScenarioDraft[] = [
       same(await t.snapshot(), before, "all keys");
       await t.command("DEL", t.key("de:a"));
       await t.act("SWEEP", sweep);
-      same([await t.members("completed"), await t.members("pending")], [[], [lapsed]], "after the next sweep");
+      same([await t.members("completed"), await t.members("pending")], [[], [expired]], "after the next sweep");
     },
   },
   {

@@ -232,9 +232,9 @@ export const streamScenarios: readonly ScenarioDraft[] = [
       same(ids(await streams.read(t.queue, "ba")), [b, c], "stored records");
       same(await streams.appendMany(t.queue, "ba", []), [], "an empty batch");
       await t.command("SET", t.key("stream:text"), "text");
-      const [refused] = await streams.appendMany(t.queue, "text", [draft(a)]);
+      const [rejected] = await streams.appendMany(t.queue, "text", [draft(a)]);
       same(
-        isEchoMQError(refused, "refused") && refused.message.startsWith("WRONGTYPE"),
+        isEchoMQError(rejected, "refused") && rejected.message.startsWith("WRONGTYPE"),
         true,
         "a key of the wrong type",
       );

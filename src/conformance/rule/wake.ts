@@ -16,7 +16,7 @@ interface WakeCase {
 
 const active = async (t: Trial) => (await t.active()).id;
 const nothing = async (t: Trial) => t.id();
-const lapsed = async (t: Trial) => {
+const expired = async (t: Trial) => {
   const { id } = await t.active("work", 1);
   await t.advance(5);
   return id;
@@ -48,8 +48,8 @@ const MAKES_WORK: Readonly<Record<string, WakeCase>> = {
   GIVEBACK: { prepare: active, act: async (t, id) => await t.jobs.giveBack(t.queue, id, 1) },
   PROMOTE: { prepare: scheduled, act: async (t) => await t.jobs.promote(t.queue, 1) },
   RELEASE: { prepare: scheduled, act: async (t, id) => await t.act("RELEASE", [id]) },
-  REAP: { prepare: lapsed, act: async (t) => await t.jobs.reap(t.queue) },
-  SWEEP: { prepare: lapsed, act: async (t) => await t.jobs.sweep(t.queue) },
+  REAP: { prepare: expired, act: async (t) => await t.jobs.reap(t.queue) },
+  SWEEP: { prepare: expired, act: async (t) => await t.jobs.sweep(t.queue) },
   "SWEEP of a job without a wake-up token": {
     prepare: async (t) => await t.enqueued(),
     act: async (t) => await t.jobs.sweep(t.queue),

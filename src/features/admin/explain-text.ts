@@ -90,10 +90,10 @@ function deathWords({ cause, error, failedChild }: Extract<Reason, { kind: "dead
 
 function activeWords({ worker, token, leaseLeftMs, isCancelled }: Extract<Reason, { kind: "active" }>): string {
   const holder = worker === undefined ? "an unnamed worker" : `worker ${quote(worker)}`;
-  const asked = isCancelled ? " It was asked to stop." : "";
+  const cancelNote = isCancelled ? " It was asked to stop." : "";
   const held = `It is active: ${holder} holds it with token ${token}`;
-  if (leaseLeftMs > 0) return `${held}, with ${leaseLeftMs} ms of its lease left.${asked}`;
-  return `${held}, but the lease expired ${-leaseLeftMs} ms ago: a running worker will recover it.${asked}`;
+  if (leaseLeftMs > 0) return `${held}, with ${leaseLeftMs} ms of its lease left.${cancelNote}`;
+  return `${held}, but the lease expired ${-leaseLeftMs} ms ago: a running worker will recover it.${cancelNote}`;
 }
 
 function stepWords({ completed, waiting }: Extract<Reason, { kind: "steps" }>): string {

@@ -181,7 +181,7 @@ export class Operator {
     const bornBefore = (await readServerNow(this.#engine)) - olderThanMs;
     const key = listKey(this.#keys, state, options.lane);
     const slice = { key, limit: OPERATOR_BUDGET_DEFAULT, ascending: true };
-    let [looked, removed] = [0, 0];
+    let [scanned, removed] = [0, 0];
     const cleanPage = async (ids: readonly string[]): Promise<void> => {
       const aged = await this.#olderIn(state, ids, bornBefore);
       const keepsSuspended = state === "scheduled" && !suspended;
@@ -193,8 +193,8 @@ export class Operator {
     const isDone = (): boolean => removed >= limit;
     let cursor: string | undefined;
     do {
-      const page = await readIdPage(this.#engine, { ...slice, cursor, rank: dryRun ? looked : looked - removed });
-      looked += page.ids.length;
+      const page = await readIdPage(this.#engine, { ...slice, cursor, rank: dryRun ? scanned : scanned - removed });
+      scanned += page.ids.length;
       await cleanPage(page.ids);
       cursor = page.cursor;
     } while (cursor !== undefined && !isDone());
@@ -219,12 +219,12 @@ export class Operator {
     const key = this.#keys.dead;
     // Stop at the initial count, so that jobs that keep dying cannot cause an infinite loop.
     let left = (await this.#jobs.getCounts(this.#queue, ["dead"])).dead;
-    let [looked, revived] = [0, 0];
+    let [scanned, revived] = [0, 0];
     let cursor: string | undefined;
     while (left > 0) {
       const limit = Math.min(left, OPERATOR_BUDGET_DEFAULT);
-      const page = await readIdPage(this.#engine, { key, cursor, limit, rank: looked - revived, ascending: true });
-      looked += page.ids.length;
+      const page = await readIdPage(this.#engine, { key, cursor, limit, rank: scanned - revived, ascending: true });
+      scanned += page.ids.length;
       // Invalid IDs have no job hash. Leave them to the doctor.
       const ids = page.ids.filter((id) => isValidId(id));
       revived += await retry.add(ids);
@@ -242,8 +242,8 @@ export class Operator {
     const { pending, base, schedule } = this.#keys;
     const size = (await this.#jobs.getCounts(this.#queue, ["schedule"])).schedule;
     let drained = 0;
-    for (let looked = 0; looked < size; looked += OPERATOR_BUDGET_DEFAULT) {
-      const args = [String(OPERATOR_BUDGET_DEFAULT), "0", FAIL_PARENTS, String(looked - drained)];
+    for (let scanned = 0; scanned < size; scanned += OPERATOR_BUDGET_DEFAULT) {
+      const args = [String(OPERATOR_BUDGET_DEFAULT), "0", FAIL_PARENTS, String(scanned - drained)];
       drained += numberReply(await this.#engine.act("DRAIN", [pending, base, schedule], args));
       onProgress(drained);
     }

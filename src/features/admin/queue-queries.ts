@@ -132,7 +132,7 @@ export class QueueQueries {
    */
   async #oldestIn(key: Bytes): Promise<number | undefined> {
     let oldest: number | undefined;
-    const look = async (...range: string[]) => {
+    const check = async (...range: string[]) => {
       const read = async (offset: number, count: number, ...more: string[]) => {
         const parts = ["ZRANGE", key, ...range, "BYSCORE", "LIMIT", String(offset), String(count), ...more];
         return listOf(await this.#engine.command(parts)).flat() as unknown[];
@@ -150,12 +150,12 @@ export class QueueQueries {
     };
     let above = "-inf";
     for (let seen = 0; seen < PRIORITIES_MAX; seen++) {
-      const score = await look(above, "+inf");
+      const score = await check(above, "+inf");
       if (score === undefined || !Number.isFinite(score)) return oldest;
       // Skip further reads if the set has only one priority.
       if (seen === 0 && (await this.#isOneScore(key, String(score)))) return oldest;
       const priority = Math.round(score);
-      if (score < priority) await look(`(${priority}`, "-inf", "REV");
+      if (score < priority) await check(`(${priority}`, "-inf", "REV");
       above = score === priority ? `(${priority}` : String(score < priority ? priority : priority + 0.5);
     }
     return oldest;

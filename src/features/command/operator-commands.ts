@@ -174,9 +174,9 @@ function ceilingText(concurrency: number | null): Bytes {
   throw new EchoMQError("invalid_limit", `${rule}, not ${quote(concurrency)}`, { details: { value: concurrency } });
 }
 
-/** Parses the outcome of a job update. Returns the value of `refused` for a job in the wrong state. */
-function changed<Word extends string>(reply: unknown, refused: Word): "ok" | "gone" | Word {
-  if (reply === "state") return refused;
+/** Parses the outcome of a job update. Returns the value of `rejected` for a job in the wrong state. */
+function changed<Word extends string>(reply: unknown, rejected: Word): "ok" | "gone" | Word {
+  if (reply === "state") return rejected;
   if (reply === 1) return "ok";
   if (reply === -1) return "gone";
   throw unexpected(reply);

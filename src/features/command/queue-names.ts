@@ -84,9 +84,9 @@ export async function assertQueueExists(engine: Engine, queue: string): Promise<
 }
 
 /** Returns `undefined` on an ACL error. */
-async function unlessForbidden<CommandReply>(asked: Promise<CommandReply>): Promise<CommandReply | undefined> {
+async function unlessForbidden<CommandReply>(pending: Promise<CommandReply>): Promise<CommandReply | undefined> {
   try {
-    return await asked;
+    return await pending;
   } catch (error) {
     if (isEchoMQError(error, "permission")) return undefined;
     throw error;

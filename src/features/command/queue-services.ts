@@ -1,5 +1,5 @@
 /**
- * Runs one background service per queue, for the standalone flow pump and scheduler.
+ * Runs one background service per queue, for the standalone flow relay and scheduler.
  *
  * A service runs on each heartbeat, on its `control` channel message and after a reconnect.
  */
@@ -134,11 +134,11 @@ export class QueueServices<S extends PeriodicService> {
       idleMs,
       onError: (error) => this.#logFailure(queue, error),
     });
-    const hears = engine.subscribe(new QueueKeys(queue).control, (message) => {
+    const subscription = engine.subscribe(new QueueKeys(queue).control, (message) => {
       if (message === this.#kind.trigger) service.kick();
     });
     this.#subscriptions.push(
-      hears.catch((error: unknown) => {
+      subscription.catch((error: unknown) => {
         this.#logger.debug(this.#kind.unsubscribedText, { queue, error });
         return undefined;
       }),

@@ -68,16 +68,16 @@ export class ReadCommands {
    */
   async getCounts<W extends CountName>(queue: string, words: readonly W[]): Promise<Record<W, number>> {
     const keys = this.keysOf(queue);
-    const asked = new Set(words.map(countWordOf));
+    const requested = new Set(words.map(countWordOf));
     const counts: Partial<Record<CountWord, number>> = {};
-    if (asked.size > 0) {
+    if (requested.size > 0) {
       // `pending` is always declared, so its size is read whether or not it was asked for.
-      const sets = SET_WORDS.filter((word) => word === "pending" || asked.has(word));
-      const counters = COUNTER_WORDS.filter((word) => asked.has(word));
+      const sets = SET_WORDS.filter((word) => word === "pending" || requested.has(word));
+      const counters = COUNTER_WORDS.filter((word) => requested.has(word));
       const setKeys = sets.map((word) => keys[word]);
       const reply = listOf(await this.engine.act("COUNTS", [keys.base, ...setKeys], counters));
       for (const [at, word] of [...sets, ...counters].entries()) {
-        if (asked.has(word)) counts[word] = numberReply(reply[at]);
+        if (requested.has(word)) counts[word] = numberReply(reply[at]);
       }
       if (counts.lanes === -1)
         counts.lanes = (await refreshLaneIndex(this.engine, keys)) ?? (await this.#sumLanes(keys));

@@ -186,7 +186,7 @@ export class QueueEventsCore implements AsyncDisposable {
 
   async #subscribe(): Promise<Subscription> {
     try {
-      return await this.#engine.subscribe(new QueueKeys(this.name).events, (message) => this.#hear(message));
+      return await this.#engine.subscribe(new QueueKeys(this.name).events, (message) => this.#onMessage(message));
     } catch (error) {
       this.#subscription = undefined;
       throw error;
@@ -216,7 +216,7 @@ export class QueueEventsCore implements AsyncDisposable {
     return name === undefined || this.#emitter.has(name);
   }
 
-  #hear(message: Bytes): void {
+  #onMessage(message: Bytes): void {
     const event = this.#isWanted(message) ? eventOf(message) : undefined;
     if (event === undefined || this.#closing !== undefined) return;
     this.#emitter.emit("any", event);

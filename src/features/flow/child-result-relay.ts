@@ -81,7 +81,7 @@ export class ChildResultRelay extends PeriodicService {
     let failure: { readonly error: unknown } | undefined;
     let visits = 0;
     for (const queue of queues) {
-      const done = await this.#pump(queue);
+      const done = await this.#relay(queue);
       failure ??= done.failure;
       if (++visits === FURTHER_MAX) break;
       // A failure can climb back into a queue that was already drained.
@@ -92,7 +92,7 @@ export class ChildResultRelay extends PeriodicService {
   }
 
   /** Delivers from one outbox until it is empty or a pass makes no progress. */
-  async #pump(queue: string): Promise<{ further: Set<string>; failure: { readonly error: unknown } | undefined }> {
+  async #relay(queue: string): Promise<{ further: Set<string>; failure: { readonly error: unknown } | undefined }> {
     const { engine, logger } = this.#options;
     const further = new Set<string>();
     for (let passes = 0; passes < PASSES_PER_ROUND_MAX && !this.#isEnded; passes++) {

@@ -106,7 +106,7 @@ class Pass {
   readonly #flows: Flows;
   readonly #queue: string;
   /** Unreachable queues, skipped for the remainder of the pass. */
-  readonly #away = new Set<Bytes>();
+  readonly #unreachable = new Set<Bytes>();
 
   constructor(engine: Engine, queue: string) {
     this.#engine = engine;
@@ -137,7 +137,7 @@ class Pass {
 
   /** Delivers the signals for one queue in one call. If the server rejects it, single calls isolate the cause. */
   async #deliverGroup(queue: Bytes, signals: readonly Signal[]): Promise<Delivery[]> {
-    if (signals.length > 1 && !this.#away.has(queue)) {
+    if (signals.length > 1 && !this.#unreachable.has(queue)) {
       const steps = mergedSteps(signals);
       try {
         const replies = await sendSteps(this.#engine, { verb: "FEDIT", queue: textOf(queue) }, steps);
@@ -156,7 +156,7 @@ class Pass {
   }
 
   async #deliverOne({ entry, signal }: Signal): Promise<Delivery> {
-    if (this.#away.has(signal.queue)) return this.#leave(entry);
+    if (this.#unreachable.has(signal.queue)) return this.#leave(entry);
     try {
       if ((await this.#send(signal)) === "further") this.further.add(signal.queue);
       this.delivered += 1;
@@ -168,7 +168,7 @@ class Pass {
 
   #postpone({ entry, signal }: Signal, error: unknown): Delivery {
     this.error ??= error instanceof Error ? error : new EchoMQError("internal", causeText(error));
-    if (isOutage(error) || isEchoMQError(error, "not_durable")) this.#away.add(signal.queue);
+    if (isOutage(error) || isEchoMQError(error, "not_durable")) this.#unreachable.add(signal.queue);
     return this.#leave(entry);
   }
 

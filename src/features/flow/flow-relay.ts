@@ -38,7 +38,7 @@ const KIND: QueueServiceKind<ChildResultRelay> = {
 /** Delivers child outcomes to parents in other queues. */
 export class FlowRelayCore implements AsyncDisposable {
   readonly queueNames: readonly string[];
-  readonly #pumps: QueueServices<ChildResultRelay>;
+  readonly #relays: QueueServices<ChildResultRelay>;
 
   /**
    * Starts delivering.
@@ -48,13 +48,13 @@ export class FlowRelayCore implements AsyncDisposable {
    * @throws EchoMQError `invalid_queue`, `unknown_option`, `invalid_option`.
    */
   constructor(queueNames: readonly string[], lease: EngineLease, options: FlowRelayOptions = {}) {
-    this.#pumps = new QueueServices(queueNames, lease, options, KIND);
-    this.queueNames = this.#pumps.queueNames;
+    this.#relays = new QueueServices(queueNames, lease, options, KIND);
+    this.queueNames = this.#relays.queueNames;
   }
 
   /** Resolves when the connection is ready. Rejects on a permanent connection error. */
   waitUntilReady(): Promise<void> {
-    return this.#pumps.waitUntilReady();
+    return this.#relays.waitUntilReady();
   }
 
   /**
@@ -63,7 +63,7 @@ export class FlowRelayCore implements AsyncDisposable {
    * @param options.timeout how long to wait; default 25 s.
    */
   close(options?: { readonly timeout?: Duration }): Promise<void> {
-    return this.#pumps.close(options);
+    return this.#relays.close(options);
   }
 
   /** Calls {@link FlowRelayCore.close} when an `await using` scope ends. */

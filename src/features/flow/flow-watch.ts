@@ -2,7 +2,7 @@
  * A worker's slow patrol of waiting parents: it repairs lane holds, and warns of parents that wait in vain.
  *
  * A round runs only when a sweep has found waiting parents. It examines one page, and the more it reads, the longer it
- * rests.
+ * pauses.
  */
 
 import type { Engine } from "../../core/engine/engine.ts";

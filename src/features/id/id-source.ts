@@ -1,7 +1,7 @@
 /**
  * Provides ID generators for an engine's queues.
  *
- * The queues of an engine share one source. On a server it reserves blocks of IDs (reserved-mint.ts). The embedded
+ * The queues of an engine share one source. On a server it reserves blocks of IDs (reserved-id-generator.ts). The embedded
  * engine belongs to one process, so it uses a random node number. The `node` option sets a fixed one.
  */
 

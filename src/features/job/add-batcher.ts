@@ -130,9 +130,9 @@ export class AddBatcher {
     this.#mayRetry = false;
     this.#retryTimer?.cancel();
     this.#retryTimer = undefined;
-    const resting = this.#retrying.splice(0);
-    if (resting[0] !== undefined) this.#options.onError(resting[0].error);
-    for (const { add, error } of resting) add.fail(withId(error, add.id));
+    const retrying = this.#retrying.splice(0);
+    if (retrying[0] !== undefined) this.#options.onError(retrying[0].error);
+    for (const { add, error } of retrying) add.fail(withId(error, add.id));
     this.#replyWhenIdle();
   }
 
@@ -227,8 +227,8 @@ export class AddBatcher {
     this.#retryMs = 0;
     // An add that is not awaited must not be dropped silently.
     if (rejected !== undefined) this.#options.onError([...rejected.values()][0]);
-    const asked = this.#statesOf(outcomes);
-    const states = asked === undefined ? undefined : await asked;
+    const pending = this.#statesOf(outcomes);
+    const states = pending === undefined ? undefined : await pending;
     let suspects: Map<WaitingAdd, AdmitOutcome> | undefined;
     for (let at = 0; at < adds.length; at++) {
       const add = adds[at];

@@ -322,7 +322,7 @@ export class JobAdder {
   }
 
   /** Generates an ID for a job that a scheduler creates. `collisions` is how many IDs for it were already taken. */
-  async mintId(collisions: number): Promise<string> {
+  async generateId(collisions: number): Promise<string> {
     if (collisions > 0) this.#idSource.noteCollision(collisions);
     return this.#idSource.tryGenerateId("JOB") ?? (await this.#generateLater(0));
   }

@@ -479,7 +479,7 @@ function date(row: ReadonlyMap<string, Bytes>, field: string): Date | undefined 
 }
 
 /** The `last_error` of a job that stalled too often. */
-const LAPSED = "stalled";
+const STALLED = "stalled";
 
 /** The `last_error` of a job that did not start in time. */
 const EXPIRED = "expired";
@@ -490,7 +490,7 @@ function deathReason(row: ReadonlyMap<string, Bytes>): StoredJob["deathReason"] 
   // A parent carries the error of the child that ended it.
   if ((row.get("failed_child") ?? "") !== "") return "failed";
   const error = row.get("last_error");
-  if (error === LAPSED && row.has("stalled")) return "crashed";
+  if (error === STALLED && row.has("stalled")) return "crashed";
   // A handler can throw the same text, but then one claim was not an interruption.
   return error === EXPIRED && count(row, "attempts") <= count(row, "deferred") ? "expired" : "failed";
 }

@@ -54,12 +54,12 @@ export function decodePayload(payload: Bytes): unknown {
   }
 }
 
-function jsonOf(data: unknown, refused: readonly ObjectType[]): string {
+function jsonOf(data: unknown, rejected: readonly ObjectType[]): string {
   let text: string | undefined;
   try {
     text = JSON.stringify(data);
     // Serialization succeeded, so there are no cycles.
-    if (text !== undefined) rejectChanged(data, "data", refused);
+    if (text !== undefined) rejectChanged(data, "data", rejected);
   } catch (cause) {
     if (isEchoMQError(cause, "invalid_payload")) throw cause;
     // User getters and `toJSON` can throw anything, even on the second read.
@@ -80,8 +80,8 @@ interface Changed {
 }
 
 /** Throws `invalid_payload` for the first value, at any depth, that would not survive a JSON round trip. */
-function rejectChanged(value: unknown, path: string, refused: readonly ObjectType[]): void {
-  const changed = firstChanged(value, refused);
+function rejectChanged(value: unknown, path: string, rejected: readonly ObjectType[]): void {
+  const changed = firstChanged(value, rejected);
   if (changed === undefined) return;
   const at = `${path}${changed.path}`;
   const bad = changed.value;
@@ -94,15 +94,15 @@ function rejectChanged(value: unknown, path: string, refused: readonly ObjectTyp
 }
 
 /** Builds the path while unwinding, because nearly all payloads are valid. */
-function firstChanged(value: unknown, refused: readonly ObjectType[]): Changed | undefined {
+function firstChanged(value: unknown, rejected: readonly ObjectType[]): Changed | undefined {
   if (typeof value === "object" && value !== null) {
     if (typeof (value as { toJSON?: unknown }).toJSON === "function") return undefined;
-    if (isOneOf(value, refused)) return { value, path: "" };
-    if (Array.isArray(value)) return firstChangedItem(value, refused);
+    if (isOneOf(value, rejected)) return { value, path: "" };
+    if (Array.isArray(value)) return firstChangedItem(value, rejected);
     // Avoids the array that `Object.keys` would allocate.
     for (const key in value) {
       if (!Object.hasOwn(value, key)) continue;
-      const changed = firstChanged((value as Record<string, unknown>)[key], refused);
+      const changed = firstChanged((value as Record<string, unknown>)[key], rejected);
       if (changed === undefined) continue;
       changed.path = `.${key}${changed.path}`;
       return changed;
@@ -114,9 +114,9 @@ function firstChanged(value: unknown, refused: readonly ObjectType[]): Changed |
 }
 
 /** Uses indexes, because `for...in` allocates a string per item and a long array would exhaust a small heap. */
-function firstChangedItem(items: readonly unknown[], refused: readonly ObjectType[]): Changed | undefined {
+function firstChangedItem(items: readonly unknown[], rejected: readonly ObjectType[]): Changed | undefined {
   for (let at = 0; at < items.length; at++) {
-    const changed = firstChanged(items[at], refused);
+    const changed = firstChanged(items[at], rejected);
     if (changed !== undefined) return { value: changed.value, path: `.${at}${changed.path}` };
   }
   return undefined;

@@ -75,16 +75,16 @@ export class PoolMember {
     this.changed();
   }
 
-  /** Divides the free slots among the waiting workers and `asking`. */
-  #divide(asking: PoolMember | undefined): ReturnType<typeof divideSlots<Candidate>> {
-    if (asking !== undefined && !this.#hasLeft) this.#pool.members.add(this);
+  /** Divides the free slots among the waiting workers and `requester`. */
+  #divide(requester: PoolMember | undefined): ReturnType<typeof divideSlots<Candidate>> {
+    if (requester !== undefined && !this.#hasLeft) this.#pool.members.add(this);
     let free = this.#pool.concurrency;
     const candidates: Candidate[] = [];
     for (const member of this.#pool.members) {
       const user = member.#user;
       const [used, room] = [user.used(), user.room()];
       free -= used;
-      if (room > 0 && (member === asking || user.isWaiting())) {
+      if (room > 0 && (member === requester || user.isWaiting())) {
         candidates.push({ member, used, room, weight: member.#weight, credit: member.#credit });
       }
     }

@@ -125,7 +125,7 @@ export class SchedulerLoop extends PeriodicService {
 
   /** Fires due schedulers and returns the ms until the next check. */
   async #fireAll(round: Round): Promise<number> {
-    for (let looks = 0; looks < SCANS_PER_ROUND_MAX && this.isRunning; looks++) {
+    for (let scans = 0; scans < SCANS_PER_ROUND_MAX && this.isRunning; scans++) {
       const found = await this.#repeats.due(this.#options.queue, { limit: DUE_LIMIT, offsets: round.offsets });
       const fresh = this.#untried(round, found);
       if (fresh.length === 0 && !isFull(found)) {

@@ -173,7 +173,7 @@ export class JobSchedulers implements SchedulerActions {
     const { queue, adder } = this.#options;
     const set = (await this.#record(bytesOf(id)))?.set ?? "cron";
     for (let collisions = 0; ; collisions++) {
-      const jobId = await adder.mintId(collisions);
+      const jobId = await adder.generateId(collisions);
       const outcome = await this.#repeats.fireNow(queue, id, jobId, set);
       if (outcome === "fired") return { outcome: "added", id: jobId };
       if (outcome === "overlapping" || outcome === "held" || outcome === "gone") return { outcome, id: undefined };

@@ -130,7 +130,7 @@ class Tail {
       this.#last = start.above;
       return;
     }
-    const newest = await this.#asked(() => this.#streams.newest(this.#place.queue, this.#place.stream));
+    const newest = await this.#requested(() => this.#streams.newest(this.#place.queue, this.#place.stream));
     this.#goOn(newest?.entryId ?? "0-0");
   }
 
@@ -138,7 +138,7 @@ class Tail {
   async next(): Promise<readonly StreamRecord[]> {
     for (;;) {
       const range = { from: this.#bound, count: this.#page };
-      const records = await this.#asked(() => this.#streams.read(this.#place.queue, this.#place.stream, range));
+      const records = await this.#requested(() => this.#streams.read(this.#place.queue, this.#place.stream, range));
       if (this.isOver || records === undefined) return [];
       const last = records.at(-1);
       if (last !== undefined) {
@@ -166,7 +166,7 @@ class Tail {
   }
 
   /** Retries until success or shutdown. Throws only permanent errors. */
-  async #asked<T>(question: () => Promise<T>): Promise<T | undefined> {
+  async #requested<T>(question: () => Promise<T>): Promise<T | undefined> {
     for (let retryMs = RETRY_MS_MIN; !this.isOver; retryMs = Math.min(retryMs * 2, RETRY_MS_MAX)) {
       try {
         return await question();

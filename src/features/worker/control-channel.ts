@@ -58,7 +58,7 @@ export class ControlChannel {
   async #subscribe(): Promise<Subscription | undefined> {
     const { engine, channel, logger, onSubscribed } = this.#options;
     try {
-      const subscription = await engine.subscribe(channel, (message) => this.#hear(message), onSubscribed);
+      const subscription = await engine.subscribe(channel, (message) => this.#onMessage(message), onSubscribed);
       onSubscribed();
       return subscription;
     } catch (error) {
@@ -68,7 +68,7 @@ export class ControlChannel {
     }
   }
 
-  #hear(message: Bytes): void {
+  #onMessage(message: Bytes): void {
     if (this.#isStopped) return;
     const name = message.slice(1);
     if (message === "f") this.#options.onSignals();

@@ -78,7 +78,7 @@ function read(session: Session, args: readonly Bytes[], command: "XREAD" | "XREA
   };
   const frame = tried(args);
   if (frame !== undefined) return frame;
-  const positions = keyPositions(plain.facts, args);
+  const positions = keyPositions(plain.info, args);
   const keys = positions.map((at) => args[at] ?? "");
   const blocksAt = streamOptions(args).flatMap(([word, at]) => (word === "BLOCK" ? [at] : []));
   const blockAt = blocksAt.at(-1);

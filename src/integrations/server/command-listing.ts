@@ -11,22 +11,22 @@ import { keySpecificationsFrame } from "./key-specifications.ts";
 import type { ServedCommand, ServedRows } from "./served-command.ts";
 import type { Session } from "./session.ts";
 
-const FACTS = "loading,stale 0 0 0 slow,connection";
+const COMMON_INFO = "loading,stale 0 0 0 slow,connection";
 
 /** `own` returns the server's commands, these included. The engine's commands are listed after them. */
 export function commandListing(own: () => Iterable<ServedCommand>): ServedRows {
   const all = (session: Session) => commands(session, own());
   return {
-    COMMAND: [`1 ${FACTS}`, (session) => info(session, [], all(session))],
-    "COMMAND|COUNT": [`2 ${FACTS}`, (session) => integer(all(session).size)],
-    "COMMAND|INFO": [`-2 ${FACTS}`, (session, args) => info(session, args, all(session))],
-    "COMMAND|LIST": [`-2 ${FACTS}`, (session, args) => list(args, all(session))],
-    "COMMAND|GETKEYS": [`-3 ${FACTS}`, (session, args) => getKeys(args, all(session))],
+    COMMAND: [`1 ${COMMON_INFO}`, (session) => infoReply(session, [], all(session))],
+    "COMMAND|COUNT": [`2 ${COMMON_INFO}`, (session) => integer(all(session).size)],
+    "COMMAND|INFO": [`-2 ${COMMON_INFO}`, (session, args) => infoReply(session, args, all(session))],
+    "COMMAND|LIST": [`-2 ${COMMON_INFO}`, (session, args) => list(args, all(session))],
+    "COMMAND|GETKEYS": [`-3 ${COMMON_INFO}`, (session, args) => getKeys(args, all(session))],
   };
 }
 
 interface Listed {
-  readonly facts: CommandInfo;
+  readonly info: CommandInfo;
   readonly subcommands: Map<string, CommandInfo>;
 }
 
@@ -44,22 +44,22 @@ const CONTAINER: CommandInfo = {
 function commands({ hub }: Session, own: Iterable<ServedCommand>): Map<string, Listed> {
   const found = new Map<string, Listed>();
   const all = [...own, ...hub.adapter.table.commands()];
-  for (const { name, facts } of all) {
+  for (const { name, info } of all) {
     const [container = "", subcommand] = name.toLowerCase().split("|");
     if (subcommand === undefined) {
       // A command that the server overrides is listed once.
       const present = found.get(container);
-      if (present === undefined) found.set(container, { facts, subcommands: new Map() });
+      if (present === undefined) found.set(container, { info, subcommands: new Map() });
       continue;
     }
-    const present = found.get(container) ?? { facts: CONTAINER, subcommands: new Map<string, CommandInfo>() };
+    const present = found.get(container) ?? { info: CONTAINER, subcommands: new Map<string, CommandInfo>() };
     found.set(container, present);
-    present.subcommands.set(subcommand, facts);
+    present.subcommands.set(subcommand, info);
   }
   return found;
 }
 
-function info(session: Session, args: readonly Bytes[], all: ReadonlyMap<string, Listed>): Bytes {
+function infoReply(session: Session, args: readonly Bytes[], all: ReadonlyMap<string, Listed>): Bytes {
   const names = args.length > 1 ? args.slice(1).map((name) => name.toLowerCase()) : [...all.keys()];
   return array(names.map((name) => (isListed(all, name) ? entry(session, name, all) : NULL_BULK[session.resp])));
 }
@@ -74,7 +74,7 @@ function isListed(all: ReadonlyMap<string, Listed>, name: string): boolean {
 function entry(session: Session, name: string, all: ReadonlyMap<string, Listed>): Bytes {
   const [container = "", subcommand] = name.split("|");
   const found = all.get(container);
-  const info = subcommand === undefined ? found?.facts : found?.subcommands.get(subcommand);
+  const info = subcommand === undefined ? found?.info : found?.subcommands.get(subcommand);
   const inner = subcommand === undefined ? [...(found?.subcommands ?? [])] : [];
   const { resp } = session;
   return commandInfoFrame(
@@ -124,7 +124,7 @@ function getKeys(args: readonly Bytes[], all: ReadonlyMap<string, Listed>): Byte
   const [, name = "", ...words] = args;
   const found = all.get(name.toLowerCase());
   const hasPart = found !== undefined && found.subcommands.size > 0 && words.length > 0;
-  const info = hasPart ? found.subcommands.get(words[0]?.toLowerCase() ?? "") : found?.facts;
+  const info = hasPart ? found.subcommands.get(words[0]?.toLowerCase() ?? "") : found?.info;
   if (info === undefined) throw new CommandError("ERR Invalid command specified");
   const isMovable = info.flags.includes("movablekeys");
   if (info.firstKey === 0 && !isMovable) throw new CommandError("ERR The command has no key arguments");

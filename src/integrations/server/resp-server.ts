@@ -192,7 +192,7 @@ export class RespServer {
 
   #sweep(): void {
     const { ports, idleMs, logger } = this.#hub;
-    const look = (): void => {
+    const check = (): void => {
       const now = this.#hub.now();
       for (const session of this.#hub.sessions()) {
         if (session.stalledMs(now) >= STALL_MS_MAX) {
@@ -206,7 +206,7 @@ export class RespServer {
       }
       this.#sweep();
     };
-    this.#sweepTimer = ports.clock.after(SWEEP_MS, look, { background: true });
+    this.#sweepTimer = ports.clock.after(SWEEP_MS, check, { background: true });
   }
 }
 

@@ -93,9 +93,9 @@ export function runCommand(session: Session, words: readonly Bytes[]): Bytes | u
 function prepare(session: Session, name: Bytes, args: readonly Bytes[]): PreparedCommand {
   session.lastCommand = "NULL";
   const own = connectionCommand(name.toUpperCase(), args);
-  const { name: fullName, facts } = own ?? session.hub.adapter.table.named(name, args);
+  const { name: fullName, info } = own ?? session.hub.adapter.table.named(name, args);
   session.lastCommand = fullName.toLowerCase();
-  if (!takes(facts, args.length)) throw wrongNumber(fullName);
+  if (!takes(info, args.length)) throw wrongNumber(fullName);
   return { name: fullName, run: own?.run ?? runPlain(name.toUpperCase()), args };
 }
 

@@ -17,13 +17,13 @@ export type ServedRun = (session: Session, args: readonly Bytes[]) => Bytes | un
 export interface ServedCommand {
   /** Uppercase; a subcommand as `CONTAINER|SUBCOMMAND`. */
   readonly name: string;
-  readonly facts: CommandInfo;
+  readonly info: CommandInfo;
   readonly run: ServedRun;
 }
 
-/** Commands by name: a metadata line as in `command-facts.ts`, and the handler. */
-export type ServedRows = Readonly<Record<string, readonly [facts: string, run: ServedRun]>>;
+/** Commands by name: a metadata line as in `command-info.ts`, and the handler. */
+export type ServedRows = Readonly<Record<string, readonly [info: string, run: ServedRun]>>;
 
 export function served(rows: ServedRows): ServedCommand[] {
-  return Object.entries(rows).map(([name, [info, run]]) => ({ name, facts: commandInfo(info), run }));
+  return Object.entries(rows).map(([name, [info, run]]) => ({ name, info: commandInfo(info), run }));
 }

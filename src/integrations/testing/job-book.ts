@@ -123,7 +123,7 @@ export class JobBook {
     if (queue === undefined) return;
     if (ADDING.has(verb)) for (const arg of args) if (isValidId(arg)) this.#noteAdded(queue, arg);
     const isNoted = this.#noteEnds(verb, queue, args, reply);
-    for (const watch of this.#watches) void this.#look(watch, isNoted);
+    for (const watch of this.#watches) void this.#check(watch, isNoted);
   }
 
   /** Returns the tracked added jobs, oldest first. */
@@ -150,12 +150,12 @@ export class JobBook {
   /** Calls `onReached` once when the job reaches a state. Returns a cancel function. */
   watch(watch: Watch): () => void {
     this.#watches.add(watch);
-    void this.#look(watch, Promise.resolve());
+    void this.#check(watch, Promise.resolve());
     return () => this.#watches.delete(watch);
   }
 
   /** Reads the hash in this tick, and the final state once it is recorded. */
-  async #look(watch: Watch, isNoted: Promise<void>): Promise<void> {
+  async #check(watch: Watch, isNoted: Promise<void>): Promise<void> {
     const [[state]] = await Promise.all([this.#fields(watch, ["state"]), isNoted]);
     const word = state ?? this.#ended.get(watch.id) ?? "absent";
     if (word === watch.state && this.#watches.delete(watch)) watch.onReached();
@@ -176,9 +176,9 @@ export class JobBook {
   async #readAdded(queue: string, id: string): Promise<AddedRow | undefined> {
     const addedAt = this.#engine.ports.clock.now();
     // Issue both reads in the same tick for a consistent snapshot.
-    const asked = this.#engine.command(["HGETALL", jobKey(bytesOf(queue), id)]);
+    const pending = this.#engine.command(["HGETALL", jobKey(bytesOf(queue), id)]);
     const score = this.#engine.command(["ZSCORE", queueKey(bytesOf(queue), "schedule"), id]);
-    const flat = (await asked) as readonly Bytes[];
+    const flat = (await pending) as readonly Bytes[];
     const dueAt = await score;
     if (flat.length === 0) return undefined;
     const row = new Map<string, Bytes>();
@@ -188,29 +188,29 @@ export class JobBook {
 
   /** Records the jobs that an operation acknowledged and claimed. Never rejects. */
   async #noteEnds(verb: Verb, queue: string, args: readonly Bytes[], reply: Promise<Reply>): Promise<void> {
-    const asked = verb === "TURN" ? requestedSettlements(args) : [];
-    if (verb === "COMPLETE") for (const arg of args) if (this.#places.has(arg)) asked.push({ op: "c", id: arg });
+    const pending = verb === "TURN" ? requestedSettlements(args) : [];
+    if (verb === "COMPLETE") for (const arg of args) if (this.#places.has(arg)) pending.push({ op: "c", id: arg });
     // Read in this tick. If a job still has a hash, that determines its state.
-    const rows = Promise.all(asked.map(({ id }) => this.#fields({ queue, id }, ["state"])));
+    const rows = Promise.all(pending.map(({ id }) => this.#fields({ queue, id }, ["state"])));
     let response: Reply;
     try {
       response = await reply;
     } catch {
       return;
     }
-    if (verb !== "TURN") return this.#noteGone(asked, await rows, new Map());
+    if (verb !== "TURN") return this.#noteGone(pending, await rows, new Map());
     const { exceptions, jobs, moved } = turnReply(response);
-    if (asked.length + jobs.length + moved > 0) this.#changes += 1;
+    if (pending.length + jobs.length + moved > 0) this.#changes += 1;
     for (const { id, token } of jobs) this.#held.set(id, { queue, id, token });
-    this.#noteGone(asked, await rows, exceptions);
+    this.#noteGone(pending, await rows, exceptions);
   }
 
   #noteGone(
-    asked: readonly RequestedSettlement[],
+    pending: readonly RequestedSettlement[],
     rows: readonly (string | undefined)[][],
     exceptions: ReadonlyMap<number, string>,
   ): void {
-    for (const [at, { op, id }] of asked.entries()) {
+    for (const [at, { op, id }] of pending.entries()) {
       const end = ENDS[op];
       const verdict = exceptions.get(at) ?? "dead";
       if (end === undefined || verdict !== "dead" || rows[at]?.[0] !== undefined) continue;

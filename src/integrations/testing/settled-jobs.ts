@@ -17,10 +17,10 @@ export interface RequestedSettlement {
 
 /** Returns a `TURN`'s acknowledgements in order, stopping at malformed input. */
 export function requestedSettlements(args: readonly Bytes[]): RequestedSettlement[] {
-  const asked: RequestedSettlement[] = [];
+  const requested: RequestedSettlement[] = [];
   for (const { op, from, past, width } of turnRuns(args)) {
     if (NO_SETTLEMENTS.includes(op)) continue;
-    for (let at = from + 2; at < past; at += width) asked.push({ op, id: args[at] ?? "" });
+    for (let at = from + 2; at < past; at += width) requested.push({ op, id: args[at] ?? "" });
   }
-  return asked;
+  return requested;
 }

@@ -13,12 +13,12 @@ export function onShutdownSignal<Signal extends string>(
   signals: readonly Signal[],
   listener: (signal: Signal) => void,
 ): () => void {
-  let hasHeard = false;
+  let hasSignal = false;
   let isCopy = false;
-  const hear = (signal: Signal): void => {
+  const onSignal = (signal: Signal): void => {
     if (isCopy) return;
-    if (!hasHeard) {
-      hasHeard = true;
+    if (!hasSignal) {
+      hasSignal = true;
       isCopy = true;
       // If the caller stops listening at once, the copy would kill the process during its cleanup.
       const stopIgnoring = listen(signals, ignore);
@@ -30,7 +30,7 @@ export function onShutdownSignal<Signal extends string>(
     }
     listener(signal);
   };
-  return listen(signals, hear);
+  return listen(signals, onSignal);
 }
 
 function ignore(): void {}

@@ -57,7 +57,7 @@ export class EntryWaits {
   /** Notifies waiters after an operation. */
   serve(): void {
     if (this.#grown.size === 0) return;
-    for (const key of this.#grown) for (const place of this.#armed.get(key) ?? []) this.#look(place);
+    for (const key of this.#grown) for (const place of this.#armed.get(key) ?? []) this.#check(place);
     this.#grown.clear();
   }
 
@@ -77,7 +77,7 @@ export class EntryWaits {
     const others = this.#armed.get(place.key);
     if (others === undefined) this.#armed.set(place.key, new Set([place]));
     else others.add(place);
-    this.#look(place);
+    this.#check(place);
   }
 
   #disarm(place: Place): void {
@@ -85,7 +85,7 @@ export class EntryWaits {
     if (others?.delete(place) && others.size === 0) this.#armed.delete(place.key);
   }
 
-  #look(place: Place): void {
+  #check(place: Place): void {
     const stream = this.#keyspace.find(place.key);
     // As in Valkey, keep waiting if the key has another type.
     if (!(stream instanceof StreamValue)) return;

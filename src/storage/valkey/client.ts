@@ -76,7 +76,7 @@ export function sentinelClient(
       ...options,
       place: { name: place.name, sentinels: watch.sentinels },
       clock: ports.clock,
-      onLookup: (asked, primary) => watch.noteLookup(asked, primary),
+      onLookup: (requested, primary) => watch.noteLookup(requested, primary),
     });
   return new FailoverClient(ownedClient(name, openPrimary), watch, ports.clock);
 }

@@ -120,7 +120,7 @@ export class Subscriber {
     channel.asked = session;
     runOnSession(session, ["SUBSCRIBE", channel.name], { clock, timeoutMs: this.#options.timeoutMs }).then(
       () => this.#joined(channel, session),
-      (error: unknown) => this.#refused(channel, session, error),
+      (error: unknown) => this.#onRejected(channel, session, error),
     );
   }
 
@@ -133,7 +133,7 @@ export class Subscriber {
   }
 
   /** The next session retries after a lost reply. Server errors go to pending listeners or the log. */
-  #refused(channel: Channel, session: Session, error: unknown): void {
+  #onRejected(channel: Channel, session: Session, error: unknown): void {
     if (channel.asked === session) channel.asked = undefined;
     if (!isEchoMQError(error) || error.code === "disconnected") return;
     if (error.code === "timeout") {

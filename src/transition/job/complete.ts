@@ -27,7 +27,7 @@ import type { Server, TransitionReply } from "../server.ts";
  *
  * @cold
  */
-function lookAround(s: Server, base: Bytes, policy: RetentionPolicy): boolean {
+function readForCompletion(s: Server, base: Bytes, policy: RetentionPolicy): boolean {
   policy.audience = findAudience(s, base);
   readQueueRetention(s, base, policy);
   return hasCeiling(s, base);
@@ -39,7 +39,7 @@ export function completeWith(s: Server, keys: Bytes[], args: Bytes[], policy: Re
   const base = keys[2];
   const holder = readHolder(s, keys[1]);
   const isSet = s.call("EXISTS", `${base}meta`, `${base}listeners`) > 0;
-  const isCapped = isSet && lookAround(s, base, policy);
+  const isCapped = isSet && readForCompletion(s, base, policy);
   const frees = isCapped || holder[JOB_LANE] !== false;
   const open = !isSet || !frees || isOpen(s, base);
   const oldest = policy.doneCount > 0 ? findOldest(s, base, "completed", policy.doneCount, 1, 0) : false;

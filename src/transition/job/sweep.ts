@@ -87,8 +87,8 @@ export function sweep(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply 
   if (open && (due || isRewound)) push(s, wake);
   else pushIfClaimable(s, base, open);
   if (args.length === 2) return [expiredLeases.recovered, expiredLeases.dead];
-  const looked = expiredLeases.recovered.length + expiredLeases.dead.length + expiredLeases.dropped;
-  const gone = dropExpired(s, base, expired, limit - looked - untimely.ids.length);
+  const scanned = expiredLeases.recovered.length + expiredLeases.dead.length + expiredLeases.dropped;
+  const gone = dropExpired(s, base, expired, limit - scanned - untimely.ids.length);
   const outbox = `${base}flow:outbox`;
   const found = s.call("EXISTS", wake, outbox, outbox);
   const signals = found >= 2 ? 1 : 0;

@@ -27,7 +27,7 @@ async function useTool(env: Readonly<Record<string, string>>): Promise<void> {
   const { id } = JSON.parse(added.out) as { id: string };
   expect((await tool(["job", "mail", id], env)).out).toContain("pending");
   const worker = new ToolProcess(["work", "mail", handlerModule(HANDLER)], env);
-  await worker.untilSays(/did it/);
+  await worker.untilPrinted(/did it/);
   await until(async () => (await tool(["job", "mail", id], env)).code === 1);
   worker.signal("SIGTERM");
   expect(await worker.ended).toEqual({ code: 0, signal: null });

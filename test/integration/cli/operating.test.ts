@@ -54,8 +54,8 @@ describe("listing on a real server", () => {
     const seen: string[] = [];
     const rest: string[] = [];
     for (;;) {
-      const { json: told } = await json(["jobs", name, "pending", "--limit", "60", "--from", from, ...rest]);
-      const page = told as unknown as Page;
+      const { json: reported } = await json(["jobs", name, "pending", "--limit", "60", "--from", from, ...rest]);
+      const page = reported as unknown as Page;
       seen.push(...page.jobs.map(({ id }) => id));
       if (page.next === null) break;
       await queue.remove(page.jobs[0]?.id ?? "");
@@ -159,8 +159,8 @@ describe("removal on a real server", () => {
     expect((await human(["drain", name, "--lanes", "--dry-run"])).out).toBe(
       `would remove 900 jobs of ${name} (600 pending, 300 in lanes); 3 scheduled stay\n`,
     );
-    const asked = await human(["drain", name], { answer: "no" });
-    expect(asked).toEqual({
+    const requested = await human(["drain", name], { answer: "no" });
+    expect(requested).toEqual({
       code: 1,
       out: "nothing was removed\n",
       err: `Permanently remove 600 pending jobs of ${name}? [y/N] `,

@@ -43,7 +43,7 @@ describe("a closed output pipe", () => {
     const file = handlerModule(TALKS);
     const { id } = await queue.add("talk", { file: `${file}.go` });
     const tool = new ToolProcess(["work", "enough", file], env);
-    await tool.untilSays(/begins/);
+    await tool.untilPrinted(/begins/);
     tool.stopReading("stdout");
     writeFileSync(`${file}.go`, "");
     expect(await tool.ended).toEqual({ code: 1, signal: null });
@@ -57,7 +57,7 @@ describe("a closed output pipe", () => {
       "export default (job) => { console.error('some trouble'); if (job.data.n === 1) throw 1; }",
     );
     const tool = new ToolProcess(["work", "deaf", file], env);
-    await tool.untilSays(/working on/);
+    await tool.untilPrinted(/working on/);
     tool.stopReading("stderr");
     for (const n of [1, 2, 3]) await queue.add("talk", { n }, { attempts: 1 });
     await expect.poll(() => queue.getJobCounts("completed", "dead"), PATIENCE).toEqual({ completed: 2, dead: 1 });

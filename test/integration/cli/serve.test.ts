@@ -10,7 +10,7 @@ import { ToolProcess } from "./tool-process.ts";
 
 async function serve(args: readonly string[], env: Readonly<Record<string, string>> = {}) {
   const tool = new ToolProcess(["serve", ...args], env);
-  const url = (await tool.untilSays(/ at \S+/)).slice(" at ".length).replace(/;$/, "");
+  const url = (await tool.untilPrinted(/ at \S+/)).slice(" at ".length).replace(/;$/, "");
   return { tool, url };
 }
 
@@ -33,7 +33,7 @@ describe("an in-memory server", () => {
   it("prints its socket path as JSON, and exits with the Ctrl-C code", async () => {
     const path = join(tempFolder(), "jobs.sock");
     const tool = new ToolProcess(["serve", "--socket", path, "--json"], {});
-    await tool.untilSays(/\n/);
+    await tool.untilPrinted(/\n/);
     expect(JSON.parse(tool.out)).toEqual({ url: `unix:${path}`, port: 0, store: "memory:" });
     const client = await WireClient.connect(path);
     expect(await client.command("PING")).toBe("PONG");

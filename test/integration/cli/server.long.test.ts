@@ -119,9 +119,9 @@ describe("the server's protocol version key", () => {
     const shown = await runJson(["fence"], { env });
     expect(shown).toMatchObject({ code: 1, json: { found: "echomq:3.0.0", speaks: WIRE_VERSION, isPassable: false } });
     expect(await runJson(["ping"], { env })).toMatchObject({ code: 1, json: { kind: "valkey", role: "master" } });
-    const refused = await run(["queues"], { env });
-    expect(refused.code).toBe(1);
-    expect(refused.err).toContain("[fence]");
+    const rejected = await run(["queues"], { env });
+    expect(rejected.code).toBe(1);
+    expect(rejected.err).toContain("[fence]");
     expect((await run(["queues", "--wire-version", "echomq:3.0.0"], { env })).code).toBe(0);
     const changed = await run(["fence", "--set", WIRE_VERSION, "--yes"], { env });
     expect(changed.out).toBe(`{emq}:version is now ${WIRE_VERSION}; previously echomq:3.0.0\n`);
@@ -177,8 +177,8 @@ describe("a read-only user", () => {
     expect((await run(["job", queue, id], { env })).code).toBe(0);
     expect((await run(["logs", queue, id], { env })).code).toBe(0);
     expect((await run(["ping"], { env })).out).toContain("unknown (permission denied)");
-    const refused = await runJson(["remove", queue, id], { env });
-    expect(refused).toMatchObject({ code: 1, json: { error: { code: "permission" } } });
+    const rejected = await runJson(["remove", queue, id], { env });
+    expect(rejected).toMatchObject({ code: 1, json: { error: { code: "permission" } } });
   });
 });
 

@@ -41,11 +41,11 @@ export class ToolProcess {
     this.#process = spawned;
     spawned.stdout?.setEncoding("utf8").on("data", (text: string) => {
       this.#out += text;
-      for (const look of this.#waiters) look();
+      for (const check of this.#waiters) check();
     });
     spawned.stderr?.setEncoding("utf8").on("data", (text: string) => {
       this.#err += text;
-      for (const look of this.#waiters) look();
+      for (const check of this.#waiters) check();
     });
     this.ended = new Promise((resolve) => {
       spawned.once("close", (code, signal) => resolve({ code, signal }));
@@ -71,16 +71,16 @@ export class ToolProcess {
   }
 
   /** Resolves with the match once either output holds it; rejects when the process ends before. */
-  async untilSays(pattern: RegExp): Promise<string> {
+  async untilPrinted(pattern: RegExp): Promise<string> {
     const found = new Promise<string>((resolve) => {
-      const look = () => {
+      const check = () => {
         const match = pattern.exec(this.#out + this.#err)?.[0];
         if (match === undefined) return;
-        this.#waiters.delete(look);
+        this.#waiters.delete(check);
         resolve(match);
       };
-      this.#waiters.add(look);
-      look();
+      this.#waiters.add(check);
+      check();
     });
     const early = this.ended.then(() => {
       if (pattern.test(this.#out + this.#err)) return "";

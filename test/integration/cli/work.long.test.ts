@@ -36,7 +36,7 @@ describe("SIGTERM", () => {
     const first = await queue.add("slow", { ms: 300 });
     const second = await queue.add("slow", { ms: 300 });
     const tool = work();
-    await tool.untilSays(new RegExp(`begins ${first.id}`));
+    await tool.untilPrinted(new RegExp(`begins ${first.id}`));
     tool.signal("SIGTERM");
     expect(await tool.ended).toEqual({ code: 0, signal: null });
     expect(tool.out).toContain("closed  completed 1, retries 0, dead 0");
@@ -50,7 +50,7 @@ describe("SIGTERM", () => {
     const { queue, work } = setup("deadline");
     const { id } = await queue.add("slow", { ms: 60_000 });
     const tool = work("--timeout", "100ms");
-    await tool.untilSays(/begins/);
+    await tool.untilPrinted(/begins/);
     tool.signal("SIGTERM");
     expect(await tool.ended).toEqual({ code: 0, signal: null });
     expect(await queue.getJob(id)).toMatchObject({ state: "pending", deferred: 1 });
@@ -70,8 +70,8 @@ describe("SIGTERM", () => {
     const { queue, work } = setup("twice");
     await queue.add("slow", { ms: 60_000 });
     const tool = work("--health", "0");
-    const url = await tool.untilSays(/http:\S+/);
-    await tool.untilSays(/begins/);
+    const url = await tool.untilPrinted(/http:\S+/);
+    await tool.untilPrinted(/begins/);
     tool.signal("SIGTERM");
     await until(async () => (await (await fetch(url)).text()).includes("the worker is closing"));
     // Repeats count only after the first second.
@@ -83,7 +83,7 @@ describe("SIGTERM", () => {
     const { queue, work } = setup("forwarded");
     await queue.add("slow", { ms: 60_000 });
     const tool = work("--timeout", "2s");
-    await tool.untilSays(/begins/);
+    await tool.untilPrinted(/begins/);
     // The system would merge two pending signals of one kind.
     tool.signal("SIGTERM");
     tool.signal("SIGINT");
@@ -97,7 +97,7 @@ describe("Ctrl-C", () => {
     const { queue, work } = setup("sigint", SLOW.replace("console.log", "console.error"));
     await queue.add("slow", { ms: 200 });
     const tool = work("--json");
-    await tool.untilSays(/begins/);
+    await tool.untilPrinted(/begins/);
     tool.signal("SIGINT");
     expect(await tool.ended).toEqual({ code: 130, signal: null });
     expect(JSON.parse(tool.out)).toMatchObject({ queue: "sigint", signal: "SIGINT", completed: 1 });
@@ -110,7 +110,7 @@ describe("health", () => {
     const own = await startServer({ tcp: true });
     onTestFinished(() => own.stop());
     const tool = new ToolProcess(["work", "q", handlerModule(SLOW), "--health", "0"], { ECHOMQ_URL: own.url });
-    const url = await tool.untilSays(/http:\S+/);
+    const url = await tool.untilPrinted(/http:\S+/);
     await until(async () => (await fetch(url)).status === 200);
     await own.kill();
     await until(async () => (await fetch(url)).status === 503);

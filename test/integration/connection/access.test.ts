@@ -22,7 +22,7 @@ import { until } from "../../support/until.ts";
 import { DAMAGE, Patient } from "../../unit/features/doctor/damage.ts";
 import { errorOf, openEngine, recordingPorts } from "../valkey/setup-engine.ts";
 import { accessCommands, PASSWORD } from "./access-lines.ts";
-import { lookFromAbove, newIds, operate, produce, read, work } from "./whole-api.ts";
+import { inspectAsOperator, newIds, operate, produce, read, work } from "./whole-api.ts";
 
 const QUEUE = "mail";
 const BASIC_PRODUCER = accessCommands(QUEUE, ["acl/producer.txt"]);
@@ -174,17 +174,17 @@ describe("a user with the documented ACL rules", () => {
     const { connectionOf } = await setup();
     const events = new QueueEvents(QUEUE, { connection: { ...connectionOf("reader"), isReadonly: true } });
     onTestFinished(() => events.close());
-    const heard: string[] = [];
-    events.on("any", ({ event }) => heard.push(event));
+    const received: string[] = [];
+    events.on("any", ({ event }) => received.push(event));
     await events.waitUntilReady();
     const queue = new Queue(QUEUE, { connection: connectionOf("producer") });
     onTestFinished(() => queue.close());
     await queue.add("told", {});
     const worker = new Worker(QUEUE, async () => {}, { connection: connectionOf("worker") });
     onTestFinished(() => worker.close({ timeout: 0 }));
-    await until(() => heard.includes("completed"));
-    expect(heard).toContain("added");
-    expect(heard).toContain("active");
+    await until(() => received.includes("completed"));
+    expect(received).toContain("added");
+    expect(received).toContain("active");
   });
 
   it("can run every worker operation, through commands and through a blocking Worker", async () => {
@@ -205,14 +205,14 @@ describe("a user with the documented ACL rules", () => {
   it("can append to a stream as a producer, read it as a group as a worker, and follow it as a reader", async () => {
     const { connectionOf, admin } = await setup();
     const stream = new EventStream(QUEUE, "paid", { connection: connectionOf("producer"), maxLength: 1 });
-    const looker = new EventStream(QUEUE, "paid", {
+    const inspector = new EventStream(QUEUE, "paid", {
       connection: { ...connectionOf("reader"), isReadonly: true },
       node: 0,
     });
-    onTestFinished(() => Promise.all([stream.close(), looker.close()]).then(() => undefined));
+    onTestFinished(() => Promise.all([stream.close(), inspector.close()]).then(() => undefined));
     const followed: string[] = [];
     const follow = async () => {
-      for await (const { fields } of looker.tail({ from: "start" })) followed.push(fields["n"] ?? "");
+      for await (const { fields } of inspector.tail({ from: "start" })) followed.push(fields["n"] ?? "");
     };
     const following = follow();
     const handled: string[] = [];
@@ -235,15 +235,15 @@ describe("a user with the documented ACL rules", () => {
     await until(() => followed.length === 2);
     expect(handled).toEqual(["good", "bad", "bad"]);
     expect(errors).toEqual([]);
-    await until(async () => (await looker.groups())[0]?.pending === 0);
-    expect(await looker.groups()).toMatchObject([{ group: "g", lag: 0 }]);
+    await until(async () => (await inspector.groups())[0]?.pending === 0);
+    expect(await inspector.groups()).toMatchObject([{ group: "g", lag: 0 }]);
     expect(await stream.readSince(0)).toHaveLength(2);
     await stream.trim({ maxLength: 1 });
     await stream.setArchived((await stream.newest())?.id);
-    expect(await looker.archived()).toBe((await looker.newest())?.id);
-    await expect(looker.trim({ maxLength: 0 })).rejects.toMatchObject({ code: "permission" });
+    expect(await inspector.archived()).toBe((await inspector.newest())?.id);
+    await expect(inspector.trim({ maxLength: 0 })).rejects.toMatchObject({ code: "permission" });
     await consumer.close();
-    await looker.close();
+    await inspector.close();
     await following;
   });
 
@@ -332,9 +332,9 @@ describe("a user with the documented ACL rules", () => {
       Promise.all([operator, queue, worker, kept].map((each) => each.close())).then(() => undefined),
     );
     await queue.add("told", {});
-    const told = async () => (await kept.read()).map(({ fields }) => fields["event"]);
-    await until(async () => (await told()).includes("completed"));
-    expect((await told()).toSorted()).toEqual(["active", "added", "completed", "drained"]);
+    const reported = async () => (await kept.read()).map(({ fields }) => fields["event"]);
+    await until(async () => (await reported()).includes("completed"));
+    expect((await reported()).toSorted()).toEqual(["active", "added", "completed", "drained"]);
   });
 
   it("can add a cross-queue flow as a producer, and run and relay it as a worker", async () => {
@@ -398,12 +398,12 @@ describe("a user with the documented ACL rules", () => {
   it("can add and remove schedulers as a producer, fire them as a worker, and read them as a reader", async () => {
     const { connectionOf } = await setup();
     const queue = new Queue(QUEUE, { connection: connectionOf("producer") });
-    const looker = new Queue(QUEUE, { connection: { ...connectionOf("reader"), isReadonly: true } });
+    const inspector = new Queue(QUEUE, { connection: { ...connectionOf("reader"), isReadonly: true } });
     const fired: string[] = [];
     const connection = connectionOf("worker");
     const worker = new Worker(QUEUE, async (job) => void fired.push(job.schedulerId ?? ""), { connection });
     onTestFinished(async () => {
-      await Promise.all([worker.close({ timeout: 0 }), queue.close(), looker.close()]);
+      await Promise.all([worker.close({ timeout: 0 }), queue.close(), inspector.close()]);
     });
     const overlaps = ["allow", "skip", "queue"] as const;
     for (const overlap of overlaps) {
@@ -411,14 +411,14 @@ describe("a user with the documented ACL rules", () => {
       expect((await queue.upsertJobScheduler(overlap, repeat)).outcome).toBe("added");
       expect((await queue.upsertJobScheduler(overlap, repeat, { data: 1 })).outcome).toBe("replaced");
     }
-    await until(async () => (await looker.getJobSchedulers()).schedulers.every(({ nextAt }) => nextAt === undefined));
+    await until(async () => (await inspector.getJobSchedulers()).schedulers.every(({ nextAt }) => nextAt === undefined));
     await until(() => overlaps.every((id) => fired.includes(id)));
     const later = await queue.upsertJobScheduler("queue", { pattern: "0 6 1 1 *", overlap: "queue" });
     expect(await later.skipNext()).toBeInstanceOf(Date);
     expect([await later.pause(), await later.resume()]).toEqual([true, true]);
     expect((await later.runNow()).outcome).toBe("added");
-    expect((await looker.getJobScheduler("queue"))?.nextAt).toBeInstanceOf(Date);
-    expect((await looker.getJobSchedulers({ limit: 2 })).cursor).toBeDefined();
+    expect((await inspector.getJobScheduler("queue"))?.nextAt).toBeInstanceOf(Date);
+    expect((await inspector.getJobSchedulers({ limit: 2 })).cursor).toBeDefined();
     await worker.close();
     for (const id of overlaps) expect(await queue.removeJobScheduler(id)).toBe(true);
   });
@@ -457,7 +457,7 @@ describe("a user with the documented ACL rules", () => {
   it("can run every reader and operator operation", async () => {
     const { engineOf, admin } = await setup();
     await read(engineOf("reader"), QUEUE, admin);
-    await lookFromAbove(engineOf("reader"), QUEUE);
+    await inspectAsOperator(engineOf("reader"), QUEUE);
     await operate(engineOf("operator"), QUEUE, admin);
     await read(engineOf("operator"), QUEUE, admin);
   });
@@ -469,8 +469,8 @@ describe("a user with the documented ACL rules", () => {
     for (const damage of firstOfEach.values()) {
       await admin.command(["DEL", ...(await dumpQueue(admin, QUEUE)).map(({ key }) => key), "nothing"]);
       await damage.seed(patient);
-      const looked = await inspectQueue(engineOf("reader"), QUEUE);
-      expect(looked.isClean, damage.what).toBe(false);
+      const scanned = await inspectQueue(engineOf("reader"), QUEUE);
+      expect(scanned.isClean, damage.what).toBe(false);
       const mended = await inspectQueue(engineOf("operator"), QUEUE, { repair: true, destroy: true });
       expect(mended.isClean, damage.what).toBe(true);
       expect((await inspectQueue(engineOf("reader"), QUEUE)).isClean, damage.what).toBe(true);

@@ -32,12 +32,12 @@ describe("a rejected login", () => {
   });
 
   it("is retried on a socket that opens later than the first", async () => {
-    const { user, setPassword, untilRefused } = await setup();
+    const { user, setPassword, untilRefused: untilRejected } = await setup();
     const engine = openEngine({ connection: { ...user, password: "first" } });
     await engine.ready();
     await setPassword("other");
     const subscribing = engine.subscribe("news", () => {});
-    await untilRefused();
+    await untilRejected();
     await setPassword("first");
     await subscribing;
     expect(await engine.command(["PUBLISH", "news", "x"])).toBe(1);

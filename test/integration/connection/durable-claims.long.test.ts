@@ -50,23 +50,23 @@ describe("durability.claims", () => {
   });
 
   it("reports a completion to the worker, to event listeners and to callers only once the replica has it", async () => {
-    const told: string[] = [];
+    const reported: string[] = [];
     const events = closing(new QueueEvents("finish", durable(true)));
-    events.on("completed", () => told.push("events"));
+    events.on("completed", () => reported.push("events"));
     await events.waitUntilReady();
     const queue = closing(new Queue("finish", durable(true)));
     const job = await closing(new Queue("finish", plain())).add("charge", {}, { removeOnComplete: false });
-    const send = (who: string) => queue.getJob(job.id).then((found) => found?.result().then(() => told.push(who)));
+    const send = (who: string) => queue.getJob(job.id).then((found) => found?.result().then(() => reported.push(who)));
     const early = send("early caller");
     const worker = closing(new Worker("finish", () => replica.freeze(), durable(true)));
-    worker.on("completed", () => told.push("worker"));
+    worker.on("completed", () => reported.push("worker"));
     await until(async () => (await job.getState()) === "completed");
     const late = send("late caller");
     await sleep(1500);
-    expect(told).toEqual([]);
+    expect(reported).toEqual([]);
     replica.thaw();
-    await Promise.all([early, late, until(() => told.length === 4)]);
-    expect(told.toSorted()).toEqual(["early caller", "events", "late caller", "worker"]);
+    await Promise.all([early, late, until(() => reported.length === 4)]);
+    expect(reported.toSorted()).toEqual(["early caller", "events", "late caller", "worker"]);
   });
 
   it("does not start a job that expires while its claim waits for the replica", async () => {

@@ -22,8 +22,8 @@ describe.each(["iovalkey", "ioredis"] as const)("a read-only %s connection to a 
     const writer = openEngine({ connection: primary.url });
     const reader = openEngine({ connection: { client, url: replica.url }, isReadonly: true });
     await read(reader, "q", writer);
-    const asked = String(await replica.command("INFO", "commandstats"));
-    expect(asked).toContain("cmdstat_evalsha_ro");
+    const requested = String(await replica.command("INFO", "commandstats"));
+    expect(requested).toContain("cmdstat_evalsha_ro");
   });
 
   it("shows jobs that were added on the primary", async () => {

@@ -33,10 +33,10 @@ async function runTwenty(connection: ConnectionInput) {
   const seen = new Set<string>();
   const workers = NAMES.map((name) => new Worker(name, async () => void seen.add(name), { connection }));
   const queues = NAMES.map((name) => new Queue(name, { connection }));
-  const told = new Set<string>();
+  const reported = new Set<string>();
   const readers = NAMES.map((name) => {
     const events = new QueueEvents(name, { connection });
-    events.on("completed", () => told.add(name));
+    events.on("completed", () => reported.add(name));
     return events;
   });
   const close = async () => {
@@ -46,7 +46,7 @@ async function runTwenty(connection: ConnectionInput) {
   await Promise.all(readers.map((events) => events.waitUntilReady()));
   await Promise.all(queues.map((queue) => queue.add("job", {})));
   await until(() => seen.size === NAMES.length || [...seen].join(" "));
-  await until(() => told.size === NAMES.length || [...told].join(" "));
+  await until(() => reported.size === NAMES.length || [...reported].join(" "));
   return { close };
 }
 

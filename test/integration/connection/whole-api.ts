@@ -113,12 +113,12 @@ export async function read(target: Target, queue: string, producer: Target = tar
 }
 
 /** What a reader does to a whole queue. */
-export async function lookFromAbove(engine: Engine, queue: string): Promise<void> {
+export async function inspectAsOperator(engine: Engine, queue: string): Promise<void> {
   const queries = new QueueQueries(engine, new Jobs(engine), queue);
   const first = await queries.listIds("pending", { limit: 1 });
   expect(first.ids).toHaveLength(1);
-  const told = await explainJob({ engine, keys: new QueueKeys(queue) }, first.ids[0] ?? "");
-  expect(told.state).toBe("pending");
+  const reported = await explainJob({ engine, keys: new QueueKeys(queue) }, first.ids[0] ?? "");
+  expect(reported.state).toBe("pending");
   if (first.cursor !== undefined) await queries.listIds("pending", { cursor: first.cursor });
   expect((await queries.listIds("pending", { from: "last" })).ids.length).toBeGreaterThan(0);
   await expect.poll(() => queries.oldestPendingAge(), { timeout: 30_000 }).toBeGreaterThan(0);

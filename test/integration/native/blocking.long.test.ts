@@ -283,12 +283,12 @@ describe.skipIf(why !== undefined)(withReason("a blocking claim", why), () => {
   });
 
   it("replies at once if the worker is paused", async () => {
-    const told = ["w", "1", "1000", "1", "[]", "BLOCK", LONG_MS];
-    const { reply } = await crowd.wait(q.turn(1, ...told));
+    const reported = ["w", "1", "1000", "1", "[]", "BLOCK", LONG_MS];
+    const { reply } = await crowd.wait(q.turn(1, ...reported));
     await send(q.enqueue(1));
     expect(await reply).toEqual([[], -1, 0, [idOf(1), 1, "x", "", "", "", "", ""], 0]);
     await send(act("WPAUSE", q.keys("workers", ""), "worker", "on"));
-    expect(await replyOf(client, q.turn(1, ...told))).toEqual([...NOTHING, 1]);
+    expect(await replyOf(client, q.turn(1, ...reported))).toEqual([...NOTHING, 1]);
     await send(act("WPAUSE", q.keys("workers", ""), "worker", "off"));
     expect(await replyOf(client, q.turn(1, "w", "1", "1000", "1", "[]", "BLOCK", 1))).toEqual([...NOTHING, 0]);
   });

@@ -104,12 +104,12 @@ describe.skipIf(why !== undefined)(withReason("the native module on a cluster", 
     await second.restart();
     await expect.poll(() => verdictOf(second), { timeout: 60_000 }).toBe("1");
     await engine.ready();
-    const told = await fencesAt(first);
+    const reported = await fencesAt(first);
     const queue = await queueOn(second);
     await move(queue, second, first);
     // The next command is redirected by the old owner, so the client learns of the move and notifies every primary.
     await engine.act("ENQUEUE", enqueueOf(queue).slice(2, 4), enqueueOf(queue).slice(4));
-    await expect.poll(() => fencesAt(first), { timeout: 60_000 }).toBeGreaterThan(told);
+    await expect.poll(() => fencesAt(first), { timeout: 60_000 }).toBeGreaterThan(reported);
   }, 120_000);
 
   it("loses no job and runs none twice while the queue's slot moves between nodes", async () => {
@@ -187,7 +187,7 @@ describe.skipIf(why !== undefined)(withReason("the native module on a cluster", 
     for (const node of [to, ...cluster.primaries.filter((each) => each !== to)]) {
       await node.command("CLUSTER", "SETSLOT", String(place), "NODE", toId);
     }
-    await cluster.untilHeard();
+    await cluster.untilReceived();
     for (const viewer of cluster.primaries) {
       await expect.poll(() => cluster.ownerOf(place, viewer), { timeout: 30_000, interval: 5 }).toBe(to);
     }

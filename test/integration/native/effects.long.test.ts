@@ -86,8 +86,8 @@ describe.skipIf(why !== undefined)(withReason("the native module's writes", why)
     const bare = await startReplica(primary);
     const equipped = await startReplica(primary, { args: MODULE });
     servers.push(bare, equipped);
-    const refused = await playActs(client, { seed: 7, steps: STEPS });
-    expect(refused).toBeLessThan(STEPS / 2);
+    const rejected = await playActs(client, { seed: 7, steps: STEPS });
+    expect(rejected).toBeLessThan(STEPS / 2);
     const expected = await dumpAll(client);
     expect(expected.length).toBeGreaterThan(20);
     for (const replica of [bare, equipped]) {
@@ -109,27 +109,27 @@ describe.skipIf(why !== undefined)(withReason("the native module's writes", why)
     await client.command("CONFIG", "SET", "notify-keyspace-events", "KEA");
     const listener = new ValkeyEngine({ connection: { path: primary.socketPath }, ports: nodePorts() });
     await listener.ready();
-    const heard: string[] = [];
+    const received: string[] = [];
     for (const event of EVENTS) {
-      await listener.subscribe(`__keyevent@0__:${event}`, (key) => heard.push(`${event} ${key}`));
+      await listener.subscribe(`__keyevent@0__:${event}`, (key) => received.push(`${event} ${key}`));
     }
-    const scripted = await eventsOf(heard, await scriptHead(client));
-    const native = await eventsOf(heard, nativeHead);
+    const scripted = await eventsOf(received, await scriptHead(client));
+    const native = await eventsOf(received, nativeHead);
     await listener.close();
     expect(scripted.length).toBeGreaterThan(20);
     expect(native).toEqual(scripted);
   });
 
   /** The events received while the same commands run in one form. The marker's channel is published last. */
-  async function eventsOf(heard: string[], head: Head): Promise<string[]> {
+  async function eventsOf(received: string[], head: Head): Promise<string[]> {
     await client.command("FLUSHALL");
     await client.command("SET", "{emq}:version", "echomq:4.0.0");
-    heard.length = 0;
+    received.length = 0;
     for (const [verb, keys, args] of ACTS) await client.command(...head(verb), String(keys.length), ...keys, ...args);
     await client.command("SET", "mark", "x");
     const end = performance.now() + REPLICA_MS_MAX;
-    while (!heard.includes("set mark") && performance.now() < end) await pause(1);
-    return heard.slice(0, heard.indexOf("set mark"));
+    while (!received.includes("set mark") && performance.now() < end) await pause(1);
+    return received.slice(0, received.indexOf("set mark"));
   }
 });
 

@@ -61,7 +61,7 @@ describe.skipIf(why !== undefined)(withReason("the native module under fuzzing",
       await client.command("SET", `${BASE}ring`, "foreign");
       await client.command("HSET", `${BASE}job:${IDS[1]}`, "state", "active", "attempts", "many");
       await client.command("ZADD", `${BASE}pending`, "0", String(IDS[1]), "1.5", "stray");
-      let refused = 0;
+      let rejected = 0;
       for (let at = 0; at < CALLS; at++) {
         const verb = pick(verbs);
         const args = Array.from({ length: Math.floor(random() * 8) }, () => pick(random() < 0.8 ? WORDS : ODD));
@@ -69,7 +69,7 @@ describe.skipIf(why !== undefined)(withReason("the native module under fuzzing",
         const before = await client.command("DEBUG", "DIGEST");
         const error = await rejectionOf(client, [`EMQ.${verb}`, String(keys.length), ...keys, ...args]);
         if (error === undefined) continue;
-        refused += 1;
+        rejected += 1;
         // An internal error would mean that a transition met input that it does not handle.
         expect(error, `${verb} ${JSON.stringify([keys, args])}`).not.toContain("fault of the module");
         if (error.startsWith("EMQ") || error.startsWith("ERR EMQ.") || error.startsWith("ERR wrong")) {
@@ -78,7 +78,7 @@ describe.skipIf(why !== undefined)(withReason("the native module under fuzzing",
           );
         }
       }
-      expect(refused).toBeGreaterThan(CALLS / 10);
+      expect(rejected).toBeGreaterThan(CALLS / 10);
       expect(await client.command("PING")).toBe("PONG");
     },
     300_000,

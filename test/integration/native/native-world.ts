@@ -94,7 +94,7 @@ export interface PlayOptions {
 export async function playActs(client: WireClient, options: PlayOptions): Promise<number> {
   const { seed, steps } = options;
   const source = new ActSource({ queue: "q", random: createRandom(seed), now: Date.now(), isForeign: false });
-  let refused = 0;
+  let rejected = 0;
   for (let at = 0; at < steps; at++) {
     const step = source.next();
     if (step.kind === "clock") continue;
@@ -106,8 +106,8 @@ export async function playActs(client: WireClient, options: PlayOptions): Promis
       const reply = await client.command(...parts);
       if (step.kind === "act") source.learn(step, reply);
     } catch {
-      refused += 1;
+      rejected += 1;
     }
   }
-  return refused;
+  return rejected;
 }

@@ -182,12 +182,12 @@ describe("a protocol error", () => {
     const good = await clientOf(served);
     const waited = good.command("BLPOP", "list", "0");
     const bad = await rawSocket(served);
-    let said = "";
+    let messages = "";
     const closed = new Promise<void>((resolve) => bad.on("close", () => resolve()));
-    bad.on("data", (chunk: Buffer) => (said += chunk.toString("latin1")));
+    bad.on("data", (chunk: Buffer) => (messages += chunk.toString("latin1")));
     bad.write(`${frame("PING")}*1\r\n:5\r\n${frame("SET", "after", "1")}`);
     await closed;
-    expect(said).toBe("+PONG\r\n-ERR Protocol error: expected '$', got ':'\r\n");
+    expect(messages).toBe("+PONG\r\n-ERR Protocol error: expected '$', got ':'\r\n");
     const other = await clientOf(served);
     expect(await other.command("EXISTS", "after")).toBe(0);
     await other.command("RPUSH", "list", "x");

@@ -13,7 +13,7 @@ import { ValkeyEngine } from "../../../src/storage/valkey/valkey-engine.ts";
 import { type Served, type ServedOptions, startServed } from "../../server/start-served.ts";
 import { withReason } from "../../support/skip-reason.ts";
 import { run, runJson } from "../../unit/cli/run.ts";
-import { lookFromAbove, operate, produce, read, runClasses, work } from "../connection/whole-api.ts";
+import { inspectAsOperator, operate, produce, read, runClasses, work } from "../connection/whole-api.ts";
 
 const PATIENCE = { timeout: 60_000, interval: 10 };
 
@@ -37,7 +37,7 @@ describe("the EchoMQ client", () => {
     await produce(engine, "q");
     await work(engine, "q");
     await read(engine, "q");
-    await lookFromAbove(engine, "q");
+    await inspectAsOperator(engine, "q");
     await operate(engine, "q");
   });
 
@@ -75,14 +75,14 @@ describe("the EchoMQ client", () => {
     });
     await expect.poll(() => done, PATIENCE).toEqual([job.id]);
     const stream = new EventStream("parents", "paid", { connection });
-    const heard: unknown[] = [];
-    const consumer = new StreamConsumer("parents", "paid", async ({ fields }) => void heard.push(fields), {
+    const received: unknown[] = [];
+    const consumer = new StreamConsumer("parents", "paid", async ({ fields }) => void received.push(fields), {
       group: "mailer",
       from: "start",
       connection,
     });
     await stream.append({ order: "4711" });
-    await expect.poll(() => heard, PATIENCE).toEqual([{ order: "4711" }]);
+    await expect.poll(() => received, PATIENCE).toEqual([{ order: "4711" }]);
     await Promise.all([consumer.close(), stream.close(), events.close(), flows.close()]);
     await Promise.all(workers.map((worker) => worker.close()));
     for (const name of ["parents", "children"]) {
@@ -189,10 +189,10 @@ describe("libraries", () => {
     await expect.poll(async () => String(await other.call("INFO", "clients")), PATIENCE).toContain("blocked_clients:1");
     await other.rpush("list", "x");
     expect(await waited).toEqual(["list", "x"]);
-    const heard: string[] = [];
-    client.on("message", (channel: string, message: string) => heard.push(`${channel} ${message}`));
+    const received: string[] = [];
+    client.on("message", (channel: string, message: string) => received.push(`${channel} ${message}`));
     await client.subscribe("news");
     expect(await other.publish("news", "hi")).toBe(1);
-    await expect.poll(() => heard, PATIENCE).toEqual(["news hi"]);
+    await expect.poll(() => received, PATIENCE).toEqual(["news hi"]);
   });
 });

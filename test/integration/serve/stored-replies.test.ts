@@ -72,7 +72,7 @@ it.each(["always", "everysec", "no"] as const)(
     const { files, open } = await setup(fsync);
     const [writer, first, second] = [await open(), await open(), await open()];
     const clients = async () => String(await writer.command("INFO", "clients"));
-    const refused = first.command("BLPOP", "list", "0").catch(String);
+    const rejected = first.command("BLPOP", "list", "0").catch(String);
     await expect.poll(clients).toContain("blocked_clients:1");
     const waited = second.command("BLPOP", "list", "0");
     await expect.poll(clients).toContain("blocked_clients:2");
@@ -80,7 +80,7 @@ it.each(["always", "everysec", "no"] as const)(
     let writes = 0;
     files.plan = (operation) => (operation === "write" && ++writes > 1 ? systemError("ENOSPC") : undefined);
     expect(await writer.command("RPUSH", "list", "x")).toBe(1);
-    expect(await refused).toMatch(/MISCONF /);
+    expect(await rejected).toMatch(/MISCONF /);
     files.plan = () => undefined;
     expect(await writer.command("SET", "a", "1")).toBe("OK");
     expect(await waited).toEqual(["list", "x"]);

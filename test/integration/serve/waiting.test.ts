@@ -97,8 +97,8 @@ describe("clients blocked on a stream", () => {
       ["XREADGROUP", "GROUP", "g", "two", "BLOCK", "5000", "STREAMS", "s", ">"],
     );
     await writer.command("XADD", "s", "2-1", "f", "new");
-    const told = [["s", [["2-1", ["f", "new"]]]]];
-    expect(await Promise.all(waits.slice(0, 3))).toEqual([told, told, told]);
+    const reported = [["s", [["2-1", ["f", "new"]]]]];
+    expect(await Promise.all(waits.slice(0, 3))).toEqual([reported, reported, reported]);
     expect(String(await writer.command("INFO", "clients"))).toContain("blocked_clients:1\r");
     await writer.command("XADD", "s", "3-1", "f", "next");
     expect(await waits[3]).toEqual([["s", [["3-1", ["f", "next"]]]]]);

@@ -12,7 +12,7 @@ import { nodePorts } from "../../../src/runtime/platform/node-ports.ts";
 import { EmbeddedEngine } from "../../../src/storage/embedded/embedded-engine.ts";
 import { useServer } from "../../server/use-server.ts";
 import { until } from "../../support/until.ts";
-import { contentOf, FURNISHED, furnish } from "../../unit/features/admin/transfer/populated-queue.ts";
+import { contentOf, POPULATED, populate } from "../../unit/features/admin/transfer/populated-queue.ts";
 import { accessCommands, PASSWORD } from "../connection/access-lines.ts";
 import { openEngine } from "../valkey/setup-engine.ts";
 
@@ -25,7 +25,7 @@ async function emptied(): Promise<{ from: string; to: string }> {
 }
 
 async function contents(engine: Engine) {
-  return new Map(await Promise.all(FURNISHED.map(async (name) => [name, await contentOf(engine, name)] as const)));
+  return new Map(await Promise.all(POPULATED.map(async (name) => [name, await contentOf(engine, name)] as const)));
 }
 
 describe.each([
@@ -36,7 +36,7 @@ describe.each([
     await emptied();
     const one = openEngine({ connection: { path: source().socketPath, ...options } });
     const two = openEngine({ connection: { path: target().socketPath, ...options } });
-    await furnish(one);
+    await populate(one);
     const wanted = await contents(one);
     await importChunks(two, exportChunks(one));
     expect(await contents(two)).toEqual(wanted);
@@ -92,7 +92,7 @@ it("the documented ACL users can copy, and others get a permission error", async
     await source().command(...parts);
     await target().command(...parts);
   }
-  await furnish(openEngine({ connection: from }), ["mail", "files"]);
+  await populate(openEngine({ connection: from }), ["mail", "files"]);
   const reader = { url: from, username: "reader", password: PASSWORD, isReadonly: true };
   const operator = { url: to, username: "operator", password: PASSWORD };
   const chunks: Uint8Array[] = [];

@@ -44,11 +44,11 @@ describe.each(LIBRARIES)("a supplied %s client", (_name, make) => {
     expect(await engine.command(["GET", "k"])).toBe("\u00ff\u0000");
     const counter = { tokens: 0 };
     engine.listenForWake("emq:{q}:wake", { onToken: () => counter.tokens++, onLost() {} }).arm();
-    const heard: string[] = [];
-    await engine.subscribe("c", (payload) => heard.push(payload));
+    const received: string[] = [];
+    await engine.subscribe("c", (payload) => received.push(payload));
     await engine.command(["LPUSH", "emq:{q}:wake", "1"]);
     await engine.command(["PUBLISH", "c", "m"]);
-    await until(() => counter.tokens === 1 && heard.length === 1);
+    await until(() => counter.tokens === 1 && received.length === 1);
     expect(
       String(await server().command("CLIENT", "LIST"))
         .trim()

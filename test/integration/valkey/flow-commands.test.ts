@@ -54,13 +54,13 @@ describe("flows on a server", () => {
     await server().command("CONFIG", "SET", "maxmemory", "1");
 
     const fresh = mint("JOB");
-    const refused = [
+    const rejected = [
       flows.flow(QUEUE, row(fresh), [{ policy: "fp", row: row(mint("JOB")) }]),
       flows.hold(QUEUE, row(fresh), { children: [{ id: own, queue: "", policy: "fp", key: "" }], parents: [] }),
       flows.child(QUEUE, row(fresh), [link]),
       flows.expect(QUEUE, running, [{ id: fresh, queue: "", policy: "fp", key: "" }], 1),
     ];
-    for (const act of refused) expect(await errorOf(act)).toMatchObject({ code: "out_of_memory" });
+    for (const act of rejected) expect(await errorOf(act)).toMatchObject({ code: "out_of_memory" });
 
     expect(await jobs.complete(QUEUE, near.children[0] ?? "", 1, "r")).toBe("ok");
     expect(await state(near.parent)).toBe("pending");

@@ -250,8 +250,8 @@ describe("lanes on a server", () => {
     await fill("o", 2);
     const held = await lanes.claim(QUEUE, LEASE_MS);
     await server().command("CONFIG", "SET", "maxmemory", "1");
-    const refused = await errorOf(lanes.enqueue(QUEUE, "a", { id: "JOB00000000001", payload: "p" }));
-    expect(refused).toMatchObject({ code: "out_of_memory" });
+    const rejected = await errorOf(lanes.enqueue(QUEUE, "a", { id: "JOB00000000001", payload: "p" }));
+    expect(rejected).toMatchObject({ code: "out_of_memory" });
     await queue.lane("a").weight(2);
     await queue.lane("a").limit(3);
     await queue.lane("c").ordered(true);

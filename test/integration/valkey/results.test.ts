@@ -60,11 +60,11 @@ describe.each(WAYS)("results with %s", (_name, way) => {
       },
       { attempts: 1 },
     );
-    const told = (await ends).map((end) =>
+    const reported = (await ends).map((end) =>
       end.status === "fulfilled" ? end.value : (end.reason as { code: string }).code,
     );
     const value = { text: "ü\u0000", data: "ok" };
-    expect(told).toEqual([value, value, "job_failed", "job_failed", "job_removed", "job_removed"]);
+    expect(reported).toEqual([value, value, "job_failed", "job_failed", "job_removed", "job_removed"]);
   });
 
   it("reach a caller whose connections were all cut meanwhile", async () => {
@@ -90,9 +90,9 @@ describe.each(WAYS)("results with %s", (_name, way) => {
 
   it("are not published or stored if no caller is waiting", async () => {
     const queue = await setup();
-    const heard: string[] = [];
+    const received: string[] = [];
     const listener = openEngine({ connection: { ...way, url: server().url } });
-    await listener.subscribe("emq:{q}:results", (id) => heard.push(id));
+    await listener.subscribe("emq:{q}:results", (id) => received.push(id));
     openWorker(() => "unasked");
     for (let n = 0; n < 20; n++) await queue.add("a", n);
     await until(async () => (await queue.getJobCounts("completed")).completed === 20);
@@ -102,8 +102,8 @@ describe.each(WAYS)("results with %s", (_name, way) => {
     await until(() => isMarked(waited.id));
     await queue.resume();
     expect(await wait).toBe("unasked");
-    await until(() => heard.length > 1);
-    expect([heard, await keys()]).toEqual([
+    await until(() => received.length > 1);
+    expect([received, await keys()]).toEqual([
       [`${waited.id} 1 0 r"unasked"`, waited.id],
       [`emq:{q}:job:${waited.id}:result`],
     ]);

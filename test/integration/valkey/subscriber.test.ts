@@ -19,33 +19,33 @@ describe.each(WAYS)("subscriptions with %s", (_name, way) => {
 
   it("receive every message byte for byte from the moment they are confirmed", async () => {
     const { engine, publish } = await setup();
-    const heard: string[] = [];
-    await engine.subscribe("\u00e4\u0000b", (payload) => heard.push(payload));
+    const received: string[] = [];
+    await engine.subscribe("\u00e4\u0000b", (payload) => received.push(payload));
     expect(await publish("\u00e4\u0000b", ALL_BYTES)).toBe(1);
     await publish("other", "no");
     await publish("\u00e4\u0000b", "");
-    await until(() => heard.length === 2);
-    expect(heard).toEqual([ALL_BYTES, ""]);
+    await until(() => received.length === 2);
+    expect(received).toEqual([ALL_BYTES, ""]);
   });
 
   it("share one socket and one subscription, and end independently", async () => {
     const { engine, publish } = await setup();
-    const heard: string[] = [];
+    const received: string[] = [];
     const [one, two] = await Promise.all([
-      engine.subscribe("c", (payload) => heard.push(`one ${payload}`)),
-      engine.subscribe("c", (payload) => heard.push(`two ${payload}`)),
+      engine.subscribe("c", (payload) => received.push(`one ${payload}`)),
+      engine.subscribe("c", (payload) => received.push(`two ${payload}`)),
     ]);
-    await engine.subscribe("d", (payload) => heard.push(`d ${payload}`));
+    await engine.subscribe("d", (payload) => received.push(`d ${payload}`));
     expect(await publish("c", "1")).toBe(1);
-    await until(() => heard.length === 2);
+    await until(() => received.length === 2);
     await Promise.all([one.close(), one.close()]);
     expect(await publish("c", "2")).toBe(1);
-    await until(() => heard.length === 3);
+    await until(() => received.length === 3);
     await two.close();
     expect(await publish("c", "3")).toBe(0);
     expect(await publish("d", "4")).toBe(1);
-    await until(() => heard.length === 4);
-    expect(heard.sort()).toEqual(["d 4", "one 1", "two 1", "two 2"]);
+    await until(() => received.length === 4);
+    expect(received.sort()).toEqual(["d 4", "one 1", "two 1", "two 2"]);
     const again = await engine.subscribe("c", () => {});
     expect(await publish("c", "5")).toBe(1);
     await again.close();
@@ -53,25 +53,25 @@ describe.each(WAYS)("subscriptions with %s", (_name, way) => {
 
   it("resume after a killed socket and after an outage", async () => {
     const { engine, publish } = await setup();
-    const heard: string[] = [];
-    await engine.subscribe("c", (payload) => heard.push(payload));
+    const received: string[] = [];
+    await engine.subscribe("c", (payload) => received.push(payload));
     await server().command("CLIENT", "KILL", "TYPE", "pubsub");
     await until(async () => (await publish("c", "after the kill")) === 1);
     await server().restart();
     await until(async () => (await publish("c", "after the restart")) === 1);
-    await until(() => heard.length === 2);
-    expect(heard).toEqual(["after the kill", "after the restart"]);
+    await until(() => received.length === 2);
+    expect(received).toEqual(["after the kill", "after the restart"]);
   });
 
   it("isolate a throwing listener from the others", async () => {
     const { engine, ports, publish } = await setup();
-    const heard: string[] = [];
+    const received: string[] = [];
     await engine.subscribe("c", () => {
       throw new Error("of the listener's own making");
     });
-    await engine.subscribe("c", (payload) => heard.push(payload));
+    await engine.subscribe("c", (payload) => received.push(payload));
     await publish("c", "1");
-    await until(() => heard.length === 1);
+    await until(() => received.length === 1);
     expect(ports.logger.messages("error")).toEqual(["A channel listener failed."]);
   });
 

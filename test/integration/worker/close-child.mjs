@@ -15,7 +15,7 @@ const handler = does === "stuck" || does === "patient" ? () => new Promise(() =>
 const workers = ["close", "close", "other"].map((name) => new Worker(name, handler, { connection: url }));
 for (const one of [queue, ...workers]) one.on("error", () => {});
 
-const tell = () => {
+const report = () => {
   // Pipes of the standard streams are the parent's, and reading files is the module loader's; all else would be ours.
   const left = process.getActiveResourcesInfo().filter((kind) => kind !== "PipeWrap" && !kind.startsWith("FSReq"));
   console.log(`left ${left.join(" ")}`);
@@ -25,12 +25,12 @@ if (does === "idle") {
   await pause(300);
   await Promise.all(workers.map((worker) => worker.close({ timeout: 200 })));
   await queue.close({ timeout: 200 });
-  setImmediate(tell);
+  setImmediate(report);
 } else {
   await queue.addBulk(Array.from({ length: 4 }, () => ({ name: "step", data: {} })));
   closeOnSignal([queue, ...workers], {
     timeout: does === "stuck" ? "100ms" : "10s",
-    onClosed: () => setImmediate(tell),
+    onClosed: () => setImmediate(report),
   });
   workers[0].once("active", () => console.log("ready"));
 }

@@ -56,7 +56,7 @@ describe("a job that is removed while it runs", () => {
 
 describe("expired leases", () => {
   /** Jobs of which a holder that is gone has the leases. */
-  async function lapsed(test: WorkerSetup, count: number): Promise<string[]> {
+  async function expired(test: WorkerSetup, count: number): Promise<string[]> {
     const added = await test.queue.addBulk(Array.from({ length: count }, () => ({ name: "step", data: {} })));
     for (let held = 0; held < count; held += 500) {
       expect(await test.jobs.claimBatch(test.name, Math.min(500, count - held), 1)).toHaveLength(
@@ -69,7 +69,7 @@ describe("expired leases", () => {
 
   it("are recovered in one pass, and one whose job is gone is dropped", async () => {
     const test = setup("ghost");
-    const ids = await lapsed(test, 11);
+    const ids = await expired(test, 11);
     await test.engine.command(["DEL", bytesOf(`emq:{${test.name}}:job:${ids[4]}`)]);
     const { recovered, dead } = await test.jobs.sweep(test.name);
     expect(new Set(recovered)).toEqual(new Set(ids.filter((_, at) => at !== 4)));
@@ -80,7 +80,7 @@ describe("expired leases", () => {
 
   it("are each recovered once by twenty concurrent sweepers", async () => {
     const test = setup("sweepers");
-    const ids = await lapsed(test, 1000);
+    const ids = await expired(test, 1000);
     const engines = Array.from({ length: 20 }, () => new WorkerSetup(server(), test.name));
     await Promise.all(engines.map(({ engine }) => engine.ready()));
     const sweeps = engines.map(async ({ jobs, name }) => {
@@ -101,7 +101,7 @@ describe("expired leases", () => {
 
   it("requeue their job at the first sweep if two stalls are allowed", async () => {
     const test = setup("once");
-    const [id] = await lapsed(test, 1);
+    const [id] = await expired(test, 1);
     expect(await test.jobs.sweep(test.name, { maxStalled: 2 })).toEqual({ recovered: [id], dead: [] });
     const seen: unknown[] = [];
     test.worker((job) => void seen.push([job.id, job.attempt, job.crashes]), { crashLimit: 2 });

@@ -68,10 +68,10 @@ describe("a thousand queues in one process", () => {
     expect(ran).toEqual(names.slice(0, JOBS));
     // A park names the lists of one group, so a job costs no more bytes than in a process with that many queues.
     const spent = await counted();
-    const idleBeats = (performance.now() - addedAt) / 1000 + 2;
-    const idleParks = (idleBeats / 5) * GROUPS;
+    const idleHeartbeats = (performance.now() - addedAt) / 1000 + 2;
+    const idleParks = (idleHeartbeats / 5) * GROUPS;
     const parks = spent.parks - after.parks - idleParks;
-    const bytes = spent.received - after.received - idleBeats * 1000 * ACT_BYTES - idleParks * PARK_BYTES;
+    const bytes = spent.received - after.received - idleHeartbeats * 1000 * ACT_BYTES - idleParks * PARK_BYTES;
     console.log(`a job: ${(parks / JOBS).toFixed(1)} parks and ${Math.round(bytes / JOBS)} bytes beside the beats`);
     expect(parks).toBeLessThanOrEqual(3 * JOBS);
     expect(bytes).toBeLessThanOrEqual(4096 * JOBS);
@@ -87,14 +87,14 @@ describe("jobs of 1 MiB", () => {
     const pendingMax = 8;
     const heap = ["--max-old-space-size=96", large, server().url, "large", String(jobs), String(pendingMax)];
     const child = spawn(process.execPath, heap, { stdio: ["ignore", "pipe", "ignore"] });
-    let said = "";
+    let messages = "";
     child.stdout.on("data", (bytes: Buffer) => {
-      said += String(bytes);
+      messages += String(bytes);
     });
     onTestFinished(() => void child.kill("SIGKILL"));
     const code = await new Promise((resolve) => child.once("close", resolve));
     expect(code).toBe(0);
-    const [word, runs, waits, ids] = said.trim().split(" ");
+    const [word, runs, waits, ids] = messages.trim().split(" ");
     expect([word, runs, ids]).toEqual(["done", String(jobs), String(jobs)]);
     expect(Number(waits)).toBeGreaterThan(0);
   });

@@ -12,13 +12,13 @@ const PATIENCE = { timeout: 60_000, interval: 20 };
 const server = useServer();
 
 it("a pattern without a time zone uses UTC, whatever the client's zone", () => {
-  const told = ["Asia/Tokyo", "America/New_York", "UTC"].map((zone) => {
+  const reported = ["Asia/Tokyo", "America/New_York", "UTC"].map((zone) => {
     const env = { ...process.env, TZ: zone };
     const text = execFileSync(process.execPath, [child, server().url, "zoned"], { env, encoding: "utf8" });
     return JSON.parse(text) as { readonly zone: string; readonly nextAt: string };
   });
-  expect(told.map(({ zone }) => zone)).toEqual(["Asia/Tokyo", "America/New_York", "UTC"]);
-  for (const { nextAt } of told) expect(nextAt).toMatch(/^\d{4}-01-01T06:00:00\.000Z$/);
+  expect(reported.map(({ zone }) => zone)).toEqual(["Asia/Tokyo", "America/New_York", "UTC"]);
+  for (const { nextAt } of reported) expect(nextAt).toMatch(/^\d{4}-01-01T06:00:00\.000Z$/);
 });
 
 it("a standalone Scheduler fires existing and new schedulers, and a worker runs the jobs", async () => {

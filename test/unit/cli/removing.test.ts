@@ -91,11 +91,11 @@ describe("the confirmation", () => {
 describe("--dry-run", () => {
   it("reports what would be removed without confirming or removing, and needs only read permissions", async () => {
     const { run, runJson, counts, openEngine } = await setupFull();
-    const asked: boolean[] = [];
+    const requested: boolean[] = [];
     const options = {
       env: { ECHOMQ_URL: "valkey://store" },
       openEngine: (request: Parameters<typeof openEngine>[0]) => {
-        asked.push(request.isReadonly);
+        requested.push(request.isReadonly);
         return openEngine(request);
       },
     };
@@ -117,7 +117,7 @@ describe("--dry-run", () => {
       },
       err: "",
     });
-    expect(asked).toEqual([true, true, true]);
+    expect(requested).toEqual([true, true, true]);
     expect(await counts()).toEqual(FULL);
   });
 });

@@ -62,8 +62,8 @@ describe("export and import", () => {
     const { json } = await source.runJson(["export", "--out", path]);
     expect(json).toMatchObject({ file: path, jobs: 1, bytes: statSync(path).size, isExact: true, partners: [] });
     expect(await source.runJson(["export"])).toMatchObject({ code: 2, json: { error: { code: "usage" } } });
-    const refused = await source.runJson(["import", path]);
-    expect(refused).toMatchObject({ code: 1, json: { error: { code: "queue_not_empty" } } });
+    const rejected = await source.runJson(["import", path]);
+    expect(rejected).toMatchObject({ code: 1, json: { error: { code: "queue_not_empty" } } });
     writeFileSync(path, readFileSync(path).subarray(0, -9));
     expect(await source.runJson(["import", path])).toMatchObject({ code: 1, json: { error: { code: "bad_export" } } });
     const missing = await source.runJson(["import", `${path}.no`]);
@@ -77,8 +77,8 @@ describe("export and import", () => {
     expect(out).toMatch(/no queues found: the export is valid but empty\n$/);
     rmSync(path);
     await source.queue.add("welcome", 1);
-    const refused = await source.runJson(["export", "mial", "--out", path]);
-    expect(refused).toMatchObject({ code: 1, json: { error: { code: "queue_absent" } } });
+    const rejected = await source.runJson(["export", "mial", "--out", path]);
+    expect(rejected).toMatchObject({ code: 1, json: { error: { code: "queue_absent" } } });
     expect(existsSync(path)).toBe(false);
     const toOutput = await source.run(["export", "mial"]);
     expect([toOutput.code, toOutput.out]).toEqual([1, ""]);

@@ -25,9 +25,9 @@ describe("one job", () => {
     const { id } = await queue.add("welcome", {});
     await engine.command(["HSET", `emq:{mail}:job:${id}`, "lock", "1"]);
     await engine.command(["SET", `emq:{mail}:job:${id}:lock`, "1"]);
-    const refused = await run(["remove", "mail", id]);
-    expect(refused.code).toBe(1);
-    expect(refused.out).toContain("locked");
+    const rejected = await run(["remove", "mail", id]);
+    expect(rejected.code).toBe(1);
+    expect(rejected.out).toContain("locked");
     expect((await run(["remove", "mail", id, "--force"])).code).toBe(0);
   });
 
@@ -87,8 +87,8 @@ describe("one job", () => {
   it("is not cancelled if the reason is too long", async () => {
     const { runJson, queue, jobs } = setupStore();
     const { id } = await queue.add("welcome", {});
-    const told = await runJson(["cancel", "mail", id, "--reason", "x".repeat(5000)]);
-    expect(told).toMatchObject({ code: 2, json: { error: { code: "invalid_option" } } });
+    const reported = await runJson(["cancel", "mail", id, "--reason", "x".repeat(5000)]);
+    expect(reported).toMatchObject({ code: 2, json: { error: { code: "invalid_option" } } });
     expect(await jobs.getState("mail", id)).toBe("pending");
   });
 

@@ -24,9 +24,9 @@ describe("a command on a queue without listeners", () => {
       [admitted, 1],
       [turned, 2],
     ] as const) {
-      const asked = calls.filter(({ parts }) => parts.includes(LISTENERS));
-      expect(asked.map(({ command }) => command)).toEqual(Array.from({ length: acts }, () => "EXISTS"));
-      expect(asked.every(({ parts }) => parts.some((key) => key !== LISTENERS))).toBe(true);
+      const requested = calls.filter(({ parts }) => parts.includes(LISTENERS));
+      expect(requested.map(({ command }) => command)).toEqual(Array.from({ length: acts }, () => "EXISTS"));
+      expect(requested.every(({ parts }) => parts.some((key) => key !== LISTENERS))).toBe(true);
       expect(published(calls)).toEqual([]);
     }
   });
@@ -41,8 +41,8 @@ describe("a command on a queue without listeners", () => {
     take();
     await jobs.turn("q", TURN);
     const calls = take();
-    const asked = calls.filter(({ parts }) => parts.includes(LISTENERS));
-    expect(asked.map(({ command }) => command)).toEqual(["EXISTS", "GET"]);
+    const requested = calls.filter(({ parts }) => parts.includes(LISTENERS));
+    expect(requested.map(({ command }) => command)).toEqual(["EXISTS", "GET"]);
     expect(published(calls)).toEqual([]);
   });
 });

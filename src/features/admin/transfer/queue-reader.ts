@@ -98,11 +98,11 @@ export class QueueReader {
 
   /** Reads sizes and expiry times in one batch, then batches the reads of small keys. */
   async *#readKeys(keys: readonly (readonly [Bytes, KeyKind])[]): AsyncGenerator<KeyRecord> {
-    const asked = keys.map(async ([suffix, { valkey }]) => {
+    const request = keys.map(async ([suffix, { valkey }]) => {
       const [end, small] = await Promise.all([this.#expiryOf(suffix), this.#readSmall(suffix, valkey)]);
       return { end, small };
     });
-    const found = await Promise.all(asked);
+    const found = await Promise.all(request);
     for (const [at, [suffix, { valkey }]] of keys.entries()) {
       const { end = -2, small } = found[at] ?? {};
       if (end === -2) continue;
@@ -177,8 +177,8 @@ export class QueueReader {
     const size = type === "list" ? VALUES_OF_SLICE : MEMBERS_OF_SLICE;
     for (let from = 0; ; from += size) {
       const range = [String(from), String(from + size - 1)];
-      const asked = type === "list" ? ["LRANGE", ...range] : ["ZRANGE", ...range, "WITHSCORES"];
-      const items = flatBytes(await this.#send(asked[0] ?? "", suffix, ...asked.slice(1)));
+      const request = type === "list" ? ["LRANGE", ...range] : ["ZRANGE", ...range, "WITHSCORES"];
+      const items = flatBytes(await this.#send(request[0] ?? "", suffix, ...request.slice(1)));
       if (items.length > 0) yield [type, items];
       if (items.length < (type === "list" ? size : 2 * size)) return;
     }

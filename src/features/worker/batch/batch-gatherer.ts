@@ -207,7 +207,7 @@ export class BatchGatherer extends HandlerHost {
     };
     gathering.timer = clock.after(this.#options.timeoutMs, () => {
       gathering.hasTimedOut = true;
-      this.#look(gathering);
+      this.#check(gathering);
     });
     this.#gatherings.set(key, gathering);
     return gathering;
@@ -219,11 +219,11 @@ export class BatchGatherer extends HandlerHost {
     gathering.isRefreshPlanned = true;
     this.#options.ports.later(() => {
       gathering.isRefreshPlanned = false;
-      this.#look(gathering);
+      this.#check(gathering);
     });
   }
 
-  #look(gathering: Gathering): void {
+  #check(gathering: Gathering): void {
     if (this.#gatherings.get(gathering.lane ?? "") !== gathering) return;
     const { minSize, timeoutMs } = this.#options;
     const elapsedMs = gathering.hasTimedOut ? timeoutMs : 0;
@@ -306,7 +306,7 @@ export class BatchGatherer extends HandlerHost {
   #fillSlots(): void {
     this.#isWaitingForPool = false;
     this.#runFull();
-    for (const gathering of this.#gatherings.values()) this.#look(gathering);
+    for (const gathering of this.#gatherings.values()) this.#check(gathering);
     this.#pool?.changed();
   }
 

@@ -64,7 +64,7 @@ export class Outage {
     if (this.#delayMs === 0) this.#beganAt = clock.now();
     const longer = this.#delayMs < OUTAGE_DELAY_MS_MAX;
     this.#delayMs = Math.min(Math.max(this.#delayMs * 2, OUTAGE_DELAY_MS_MIN), OUTAGE_DELAY_MS_MAX);
-    if (longer || clock.now() - this.#loggedAt >= LINE_EVERY_MS) this.#tell(error);
+    if (longer || clock.now() - this.#loggedAt >= LINE_EVERY_MS) this.#report(error);
     this.#timer = clock.after(this.#delayMs, () => this.retryNow(), { background: true });
   }
 
@@ -95,7 +95,7 @@ export class Outage {
     this.#lastError = undefined;
   }
 
-  #tell(error: unknown): void {
+  #report(error: unknown): void {
     const { clock, logger, subject, onError } = this.#options;
     this.#loggedAt = clock.now();
     if (onError(error)) return;

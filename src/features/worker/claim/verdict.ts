@@ -61,6 +61,6 @@ function hasSpentAll(attempt: Attempt): boolean {
 }
 
 function lost(attempt: Attempt, verdict: string): Judgement {
-  const fact = verdict === "0" ? "the job no longer exists" : verdict;
-  return { kind: "lost", why: attempt.wasSent ? `${fact}; an earlier acknowledgement may have succeeded` : fact };
+  const reason = verdict === "0" ? "the job no longer exists" : verdict;
+  return { kind: "lost", why: attempt.wasSent ? `${reason}; an earlier acknowledgement may have succeeded` : reason };
 }

@@ -36,12 +36,12 @@ export class CloseDeadline {
     );
     let hasEnded = false;
     do {
-      hasEnded = await this.#look(ended);
+      hasEnded = await this.#check(ended);
     } while (!hasEnded && this.#at > this.#clock.now());
   }
 
   /** Whether the promise settled before the deadline passed or moved. */
-  #look(ended: Promise<boolean>): Promise<boolean> {
+  #check(ended: Promise<boolean>): Promise<boolean> {
     return new Promise((resolve) => {
       const timer = this.#clock.after(Math.max(0, this.#at - this.#clock.now()), () => resolve(false));
       const finish = (hasEnded: boolean): void => {

@@ -21,7 +21,7 @@ export interface CommandInfo {
   readonly categories: readonly string[];
 }
 
-const FACTS = {
+const DETAILS = {
   GET: "2 readonly,fast 1 1 1 read,string,fast",
   SET: "-3 write,denyoom 1 1 1 write,string,slow",
   SETNX: "3 write,denyoom,fast 1 1 1 write,string,fast",
@@ -167,11 +167,11 @@ const FACTS = {
 } as const;
 
 /** An uppercase command name. Subcommands use `CONTAINER|SUBCOMMAND`. */
-export type CommandName = keyof typeof FACTS;
+export type CommandName = keyof typeof DETAILS;
 
 /** Command metadata by name. */
 export const COMMAND_INFO: ReadonlyMap<string, CommandInfo> = new Map(
-  Object.entries(FACTS).map(([name, line]) => [name, commandInfo(line)]),
+  Object.entries(DETAILS).map(([name, line]) => [name, commandInfo(line)]),
 );
 
 /** Parses a metadata line. Also used for the server's own commands. */

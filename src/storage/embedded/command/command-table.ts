@@ -30,7 +30,7 @@ const REPEATED_BYTES_MAX = 128;
 export interface Command extends CommandShape {
   /** Uppercase. A subcommand includes its container, as in `XINFO|GROUPS`. */
   readonly name: string;
-  readonly facts: CommandInfo;
+  readonly info: CommandInfo;
   /** Whether it may change the keyspace. */
   readonly isWrite: boolean;
 }
@@ -85,7 +85,7 @@ export class CommandTable {
    */
   find(name: string, args: readonly Argument[]): Command {
     const command = this.named(name, args);
-    if (!takes(command.facts, args.length)) throw wrongNumber(command.name.toLowerCase());
+    if (!takes(command.info, args.length)) throw wrongNumber(command.name.toLowerCase());
     return command;
   }
 
@@ -115,9 +115,9 @@ export class CommandTable {
 }
 
 function describe(name: string, shape: CommandShape): Command {
-  const facts = COMMAND_INFO.get(name);
-  if (facts === undefined) throw new Error(`Missing metadata for ${name} in command-facts.ts`);
-  return { ...shape, name, facts, isWrite: facts.flags.includes("write") };
+  const info = COMMAND_INFO.get(name);
+  if (info === undefined) throw new Error(`Missing metadata for ${name} in command-info.ts`);
+  return { ...shape, name, info, isWrite: info.flags.includes("write") };
 }
 
 function containerOf(name: string): string {

@@ -190,10 +190,10 @@ function lpos(keyspace: Keyspace, args: readonly Argument[]): CommandReply {
   if (list === undefined) return count === undefined ? false : found;
   const item = bytesAt(args, 1);
   const wanted = count ?? 1;
-  const looks = compared === 0 ? list.length : Math.min(compared, list.length);
+  const scans = compared === 0 ? list.length : Math.min(compared, list.length);
   let skipped = Math.abs(rank) - 1;
-  for (let look = 0; look < looks; look++) {
-    const index = rank > 0 ? look : list.length - 1 - look;
+  for (let scan = 0; scan < scans; scan++) {
+    const index = rank > 0 ? scan : list.length - 1 - scan;
     if (list.at(index) !== item || skipped-- > 0) continue;
     found.push(index);
     if (found.length === wanted) break;

@@ -53,7 +53,7 @@ function xautoclaim(keyspace: Keyspace, args: readonly Argument[]): CommandReply
   const taken: CommandReply[] = [];
   const deleted: CommandReply[] = [];
   let index = group.pending.seek(start);
-  for (let looks = count * CLAIM_SCAN_FACTOR; looks > 0 && taken.length + deleted.length < count; looks--) {
+  for (let scans = count * CLAIM_SCAN_FACTOR; scans > 0 && taken.length + deleted.length < count; scans--) {
     const pending = group.pending.at(index);
     if (pending === undefined) break;
     const entry = stream.entries.get(pending.id);

@@ -96,7 +96,7 @@ export class FolderLock {
     this.#heartbeatAt = options.ports.clock.now();
     this.#kernelLock = options.layer.takeKernelLock?.(this.#path);
     this.#owner = { ...owner, fileId: this.#kernelLock?.fileId };
-    if (this.#kernelLock !== undefined) this.#beat();
+    if (this.#kernelLock !== undefined) this.#heartbeat();
     this.#setTimer();
   }
 
@@ -124,7 +124,7 @@ export class FolderLock {
 
   /** Whether this process still owns the folder. Checks the file only after a pause long enough for a takeover. */
   isHeld(): boolean {
-    if (!this.#isLost && Math.abs(this.#options.ports.clock.now() - this.#heartbeatAt) >= DOUBT_MS) this.#beat();
+    if (!this.#isLost && Math.abs(this.#options.ports.clock.now() - this.#heartbeatAt) >= DOUBT_MS) this.#heartbeat();
     return !this.#isLost;
   }
 
@@ -145,11 +145,11 @@ export class FolderLock {
   }
 
   #tick(): void {
-    this.#beat();
+    this.#heartbeat();
     if (!this.#isLost) this.#setTimer();
   }
 
-  #beat(): void {
+  #heartbeat(): void {
     if (!this.#isMine()) {
       this.#isLost = true;
       return;

@@ -12,7 +12,7 @@
  * `everysec` they are already acknowledged, so their buffered records go into the new file. With `no`, a snapshot of
  * memory replaces the file.
  *
- * This file coordinates record-buffer.ts, held-answers.ts, journal-sequence.ts, sync-rhythm.ts and compaction.ts.
+ * This file coordinates record-buffer.ts, deferred-replies.ts, journal-sequence.ts, sync-rhythm.ts and compaction.ts.
  */
 
 import type { Timer } from "../../../core/engine/ports.ts";

@@ -186,10 +186,10 @@ abstract class ArrivalWalk<Place, Element> implements ValueWalk {
   }
 
   next(): boolean {
-    for (let looks = Math.min(SLICE_ELEMENTS, this.#left); looks > 0; looks--) {
+    for (let scans = Math.min(SLICE_ELEMENTS, this.#left); scans > 0; scans--) {
       this.#left--;
       const step = this.#places.next();
-      if (step.done === true) this.#left = looks = 0;
+      if (step.done === true) this.#left = scans = 0;
       else this.#pass(step.value);
     }
     this.#buffer.flush();
@@ -274,7 +274,7 @@ class SortedSetWalk implements ValueWalk {
     const cursor = last === undefined ? this.#set.first() : this.#set.after(last.score, last.member);
     let { member, score } = last ?? { member: "", score: 0 };
     const leftAtEnd = Math.max(0, this.#left - SLICE_ELEMENTS);
-    for (let looks = SLICE_ELEMENTS + this.#changes; looks > 0 && this.#left > leftAtEnd; looks--) {
+    for (let scans = SLICE_ELEMENTS + this.#changes; scans > 0 && this.#left > leftAtEnd; scans--) {
       // Should be unreachable, but an incomplete snapshot must never replace the journals.
       if (!cursor.valid) throw new Error(`a sorted set ended ${this.#left} members too early`);
       ({ member, score } = cursor);

@@ -99,8 +99,8 @@ export class ListValue extends Value {
   /** The indexes of the first or last `most` items equal to `item`, in ascending order. */
   indexesOf(item: Bytes, most: number, fromTail: boolean): number[] {
     const found: number[] = [];
-    for (let look = 0; look < this.#length && found.length < most; look++) {
-      const index = fromTail ? this.#length - 1 - look : look;
+    for (let scan = 0; scan < this.#length && found.length < most; scan++) {
+      const index = fromTail ? this.#length - 1 - scan : scan;
       if (this.at(index) === item) found.push(index);
     }
     return fromTail ? found.reverse() : found;

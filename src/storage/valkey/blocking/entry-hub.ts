@@ -43,7 +43,7 @@ export class EntryHub implements CallOwner {
   readonly #options: EntryHubOptions;
   readonly #armed = new Map<Bytes, Set<Registration>>();
   readonly #registrations = new Set<Registration>();
-  readonly #refused: RejectedKeys;
+  readonly #rejected: RejectedKeys;
   /** Its wait holds the start ID of each stream. */
   readonly #socket: BlockingSocket<ReadonlyMap<Bytes, Bytes>>;
   readonly #logThrottle: LogThrottle;
@@ -54,7 +54,7 @@ export class EntryHub implements CallOwner {
     const { clock } = ports;
     this.#options = options;
     this.#logThrottle = new LogThrottle(clock);
-    this.#refused = new RejectedKeys({ clock, run, probe: "XLEN", onOver: () => this.#socket.planUpdate() });
+    this.#rejected = new RejectedKeys({ clock, run, probe: "XLEN", onOver: () => this.#socket.planUpdate() });
     this.#socket = new BlockingSocket({
       ports,
       run,
@@ -121,7 +121,7 @@ export class EntryHub implements CallOwner {
       const code = errorFromReply(text).code;
       this.#options.ports.logger.warn(`The blocking stream read failed: ${textOf(text)}`, { code });
     }
-    if (!isBusyPrefix(word)) this.#refused.find(keys);
+    if (!isBusyPrefix(word)) this.#rejected.find(keys);
   }
 
   onLost(): void {
@@ -169,7 +169,7 @@ export class EntryHub implements CallOwner {
   /** Whether the running command misses an armed stream or ID. */
   #mustInterrupt(afters: ReadonlyMap<Bytes, Bytes>): boolean {
     for (const [key, registrations] of this.#armed) {
-      if (this.#refused.has(key)) continue;
+      if (this.#rejected.has(key)) continue;
       const after = afters.get(key);
       if (after === undefined || isAbove(after, lowest(registrations))) return true;
     }
@@ -177,9 +177,9 @@ export class EntryHub implements CallOwner {
   }
 
   #usableStreams(): Map<Bytes, Bytes> {
-    this.#refused.review();
+    this.#rejected.review();
     const afters = new Map<Bytes, Bytes>();
-    for (const [key, registrations] of this.#armed) if (!this.#refused.has(key)) afters.set(key, lowest(registrations));
+    for (const [key, registrations] of this.#armed) if (!this.#rejected.has(key)) afters.set(key, lowest(registrations));
     return afters;
   }
 

@@ -60,7 +60,7 @@ export class WakeHub implements CallOwner {
   readonly #armedKeys = new Set<Bytes>();
   /** Closing handles that are waiting for `BLPOP` to return. */
   readonly #leaving = new Set<Registration>();
-  readonly #refused: RejectedKeys;
+  readonly #rejected: RejectedKeys;
   #lostIdentity: ClientIdentity | undefined;
   #armCount = 0;
   #isDisarmOver = false;
@@ -74,7 +74,7 @@ export class WakeHub implements CallOwner {
     const { clock, logger } = ports;
     this.#options = options;
     this.#logThrottle = options.logThrottle ?? new LogThrottle(clock);
-    this.#refused = new RejectedKeys({ clock, run, probe: "LLEN", onOver: () => this.#socket.planUpdate() });
+    this.#rejected = new RejectedKeys({ clock, run, probe: "LLEN", onOver: () => this.#socket.planUpdate() });
     this.#socket = new BlockingSocket({
       ports,
       run,
@@ -138,7 +138,7 @@ export class WakeHub implements CallOwner {
 
   /** Whether a token would reach this handle without delay. */
   reaches({ key, isArmed }: Registration): boolean {
-    if (!this.#socket.isUsable || this.#refused.has(key)) return false;
+    if (!this.#socket.isUsable || this.#rejected.has(key)) return false;
     return !isArmed || this.#socket.wait?.has(key) !== false;
   }
 
@@ -209,7 +209,7 @@ export class WakeHub implements CallOwner {
       if (errorPrefix(text) === "READONLY") this.#options.onReadonly?.();
       return;
     }
-    this.#refused.find(keys);
+    this.#rejected.find(keys);
   }
 
   onLost(): void {
@@ -234,7 +234,7 @@ export class WakeHub implements CallOwner {
 
   #mustInterrupt(keys: ReadonlySet<Bytes>): boolean {
     if (this.#socket.isClosed) return true;
-    for (const key of this.#armedKeys) if (!keys.has(key) && !this.#refused.has(key)) return true;
+    for (const key of this.#armedKeys) if (!keys.has(key) && !this.#rejected.has(key)) return true;
     if (this.#leaving.size > 0) return true;
     const isStale = this.#isDisarmOver;
     this.#isDisarmOver = false;
@@ -243,8 +243,8 @@ export class WakeHub implements CallOwner {
   }
 
   #usableKeys(): Bytes[] {
-    this.#refused.review();
-    return [...this.#armedKeys].filter((key) => !this.#refused.has(key));
+    this.#rejected.review();
+    return [...this.#armedKeys].filter((key) => !this.#rejected.has(key));
   }
 
   #waitMs(): number {

@@ -2,7 +2,7 @@
  * Sends calls and handles their replies, retries and deadlines.
  *
  * Every call ends by its deadline. It is resent only if the server reports that it did not run (missing script, or busy
- * as in `refusal.ts`). A call whose connection died is rejected, because its outcome is unknown. Calls are sent in
+ * as in `rejection.ts`). A call whose connection died is rejected, because its outcome is unknown. Calls are sent in
  * order, except for retries.
  *
  * A missing script is repaired by pipelining `SCRIPT LOAD` and the call. Only the first affected call loads it.
@@ -134,7 +134,7 @@ export class Dispatcher implements CallOwner {
     }
     const call = new PendingCall(this, end, content);
     const session = this.#sessionFor(call);
-    if (session === undefined && offline === "fail") return end.onFailed(this.#away(undefined));
+    if (session === undefined && offline === "fail") return end.onFailed(this.#unreachableError(undefined));
     call.deadlineAt = ports.clock.now() + timeoutMs;
     this.#pending.append(call);
     this.#watch();
@@ -173,7 +173,7 @@ export class Dispatcher implements CallOwner {
     for (const call of this.#all()) {
       if (call.place === "sent" && call.session === over) this.#fail(call, lost(cause));
       else if (call.place === "waiting" && this.#options.offline === "fail" && this.#sessionFor(call) === undefined) {
-        this.#fail(call, this.#away(cause));
+        this.#fail(call, this.#unreachableError(cause));
       }
     }
     this.#watchAnew();
@@ -255,7 +255,7 @@ export class Dispatcher implements CallOwner {
 
   /** Nothing was written, so the call can safely wait for the next session. */
   #unsent(call: PendingCall, cause: unknown): void {
-    if (this.#options.offline === "fail") return this.#fail(call, this.#away(cause));
+    if (this.#options.offline === "fail") return this.#fail(call, this.#unreachableError(cause));
     this.#pending.replace(call, call.again());
     this.#watchAnew();
   }
@@ -359,7 +359,7 @@ export class Dispatcher implements CallOwner {
 
   #expired(call: PendingCall): EchoMQError {
     const { timeoutMs, name } = this.#options;
-    if (call.place === "waiting" && call.busyText === "") return this.#away(undefined);
+    if (call.place === "waiting" && call.busyText === "") return this.#unreachableError(undefined);
     if (call.place === "sent") {
       const before = call.busyText === "" ? "" : ` Its last error was: ${textOf(call.busyText)}`;
       const text = `${name} did not reply within ${timeoutMs} ms.${before}`;
@@ -369,7 +369,7 @@ export class Dispatcher implements CallOwner {
   }
 
   /** The error of a call that was never sent. */
-  #away(cause: unknown): EchoMQError {
+  #unreachableError(cause: unknown): EchoMQError {
     const reason = cause ?? this.#options.whyDown();
     const why = reason instanceof Error ? ` (${reason.message})` : "";
     return new EchoMQError("disconnected", `There is no connection to ${this.#options.name}${why}; nothing was sent.`, {

@@ -116,8 +116,8 @@ export class ClusterMap implements Route {
   }
 
   #named(text: Bytes, from: Session | undefined): string | undefined {
-    const asked = [...this.#sessions].find(([, session]) => session === from)?.[0] ?? "";
-    const address = parseAddress(text.split(" ")[2] ?? "", asked.slice(0, asked.lastIndexOf(":")));
+    const queried = [...this.#sessions].find(([, session]) => session === from)?.[0] ?? "";
+    const address = parseAddress(text.split(" ")[2] ?? "", queried.slice(0, queried.lastIndexOf(":")));
     return address === undefined ? undefined : addressText(address);
   }
 }

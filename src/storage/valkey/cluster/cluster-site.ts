@@ -72,7 +72,7 @@ export class ClusterSite implements Site {
   #risenWaiters: (() => void)[] = [];
   #refreshTimer: Timer | undefined;
   #refreshMs = 0;
-  #isLooking = false;
+  #isChecking = false;
   #isDoubtful = true;
   #hasBeenReady = false;
   #cause: unknown;
@@ -98,7 +98,7 @@ export class ClusterSite implements Site {
     this.#loadSource().then(
       (source) => {
         this.#source = source;
-        this.#look();
+        this.#check();
       },
       (error: EchoMQError) => this.#options.onFinal(error),
     );
@@ -166,24 +166,24 @@ export class ClusterSite implements Site {
   }
 
   #plan(): void {
-    if (this.#isClosed || this.#source === undefined || this.#isLooking || this.#refreshTimer !== undefined) return;
+    if (this.#isClosed || this.#source === undefined || this.#isChecking || this.#refreshTimer !== undefined) return;
     const { clock } = this.#options.ports;
     this.#refreshMs = Math.min(Math.max(this.#refreshMs * 2, REFRESH_MS_MIN), REFRESH_MS_MAX);
-    this.#refreshTimer = clock.after(this.#refreshMs, () => this.#look(), {
+    this.#refreshTimer = clock.after(this.#refreshMs, () => this.#check(), {
       background: this.#map.upAddresses.length > 0,
     });
   }
 
-  #look(): void {
+  #check(): void {
     this.#refreshTimer = undefined;
     if (this.#isClosed || this.#source === undefined) return;
-    this.#isLooking = true;
+    this.#isChecking = true;
     this.#isDoubtful = false;
     this.#newestRanges(this.#source)
       .then((ranges) => this.#learn(ranges))
       .catch((error: unknown) => this.#refreshFailed(error))
       .finally(() => {
-        this.#isLooking = false;
+        this.#isChecking = false;
         if (this.#isDoubtful || !this.#isWhole()) this.#plan();
       });
   }

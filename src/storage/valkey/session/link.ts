@@ -5,7 +5,7 @@
  *     idle ─start→ opening ─open→ preparing ─passed→ up
  *                     ↑ pause        │ refused, lost  │ lost
  *                     └──────────────┴────────────────┘
- *     preparing ─final refusal→ over;  any ─close→ over
+ *     preparing ─fatal error→ over;  any ─close→ over
  *
  * A half-open connection looks healthy to the operating system for many minutes, so a socket that gets no
  * replies sends a `PING`, and the session ends if that gets none either.
@@ -202,17 +202,17 @@ export class Link {
     this.#isOutageLogged = false;
     this.#attempts = 0;
     this.#cause = undefined;
-    this.#beat(session);
+    this.#heartbeat(session);
     onUp(session);
   }
 
   /** Sends a `PING` once the session has been idle for too long. `silentMs` is the idle time so far. */
-  #beat(session: Session, silentMs = 0): void {
+  #heartbeat(session: Session, silentMs = 0): void {
     const { role, ports, isUrgent = false } = this.#options;
     const quietMs = isUrgent ? HEARTBEAT_MS : (QUIET_MS[role] ?? HEARTBEAT_MS);
     const check = (): void => {
       const sinceMs = ports.clock.now() - (session.repliedAt ?? Number.NEGATIVE_INFINITY);
-      if (sinceMs >= 0 && sinceMs < quietMs) this.#beat(session, sinceMs);
+      if (sinceMs >= 0 && sinceMs < quietMs) this.#heartbeat(session, sinceMs);
       else this.#ping(session);
     };
     this.#setTimer(ports.clock.after(quietMs - silentMs, check, { background: true }));
@@ -232,7 +232,7 @@ export class Link {
   }
 
   #scheduleHeartbeat(session: Session): void {
-    if (this.#session === session && this.#state === "up") this.#beat(session);
+    if (this.#session === session && this.#state === "up") this.#heartbeat(session);
   }
 
   /** Ends an unusable session. Cleanup runs in its end callback. */

@@ -214,19 +214,19 @@ function claimPass(s: Server, claim: Claim, key: Bytes, lane: Bytes, ids: Bytes[
     delayed: false,
     routed: false,
   };
-  const looked = readWaiting(s, claim, pass, ids, room);
-  if (looked === 0) return 0;
+  const scanned = readWaiting(s, claim, pass, ids, room);
+  if (scanned === 0) return 0;
   const leased = pass.rows.length;
   if (features.audience !== NO_AUDIENCE) emitActive(s, claim, pass);
-  s.call("ZREMRANGEBYRANK", key, "0", looked - 1);
+  s.call("ZREMRANGEBYRANK", key, "0", scanned - 1);
   if (features.hasTokens) recallTokens(s, claim.base, claim.jobs, pass.from);
   if (leased > 0) leaseJobs(s, claim, pass);
   if (pass.misplaced !== false) for (const group of pass.misplaced) occupyLane(s, claim.base, group);
-  const hasOthers = leased < looked;
+  const hasOthers = leased < scanned;
   if (hasOthers || pass.started !== false) endPass(s, claim, pass);
-  claim.scans += looked;
+  claim.scans += scanned;
   // Ending other jobs can release a parent into this set.
-  claim.hasMore = looked < ids.length || (hasOthers && s.call("EXISTS", key) === 1);
+  claim.hasMore = scanned < ids.length || (hasOthers && s.call("EXISTS", key) === 1);
   // Only a job with a score above 0 can be yielding, and only in ID order.
   if (claim.hasMore && !features.hasOrder && !claim.isLaneOrdered && s.call("ZCOUNT", key, "(0", "+inf") > 0) {
     takeTurns(s, claim.base, lane, firstClaims(claim, pass));

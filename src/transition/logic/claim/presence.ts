@@ -71,12 +71,12 @@ export function pausedEntry(entry: Bytes, isPaused: boolean): Bytes {
 export function isSilent(s: Server, entry: Bytes, now: number): boolean {
   // {"askedAt":<time>,"beatMs":<ms>,…
   const at = isPausedEntry(entry) ? 25 : 11;
-  const asked = untilComma(s, entry, at);
-  const beat = untilComma(s, entry, at + 10 + asked.length);
-  if (!s.int(asked, 0, NUMBER_MAX) || !s.int(beat, 1, 3600000)) return true;
-  const silentMs = now - s.num(asked);
+  const lastSeenAt = untilComma(s, entry, at);
+  const heartbeatMs = untilComma(s, entry, at + 10 + lastSeenAt.length);
+  if (!s.int(lastSeenAt, 0, NUMBER_MAX) || !s.int(heartbeatMs, 1, 3600000)) return true;
+  const silentMs = now - s.num(lastSeenAt);
   if (isPausedEntry(entry) && silentMs <= PAUSED_SILENT_MS) return false;
-  return silentMs > SILENT_HEARTBEATS * s.num(beat);
+  return silentMs > SILENT_HEARTBEATS * s.num(heartbeatMs);
 }
 
 /** Prunes stale entries when due. An oversized hash is reset. */
@@ -121,8 +121,8 @@ export function notePresence(s: Server, base: Bytes, worker: Bytes, args: Bytes[
   call("HDEL", key, worker);
   // Formats the number identically on every engine.
   call("HSET", key, worker, now);
-  const asked = call("HGET", key, worker);
-  const head = `{"askedAt":${asked === false ? "0" : asked},"beatMs":${args[at + 2]}`;
+  const lastSeenAt = call("HGET", key, worker);
+  const head = `{"askedAt":${lastSeenAt === false ? "0" : lastSeenAt},"beatMs":${args[at + 2]}`;
   const text = `${head},"concurrency":${args[at + 3]},"names":${args[at + 4]}}`;
   call("HSET", key, worker, isPaused ? pausedEntry(text, true) : text);
   return isPaused ? 1 : 0;

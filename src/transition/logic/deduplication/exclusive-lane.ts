@@ -20,7 +20,7 @@ const CHECK_MS = 2000;
 const AWAY_CHECK_MS = 60000;
 
 /** Entries of `away` that one check examines. */
-const AWAY_LOOKS = 10;
+const AWAY_SCANS = 10;
 
 /** Whether options belong to a job that keeps its lane until it is finished. */
 export function isExclusive(opts: Bytes | false): boolean {
@@ -91,7 +91,7 @@ export function keepLimit(s: Server, base: Bytes, lane: Bytes): void {
 function pruneAway(s: Server, base: Bytes, lane: Bytes): number {
   const key = `${base}g:${lane}:away`;
   let isAway = false;
-  for (const id of s.call("ZRANGE", key, 0, AWAY_LOOKS - 1)) {
+  for (const id of s.call("ZRANGE", key, 0, AWAY_SCANS - 1)) {
     const state = s.branded(id) ? s.call("HGET", `${base}job:${id}`, "state") : false;
     if (state === false || state === "dead" || state === "completed") s.call("ZREM", key, id);
     else isAway = true;

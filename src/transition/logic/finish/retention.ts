@@ -1,7 +1,7 @@
 /**
  * Retention of completed and dead jobs.
  *
- * The worker passes the policy ("terms") with each call, so that the hot path parses no JSON options. Without one,
+ * The worker passes the policy with each call, so that the hot path parses no JSON options. Without one,
  * `meta` applies to completed jobs. By default, completed jobs are deleted and dead jobs kept.
  *
  * Count limits are enforced when a job finishes, and age limits through the `expiry` set. Invariant: `expiry` holds

@@ -346,8 +346,8 @@ export function childFailed(
   const mayRun = ignoreFailure(s, row, child, error, known, word);
   const isWaiting = state === "awaiting_children";
   // A delayed parent that has run will check again whether to wait; one that never ran has not checked yet.
-  const asks = state === "active" || (isWaiting && fields[ATTEMPTS] !== "0");
-  if (word === CONTINUE && asks) call("HSET", row, "eager", "1");
+  const canWakeEarly = state === "active" || (isWaiting && fields[ATTEMPTS] !== "0");
+  if (word === CONTINUE && canWakeEarly) call("HSET", row, "eager", "1");
   if (mayRun && isWaiting) releaseParent(s, base, parent, fields, open);
   if (fields[STEPS] !== false) signalSteps(s, base, parent, open);
   return 1;

@@ -216,7 +216,7 @@ function repairCount(s: Server, row: Bytes, count: Bytes): number {
 }
 
 /** Whether a waiting parent has no unfinished children. */
-function waitsForNobody(s: Server, row: Bytes): boolean {
+function hasNoOpenChildren(s: Server, row: Bytes): boolean {
   return openIn(s, s.call("GET", `${row}:dependencies`)) === 0;
 }
 
@@ -239,7 +239,7 @@ function repairRow(s: Server, found: Found, fields: (Bytes | false)[], more: Byt
   let state: Bytes = word !== false && isState(word) ? word : stateByPlace(found.scores);
   const count = call("GET", `${found.row}:dependencies`);
   let changes = count === false ? 0 : repairCount(s, found.row, count);
-  if (state === "awaiting_children" && waitsForNobody(s, found.row)) state = "pending";
+  if (state === "awaiting_children" && hasNoOpenChildren(s, found.row)) state = "pending";
   changes += leavePlaces(s, found, state);
   changes += dropFields(s, found, state, fields, more);
   if (word !== state) {

@@ -13,8 +13,8 @@ describe("firstReply", () => {
   });
 
   it("passes on the server's error", async () => {
-    const refused = Promise.reject(new Error("WRONGPASS"));
-    await expect(firstReply(refused, { host: fakeHost(), url })).rejects.toThrow("WRONGPASS");
+    const rejected = Promise.reject(new Error("WRONGPASS"));
+    await expect(firstReply(rejected, { host: fakeHost(), url })).rejects.toThrow("WRONGPASS");
   });
 
   it("times out and names the address, without the password", async () => {

@@ -77,7 +77,7 @@ function isWriting(args: readonly string[]): boolean {
 }
 
 /** Records the requested connection and rejects it. */
-function setupRefusal() {
+function setupRejection() {
   const asked: EngineRequest[] = [];
   const openEngine: OpenEngine = (request) => {
     asked.push(request);
@@ -117,7 +117,7 @@ describe("without a server", () => {
 
 describe("with a server", () => {
   it("prefers --url to ECHOMQ_URL", async () => {
-    const { asked, openEngine } = setupRefusal();
+    const { asked, openEngine } = setupRejection();
     const env = { ECHOMQ_URL: "valkey://from-env" };
     await run(["counts", "mail"], { env, openEngine });
     await run(["counts", "mail", "--url", "valkey://from-line"], { env, openEngine });
@@ -125,7 +125,7 @@ describe("with a server", () => {
   });
 
   it("passes the protocol version to the connection", async () => {
-    const { asked, openEngine } = setupRefusal();
+    const { asked, openEngine } = setupRejection();
     const env = { ECHOMQ_URL: "valkey://store" };
     await run(["counts", "mail", "--wire-version", "echomq:3.0.0"], { env, openEngine });
     expect(asked[0]?.wireVersion).toBe("echomq:3.0.0");
@@ -134,7 +134,7 @@ describe("with a server", () => {
   it.each(COMMANDS.filter(([name]) => name !== "work"))(
     "%s %s requests only the permissions it needs",
     async (...args) => {
-      const { asked, openEngine } = setupRefusal();
+      const { asked, openEngine } = setupRejection();
       const { code, err } = await run(args, { env: { ECHOMQ_URL: "valkey://store" }, openEngine });
       expect(asked.map(({ isReadonly }) => isReadonly)).toEqual([!isWriting(args)]);
       expect(code).toBe(1);

@@ -42,7 +42,7 @@ describe("isSharedMode", () => {
 describe("in shared mode", () => {
   it("rejects limits, rates and retention before anything is written", async () => {
     const { queue, worker, lease, keys } = setup();
-    const refused: Readonly<Record<string, () => unknown>> = {
+    const rejected: Readonly<Record<string, () => unknown>> = {
       "setLimits of a ceiling": () => queue.setLimits({ concurrency: 1 }),
       "setLimits of a rate": () => queue.setLimits({ rate: { max: 1, duration: 1 } }),
       "setLimits of a name": () => queue.setLimits({ names: { a: { max: 1, duration: 1 } } }),
@@ -55,7 +55,7 @@ describe("in shared mode", () => {
       "removeOnFail of a queue": () =>
         new QueueCore(QUEUE, lease, { node: 1, defaultJobOptions: { removeOnFail: { age: "1d" } } }),
     };
-    for (const [what, call] of Object.entries(refused)) {
+    for (const [what, call] of Object.entries(rejected)) {
       const error = await errorOf(call);
       expect([what, error.code, error.retryable]).toEqual([what, "shared_mode", false]);
     }

@@ -51,10 +51,10 @@ describe("Emitter", () => {
 
   it("suggests a replacement for event names of other libraries", async () => {
     const { emitter } = setup();
-    const asked = async (name: string) => (await errorOf(() => emitter.on(name as "moved", () => {}))).message;
-    expect(await asked("stalled")).toMatch(/^Unknown event "stalled": QueueEvents emits it, .*onPoison/);
-    expect(await asked("progress")).toContain("queue.getJob(id)");
-    expect(await asked("completed")).toContain("QueueEvents");
+    const requested = async (name: string) => (await errorOf(() => emitter.on(name as "moved", () => {}))).message;
+    expect(await requested("stalled")).toMatch(/^Unknown event "stalled": QueueEvents emits it, .*onPoison/);
+    expect(await requested("progress")).toContain("queue.getJob(id)");
+    expect(await requested("completed")).toContain("QueueEvents");
   });
 
   it("removes a once listener before it fires, and only one of two registrations", () => {

@@ -53,9 +53,9 @@ describe("server trouble", () => {
 
   test("five active jobs finish after writes were rejected for 10 s", async () => {
     const { world } = setup();
-    const told: string[] = [];
+    const reported: string[] = [];
     const worker = world.worker(() => world.pause(1000), { concurrency: 5 });
-    worker.on("lease-lost", () => told.push("lease-lost"));
+    worker.on("lease-lost", () => reported.push("lease-lost"));
     await world.addMany(5);
     await world.advance(500);
     world.engine.faultOf = () => ({ error: new EchoMQError("server_busy", "NOREPLICAS"), when: "before" });
@@ -65,7 +65,7 @@ describe("server trouble", () => {
     world.engine.faultOf = () => undefined;
     await world.advance(2000);
     expect(await world.counts()).toMatchObject({ active: 0, completed: 5 });
-    expect(told).toEqual([]);
+    expect(reported).toEqual([]);
     await world.closeAll();
   });
 

@@ -46,11 +46,11 @@ const ALL = Object.keys(WORKS) as Work[];
 describe("onProgress", () => {
   it.each(ALL)("of %s receives the running count after each slice of 100 jobs", async (work) => {
     const { run } = await setup(work);
-    const told: number[] = [];
-    await run({ onProgress: (done) => told.push(done) });
-    expect(told.slice(0, 2)).toEqual([100, 200]);
-    expect(told).toEqual([...told].sort((a, b) => a - b));
-    if (work !== "obliterate") expect(told.at(-1)).toBe(JOBS);
+    const reported: number[] = [];
+    await run({ onProgress: (done) => reported.push(done) });
+    expect(reported.slice(0, 2)).toEqual([100, 200]);
+    expect(reported).toEqual([...reported].sort((a, b) => a - b));
+    if (work !== "obliterate") expect(reported.at(-1)).toBe(JOBS);
   });
 
   it.each(ALL)("of %s stops the operation by throwing, without undoing earlier slices", async (work) => {

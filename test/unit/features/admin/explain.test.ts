@@ -60,9 +60,9 @@ describe("explain", () => {
     await queue.add("welcome", {}, { lane: "ada" });
     const lane = await queue.add("welcome", {}, { lane: "ada" });
     await ask("w1");
-    const told = await queue.explain(late.id);
-    expect(told.reasons).toEqual([{ kind: "behind", jobs: 12, lane: undefined }]);
-    expect(told.text).toBe("12 jobs are before it.");
+    const reported = await queue.explain(late.id);
+    expect(reported.reasons).toEqual([{ kind: "behind", jobs: 12, lane: undefined }]);
+    expect(reported.text).toBe("12 jobs are before it.");
     expect(await queue.explain(lane.id)).toMatchObject({
       reasons: [{ kind: "behind", jobs: 1, lane: "ada" }],
       text: '1 job is before it in the lane "ada".',
@@ -110,10 +110,10 @@ describe("explain", () => {
     await queue.add("welcome", {});
     const { id } = await queue.add("welcome", {});
     await turn();
-    const told = await queue.explain(id);
-    expect(told.reasons).toContainEqual({ kind: "rate", inMs: 3_600_000, cost: 1 });
-    expect(told.reasons).toContainEqual({ kind: "queue-full", active: 1, limit: 1 });
-    expect(told.text).toContain("The queue is at its limit: 1 job is active, limit 1.");
+    const reported = await queue.explain(id);
+    expect(reported.reasons).toContainEqual({ kind: "rate", inMs: 3_600_000, cost: 1 });
+    expect(reported.reasons).toContainEqual({ kind: "queue-full", active: 1, limit: 1 });
+    expect(reported.text).toContain("The queue is at its limit: 1 job is active, limit 1.");
     await queue.setLimits({ rate: null, concurrency: null, names: { welcome: { max: 1, duration: "1h" } } });
     await turn();
     await turn();
@@ -129,9 +129,9 @@ describe("explain", () => {
     await ask("w1");
     await queue.lane("ada").ordered(true);
     const { id } = await queue.add("welcome", {}, { lane: "ada", delay: "1m" });
-    const told = await queue.explain(id);
-    expect(told.state).toBe("pending");
-    expect(told.reasons).toEqual([
+    const reported = await queue.explain(id);
+    expect(reported.state).toBe("pending");
+    expect(reported.reasons).toEqual([
       { kind: "delayed", dueAt: ports.clock.now() + 60_000, inMs: 60_000, lastError: undefined },
     ]);
   });
@@ -143,14 +143,14 @@ describe("explain", () => {
     await jobs.claim("mail", 30_000);
     await jobs.retry("mail", id, 1, { delayMs: 90_000, maxAttempts: 3, error: "no route" });
     const now = ports.clock.now();
-    const told = await queue.explain(id);
-    expect(told).toMatchObject({
+    const reported = await queue.explain(id);
+    expect(reported).toMatchObject({
       state: "scheduled",
       askedAt: now,
       reasons: [{ kind: "delayed", dueAt: now + 90_000, inMs: 90_000, lastError: "no route" }],
     });
     const at = new Date(now + 90_000).toISOString();
-    expect(told.text).toBe(`It is delayed until ${at}, 90 s from now after it failed: no route.`);
+    expect(reported.text).toBe(`It is delayed until ${at}, 90 s from now after it failed: no route.`);
   });
 
   it("says that the next claim promotes an overdue job", async () => {
@@ -169,9 +169,9 @@ describe("explain", () => {
     const known = await queue.add("welcome", {});
     await ask("w1", 5, ["welcome", "farewell"]);
     await ask("w2", 5, ["welcome"]);
-    const told = await queue.explain(id);
-    expect(told.reasons).toEqual([{ kind: "unknown-name", name: "digest", known: ["farewell", "welcome"] }]);
-    expect(told.text).toBe('No worker handles the name "digest"; handled names: "farewell", "welcome".');
+    const reported = await queue.explain(id);
+    expect(reported.reasons).toEqual([{ kind: "unknown-name", name: "digest", known: ["farewell", "welcome"] }]);
+    expect(reported.text).toBe('No worker handles the name "digest"; handled names: "farewell", "welcome".');
     expect(await kinds(known.id)).toEqual(["behind"]);
     await ask("w3");
     expect(await kinds(id)).toEqual(["next"]);

@@ -41,7 +41,7 @@ function setup(options: QueueOptions = {}) {
   return { world, queue, runs, work, add, dataOf, sound };
 }
 
-function told({ outcome, existing }: AddedJob): readonly unknown[] {
+function reported({ outcome, existing }: AddedJob): readonly unknown[] {
   return [outcome, existing?.id, existing?.state];
 }
 
@@ -51,15 +51,15 @@ describe("a deduplication ID", () => {
   test("drops other jobs while its job is pending, active or scheduled, and returns that job's ID", async () => {
     const { world, add, work, runs, queue, sound } = setup();
     const first = await add(1, { ...X, delay: 500 });
-    expect(told(first)).toEqual(["added", undefined, undefined]);
+    expect(reported(first)).toEqual(["added", undefined, undefined]);
     const second = await add(2, X);
-    expect(told(second)).toEqual(["deduplicated", first.id, "scheduled"]);
+    expect(reported(second)).toEqual(["deduplicated", first.id, "scheduled"]);
     expect(second.id).toBe(first.id);
     expect(second.data).toBe(2);
     expect((await queue.getJob(first.id))?.deduplicationId).toBe("x");
     work(100);
     await world.advance(550);
-    expect(told(await add(3, X))).toEqual(["deduplicated", first.id, "active"]);
+    expect(reported(await add(3, X))).toEqual(["deduplicated", first.id, "active"]);
     expect(await queue.getDeduplicationJobId("x")).toBe(first.id);
     await world.advance(100);
     expect(await queue.getDeduplicationJobId("x")).toBeUndefined();
@@ -80,7 +80,7 @@ describe("a deduplication ID", () => {
     await add("delayed", { ...X, delay: 1000 });
     await world.advance(1000);
     await add("fails once", { ...X, backoff: 100 });
-    expect(told(await add("too early", X))[0]).toBe("deduplicated");
+    expect(reported(await add("too early", X))[0]).toBe("deduplicated");
     await world.advance(1000);
     await add("dies", X);
     await world.advance(10);
@@ -117,7 +117,7 @@ describe("a deduplication ID", () => {
       expect(lost.code).toBe("disconnected");
       world.engine.faultOf = () => undefined;
       const known = when === "before" ? ["added", undefined, undefined] : ["deduplicated", lost.details.id, "pending"];
-      expect(told(await second)).toEqual(known);
+      expect(reported(await second)).toEqual(known);
       // Repeating the add with its ID returns the original outcome.
       const again = await add("first", { ...X, id: lost.details.id });
       expect(again.outcome).toBe(when === "before" ? "deduplicated" : "duplicate");
@@ -139,7 +139,7 @@ describe("a deduplication ID", () => {
     };
     const added = queue.add("mail", 1, { deduplication: { id: "x", ttl: "1m" }, retryOnDisconnect: true });
     await world.advance(5000);
-    expect(told(await added)).toEqual(["added", undefined, undefined]);
+    expect(reported(await added)).toEqual(["added", undefined, undefined]);
     await sound();
   });
 
@@ -149,7 +149,7 @@ describe("a deduplication ID", () => {
     work();
     const first = await add(1, throttled);
     await world.advance(1000);
-    expect(told(await add(2, throttled))).toEqual(["deduplicated", first.id, "absent"]);
+    expect(reported(await add(2, throttled))).toEqual(["deduplicated", first.id, "absent"]);
     // A key is there until its last millisecond is over.
     await world.advance(1001);
     expect((await add(3, throttled)).outcome).toBe("added");
@@ -199,13 +199,13 @@ describe("a replacement", () => {
     const replacing = { deduplication: { id: "x", replace: true } } as const;
     const first = await add(1, { ...replacing, delay: "1h", priority: 5 });
     const second = await add(2, { ...replacing, delay: "2s", lane: "tenant", attempts: 7 });
-    expect(told(second)).toEqual(["replaced", first.id, "scheduled"]);
+    expect(reported(second)).toEqual(["replaced", first.id, "scheduled"]);
     expect(second.id).toBe(first.id);
     const job = await queue.getJob(first.id);
     expect(job).toMatchObject({ data: 2, priority: 0, lane: "tenant", options: { attempts: 7 } });
     work(1000);
     await world.advance(2100);
-    expect(told(await add(3, replacing))).toEqual(["deduplicated", first.id, "active"]);
+    expect(reported(await add(3, replacing))).toEqual(["deduplicated", first.id, "active"]);
     await world.advance(5000);
     expect(runs).toEqual([{ at: 2000, data: 2, id: first.id }]);
     await sound();
@@ -313,14 +313,14 @@ describe("keepLastIfActive", () => {
     work(1000, { concurrency: 5 });
     const first = await add(1, { ...kept, jobId: "invoice-1" });
     const second = await add(2, { ...kept, jobId: "invoice-2" });
-    expect(told(second)).toEqual(["added", undefined, undefined]);
+    expect(reported(second)).toEqual(["added", undefined, undefined]);
     expect((await queue.getJob("invoice-2"))?.id).toBe(second.id);
     expect(await queue.explain("invoice-2")).toMatchObject({
       state: "scheduled",
       reasons: [{ kind: "follows", id: first.id }],
     });
     const third = await add(3, { ...kept, jobId: "invoice-3" });
-    expect(told(third)).toEqual(["replaced", second.id, "scheduled"]);
+    expect(reported(third)).toEqual(["replaced", second.id, "scheduled"]);
     expect(await queue.getJob("invoice-2")).toBeUndefined();
     expect(await world.violations()).toEqual([]);
     await world.advance(1000);
@@ -387,13 +387,13 @@ describe("keepLastIfActive", () => {
   test("drops a job while the previous one waits, or replaces that with replace", async () => {
     const { add, sound } = setup();
     const first = await add(1, { deduplication: { id: "x", keepLastIfActive: true } });
-    expect(told(await add(2, { deduplication: { id: "x", keepLastIfActive: true } }))).toEqual([
+    expect(reported(await add(2, { deduplication: { id: "x", keepLastIfActive: true } }))).toEqual([
       "deduplicated",
       first.id,
       "pending",
     ]);
     const both = { deduplication: { id: "x", keepLastIfActive: true, replace: true } } as const;
-    expect(told(await add(3, both))).toEqual(["replaced", first.id, "pending"]);
+    expect(reported(await add(3, both))).toEqual(["replaced", first.id, "pending"]);
     await sound();
   });
 });
@@ -488,7 +488,7 @@ describe("a jobId", () => {
   ])("of %j can be found, reported as a duplicate, changed, removed and reused", async (jobId) => {
     const { add, queue, sound } = setup();
     const first = await add(1, { jobId });
-    expect(told(await add(2, { jobId }))).toEqual(["duplicate", first.id, "pending"]);
+    expect(reported(await add(2, { jobId }))).toEqual(["duplicate", first.id, "pending"]);
     expect(await queue.getJob(jobId)).toMatchObject({ id: first.id, jobId, data: 1 });
     expect(await queue.getState(jobId)).toBe("pending");
     expect(await queue.explain(jobId)).toMatchObject({ id: first.id });
@@ -533,13 +533,13 @@ describe("a jobId", () => {
     work();
     const first = await add(1, options);
     await world.advance(10);
-    expect(told(await add(2, options))).toEqual(["duplicate", first.id, "completed"]);
+    expect(reported(await add(2, options))).toEqual(["duplicate", first.id, "completed"]);
     // No heartbeat runs meanwhile, so simulating a day is fast.
     await world.closeAll();
     await world.advance(86_000_000);
-    expect(told(await add(3, options))).toEqual(["duplicate", first.id, "completed"]);
+    expect(reported(await add(3, options))).toEqual(["duplicate", first.id, "completed"]);
     const second = await add(4, { ...options, replaceFinished: true });
-    expect(told(second)).toEqual(["replaced", first.id, "completed"]);
+    expect(reported(second)).toEqual(["replaced", first.id, "completed"]);
     expect(second.id).not.toBe(first.id);
     work();
     await world.advance(10);
@@ -579,7 +579,7 @@ describe("a jobId", () => {
     });
     const first = await add(1, { jobId: "X" });
     await world.advance(10);
-    expect(told(await add(2, { jobId: "X" }))).toEqual(["duplicate", first.id, "dead"]);
+    expect(reported(await add(2, { jobId: "X" }))).toEqual(["duplicate", first.id, "dead"]);
     isBad = false;
     expect(await queue.retry("X")).toBe("ok");
     await world.advance(10);

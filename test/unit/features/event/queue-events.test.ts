@@ -30,10 +30,10 @@ function setup() {
 }
 
 /** Collects every event that a reader receives. */
-function heardBy(events: QueueEventsCore): AnyQueueEvent[] {
-  const heard: AnyQueueEvent[] = [];
-  events.on("any", (event) => heard.push(event));
-  return heard;
+function receivedBy(events: QueueEventsCore): AnyQueueEvent[] {
+  const received: AnyQueueEvent[] = [];
+  events.on("any", (event) => received.push(event));
+  return received;
 }
 
 /** An engine in front of another whose commands and subscriptions can fail. */
@@ -70,7 +70,7 @@ describe("QueueEvents", () => {
   it("emits a job's whole life cycle, with its name, worker and jobId", async () => {
     const { clock, queue, listen, worker } = setup();
     const events = listen();
-    const heard = heardBy(events);
+    const received = receivedBy(events);
     await events.waitUntilReady();
     const job = await queue.add("welcome", { to: "ada" }, { jobId: "order 7" });
     const own = worker(async (running) => {
@@ -79,7 +79,7 @@ describe("QueueEvents", () => {
     });
     await clock.settle();
     const about = { id: job.id, jobId: "order 7" };
-    expect(heard).toEqual([
+    expect(received).toEqual([
       { event: "added", ...about, state: "pending", name: "welcome", lane: undefined },
       { event: "active", ...about, name: "welcome", lane: undefined, worker: expect.any(String) },
       { event: "drained" },
@@ -92,22 +92,22 @@ describe("QueueEvents", () => {
   it("emits distinct events for failures, delays and deaths", async () => {
     const { clock, queue, listen, worker } = setup();
     const events = listen();
-    const told: unknown[] = [];
-    events.on("failed", ({ error, attempts }) => told.push(["failed", error, attempts]));
-    events.on("scheduled", ({ dueAt }) => told.push(["scheduled", dueAt - clock.now()]));
-    events.on("dead", ({ error }) => told.push(["dead", error]));
+    const reported: unknown[] = [];
+    events.on("failed", ({ error, attempts }) => reported.push(["failed", error, attempts]));
+    events.on("scheduled", ({ dueAt }) => reported.push(["scheduled", dueAt - clock.now()]));
+    events.on("dead", ({ error }) => reported.push(["dead", error]));
     await events.waitUntilReady();
     await queue.add("a", 1, { attempts: 2, backoff: { type: "fixed", delay: 1000 } });
     const own = worker(() => {
       throw new Error("no such card");
     });
     await clock.settle();
-    expect(told.slice(0, 2)).toEqual([
+    expect(reported.slice(0, 2)).toEqual([
       ["failed", expect.stringContaining("no such card"), 1],
       ["scheduled", 1000],
     ]);
     await clock.advance(2000);
-    expect(told.slice(2)).toEqual([
+    expect(reported.slice(2)).toEqual([
       ["failed", expect.stringContaining("no such card"), 2],
       ["dead", expect.stringContaining("no such card")],
     ]);
@@ -117,13 +117,13 @@ describe("QueueEvents", () => {
   it("emits each event once for each of 100 jobs added as soon as it is ready", async () => {
     const { clock, queue, listen, worker } = setup();
     const events = listen();
-    const heard = heardBy(events);
+    const received = receivedBy(events);
     await events.waitUntilReady();
     await Promise.all(Array.from({ length: 100 }, (_, n) => queue.add("a", n)));
     const own = worker(() => {}, { concurrency: 10 });
     await clock.settle();
     for (const name of ["added", "active", "completed"]) {
-      const ids = heard.flatMap((event) => (event.event === name && "id" in event ? [event.id] : []));
+      const ids = received.flatMap((event) => (event.event === name && "id" in event ? [event.id] : []));
       expect(new Set(ids).size).toBe(100);
       expect(ids.length).toBe(100);
     }
@@ -209,11 +209,11 @@ describe("QueueEvents", () => {
     faults.error = undefined;
     await clock.advance(1000);
     expect(isReady).toBe(true);
-    const told: unknown[] = [];
-    events.on("error", (error) => told.push(error));
+    const reported: unknown[] = [];
+    events.on("error", (error) => reported.push(error));
     faults.error = new EchoMQError("permission", "NOPERM no key");
     await clock.advance(LISTENERS_HEARTBEAT_MS);
-    expect(told).toEqual([faults.error]);
+    expect(reported).toEqual([faults.error]);
     const other = listen({}, engine);
     expect(await errorOf(() => other.waitUntilReady())).toBe(faults.error);
     await Promise.all([events.close(), other.close()]);
@@ -224,16 +224,16 @@ describe("QueueEvents", () => {
     const { engine, faults } = faulty(store);
     faults.noSubscription = new EchoMQError("timeout", "the subscription did not hold");
     const events = listen({}, engine);
-    const heard = heardBy(events);
-    const told: unknown[] = [];
-    events.on("error", (error) => told.push(error));
+    const received = receivedBy(events);
+    const reported: unknown[] = [];
+    events.on("error", (error) => reported.push(error));
     await clock.advance(60_000);
     delete faults.noSubscription;
     await clock.advance(1000);
     await events.waitUntilReady();
     await queue.add("a", 1);
     await clock.settle();
-    expect([heard.map(({ event }) => event), told]).toEqual([["added"], []]);
+    expect([received.map(({ event }) => event), reported]).toEqual([["added"], []]);
     await events.close();
   });
 
@@ -256,14 +256,14 @@ describe("QueueEvents", () => {
     const { clock, queue, listen, jobs } = setup();
     const events = listen();
     await events.waitUntilReady();
-    const heard: string[] = [];
-    const stop = events.onJob("order 7", (event) => heard.push(event.event));
+    const received: string[] = [];
+    const stop = events.onJob("order 7", (event) => received.push(event.event));
     const job = await queue.add("a", 1, { jobId: "order 7" });
-    events.onJob(job.id, (event) => heard.push(`by id ${event.event}`));
+    events.onJob(job.id, (event) => received.push(`by id ${event.event}`));
     await queue.add("a", 2);
     await jobs.cancel("q", job.id, "enough");
     await clock.settle();
-    expect(heard).toEqual(["added", "by id cancelled", "cancelled"]);
+    expect(received).toEqual(["added", "by id cancelled", "cancelled"]);
     stop();
     await events.close();
   });
@@ -271,7 +271,7 @@ describe("QueueEvents", () => {
   it("survives malformed messages and listeners that throw", async () => {
     const { clock, listen, store, jobs, ports } = setup();
     const events = listen();
-    const heard = heardBy(events);
+    const received = receivedBy(events);
     events.on("removed", () => {
       throw new Error("a bad listener");
     });
@@ -280,7 +280,7 @@ describe("QueueEvents", () => {
     for (const text of junk) await store.command(["PUBLISH", "emq:{q}:events", text]);
     await jobs.publish("q", "removed", "JOB0Nb1VTbfnu4", { state: "pending" });
     await clock.settle();
-    expect(heard).toEqual([{ event: "removed", id: "JOB0Nb1VTbfnu4", jobId: undefined, state: "pending" }]);
+    expect(received).toEqual([{ event: "removed", id: "JOB0Nb1VTbfnu4", jobId: undefined, state: "pending" }]);
     expect(ports.logger.lines.some(({ message }) => message.includes("listener"))).toBe(true);
     await events.close();
   });

@@ -157,7 +157,7 @@ describe("the callbacks of a batch", () => {
 
   it("see the jobs' results, and a removed job as a failure", async () => {
     const world = setup();
-    const told: unknown[] = [];
+    const reported: unknown[] = [];
     const batch = await world.producer().addBatch({ jobs: [job("a"), job("gone"), job("bad")], ...callbacks });
     expect(await batch.jobs[1]?.remove()).toBe("ok");
     world.worker("work", async ({ name }) => {
@@ -167,14 +167,14 @@ describe("the callbacks of a batch", () => {
     world.worker("calls", async ({ name }, { children }: Context) => {
       const results = (await children.results()).map(({ result }) => result);
       const errors = (await children.failures()).map(({ error }) => error.split("\n")[0]);
-      if (name === "complete") told.push(results, errors);
-      else told.push(name);
+      if (name === "complete") reported.push(results, errors);
+      else reported.push(name);
     });
     await world.advance(60_000);
-    expect(told).toContainEqual(["a"]);
-    expect(told).toContainEqual(["removed", "Error: no"]);
-    expect(told).toContain("death");
-    expect(told).not.toContain("success");
+    expect(reported).toContainEqual(["a"]);
+    expect(reported).toContainEqual(["removed", "Error: no"]);
+    expect(reported).toContain("death");
+    expect(reported).not.toContain("success");
   });
 
   it("run on a BatchWorker, whose batches exclude skipped callbacks", async () => {

@@ -252,10 +252,10 @@ describe("a graph", () => {
     await flows.add({ name: "p1", queueName: "p", children: [{ name: "c1", queueName: "c", opts: { id } }] });
     await world.settle();
     expect(await world.queue("c").getState(id)).toBe("completed");
-    const refused = await errorOf(
+    const rejected = await errorOf(
       flows.add({ name: "p2", queueName: "p", children: [{ name: "c1", queueName: "c", opts: { id } }] }),
     );
-    expect(refused).toMatchObject({ code: "flow_child_exists", details: { id, at: "children[0]" } });
+    expect(rejected).toMatchObject({ code: "flow_child_exists", details: { id, at: "children[0]" } });
     const node = (name: string, queueName: string) => ({ name, queueName });
     await flows.addDAG({
       nodes: { c5: node("c5", "c"), p3: node("p3", "p"), p4: node("p4", "p") },
@@ -273,22 +273,22 @@ describe("a graph", () => {
 describe("events", () => {
   it("are emitted for waiting parents, children, and parents that die with them", async () => {
     const world = setup();
-    const heard: string[] = [];
+    const received: string[] = [];
     for (const queue of ["p", "c"]) {
       const events = new QueueEventsCore(queue, { engine: world.engine.store, release: async () => {} });
       onTestFinished(() => events.close());
       events.on(
         "any",
-        (event) => void heard.push(`${queue} ${event.event} ${"state" in event ? event.state : ""}`.trim()),
+        (event) => void received.push(`${queue} ${event.event} ${"state" in event ? event.state : ""}`.trim()),
       );
       await events.waitUntilReady();
     }
     world.worker("c", async () => Promise.reject(new Error("gone")), { attempts: 1 });
     await world.producer().add({ name: "top", queueName: "p", children: [{ name: "one", queueName: "c" }] });
     await world.settle();
-    expect(heard.slice(0, 2)).toEqual(["p added awaiting_children", "c added pending"]);
-    expect(heard).toContain("c dead");
-    expect(heard).toContain("p dead");
+    expect(received.slice(0, 2)).toEqual(["p added awaiting_children", "c added pending"]);
+    expect(received).toContain("c dead");
+    expect(received).toContain("p dead");
   });
 });
 

@@ -15,7 +15,7 @@ function setup(): FlowWorld {
   return world;
 }
 
-function pumpOn(world: FlowWorld, engine: RemoteEngine, options: FlowRelayOptions = {}): FlowRelayCore {
+function relayOn(world: FlowWorld, engine: RemoteEngine, options: FlowRelayOptions = {}): FlowRelayCore {
   const pump = new FlowRelayCore(["c"], { engine, release: async () => {} }, options);
   onTestFinished(async () => {
     const end = pump.close();
@@ -104,7 +104,7 @@ describe("a worker", () => {
       tries.push(world.elapsedMs);
       return { error: new EchoMQError("server_busy", "BUSY"), when: "before" };
     };
-    pumpOn(world, engine);
+    relayOn(world, engine);
     await world.advance(60_000);
     const rests = [...new Set(tries)].map((at, index, all) => at - (all[index - 1] ?? at)).slice(1);
     expect(rests.slice(0, 3)).toEqual([50, 100, 200]);
@@ -125,7 +125,7 @@ describe("many relays on one queue", () => {
     const pumps = [1, 2, 3].map(() => {
       const engine = world.otherEngine();
       engine.latencyMs = 3;
-      return pumpOn(world, engine);
+      return relayOn(world, engine);
     });
     expect(await completeAll(world, "c")).toBe(300);
     await world.advance(3000);
@@ -182,7 +182,7 @@ describe("an outbox", () => {
     await world.engine.store.command(["DEL", `emq:{p}:job:${job.id}:children`]);
     await world.engine.store.command(["SET", `emq:{p}:job:${job.id}:children`, "damage"]);
     const engine = world.otherEngine();
-    pumpOn(world, engine);
+    relayOn(world, engine);
     await completeAll(world, "c");
     await world.advance(2000);
     expect(await outboxOf(world)).toBe(0);

@@ -41,13 +41,13 @@ export function startWorld() {
     } as unknown as Engine;
     const source = new ReservedIdGenerator(engine, (error) => errors.push(error));
     const mint = () => source.tryGenerateId("JOB");
-    const mintSoon = async () => {
+    const generateSoon = async () => {
       const id = mint();
       if (id !== undefined) return id;
       await source.whenReady();
       return mint() ?? "";
     };
-    return { ...process, process, engine, source, mint, mintSoon };
+    return { ...process, process, engine, source, mint, generateSoon };
   };
   return { clock, server, startProcess };
 }

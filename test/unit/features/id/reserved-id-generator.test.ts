@@ -17,7 +17,7 @@ describe("ReservedIdGenerator", () => {
   it("gives 3,000 producers that never close distinct IDs with the true time", async () => {
     const { clock, startProcess } = startWorld();
     const ids = new Set<string>();
-    for (let at = 0; at < 3000; at++) ids.add(await startProcess(1).mintSoon());
+    for (let at = 0; at < 3000; at++) ids.add(await startProcess(1).generateSoon());
     expect(ids.size).toBe(3000);
     expect(new Set([...ids].map((id) => idParts(id).ms))).toEqual(new Set([clock.now()]));
   });
@@ -26,10 +26,10 @@ describe("ReservedIdGenerator", () => {
     "uses the server's time while the local clock shows %i, and after it is restored",
     async (localMs) => {
       const { clock, startProcess } = startWorld();
-      const { process, mintSoon } = startProcess(1);
+      const { process, generateSoon } = startProcess(1);
       for (const skewMs of [localMs - clock.now(), 0, localMs - clock.now()]) {
         process.skewMs = skewMs;
-        expect(idParts(await mintSoon()).ms).toBe(clock.now());
+        expect(idParts(await generateSoon()).ms).toBe(clock.now());
         await clock.advance(10);
       }
     },
@@ -39,9 +39,9 @@ describe("ReservedIdGenerator", () => {
     const { clock, startProcess } = startWorld();
     const all = new Set<string>();
     for (let at = 0; at < 5; at++) {
-      const { mintSoon } = startProcess(1);
+      const { generateSoon } = startProcess(1);
       const ids: string[] = [];
-      while (ids.length < 5000) ids.push(await mintSoon());
+      while (ids.length < 5000) ids.push(await generateSoon());
       expect(ids).toEqual([...ids].sort());
       expect(idParts(ids.at(-1) ?? "").ms - clock.now()).toBeLessThan(15);
       for (const id of ids) all.add(id);
@@ -51,22 +51,22 @@ describe("ReservedIdGenerator", () => {
 
   it("sends nothing while idle, and reserves again after a freeze or a reconnect", async () => {
     const { clock, startProcess } = startWorld();
-    const { process, mint, mintSoon } = startProcess(1);
-    await mintSoon();
+    const { process, mint, generateSoon } = startProcess(1);
+    await generateSoon();
     const sent: unknown[] = [];
     process.before = (parts) => void sent.push(parts);
     await clock.advance(3_600_000);
     expect(sent).toEqual([]);
     expect(mint()).toBeUndefined();
-    expect(idParts(await mintSoon()).ms).toBe(clock.now());
+    expect(idParts(await generateSoon()).ms).toBe(clock.now());
     process.reconnect();
     expect(mint()).toBeUndefined();
   });
 
   it("never makes a steady producer wait", async () => {
     const { clock, startProcess } = startWorld();
-    const { mint, mintSoon } = startProcess(1);
-    await mintSoon();
+    const { mint, generateSoon } = startProcess(1);
+    await generateSoon();
     for (let at = 0; at < 30; at++) {
       await clock.advance(10_000);
       expect(idParts(mint() ?? "").ms).toBe(clock.now());
@@ -75,11 +75,11 @@ describe("ReservedIdGenerator", () => {
 
   it("keeps its block while the counter is unreachable", async () => {
     const { clock, startProcess } = startWorld();
-    const { process, mintSoon, errors } = startProcess(1);
-    const first = idParts(await mintSoon());
+    const { process, generateSoon, errors } = startProcess(1);
+    const first = idParts(await generateSoon());
     process.isAway = true;
     await clock.advance(100_000);
-    expect(idParts(await mintSoon())).toMatchObject({ node: first.node, ms: clock.now() });
+    expect(idParts(await generateSoon())).toMatchObject({ node: first.node, ms: clock.now() });
     expect(errors).toHaveLength(1);
   });
 
@@ -87,20 +87,20 @@ describe("ReservedIdGenerator", () => {
     const { server, startProcess } = startWorld();
     await server.command(["HSET", "{emq}:ids", "next", "64"]);
     await server.command(["SET", "{emq}:node:0", "old:1:x 5"]);
-    expect(idParts(await startProcess(1).mintSoon()).node).toBe(1);
+    expect(idParts(await startProcess(1).generateSoon()).node).toBe(1);
     expect(await server.command(["GET", "{emq}:node:0"])).toBe("old:1:x 5");
     expect(await server.command(["PTTL", "{emq}:node:1"])).toBe(60_000);
   });
 
   it("keeps IDs increasing when the clock steps back", async () => {
     const { clock, startProcess } = startWorld();
-    const { process, mintSoon } = startProcess(1);
-    const ids = [await mintSoon()];
+    const { process, generateSoon } = startProcess(1);
+    const ids = [await generateSoon()];
     for (const skewMs of [-5000, -100_000, 3000, 200_000, -200_000]) {
       process.skewMs = skewMs;
-      ids.push(await mintSoon(), await mintSoon());
+      ids.push(await generateSoon(), await generateSoon());
       await clock.advance(21_000);
-      ids.push(await mintSoon());
+      ids.push(await generateSoon());
     }
     expect(ids).toEqual([...ids].sort());
     expect(new Set(ids).size).toBe(ids.length);
@@ -126,9 +126,9 @@ describe("ReservedIdGenerator", () => {
     process.before = () => {
       throw new EchoMQError("disconnected", "There is no connection; nothing was sent.", { details: { sent: false } });
     };
-    const refused = source.whenReady().catch((error: unknown) => error);
+    const rejected = source.whenReady().catch((error: unknown) => error);
     await clock.settle();
-    expect(await refused).toMatchObject({ code: "disconnected", details: { sent: false } });
+    expect(await rejected).toMatchObject({ code: "disconnected", details: { sent: false } });
     expect(clock.timerCount).toBe(0);
   });
 
@@ -143,8 +143,8 @@ describe("ReservedIdGenerator", () => {
 
   it("generates nothing after its release, and rejects waiting callers", async () => {
     const { clock, startProcess } = startWorld();
-    const { process, source, mintSoon, mint } = startProcess(1);
-    await mintSoon();
+    const { process, source, generateSoon, mint } = startProcess(1);
+    await generateSoon();
     await source.release();
     await source.release();
     expect(mint()).toBeUndefined();

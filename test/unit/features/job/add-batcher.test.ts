@@ -280,12 +280,12 @@ describe("AddBatcher", () => {
       engine.answer = () => {
         throw new EchoMQError(code, "it is so");
       };
-      const asked = engine.asks.length;
+      const requested = engine.asks.length;
       const id = add({}, clock.now() + 1000);
       await settle();
       await clock.advance(5000);
       expect(failed.at(-1)).toMatchObject({ code, details: { id } });
-      expect(engine.asks.length - asked, code).toBe(code === "out_of_memory" || code === "closed" ? 1 : 6);
+      expect(engine.asks.length - requested, code).toBe(code === "out_of_memory" || code === "closed" ? 1 : 6);
       engine.answer = () => [];
       add();
       await settle();

@@ -17,12 +17,12 @@ function setup(options: QueueOptions = {}) {
 }
 
 /** The retention arguments of a world's turns, as one string per turn. */
-function saidTerms(world: WorkerWorld): string[] {
+function sentRetention(world: WorkerWorld): string[] {
   return world.engine.sent("TURN").flatMap(({ args }) => {
-    const said = args.flatMap((arg, at) =>
+    const messages = args.flatMap((arg, at) =>
       arg === "t" && args[at + 1] === "1" ? [args.slice(at + 2, at + 7).join()] : [],
     );
-    return said.length === 0 ? [] : [said.join(" ")];
+    return messages.length === 0 ? [] : [messages.join(" ")];
   });
 }
 
@@ -34,7 +34,7 @@ describe("a completed job", () => {
     await world.settle();
     expect(await world.counts()).toMatchObject({ completed: 1, pending: 0 });
     expect(await world.engine.store.command(["KEYS", `emq:{${QUEUE}}:job:*`])).toEqual([]);
-    expect(saidTerms(world)).toEqual([]);
+    expect(sentRetention(world)).toEqual([]);
     await world.closeAll();
   });
 
@@ -112,7 +112,7 @@ describe("a completed job", () => {
 
   test("counts as completed if a resent acknowledgement finds it retained", async () => {
     const { world, queue } = setup();
-    const told: string[] = [];
+    const reported: string[] = [];
     let lost = 0;
     world.engine.faultOf = ({ verb, args }) => {
       if (verb !== "TURN" || !args.includes("r") || lost > 0) return undefined;
@@ -121,12 +121,12 @@ describe("a completed job", () => {
     };
     const worker = world.worker(() => 7, { removeOnComplete: 5 });
     worker
-      .on("completed", (job) => told.push(job.id))
-      .on("lease-lost", () => told.push("lost"))
+      .on("completed", (job) => reported.push(job.id))
+      .on("lease-lost", () => reported.push("lost"))
       .on("error", () => {});
     const { id } = await queue.add("a", 1);
     await world.advance(10_000);
-    expect([lost, told]).toEqual([1, [id]]);
+    expect([lost, reported]).toEqual([1, [id]]);
     await world.closeAll();
   });
 });
@@ -202,13 +202,13 @@ describe("a dead job", () => {
 
   test("is deleted at once with removeOnFail, the job's option first, and still emits its event", async () => {
     const { world, queue } = setup();
-    const told: unknown[] = [];
-    world.worker(fail, { removeOnFail: true }).on("failed", (job, _error, outcome) => told.push(job.id, outcome));
+    const reported: unknown[] = [];
+    world.worker(fail, { removeOnFail: true }).on("failed", (job, _error, outcome) => reported.push(job.id, outcome));
     const gone = await queue.add("a", 1);
     const stays = await queue.add("a", 1, { removeOnFail: false });
     await world.settle();
     expect([await queue.getState(gone.id), await queue.getState(stays.id)]).toEqual(["absent", "dead"]);
-    expect(told).toEqual([gone.id, "dead", stays.id, "dead"]);
+    expect(reported).toEqual([gone.id, "dead", stays.id, "dead"]);
     await world.closeAll();
   });
 
@@ -216,10 +216,10 @@ describe("a dead job", () => {
     const { world } = setup();
     const [id = ""] = await world.add({ data: 7 });
     await world.jobs.turn(QUEUE, { worker: "gone", leaseMs: 100, want: 1 });
-    const told: unknown[] = [];
-    world.worker(() => {}, { crashLimit: 1, removeOnFail: true, onPoison: (job) => told.push(job.id, job.data) });
+    const reported: unknown[] = [];
+    world.worker(() => {}, { crashLimit: 1, removeOnFail: true, onPoison: (job) => reported.push(job.id, job.data) });
     await world.advance(3000);
-    expect(told).toEqual([id, 7]);
+    expect(reported).toEqual([id, 7]);
     await world.advance(62_000);
     expect(await world.jobs.getState(QUEUE, id)).toBe("absent");
     await world.closeAll();
@@ -239,7 +239,7 @@ describe("a worker's TURN calls", () => {
     ]);
     await queue.resume();
     await world.settle();
-    expect(saidTerms(world)).toEqual(["3,0,10000,0,0 4,0,5,0,1000 3,0,10000,0,0"]);
+    expect(sentRetention(world)).toEqual(["3,0,10000,0,0 4,0,5,0,1000 3,0,10000,0,0"]);
     expect(await world.counts()).toMatchObject({ completed: 4 });
     await world.closeAll();
   });
@@ -291,7 +291,7 @@ describe("a queue's stored retention", () => {
   test("is parsed as the transitions parse it, and rejected if malformed", async () => {
     const { world, queue } = setup();
     const meta = `emq:{${QUEUE}}:meta`;
-    for (const [fields, said] of [
+    for (const [fields, messages] of [
       [["keep_n", "x", "keep_ms", "-1"], undefined],
       [["keep_n", "9007199254740991"], false],
       [["keep_n", "0"], true],
@@ -299,7 +299,7 @@ describe("a queue's stored retention", () => {
     ] as const) {
       await world.engine.store.command(["DEL", meta]);
       await world.engine.store.command(["HSET", meta, ...fields]);
-      expect(await queue.retention()).toEqual({ removeOnComplete: said });
+      expect(await queue.retention()).toEqual({ removeOnComplete: messages });
     }
     const bad = async (change: object) => await queue.setRetention(change);
     await expect(bad({ removeOnFail: 1 })).rejects.toMatchObject({ code: "unknown_option" });

@@ -442,8 +442,8 @@ describe("failures", () => {
     world.engine.goDown();
     await world.append("meanwhile");
     await world.advance(20_000);
-    const asked = world.engine.commands.length;
-    expect(asked).toBeLessThan(40);
+    const requested = world.engine.commands.length;
+    expect(requested).toBeLessThan(40);
     world.engine.comeBack();
     await world.advance(5000);
     expect(notes).toEqual(["meanwhile#1"]);

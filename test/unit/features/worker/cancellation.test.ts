@@ -204,7 +204,7 @@ describe("timeouts by job name", () => {
 
   test("are rejected if invalid, as is a stopGrace above an hour", () => {
     const world = new WorkerWorld();
-    const refused = (options: object) => {
+    const rejected = (options: object) => {
       try {
         world.worker(() => {}, options);
       } catch (error) {
@@ -212,14 +212,14 @@ describe("timeouts by job name", () => {
       }
       return undefined;
     };
-    expect(refused({ timeouts: 5 })).toBe("invalid_option");
-    expect(refused({ timeouts: [] })).toBe("invalid_option");
-    expect(refused({ timeouts: { mail: "soon" } })).toBe("invalid_option");
-    expect(refused({ timeouts: Object.fromEntries(Array.from({ length: 1001 }, (_, at) => [`n${at}`, 1])) })).toBe(
+    expect(rejected({ timeouts: 5 })).toBe("invalid_option");
+    expect(rejected({ timeouts: [] })).toBe("invalid_option");
+    expect(rejected({ timeouts: { mail: "soon" } })).toBe("invalid_option");
+    expect(rejected({ timeouts: Object.fromEntries(Array.from({ length: 1001 }, (_, at) => [`n${at}`, 1])) })).toBe(
       "invalid_option",
     );
-    expect(refused({ stopGrace: "2h" })).toBe("invalid_option");
-    expect(refused({ stopGrace: -1 })).toBe("invalid_option");
-    expect(refused({ timeOuts: {} })).toBe("unknown_option");
+    expect(rejected({ stopGrace: "2h" })).toBe("invalid_option");
+    expect(rejected({ stopGrace: -1 })).toBe("invalid_option");
+    expect(rejected({ timeOuts: {} })).toBe("unknown_option");
   });
 });

@@ -27,12 +27,12 @@ test("a million empty jobs do not grow the heap", async () => {
   const lease = { engine, release: () => Promise.resolve() };
   const queue = new QueueCore("q", lease);
   let done = 0;
-  let tell: () => void = () => undefined;
-  const worker = new WorkerCore("q", () => void (++done % PART === 0 && tell()), lease, { concurrency: 100 });
+  let report: () => void = () => undefined;
+  const worker = new WorkerCore("q", () => void (++done % PART === 0 && report()), lease, { concurrency: 100 });
   let warm = 0;
   for (let added = 0; added < JOBS; added += PART) {
     const part = new Promise<void>((resolve) => {
-      tell = resolve;
+      report = resolve;
     });
     await queue.addBulk(Array.from({ length: PART }, () => ({ name: "job", data: null })));
     await part;

@@ -132,10 +132,10 @@ describe("an idle worker", () => {
       await world.advance(330);
       await world.add();
       await world.jobs.claim(QUEUE, 1);
-      const lapsedAt = world.elapsedMs + 1;
+      const expiredAt = world.elapsedMs + 1;
       await world.advance(HEARTBEATS_PER_SWEEP * HEARTBEAT_MS + 1);
       expect(startedAt).toHaveLength(at + 1);
-      expect((startedAt.at(-1) ?? 0) - lapsedAt).toBeLessThanOrEqual(HEARTBEATS_PER_SWEEP * HEARTBEAT_MS);
+      expect((startedAt.at(-1) ?? 0) - expiredAt).toBeLessThanOrEqual(HEARTBEATS_PER_SWEEP * HEARTBEAT_MS);
     }
     await world.closeAll();
   });

@@ -107,11 +107,11 @@ describe("explain, with workers", () => {
     // Its machine loses power.
     world.engine.goDown();
     await world.advance(60_000);
-    const told = await explain(id);
-    const silent = told.reasons.find((reason) => reason.kind === "no-worker");
+    const reported = await explain(id);
+    const silent = reported.reasons.find((reason) => reason.kind === "no-worker");
     expect(silent?.silentMs).toBeGreaterThanOrEqual(60_000);
     expect(silent?.silentMs).toBeLessThan(62_000);
-    expect(told.text).toMatch(/No worker has polled this queue for 6[01] s\./);
+    expect(reported.text).toMatch(/No worker has polled this queue for 6[01] s\./);
     world.engine.comeBack();
     await world.closeAll();
   });

@@ -5,7 +5,7 @@ import { type HealthInput, judgeHealth } from "../../../../src/features/worker/w
 import { EchoMQError } from "../../../../src/protocol/errors.ts";
 import { WorkerWorld } from "./worker-world.ts";
 
-const FACTS: HealthInput = {
+const DETAILS: HealthInput = {
   state: "running",
   engine: "ready",
   now: 100_000,
@@ -27,7 +27,7 @@ const AWAY = new EchoMQError("disconnected", "connect ECONNREFUSED");
 
 describe("the health verdict", () => {
   it("is consuming for a worker that gets replies", () => {
-    expect(judgeHealth(FACTS)).toMatchObject({
+    expect(judgeHealth(DETAILS)).toMatchObject({
       isConsuming: true,
       reason: undefined,
       reasonText: undefined,
@@ -66,15 +66,15 @@ describe("the health verdict", () => {
     [{ lastAnsweredAt: 0 }, "silent", "the server is not responding to job requests, no reply received yet"],
     [{ running: 4, stuck: 4 }, "stuck", "all slots are taken by 4 handlers that ignored their abort signal"],
   ] as readonly (readonly [Partial<HealthInput>, string, string])[])("of %j is %s", (facts, reason, reasonText) => {
-    expect(judgeHealth({ ...FACTS, ...facts })).toMatchObject({ isConsuming: false, reason, reasonText });
+    expect(judgeHealth({ ...DETAILS, ...facts })).toMatchObject({ isConsuming: false, reason, reasonText });
   });
 
   it("is consuming for a worker whose slots are all busy, however long ago it polled", () => {
-    expect(judgeHealth({ ...FACTS, running: 4, lastAnsweredAt: 20_000 }).isConsuming).toBe(true);
+    expect(judgeHealth({ ...DETAILS, running: 4, lastAnsweredAt: 20_000 }).isConsuming).toBe(true);
   });
 
   it("asks for a restart only where it helps, never for an unreachable server", () => {
-    const needs = (facts: Partial<HealthInput>) => judgeHealth({ ...FACTS, ...facts }).needsRestart;
+    const needs = (facts: Partial<HealthInput>) => judgeHealth({ ...DETAILS, ...facts }).needsRestart;
     expect(needs({ engine: "down", isFailing: true, lastError: AWAY, lastAnsweredAt: 20_000 })).toBe(false);
     expect(needs({ isFailing: true, lastError: AWAY, lastAnsweredAt: 20_000 })).toBe(false);
     expect(needs({ state: "starting" })).toBe(false);

@@ -273,15 +273,15 @@ describe("a worker", () => {
     const { engine } = setup();
     const release = () => Promise.reject(new Error("cannot be ended"));
     const worker = new WorkerCore("q", () => {}, { engine, release }, { autorun: false });
-    let isTold = false;
+    let isReported = false;
     worker.on("closed", () => {
-      isTold = true;
+      isReported = true;
     });
     const run = worker.run();
     await expect(worker.close({ timeout: 0 })).rejects.toThrow("cannot be ended");
     await run;
     expect(worker.health().state).toBe("closed");
-    expect(isTold).toBe(true);
+    expect(isReported).toBe(true);
   });
 
   test("resolves run when it is closed", async () => {
@@ -472,7 +472,7 @@ describe("batching", () => {
 describe("local events", () => {
   test("report each step of a job, and a drained queue", async () => {
     const world = setup();
-    const told: unknown[] = [];
+    const reported: unknown[] = [];
     const worker = world.worker(
       (job) => {
         if (job.data === 1) throw new Error("no");
@@ -480,13 +480,13 @@ describe("local events", () => {
       },
       { attempts: 1 },
     );
-    worker.on("active", (job) => told.push(["active", job.data]));
-    worker.on("completed", (job, result) => told.push(["completed", job.data, result]));
-    worker.on("failed", (job, error, outcome) => told.push(["failed", job.data, (error as Error).message, outcome]));
-    worker.on("drained", () => told.push(["drained"]));
+    worker.on("active", (job) => reported.push(["active", job.data]));
+    worker.on("completed", (job, result) => reported.push(["completed", job.data, result]));
+    worker.on("failed", (job, error, outcome) => reported.push(["failed", job.data, (error as Error).message, outcome]));
+    worker.on("drained", () => reported.push(["drained"]));
     await world.addMany(2);
     await world.advance(10);
-    expect(told).toEqual([
+    expect(reported).toEqual([
       ["active", 0],
       ["completed", 0, { sent: 0 }],
       ["active", 1],
@@ -892,17 +892,17 @@ describe("leases", () => {
 
   test("that are lost abort the handler before the second one starts or within one renewal", async () => {
     const world = setup();
-    const told: unknown[] = [];
+    const reported: unknown[] = [];
     const first = world.worker(
       async (_job, { signal }) => {
-        signal.addEventListener("abort", () => told.push([(signal.reason as EchoMQError).code, world.elapsedMs]));
+        signal.addEventListener("abort", () => reported.push([(signal.reason as EchoMQError).code, world.elapsedMs]));
         await world.pause(10_000);
         return "late";
       },
       { lease: 1000 },
     );
-    first.on("lease-lost", (job, { id }) => told.push(["lease-lost", job?.id === id]));
-    first.on("completed", () => told.push("completed"));
+    first.on("lease-lost", (job, { id }) => reported.push(["lease-lost", job?.id === id]));
+    first.on("completed", () => reported.push("completed"));
     const [id] = await world.add();
     await world.advance(100);
     // The first process is cut off; the rest of the world takes its job over.
@@ -918,13 +918,13 @@ describe("leases", () => {
     );
     await world.advance(2500);
     expect(secondAt).toBeGreaterThan(1000);
-    const abortedAt = (told.find((entry) => Array.isArray(entry) && entry[0] === "lease_lost") as [string, number])[1];
+    const abortedAt = (reported.find((entry) => Array.isArray(entry) && entry[0] === "lease_lost") as [string, number])[1];
     expect(abortedAt).toBeLessThanOrEqual(secondAt + 334);
-    expect(told).toContainEqual(["lease-lost", true]);
+    expect(reported).toContainEqual(["lease-lost", true]);
     world.engine.comeBack();
     await world.advance(9000);
     // Nothing of the first changes anything.
-    expect(told).not.toContain("completed");
+    expect(reported).not.toContain("completed");
     expect((await world.jobs.getRow(QUEUE, id ?? ""))?.get("owner")).toBe(second.id);
     expect(await world.counts()).toMatchObject({ active: 1, completed: 0 });
     await world.advance(15_000);
@@ -1121,13 +1121,13 @@ describe("a failing server", () => {
       isFirst = false;
       return { error: broken(), when: "after" };
     };
-    const told: unknown[] = [];
+    const reported: unknown[] = [];
     const worker = world.worker(() => "done");
-    worker.on("completed", (_job, result) => told.push(result));
-    worker.on("lease-lost", () => told.push("lease-lost"));
+    worker.on("completed", (_job, result) => reported.push(result));
+    worker.on("lease-lost", () => reported.push("lease-lost"));
     await world.add();
     await world.advance(3000);
-    expect(told).toEqual(["done"]);
+    expect(reported).toEqual(["done"]);
     expect(await world.counts()).toMatchObject({ completed: 1, active: 0 });
     await world.closeAll();
   });
@@ -1141,15 +1141,15 @@ describe("a failing server", () => {
       isFirst = false;
       return { error: new EchoMQError("disconnected", "away", { details: { sent: false } }), when: "before" };
     };
-    const told: unknown[] = [];
+    const reported: unknown[] = [];
     const worker = world.worker(() => "done");
-    worker.on("completed", () => told.push("completed"));
-    worker.on("lease-lost", () => told.push("lease-lost"));
+    worker.on("completed", () => reported.push("completed"));
+    worker.on("lease-lost", () => reported.push("lease-lost"));
     await world.advance(10);
     await world.engine.store.command(["DEL", `emq:{${QUEUE}}:job:${id}`]);
     await world.engine.store.command(["ZREM", `emq:{${QUEUE}}:active`, id ?? ""]);
     await world.advance(3000);
-    expect(told).toEqual(["lease-lost"]);
+    expect(reported).toEqual(["lease-lost"]);
     expect(world.engine.sent("OWNED")).toEqual([]);
     await world.closeAll();
   });
@@ -1274,13 +1274,13 @@ describe("a handler's job", () => {
 
   test("has a context that can be destructured", async () => {
     const world = setup();
-    const told: unknown[] = [];
+    const reported: unknown[] = [];
     world.worker(async (_job, { token, signal, log, progress, children }) => {
-      told.push(token, signal.aborted, await log("one"), await progress(50), typeof children);
+      reported.push(token, signal.aborted, await log("one"), await progress(50), typeof children);
     });
     await world.add();
     await world.advance(10);
-    expect(told).toEqual([1, false, 1, "ok", "object"]);
+    expect(reported).toEqual([1, false, 1, "ok", "object"]);
     await world.closeAll();
   });
 

@@ -11,17 +11,17 @@ const LIMITS = { bulkBytesMax: 1024, commandBytesMax: 4096 };
 function read(pieces: readonly Buffer[], isTrusted = true): (string[] | string)[] {
   const decoder = new CommandDecoder(LIMITS);
   decoder.isTrusted = isTrusted;
-  const said: (string[] | string)[] = [];
+  const messages: (string[] | string)[] = [];
   try {
     for (const piece of pieces) {
       decoder.push(piece);
-      for (let words = decoder.next(); words !== undefined; words = decoder.next()) said.push(words);
+      for (let words = decoder.next(); words !== undefined; words = decoder.next()) messages.push(words);
     }
   } catch (error) {
     if (!(error instanceof ProtocolError)) throw error;
-    said.push(error.message);
+    messages.push(error.message);
   }
-  return said;
+  return messages;
 }
 
 const bytes = string({ unit: "binary", maxLength: 40 }).map((text) => Buffer.from(text).toString("latin1"));
@@ -67,14 +67,14 @@ describe("the command decoder", () => {
 
   it("enforces the limits on argument count and on argument, command and line length", () => {
     const word = (length: number) => `$${length}\r\n${"x".repeat(length)}\r\n`;
-    const said = (text: string, isTrusted = true) => read([Buffer.from(text)], isTrusted).at(-1);
-    expect(said(`*1048577\r\n`)).toBe("ERR Protocol error: invalid multibulk length");
-    expect(said(`*1\r\n${word(1025)}`)).toBe("ERR Protocol error: invalid bulk length");
-    expect(said(`*5\r\n${word(1000).repeat(5)}`)).toBe("ERR Protocol error: too big command");
-    expect(said("x".repeat(65_537))).toBe("ERR Protocol error: too big inline request");
-    expect(said(`*${"1".repeat(65_537)}`)).toBe("ERR Protocol error: too big mbulk count string");
-    expect(said(`*1\r\n$${"1".repeat(65_537)}`)).toBe("ERR Protocol error: too big bulk count string");
-    expect(said("*11\r\n", false)).toBe("ERR Protocol error: unauthenticated multibulk length");
+    const messages = (text: string, isTrusted = true) => read([Buffer.from(text)], isTrusted).at(-1);
+    expect(messages(`*1048577\r\n`)).toBe("ERR Protocol error: invalid multibulk length");
+    expect(messages(`*1\r\n${word(1025)}`)).toBe("ERR Protocol error: invalid bulk length");
+    expect(messages(`*5\r\n${word(1000).repeat(5)}`)).toBe("ERR Protocol error: too big command");
+    expect(messages("x".repeat(65_537))).toBe("ERR Protocol error: too big inline request");
+    expect(messages(`*${"1".repeat(65_537)}`)).toBe("ERR Protocol error: too big mbulk count string");
+    expect(messages(`*1\r\n$${"1".repeat(65_537)}`)).toBe("ERR Protocol error: too big bulk count string");
+    expect(messages("*11\r\n", false)).toBe("ERR Protocol error: unauthenticated multibulk length");
     const decoder = new CommandDecoder({ bulkBytesMax: 2 ** 20, commandBytesMax: 2 ** 21 });
     decoder.push(Buffer.from("*1\r\n$16385\r\n"));
     expect(() => decoder.next()).toThrow("unauthenticated bulk length");

@@ -257,11 +257,11 @@ describe("claimable jobs without a wake-up signal", () => {
     const { ports, engine, job, put, run, rules } = setup();
     await put("pending", 0, await job());
     await put("rest", ports.clock.now() + 50, "");
-    const mend = async () => await engine.act("REPAIR", [key("pending"), key("")], ["wake", "", "", "keep"]);
-    expect([await rules({ idle: true }), await mend(), await run("LLEN", key("wake"))]).toEqual([[], 0, 0]);
+    const repair = async () => await engine.act("REPAIR", [key("pending"), key("")], ["wake", "", "", "keep"]);
+    expect([await rules({ idle: true }), await repair(), await run("LLEN", key("wake"))]).toEqual([[], 0, 0]);
     ports.clock.shift(50);
     expect(await rules({ idle: true })).toEqual(["wake-idle"]);
-    expect([await mend(), await run("LLEN", key("wake"))]).toEqual([1, 1]);
+    expect([await repair(), await run("LLEN", key("wake"))]).toEqual([1, 1]);
   });
 
   it("are valid while the queue is paused or at its concurrency limit", async () => {

@@ -463,9 +463,9 @@ describe("faults", () => {
     world.worker<Mail>("mail", { digest: ({ data }) => void ran.push(data.day) });
     await world.drain();
     const outage = world.faults.outage();
-    const refused = rejection(mail.add("digest", { day: 1 }));
+    const rejected = rejection(mail.add("digest", { day: 1 }));
     await world.clock.advance("5s");
-    expect(await refused).toMatch(/^disconnected: /);
+    expect(await rejected).toMatch(/^disconnected: /);
     const added = mail.add("digest", { day: 2 });
     await world.clock.advance("1s");
     outage.end();

@@ -12,26 +12,26 @@ class ListeningEngine extends ScriptedEngine {
   readonly stateListeners = new Set<(state: EngineState) => void>();
 
   override listenForWake(): WakeHandle {
-    const told = this.told;
-    told.push("listen");
+    const reported = this.told;
+    reported.push("listen");
     return {
-      arm: () => void told.push("arm"),
-      disarm: () => void told.push("disarm"),
+      arm: () => void reported.push("arm"),
+      disarm: () => void reported.push("disarm"),
       close: () => {
-        told.push("close");
+        reported.push("close");
         return Promise.resolve();
       },
     };
   }
 
   override listenForEntries(): EntryHandle {
-    const told = this.told;
-    told.push("listen");
+    const reported = this.told;
+    reported.push("listen");
     return {
-      arm: (after) => void told.push(`arm ${after}`),
-      disarm: () => void told.push("disarm"),
+      arm: (after) => void reported.push(`arm ${after}`),
+      disarm: () => void reported.push("disarm"),
       close: () => {
-        told.push("close");
+        reported.push("close");
         return Promise.resolve();
       },
     };

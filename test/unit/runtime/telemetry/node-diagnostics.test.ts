@@ -10,11 +10,11 @@ import { away, ScriptedEngine } from "../../features/queue/scripted-engine.ts";
 import { QUEUE, WorkerWorld } from "../../features/worker/worker-world.ts";
 
 /** Every message of our channels about one queue, with the name of its channel. */
-function hear(queue: string): [string, Record<string, unknown>][] {
-  const heard: [string, Record<string, unknown>][] = [];
+function onMessage(queue: string): [string, Record<string, unknown>][] {
+  const received: [string, Record<string, unknown>][] = [];
   const listener = (message: unknown, name: string | symbol) => {
-    const told = message as Record<string, unknown>;
-    if (told["queue"] === queue) heard.push([String(name), told]);
+    const reported = message as Record<string, unknown>;
+    if (reported["queue"] === queue) received.push([String(name), reported]);
   };
   const names = ["job:add", "job:start", "job:complete", "job:fail", "job:lost", "worker:start", "worker:stop"];
   names.push(...["open", "close", "pause", "resume", "drain", "obliterate"].map((act) => `queue:${act}`));
@@ -22,11 +22,11 @@ function hear(queue: string): [string, Record<string, unknown>][] {
   onTestFinished(() => {
     for (const name of names) unsubscribe(`emq:${name}`, listener);
   });
-  return heard;
+  return received;
 }
 
 it("publishes a job's and its worker's life cycle with the documented members", async () => {
-  const heard = hear("diagnosed");
+  const received = onMessage("diagnosed");
   const connection = "memory:diagnosed";
   const queue = new Queue<Record<string, unknown>>("diagnosed", { connection });
   const handler = (job: { readonly data: unknown }) => {
@@ -44,12 +44,12 @@ it("publishes a job's and its worker's life cycle with the documented members", 
     { id: bad.id, name: "b" },
   ];
   const durationMs = expect.any(Number) as number;
-  expect(heard.filter(([name]) => name === "emq:job:add")).toEqual([
+  expect(received.filter(([name]) => name === "emq:job:add")).toEqual([
     ["emq:job:add", { queue: "diagnosed", ...a, outcome: "added" }],
     ["emq:job:add", { queue: "diagnosed", ...b, outcome: "added" }],
   ]);
   expect(
-    heard
+    received
       .filter(([, { worker: by }]) => by === worker.id)
       .map(([name]) => name)
       .sort(),
@@ -61,13 +61,13 @@ it("publishes a job's and its worker's life cycle with the documented members", 
     "emq:worker:start",
     "emq:worker:stop",
   ]);
-  expect(heard).toContainEqual(["emq:job:complete", { ...own, ...a, durationMs }]);
+  expect(received).toContainEqual(["emq:job:complete", { ...own, ...a, durationMs }]);
   const error = expect.objectContaining({ message: "no such card" }) as Error;
-  expect(heard).toContainEqual(["emq:job:fail", { ...own, ...b, durationMs, error, outcome: "dead" }]);
+  expect(received).toContainEqual(["emq:job:fail", { ...own, ...b, durationMs, error, outcome: "dead" }]);
 });
 
 it("publishes each job of a flow, and children that a handler adds", async () => {
-  const heard = [hear("told-wholes"), hear("told-parts")];
+  const received = [onMessage("told-wholes"), onMessage("told-parts")];
   const connection = "memory:told";
   const flows = new FlowProducer({ connection });
   onTestFinished(() => flows.close());
@@ -81,7 +81,7 @@ it("publishes each job of a flow, and children that a handler adds", async () =>
   ];
   await new Promise<void>((resolve) => workers[1]?.on("completed", () => resolve()));
   await Promise.all(workers.map((worker) => worker.close()));
-  const adds = heard.map((messages) => messages.filter(([name]) => name === "emq:job:add").map(([, told]) => told));
+  const adds = received.map((messages) => messages.filter(([name]) => name === "emq:job:add").map(([, reported]) => reported));
   const added = { outcome: "added" };
   expect(adds).toEqual([
     [{ queue: "told-wholes", id: job.id, name: "whole", ...added }],
@@ -93,7 +93,7 @@ it("publishes each job of a flow, and children that a handler adds", async () =>
 });
 
 it("an unawaited add during an outage does not end a process with a subscriber", async () => {
-  hear("away");
+  onMessage("away");
   const engine = new ScriptedEngine();
   engine.answer = () => {
     throw away();
@@ -108,14 +108,14 @@ it("an unawaited add during an outage does not end a process with a subscriber",
 });
 
 it("does not change an add's rejection, with or without a subscriber", async () => {
-  hear("refused");
+  onMessage("refused");
   const queue = new Queue("refused", { connection: "memory:refused" });
   await queue.close();
   await expect(queue.add("a", {})).rejects.toThrow(expect.objectContaining({ code: "closed" }));
 });
 
 it("publishes this process's queue actions once the server has confirmed them", async () => {
-  const heard = hear("governed");
+  const received = onMessage("governed");
   const queue = new Queue("governed", { connection: "memory:governed" });
   await queue.addBulk([
     { name: "a", data: 1 },
@@ -127,7 +127,7 @@ it("publishes this process's queue actions once the server has confirmed them", 
   await queue.obliterate({ force: true });
   await queue.close();
   await expect(queue.pause()).rejects.toThrow(expect.objectContaining({ code: "closed" }));
-  expect(heard.filter(([name]) => name.startsWith("emq:queue:"))).toEqual([
+  expect(received.filter(([name]) => name.startsWith("emq:queue:"))).toEqual([
     ["emq:queue:open", { queue: "governed" }],
     ["emq:queue:pause", { queue: "governed" }],
     ["emq:queue:drain", { queue: "governed", removed: 2 }],
@@ -138,7 +138,7 @@ it("publishes this process's queue actions once the server has confirmed them", 
 });
 
 it("publishes a job's wait time for its first run only", async () => {
-  const heard = hear("waited");
+  const received = onMessage("waited");
   const connection = "memory:waited";
   const queue = new Queue("waited", { connection });
   await queue.add("a", 1, { attempts: 2, backoff: 1 });
@@ -148,7 +148,7 @@ it("publishes a job's wait time for its first run only", async () => {
   );
   await worker.close();
   await queue.close();
-  const waits = heard.filter(([name]) => name === "emq:job:start").map(([, { waitMs }]) => waitMs);
+  const waits = received.filter(([name]) => name === "emq:job:start").map(([, { waitMs }]) => waitMs);
   expect(waits).toEqual([expect.any(Number), undefined]);
 });
 
@@ -177,10 +177,10 @@ it("excludes the requested delay from the wait time", async () => {
 });
 
 it("publishes a shared connection's connect, disconnect and close once", () => {
-  const heard: unknown[] = [];
+  const received: unknown[] = [];
   const listener = (message: unknown, name: string | symbol) => {
     const { kind } = message as { readonly kind: string };
-    if (kind === "valkey") heard.push([name, message]);
+    if (kind === "valkey") received.push([name, message]);
   };
   const names = ["emq:connection:up", "emq:connection:down", "emq:connection:close"];
   for (const name of names) subscribe(name, listener);
@@ -192,18 +192,18 @@ it("publishes a shared connection's connect, disconnect and close once", () => {
   const engine = Object.assign(new ScriptedEngine(), {
     kind: "valkey" as const,
     whyDown: why,
-    onState: (tell: (state: EngineState) => void) => {
-      listeners.add(tell);
-      return () => listeners.delete(tell);
+    onState: (report: (state: EngineState) => void) => {
+      listeners.add(report);
+      return () => listeners.delete(report);
     },
   });
   engine.state = "connecting";
   connect(engine);
   connect(engine);
-  for (const state of ["ready", "down", "ready", "closed"] as const) for (const tell of listeners) tell(state);
+  for (const state of ["ready", "down", "ready", "closed"] as const) for (const report of listeners) report(state);
   const connection = expect.any(Number) as number;
   const kind = "valkey";
-  expect(heard).toEqual([
+  expect(received).toEqual([
     ["emq:connection:up", { connection, kind }],
     ["emq:connection:down", { connection, kind, error: why }],
     ["emq:connection:up", { connection, kind }],

@@ -285,11 +285,11 @@ it("rejects an add as it does without tracing, and records the error on the span
 });
 
 it("rejects an invalid telemetry value in Queue, Worker and openTelemetry", () => {
-  const refused = expect.objectContaining({ code: "invalid_option" }) as Error;
+  const rejected = expect.objectContaining({ code: "invalid_option" }) as Error;
   const telemetry = {} as Telemetry;
-  expect(() => new Queue("refused", { connection: "memory:", telemetry })).toThrow(refused);
-  expect(() => new Worker("refused", () => 1, { connection: "memory:", telemetry })).toThrow(refused);
-  expect(() => openTelemetry({ relation: "cousin" as "link" })).toThrow(refused);
+  expect(() => new Queue("refused", { connection: "memory:", telemetry })).toThrow(rejected);
+  expect(() => new Worker("refused", () => 1, { connection: "memory:", telemetry })).toThrow(rejected);
+  expect(() => openTelemetry({ relation: "cousin" as "link" })).toThrow(rejected);
 });
 
 it("bounds a job's trace context, whatever was stored in it", () => {

@@ -143,11 +143,11 @@ it("registers with the caller's registry, and unregisters when stopped", async (
 });
 
 it("rejects invalid options", () => {
-  const refused = expect.objectContaining({ code: "invalid_option" }) as Error;
+  const rejected = expect.objectContaining({ code: "invalid_option" }) as Error;
   for (const buckets of [[], [0], [2, 1], [1, 1], [Number.NaN]]) {
-    expect(() => prometheusMetrics({ buckets })).toThrow(refused);
+    expect(() => prometheusMetrics({ buckets })).toThrow(rejected);
   }
-  expect(() => prometheusMetrics({ timeoutMs: 0 })).toThrow(refused);
+  expect(() => prometheusMetrics({ timeoutMs: 0 })).toThrow(rejected);
   const unknown = { register: new Registry() } as PrometheusOptions;
   expect(() => prometheusMetrics(unknown)).toThrow(expect.objectContaining({ code: "unknown_option" }));
 });

@@ -84,14 +84,14 @@ describe("transitions", () => {
     };
     const { engine: broken, clock } = setup({ transitions: { CLAIM: failing } });
     await broken.command(["ZADD", PENDING, "0", ID]);
-    let heard = 0;
-    await broken.subscribe("channel", () => heard++);
-    broken.listenForWake(WAKE, { onToken: () => heard++, onLost: () => heard++ }).arm();
+    let received = 0;
+    await broken.subscribe("channel", () => received++);
+    broken.listenForWake(WAKE, { onToken: () => received++, onLost: () => received++ }).arm();
     const [code, text] = await rejection(broken.act("CLAIM", [], []));
     expect(code).toBe("internal");
     expect(text).toContain("a fault of the act");
     await clock.settle();
-    expect(heard).toBe(0);
+    expect(received).toBe(0);
     expect(await broken.command(["KEYS", "emq:*"])).toEqual([PENDING]);
   });
 
@@ -260,18 +260,18 @@ describe("wake-up lists", () => {
 describe("messages", () => {
   it("reach earlier subscribers after the command finishes", async () => {
     const { engine, clock } = setup();
-    const heard: string[] = [];
-    const first = await engine.subscribe("c", (text) => heard.push(`1 ${text}`));
+    const received: string[] = [];
+    const first = await engine.subscribe("c", (text) => received.push(`1 ${text}`));
     expect(await engine.command(["PUBLISH", "c", "a"])).toBe(1);
-    await engine.subscribe("c", (text) => heard.push(`2 ${text}`));
+    await engine.subscribe("c", (text) => received.push(`2 ${text}`));
     expect(await engine.command(["PUBLISH", "other", "x"])).toBe(0);
     expect(await engine.command(["PUBLISH", "c", "\xff\x00"])).toBe(2);
     await clock.settle();
-    expect(heard).toEqual(["1 a", "1 \xff\x00", "2 \xff\x00"]);
+    expect(received).toEqual(["1 a", "1 \xff\x00", "2 \xff\x00"]);
     await first.close();
     expect(await engine.command(["PUBLISH", "c", "b"])).toBe(1);
     await clock.settle();
-    expect(heard).toHaveLength(4);
+    expect(received).toHaveLength(4);
   });
 });
 
@@ -329,13 +329,13 @@ describe("state", () => {
 
   it("delivers nothing once closed", async () => {
     const { engine, clock } = setup();
-    let heard = 0;
-    engine.listenForWake(WAKE, { onToken: () => heard++, onLost: () => heard++ }).arm();
-    await engine.subscribe("c", () => heard++);
+    let received = 0;
+    engine.listenForWake(WAKE, { onToken: () => received++, onLost: () => received++ }).arm();
+    await engine.subscribe("c", () => received++);
     const sent = [engine.command(["LPUSH", WAKE, "1"]), engine.command(["PUBLISH", "c", "x"])];
     await Promise.all([...sent, engine.close()]);
     await clock.settle();
-    expect(heard).toBe(0);
+    expect(received).toBe(0);
   });
 });
 

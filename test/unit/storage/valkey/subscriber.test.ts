@@ -8,23 +8,23 @@ describe("the subscriber", () => {
     const subscriber = new Subscriber({ ports: createTestPorts(), timeoutMs: 1000, start: () => {} });
     const session = new FakeSession();
     subscriber.onUp(session);
-    const heard: string[] = [];
-    const subscription = subscriber.subscribe("news", (payload) => void heard.push(payload));
+    const received: string[] = [];
+    const subscription = subscriber.subscribe("news", (payload) => void received.push(payload));
     expect(session.texts).toEqual(["SUBSCRIBE news"]);
     // One socket read may deliver both before the code that awaits the reply runs.
     session.answer(["subscribe", "news", 1]);
     subscriber.onMessage("news", "first");
     await subscription;
     subscriber.onMessage("news", "second");
-    expect(heard).toEqual(["first", "second"]);
+    expect(received).toEqual(["first", "second"]);
   });
 
   it("resubscribes to a channel that was rejected after a reconnect, and notifies existing listeners", async () => {
     const subscriber = new Subscriber({ ports: createTestPorts(), timeoutMs: 1000, start: () => {} });
     const [first, second] = [new FakeSession(), new FakeSession()];
     subscriber.onUp(first);
-    const heard: string[] = [];
-    const early = subscriber.subscribe("news", (payload) => void heard.push(`early ${payload}`));
+    const received: string[] = [];
+    const early = subscriber.subscribe("news", (payload) => void received.push(`early ${payload}`));
     first.answer(["subscribe", "news", 1]);
     await early;
     subscriber.onDown();
@@ -32,11 +32,11 @@ describe("the subscriber", () => {
     second.refuse("NOPERM No permissions to access a channel");
     await new Promise((resolve) => setImmediate(resolve));
     // Two concurrent subscribers send one command.
-    const late = [1, 2].map((number) => subscriber.subscribe("news", (text) => void heard.push(`${number} ${text}`)));
+    const late = [1, 2].map((number) => subscriber.subscribe("news", (text) => void received.push(`${number} ${text}`)));
     expect(second.texts).toEqual(["SUBSCRIBE news"]);
     second.answer(["subscribe", "news", 1]);
     await Promise.all(late);
     subscriber.onMessage("news", "again");
-    expect(heard).toEqual(["early again", "1 again", "2 again"]);
+    expect(received).toEqual(["early again", "1 again", "2 again"]);
   });
 });

@@ -20,12 +20,12 @@ const LEASE_MS = 60_000;
 export const BINARY: Uint8Array = Uint8Array.from([0, 255, 10, 128, 34, 92, 193, 13, 123, 125]);
 
 /** Names of the furnished queues: one with characters that patterns give a meaning to, and its partner. */
-export const FURNISHED = ["mail*[1]", "files"] as const;
+export const POPULATED = ["mail*[1]", "files"] as const;
 
 type AnyQueue = QueueCore<Record<string, unknown>>;
 
 /** Fills two queues: jobs in every state, lanes, flows across both, repeats, streams, settings, side keys. */
-export async function furnish(engine: Engine, names: readonly [string, string] = FURNISHED): Promise<void> {
+export async function populate(engine: Engine, names: readonly [string, string] = POPULATED): Promise<void> {
   const [name, partner] = names;
   const queue: AnyQueue = new QueueCore(name, borrowed(engine));
   const { jobs } = queue;
@@ -60,13 +60,13 @@ export async function furnish(engine: Engine, names: readonly [string, string] =
   await queue.upsertJobScheduler("nightly", { pattern: "0 3 * * *" }, { name: "report", data: { deep: [1, 2] } });
   const generateId = createIdGenerator({ node: 7, clock: () => engine.ports.clock.now() });
   await jobs.enqueue(name, generateId("JOB"), BINARY);
-  await furnishFlows(engine, [name, partner]);
-  await furnishStreams(engine, name);
+  await addFlows(engine, [name, partner]);
+  await addStreams(engine, name);
   await queue.pause();
   await queue.close();
 }
 
-async function furnishFlows(engine: Engine, [name, partner]: readonly [string, string]): Promise<void> {
+async function addFlows(engine: Engine, [name, partner]: readonly [string, string]): Promise<void> {
   const flows = new FlowProducerCore(borrowed(engine));
   await flows.add({
     queueName: name,
@@ -85,7 +85,7 @@ async function furnishFlows(engine: Engine, [name, partner]: readonly [string, s
   await flows.close();
 }
 
-async function furnishStreams(engine: Engine, name: string): Promise<void> {
+async function addStreams(engine: Engine, name: string): Promise<void> {
   const stream = new EventStreamCore(name, "log", borrowed(engine));
   await stream.appendBatch(Array.from({ length: 250 }, (_, at) => ({ at: String(at), text: "ß" })));
   const group = new StreamGroup(engine, { queue: name, stream: "log", group: "readers", consumer: "one" });

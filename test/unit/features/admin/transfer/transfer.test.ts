@@ -14,7 +14,7 @@ import { createTestPorts } from "../../../../../src/integrations/testing/test-po
 import { EchoMQError } from "../../../../../src/protocol/errors.ts";
 import { EmbeddedEngine } from "../../../../../src/storage/embedded/embedded-engine.ts";
 import { errorOf } from "../../queue/scripted-engine.ts";
-import { contentOf, FURNISHED, furnish } from "./populated-queue.ts";
+import { contentOf, POPULATED, populate } from "./populated-queue.ts";
 
 function setup() {
   const ports = createTestPorts();
@@ -37,7 +37,7 @@ async function exported(engine: Engine, options: ExportOptions = {}): Promise<{ 
   return { text, report };
 }
 
-async function contents(engine: Engine, names: readonly string[] = FURNISHED) {
+async function contents(engine: Engine, names: readonly string[] = POPULATED) {
   return new Map(await Promise.all(names.map(async (name) => [name, await contentOf(engine, name)] as const)));
 }
 
@@ -63,7 +63,7 @@ function failingAfter(engine: Engine, writes: number): Engine {
 describe("importing an export", () => {
   it("restores every queue byte for byte", async () => {
     const { source, target } = setup();
-    await furnish(source);
+    await populate(source);
     const { text, report } = await exported(source);
     expect(report).toMatchObject({ isExact: true, partners: [] });
     const imported = await importChunks(target, () => [text]);
@@ -71,7 +71,7 @@ describe("importing an export", () => {
       report.queues.map((queue) => ({ ...queue, mended: 0, isPaused: queue.queue !== "files" })),
     );
     expect(await contents(target)).toEqual(await contents(source));
-    for (const name of FURNISHED) expect((await inspectQueue(target, name)).findings).toEqual([]);
+    for (const name of POPULATED) expect((await inspectQueue(target, name)).findings).toEqual([]);
   });
 
   it("has the writer's version in its header and a checksum at its end", async () => {
@@ -118,10 +118,10 @@ describe("importing an export", () => {
 
   it("restores selected queues, and names the others that share their flows", async () => {
     const { source, target } = setup();
-    await furnish(source);
-    const { text, report } = await exported(source, { queues: [FURNISHED[0]] });
+    await populate(source);
+    const { text, report } = await exported(source, { queues: [POPULATED[0]] });
     expect(report.partners).toEqual(["files"]);
-    await importChunks(target, [text], { queues: [FURNISHED[0]] });
+    await importChunks(target, [text], { queues: [POPULATED[0]] });
     expect((await contents(target)).get("files")?.size).toBe(0);
     expect(await errorOf(() => importChunks(target, [text], { queues: ["other"] }))).toMatchObject({
       code: "invalid_queue",
@@ -214,7 +214,7 @@ describe("an import", () => {
 
   it("resumes after an interruption at any write, with the same result", async () => {
     const { source, engine } = setup();
-    await furnish(source);
+    await populate(source);
     const { text } = await exported(source);
     const wanted = await contents(source);
     for (let writes = 0; ; writes += 41) {
@@ -251,9 +251,9 @@ describe("an import", () => {
     const { source, target, queue } = setup();
     await queue(source).addBulk(Array.from({ length: 350 }, () => ({ name: "a", data: 1 })));
     const { text } = await exported(source);
-    const told: number[] = [];
-    await importChunks(target, [text], { onProgress: (jobs) => void told.push(jobs) });
-    expect(told).toEqual([100, 200, 300]);
+    const reported: number[] = [];
+    await importChunks(target, [text], { onProgress: (jobs) => void reported.push(jobs) });
+    expect(reported).toEqual([100, 200, 300]);
   });
 });
 
@@ -300,8 +300,8 @@ describe("an export of changing queues", () => {
 
   it("is always rejected if the queues have flows", async () => {
     const { source } = setup();
-    await furnish(source);
-    const name = FURNISHED[0];
+    await populate(source);
+    const name = POPULATED[0];
     const mail = new QueueCore<Record<string, unknown>>(name, borrowed(source));
     await mail.addBulk(Array.from({ length: 200 }, () => ({ name: "a", data: 1 })));
     const change = () => mail.add("c", 1);

@@ -291,23 +291,23 @@ describe("lanes", () => {
     for (const oneLane of [false, true]) {
       const world = new BatchWorld();
       const lanes: (string | undefined)[][] = [];
-      const told: (string | undefined)[] = [];
+      const reported: (string | undefined)[] = [];
       await world.add(...["a", "b", "a", "b", undefined, "a"].map((lane) => (lane === undefined ? {} : { lane })));
       world.batchWorker(
         (jobs, { lane }) => {
           lanes.push(jobs.map((job) => job.lane));
-          told.push(lane);
+          reported.push(lane);
         },
         { oneLane, maxSize: 6, timeout: 100, minSize: 6 },
       );
       await world.advance(400);
       if (oneLane) {
         expect(lanes.map((batch) => new Set(batch).size)).toEqual([1, 1, 1]);
-        expect(told.toSorted()).toEqual(["a", "b", undefined]);
+        expect(reported.toSorted()).toEqual(["a", "b", undefined]);
         expect(lanes.map((batch) => batch.length).toSorted()).toEqual([1, 2, 3]);
       } else {
         expect(lanes.map((batch) => batch.length)).toEqual([6]);
-        expect(told).toEqual([undefined]);
+        expect(reported).toEqual([undefined]);
       }
       await world.end();
     }

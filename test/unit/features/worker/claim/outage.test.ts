@@ -3,7 +3,7 @@ import { OUTAGE_DELAY_MS_MAX, Outage } from "../../../../../src/features/worker/
 import { createTestPorts } from "../../../../../src/integrations/testing/test-ports.ts";
 import { EchoMQError } from "../../../../../src/protocol/errors.ts";
 
-function setup(isHeard = false) {
+function setup(isReceived = false) {
   const { clock, logger } = createTestPorts();
   const retries: number[] = [];
   const beganAt = clock.now();
@@ -11,7 +11,7 @@ function setup(isHeard = false) {
     clock,
     logger,
     subject: "worker",
-    onError: () => isHeard,
+    onError: () => isReceived,
     onRetry: () => {
       retries.push(clock.now() - beganAt);
       outage.failed(new EchoMQError("disconnected", "away"));

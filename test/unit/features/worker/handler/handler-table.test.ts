@@ -100,11 +100,11 @@ describe("a worker with a handler for each name", () => {
   test("reports each unknown name once and does not spin", async () => {
     const world = setup();
     const worker = world.worker({ a: () => {} });
-    const told: unknown[] = [];
-    worker.on("unknown-name", ({ name }) => told.push(name));
+    const reported: unknown[] = [];
+    worker.on("unknown-name", ({ name }) => reported.push(name));
     await world.add({ name: "b" }, { name: "b" }, { name: "c" });
     await world.advance(120_000);
-    expect(told).toEqual(["b", "c"]);
+    expect(reported).toEqual(["b", "c"]);
     const lines = world.ports.logger.messages("warn").filter((line) => line.includes("no handler for jobs named"));
     expect(lines).toHaveLength(2);
     // Two minutes of delays that double up to 30 s: eight tries each, rather than one per heartbeat.
@@ -118,15 +118,15 @@ describe("a worker with a handler for each name", () => {
   test("stops reporting unknown names after a thousand", async () => {
     const world = setup();
     const worker = world.worker({ a: () => {} }, { concurrency: 50 });
-    let told = 0;
+    let reported = 0;
     worker.on("unknown-name", () => {
-      told += 1;
+      reported += 1;
     });
     for (const part of [0, 1]) {
       await world.add(...Array.from({ length: 600 }, (_, at) => ({ name: `n${part * 600 + at}` })));
     }
     await world.advance(500);
-    expect(told).toBe(1001);
+    expect(reported).toBe(1001);
     expect(world.ports.logger.messages("warn").at(-1)).toContain("further names will not be reported");
     await world.closeAll();
   });

@@ -188,7 +188,7 @@ describe("an error thrown by a handler", () => {
   });
 
   test("is retried after the delay from a sync or async backoff function of attempt, error and job", async () => {
-    const asked: unknown[] = [];
+    const requested: unknown[] = [];
     const { world, failures, id } = await setup(
       () => {
         throw new Error("no");
@@ -196,13 +196,13 @@ describe("an error thrown by a handler", () => {
       {
         attempts: 4,
         backoff: (attempt, error, job) => {
-          asked.push([attempt, (error as Error).message, (job as { id: string }).id]);
+          requested.push([attempt, (error as Error).message, (job as { id: string }).id]);
           return attempt === 2 ? Promise.resolve(50.5) : 10 * attempt;
         },
       },
     );
     await world.advance(5000);
-    expect(asked[0]).toEqual([1, "no", id]);
+    expect(requested[0]).toEqual([1, "no", id]);
     expect(failures.map(({ at }) => at)).toEqual([0, 10, 61, 91]);
     await world.closeAll();
   });
@@ -234,7 +234,7 @@ describe("an error thrown by a handler", () => {
   });
 
   test("is retried after a second if the function hangs, which does not count as a handler timeout", async () => {
-    const asked: number[] = [];
+    const requested: number[] = [];
     const { world, failures } = await setup(
       () => {
         throw new Error("no");
@@ -243,7 +243,7 @@ describe("an error thrown by a handler", () => {
         attempts: 2,
         timeout: 50,
         backoff: (attempt) => {
-          asked.push(attempt);
+          requested.push(attempt);
           return new Promise<number>(() => {});
         },
       },
@@ -253,7 +253,7 @@ describe("an error thrown by a handler", () => {
       [BACKOFF_RESULT_MS_MAX, "scheduled"],
       [2 * BACKOFF_RESULT_MS_MAX + 1000, "dead"],
     ]);
-    expect(asked).toEqual([1, 2]);
+    expect(requested).toEqual([1, 2]);
     expect(world.ports.logger.messages("warn")).toEqual([]);
     expect(world.ports.logger.messages("error").join()).toContain("backoff function timed out");
     await world.closeAll();

@@ -46,15 +46,15 @@ test("a poison job is deleted, counted and reported if dead jobs are not retaine
   const { world, queue, crashTimes, stored } = setup();
   const lease = { engine: world.engine.store, release: async () => {} };
   const events = new QueueEventsCore(QUEUE, lease);
-  const told: [string, unknown][] = [];
-  events.on("stalled", ({ stalled }) => told.push(["stalled", stalled]));
-  events.on("dead", ({ id, error }) => told.push([id, error]));
+  const reported: [string, unknown][] = [];
+  events.on("stalled", ({ stalled }) => reported.push(["stalled", stalled]));
+  events.on("dead", ({ id, error }) => reported.push([id, error]));
   await events.waitUntilReady();
   const [id = ""] = await world.add({});
   await crashTimes(3, { removeOnFail: true });
   expect(await stored(id)).toBeUndefined();
   expect(await queue.getJobCounts("dead", "failed", "pending")).toEqual({ dead: 0, failed: 1, pending: 0 });
-  expect(told).toEqual([
+  expect(reported).toEqual([
     ["stalled", 1],
     ["stalled", 2],
     ["stalled", 3],
@@ -160,9 +160,9 @@ describe("the onPoison hook", () => {
   test("receives each poison job's data once, in the worker that killed it", async () => {
     const { world, crash, sweep } = setup();
     await world.add({ data: { to: "ada" }, name: "welcome" }, { data: { to: "bob" } });
-    const told: unknown[] = [];
+    const reported: unknown[] = [];
     const onPoison = (job: StoredJob, details: { readonly crashes: number }) =>
-      void told.push([job.name, job.data, job.deathReason, details.crashes]);
+      void reported.push([job.name, job.data, job.deathReason, details.crashes]);
     // They crash twice together, then once each alone.
     for (let death = 0; death < 4; death++) {
       await crash(2);
@@ -170,9 +170,9 @@ describe("the onPoison hook", () => {
       await sweep({ onPoison });
       await world.closeAll();
     }
-    expect(told).toHaveLength(2);
-    expect(told).toContainEqual(["welcome", { to: "ada" }, "crashed", 3]);
-    expect(told).toContainEqual(["default", { to: "bob" }, "crashed", 3]);
+    expect(reported).toHaveLength(2);
+    expect(reported).toContainEqual(["welcome", { to: "ada" }, "crashed", 3]);
+    expect(reported).toContainEqual(["default", { to: "bob" }, "crashed", 3]);
   });
 
   test("is not called for a cancelled job or a handler failure", async () => {
@@ -184,9 +184,9 @@ describe("the onPoison hook", () => {
     await world.jobs.cancel(QUEUE, id, "not wanted");
     engine.setState("closed");
     await world.advance(600);
-    let told = 0;
-    await sweep({ onPoison: () => void told++ });
-    expect(told).toBe(0);
+    let reported = 0;
+    await sweep({ onPoison: () => void reported++ });
+    expect(reported).toBe(0);
     expect(await world.counts()).toMatchObject({ dead: 1 });
     await world.closeAll();
   });
@@ -194,11 +194,11 @@ describe("the onPoison hook", () => {
   test("is logged if it throws, rejects or hangs, and the worker continues", async () => {
     const { world, crash, sweep } = setup();
     await world.addMany(3);
-    const told: unknown[] = [];
+    const reported: unknown[] = [];
     const onPoison = (job: StoredJob) => {
-      told.push(job.data);
-      if (told.length === 1) throw new Error("thrown");
-      if (told.length === 2) return Promise.reject(new Error("rejected"));
+      reported.push(job.data);
+      if (reported.length === 1) throw new Error("thrown");
+      if (reported.length === 2) return Promise.reject(new Error("rejected"));
       return new Promise(() => {});
     };
     await crash(3);
@@ -206,7 +206,7 @@ describe("the onPoison hook", () => {
     worker.resume();
     await world.add({ data: "after" });
     await world.advance(100);
-    expect(told).toHaveLength(3);
+    expect(reported).toHaveLength(3);
     expect(await world.counts()).toMatchObject({ dead: 3, completed: 1 });
     expect(world.ports.logger.messages("error")).toHaveLength(2);
     await world.advance(POISON_HOOK_MS_MAX);
@@ -239,13 +239,13 @@ describe("a closed worker", () => {
     const { world, crash, sweep } = setup();
     await world.add();
     await crash();
-    let told = 0;
+    let reported = 0;
     const hang = () => {
-      told++;
+      reported++;
       return new Promise(() => {});
     };
     const worker = await sweep({ onPoison: hang, crashLimit: 1 });
-    expect(told).toBe(1);
+    expect(reported).toBe(1);
     const closed = worker.close({ timeout: 0 });
     await world.advance(2000);
     await closed;
@@ -261,9 +261,9 @@ describe("a closed worker", () => {
     await crash();
     const engine = world.otherEngine();
     engine.latencyMs = 2500;
-    let told = 0;
+    let reported = 0;
     const { logger } = world.ports;
-    const worker = world.workerOn(engine, () => {}, { onPoison: () => void told++, crashLimit: 1, logger });
+    const worker = world.workerOn(engine, () => {}, { onPoison: () => void reported++, crashLimit: 1, logger });
     await worker.pause();
     while (engine.sent("SWEEP").length === 0) await world.advance(100);
     const closed = worker.close({ timeout: 0 });
@@ -275,7 +275,7 @@ describe("a closed worker", () => {
       return null;
     };
     await world.advance(20_000);
-    expect([told, reads]).toEqual([0, 0]);
+    expect([reported, reads]).toEqual([0, 0]);
     expect(logger.messages("warn").at(-1)).toContain("closed before onPoison was called for 1 dead jobs");
   });
 });

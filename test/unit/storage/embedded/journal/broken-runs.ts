@@ -163,17 +163,17 @@ export async function followWithFaults(plan: FaultyPlan): Promise<{ operations: 
   const engine = await openOn(disk, plan, ports);
   const opened = disk.operations;
   disk.plan = (what, _, bytes) => plan.fault(disk.operations - opened, what, bytes);
-  const refused = new Set<number>();
+  const rejected = new Set<number>();
   await follow(engine, ports, plan.course, (call, error) => {
     if (error === undefined) return;
     // Any other error would mean that something else broke.
     if (!isEchoMQError(error, "not_stored")) throw error;
-    refused.add(call);
+    rejected.add(call);
   });
   disk.plan = () => undefined;
   // A file to go on in is tried for once a second.
   await ports.clock.advance(2000);
-  const wanted = (await historyOf(plan.course, (call) => !refused.has(call))).at(-1);
+  const wanted = (await historyOf(plan.course, (call) => !rejected.has(call))).at(-1);
   expect(await textOf(engine), "in memory").toBe(wanted);
   await expectAfter(disk.afterKill(), plan, { wanted, how: "after a kill", now: ports.clock.now() });
   await engine.command(["SET", "further", "1"]);
@@ -184,7 +184,7 @@ export async function followWithFaults(plan: FaultyPlan): Promise<{ operations: 
     const choose: Choose = (count) => Math.min(way, count - 1);
     await expectAfter(disk.afterPowerCut(choose), plan, { wanted: further, how: "closed, and cut off", now });
   }
-  return { operations: disk.operations - opened, refused: refused.size };
+  return { operations: disk.operations - opened, refused: rejected.size };
 }
 
 async function expectAfter(

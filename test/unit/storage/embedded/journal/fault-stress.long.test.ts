@@ -6,15 +6,15 @@ import { describe, expect, it } from "vitest";
 import { createRandom } from "../../../../../src/integrations/testing/test-ports.ts";
 import { rounds } from "../../../../random/rounds.ts";
 import { breakEverywhere } from "./broken-runs.ts";
-import { REFUSALS, sweepFaults } from "./fault-sweep.ts";
-import { COURSE } from "./workload.ts";
+import { DISK_FAULTS, sweepFaults } from "./fault-sweep.ts";
+import { WORKLOAD } from "./workload.ts";
 
 describe.each(["always", "everysec", "no"] as const)("with %s", (fsync) => {
-  it.each(REFUSALS)(
+  it.each(DISK_FAULTS)(
     "%s at any operation, or at several in a row, keeps memory and disk consistent",
-    async (_, refuse) => {
+    async (_, reject) => {
       const rows = [1, 2, 3, 7, 20].map((length) => ({ length, step: length < 4 ? 1 : 2 }));
-      await sweepFaults(fsync, refuse, rows);
+      await sweepFaults(fsync, reject, rows);
     },
     600_000,
   );
@@ -22,7 +22,7 @@ describe.each(["always", "everysec", "no"] as const)("with %s", (fsync) => {
   it("loses nothing in random power cuts during snapshots", async () => {
     for (let seed = 1; seed <= rounds(10); seed++) {
       const random = createRandom(seed);
-      const course = [...COURSE, ...COURSE.slice(2)];
+      const course = [...WORKLOAD, ...WORKLOAD.slice(2)];
       const report = await breakEverywhere({ course, fsync, compactBytesMin: 300 * seed, cutsMax: 20, random });
       expect(report.operations, `seed ${seed}`).toBeGreaterThan(30);
     }
@@ -31,7 +31,7 @@ describe.each(["always", "everysec", "no"] as const)("with %s", (fsync) => {
 
 it("loses nothing with fsync always, for every possible outcome of a power cut", async () => {
   // A job is added; it is claimed beside another write. More blocks would have more ways than can be gone through.
-  const course = [COURSE[0], COURSE[2]].filter((step) => step !== undefined);
+  const course = [WORKLOAD[0], WORKLOAD[2]].filter((step) => step !== undefined);
   const plan = { course, fsync: "always", compactBytesMin: 2 ** 40, cutsMax: 20_000 } as const;
   expect((await breakEverywhere(plan)).isExhaustive).toBe(true);
 }, 1_200_000);

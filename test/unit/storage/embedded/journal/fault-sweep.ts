@@ -4,7 +4,7 @@ import { expect } from "vitest";
 import type { FsyncMode } from "../../../../../src/storage/embedded/journal/journal-start.ts";
 import { followWithFaults } from "./broken-runs.ts";
 import { type DiskFault, type DiskOperation, diskError } from "./torn-disk.ts";
-import { COURSE } from "./workload.ts";
+import { WORKLOAD } from "./workload.ts";
 
 /** Bytes of journals with which a snapshot is written: all the time. */
 const OFTEN = 600;
@@ -13,7 +13,7 @@ const OFTEN = 600;
 export type Rejection = (what: DiskOperation, bytes: number, nth: number) => DiskFault;
 
 /** The faults by name: a full device, a partial write and an I/O error. */
-export const REFUSALS: readonly (readonly [string, Rejection])[] = [
+export const DISK_FAULTS: readonly (readonly [string, Rejection])[] = [
   ["a full device", (what, bytes, nth) => (what === "write" && nth === 0 ? Math.ceil(bytes / 2) : diskError("ENOSPC"))],
   ["an error of the device", () => diskError("EIO")],
 ];
@@ -21,17 +21,17 @@ export const REFUSALS: readonly (readonly [string, Rejection])[] = [
 /** Repeats the workload with `length` consecutive failing operations, starting at every `step`th. */
 export async function sweepFaults(
   fsync: FsyncMode,
-  refuse: Rejection,
+  reject: Rejection,
   rows: readonly { readonly length: number; readonly step: number }[],
 ): Promise<void> {
-  const base = { course: COURSE, fsync, compactBytesMin: OFTEN };
+  const base = { course: WORKLOAD, fsync, compactBytesMin: OFTEN };
   const { operations, refused } = await followWithFaults({ ...base, fault: () => undefined });
   expect(refused).toBe(0);
   let hits = 0;
   for (const { length, step } of rows) {
     for (let first = 1; first <= operations; first += step) {
       const fault = (at: number, what: DiskOperation, bytes: number) =>
-        at >= first && at < first + length ? refuse(what, bytes, at - first) : undefined;
+        at >= first && at < first + length ? reject(what, bytes, at - first) : undefined;
       try {
         hits += (await followWithFaults({ ...base, fault })).refused;
       } catch (error) {

@@ -4,13 +4,13 @@
  */
 
 import { describe, it } from "vitest";
-import { REFUSALS, sweepFaults } from "./fault-sweep.ts";
+import { DISK_FAULTS, sweepFaults } from "./fault-sweep.ts";
 
 describe.each(["always", "everysec", "no"] as const)("with %s", (fsync) => {
-  it.each(REFUSALS)(
+  it.each(DISK_FAULTS)(
     "%s at single operations, or at several in a row, keeps memory and disk consistent",
-    async (_, refuse) => {
-      await sweepFaults(fsync, refuse, [
+    async (_, reject) => {
+      await sweepFaults(fsync, reject, [
         { length: 1, step: 9 },
         { length: 3, step: 4 },
         { length: 7, step: 20 },

@@ -53,9 +53,9 @@ describe("the lock of a folder", () => {
     const files = new MemoryFiles();
     const ports = createTestPorts();
     const first = await take(files, { pid: 40, space: "elsewhere" }, ports);
-    const refused = errorOf(() => take(files, { pid: 41 }, ports));
-    await inTime(ports, refused);
-    expect((await refused).code).toBe("folder_in_use");
+    const rejected = errorOf(() => take(files, { pid: 41 }, ports));
+    await inTime(ports, rejected);
+    expect((await rejected).code).toBe("folder_in_use");
     expect(first.isHeld()).toBe(true);
     // The other process is frozen, so its clock does not advance.
     const frozen = new MemoryFiles();
@@ -149,13 +149,13 @@ describe("the lock of a folder", () => {
     const files = new MemoryFiles();
     files.put(`${folder}/lock-000001`, Buffer.from(""));
     const ports = createTestPorts();
-    const refused = errorOf(() => take(files, { pid: 81 }, ports));
+    const rejected = errorOf(() => take(files, { pid: 81 }, ports));
     const named = new MemoryFiles();
     await take(named, { pid: 80 });
     files.running.add(80);
     files.put(`${folder}/lock-000001`, named.bytes("lock-000001"));
     await ports.clock.advance(NAMING_MS);
-    expect((await refused).details["pid"]).toBe(80);
+    expect((await rejected).details["pid"]).toBe(80);
   });
 
   it("is not taken from an owner that writes its name or heartbeat during a takeover", async () => {
@@ -171,9 +171,9 @@ describe("the lock of a folder", () => {
         return undefined;
       };
       const ports = createTestPorts();
-      const refused = errorOf(() => take(files, { pid: 87, space: "elsewhere" }, ports));
-      await inTime(ports, refused);
-      expect((await refused).details["pid"]).toBe(85);
+      const rejected = errorOf(() => take(files, { pid: 87, space: "elsewhere" }, ports));
+      await inTime(ports, rejected);
+      expect((await rejected).details["pid"]).toBe(85);
       expect(files.names()).toEqual(["lock-000001"]);
     }
   });

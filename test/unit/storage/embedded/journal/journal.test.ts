@@ -143,13 +143,13 @@ describe("a reply", () => {
       if (operation === "sync") syncs++;
       return undefined;
     };
-    const told: string[] = [];
-    const tell = (name: string) => () => void told.push(`${name} after ${syncs}`);
-    const first = engine.command(["SET", "a", "1"]).then(tell("write"));
-    const read = engine.command(["GET", "a"]).then(tell("read"));
+    const reported: string[] = [];
+    const report = (name: string) => () => void reported.push(`${name} after ${syncs}`);
+    const first = engine.command(["SET", "a", "1"]).then(report("write"));
+    const read = engine.command(["GET", "a"]).then(report("read"));
     const others = Array.from({ length: 20 }, async (_, at) => await engine.command(["SET", `k${at}`, "v"]));
     await Promise.all([first, read, ...others]);
-    expect(told).toEqual(["write after 1", "read after 1"]);
+    expect(reported).toEqual(["write after 1", "read after 1"]);
     expect(syncs).toBe(1);
   });
 });

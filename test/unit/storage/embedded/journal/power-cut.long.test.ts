@@ -6,14 +6,14 @@
 import { expect, it } from "vitest";
 import { createRandom } from "../../../../../src/integrations/testing/test-ports.ts";
 import { breakEverywhere } from "./broken-runs.ts";
-import { COURSE } from "./workload.ts";
+import { WORKLOAD } from "./workload.ts";
 
 /** A snapshot is never written, or all the time. */
 const NEVER = 2 ** 40;
 const OFTEN = 600;
 
 it("loses no acknowledged write with fsync always, for any outcome of a power cut", async () => {
-  const plan = { course: COURSE, fsync: "always", compactBytesMin: NEVER, cutsMax: 60 } as const;
+  const plan = { course: WORKLOAD, fsync: "always", compactBytesMin: NEVER, cutsMax: 60 } as const;
   const report = await breakEverywhere(plan);
   expect(report.operations).toBeGreaterThan(20);
   expect(report.images).toBeGreaterThan(100);
@@ -23,14 +23,14 @@ it.each(["always", "everysec", "no"] as const)(
   "loses nothing while a snapshot replaces journals, with %s",
   async (fsync) => {
     const random = createRandom(7);
-    const report = await breakEverywhere({ course: COURSE, fsync, compactBytesMin: OFTEN, cutsMax: 5, random });
+    const report = await breakEverywhere({ course: WORKLOAD, fsync, compactBytesMin: OFTEN, cutsMax: 5, random });
     expect(report.operations).toBeGreaterThan(40);
   },
   60_000,
 );
 
 it("the power-cut test detects a disk that ignores syncs", async () => {
-  const course = COURSE.slice(0, 3);
+  const course = WORKLOAD.slice(0, 3);
   const plan = { course, fsync: "always", compactBytesMin: NEVER, cutsMax: 20, lies: true } as const;
   await expect(breakEverywhere(plan)).rejects.toThrow(/what it held after \d calls/);
 });

@@ -84,8 +84,8 @@ function take(held: Held, each: typeof step extends fc.Arbitrary<infer Step> ? S
 /** A write that breaks off after some bytes. */
 function tear(held: Held, bytes: number, files: MemoryFiles): void {
   let isFirst = true;
-  files.plan = (_what, _path, asked) => {
-    if (isFirst && asked > bytes) {
+  files.plan = (_what, _path, requested) => {
+    if (isFirst && requested > bytes) {
       isFirst = false;
       return bytes;
     }

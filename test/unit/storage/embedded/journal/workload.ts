@@ -39,7 +39,7 @@ const [a = "", b = "", c = "", d = ""] = ids(4);
 const failure = { delayMs: 1000, maxAttempts: 2, error: "no" };
 
 /** The calls of the small course. */
-export const COURSE: readonly Step[] = [
+export const WORKLOAD: readonly Step[] = [
   { calls: [verbs((jobs) => jobs.enqueue("q", a, "one"))], restMs: 0 },
   { calls: [b, c].map((id) => verbs((jobs) => jobs.enqueue("q", id, id.repeat(9)))), restMs: 5 },
   { calls: [verbs((jobs) => jobs.claim("q", LEASE_MS)), command("SET", "k", "v", "PX", "700000")], restMs: 3 },
@@ -73,11 +73,11 @@ export const COURSE: readonly Step[] = [
 export async function follow(
   engine: Engine,
   ports: TestPorts,
-  course: readonly Step[],
+  workload: readonly Step[],
   onAnswer: (call: number, error: Error | undefined) => void = () => {},
 ): Promise<void> {
   let first = 0;
-  for (const { calls, restMs } of course) {
+  for (const { calls, restMs } of workload) {
     const begun = first;
     const replies = calls.map((call, at) =>
       call(engine).then(
@@ -93,14 +93,14 @@ export async function follow(
 
 /** What a store holds after each number of calls, from none on. Calls for which `isMade` is false are left out. */
 export async function historyOf(
-  course: readonly Step[],
+  workload: readonly Step[],
   isMade: (call: number) => boolean = () => true,
 ): Promise<string[]> {
   const ports = createTestPorts();
   const engine = new EmbeddedEngine({ ports });
   const history = [await textOf(engine)];
   let number = 0;
-  for (const { calls, restMs } of course) {
+  for (const { calls, restMs } of workload) {
     for (const call of calls) {
       if (isMade(number++)) await call(engine);
       history.push(await textOf(engine));

@@ -60,7 +60,7 @@ class Pair {
 describe("the key map compared with a Map", () => {
   it("holds the same keys, each part in insertion order", () => {
     fc.assert(
-      fc.property(fc.array(step, { maxLength: 300 }), fc.array(key), (steps, asked) => {
+      fc.property(fc.array(step, { maxLength: 300 }), fc.array(key), (steps, requested) => {
         const pair = new Pair();
         for (const each of steps) {
           if ("flow" in each) pair[each.flow]();
@@ -68,7 +68,7 @@ describe("the key map compared with a Map", () => {
           else pair.delete(each.key);
           expect(pair.map.size).toBe(pair.model.size);
         }
-        for (const name of [...asked, ...pair.model.keys()]) expect(pair.map.get(name)).toBe(pair.model.get(name));
+        for (const name of [...requested, ...pair.model.keys()]) expect(pair.map.get(name)).toBe(pair.model.get(name));
         const found: [string, number][] = [];
         for (let part = 0; part < PARTS; part++) {
           const entries = [...pair.map.entriesOf(part)];

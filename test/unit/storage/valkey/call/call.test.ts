@@ -66,9 +66,9 @@ describe("a call", () => {
   });
 
   it("distinguishes a server error from a library failure", () => {
-    const refused = setup({ head: commandHead("GET"), args: [] });
-    refused.call.reject(Object.assign(new Error("ERR no"), { name: "ReplyError" }));
-    expect(refused.told).toEqual([["refusal", "ERR no"]]);
+    const rejected = setup({ head: commandHead("GET"), args: [] });
+    rejected.call.reject(Object.assign(new Error("ERR no"), { name: "ReplyError" }));
+    expect(rejected.told).toEqual([["refusal", "ERR no"]]);
     const lost = setup({ head: commandHead("GET"), args: [] });
     const cause = new Error("Connection is closed.");
     lost.call.reject(cause);

@@ -174,7 +174,7 @@ describe("the slot of a call", () => {
 });
 
 describe("a CLUSTER SLOTS reply", () => {
-  const asked = { host: "here", port: 1 };
+  const requested = { host: "here", port: 1 };
 
   it("gives the primaries, with the queried host for one that has none", () => {
     const reply = [
@@ -182,7 +182,7 @@ describe("a CLUSTER SLOTS reply", () => {
       [100, 199, [null, 7001, "id"]],
       [200, 299, ["?", 7002, "id"]],
     ];
-    expect(slotRanges(reply, asked)).toEqual([
+    expect(slotRanges(reply, requested)).toEqual([
       { first: 0, last: 99, address: "10.0.0.1:7000" },
       { first: 100, last: 199, address: "here:7001" },
       { first: 200, last: 299, address: "here:7002" },
@@ -191,7 +191,7 @@ describe("a CLUSTER SLOTS reply", () => {
 
   it("is ignored if no slot is served or it is malformed", () => {
     for (const reply of [[], null, "OK", [["x"]], [[0, 1, "no list"]]]) {
-      expect(() => slotRanges(reply, asked)).toThrow(expect.objectContaining({ code: "server_busy", retryable: true }));
+      expect(() => slotRanges(reply, requested)).toThrow(expect.objectContaining({ code: "server_busy", retryable: true }));
     }
   });
 

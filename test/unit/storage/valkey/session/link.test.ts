@@ -108,8 +108,8 @@ describe("a link", () => {
   });
 
   it("fails permanently on a non-retryable error", async () => {
-    const refused = { prepare: () => Promise.reject(new EchoMQError("fence", "another wire")) };
-    const { link, last, rise, ports, told, opened } = setup(refused);
+    const rejected = { prepare: () => Promise.reject(new EchoMQError("fence", "another wire")) };
+    const { link, last, rise, ports, told, opened } = setup(rejected);
     link.start();
     await rise();
     expect(told).toEqual(["final: fence"]);
