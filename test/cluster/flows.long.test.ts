@@ -97,7 +97,8 @@ describe("flows across three primaries", () => {
     const handler = async (job: WorkerJob, { children }: Context) => {
       if (job.name === "fails") throw new Error("no such file");
       if (job.name === "top") reported.push((await children.failures()).map(({ error }) => error.split("\n")[0]));
-      if (job.name === "grows") reported.push(await children.run({ leaf: { name: "leaf", queueName: third, data: 1 } }));
+      if (job.name === "grows")
+        reported.push(await children.run({ leaf: { name: "leaf", queueName: third, data: 1 } }));
       return job.name;
     };
     for (const name of [first, second, third]) {

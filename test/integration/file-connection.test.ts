@@ -64,7 +64,9 @@ describe("file:", () => {
     const owner = spawn("node", ["--input-type=module", "-e", ownerProgram(folder)], {
       stdio: ["ignore", "pipe", "inherit"],
     });
-    const messages = await new Promise<string>((resolve) => owner.stdout.once("data", (chunk) => resolve(String(chunk))));
+    const messages = await new Promise<string>((resolve) =>
+      owner.stdout.once("data", (chunk) => resolve(String(chunk))),
+    );
     expect(messages.trim()).toBe("stored");
     const rejected = new Queue("mail", { connection: `file:${folder}` });
     const error = await errorOf(() => rejected.add("a", 1));

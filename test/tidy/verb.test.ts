@@ -46,6 +46,8 @@ describe("every code of spec/errors.json", () => {
   for (const { code } of Object.values(wire)) messages.add(code);
 
   it("is either thrown somewhere or marked as reserved", () => {
-    expect(Object.keys(codes).filter((code) => messages.has(code) === (codes[code]?.reserved !== undefined))).toEqual([]);
+    expect(Object.keys(codes).filter((code) => messages.has(code) === (codes[code]?.reserved !== undefined))).toEqual(
+      [],
+    );
   });
 });

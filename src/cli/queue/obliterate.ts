@@ -59,7 +59,11 @@ function removalOf({ queue }: QueueCall, options: ObliterateCommandOptions): Rem
 }
 
 /** Counts the jobs. Throws if deletion requires `--force`. */
-async function inspect(core: QueueCore, queue: string, { isChecked }: { readonly isChecked: boolean }): Promise<Doomed> {
+async function inspect(
+  core: QueueCore,
+  queue: string,
+  { isChecked }: { readonly isChecked: boolean },
+): Promise<Doomed> {
   const [counts, sizes, isPaused] = await Promise.all([
     core.getJobCounts(...COUNT_WORDS),
     core.jobs.getSizes(queue, ["completed"]),

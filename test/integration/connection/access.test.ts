@@ -411,7 +411,9 @@ describe("a user with the documented ACL rules", () => {
       expect((await queue.upsertJobScheduler(overlap, repeat)).outcome).toBe("added");
       expect((await queue.upsertJobScheduler(overlap, repeat, { data: 1 })).outcome).toBe("replaced");
     }
-    await until(async () => (await inspector.getJobSchedulers()).schedulers.every(({ nextAt }) => nextAt === undefined));
+    await until(async () =>
+      (await inspector.getJobSchedulers()).schedulers.every(({ nextAt }) => nextAt === undefined),
+    );
     await until(() => overlaps.every((id) => fired.includes(id)));
     const later = await queue.upsertJobScheduler("queue", { pattern: "0 6 1 1 *", overlap: "queue" });
     expect(await later.skipNext()).toBeInstanceOf(Date);

@@ -52,7 +52,7 @@ describe.each(WAYS)("waiting for stream entries with %s", (_name, way) => {
   });
 
   it("notifies at once of an existing entry", async () => {
-    const { listen, add } = await setup({ heartbeatMs: 5000 });
+    const { listen, add } = await setup({ beatMs: 5000 });
     await add("q", "5-10");
     const { counter, handle } = listen("q");
     handle.arm("5-9");
@@ -60,7 +60,7 @@ describe.each(WAYS)("waiting for stream entries with %s", (_name, way) => {
   });
 
   it("adds another stream or a lower ID to a wait in progress", async () => {
-    const { listen, add } = await setup({ heartbeatMs: 5000 });
+    const { listen, add } = await setup({ beatMs: 5000 });
     await add("a", "5-1");
     const first = listen("a");
     first.handle.arm("5-1");
@@ -76,7 +76,7 @@ describe.each(WAYS)("waiting for stream entries with %s", (_name, way) => {
   });
 
   it("serves fifty streams on one socket without delaying commands", async () => {
-    const { engine, listen, add } = await setup({ heartbeatMs: 5000 });
+    const { engine, listen, add } = await setup({ beatMs: 5000 });
     const places = Array.from({ length: 50 }, (_, queue) => listen(queue));
     for (const { handle } of places) handle.arm("0-0");
     await untilBlocked();
@@ -86,7 +86,7 @@ describe.each(WAYS)("waiting for stream entries with %s", (_name, way) => {
   });
 
   it("ends when the engine closes, and soon after the last waiter leaves", async () => {
-    const { engine, listen } = await setup({ heartbeatMs: 5000 });
+    const { engine, listen } = await setup({ beatMs: 5000 });
     const { counter, handle } = listen("q");
     handle.arm("0-0");
     await untilBlocked();
@@ -113,7 +113,7 @@ describe.each(WAYS)("waiting for stream entries with %s", (_name, way) => {
   });
 
   it("keeps serving other streams while one key has the wrong type", async () => {
-    const { listen, add } = await setup({ heartbeatMs: 100 });
+    const { listen, add } = await setup({ beatMs: 100 });
     await server().command("SET", streamKey("bad"), "text");
     const [bad, good] = [listen("bad"), listen("good")];
     bad.handle.arm("0-0");

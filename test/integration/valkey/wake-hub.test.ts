@@ -57,7 +57,7 @@ describe.each(WAYS)("waiting for wake-up signals with %s", (_name, way) => {
   });
 
   it("adds another queue to a wait in progress at once", async () => {
-    const { listen } = await setup({ heartbeatMs: 5000 });
+    const { listen } = await setup({ beatMs: 5000 });
     const first = listen("a");
     first.handle.arm();
     await untilBlocked();
@@ -99,7 +99,7 @@ describe.each(WAYS)("waiting for wake-up signals with %s", (_name, way) => {
   });
 
   it("soon stops taking signals when no waiter is armed", async () => {
-    const { listen } = await setup({ heartbeatMs: 5000 });
+    const { listen } = await setup({ beatMs: 5000 });
     const { counter, handle } = listen("q");
     handle.arm();
     await untilBlocked();
@@ -111,7 +111,7 @@ describe.each(WAYS)("waiting for wake-up signals with %s", (_name, way) => {
   });
 
   it("delivers a signal that was in flight when the wait was cancelled", async () => {
-    const { listen } = await setup({ heartbeatMs: 5000 });
+    const { listen } = await setup({ beatMs: 5000 });
     const { counter, handle } = listen("q");
     handle.arm();
     await untilBlocked();
@@ -122,7 +122,7 @@ describe.each(WAYS)("waiting for wake-up signals with %s", (_name, way) => {
   });
 
   it("closes a waiter once no signal can reach it, or at once if another shares its list", async () => {
-    const { listen } = await setup({ heartbeatMs: 5000 });
+    const { listen } = await setup({ beatMs: 5000 });
     const [one, two] = [listen("q"), listen("q")];
     one.handle.arm();
     two.handle.arm();
@@ -177,7 +177,7 @@ describe.each(WAYS)("waiting for wake-up signals with %s", (_name, way) => {
   });
 
   it("pushes back a signal that arrives while the engine closes", async () => {
-    const { engine, listen } = await setup({ heartbeatMs: 5000 });
+    const { engine, listen } = await setup({ beatMs: 5000 });
     const { counter, handle } = listen("q");
     handle.arm();
     await untilBlocked();
@@ -213,7 +213,7 @@ describe.each(WAYS)("waiting for wake-up signals with %s", (_name, way) => {
 
   it("keeps serving other queues while one list has the wrong type", async () => {
     const ports = recordingPorts();
-    const { listen } = await setup({ ports, heartbeatMs: 100 });
+    const { listen } = await setup({ ports, beatMs: 100 });
     await server().command("SET", wakeKey("bad"), "x");
     const [bad, good] = [listen("bad"), listen("good")];
     bad.handle.arm();
@@ -239,7 +239,7 @@ describe.each(WAYS)("waiting for wake-up signals with %s", (_name, way) => {
       "-client|kill",
     );
     const connection = { ...way, url: server().url, username: "tame", password: "pw" };
-    const engine = openEngine({ connection, heartbeatMs: 50 });
+    const engine = openEngine({ connection, beatMs: 50 });
     const counters = [new Counter(), new Counter()];
     engine.listenForWake(wakeKey("a"), counters[0] as Counter).arm();
     await untilBlocked();

@@ -179,7 +179,8 @@ export class EntryHub implements CallOwner {
   #usableStreams(): Map<Bytes, Bytes> {
     this.#rejected.review();
     const afters = new Map<Bytes, Bytes>();
-    for (const [key, registrations] of this.#armed) if (!this.#rejected.has(key)) afters.set(key, lowest(registrations));
+    for (const [key, registrations] of this.#armed)
+      if (!this.#rejected.has(key)) afters.set(key, lowest(registrations));
     return afters;
   }
 

@@ -482,7 +482,9 @@ describe("local events", () => {
     );
     worker.on("active", (job) => reported.push(["active", job.data]));
     worker.on("completed", (job, result) => reported.push(["completed", job.data, result]));
-    worker.on("failed", (job, error, outcome) => reported.push(["failed", job.data, (error as Error).message, outcome]));
+    worker.on("failed", (job, error, outcome) =>
+      reported.push(["failed", job.data, (error as Error).message, outcome]),
+    );
     worker.on("drained", () => reported.push(["drained"]));
     await world.addMany(2);
     await world.advance(10);
@@ -918,7 +920,9 @@ describe("leases", () => {
     );
     await world.advance(2500);
     expect(secondAt).toBeGreaterThan(1000);
-    const abortedAt = (reported.find((entry) => Array.isArray(entry) && entry[0] === "lease_lost") as [string, number])[1];
+    const abortedAt = (
+      reported.find((entry) => Array.isArray(entry) && entry[0] === "lease_lost") as [string, number]
+    )[1];
     expect(abortedAt).toBeLessThanOrEqual(secondAt + 334);
     expect(reported).toContainEqual(["lease-lost", true]);
     world.engine.comeBack();

@@ -81,7 +81,9 @@ it("publishes each job of a flow, and children that a handler adds", async () =>
   ];
   await new Promise<void>((resolve) => workers[1]?.on("completed", () => resolve()));
   await Promise.all(workers.map((worker) => worker.close()));
-  const adds = received.map((messages) => messages.filter(([name]) => name === "emq:job:add").map(([, reported]) => reported));
+  const adds = received.map((messages) =>
+    messages.filter(([name]) => name === "emq:job:add").map(([, reported]) => reported),
+  );
   const added = { outcome: "added" };
   expect(adds).toEqual([
     [{ queue: "told-wholes", id: job.id, name: "whole", ...added }],

@@ -32,7 +32,9 @@ describe("the subscriber", () => {
     second.refuse("NOPERM No permissions to access a channel");
     await new Promise((resolve) => setImmediate(resolve));
     // Two concurrent subscribers send one command.
-    const late = [1, 2].map((number) => subscriber.subscribe("news", (text) => void received.push(`${number} ${text}`)));
+    const late = [1, 2].map((number) =>
+      subscriber.subscribe("news", (text) => void received.push(`${number} ${text}`)),
+    );
     expect(second.texts).toEqual(["SUBSCRIBE news"]);
     second.answer(["subscribe", "news", 1]);
     await Promise.all(late);

@@ -191,7 +191,9 @@ describe("a CLUSTER SLOTS reply", () => {
 
   it("is ignored if no slot is served or it is malformed", () => {
     for (const reply of [[], null, "OK", [["x"]], [[0, 1, "no list"]]]) {
-      expect(() => slotRanges(reply, requested)).toThrow(expect.objectContaining({ code: "server_busy", retryable: true }));
+      expect(() => slotRanges(reply, requested)).toThrow(
+        expect.objectContaining({ code: "server_busy", retryable: true }),
+      );
     }
   });
 
