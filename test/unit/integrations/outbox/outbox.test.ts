@@ -28,7 +28,12 @@ it("awaits an async schema, except in a synchronous transaction", async () => {
   expect(() => outbox.add({ inTransaction: true, prepare: query }, "a", 0)).toThrow(withCode("unsupported"));
   await expect(outbox.add({ query }, "a", 0)).rejects.toMatchObject({ code: "invalid_payload" });
   await outbox.add({ query }, "a", 1);
-  expect(query.mock.calls.map(([text]) => /[A-Z]+/.exec(text)?.[0])).toEqual(["INSERT", "DELETE", "INSERT", "UPDATE"]);
+  expect(query.mock.calls.map(([text]) => /[A-Z]+/.exec(String(text))?.[0])).toEqual([
+    "INSERT",
+    "DELETE",
+    "INSERT",
+    "UPDATE",
+  ]);
 });
 
 it.each(["", 'a"b', "a.b", "a?", "$$", "x".repeat(64), 1])("rejects the databaseSchema %j", (name) => {
