@@ -1,8 +1,12 @@
-/** Runs the conformance suite on Valkey with scripts, with the clients that `valkey.test.ts` omits. */
+/** Runs the conformance suite on Valkey with scripts. */
 
-import { describeClientSuite } from "./describe-suite.ts";
+import { describeClientSuite, describeSuite } from "./describe-suite.ts";
 import { serverTarget } from "./server-target.ts";
 
+describeSuite(
+  "conformance of Valkey with iovalkey",
+  async () => await serverTarget({ client: "iovalkey", protocol: 2 }),
+);
 describeClientSuite(
   "conformance of Valkey with ioredis",
   async () => await serverTarget({ client: "ioredis", protocol: 2 }),

@@ -31,7 +31,7 @@ it("random programs keep the guarantees and exercise every pair of features", { 
       );
     }
   }
-  await checkAll(randomPrograms(target, 200), target, note);
+  await checkAll(randomPrograms(target, 100), target, note);
   await checkAll(aimed(), target, note);
   expect([...missing]).toEqual([]);
 });

@@ -23,7 +23,7 @@ const TESTS: readonly (readonly [RegExp, string])[] = [
   [/^Runtimes and tools: \| Node\.js/, "test/package/installed.long.test.ts"],
   [/^Runtimes and tools:/, "test/package/toolchains.long.test.ts"],
   [/^Outbox:/, "test/outbox/recipes.long.test.ts"],
-  [/^Servers: \| Valkey \| the test server/, "test/conformance/valkey.test.ts"],
+  [/^Servers: \| Valkey \| the test server/, "test/conformance/valkey.long.test.ts"],
   [/^Servers: \| Redis \| the test server/, "test/conformance/redis.long.test.ts"],
   [/^Servers: \| Valkey Cluster/, "test/integration/connection/server-versions.long.test.ts"],
   [/^Servers: \| \[Managed services/, "test/integration/connection/managed-services.long.test.ts"],

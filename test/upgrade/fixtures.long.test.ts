@@ -1,40 +1,58 @@
-import { mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { readFileSync } from "node:fs";
 import { join } from "node:path";
-import { expect, it } from "vitest";
-import type * as Program from "../../src/cli/program.ts";
-import { loadLibraries } from "../outbox/libraries.ts";
-import { expectOutboxRelayed, recordOutbox } from "./outbox-tables.ts";
+import { Readable } from "node:stream";
+import { PGlite } from "@electric-sql/pglite";
+import { describe, expect, it } from "vitest";
+import { createProgram } from "../../src/cli/program.ts";
+import { expectOutboxRelayed, outboxOf } from "./outbox-tables.ts";
 import { publicNames } from "./public-names.ts";
-import { currentBuild, fixturesOf, RELEASES, releasedBuild } from "./release.ts";
+import { currentBuild, fixturesOf, RELEASES } from "./release.ts";
+import { closing } from "./resources.ts";
 import { expectStatistics } from "./sample-records.ts";
-import { expectOpensWhole, openStore, recordStores, STORES } from "./stores.ts";
+import { expectOpensWhole, STORES } from "./stores.ts";
 
-/* oxlint-disable typescript/no-unsafe-argument, typescript/no-unsafe-assignment, typescript/no-unsafe-call */
-/* oxlint-disable typescript/no-unsafe-member-access -- libraries load untyped */
+function eachName(line: string): string[] {
+  const [owner, names = ""] = line.split(": ");
+  return names.split(" ").map((name) => `${owner}: ${name}`);
+}
 
-it.each(RELEASES)("opens data that %s has just written, including keys that expire", async (release) => {
-  const old = await releasedBuild(release);
-  const target = join(old.folder, "recorded");
-  rmSync(target, { recursive: true, force: true });
-  mkdirSync(target);
-  await recordStores(old, target, release);
-  const { createProgram } = old.load("./dist/cli/program.js") as typeof Program;
-  const names = `${publicNames(old, createProgram).join("\n")}\n`;
-  writeFileSync(join(target, "names.txt"), names);
-  const current = currentBuild();
-  if (release !== "0.1.0") {
-    const { Database } = await loadLibraries();
-    await recordOutbox(old, target, new Database(":memory:"));
-    for (const store of STORES) await expectStatistics(current, await openStore(current, target, store));
-  }
-  for (const store of STORES) await expectOpensWhole(current, target, store, release);
-  expect(readFileSync(join(fixturesOf(release), "names.txt"), "utf8")).toBe(names);
+/** `names.txt` lists whole prototypes, so it includes this protected hook, which was never part of the API. */
+const PROTECTED_MEMBER = /: tellAdded$/;
+
+describe.each(RELEASES)("after an upgrade from %s", (release) => {
+  const fixtures = fixturesOf(release);
+
+  it.each(STORES)("the %s has every key, and every job runs", async (store) => {
+    await expectOpensWhole(currentBuild(), fixtures, store, release);
+  });
+
+  it("every export, method, CLI flag, error code and protocol command still exists", () => {
+    const released = readFileSync(join(fixtures, "names.txt"), "utf8").trim().split("\n").flatMap(eachName);
+    const current = new Set(publicNames(currentBuild(), createProgram).flatMap(eachName));
+    expect(released).toEqual(
+      expect.arrayContaining(["echomq Queue: add", "error codes: fence", "cli echomq add: --delay"]),
+    );
+    expect(released.filter((name) => !current.has(name) && !PROTECTED_MEMBER.test(name))).toEqual([]);
+  });
 });
 
-it("relays the rows of the SQLite outbox tables of 0.2.0", async () => {
-  const { Database } = await loadLibraries();
-  const database = new Database(":memory:");
-  database.exec(readFileSync(join(fixturesOf("0.2.0"), "outbox-sqlite.sql"), "utf8"));
-  await expectOutboxRelayed(currentBuild(), database);
-  database.close();
+describe("data that is new in 0.2.0", () => {
+  const read = (name: string) => readFileSync(join(fixturesOf("0.2.0"), name), "utf8");
+
+  it("statistics are readable at the time when they were written", async () => {
+    const build = currentBuild();
+    const text = read("export.ndjson");
+    const { exportedAt } = JSON.parse(text.slice(0, text.indexOf("\n"))) as { exportedAt: number };
+    const { connection } = closing(build.testing.createTestWorld({ now: exportedAt }));
+    await build.api.importQueues(() => Readable.from([Buffer.from(text)]), { connection });
+    await expectStatistics(build, connection);
+  });
+
+  it.each(["as they are", "after the current migration"])("PostgreSQL outbox rows are relayed %s", async (how) => {
+    const build = currentBuild();
+    const database = closing(new PGlite());
+    await database.exec(read("outbox-postgres.sql"));
+    if (how !== "as they are") await database.exec(outboxOf(build).outboxMigration("postgres"));
+    await expectOutboxRelayed(build, database);
+  });
 });
