@@ -458,8 +458,9 @@ export class ActSource {
         ["epoch", "2"],
       ]);
     const due = () => (this.#chance(0.5) ? this.#instant() : "9007199254740991");
+    const worker = () => (this.#chance(0.5) ? ["worker", this.#one(WORKERS)] : []);
     return [
-      [6, fenced("SSAVE", () => [String(this.#whole(1, 3)), ...this.#some(3, change).flat()])],
+      [6, fenced("SSAVE", () => [String(this.#whole(1, 3)), ...this.#some(3, change).flat(), ...worker()])],
       [6, fenced("SPARK", () => [this.#one(["0", "0", "1"]), due(), this.#one(["0", "1"]), this.#one(["", "go\0x"])])],
       [1, fenced("SRESET", () => this.#some(1, () => this.#text()))],
       [1, fenced("SRESUME", () => ["2"])],
@@ -554,7 +555,7 @@ export class ActSource {
       this.#chance(0.2) ? this.#id() : "",
       this.#key(),
     ]);
-    return this.#act("EXPECT", [id, this.#chance(0.3) ? "" : this.#token(id), ...groups]);
+    return this.#act("EXPECT", [id, this.#chance(0.3) ? "" : this.#token(id), ...groups, ...this.#flag("w1")]);
   }
 
   #park(): Step {
@@ -618,10 +619,8 @@ export class ActSource {
       for (const letter of "npgo") if (this.#chance(letter === "g" ? 0.5 : 0.2)) shape += letter;
       if (this.#chance(0.2)) shape += this.#one(["a", "i"]);
       shape += this.#nameLetters(shape);
-      if (this.#chance(0.2)) shape += "x";
-      if (this.#chance(0.2)) shape += "c";
-      if (this.#chance(0.15)) shape += "f";
-      if (this.#chance(0.15)) shape += "r";
+      shape += [..."xc"].filter(() => this.#chance(0.2)).join("");
+      shape += [..."fr"].filter(() => this.#chance(0.15)).join("");
       if (shape.includes("d") && this.#chance(0.3)) shape += "qu";
       const rows = this.#some(5, () => [this.#id(), this.#text(), ...[...shape].map((letter) => this.#value(letter))]);
       if (rows.length > 0) args.push(shape, String(rows.length), ...rows.flat());

@@ -44,6 +44,18 @@ export const expectScenarios: readonly ScenarioDraft[] = [
     },
   },
   {
+    name: "expect_owner",
+    contract: "With a worker, the token is stale if another worker holds the job.",
+    async run(t) {
+      const parent = await t.active();
+      await t.command("HSET", t.row(parent.id), "owner", "w1");
+      const child = t.id();
+      const args = [parent.id, "1", child, "", "fp", "", "key"];
+      same(await t.rejectionOf("EXPECT", [...args, "w2"]), "EMQSTALE expect token mismatch", "another worker");
+      same(await t.act("EXPECT", [...args, "w1"]), [child], "the owner");
+    },
+  },
+  {
     name: "expect_refused",
     contract: "Registering children with an active parent requires the current token and respects the child limit.",
     async run(t) {

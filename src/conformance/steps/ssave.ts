@@ -11,10 +11,13 @@ export const ssaveScenarios: readonly ScenarioDraft[] = [
     async run(t) {
       const id = await withStep(t);
       await t.act("SSAVE", [id, "1", "2", "s:a", "newer"]);
+      await t.command("HSET", t.row(id), "owner", "w1");
       const dead = await t.dead();
       const before = await t.snapshot();
       await t.act("SSAVE", [id, "1", "1", "s:a", "done"]);
       same(await t.rejectionOf("SSAVE", [id, "2", "3", "s:b", "x"]), "EMQSTALE step token mismatch", "a stale token");
+      const ofOther = [id, "1", "3", "s:b", "x", "worker", "w2"];
+      same(await t.rejectionOf("SSAVE", ofOther), "EMQSTALE step token mismatch", "another worker");
       same(await t.rejectionOf("SSAVE", [t.id(), "1", "3", "s:b", "x"]), "EMQSTALE job gone", "a deleted job");
       same(await t.rejectionOf("SSAVE", [dead, "1", "3", "s:b", "x"]), "EMQSTATE job is not active", "a dead job");
       same(await t.snapshot(), before, "keys after the calls");

@@ -160,14 +160,21 @@ export class Flows {
 
   /**
    * Records 1 to 1000 children in a parent, idempotently. Pass a token for an active parent, and none for a waiting
-   * one.
+   * one. With `worker`, the token is stale if another worker holds the job.
    */
-  async expect(queue: string, id: string, children: readonly KnownChild[], token?: number): Promise<Expected> {
+  async expect(
+    queue: string,
+    id: string,
+    children: readonly KnownChild[],
+    token?: number,
+    worker?: Bytes,
+  ): Promise<Expected> {
     const keys = new QueueKeys(queue);
     const args = [assertValidId(id), token === undefined ? "" : decimal(token, "token")];
     for (const { id: child, queue: of, policy, substituteId, key } of children) {
       args.push(child, of, policy, substituteId ?? "", key);
     }
+    if (worker !== undefined) args.push(worker);
     const call = { verb: "EXPECT", keys: [keys.row(id), keys.base], args } as const;
     const reply = await actOrRejection(this.#engine, call, ["gone", "stale", "state"]);
     if (reply === "gone" || reply === "stale" || reply === "state") return reply;

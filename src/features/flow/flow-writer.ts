@@ -277,6 +277,10 @@ export class FlowWriter {
       return;
     }
     if (!isNew) {
+      // An earlier try stored it just now, with other IDs for its children. The handler's retry reads those.
+      if (this.#options.anchor !== undefined && hasGeneratedId(item) && item.children.some(hasGeneratedId)) {
+        throw new EchoMQError("server_busy", `An earlier try is still storing the child ${item.at}`);
+      }
       await this.#resume(item);
       return;
     }

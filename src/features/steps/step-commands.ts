@@ -63,8 +63,12 @@ export class StepCommands {
     return { ...statusOf(reply), state: bytesReply(state), journal: parseJournal(pairsOf(fields)) };
   }
 
-  async save(token: number, write: { readonly number: number; readonly changes: Change[] }): Promise<Status | "lost"> {
-    const args = [this.#id, String(token), String(write.number), ...write.changes.flat()];
+  async save(
+    token: number,
+    worker: Bytes,
+    write: { readonly number: number; readonly changes: Change[] },
+  ): Promise<Status | "lost"> {
+    const args = [this.#id, String(token), String(write.number), ...write.changes.flat(), "worker", worker];
     const reply = await actOrRejection(this.#engine, { verb: "SSAVE", keys: [this.#row, this.#base], args }, LOST);
     return typeof reply === "string" ? "lost" : statusOf(reply);
   }

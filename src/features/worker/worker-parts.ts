@@ -9,6 +9,7 @@ import { isSharedMode } from "../../core/engine/shared-mode.ts";
 import { FLOW_DEPTH_DEFAULT } from "../../core/support/defaults.ts";
 import { HandlerTracker } from "../../core/support/handler-tracker.ts";
 import { LongRunWatch } from "../../core/support/long-run-watch.ts";
+import { bytesOf } from "../../protocol/bytes.ts";
 import { isEchoMQError } from "../../protocol/errors.ts";
 import { OlderWorkerWatch } from "../admin/older-workers.ts";
 import { Jobs } from "../command/job-commands.ts";
@@ -229,6 +230,7 @@ export class WorkerParts {
       engine: this.#engine,
       flows: new BatchingFlows(this.#engine),
       queue: this.#options.queue,
+      worker: bytesOf(this.#options.workerId),
       adder: this.adder,
       codecOf: (queue) => this.#settings.queues.get(queue)?.codec ?? codec,
       resultBytesMax,

@@ -6,7 +6,7 @@
 
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkExpect } from "../check/flow/expect.generated.ts";
-import { isCurrent } from "../logic/finish/settle.ts";
+import { hasOtherOwner, isCurrent } from "../logic/finish/settle.ts";
 import { CHILDREN_MAX, childEntry } from "../logic/flow/child-list.ts";
 import { FORGOTTEN, isForgotten, openIn } from "../logic/flow/parent.ts";
 import { CONTINUE, FORGET } from "../logic/flow/parent-links.ts";
@@ -39,7 +39,7 @@ function expectOne(s: Server, base: Bytes, row: Bytes, args: Bytes[], at: number
 function openOnes(s: Server, row: Bytes, args: Bytes[]): Bytes[] {
   const call = s.call;
   const open: Bytes[] = [];
-  for (let at = 2; at < args.length; at += 5) {
+  for (let at = 2; at + 5 <= args.length; at += 5) {
     const id = args[at];
     const known = call("HGET", `${row}:children`, id);
     let isOpen = known !== false && !isForgotten(s, known);
@@ -54,8 +54,9 @@ function openOnes(s: Server, row: Bytes, args: Bytes[]): Bytes[] {
 /** Positions in the fields that {@link expect} reads. */
 const ATTEMPTS = 0;
 const STATE = 1;
+const OWNER = 2;
 
-/** Keys: row, base. Arguments: id, token or empty, children. Returns the unfinished children, 0 or -1. */
+/** Keys: row, base. Arguments: id, token or empty, children, optional worker. Returns the open children, 0 or -1. */
 export function expect(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
   const rejection = checkExpect(s, keys, args);
   if (rejection !== "") return s.error(rejection);
@@ -63,14 +64,15 @@ export function expect(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply
   const row = keys[0];
   const base = keys[1];
   const token = args[1];
-  const fields = call("HMGET", row, "attempts", "state");
+  const fields = call("HMGET", row, "attempts", "state", "owner");
   if (fields[ATTEMPTS] === false) return -1;
   if (token !== "" && !isCurrent(fields[ATTEMPTS], token)) return s.error("EMQSTALE expect token mismatch");
   if (token !== "" && fields[STATE] !== "active") return s.error("EMQSTATE job is not active");
   if (token === "" && fields[STATE] !== "awaiting_children") {
     return fields[STATE] === "dead" || fields[STATE] === "completed" ? 0 : openOnes(s, row, args);
   }
-  const stop = args.length;
+  const stop = args.length - ((args.length - 2) % 5);
+  if (stop < args.length && hasOtherOwner(fields[OWNER], args[stop])) return s.error("EMQSTALE expect token mismatch");
   if (call("HLEN", `${row}:children`) + (stop - 2) / 5 > CHILDREN_MAX) return s.error("EMQFULL children of a job");
   let left = openIn(s, call("GET", `${row}:dependencies`));
   call("HLEN", `${row}:processed`);

@@ -7,8 +7,9 @@
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkSsave } from "../check/steps/ssave.generated.ts";
 import { writePairs } from "../logic/bulk.ts";
-import { isCurrent } from "../logic/finish/settle.ts";
+import { hasOtherOwner, isCurrent } from "../logic/finish/settle.ts";
 import { countOf } from "../logic/row.ts";
+import { endOfChanges } from "../logic/steps/change-syntax.ts";
 import { counterIn, createJournal, hasStarted, STARTED } from "../logic/steps/journal.ts";
 import type { Server, TransitionReply } from "../server.ts";
 
@@ -19,6 +20,7 @@ const STEPS = 2;
 const CANCEL = 3;
 const STALLED = 4;
 const DEFERRED = 5;
+const OWNER = 6;
 
 /** The position of the first change in the arguments. */
 const CHANGES_AT = 3;
@@ -32,17 +34,22 @@ function deleteField(s: Server, journal: Bytes, field: Bytes): void {
   s.call("HINCRBY", journal, "buffered_bytes", 0 - message.length);
 }
 
-/** Keys: row, base. Arguments: id, token, write number, changes. Returns the time and the cancellation reason. */
+/**
+ * Keys: row, base. Arguments: id, token, write number, changes, optional worker. Returns the time and the cancellation
+ * reason.
+ */
 export function ssave(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
   const rejection = checkSsave(s, keys, args);
   if (rejection !== "") return s.error(rejection);
   const call = s.call;
   const row = keys[0];
   const journal = `${row}:steps`;
-  const fields = call("HMGET", row, "attempts", "state", "steps", "cancel", "stalled", "deferred");
+  const fields = call("HMGET", row, "attempts", "state", "steps", "cancel", "stalled", "deferred", "owner");
   if (fields[ATTEMPTS] === false) return s.error("EMQSTALE job gone");
   if (!isCurrent(fields[ATTEMPTS], args[1])) return s.error("EMQSTALE step token mismatch");
   if (fields[STATE] !== "active") return s.error("EMQSTATE job is not active");
+  const stop = endOfChanges(args, CHANGES_AT);
+  if (stop < args.length && hasOtherOwner(fields[OWNER], args[stop + 1])) return s.error("EMQSTALE step token mismatch");
   const reply: TransitionReply[] = [s.now(), fields[CANCEL]];
   // A write that timed out can arrive after its successors.
   if (fields[STEPS] === false) createJournal(s, row);
@@ -53,7 +60,6 @@ export function ssave(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply 
   }
   if (!hasStarted(fields[STEPS])) call("HSET", row, "steps", STARTED, "suspended", "1");
   const pairs: Bytes[] = ["writes", args[2]];
-  const stop = args.length;
   for (let at = CHANGES_AT; at < stop; at += 2) {
     if (args[at + 1] === "") deleteField(s, journal, args[at]);
     else {

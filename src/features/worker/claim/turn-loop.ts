@@ -613,7 +613,7 @@ export class TurnLoop {
     let position = 0;
     for (const job of jobs) {
       const attempt = this.#adopt(job, turn.sentAt);
-      attempt.isPrefetched = position >= turn.want;
+      attempt.isPrefetched = position >= turn.want && attempt.phase === "buffered";
       attempt.startBy = turn.startBy;
       const deadline = deadlines?.get(job.id);
       if (deadline !== undefined) attempt.expiry = { serverAt: deadline.at, at: turn.sentAt + deadline.leftMs };
@@ -674,11 +674,14 @@ export class TurnLoop {
 
   #adopt(job: TurnJob, sentAt: number): Attempt {
     const older = this.#held.under(job.id);
+    // A failover has lost the running claim. Requeuing this one uses up the token, which fences that run's writes.
+    const isTokenInUse = older?.phase === "running" && older.claimed.token === job.token;
     // Claims are unique, so the older attempt must have lost its lease.
     if (older !== undefined && older.op !== "u") this.#options.onSuperseded(older);
     const attempt = new Attempt(job, this.#times.repliedAt, sentAt + this.#options.leaseMs);
     this.#held.add(attempt, older);
-    if (this.#suspects.matches(job)) this.#suspects.add(attempt);
+    if (isTokenInUse) this.#buffer.requeue(attempt);
+    else if (this.#suspects.matches(job)) this.#suspects.add(attempt);
     else this.#buffer.push(attempt);
     return attempt;
   }

@@ -42,6 +42,7 @@ import type { OpenedJournal, StepHost } from "../../steps/step-host.ts";
 import type { Attempt } from "../attempt.ts";
 import type { WorkerSettings } from "../worker-options.ts";
 import { leaseLost } from "./child-reader.ts";
+import { expectChildren } from "./expect-children.ts";
 import type { HandlerCalls } from "./handler-calls.ts";
 import { BACKOFF_RESULT_MS_MAX, type HandlerRunner } from "./handler-runner.ts";
 import { retryDelayMs } from "./settlement.ts";
@@ -50,6 +51,8 @@ import { retryDelayMs } from "./settlement.ts";
 export interface StepsSource {
   readonly engine: Engine;
   readonly queue: string;
+  /** The worker's ID. */
+  readonly worker: Bytes;
   readonly settings: WorkerSettings;
   readonly schemas: CheckedSchemas | undefined;
   readonly calls: HandlerCalls;
@@ -151,7 +154,7 @@ export class AttemptSteps implements StepHost {
 
   /** The entry names the child, so adding one never reads the job's other children. */
   async addChild(name: string, entry: StepEntry, job: FlowJob): Promise<StepChild> {
-    const { adder, calls, flows, queue } = this.#source;
+    const { adder, calls, queue } = this.#source;
     const { id, claimed } = this.#attempt;
     let { child } = entry;
     if (child !== undefined && entry.failures !== undefined) {
@@ -169,7 +172,7 @@ export class AttemptSteps implements StepHost {
     // The entry names a child before the parent does, but a substitute only afterwards, because a replay trusts it.
     const expect = async (links: readonly KnownChild[]): Promise<void> => {
       for (const link of links) await note(link, undefined);
-      if (typeof (await flows.expect(queue, id, links, claimed.token)) === "string") throw leaseLost();
+      await expectChildren(this.#source, this.#attempt, links);
       for (const link of links) await note(link, link.substituteId);
     };
     const add = () => {
@@ -186,8 +189,8 @@ export class AttemptSteps implements StepHost {
    * beside the first. Registering it anew counts it as unfinished, unless it has completed meanwhile.
    */
   async #retryChild(child: StepChild): Promise<void> {
-    const { engine, flows, queue } = this.#source;
-    const { id, claimed } = this.#attempt;
+    const { engine, queue } = this.#source;
+    const { id } = this.#attempt;
     const row = new QueueKeys(queue).row(id);
     if ((await engine.command(["HEXISTS", `${row}:unsuccessful`, child.id])) === 1) {
       for (const side of ["children", "unsuccessful"]) await engine.command(["HDEL", `${row}:${side}`, child.id]);
@@ -195,7 +198,7 @@ export class AttemptSteps implements StepHost {
     const childQueue = child.queueName === queue ? "" : bytesOf(child.queueName);
     const { key, substituteId } = child;
     const link = { id: child.id, queue: childQueue, policy: POLICY_WORDS.ignore, key, substituteId };
-    if (typeof (await flows.expect(queue, id, [link], claimed.token)) === "string") throw leaseLost();
+    await expectChildren(this.#source, this.#attempt, [link]);
     await retryJob(engine, placeOf(openChild(child)), { state: "dead", skipFailedChildren: false });
   }
 
@@ -215,7 +218,7 @@ export class AttemptSteps implements StepHost {
 
   async #write(changes: Change[]): Promise<void> {
     const write = { number: ++this.#writeCount, changes };
-    await this.#call(() => this.#commands.save(this.#attempt.claimed.token, write));
+    await this.#call(() => this.#commands.save(this.#attempt.claimed.token, this.#source.worker, write));
   }
 
   /** Makes an idempotent call, and passes on a cancellation that its reply reports. */

@@ -16,15 +16,17 @@ export class ChildReader {
   readonly #engine: Engine;
   readonly #job: JobPlace;
   readonly #token: string;
+  readonly #worker: Bytes;
   readonly #results = new Map<string, Bytes | undefined>();
   /** The list, while all children have finished and none was added since. */
   #settled: Child[] | undefined;
   #changes = 0;
 
-  constructor(engine: Engine, job: JobPlace, token: number) {
+  constructor(engine: Engine, job: JobPlace, token: number, worker: Bytes) {
     this.#engine = engine;
     this.#job = job;
     this.#token = String(token);
+    this.#worker = worker;
   }
 
   /** Call after recording children in the job. */
@@ -59,8 +61,10 @@ export class ChildReader {
   /** A stalled job, which has an empty owner, still belongs to its worker until it is claimed again. */
   async #assertClaimed(): Promise<void> {
     const [token, state, owner] = await readFields(this.#engine, this.#job, "attempts", "state", "owner");
-    if (token !== this.#token || (state !== "active" && (state !== "pending" || owner === undefined)))
-      throw leaseLost();
+    const isHeld = state === "active" || (state === "pending" && owner !== undefined);
+    // After a failover, another worker's claim can have the same token.
+    const hasOtherOwner = owner !== undefined && owner !== "" && owner !== this.#worker;
+    if (token !== this.#token || !isHeld || hasOtherOwner) throw leaseLost();
   }
 }
 

@@ -12,6 +12,7 @@ import { MS_MAX } from "../../../core/support/defaults.ts";
 import { type Duration, durationMs } from "../../../core/support/duration.ts";
 import { assertKnownOptions, assertWhole } from "../../../core/support/option-check.ts";
 import { isServerFull } from "../../../core/support/server-trouble.ts";
+import type { Bytes } from "../../../protocol/bytes.ts";
 import { EchoMQError } from "../../../protocol/errors.ts";
 import { numberReply } from "../../command/command-reply.ts";
 import { Jobs } from "../../command/job-commands.ts";
@@ -30,6 +31,7 @@ import { ParkedError } from "../../retry/control-error.ts";
 import { isStepChildKey } from "../../steps/journal.ts";
 import type { Attempt } from "../attempt.ts";
 import { ChildReader, leaseLost } from "./child-reader.ts";
+import { expectChildren } from "./expect-children.ts";
 import type { HandlerCalls } from "./handler-calls.ts";
 
 /** Identifies a child job. */
@@ -107,6 +109,8 @@ export interface ChildrenSource {
   readonly calls: HandlerCalls;
   readonly flows: Flows;
   readonly queue: string;
+  /** The worker's ID. */
+  readonly worker: Bytes;
   readonly adder: ChildAdder;
   /** The codec of a child's queue. */
   readonly codecOf: (queue: string) => PayloadCodec;
@@ -138,7 +142,8 @@ export class AttemptChildren implements Children {
     this.#source = source;
     this.#attempt = attempt;
     this.#jobs = new Jobs(source.engine);
-    this.#reader = new ChildReader(source.engine, { id: attempt.id, queueName: source.queue }, attempt.claimed.token);
+    const job = { id: attempt.id, queueName: source.queue };
+    this.#reader = new ChildReader(source.engine, job, attempt.claimed.token, source.worker);
   }
 
   async results<Result = unknown>(): Promise<ChildResult<Result>[]> {
@@ -219,15 +224,9 @@ export class AttemptChildren implements Children {
 
   /** Records children in the parent, under the fencing token. */
   async #expect(children: readonly KnownChild[]): Promise<void> {
-    const { flows, queue } = this.#source;
-    const { id, claimed } = this.#attempt;
     for (let at = 0; at < children.length; at += LINKS_PER_CALL) {
-      // After a failover the next run can have the same token, and would record the same keys under other IDs.
-      if (this.#attempt.isLost) throw leaseLost();
-      const reply = await flows
-        .expect(queue, id, children.slice(at, at + LINKS_PER_CALL), claimed.token)
-        .finally(() => this.#reader.invalidate());
-      if (typeof reply === "string") throw leaseLost();
+      const page = children.slice(at, at + LINKS_PER_CALL);
+      await expectChildren(this.#source, this.#attempt, page).finally(() => this.#reader.invalidate());
     }
   }
 

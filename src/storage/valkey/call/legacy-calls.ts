@@ -63,6 +63,7 @@ export const DOWNGRADES: Record<OutdatedRelease, Partial<Record<Verb, Downgrade>
     CANCEL: dropAfter(2),
     CLEAN: (args) => (args.at(-1) === "fail" ? args.slice(0, -1) : args),
     DRAIN: dropAfter(2),
+    EXPECT: (args) => (args.length % 5 === 3 ? args.slice(0, -1) : args),
     GDRAIN: dropAfter(2),
     GINDEX: rejectAfter(0),
     GLIMIT: rejectAfter(2),

@@ -48,6 +48,14 @@ export function isCurrent(attempts: Bytes | false, token: Bytes): boolean {
   return token !== "0" && attempts === token;
 }
 
+/**
+ * Whether a job is leased to a worker other than `worker`. A failover that loses a claim lets the next claim take the
+ * same token, so only the owner tells the two runs apart.
+ */
+export function hasOtherOwner(owner: Bytes | false, worker: Bytes): boolean {
+  return owner !== false && owner !== "" && owner !== worker;
+}
+
 /** Validates an acknowledgement and returns an error or an empty string. The command supplies `gone` and `stale`. */
 export function judge(holder: (Bytes | false)[], token: Bytes, gone: Bytes, stale: Bytes): Bytes {
   const attempts = holder[JOB_TOKEN];

@@ -138,7 +138,9 @@ export function badChild(s: Server, args: Bytes[], from: number): Bytes {
 
 /** The name of the first invalid argument of `EXPECT`: children, each with the job that substitutes for it or empty. */
 export function badExpect(s: Server, args: Bytes[], from: number): Bytes {
-  const stop = args.length;
+  // A worker may follow the children, but only with a token.
+  const hasWorker = args[from - 1] !== "" && (args.length - from) % 5 === 1;
+  const stop = hasWorker ? args.length - 1 : args.length;
   if (args[from - 1] !== "" && !s.int(args[from - 1], 0, NUMBER_MAX)) return "token";
   if (stop === from || stop - from > LINKS_MAX * 5) return "group";
   for (let at = from; at < stop; at += 5) {

@@ -19,9 +19,15 @@ function isChange(s: Server, field: Bytes, value: Bytes): boolean {
   );
 }
 
+/** The position after the last change. The pair `worker` and its ID may follow. */
+export function endOfChanges(args: Bytes[], from: number): number {
+  const last = args.length - 2;
+  return last >= from && args[last] === "worker" ? last : args.length;
+}
+
 /** The name of the first invalid argument from `from` on, or an empty string. */
 export function badChanges(s: Server, args: Bytes[], from: number): Bytes {
-  const stop = args.length;
+  const stop = endOfChanges(args, from);
   if (stop - from > CHANGES_MAX * 2) return "changes";
   for (let at = from; at < stop; at += 2) if (at + 1 === stop || !isChange(s, args[at], args[at + 1])) return "changes";
   return "";

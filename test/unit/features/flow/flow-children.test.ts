@@ -616,7 +616,7 @@ describe("children.run", () => {
 });
 
 describe("a run whose claim a failover has undone", () => {
-  it("adds no children once it has lost its lease, although the next run has the same token", async () => {
+  it("adds no children once it has lost its lease, and its worker uses a later token", async () => {
     const world = setup();
     // Validating the child is slow, so that both runs have read the children before either records one.
     const validate = (value: unknown) => world.pause(5000).then(() => ({ value }));
@@ -638,6 +638,6 @@ describe("a run whose claim a failover has undone", () => {
     await world.engine.store.command(["DEL", `emq:{q}:job:${id}`]);
     await world.queue("q").add("parent", {}, { id });
     await world.advance(20_000);
-    expect([tokens, children.size]).toEqual([[1, 1], 1]);
+    expect([tokens, children.size]).toEqual([[1, 2], 1]);
   });
 });
