@@ -196,6 +196,7 @@ export const RECORD_FIELDS = [
   "finished_at",
   "held",
   "due",
+  "claim_expires",
   "ready_at",
   "wait",
   "waiters",

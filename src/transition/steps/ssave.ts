@@ -49,7 +49,8 @@ export function ssave(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply 
   if (!isCurrent(fields[ATTEMPTS], args[1])) return s.error("EMQSTALE step token mismatch");
   if (fields[STATE] !== "active") return s.error("EMQSTATE job is not active");
   const stop = endOfChanges(args, CHANGES_AT);
-  if (stop < args.length && hasOtherOwner(fields[OWNER], args[stop + 1])) return s.error("EMQSTALE step token mismatch");
+  if (stop < args.length && hasOtherOwner(fields[OWNER], args[stop + 1]))
+    return s.error("EMQSTALE step token mismatch");
   const reply: TransitionReply[] = [s.now(), fields[CANCEL]];
   // A write that timed out can arrive after its successors.
   if (fields[STEPS] === false) createJournal(s, row);

@@ -5,11 +5,12 @@
  */
 
 import type { Engine } from "../../../core/engine/engine.ts";
-import { unconfirmedWriteOf } from "../../../core/engine/unconfirmed-writes.ts";
 import { bytesOf } from "../../../protocol/bytes.ts";
 import { EchoMQError } from "../../../protocol/errors.ts";
+import { bytesReply } from "../../command/command-reply.ts";
 import type { QueueKeys } from "../../command/queue-keys.ts";
-import { type TurnJob, turnJobs, turnReply } from "../../command/turn-call.ts";
+import { readServerNow } from "../../command/server-clock.ts";
+import { type TurnJob, turnJobs } from "../../command/turn-call.ts";
 import type { Expiry } from "../attempt.ts";
 import { OUTAGE_DELAY_MS_MAX } from "./outage.ts";
 
@@ -33,6 +34,15 @@ export function assertLeaseOutlastsConfirmation({ claimTimeoutMs }: Engine, leas
   );
 }
 
+/** Maximum dropped claims that a worker remembers. */
+const STARTED_CLAIMS_MAX = 1000;
+
+/** A recovered job, and the deadline by which it must start if it has one. */
+export interface RecoveredJob {
+  readonly job: TurnJob;
+  readonly expiry: Expiry | undefined;
+}
+
 /** Dependencies and callbacks of a {@link ClaimRecovery}. */
 export interface ClaimRecoveryOptions {
   readonly engine: Engine;
@@ -40,7 +50,7 @@ export interface ClaimRecoveryOptions {
   readonly workerId: string;
   readonly leaseMs: number;
   /** Receives each reply, even an empty one, and the client time at which its request was sent. */
-  readonly onFound: (jobs: readonly TurnJob[], sentAt: number) => void;
+  readonly onFound: (jobs: readonly RecoveredJob[], sentAt: number) => void;
   readonly onError: (error: unknown) => void;
 }
 
@@ -50,8 +60,8 @@ export class ClaimRecovery {
   #isNeeded = false;
   #isRunning = false;
   #mayStartJobs = true;
-  /** The deadlines of unconfirmed claims, by job ID. A claim clears its job's TTL, so `OWNED` cannot return them. */
-  readonly #expiries = new Map<string, { readonly token: number; readonly expiry: Expiry }>();
+  /** The latest claims that were dropped after their handlers had started, as ID and token. */
+  readonly #startedClaims = new Set<string>();
 
   constructor(options: ClaimRecoveryOptions) {
     this.#options = options;
@@ -71,31 +81,17 @@ export class ClaimRecovery {
   }
 
   /** A started run was dropped, so a recovered job may carry a token that a handler has already used. */
-  noteAbandonedRun(): void {
+  noteAbandonedRun({ id, token }: TurnJob): void {
     this.#mayStartJobs = false;
+    const started = this.#startedClaims.add(`${id} ${token}`);
+    // Dropping half at once keeps the cost per run constant.
+    if (started.size < STARTED_CLAIMS_MAX) return;
+    for (const claim of [...started].slice(0, STARTED_CLAIMS_MAX / 2)) started.delete(claim);
   }
 
   /** Records that the worker may own jobs that it does not know about. */
   request(): void {
     this.#isNeeded = true;
-  }
-
-  /** Remembers the deadlines in the reply to a `TURN` that failed with `error`, if only its confirmation failed. */
-  noteUnconfirmed(error: unknown, sentAt: number): void {
-    const write = unconfirmedWriteOf(error);
-    if (write === undefined) return;
-    const { jobs, deadlines } = turnReply(write.reply);
-    for (const { id, token } of jobs) {
-      const deadline = deadlines?.get(id);
-      if (deadline === undefined) continue;
-      this.#expiries.set(id, { token, expiry: { serverAt: deadline.at, at: sentAt + deadline.leftMs } });
-    }
-  }
-
-  /** The deadline by which a recovered job must start, if it is known. */
-  expiryOf({ id, token }: TurnJob): Expiry | undefined {
-    const noted = this.#expiries.get(id);
-    return noted?.token === token ? noted.expiry : undefined;
   }
 
   /** Sends one `OWNED` for the worker's jobs other than `knownIds`. */
@@ -105,13 +101,12 @@ export class ClaimRecovery {
     this.#isRunning = true;
     engine
       .act("OWNED", [keys.active, keys.base], [bytesOf(workerId), String(leaseMs), ...knownIds])
-      .then(turnJobs)
+      .then((reply) => Promise.all(turnJobs(reply).map(async (job) => ({ job, expiry: await this.#expiryOf(job) }))))
       .then(
         (jobs) => {
           this.#isRunning = false;
           // A reply is limited in size, so only an empty one ends the recovery.
           this.#isNeeded = jobs.length > 0;
-          if (jobs.length === 0) this.#expiries.clear();
           onFound(jobs, sentAt);
         },
         (error) => {
@@ -119,5 +114,16 @@ export class ClaimRecovery {
           onError(error);
         },
       );
+  }
+
+  /** Reads the deadline that a job's claim ended, unless its handler has started. */
+  async #expiryOf({ id, token }: TurnJob): Promise<Expiry | undefined> {
+    const { engine, keys } = this.#options;
+    if (this.#startedClaims.has(`${id} ${token}`)) return undefined;
+    const field = await engine.command(["HGET", keys.row(id), "claim_expires"]);
+    const [claimToken, serverAt] = field === null ? [] : bytesReply(field).split(" ").map(Number);
+    if (claimToken !== token || serverAt === undefined || !Number.isSafeInteger(serverAt)) return undefined;
+    const sentAt = engine.ports.clock.now();
+    return { serverAt, at: sentAt + Math.max(0, serverAt - (await readServerNow(engine))) };
   }
 }

@@ -25,7 +25,7 @@ import { settleGivenBack } from "../handler/settlement.ts";
 import { HeldAttempts } from "../lease/held-attempts.ts";
 import { Presence } from "../presence.ts";
 import { AckDelay } from "./ack-delay.ts";
-import { ClaimRecovery } from "./claim-recovery.ts";
+import { ClaimRecovery, type RecoveredJob } from "./claim-recovery.ts";
 import { CrashSuspects } from "./crash-suspects.ts";
 import { type LoopEvent, type LoopState, NEXT_STATE, type QueueState } from "./loop-state.ts";
 import type { Outage } from "./outage.ts";
@@ -395,7 +395,7 @@ export class TurnLoop {
   /** Forgets an attempt whose lease has ended. */
   drop(attempt: Attempt): void {
     // This includes a suspended job: a failover can undo the suspension, and leave the job active under the used token.
-    if (attempt.phase === "running") this.#recovery.noteAbandonedRun();
+    if (attempt.phase === "running") this.#recovery.noteAbandonedRun(attempt.claimed);
     this.#held.end(attempt);
     this.wakeUp();
   }
@@ -648,20 +648,19 @@ export class TurnLoop {
       } else this.#settled.push(attempt);
     }
     for (const attempt of turn.starts) this.#starts.add(attempt);
-    this.#recovery.noteUnconfirmed(error, turn.sentAt);
     if (mayHaveHappened && turn.want + turn.ahead > 0) this.#recovery.request();
     this.#options.wake.restoreWakeUps();
     if (this.#state !== "stopped") this.#options.outage.failed(error);
   }
 
-  #onRecovered(jobs: readonly TurnJob[], sentAt: number): void {
+  #onRecovered(jobs: readonly RecoveredJob[], sentAt: number): void {
     this.#noteReply();
     if (this.#state === "stopped") return;
-    for (const job of jobs) {
+    for (const { job, expiry } of jobs) {
       const hasSlot = (this.#pool?.available() ?? this.#freeSlots()) > 0;
       const mayStart = this.#recovery.mayStartJobs && !this.#isClaimingPaused() && hasSlot;
       const attempt = this.#adopt(job, sentAt);
-      attempt.expiry = this.#recovery.expiryOf(job);
+      attempt.expiry = expiry;
       if (!mayStart) this.#buffer.requeue(attempt);
     }
     this.wakeUp();

@@ -14,6 +14,11 @@ import { endOverdue, type Overdue, readOverdue, readTimed } from "./ttl.ts";
 /** Maximum jobs expired per call. Each costs as much as an acknowledgement. */
 const EXPIRED_MAX = 100;
 
+/** Positions in the fields that {@link clearDeadlines} reads. */
+const CLAIM_OWNER = 0;
+const CLAIM_TOKEN = 1;
+const CLAIM_EXPIRES = 2;
+
 /** Returns whether a job's TTL expired, and records it after type-checking the affected keys. @cold */
 export function noteExpired(s: Server, claim: Claim, pass: Pass, id: Bytes, expires: Bytes): boolean {
   return s.int(expires, 0, s.now()) && noteOverdue(s, claim, pass, id);
@@ -56,9 +61,23 @@ export function noteStart(s: Server, claim: Claim, pass: Pass, id: Bytes, expire
   deadlines[deadlines.length] = Math.max(0, deadline - s.now());
 }
 
-/** Ends the TTLs of one pass's claimed jobs. @cold */
+/**
+ * Ends the TTLs of one pass's leased jobs. A worker that misses the reply finds each deadline in `claim_expires`.
+ *
+ * @cold
+ */
 export function clearDeadlines(s: Server, base: Bytes, ids: Bytes[]): void {
-  for (const id of ids) s.call("HDEL", `${base}job:${id}`, "expires");
+  for (const id of ids) {
+    const row = `${base}job:${id}`;
+    const fields = s.call("HMGET", row, "owner", "attempts", "expires");
+    const owner = fields[CLAIM_OWNER];
+    const token = fields[CLAIM_TOKEN];
+    const expires = fields[CLAIM_EXPIRES];
+    s.call("HDEL", row, "expires");
+    if (owner !== false && token !== false && expires !== false) {
+      s.call("HSET", row, "claim_expires", `${token} ${expires}`);
+    }
+  }
   s.call("ZREM", `${base}ttl`, ...ids);
 }
 

@@ -4,6 +4,7 @@ import { expect, test } from "vitest";
 import { QueueCore } from "../../../../src/features/queue/queue.ts";
 import { RequeueError } from "../../../../src/features/retry/control-error.ts";
 import { BatchWorkerCore, type BatchWorkerOptions } from "../../../../src/features/worker/batch/batch-worker.ts";
+import { EchoMQError } from "../../../../src/protocol/errors.ts";
 import { withoutDeadlines } from "../../../../src/protocol/turn-runs.ts";
 import { QUEUE, WorkerWorld } from "./worker-world.ts";
 
@@ -54,6 +55,40 @@ test("a job keeps its deadline while workers without its handler pass it on", as
   const id = await add(500);
   await world.advance(20_000);
   await expectExpired(id);
+});
+
+/** Loses the reply to the claim that is sent next, and delays the recovery by a second. */
+async function loseClaimReply(world: WorkerWorld, start: () => void): Promise<void> {
+  const error = new EchoMQError("disconnected", "the connection was lost");
+  world.engine.faultOf = ({ verb }) => {
+    if (verb === "TURN") return { error, when: "after" };
+    return verb === "OWNED" ? { error, when: "before" } : undefined;
+  };
+  start();
+  await world.advance(1000);
+  world.engine.faultOf = () => undefined;
+  await world.advance(5000);
+}
+
+test("a job keeps its deadline if the reply to its claim is lost", async () => {
+  const { world, started, add, expectExpired } = setup();
+  const [late, timely] = [await add(500), await add(60_000)];
+  await loseClaimReply(world, () => world.worker((job) => void started.push(job.id), { concurrency: 2 }));
+  expect(started).toEqual([timely]);
+  await expectExpired(late);
+});
+
+test("a job that has started does not expire if the reply to a later claim is lost", async () => {
+  const { world, started, add } = setup();
+  const id = await add(500);
+  const first = world.worker(() => {
+    void first.pause();
+    throw new RequeueError();
+  });
+  await world.advance(100);
+  await loseClaimReply(world, () => world.worker((job) => void started.push(job.id)));
+  expect(started).toEqual([id]);
+  await world.closeAll();
 });
 
 test("a job whose handler has started does not expire after it is requeued", async () => {
