@@ -8,7 +8,7 @@ import { promisify } from "node:util";
 import { beforeAll, describe, expect, it, type TestContext, vi } from "vitest";
 import ids from "../../spec/ids.json" with { type: "json" };
 import { bytes } from "../../src/features/payload/payload-codec.ts";
-import { FlowProducer, type Handler, Queue, Worker } from "../../src/index.ts";
+import { connect, FlowProducer, type Handler, Queue, Worker } from "../../src/index.ts";
 import { PACKAGE_VERSION } from "../../src/protocol/version.generated.ts";
 import { normalizeConnection } from "../../src/runtime/connection/connection-forms.ts";
 import { parseConnection } from "../../src/storage/valkey/connection.ts";
@@ -213,7 +213,10 @@ for (const [kind, start] of Object.entries(SERVERS)) {
         const [job, full] = [await queue.add("flow", 0, { jobId: "50% {off}" }), await queue.add("flow", 0)];
         await vi.waitUntil(async () => (await job.getState()) === "scheduled", PATIENT);
         await queue.send(job.id, "other", 0, { key: "from-node" });
-        await Promise.all(Array.from({ length: 1000 }, () => queue.send(full.id, "other")));
+        await queue.send(full.id, "other");
+        const { engine, release } = connect(connection);
+        context.onTestFinished(release);
+        await engine.command(["HSET", `emq:{${name}}:job:${full.id}:steps`, "buffered", "1000"]);
         expect(
           await call(
             ["send", ["50% {off}", "a", "żółw"], { key: "k" }],
