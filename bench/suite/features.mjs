@@ -22,7 +22,9 @@ import { roundTrip } from "../work/round-trip.mjs";
 const { values } = parseArgs({ options: { quick: { type: "boolean" }, row: { type: "string", multiple: true } } });
 const ROUNDS = values.quick ? 1 : 3;
 const JOBS = values.quick ? { single: 20, backlog: 100, latency: 20 } : { single: 150, backlog: 1500, latency: 300 };
-const ORDINARY_ROWS = ["ordinary-single", "ordinary-single-kept", "ordinary-backlog-kept"];
+const ORDINARY_ROWS = ROWS.filter(({ work, columns }) => work === "ordinary" && columns.includes("bullmq")).map(
+  ({ name }) => name,
+);
 
 const known = [...Object.keys(FEATURES), "latency", "ordinary"];
 const selected = values.row ?? known;
