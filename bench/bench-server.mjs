@@ -10,7 +10,8 @@ import { setTimeout as pause } from "node:timers/promises";
 import { fileURLToPath } from "node:url";
 import { findServer } from "../scripts/server/find-server.mjs";
 
-const READY_MS_MAX = 30_000;
+/** Under Valgrind, starting takes seconds of CPU time. */
+const READY_MS_MAX = 120_000;
 
 /** Resets a used server. Without `SYNC` it would free the old keys during the next measurement. */
 const RENEWAL = ["FLUSHALL SYNC", "CONFIG SET slowlog-log-slower-than 10000 slowlog-max-len 128", "SLOWLOG RESET"];

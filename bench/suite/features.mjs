@@ -21,7 +21,7 @@ import { roundTrip } from "../work/round-trip.mjs";
 
 const { values } = parseArgs({ options: { quick: { type: "boolean" }, row: { type: "string", multiple: true } } });
 const ROUNDS = values.quick ? 1 : 3;
-const JOBS = values.quick ? { single: 20, backlog: 100, latency: 20 } : { single: 150, backlog: 1500, latency: 300 };
+const JOBS = values.quick ? { single: 20, backlog: 100, latency: 20 } : { single: 500, backlog: 1500, latency: 300 };
 const ORDINARY_ROWS = ROWS.filter(({ work, columns }) => work === "ordinary" && columns.includes("bullmq")).map(
   ({ name }) => name,
 );
@@ -63,14 +63,14 @@ async function compareFeatures(names, server, moduleServer) {
   const keepers = contenders.slice(1).map(({ connection }) => new echomq.Queue("keeper", { connection }));
   await Promise.all(keepers.map((queue) => queue.waitUntilReady()));
   const warmUp = (feature, mode, jobs) => takeTurns(contenders, (each) => featureCost(each, feature, mode, jobs), 1);
-  await warmUp(FEATURES.plain, "single", 4 * JOBS.single);
+  await warmUp(FEATURES.plain, "single", 2 * JOBS.single);
   const rows = [];
   for (const name of names) {
     await warmUp(FEATURES[name], "backlog", JOBS.backlog / 5);
     for (const mode of ["single", "backlog"]) {
-      const [peer, lua, native] = await takeTurns(contenders, (each) =>
-        featureCost(each, FEATURES[name], mode, JOBS[mode]),
-      );
+      // An idle server can take 100 ms to end the wait for a retry.
+      const jobs = FEATURES[name].failsOnce && mode === "single" ? JOBS.single / 5 : JOBS[mode];
+      const [peer, lua, native] = await takeTurns(contenders, (each) => featureCost(each, FEATURES[name], mode, jobs));
       const withModule = native === undefined ? "" : ratioOf(peer, native, COSTS[1]);
       rows.push([name, mode, ...COSTS.map((cost) => ratioOf(peer, lua, cost)), withModule]);
     }
