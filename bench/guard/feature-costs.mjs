@@ -21,6 +21,9 @@ const BACKLOG = 400;
 const CONCURRENCY = 10;
 const PREFETCH = 190;
 
+/** Valgrind slows the server about fifty times. */
+const COMMAND_MS_MAX = 60_000;
+
 const CALLGRIND = [
   ...["valgrind", "--tool=callgrind", "--trace-children=yes"],
   // Writes the count whenever the server calls `getcwd`, which `CONFIG GET dir` does.
@@ -47,11 +50,15 @@ export async function featureCosts(column, { names = COUNTED_FEATURES, countsIns
     await exchange.ask("CONFIG", "GET", "dir");
     return commands;
   };
+  const native = column === "native" ? "require" : "off";
+  const connection = { url: server.url, native, commandTimeoutMs: COMMAND_MS_MAX };
   const figures = {};
+  let queue;
   try {
     await exchange.ask("SCRIPT", "LOAD", SCRIPTS.TURN.text);
     for (const name of names) {
-      const client = await openClient(name, column, server.url, exchange);
+      queue = new Queue(name, { connection });
+      const client = await openClient(queue, name, column, exchange);
       for (const [mode, jobs, work] of await phasesOf(client)) {
         const before = await read();
         await work();
@@ -59,9 +66,10 @@ export async function featureCosts(column, { names = COUNTED_FEATURES, countsIns
         if (countsInstructions) figures[`${name} ${mode} ${column}: instructions a job`] = lastCount(folder) / jobs;
         figures[`${name} ${mode} ${column}: commands a job`] = ((await read()) - before) / jobs;
       }
-      await client.close();
+      await queue.close();
     }
   } finally {
+    await queue?.close();
     exchange.close();
     await server.stop();
     rmSync(folder, { recursive: true, force: true });
@@ -83,14 +91,13 @@ async function phasesOf({ add, addMany, drain }) {
   ];
 }
 
-async function openClient(name, column, url, exchange) {
+async function openClient(queue, name, column, exchange) {
   const { options, setup, keep = 0, hasListener } = FEATURES[name];
   const base = `emq:{${name}}:`;
-  const queue = new Queue(name, { connection: { url, native: column === "native" ? "require" : "off" } });
   await setup?.(queue);
   if (hasListener) await exchange.ask("SET", `${base}listeners`, "9000000000000", "PX", "3600000");
   const keys = ["pending", "active", "schedule", "wake", ""].map((key) => base + key);
-  const command = column === "native" ? ["EMQ.TURN", ...keys] : ["EVALSHA", SCRIPTS.TURN.sha, "5", ...keys];
+  const command = [...(column === "native" ? ["EMQ.TURN"] : ["EVALSHA", SCRIPTS.TURN.sha]), "5", ...keys];
   const terms = ["t", "1", String(keep), "0", "10000", "0", "0"];
   let serial = 0;
   const next = () => ({ name: JOB_NAME, data: PAYLOAD, opts: options?.(serial++) });
@@ -110,7 +117,6 @@ async function openClient(name, column, url, exchange) {
       await exchange.ask("LPOP", `${base}wake`);
       for (let jobs = await turn([]); jobs.length > 0; ) jobs = await turn(jobs);
     },
-    close: () => queue.close(),
   };
 }
 
