@@ -25,11 +25,14 @@ const PREFETCH = 190;
 const COMMAND_MS_MAX = 60_000;
 
 const CALLGRIND = [
-  ...["valgrind", "--tool=callgrind", "--trace-children=yes"],
+  "valgrind",
+  "--tool=callgrind",
+  "--trace-children=yes",
   // Writes the count whenever the server calls `getcwd`, which `CONFIG GET dir` does.
   "--dump-before=getcwd",
   // Excludes the server's periodic work, whose share grows with the machine's load.
-  ...["--toggle-collect=serverCron", "--collect-atstart=yes"],
+  "--toggle-collect=serverCron",
+  "--collect-atstart=yes",
 ];
 
 /** Retries and flows need a real worker. */
