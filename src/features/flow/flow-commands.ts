@@ -51,6 +51,8 @@ export interface KnownChild extends ParentLink {
   readonly key: Bytes;
   /** The ID of its substitute job, if any. */
   readonly substituteId?: string | undefined;
+  /** @deprecated Use `substituteId`. */
+  readonly stands?: string;
 }
 
 /** Whether a child was stored or matched an existing job, whose ID is given if it differs. */
@@ -171,7 +173,7 @@ export class Flows {
   ): Promise<Expected> {
     const keys = new QueueKeys(queue);
     const args = [assertValidId(id), token === undefined ? "" : decimal(token, "token")];
-    for (const { id: child, queue: of, policy, substituteId, key } of children) {
+    for (const { id: child, queue: of, policy, stands, substituteId = stands, key } of children) {
       args.push(child, of, policy, substituteId ?? "", key);
     }
     if (worker !== undefined) args.push(worker);

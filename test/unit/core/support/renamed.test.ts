@@ -1,8 +1,16 @@
 /** Released names work like the names that replaced them. */
 
-import { describe, expect, it, onTestFinished } from "vitest";
+import { describe, expect, it, onTestFinished, vi } from "vitest";
 import { workerSettings } from "../../../../src/features/worker/worker-options.ts";
-import { createMinter, FlowPump, FlowRelay, GiveBackError, RequeueError } from "../../../../src/index.ts";
+import {
+  createMinter,
+  FINDINGS,
+  FlowPump,
+  FlowRelay,
+  Flows,
+  GiveBackError,
+  RequeueError,
+} from "../../../../src/index.ts";
 import { createTestWorld } from "../../../../src/integrations/testing/index.ts";
 
 function setup() {
@@ -75,4 +83,18 @@ it("FlowPump and createMinter remain", async () => {
   expect(relay).toBeInstanceOf(FlowRelay);
   await relay.close();
   expect(createMinter({ node: 1, clock: () => Date.UTC(2026, 0) })("JOB")).toMatch(/^JOB\w{11}$/);
+});
+
+it("every finding code has its repair under both names", () => {
+  expect(FINDINGS["key-known"].repair).toBe("delete the key");
+  for (const { repair, mend } of Object.values(FINDINGS)) expect(mend).toBe(repair);
+});
+
+it.each(["substituteId", "stands"])("Flows.expect sends a child's %s", async (name) => {
+  const { connection } = setup().world;
+  const generateId = createMinter({ node: 1, clock: () => connection.ports.clock.now() });
+  const [parent, id, substitute] = [generateId("JOB"), generateId("JOB"), generateId("JOB")];
+  const act = vi.spyOn(connection, "act");
+  await new Flows(connection).expect("mail", parent, [{ id, queue: "", policy: "fp", key: "", [name]: substitute }]);
+  expect(act).toHaveBeenCalledWith("EXPECT", expect.anything(), [parent, "", id, "", "fp", substitute, ""]);
 });

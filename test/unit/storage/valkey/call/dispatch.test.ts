@@ -150,10 +150,10 @@ describe("the dispatcher", () => {
     const { dispatcher, act, session, told } = setup();
     dispatcher.onUp(session);
     for (const name of ["a", "b", "c"]) act(name);
-    session.rejectAll("NOSCRIPT No matching script.");
-    session.rejectAll("NOSCRIPT No matching script.");
+    session.refuse("NOSCRIPT No matching script.");
+    session.refuse("NOSCRIPT No matching script.");
     act("d");
-    session.rejectAll("NOSCRIPT No matching script.");
+    session.refuse("NOSCRIPT No matching script.");
     expect(session.texts).toEqual(["SCRIPT abc LOAD return 1", "EVALSHA a", "EVALSHA b", "EVALSHA d", "EVALSHA c"]);
     session.answer("abc");
     for (const reply of [1, 2, 4, 3]) session.answer(reply);
@@ -169,7 +169,7 @@ describe("the dispatcher", () => {
       if (session.texts[0]?.startsWith("SCRIPT") === true) {
         loads += 1;
         session.answer("abc");
-      } else session.rejectAll("NOSCRIPT No matching script.");
+      } else session.refuse("NOSCRIPT No matching script.");
     }
     expect(loads).toBe(5);
     expect(told).toEqual(["a: refused"]);
@@ -180,7 +180,7 @@ describe("the dispatcher", () => {
     dispatcher.onUp(session);
     act("a");
     while (session.sent.length > 0) {
-      session.rejectAll(session.texts[0]?.startsWith("SCRIPT") === true ? "NOPERM no load" : "NOSCRIPT none");
+      session.refuse(session.texts[0]?.startsWith("SCRIPT") === true ? "NOPERM no load" : "NOSCRIPT none");
     }
     expect(told).toEqual(["a: permission"]);
   });
@@ -189,11 +189,11 @@ describe("the dispatcher", () => {
     const { dispatcher, act, session, told, ports } = setup({ timeoutMs: 300 });
     dispatcher.onUp(session);
     act("a");
-    session.rejectAll("LOADING the dataset");
+    session.refuse("LOADING the dataset");
     expect(session.texts).toEqual([]);
     await ports.clock.advance(10);
     expect(session.texts).toEqual(["EVALSHA a"]);
-    session.rejectAll("TRYAGAIN");
+    session.refuse("TRYAGAIN");
     await ports.clock.advance(20);
     session.answer(7);
     expect(told).toEqual(["a: 7"]);
@@ -203,7 +203,7 @@ describe("the dispatcher", () => {
     while (told.length === 1) {
       if (session.sent.length > 0) {
         sends += 1;
-        session.rejectAll("BUSY running a script");
+        session.refuse("BUSY running a script");
       }
       await ports.clock.advance(5);
     }
@@ -221,7 +221,7 @@ describe("the dispatcher", () => {
     for (let ms = 0; ms < 1000; ms++) {
       if (session.sent.length > 0) {
         lastSentMs = ports.clock.now() - startedAt;
-        session.rejectAll("NOREPLICAS not enough good replicas");
+        session.refuse("NOREPLICAS not enough good replicas");
       }
       await ports.clock.advance(1);
     }
@@ -238,7 +238,7 @@ describe("the dispatcher", () => {
       { head: scriptHead(SCRIPT.sha, false), keys: ["a"], args: [], script: SCRIPT },
       { onDone() {}, onFailed: (error) => void errors.push(error) },
     );
-    session.rejectAll("BUSY running a script");
+    session.refuse("BUSY running a script");
     await ports.clock.advance(1000);
     expect(errors[0]).toMatchObject({
       code: "timeout",
@@ -251,7 +251,7 @@ describe("the dispatcher", () => {
     const { dispatcher, act, session, told, ports } = setup();
     dispatcher.onUp(session);
     act("a");
-    session.rejectAll("READONLY You can't write against a read only replica.");
+    session.refuse("READONLY You can't write against a read only replica.");
     dispatcher.onDown(undefined);
     await ports.clock.advance(100);
     const next = new FakeSession();
@@ -264,7 +264,7 @@ describe("the dispatcher", () => {
     const { dispatcher, act, session, readonlyCount } = setup();
     dispatcher.onUp(session);
     act("a");
-    session.rejectAll("READONLY You can't write against a read only replica.");
+    session.refuse("READONLY You can't write against a read only replica.");
     expect(readonlyCount()).toBe(1);
   });
 
