@@ -34,7 +34,7 @@ describe("a worker's registration", () => {
         startedAt: turns[0]?.at,
         version: expect.any(String),
         askedAt: turns.at(-1)?.at,
-        heartbeatMs: 1000,
+        beatMs: 1000,
         concurrency: 3,
         names: undefined,
         isPaused: false,
