@@ -46,7 +46,9 @@ function mayDelete(facts: Facts, call: Call, job: JobSpec, id: string): boolean 
   const isRecursive =
     call.method === "removeFlow" || (call.args[1] as Options | undefined)?.["removeChildren"] === true;
   // A flow owns the children that it created, and not the jobs that stand in for them.
-  return isRecursive && facts.edges.some(({ child }) => child === job);
+  const creators = facts.eventsOf("stored").filter((each) => each.id === id && /added|spawned/.test(each.outcome));
+  const labels = [job, ...creators].map(({ label }) => label);
+  return isRecursive && facts.edges.some(({ child }) => labels.includes(child.label));
 }
 
 function mayBeDeleted(facts: Facts, job: JobSpec, id: string, added: Call): boolean {

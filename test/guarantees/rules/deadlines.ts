@@ -27,7 +27,9 @@ export function* timeoutsStartWithTheHandler(facts: Facts): Iterable<string> {
     if (run.abort?.code === "job_timeout" && !hasSteps && ranMs < timeoutMs - (isVirtual ? 0 : EARLY_MS_MAX)) {
       yield `${nameOf(run)} timed out after ${ranMs} of its ${timeoutMs} ms`;
     }
-    if (ranMs > timeoutMs + facts.slackMs) yield `${nameOf(run)} ran for ${ranMs} ms with a timeout of ${timeoutMs} ms`;
+    // A handler learns that its job is suspended only after the lanes that wait for it have been told.
+    const slackMs = facts.slackMs * (run.outcome === "suspended" ? 4 : 1);
+    if (ranMs > timeoutMs + slackMs) yield `${nameOf(run)} ran for ${ranMs} ms with a timeout of ${timeoutMs} ms`;
   }
 }
 
