@@ -204,6 +204,27 @@ export const REPLIES: Readonly<Record<Verb, ReplySchema>> = {
           { type: "array", items: { type: ["string", "integer"] } },
         ],
       },
+      {
+        type: "array",
+        prefixItems: [
+          { type: "array", items: { type: ["string", "integer"] } },
+          { type: "integer" },
+          { type: "integer" },
+          { type: "array", items: { type: ["string", "integer"] } },
+          { enum: [-1, 0, 1] },
+          { enum: [0, 1, 2] },
+          { type: "array", items: { type: ["string", "integer"] } },
+          {
+            type: "array",
+            prefixItems: [
+              { type: "integer" },
+              { type: ["string", "null"] },
+              { type: "string" },
+              { type: "array", items: { type: "string" } },
+            ],
+          },
+        ],
+      },
     ],
   },
   UPDATE: { enum: [1, -1] },

@@ -3,4 +3,4 @@
  */
 
 /** A digest of all transitions. `EMQ.REVISION` returns the server's. */
-export const REVISION: string = "25a5c6a098fb6db2";
+export const REVISION: string = "08deb78faa4edb4e";

@@ -14,6 +14,7 @@ const WIDTHS: Readonly<Record<string, number>> = {
   l: 3,
   g: 3,
   o: 1,
+  j: 1,
   u: 2,
   w: 3,
   t: 5,
@@ -77,4 +78,10 @@ export function withoutLaneRuns(args: readonly Bytes[]): Bytes[] {
     else if (op === "g") plain[from] = "d";
   }
   return plain;
+}
+
+/** Rewrites a `TURN` for a server without steps: drops the run `j`. */
+export function withoutJournal(args: readonly Bytes[]): Bytes[] {
+  const run = turnRuns(args).find(({ op }) => op === "j");
+  return run === undefined ? [...args] : [...args.slice(0, run.from), ...args.slice(run.past)];
 }

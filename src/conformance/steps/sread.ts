@@ -1,9 +1,10 @@
 /** `SREAD` scenarios: a job's journal is read in one call. */
 
+import type { Reply } from "../../core/engine/engine.ts";
 import { listOf } from "../../features/command/command-reply.ts";
 import { same } from "../expectation.ts";
 import type { ScenarioDraft } from "../scenario.ts";
-import { journalOf, withStep } from "../step-world.ts";
+import { journalOf, suspended, withStep } from "../step-world.ts";
 
 export const sreadScenarios: readonly ScenarioDraft[] = [
   {
@@ -22,6 +23,27 @@ export const sreadScenarios: readonly ScenarioDraft[] = [
       await t.act("SSAVE", [id, "1", "1", "s:b", "new"]);
       same(await journalOf(t, id, "s:a", "s:b"), [null, "new"], "the journal after its first write");
       same(await t.act("SREAD", [t.id()]), -1, "a deleted job");
+    },
+  },
+  {
+    name: "sread_in_turn",
+    contract: "The run `j` adds a short journal to the reply of a `TURN` that resumes one job.",
+    async run(t) {
+      const resume = async (size: string) => {
+        const id = await suspended(t);
+        await t.act("SSEND", [id, "go", "", ""]);
+        const reply = listOf(await t.act("TURN", ["w", "30000", "5", "q", "1", "0", "0", "j", "1", size]));
+        same(listOf(reply[3] ?? null)[0], id, "the claimed job");
+        return { id, reply };
+      };
+      const { id, reply } = await resume("100");
+      const withoutTime = (read: Reply = null) => {
+        const [, cancel, state, fields = []] = listOf(read);
+        return [cancel, state, listOf(fields).map(String).sort()];
+      };
+      same(reply[6], [], "the deadlines");
+      same(withoutTime(reply[7]), withoutTime(await t.act("SREAD", [id])), "the journal");
+      same((await resume("2")).reply.length, 6, "the items of a reply without the longer journal");
     },
   },
 ];

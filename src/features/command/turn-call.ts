@@ -180,6 +180,11 @@ export function turnReply(reply: Reply): TurnReply {
   };
 }
 
+/** The reply of `SREAD` for the only claimed job, if a `j` run added it to the reply of a `TURN`. */
+export function turnJournal(reply: Reply): Reply | undefined {
+  return listOf(reply)[7];
+}
+
 /** Reads a flat list of jobs. */
 export function turnJobs(reply: Reply): TurnJob[] {
   const parts = listOf(reply);

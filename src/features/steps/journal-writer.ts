@@ -17,13 +17,16 @@ interface Group {
 /** The journal writes of one run. */
 export class JournalWriter {
   readonly #write: (changes: Change[]) => Promise<void>;
+  readonly #defer: (flush: () => void) => void;
   #groups: Group[] = [];
   #isWriting = false;
   /** After a failed write, later ones fail too, so that the journal has no gaps. */
   #failure: { readonly error: unknown } | undefined;
 
-  constructor(write: (changes: Change[]) => Promise<void>) {
+  /** `defer` decides how long the first change waits for others. */
+  constructor(write: (changes: Change[]) => Promise<void>, defer: (flush: () => void) => void) {
     this.#write = write;
+    this.#defer = defer;
   }
 
   /** Stores a few changes atomically. */
@@ -32,7 +35,7 @@ export class JournalWriter {
       this.#groups.push({ changes, resolve, reject });
       if (this.#isWriting) return;
       this.#isWriting = true;
-      void Promise.resolve().then(() => this.#flush());
+      this.#defer(() => void this.#flush());
     });
   }
 

@@ -6,7 +6,9 @@ import type { Engine } from "../../core/engine/engine.ts";
 import { assertKnownOptions, assertName } from "../../core/support/option-check.ts";
 import type { Bytes } from "../../protocol/bytes.ts";
 import { EchoMQError, isEchoMQError } from "../../protocol/errors.ts";
+import { QueueKeys } from "../command/queue-keys.ts";
 import type { JobPlace } from "../flow/job-place.ts";
+import { claimAfterAdd } from "../job/local-workers.ts";
 import { type SendOutcome, StepCommands } from "./step-commands.ts";
 
 /** Options of `send`. */
@@ -41,7 +43,9 @@ export async function sendMessage(
   if (options.key !== undefined) assertName(options.key, "message key", { mayBeEmpty: false });
   const data = value === undefined ? "" : await encode(value);
   try {
-    return await new StepCommands(engine, job).send({ name, data, key: options.key ?? "" });
+    const outcome = new StepCommands(engine, job).send({ name, data, key: options.key ?? "" });
+    claimAfterAdd(engine, new QueueKeys(job.queueName).wake);
+    return await outcome;
   } catch (cause) {
     if (!isEchoMQError(cause, "full")) throw cause;
     const message = `The message was not sent: job ${job.id} can buffer 1000 messages or 16 MiB. Send it again when the job has received some.`;

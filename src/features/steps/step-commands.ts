@@ -22,6 +22,12 @@ export interface Status {
   readonly cancel: string | undefined;
 }
 
+/** A job's journal and state. */
+export interface StoredJournal extends Status {
+  readonly state: string;
+  readonly journal: Journal;
+}
+
 /** What can end a job's waits. */
 export interface Signals extends Status {
   readonly version: number;
@@ -56,11 +62,9 @@ export class StepCommands {
     this.#base = keys.base;
   }
 
-  async read(): Promise<(Status & { readonly state: string; readonly journal: Journal }) | "gone"> {
+  async read(): Promise<StoredJournal | "gone"> {
     const reply = await this.#engine.act("SREAD", [this.#row, this.#base], [this.#id]);
-    if (reply === -1) return "gone";
-    const [, , state, fields = []] = listOf(reply);
-    return { ...statusOf(reply), state: bytesReply(state), journal: parseJournal(pairsOf(fields)) };
+    return reply === -1 ? "gone" : storedJournalOf(reply);
   }
 
   async save(
@@ -130,6 +134,12 @@ export class StepCommands {
     const reply = await actOrRejection(this.#engine, call, LOST);
     return typeof reply === "string" ? "lost" : reply === 1;
   }
+}
+
+/** Parses the reply of `SREAD` for a job that exists. */
+export function storedJournalOf(reply: Reply): StoredJournal {
+  const [, , state, fields = []] = listOf(reply);
+  return { ...statusOf(reply), state: bytesReply(state), journal: parseJournal(pairsOf(fields)) };
 }
 
 const LOST = ["gone", "stale", "state"] as const;

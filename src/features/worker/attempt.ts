@@ -5,6 +5,7 @@
  * All fields are initialized up front so that attempts share one object shape.
  */
 
+import type { Reply } from "../../core/engine/engine.ts";
 import type { Timer } from "../../core/engine/ports.ts";
 import type { Bytes } from "../../protocol/bytes.ts";
 import type { EchoMQError } from "../../protocol/errors.ts";
@@ -61,6 +62,8 @@ export class Attempt {
   /** Whether the job has steps, and their run if the handler is in this thread. */
   usesSteps = false;
   steps: StepRun | undefined;
+  /** The reply of `SREAD`, if it came with the claim, and the client time at which that was sent. */
+  journal: { readonly reply: Reply; readonly sentAt: number } | undefined;
   /** Why a job with steps was cancelled. Unlike a stop, that lets the handler go on to clean up. */
   cancelReason: EchoMQError | undefined;
   /** Ends the span of a traced handler that will never return. */
@@ -89,6 +92,12 @@ export class Attempt {
   /** The failure count for backoff if this attempt fails, starting at 1. */
   get failureNumber(): number {
     return Math.max(1, this.claimed.token - this.claimed.stalled - this.claimed.deferred);
+  }
+
+  /** A message has arrived, which a journal that was read earlier lacks. */
+  noteMessage(): void {
+    this.journal = undefined;
+    this.steps?.notify();
   }
 
   /** Aborts the handler. Only the first reason counts. */

@@ -259,8 +259,10 @@ export class WorkerParts {
       },
       onStuck: (attempt, reason) => this.#reporter.stuck(attempt, reason, this.host?.stuckFate ?? "still runs"),
       childrenOf: (attempt) => new AttemptChildren(family, attempt),
-      stepHostOf: (attempt, overrides) =>
-        new AttemptSteps({ ...family, settings: this.#settings, schemas, runner }, attempt, overrides),
+      stepHostOf: (attempt, overrides) => {
+        const onOpen = () => this.loop.expectSteps();
+        return new AttemptSteps({ ...family, settings: this.#settings, schemas, runner, onOpen }, attempt, overrides);
+      },
       isBatchDone: ({ id }) => isBatchDone(this.#engine, this.#options.queue, id),
       onSettled: (attempt) => this.loop.settle(attempt),
       onDropped: (attempt) => this.loop.drop(attempt),
@@ -376,7 +378,7 @@ export class WorkerParts {
         this.loop.recallJob(id);
         void this.leases.checkCancelled(id);
       },
-      onMessage: (id) => this.loop.heldUnder(id)?.steps?.notify(),
+      onMessage: (id) => this.loop.heldUnder(id)?.noteMessage(),
       onSubscribed: () => this.leases.noteSubscribed(),
       onOtherNames: () => this.pace.alert(),
       onRecall: () => {

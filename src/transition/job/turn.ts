@@ -30,6 +30,7 @@ import type { Settled } from "../logic/finish/settled.ts";
 import { settleAll } from "../logic/finish/settlements.ts";
 import { claimRound } from "../logic/lane/round-robin.ts";
 import { endCooldowns } from "../logic/rate-limit/lane-cooldown.ts";
+import { appendJournal } from "../logic/steps/resumed-journal.ts";
 import type { Server, TransitionReply } from "../server.ts";
 
 /** Positions of the keys and of the fixed arguments. */
@@ -159,6 +160,7 @@ export function turn(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
   if (leases >= UNPACK_MIN && claim.jobs.length > 0 && Math.floor(s.now() / UNPACK_MS) * UNPACK_MS === s.now()) {
     unpackLeases(s, keys[ACTIVE]);
   }
+  if (settled.journalMax > 0 && settled.ahead >= 0) appendJournal(s, claim, reply, settled.journalMax);
   if (!registers) return reply;
   // A worker that leaves may have held the schedule timer, so wake another to take over.
   if (args[CONCURRENCY] === "0" && claim.features.firstScheduled !== "") push(s, keys[WAKE]);

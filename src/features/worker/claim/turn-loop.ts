@@ -16,7 +16,7 @@ import { Waits } from "../../../core/support/condition-waits.ts";
 import { type Bytes, bytesOf } from "../../../protocol/bytes.ts";
 import type { QueueKeys } from "../../command/queue-keys.ts";
 import type { RetentionPolicy } from "../../command/retention-policy.ts";
-import { type TurnJob, type TurnReply, turnReply } from "../../command/turn-call.ts";
+import { type TurnJob, type TurnReply, turnJournal, turnReply } from "../../command/turn-call.ts";
 import { addLocalWorker, shareArrival } from "../../job/local-workers.ts";
 import type { PoolMember } from "../../pool/pool-member.ts";
 import type { JoinPool } from "../../pool/worker-pool.ts";
@@ -46,6 +46,9 @@ export const CLAIMS_PER_TURN_MAX = 128;
 const BUSY_HEARTBEATS = 5;
 
 export const TURNS_IN_FLIGHT_MAX = 2;
+
+/** The largest journal to receive with a claim, in fields. Replaying a longer one outweighs a round trip. */
+const JOURNAL_FIELDS_MAX = "200";
 
 /**
  * The share of capacity that must have finished before a second TURN is sent while jobs are still buffered. A TURN has
@@ -135,6 +138,7 @@ export class TurnLoop {
   /** Handlers started since the worker last reported that it is idle. */
   #startsSinceIdle = 0;
   #isStepQueued = false;
+  #wantsJournals = false;
   #removeLocalWorker: () => void = () => {};
   readonly #times: RequestTimes;
   readonly #presence: Presence;
@@ -263,6 +267,11 @@ export class TurnLoop {
     if (!this.#ackDelay.isOn || this.#isClaimingPaused() || this.#hasNoSlot() || !this.#maySend()) return false;
     this.#options.wake.requireTurn();
     return true;
+  }
+
+  /** From now on, asks for the journal of a resumed job with its claim. Workers without steps never do. */
+  expectSteps(): void {
+    this.#wantsJournals = true;
   }
 
   noteArrival(now: number): void {
@@ -559,6 +568,7 @@ export class TurnLoop {
     const starts = this.#starts.take(args);
     args.push("q", "1", String(ahead), String(this.#suspects.threshold));
     if (this.#options.laneBatch > 1) args.push("o", "1", String(this.#options.laneBatch));
+    if (this.#wantsJournals && want > 0) args.push("j", "1", JOURNAL_FIELDS_MAX);
     const sentAt = this.#clock.now();
     const startBy = sentAt + this.#options.prefetchSizer.windowMs;
     const wakeUps = this.#options.wake.takeWakeUps();
@@ -601,12 +611,12 @@ export class TurnLoop {
     if (turn.wakeUps.forToken && result.jobs.length > 0) {
       shareArrival(this.#engine, this.#options.keys.wake, this.#times.repliedAt);
     }
-    this.#takeClaims(turn, result);
+    this.#takeClaims(turn, result, turnJournal(reply));
     this.#options.wake.keepTime(turn.wakeUps, { moved, dueMs, scheduled });
     this.wakeUp();
   }
 
-  #takeClaims(turn: SentTurn, { jobs, prefetch = "denied", deadlines }: TurnReply): void {
+  #takeClaims(turn: SentTurn, { jobs, prefetch = "denied", deadlines }: TurnReply, journal: Reply | undefined): void {
     this.#options.prefetchSizer.noteReply(prefetch, this.#times.repliedAt - turn.sentAt);
     // A crash suspect waits for this reply before it starts.
     for (const attempt of turn.starts) if (attempt.phase === "buffered") this.#buffer.push(attempt);
@@ -615,6 +625,7 @@ export class TurnLoop {
       const attempt = this.#adopt(job, turn.sentAt);
       attempt.isPrefetched = position >= turn.want && attempt.phase === "buffered";
       attempt.startBy = turn.startBy;
+      if (journal !== undefined) attempt.journal = { reply: journal, sentAt: turn.sentAt };
       const deadline = deadlines?.get(job.id);
       if (deadline !== undefined) attempt.expiry = { serverAt: deadline.at, at: turn.sentAt + deadline.leftMs };
       position += 1;

@@ -36,16 +36,27 @@ import {
 } from "../../steps/journal.ts";
 import { JournalWriter } from "../../steps/journal-writer.ts";
 import { applyOperatorChanges } from "../../steps/operator-changes.ts";
-import { type Signals, type Status, StepCommands, type Suspension } from "../../steps/step-commands.ts";
+import {
+  type Signals,
+  type Status,
+  StepCommands,
+  type StoredJournal,
+  type Suspension,
+  storedJournalOf,
+} from "../../steps/step-commands.ts";
 import { cancelledError } from "../../steps/step-errors.ts";
 import type { OpenedJournal, StepHost } from "../../steps/step-host.ts";
 import type { Attempt } from "../attempt.ts";
+import { inSharedTick } from "../claim/shared-tick.ts";
 import type { WorkerSettings } from "../worker-options.ts";
 import { leaseLost } from "./child-reader.ts";
 import { expectChildren } from "./expect-children.ts";
 import type { HandlerCalls } from "./handler-calls.ts";
 import { BACKOFF_RESULT_MS_MAX, type HandlerRunner } from "./handler-runner.ts";
 import { retryDelayMs } from "./settlement.ts";
+
+/** A journal that came with the claim is read again after this long, because it also tells the server's time. */
+const JOURNAL_AGE_MS_MAX = 50;
 
 /** Dependencies of {@link AttemptSteps}. */
 export interface StepsSource {
@@ -61,6 +72,8 @@ export interface StepsSource {
   /** The codec of a child's queue. */
   readonly codecOf: (queue: string) => PayloadCodec;
   readonly runner: Pick<HandlerRunner, "cancel" | "park" | "extendTimeout">;
+  /** Called when a handler starts to use steps. */
+  readonly onOpen: () => void;
 }
 
 /** Implements {@link StepHost} for one attempt. */
@@ -70,7 +83,10 @@ export class AttemptSteps implements StepHost {
   readonly #attempt: Attempt;
   readonly #overrides: JobOverrides;
   readonly #commands: StepCommands;
-  readonly #writer = new JournalWriter((changes) => this.#write(changes));
+  readonly #writer = new JournalWriter(
+    (changes) => this.#write(changes),
+    (flush) => gatherWrites(this.#source.engine, flush),
+  );
   #writeCount = 0;
   #childCount = 0;
 
@@ -91,12 +107,13 @@ export class AttemptSteps implements StepHost {
     // Protocol 3 clients would delete a job without its journal, and retry one that was cancelled.
     if (isSharedMode(engine)) throw new EchoMQError("shared_mode", "Steps are not available in shared mode");
     attempt.usesSteps = true;
+    this.#source.onOpen();
     const { attempts = settings.attempts } = this.#overrides;
     const defaults = { attempts, timeoutMs: attempt.timeoutMs, stopGraceMs: settings.stopGraceMs };
     if (attempt.claimed.token === 1) {
       return { journal: parseJournal(new Map()), now: undefined, cancel: undefined, ...defaults };
     }
-    const { journal, now, cancel } = await this.#call(() => this.#commands.read());
+    const { journal, now, cancel } = await this.#call(() => this.#read());
     this.#writeCount = counterOf(journal, "writes");
     await Promise.all(applyOperatorChanges(journal).map((changes) => this.save(changes)));
     return { journal, now, cancel, ...defaults };
@@ -216,6 +233,14 @@ export class AttemptSteps implements StepHost {
     this.#source.runner.extendTimeout(this.#attempt, ms);
   }
 
+  async #read(): Promise<StoredJournal | "gone"> {
+    const { journal } = this.#attempt;
+    this.#attempt.journal = undefined;
+    const isRecent =
+      journal !== undefined && this.#source.engine.ports.clock.now() - journal.sentAt <= JOURNAL_AGE_MS_MAX;
+    return isRecent ? storedJournalOf(journal.reply) : await this.#commands.read();
+  }
+
   async #write(changes: Change[]): Promise<void> {
     const write = { number: ++this.#writeCount, changes };
     await this.#call(() => this.#commands.save(this.#attempt.claimed.token, this.#source.worker, write));
@@ -254,6 +279,12 @@ export class AttemptSteps implements StepHost {
     if (isReleased) runner.park(attempt);
     return isReleased;
   }
+}
+
+/** The steps of all jobs that end in one turn of the event loop share a system call, and a sync of the server's log. */
+function gatherWrites(engine: Engine, flush: () => void): void {
+  if (engine.kind === "embedded") void Promise.resolve().then(flush);
+  else inSharedTick(engine.ports, flush);
 }
 
 function openChild({ id, queueName, key, substituteId }: StepChild): Child {

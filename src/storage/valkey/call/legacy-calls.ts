@@ -8,7 +8,7 @@
 
 import type { OutdatedRelease } from "../../../core/engine/engine.ts";
 import type { Bytes } from "../../../protocol/bytes.ts";
-import { withoutDeadlines, withoutLaneRuns, withoutReservations } from "../../../protocol/turn-runs.ts";
+import { withoutDeadlines, withoutJournal, withoutLaneRuns, withoutReservations } from "../../../protocol/turn-runs.ts";
 import type { Verb } from "../../../protocol/verbs.generated.ts";
 import type { Operation } from "./pending-call.ts";
 
@@ -77,7 +77,7 @@ export const DOWNGRADES: Record<OutdatedRelease, Partial<Record<Verb, Downgrade>
     REPEAT: (args) => (args[1] === "amend" ? args.with(1, "replace") : args),
     RESULT: dropAfter(2),
     SWEEP: dropAfter(6),
-    TURN: (args) => withoutLaneRuns(withoutDeadlines(args)),
+    TURN: (args) => withoutJournal(withoutLaneRuns(withoutDeadlines(args))),
   },
   "0.1.0": {
     ADMIT: unlessLifo,

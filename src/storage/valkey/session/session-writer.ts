@@ -6,10 +6,14 @@
  */
 
 import type { Call } from "../call/call.ts";
+import type { PendingCall } from "../call/pending-call.ts";
 import type { LibraryClient, LibraryStream } from "../client-types.ts";
 
 /** Buffered size that triggers a flush before the tick ends. A multi-job operation reaches it. */
 const FLUSH_BYTES_MIN = 512;
+
+/** The same for step writes. Each job sends its own, so it takes about 25 to give the server as much work. */
+const STEP_FLUSH_BYTES_MIN = 8192;
 
 /** Writes to the socket of EchoMQ's own iovalkey, whose pinned version is known to accept a bare `Call`. */
 export class SessionWriter {
@@ -41,7 +45,8 @@ export class SessionWriter {
       this.#soon(this.#release);
     }
     this.#client.sendCommand(call as never);
-    if (stream.writableLength >= FLUSH_BYTES_MIN) this.#release();
+    const isStep = (call as Partial<PendingCall>).operation?.verb === "SSAVE";
+    if (stream.writableLength >= (isStep ? STEP_FLUSH_BYTES_MIN : FLUSH_BYTES_MIN)) this.#release();
     // No known library queues a call in this state. If one does, make sure that it is never written.
     if (!call.isWritten && !call.isSettled) call.abandon();
     return call.isWritten;

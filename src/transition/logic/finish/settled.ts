@@ -19,6 +19,8 @@ export interface Settled {
   cooldowns: Bytes[] | false;
   /** The size of an `o` run, or 0. */
   laneBatch: number;
+  /** The size of a `j` run, or 0. */
+  journalMax: number;
   /** Whether a job may have become waiting or scheduled, which outdates what the call has read about the queue. */
   hasMovedJobs: boolean;
   /** The retention policy; `false` until {@link retentionFor} or a `t` run sets it. */

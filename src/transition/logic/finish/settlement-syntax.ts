@@ -14,7 +14,7 @@ const TURN_MAX = 1000;
 export function widthOf(op: Bytes): number {
   if (op === "c" || op === "b" || op === "p" || op === "q" || op === "s" || op === "u") return 2;
   if (op === "r" || op === "k" || op === "d" || op === "a" || op === "l" || op === "g" || op === "x") return 3;
-  return op === "f" || op === "t" ? 5 : op === "o" ? 1 : 0;
+  return op === "f" || op === "t" ? 5 : op === "o" || op === "j" ? 1 : 0;
 }
 
 /** Validates the values after a row's token. Returns the invalid value's name, or an empty string. */
@@ -58,7 +58,7 @@ function badRun(s: Server, op: Bytes, args: Bytes[], from: number, past: number)
   const width = widthOf(op);
   if (op === "t") return badPolicies(s, args, from);
   if (op === "p" || op === "q") return badPrefetch(s, args, from);
-  if (op === "o") return s.int(args[from], 1, TURN_MAX) ? "" : "size";
+  if (op === "o" || op === "j") return s.int(args[from], 1, TURN_MAX) ? "" : "size";
   // Tokens are usually equal, so skip one that matches the last valid token.
   let good = "0";
   for (let row = from; row < past; row += width) {
@@ -83,7 +83,7 @@ export function badSettlement(s: Server, args: Bytes[], from: number): Bytes {
     const op = args[at];
     const width = widthOf(op);
     if (width === 0) return "op";
-    const isSingle = op === "t" || op === "o" || op === "p" || op === "q";
+    const isSingle = op === "t" || op === "o" || op === "j" || op === "p" || op === "q";
     if (at + 1 >= stop || !s.int(args[at + 1], 1, isSingle ? 1 : TURN_MAX)) return "count";
     const count = s.num(args[at + 1]);
     const past = at + 2 + count * width;

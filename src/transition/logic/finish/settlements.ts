@@ -9,7 +9,8 @@
  *
  * The other ops have no reply position. `t` keep_n, keep_ms, dead_n, dead_ms, result_ms sets retention for the jobs
  * that follow (retention.ts). `s` id, token reports a start, and `p` or `q` ahead, suspect_at requests prefetch
- * (docs/protocol/prefetch.md). `x` id, token, deadline restores a TTL. `o` size asks for that many jobs of each lane.
+ * (docs/protocol/prefetch.md). `x` id, token, deadline restores a TTL. `o` size asks for that many jobs of each lane,
+ * and `j` size for the journal of a resumed job.
  */
 
 import type { Bytes } from "../../../protocol/bytes.ts";
@@ -162,6 +163,7 @@ export function settleAll(s: Server, base: Bytes, features: Features, args: Byte
     count: 0,
     cooldowns: false,
     laneBatch: 0,
+    journalMax: 0,
     hasMovedJobs: false,
     policy: false,
     features,
@@ -183,6 +185,8 @@ export function settleAll(s: Server, base: Bytes, features: Features, args: Byte
       settled.suspectAt = s.num(args[at + 3]);
     } else if (op === "o") {
       settled.laneBatch = s.num(args[at + 2]);
+    } else if (op === "j") {
+      settled.journalMax = s.num(args[at + 2]);
     } else if (op === "x") {
       restoreDeadlines(s, base, args, at + 2, count);
       settled.hasMovedJobs = true;

@@ -28,8 +28,8 @@ function setup() {
     },
   };
   const writer = new SessionWriter(client as unknown as LibraryClient, (action) => atEnd.push(action));
-  const write = (bytes: number) =>
-    writer.write({ bytes, isWritten: false, isSettled: false, abandon() {} } as unknown as Call);
+  const write = (bytes: number, verb = "TURN") =>
+    writer.write({ bytes, operation: { verb }, isWritten: false, isSettled: false, abandon() {} } as unknown as Call);
   const endStep = () => {
     for (const action of atEnd.splice(0)) action();
   };
@@ -58,6 +58,12 @@ describe("the writer of a session", () => {
     const { steps, write } = setup();
     for (let calls = 0; calls < 6; calls++) write(100);
     expect(steps.at(-1)).toBe("uncork");
+  });
+
+  it("gathers the step writes of many jobs, up to a bound", () => {
+    const { steps, write } = setup();
+    for (let calls = 0; calls < 30; calls++) write(400, "SSAVE");
+    expect(steps.filter((step) => step === "uncork")).toHaveLength(1);
   });
 
   it("writes nothing to a socket that has ended", () => {

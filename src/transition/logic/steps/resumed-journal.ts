@@ -1,0 +1,32 @@
+/**
+ * Adds a journal to the reply of a `TURN` that resumes one job, which saves its worker the round trip of `SREAD`.
+ *
+ * Several claimed jobs get none: their reads share a round trip anyway, and the reply stays small.
+ */
+
+import type { Bytes } from "../../../protocol/bytes.ts";
+import type { Server, TransitionReply } from "../../server.ts";
+import { CLAIMED_TOKEN, CLAIMED_WIDTH, type Claim } from "../claim/claim-state.ts";
+
+/** Positions in the job's fields. */
+const CANCEL = 0;
+const STEPS = 1;
+
+/** Positions in the reply. */
+const DEADLINES = 6;
+const JOURNAL = 7;
+
+/** Appends what `SREAD` would return, if the journal has at most `fieldsMax` fields. @cold */
+export function appendJournal(s: Server, claim: Claim, reply: TransitionReply[], fieldsMax: number): void {
+  const jobs = claim.jobs;
+  if (jobs.length !== CLAIMED_WIDTH || (jobs[CLAIMED_TOKEN] as number) === 1) return;
+  const row = `${claim.base}job:${jobs[0] as Bytes}`;
+  const journal = `${row}:steps`;
+  const fields = s.call("HMGET", row, "cancel", "steps");
+  // The job is already leased, so a damaged journal must not fail this call.
+  if (fields[STEPS] === false || s.holds(journal) !== "hash" || s.call("HLEN", journal) > fieldsMax) return;
+  const deadlines: TransitionReply[] = [];
+  if (reply.length === DEADLINES) reply[DEADLINES] = deadlines;
+  const read: TransitionReply[] = [s.now(), fields[CANCEL], "active", s.call("HGETALL", journal)];
+  reply[JOURNAL] = read;
+}
