@@ -20,6 +20,8 @@ export interface Run extends StartEvent {
   /** When it stopped counting as running: its end, its abort or its process's crash. */
   stop: Moment;
   results: { children?: readonly string[]; spawns?: readonly string[] };
+  /** When `children.run` returned, which can be after an abort. */
+  spawnsDone?: Moment;
   stuck?: number;
 }
 
@@ -190,6 +192,7 @@ function apply(event: Event, run: Run, moment: Moment): void {
   if (event.type === "abort" && event.code === "lease_lost") run.isCutOff = true;
   if (event.type === "end" || event.type === "abort") stop(run, moment);
   if (event.type === "results") run.results[event.of] = event.ids;
+  if (event.type === "results" && event.of === "spawns") run.spawnsDone = moment;
   if (event.type === "health") run.stuck = event.stuck;
 }
 

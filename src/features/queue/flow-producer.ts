@@ -490,15 +490,23 @@ function resumable(error: EchoMQError, flow: unknown): EchoMQError {
   if (error.code.startsWith("flow_")) return error;
   resumableFlows.add(flow as object);
   const { code, message, details } = error;
-  return new EchoMQError(code, `${message}; the flow may be partly stored: add details.flow again to resume it`, {
-    cause: error,
-    details: { ...details, flow },
-  });
+  return new EchoMQError(
+    code,
+    `${sentence(message)} The flow may be partly stored: add details.flow again to resume it.`,
+    {
+      cause: error,
+      details: { ...details, flow },
+    },
+  );
+}
+
+function sentence(text: string): string {
+  return text.endsWith(".") ? text : `${text}.`;
 }
 
 function notStored(error: EchoMQError, flow: unknown): EchoMQError {
   const { code, message, details } = error;
-  return new EchoMQError(code, `${message}; no job of the flow was stored`, {
+  return new EchoMQError(code, `${sentence(message)} No job of the flow was stored.`, {
     cause: error,
     details: { ...details, flow },
   });

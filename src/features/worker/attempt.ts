@@ -53,7 +53,8 @@ export class Attempt {
   /** The first reason for aborting the handler. */
   stopReason: EchoMQError | undefined;
   job: WorkerJob | undefined;
-  context: { abort(reason: EchoMQError): void } | undefined;
+  /** `isWatched`: the handler may have noticed an abort. */
+  context: { readonly isWatched: boolean; abort(reason: EchoMQError): void } | undefined;
   /** The timer for the job's expiry, the handler's timeout or the grace period after it. */
   timer: Timer | undefined;
 

@@ -12,7 +12,7 @@ export function* requiredChildrenCompleteFirst(facts: Facts): Iterable<string> {
       // A job that adds its own children has passed them only when `children.run` returns.
       if (edge.of === "spawns" && results === undefined) continue;
       const ids = facts.idsOf(edge.child);
-      const passed = edge.of === "spawns" ? run.stop : run.start;
+      const passed = edge.of === "spawns" ? run.spawnsDone! : run.start;
       const isComplete = facts.runs.some(
         (each) => ids.has(each.id) && mayHaveCompleted(each) && each.end!.order < passed.order,
       );
@@ -25,7 +25,7 @@ export function* requiredChildrenCompleteFirst(facts: Facts): Iterable<string> {
 
 /** The three ways to release a parent early. */
 function isReleased(facts: Facts, run: Run, { parent, child, of }: Edge): boolean {
-  const until = of === "spawns" ? run.stop : run.start;
+  const until = of === "spawns" ? run.spawnsDone! : run.start;
   const ids = facts.idsOf(child);
   const isRemoved = facts.callsTo("remove removeFlow", undefined, until).some(({ id, state, end }) => {
     // Removing a child that is already dead releases nothing.

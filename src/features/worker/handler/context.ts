@@ -91,6 +91,11 @@ export class JobContext implements Context {
     return this.#controller.signal;
   }
 
+  /** Whether the handler has taken its signal. */
+  get isWatched(): boolean {
+    return this.#controller !== undefined;
+  }
+
   /** Aborts the signal, even if it is created later. */
   abort(reason: EchoMQError): void {
     this.#reason = reason;
@@ -102,7 +107,7 @@ export class JobContext implements Context {
 
   /** Sends the abort to a handler that runs elsewhere, without the cost of creating the signal here. */
   forwardAbort(abort: (reason: EchoMQError) => void): void {
-    this.#attempt.context = { abort };
+    this.#attempt.context = { isWatched: true, abort };
     if (this.#reason !== undefined) abort(this.#reason);
   }
 

@@ -63,7 +63,7 @@ it.each([
     { ...job, opts: { lane: "a" } },
     { ...job, opts: { lane: "a", ...opts } },
   ];
-  const message = expect.stringMatching(/; no job of the flow was stored$/);
+  const message = expect.stringMatching(/\. No job of the flow was stored\.$/);
   await expect(flows.add({ ...job, children })).rejects.toMatchObject({ ...FULL, message, details: { lane: "a" } });
   expect(await world.engine.store.command(["KEYS", "*:job:*"])).toEqual([]);
   await world.queue.lane("a").maxWaiting(2);

@@ -298,3 +298,29 @@ describe("client clocks", () => {
     expect(world.engine.acts).toEqual([]);
   });
 });
+
+describe("a handler that returns after its lease was lost in an outage", () => {
+  test.each([
+    { does: "watches", tokens: [1, 2] },
+    { does: "ignores", tokens: [1] },
+  ])("and $does its signal leads to the runs $tokens", async ({ does, tokens }) => {
+    const { world } = setup();
+    await world.add();
+    const engine = world.otherEngine();
+    const seen: number[] = [];
+    world.workerOn(engine, async (job, context) => {
+      seen.push(job.token);
+      if (job.token > 1) return;
+      if (does === "ignores") await world.pause(45_000);
+      else await new Promise((resolve) => context.signal.addEventListener("abort", resolve));
+    });
+    await world.advance(1000);
+    engine.setState("down");
+    await world.advance(50_000);
+    engine.setState("ready");
+    await world.advance(2 * RERUN_MS_MAX);
+    expect(seen).toEqual(tokens);
+    expect(await world.counts()).toMatchObject({ completed: 1, active: 0, pending: 0 });
+    await world.closeAll();
+  });
+});
