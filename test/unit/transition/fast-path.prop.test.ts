@@ -158,7 +158,7 @@ const SHAPES = [
   ...[["no"], ["p"], ["g"], ["d"], ["j", "k"], ["x"]]
     .reduce((shapes, choices) => shapes.flatMap((shape) => [shape, ...choices.map((next) => shape + next)]), [""])
     .map((shape) => shape.replace(/o(p?g?)/, "$1o")),
-  ...["a", "i", "dm", "dt", "dw", "gl", "c", "f", "r", "pr"],
+  ..."a i dm dt dw gl c f r pr".split(" "),
 ];
 
 it.each(Object.keys(SETUPS))("adds single jobs as the general path does on a queue with %s", async (name) => {
