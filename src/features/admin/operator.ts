@@ -16,7 +16,7 @@ import { quote } from "../../protocol/quote.ts";
 import { bytesReply, listOf, numberReply } from "../command/command-reply.ts";
 import { readIdPage } from "../command/id-page.ts";
 import type { Jobs } from "../command/job-commands.ts";
-import { keyPages } from "../command/key-pages.ts";
+import { keyPages, namePages } from "../command/key-pages.ts";
 import { laneNamePages } from "../command/lane-names.ts";
 import { CLEANED_STATES, type CleanedState, OPERATOR_BUDGET_DEFAULT } from "../command/operator-commands.ts";
 import { QueueKeys } from "../command/queue-keys.ts";
@@ -119,7 +119,10 @@ export class Operator {
     // An older `echomq serve` has no steps.
     const keepsSuspended = scheduled && !suspended && this.#engine.outdatedServer === undefined;
     const schedule = scheduled && !keepsSuspended;
-    let drained = keepsSuspended ? await this.#drainUnsuspended(onProgress) : 0;
+    // A scheduled job can block its lane. Removing it first would let a worker take the jobs behind it.
+    let drained = keepsSuspended ? await this.#drainBusyLanes(lanes, onProgress) : 0;
+    const from = (before: number) => (more: number) => onProgress(before + more);
+    if (keepsSuspended) drained += await this.#drainUnsuspended(from(drained));
     const counts = await this.#jobs.getCounts(this.#queue, ["pending", "schedule", "lanes"]);
     // One call is needed even if nothing waits, to mark the jobs that workers have prefetched.
     const most = drained + Math.max(1, counts.pending + (schedule ? counts.schedule : 0) + (lanes ? counts.lanes : 0));
@@ -131,14 +134,9 @@ export class Operator {
       onProgress(drained);
       if (removed < OPERATOR_BUDGET_DEFAULT) break;
     }
-    const before = drained;
-    if (lanes) drained += await this.#drainOffRing(most - before, (more) => onProgress(before + more));
-    else {
-      for await (const ids of hiddenJobPages(this.#engine, this.#keys, { implicit: true, delayed: scheduled })) {
-        drained += await discardJobs(this.#engine, this.#queue, "pending", ids);
-        onProgress(drained);
-      }
-    }
+    if (lanes)
+      drained += await this.#drainLanes(laneNamePages(this.#engine, this.#keys), most - drained, from(drained));
+    else drained += await this.#drainHidden(scheduled, from(drained));
     if (drained > 0) await flushSignals(this.#engine, this.#queue);
     return drained;
   }
@@ -250,12 +248,30 @@ export class Operator {
     return drained;
   }
 
-  /** Drains lanes that the script missed because too many empty lanes precede them. */
-  async #drainOffRing(most: number, onProgress: (done: number) => void): Promise<number> {
+  /** Drains the lanes that a job runs in or blocks. Without `lanes`, drains only the jobs that count as laneless. */
+  async #drainBusyLanes(lanes: boolean, onProgress: (done: number) => void): Promise<number> {
+    const busy = `${this.#keys.base}gactive`;
+    if ((await this.#engine.command(["EXISTS", busy])) === 0) return 0;
+    if (!lanes) return await this.#drainHidden(true, onProgress);
+    return await this.#drainLanes(namePages(this.#engine, busy, "hash"), Number.POSITIVE_INFINITY, onProgress);
+  }
+
+  /** Drains the jobs in lanes that EchoMQ chose, and with `delayed` the delayed jobs in ordered lanes. */
+  async #drainHidden(delayed: boolean, onProgress: (done: number) => void): Promise<number> {
+    let drained = 0;
+    for await (const ids of hiddenJobPages(this.#engine, this.#keys, { implicit: true, delayed })) {
+      drained += await discardJobs(this.#engine, this.#queue, "pending", ids);
+      onProgress(drained);
+    }
+    return drained;
+  }
+
+  /** Drains lanes one by one, such as those that `DRAIN` misses because too many empty lanes precede them. */
+  async #drainLanes(pages: AsyncIterable<Bytes[]>, most: number, onProgress: (done: number) => void): Promise<number> {
     let drained = 0;
     if (most <= 0) return drained;
     const { base } = this.#keys;
-    for await (const names of laneNamePages(this.#engine, this.#keys)) {
+    for await (const names of pages) {
       const sizes = await Promise.all(names.map((name) => this.#engine.command(["ZCARD", laneKey(this.#keys, name)])));
       for (const [at, name] of names.entries()) {
         let left = numberReply(sizes[at]);

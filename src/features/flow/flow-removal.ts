@@ -18,6 +18,7 @@ import { type Child, placeOf, readChildStates } from "./flow-children.ts";
 import { flushSignals } from "./flow-delivery.ts";
 import { readParents, rowState } from "./flow-parents.ts";
 import { batchesByQueue } from "./flow-steps.ts";
+import { discardJobs } from "./job-actions.ts";
 import { keyOf, readEach, readFields } from "./job-place.ts";
 
 /** Identifies a job in a flow. */
@@ -80,7 +81,7 @@ async function removeLevels(engine: Engine, root: Place, removedMax: number): Pr
       const free = await readEach(batch, async (job) =>
         isRoot || !(await isNeeded(engine, job, gone)) ? [await readMember(engine, job)] : [],
       );
-      for (const [member, outcome] of await removeBatch(jobs, queueName, free.flat())) {
+      for (const [member, outcome] of await removeBatch(engine, queueName, free.flat(), isRoot)) {
         const job = { id: member.id, queueName };
         if (outcome === "locked") kept.push(job);
         if (outcome !== "ok") continue;
@@ -95,17 +96,23 @@ async function removeLevels(engine: Engine, root: Place, removedMax: number): Pr
   return { removed, kept };
 }
 
-/** Removes jobs of one queue: one call for each state, and single calls for jobs that run or have moved on. */
+/**
+ * Removes jobs of one queue: one call for each state, and single calls for jobs that run or have moved on. Only the
+ * root releases its parents. A descendant fails a parent that has joined it meanwhile, such as a root that was added
+ * again.
+ */
 async function removeBatch(
-  jobs: Jobs,
+  engine: Engine,
   queue: string,
   members: readonly Member[],
+  isRoot: boolean,
 ): Promise<(readonly [Member, "ok" | "gone" | "locked"])[]> {
+  const jobs = new Jobs(engine);
   const cleaned = new Set<string | undefined>();
   const tried = new Set<string | undefined>();
-  for (const state of members.length > 1 ? CLEANED_STATES : []) {
+  for (const state of isRoot ? [] : CLEANED_STATES) {
     const ids = members.filter((member) => member.state === state).map(({ id }) => id);
-    const count = ids.length === 0 ? 0 : await jobs.clean(queue, state, ids);
+    const count = ids.length === 0 ? 0 : await discardJobs(engine, queue, state, ids);
     if (count > 0) (count === ids.length ? cleaned : tried).add(state);
   }
   return await readEach(members, async (member) => {
