@@ -9,7 +9,7 @@ const CANCEL: ServerCommandSpec = {
   name: "cancel",
   summary: "stop a job",
   description:
-    "Remove a waiting job, or abort an active job's signal, either immediately or at its next lease renewal.",
+    "Remove a waiting job, abort an active job's signal, or resume a suspended workflow so that it can clean up.",
   example: "cancel mail JOB0Nb1VTbfnu4 --reason 'wrong address'",
   memory: "blind",
   isReadonly: false,
@@ -28,7 +28,7 @@ export function cancelCommand(context: CommandContext): Command {
           id,
           act: (core) => core.cancel(id, options.reason),
           meanings: {
-            marked: { isGood: true, text: "is active; its handler was asked to stop" },
+            marked: { isGood: true, text: "has started; its handler was asked to stop" },
             removed: { isGood: true, text: "was removed before it started" },
             gone: GONE,
           },

@@ -194,7 +194,8 @@ export class ChildAdder {
     const known = new Map<string, Child[]>();
     for (const child of children) {
       const ofQueue = known.get(child.queueName);
-      if (given.has(child.id)) continue;
+      // A child with a key was added by that job's own handler.
+      if (given.has(child.id) || child.key !== undefined) continue;
       if (ofQueue === undefined) known.set(child.queueName, [child]);
       else ofQueue.push(child);
     }

@@ -1,6 +1,6 @@
 /** What idempotency and fencing rest on: one ID for one piece of work, and rising tokens. */
 
-import { type Facts, mayHaveCompleted, nameOf } from "../facts.ts";
+import { type Facts, mayHaveCompleted, nameOf, type Run } from "../facts.ts";
 import { mayBeResent } from "./exclusivity.ts";
 
 export function* workHasOneId(facts: Facts): Iterable<string> {
@@ -12,8 +12,15 @@ export function* workHasOneId(facts: Facts): Iterable<string> {
   }
   for (const run of facts.runs.filter(({ label }) => facts.jobs.has(label) && !extra.includes(label))) {
     const other = facts.runs.find(({ work, id }) => work === run.work && id !== run.id);
-    if (other !== undefined) yield `${run.work} ran as ${run.id} and as ${other.id}`;
+    if (other !== undefined && !isAddedAgain(facts, run)) yield `${run.work} ran as ${run.id} and as ${other.id}`;
   }
+}
+
+/** Whether a resent add stored this child's parent again after it had completed, which adds new children. */
+function isAddedAgain(facts: Facts, { work = "" }: Run): boolean {
+  const parentRuns = facts.runsOf(/ of (JOB\w+)$/.exec(work)?.[1] ?? "");
+  const first = parentRuns.findIndex((run) => mayHaveCompleted(run) && mayBeResent(facts, run));
+  return first >= 0 && parentRuns.slice(first + 1).some(({ token }) => token === 1);
 }
 
 export function* tokensAreUnique(facts: Facts): Iterable<string> {

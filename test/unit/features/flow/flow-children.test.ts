@@ -1,6 +1,7 @@
 /** Children that a handler adds when it runs, and waits for: on virtual time. */
 
 import { describe, expect, it, onTestFinished } from "vitest";
+import { Flows } from "../../../../src/features/flow/flow-commands.ts";
 import type { Context } from "../../../../src/features/worker/handler/context.ts";
 import type { WorkerJob } from "../../../../src/features/worker/handler/worker-job.ts";
 import { EchoMQError } from "../../../../src/protocol/errors.ts";
@@ -44,6 +45,27 @@ describe("children.run", () => {
     expect(runs.every(({ attempt }) => attempt === 1)).toBe(true);
     expect([await world.flowKeys("p"), await world.flowKeys("c")]).toEqual([[], []]);
     expect(await world.violations("p", "c")).toEqual([]);
+  });
+
+  it("does not mistake the children that a child adds for those that it was defined with", async () => {
+    const world = setup();
+    const added = "JOB00000000001";
+    const ran: string[] = [];
+    const middle = { name: "middle", queueName: "m", children: [{ name: "defined", queueName: "c" }] };
+    world.worker("c", (job) => void ran.push(job.name));
+    world.worker("m", () => world.pause(5000));
+    world.worker("p", async (_, { children }) => {
+      await children.add({ middle });
+      await world.pause(1000);
+      await children.run({ middle });
+    });
+    await world.queue("p").add("whole", {});
+    await world.advance(500);
+    // The middle job has recorded a child of its own, and not yet stored it.
+    const [{ id }] = (await world.queue("m").getJobs("active")) as [{ id: string }];
+    await new Flows(world.engine).expect("m", id, [{ id: added, queue: "c", policy: "fp", key: "own" }], 1);
+    await world.advance(2000);
+    expect(ran).toEqual(["defined"]);
   });
 
   it("keeps the suspended job's lane and priority", async () => {
