@@ -70,8 +70,10 @@ function(a)if a>=194 and a<=223 then return 1,128,191 end if a==224 then return 
 function(a)local b={["\8"]="\\b",["\9"]="\\t",["\10"]="\\n",["\12"]="\\f",["\13"]="\\r",['"']='\\"',["\\"]="\\\\"}local c=string.gsub(a,'[%z\1-\31"\\]',function(d)return b[d]or string.format("\\u%04x",string.byte(d))end)return c end)(d or a)..'"'end end else
 f=function(a)return a[1]=="sum"and s[18](a[2],0,9007199254740991)and tonumber(a[2])or 0 end end else if k<=24 then
 f=function(a,b)local c=(
-function(a,b,c)if string.sub(b,1,1)=="@"or string.sub(b,1,7)=="repeat:"then return 15 end local d=c and (
-function(a,b)return s[25](s.call("ZSCORE",a.."gexempt",b),31,0)end)(a,b)or 0 return d>=16 and 15 or d end)(a,b,true)if math.floor(c/4)~=2*math.floor(c/(2*4))or math.floor(c/1)~=2*math.floor(c/(2*1))then return false end local d=s.call("HGET",a.."glimit",b)return d==false or d=="1"or s.call("HGET",a.."ginherited",b)==d end else if k<=25 then
+function(a,b,c)local d=s.call if (
+function(a)return string.sub(a,1,1)=="@"or string.sub(a,1,7)=="repeat:"end)(b)then return 15 end local e=c and (
+function(a,b)return s[25](s.call("ZSCORE",a.."gexempt",b),31,0)end)(a,b)or 0 if e<16 then return e end do local f repeat local g local h=s[25](d("HGET",a.."glimit",b),9007199254740991,0)if h==0 then f=true break end for i,j in ipairs(d("ZRANGE",a.."g:"..b..":pending",0,(h<100 and h or 100)-1))do if s[14](j)and not (
+function(a)return a~=false and(string.find(a,"\"exclusive\":1",nil,true)or 0)-1>=0 end)(d("HGET",a.."job:"..j,"opts"))then f=true g=true break end end if g then break end f=false until true return f and e-16 or 15 end end)(a,b,true)if math.floor(c/4)~=2*math.floor(c/(2*4))or math.floor(c/1)~=2*math.floor(c/(2*1))then return false end local d=s.call("HGET",a.."glimit",b)return d==false or d=="1"or s.call("HGET",a.."ginherited",b)==d end else if k<=25 then
 f=function(a,b,c)return a~=false and s[18](a,0,b)and tonumber(a)or c end else
 f=function(a,b,c,d)local e={nil,nil,nil,nil}local f=s[28](a,c)local g=#b for h=0,g-1 do if h>0 and d~=0 then f=s[28](a,c+h*d)end e[#e+1]=f e[#e+1]=b[h+1]if#e>=400 or h==g-1 then s.call("ZADD",a[2],unpack(e))e={nil,nil,nil,nil}end end end end end end else if k<=28 then if k<=27 then
 f=function(a,b,c,d)local e=s[28](a,b)local f=s[28](a,c)local g=b<c and s.call("ZRANGE",a[2],e,f,"BYSCORE","LIMIT",0,1,"WITHSCORES")or s.call("ZRANGE",a[2],e,f,"BYSCORE","REV","LIMIT",0,1,"WITHSCORES")do local h=#g==0 and d if not h then local i=g[2]local j=a[1]h=math.floor(tonumber(i)*j+0.5)-a[5]*a[1]end return h end end else

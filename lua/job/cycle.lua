@@ -144,8 +144,10 @@ f=function(a,b,c,d,e)if b==false then return false end local f=s[45](b,1048576,0
 f=function(a)local b=a[6]if a[7]>0 then return math.max(0,math.floor((a[7]*b-a[1])/b))end if a[7]==-1 then return math.max(0,a[5]-a[1])end local c=math.floor(a[8]*(b-((s.instant or s[8]())-a[3]))/b)return math.max(0,a[5]-a[1]-c)end end end end end else if k<=91 then if k<=87 then if k<=85 then
 f=function(a)do local b=a.."gindex:depths"local c=redis.call("TYPE",b).ok=="zset"if c then local d=a.."gindex:names"c=redis.call("TYPE",d).ok=="zset"end return c end end else if k<=86 then
 f=function(a)return(string.find(a,"\"names\":[",nil,true)or 0)-1<0 and""or a end else
-f=function(a,b,c)if string.sub(b,1,1)=="@"or string.sub(b,1,7)=="repeat:"then return 15 end local d=c and (
-function(a,b)return s[45](s.call("ZSCORE",a.."gexempt",b),31,0)end)(a,b)or 0 return d>=16 and 15 or d end end end else if k<=89 then if k<=88 then
+f=function(a,b,c)local d=s.call if (
+function(a)return string.sub(a,1,1)=="@"or string.sub(a,1,7)=="repeat:"end)(b)then return 15 end local e=c and (
+function(a,b)return s[45](s.call("ZSCORE",a.."gexempt",b),31,0)end)(a,b)or 0 if e<16 then return e end do local f repeat local g local h=s[45](d("HGET",a.."glimit",b),9007199254740991,0)if h==0 then f=true break end for i,j in ipairs(d("ZRANGE",a.."g:"..b..":pending",0,(h<100 and h or 100)-1))do if s[31](j)and not (
+function(a)return a~=false and(string.find(a,"\"exclusive\":1",nil,true)or 0)-1>=0 end)(d("HGET",a.."job:"..j,"opts"))then f=true g=true break end end if g then break end f=false until true return f and e-16 or 15 end end end end else if k<=89 then if k<=88 then
 f=function(a,b,c)if s.call("ZSCORE",a.."g:"..c..":pending",b)==false then return false end local d=s.call("HGET",a.."job:"..b,"expires")return d==false or not s[2](d,0,9007199254740991)or tonumber(d)>(s.instant or s[8]())end else
 f=function(a,b,c)s.call("HSET",a.."job:"..b,"held","1");s[112](a,c,b,-1)end end else if k<=90 then
 f=function(a,b)local c=s.call local d=c("ZCARD",a.."g:"..b..":pending")local e=s[118](a,b)if d==e then return false end local f=a.."gindex:depths"c("ZADD",f,d,b,s[118](a,"{total}")+d-e,"{total}")if e==0 then c("ZADD",a.."gindex:names",0,b)end do local g=e==0 or d<e if g then local h=a.."gindex:ages"g=redis.call("TYPE",h).ok=="zset"end if g then (

@@ -81,8 +81,10 @@ f=function(a,b,c)return a~=false and s[2](a,0,b)and tonumber(a)or c end end end 
 f=function(a,b,c)if b and(c or a=="lifo")then return 1 end return a==""and 0 or 2 end else
 f=function(a,b)local c=s.call do local d=b~=false if d then local e=a.."gordered"d=redis.call("TYPE",e).ok=="set"end if d and c("SISMEMBER",a.."gordered",b)==1 then return"fifo"end end do local d=a.."meta"if redis.call("TYPE",d).ok~="hash"then return""end end local d=c("HGET",a.."meta","order")if b~=false and d~="fifo"and c("HEXISTS",a.."meta","lane_ordered")==1 then if (
 function(a,b)local c=(
-function(a,b,c)if string.sub(b,1,1)=="@"or string.sub(b,1,7)=="repeat:"then return 15 end local d=c and (
-function(a,b)return s[36](s.call("ZSCORE",a.."gexempt",b),31,0)end)(a,b)or 0 return d>=16 and 15 or d end)(a,b,true)if math.floor(c/4)~=2*math.floor(c/(2*4))or math.floor(c/1)~=2*math.floor(c/(2*1))then return false end local d=s.call("HGET",a.."glimit",b)return d==false or d=="1"or s.call("HGET",a.."ginherited",b)==d end)(a,b)then return"fifo"end end return d=="fifo"and"fifo"or(d=="lifo"and"lifo"or"")end end else if k<=39 then
+function(a,b,c)local d=s.call if (
+function(a)return string.sub(a,1,1)=="@"or string.sub(a,1,7)=="repeat:"end)(b)then return 15 end local e=c and (
+function(a,b)return s[36](s.call("ZSCORE",a.."gexempt",b),31,0)end)(a,b)or 0 if e<16 then return e end do local f repeat local g local h=s[36](d("HGET",a.."glimit",b),9007199254740991,0)if h==0 then f=true break end for i,j in ipairs(d("ZRANGE",a.."g:"..b..":pending",0,(h<100 and h or 100)-1))do if s[23](j)and not (
+function(a)return a~=false and(string.find(a,"\"exclusive\":1",nil,true)or 0)-1>=0 end)(d("HGET",a.."job:"..j,"opts"))then f=true g=true break end end if g then break end f=false until true return f and e-16 or 15 end end)(a,b,true)if math.floor(c/4)~=2*math.floor(c/(2*4))or math.floor(c/1)~=2*math.floor(c/(2*1))then return false end local d=s.call("HGET",a.."glimit",b)return d==false or d=="1"or s.call("HGET",a.."ginherited",b)==d end)(a,b)then return"fifo"end end return d=="fifo"and"fifo"or(d=="lifo"and"lifo"or"")end end else if k<=39 then
 f=function(a,b,c,d,e)if e~=0 then (
 function(a,b,c,d,e)local f=s.call local g=(
 function(a,b)local c=b==0 and 1000000000000000 or(b<1000 and 1000000000000 or 1000000000)local d=b==0 and"e-15"or(b<1000 and"e-12"or"e-9")return{c,a,d,c/2-1,b}end)((

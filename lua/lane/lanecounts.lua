@@ -11,8 +11,11 @@ function()local a=redis.call("TIME")s.instant=a[1]*1000+math.floor(a[2]/1000)ret
 setmetatable(s,{__index=function(_,k)local f if k<=2 then
 f=function(a,b,c)return a~=false and (
 function(a,b,c)local d if a=="0"then d=0 elseif a=="1"then d=1 elseif#a>16 or not string.find(a,"^[1-9]%d*$")then return false else d=a+0 end return d>=b and d<=c end)(a,0,b)and tonumber(a)or c end else
-f=function(a,b,c)if string.sub(b,1,1)=="@"or string.sub(b,1,7)=="repeat:"then return 15 end local d=c and (
-function(a,b)return s[2](s.call("ZSCORE",a.."gexempt",b),31,0)end)(a,b)or 0 return d>=16 and 15 or d end end s[k]=f return f end})
+f=function(a,b,c)local d=s.call if (
+function(a)return string.sub(a,1,1)=="@"or string.sub(a,1,7)=="repeat:"end)(b)then return 15 end local e=c and (
+function(a,b)return s[2](s.call("ZSCORE",a.."gexempt",b),31,0)end)(a,b)or 0 if e<16 then return e end do local f repeat local g local h=s[2](d("HGET",a.."glimit",b),9007199254740991,0)if h==0 then f=true break end for i,j in ipairs(d("ZRANGE",a.."g:"..b..":pending",0,(h<100 and h or 100)-1))do if (
+function(a)if#a~=14 or not string.find(a,"^[A-Z][A-Z][A-Z][0-9A-Za-z]+$")then return false end local b="AzL8n0Y58m7"for c=1,11 do local d,e=string.byte(a,c+3),string.byte(b,c)if d~=e then return d<e end end return true end)(j)and not (
+function(a)return a~=false and(string.find(a,"\"exclusive\":1",nil,true)or 0)-1>=0 end)(d("HGET",a.."job:"..j,"opts"))then f=true g=true break end end if g then break end f=false until true return f and e-16 or 15 end end end s[k]=f return f end})
 if math.type then
 local function map(v,f)if type(v)=="table"then for i=1,#v do v[i]=map(v[i],f)end elseif type(v)=="number"then return f(v)end return v end
 local function score(v)return string.format("%.17g",v)end

@@ -197,6 +197,7 @@ export const RECORD_FIELDS = [
   "held",
   "due",
   "claim_expires",
+  "limiter",
   "ready_at",
   "wait",
   "waiters",

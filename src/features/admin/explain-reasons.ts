@@ -19,6 +19,7 @@ import type { WorkerInfo } from "./worker-registry.ts";
  *   `isCancelled` means that cancellation was requested.
  * - `paused`: the queue is paused. Only active jobs continue.
  * - `delayed`: it is scheduled. If `inMs` is 0 or less, it is promoted when a worker next polls.
+ * - `limiter`: the `Limiter` called `name` had no permit for its last run. `delayed` follows, with the time.
  * - `follows`: it runs after job `id`, which has the same deduplication ID.
  * - `lane-paused`, `lane-full`: its lane is paused or at its concurrency limit. In an ordered lane (`isOrdered`), a
  *   job waiting for a retry counts as active.
@@ -65,6 +66,7 @@ export type Reason =
       readonly completed: number;
       readonly waiting: readonly Pick<StepInfo, "name" | "kind" | "dueAt" | "for" | "child">[];
     }
+  | { readonly kind: "limiter"; readonly name: string }
   | { readonly kind: "follows"; readonly id: string }
   | { readonly kind: "lane-paused"; readonly lane: string }
   | { readonly kind: "lane-held"; readonly lane: string; readonly id: string }

@@ -31,6 +31,8 @@ export function wordsOf(reason: Reason): string {
       return activeWords(reason);
     case "delayed":
       return delayWords(reason);
+    case "limiter":
+      return `The limiter ${quote(reason.name)} had no permit for its last run, and rescheduled it.`;
     case "steps":
       return stepWords(reason);
     case "follows":

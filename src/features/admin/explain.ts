@@ -6,7 +6,7 @@
  */
 
 import type { Engine } from "../../core/engine/engine.ts";
-import { bytesOf } from "../../protocol/bytes.ts";
+import { bytesOf, textOf } from "../../protocol/bytes.ts";
 import type { StateAnswer } from "../../protocol/registry.generated.ts";
 import { PARKED_AT } from "../../protocol/score.ts";
 import { bytesReply, listOf } from "../command/command-reply.ts";
@@ -53,7 +53,7 @@ export async function explainJob({ engine, keys }: ExplainSource, id: string): P
   return { id, state: info.state, askedAt: info.now, reasons, parents: parents.slice(0, LISTED_NAMES_MAX), text };
 }
 
-/** Adds the steps that a job waits at, the child that failed a dead job, or the holder of a pending job's lane. */
+/** Adds what a scheduled job waits for, the child that failed a dead job, or the holder of a pending job's lane. */
 async function withFlowReasons(
   engine: Engine,
   job: JobPlace,
@@ -63,6 +63,12 @@ async function withFlowReasons(
   if (info.state === "scheduled" && (await withoutSuspended(engine, job.queueName, [job.id])).length === 0) {
     const atSteps = await stepsReason(engine, job);
     return reasons.map((reason) => (reason.kind === "delayed" ? atSteps : reason));
+  }
+  if (reasons[0]?.kind === "delayed" && info.state === "scheduled") {
+    const [note] = await readFields(engine, job, "limiter");
+    const ofLastRun = `${info.attempts} `;
+    if (note?.startsWith(ofLastRun) !== true) return reasons;
+    return [{ kind: "limiter", name: textOf(note.slice(ofLastRun.length)) }, ...reasons];
   }
   if (info.state === "dead") {
     const [failedChild] = await readFields(engine, job, "failed_child");

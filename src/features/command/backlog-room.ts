@@ -10,8 +10,8 @@ import type { QueueKeys } from "./queue-keys.ts";
 
 type Letters = Pick<AdmitBytesRow, "shape" | "values">;
 
-/** Flags in `gexempt` (docs/protocol/lanes.md) that lift the default cap. */
-const EXEMPT_FROM_CAP = 8 | 16;
+/** The flag in `gexempt` (docs/protocol/lanes.md) that lifts the default cap. */
+const EXEMPT_FROM_CAP = 8;
 
 /** The lanes of job names and schedulers, which inherit no cap. The empty name stands for no lane. */
 const UNCAPPED_LANE = /^(?:@|repeat:|$)/;

@@ -43,7 +43,12 @@ export class LimiterCore implements AsyncDisposable {
     const settings = limiterSettings(options, ports.logger);
     this.name = name;
     this.#lease = lease;
-    this.#source = { engine, settings, log: new ThrottledLog(ports.clock, settings.logger, `limiter ${quote(name)}`) };
+    this.#source = {
+      name,
+      engine,
+      settings,
+      log: new ThrottledLog(ports.clock, settings.logger, `limiter ${quote(name)}`),
+    };
     this.#idPrefix = Math.floor(ports.random() * Number.MAX_SAFE_INTEGER).toString(36);
   }
 

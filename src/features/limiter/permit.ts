@@ -8,7 +8,7 @@ import type { ThrottledLog } from "../../core/support/throttled-log.ts";
 import { within } from "../../core/support/with-deadline.ts";
 import type { Bytes } from "../../protocol/bytes.ts";
 import { bytesReply, listOf, numberReply } from "../command/command-reply.ts";
-import { DelayedError } from "../retry/control-error.ts";
+import { limiterDelay } from "../retry/control-error.ts";
 import type { LimiterSettings } from "./limiter-options.ts";
 
 /** Renewals per lease period, so that one failure does not lose the permit. */
@@ -19,6 +19,7 @@ const RELEASE_WAIT_MS = 1000;
 
 /** What the permits of one limiter share. */
 export interface PermitSource {
+  readonly name: string;
   readonly engine: Engine;
   readonly settings: LimiterSettings;
   readonly log: ThrottledLog<"release" | "renewal" | "expired">;
@@ -53,7 +54,7 @@ export class Permit {
    * @throws DelayedError if no permit is free in time; the signal's reason; a connection error.
    */
   async acquire({ jobId, signal }: Caller): Promise<void> {
-    const { engine, settings } = this.#source;
+    const { name, engine, settings } = this.#source;
     const { clock } = engine.ports;
     const limits = [this.#id, jobId, String(settings.concurrency), String(settings.leaseMs)];
     const deadline = clock.now() + settings.waitMs;
@@ -64,7 +65,7 @@ export class Permit {
       const [outcome, ms] = [bytesReply(reply[0] ?? null), numberReply(reply[1] ?? null)];
       this.#isListed = outcome === "wait" || (outcome === "granted" && settings.concurrency > 0);
       if (outcome === "granted") break;
-      if (outcome === "later") throw new DelayedError(ms);
+      if (outcome === "later") throw limiterDelay(name, ms);
       await this.#sleep(ms, signal);
       // The clock may have been set back.
       waitMs = Math.max(0, Math.min(waitMs - 1, Math.floor(deadline - clock.now())));

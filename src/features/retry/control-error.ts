@@ -14,8 +14,8 @@ const BRAND = Symbol.for("echomq.control");
 /** The action that a control error requests. */
 export type Control =
   | { readonly kind: "unrecoverable" }
-  /** Rerun after `ms`, without using an attempt. */
-  | { readonly kind: "delay"; readonly ms: number }
+  /** Rerun after `ms`, without using an attempt. `limiter` names the limiter that had no permit, if any. */
+  | { readonly kind: "delay"; readonly ms: number; readonly limiter?: string }
   /** Rerun at server time `atMs`, without using an attempt. */
   | { readonly kind: "delayUntil"; readonly atMs: number }
   /** Requeue and rate-limit the queue for `ms`, without using an attempt. */
@@ -50,12 +50,14 @@ export function restoreControl(error: Error, control: Control): void {
 
 function readControl(control: unknown): Control | undefined {
   if (typeof control !== "object" || control === null) return undefined;
-  const { kind, ms, atMs } = control as { readonly kind?: unknown; readonly ms?: unknown; readonly atMs?: unknown };
+  const { kind, ms, atMs, limiter } = control as Readonly<Record<string, unknown>>;
   switch (kind) {
     case "unrecoverable":
     case "giveBack":
       return { kind };
     case "delay":
+      if (!isTime(ms)) return undefined;
+      return typeof limiter === "string" ? { kind, ms, limiter } : { kind, ms };
     case "limit":
     case "limitLane":
       return isTime(ms) ? { kind, ms } : undefined;
@@ -114,6 +116,13 @@ export class DelayedError extends ControlError {
     const ms = checkedDelayMs(delay, "delay");
     super(`delayed for ${ms} ms`, { kind: "delay", ms });
   }
+}
+
+/** Returns the error by which a limiter reschedules a job. It carries the limiter's name, also out of a sandbox. */
+export function limiterDelay(limiter: string, ms: number): DelayedError {
+  const error = new DelayedError(ms);
+  Object.assign(Reflect.get(error, BRAND) as Control, { limiter });
+  return error;
 }
 
 /** Options of a {@link RateLimitError}. */

@@ -491,6 +491,9 @@ export class HandlerRunner {
     const isFinal = isInvalid || (attempt.usesSteps && finalStepError(thrown) !== undefined);
     const control = timedOut ? undefined : isFinal ? UNRECOVERABLE : controlOfThrown(thrown);
     if (control !== undefined) {
+      if (control.kind === "delay" && control.limiter !== undefined) {
+        void this.#options.verbs.noteLimiter(attempt.id, attempt.claimed.token, control.limiter);
+      }
       settleControlled(attempt, thrown, control);
       this.#end(attempt);
       return;

@@ -55,7 +55,7 @@ function wordsFor(kind: Bytes): Bytes {
   if (kind === "t") return " back front scheduled awaiting_children completed dead ";
   if (kind === "y") return " wt fp id co rm ";
   if (kind === "c") return " attempts stalled deferred ";
-  return " payload progress result last_error stacktrace doomed delay started_at worker ";
+  return " payload progress result last_error stacktrace doomed delay started_at worker limiter ";
 }
 
 function fitsKind(s: Server, kind: Bytes, value: Bytes): boolean {

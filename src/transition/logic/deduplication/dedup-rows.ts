@@ -11,7 +11,7 @@
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
-import { dueIn } from "../bound.ts";
+import { dueIn, NUMBER_MAX } from "../bound.ts";
 import { limitTime, unlimitTime } from "../claim/ttl.ts";
 import { stopWaiting } from "../claim/waiting.ts";
 import {
@@ -31,7 +31,8 @@ import { DEDUPLICATION_LANE, markDeduplicationLane, storedFlags } from "../lane/
 import { leaveRing } from "../lane/ring.ts";
 import { erase } from "../remove/erase.ts";
 import { PARKED_AT, readNames } from "./dedup.ts";
-import { isExclusive, listExclusive, readExclusive } from "./exclusive-lane.ts";
+import { isExclusive } from "./exclusive-job.ts";
+import { listExclusive, readExclusive } from "./exclusive-lane.ts";
 
 /** Fields of a holder's row, in the order in which {@link readRow} reads them. */
 const STATE = 0;
@@ -397,6 +398,13 @@ function judgeRow(
   return "";
 }
 
+/** Whether a lane's limit is only the copy of a higher default, which ends when the lane has a free slot. */
+function replacesCopy(s: Server, admission: Admission, lane: Bytes, limit: Bytes): boolean {
+  const copy = admission.hasTenancy ? s.call("HGET", `${admission.base}ginherited`, lane) : false;
+  if (copy === false || !s.int(copy, s.num(limit) + 1, NUMBER_MAX)) return false;
+  return s.call("HGET", `${admission.base}glimit`, lane) === copy;
+}
+
 /** Records a row's lane limit unless the lane has one. Returns false if lane settings are full. */
 function noteLimit(s: Server, admission: Admission, named: Named, run: Run, args: Bytes[], at: number): boolean {
   const offset = run.limit;
@@ -413,7 +421,8 @@ function noteLimit(s: Server, admission: Admission, named: Named, run: Run, args
     named.exclusive[named.exclusive.length] = lane;
     named.exclusive[named.exclusive.length] = run.dueAt > 0 || run.dueIn > 0 ? args[at] : "";
   }
-  if (named.limited[`l:${lane}`] === true || s.call("HEXISTS", limits, lane) === 1) return true;
+  if (named.limited[`l:${lane}`] === true) return true;
+  if (s.call("HEXISTS", limits, lane) === 1 && !replacesCopy(s, admission, lane, args[at + offset])) return true;
   if (countOwnLimits(s, admission.base) + named.limits.length / 2 >= LANE_SETTINGS_MAX) return false;
   // Type-check before the first write, because applying a lane limit touches these keys.
   s.call("HGET", `${admission.base}gactive`, lane);

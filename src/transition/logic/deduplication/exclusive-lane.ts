@@ -12,8 +12,7 @@ import { NUMBER_MAX } from "../bound.ts";
 import { hasTenancy } from "../enqueue/backlog.ts";
 import { isOrdered, laneKey, readLanes, setLimit } from "../lane/lane.ts";
 import { DEDUPLICATION_LANE, markDeduplicationLane, setFlag } from "../lane/lane-defaults.ts";
-
-const MARK = '"exclusive":1';
+import { isExclusive } from "./exclusive-job.ts";
 
 /** The time until a lane is checked again, and the time if it only has jobs that are away. */
 const CHECK_MS = 2000;
@@ -21,11 +20,6 @@ const AWAY_CHECK_MS = 60000;
 
 /** Entries of `away` that one check examines. */
 const AWAY_SCANS = 10;
-
-/** Whether options belong to a job that keeps its lane until it is finished. */
-export function isExclusive(opts: Bytes | false): boolean {
-  return opts !== false && opts.indexOf(MARK) >= 0;
-}
 
 /** Whether a started job blocks its lane while it is not running. Call before the first write. */
 export function keepsLane(s: Server, base: Bytes, id: Bytes, group: Bytes | false): boolean {

@@ -9,7 +9,7 @@ import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
 import { NUMBER_MAX } from "../bound.ts";
 import { laneKey } from "../lane/lane.ts";
-import { EXEMPT_BACKLOG, exemptionsOf, hasFlag } from "../lane/lane-defaults.ts";
+import { inheritsCap } from "../lane/lane-defaults.ts";
 import { createIndex, hasLaneIndex, indexValue } from "../lane/lane-index.ts";
 import { numberIn } from "../rate-limit/limit.ts";
 
@@ -47,7 +47,7 @@ export function readBacklog(s: Server, base: Bytes): Backlog {
 export function capOf(s: Server, base: Bytes, lane: Bytes, defaultCap: number): number {
   const own = numberIn(s, s.call("HGET", `${base}gcap`, lane), NUMBER_MAX, 0);
   if (own > 0 || defaultCap === 0) return own;
-  return hasFlag(exemptionsOf(s, base, lane, true), EXEMPT_BACKLOG) ? 0 : defaultCap;
+  return inheritsCap(s, base, lane) ? defaultCap : 0;
 }
 
 /** Takes room for one job. Returns `lane` or `queue` if that is full, otherwise an empty string. @cold */

@@ -7,6 +7,7 @@
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
 import { NUMBER_MAX } from "../bound.ts";
+import { isExclusive } from "../deduplication/exclusive-job.ts";
 import { numberIn } from "../rate-limit/limit.ts";
 
 /** The flags whose sum is a lane's score in `gexempt`. */
@@ -16,6 +17,9 @@ export const EXEMPT_ORDER = 4;
 export const EXEMPT_BACKLOG = 8;
 export const DEDUPLICATION_LANE = 16;
 const EXEMPT_ALL = 15;
+
+/** The most jobs that are read to tell a tenant's lane from a deduplication lane. */
+const LEADING_JOBS_MAX = 100;
 
 /** Positions in the fields that {@link readLaneDefaults} reads. */
 const CONCURRENCY = 0;
@@ -74,13 +78,36 @@ export function storedFlags(s: Server, base: Bytes, lane: Bytes): number {
   return numberIn(s, s.call("ZSCORE", `${base}gexempt`, lane), DEDUPLICATION_LANE + EXEMPT_ALL, 0);
 }
 
+/** Whether one claim could take a job from a lane that has no deduplication policy. @cold */
+function leadsWithTenantJob(s: Server, base: Bytes, lane: Bytes): boolean {
+  const limit = numberIn(s, s.call("HGET", `${base}glimit`, lane), NUMBER_MAX, 0);
+  // A deduplication lane has a limit of its own.
+  if (limit === 0) return true;
+  for (const id of s.call("ZRANGE", `${base}g:${lane}:pending`, 0, Math.min(limit, LEADING_JOBS_MAX) - 1)) {
+    if (s.branded(id) && !isExclusive(s.call("HGET", `${base}job:${id}`, "opts"))) return true;
+  }
+  return false;
+}
+
+function hasInternalName(s: Server, lane: Bytes): boolean {
+  return s.char(lane, 0) === "@" || lane.slice(0, 7) === "repeat:";
+}
+
 /**
- * Returns the flags of the defaults that a lane does not inherit. `mayBeListed` is false if `gexempt` is empty. @cold
+ * Returns the flags of the defaults that a lane does not inherit. `mayBeListed` is false if `gexempt` is empty.
+ *
+ * A deduplication ID may equal a tenant's lane, so it only exempts the lane while its own jobs are next. @cold
  */
 export function exemptionsOf(s: Server, base: Bytes, lane: Bytes, mayBeListed: boolean): number {
-  if (s.char(lane, 0) === "@" || lane.slice(0, 7) === "repeat:") return EXEMPT_ALL;
+  if (hasInternalName(s, lane)) return EXEMPT_ALL;
   const flags = mayBeListed ? storedFlags(s, base, lane) : 0;
-  return flags >= DEDUPLICATION_LANE ? EXEMPT_ALL : flags;
+  if (flags < DEDUPLICATION_LANE) return flags;
+  return leadsWithTenantJob(s, base, lane) ? flags - DEDUPLICATION_LANE : EXEMPT_ALL;
+}
+
+/** Whether the default cap applies to a lane. The jobs of deduplication policies never ask. @cold */
+export function inheritsCap(s: Server, base: Bytes, lane: Bytes): boolean {
+  return !hasInternalName(s, lane) && !hasFlag(storedFlags(s, base, lane), EXEMPT_BACKLOG);
 }
 
 /** Sets or clears one flag of a lane. Deletes before writing, so that it works at `maxmemory`. @cold */
@@ -91,7 +118,7 @@ export function setFlag(s: Server, base: Bytes, lane: Bytes, flag: number, isSet
   if (isSet || flags > flag) s.call("ZADD", `${base}gexempt`, isSet ? flags + flag : flags - flag, lane);
 }
 
-/** Exempts the lane of a deduplication policy from all defaults, with a command that producers may use. @cold */
+/** Flags the lane of a deduplication policy, with a command that producers may use. @cold */
 export function markDeduplicationLane(s: Server, base: Bytes, lane: Bytes): void {
   const flags = storedFlags(s, base, lane);
   if (flags < DEDUPLICATION_LANE) s.call("ZADD", `${base}gexempt`, flags + DEDUPLICATION_LANE, lane);

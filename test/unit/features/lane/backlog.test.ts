@@ -26,6 +26,14 @@ it("stores the items of a bulk that fit, and lists the others", async () => {
   expect(await queue.count()).toBe(3);
 });
 
+it("bounds a lane's delayed jobs by the queue's cap, and rejects them while the lane is full", async () => {
+  const world = await tenantWorld({ lanes: { maxWaiting: 1 }, maxWaiting: 4 });
+  await world.fill("full", 1);
+  await expect(world.fill("full", 1, { delay: "1h" })).rejects.toMatchObject(FULL);
+  await expect(world.fill("a", 5, { delay: "1h" })).rejects.toMatchObject({ ...FULL, details: { failed: [3, 4] } });
+  await expect(world.fill("a", 1, { delay: "1h" })).rejects.toMatchObject(FULL);
+});
+
 it("never rejects a duplicate, a replacement or an operator's retry", async () => {
   const world = await tenantWorld({ maxWaiting: 2 });
   const { queue } = world;

@@ -100,6 +100,50 @@ describe("lane defaults", () => {
     expect((await world.counts())["completed"]).toBe(3);
   });
 
+  it.each(["singleton", "stately"] as const)("still apply to a lane that a %s ID also names", async (policy) => {
+    const world = await tenantWorld({ lanes: { rate: { max: 1, duration: "1h" }, maxWaiting: 4 } });
+    await world.queue.add("job", "own", { deduplication: { id: "acme", policy } });
+    await world.fill("acme", 3);
+    await expect(world.fill("acme", 1)).rejects.toMatchObject({ code: "backlog_full" });
+    const started: unknown[] = [];
+    world.worker((job) => void started.push(job.data));
+    await world.advance(100);
+    expect(started).toEqual(["own", 0]);
+  });
+
+  it("keep a tenant's lane ordered beside a singleton job with its name", async () => {
+    const world = await tenantWorld({ lanes: { ordered: true } });
+    await world.fill("acme", 2, { attempts: 2, backoff: 60_000 });
+    await world.queue.add("job", "own", { deduplication: { id: "acme", policy: "singleton" } });
+    const started: unknown[] = [];
+    world.worker((job) => {
+      started.push(job.data);
+      throw new Error("down");
+    });
+    await world.advance(100);
+    expect(started).toEqual([0]);
+  });
+
+  it.each([1, 2])("keep singleton jobs apart in a lane that is full at a default of %i", async (concurrency) => {
+    const world = await tenantWorld({ lanes: { concurrency } });
+    await world.fill("acme", concurrency);
+    let started = 0;
+    world.worker(
+      (job) => {
+        if (job.data === "own") started += 1;
+        return world.pause(job.data === "own" ? 5000 : 500);
+      },
+      { concurrency: 9 },
+    );
+    await world.advance(100);
+    const deduplication = { id: "acme", policy: "singleton" } as const;
+    for (let n = 0; n < 3; n++) await world.queue.add("job", "own", { deduplication });
+    await world.advance(2000);
+    expect(started).toBe(1);
+    await world.advance(20_000);
+    expect([started, (await world.queue.doctor()).findings]).toEqual([3, []]);
+  });
+
   it("come with a warning while an older worker is registered", async () => {
     const world = await tenantWorld();
     const entry = JSON.stringify({

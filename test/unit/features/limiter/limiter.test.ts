@@ -6,6 +6,7 @@ import { readQueueNames } from "../../../../src/features/command/queue-names.ts"
 import { LimiterCore } from "../../../../src/features/limiter/limiter.ts";
 import type { LimiterOptions } from "../../../../src/features/limiter/limiter-options.ts";
 import { QueueCore } from "../../../../src/features/queue/queue.ts";
+import { snooze } from "../../../../src/features/retry/control-error.ts";
 import { type BatchHandler, BatchWorkerCore } from "../../../../src/features/worker/batch/batch-worker.ts";
 import { WorkerCore } from "../../../../src/features/worker/worker.ts";
 import type { Handler } from "../../../../src/features/worker/worker-events.ts";
@@ -234,5 +235,23 @@ describe("bad input", () => {
       await expect(limiter.run(...args)).rejects.toMatchObject({ code: "invalid_option" });
     }
     for (const key of [42, "{x}\0%", "ü"]) expect(await limiter.run(context, () => 1, { key })).toBe(1);
+  });
+});
+
+describe("explain", () => {
+  it("names the limiter that rescheduled a job, until the job runs again", async () => {
+    const { world, queue, add } = setup({ concurrency: 1 });
+    const engine = world.otherEngine();
+    const limiter = new LimiterCore("the café", borrowed(engine), { rate: { max: 1, duration: "1m" } });
+    const handler: Handler = (_, context) => limiter.run(context, () => Promise.reject(snooze("1h")));
+    world.workers.push(new WorkerCore("a", handler, borrowed(engine), { concurrency: 1 }));
+    const [first = "", second = ""] = (await add("a", 2, 0)).map(({ id }) => id);
+    const kindsOf = async (id: string) => (await queue("a").explain(id)).reasons.map(({ kind }) => kind);
+    await world.advance(100);
+    expect([await kindsOf(first), await kindsOf(second)]).toEqual([["delayed"], ["limiter", "delayed"]]);
+    expect((await queue("a").explain(second)).text).toContain('The limiter "the café" had no permit');
+    expect((await queue("a").doctor()).findings).toEqual([]);
+    await world.advance(61_000);
+    expect(await kindsOf(second)).toEqual(["delayed"]);
   });
 });
