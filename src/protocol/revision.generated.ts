@@ -3,4 +3,4 @@
  */
 
 /** A digest of all transitions. `EMQ.REVISION` returns the server's. */
-export const REVISION: string = "08deb78faa4edb4e";
+export const REVISION: string = "7f6d2167f4da2dba";

@@ -30,7 +30,7 @@ export class StepPromise<Value = unknown> extends Promise<Value> {
   readonly #derived: StepPromise[] = [];
 
   static {
-    Object.defineProperty(StepPromise.prototype, "constructor", {
+    void Object.defineProperty(StepPromise.prototype, "constructor", {
       get(this: object) {
         if (#awaits in this) {
           this.#awaits += 1;
@@ -66,6 +66,7 @@ export class StepPromise<Value = unknown> extends Promise<Value> {
     return this.#groups.some(([fulfil]) => fulfil.members > 1) || this.#derived.some((derived) => derived.hasRival);
   }
 
+  /* oxlint-disable unicorn/no-thenable -- it is a promise */
   // biome-ignore lint/suspicious/noThenProperty: It is a promise.
   override then<Fulfilled = Value, Rejected = never>(
     onFulfilled?: Callback<Value, Fulfilled>,

@@ -33,15 +33,17 @@ export function* timeoutsStartWithTheHandler(facts: Facts): Iterable<string> {
   }
 }
 
+function hasFailed(facts: Facts, run: Run): boolean {
+  if (run.outcome === "threw" || /job_timeout|cancelled/.test(run.abort?.code ?? "")) return true;
+  // A sandbox that is busy at its timeout is terminated before it can report anything.
+  const isSandboxed = facts.worker(run.worker)?.options?.["sandbox"] !== undefined;
+  return isSandboxed && run.stop === NEVER && Number.isFinite(timeoutOf(facts, run));
+}
+
 /** Neither waiting nor trouble on the server's side uses an attempt. */
 export function* onlyHandlersUseAttempts(facts: Facts): Iterable<string> {
   const failedBefore = (id: string, { order }: Moment) =>
-    facts
-      .runsOf(id)
-      .filter(
-        (run) =>
-          run.start.order < order && (run.outcome === "threw" || /job_timeout|cancelled/.test(run.abort?.code ?? "")),
-      ).length;
+    facts.runsOf(id).filter((run) => run.start.order < order && hasFailed(facts, run)).length;
   const counts = [
     ...facts.runs.map((run) => ({ ...run, seen: run.start })),
     ...facts.final.map((job) => ({ ...job, seen: NEVER })),

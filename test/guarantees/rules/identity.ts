@@ -17,7 +17,7 @@ export function* workHasOneId(facts: Facts): Iterable<string> {
 }
 
 /** Whether a resent add stored this child's parent again after it had completed, which adds new children. */
-function isAddedAgain(facts: Facts, { work = "" }: Run): boolean {
+function isAddedAgain(facts: Facts, { work }: Run): boolean {
   const parentRuns = facts.runsOf(/ of (JOB\w+)$/.exec(work)?.[1] ?? "");
   const first = parentRuns.findIndex((run) => mayHaveCompleted(run) && mayBeResent(facts, run));
   return first >= 0 && parentRuns.slice(first + 1).some(({ token }) => token === 1);

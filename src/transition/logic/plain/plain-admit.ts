@@ -17,6 +17,14 @@ import { admitSingle } from "./single-admit.ts";
 /** Maximum jobs that fit in one command. */
 const JOBS_MAX = 250;
 
+/** @cold */
+function publishAdded(s: Server, base: Bytes, args: Bytes[], width: number, hasName: boolean): void {
+  for (let at = 2; at < args.length; at += width) {
+    const name = hasName ? eventField(s, "name", args[at + 2]) : "";
+    publishEvent(s, base, "added", args[at], `,"state":"pending"${name}`);
+  }
+}
+
 /** Adds the validated rows in `args`. Returns `false` without any effect if they need the general path. */
 export function plainAdmit(s: Server, base: Bytes, pending: Bytes, args: Bytes[]): boolean {
   const shape = args[0];
@@ -45,12 +53,7 @@ export function plainAdmit(s: Server, base: Bytes, pending: Bytes, args: Bytes[]
   if (call("EXISTS", ...rows) > 0 || !areDistinct(ids)) return false;
   const hasName = shape.indexOf("n") === 0;
   const optionsAt = shape.indexOf("o");
-  if (found > 0) {
-    for (let i = 0; i < count; i += 1) {
-      const name = hasName ? eventField(s, "name", args[4 + i * width]) : "";
-      publishEvent(s, base, "added", ids[i], `,"state":"pending"${name}`);
-    }
-  }
+  if (found > 0) publishAdded(s, base, args, width, hasName);
   call("ZADD", pending, ...members);
   for (let i = 0; i < count; i += 1) {
     const at = 2 + i * width;

@@ -29,6 +29,11 @@ function isSupported(run: Run): boolean {
   return offsets * 2 === count * (count + 3);
 }
 
+/** The key of the name at this offset of the row; empty if the row has none. */
+function nameKey(base: Bytes, args: Bytes[], offset: number): Bytes {
+  return offset > 0 ? `${base}de:${args[ROW + offset]}` : "";
+}
+
 /** Whether the job's hash or one of its names exists. An empty key stands for no name. */
 function isTaken(s: Server, row: Bytes, dedupKey: Bytes, aliasKey: Bytes): boolean {
   if (dedupKey === "") return (aliasKey === "" ? s.call("EXISTS", row) : s.call("EXISTS", row, aliasKey)) > 0;
@@ -63,9 +68,18 @@ function writeHash(s: Server, row: Bytes, run: Run, args: Bytes[]): void {
 }
 
 /** Returns the queue's order, as `orderOf` does. */
-function readOrder(s: Server, base: Bytes): Bytes {
+function readOrder(s: Server, base: Bytes, hasSettings: boolean): Bytes {
+  if (!hasSettings) return "";
   const order = s.call("HGET", `${base}meta`, "order");
   return order === "fifo" || order === "lifo" ? order : "";
+}
+
+function wakeWorker(s: Server, base: Bytes, mayBeBlocked: boolean, hasSettings: boolean): void {
+  const wake = `${base}wake`;
+  if (mayBeBlocked) pushIfClaimable(s, base, isOpen(s, base));
+  else if (s.call("EXISTS", wake) === 0 && (!hasSettings || (isOpen(s, base) && !isLimited(s, base)))) {
+    s.call("LPUSH", wake, "1");
+  }
 }
 
 /**
@@ -84,33 +98,27 @@ export function admitSingle(
   const row = `${base}job:${id}`;
   const run = startRun(s, args[0], [row]);
   if (!isSupported(run) || !isJobId(id) || (hasSettings && hasTenancy(s, base))) return false;
-  const dedupKey = run.dedup > 0 ? `${base}de:${args[ROW + run.dedup]}` : "";
-  const aliasKey = run.alias > 0 ? `${base}de:${args[ROW + run.alias]}` : "";
+  const dedupKey = nameKey(base, args, run.dedup);
+  const aliasKey = nameKey(base, args, run.alias);
   if (isTaken(s, row, dedupKey, aliasKey)) return false;
   const group = run.lane > 0 ? args[ROW + run.lane] : false;
   const mayBeBlocked = group !== false && hasLaneSettings(s, base);
   if (group !== false && mayBeBlocked) readLanes(s, base, [group], 1);
   const opensLane = group !== false && !mayBeBlocked && isLaneEmpty(s, base, group);
   const isOrdered = group !== false && mayBeBlocked && hasOwnOrder(s, base, group);
-  const order = isOrdered ? "fifo" : hasSettings ? readOrder(s, base) : "";
+  const order = isOrdered ? "fifo" : readOrder(s, base, hasSettings);
   const side = order === "" ? BY_ID : sideOf(order, true, false);
   const priority = run.priority > 0 ? s.num(args[ROW + run.priority]) : 0;
   if (run.expire > 0) s.call("ZCARD", `${base}ttl`);
 
   if (hasAudience) emitAdded(s, base, run, args, ROW, id, "pending");
   if (mayBeBlocked || side !== BY_ID) placeOne(s, base, id, group, priority, side);
-  else {
-    s.call("ZADD", group === false ? `${base}pending` : laneKey(base, group), priority, id);
-    if (group !== false && opensLane) joinRing(s, base, group);
-  }
+  else s.call("ZADD", group === false ? `${base}pending` : laneKey(base, group), priority, id);
+  if (group !== false && opensLane && side === BY_ID) joinRing(s, base, group);
   writeHash(s, row, run, args);
   if (run.expire > 0) limitTime(s, base, id, -1, args[ROW + run.expire]);
   if (dedupKey !== "") s.call("SET", dedupKey, id);
   if (aliasKey !== "") s.call("SET", aliasKey, id);
-  const wake = `${base}wake`;
-  if (mayBeBlocked) pushIfClaimable(s, base, isOpen(s, base));
-  else if (s.call("EXISTS", wake) === 0 && (!hasSettings || (isOpen(s, base) && !isLimited(s, base)))) {
-    s.call("LPUSH", wake, "1");
-  }
+  wakeWorker(s, base, mayBeBlocked, hasSettings);
   return true;
 }

@@ -13,7 +13,7 @@ function open({ retryOnDisconnect = true, runMs = 0 } = {}) {
   const worker = new Worker<string>(
     "q",
     async ({ id, data }) => {
-      runs.push(`${data} as ${id}`);
+      runs.push(`${String(data)} as ${id}`);
       if (runMs > 0) await new Promise<void>((resolve) => connection.ports.clock.after(runMs, resolve));
     },
     { connection },
