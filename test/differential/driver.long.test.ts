@@ -61,17 +61,17 @@ describe("the driver", () => {
 
   it("detects a key that only one engine wrote, and names the step", async () => {
     const write = async (server: ServerSide["server"]) => await server.command(["SADD", "emq:{twin}:paused", "odd"]);
-    const report = await play(broken("CANCEL", write), { seed: 7, steps: 500, mode: "clean" });
+    const report = await play(broken("CANCEL", write), { seed: 7, steps: 5000, mode: "clean" });
     expect(report).toMatch(/^seed 7 \(clean\), step \d+: keys differ\npaused\n/);
     expect(report?.split("\n").at(-1)).toContain('"verb":"CANCEL"');
   });
 
   it("detects differing replies and messages", async () => {
     const lie = async () => await Promise.reject(errorFromReply("EMQLOCK job is locked"));
-    const reply = await play(broken("STATE", lie), { seed: 7, steps: 500, mode: "clean" });
+    const reply = await play(broken("STATE", lie), { seed: 7, steps: 5000, mode: "clean" });
     expect(reply).toMatch(/step \d+: answers differ\n.*\n {2}server {3}\{"refused":"EMQLOCK job is locked"\}/);
     const shout = async (server: ServerSide["server"]) => await server.command(["PUBLISH", "emq:{twin}:events", "odd"]);
-    const message = await play(broken("CLAIM", shout), { seed: 7, steps: 500, mode: "clean" });
+    const message = await play(broken("CLAIM", shout), { seed: 7, steps: 5000, mode: "clean" });
     expect(message).toMatch(/step \d+: messages differ/);
   });
 });
