@@ -109,7 +109,8 @@ export class StreamRunner {
 
   #start(held: HeldRecord): Promise<void> {
     const { maxDeliveries, idleMs } = this.#parts.settings;
-    if (maxDeliveries > 0 && held.delivery.attempts > maxDeliveries) return this.#bury(held, tooOften(held.delivery));
+    if (maxDeliveries > 0 && held.delivery.attempts > maxDeliveries)
+      return this.#deadLetter(held, tooOften(held.delivery));
     const isLeased = held.touchedAt > this.#parts.now() - idleMs;
     return held.origin === "new" && isLeased ? this.#handle(held) : this.#confirmAndHandle(held);
   }
@@ -150,7 +151,7 @@ export class StreamRunner {
       if (held.stage !== "running" || isEchoMQError(held.abort.signal.reason, "closing")) return;
       held.isInterrupted = held.abort.signal.aborted || isServerTrouble(error);
       const isLast = maxDeliveries > 0 && delivery.attempts >= maxDeliveries;
-      if (isLast && !held.isInterrupted) return await this.#bury(held, error);
+      if (isLast && !held.isInterrupted) return await this.#deadLetter(held, error);
       const delayMs = backoffDelayMs(backoff, delivery.attempts, () => this.#parts.engine.ports.random());
       this.#parts.inFlight.failed(held, this.#parts.now() + delayMs);
       this.#parts.emitter.emit("failed", delivery, error, "retry");
@@ -165,7 +166,7 @@ export class StreamRunner {
   }
 
   /** Moves a record to the dead stream, retrying with backoff on failure. */
-  async #bury(held: HeldRecord, error: unknown): Promise<void> {
+  async #deadLetter(held: HeldRecord, error: unknown): Promise<void> {
     const { delivery } = held;
     const { group, deadLength } = this.#parts.settings;
     const why = [
