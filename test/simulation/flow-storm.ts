@@ -31,6 +31,7 @@ import {
   nameOf,
   type Stage,
 } from "./drawn-flow.ts";
+import { randomFault } from "./random-fault.ts";
 
 const QUEUES = ["red", "green", "blue"] as const;
 const LEASE_MS = 600;
@@ -73,7 +74,7 @@ class FlowStorm {
   readonly #first = new RemoteEngine(this.#ports);
   readonly #processes: Process[] = [];
   readonly #all: WorkerCore[] = [];
-  readonly #pump: FlowRelayCore;
+  readonly #relay: FlowRelayCore;
   readonly #producer: FlowProducerCore;
   readonly #drawer: FlowDrawer;
   readonly #nodes = new Map<string, Node>();
@@ -104,7 +105,7 @@ class FlowStorm {
     this.#first.faultOf = (act) => this.#producerFault(act);
     const lease = { engine: this.#first, release: async () => {} };
     this.#producer = new FlowProducerCore(lease, { retryOnDisconnect: "1h" });
-    this.#pump = new FlowRelayCore(["red"], lease, { beat: 300 });
+    this.#relay = new FlowRelayCore(["red"], lease, { heartbeatInterval: 300 });
   }
 
   async run(steps: number): Promise<FlowStormReport> {
@@ -136,7 +137,7 @@ class FlowStorm {
       {
         concurrency: 1 + this.#below(5),
         lease: LEASE_MS,
-        beat: 200,
+        heartbeatInterval: 200,
         // A handler whose call got no reply is retried. One that is meant to fail ends at once.
         attempts: 1000,
         backoff: 20,
@@ -153,12 +154,7 @@ class FlowStorm {
   }
 
   #fault() {
-    if (this.#isClear) return undefined;
-    const chance = this.#random();
-    if (chance < 0.02) return { error: new EchoMQError("disconnected", "cut"), when: "before" } as const;
-    if (chance < 0.04) return { error: new EchoMQError("timeout", "late"), when: "after" } as const;
-    if (chance < 0.05) return { error: new EchoMQError("server_busy", "BUSY"), when: "before" } as const;
-    return undefined;
+    return this.#isClear ? undefined : randomFault(this.#random());
   }
 
   /** A fault on the way of the producer, after which it may not know whether a job is stored. */
@@ -339,7 +335,7 @@ class FlowStorm {
     await this.#ports.clock.advance(10_000);
     const ends = [
       ...this.#all.map((worker) => worker.close({ timeout: 0 })),
-      this.#pump.close(),
+      this.#relay.close(),
       this.#producer.close(),
     ];
     await this.#ports.clock.advance(10_000);

@@ -13,9 +13,9 @@ import { snooze, UnrecoverableError } from "../../src/features/retry/control-err
 import { WorkerCore } from "../../src/features/worker/worker.ts";
 import { checkInvariants } from "../../src/integrations/testing/invariants.ts";
 import { createRandom, createTestPorts } from "../../src/integrations/testing/test-ports.ts";
-import { EchoMQError } from "../../src/protocol/errors.ts";
 import { createIdGenerator } from "../../src/protocol/mint.ts";
 import { RemoteEngine } from "../unit/features/worker/remote-engine.ts";
+import { randomFault } from "./random-fault.ts";
 
 const QUEUE = "storm";
 const WAKE_KEY = new QueueKeys(QUEUE).wake;
@@ -98,7 +98,7 @@ class Storm {
       {
         concurrency: 1 + this.#below(6),
         lease: LEASE_MS,
-        beat: 300,
+        heartbeatInterval: 300,
         backoff: 40,
         attempts: 4,
         crashLimit: 1000,
@@ -110,12 +110,7 @@ class Storm {
   }
 
   #fault() {
-    if (this.#isClear) return undefined;
-    const chance = this.#random();
-    if (chance < 0.02) return { error: new EchoMQError("disconnected", "cut"), when: "before" } as const;
-    if (chance < 0.04) return { error: new EchoMQError("timeout", "late"), when: "after" } as const;
-    if (chance < 0.05) return { error: new EchoMQError("server_busy", "BUSY"), when: "before" } as const;
-    return undefined;
+    return this.#isClear ? undefined : randomFault(this.#random());
   }
 
   async #handle(id: string): Promise<unknown> {
