@@ -5,17 +5,16 @@
  */
 
 import { spawnSync } from "node:child_process";
-import { chmodSync, mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { chmodSync, mkdirSync, symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
-import { describe, expect, it, onTestFinished } from "vitest";
+import { describe, expect, it } from "vitest";
+import { tempFolder } from "../support/temp-folder.ts";
 
 const scripts = fileURLToPath(new URL("../../scripts/server", import.meta.url));
 
 function setup() {
-  const folder = mkdtempSync(join(tmpdir(), "echomq-find-"));
-  onTestFinished(() => rmSync(folder, { recursive: true, force: true }));
+  const folder = tempFolder();
   // The finder looks for its cache beside itself, so a linked copy has a cache of its own.
   mkdirSync(join(folder, "scripts"));
   mkdirSync(join(folder, "bin"));

@@ -1,7 +1,5 @@
 /** The `durability` option on real servers, on `echomq serve` and on the embedded stores. */
 
-import { mkdtempSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { Redis } from "iovalkey";
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from "vitest";
@@ -19,6 +17,7 @@ import { createServer } from "../../../src/integrations/server/index.ts";
 import { openFileEngine } from "../../../src/runtime/platform/node-file-engine.ts";
 import { startFaultProxy } from "../../server/fault-proxy.ts";
 import { startReplica, startServer, type TestServer } from "../../server/start-server.ts";
+import { tempFolder } from "../../support/temp-folder.ts";
 import { until } from "../../support/until.ts";
 import { blockedLines, errorOf, recordingPorts } from "../valkey/setup-engine.ts";
 import { accessCommands, PASSWORD } from "./access-lines.ts";
@@ -32,12 +31,6 @@ function closedAfterTest<T extends { close(): Promise<unknown> }>(resource: T): 
 
 function openQueue(name: string, options: QueueOptions): Queue {
   return closedAfterTest(new Queue(name, { logger: recordingPorts().logger, ...options }));
-}
-
-function newFolder(): string {
-  const folder = mkdtempSync(join(tmpdir(), "echomq-durable-"));
-  onTestFinished(() => rmSync(folder, { recursive: true, force: true }));
-  return folder;
 }
 
 describe("durability.replicas", () => {
@@ -203,8 +196,8 @@ describe("durability.fsync", () => {
     ["everysec", durability, "unsuitable_server"],
     ["always", ONE_REPLICA, "unsuitable_server"],
   ] as const)("on serve --fsync %s, %j gives %s", async (fsync, wanted, expected) => {
-    const engine = closedAfterTest(await openFileEngine({ ports: recordingPorts(), folder: newFolder(), fsync }));
-    const path = join(newFolder(), "s");
+    const engine = closedAfterTest(await openFileEngine({ ports: recordingPorts(), folder: tempFolder(), fsync }));
+    const path = join(tempFolder(), "s");
     closedAfterTest(await createServer({ engine, path }));
     const adding = openQueue("served", { connection: { path }, durability: wanted }).add("a", {});
     expect(
@@ -216,7 +209,7 @@ describe("durability.fsync", () => {
   });
 
   it("opens a folder with fsync always", async () => {
-    const url = `file:${newFolder()}`;
+    const url = `file:${tempFolder()}`;
     await openQueue("file", { connection: { url, durability } }).add("a", {});
     expect(() => openQueue("file", { connection: { url, fsync: "no" } })).toThrow(/with fsync always/);
   });

@@ -1,15 +1,12 @@
 /** A constructor keeps its connection only if it returns. */
 
-import { mkdtempSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
-import { expect, it, onTestFinished } from "vitest";
+import { expect, it } from "vitest";
 import { Queue } from "../../../src/index.ts";
 import { connect } from "../../../src/runtime/connection/connect.ts";
+import { tempFolder } from "../../support/temp-folder.ts";
 
 it("closes the engine with its last queue, although another constructor threw", async () => {
-  const folder = mkdtempSync(join(tmpdir(), "echomq-lease-"));
-  onTestFinished(() => rmSync(folder, { recursive: true }));
+  const folder = tempFolder();
   const connection = `file:${folder}`;
   const lease = connect(connection);
   const queue = new Queue("mail", { connection });

@@ -1,27 +1,16 @@
 /** `echomq export` and `echomq import`: what they write, report and reject. */
 
 import { execFileSync } from "node:child_process";
-import {
-  existsSync,
-  lstatSync,
-  mkdirSync,
-  mkdtempSync,
-  readFileSync,
-  rmSync,
-  statSync,
-  symlinkSync,
-  writeFileSync,
-} from "node:fs";
-import { tmpdir } from "node:os";
+import { existsSync, lstatSync, mkdirSync, readFileSync, rmSync, statSync, symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { describe, expect, it, onTestFinished } from "vitest";
+import { describe, expect, it } from "vitest";
 import { runCli } from "../../../src/cli/cli.ts";
+import { tempFolder } from "../../support/temp-folder.ts";
 import { fakeHost } from "./fake-host.ts";
 import { setupStore } from "./store.ts";
 
 function setup() {
-  const folder = mkdtempSync(join(tmpdir(), "echomq-transfer-"));
-  onTestFinished(() => rmSync(folder, { recursive: true, force: true }));
+  const folder = tempFolder();
   return {
     source: setupStore({ isBare: true }),
     target: setupStore({ isBare: true }),

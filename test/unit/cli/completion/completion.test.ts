@@ -1,9 +1,9 @@
 /** Completion scripts: the one for bash by sourcing it, the others by what they must hold. */
 
-import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { describe, expect, it, onTestFinished } from "vitest";
+import { describe, expect, it } from "vitest";
+import { tempFolder } from "../../../support/temp-folder.ts";
 import { run, runJson } from "../run.ts";
 import { completeInBash } from "./complete-in-bash.ts";
 
@@ -13,8 +13,7 @@ const COMMANDS =
   );
 
 async function setupBash() {
-  const folder = mkdtempSync(join(tmpdir(), "echomq-completion-"));
-  onTestFinished(() => rmSync(folder, { recursive: true }));
+  const folder = tempFolder();
   const path = join(folder, "completion.bash");
   writeFileSync(path, (await run(["completion", "bash"])).out);
   return { folder, complete: (...words: string[]) => completeInBash(path, words, folder) };

@@ -1,17 +1,12 @@
 /** `echomq add`, one job and many. */
 
-import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { describe, expect, it, onTestFinished } from "vitest";
+import { describe, expect, it } from "vitest";
+import { tempFolder } from "../../../support/temp-folder.ts";
 import { setupStore } from "../store.ts";
 
 function fileOf(text: string): string {
-  const folder = mkdtempSync(join(tmpdir(), "echomq-add-"));
-  onTestFinished(() => rmSync(folder, { recursive: true }));
-  const path = join(folder, "jobs.ndjson");
-  writeFileSync(path, text);
-  return path;
+  return join(tempFolder({ "jobs.ndjson": text }), "jobs.ndjson");
 }
 
 /** `count` lines that each hold their number. */

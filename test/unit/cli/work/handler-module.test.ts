@@ -1,18 +1,13 @@
 /** Handlers of modules of every make, and modules that are none. */
 
-import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { pathToFileURL } from "node:url";
-import { describe, expect, it, onTestFinished } from "vitest";
+import { describe, expect, it } from "vitest";
 import { loadHandler } from "../../../../src/cli/work/handler-module.ts";
+import { tempFolder } from "../../../support/temp-folder.ts";
 
 function moduleOf(name: string, text: string): string {
-  const folder = mkdtempSync(join(tmpdir(), "echomq-module-"));
-  onTestFinished(() => rmSync(folder, { recursive: true }));
-  const path = join(folder, name);
-  writeFileSync(path, text);
-  return path;
+  return join(tempFolder({ [name]: text }), name);
 }
 
 describe("loadHandler", () => {

@@ -1,12 +1,12 @@
 /** `echomq work` within this process, on a store of its own. */
 
-import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { describe, expect, it, onTestFinished } from "vitest";
+import { describe, expect, it } from "vitest";
 import { runCli } from "../../../../src/cli/cli.ts";
 import type { OpenEngine } from "../../../../src/cli/connection/open-server.ts";
 import { EchoMQError } from "../../../../src/protocol/errors.ts";
+import { tempFolder } from "../../../support/temp-folder.ts";
 import { until } from "../../../support/until.ts";
 import { type FakeHost, fakeHost } from "../fake-host.ts";
 import { setupStore } from "../store.ts";
@@ -20,8 +20,7 @@ export default async (job, { signal }) => {
 
 function setup(options: { openEngine?: OpenEngine; text?: string } = {}) {
   const store = setupStore();
-  const folder = mkdtempSync(join(tmpdir(), "echomq-work-"));
-  onTestFinished(() => rmSync(folder, { recursive: true }));
+  const folder = tempFolder();
   const path = join(folder, "handler.mjs");
   writeFileSync(path, options.text ?? HANDLER);
   const host = fakeHost({ env: { ECHOMQ_URL: "valkey://store" } });

@@ -1,5 +1,4 @@
-import { mkdtempSync, readdirSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { readdirSync } from "node:fs";
 import { join } from "node:path";
 import { expect, it, onTestFinished } from "vitest";
 import { exportChunks } from "../../../../src/features/admin/transfer/export-queues.ts";
@@ -9,16 +8,11 @@ import { dumpQueue } from "../../../../src/integrations/testing/dump.ts";
 import { openFileEngine } from "../../../../src/runtime/platform/node-file-engine.ts";
 import { openFolderCopy } from "../../../../src/runtime/platform/node-folder-copy.ts";
 import { nodePorts } from "../../../../src/runtime/platform/node-ports.ts";
+import { tempFolder } from "../../../support/temp-folder.ts";
 import { errorOf } from "../../features/queue/scripted-engine.ts";
 
-function newFolder(): string {
-  const folder = mkdtempSync(join(tmpdir(), "echomq-copy-"));
-  onTestFinished(() => rmSync(folder, { recursive: true, force: true }));
-  return folder;
-}
-
 it("an open folder is copied as a consistent snapshot, and stays usable", async () => {
-  const [folder, other] = [newFolder(), newFolder()];
+  const [folder, other] = [tempFolder(), tempFolder()];
   const ports = nodePorts();
   const engine = await openFileEngine({ ports, folder, fsync: "everysec" });
   onTestFinished(() => engine.close());
@@ -40,7 +34,7 @@ it("an open folder is copied as a consistent snapshot, and stays usable", async 
 
 it("a folder without a store is reported, and none is created", async () => {
   const ports = nodePorts();
-  const folder = join(newFolder(), "absent");
+  const folder = join(tempFolder(), "absent");
   expect(await errorOf(() => openFolderCopy({ ports, folder }))).toMatchObject({ code: "invalid_folder" });
   expect(readdirSync(join(folder, ".."))).toEqual([]);
 });
