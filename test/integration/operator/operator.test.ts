@@ -19,7 +19,7 @@ function setup(name: string) {
   const worker = (handler: (data: unknown) => unknown, options: object = {}) => {
     const made = new Worker(name, async (job) => await handler(job.data), {
       connection,
-      beat: 50,
+      heartbeatInterval: 50,
       logger: new RecordingLogger(),
       ...options,
     });
@@ -67,7 +67,7 @@ describe("a pause", () => {
 
   it("does not block the event loop when toggled ten times a second", async () => {
     const { queue, worker } = setup("pb-161");
-    const one = worker(() => undefined, { concurrency: 5, beat: 30_000 });
+    const one = worker(() => undefined, { concurrency: 5, heartbeatInterval: 30_000 });
     await one.waitUntilReady();
     let longestMs = 0;
     const over = new AbortController();

@@ -180,7 +180,7 @@ describe("lanes on a server", () => {
     expect(await lanes.claimBatch(QUEUE, 0, 1)).toHaveLength(10);
     await fill("g", 990);
     const { handler, started, most } = tracer(() => 1);
-    work(handler, { concurrency: 200, lookAhead: 0 });
+    work(handler, { concurrency: 200, prefetch: 0 });
     await until(() => started.length >= 100 || `${started.length} of 100 have started`);
     expect(most.get("g")).toBeLessThanOrEqual(10);
     await queue.lane("g").limit(100);

@@ -28,7 +28,7 @@ async function setup(options: WorkerOptions = {}) {
       async () => {},
       { engine, release: () => engine.close() },
       {
-        beat: HEARTBEAT_MS,
+        heartbeatInterval: HEARTBEAT_MS,
         ...options,
       },
     );
@@ -119,7 +119,7 @@ describe("a queue", () => {
     const child = new WorkerProcess({
       url: server.url,
       queue: "mail",
-      worker: { beat: HEARTBEAT_MS, lease: 60_000, concurrency: 1 },
+      worker: { heartbeatInterval: HEARTBEAT_MS, lease: 60_000, concurrency: 1 },
       onLine: () => {},
     });
     onTestFinished(() => child.signal("SIGKILL"));

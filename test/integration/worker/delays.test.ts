@@ -88,7 +88,7 @@ describe("ten jobs that fall due within 10 ms", () => {
   it("start in due order, which is also their ID order", async () => {
     const test = setup("ten");
     const seen: unknown[] = [];
-    test.worker((job) => void seen.push(job.data), { beat: 60_000 });
+    test.worker((job) => void seen.push(job.data), { heartbeatInterval: 60_000 });
     await test.queue.addBulk(
       Array.from({ length: 10 }, (_, at) => at).map((place) => ({
         name: "due",

@@ -18,7 +18,7 @@ function setup(prefix: string) {
   const engine = openEngine({ connection });
   const queues = [`${prefix}-parents`, `${prefix}-children`] as const;
   const open = (queue: string, handler: (job: WorkerJob, context: Context) => Promise<unknown>) => {
-    const worker = new Worker(queue, handler, { connection, concurrency: 20, beat: "200ms", lease: "1s" });
+    const worker = new Worker(queue, handler, { connection, concurrency: 20, heartbeatInterval: "200ms", lease: "1s" });
     onTestFinished(() => worker.close({ timeout: 0 }));
     return worker;
   };

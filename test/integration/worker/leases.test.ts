@@ -121,7 +121,7 @@ describe("a free slot", () => {
         startedAt.push(performance.now());
         await busy;
       },
-      { concurrency: 2, beat: 60_000 },
+      { concurrency: 2, heartbeatInterval: 60_000 },
     );
     await test.queue.add("a", {});
     await until(() => startedAt.length === 1, "the first job never started");
@@ -148,7 +148,7 @@ describe("a failed job with a higher priority", () => {
         if (seen.length === 1) throw new Error("once");
         if (seen.length === 2) await pause(50);
       },
-      { lookAhead: 0 },
+      { prefetch: 0 },
     );
     await until(() => seen.length === 12, "not all jobs ran");
     await worker.close();

@@ -37,7 +37,7 @@ describe("queue limits", () => {
     for (let at = 0; at < 4; at++) {
       test.worker(({ data }) => tally.run(data, () => new Promise((resolve) => setImmediate(resolve))), {
         concurrency: 10,
-        lookAhead: 0,
+        prefetch: 0,
       });
     }
     await until(() => tally.data.length >= 100, "half of the jobs");
@@ -75,7 +75,7 @@ describe("queue limits", () => {
         attempts.push(attempt);
         return tally.run(data, async () => {});
       },
-      { beat: 60_000 },
+      { heartbeatInterval: 60_000 },
     );
     await until(() => tally.data.length === 5, "all jobs");
     expect(tally.data).toEqual([0, 1, 2, 3, 4].map((at) => ({ at })));
@@ -91,7 +91,7 @@ describe("queue limits", () => {
         order.push(name);
         if (order.length === 1) throw new RateLimitError(200);
       },
-      { lookAhead: 0, beat: 60_000 },
+      { prefetch: 0, heartbeatInterval: 60_000 },
     );
     await until(() => order.length === 3, "both jobs");
     expect(order).toEqual(["p1", "p1", "p2"]);

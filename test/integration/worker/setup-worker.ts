@@ -49,7 +49,11 @@ export class WorkerSetup {
 
   /** A worker on an engine of its own, closed with the test. */
   worker(handler: Handler | Handlers, options: WorkerOptions = {}, ports: Ports = portsOff(0)): Worker {
-    const worker = new Worker(this.name, handler, { connection: this.openEngine(ports), beat: 100, ...options });
+    const worker = new Worker(this.name, handler, {
+      connection: this.openEngine(ports),
+      heartbeatInterval: 100,
+      ...options,
+    });
     onTestFinished(() => worker.close({ timeout: 0 }));
     return worker;
   }

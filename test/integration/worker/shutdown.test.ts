@@ -216,7 +216,7 @@ describe("closing a worker whose server does not reply", () => {
 describe("five workers on empty queues", () => {
   it("pause in turn without waiting for their blocking reads", async () => {
     const tests = [1, 2, 3, 4, 5].map((at) => setup(`empty-${at}`));
-    const workers = tests.map((test) => test.worker(() => {}, { beat: 60_000 }));
+    const workers = tests.map((test) => test.worker(() => {}, { heartbeatInterval: 60_000 }));
     await Promise.all(workers.map((worker) => worker.waitUntilReady()));
     await pause(100);
     const tookMs: number[] = [];

@@ -7,7 +7,7 @@ import { WorkerWorld } from "../../features/worker/worker-world.ts";
 test("a worker reports each handler without a timeout after five minutes", async () => {
   const world = new WorkerWorld();
   const seen: unknown[] = [];
-  const worker = world.worker(() => world.pause(400_000), { concurrency: 3, beat: "1m" });
+  const worker = world.worker(() => world.pause(400_000), { concurrency: 3, heartbeatInterval: "1m" });
   worker.on("long-running", (job, { runningMs }) => seen.push([job?.data, runningMs]));
   await world.add({ data: "first" }, { data: "limited", opts: { timeout: 500_000 } });
   await world.advance(10_000);

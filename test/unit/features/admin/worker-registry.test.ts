@@ -83,9 +83,9 @@ describe("a remotely paused worker", () => {
       () => {
         ran += 1;
       },
-      { beat: 100 },
+      { heartbeatInterval: 100 },
     );
-    world.workerOn(world.otherEngine(), { other: () => {} }, { beat: 100 });
+    world.workerOn(world.otherEngine(), { other: () => {} }, { heartbeatInterval: 100 });
     await world.advance(1000);
     await queue.pauseWorker(worker.id);
     await world.settle();

@@ -101,7 +101,7 @@ describe("queue order", () => {
         names.push(name);
         if (name === "a") await world.pause(3000);
       },
-      { lookAhead: 0 },
+      { prefetch: 0 },
     );
     await world.advance(5000);
     expect(names).toEqual(["child", "parent", "a", "tick", "b"]);

@@ -402,7 +402,7 @@ describe("the policies of pg-boss", () => {
   test("short lets one wait while any number run", async () => {
     const { world, add, work, sound } = setup();
     const short = { deduplication: { id: "x", policy: "short" } } as const;
-    work(1000, { concurrency: 3, lookAhead: 0 });
+    work(1000, { concurrency: 3, prefetch: 0 });
     for (let n = 0; n < 3; n++) {
       expect((await add(n, short)).outcome).toBe("added");
       await world.advance(10);

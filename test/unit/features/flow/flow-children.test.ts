@@ -79,7 +79,7 @@ describe("children.run", () => {
         order.push(job.name);
         if (job.name === "rests") await children.run({ only: { name: "part", queueName: "c" } });
       },
-      { concurrency: 1, lookAhead: 0 },
+      { concurrency: 1, prefetch: 0 },
     );
     const job = await queue.add("rests", {}, { lane: "acme", priority: 3 });
     await world.settle();
@@ -270,10 +270,10 @@ describe("children.run", () => {
       }
       return await children.run(parts);
     };
-    world.worker("p", handler, { lease: 300, beat: 100 }, first);
+    world.worker("p", handler, { lease: 300, heartbeatInterval: 100 }, first);
     await world.queue("p").add("whole", {});
     await world.settle();
-    world.worker("p", handler, { lease: 300, beat: 100 });
+    world.worker("p", handler, { lease: 300, heartbeatInterval: 100 });
     await world.advance(1000);
     world.worker("c", async (job) => void ran.push(job.id));
     await world.advance(1000);

@@ -243,6 +243,6 @@ describe("a flow relay", () => {
     const world = setup();
     const lease = { engine: world.engine, release: async () => {} };
     expect(() => new FlowRelayCore(["c"], lease, { every: 5 } as never)).toThrow(/no option "every"/);
-    expect(() => new FlowRelayCore(["c"], lease, { beat: 0 })).toThrow(EchoMQError);
+    expect(() => new FlowRelayCore(["c"], lease, { heartbeatInterval: 0 })).toThrow(EchoMQError);
   });
 });

@@ -89,7 +89,7 @@ describe("the limit of a lane", () => {
     expect(await lanes.claimBatch(QUEUE, 0, 1000)).toHaveLength(10);
     for (let at = 0; at < 9; at++) await fill("g", 110);
     expect(await lanes.claimBatch(QUEUE, 0, 1000)).toEqual([]);
-    runFor(() => 100, { concurrency: 200, lookAhead: 0 });
+    runFor(() => 100, { concurrency: 200, prefetch: 0 });
     await world.advance(1500);
     await world.advance(2000);
     expect(trace.most("g")).toBe(10);
@@ -255,7 +255,7 @@ describe("lane rotation", () => {
     await lanes.weight(QUEUE, "high", 10);
     for (let at = 0; at < 5; at++) await fill("low", 1000);
     for (let at = 0; at < 12; at++) await fill("high", 1000);
-    runFor(() => 10, { concurrency: 20, lookAhead: 0 });
+    runFor(() => 10, { concurrency: 20, prefetch: 0 });
     await world.advance(550 * 10);
     const served = trace.started.slice(0, 11_000);
     expect(served).toHaveLength(11_000);
@@ -295,7 +295,7 @@ describe("lane rotation", () => {
         ran.push(job.data);
         if (job.data === "p1-0" && job.attempt === 1) throw new Error("once");
       },
-      { backoff: 0, lookAhead: 0 },
+      { backoff: 0, prefetch: 0 },
     );
     await world.advance(1000);
     expect(ran).toEqual(["p1-0", "p1-0", ...Array.from({ length: 10 }, (_, at) => `p5-${at + 1}`)]);

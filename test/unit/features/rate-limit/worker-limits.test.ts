@@ -40,7 +40,7 @@ describe("a queue's concurrency limit", () => {
     expect(await world.jobs.claimBatch(QUEUE, 100, 1000)).toHaveLength(10);
     await world.addMany(990);
     expect(await world.jobs.claimBatch(QUEUE, 100, 1000)).toEqual([]);
-    work(50, { concurrency: 200, lookAhead: 0 });
+    work(50, { concurrency: 200, prefetch: 0 });
     await world.advance(3000);
     expect(most()).toBe(10);
     await limit({ concurrency: 100 });
@@ -54,7 +54,7 @@ describe("a queue's concurrency limit", () => {
   test("of 1 runs one job at a time across many workers, without gaps", async () => {
     const { world, starts, work, limit, most } = setup();
     await limit({ concurrency: 1 });
-    for (let at = 0; at < 5; at++) work(100, { concurrency: 4, lookAhead: 0 });
+    for (let at = 0; at < 5; at++) work(100, { concurrency: 4, prefetch: 0 });
     await world.addMany(20);
     await world.advance(2100);
     expect(most()).toBe(1);
@@ -161,7 +161,7 @@ describe("a queue's rate limit", () => {
   test("wakes an idle worker at once when raised, and releases all jobs when removed", async () => {
     const { world, work, limit, times } = setup();
     await limit({ rate: { max: 1, duration: "1h" } });
-    work(0, { beat: 30_000, concurrency: 20 });
+    work(0, { heartbeatInterval: 30_000, concurrency: 20 });
     await world.addMany(10);
     await world.advance(5000);
     expect(times()).toEqual([0]);
@@ -177,7 +177,7 @@ describe("a queue's rate limit", () => {
   test("wakes a worker when the window ends, even if a scheduled job is due later", async () => {
     const { world, work, limit, times } = setup();
     await limit({ rate: { max: 1, duration: 2000 } });
-    work(0, { beat: 60_000 });
+    work(0, { heartbeatInterval: 60_000 });
     await world.add({ data: "late", dueInMs: 7000 });
     await world.addMany(3);
     await world.advance(8000);
@@ -188,7 +188,7 @@ describe("a queue's rate limit", () => {
   test("does not delay a scheduled job when its window ends on an empty queue", async () => {
     const { world, work, limit, times } = setup();
     await limit({ rate: { max: 1, duration: 2000 } });
-    work(0, { beat: 60_000 });
+    work(0, { heartbeatInterval: 60_000 });
     await world.addMany(1);
     await world.add({ data: "late", dueInMs: 7000 });
     await world.advance(8000);
@@ -206,7 +206,7 @@ describe("a job that throws RateLimitError", () => {
         runs.push([job.data, world.elapsedMs, job.attempt]);
         if (runs.length === 1) throw new RateLimitError(200);
       },
-      { lookAhead: 0, attempts: 1 },
+      { prefetch: 0, attempts: 1 },
     );
     await world.add({ data: "p1" }, { data: "p2" });
     await world.advance(400);
@@ -241,7 +241,7 @@ describe("a lane's rate limit", () => {
     await limit({ rate: { max: 10, duration: 1000, way: "bucket" } });
     await world.add({ data: "a", cost: 6 }, { data: "b", cost: 6 }, { data: "c" }, { data: "d", cost: 99 });
     await world.add({ data: "e" });
-    for (let at = 0; at < 3; at++) work(0, { concurrency: 10, beat: 30_000 });
+    for (let at = 0; at < 3; at++) work(0, { concurrency: 10, heartbeatInterval: 30_000 });
     await world.advance(3000);
     // 10 at first, one more each 100 ms: b waits for 2 of its 6, c for 1, d for all that the bucket holds.
     expect(starts.map(({ data, at }) => [data, at])).toEqual([
@@ -259,7 +259,7 @@ describe("a lane's rate limit", () => {
   test("of 1 a second starts job k at k seconds, however many workers compete", async () => {
     const { world, lanes, work, times } = setup();
     await lanes.rate(QUEUE, "ada", { max: 1, duration: "1s" });
-    for (let at = 0; at < 3; at++) work(0, { concurrency: 10, beat: 30_000 });
+    for (let at = 0; at < 3; at++) work(0, { concurrency: 10, heartbeatInterval: 30_000 });
     await world.add(...Array.from({ length: 10 }, () => ({ lane: "ada" })));
     await world.advance(9500);
     expect(times()).toEqual(Array.from({ length: 10 }, (_, at) => at * 1000));

@@ -229,7 +229,7 @@ describe("a dead job", () => {
 describe("a worker's TURN calls", () => {
   test("send retention terms once for consecutive jobs that share them", async () => {
     const { world, queue } = setup();
-    world.worker(() => 1, { removeOnComplete: 3, concurrency: 10, lookAhead: 0 });
+    world.worker(() => 1, { removeOnComplete: 3, concurrency: 10, prefetch: 0 });
     await queue.pause();
     await queue.addBulk([
       { name: "a", data: 1 },

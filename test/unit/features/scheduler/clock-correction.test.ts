@@ -9,7 +9,7 @@ function setup() {
   const world = createTestWorld();
   onTestFinished(() => world.close());
   const ids: string[] = [];
-  const startWorker = () => world.worker("q", ({ id }) => void ids.push(id), { beat: "10s", lease: "1m" });
+  const startWorker = () => world.worker("q", ({ id }) => void ids.push(id), { heartbeatInterval: "10s", lease: "1m" });
   return { world, queue: world.queue("q"), ids, startWorker };
 }
 

@@ -191,7 +191,7 @@ describe("an idle worker that receives wake-up signals", () => {
 
   test.each([
     [10, {}],
-    [60, { beat: 1000 }],
+    [60, { heartbeatInterval: 1000 }],
     [30, { lease: 10_000 }],
   ])("polls %i times a minute with %o", async (calls, options) => {
     const { world, callsPerMinute } = await idleWorker(options);

@@ -119,7 +119,7 @@ describe("explain, with workers", () => {
   test("reports an active job's worker and duration, and jobs waiting behind busy workers", async () => {
     const { world, explain } = setup();
     const [held = "", next = "", last = ""] = await world.addMany(3);
-    const worker = world.worker(() => world.pause(60_000), { lookAhead: 0 });
+    const worker = world.worker(() => world.pause(60_000), { prefetch: 0 });
     await world.advance(2000);
     expect((await explain(held)).reasons).toEqual([
       { kind: "active", worker: worker.id, token: 1, leaseLeftMs: 28_000, isCancelled: false },

@@ -111,7 +111,7 @@ describe("a batch starts", () => {
   it("without polling while it fills", async () => {
     const world = new BatchWorld();
     const { sizes, handler } = noting();
-    world.batchWorker(handler, { minSize: 3, maxSize: 10, timeout: "1h", beat: "1m", lease: "10m" });
+    world.batchWorker(handler, { minSize: 3, maxSize: 10, timeout: "1h", heartbeatInterval: "1m", lease: "10m" });
     await world.advance(0);
     await world.addMany(2);
     await world.advance(0);
@@ -274,7 +274,7 @@ describe("a job in a batch", () => {
     const world = new BatchWorld();
     const { batches, handler } = noting();
     const [first = "", second = ""] = await world.addMany(2);
-    world.batchWorker(handler, { minSize: 3, maxSize: 3, timeout: "20s", lease: "3s", beat: "1m" });
+    world.batchWorker(handler, { minSize: 3, maxSize: 3, timeout: "20s", lease: "3s", heartbeatInterval: "1m" });
     await world.advance(0);
     await world.jobs.cancel(QUEUE, first, "no longer wanted");
     await world.advance(10_000);
@@ -347,6 +347,7 @@ describe("bad input", () => {
     [{ oneLane: 1 }, "invalid_option"],
     [{ onBatch: "tell" }, "invalid_option"],
     [{ size: 10 }, "unknown_option"],
+    [{ prefetch: 10 }, "unknown_option"],
     [{ lookAhead: 10 }, "unknown_option"],
     [{ beet: 10 }, "unknown_option"],
   ])("is rejected before anything is sent: %j", (options, code) => {

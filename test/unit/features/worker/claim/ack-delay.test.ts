@@ -60,7 +60,7 @@ it("waits at most half of a short job's run time", async () => {
 });
 
 it.each([
-  ["with lookAhead: 0", { options: { lookAhead: 0 } }],
+  ["with prefetch: 0", { options: { prefetch: 0 } }],
   ["for jobs in lanes", { job: { lane: "a" } }],
   ["for failures", { fails: true }],
   ["while jobs arrive rarely", { gapMs: 100, runMs: () => 150 }],

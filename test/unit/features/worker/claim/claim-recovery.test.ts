@@ -12,7 +12,7 @@ it("does not restart a run that was aborted during an outage with the same token
       if (tokens.push(token) > 1) return;
       await new Promise((_resolve, reject) => signal.addEventListener("abort", () => reject(signal.reason as Error)));
     },
-    { concurrency: 2, lease: 2000, beat: 200 },
+    { concurrency: 2, lease: 2000, heartbeatInterval: 200 },
   );
   await world.add();
   await world.advance(100);

@@ -4,9 +4,9 @@ import { PrefetchSizer } from "../../../../../src/features/worker/claim/prefetch
 
 /** Look-ahead after so many runs of one length. */
 function after(runMs: number, options: { concurrency?: number; most?: number; runs?: number } = {}): number {
-  const lookAhead = new PrefetchSizer(options.most ?? PREFETCH_MAX);
-  for (let run = 0; run < (options.runs ?? 50); run++) lookAhead.note(runMs);
-  return lookAhead.size(options.concurrency ?? 1);
+  const sizer = new PrefetchSizer(options.most ?? PREFETCH_MAX);
+  for (let run = 0; run < (options.runs ?? 50); run++) sizer.note(runMs);
+  return sizer.size(options.concurrency ?? 1);
 }
 
 test("nothing is prefetched before the first handler has finished", () => {
@@ -33,10 +33,10 @@ test("the option caps prefetch, and 0 disables it", () => {
 });
 
 test("after a job waited too long, prefetch resumes only after fast runs", () => {
-  const lookAhead = new PrefetchSizer(PREFETCH_MAX);
-  lookAhead.note(0);
-  lookAhead.tooSlow();
-  expect(lookAhead.size(1)).toBe(0);
-  for (let run = 0; run < 30; run++) lookAhead.note(0);
-  expect(lookAhead.size(1)).toBeGreaterThan(0);
+  const sizer = new PrefetchSizer(PREFETCH_MAX);
+  sizer.note(0);
+  sizer.tooSlow();
+  expect(sizer.size(1)).toBe(0);
+  for (let run = 0; run < 30; run++) sizer.note(0);
+  expect(sizer.size(1)).toBeGreaterThan(0);
 });

@@ -272,7 +272,7 @@ describe("client clocks", () => {
   test("let a delay above 2^31 ms run when due, and not before", async () => {
     const { world, queueOn } = setup();
     const startedAt: number[] = [];
-    const worker = world.worker(() => void startedAt.push(world.elapsedMs), { beat: "1m" });
+    const worker = world.worker(() => void startedAt.push(world.elapsedMs), { heartbeatInterval: "1m" });
     await queueOn(world.engine.store).add("later", {}, { delay: 2 ** 31 });
     await world.advance(1000);
     expect(startedAt).toEqual([]);
