@@ -34,26 +34,26 @@ describe.each(Object.keys(CLASSES) as (keyof typeof CLASSES)[])("%s", (name) => 
     await ports.clock.advance(100);
     engine.goDown();
     await ports.clock.advance(5000);
-    const refuse = async () => {
-      engine.refuse(new EchoMQError("permission", "the password has changed"));
+    const revokeAccess = async () => {
+      engine.failPermanently(new EchoMQError("permission", "the password has changed"));
       await ports.clock.advance(5000);
     };
-    return { service, markFailed, refuse, close };
+    return { service, markFailed, revokeAccess, close };
   }
 
   it("fails the process after a fatal error, but not during an outage", async () => {
-    const { markFailed, refuse } = await duringOutage();
+    const { markFailed, revokeAccess } = await duringOutage();
     expect(markFailed).not.toHaveBeenCalled();
-    await refuse();
+    await revokeAccess();
     expect(markFailed).toHaveBeenCalledOnce();
   });
 
   it("leaves the exit code to an application that receives the error", async () => {
-    const { service, markFailed, refuse } = await duringOutage();
+    const { service, markFailed, revokeAccess } = await duringOutage();
     const listener = vi.fn();
     if ("on" in service) (service as WorkerCore).on("error", listener);
     else service.waitUntilReady().catch(listener);
-    await refuse();
+    await revokeAccess();
     expect(listener).toHaveBeenCalledWith(expect.objectContaining({ code: "permission" }));
     expect(markFailed).not.toHaveBeenCalled();
   });
@@ -71,9 +71,9 @@ describe.each(Object.keys(CLASSES) as (keyof typeof CLASSES)[])("%s", (name) => 
   });
 
   it("ignores a fatal error after close", async () => {
-    const { markFailed, refuse, close } = await duringOutage();
+    const { markFailed, revokeAccess, close } = await duringOutage();
     await close();
-    await refuse();
+    await revokeAccess();
     expect(markFailed).not.toHaveBeenCalled();
   });
 });

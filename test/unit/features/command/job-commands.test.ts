@@ -462,7 +462,7 @@ describe("reading", () => {
 
   it("rethrows an error that is not one of the command's outcomes", async () => {
     const engine = new ScriptedEngine();
-    engine.answer = () => "nonsense";
+    engine.respond = () => "nonsense";
     const jobs = new Jobs(engine);
     expect((await errorOf(() => jobs.enqueue("q", "JOB00000000001", "x"))).code).toBe("internal");
   });

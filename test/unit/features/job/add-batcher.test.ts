@@ -44,7 +44,7 @@ const rowsOf = (send: RunCommand | undefined) => Number(send?.args[1]);
 /** An engine that replies on request. */
 function held(engine: ScriptedEngine) {
   const replies: ReturnType<typeof later>[] = [];
-  engine.answer = () => {
+  engine.respond = () => {
     const reply = later();
     replies.push(reply);
     return reply.promise;
@@ -83,10 +83,10 @@ describe("AddBatcher", () => {
     expect(engine.asks.map(rowsOf)).toEqual(FOUR_ACTS);
     expect(batcher.pendingCount).toBe(700);
     addMany(20);
-    replies[0]?.give([]);
+    replies[0]?.resolve([]);
     await settle();
     expect(engine.asks.map(rowsOf)).toEqual([...FOUR_ACTS, 120]);
-    for (const reply of replies) reply.give([]);
+    for (const reply of replies) reply.resolve([]);
     await settle();
     expect(settled).toHaveLength(720);
     expect(batcher.pendingCount).toBe(0);
@@ -98,7 +98,7 @@ describe("AddBatcher", () => {
     addMany(200);
     await settle();
     expect(engine.asks.map(rowsOf)).toEqual([100, 100]);
-    for (const reply of replies.splice(0)) reply.give([]);
+    for (const reply of replies.splice(0)) reply.resolve([]);
     await settle();
     addMany(200);
     await settle();
@@ -121,10 +121,10 @@ describe("AddBatcher", () => {
       settle: () => add(),
       fail: () => undefined,
     });
-    replies[0]?.give([]);
+    replies[0]?.resolve([]);
     await settle();
     expect(rowsOf(engine.asks[4])).toBe(2);
-    replies[4]?.give([]);
+    replies[4]?.resolve([]);
     await settle();
     expect(rowsOf(engine.asks[5])).toBe(1);
   });
@@ -139,7 +139,7 @@ describe("AddBatcher", () => {
 
   it("reports a duplicate with the existing job's state", async () => {
     const { engine, addMany, settled, settle } = setup();
-    engine.answer = () => [1, [0, "active"]];
+    engine.respond = () => [1, [0, "active"]];
     const [a, b, c] = addMany(3);
     await settle();
     expect(settled).toEqual([`${a} added`, `${b} duplicate`, `${c} added`]);
@@ -147,7 +147,7 @@ describe("AddBatcher", () => {
 
   it("fails only the job that the server rejects", async () => {
     const { engine, add, addMany, settled, failed, errors, settle } = setup();
-    engine.answer = (send): Reply => {
+    engine.respond = (send): Reply => {
       if (send.args.includes("bad")) throw new EchoMQError("refused", "WRONGTYPE a foreign key");
       return [];
     };
@@ -162,7 +162,7 @@ describe("AddBatcher", () => {
 
   it("fails every add of a lost command with its ID, and reports the error once", async () => {
     const { engine, addMany, settled, failed, errors, settle } = setup();
-    engine.answer = () => {
+    engine.respond = () => {
       throw away();
     };
     const ids = addMany(3);
@@ -171,7 +171,7 @@ describe("AddBatcher", () => {
     expect(failed.map((error) => error.details["id"])).toEqual(ids);
     expect(failed.every((error) => error.retryable && error.code === "disconnected")).toBe(true);
     expect(errors).toHaveLength(1);
-    engine.answer = () => [];
+    engine.respond = () => [];
     addMany(1);
     await settle();
     expect(settled).toHaveLength(1);
@@ -186,7 +186,7 @@ describe("AddBatcher", () => {
     const error = await errorOf(() => batcher.assertRoom(2));
     expect(error.code).toBe("overloaded");
     expect(error.retryable).toBe(true);
-    for (const reply of replies) reply.give([]);
+    for (const reply of replies) reply.resolve([]);
     await settle();
     expect(() => batcher.assertRoom(150)).not.toThrow();
   });
@@ -202,7 +202,7 @@ describe("AddBatcher", () => {
     });
     await settle();
     expect(isIdle).toBe(false);
-    replies[0]?.give([]);
+    replies[0]?.resolve([]);
     await settle();
     expect(isIdle).toBe(true);
   });
@@ -225,14 +225,14 @@ describe("AddBatcher", () => {
     const late = addMany(10);
     await engine.ports.clock.advance(1000);
     const notSent = { details: { sent: false } };
-    for (const reply of replies.slice(0, 4)) reply.refuse(new EchoMQError("disconnected", "no way", notSent));
+    for (const reply of replies.slice(0, 4)) reply.reject(new EchoMQError("disconnected", "no way", notSent));
     await settle();
     // Later adds wait for their own commands.
     expect(failed.map((error) => error.details["id"]).sort()).toEqual(ids);
     expect(failed.every(({ code, details }) => code === "disconnected" && details["sent"] === false)).toBe(true);
     expect(errors.length).toBeLessThanOrEqual(5);
     expect(rowsOf(engine.asks.at(-1))).toBe(10);
-    replies.at(-1)?.give([]);
+    replies.at(-1)?.resolve([]);
     await settle();
     expect(settled).toEqual(late.map((id) => `${id} added`));
   });
@@ -244,18 +244,18 @@ describe("AddBatcher", () => {
     await settle();
     await engine.ports.clock.advance(5);
     const cut = { details: { sent: true } };
-    for (const reply of replies.slice(0, 4)) reply.refuse(new EchoMQError("disconnected", "cut", cut));
+    for (const reply of replies.slice(0, 4)) reply.reject(new EchoMQError("disconnected", "cut", cut));
     await settle();
     expect(failed.map((error) => error.details["id"]).sort()).toEqual(ids.slice(0, 600));
     expect(engine.asks.map(rowsOf)).toEqual([...FOUR_ACTS, 100]);
-    replies.at(-1)?.give([]);
+    replies.at(-1)?.resolve([]);
     await settle();
     expect(settled).toEqual(ids.slice(600).map((id) => `${id} added`));
   });
 
   it("retries only repeatable adds, with a backoff of up to a second", async () => {
     const { engine, batcher, add, failed, settled, errors, settle } = setup();
-    engine.answer = () => {
+    engine.respond = () => {
       throw away();
     };
     const { clock } = engine.ports;
@@ -266,7 +266,7 @@ describe("AddBatcher", () => {
     // 50, 100, 200, 400, 800 and then every second.
     expect(engine.asks).toHaveLength(9);
     expect([failed, errors]).toEqual([[expect.anything()], [expect.anything()]]);
-    engine.answer = () => [];
+    engine.respond = () => [];
     await clock.advance(1000);
     expect([settled, batcher.pendingCount]).toEqual([[`${often} added`], 0]);
     expect(clock.timerCount).toBe(0);
@@ -277,7 +277,7 @@ describe("AddBatcher", () => {
     const { clock } = engine.ports;
     const reasons = ["disconnected", "timeout", "server_busy", "out_of_memory", "closed"] as const;
     for (const code of reasons) {
-      engine.answer = () => {
+      engine.respond = () => {
         throw new EchoMQError(code, "it is so");
       };
       const requested = engine.asks.length;
@@ -286,7 +286,7 @@ describe("AddBatcher", () => {
       await clock.advance(5000);
       expect(failed.at(-1)).toMatchObject({ code, details: { id } });
       expect(engine.asks.length - requested, code).toBe(code === "out_of_memory" || code === "closed" ? 1 : 6);
-      engine.answer = () => [];
+      engine.respond = () => [];
       add();
       await settle();
     }
@@ -295,7 +295,7 @@ describe("AddBatcher", () => {
 
   it("counts adds in backoff as pending, and rejects them with their last error when stopped", async () => {
     const { engine, batcher, add, failed, errors, settle } = setup(2);
-    engine.answer = () => {
+    engine.respond = () => {
       throw away();
     };
     const ids = [add({}, Number.MAX_SAFE_INTEGER), add({}, Number.MAX_SAFE_INTEGER)];

@@ -133,7 +133,7 @@ describe("add", () => {
 
   it("does not fail other jobs batched with a rejected one", async () => {
     const { engine, queue } = scripted();
-    engine.answer = (send) => {
+    engine.respond = (send) => {
       if (send.args.includes('"bad"')) throw new EchoMQError("refused", "WRONGTYPE");
       return [];
     };
@@ -143,7 +143,7 @@ describe("add", () => {
 
   it("rejects with the ID during an outage and emits `error` without crashing", async () => {
     const { engine, queue, clock, logger } = scripted();
-    engine.answer = () => {
+    engine.respond = () => {
       throw away();
     };
     const errors: unknown[] = [];
@@ -160,7 +160,7 @@ describe("add", () => {
 
   it("warns once every ten seconds without an `error` listener", async () => {
     const { engine, queue, clock, logger } = scripted();
-    engine.answer = () => {
+    engine.respond = () => {
       throw away();
     };
     for (let second = 0; second < 15; second++) {
@@ -173,14 +173,14 @@ describe("add", () => {
   it("rejects adds beyond maxPending", async () => {
     const { engine, queue, clock } = scripted({ maxPending: 3 });
     const reply = later();
-    engine.answer = () => reply.promise;
+    engine.respond = () => reply.promise;
     const adds = [queue.add("a", 1), queue.add("a", 2), queue.add("a", 3)];
     expect((await errorOf(() => queue.add("a", 4))).code).toBe("overloaded");
     expect((await errorOf(() => queue.addBulk([{ name: "a", data: 1 }]))).code).toBe("overloaded");
     await clock.settle();
-    reply.give([]);
+    reply.resolve([]);
     await Promise.all(adds);
-    engine.answer = () => [];
+    engine.respond = () => [];
     await queue.add("a", 5);
   });
 
@@ -189,7 +189,7 @@ describe("add", () => {
     // The command runs and its reply is lost, twice.
     let losses = 2;
     const engine = new ScriptedEngine(ports);
-    engine.answer = async (send) => {
+    engine.respond = async (send) => {
       if (send.verb === "command") return await store.command(send.args);
       const reply = await store.act(send.verb, send.keys, send.args);
       losses -= 1;
@@ -215,7 +215,7 @@ describe("add", () => {
 
   it("retries until the deadline set by the queue or the add, counted from the call", async () => {
     const { engine, queue, clock } = scripted({ retryOnDisconnect: "10s" });
-    engine.answer = () => {
+    engine.respond = () => {
       throw away();
     };
     const startedAt = clock.now();
@@ -249,13 +249,13 @@ describe("add", () => {
   it("waits for an ID block until the retry deadline, also in bulk", async () => {
     const ports = createTestPorts();
     const engine = new ScriptedEngine(ports, "valkey");
-    engine.answer = () => {
+    engine.respond = () => {
       throw away();
     };
     const queue: AnyQueue = new QueueCore("q", lease(engine), { retryOnDisconnect: true });
     const adds = Promise.all([queue.add("a", 1), queue.addBulk([{ name: "a", data: 2 }])]);
     await ports.clock.advance(20_000);
-    engine.answer = (send) => {
+    engine.respond = (send) => {
       if (send.args[0] === "SET") return "OK";
       if (send.args[0] === "TIME") return TIME;
       return send.args[0] === "HINCRBY" ? Number(send.args[3]) : [];
@@ -267,7 +267,7 @@ describe("add", () => {
 
   it("stops retrying once the queue is closed", async () => {
     const { engine, queue, clock } = scripted({ retryOnDisconnect: true });
-    engine.answer = () => {
+    engine.respond = () => {
       throw away();
     };
     const error = errorOf(() => queue.add("a", 1));
@@ -304,7 +304,7 @@ describe("add", () => {
 
   it("succeeds without permission to register the queue, and retries that once a minute", async () => {
     const { queue, engine } = scripted();
-    engine.answer = (send) => {
+    engine.respond = (send) => {
       if (send.args[0] === "SADD") throw new EchoMQError("permission", "NOPERM");
       return [];
     };
@@ -316,7 +316,7 @@ describe("add", () => {
     const engine = new ScriptedEngine(createTestPorts(), "valkey");
     const queue: AnyQueue = new QueueCore("q", lease(engine), { maxPending: 2 });
     const time = later();
-    engine.answer = (send) => {
+    engine.respond = (send) => {
       if (send.args[0] === "TIME") return time.promise;
       if (send.args[0] === "SET") return "OK";
       return send.args[0] === "HINCRBY" ? Number(send.args[3]) : [];
@@ -325,7 +325,7 @@ describe("add", () => {
     expect((await errorOf(() => queue.add("a", 3))).code).toBe("overloaded");
     await engine.ports.clock.settle();
     expect(engine.actsOf("ADMIT")).toEqual([]);
-    time.give(TIME);
+    time.resolve(TIME);
     const [a, b] = await Promise.all(adds);
     expect((a?.id ?? "") < (b?.id ?? "")).toBe(true);
     expect(engine.actsOf("ADMIT")).toHaveLength(1);
@@ -333,7 +333,7 @@ describe("add", () => {
 
   it("needs no ID block for a job with an explicit ID", async () => {
     const engine = new ScriptedEngine(createTestPorts(), "valkey");
-    engine.answer = (send) => {
+    engine.respond = (send) => {
       if (send.args[0] === "HINCRBY") throw away();
       return [];
     };
@@ -347,7 +347,7 @@ describe("addBulk", () => {
     const { engine, queue } = scripted();
     let underWay = 0;
     let most = 0;
-    engine.answer = async (send) => {
+    engine.respond = async (send) => {
       if (send.verb !== "ADMIT") return 1;
       underWay++;
       most = Math.max(most, underWay);
@@ -400,7 +400,7 @@ describe("addBulk", () => {
   it("can be retried with the IDs from its error, and stores each job once", async () => {
     const { queue, engine } = scripted();
     let acts = 0;
-    engine.answer = (send) => {
+    engine.respond = (send) => {
       if (send.verb === "ADMIT" && ++acts === 2) throw away();
       return [];
     };
@@ -418,7 +418,7 @@ describe("addBulk", () => {
   it("is independent of another queue's bulk, and each chunk is atomic", async () => {
     const engine = new ScriptedEngine();
     const stored: string[] = [];
-    engine.answer = ({ verb, keys, args }) => {
+    engine.respond = ({ verb, keys, args }) => {
       if (verb !== "ADMIT") return 1;
       const [base = ""] = keys;
       if (base === "emq:{files}:" && stored.filter((key) => key === base).length === 1) throw away();
@@ -746,12 +746,12 @@ describe("close", () => {
   it("waits for in-flight adds, then releases the connection once", async () => {
     const { engine, queue, share, clock } = scripted();
     const reply = later();
-    engine.answer = () => reply.promise;
+    engine.respond = () => reply.promise;
     const add = queue.add("a", 1);
     const closing = queue.close();
     await clock.settle();
     expect(share.counter.released).toBe(0);
-    reply.give([]);
+    reply.resolve([]);
     await closing;
     expect((await add).outcome).toBe("added");
     await queue.close();
@@ -773,7 +773,7 @@ describe("close", () => {
 
   it("waits no longer than its timeout", async () => {
     const { engine, queue, share, clock } = scripted();
-    engine.answer = () => later().promise;
+    engine.respond = () => later().promise;
     void queue.add("a", 1);
     const closing = queue.close({ timeout: "2s" });
     await clock.advance(1999);
@@ -788,7 +788,7 @@ describe("close", () => {
     const share = lease(engine);
     const queue: AnyQueue = new QueueCore("q", share);
     const time = later();
-    engine.answer = (send) => {
+    engine.respond = (send) => {
       if (send.args[0] === "TIME") return time.promise;
       if (send.args[0] === "SET") return "OK";
       if (send.args[0] === "HINCRBY") return Number(send.args[3]);
@@ -798,7 +798,7 @@ describe("close", () => {
     const closing = queue.close();
     await engine.ports.clock.settle();
     expect(share.counter.released).toBe(0);
-    time.give(TIME);
+    time.resolve(TIME);
     await closing;
     expect((await add).outcome).toBe("added");
     expect(share.counter.released).toBe(1);
@@ -809,13 +809,13 @@ describe("close", () => {
     const { clock } = engine.ports;
     const share = lease(engine);
     const queue: AnyQueue = new QueueCore("q", share);
-    engine.answer = (send) => {
+    engine.respond = (send) => {
       if (send.args[0] === "SET") return "OK";
       if (send.args[0] === "TIME") return TIME;
       return send.args[0] === "HINCRBY" ? Number(send.args[3]) : [];
     };
     await queue.add("a", 1);
-    engine.answer = () => later().promise;
+    engine.respond = () => later().promise;
     const closing = queue.close({ timeout: 100 });
     await clock.advance(1000);
     await closing;

@@ -22,7 +22,7 @@ export class ScriptedEngine implements Engine {
   /** Every call, in order. */
   readonly asks: RunCommand[] = [];
   /** Replies to a call. By default, every add succeeds and every other command returns 1. */
-  answer: (send: RunCommand) => Reply | Promise<Reply> = (send) => (send.verb === "ADMIT" ? [] : 1);
+  respond: (send: RunCommand) => Reply | Promise<Reply> = (send) => (send.verb === "ADMIT" ? [] : 1);
 
   constructor(ports: TestPorts = createTestPorts(), kind: "embedded" | "valkey" = "embedded") {
     this.ports = ports;
@@ -69,7 +69,7 @@ export class ScriptedEngine implements Engine {
 
   async #send(send: RunCommand): Promise<Reply> {
     this.asks.push(send);
-    return await this.answer(send);
+    return await this.respond(send);
   }
 }
 
@@ -79,14 +79,18 @@ export function away(): EchoMQError {
 }
 
 /** A reply that the test supplies later. */
-export function later(): { promise: Promise<Reply>; give: (reply: Reply) => void; refuse: (error: unknown) => void } {
-  let give: (reply: Reply) => void = () => undefined;
-  let refuse: (error: unknown) => void = () => undefined;
-  const promise = new Promise<Reply>((resolve, reject) => {
-    give = resolve;
-    refuse = reject;
+export function later(): {
+  promise: Promise<Reply>;
+  resolve: (reply: Reply) => void;
+  reject: (error: unknown) => void;
+} {
+  let resolve: (reply: Reply) => void = () => undefined;
+  let reject: (error: unknown) => void = () => undefined;
+  const promise = new Promise<Reply>((onReply, onError) => {
+    resolve = onReply;
+    reject = onError;
   });
-  return { promise, give, refuse };
+  return { promise, resolve, reject };
 }
 
 /** The error that a call throws or rejects with; fails when it does neither. */

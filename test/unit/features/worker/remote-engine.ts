@@ -84,7 +84,7 @@ export class RemoteEngine implements Engine {
   }
 
   /** Fails the engine permanently, and rejects the callers that wait for it. */
-  refuse(error: EchoMQError): void {
+  failPermanently(error: EchoMQError): void {
     this.readyFault = error;
     for (const reject of this.#readyRejections.splice(0)) reject(error);
   }

@@ -131,7 +131,7 @@ describe("the health of a worker", () => {
     const rejection = new EchoMQError("auth", "WRONGPASS invalid username-password pair");
     world.engine.whyDown = rejection;
     world.engine.goDown();
-    world.engine.refuse(rejection);
+    world.engine.failPermanently(rejection);
     await world.advance(10);
     expect(worker.health()).toMatchObject({
       reason: "failed",

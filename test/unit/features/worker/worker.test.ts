@@ -34,12 +34,12 @@ describe("the Worker constructor", () => {
     ["a negative lease", { lease: -1 }, "invalid_option"],
     ["a lease too short to renew", { lease: 1 }, "invalid_option"],
     ["an infinite lease", { lease: Number.POSITIVE_INFINITY }, "invalid_option"],
-    ["a beat of nothing", { beat: 0 }, "invalid_option"],
+    ["a heartbeat interval of 0", { heartbeatInterval: 0 }, "invalid_option"],
     ["a timeout that is no time", { timeout: "soon" as never }, "invalid_option"],
     ["no attempts", { attempts: 0 }, "invalid_option"],
     ["no crash limit", { crashLimit: 0 }, "invalid_option"],
     ["a backoff of an unknown type", { backoff: { type: "linear" as never } }, "invalid_option"],
-    ["look-ahead below 0", { lookAhead: -1 }, "invalid_option"],
+    ["prefetch below 0", { prefetch: -1 }, "invalid_option"],
     ["autorun as text", { autorun: "no" as unknown as boolean }, "invalid_option"],
     ["a schema that is none", { schemas: { welcome: {} as never } }, "invalid_option"],
     ["a logger without methods", { logger: {} as never }, "invalid_option"],
@@ -47,9 +47,17 @@ describe("the Worker constructor", () => {
     ["a retention of no time", { removeOnFail: { age: 0 } }, "invalid_option"],
     ["a retention as text", { removeOnFail: "never" as never }, "invalid_option"],
     ["a misspelt retention", { removeOnComplete: { cuont: 1 } as never }, "unknown_option"],
-    ...["concurrency", "attempts", "crashLimit", "lookAhead", "sizeLimit", "autorun", "lease", "beat", "timeout"].map(
-      (option): [string, WorkerOptions, string] => [`null as ${option}`, { [option]: null }, "invalid_option"],
-    ),
+    ...[
+      "concurrency",
+      "attempts",
+      "crashLimit",
+      "prefetch",
+      "sizeLimit",
+      "autorun",
+      "lease",
+      "heartbeatInterval",
+      "timeout",
+    ].map((option): [string, WorkerOptions, string] => [`null as ${option}`, { [option]: null }, "invalid_option"]),
     ["an unknown option", { concurency: 5 } as WorkerOptions, "unknown_option"],
     ["an option of another queue", { lockDuration: 5 } as WorkerOptions, "unknown_option"],
   ];
@@ -442,7 +450,7 @@ describe("batching", () => {
   test("prefetches nothing when prefetch is disabled", async () => {
     const world = setup();
     await world.addMany(50);
-    world.worker(() => {}, { lookAhead: 0 });
+    world.worker(() => {}, { prefetch: 0 });
     await world.advance(100);
     expect(world.engine.sent("TURN").every(({ args }) => Number(args[2]) <= 1)).toBe(true);
     await world.closeAll();
@@ -1075,7 +1083,7 @@ describe("a failing server", () => {
     expect([worker.health().state, reasons]).toEqual(["running", []]);
     world.engine.goDown();
     await world.advance(500);
-    world.engine.refuse(new EchoMQError("auth", "WRONGPASS the password was changed"));
+    world.engine.failPermanently(new EchoMQError("auth", "WRONGPASS the password was changed"));
     await world.advance(1000);
     await ended;
     expect(worker.health()).toMatchObject({ state: "failed", isConsuming: false });

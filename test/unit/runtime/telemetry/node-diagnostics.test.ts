@@ -97,7 +97,7 @@ it("publishes each job of a flow, and children that a handler adds", async () =>
 it("an unawaited add during an outage does not end a process with a subscriber", async () => {
   onMessage("away");
   const engine = new ScriptedEngine();
-  engine.answer = () => {
+  engine.respond = () => {
     throw away();
   };
   const queue = new Queue("away", { connection: engine });

@@ -33,12 +33,12 @@ export class FakeSession implements Session {
   }
 
   /** Replies to the oldest call. */
-  answer(raw: unknown): void {
+  reply(raw: unknown): void {
     this.sent.shift()?.resolve(raw);
   }
 
   /** Rejects the oldest call. */
-  refuse(text: string): void {
+  reject(text: string): void {
     this.sent.shift()?.reject(Object.assign(new Error(text), { name: "ReplyError" }));
   }
 

@@ -12,7 +12,7 @@ describe("the subscriber", () => {
     const subscription = subscriber.subscribe("news", (payload) => void received.push(payload));
     expect(session.texts).toEqual(["SUBSCRIBE news"]);
     // One socket read may deliver both before the code that awaits the reply runs.
-    session.answer(["subscribe", "news", 1]);
+    session.reply(["subscribe", "news", 1]);
     subscriber.onMessage("news", "first");
     await subscription;
     subscriber.onMessage("news", "second");
@@ -25,18 +25,18 @@ describe("the subscriber", () => {
     subscriber.onUp(first);
     const received: string[] = [];
     const early = subscriber.subscribe("news", (payload) => void received.push(`early ${payload}`));
-    first.answer(["subscribe", "news", 1]);
+    first.reply(["subscribe", "news", 1]);
     await early;
     subscriber.onDown();
     subscriber.onUp(second);
-    second.refuse("NOPERM No permissions to access a channel");
+    second.reject("NOPERM No permissions to access a channel");
     await new Promise((resolve) => setImmediate(resolve));
     // Two concurrent subscribers send one command.
     const late = [1, 2].map((number) =>
       subscriber.subscribe("news", (text) => void received.push(`${number} ${text}`)),
     );
     expect(second.texts).toEqual(["SUBSCRIBE news"]);
-    second.answer(["subscribe", "news", 1]);
+    second.reply(["subscribe", "news", 1]);
     await Promise.all(late);
     subscriber.onMessage("news", "again");
     expect(received).toEqual(["early again", "1 again", "2 again"]);

@@ -288,7 +288,7 @@ describe("a permanently rejected worker", () => {
     const worker = world.worker(() => new Promise(() => {}), { lease: 1000, concurrency: 2 });
     worker.on("error", () => {});
     while (world.engine.sent("EXTENDM").length === 0 || worker.health().running < 2) await world.advance(100);
-    world.engine.refuse(new EchoMQError("permission", "the password was changed"));
+    world.engine.failPermanently(new EchoMQError("permission", "the password was changed"));
     world.engine.goDown();
     // The lines about lost leases are summed up after ten seconds.
     await world.advance(20_000);

@@ -87,14 +87,14 @@ describe("groups of wake-up lists", () => {
     const owner = sockets[3];
     const number = 3 * QUEUES_PER_GROUP + 5;
     const others = sockets.filter((socket) => socket !== owner).map(({ parks }) => parks);
-    owner?.session.answer(token(`list-${number}`));
+    owner?.session.reply(token(`list-${number}`));
     await ports.clock.settle();
     expect(told).toEqual([`list-${number}`]);
     expect(owner?.parks.map((park) => park.length)).toEqual([QUEUES_PER_GROUP - 1]);
     // Its worker is idle again: the park is ended, and the list comes back into it.
     handles[number]?.arm();
     await ports.clock.settle();
-    owner?.session.answer(null);
+    owner?.session.reply(null);
     await ports.clock.settle();
     expect(owner?.parks.map((park) => park.length)).toEqual([QUEUES_PER_GROUP]);
     expect(sockets.filter((socket) => socket !== owner).map(({ parks }) => parks)).toEqual(others);
@@ -118,7 +118,7 @@ describe("groups of wake-up lists", () => {
     await ports.clock.settle();
     expect(sockets).toHaveLength(2);
     await first?.close();
-    sockets[0]?.session.answer(token("list-0"));
+    sockets[0]?.session.reply(token("list-0"));
     expect(told).toEqual(["second"]);
   });
 
@@ -128,7 +128,7 @@ describe("groups of wake-up lists", () => {
     const closeAll = async (some: typeof handles) => {
       const closed = Promise.all(some.map((handle) => handle.close()));
       await ports.clock.settle();
-      for (const { session } of sockets) session.answer(null);
+      for (const { session } of sockets) session.reply(null);
       await closed;
     };
     await closeAll(handles.slice(0, 1));
@@ -144,7 +144,7 @@ describe("groups of wake-up lists", () => {
     const { fill: fillOther, sockets: only } = setup();
     const [lone] = await fillOther(1);
     const closed = lone?.close();
-    only[0]?.session.answer(null);
+    only[0]?.session.reply(null);
     await closed;
     await fillOther(1, 100);
     expect(only.map(({ closes }) => closes)).toEqual([0]);
@@ -153,7 +153,7 @@ describe("groups of wake-up lists", () => {
   it("report an error shared by all groups once", async () => {
     const { ports, fill, sockets } = setup();
     await fill(5 * QUEUES_PER_GROUP);
-    for (const { session } of sockets) session.refuse("NOREPLICAS not enough good replicas.");
+    for (const { session } of sockets) session.reject("NOREPLICAS not enough good replicas.");
     await ports.clock.settle();
     expect(ports.logger.messages("warn")).toEqual([
       "The blocking wait for jobs failed: NOREPLICAS not enough good replicas.",
@@ -165,7 +165,7 @@ describe("groups of wake-up lists", () => {
     await fill(3 * QUEUES_PER_GROUP);
     groups.renew();
     const ended = groups.endWaits();
-    for (const { session } of sockets) session.answer(null);
+    for (const { session } of sockets) session.reply(null);
     await ended;
     await groups.close();
     expect(sockets.map(({ renewals, closes, parks }) => [renewals, closes, parks])).toEqual(
@@ -179,7 +179,7 @@ it("separates lists up to the socket limit, and delivers a token that was in fli
   const { ports, groups, fill, sockets, told, sizes } = setup();
   await fill(3);
   expect([groups.separate(), groups.separate()]).toEqual([true, false]);
-  sockets[0]?.session.answer(token("list-2"));
+  sockets[0]?.session.reply(token("list-2"));
   await ports.clock.settle();
   expect(told).toEqual(["list-2"]);
   await fill(GROUPS_MAX, 3);

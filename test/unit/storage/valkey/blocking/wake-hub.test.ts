@@ -37,11 +37,11 @@ async function setup(heartbeatMs = 1000, onRedirect?: (text: string) => void) {
   const listen = (key: string, name = key) =>
     hub.listen(key, { onToken: () => void told.push(name), onLost: () => void told.push(`${name} lost`) });
   const texts = () => commands.map(({ text }) => text);
-  const answer = async (reply: unknown) => {
+  const resolveCommand = async (reply: unknown) => {
     commands.shift()?.resolve(reply);
     await ports.clock.settle();
   };
-  const refuse = async (error: Error) => {
+  const rejectCommand = async (error: Error) => {
     commands.shift()?.reject(error);
     await ports.clock.settle();
   };
@@ -54,8 +54,8 @@ async function setup(heartbeatMs = 1000, onRedirect?: (text: string) => void) {
     told,
     listen,
     texts,
-    answer,
-    refuse,
+    resolveCommand,
+    rejectCommand,
     starts: () => starts,
     readonlyCount: () => readonlyCount,
   };
@@ -93,43 +93,43 @@ describe("the wake hub", () => {
     const { session, listen, ports, told } = await setup();
     listen("a").arm();
     await ports.clock.settle();
-    session.answer(null);
+    session.reply(null);
     await ports.clock.settle();
     expect([session.texts, told]).toEqual([["BLPOP a 15.000"], []]);
   });
 
   it("repeats CLIENT UNBLOCK until the wait returns, because they use different sockets", async () => {
-    const { session, listen, ports, texts, answer } = await setup();
+    const { session, listen, ports, texts, resolveCommand } = await setup();
     listen("a").arm();
     await ports.clock.settle();
     listen("b").arm();
     await ports.clock.settle();
     expect(texts()).toEqual(["CLIENT UNBLOCK 7"]);
-    await answer(0);
+    await resolveCommand(0);
     await ports.clock.advance(1);
     expect(texts()).toEqual(["CLIENT UNBLOCK 7"]);
-    await answer(1);
-    session.answer(null);
+    await resolveCommand(1);
+    session.reply(null);
     await ports.clock.advance(1000);
     expect(session.texts).toEqual(["BLPOP a b 15.000"]);
     expect(texts()).toEqual([]);
   });
 
   it("retries the unblock if the command socket fails, and waits a heartbeat if it is forbidden", async () => {
-    const { session, listen, ports, texts, refuse } = await setup();
+    const { session, listen, ports, texts, rejectCommand } = await setup();
     listen("a").arm();
     await ports.clock.settle();
     listen("b").arm();
     await ports.clock.settle();
-    await refuse(new EchoMQError("disconnected", "gone"));
+    await rejectCommand(new EchoMQError("disconnected", "gone"));
     expect(texts()).toEqual([]);
     await ports.clock.advance(1);
     expect(texts()).toEqual(["CLIENT UNBLOCK 7"]);
-    await refuse(new EchoMQError("refused", "ERR unknown command 'CLIENT'"));
+    await rejectCommand(new EchoMQError("refused", "ERR unknown command 'CLIENT'"));
     expect(ports.logger.messages("info")).toEqual([
       "Blocking waits cannot be interrupted before the next heartbeat: ERR unknown command 'CLIENT'",
     ]);
-    session.answer(null);
+    session.reply(null);
     await ports.clock.settle();
     expect(session.texts).toEqual(["BLPOP a b 1.000"]);
     listen("c").arm();
@@ -154,18 +154,18 @@ describe("the wake hub", () => {
     const closed = a.close();
     await ports.clock.advance(1000);
     await closed;
-    session.answer(null);
+    session.reply(null);
     await ports.clock.settle();
     expect([session.texts, b.isConnected]).toEqual([["BLPOP b c 1.000"], true]);
   });
 
   it("does not report a permanently closed command socket", async () => {
-    const { listen, ports, refuse } = await setup();
+    const { listen, ports, rejectCommand } = await setup();
     listen("a").arm();
     await ports.clock.settle();
     listen("b").arm();
     await ports.clock.settle();
-    await refuse(new EchoMQError("closed", "closed"));
+    await rejectCommand(new EchoMQError("closed", "closed"));
     await ports.clock.advance(1000);
     expect(ports.logger.lines).toEqual([]);
   });
@@ -177,7 +177,7 @@ describe("the wake hub", () => {
     await ports.clock.settle();
     listen("b").arm();
     await ports.clock.settle();
-    session.answer(bytes("a", "1"));
+    session.reply(bytes("a", "1"));
     await ports.clock.settle();
     expect(told).toEqual(["a"]);
     expect(session.texts).toEqual(["BLPOP b 15.000"]);
@@ -189,7 +189,7 @@ describe("the wake hub", () => {
     a.arm();
     listen("b").arm();
     await ports.clock.settle();
-    session.answer(bytes("a", "1"));
+    session.reply(bytes("a", "1"));
     a.arm();
     await ports.clock.settle();
     expect(session.texts).toEqual(["BLPOP b a 15.000"]);
@@ -208,7 +208,7 @@ describe("the wake hub", () => {
     a.disarm();
     await ports.clock.advance(10);
     expect(texts()).toEqual(["CLIENT UNBLOCK 7"]);
-    session.answer(null);
+    session.reply(null);
     await ports.clock.settle();
     expect(session.texts).toEqual([]);
   });
@@ -221,7 +221,7 @@ describe("the wake hub", () => {
     await ports.clock.settle();
     const closed = a.close();
     await closed;
-    session.answer(bytes("a", "1"));
+    session.reply(bytes("a", "1"));
     expect(told).toEqual(["second"]);
   });
 
@@ -233,7 +233,7 @@ describe("the wake hub", () => {
     const closed = a.close().then(() => void told.push("closed"));
     await ports.clock.settle();
     expect(told).toEqual([]);
-    session.answer(bytes("a", "1"));
+    session.reply(bytes("a", "1"));
     await closed;
     expect(told).toEqual(["a", "closed"]);
     await ports.clock.settle();
@@ -241,7 +241,7 @@ describe("the wake hub", () => {
   });
 
   it("notifies all waiters of a loss, releases closing ones, and kills the stale connection if unchanged", async () => {
-    const { hub, session, rise, listen, ports, told, texts, answer } = await setup();
+    const { hub, session, rise, listen, ports, told, texts, resolveCommand } = await setup();
     const a = listen("a");
     const leaving = listen("a", "leaving");
     listen("b");
@@ -255,7 +255,7 @@ describe("the wake hub", () => {
     const next = new FakeSession();
     await rise(next, 8);
     expect(texts()).toEqual(["CLIENT LIST ID 7"]);
-    await answer("id=7 addr=x name=somebody:else age=1 \n");
+    await resolveCommand("id=7 addr=x name=somebody:else age=1 \n");
     expect(texts()).toEqual([]);
     expect(next.texts).toEqual(["BLPOP a 15.000"]);
 
@@ -272,7 +272,7 @@ describe("the wake hub", () => {
     listen("a").arm();
     await ports.clock.settle();
     const closed = hub.close();
-    session.answer(bytes("a", "1"));
+    session.reply(bytes("a", "1"));
     await closed;
     expect(told).toEqual([]);
     expect(texts()).toEqual(["CLIENT UNBLOCK 7", "LPUSH a 1"]);
@@ -303,9 +303,9 @@ describe("the wake hub", () => {
     bad.arm();
     listen("b").arm();
     await ports.clock.settle();
-    session.answer(bytes("a", "1"));
+    session.reply(bytes("a", "1"));
     await ports.clock.settle();
-    session.answer(bytes("b", "1"));
+    session.reply(bytes("b", "1"));
     expect(told).toEqual(["b"]);
     expect(ports.logger.messages("error")).toEqual(["A wake listener failed."]);
   });
@@ -315,7 +315,7 @@ describe("the wake hub", () => {
     const { session, listen, ports, texts } = await setup(50, (text) => redirects.push(text));
     listen("a").arm();
     await ports.clock.settle();
-    session.refuse("MOVED 1 there:2");
+    session.reject("MOVED 1 there:2");
     await ports.clock.advance(40);
     expect([redirects, session.texts, texts()]).toEqual([["MOVED 1 there:2"], [], []]);
     await ports.clock.advance(10);
@@ -328,7 +328,7 @@ describe("the wake hub", () => {
     listen("a").arm();
     await ports.clock.settle();
     for (let heartbeats = 0; heartbeats < 30; heartbeats++) {
-      session.refuse(heartbeats % 2 === 0 ? "NOREPLICAS not enough good replicas." : "READONLY replica.");
+      session.reject(heartbeats % 2 === 0 ? "NOREPLICAS not enough good replicas." : "READONLY replica.");
       await ports.clock.advance(1000);
     }
     expect(session.texts).toEqual(["BLPOP a 15.000"]);

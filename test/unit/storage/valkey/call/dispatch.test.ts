@@ -42,9 +42,9 @@ describe("the dispatcher", () => {
     dispatcher.onUp(session);
     act("c");
     expect(session.texts).toEqual(["EVALSHA a", "EVALSHA b", "EVALSHA c"]);
-    session.answer(1);
-    session.answer(2);
-    session.answer(3);
+    session.reply(1);
+    session.reply(2);
+    session.reply(3);
     expect(told).toEqual(["a: 1", "b: 2", "c: 3"]);
     expect(dispatcher.pendingCount).toBe(0);
   });
@@ -91,7 +91,7 @@ describe("the dispatcher", () => {
     act("answered");
     act("silent");
     await blockAcross(5000);
-    session.answer(1);
+    session.reply(1);
     await blockAcross(1000);
     await blockAcross(1000);
     expect(told).toEqual(["answered: 1"]);
@@ -140,7 +140,7 @@ describe("the dispatcher", () => {
     act("early");
     dispatcher.onUp(session);
     act("sent");
-    session.answer(1);
+    session.reply(1);
     dispatcher.onDown(undefined);
     act("late");
     expect(told).toEqual(["early: disconnected", "sent: 1", "late: disconnected"]);
@@ -150,13 +150,13 @@ describe("the dispatcher", () => {
     const { dispatcher, act, session, told } = setup();
     dispatcher.onUp(session);
     for (const name of ["a", "b", "c"]) act(name);
-    session.refuse("NOSCRIPT No matching script.");
-    session.refuse("NOSCRIPT No matching script.");
+    session.reject("NOSCRIPT No matching script.");
+    session.reject("NOSCRIPT No matching script.");
     act("d");
-    session.refuse("NOSCRIPT No matching script.");
+    session.reject("NOSCRIPT No matching script.");
     expect(session.texts).toEqual(["SCRIPT abc LOAD return 1", "EVALSHA a", "EVALSHA b", "EVALSHA d", "EVALSHA c"]);
-    session.answer("abc");
-    for (const reply of [1, 2, 4, 3]) session.answer(reply);
+    session.reply("abc");
+    for (const reply of [1, 2, 4, 3]) session.reply(reply);
     expect(told).toEqual(["a: 1", "b: 2", "d: 4", "c: 3"]);
   });
 
@@ -168,8 +168,8 @@ describe("the dispatcher", () => {
     while (session.sent.length > 0) {
       if (session.texts[0]?.startsWith("SCRIPT") === true) {
         loads += 1;
-        session.answer("abc");
-      } else session.refuse("NOSCRIPT No matching script.");
+        session.reply("abc");
+      } else session.reject("NOSCRIPT No matching script.");
     }
     expect(loads).toBe(5);
     expect(told).toEqual(["a: refused"]);
@@ -180,7 +180,7 @@ describe("the dispatcher", () => {
     dispatcher.onUp(session);
     act("a");
     while (session.sent.length > 0) {
-      session.refuse(session.texts[0]?.startsWith("SCRIPT") === true ? "NOPERM no load" : "NOSCRIPT none");
+      session.reject(session.texts[0]?.startsWith("SCRIPT") === true ? "NOPERM no load" : "NOSCRIPT none");
     }
     expect(told).toEqual(["a: permission"]);
   });
@@ -189,13 +189,13 @@ describe("the dispatcher", () => {
     const { dispatcher, act, session, told, ports } = setup({ timeoutMs: 300 });
     dispatcher.onUp(session);
     act("a");
-    session.refuse("LOADING the dataset");
+    session.reject("LOADING the dataset");
     expect(session.texts).toEqual([]);
     await ports.clock.advance(10);
     expect(session.texts).toEqual(["EVALSHA a"]);
-    session.refuse("TRYAGAIN");
+    session.reject("TRYAGAIN");
     await ports.clock.advance(20);
-    session.answer(7);
+    session.reply(7);
     expect(told).toEqual(["a: 7"]);
 
     act("b");
@@ -203,7 +203,7 @@ describe("the dispatcher", () => {
     while (told.length === 1) {
       if (session.sent.length > 0) {
         sends += 1;
-        session.refuse("BUSY running a script");
+        session.reject("BUSY running a script");
       }
       await ports.clock.advance(5);
     }
@@ -221,7 +221,7 @@ describe("the dispatcher", () => {
     for (let ms = 0; ms < 1000; ms++) {
       if (session.sent.length > 0) {
         lastSentMs = ports.clock.now() - startedAt;
-        session.refuse("NOREPLICAS not enough good replicas");
+        session.reject("NOREPLICAS not enough good replicas");
       }
       await ports.clock.advance(1);
     }
@@ -238,7 +238,7 @@ describe("the dispatcher", () => {
       { head: scriptHead(SCRIPT.sha, false), keys: ["a"], args: [], script: SCRIPT },
       { onDone() {}, onFailed: (error) => void errors.push(error) },
     );
-    session.refuse("BUSY running a script");
+    session.reject("BUSY running a script");
     await ports.clock.advance(1000);
     expect(errors[0]).toMatchObject({
       code: "timeout",
@@ -251,12 +251,12 @@ describe("the dispatcher", () => {
     const { dispatcher, act, session, told, ports } = setup();
     dispatcher.onUp(session);
     act("a");
-    session.refuse("READONLY You can't write against a read only replica.");
+    session.reject("READONLY You can't write against a read only replica.");
     dispatcher.onDown(undefined);
     await ports.clock.advance(100);
     const next = new FakeSession();
     dispatcher.onUp(next);
-    next.answer(1);
+    next.reply(1);
     expect(told).toEqual(["a: 1"]);
   });
 
@@ -264,7 +264,7 @@ describe("the dispatcher", () => {
     const { dispatcher, act, session, readonlyCount } = setup();
     dispatcher.onUp(session);
     act("a");
-    session.refuse("READONLY You can't write against a read only replica.");
+    session.reject("READONLY You can't write against a read only replica.");
     expect(readonlyCount()).toBe(1);
   });
 
@@ -274,7 +274,7 @@ describe("the dispatcher", () => {
     act("a");
     act("b");
     act("c");
-    session.answer(1);
+    session.reply(1);
     act("d");
     expect(told).toEqual(["c: overloaded", "a: 1"]);
     expect(session.texts).toEqual(["EVALSHA b", "EVALSHA d"]);
@@ -287,7 +287,7 @@ describe("the dispatcher", () => {
     dispatcher.rejectAll(new EchoMQError("fence", "x"));
     dispatcher.rejectAll(new EchoMQError("closed", "y"));
     act("b");
-    session.answer(1);
+    session.reply(1);
     expect(told).toEqual(["a: fence", "b: fence"]);
     expect(ports.clock.timerCount).toBe(0);
   });

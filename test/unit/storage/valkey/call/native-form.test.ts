@@ -117,9 +117,9 @@ describe("choosing between native commands and Lua", () => {
     const { call, connect, results, dispatcher } = setup();
     call();
     const session = await connect(MODULE);
-    session.refuse("ERR unknown command 'EMQ.STATE'");
+    session.reject("ERR unknown command 'EMQ.STATE'");
     expect(session.texts.at(-1)).toBe("EVALSHA_RO k");
-    session.answer(7);
+    session.reply(7);
     expect([results, dispatcher.pendingCount]).toEqual([[7], 0]);
   });
 
@@ -127,7 +127,7 @@ describe("choosing between native commands and Lua", () => {
     const { call, connect, results } = setup();
     call();
     const session = await connect(OLD_SERVE);
-    session.refuse("ERR unknown command 'EMQ.STATE'");
+    session.reject("ERR unknown command 'EMQ.STATE'");
     call();
     expect([results, session.texts.at(-1)]).toEqual([["unsupported"], "EMQ.STATE k"]);
   });

@@ -52,7 +52,7 @@ describe("the cluster map", () => {
     map.replace([{ first: 0, last: 16_383, address: "a:1" }]);
     expect(map.takeChange()).toBe(false);
     act();
-    a.refuse(`MOVED ${SLOT} b:2`);
+    a.reject(`MOVED ${SLOT} b:2`);
     expect([map.takeChange(), map.takeChange()]).toEqual([true, false]);
     map.replace([{ first: 0, last: 16_383, address: "b:2" }]);
     expect(map.takeChange()).toBe(true);
@@ -63,9 +63,9 @@ describe("calls in a cluster", () => {
   it("follow MOVED at once, and later calls go directly to the new owner", () => {
     const { act, a, b, ends, told } = setup();
     act();
-    a.refuse(`MOVED ${SLOT} b:2`);
+    a.reject(`MOVED ${SLOT} b:2`);
     expect(b.texts).toEqual([`EVALSHA ${KEY}`]);
-    b.answer(1);
+    b.reply(1);
     act();
     expect([a.texts.length, b.texts.length]).toEqual([0, 1]);
     expect(ends).toEqual(["1"]);
@@ -75,7 +75,7 @@ describe("calls in a cluster", () => {
   it("follow ASK once with ASKING, and the next call goes to the owner", () => {
     const { act, a, b } = setup();
     act();
-    a.refuse(`ASK ${SLOT} b:2`);
+    a.reject(`ASK ${SLOT} b:2`);
     expect(b.texts).toEqual(["ASKING", `EVALSHA ${KEY}`]);
     act();
     expect(a.texts).toEqual([`EVALSHA ${KEY}`]);
@@ -84,26 +84,26 @@ describe("calls in a cluster", () => {
   it("repeat ASKING if the importing node must load the script first", () => {
     const { act, a, b, ends } = setup();
     act();
-    a.refuse(`ASK ${SLOT} b:2`);
-    b.answer("OK");
-    b.refuse("NOSCRIPT No matching script.");
+    a.reject(`ASK ${SLOT} b:2`);
+    b.reply("OK");
+    b.reject("NOSCRIPT No matching script.");
     expect(b.texts).toEqual([`SCRIPT abc LOAD ${SCRIPT.text}`, "ASKING", `EVALSHA ${KEY}`]);
-    b.answer("abc");
-    b.answer("OK");
-    b.answer(7);
+    b.reply("abc");
+    b.reply("OK");
+    b.reply(7);
     expect(ends).toEqual(["7"]);
   });
 
   it("back off while their keys are migrating, and then retry at the owner", async () => {
     const { act, a, b, ports, ends } = setup();
     act();
-    a.refuse(`ASK ${SLOT} b:2`);
-    b.answer("OK");
-    b.refuse("TRYAGAIN Multiple keys request during rehashing of slot");
+    a.reject(`ASK ${SLOT} b:2`);
+    b.reply("OK");
+    b.reject("TRYAGAIN Multiple keys request during rehashing of slot");
     expect([a.texts.length, b.texts.length]).toEqual([0, 0]);
     await ports.clock.advance(10);
     expect(a.texts).toEqual([`EVALSHA ${KEY}`]);
-    a.answer(1);
+    a.reply(1);
     expect(ends).toEqual(["1"]);
   });
 
@@ -111,7 +111,7 @@ describe("calls in a cluster", () => {
     const { act, a, ports, told, map } = setup();
     map.setSession("b:2", undefined);
     act();
-    a.refuse(`ASK ${SLOT} b:2`);
+    a.reject(`ASK ${SLOT} b:2`);
     expect(told).toEqual(["named b:2"]);
     await ports.clock.advance(10);
     expect(a.texts).toEqual([`EVALSHA ${KEY}`]);
@@ -122,8 +122,8 @@ describe("calls in a cluster", () => {
     act();
     let rejections = 0;
     for (; a.texts.length + b.texts.length > 0 && rejections < 100; rejections++) {
-      if (a.texts.length > 0) a.refuse(`MOVED ${SLOT} b:2`);
-      else b.refuse(`MOVED ${SLOT} a:1`);
+      if (a.texts.length > 0) a.reject(`MOVED ${SLOT} b:2`);
+      else b.reject(`MOVED ${SLOT} a:1`);
     }
     expect(rejections).toBe(6);
     await ports.clock.advance(10);
@@ -146,7 +146,7 @@ describe("calls in a cluster", () => {
   it("use the redirecting node's host if a redirect omits it", () => {
     const { act, a, told } = setup();
     act();
-    a.refuse(`MOVED ${SLOT} :7`);
+    a.reject(`MOVED ${SLOT} :7`);
     expect(told[0]).toBe("named a:7");
   });
 });

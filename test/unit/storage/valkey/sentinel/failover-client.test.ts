@@ -37,7 +37,7 @@ async function setup(replies = ["a", "a"]) {
   for (const socket of sockets) socket.events.onOpen();
   for (const [at, subscriber] of subscribers.entries()) {
     subscriber.events.onOpen();
-    subscriber.answer([Buffer.from(replies[at] ?? ""), Buffer.from("1")]);
+    subscriber.reply([Buffer.from(replies[at] ?? ""), Buffer.from("1")]);
   }
   await ports.clock.advance(0);
   return {

@@ -133,7 +133,7 @@ describe("a link", () => {
     await rise();
     await ports.clock.advance(HEARTBEAT_MS);
     expect(last().session.texts).toEqual(["PING"]);
-    last().session.refuse("NOPERM any answer is a sign of life");
+    last().session.reject("NOPERM any answer is a sign of life");
     await ports.clock.advance(HEARTBEAT_MS);
     expect(last().session.texts).toEqual(["PING"]);
     expect(HEARTBEAT_MS + HEARTBEAT_TIMEOUT_MS).toBeLessThan(15_000);
