@@ -424,7 +424,7 @@ export class HandlerRunner {
 
   #returned(attempt: Attempt, value: unknown): void {
     if (attempt.phase !== "running") return;
-    // A handler that heard of its lost lease may have returned early. Any other has done the work, and can still complete.
+    // A handler that heard of its lost lease may have returned early. Any other has done the work.
     const mayBeUnfinished = attempt.isLost && attempt.context?.isWatched === true;
     if (mayBeUnfinished || attempt.stopReason?.code === "job_timeout") {
       this.#threw(attempt, attempt.stopReason);
