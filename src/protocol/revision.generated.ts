@@ -3,4 +3,4 @@
  */
 
 /** A digest of all transitions. `EMQ.REVISION` returns the server's. */
-export const REVISION: string = "7f6d2167f4da2dba";
+export const REVISION: string = "6e858cb719dafa25";

@@ -7,7 +7,7 @@ import type { Verb } from "../../protocol/verbs.generated.ts";
 /** The command of each published script, by the digest of its text. */
 export const SCRIPT_VERBS: ReadonlyMap<string, Verb> = new Map<string, Verb>([
   ["d1ee9736cde13ae2917a874276ec1009c7748276", "CHILD"],
-  ["9ec747b617898408a94feabfc3e3487c285682c1", "EXPECT"],
+  ["13a10613677691614c7852e49cd8807658cd154b", "EXPECT"],
   ["d4c109b3e3dd9c4f67e93bee08f641a6af0b446c", "FADD"],
   ["096d6a454026a25f54c9ca61f91089bebcd817bc", "FCLEAR"],
   ["0a30a58bd3c16e2cfec34a6b13b93c20944df41a", "FDELIVER"],

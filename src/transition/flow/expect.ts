@@ -71,7 +71,7 @@ export function expect(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply
   if (token === "" && fields[STATE] !== "awaiting_children") {
     return fields[STATE] === "dead" || fields[STATE] === "completed" ? 0 : openOnes(s, row, args);
   }
-  const stop = args.length - ((args.length - 2) % 5);
+  const stop = 2 + Math.floor((args.length - 2) / 5) * 5;
   if (stop < args.length && hasOtherOwner(fields[OWNER], args[stop])) return s.error("EMQSTALE expect token mismatch");
   if (call("HLEN", `${row}:children`) + (stop - 2) / 5 > CHILDREN_MAX) return s.error("EMQFULL children of a job");
   let left = openIn(s, call("GET", `${row}:dependencies`));

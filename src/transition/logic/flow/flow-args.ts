@@ -139,7 +139,7 @@ export function badChild(s: Server, args: Bytes[], from: number): Bytes {
 /** The name of the first invalid argument of `EXPECT`: children, each with the job that substitutes for it or empty. */
 export function badExpect(s: Server, args: Bytes[], from: number): Bytes {
   // A worker may follow the children, but only with a token.
-  const hasWorker = args[from - 1] !== "" && (args.length - from) % 5 === 1;
+  const hasWorker = args[from - 1] !== "" && Math.floor((args.length - from) / 5) * 5 === args.length - from - 1;
   const stop = hasWorker ? args.length - 1 : args.length;
   if (args[from - 1] !== "" && !s.int(args[from - 1], 0, NUMBER_MAX)) return "token";
   if (stop === from || stop - from > LINKS_MAX * 5) return "group";
