@@ -57,7 +57,7 @@ describe("a cluster", () => {
     const before = await Promise.all(primaries.map(connectionCount));
     const seen = new Set<string>();
     const workers = NAMES.map(
-      (name) => new Worker(name, async () => void seen.add(name), { connection: url, beat: "60s" }),
+      (name) => new Worker(name, async () => void seen.add(name), { connection: url, heartbeatInterval: "60s" }),
     );
     const queues = NAMES.map((name) => new Queue(name, { connection: url }));
     const close = async () => void (await Promise.all([...workers, ...queues].map((each) => each.close())));
@@ -103,7 +103,7 @@ describe("a cluster", () => {
         queues.map((queue) => queue.addBulk(Array.from({ length: jobs }, (_, n) => ({ name: "job", data: { n } })))),
       );
       const workers = names.map(
-        (name) => new Worker(name, () => void left--, { connection: url, beat: "60s", concurrency: 20 }),
+        (name) => new Worker(name, () => void left--, { connection: url, heartbeatInterval: "60s", concurrency: 20 }),
       );
       await until(() => left === 0 || `${left} left`);
       await Promise.all(workers.map((worker) => worker.close()));

@@ -65,7 +65,9 @@ describe("a slot migration under load", () => {
     const runs = new Map<string, number>();
     const problems: unknown[] = [];
     const handler = async (job: { id: string }) => void runs.set(job.id, (runs.get(job.id) ?? 0) + 1);
-    const workers = [1, 2].map(() => new Worker(QUEUE, handler, { connection: url, concurrency: 4, beat: "1s" }));
+    const workers = [1, 2].map(
+      () => new Worker(QUEUE, handler, { connection: url, concurrency: 4, heartbeatInterval: "1s" }),
+    );
     for (const worker of workers) worker.on("error", (error) => problems.push(error));
     onTestFinished(async () => void (await Promise.all([...workers, queue].map((each) => each.close()))));
     const added: string[] = [];

@@ -275,7 +275,7 @@ describe("a user with the documented ACL rules", () => {
         }
         ran.push(name);
       },
-      { connection: connectionOf("worker"), concurrency: 5, beat: "100ms", logger, attempts: 1 },
+      { connection: connectionOf("worker"), concurrency: 5, heartbeatInterval: "100ms", logger, attempts: 1 },
     );
     onTestFinished(() => worker.close({ timeout: 0 }));
     await until(() => ["named", "lane", "dear"].every((name) => ran.filter((one) => one === name).length === 4));
@@ -293,7 +293,7 @@ describe("a user with the documented ACL rules", () => {
     const reasons: unknown[] = [];
     const connection = connectionOf("worker");
     // With this lease and heartbeat interval, only the channel can notify the worker during the test.
-    const options = { connection, lease: "10m", beat: "1m" } as const;
+    const options = { connection, lease: "10m", heartbeatInterval: "1m" } as const;
     const worker = new Worker(
       QUEUE,
       async (_, { signal }) => {
@@ -345,7 +345,7 @@ describe("a user with the documented ACL rules", () => {
     const logger = new RecordingLogger();
     const connection = connectionOf("worker");
     const open = (queue: string, handler: Handler) => {
-      const worker = new Worker(queue, handler, { connection, attempts: 1, beat: "100ms", logger });
+      const worker = new Worker(queue, handler, { connection, attempts: 1, heartbeatInterval: "100ms", logger });
       onTestFinished(() => worker.close({ timeout: 0 }));
     };
     const child = (name: string, opts: object = {}) => ({ name, queueName: "files", opts });

@@ -112,7 +112,7 @@ it.each([
   closing(new Worker(name, handler, { ...durable(false), attempts: 1 }));
   const logger = recordingPorts().logger;
   const warn = vi.spyOn(logger, "warn");
-  closing(new FlowRelay([name], { ...durable(false), logger, beat: 100 }));
+  closing(new FlowRelay([name], { ...durable(false), logger, heartbeatInterval: 100 }));
   await until(async () => (await job.getState()) !== "awaiting_children");
   await until(async () => warn.mock.calls.length > 0 || (await outboxLength()) === 0);
   expect(await outboxLength()).toBe(1);

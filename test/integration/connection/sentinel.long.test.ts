@@ -76,7 +76,7 @@ describe("a Sentinel connection", () => {
   it("follows a failover without loss, and checks the version on the new primary", async () => {
     const { connection, primary, replica } = setup();
     const seen = new Set<string>();
-    const worker = new Worker("mail", async (job) => void seen.add(job.name), { connection, beat: "1s" });
+    const worker = new Worker("mail", async (job) => void seen.add(job.name), { connection, heartbeatInterval: "1s" });
     const queue = new Queue("mail", { connection });
     onTestFinished(async () => void (await Promise.all([worker.close(), queue.close()])));
     await queue.add("before", {});

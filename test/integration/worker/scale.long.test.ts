@@ -40,7 +40,7 @@ describe("a thousand queues in one process", () => {
     const names = Array.from({ length: 1000 }, (_, at) => `queue-${at}`);
     const ran: string[] = [];
     const workers = names.map(
-      (name) => new Worker(name, () => void ran.push(name), { connection: engine, beat: 1000 }),
+      (name) => new Worker(name, () => void ran.push(name), { connection: engine, heartbeatInterval: 1000 }),
     );
     await until(() => workers.every((worker) => worker.health().lastAnsweredAt !== undefined), "some never asked");
     await pause(1000);

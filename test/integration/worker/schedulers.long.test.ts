@@ -23,7 +23,7 @@ it("a pattern without a time zone uses UTC, whatever the client's zone", () => {
 
 it("a standalone Scheduler fires existing and new schedulers, and a worker runs the jobs", async () => {
   const connection = server().url;
-  const scheduler = new Scheduler(["alone"], { connection, beat: "60s" });
+  const scheduler = new Scheduler(["alone"], { connection, heartbeatInterval: "60s" });
   const queue = new Queue("alone", { connection });
   const slots: (number | undefined)[] = [];
   const handler = (job: { readonly slotAt: Date | undefined }) => void slots.push(job.slotAt?.getTime());

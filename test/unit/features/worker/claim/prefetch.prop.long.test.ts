@@ -36,7 +36,7 @@ function drawWorkload(seed: number) {
   return { isSerial, jobs, limits, concurrency: isSerial ? 1 : 1 + below(8), listens: isSerial && oneIn(6) };
 }
 
-async function run(seed: number, lookAhead: number) {
+async function run(seed: number, prefetch: number) {
   const { isSerial, jobs, limits, concurrency, listens } = drawWorkload(seed);
   const world = new PrefetchWorld();
   const { queue } = world;
@@ -67,7 +67,7 @@ async function run(seed: number, lookAhead: number) {
       if (attempt <= plan.failures) throw new Error("planned failure");
       return undefined;
     },
-    { lookAhead, concurrency, attempts: 2, backoff: 3000 },
+    { prefetch, concurrency, attempts: 2, backoff: 3000 },
   );
   await world.advance(isSerial ? 6000 : 60_000);
 
