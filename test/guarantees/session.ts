@@ -31,6 +31,7 @@ export class Session {
   readonly observers: Record<QueueName, Api.Queue>;
   /** The `queues` option of whatever adds flows. */
   readonly flowQueues: Record<string, Api.FlowQueueOptions>;
+  #processCount = 0;
 
   constructor(program: Program, target: Target) {
     this.program = program;
@@ -51,7 +52,8 @@ export class Session {
   }
 
   newProcess(): SimulatedProcess {
-    return new SimulatedProcess({ api: this.api, engine: this.stage.engine, latencyMs: this.program.latencyMs ?? 0 });
+    const { latencyMs = 0 } = this.program;
+    return new SimulatedProcess({ api: this.api, engine: this.stage.engine, latencyMs, number: this.#processCount++ });
   }
 
   readonly report = (report: Report): void => {

@@ -11,6 +11,21 @@ export interface ProcessOptions {
   readonly api: typeof Api;
   readonly engine: Api.Engine;
   readonly latencyMs: number;
+  /** Differs between the processes of a program. */
+  readonly number: number;
+}
+
+/**
+ * A real embedded engine has one process, which draws one of 1024 node numbers for its IDs. Here it has several, so
+ * each draws from its own share of the numbers.
+ */
+function portsOf({ engine: { kind, ports }, number }: ProcessOptions): Api.Engine["ports"] {
+  if (kind !== "embedded") return ports;
+  const random = () => {
+    const drawn = ports.random() * 32;
+    return (Math.floor(drawn) * 32 + (number % 32) + (drawn % 1)) / 1024;
+  };
+  return { ...ports, random };
 }
 
 export class SimulatedProcess {
@@ -25,8 +40,10 @@ export class SimulatedProcess {
   constructor(options: ProcessOptions) {
     this.#options = options;
     const methods = new Map<string | symbol, Method>();
+    const ports = portsOf(options);
     this.connection = new Proxy(options.engine, {
       get: (engine, name) => {
+        if (name === "ports") return ports;
         const value: unknown = Reflect.get(engine, name);
         if (typeof value !== "function") return value;
         if (!methods.has(name)) methods.set(name, this.#wrap(String(name), (value as Method).bind(engine)));
