@@ -31,7 +31,10 @@ describe("a cluster that loses a primary", () => {
     const jobs = new Jobs(engine);
     const newId = newIds();
     const seen = new Set<string>();
-    const worker = new Worker(hit, async (job) => void seen.add(job.name), { connection: url, beat: "1s" });
+    const worker = new Worker(hit, async (job) => void seen.add(job.name), {
+      connection: url,
+      heartbeatInterval: "1s",
+    });
     const queue = new Queue(hit, { connection: url });
     onTestFinished(async () => void (await Promise.all([worker.close(), queue.close()])));
     await queue.add("before", {});

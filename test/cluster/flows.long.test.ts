@@ -48,7 +48,11 @@ describe("flows across three primaries", () => {
       done.add(job.name);
     };
     const open = (name: string) => {
-      const worker = new Worker(name, handler, { connection: connection(), concurrency: 4, beat: "200ms" });
+      const worker = new Worker(name, handler, {
+        connection: connection(),
+        concurrency: 4,
+        heartbeatInterval: "200ms",
+      });
       onTestFinished(() => worker.close({ timeout: 0 }));
       return worker;
     };

@@ -324,7 +324,7 @@ async function useWorker(connection: ConnectionInput, name: string, usage: Usage
     connection,
     autorun: false,
     lease: "5s",
-    beat: "1s",
+    heartbeatInterval: "1s",
     backoff: 1,
     logger,
   });

@@ -63,7 +63,7 @@ it("reports no findings in a busy queue, and disturbs no job", async () => {
   await queue.lane("tenant-3").limit(2);
   await queue.lane("tenant-6").ordered(true);
   const workers = [1, 2].map((at) => {
-    const options = { concurrency: 20 * at, backoff: 5, attempts: 3, beat: 200 };
+    const options = { concurrency: 20 * at, backoff: 5, attempts: 3, heartbeatInterval: 200 };
     return new WorkerCore(QUEUE, (job) => handle(runs, Number(job.data)), { engine: working, release }, options);
   });
   const load = { added: 0, isEnough: false };

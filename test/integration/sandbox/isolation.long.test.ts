@@ -27,7 +27,7 @@ export default {
 
 describe.each(MODES)("a sandbox %s", (mode) => {
   it("runs a job once that blocks for ten lease periods", async () => {
-    const { run } = sandboxed(writeModule(HANDLERS), { sandbox: mode, lease: 600, beat: 100 });
+    const { run } = sandboxed(writeModule(HANDLERS), { sandbox: mode, lease: 600, heartbeatInterval: 100 });
     expect(await run("blocks", 6000)).toBe(1);
   });
 

@@ -48,7 +48,7 @@ describe("a thousand idle workers of one queue", () => {
   test("do not stampede: a job wakes one, which acknowledges it and claims once more", async () => {
     const world = new WorkerWorld();
     let runs = 0;
-    for (let at = 0; at < THOUSAND; at++) world.worker(() => void runs++, { beat: "60s" });
+    for (let at = 0; at < THOUSAND; at++) world.worker(() => void runs++, { heartbeatInterval: "60s" });
     await world.advance(200_000);
     const actsOf = async (jobs: number): Promise<number> => {
       const before = world.engine.acts.length;
