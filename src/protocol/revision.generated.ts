@@ -3,4 +3,4 @@
  */
 
 /** A digest of all transitions. `EMQ.REVISION` returns the server's. */
-export const REVISION: string = "6e858cb719dafa25";
+export const REVISION: string = "d4b1fa8b642cddc3";

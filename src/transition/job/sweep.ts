@@ -40,10 +40,14 @@ function upkeepOf(s: Server, base: Bytes): number {
   return Math.min(1, found - 3) + (hasLaneToCheck(s, base) ? 2 : 0);
 }
 
-/** Milliseconds until a lease, TTL, retention age, delay or cooldown next ends; at most `horizon`. */
-function nextDeadlineIn(s: Server, base: Bytes, horizon: number): number {
+/**
+ * Milliseconds until a lease, TTL, retention age, delay or cooldown next ends, or with `hasUpkeep` until an implicit
+ * lane is due for a check; at most `horizon`.
+ */
+function nextDeadlineIn(s: Server, base: Bytes, horizon: number, hasUpkeep: boolean): number {
   let least = horizon;
   const sets: Bytes[] = ["active", "ttl", "expiry", "schedule", "rest"];
+  if (hasUpkeep) sets[sets.length] = "gimplicit";
   const until = Math.min(s.now() + horizon, NUMBER_MAX);
   for (const set of sets) {
     const head = s.call("ZRANGE", `${base}${set}`, 0, until, "BYSCORE", "LIMIT", 0, 1, "WITHSCORES");
@@ -105,7 +109,7 @@ export function sweep(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply 
     signals,
     repeats,
   ];
-  if (args.length > 5) reply[9] = nextDeadlineIn(s, base, s.num(args[5]));
+  if (args.length > 5) reply[9] = nextDeadlineIn(s, base, s.num(args[5]), args.length > 6);
   if (args.length > 6) reply[10] = upkeep;
   return reply;
 }

@@ -104,3 +104,12 @@ describe("a delayed job in an ordered lane", () => {
     ]);
   });
 });
+
+it("a worker that has become idle drops a lane's limit when its check is due", async () => {
+  const { world, queue, work } = setup();
+  world.engine.isWakeConnected = true;
+  await queue.add("once", {}, { deduplication: { id: "d", policy: "singleton" } });
+  work();
+  await world.advance(6000);
+  expect(await world.engine.store.command(["EXISTS", "emq:{q}:glimit"])).toBe(0);
+});
