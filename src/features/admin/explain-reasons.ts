@@ -168,8 +168,8 @@ function laneReasons(
   const reasons: Reason[] = [];
   if (due > now) reasons.push({ kind: "delayed", dueAt: due, inMs: due - now, lastError });
   if (isPaused) reasons.push({ kind: "lane-paused", lane });
-  // A suspended job holds its ordered lane without being active.
-  const isFull = limit !== undefined && (active >= limit || heldBy === "order");
+  // A suspended or delayed job holds its ordered lane without being active. A delayed one may be this job.
+  const isFull = limit !== undefined && (active >= limit || (heldBy === "order" && due <= now));
   if (isFull) reasons.push({ kind: "lane-full", lane, active, limit, isOrdered });
   if (heldBy === "backoff") reasons.push({ kind: "lane-backoff", lane, inMs: restMs });
   else if (restMs > 0) reasons.push({ kind: "lane-rate", lane, inMs: restMs, cost });

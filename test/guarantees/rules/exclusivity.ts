@@ -168,9 +168,18 @@ export function* drainOverlooksNoJob(facts: Facts): Iterable<string> {
       const isUntouched =
         facts.runsOf(id).every((run) => run.start.at > drain.end.at) && !isMoved(facts, id, "reassign");
       const isPlain = outcome === "added" && /^add(?:Bulk)?$/.test(call.method) && call.end.order < drain.begin.order;
-      if (isPlain && isUntouched && drains(drain, job, state)) yield `drain left ${nameOf({ ...job, id })} ${state}`;
+      // A replacement brings its own lane, so the drain must match each version that the job may have.
+      const versions = [...facts.jobs.values()].filter((other) => other === job || mayReplace(other, job));
+      if (isPlain && isUntouched && versions.every((version) => drains(drain, version, state)))
+        yield `drain left ${nameOf({ ...job, id })} ${state}`;
     }
   }
+}
+
+function mayReplace(other: JobSpec, job: JobSpec): boolean {
+  const { debounce, deduplication = {} } = (other.opts ?? {}) as Record<string, Options | undefined>;
+  const replaces = debounce !== undefined || deduplication["replace"] === true;
+  return replaces && sharedKeyOf(other) === sharedKeyOf(job);
 }
 
 function drains({ step, args }: Call, job: JobSpec, state: string): boolean {
