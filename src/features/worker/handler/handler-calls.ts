@@ -125,9 +125,12 @@ export class HandlerCalls {
   }
 }
 
-/** Listeners receive the same job object after the run, and may still use it. */
-function assertNotLost({ isLost, phase }: Attempt): void {
-  if (!isLost || phase !== "running") return;
+/**
+ * Listeners receive the same job object after the run, and may still use it. But a handler can outlive its attempt, if
+ * it has steps or was abandoned.
+ */
+function assertNotLost({ isLost, phase, handler }: Attempt): void {
+  if (!isLost || (phase !== "running" && handler === "idle")) return;
   throw new EchoMQError("lease_lost", "This job's lease was lost; another worker may be running it or has finished it");
 }
 

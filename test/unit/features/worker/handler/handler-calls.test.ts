@@ -132,6 +132,20 @@ describe("server trouble", () => {
   });
 });
 
+test("a handler with steps cannot change its job after a lost lease has ended its attempt", async () => {
+  const world = await worldWithJob();
+  let outcomes: unknown[] = [];
+  const handler: Handler = async (job, { step }) => {
+    await step.run("first", () => {});
+    await world.engine.store.command(["HINCRBY", `emq:{${QUEUE}}:job:${job.id}`, "attempts", "1"]);
+    await world.pause(600);
+    outcomes = await Promise.allSettled([job.getState(), job.getLogs(), job.promote(), job.remove()]);
+  };
+  world.worker(handler, { lease: 900 });
+  await world.advance(800);
+  expect(outcomes).toMatchObject(Array.from({ length: 4 }, () => ({ reason: { code: "lease_lost" } })));
+});
+
 describe("a lost lease aborts the signal", () => {
   const ends: Record<string, Handler> = {
     returns: () => {},
