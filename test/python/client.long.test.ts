@@ -100,6 +100,18 @@ it("generates the IDs of the test vectors", PATIENT, async () => {
   expect(stdout.trim().split("\n")).toEqual(ids.vectors.valid.map(({ id }) => id));
 });
 
+it("counts a forwarded signal once, and gives a later one its usual effect", PATIENT, async () => {
+  const program = `
+import signal, time
+from echomq import signals
+with signals.calling(lambda: print("stop", flush=True)):
+    for now in (10, 10.5, 11):
+        time.monotonic = lambda: now
+        signal.raise_signal(signal.SIGTERM)
+        print(now, flush=True)`;
+  await expect(run(PYTHON, ["-c", program])).rejects.toMatchObject({ signal: "SIGTERM", stdout: "stop\n10\n10.5\n" });
+});
+
 const SERVERS = {
   Lua: () => startServer({ tcp: true }),
   module: () => startServer({ tcp: true, args: ["--loadmodule", nativeModule()] }),

@@ -6,11 +6,13 @@ A forked child that kept the worker's handlers would ignore `terminate()`, on wh
 import os
 import signal
 import threading
+import time
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 from typing import Any
 
 SIGNALS = (signal.SIGINT, signal.SIGTERM)
+REPEAT_SECONDS = 1
 
 _replaced: dict[signal.Signals, Any] = {}
 _forking = threading.local()
@@ -18,11 +20,26 @@ _forking = threading.local()
 
 @contextmanager
 def calling(stop: Callable[[], None]) -> Iterator[None]:
-    """Calls `stop` on either signal. Only the main thread can handle signals, so in others it does nothing."""
+    """Calls `stop` on either signal. Only the main thread can handle signals, so in others it does nothing.
+
+    A launcher may forward a signal that the process has already received, so a repeat within a second is ignored.
+    A later one has its usual effect.
+    """
     if threading.current_thread() is not threading.main_thread():
         yield
         return
-    _replaced.update({number: signal.signal(number, lambda *_: stop()) for number in SIGNALS})
+    first_at: float | None = None
+
+    def on_signal(number: int, _frame: object) -> None:
+        nonlocal first_at
+        if first_at is None:
+            first_at = time.monotonic()
+            stop()
+        elif time.monotonic() - first_at >= REPEAT_SECONDS:
+            _restore_handlers()
+            signal.raise_signal(number)
+
+    _replaced.update({number: signal.signal(number, on_signal) for number in SIGNALS})
     try:
         yield
     finally:

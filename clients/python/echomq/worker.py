@@ -78,19 +78,18 @@ class Worker:
             return
         if self._pid != os.getpid():
             self.id = _worker_id()
-        try:
-            # A second signal, during the shutdown, has its usual effect.
-            with signals.calling(self.stop):
+        with signals.calling(self.stop):
+            try:
                 while not self._is_stopping:
                     with self._surviving_outages():
                         self._keep_alive()
                         self._check_schedulers()
                         self._claim_or_wait()
-        finally:
-            try:
-                self._shut_down()
             finally:
-                self._connection.close()
+                try:
+                    self._shut_down()
+                finally:
+                    self._connection.close()
 
     def stop(self) -> None:
         """Starts a graceful shutdown. Safe to call from any thread or signal handler."""
