@@ -33,6 +33,7 @@ const TIMES = ["since", "until"] as const;
 
 /** Validates a filter and returns the states to scan, in order. */
 export function checkFilter(filter: JobFilter): ListedState[] {
+  if (filter === undefined) throw badOption("filter", filter, "must be an object; {} matches every job");
   assertKnownOptions(filter, {
     owner: "a job filter",
     known: ["state", "retrying", ...TEXTS, ...TIMES],

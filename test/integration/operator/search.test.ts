@@ -90,6 +90,7 @@ describe.each(["embedded", "Valkey"])("on %s", (engine) => {
     const { queue } = setup();
     for (const call of [
       () => queue.removeJobs({}),
+      () => queue.promoteJobs(undefined as never),
       () => queue.removeJobs({ state: "active" }),
       () => queue.retryJobs({ state: "pending" }),
       () => queue.searchJobs({ since: new Date("never") }),
