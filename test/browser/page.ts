@@ -55,7 +55,7 @@ async function delay(): Promise<unknown> {
   const worker = new Worker("delay", () => Date.now(), { connection });
   const distant = await queue.add("distant", {}, { delay: "1h" });
   const addedAt = Date.now();
-  const startedAt = Number(await queue.addAndWait("soon", {}, { delay: 60 }));
+  const startedAt = Number(await queue.addAndWait("soon", {}, { opts: { delay: 60 } }));
   const state = await distant.getState();
   await worker.close();
   await queue.close();
