@@ -57,7 +57,7 @@ import { type DoctorReport, inspectQueue } from "../doctor/doctor.ts";
 import { checkedEventsOption, type EventKeeping, readEventKeeping, setEventKeeping } from "../event/event-storage.ts";
 import { removeJob } from "../flow/flow-removal.ts";
 import { type FlowRetry, retryFlow } from "../flow/flow-retry.ts";
-import { cancelJob, delayJob, promoteJob } from "../flow/job-actions.ts";
+import { delayJob, promoteJob } from "../flow/job-actions.ts";
 import type { JobPlace } from "../flow/job-place.ts";
 import { type AddedJob, type JobActions, type StoredJob, storedJob } from "../job/job.ts";
 import { JobAdder, type UncheckedItem } from "../job/job-adder.ts";
@@ -108,6 +108,7 @@ import type { ScanSource } from "../search/job-scan.ts";
 import { type SearchOptions, type SearchPage, searchJobs } from "../search/search-jobs.ts";
 import { type QueueOverview, readOverview } from "../stats/queue-overview.ts";
 import { type QueueStats, readStats, type StatsOptions } from "../stats/queue-stats.ts";
+import { cancelWorkflow } from "../steps/cancel-workflow.ts";
 import { readSteps, type StepInfo } from "../steps/read-steps.ts";
 import { retryFromStep } from "../steps/retry-from-step.ts";
 import { type SendArguments, sendMessage } from "../steps/send-message.ts";
@@ -444,7 +445,7 @@ export class QueueCore<Payloads extends PayloadMap<Payloads> = Record<string, un
   async cancel(id: string, reason = ""): Promise<"marked" | "removed" | "gone"> {
     this.#assertOpen();
     assertReason(reason);
-    const outcome = await cancelJob(this.#lease.engine, await this.#placeOf(id), reason);
+    const outcome = await cancelWorkflow(this.#lease.engine, await this.#placeOf(id), reason);
     if (outcome === "marked") warnIfShared(this.#lease.engine, this.#logger, "cancel() of an active job");
     return outcome;
   }

@@ -18,13 +18,12 @@ import type { ChildAdder } from "../../flow/flow-child-adder.ts";
 import { type Child, placeOf } from "../../flow/flow-children.ts";
 import { type Flows, type KnownChild, POLICY_WORDS } from "../../flow/flow-commands.ts";
 import type { FlowJob } from "../../flow/flow-literal.ts";
-import { hasWaitingParent } from "../../flow/flow-parents.ts";
 import { retryJob } from "../../flow/flow-retry.ts";
-import { cancelJob } from "../../flow/job-actions.ts";
 import { assertValidUpdate } from "../../job/job-schema.ts";
 import type { JobOverrides } from "../../job/stored-options.ts";
 import type { PayloadCodec } from "../../payload/payload-codec.ts";
 import type { CheckedSchemas } from "../../payload/schema.ts";
+import { cancelCall } from "../../steps/cancel-workflow.ts";
 import {
   type Change,
   counterOf,
@@ -221,12 +220,7 @@ export class AttemptSteps implements StepHost {
 
   async cancelChild(child: StepChild, reason: string): Promise<void> {
     const { engine, calls } = this.#source;
-    const place = placeOf(openChild(child));
-    await calls.retrying(this.#attempt, async () => {
-      // A substitute existed before the call, so it is not this job's to cancel.
-      if (child.substituteId !== undefined || (await hasWaitingParent(engine, place))) return;
-      await cancelJob(engine, place, reason);
-    });
+    await calls.retrying(this.#attempt, () => cancelCall(engine, openChild(child), reason));
   }
 
   extendTimeout(ms: number): void {

@@ -194,6 +194,47 @@ it("cancelling one of two callers leaves their shared child to the other", async
   expect(await result(b)).toBe(7);
 });
 
+it("cancelling a caller reaches a child that runs in its ordered lane", async () => {
+  const codes: unknown[] = [];
+  const { world, queue, finished, states } = stepWorld({
+    child: (_, { signal }) =>
+      new Promise((_resolve, reject) => signal.addEventListener("abort", () => reject(new Error("stopped")))),
+    flow: (_, { step }) =>
+      step
+        .call("c", { queueName: "q", name: "child", opts: { lane: "ada" } })
+        .catch((error: { code: string }) => codes.push(error.code)),
+  });
+  await queue.lane("ada").ordered(true);
+  const job = await queue.add("flow", {}, { lane: "ada" });
+  await world.clock.advance(5000);
+  expect(await queue.cancel(job.id)).toBe("marked");
+  await world.clock.advance(100);
+  expect([await job.getState(), codes]).toEqual(["dead", ["cancelled"]]);
+  expect(await states(await finished(job, "dead"))).toEqual(["c cancelled"]);
+});
+
+it("cancelling twice leaves the clean-up of a job and of its child alone", async () => {
+  const undone: string[] = [];
+  const { world, queue, started, finished } = stepWorld({
+    undo: (job) => void undone.push(String(job.data)),
+    child: (_, { step }) =>
+      step
+        .wait("never")
+        .catch(() => step.call("u", { queueName: "q", name: "undo", data: "child", opts: { delay: "1m" } })),
+    flow: (_, { step }) =>
+      step
+        .call("c", { queueName: "q", name: "child" })
+        .catch(() => step.call("u", { queueName: "q", name: "undo", data: "flow", opts: { delay: "2m" } })),
+  });
+  const job = await started();
+  for (const _ of [1, 2]) {
+    await world.clock.advance(5000);
+    expect(await queue.cancel(job.id)).toBe("marked");
+  }
+  await finished(job, "dead");
+  expect(undone).toEqual(["child", "flow"]);
+});
+
 it("a call that joined an existing job names it, and a retry retries it", async () => {
   const child = vi.fn(() => 7).mockRejectedValueOnce(new UnrecoverableError());
   const { queue, started, finished, result } = stepWorld({
