@@ -223,7 +223,7 @@ export type { NotConsuming, WorkerHealth } from "./features/worker/worker-health
 export type { WorkerState } from "./features/worker/worker-state.ts";
 export type { ErrorCode } from "./protocol/error-codes.generated.ts";
 export { EchoMQError, isEchoMQError } from "./protocol/errors.ts";
-export { createIdGenerator, type IdGenerator } from "./protocol/mint.ts";
+export { createIdGenerator, type IdGenerator } from "./protocol/id-generator.ts";
 export type { StateAnswer as JobState } from "./protocol/registry.generated.ts";
 export { connect } from "./runtime/connection/connect.ts";
 export type { DurabilityOptions } from "./runtime/connection/durability-option.ts";

@@ -6,7 +6,7 @@
 import type { Engine, Reply } from "../core/engine/engine.ts";
 import { isUnknownCommand } from "../core/engine/rejection.ts";
 import { readServerNow } from "../features/command/server-clock.ts";
-import { createIdGenerator, type IdGenerator } from "../protocol/mint.ts";
+import { createIdGenerator, type IdGenerator } from "../protocol/id-generator.ts";
 import { WIRE_VERSION } from "../protocol/wire-version.ts";
 import type { ConformanceConnection, ConformancePort } from "./port.ts";
 

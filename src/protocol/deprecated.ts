@@ -1,6 +1,6 @@
 /** Exports of `echomq/protocol` that were released under another name. */
 
-import { createIdGenerator, type IdGenerator, type IdGeneratorOptions } from "./mint.ts";
+import { createIdGenerator, type IdGenerator, type IdGeneratorOptions } from "./id-generator.ts";
 
 /** @deprecated Use {@link createIdGenerator}. */
 export const createMinter: typeof createIdGenerator = createIdGenerator;

@@ -19,6 +19,7 @@ export {
   type ParsedId,
   parseId,
 } from "./id.ts";
+export { createIdGenerator, type IdGenerator, type IdGeneratorOptions } from "./id-generator.ts";
 export {
   assertQueueName,
   assertValidQueue,
@@ -33,7 +34,6 @@ export {
   splitQueueKey,
 } from "./key.ts";
 export { checkLayout } from "./layout.ts";
-export { createIdGenerator, type IdGenerator, type IdGeneratorOptions } from "./mint.ts";
 export { ENTRY_TAIL_MAX, entryIdOf, firstRecordIdAt, RECORD_NAMESPACE, recordIdOf } from "./record-id.ts";
 export {
   BIRTH_FIELDS,

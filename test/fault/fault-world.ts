@@ -19,7 +19,7 @@ import { checkInvariants } from "../../src/integrations/testing/invariants.ts";
 import type { RecordingLogger } from "../../src/integrations/testing/test-ports.ts";
 import { bytesOf } from "../../src/protocol/bytes.ts";
 import type { EchoMQError } from "../../src/protocol/errors.ts";
-import { createIdGenerator } from "../../src/protocol/mint.ts";
+import { createIdGenerator } from "../../src/protocol/id-generator.ts";
 import type { ValkeyConnectionOptions } from "../../src/storage/valkey/connection.ts";
 import { SCRIPTS } from "../../src/storage/valkey/scripts.generated.ts";
 import type { ValkeyEngine } from "../../src/storage/valkey/valkey-engine.ts";

@@ -13,7 +13,7 @@ import { snooze, UnrecoverableError } from "../../src/features/retry/control-err
 import { WorkerCore } from "../../src/features/worker/worker.ts";
 import { checkInvariants } from "../../src/integrations/testing/invariants.ts";
 import { createRandom, createTestPorts } from "../../src/integrations/testing/test-ports.ts";
-import { createIdGenerator } from "../../src/protocol/mint.ts";
+import { createIdGenerator } from "../../src/protocol/id-generator.ts";
 import { RemoteEngine } from "../unit/features/worker/remote-engine.ts";
 import { randomFault } from "./random-fault.ts";
 

@@ -5,7 +5,7 @@
 import { randomInt } from "node:crypto";
 import { Command, InvalidArgumentError } from "commander";
 import { hash32, type IdFault, idParts, idTime, isNamespace, parseId } from "../../protocol/id.ts";
-import { createIdGenerator, NODE_MAX } from "../../protocol/mint.ts";
+import { createIdGenerator, NODE_MAX } from "../../protocol/id-generator.ts";
 import { wholeNumber } from "../argument/whole-number.ts";
 import type { CommandContext } from "../command-context.ts";
 import { EXIT } from "../exit-codes.ts";

@@ -1,7 +1,7 @@
 /** Scenarios for ID generation: IDs are unique and increasing regardless of the clock. */
 
 import { idParts } from "../../protocol/id.ts";
-import { createIdGenerator } from "../../protocol/mint.ts";
+import { createIdGenerator } from "../../protocol/id-generator.ts";
 import { holds, same } from "../expectation.ts";
 import type { ScenarioDraft } from "../scenario.ts";
 

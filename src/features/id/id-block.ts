@@ -7,7 +7,7 @@
  */
 
 import type { Engine } from "../../core/engine/engine.ts";
-import { NODE_MAX, SEQUENCES, type SuffixRange } from "../../protocol/mint.ts";
+import { NODE_MAX, SEQUENCES, type SuffixRange } from "../../protocol/id-generator.ts";
 import { numberReply } from "../command/command-reply.ts";
 import { readServerNow } from "../command/server-clock.ts";
 

@@ -9,7 +9,7 @@ import { isOutage } from "../../core/engine/connection-errors.ts";
 import type { Engine } from "../../core/engine/engine.ts";
 import type { Ports } from "../../core/engine/ports.ts";
 import { EchoMQError } from "../../protocol/errors.ts";
-import { encodableMs, IdCounter, NODE_MAX, SEQUENCES } from "../../protocol/mint.ts";
+import { encodableMs, IdCounter, NODE_MAX, SEQUENCES } from "../../protocol/id-generator.ts";
 import { processWide } from "../../protocol/package-copies.ts";
 import { ReservedIdGenerator } from "./reserved-id-generator.ts";
 

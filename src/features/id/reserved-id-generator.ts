@@ -9,7 +9,7 @@
 import type { Engine } from "../../core/engine/engine.ts";
 import type { Timer } from "../../core/engine/ports.ts";
 import { EchoMQError, isEchoMQError } from "../../protocol/errors.ts";
-import { encodableMs, IdCounter } from "../../protocol/mint.ts";
+import { encodableMs, IdCounter } from "../../protocol/id-generator.ts";
 import { shareClass } from "../../protocol/package-copies.ts";
 import { BLOCK_MS, BLOCK_NARROW, BLOCK_WIDE, type IdBlock, reserveBlock } from "./id-block.ts";
 

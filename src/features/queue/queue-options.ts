@@ -6,7 +6,7 @@ import type { Logger } from "../../core/engine/ports.ts";
 import { PAYLOAD_BYTES_MAX } from "../../core/support/defaults.ts";
 import type { Duration } from "../../core/support/duration.ts";
 import { assertKnownOptions, assertWhole } from "../../core/support/option-check.ts";
-import { NODE_MAX } from "../../protocol/mint.ts";
+import { NODE_MAX } from "../../protocol/id-generator.ts";
 import { checkedEventsOption, type EventsOption } from "../event/event-storage.ts";
 import type { SharedJobOptions } from "../job/job-options.ts";
 import type { Telemetry } from "../job/telemetry.ts";

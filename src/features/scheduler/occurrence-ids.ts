@@ -9,7 +9,7 @@
 import type { Engine } from "../../core/engine/engine.ts";
 import { type Bytes, textOf } from "../../protocol/bytes.ts";
 import { idFromParts } from "../../protocol/id.ts";
-import { encodableMs, NODE_MAX, SEQUENCES } from "../../protocol/mint.ts";
+import { encodableMs, NODE_MAX, SEQUENCES } from "../../protocol/id-generator.ts";
 import { bytesReply, listOf, numberReply } from "../command/command-reply.ts";
 import { QueueKeys } from "../command/queue-keys.ts";
 import { type DueRepeat, Repeats, wholeOf } from "./repeat-commands.ts";

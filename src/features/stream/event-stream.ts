@@ -13,8 +13,8 @@ import { assertKnownOptions, assertWhole, checkedLogger } from "../../core/suppo
 import { within } from "../../core/support/with-deadline.ts";
 import { type Bytes, textOf } from "../../protocol/bytes.ts";
 import { EchoMQError, isEchoMQError } from "../../protocol/errors.ts";
+import { NODE_MAX } from "../../protocol/id-generator.ts";
 import { assertQueueName } from "../../protocol/key.ts";
-import { NODE_MAX } from "../../protocol/mint.ts";
 import { type IdGeneratorSource, openIdGenerator } from "../id/id-source.ts";
 import { type ReadRange, Streams, streamKey, type TrimWindow } from "./stream-commands.ts";
 import { type GroupState, groupStates } from "./stream-group.ts";

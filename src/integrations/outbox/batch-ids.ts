@@ -11,7 +11,7 @@
 import type { Engine } from "../../core/engine/engine.ts";
 import { BLOCK_MS, BLOCK_WIDE, type IdBlock, reserveBlock } from "../../features/id/id-block.ts";
 import { idFromParts } from "../../protocol/id.ts";
-import { encodableMs, SEQUENCES } from "../../protocol/mint.ts";
+import { encodableMs, SEQUENCES } from "../../protocol/id-generator.ts";
 import { BATCH_ROWS_MAX } from "./store.ts";
 
 const TOKEN = /^(\w{8})-(\w{3})(\w)-8(\w{3})-(\w{2})(\w{2})-(\w)(\w{3})\w{8}$/;

@@ -11,7 +11,7 @@ import { QueueQueries } from "../../../src/features/admin/queue-queries.ts";
 import { Jobs } from "../../../src/features/command/job-commands.ts";
 import { QueueKeys } from "../../../src/features/command/queue-keys.ts";
 import { Queue, Worker } from "../../../src/index.ts";
-import { createIdGenerator } from "../../../src/protocol/mint.ts";
+import { createIdGenerator } from "../../../src/protocol/id-generator.ts";
 import type { ConnectionInput } from "../../../src/runtime/connection/engine-registry.ts";
 
 const LEASE_MS = 30_000;

@@ -7,7 +7,7 @@ import { expect, it } from "vitest";
 import { Jobs } from "../../../src/features/command/job-commands.ts";
 import { inspectQueue } from "../../../src/features/doctor/doctor.ts";
 import { WorkerCore } from "../../../src/features/worker/worker.ts";
-import { createIdGenerator } from "../../../src/protocol/mint.ts";
+import { createIdGenerator } from "../../../src/protocol/id-generator.ts";
 import { nodePorts } from "../../../src/runtime/platform/node-ports.ts";
 import { ValkeyEngine } from "../../../src/storage/valkey/valkey-engine.ts";
 import { rounds } from "../../random/rounds.ts";

@@ -7,7 +7,7 @@ import { Jobs } from "../../../src/features/command/job-commands.ts";
 import { Flows } from "../../../src/features/flow/flow-commands.ts";
 import { deliverSignals } from "../../../src/features/flow/flow-delivery.ts";
 import { checkInvariants, violationText } from "../../../src/integrations/testing/invariants.ts";
-import { createIdGenerator } from "../../../src/protocol/mint.ts";
+import { createIdGenerator } from "../../../src/protocol/id-generator.ts";
 import { useServer } from "../../server/use-server.ts";
 import { errorOf, openOnEmpty } from "./setup-engine.ts";
 

@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
 import { encodeId } from "../../../src/protocol/id.ts";
-import { createIdGenerator } from "../../../src/protocol/mint.ts";
+import { createIdGenerator } from "../../../src/protocol/id-generator.ts";
 import { entryIdOf, firstRecordIdAt, recordIdOf } from "../../../src/protocol/record-id.ts";
 
 describe("a record ID", () => {

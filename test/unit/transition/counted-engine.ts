@@ -3,7 +3,7 @@
 import { Jobs } from "../../../src/features/command/job-commands.ts";
 import { Lanes } from "../../../src/features/command/lane-commands.ts";
 import { createTestPorts } from "../../../src/integrations/testing/test-ports.ts";
-import { createIdGenerator } from "../../../src/protocol/mint.ts";
+import { createIdGenerator } from "../../../src/protocol/id-generator.ts";
 import type { Verb } from "../../../src/protocol/verbs.generated.ts";
 import { EmbeddedEngine } from "../../../src/storage/embedded/embedded-engine.ts";
 import type { Argument, Command, Server, Transition } from "../../../src/transition/server.ts";

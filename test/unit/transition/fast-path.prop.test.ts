@@ -3,7 +3,7 @@
 import { expect, it } from "vitest";
 import { dumpQueue } from "../../../src/integrations/testing/dump.ts";
 import { createRandom, createTestPorts } from "../../../src/integrations/testing/test-ports.ts";
-import { createIdGenerator } from "../../../src/protocol/mint.ts";
+import { createIdGenerator } from "../../../src/protocol/id-generator.ts";
 import { EmbeddedEngine } from "../../../src/storage/embedded/embedded-engine.ts";
 import { generalAdmit } from "../../../src/transition/job/admit.ts";
 import { plainAdmit } from "../../../src/transition/logic/plain/plain-admit.ts";

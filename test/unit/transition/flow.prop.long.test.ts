@@ -11,7 +11,7 @@ import { Flows } from "../../../src/features/flow/flow-commands.ts";
 import { deliverSignals } from "../../../src/features/flow/flow-delivery.ts";
 import { checkInvariants, violationText } from "../../../src/integrations/testing/invariants.ts";
 import { createRandom, createTestPorts } from "../../../src/integrations/testing/test-ports.ts";
-import { createIdGenerator } from "../../../src/protocol/mint.ts";
+import { createIdGenerator } from "../../../src/protocol/id-generator.ts";
 import { EmbeddedEngine } from "../../../src/storage/embedded/embedded-engine.ts";
 
 const QUEUES = ["north", "south", "west"] as const;

@@ -1,7 +1,7 @@
 import { describe, expect, it } from "vitest";
 import { Jobs } from "../../../../src/features/command/job-commands.ts";
 import { createTestPorts } from "../../../../src/integrations/testing/test-ports.ts";
-import { createIdGenerator } from "../../../../src/protocol/mint.ts";
+import { createIdGenerator } from "../../../../src/protocol/id-generator.ts";
 import { EmbeddedEngine } from "../../../../src/storage/embedded/embedded-engine.ts";
 import { errorOf, ScriptedEngine } from "../queue/scripted-engine.ts";
 

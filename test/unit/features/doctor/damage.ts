@@ -7,7 +7,7 @@
 
 import type { Engine, Reply } from "../../../../src/core/engine/engine.ts";
 import type { FindingCode } from "../../../../src/features/doctor/finding.ts";
-import { createIdGenerator } from "../../../../src/protocol/mint.ts";
+import { createIdGenerator } from "../../../../src/protocol/id-generator.ts";
 
 /** A queue that can be hurt. */
 export class Patient {

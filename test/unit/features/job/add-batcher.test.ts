@@ -4,7 +4,7 @@ import type { AdmitBytesRow } from "../../../../src/features/command/admit-rows.
 import { Jobs } from "../../../../src/features/command/job-commands.ts";
 import { AddBatcher } from "../../../../src/features/job/add-batcher.ts";
 import { EchoMQError } from "../../../../src/protocol/errors.ts";
-import { createIdGenerator } from "../../../../src/protocol/mint.ts";
+import { createIdGenerator } from "../../../../src/protocol/id-generator.ts";
 import { away, errorOf, later, type RunCommand, ScriptedEngine } from "../queue/scripted-engine.ts";
 
 function setup(pendingMax = 10_000) {

@@ -6,7 +6,7 @@ import { type BulkItem, QueueCore } from "../../../../src/features/queue/queue.t
 import type { QueueOptions } from "../../../../src/features/queue/queue-options.ts";
 import { createTestPorts } from "../../../../src/integrations/testing/test-ports.ts";
 import { EchoMQError } from "../../../../src/protocol/errors.ts";
-import { createIdGenerator } from "../../../../src/protocol/mint.ts";
+import { createIdGenerator } from "../../../../src/protocol/id-generator.ts";
 import { EmbeddedEngine } from "../../../../src/storage/embedded/embedded-engine.ts";
 import { away, errorOf, later, ScriptedEngine } from "./scripted-engine.ts";
 

@@ -6,7 +6,7 @@ import { Streams } from "../../../../src/features/stream/stream-commands.ts";
 import type { StreamRecord } from "../../../../src/features/stream/stream-record.ts";
 import type { TailOptions } from "../../../../src/features/stream/stream-tail.ts";
 import { createTestPorts } from "../../../../src/integrations/testing/test-ports.ts";
-import { createIdGenerator } from "../../../../src/protocol/mint.ts";
+import { createIdGenerator } from "../../../../src/protocol/id-generator.ts";
 import { RemoteEngine } from "../worker/remote-engine.ts";
 
 const NOW = 1_750_000_000_000;

@@ -4,7 +4,7 @@ import { describe, expect, it } from "vitest";
 import { READ_COUNT_MAX, Streams } from "../../../../src/features/stream/stream-commands.ts";
 import { createTestPorts } from "../../../../src/integrations/testing/test-ports.ts";
 import { bytesOf } from "../../../../src/protocol/bytes.ts";
-import { createIdGenerator } from "../../../../src/protocol/mint.ts";
+import { createIdGenerator } from "../../../../src/protocol/id-generator.ts";
 import { entryIdOf } from "../../../../src/protocol/record-id.ts";
 import { EmbeddedEngine } from "../../../../src/storage/embedded/embedded-engine.ts";
 

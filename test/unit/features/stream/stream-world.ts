@@ -5,7 +5,7 @@ import { StreamConsumerCore } from "../../../../src/features/stream/stream-consu
 import type { StreamHandler } from "../../../../src/features/stream/stream-events.ts";
 import type { StreamConsumerOptions } from "../../../../src/features/stream/stream-options.ts";
 import { createTestPorts } from "../../../../src/integrations/testing/test-ports.ts";
-import { createIdGenerator } from "../../../../src/protocol/mint.ts";
+import { createIdGenerator } from "../../../../src/protocol/id-generator.ts";
 import { RemoteEngine } from "../worker/remote-engine.ts";
 
 export const KEY = "emq:{q}:stream:s";

@@ -1,7 +1,7 @@
 /** Jobs that have not begun in their time to live: no worker runs them, and silence ends them too. */
 
 import { expect, test } from "vitest";
-import { createIdGenerator } from "../../../../src/protocol/mint.ts";
+import { createIdGenerator } from "../../../../src/protocol/id-generator.ts";
 import { QUEUE, WorkerWorld } from "./worker-world.ts";
 
 function setup() {

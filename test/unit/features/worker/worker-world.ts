@@ -5,7 +5,7 @@ import { WorkerCore } from "../../../../src/features/worker/worker.ts";
 import type { Handler, Handlers } from "../../../../src/features/worker/worker-events.ts";
 import type { WorkerOptions } from "../../../../src/features/worker/worker-options.ts";
 import { checkInvariants } from "../../../../src/integrations/testing/invariants.ts";
-import { createIdGenerator } from "../../../../src/protocol/mint.ts";
+import { createIdGenerator } from "../../../../src/protocol/id-generator.ts";
 import type { RemoteEngine } from "./remote-engine.ts";
 import { VirtualWorld } from "./virtual-world.ts";
 

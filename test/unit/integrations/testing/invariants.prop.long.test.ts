@@ -8,7 +8,7 @@ import { expect, it } from "vitest";
 import { Jobs } from "../../../../src/features/command/job-commands.ts";
 import { checkInvariants, violationText } from "../../../../src/integrations/testing/invariants.ts";
 import { createTestPorts } from "../../../../src/integrations/testing/test-ports.ts";
-import { createIdGenerator } from "../../../../src/protocol/mint.ts";
+import { createIdGenerator } from "../../../../src/protocol/id-generator.ts";
 import { EmbeddedEngine } from "../../../../src/storage/embedded/embedded-engine.ts";
 
 const QUEUE = "q";

@@ -5,7 +5,7 @@
 import { describe, expect, it } from "vitest";
 import { checkInvariants, type InvariantOptions } from "../../../../src/integrations/testing/invariants.ts";
 import { createTestPorts } from "../../../../src/integrations/testing/test-ports.ts";
-import { createIdGenerator } from "../../../../src/protocol/mint.ts";
+import { createIdGenerator } from "../../../../src/protocol/id-generator.ts";
 import { EmbeddedEngine } from "../../../../src/storage/embedded/embedded-engine.ts";
 
 const key = (suffix: string) => `emq:{q}:${suffix}`;

@@ -11,8 +11,8 @@ import { EventStreamCore } from "../../../../../src/features/stream/event-stream
 import { StreamGroup } from "../../../../../src/features/stream/stream-group.ts";
 import { dumpQueue } from "../../../../../src/integrations/testing/dump.ts";
 import { bytesOf } from "../../../../../src/protocol/bytes.ts";
+import { createIdGenerator } from "../../../../../src/protocol/id-generator.ts";
 import { baseKey } from "../../../../../src/protocol/key.ts";
-import { createIdGenerator } from "../../../../../src/protocol/mint.ts";
 
 const LEASE_MS = 60_000;
 

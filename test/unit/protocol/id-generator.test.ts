@@ -2,7 +2,7 @@
 
 import { describe, expect, it } from "vitest";
 import { ID_EPOCH_MS, idParts, isValidId } from "../../../src/protocol/id.ts";
-import { createIdGenerator } from "../../../src/protocol/mint.ts";
+import { createIdGenerator } from "../../../src/protocol/id-generator.ts";
 import { rejectionOf } from "./rejection.ts";
 
 const NOW = 1769526697641;
