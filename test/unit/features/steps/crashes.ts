@@ -133,7 +133,7 @@ export async function runWorkflow({ root, end }: Workflow, kill?: Kill) {
     return die();
   };
   const mortal = new Proxy(engine, { get: (target, name): unknown => (name === "act" ? act : bound(target, name)) });
-  const process = new SimulatedProcess({ api: undefined as never, engine: mortal, latencyMs: 0 });
+  const process = new SimulatedProcess({ api: undefined as never, engine: mortal, latencyMs: 0, number: 0 });
   const first = new Worker(
     "q",
     handlers(() => !process.isCrashed),
