@@ -17,7 +17,7 @@ const SECTIONS = [
 ];
 
 const LOW_LEVEL_FILES =
-  /(?:-commands|admit-rows|turn-call|stream-group|engine\/(?:engine|ports)|engine-lease|\/mint)\./;
+  /(?:-commands|admit-rows|turn-call|stream-group|engine\/(?:engine|ports)|engine-lease|\/id-generator)\./;
 const LOW_LEVEL_NAMES = /#(?:TermsSource|connect|ConnectOptions|inspectQueue|InspectOptions|FINDINGS|FindingMeaning)$/;
 
 /** Types in those files that the high-level API uses too. */
