@@ -1,6 +1,6 @@
 /** Guarantee 2: order and exclusivity last until a job is finished, and no operator action gets around them. */
 
-import { type Add, type Call, type Facts, nameOf, type Run, sharedKeyOf } from "../facts.ts";
+import { type Add, type Call, type Facts, NEVER, nameOf, type Run, sharedKeyOf } from "../facts.ts";
 import type { JobSpec, Options } from "../program.ts";
 
 /** The groups of which only one job may be under way, among those that this run belongs to. */
@@ -57,7 +57,9 @@ function* rivalsOf(facts: Facts, run: Run): Iterable<[rival: Run, group: string]
 /** A handler whose job was taken from it, or that has suspended its job, learns of that a moment later. */
 export function isSurelyRunning(facts: Facts, run: Run): boolean {
   const isTaken = facts.callsTo("remove removeFlow drain", undefined, run.stop).length > 0;
-  return !run.isCutOff && !isTaken && facts.jobs.get(run.label)?.spawns === undefined;
+  // A sandbox can be terminated before it reports the end of its run.
+  const hasUnknownEnd = run.stop === NEVER && facts.worker(run.worker)?.options?.["sandbox"] !== undefined;
+  return !run.isCutOff && !isTaken && !hasUnknownEnd && facts.jobs.get(run.label)?.spawns === undefined;
 }
 
 export function* exclusiveJobsNeverOverlap(facts: Facts): Iterable<string> {
