@@ -87,8 +87,8 @@ async function idleCost({ url: connection, pid }, idleMs) {
     return [calls, processorUs(pid), user + system];
   };
   try {
-    // Workers poll more often just after they start.
-    await pause(idleMs / 2);
+    // Workers poll more often just after they start, and the process is still settling after the setup.
+    await pause(idleMs * 3);
     const before = await read();
     await pause(idleMs);
     const [calls, ...cpuUs] = (await read()).map((value, at) => ((value - before[at]) * 1000) / idleMs);
