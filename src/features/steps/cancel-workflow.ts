@@ -10,7 +10,7 @@ import { type Child, placeOf, readChildStates } from "../flow/flow-children.ts";
 import { hasWaitingParent } from "../flow/flow-parents.ts";
 import { cancelJob } from "../flow/job-actions.ts";
 import { type JobPlace, readEach } from "../flow/job-place.ts";
-import { isStepChildKey } from "./journal.ts";
+import { isStepChild } from "./journal.ts";
 
 /** Like {@link cancelJob}. Leaves the children to the job's next run if they cannot be reached now. */
 export async function cancelWorkflow(engine: Engine, job: JobPlace, reason: string): ReturnType<typeof cancelJob> {
@@ -30,9 +30,7 @@ async function cancelCalls(engine: Engine, { id, queueName }: JobPlace, reason: 
   const journal = `${new QueueKeys(queueName).row(id)}:steps`;
   if ((await engine.command(["EXISTS", journal])) === 0) return;
   const children = await readChildStates(engine, queueName, id);
-  const calls = children.filter(
-    ({ key, policy, state }) => state === "open" && policy === "ignore" && isStepChildKey(key),
-  );
+  const calls = children.filter((child) => child.state === "open" && isStepChild(child));
   if (calls.length === 0) return;
   // Once the job is cleaning up, its calls must finish.
   if ((await engine.command(["HEXISTS", journal, "cancelled"])) === 1) return;

@@ -48,9 +48,9 @@ export function stepChildKey(token: number, count: number): string {
   return `step:${token}:${count}`;
 }
 
-/** Whether a child with this key belongs to a call. */
-export function isStepChildKey(key: string | undefined): boolean {
-  return /^step:\d+:\d+$/.test(key ?? "");
+/** Whether a child belongs to a call. */
+export function isStepChild({ key, policy }: { readonly key: string | undefined; readonly policy: string }): boolean {
+  return policy === "ignore" && /^step:\d+:\d+$/.test(key ?? "");
 }
 
 /** One step of a journal. */

@@ -28,7 +28,7 @@ import { LINKS_PER_CALL } from "../../flow/flow-commands.ts";
 import type { ChildPolicy, FlowJob } from "../../flow/flow-literal.ts";
 import type { PayloadCodec } from "../../payload/payload-codec.ts";
 import { ParkedError } from "../../retry/control-error.ts";
-import { isStepChildKey } from "../../steps/journal.ts";
+import { isStepChild } from "../../steps/journal.ts";
 import type { Attempt } from "../attempt.ts";
 import { ChildReader, leaseLost } from "./child-reader.ts";
 import { expectChildren } from "./expect-children.ts";
@@ -202,7 +202,7 @@ export class AttemptChildren implements Children {
   /** Leaves out the children of `step.call`, or a replay would list more children than the first run did. */
   async #read(): Promise<Child[]> {
     const children = await this.#retrying(() => this.#reader.list());
-    return children.filter(({ key, policy }) => policy !== "ignore" || !isStepChildKey(key));
+    return children.filter((child) => !isStepChild(child));
   }
 
   async #resultsOf<Result>(isWanted: (child: Child) => boolean): Promise<ChildResult<Result>[]> {
