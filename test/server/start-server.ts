@@ -53,6 +53,9 @@ const RETRY_MS = 5;
 /** Starts of a server on another port before giving up: a port that was free may be taken a moment later. */
 const PORT_TRIES = 5;
 
+/** The commands with which tests watch a failover. */
+const READS = /^(?:ROLE|INFO|PING|EXISTS|GET|HGET|ZCARD)$/;
+
 /** Where a server lives. */
 interface ServerPlace {
   readonly folder: string;
@@ -116,8 +119,22 @@ export class TestServer {
     await this.#untilReady(child);
   }
 
-  /** Runs one command on a new connection, with bytes as Latin-1 text. Throws an error reply as an `Error`. */
+  /**
+   * Runs one command on a new connection, with bytes as Latin-1 text. Throws an error reply as an `Error`. A sentinel
+   * disconnects all clients of a server that it reconfigures, so a command that is safe to repeat is then sent again.
+   */
   async command(...parts: readonly string[]): Promise<ReplyValue> {
+    try {
+      return await this.#send(parts);
+    } catch (error) {
+      const isUnsent = String(error).includes("EPIPE");
+      const isLostRead = READS.test(parts[0] ?? "") && /ECONNRESET|the connection is closed/.test(String(error));
+      if (isUnsent || isLostRead) return await this.#send(parts);
+      throw error;
+    }
+  }
+
+  async #send(parts: readonly string[]): Promise<ReplyValue> {
     const client = await this.client();
     try {
       return await client.command(...parts);
