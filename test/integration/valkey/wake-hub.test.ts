@@ -224,6 +224,28 @@ describe.each(WAYS)("waiting for wake-up signals with %s", (_name, way) => {
     expect(ports.logger.messages("warn").length).toBeLessThan(5);
   });
 
+  it("does not crash a server that holds the wait back while writes are paused", async () => {
+    const { listen } = await setup();
+    const [first, second] = [listen("a"), listen("b")];
+    first.handle.arm();
+    await server().command("LPUSH", wakeKey("a"), "1");
+    await until(() => first.counter.tokens === 1);
+    await server().command("CLIENT", "PAUSE", "600000", "WRITE");
+    const untilHeldBack = (count: number) =>
+      until(async () => String(await server().command("INFO", "clients")).includes(`blocked_clients:${count}`));
+    try {
+      first.handle.arm();
+      await untilHeldBack(1);
+      second.handle.arm();
+      await untilHeldBack(2);
+    } finally {
+      await server().command("CLIENT", "UNPAUSE");
+    }
+    await server().command("LPUSH", wakeKey("b"), "1");
+    await until(() => second.counter.tokens === 1);
+    expect([first.counter.losses, second.counter.losses]).toEqual([0, 0]);
+  });
+
   it("falls back to the heartbeat without the CLIENT UNBLOCK permission", async () => {
     await setup();
     await server().command(

@@ -11,12 +11,14 @@ import { Unblocker, type UnblockerOptions } from "./unblocker.ts";
 const CLOSE_MS_MAX = 300;
 
 /** Dependencies of {@link BlockingSocket}. */
-export interface BlockingSocketOptions extends Pick<UnblockerOptions, "run" | "onForbidden"> {
+export interface BlockingSocketOptions<Wait> extends Pick<UnblockerOptions, "run" | "onForbidden"> {
   readonly ports: Ports;
   /** How long to back off after a failure, in ms. */
   readonly backoffMs: number;
   /** Sends or interrupts the command, according to what the listeners need now. */
   readonly update: () => void;
+  /** Returns one of the lists that a wait pops from. Absent if the command only reads. */
+  readonly listOf?: (wait: Wait) => Bytes | undefined;
   /** Called whenever no command is blocked any more. */
   readonly onUnblocked?: () => void;
 }
@@ -35,14 +37,14 @@ export class BlockingSocket<Wait extends object> {
   /** The command in flight. */
   wait: Wait | undefined;
   isClosed = false;
-  readonly #options: BlockingSocketOptions;
+  readonly #options: BlockingSocketOptions<Wait>;
   readonly #unblocker: Unblocker;
   #isInterrupted = false;
   #isUpdatePlanned = false;
   #backoffTimer: Timer | undefined;
   #onIdle: (() => void) | undefined;
 
-  constructor(options: BlockingSocketOptions) {
+  constructor(options: BlockingSocketOptions<Wait>) {
     this.#options = options;
     this.#unblocker = new Unblocker({ ...options, clock: options.ports.clock, idOf: () => this.identity?.id });
   }
@@ -98,7 +100,7 @@ export class BlockingSocket<Wait extends object> {
     const { wait } = this;
     if (wait === undefined || this.#isInterrupted || !this.#unblocker.isAllowed) return;
     this.#isInterrupted = true;
-    this.#unblocker.unblock(() => this.wait === wait);
+    this.#unblocker.unblock(() => this.wait === wait, this.#options.listOf?.(wait));
   }
 
   endWait(): void {

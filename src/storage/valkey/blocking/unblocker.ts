@@ -1,6 +1,10 @@
 /**
  * Interrupts a blocking command with `CLIENT UNBLOCK`. That can arrive first, so it is repeated with backoff until the
  * command returns. If the server forbids it, waits run to their timeout.
+ *
+ * While writes are paused, as in a planned failover, a server postpones `BLPOP`. Unblocking a postponed client crashes
+ * servers without the fix of https://github.com/valkey-io/valkey/pull/2117. So a write that changes nothing is
+ * pipelined before each attempt: it is postponed too, and holds the attempt back until the pause is over.
  */
 
 import type { Clock } from "../../../core/engine/ports.ts";
@@ -37,12 +41,17 @@ export class Unblocker {
     return this.#isAllowed;
   }
 
-  /** @param isBlocked returns whether the command is still pending. */
-  unblock(isBlocked: () => boolean, pauseMs: number = UNBLOCK_MS_MIN): void {
+  /**
+   * @param isBlocked returns whether the command is still pending.
+   * @param list one of the lists that it pops from, unless it only reads.
+   */
+  unblock(isBlocked: () => boolean, list?: Bytes, pauseMs: number = UNBLOCK_MS_MIN): void {
     const { clock, run, idOf } = this.#options;
     const id = idOf();
     if (id === undefined || !isBlocked()) return;
-    const again = (): void => this.unblock(isBlocked, Math.min(pauseMs * 2, UNBLOCK_MS_MAX));
+    const again = (): void => this.unblock(isBlocked, list, Math.min(pauseMs * 2, UNBLOCK_MS_MAX));
+    // A server that rejects this write has rejected the blocking command too.
+    if (list !== undefined) run(["LREM", list, "1", ""]).catch(() => {});
     run(["CLIENT", "UNBLOCK", id]).then(
       // 0 means that the command has not arrived yet, or has already returned.
       (found) => (found === 0 ? clock.after(pauseMs, again, { background: true }) : undefined),

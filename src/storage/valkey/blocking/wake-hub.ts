@@ -80,6 +80,7 @@ export class WakeHub implements CallOwner {
       run,
       backoffMs: options.heartbeatMs,
       update: () => this.#update(),
+      listOf: ([first]) => first,
       // No token can reach a closing handle any more.
       onUnblocked: () => {
         for (const registration of this.#leaving) this.#release(registration);

@@ -37,6 +37,9 @@ export interface WakeLineOptions<H extends WakeHub | EntryHub> {
   readonly onFinal: (error: EchoMQError) => void;
 }
 
+/** Commands that must go to the node that holds the connection. `LREM` guards an unblock; see unblocker.ts. */
+const NODE_COMMANDS: ReadonlySet<Bytes> = new Set(["CLIENT", "LREM"]);
+
 /** One queue's blocking socket and its hub. */
 export class WakeLine<H extends WakeHub | EntryHub = WakeHub | EntryHub> {
   readonly #options: WakeLineOptions<H>;
@@ -63,8 +66,7 @@ export class WakeLine<H extends WakeHub | EntryHub = WakeHub | EntryHub> {
         this.#isWanted = true;
         this.settle();
       },
-      // CLIENT commands must go to the node that holds the connection.
-      run: (parts) => (parts[0] === "CLIENT" ? options.runAt(this.#address, parts) : options.run(parts)),
+      run: (parts) => (NODE_COMMANDS.has(parts[0] ?? "") ? options.runAt(this.#address, parts) : options.run(parts)),
       onRedirect: (text) => options.onRedirect(text, this.#session),
     });
   }

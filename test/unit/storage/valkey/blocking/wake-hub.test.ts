@@ -10,6 +10,8 @@ async function setup(heartbeatMs = 1000, onRedirect?: (text: string) => void) {
   let readonlyCount = 0;
   const ports = createTestPorts();
   const commands: { text: string; resolve(reply: unknown): void; reject(error: Error): void }[] = [];
+  /** The writes that precede each unblock. */
+  const guards: string[] = [];
   let starts = 0;
   const hub = new WakeHub({
     ports,
@@ -23,7 +25,8 @@ async function setup(heartbeatMs = 1000, onRedirect?: (text: string) => void) {
     },
     run: (parts) =>
       new Promise((resolve, reject) => {
-        commands.push({ text: parts.join(" "), resolve, reject });
+        if (parts[0] === "LREM") guards.push(parts.join(" "));
+        else commands.push({ text: parts.join(" "), resolve, reject });
       }),
   });
   const session = new FakeSession();
@@ -54,6 +57,7 @@ async function setup(heartbeatMs = 1000, onRedirect?: (text: string) => void) {
     told,
     listen,
     texts,
+    guards,
     resolveCommand,
     rejectCommand,
     starts: () => starts,
@@ -99,7 +103,7 @@ describe("the wake hub", () => {
   });
 
   it("repeats CLIENT UNBLOCK until the wait returns, because they use different sockets", async () => {
-    const { session, listen, ports, texts, resolveCommand } = await setup();
+    const { session, listen, ports, texts, guards, resolveCommand } = await setup();
     listen("a").arm();
     await ports.clock.settle();
     listen("b").arm();
@@ -112,7 +116,7 @@ describe("the wake hub", () => {
     session.reply(null);
     await ports.clock.advance(1000);
     expect(session.texts).toEqual(["BLPOP a b 15.000"]);
-    expect(texts()).toEqual([]);
+    expect([texts(), guards]).toEqual([[], ["LREM a 1 ", "LREM a 1 "]]);
   });
 
   it("retries the unblock if the command socket fails, and waits a heartbeat if it is forbidden", async () => {
