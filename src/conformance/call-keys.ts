@@ -15,9 +15,9 @@ export interface CallPlace {
   readonly isOther?: boolean;
 }
 
-/** The keys that `verb` declares for these arguments. */
-export function callKeys(verb: Verb, args: readonly Bytes[], place: CallPlace): Bytes[] {
-  const { keys } = VERBS[verb];
+/** The keys that `command` declares for these arguments. */
+export function callKeys(command: Verb, args: readonly Bytes[], place: CallPlace): Bytes[] {
+  const { keys } = VERBS[command];
   const declared = keys.map(({ type, id, or }) => {
     const name = id === undefined ? (place.id ?? "") : (args[id] ?? "");
     return place.base + (place.isOther === true ? (or ?? type) : type).replace(/<\w+>/, () => name);

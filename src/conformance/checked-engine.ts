@@ -24,14 +24,14 @@ import { replyFault } from "./reply-schema.ts";
 
 /** Coverage shared by all engines of a run. */
 export interface Exercised {
-  readonly verbs: Set<Verb>;
+  readonly commands: Set<Verb>;
   /** `<command> <text>` of each error seen. */
   readonly rejections: Set<string>;
 }
 
 /** Creates an empty coverage record. */
 export function nothingExercised(): Exercised {
-  return { verbs: new Set(), rejections: new Set() };
+  return { commands: new Set(), rejections: new Set() };
 }
 
 /** Errors that precede command-specific ones: shape, values, layout and wrong type. */
@@ -64,17 +64,17 @@ export class CheckedEngine implements Engine {
   }
 
   /** @throws ExpectationError if the reply or error does not match `spec/`. */
-  async act(verb: Verb, keys: readonly Bytes[], args: readonly Bytes[]): Promise<Reply> {
+  async act(command: Verb, keys: readonly Bytes[], args: readonly Bytes[]): Promise<Reply> {
     let reply: Reply;
     try {
-      reply = await this.#engine.act(verb, keys, args);
+      reply = await this.#engine.act(command, keys, args);
     } catch (error) {
-      this.#classifyRejection(verb, error);
+      this.#classifyRejection(command, error);
       throw error;
     }
-    this.#exercised.verbs.add(verb);
-    const fault = replyFault(REPLIES[verb], reply);
-    if (fault !== undefined) this.#fail(`the ${verb} reply does not match its schema: ${fault}`);
+    this.#exercised.commands.add(command);
+    const fault = replyFault(REPLIES[command], reply);
+    if (fault !== undefined) this.#fail(`the ${command} reply does not match its schema: ${fault}`);
     return reply;
   }
 
@@ -106,13 +106,13 @@ export class CheckedEngine implements Engine {
     await this.#engine.close();
   }
 
-  #classifyRejection(verb: Verb, error: unknown): void {
+  #classifyRejection(command: Verb, error: unknown): void {
     if (!isEchoMQError(error)) return;
     const { message } = error;
-    const named = REFUSALS[verb].find((text) => matchesText(text, message));
-    if (named !== undefined) this.#exercised.rejections.add(`${verb} ${named}`);
+    const named = REFUSALS[command].find((text) => matchesText(text, message));
+    if (named !== undefined) this.#exercised.rejections.add(`${command} ${named}`);
     else if (isRejection(error) && !COMMON_REJECTION.test(message)) {
-      this.#fail(`${verb} failed with an error that is not in its specification: ${message}`);
+      this.#fail(`${command} failed with an error that is not in its specification: ${message}`);
     }
   }
 

@@ -14,7 +14,7 @@ export type FlowScene = Readonly<Record<(typeof ROLES)[number], string>>;
 
 /** A command, its arguments and additional declared job hashes. */
 export interface FlowCall {
-  readonly verb: Verb;
+  readonly command: Verb;
   readonly args: readonly Bytes[];
   readonly more?: readonly string[];
 }
@@ -29,23 +29,23 @@ export function flowCalls(t: Trial, scene: FlowScene): FlowCall[] {
   const { parent, held, running, open, dead, fallen } = scene;
   const [first, second] = t.ids(2);
   return [
-    { verb: "COMPLETE", args: [held, "1", "r"] },
-    { verb: "RETRY", args: [held, "1", "0", "1", "boom"] },
-    { verb: "REMOVE", args: [held, ""] },
-    { verb: "CANCEL", args: [parent, "r"] },
-    { verb: "REMOVE", args: [parent, ""] },
-    { verb: "FDELIVER", args: [held, "r", parent] },
-    { verb: "FFAIL", args: [held, "boom", "fp", parent] },
-    { verb: "FFAIL", args: [held, "removed", "id", parent] },
-    { verb: "PARK", args: [running, "1", LEASE] },
-    { verb: "EXPECT", args: [running, "1", first, "", "fp", "", ""] },
-    { verb: "REPROCESS", args: [dead] },
-    { verb: "REPROCESS", args: [fallen] },
-    { verb: "FLOW", args: ["g", first, "p", LANE, "1", "fp", "g", second, "c", LANE], more: [`job:${second}`] },
-    { verb: "HOLD", args: ["1", "x", first, "p", LEASE, parent, "", "fp", "c", second, "", "fp", ""] },
-    { verb: "HOLD", args: ["1", "", open, "p", parent, "", "fp"] },
-    { verb: "CHILD", args: [parent, "", "fp", "gdj", first, "c", LANE, "d1", "a1", "p", running, "far", "id", ""] },
-    { verb: "CHILD", args: [parent, "", "fp", "", open, "c"] },
+    { command: "COMPLETE", args: [held, "1", "r"] },
+    { command: "RETRY", args: [held, "1", "0", "1", "boom"] },
+    { command: "REMOVE", args: [held, ""] },
+    { command: "CANCEL", args: [parent, "r"] },
+    { command: "REMOVE", args: [parent, ""] },
+    { command: "FDELIVER", args: [held, "r", parent] },
+    { command: "FFAIL", args: [held, "boom", "fp", parent] },
+    { command: "FFAIL", args: [held, "removed", "id", parent] },
+    { command: "PARK", args: [running, "1", LEASE] },
+    { command: "EXPECT", args: [running, "1", first, "", "fp", "", ""] },
+    { command: "REPROCESS", args: [dead] },
+    { command: "REPROCESS", args: [fallen] },
+    { command: "FLOW", args: ["g", first, "p", LANE, "1", "fp", "g", second, "c", LANE], more: [`job:${second}`] },
+    { command: "HOLD", args: ["1", "x", first, "p", LEASE, parent, "", "fp", "c", second, "", "fp", ""] },
+    { command: "HOLD", args: ["1", "", open, "p", parent, "", "fp"] },
+    { command: "CHILD", args: [parent, "", "fp", "gdj", first, "c", LANE, "d1", "a1", "p", running, "far", "id", ""] },
+    { command: "CHILD", args: [parent, "", "fp", "", open, "c"] },
   ];
 }
 

@@ -113,10 +113,12 @@ async function judgeQueues(port: ConformancePort, scenario: Scenario, trial: Tri
 }
 
 /** Returns the commands and errors that the run never exercised. */
-export function neverExercised({ verbs, rejections }: Exercised): string[] {
-  return (Object.keys(VERBS) as Verb[]).flatMap((verb) => {
-    const missed = REFUSALS[verb].filter((text) => !rejections.has(`${verb} ${text}`)).map((text) => `${verb} ${text}`);
-    return verbs.has(verb) ? missed : [verb, ...missed];
+export function neverExercised({ commands, rejections }: Exercised): string[] {
+  return (Object.keys(VERBS) as Verb[]).flatMap((command) => {
+    const missed = REFUSALS[command]
+      .filter((text) => !rejections.has(`${command} ${text}`))
+      .map((text) => `${command} ${text}`);
+    return commands.has(command) ? missed : [command, ...missed];
   });
 }
 

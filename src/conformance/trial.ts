@@ -91,15 +91,15 @@ export class Trial {
   }
 
   /** Runs a command in its raw form on this queue; declared keys are built from the arguments. */
-  async act(verb: Verb, args: readonly Bytes[], place: Omit<CallPlace, "base"> = {}): Promise<Reply> {
-    return await this.engine.act(verb, callKeys(verb, args, { base: this.base, ...place }), args);
+  async act(command: Verb, args: readonly Bytes[], place: Omit<CallPlace, "base"> = {}): Promise<Reply> {
+    return await this.engine.act(command, callKeys(command, args, { base: this.base, ...place }), args);
   }
 
   /** Returns an operation's error text. Fails if it succeeds. */
-  async rejection(verb: Verb, keys: readonly Bytes[], args: readonly Bytes[]): Promise<string> {
+  async rejection(command: Verb, keys: readonly Bytes[], args: readonly Bytes[]): Promise<string> {
     try {
-      const reply = await this.engine.act(verb, keys, args);
-      return fail(`${verb} ${JSON.stringify(args).slice(0, 200)}: expected an error, got ${JSON.stringify(reply)}`);
+      const reply = await this.engine.act(command, keys, args);
+      return fail(`${command} ${JSON.stringify(args).slice(0, 200)}: expected an error, got ${JSON.stringify(reply)}`);
     } catch (error) {
       if (!isEchoMQError(error)) throw error;
       return error.message;
@@ -107,8 +107,8 @@ export class Trial {
   }
 
   /** Returns the error text of a raw call on this queue. */
-  async rejectionOf(verb: Verb, args: readonly Bytes[], place: Omit<CallPlace, "base"> = {}): Promise<string> {
-    return await this.rejection(verb, callKeys(verb, args, { base: this.base, ...place }), args);
+  async rejectionOf(command: Verb, args: readonly Bytes[], place: Omit<CallPlace, "base"> = {}): Promise<string> {
+    return await this.rejection(command, callKeys(command, args, { base: this.base, ...place }), args);
   }
 
   /** Enqueues one job into the default pending set and returns its id. */

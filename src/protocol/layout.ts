@@ -20,11 +20,11 @@ const ID_BYTES = 14;
  * must end in a valid ID. If an argument also carries the ID, they only need to match, since the transition validates
  * it.
  */
-export function checkLayout(verb: Verb, keys: readonly string[], args: readonly string[]): string | undefined {
-  const shape = VERBS[verb];
-  if (!hasRightKeyCount(shape, keys)) return `ERR EMQ.${verb} takes ${shape.keys.length} keys`;
-  if (!hasRightArgumentCount(shape, args.length)) return `ERR wrong number of arguments for 'EMQ.${verb}' command`;
-  return isLaidOut(shape, keys, args) ? undefined : `ERR EMQ.${verb} keys do not match the wire-4 layout`;
+export function checkLayout(command: Verb, keys: readonly string[], args: readonly string[]): string | undefined {
+  const shape = VERBS[command];
+  if (!hasRightKeyCount(shape, keys)) return `ERR EMQ.${command} takes ${shape.keys.length} keys`;
+  if (!hasRightArgumentCount(shape, args.length)) return `ERR wrong number of arguments for 'EMQ.${command}' command`;
+  return isLaidOut(shape, keys, args) ? undefined : `ERR EMQ.${command} keys do not match the wire-4 layout`;
 }
 
 function hasRightKeyCount({ keys: fixed, moreKeys }: VerbShape, keys: readonly string[]): boolean {

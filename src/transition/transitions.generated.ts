@@ -92,7 +92,7 @@ import { due } from "./repeat/due.ts";
 import { fire } from "./repeat/fire.ts";
 import { firenow } from "./repeat/firenow.ts";
 import { idsuffix } from "./repeat/idsuffix.ts";
-import { repeatAct } from "./repeat/repeat.ts";
+import { upsertRepeat } from "./repeat/repeat.ts";
 import { rpause } from "./repeat/rpause.ts";
 import { show } from "./repeat/show.ts";
 import { skip } from "./repeat/skip.ts";
@@ -200,7 +200,7 @@ export const TRANSITIONS: Readonly<Record<Verb, Transition>> = {
   FIRE: fire,
   FIRENOW: firenow,
   IDSUFFIX: idsuffix,
-  REPEAT: repeatAct,
+  REPEAT: upsertRepeat,
   RPAUSE: rpause,
   SHOW: show,
   SKIP: skip,

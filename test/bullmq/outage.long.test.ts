@@ -24,10 +24,10 @@ async function open(prefix: string, options = {}) {
     await using queue = new Queue(`${prefix}:main`, { connection: server().url });
     expect((await queue.doctor()).findings).toEqual([]);
   });
-  const loseReply = (verb: "PUT" | "EDIT" | "CYCLE", step: string) =>
+  const loseReply = (script: "PUT" | "EDIT" | "CYCLE", step: string) =>
     proxy.inject({
       does: "lose-reply",
-      to: { verb, when: ({ parts }) => parts.includes(step) },
+      to: { script, when: ({ parts }) => parts.includes(step) },
       leaves: "cut",
       times: 1,
     });

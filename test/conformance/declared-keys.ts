@@ -68,36 +68,37 @@ const COMMON_NAMES = ["completed", "failed", "events", "changes", "depths", "nam
 
 /** The values available to one transition that may become part of a key. */
 class Watch {
-  readonly #verb: Verb;
+  readonly #command: Verb;
   readonly #declared: ReadonlySet<string>;
   readonly #base: string | undefined;
   readonly #names: Set<string>;
 
-  constructor(verb: Verb, keys: readonly string[], args: readonly string[]) {
-    const baseAt = VERBS[verb].keys.findIndex(({ type }) => type === "");
-    this.#verb = verb;
+  constructor(command: Verb, keys: readonly string[], args: readonly string[]) {
+    const baseAt = VERBS[command].keys.findIndex(({ type }) => type === "");
+    this.#command = command;
     // `GPAUSE` takes its base key as an optional last one.
-    const more: readonly string[] = VERBS[verb].moreKeys;
-    this.#base = baseAt < 0 && more.includes("") ? keys[VERBS[verb].keys.length] : keys[baseAt];
+    const more: readonly string[] = VERBS[command].moreKeys;
+    this.#base = baseAt < 0 && more.includes("") ? keys[VERBS[command].keys.length] : keys[baseAt];
     this.#declared = new Set(keys.filter((_, at) => at !== baseAt));
     this.#names = new Set([...args, ...COMMON_NAMES]);
   }
 
   /** What is wrong with touching `key`, `undefined` when nothing is. */
   faultOf(key: string): string | undefined {
-    if (key === this.#base) return `${this.#verb} touched the base key ${key}`;
+    if (key === this.#base) return `${this.#command} touched the base key ${key}`;
     if (this.#declared.has(key)) return undefined;
-    const types = VERBS[this.#verb].uses;
-    if (this.#base === undefined || !key.startsWith(this.#base)) return `${this.#verb} touched the undeclared ${key}`;
+    const types = VERBS[this.#command].uses;
+    if (this.#base === undefined || !key.startsWith(this.#base))
+      return `${this.#command} touched the undeclared ${key}`;
     const suffix = key.slice(this.#base.length);
     const isAllowed = types.some((type) => {
       if (!type.includes("<")) return type === suffix;
       const name = nameIn(type, suffix);
       // PUT numbers the jobs that have no alias.
-      if (this.#verb === "PUT" && /^de:%id:\d+$/.test(suffix)) return true;
+      if (this.#command === "PUT" && /^de:%id:\d+$/.test(suffix)) return true;
       return name !== undefined && (this.#names.has(name) || this.#names.has(name.replace(/^%of:/, "")));
     });
-    return isAllowed ? undefined : `${this.#verb} touched ${key}, of which it was not given the name`;
+    return isAllowed ? undefined : `${this.#command} touched ${key}, of which it was not given the name`;
   }
 
   /** Records a command's reply. */
@@ -151,10 +152,10 @@ export interface WatchedTransitions {
 /** Wraps each transition with the check. */
 export function watchedTransitions(transitions: Readonly<Record<Verb, Transition>> = TRANSITIONS): WatchedTransitions {
   const faults: string[] = [];
-  const watched = (verb: Verb): Transition => {
-    const transition = transitions[verb];
+  const watched = (name: Verb): Transition => {
+    const transition = transitions[name];
     return (server, keys, args) => {
-      const watch = new Watch(verb, keys, args);
+      const watch = new Watch(name, keys, args);
       const call = (command: Command, ...parts: Argument[]): unknown => {
         const touched = touchedBy(command, parts);
         for (const key of touched) {
@@ -170,7 +171,7 @@ export function watchedTransitions(transitions: Readonly<Record<Verb, Transition
       return transition({ ...server, call: call as Server["call"] }, keys, args);
     };
   };
-  const table = Object.fromEntries((Object.keys(transitions) as Verb[]).map((verb) => [verb, watched(verb)]));
+  const table = Object.fromEntries((Object.keys(transitions) as Verb[]).map((command) => [command, watched(command)]));
   return { transitions: table as Record<Verb, Transition>, faults };
 }
 

@@ -55,7 +55,7 @@ describe("the scenarios", () => {
 
   it("have a file for every command, at the path of its specification", () => {
     const missing = Object.entries(VERBS)
-      .map(([verb, { plane }]) => `src/conformance/${plane}/${verb.toLowerCase()}.ts`)
+      .map(([command, { plane }]) => `src/conformance/${plane}/${command.toLowerCase()}.ts`)
       .filter((path) => !existsSync(join(root, path)));
     expect(missing).toEqual([]);
   });

@@ -15,7 +15,7 @@ import type { Verb } from "../../src/protocol/verbs.generated.ts";
 
 /** One step of a run. */
 export type Step =
-  | { readonly kind: "act"; readonly verb: Verb; readonly keys: readonly string[]; readonly args: readonly string[] }
+  | { readonly kind: "act"; readonly command: Verb; readonly keys: readonly string[]; readonly args: readonly string[] }
   | { readonly kind: "command"; readonly parts: readonly string[] }
   | { readonly kind: "clock"; readonly ms: number };
 
@@ -141,15 +141,15 @@ export class ActSource {
   /** Learns which jobs are held and by which token. */
   learn(step: Step, reply: Reply): void {
     if (step.kind !== "act") return;
-    const { verb, args } = step;
-    if (["COMPLETE", "RETRY", "DELAY", "GIVEBACK", "PARK"].includes(verb)) this.#held.delete(args[0] ?? "");
-    if (verb === "TURN") for (const arg of args) this.#held.delete(arg);
+    const { command, args } = step;
+    if (["COMPLETE", "RETRY", "DELAY", "GIVEBACK", "PARK"].includes(command)) this.#held.delete(args[0] ?? "");
+    if (command === "TURN") for (const arg of args) this.#held.delete(arg);
     if (!Array.isArray(reply)) return;
     const parts = reply as readonly Reply[];
-    if ((verb === "CLAIM" || verb === "GCLAIM") && parts.length > 0) this.#learnClaims([parts]);
-    if (["BCLAIM", "GWCLAIM", "GBCLAIM"].includes(verb)) this.#learnClaims(parts as readonly (readonly Reply[])[]);
-    if (verb === "TURN") this.#learnJobs(parts[3] as readonly Reply[]);
-    if (verb === "DUE") this.#learnDue(parts[2] as readonly Reply[]);
+    if ((command === "CLAIM" || command === "GCLAIM") && parts.length > 0) this.#learnClaims([parts]);
+    if (["BCLAIM", "GWCLAIM", "GBCLAIM"].includes(command)) this.#learnClaims(parts as readonly (readonly Reply[])[]);
+    if (command === "TURN") this.#learnJobs(parts[3] as readonly Reply[]);
+    if (command === "DUE") this.#learnDue(parts[2] as readonly Reply[]);
   }
 
   /** Entries have ten parts: set, name and instant come first. */
@@ -212,9 +212,9 @@ export class ActSource {
   }
 
   /** An act about a repeat of either set. */
-  #repeatAct(verb: Verb, args: readonly string[]): Step {
-    const keys = callKeys(verb, args, { base: this.#base, isOther: this.#chance(0.7) });
-    return { kind: "act", verb, keys, args };
+  #repeatAct(command: Verb, args: readonly string[]): Step {
+    const keys = callKeys(command, args, { base: this.#base, isOther: this.#chance(0.7) });
+    return { kind: "act", command, keys, args };
   }
 
   /** An instant about now: few, so that a firing names the next occurrence at times. */
@@ -267,10 +267,10 @@ export class ActSource {
   // What producers, workers and operators send.
 
   #actDraws(): [number, Draw][] {
-    const settle = (verb: Verb, ...more: (() => string)[]): Draw => {
+    const settle = (command: Verb, ...more: (() => string)[]): Draw => {
       return () => {
         const id = this.#claimed();
-        return this.#act(verb, [id, this.#token(id), ...more.map((draw) => draw())]);
+        return this.#act(command, [id, this.#token(id), ...more.map((draw) => draw())]);
       };
     };
     const mode = () => this.#one(["in", "at"]);
@@ -445,9 +445,9 @@ export class ActSource {
   }
 
   #stepDraws(): [number, Draw][] {
-    const fenced = (verb: Verb, rest: () => string[]) => () => {
+    const fenced = (command: Verb, rest: () => string[]) => () => {
       const id = this.#claimed();
-      return this.#act(verb, [id, this.#token(id), ...rest()]);
+      return this.#act(command, [id, this.#token(id), ...rest()]);
     };
     const change = () =>
       this.#one([
@@ -737,9 +737,9 @@ export class ActSource {
     }
   }
 
-  #rowAct(verb: Verb, args: string[]): Step {
+  #rowAct(command: Verb, args: string[]): Step {
     const id = this.#id();
-    return this.#act(verb, this.#chance(0.3) ? [...args, this.#token(id)] : args, { id });
+    return this.#act(command, this.#chance(0.3) ? [...args, this.#token(id)] : args, { id });
   }
 
   #examine(): Step {
@@ -898,8 +898,8 @@ export class ActSource {
 
   // Parts of a step.
 
-  #act(verb: Verb, args: string[], place: { id?: string; more?: string[] } = {}): Step {
-    return { kind: "act", verb, keys: callKeys(verb, args, { base: this.#base, ...place }), args };
+  #act(command: Verb, args: string[], place: { id?: string; more?: string[] } = {}): Step {
+    return { kind: "act", command, keys: callKeys(command, args, { base: this.#base, ...place }), args };
   }
 
   #command(name: string, type: string, ...rest: string[]): Step {

@@ -40,7 +40,7 @@ export class BatchSource extends ActSource {
 
   override learn(step: Step, reply: Reply): void {
     super.learn(step, reply);
-    if (step.kind !== "act" || step.verb !== "CYCLE") return;
+    if (step.kind !== "act" || step.command !== "CYCLE") return;
     const jobs = (reply as Reply[])[2] as string[];
     this.#claimed.push(...jobs.filter((_, at) => at % 6 === 0));
   }
@@ -48,10 +48,10 @@ export class BatchSource extends ActSource {
   #draw(): Step {
     if (this.#random() >= this.#share) return super.next();
     if (this.#random() < 0.1) return { kind: "clock", ms: this.#one([1, 50, 300, 70_000]) };
-    const verb = this.#one(["PUT", "EDIT", "CYCLE"] as const);
-    const draw = { PUT: () => this.#add(), EDIT: () => this.#edit(), CYCLE: () => this.#cycleSteps() }[verb];
+    const command = this.#one(["PUT", "EDIT", "CYCLE"] as const);
+    const draw = { PUT: () => this.#add(), EDIT: () => this.#edit(), CYCLE: () => this.#cycleSteps() }[command];
     const head =
-      verb === "CYCLE"
+      command === "CYCLE"
         ? [
             this.#one(["", "w1"]),
             this.#one(["200", "60000"]),
@@ -68,8 +68,8 @@ export class BatchSource extends ActSource {
       ["DEL", limiter],
       ["PEXPIREAT", limiter, String(this.#now + Number(LONG_MS))],
     ]);
-    if (verb === "CYCLE") this.#queued.push({ kind: "command", parts: window });
-    this.#queued.push({ kind: "act", verb, keys: [this.#base, `${this.#base}pending`], args });
+    if (command === "CYCLE") this.#queued.push({ kind: "command", parts: window });
+    this.#queued.push({ kind: "act", command, keys: [this.#base, `${this.#base}pending`], args });
     // Later entries continue from this ID, so both sides number the change log by the run's clock.
     return { kind: "command", parts: ["XADD", `${this.#base}stream:changes`, `${this.#now}-*`, "custom", "1"] };
   }

@@ -35,11 +35,11 @@ describe("the driver", () => {
   const side = useServerSide();
 
   /** The server side with one command replaced. */
-  function broken(verb: string, instead: (server: ServerSide["server"]) => Promise<unknown>): ServerSide {
+  function broken(replaced: string, instead: (server: ServerSide["server"]) => Promise<unknown>): ServerSide {
     const { server, listener } = side();
     const act: ServerSide["server"]["act"] = async (name, keys, args) => {
       const reply = await server.act(name, keys, args);
-      if (name === verb) await instead(server);
+      if (name === replaced) await instead(server);
       return reply;
     };
     const command: ServerSide["server"]["command"] = async (parts) => await server.command(parts);
@@ -63,7 +63,7 @@ describe("the driver", () => {
     const write = async (server: ServerSide["server"]) => await server.command(["SADD", "emq:{twin}:paused", "odd"]);
     const report = await play(broken("CANCEL", write), { seed: 7, steps: 5000, mode: "clean" });
     expect(report).toMatch(/^seed 7 \(clean\), step \d+: keys differ\npaused\n/);
-    expect(report?.split("\n").at(-1)).toContain('"verb":"CANCEL"');
+    expect(report?.split("\n").at(-1)).toContain('"command":"CANCEL"');
   });
 
   it("detects differing replies and messages", async () => {

@@ -146,7 +146,7 @@ class Run {
     }
     if (isRejected(embedded)) return undefined;
     this.#source.learn(step, embedded);
-    if (step.kind !== "act" || step.verb !== "GDEFAULTS" || this.#options.mode !== "clean") return undefined;
+    if (step.kind !== "act" || step.command !== "GDEFAULTS" || this.#options.mode !== "clean") return undefined;
     // A client that follows the protocol reviews the lanes after it changes their defaults.
     return (await this.#take(review("limits"))) ?? (await this.#take(review("rates")));
   }
@@ -162,7 +162,7 @@ class Run {
         return await this.#send((engine) => engine.command(step.parts));
       case "act":
         return await this.#send(async (engine) => {
-          const reply = orderless(step.verb, await engine.act(step.verb, step.keys, step.args));
+          const reply = orderless(step.command, await engine.act(step.command, step.keys, step.args));
           // A limiter's keys expire after a relative time, which the server measures by its real clock.
           for (const key of step.keys) if (key.includes("}:permits")) await engine.command(["PERSIST", key]);
           return reply;
@@ -201,17 +201,17 @@ class Run {
 
 function review(what: "limits" | "rates"): Step {
   const args = [what, "0"];
-  return { kind: "act", verb: "GREVIEW", keys: callKeys("GREVIEW", args, { base: `emq:{${QUEUE}}:` }), args };
+  return { kind: "act", command: "GREVIEW", keys: callKeys("GREVIEW", args, { base: `emq:{${QUEUE}}:` }), args };
 }
 
 /** A reply, or an error's text. */
 type CommandReply = Reply | { readonly refused: string };
 
 /** The reply with the names of fields in an order of their own: no two hashes keep the same one. */
-function orderless(verb: Verb, reply: Reply): Reply {
+function orderless(command: Verb, reply: Reply): Reply {
   // The rest of a rate limit is a key's time to live, which follows the server's real clock.
-  if (verb === "CYCLE") return (reply as readonly Reply[]).map((part, at) => (at === 3 ? 0 : part));
-  if (verb !== "EXAMINE") return reply;
+  if (command === "CYCLE") return (reply as readonly Reply[]).map((part, at) => (at === 3 ? 0 : part));
+  if (command !== "EXAMINE") return reply;
   const [now = null, lane = null, dedup = null, jobs] = reply as readonly Reply[];
   // Valkey sometimes prints a fractional score with one digit more than it needs.
   const exact = (scores: Reply) => (scores as readonly Reply[]).map((score) => score && String(Number(score)));

@@ -20,7 +20,7 @@ const END_CHANCE = 0.02;
 
 async function reply(engine: Engine, step: Step): Promise<unknown> {
   if (step.kind === "clock") return undefined;
-  const call = step.kind === "act" ? engine.act(step.verb, step.keys, step.args) : engine.command(step.parts);
+  const call = step.kind === "act" ? engine.act(step.command, step.keys, step.args) : engine.command(step.parts);
   return await call.catch((error: unknown) => String(error));
 }
 

@@ -46,7 +46,10 @@ export class ScriptServer implements ClockedEngine {
 
   /** Connects to a server that has loaded the native module with {@link CLOCK_KEY}. */
   static async openNative(server: TestServer, ports: Ports): Promise<ScriptServer> {
-    const heads = (Object.keys(SCRIPTS) as Verb[]).map((verb): [Verb, readonly string[]] => [verb, [`EMQ.${verb}`]]);
+    const heads = (Object.keys(SCRIPTS) as Verb[]).map((command): [Verb, readonly string[]] => [
+      command,
+      [`EMQ.${command}`],
+    ]);
     return new ScriptServer(ports, await server.client(), new Map(heads));
   }
 
@@ -54,10 +57,11 @@ export class ScriptServer implements ClockedEngine {
   static async open(server: TestServer, ports: Ports): Promise<ScriptServer> {
     const client = await server.client();
     const heads = new Map<Verb, readonly string[]>();
-    for (const [verb, { text }] of Object.entries(SCRIPTS)) {
+    for (const [command, { text }] of Object.entries(SCRIPTS)) {
       const reading = text.replace(CLOCK_LINES, `s.instant = tonumber(redis.call("GET", "${CLOCK_KEY}"))`);
-      if (reading.includes('"TIME"')) throw new Error(`the clock of ${verb} is read in a line that the driver missed`);
-      heads.set(verb as Verb, ["EVALSHA", String(await client.command("SCRIPT", "LOAD", bytesOf(reading)))]);
+      if (reading.includes('"TIME"'))
+        throw new Error(`the clock of ${command} is read in a line that the driver missed`);
+      heads.set(command as Verb, ["EVALSHA", String(await client.command("SCRIPT", "LOAD", bytesOf(reading)))]);
     }
     return new ScriptServer(ports, client, heads);
   }
@@ -73,8 +77,8 @@ export class ScriptServer implements ClockedEngine {
     }
   }
 
-  async act(verb: Verb, keys: readonly string[], args: readonly string[]): Promise<Reply> {
-    const head = this.#heads.get(verb) ?? [];
+  async act(command: Verb, keys: readonly string[], args: readonly string[]): Promise<Reply> {
+    const head = this.#heads.get(command) ?? [];
     return await this.#send([...head, String(keys.length), ...keys, ...args]);
   }
 

@@ -97,8 +97,8 @@ describe.each(Object.entries(PAGES))("%s", (page, rows) => {
 });
 
 describe("command limits", () => {
-  const spec = (verb: string) => readJson(`spec/job/${verb}.json`) as { args: { name: string; max?: number }[] };
-  const maximum = (verb: string, name: string) => spec(verb).args.find((arg) => arg.name === name)?.max;
+  const spec = (command: string) => readJson(`spec/job/${command}.json`) as { args: { name: string; max?: number }[] };
+  const maximum = (command: string, name: string) => spec(command).args.find((arg) => arg.name === name)?.max;
 
   it("bound the options that are sent with a command", () => {
     expect(LEASE_MS_MAX).toBe(maximum("turn", "lease_ms"));

@@ -86,7 +86,7 @@ describe("a reply lost after the command ran", () => {
     async (leaves) => {
       const world = await openWorld(server(), { commandTimeoutMs: 2000 });
       await world.worker.pause();
-      const loss = world.proxy.inject({ does: "lose-reply", to: { verb: "ADMIT" }, leaves, times: 1 });
+      const loss = world.proxy.inject({ does: "lose-reply", to: { script: "ADMIT" }, leaves, times: 1 });
       const id = world.newId();
       const failure = await world.queue.add("letter", 1, { id }).catch((error: unknown) => error);
       expect(failure).toMatchObject({ code: leaves === "cut" ? "disconnected" : "timeout", details: { id } });
@@ -105,7 +105,7 @@ describe("a reply lost after the command ran", () => {
     async (leaves) => {
       const world = await openWorld(server(), { commandTimeoutMs: 2000, queue: { retryOnDisconnect: true } });
       await world.worker.pause();
-      const loss = world.proxy.inject({ does: "lose-reply", to: { verb: "ADMIT" }, leaves, times: 3 });
+      const loss = world.proxy.inject({ does: "lose-reply", to: { script: "ADMIT" }, leaves, times: 3 });
       const adds = Array.from({ length: 50 }, (_, at) => world.queue.add("letter", at));
       if (leaves === "silence") {
         // What is silent stays so: the next try has a connection of its own.
@@ -129,7 +129,7 @@ describe("a reply lost after the command ran", () => {
     const ids = await world.add(20);
     const loss = world.proxy.inject({
       does: "lose-reply",
-      to: { verb: "TURN", when: ({ parts }) => Number(parts[10]) > 0 },
+      to: { script: "TURN", when: ({ parts }) => Number(parts[10]) > 0 },
       leaves: "cut",
       times: 1,
     });
@@ -151,7 +151,7 @@ describe("a reply lost after the command ran", () => {
     world.worker.on("lease-lost", () => void reported.push("lease-lost"));
     const loss = world.proxy.inject({
       does: "lose-reply",
-      to: { verb: "TURN", when: ({ parts }) => parts.slice(11).includes("c") },
+      to: { script: "TURN", when: ({ parts }) => parts.slice(11).includes("c") },
       leaves: "cut",
       times: 3,
     });

@@ -52,7 +52,7 @@ describe.each(WAYS)("a server that rejects commands, with %s", (_name, way) => {
   it("jobs that fall due during another client's busy script run afterwards", async () => {
     const world = await openWorld(server(), { way, worker: { concurrency: 10 } });
     const error = "BUSY Valkey is busy running a script. You can only call SCRIPT KILL or SHUTDOWN NOSAVE.";
-    const busy = world.proxy.inject({ does: "answer", error, to: { verb: ["TURN", "PROMOTE"] } });
+    const busy = world.proxy.inject({ does: "answer", error, to: { script: ["TURN", "PROMOTE"] } });
     const ids = await world.addElsewhere(10, 1);
     await last(300);
     expect(world.runs.size).toBe(0);

@@ -448,7 +448,7 @@ describe("trouble on the server's side", { ...PATIENT, concurrent: true }, () =>
     const job = await queue.add("flaky", 1, { attempts: 1 });
     // The first call only learns that the script is not loaded.
     const seen = [];
-    const when = ({ verb }) => verb === "TAKE" && seen.push(verb) === 2;
+    const when = ({ script }) => script === "TAKE" && seen.push(script) === 2;
     const fault = proxy.inject({ does: "lose-reply", to: { when }, leaves: "silence" });
     work({ lease: 3600 }, env);
     expect([await job.result(), fault.struck]).toEqual([1, 1]);
@@ -489,7 +489,7 @@ describe("trouble on the server's side", { ...PATIENT, concurrent: true }, () =>
   it("an add that valkey-py resends is stored once", async (context) => {
     const { proxy, name, queue, call } = await behindProxy(context);
     await call(["add", ["first", 0], {}]);
-    const fault = proxy.inject({ does: "lose-reply", to: { verb: "ADMIT" }, leaves: "silence", times: 1 });
+    const fault = proxy.inject({ does: "lose-reply", to: { script: "ADMIT" }, leaves: "silence", times: 1 });
     const url = `${proxy.url}?retry_on_timeout=true&socket_timeout=2`;
     await run(PYTHON, ["-c", `from echomq import Queue; Queue("${name}", "${url}").add("second", 0)`]);
     expect([fault.struck, await queue.count()]).toEqual([1, 2]);

@@ -91,7 +91,7 @@ describe("the fault proxy", () => {
 
   it("identifies a command by its script, and a connection by its traffic", async () => {
     const { client, proxy, connect } = await setup();
-    proxy.inject({ does: "answer", error: "READONLY it is", to: { verb: ["TURN", "ADMIT"] } });
+    proxy.inject({ does: "answer", error: "READONLY it is", to: { script: ["TURN", "ADMIT"] } });
     expect(await ended(client.command("EVALSHA", SCRIPTS.TURN.sha, "0"))).toBe("READONLY it is");
     expect(await ended(client.command("EVALSHA", SCRIPTS.CLAIM.sha, "0"))).toMatch(/^NOSCRIPT/);
     const blocking = await connect();

@@ -32,12 +32,12 @@ export interface SeenCommand {
   readonly name: string;
   readonly parts: readonly string[];
   /** The EchoMQ command that a script implements. `undefined` for plain commands. */
-  readonly verb: Verb | undefined;
+  readonly script: Verb | undefined;
 }
 
 /** Which commands a fault strikes: every condition that is given must hold. */
 export interface Match {
-  readonly verb?: Verb | readonly Verb[];
+  readonly script?: Verb | readonly Verb[];
   readonly name?: string;
   readonly kind?: LinkKind;
   readonly when?: (command: SeenCommand) => boolean;
@@ -82,8 +82,8 @@ interface Counted {
 }
 
 /** EchoMQ commands by their script's digest. */
-const VERBS: ReadonlyMap<string, Verb> = new Map(
-  Object.entries(SCRIPTS).map(([verb, { sha }]) => [sha, verb as Verb] as const),
+const SCRIPT_NAMES: ReadonlyMap<string, Verb> = new Map(
+  Object.entries(SCRIPTS).map(([script, { sha }]) => [sha, script as Verb] as const),
 );
 
 /** Starts a proxy in front of a server; the caller closes it. */
@@ -324,7 +324,7 @@ export class ProxyLink {
   #meet(frame: Buffer): boolean {
     const parts = partsOf(frame);
     const name = (parts[0] ?? "").toUpperCase();
-    const command = { name, parts, verb: name.startsWith("EVALSHA") ? VERBS.get(parts[1] ?? "") : undefined };
+    const command = { name, parts, script: name.startsWith("EVALSHA") ? SCRIPT_NAMES.get(parts[1] ?? "") : undefined };
     this.commandCount += 1;
     this.#classify(name, parts);
     if (name === "PSYNC") this.#isRaw = true;
@@ -359,7 +359,8 @@ export class ProxyLink {
     if (counted.aimed >= times) return false;
     if (to.kind !== undefined && to.kind !== this.kind) return false;
     if (to.name !== undefined && to.name !== command.name) return false;
-    if (to.verb !== undefined && (command.verb === undefined || ![to.verb].flat().includes(command.verb))) return false;
+    if (to.script !== undefined && (command.script === undefined || ![to.script].flat().includes(command.script)))
+      return false;
     if (to.when !== undefined && !to.when(command)) return false;
     counted.aimed += 1;
     return true;

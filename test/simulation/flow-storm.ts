@@ -158,11 +158,11 @@ class FlowStorm {
   }
 
   /** A fault on the way of the producer, after which it may not know whether a job is stored. */
-  #producerFault({ verb, args }: SentAct) {
+  #producerFault({ command, args }: SentAct) {
     const fault = this.#fault();
     if (fault === undefined || fault.error.code === "server_busy") return fault;
-    if (verb === "CHILD") this.#unsure.add(args[6] ?? "");
-    if (verb !== "FADD") return fault;
+    if (command === "CHILD") this.#unsure.add(args[6] ?? "");
+    if (command !== "FADD") return fault;
     for (let at = 0; at < args.length; at += 2 + Number(args[at + 1])) {
       if (args[at] === "child") this.#unsure.add(args[at + 8] ?? "");
     }

@@ -77,9 +77,9 @@ export const SOAK_FAULTS: Readonly<Record<string, SoakFault>> = {
     subjects.proxy.cut(one(subjects, [undefined, "command", "blocking", "subscriber"] as const));
   },
   async "loses replies after the server has acted"(subjects) {
-    const verb = one(subjects, ["TURN", "ADMIT", "OWNED", "EXTENDM"] as const) ?? "TURN";
+    const script = one(subjects, ["TURN", "ADMIT", "OWNED", "EXTENDM"] as const) ?? "TURN";
     const times = between(subjects, 1, 4);
-    const fault = subjects.proxy.inject({ does: "lose-reply", to: { verb }, leaves: "cut", times });
+    const fault = subjects.proxy.inject({ does: "lose-reply", to: { script }, leaves: "cut", times });
     await pause(between(subjects, 500, 3000));
     fault.lift();
   },

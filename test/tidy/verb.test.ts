@@ -8,7 +8,7 @@ import { describe, expect, it } from "vitest";
 import { readJson, root, trackedFiles } from "./repository.ts";
 import { readSource } from "./source.ts";
 
-const verbs = trackedFiles()
+const commands = trackedFiles()
   .filter((path) => /^spec\/\w+\/\w+\.json$/.test(path))
   .map((path) => path.slice("spec/".length, -".json".length));
 
@@ -20,7 +20,7 @@ const TREES: readonly (readonly [string, string, string])[] = [
 ];
 
 it.each(TREES)("every command of spec/ has a file in %s", (tree, extension, advice) => {
-  const paths = verbs.map((verb) => `${tree}/${verb}.${extension}`);
+  const paths = commands.map((command) => `${tree}/${command}.${extension}`);
   expect(
     paths.filter((path) => !existsSync(join(root, path))),
     advice,
@@ -29,10 +29,10 @@ it.each(TREES)("every command of spec/ has a file in %s", (tree, extension, advi
 
 describe("a removed command leaves no file", () => {
   it("in src/transition and lua", () => {
-    const planes = [...new Set(verbs.map((verb) => verb.split("/")[0] ?? ""))].join("|");
+    const planes = [...new Set(commands.map((command) => command.split("/")[0] ?? ""))].join("|");
     const acts = new RegExp(`^(?:src/transition|lua)/((?:${planes})/\\w+)\\.(?:ts|lua)$`);
     const left = trackedFiles().flatMap((path) => acts.exec(path)?.[1] ?? []);
-    expect(left.filter((verb) => !verbs.includes(verb))).toEqual([]);
+    expect(left.filter((command) => !commands.includes(command))).toEqual([]);
   });
 });
 

@@ -44,10 +44,10 @@ function allowingNewArguments(scenario: Scenario, oldVerbs: typeof VERBS): Scena
     // The released `Trial` has `rejection` under its former name.
     const released = trial as unknown as { refusal: typeof trial.rejection };
     const rejection = released.refusal.bind(trial);
-    released.refusal = async (verb, keys, args) =>
-      args.length > most(oldVerbs[verb]) && args.length <= most(VERBS[verb])
-        ? `ERR wrong number of arguments for 'EMQ.${verb}' command`
-        : await rejection(verb, keys, args);
+    released.refusal = async (command, keys, args) =>
+      args.length > most(oldVerbs[command]) && args.length <= most(VERBS[command])
+        ? `ERR wrong number of arguments for 'EMQ.${command}' command`
+        : await rejection(command, keys, args);
     return scenario.run(trial);
   };
   return { ...scenario, run };

@@ -102,12 +102,12 @@ const DEFINITIONS: Definitions = {
 ${names.map((name) => `  ${name}: ${JSON.stringify(definitions[name])},`).join("\n")}
 };
 
-function script(verb: Verb, entry: string, sha: string, readonly: boolean): Script {
+function script(command: Verb, entry: string, sha: string, readonly: boolean): Script {
   return {
     sha,
     readonly,
     get text() {
-      return linkScript(verb, entry, DEFINITIONS);
+      return linkScript(command, entry, DEFINITIONS);
     },
   };
 }
@@ -129,7 +129,7 @@ function digestsModule(scripts) {
 import type { Verb } from "../../protocol/verbs.generated.ts";
 
 /** The command of each published script, by the digest of its text. */
-export const SCRIPT_VERBS: ReadonlyMap<string, Verb> = new Map<string, Verb>([
+export const SCRIPT_COMMANDS: ReadonlyMap<string, Verb> = new Map<string, Verb>([
 ${rows.join("\n")}
 ]);
 `;

@@ -216,5 +216,5 @@ ${refusals.join("\n")}
 /** The name of a transition's exported function: the command in lower case, unless that is a Lua keyword. */
 export function functionName(verb) {
   const name = verb.verb.toLowerCase();
-  return name === "repeat" ? "repeatAct" : name;
+  return name === "repeat" ? "upsertRepeat" : name;
 }

@@ -23,10 +23,10 @@ export const ackScenarios: readonly ScenarioDraft[] = [
     name: "ack_keeps_result",
     contract: "ACK and COMPLETE store the result of a job with keepResult before any caller waits.",
     async run(t) {
-      for (const verb of ["ACK", "COMPLETE"] as const) {
+      for (const command of ["ACK", "COMPLETE"] as const) {
         const id = await t.activeWith('{"keepResult":60000}');
-        await t.act(verb, [id, "1", "42"]);
-        same(await t.act("RESULT", [id, "0"]), ["absent", "r42"], `the outcome after ${verb}`);
+        await t.act(command, [id, "1", "42"]);
+        same(await t.act("RESULT", [id, "0"]), ["absent", "r42"], `the outcome after ${command}`);
       }
     },
   },

@@ -78,12 +78,12 @@ export const claimScenarios: readonly ScenarioDraft[] = [
         TURN: async () =>
           (await t.jobs.turn(t.queue, { worker: "w", leaseMs: LEASE_MS, want: 1 })).jobs.map(({ id }) => id).join(),
       };
-      for (const [verb, take] of Object.entries(takers)) {
+      for (const [command, take] of Object.entries(takers)) {
         await makeRow("pending");
         await place("pending");
-        same(await take(), real, `the job that ${verb} takes after the orphaned ID`);
-        same(await t.members("active"), [real], `active after ${verb}`);
-        same(await t.members("pending"), [], `pending after ${verb}`);
+        same(await take(), real, `the job that ${command} takes after the orphaned ID`);
+        same(await t.members("active"), [real], `active after ${command}`);
+        same(await t.members("pending"), [], `pending after ${command}`);
         await t.command("DEL", t.key("active"), t.row(real));
       }
       await makeRow("scheduled");
@@ -91,12 +91,16 @@ export const claimScenarios: readonly ScenarioDraft[] = [
       same(await t.jobs.promote(t.queue, 1), 1, "promoted");
       same([await t.members("pending"), await t.members("schedule")], [[real], []], "pending and schedule");
       await t.command("DEL", t.key("pending"));
-      for (const verb of ["REAP", "SWEEP"] as const) {
+      for (const command of ["REAP", "SWEEP"] as const) {
         await makeRow("active");
         await place("active");
-        const back = verb === "REAP" ? await t.jobs.reap(t.queue) : (await t.jobs.sweep(t.queue)).recovered.length;
-        same(back, 1, `jobs requeued by ${verb}`);
-        same([await t.members("pending"), await t.members("active")], [[real], []], `pending and active after ${verb}`);
+        const back = command === "REAP" ? await t.jobs.reap(t.queue) : (await t.jobs.sweep(t.queue)).recovered.length;
+        same(back, 1, `jobs requeued by ${command}`);
+        same(
+          [await t.members("pending"), await t.members("active")],
+          [[real], []],
+          `pending and active after ${command}`,
+        );
         await t.command("DEL", t.key("pending"));
       }
       same(await t.exists(t.row(ghost)), false, "a job hash for the orphaned ID");
@@ -139,9 +143,9 @@ export const claimScenarios: readonly ScenarioDraft[] = [
         ["BCLAIM", ["60000", "5"]],
         ["TURN", ["w", "60000", "5"]],
       ] as const;
-      for (const [verb, args] of calls) {
-        const text = await t.rejectionOf(verb, args);
-        holds(text.startsWith("WRONGTYPE "), `${verb}: expected a WRONGTYPE error, got ${text}`);
+      for (const [command, args] of calls) {
+        const text = await t.rejectionOf(command, args);
+        holds(text.startsWith("WRONGTYPE "), `${command}: expected a WRONGTYPE error, got ${text}`);
       }
       same(await t.members("pending"), [id], "pending");
       same(await t.field(id, "attempts"), "0", "attempts");
@@ -161,9 +165,9 @@ export const claimScenarios: readonly ScenarioDraft[] = [
         ["BCLAIM", ["60000", "5"]],
         ["TURN", ["w", "60000", "5"]],
       ] as const;
-      for (const [verb, args] of calls) {
-        const text = await t.rejectionOf(verb, args);
-        holds(text.startsWith("WRONGTYPE "), `${verb}: expected a WRONGTYPE error, got ${text}`);
+      for (const [command, args] of calls) {
+        const text = await t.rejectionOf(command, args);
+        holds(text.startsWith("WRONGTYPE "), `${command}: expected a WRONGTYPE error, got ${text}`);
       }
       same(await t.members("pending"), [id], "pending");
       same(await t.fields(id), { state: "pending", attempts: "0", payload: "work" }, "the job hash");

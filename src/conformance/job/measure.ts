@@ -7,7 +7,8 @@ import type { ScenarioDraft } from "../scenario.ts";
 import type { Trial } from "../trial.ts";
 
 /** Starts with a wrong time, which the reply corrects. */
-const measure = (t: Trial, pairs: string[]) => sendMeasure({ act: (verb, _, args) => t.act(verb, args) }, "", pairs, 0);
+const measure = (t: Trial, pairs: string[]) =>
+  sendMeasure({ act: (command, _, args) => t.act(command, args) }, "", pairs, 0);
 
 export const measureScenarios: readonly ScenarioDraft[] = [
   {

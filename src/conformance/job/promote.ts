@@ -62,14 +62,18 @@ export const promoteScenarios: readonly ScenarioDraft[] = [
     name: "promote_owner",
     contract: "Promotion clears an owner left by another client, so an old token cannot acknowledge the job.",
     async run(t) {
-      for (const verb of ["PROMOTE", "RELEASE", "TURN"] as const) {
+      for (const command of ["PROMOTE", "RELEASE", "TURN"] as const) {
         const { id } = await t.active();
         await t.command("ZREM", t.key("active"), id);
         await t.command("HSET", t.row(id), "state", "scheduled", "owner", "w");
         await t.command("ZADD", t.key("schedule"), "1", id);
-        await t.act(verb, { PROMOTE: ["1"], RELEASE: [id], TURN: ["w", "60000", "0"] }[verb]);
-        same([await t.field(id, "state"), await t.field(id, "owner")], ["pending", null], `the job hash after ${verb}`);
-        same(await t.jobs.complete(t.queue, id, 1), "state", `an old token after ${verb}`);
+        await t.act(command, { PROMOTE: ["1"], RELEASE: [id], TURN: ["w", "60000", "0"] }[command]);
+        same(
+          [await t.field(id, "state"), await t.field(id, "owner")],
+          ["pending", null],
+          `the job hash after ${command}`,
+        );
+        same(await t.jobs.complete(t.queue, id, 1), "state", `an old token after ${command}`);
         await t.jobs.removeJob(t.queue, id);
       }
     },

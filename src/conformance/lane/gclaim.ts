@@ -51,15 +51,15 @@ export const gclaimScenarios: readonly ScenarioDraft[] = [
         GBCLAIM: async () => (await t.lanes.claimBatch(t.queue, 1, LEASE_MS))[0]?.id,
         TURN: async () => (await t.jobs.turn(t.queue, { worker: "w", leaseMs: LEASE_MS, want: 1 })).jobs[0]?.id,
       };
-      for (const [verb, claim] of Object.entries(claims)) {
+      for (const [command, claim] of Object.entries(claims)) {
         const [full, id] = t.ids(2);
         await t.command("HSET", t.key("glimit"), "full", "1");
         await t.command("HSET", t.key("gactive"), "full", "1");
         await t.jobs.admit(t.queue, [{ id: full, payload: "p", lane: "full" }]);
         await t.jobs.admit(t.queue, [{ id, payload: "p", lane: "work" }]);
         await t.command("LPUSH", t.key("ring"), "full", "empty-1", "empty-2");
-        same(await claim(), id, `jobs claimed by ${verb}`);
-        same(await t.list("ring"), [], `the ring after ${verb}`);
+        same(await claim(), id, `jobs claimed by ${command}`);
+        same(await t.list("ring"), [], `the ring after ${command}`);
         await t.command("DEL", t.key("g:full:pending"), t.row(full));
         await t.command("HDEL", t.key("gactive"), "full");
       }

@@ -38,10 +38,10 @@ export const gweightScenarios: readonly ScenarioDraft[] = [
           const members = names.slice(at, at + 1000).flatMap((lane) => [lane, ...value]);
           await t.command(name, t.key(key), ...members);
         }
-        const verb = { gweight: "GWEIGHT", paused: "GPAUSE", glimit: "GLIMIT", gordered: "GORDER" }[key] as "GPAUSE";
+        const command = { gweight: "GWEIGHT", paused: "GPAUSE", glimit: "GLIMIT", gordered: "GORDER" }[key] as "GPAUSE";
         const args = { gweight: ["x", "2"], paused: ["x"], glimit: ["x", "2"], gordered: ["x", "on"] }[key] ?? [];
-        same(await t.rejectionOf(verb, args), "EMQFULL settings of lanes", `${verb} for one more lane`);
-        same(await set("l7"), 1, `${verb} of a lane that has it`);
+        same(await t.rejectionOf(command, args), "EMQFULL settings of lanes", `${command} for one more lane`);
+        same(await set("l7"), 1, `${command} of a lane that has it`);
         await t.command("DEL", t.key(key));
       }
     },

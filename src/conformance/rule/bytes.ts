@@ -27,24 +27,24 @@ export const bytesScenarios: readonly ScenarioDraft[] = [
           await t.jobs.updateData(t.queue, id, ALL_BYTES);
         },
       };
-      for (const [verb, admit] of Object.entries(ways)) {
+      for (const [command, admit] of Object.entries(ways)) {
         const id = t.id();
         await admit(id);
-        same(await t.field(id, "payload"), ALL, `the field after ${verb}`);
+        same(await t.field(id, "payload"), ALL, `the field after ${command}`);
         const request = { worker: "w", leaseMs: LEASE_MS, want: 1 };
         const job = (await t.jobs.turn(t.queue, request)).jobs[0];
-        same([job?.id, bytesIn(job?.payload ?? new Uint8Array())], [id, ALL], `the job of a TURN after ${verb}`);
+        same([job?.id, bytesIn(job?.payload ?? new Uint8Array())], [id, ALL], `the job of a TURN after ${command}`);
         const found = (await t.jobs.owned(t.queue, { worker: "w", leaseMs: LEASE_MS, known: [] }))[0];
-        same(bytesIn(found?.payload ?? new Uint8Array()), ALL, `the job of OWNED after ${verb}`);
+        same(bytesIn(found?.payload ?? new Uint8Array()), ALL, `the job of OWNED after ${command}`);
         await t.jobs.giveBack(t.queue, id, 1);
-        if (verb.endsWith("lane")) {
+        if (command.endsWith("lane")) {
           await t.jobs.removeJob(t.queue, id);
           continue;
         }
-        same(bytesIn((await t.claimed()).payload), ALL, `the job of CLAIM after ${verb}`);
+        same(bytesIn((await t.claimed()).payload), ALL, `the job of CLAIM after ${command}`);
         await t.jobs.giveBack(t.queue, id, 2);
         const batch = await t.jobs.claimBatch(t.queue, 1, LEASE_MS);
-        same(bytesIn(batch[0]?.payload ?? new Uint8Array()), ALL, `the job of BCLAIM after ${verb}`);
+        same(bytesIn(batch[0]?.payload ?? new Uint8Array()), ALL, `the job of BCLAIM after ${command}`);
         same(await t.jobs.complete(t.queue, id, 3, ALL_BYTES), "ok", "complete with these bytes as result");
       }
     },

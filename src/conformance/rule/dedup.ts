@@ -90,7 +90,7 @@ async function arrange(t: Trial, [active, follower, dead, waiting]: Cast): Promi
 }
 
 /** Operations that add, replace or finish the fixture's jobs. */
-function namedActs(t: Trial, [active]: Cast): readonly (readonly [verb: Verb, args: string[], id: string])[] {
+function namedActs(t: Trial, [active]: Cast): readonly (readonly [command: Verb, args: string[], id: string])[] {
   const one = (shape: string, ...values: string[]): readonly [Verb, string[], string] => [
     "ADMIT",
     [shape, "1", t.id(), "q", ...values],
@@ -109,9 +109,9 @@ function namedActs(t: Trial, [active]: Cast): readonly (readonly [verb: Verb, ar
 }
 
 /** Returns `done` or the first word of the operation's error. */
-async function wordOf(t: Trial, verb: Verb, args: readonly string[], id: string): Promise<string> {
+async function wordOf(t: Trial, command: Verb, args: readonly string[], id: string): Promise<string> {
   try {
-    await t.act(verb, args, { id });
+    await t.act(command, args, { id });
     return "done";
   } catch (error) {
     if (!isEchoMQError(error)) throw error;
@@ -553,15 +553,15 @@ export const dedupScenarios: readonly ScenarioDraft[] = [
         ...["x", "w", "a", "b", "d"].map((n) => `de:${n}`),
         ...rows,
       ];
-      for (const [verb, args, id] of namedActs(t, jobs)) {
+      for (const [command, args, id] of namedActs(t, jobs)) {
         for (const target of targets) {
           await arrange(t, jobs);
           const isText = target.startsWith("de:");
           await t.command("DEL", t.key(target));
           await t.command(isText ? "RPUSH" : "SET", t.key(target), "x");
-          const reply = await wordOf(t, verb, args, id);
+          const reply = await wordOf(t, command, args, id);
           if (reply === "done") continue;
-          const where = `${verb} with ${args.join(" ")} when ${target} has the wrong type`;
+          const where = `${command} with ${args.join(" ")} when ${target} has the wrong type`;
           same(reply, "WRONGTYPE", `the error of ${where}`);
           const after = await t.snapshot();
           const keys = [...new Set([...before.keys(), ...after.keys()])].filter((key) => key !== t.key(target));
@@ -569,7 +569,7 @@ export const dedupScenarios: readonly ScenarioDraft[] = [
           same(changed, [], `keys changed by ${where}`);
         }
         await arrange(t, jobs);
-        same(await wordOf(t, verb, args, id), "done", `${verb} with ${args.join(" ")}`);
+        same(await wordOf(t, command, args, id), "done", `${command} with ${args.join(" ")}`);
       }
       await arrange(t, jobs);
       await t.command("DEL", t.key("pending"));

@@ -41,7 +41,7 @@ type Place = keyof typeof PLACES;
 type Scene = Readonly<Record<Place, string>>;
 
 /** A command, its target job and a builder for its arguments. The job is `""` if there is none. */
-type Act = readonly [verb: Verb, about: Place | "", args: (id: string, t: Trial) => readonly Bytes[]];
+type Act = readonly [command: Verb, about: Place | "", args: (id: string, t: Trial) => readonly Bytes[]];
 
 const HOLDERS = ["held", "heldLane", "late", "lateLane"] as const;
 const turn = (want: string, ...settlements: Bytes[]) => ["w", LEASE, want, ...settlements];
@@ -164,10 +164,10 @@ export const foreignTypeScenarios: readonly ScenarioDraft[] = [
       const far = String((await t.port.serverNow()) + 10 * LEASE_MS);
       for (const act of flowCalls(t, scene)) {
         await probeKeyTypes(t, {
-          what: `${act.verb} with ${act.args.join(" ").slice(0, 80)}`,
-          groups: flowTargets(act.verb, scene).map((suffix) => [suffix]),
+          what: `${act.command} with ${act.args.join(" ").slice(0, 80)}`,
+          groups: flowTargets(act.command, scene).map((suffix) => [suffix]),
           arrange: () => arrangeFlows(t, scene, far),
-          call: () => t.act(act.verb, act.args, { id: "", more: act.more ?? [] }),
+          call: () => t.act(act.command, act.args, { id: "", more: act.more ?? [] }),
         });
       }
     },
@@ -177,20 +177,20 @@ export const foreignTypeScenarios: readonly ScenarioDraft[] = [
 async function tryEveryKey(t: Trial, acts: readonly Act[]): Promise<void> {
   const scene = Object.fromEntries(Object.keys(PLACES).map((place) => [place, t.id()])) as Scene;
   const far = String((await t.port.serverNow()) + 10 * LEASE_MS);
-  for (const [verb, about, args] of acts) {
+  for (const [command, about, args] of acts) {
     const id = about === "" ? "" : scene[about];
-    const suffixes = targets(verb, scene);
+    const suffixes = targets(command, scene);
     const isOtherJob = (suffix: string): boolean => id !== "" && suffix.startsWith("job:") && suffix !== `job:${id}`;
     await probeKeyTypes(t, {
-      what: `${verb} of ${about === "" ? "the queue" : about} with ${args(id, t).slice(-4).join(" ")}`,
+      what: `${command} of ${about === "" ? "the queue" : about} with ${args(id, t).slice(-4).join(" ")}`,
       groups: [
         ...suffixes.filter((suffix) => !isOtherJob(suffix)).map((suffix) => [suffix]),
         suffixes.filter(isOtherJob),
       ],
       arrange: () => arrange(t, scene, far),
-      call: () => t.act(verb, args(id, t), { id, more: [] }),
+      call: () => t.act(command, args(id, t), { id, more: [] }),
       partial: {
-        isAllowed: (suffix) => (verb === "TURN" ? !AHEAD_OF_TURN.has(suffix) : acts === BATCHES),
+        isAllowed: (suffix) => (command === "TURN" ? !AHEAD_OF_TURN.has(suffix) : acts === BATCHES),
         check: async (where) => await everyJobInItsPlace(t, await t.snapshot(), where),
       },
     });
@@ -198,8 +198,8 @@ async function tryEveryKey(t: Trial, acts: readonly Act[]): Promise<void> {
 }
 
 /** The keys that a flow operation may touch, including every job's side keys. */
-function flowTargets(verb: Verb, scene: FlowScene): string[] {
-  const { keys, uses } = VERBS[verb];
+function flowTargets(command: Verb, scene: FlowScene): string[] {
+  const { keys, uses } = VERBS[command];
   return [...new Set([...keys.map(({ type }) => type), ...uses])].flatMap((type) => {
     if (type === "g:<group>:pending") return [LANE_SET];
     if (type === "de:<dedup>") return ["de:d1", "de:a1"];
@@ -211,8 +211,8 @@ function flowTargets(verb: Verb, scene: FlowScene): string[] {
 }
 
 /** The keys that a command may touch. */
-function targets(verb: Verb, scene: Scene): string[] {
-  const { keys, uses } = VERBS[verb];
+function targets(command: Verb, scene: Scene): string[] {
+  const { keys, uses } = VERBS[command];
   const declared = keys.map(({ type }) => type).filter((type) => type !== "");
   // Derived side keys are only deleted, which works for any type.
   const derived = uses.filter((type) => !type.startsWith("job:<id>:") && type !== "gindex:<part>");

@@ -219,10 +219,10 @@ export const laneScenarios: readonly ScenarioDraft[] = [
         CLAIM: async () => (await t.claimed()).id,
         BCLAIM: async () => (await t.jobs.claimBatch(t.queue, 1, LEASE_MS))[0]?.id,
       };
-      for (const [verb, claim] of Object.entries(claims)) {
+      for (const [command, claim] of Object.entries(claims)) {
         for (const limit of [1, 2]) {
           for (const waiting of [0, 1]) {
-            const what = `after ${verb} of a lane of limit ${limit} with ${waiting} waiting`;
+            const what = `after ${command} of a lane of limit ${limit} with ${waiting} waiting`;
             await arrange(t, { limit, active: 0, waiting, isPaused: false }, "dead");
             const stray = await t.enqueued();
             await t.command("HSET", t.row(stray), "group", LANE);

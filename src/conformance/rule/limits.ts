@@ -85,19 +85,19 @@ export const limitScenarios: readonly ScenarioDraft[] = [
     contract: "Laneless claims respect the queue's concurrency and rate limits, and leave blocked jobs unchanged.",
     async run(t) {
       for (const { what, limits } of LIMITED) {
-        for (const [verb, claim] of Object.entries(CLAIMS_WITHOUT_LANE)) {
+        for (const [command, claim] of Object.entries(CLAIMS_WITHOUT_LANE)) {
           const ids = await admitFive(t, {});
           await t.jobs.setLimits(t.queue, limits);
-          same(await claim(t), ids.slice(0, 2), `${verb} with ${what}`);
-          same(await claim(t), [], `${verb} again with ${what}`);
-          same(await t.members("pending"), ids.slice(2), `waiting jobs after ${verb} with ${what}`);
+          same(await claim(t), ids.slice(0, 2), `${command} with ${what}`);
+          same(await claim(t), [], `${command} again with ${what}`);
+          same(await t.members("pending"), ids.slice(2), `waiting jobs after ${command} with ${what}`);
           same(
             await t.fields(ids[2] ?? ""),
             { state: "pending", attempts: "0", payload: "p" },
-            `the next job after ${verb} with ${what}`,
+            `the next job after ${command} with ${what}`,
           );
           await t.jobs.setLimits(t.queue, { concurrency: null, rate: null });
-          same(await claim(t), ids.slice(2), `${verb} without ${what}`);
+          same(await claim(t), ids.slice(2), `${command} without ${what}`);
           await clear(t);
         }
       }
@@ -107,29 +107,29 @@ export const limitScenarios: readonly ScenarioDraft[] = [
     name: "limits_lanes",
     contract: "Lane claims respect the queue's concurrency and rate limits and the lane's rate limit.",
     async run(t) {
-      for (const [verb, claim] of Object.entries(LANE_CLAIMS)) {
+      for (const [command, claim] of Object.entries(LANE_CLAIMS)) {
         for (const { what, limits } of LIMITED) {
           const ids = await admitFive(t, { lane: "a" });
           await t.lanes.weight(t.queue, "a", 9);
           await t.jobs.setLimits(t.queue, limits);
-          same(await claim(t), ids.slice(0, 2), `${verb} with ${what}`);
-          same(await claim(t), [], `${verb} again with ${what}`);
-          same(await t.members("g:a:pending"), ids.slice(2), `waiting jobs after ${verb} with ${what}`);
-          same(await t.list("ring"), ["a"], `the ring after ${verb} with ${what}`);
+          same(await claim(t), ids.slice(0, 2), `${command} with ${what}`);
+          same(await claim(t), [], `${command} again with ${what}`);
+          same(await t.members("g:a:pending"), ids.slice(2), `waiting jobs after ${command} with ${what}`);
+          same(await t.list("ring"), ["a"], `the ring after ${command} with ${what}`);
           await clear(t);
         }
         for (const way of WAYS) {
           const ids = await admitFive(t, { lane: "a" });
           await t.lanes.weight(t.queue, "a", 9);
           await t.lanes.rate(t.queue, "a", { max: 2, duration: LONG_MS, way });
-          same(await claim(t), ids.slice(0, 2), `${verb} of a lane with a ${way} rate`);
-          same(await claim(t), [], `${verb} again of a lane with a ${way} rate`);
-          same(await t.list("ring"), [], `the ring after ${verb} with ${way}`);
-          same(await t.members("rest"), ["a"], `throttled lanes after ${verb} with ${way}`);
+          same(await claim(t), ids.slice(0, 2), `${command} of a lane with a ${way} rate`);
+          same(await claim(t), [], `${command} again of a lane with a ${way} rate`);
+          same(await t.list("ring"), [], `the ring after ${command} with ${way}`);
+          same(await t.members("rest"), ["a"], `throttled lanes after ${command} with ${way}`);
           await t.takeTokens();
           await t.lanes.rate(t.queue, "a", null);
           same([await t.list("ring"), await t.tokens()], [["a"], 1], `ring and wake-up tokens without the rate`);
-          same(await claim(t), ids.slice(2), `${verb} without the ${way} rate`);
+          same(await claim(t), ids.slice(2), `${command} without the ${way} rate`);
           same([await t.exists(t.key("rate")), await t.exists(t.key("rest"))], [false, false], "remaining entries");
           await clear(t);
         }
@@ -167,7 +167,7 @@ export const limitScenarios: readonly ScenarioDraft[] = [
     contract: "A claim charges the job's cost to the rate limit; a job that costs too much waits and is not overtaken.",
     async run(t) {
       for (const way of WAYS) {
-        for (const [verb, claim] of Object.entries(CLAIMS_WITHOUT_LANE)) {
+        for (const [command, claim] of Object.entries(CLAIMS_WITHOUT_LANE)) {
           const ids = await admitCosts(t, [3, 1, 2, 1], {});
           same(await t.field(ids[0] ?? "", "cost"), "3", "the cost in a job hash");
           same(
@@ -176,16 +176,16 @@ export const limitScenarios: readonly ScenarioDraft[] = [
             "a job hash with cost 1",
           );
           await t.jobs.setLimits(t.queue, { rate: { max: 5, duration: LONG_MS, way } });
-          same(await claim(t), ids.slice(0, 2), `${verb} with ${way}`);
-          same(await claim(t), [], `${verb} again with ${way}`);
+          same(await claim(t), ids.slice(0, 2), `${command} with ${way}`);
+          same(await claim(t), [], `${command} again with ${way}`);
           same(
             [await t.members("pending"), await t.members("rest")],
             [ids.slice(2), [""]],
-            `waiting jobs after ${verb}`,
+            `waiting jobs after ${command}`,
           );
-          same(await t.field(ids[2] ?? "", "attempts"), "0", `attempts of the next job after ${verb} with ${way}`);
+          same(await t.field(ids[2] ?? "", "attempts"), "0", `attempts of the next job after ${command} with ${way}`);
           await t.jobs.setLimits(t.queue, { rate: { max: 7, duration: LONG_MS, way } });
-          same((await claim(t))[0], ids[2], `${verb} with a raised ${way} rate`);
+          same((await claim(t))[0], ids[2], `${command} with a raised ${way} rate`);
           await clear(t);
         }
       }
@@ -195,26 +195,26 @@ export const limitScenarios: readonly ScenarioDraft[] = [
     name: "limits_cost_lanes",
     contract: "A lane whose next job costs too much is throttled; other lanes continue if the queue's rate allows.",
     async run(t) {
-      for (const [verb, claim] of Object.entries(LANE_CLAIMS)) {
+      for (const [command, claim] of Object.entries(LANE_CLAIMS)) {
         const dear = await admitCosts(t, [3, 4, 1], { lane: "a" });
         const cheap = await admitCosts(t, [1], { lane: "b" });
         await t.lanes.weight(t.queue, "a", 9);
         await t.lanes.rate(t.queue, "a", { max: 5, duration: LONG_MS, way: "bucket" });
         const claimed = [...(await claim(t)), ...(await claim(t)), ...(await claim(t))];
-        same(claimed.sort(), [dear[0], ...cheap].sort(), `jobs claimed by ${verb} while a lane is rate-limited`);
-        same([await t.members("rest"), await t.list("ring")], [["a"], []], `throttled lanes after ${verb}`);
+        same(claimed.sort(), [dear[0], ...cheap].sort(), `jobs claimed by ${command} while a lane is rate-limited`);
+        same([await t.members("rest"), await t.list("ring")], [["a"], []], `throttled lanes after ${command}`);
         await clear(t);
         const heads = await admitCosts(t, [3, 4, 1], { lane: "a" });
         const others = await admitCosts(t, [1, 1], { lane: "b" });
         await t.lanes.weight(t.queue, "a", 9);
         await t.jobs.setLimits(t.queue, { rate: { max: 5, duration: LONG_MS, way: "bucket" } });
         const taken = [...(await claim(t)), ...(await claim(t)), ...(await claim(t))];
-        same(taken.includes(heads[1] ?? ""), false, `${verb} of a job that costs more than the queue's rate allows`);
-        same(await t.members("rest"), [""], `throttled lanes after ${verb} on a rate-limited queue`);
-        same((await t.members("g:a:pending")).slice(0, 1), [heads[1]], `the head of the lane after ${verb}`);
-        same((await t.list("ring")).includes("a"), true, `the ring after ${verb} on a rate-limited queue`);
+        same(taken.includes(heads[1] ?? ""), false, `${command} of a job that costs more than the queue's rate allows`);
+        same(await t.members("rest"), [""], `throttled lanes after ${command} on a rate-limited queue`);
+        same((await t.members("g:a:pending")).slice(0, 1), [heads[1]], `the head of the lane after ${command}`);
+        same((await t.list("ring")).includes("a"), true, `the ring after ${command} on a rate-limited queue`);
         const left = (await t.members("g:b:pending")).length;
-        same(taken.length + left, others.length + 1, `jobs left by ${verb}`);
+        same(taken.length + left, others.length + 1, `jobs left by ${command}`);
         await clear(t);
       }
     },
@@ -303,15 +303,15 @@ export const limitScenarios: readonly ScenarioDraft[] = [
         REMOVE: async (id) => await t.jobs.removeJob(t.queue, id),
         TURN: async (id) => await turn(t, 0, [{ op: "c", id, token: 1 }]),
       };
-      for (const [verb, end] of Object.entries(ends)) {
+      for (const [command, end] of Object.entries(ends)) {
         const [first] = await admitFive(t, {});
         await t.jobs.setLimits(t.queue, { concurrency: 1 });
         await turn(t, 5);
         await t.takeTokens();
         await turn(t, 5);
-        same(await t.tokens(), 0, `wake-up tokens at the concurrency limit before ${verb}`);
+        same(await t.tokens(), 0, `wake-up tokens at the concurrency limit before ${command}`);
         await end(first ?? "");
-        same(await t.tokens(), 1, `wake-up tokens after ${verb}`);
+        same(await t.tokens(), 1, `wake-up tokens after ${command}`);
         await clear(t);
       }
     },
@@ -332,15 +332,15 @@ export const limitScenarios: readonly ScenarioDraft[] = [
           await t.jobs.removeJob(t.queue, id);
         },
       };
-      for (const [verb, drop] of Object.entries(drops)) {
+      for (const [command, drop] of Object.entries(drops)) {
         await admitFive(t, {});
         await t.jobs.setLimits(t.queue, { concurrency: 1 });
         const stray = t.id();
         await t.command("ZADD", t.key("active"), "1", stray);
         await t.takeTokens();
-        same([(await turn(t, 1)).jobs, await t.tokens()], [[], 0], `claims and wake-up tokens before ${verb}`);
+        same([(await turn(t, 1)).jobs, await t.tokens()], [[], 0], `claims and wake-up tokens before ${command}`);
         await drop(stray);
-        same([await t.members("active"), await t.tokens()], [[], 1], `leases and wake-up tokens after ${verb}`);
+        same([await t.members("active"), await t.tokens()], [[], 1], `leases and wake-up tokens after ${command}`);
         await clear(t);
       }
     },

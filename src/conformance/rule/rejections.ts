@@ -13,7 +13,7 @@ import { LEASE_MS, type Trial } from "../trial.ts";
 
 /** A call that passes validation up to the key layout check. */
 interface Call {
-  readonly verb: Verb;
+  readonly command: Verb;
   readonly shape: VerbShape;
   readonly keys: readonly Bytes[];
   readonly args: readonly Bytes[];
@@ -48,9 +48,9 @@ export const rejectionScenarios: readonly ScenarioDraft[] = [
     contract: "Every command first rejects a wrong number of keys or arguments with its own error message.",
     async run(t) {
       await eachVerb(t, async (call) => {
-        const { verb, shape, keys, args } = call;
-        const takes = `ERR EMQ.${verb} takes ${shape.keys.length} keys`;
-        const wrong = `ERR wrong number of arguments for 'EMQ.${verb}' command`;
+        const { command, shape, keys, args } = call;
+        const takes = `ERR EMQ.${command} takes ${shape.keys.length} keys`;
+        const wrong = `ERR wrong number of arguments for 'EMQ.${command}' command`;
         const foreign = [...keys.slice(0, -1), "foreign"];
         await rejected(t, call, [], args, takes);
         await rejected(t, call, keys.slice(0, -1), args, takes);
@@ -73,16 +73,16 @@ export const rejectionScenarios: readonly ScenarioDraft[] = [
       "A non-canonical, out-of-range or unknown value is rejected by argument name, before the key layout check.",
     async run(t) {
       await eachVerb(t, async (call) => {
-        const { verb, shape, keys } = call;
+        const { command, shape, keys } = call;
         const foreign = [...keys.slice(0, -1), "foreign"];
         for (const [bad, name] of badCalls(call)) {
-          await rejected(t, call, keys, bad, `ERR EMQ.${verb} bad argument ${name}`);
-          await rejected(t, call, foreign, bad, `ERR EMQ.${verb} bad argument ${name}`);
+          await rejected(t, call, keys, bad, `ERR EMQ.${command} bad argument ${name}`);
+          await rejected(t, call, foreign, bad, `ERR EMQ.${command} bad argument ${name}`);
         }
         for (const args of goodCalls(call)) {
-          await rejected(t, call, foreign, args, `ERR EMQ.${verb} keys do not match the wire-4 layout`);
+          await rejected(t, call, foreign, args, `ERR EMQ.${command} keys do not match the wire-4 layout`);
         }
-        same(shape, VERBS[verb], "the command table");
+        same(shape, VERBS[command], "the command table");
       });
     },
   },
@@ -92,8 +92,8 @@ export const rejectionScenarios: readonly ScenarioDraft[] = [
       "Declared keys must exactly match one queue and the command's key types, before namespace and existence checks.",
     async run(t) {
       await eachVerb(t, async (call) => {
-        const { verb, keys, args } = call;
-        const text = `ERR EMQ.${verb} keys do not match the wire-4 layout`;
+        const { command, keys, args } = call;
+        const text = `ERR EMQ.${command} keys do not match the wire-4 layout`;
         const other = `emq:{${t.queue}x}:`;
         for (const [at, key] of keys.entries()) {
           const type = key.slice(t.base.length);
@@ -105,7 +105,7 @@ export const rejectionScenarios: readonly ScenarioDraft[] = [
           const bad = keys.map((key) => `emq:{${name}}:${key.slice(t.base.length)}`);
           await rejected(t, call, bad, args, text);
         }
-        const [more] = VERBS[verb].moreKeys;
+        const [more] = VERBS[command].moreKeys;
         if (more === undefined) return;
         if (more === "") return await rejected(t, call, [...keys, other], args, text);
         if (more === "*") return await rejected(t, call, [...keys, `${other}ring`], args, text);
@@ -119,11 +119,11 @@ export const rejectionScenarios: readonly ScenarioDraft[] = [
     contract: "A job key must match the ID argument, or end in a branded ID if the command has no such argument.",
     async run(t) {
       await eachVerb(t, async (call) => {
-        const { verb, shape, keys, args } = call;
-        const text = `ERR EMQ.${verb} keys do not match the wire-4 layout`;
+        const { command, shape, keys, args } = call;
+        const text = `ERR EMQ.${command} keys do not match the wire-4 layout`;
         if (shape.keys.some(({ type, id }) => type === "job:<id>" && id === undefined)) {
           for (const id of ["", "JOB", "JOBzzzzzzzzzzz", "job00000000000", "JOB0000000000!"]) {
-            await rejected(t, call, callKeys(verb, args, { base: t.base, id }), args, text);
+            await rejected(t, call, callKeys(command, args, { base: t.base, id }), args, text);
           }
         }
         for (const [at, key] of shape.keys.entries()) {
@@ -155,8 +155,8 @@ export const rejectionScenarios: readonly ScenarioDraft[] = [
         CHILD: [ROW_ID, "", "fp", "", id, "p"],
         DELAY: [id, "9", "in", "1"],
       } as const;
-      for (const [verb, args] of Object.entries(calls)) {
-        same(await t.rejectionOf(verb as Verb, args), kind, `the error of ${verb}`);
+      for (const [command, args] of Object.entries(calls)) {
+        same(await t.rejectionOf(command as Verb, args), kind, `the error of ${command}`);
       }
       same(await t.snapshot(), before, "keys after the calls");
     },
@@ -179,9 +179,11 @@ export const rejectionScenarios: readonly ScenarioDraft[] = [
         ["RELEASE", [id], -1],
         ["STATE", [id], "absent"],
       ];
-      for (const [verb, args, reply] of replies) same(await t.act(verb, args, { id }), reply, `the ${verb} reply`);
-      for (const [verb, args] of settlementCalls(id, "0")) {
-        if (verb !== "COMPLETE") same(await t.rejectionOf(verb, args), "EMQSTALE job gone", `the error of ${verb}`);
+      for (const [command, args, reply] of replies)
+        same(await t.act(command, args, { id }), reply, `the ${command} reply`);
+      for (const [command, args] of settlementCalls(id, "0")) {
+        if (command !== "COMPLETE")
+          same(await t.rejectionOf(command, args), "EMQSTALE job gone", `the error of ${command}`);
       }
       same((await t.snapshot()).size, 0, "keys created");
     },
@@ -202,9 +204,9 @@ export const rejectionScenarios: readonly ScenarioDraft[] = [
           ["LOG", ["p", "0", "7"]],
           ["EXTEND", [job, "7", "1"]],
         ];
-        for (const [verb, args] of calls) {
-          const text = `EMQSTALE ${verb.toLowerCase()} token mismatch`;
-          same(await t.rejectionOf(verb, args, { id: job }), text, `the error of ${verb}`);
+        for (const [command, args] of calls) {
+          const text = `EMQSTALE ${command.toLowerCase()} token mismatch`;
+          same(await t.rejectionOf(command, args, { id: job }), text, `the error of ${command}`);
         }
       }
       same(await t.act("EXTENDM", ["60000", id, "7", dead, "1"]), [[id, dead], []], "the EXTENDM reply");
@@ -223,9 +225,9 @@ export const rejectionScenarios: readonly ScenarioDraft[] = [
         ["PROGRESS", ["p", id, "0"]],
         ["LOG", ["p", "0", "0"]],
       ];
-      for (const [verb, args] of calls) {
-        const text = `EMQSTALE ${verb.toLowerCase()} token mismatch`;
-        same(await t.rejectionOf(verb, args, { id }), text, `the error of ${verb}`);
+      for (const [command, args] of calls) {
+        const text = `EMQSTALE ${command.toLowerCase()} token mismatch`;
+        same(await t.rejectionOf(command, args, { id }), text, `the error of ${command}`);
       }
       same(await t.snapshot(), before, "keys after the calls");
     },
@@ -241,8 +243,8 @@ export const rejectionScenarios: readonly ScenarioDraft[] = [
       const { id } = await t.active();
       const before = await t.snapshot();
       const inactive = "EMQSTATE job is not active";
-      for (const [verb, args] of settlementCalls(dead, "1")) {
-        same(await t.rejectionOf(verb, args), inactive, `the error of ${verb}`);
+      for (const [command, args] of settlementCalls(dead, "1")) {
+        same(await t.rejectionOf(command, args), inactive, `the error of ${command}`);
       }
       same(await t.rejectionOf("EXTEND", [dead, "1", "60000"]), "EMQSTALE extend token mismatch", "the EXTEND error");
       same(await t.rejectionOf("REPROCESS", [id]), "EMQSTATE not dead", "the REPROCESS error");
@@ -273,9 +275,9 @@ function settlementCalls(id: string, token: string): [Verb, readonly Bytes[]][] 
 async function eachVerb(t: Trial, run: (call: Call) => Promise<void>): Promise<void> {
   const id = await t.enqueued();
   const before = await t.snapshot();
-  for (const verb of VERB_NAMES) {
-    const args = goodArgs(VERBS[verb], id);
-    await run({ verb, shape: VERBS[verb], keys: callKeys(verb, args, { base: t.base, id }), args });
+  for (const command of VERB_NAMES) {
+    const args = goodArgs(VERBS[command], id);
+    await run({ command, shape: VERBS[command], keys: callKeys(command, args, { base: t.base, id }), args });
   }
   same(await t.snapshot(), before, "keys after rejected calls");
 }
@@ -288,7 +290,7 @@ async function rejected(
   text: string,
 ): Promise<void> {
   const shown = JSON.stringify([keys, args.slice(0, 20)]).slice(0, 300);
-  same(await t.rejection(call.verb, keys, args), text, `the error of ${call.verb} ${shown}`);
+  same(await t.rejection(call.command, keys, args), text, `the error of ${call.command} ${shown}`);
 }
 
 /** Returns arguments that pass value validation. */

@@ -76,8 +76,8 @@ export const tokenScenarios: readonly ScenarioDraft[] = [
     contract: "A removed and re-added ID continues with the next token, so the old owner is still rejected.",
     async run(t) {
       for (const [removal, remove] of Object.entries(REMOVALS)) {
-        for (const [verb, claim] of Object.entries(CLAIMS)) {
-          const what = `${removal}, then ${verb}`;
+        for (const [command, claim] of Object.entries(CLAIMS)) {
+          const what = `${removal}, then ${command}`;
           const id = t.id();
           await t.jobs.enqueue(t.queue, id, "first");
           same(await claim(t), 1, `${what}: the first token`);

@@ -17,13 +17,13 @@ export const sresetScenarios: readonly ScenarioDraft[] = [
       same(await t.act("SSEND", [id, "go", "", "k"]), "duplicate", "an earlier key");
       await t.claimed();
       const dead = await t.dead();
-      for (const [verb, rest] of [
+      for (const [command, rest] of [
         ["SRESET", []],
         ["SPARK", ["0", "0", "0", ""]],
       ] as const) {
-        same(await t.rejectionOf(verb, [t.id(), "1", ...rest]), "EMQSTALE job gone", "a deleted job");
-        same(await t.rejectionOf(verb, [id, "1", ...rest]), "EMQSTALE step token mismatch", "a stale token");
-        same(await t.rejectionOf(verb, [dead, "1", ...rest]), "EMQSTATE job is not active", "a dead job");
+        same(await t.rejectionOf(command, [t.id(), "1", ...rest]), "EMQSTALE job gone", "a deleted job");
+        same(await t.rejectionOf(command, [id, "1", ...rest]), "EMQSTALE step token mismatch", "a stale token");
+        same(await t.rejectionOf(command, [dead, "1", ...rest]), "EMQSTATE job is not active", "a dead job");
       }
       await t.jobs.cancel(t.queue, id, "enough");
       same(await t.act("SRESET", [id, "2"]), 0, "a cancelled job");

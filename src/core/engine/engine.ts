@@ -95,7 +95,7 @@ export interface Engine {
    * @throws EchoMQError `kind`, `stale`, `locked`, `state`, `rate` or `refused` with the server's error text, or a
    * connection error such as `disconnected`, `timeout` or `closed`. Only `retryable` errors may be retried as is.
    */
-  act(verb: Verb, keys: readonly Bytes[], args: readonly Bytes[]): Promise<Reply>;
+  act(command: Verb, keys: readonly Bytes[], args: readonly Bytes[]): Promise<Reply>;
 
   /**
    * Runs one plain command, given as name and arguments. Every engine supports the commands in

@@ -15,11 +15,11 @@ export type Rejection = "gone" | "stale" | "kind" | "state" | "locked" | "rate";
 /** Runs a command. Returns rejections listed in `rejections` and throws all others. */
 export async function actOrRejection(
   engine: Engine,
-  call: { readonly verb: Verb; readonly keys: readonly Bytes[]; readonly args: readonly Bytes[] },
+  call: { readonly command: Verb; readonly keys: readonly Bytes[]; readonly args: readonly Bytes[] },
   rejections: readonly Rejection[],
 ): Promise<Reply> {
   try {
-    return await engine.act(call.verb, call.keys, call.args);
+    return await engine.act(call.command, call.keys, call.args);
   } catch (error) {
     const word = rejectionOf(error);
     if (word !== undefined && rejections.includes(word)) return word;

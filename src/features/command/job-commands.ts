@@ -119,7 +119,7 @@ export class Jobs extends OperatorCommands {
   /** Enqueues a job without a lane. */
   async enqueue(queue: string, id: string, payload: Data): Promise<"enqueued" | "duplicate" | "kind"> {
     const keys = this.keysOf(queue);
-    const call = { verb: "ENQUEUE", keys: [keys.row(id), keys.pending], args: [id, dataBytes(payload)] } as const;
+    const call = { command: "ENQUEUE", keys: [keys.row(id), keys.pending], args: [id, dataBytes(payload)] } as const;
     const reply = await actOrRejection(this.engine, call, ["kind"]);
     return reply === "kind" ? reply : wordOf(reply, { 1: "enqueued", 0: "duplicate" });
   }
@@ -236,7 +236,7 @@ export class Jobs extends OperatorCommands {
     const args = [id, decimal(token, "token")];
     if (result !== undefined || keep !== undefined) args.push(dataBytes(result ?? ""));
     if (keep !== undefined) args.push(...keepRequestArguments(keep));
-    const call = { verb: "COMPLETE", keys: [keys.active, keys.row(id), keys.base], args } as const;
+    const call = { command: "COMPLETE", keys: [keys.active, keys.row(id), keys.base], args } as const;
     const reply = await actOrRejection(this.engine, call, ["stale", "state"]);
     return reply === "stale" || reply === "state" ? reply : wordOf(reply, { 1: "ok", 0: "gone" });
   }
@@ -258,7 +258,7 @@ export class Jobs extends OperatorCommands {
     const numbers = [decimal(failure.delayMs, "delayMs"), decimal(failure.maxAttempts, "maxAttempts")];
     const args = [id, decimal(token, "token"), ...numbers, dataBytes(failure.error)];
     if (failure.keep !== undefined) args.push(...keepRequestArguments(failure.keep));
-    const call = { verb: "RETRY", keys: [active, schedule, dead, row, base], args } as const;
+    const call = { command: "RETRY", keys: [active, schedule, dead, row, base], args } as const;
     const reply = await actOrRejection(this.engine, call, ["gone", "stale", "state"]);
     switch (reply) {
       case "scheduled":
@@ -282,14 +282,18 @@ export class Jobs extends OperatorCommands {
   ): Promise<"ok" | "gone" | "stale" | "kind" | "state"> {
     const { active, schedule, base, row } = this.#rowKeys(queue, id);
     const args = [id, decimal(token, "token"), mode, decimal(ms, "ms")];
-    const call = { verb: "DELAY", keys: [row, active, schedule, base], args } as const;
+    const call = { command: "DELAY", keys: [row, active, schedule, base], args } as const;
     return okOr(await actOrRejection(this.engine, call, ["gone", "stale", "kind", "state"]));
   }
 
   /** Requeues the job at its original position, without using an attempt. */
   async giveBack(queue: string, id: string, token: number): Promise<"ok" | "gone" | "stale" | "state"> {
     const { active, pending, base, row } = this.#rowKeys(queue, id);
-    const call = { verb: "GIVEBACK", keys: [active, row, pending, base], args: [id, decimal(token, "token")] } as const;
+    const call = {
+      command: "GIVEBACK",
+      keys: [active, row, pending, base],
+      args: [id, decimal(token, "token")],
+    } as const;
     return okOr(await actOrRejection(this.engine, call, ["gone", "stale", "state"]));
   }
 
@@ -302,7 +306,7 @@ export class Jobs extends OperatorCommands {
   /** Makes a scheduled job ready to run now. */
   async release(queue: string, id: string): Promise<"ok" | "gone" | "not_scheduled"> {
     const { schedule, pending, base, row } = this.#rowKeys(queue, id);
-    const call = { verb: "RELEASE", keys: [row, schedule, pending, base], args: [id] } as const;
+    const call = { command: "RELEASE", keys: [row, schedule, pending, base], args: [id] } as const;
     const reply = await actOrRejection(this.engine, call, ["state"]);
     return reply === "state" ? "not_scheduled" : wordOf(reply, { 1: "ok", [-1]: "gone" });
   }
@@ -358,7 +362,10 @@ export class Jobs extends OperatorCommands {
   ): Promise<"ok" | "cancel" | "gone" | "stale"> {
     const { active, row } = this.#rowKeys(queue, id);
     const args = [id, decimal(token, "token"), decimal(leaseMs, "leaseMs")];
-    const reply = await actOrRejection(this.engine, { verb: "EXTEND", keys: [active, row], args }, ["gone", "stale"]);
+    const reply = await actOrRejection(this.engine, { command: "EXTEND", keys: [active, row], args }, [
+      "gone",
+      "stale",
+    ]);
     return reply === "gone" || reply === "stale" ? reply : wordOf(reply, { 1: "ok", 2: "cancel", [-1]: "gone" });
   }
 
@@ -408,7 +415,7 @@ export class Jobs extends OperatorCommands {
   async addLog(queue: string, id: string, line: Data, keep = 0, token?: number): Promise<number | "gone" | "stale"> {
     const row = this.keysOf(queue).row(id);
     const args = [dataBytes(line), decimal(keep, "keep"), ...tokenArgument(token)];
-    const reply = await actOrRejection(this.engine, { verb: "LOG", keys: [row, `${row}:logs`], args }, [
+    const reply = await actOrRejection(this.engine, { command: "LOG", keys: [row, `${row}:logs`], args }, [
       "gone",
       "stale",
     ]);
@@ -427,7 +434,7 @@ export class Jobs extends OperatorCommands {
     const { pending, active, schedule, dead, base, row } = this.#rowKeys(queue, id);
     const args = [id, bytesOf(dedupId)];
     if (options.force === true) args.push("force");
-    const call = { verb: "REMOVE", keys: [row, pending, active, schedule, dead, base], args } as const;
+    const call = { command: "REMOVE", keys: [row, pending, active, schedule, dead, base], args } as const;
     const reply = await actOrRejection(this.engine, call, ["locked"]);
     return reply === "locked" ? reply : wordOf(reply, { 1: "ok", [-1]: "gone" });
   }
@@ -435,7 +442,7 @@ export class Jobs extends OperatorCommands {
   /** Requeues a dead job and resets its retry count. */
   async reprocessJob(queue: string, id: string): Promise<"ok" | "gone" | "not_dead"> {
     const { dead, pending, base, row } = this.#rowKeys(queue, id);
-    const call = { verb: "REPROCESS", keys: [row, dead, pending, base], args: [id] } as const;
+    const call = { command: "REPROCESS", keys: [row, dead, pending, base], args: [id] } as const;
     const reply = await actOrRejection(this.engine, call, ["state"]);
     return reply === "state" ? "not_dead" : wordOf(reply, { 1: "ok", [-1]: "gone" });
   }
@@ -443,20 +450,20 @@ export class Jobs extends OperatorCommands {
   /** Requeues a retained completed job, discards its result and resets its retry count. */
   async reprocessCompleted(queue: string, id: string): Promise<"ok" | "gone" | "not_completed"> {
     const { dead, pending, base, row } = this.#rowKeys(queue, id);
-    const call = { verb: "REPROCESS", keys: [row, dead, pending, base], args: [id, "completed"] } as const;
+    const call = { command: "REPROCESS", keys: [row, dead, pending, base], args: [id, "completed"] } as const;
     const reply = await actOrRejection(this.engine, call, ["state"]);
     return reply === "state" ? "not_completed" : wordOf(reply, { 1: "ok", [-1]: "gone" });
   }
 
   async #schedule(queue: string, id: string, tail: Bytes[]): Promise<"scheduled" | "duplicate" | "kind"> {
     const { schedule, row } = this.#rowKeys(queue, id);
-    const call = { verb: "SCHEDULE", keys: [row, schedule], args: [id, ...tail] } as const;
+    const call = { command: "SCHEDULE", keys: [row, schedule], args: [id, ...tail] } as const;
     const reply = await actOrRejection(this.engine, call, ["kind"]);
     return reply === "kind" ? reply : wordOf(reply, { 1: "scheduled", 0: "duplicate" });
   }
 
-  async #change(verb: "UPDATE" | "PROGRESS", keys: Bytes[], args: Bytes[]): Promise<"ok" | "gone" | "stale"> {
-    const reply = await actOrRejection(this.engine, { verb, keys, args }, ["gone", "stale"]);
+  async #change(command: "UPDATE" | "PROGRESS", keys: Bytes[], args: Bytes[]): Promise<"ok" | "gone" | "stale"> {
+    const reply = await actOrRejection(this.engine, { command, keys, args }, ["gone", "stale"]);
     return reply === "gone" || reply === "stale" ? reply : wordOf(reply, { 1: "ok", [-1]: "gone" });
   }
 

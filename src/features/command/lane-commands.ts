@@ -81,7 +81,7 @@ export class Lanes {
     const group = laneBytes(lane);
     const row = keys.row(job.id);
     const declared = [row, waitingKey(keys, group), keys.ring, keys.paused, keys.glimit, keys.gactive, keys.wake];
-    const call = { verb: "GENQUEUE", keys: declared, args: [job.id, dataBytes(job.payload), group] } as const;
+    const call = { command: "GENQUEUE", keys: declared, args: [job.id, dataBytes(job.payload), group] } as const;
     const reply = await actOrRejection(this.#engine, call, ["kind"]);
     if (reply === "kind") return reply;
     return numberReply(reply) === 1 ? "enqueued" : "duplicate";

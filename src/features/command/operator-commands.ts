@@ -118,7 +118,7 @@ export class OperatorCommands extends ReadCommands {
    */
   async purge(queue: string, keys: readonly Bytes[]): Promise<number | "not_paused"> {
     const { meta, base } = this.keysOf(queue);
-    const reply = await actOrRejection(this.engine, { verb: "PURGE", keys: [meta, base, ...keys], args: [] }, [
+    const reply = await actOrRejection(this.engine, { command: "PURGE", keys: [meta, base, ...keys], args: [] }, [
       "state",
     ]);
     return reply === "state" ? "not_paused" : numberReply(reply);
@@ -146,7 +146,7 @@ export class OperatorCommands extends ReadCommands {
   ): Promise<"ok" | "gone" | "not_scheduled"> {
     const keys = this.keysOf(queue);
     const args = [id, mode, decimal(ms, "ms")];
-    const call = { verb: "RESCHEDULE", keys: [keys.row(id), keys.schedule, keys.base], args } as const;
+    const call = { command: "RESCHEDULE", keys: [keys.row(id), keys.schedule, keys.base], args } as const;
     return changed(await actOrRejection(this.engine, call, ["state"]), "not_scheduled");
   }
 
@@ -161,7 +161,7 @@ export class OperatorCommands extends ReadCommands {
     const args = [id, decimal(priority, "priority")];
     assertKnownOptions(options, { owner: "changePriority", known: ["lifo"] });
     if (checkedLifo(options.lifo)) args.push("lifo");
-    const call = { verb: "PRIORITY", keys: [keys.row(id), keys.pending, keys.schedule, keys.base], args } as const;
+    const call = { command: "PRIORITY", keys: [keys.row(id), keys.pending, keys.schedule, keys.base], args } as const;
     return changed(await actOrRejection(this.engine, call, ["state"]), "not_waiting");
   }
 }

@@ -197,7 +197,7 @@ export class ReadCommands {
   /** Returns `rate` if the queue is at its concurrency limit, otherwise `ok`. */
   async isMaxed(queue: string): Promise<"ok" | "rate"> {
     const { meta, active } = this.keysOf(queue);
-    const reply = await actOrRejection(this.engine, { verb: "MAXED", keys: [meta, active], args: [] }, ["rate"]);
+    const reply = await actOrRejection(this.engine, { command: "MAXED", keys: [meta, active], args: [] }, ["rate"]);
     return reply === "rate" ? "rate" : "ok";
   }
 

@@ -48,7 +48,7 @@ export class BatchingFlows extends Flows {
   }
 
   async #send(queue: string, group: readonly QueuedAdd[]): Promise<void> {
-    const call = { verb: "FADD", queue } as const;
+    const call = { command: "FADD", queue } as const;
     const replies =
       group.length === 1 ? undefined : await sendSteps(this.#engine, call, group.map(stepOf)).catch(unlessMalformed);
     for (const [at, { add, resolve }] of group.entries()) {
@@ -60,7 +60,7 @@ export class BatchingFlows extends Flows {
 }
 
 function stepOf({ add }: QueuedAdd): FlowStep {
-  return [add.verb.toLowerCase(), ...add.args];
+  return [add.command.toLowerCase(), ...add.args];
 }
 
 /** One invalid add rejects the whole call before any write, and must not fail the others. */

@@ -73,7 +73,7 @@ export type Delivered = (typeof DELIVERIES)[number];
 
 /** A call that stores one flow job. */
 export interface FlowAdd {
-  readonly verb: "CHILD" | "HOLD";
+  readonly command: "CHILD" | "HOLD";
   readonly queue: string;
   readonly id: string;
   readonly args: readonly Bytes[];
@@ -122,7 +122,7 @@ export class Flows {
     for (const { id, queue: of, policy } of further) args.push("p", id, of, policy, "");
     for (const { id, queue: of, policy, key } of heldLinks.children) args.push("c", id, of, policy, key);
     if (knownAs !== undefined) args.push("new", knownAs, "", "", "");
-    const reply = await this.sendAdd({ verb: "HOLD", queue, id: row.id, args });
+    const reply = await this.sendAdd({ command: "HOLD", queue, id: row.id, args });
     return reply === -1 ? "taken" : numberReply(reply) === 1;
   }
 
@@ -151,7 +151,7 @@ export class Flows {
     const args = [first.id, first.queue, first.policy, ...jobArguments(row)];
     for (const { id, queue: of, policy } of further) args.push("p", id, of, policy, "");
     if (knownAs !== undefined) args.push("new", knownAs, "", "", "");
-    const reply = await this.sendAdd({ verb: "CHILD", queue, id: row.id, args });
+    const reply = await this.sendAdd({ command: "CHILD", queue, id: row.id, args });
     if (reply === -1) return "taken";
     if (reply === 1) return { outcome: "added" };
     if (reply === 0) return { outcome: "duplicate" };
@@ -177,7 +177,7 @@ export class Flows {
       args.push(child, of, policy, substituteId ?? "", key);
     }
     if (worker !== undefined) args.push(worker);
-    const call = { verb: "EXPECT", keys: [keys.row(id), keys.base], args } as const;
+    const call = { command: "EXPECT", keys: [keys.row(id), keys.base], args } as const;
     const reply = await actOrRejection(this.#engine, call, ["gone", "stale", "state"]);
     if (reply === "gone" || reply === "stale" || reply === "state") return reply;
     if (reply === 0) return "over";
@@ -200,7 +200,7 @@ export class Flows {
     const args = [assertValidId(id), decimal(token, "token"), decimal(timeoutMs, "timeoutMs")];
     // The first two values only apply to completed jobs.
     if (retention !== undefined) args.push(...retention.args.slice(2), ...this.parkFlags);
-    const call = { verb: "PARK", keys: [keys.active, keys.row(id), keys.base], args } as const;
+    const call = { command: "PARK", keys: [keys.active, keys.row(id), keys.base], args } as const;
     const reply = await actOrRejection(this.#engine, call, PARK_REJECTIONS);
     if (reply === 1) return "parked";
     if (reply === 0) return "open";
@@ -242,9 +242,9 @@ export class Flows {
   }
 
   /** Sends a `CHILD` or `HOLD` call. @internal */
-  protected sendAdd({ verb, queue, id, args }: FlowAdd): Promise<Reply> {
+  protected sendAdd({ command, queue, id, args }: FlowAdd): Promise<Reply> {
     const keys = new QueueKeys(queue);
-    return this.#engine.act(verb, [keys.row(id), keys.pending, keys.base], args);
+    return this.#engine.act(command, [keys.row(id), keys.pending, keys.base], args);
   }
 }
 

@@ -140,7 +140,7 @@ class Pass {
     if (signals.length > 1 && !this.#unreachable.has(queue)) {
       const steps = mergedSteps(signals);
       try {
-        const replies = await sendSteps(this.#engine, { verb: "FEDIT", queue: textOf(queue) }, steps);
+        const replies = await sendSteps(this.#engine, { command: "FEDIT", queue: textOf(queue) }, steps);
         if (replies !== undefined) {
           if (replies.some((reply, at) => reply === PARENT_SIGNALLED && steps[at]?.[0] === "fail"))
             this.further.add(queue);

@@ -46,12 +46,12 @@ export function stepArguments(...steps: readonly FlowStep[]): Bytes[] {
 /** Sends steps in one call and returns their replies, or `undefined` if an older `echomq serve` lacks the command. */
 export async function sendSteps(
   engine: Engine,
-  call: { readonly verb: "FADD" | "FEDIT"; readonly queue: string },
+  call: { readonly command: "FADD" | "FEDIT"; readonly queue: string },
   steps: readonly FlowStep[],
 ): Promise<readonly Reply[] | undefined> {
   const { pending, base } = new QueueKeys(call.queue);
   try {
-    return listOf(await engine.act(call.verb, [pending, base], stepArguments(...steps)));
+    return listOf(await engine.act(call.command, [pending, base], stepArguments(...steps)));
   } catch (error) {
     if (isEchoMQError(error, "unsupported")) return undefined;
     throw error;
@@ -60,7 +60,7 @@ export async function sendSteps(
 
 /** Sends one `FEDIT` step. Returns its reply, or `undefined` if the server lacks the command. */
 export async function editFlow(engine: Engine, queue: string, step: FlowStep): Promise<Reply | undefined> {
-  return (await sendSteps(engine, { verb: "FEDIT", queue }, [step]))?.[0];
+  return (await sendSteps(engine, { command: "FEDIT", queue }, [step]))?.[0];
 }
 
 /** Groups items by queue, in batches of {@link JOBS_PER_CALL}. */

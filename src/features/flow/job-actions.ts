@@ -62,7 +62,7 @@ export async function promoteJob(
 ): Promise<"ok" | "gone" | "not_scheduled"> {
   const own = new QueueKeys(queueName);
   const keys = [own.row(assertValidId(id)), own.schedule, own.pending, own.base];
-  return outcomeOf(await actOrRejection(engine, { verb: "RELEASE", keys, args: [id, KEEP_TURN] }, ["state"]));
+  return outcomeOf(await actOrRejection(engine, { command: "RELEASE", keys, args: [id, KEEP_TURN] }, ["state"]));
 }
 
 /** Sets a job's delay to `ms` from now. It still waits for its predecessor or its turn in an ordered lane. */
@@ -74,7 +74,7 @@ export async function delayJob(
   const own = new QueueKeys(queueName);
   const keys = [own.row(assertValidId(id)), own.schedule, own.base];
   const args = [id, "in", String(ms), KEEP_TURN];
-  return outcomeOf(await actOrRejection(engine, { verb: "RESCHEDULE", keys, args }, ["state"]));
+  return outcomeOf(await actOrRejection(engine, { command: "RESCHEDULE", keys, args }, ["state"]));
 }
 
 function outcomeOf(reply: unknown): "ok" | "gone" | "not_scheduled" {

@@ -58,7 +58,7 @@ export interface JobAdderOptions {
   readonly queue: string;
   readonly engine: Engine;
   readonly jobs: Jobs;
-  readonly verbs: JobActions;
+  readonly actions: JobActions;
   readonly options: AddSettings;
   readonly codec: PayloadCodec;
   readonly logger: Logger;
@@ -180,13 +180,13 @@ export class JobAdder {
   /** Queues all jobs. The first batches are sent while the loop is still running. */
   async #admitAll({ drafts, ids, calledAt }: ReadyBulk): Promise<AddedJob[]> {
     if (drafts.length === 0) return [];
-    const { verbs, engine } = this.#options;
+    const { actions, engine } = this.#options;
     const bulk = new Bulk(ids);
     let index = 0;
     for (const draft of drafts) {
       const { payload } = draft;
       const own = { id: ids[index] ?? "", payload, retryUntil: retryUntilOf(draft, calledAt), bulk, index };
-      this.#batcher.push(new BulkAdd(verbs, withReceipt(draft, own.id, draft.plan.retryMs, engine.ports), own));
+      this.#batcher.push(new BulkAdd(actions, withReceipt(draft, own.id, draft.plan.retryMs, engine.ports), own));
       index += 1;
     }
     const { jobs, failures } = await bulk.ended;
@@ -293,8 +293,8 @@ export class JobAdder {
   }
 
   #admit(draft: Draft, own: OwnPart): Promise<AddedJob> {
-    const { verbs, engine } = this.#options;
-    const add = new DraftAdd(verbs, withReceipt(draft, own.id, draft.plan.retryMs, engine.ports), own);
+    const { actions, engine } = this.#options;
+    const add = new DraftAdd(actions, withReceipt(draft, own.id, draft.plan.retryMs, engine.ports), own);
     this.#batcher.push(add);
     return add.promise;
   }

@@ -111,19 +111,19 @@ abstract class DraftedAdd implements WaitingAdd {
   readonly retryUntil: number;
   wasSent = false;
   waitsSince = 0;
-  readonly #verbs: JobActions;
+  readonly #actions: JobActions;
   readonly #name: string;
   readonly #data: unknown;
   /** Whether the ID was generated rather than supplied. */
   readonly isGenerated: boolean;
 
-  constructor(verbs: JobActions, draft: Draft, own: OwnPart) {
+  constructor(actions: JobActions, draft: Draft, own: OwnPart) {
     this.id = own.id;
     this.payload = own.payload;
     this.shape = shapeOf(draft);
     this.values = valuesOf(draft);
     this.retryUntil = own.retryUntil;
-    this.#verbs = verbs;
+    this.#actions = actions;
     this.#name = draft.name;
     this.#data = draft.data;
     this.isGenerated = draft.plan.id === undefined;
@@ -146,12 +146,12 @@ abstract class DraftedAdd implements WaitingAdd {
     // The batcher has ruled out a collision, so an earlier send stored the job under this ID.
     const isOurs = this.wasSent && this.isGenerated && other === id;
     if (isOurs || outcome.outcome === "added") {
-      return new AddedJob(this.#verbs, { id, name, data, outcome: "added", existing: undefined });
+      return new AddedJob(this.#actions, { id, name, data, outcome: "added", existing: undefined });
     }
     // Refer to the existing job, unless it was a finished job that has been replaced.
     const isNew = outcome.outcome === "replaced" && outcome.state !== undefined;
     const existing = { id: other, state };
-    return new AddedJob(this.#verbs, { id: isNew ? id : other, name, data, outcome: outcome.outcome, existing });
+    return new AddedJob(this.#actions, { id: isNew ? id : other, name, data, outcome: outcome.outcome, existing });
   }
 }
 
@@ -161,8 +161,8 @@ export class DraftAdd extends DraftedAdd {
   #resolve: (job: AddedJob) => void = ignore;
   #reject: (error: unknown) => void = ignore;
 
-  constructor(verbs: JobActions, draft: Draft, own: OwnPart) {
-    super(verbs, draft, own);
+  constructor(actions: JobActions, draft: Draft, own: OwnPart) {
+    super(actions, draft, own);
     this.promise = new Promise((resolve, reject) => {
       this.#resolve = resolve;
       this.#reject = reject;
@@ -232,8 +232,8 @@ export class BulkAdd extends DraftedAdd {
   readonly #bulk: Bulk;
   readonly #index: number;
 
-  constructor(verbs: JobActions, draft: Draft, own: OwnPart & { readonly bulk: Bulk; readonly index: number }) {
-    super(verbs, draft, own);
+  constructor(actions: JobActions, draft: Draft, own: OwnPart & { readonly bulk: Bulk; readonly index: number }) {
+    super(actions, draft, own);
     this.#bulk = own.bulk;
     this.#index = own.index;
   }

@@ -43,10 +43,10 @@ export abstract class Job<Data = unknown, Name extends string = string> {
   /** `default` for a job that was added without a name. */
   readonly name: Name;
   abstract readonly data: Data;
-  readonly #verbs: JobActions;
+  readonly #actions: JobActions;
 
-  constructor(verbs: JobActions, id: string, name: Name) {
-    this.#verbs = verbs;
+  constructor(actions: JobActions, id: string, name: Name) {
+    this.#actions = actions;
     this.id = id;
     this.name = name;
   }
@@ -58,32 +58,32 @@ export abstract class Job<Data = unknown, Name extends string = string> {
 
   /** Returns the job's current state, or `absent` if it no longer exists. */
   getState(): Promise<StateAnswer> {
-    return this.#verbs.getState(this.id);
+    return this.#actions.getState(this.id);
   }
 
   /** Replaces the job's data in any state, and updates this object's `data`. */
   updateData(data: Data): Promise<"ok" | "gone"> {
-    return this.#verbs.updateData(this.id, data);
+    return this.#actions.updateData(this.id, data);
   }
 
   /** Stores and publishes the job's progress, which can be any JSON value. */
   updateProgress(progress: unknown): Promise<"ok" | "gone"> {
-    return this.#verbs.updateProgress(this.id, progress);
+    return this.#actions.updateProgress(this.id, progress);
   }
 
   /** Appends a log line and returns the number of lines kept. */
   log(line: string): Promise<number | "gone"> {
-    return this.#verbs.log(this.id, line, this.keepLogs);
+    return this.#actions.log(this.id, line, this.keepLogs);
   }
 
   /** Returns the job's log lines, oldest first. */
   getLogs(): Promise<string[] | "gone"> {
-    return this.#verbs.getLogs(this.id);
+    return this.#actions.getLogs(this.id);
   }
 
   /** Removes the job in any state. If it is running, its handler's signal is aborted. */
   remove(options?: RemoveOptions): Promise<"ok" | "gone" | "locked"> {
-    return this.#verbs.remove(this.id, options);
+    return this.#actions.remove(this.id, options);
   }
 
   /** Requeues the job and resets its retry count, if it is in `state`. Pass `completed` to rerun a retained job. */
@@ -91,22 +91,22 @@ export abstract class Job<Data = unknown, Name extends string = string> {
   /** Requeues the job and resets its retry count, if it is dead. */
   retry(): Promise<"ok" | "gone" | "not_dead" | "child_missing">;
   retry(state?: RetryState | RetryOptions): Promise<RetryOutcome> {
-    return this.#verbs.retry(this.id, state);
+    return this.#actions.retry(this.id, state);
   }
 
   /** Makes a scheduled job ready to run now. */
   promote(): Promise<"ok" | "gone" | "not_scheduled"> {
-    return this.#verbs.promote(this.id);
+    return this.#actions.promote(this.id);
   }
 
   /** Reschedules a scheduled job to `delay` from now. */
   changeDelay(delay: Duration): Promise<"ok" | "gone" | "not_scheduled"> {
-    return this.#verbs.changeDelay(this.id, delay);
+    return this.#actions.changeDelay(this.id, delay);
   }
 
   /** Changes the priority of a waiting or scheduled job. 0 is the highest. */
   changePriority(priority: number, options?: PriorityOptions): Promise<"ok" | "gone" | "not_waiting"> {
-    return this.#verbs.changePriority(this.id, priority, options);
+    return this.#actions.changePriority(this.id, priority, options);
   }
 
   /**
@@ -122,7 +122,7 @@ export abstract class Job<Data = unknown, Name extends string = string> {
   /** Waits for the result of a job that declares no result type. */
   result<Result = unknown>(options?: ResultOptions): Promise<Result>;
   result(options?: ResultOptions): Promise<unknown> {
-    return this.#verbs.result(this.id, options);
+    return this.#actions.result(this.id, options);
   }
 
   /** The ID of the scheduler that created the job, if any. */
@@ -162,7 +162,7 @@ export class AddedJob<Data = unknown, Name extends string = string> extends Job<
   readonly existing: ExistingJob | undefined;
 
   constructor(
-    verbs: JobActions,
+    actions: JobActions,
     job: {
       readonly id: string;
       readonly name: Name;
@@ -171,7 +171,7 @@ export class AddedJob<Data = unknown, Name extends string = string> extends Job<
       readonly existing: ExistingJob | undefined;
     },
   ) {
-    super(verbs, job.id, job.name);
+    super(actions, job.id, job.name);
     this.data = job.data;
     this.outcome = job.outcome;
     this.existing = job.existing;
@@ -202,7 +202,7 @@ export interface ExistingJob {
 
 /** The decoding settings of a queue. */
 export interface JobReader {
-  readonly verbs: JobActions;
+  readonly actions: JobActions;
   readonly codec: PayloadCodec;
   /** Maximum decoded size in bytes. */
   readonly payloadBytesMax: number;
@@ -227,7 +227,7 @@ interface Contents<Data> {
  * Builds a job from its hash. Decoding errors never cause a rejection.
  */
 export async function storedJob(reader: JobReader, id: string, row: ReadonlyMap<string, Bytes>): Promise<StoredJob> {
-  const { verbs, codec, payloadBytesMax } = reader;
+  const { actions, codec, payloadBytesMax } = reader;
   const result = row.get("result");
   const readers = {
     encode: (data: unknown) => codec.encode(data, payloadBytesMax),
@@ -235,9 +235,9 @@ export async function storedJob(reader: JobReader, id: string, row: ReadonlyMap<
     result: () => (result === undefined ? undefined : codec.decodeResult(result, payloadBytesMax)),
   };
   // Plain JSON is synchronous, so it can be decoded lazily.
-  if (codec.isPlain) return new StoredJob(verbs, id, row, readers);
+  if (codec.isPlain) return new StoredJob(actions, id, row, readers);
   const [data, value] = await Promise.all([decoded(readers.data), decoded(readers.result)]);
-  return new StoredJob(verbs, id, row, { ...readers, data, result: value });
+  return new StoredJob(actions, id, row, { ...readers, data, result: value });
 }
 
 async function decoded(read: () => unknown): Promise<Decoded<unknown>> {
@@ -309,8 +309,8 @@ export class StoredJob<Data = unknown, Name extends string = string> extends Job
   #data: Content<Data>;
   #result: Content<unknown>;
 
-  constructor(verbs: JobActions, id: string, row: ReadonlyMap<string, Bytes>, contents: Contents<Data>) {
-    super(verbs, id, (text(row, "name") ?? NAME_DEFAULT) as Name);
+  constructor(actions: JobActions, id: string, row: ReadonlyMap<string, Bytes>, contents: Contents<Data>) {
+    super(actions, id, (text(row, "name") ?? NAME_DEFAULT) as Name);
     this.state = row.get("state") ?? "unknown";
     this.attempts = count(row, "attempts");
     this.priority = count(row, "priority");

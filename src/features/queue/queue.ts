@@ -184,7 +184,7 @@ export class QueueCore<Payloads extends PayloadMap<Payloads> = Record<string, un
       queue: name,
       engine: lease.engine,
       jobs: this.#jobs,
-      verbs: this,
+      actions: this,
       logger: this.#logger,
       options,
       codec: this.#codec,
@@ -996,7 +996,7 @@ export class QueueCore<Payloads extends PayloadMap<Payloads> = Record<string, un
       engine: this.#lease.engine,
       jobs: this.#jobs,
       queue,
-      verbs: this,
+      actions: this,
       codec: this.#codec,
       payloadBytesMax: this.#payloadBytesMax,
     };

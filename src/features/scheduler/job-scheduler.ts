@@ -72,10 +72,10 @@ export class JobScheduler {
   readonly facts: JobSchedulerInfo;
   /** The upsert's outcome; `undefined` if the scheduler was only read. */
   readonly outcome: UpsertOutcome | undefined;
-  readonly #verbs: SchedulerActions;
+  readonly #actions: SchedulerActions;
 
-  constructor(verbs: SchedulerActions, info: JobSchedulerInfo, outcome: UpsertOutcome | undefined) {
-    this.#verbs = verbs;
+  constructor(actions: SchedulerActions, info: JobSchedulerInfo, outcome: UpsertOutcome | undefined) {
+    this.#actions = actions;
     this.id = info.id;
     this.facts = info;
     this.outcome = outcome;
@@ -93,31 +93,31 @@ export class JobScheduler {
 
   /** Adds a job now, subject to `overlap`. It does not affect the schedule or count toward `limit`. */
   runNow(): Promise<RunNowResult> {
-    return this.#verbs.runJobScheduler(this.id);
+    return this.#actions.runJobScheduler(this.id);
   }
 
   /** Returns up to `count` upcoming run times (1 to 1000, default 10). Empty if it is paused, ended or removed. */
   preview(count?: number): Promise<Date[]> {
-    return this.#verbs.previewJobScheduler(this.id, count);
+    return this.#actions.previewJobScheduler(this.id, count);
   }
 
   /** Skips the next occurrence and returns its time, if there is one. */
   skipNext(): Promise<Date | undefined> {
-    return this.#verbs.skipJobScheduler(this.id);
+    return this.#actions.skipJobScheduler(this.id);
   }
 
   /** Stops adding jobs until you resume it, even if it is upserted meanwhile. Returns whether it exists. */
   pause(): Promise<boolean> {
-    return this.#verbs.pauseJobScheduler(this.id);
+    return this.#actions.pauseJobScheduler(this.id);
   }
 
   /** Continues with the next occurrence, without those that passed during the pause. Returns whether it exists. */
   resume(): Promise<boolean> {
-    return this.#verbs.resumeJobScheduler(this.id);
+    return this.#actions.resumeJobScheduler(this.id);
   }
 
   /** Removes the scheduler but not its jobs. Returns whether it existed. */
   remove(): Promise<boolean> {
-    return this.#verbs.removeJobScheduler(this.id);
+    return this.#actions.removeJobScheduler(this.id);
   }
 }

@@ -268,17 +268,21 @@ export class Repeats {
     return numberReply(await this.#engine.command(["ZCARD", `${new QueueKeys(queue).base}${set}`]));
   }
 
-  async #fired(verb: "FIRE" | "FIRENOW", place: RepeatPlace, args: readonly Bytes[]): Promise<FiringOutcome | "kind"> {
+  async #fired(
+    command: "FIRE" | "FIRENOW",
+    place: RepeatPlace,
+    args: readonly Bytes[],
+  ): Promise<FiringOutcome | "kind"> {
     const { base, keys, name } = place;
     const [set = "", record = ""] = keys;
-    const call = { verb, keys: [set, record, `${base}job:${args[0] ?? ""}`, base], args: [name, ...args] };
+    const call = { command, keys: [set, record, `${base}job:${args[0] ?? ""}`, base], args: [name, ...args] };
     const reply = await actOrRejection(this.#engine, call, ["kind"]);
     if (reply === "kind") return reply;
     return wordOf(reply, { 1: "fired", 2: "overlapping", 3: "held", 0: "not_due", "-1": "gone" });
   }
 
-  async #act(verb: Verb, place: RepeatPlace, args: readonly Bytes[]): Promise<unknown> {
-    return await this.#engine.act(verb, place.keys, [place.name, ...args]);
+  async #act(command: Verb, place: RepeatPlace, args: readonly Bytes[]): Promise<unknown> {
+    return await this.#engine.act(command, place.keys, [place.name, ...args]);
   }
 
   #place(queue: string, name: string, set: RepeatSet): RepeatPlace {

@@ -73,7 +73,7 @@ export class StepCommands {
     write: { readonly number: number; readonly changes: Change[] },
   ): Promise<Status | "lost"> {
     const args = [this.#id, String(token), String(write.number), ...write.changes.flat(), "worker", worker];
-    const reply = await actOrRejection(this.#engine, { verb: "SSAVE", keys: [this.#row, this.#base], args }, LOST);
+    const reply = await actOrRejection(this.#engine, { command: "SSAVE", keys: [this.#row, this.#base], args }, LOST);
     return typeof reply === "string" ? "lost" : statusOf(reply);
   }
 
@@ -129,8 +129,8 @@ export class StepCommands {
     return (await this.#engine.act("SREWIND", [this.#row, this.#base], [this.#id, state, bytesOf(step)])) as "ok";
   }
 
-  async #release(verb: "SPARK" | "SRESET", args: readonly Bytes[]): Promise<boolean | "lost"> {
-    const call = { verb, keys: [this.#row, this.#base], args: [this.#id, ...args] };
+  async #release(command: "SPARK" | "SRESET", args: readonly Bytes[]): Promise<boolean | "lost"> {
+    const call = { command, keys: [this.#row, this.#base], args: [this.#id, ...args] };
     const reply = await actOrRejection(this.#engine, call, LOST);
     return typeof reply === "string" ? "lost" : reply === 1;
   }

@@ -80,7 +80,7 @@ export class WorkerParts {
   readonly leases: LeaseKeeper;
   readonly sweeper: StalledJobSweeper;
   readonly control: ControlChannel;
-  readonly pump: ChildResultRelay | undefined;
+  readonly flowRelay: ChildResultRelay | undefined;
   readonly flowWatch: FlowWatch;
   readonly laneCleaner: ImplicitLaneCleaner;
   readonly repeats: SchedulerLoop | undefined;
@@ -124,11 +124,11 @@ export class WorkerParts {
     const jobs = new Jobs(engine);
     const { codec, resultBytesMax: payloadBytesMax } = settings;
     const schemas = schemasForWrites(settings.schemas, codec, payloadBytesMax);
-    const verbs = new WorkerCommands(engine, name, { codec, payloadBytesMax, schemas });
+    const actions = new WorkerCommands(engine, name, { codec, payloadBytesMax, schemas });
     this.poison =
-      settings.onPoison === undefined ? undefined : this.#createPoisonReporter(settings.onPoison, jobs, verbs);
+      settings.onPoison === undefined ? undefined : this.#createPoisonReporter(settings.onPoison, jobs, actions);
     this.adder = this.#createChildAdder(schemas);
-    const runner = this.#createRunner(handlers, { verbs, schemas }, prefetchSizer);
+    const runner = this.#createRunner(handlers, { actions, schemas }, prefetchSizer);
     this.runner = runner;
     this.loop = new TurnLoop({
       engine,
@@ -155,7 +155,7 @@ export class WorkerParts {
     this.control = this.#createControlChannel(keys);
     this.sweeper = this.#createSweeper(keys);
     this.repairer = isSharedMode(engine) ? this.#createRepairer(keys) : undefined;
-    this.pump = settings.relaysChildResults ? this.#createFlowRelay() : undefined;
+    this.flowRelay = settings.relaysChildResults ? this.#createFlowRelay() : undefined;
     this.flowWatch = new FlowWatch(this.#upkeepOptions("checking waiting parents"));
     this.laneCleaner = new ImplicitLaneCleaner(this.#upkeepOptions("deleting unused lane limits"));
     this.repeats = settings.runsSchedulers ? this.#createSchedulerLoop() : undefined;
@@ -216,7 +216,7 @@ export class WorkerParts {
 
   #createRunner(
     handlers: HandlerTable,
-    { verbs, schemas }: { readonly verbs: WorkerCommands; readonly schemas: CheckedSchemas | undefined },
+    { actions, schemas }: { readonly actions: WorkerCommands; readonly schemas: CheckedSchemas | undefined },
     prefetchSizer: PrefetchSizer,
   ): HandlerRunner {
     const { codec, resultBytesMax } = this.#settings;
@@ -245,7 +245,7 @@ export class WorkerParts {
       workerId: this.#options.workerId,
       handlers,
       prefetchSizer,
-      verbs,
+      actions,
       calls,
       log: this.#reporter.log,
       settings: this.#settings,
@@ -340,13 +340,13 @@ export class WorkerParts {
     });
   }
 
-  #createPoisonReporter(hook: PoisonHook, jobs: Jobs, verbs: WorkerCommands): PoisonReporter {
+  #createPoisonReporter(hook: PoisonHook, jobs: Jobs, actions: WorkerCommands): PoisonReporter {
     const { codec, resultBytesMax, logger } = this.#settings;
     return new PoisonReporter({
       hook,
       jobs,
       queue: this.#options.queue,
-      reader: { verbs, codec, payloadBytesMax: resultBytesMax },
+      reader: { actions, codec, payloadBytesMax: resultBytesMax },
       clock: this.#ports.clock,
       logger,
       subject: this.#reporter.subject,
@@ -389,7 +389,7 @@ export class WorkerParts {
         this.loop.sendPresence();
         this.#options.onPause();
       },
-      onSignals: () => this.pump?.kick(),
+      onSignals: () => this.flowRelay?.kick(),
       onRepeat: () => this.repeats?.kick(),
     });
   }
@@ -407,7 +407,7 @@ export class WorkerParts {
       keepDead: this.#keepStalled(),
       onSent: () => this.loop.sweepSent(),
       onReplied: (sentAt, mayHaveWork) => this.loop.sweepReplied(sentAt, mayHaveWork),
-      onSignals: () => this.pump?.kick(),
+      onSignals: () => this.flowRelay?.kick(),
       onWaiting: () => this.flowWatch.noteWaiting(),
       onImplicitLanes: () => this.laneCleaner.kick(),
       onRepeatIn: (ms) => this.repeats?.expect(ms),

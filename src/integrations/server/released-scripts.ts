@@ -6,7 +6,7 @@
 
 import type { Verb } from "../../protocol/verbs.generated.ts";
 
-export const RELEASED_SCRIPTS: readonly (readonly [digest: string, verb: Verb])[] = [
+export const RELEASED_SCRIPTS: readonly (readonly [digest: string, command: Verb])[] = [
   // 0.1.0
   ["d5608cd27974d75502539094da3c937a537716c0", "CHILD"],
   ["1a8fe8e1c396c674b9576d5d8dde4b2ad0440427", "EXPECT"],

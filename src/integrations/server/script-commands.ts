@@ -11,11 +11,11 @@ import { WIRE_VERSION } from "../../protocol/wire-version.ts";
 import { CommandError } from "../../storage/embedded/store/command-error.ts";
 import { array, bulk, integer, OK, transitionFrame } from "./frames.ts";
 import { RELEASED_SCRIPTS } from "./released-scripts.ts";
-import { SCRIPT_VERBS } from "./scripts.generated.ts";
+import { SCRIPT_COMMANDS } from "./scripts.generated.ts";
 import type { ServedRows } from "./served-command.ts";
 import type { Session } from "./session.ts";
 
-const KNOWN_SCRIPTS: ReadonlyMap<string, Verb> = new Map([...RELEASED_SCRIPTS, ...SCRIPT_VERBS]);
+const KNOWN_SCRIPTS: ReadonlyMap<string, Verb> = new Map([...RELEASED_SCRIPTS, ...SCRIPT_COMMANDS]);
 
 const UNKNOWN =
   `ERR this server only runs EchoMQ's own scripts for protocol version ${WIRE_VERSION}. ` +
@@ -81,27 +81,27 @@ function evaluateReadonly(session: Session, args: readonly Bytes[]): Bytes {
 }
 
 function known(digest: Bytes): Verb {
-  const verb = KNOWN_SCRIPTS.get(digest.toLowerCase());
-  if (verb === undefined) throw new CommandError("NOSCRIPT No matching script.");
-  return verb;
+  const command = KNOWN_SCRIPTS.get(digest.toLowerCase());
+  if (command === undefined) throw new CommandError("NOSCRIPT No matching script.");
+  return command;
 }
 
 function published(text: Bytes): Verb {
-  const verb = KNOWN_SCRIPTS.get(digestOf(text));
-  if (verb === undefined) throw new CommandError(UNKNOWN);
-  return verb;
+  const command = KNOWN_SCRIPTS.get(digestOf(text));
+  if (command === undefined) throw new CommandError(UNKNOWN);
+  return command;
 }
 
-function readonly(verb: Verb): Verb {
-  if (VERBS[verb].access === "read") return verb;
+function readonly(command: Verb): Verb {
+  if (VERBS[command].access === "read") return command;
   throw new CommandError("ERR Write commands are not allowed from read-only scripts.");
 }
 
-function run(session: Session, verb: Verb, args: readonly Bytes[]): Bytes {
+function run(session: Session, command: Verb, args: readonly Bytes[]): Bytes {
   const [, count = "", ...words] = args;
   if (!/^(?:0|-?[1-9][0-9]{0,15})$/.test(count)) throw new CommandError("ERR value is not an integer or out of range");
   const keys = Number(count);
   if (keys > words.length) throw new CommandError("ERR Number of keys can't be greater than number of args");
   if (keys < 0) throw new CommandError("ERR Number of keys can't be negative");
-  return transitionFrame(session.hub.adapter.act(verb, words.slice(0, keys), words.slice(keys)), session.resp);
+  return transitionFrame(session.hub.adapter.act(command, words.slice(0, keys), words.slice(keys)), session.resp);
 }

@@ -5,7 +5,7 @@
 import type { Verb } from "../../protocol/verbs.generated.ts";
 
 /** The command of each published script, by the digest of its text. */
-export const SCRIPT_VERBS: ReadonlyMap<string, Verb> = new Map<string, Verb>([
+export const SCRIPT_COMMANDS: ReadonlyMap<string, Verb> = new Map<string, Verb>([
   ["d1ee9736cde13ae2917a874276ec1009c7748276", "CHILD"],
   ["13a10613677691614c7852e49cd8807658cd154b", "EXPECT"],
   ["d4c109b3e3dd9c4f67e93bee08f641a6af0b446c", "FADD"],

@@ -16,20 +16,20 @@ export const transitionCommands: ServedRows = {
   "EMQ.FENCE": ["-1 readonly,fast 0 0 0 read,fast", fence],
   "EMQ.REVISION": ["1 readonly,fast 0 0 0 read,fast", () => bulk(REVISION)],
   ...Object.fromEntries(
-    (Object.entries(VERBS) as [Verb, VerbShape][]).map(([verb, shape]) => [
-      `EMQ.${verb}`,
-      [`-1 ${shape.access === "read" ? "readonly" : "write"},movablekeys 0 0 0 slow`, actOf(verb)],
+    (Object.entries(VERBS) as [Verb, VerbShape][]).map(([command, shape]) => [
+      `EMQ.${command}`,
+      [`-1 ${shape.access === "read" ? "readonly" : "write"},movablekeys 0 0 0 slow`, actOf(command)],
     ]),
   ),
 };
 
-function actOf(verb: Verb) {
+function actOf(command: Verb) {
   return (session: Session, words: readonly Bytes[]): Bytes => {
     const [count, ...rest] = words;
-    if (count === undefined) throw new CommandError(`ERR wrong number of arguments for 'EMQ.${verb}' command`);
+    if (count === undefined) throw new CommandError(`ERR wrong number of arguments for 'EMQ.${command}' command`);
     const keys = keyCount(count, rest.length);
-    if (keys === undefined) throw new CommandError(`ERR EMQ.${verb} takes ${VERBS[verb].keys.length} keys`);
-    return transitionFrame(session.hub.adapter.act(verb, rest.slice(0, keys), rest.slice(keys)), session.resp);
+    if (keys === undefined) throw new CommandError(`ERR EMQ.${command} takes ${VERBS[command].keys.length} keys`);
+    return transitionFrame(session.hub.adapter.act(command, rest.slice(0, keys), rest.slice(keys)), session.resp);
   };
 }
 

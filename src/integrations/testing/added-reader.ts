@@ -10,9 +10,9 @@ import type { AddedRow } from "./job-book.ts";
  * Decodes a snapshot. The world must use the same codec as the queue.
  * @throws EchoMQError `invalid_payload`, `unknown_codec`, `unknown_key` or `decryption_failed` if decoding fails.
  */
-export async function readAdded(added: AddedRow, verbs: JobActions, codec: PayloadCodec): Promise<AddedJobRecord> {
+export async function readAdded(added: AddedRow, actions: JobActions, codec: PayloadCodec): Promise<AddedJobRecord> {
   const { queue, id, row, dueAt, addedAt } = added;
-  const job = await storedJob({ verbs, codec, payloadBytesMax: PAYLOAD_BYTES_MAX }, id, row);
+  const job = await storedJob({ actions, codec, payloadBytesMax: PAYLOAD_BYTES_MAX }, id, row);
   return {
     queue,
     id,

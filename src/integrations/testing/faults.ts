@@ -46,7 +46,7 @@ export interface Fault {
 
 interface Armed {
   readonly when: Fault["when"];
-  readonly verb: Verb | undefined;
+  readonly command: Verb | undefined;
   readonly code: ErrorCode;
   left: number;
 }
@@ -122,14 +122,14 @@ export class Faults {
   }
 
   /** Returns the fault for this operation, if any. */
-  next(verb: Verb): Fault | undefined {
-    const at = this.#armed.findIndex((armed) => armed.verb === undefined || armed.verb === verb);
+  next(command: Verb): Fault | undefined {
+    const at = this.#armed.findIndex((armed) => armed.command === undefined || armed.command === command);
     const armed = this.#armed[at];
     if (armed === undefined) return undefined;
     armed.left -= 1;
     if (armed.left === 0) this.#armed.splice(at, 1);
     const what = armed.when === "before" ? "was not executed" : "was executed, but its reply was lost";
-    return { when: armed.when, error: new EchoMQError(armed.code, `Injected fault: ${verb} ${what}`) };
+    return { when: armed.when, error: new EchoMQError(armed.code, `Injected fault: ${command} ${what}`) };
   }
 
   /** Resolves when the outage ends. */
@@ -158,13 +158,13 @@ export class Faults {
       deprecated: releasedNames("command"),
     });
     const { times = 1, code = codeDefault } = options;
-    const [verb, optionName] = renamedOption(options, "command");
+    const [command, optionName] = renamedOption(options, "command");
     assertWhole(times, "times", { min: 1, max: 1000 });
-    if (verb !== undefined) assertOneOf(verb, optionName, VERBS);
+    if (command !== undefined) assertOneOf(command, optionName, VERBS);
     assertOneOf(code, "code", ERROR_CODES);
     if (this.#armed.length === ARMED_MAX)
       throw new Error(`${ARMED_MAX} faults are already pending, which is the limit`);
-    this.#armed.push({ when, verb, code, left: times });
+    this.#armed.push({ when, command, code, left: times });
   }
 }
 

@@ -95,8 +95,8 @@ export class JobBook {
   }
 
   /** Whether a command adds jobs. */
-  isAdding(verb: Verb): boolean {
-    return ADDING.has(verb);
+  isAdding(command: Verb): boolean {
+    return ADDING.has(command);
   }
 
   /** The queue that a job was added to. */
@@ -105,24 +105,24 @@ export class JobBook {
   }
 
   /** Records an operation before it runs. */
-  noteRequested(verb: Verb, keys: readonly Bytes[], args: readonly Bytes[]): void {
+  noteRequested(command: Verb, keys: readonly Bytes[], args: readonly Bytes[]): void {
     for (const key of keys) {
       const queue = splitQueueKey(key)?.queue;
       if (queue !== undefined) this.#queues.add(textOf(queue));
     }
-    if (!IDLE.has(verb)) this.#changes += 1;
-    this.hasSteps ||= verb === "SPARK";
+    if (!IDLE.has(command)) this.#changes += 1;
+    this.hasSteps ||= command === "SPARK";
     // A job that is being acknowledged or suspended no longer has a running handler.
-    if (verb === "TURN") for (const { id } of requestedSettlements(args)) this.#held.delete(id);
-    else if (verb === "PARK" || verb === "COMPLETE") for (const arg of args) this.#held.delete(arg);
+    if (command === "TURN") for (const { id } of requestedSettlements(args)) this.#held.delete(id);
+    else if (command === "PARK" || command === "COMPLETE") for (const arg of args) this.#held.delete(arg);
   }
 
   /** Records an operation's effects in the same tick. */
-  noteDone(verb: Verb, keys: readonly Bytes[], args: readonly Bytes[], reply: Promise<Reply>): void {
+  noteDone(command: Verb, keys: readonly Bytes[], args: readonly Bytes[], reply: Promise<Reply>): void {
     const [queue] = keys.flatMap((key) => splitQueueKey(key)?.queue ?? []).map((name) => textOf(name));
     if (queue === undefined) return;
-    if (ADDING.has(verb)) for (const arg of args) if (isValidId(arg)) this.#noteAdded(queue, arg);
-    const isNoted = this.#noteEnds(verb, queue, args, reply);
+    if (ADDING.has(command)) for (const arg of args) if (isValidId(arg)) this.#noteAdded(queue, arg);
+    const isNoted = this.#noteEnds(command, queue, args, reply);
     for (const watch of this.#watches) void this.#check(watch, isNoted);
   }
 
@@ -187,9 +187,9 @@ export class JobBook {
   }
 
   /** Records the jobs that an operation acknowledged and claimed. Never rejects. */
-  async #noteEnds(verb: Verb, queue: string, args: readonly Bytes[], reply: Promise<Reply>): Promise<void> {
-    const pending = verb === "TURN" ? requestedSettlements(args) : [];
-    if (verb === "COMPLETE") for (const arg of args) if (this.#places.has(arg)) pending.push({ op: "c", id: arg });
+  async #noteEnds(command: Verb, queue: string, args: readonly Bytes[], reply: Promise<Reply>): Promise<void> {
+    const pending = command === "TURN" ? requestedSettlements(args) : [];
+    if (command === "COMPLETE") for (const arg of args) if (this.#places.has(arg)) pending.push({ op: "c", id: arg });
     // Read in this tick. If a job still has a hash, that determines its state.
     const rows = Promise.all(pending.map(({ id }) => this.#fields({ queue, id }, ["state"])));
     let response: Reply;
@@ -198,7 +198,7 @@ export class JobBook {
     } catch {
       return;
     }
-    if (verb !== "TURN") return this.#noteGone(pending, await rows, new Map());
+    if (command !== "TURN") return this.#noteGone(pending, await rows, new Map());
     const { exceptions, jobs, moved } = turnReply(response);
     if (pending.length + jobs.length + moved > 0) this.#changes += 1;
     for (const { id, token } of jobs) this.#held.set(id, { queue, id, token });

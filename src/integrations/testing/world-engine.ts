@@ -70,13 +70,13 @@ export class WorldEngine implements Engine {
     await this.store.ready();
   }
 
-  act(verb: Verb, keys: readonly Bytes[], args: readonly Bytes[]): Promise<Reply> {
+  act(command: Verb, keys: readonly Bytes[], args: readonly Bytes[]): Promise<Reply> {
     this.#options.onCall();
-    this.book.noteRequested(verb, keys, args);
-    const fault = this.faults.next(verb);
+    this.book.noteRequested(command, keys, args);
+    const fault = this.faults.next(command);
     if (fault?.when === "before") return Promise.reject(fault.error);
-    if (this.faults.isAway) return this.faults.back().then(() => this.#act(verb, keys, args));
-    const reply = this.#act(verb, keys, args);
+    if (this.faults.isAway) return this.faults.back().then(() => this.#act(command, keys, args));
+    const reply = this.#act(command, keys, args);
     if (fault === undefined) return reply;
     const lose = (): never => {
       throw fault.error;
@@ -125,10 +125,10 @@ export class WorldEngine implements Engine {
     return this.store.close();
   }
 
-  #act(verb: Verb, keys: readonly Bytes[], args: readonly Bytes[]): Promise<Reply> {
-    const reply = this.store.act(verb, keys, args);
-    this.book.noteDone(verb, keys, args, reply);
-    if (!this.book.isAdding(verb)) return reply;
+  #act(command: Verb, keys: readonly Bytes[], args: readonly Bytes[]): Promise<Reply> {
+    const reply = this.store.act(command, keys, args);
+    this.book.noteDone(command, keys, args, reply);
+    if (!this.book.isAdding(command)) return reply;
     const after = this.#options.afterAdding();
     return after === undefined ? reply : reply.then((reply) => after.then(() => reply));
   }

@@ -87,8 +87,8 @@ export class DeferredEngine implements Engine {
     await (await this.#loaded()).ready();
   }
 
-  act(verb: Verb, keys: readonly Bytes[], args: readonly Bytes[]): Promise<Reply> {
-    return this.#engine?.act(verb, keys, args) ?? this.#loaded().then((engine) => engine.act(verb, keys, args));
+  act(command: Verb, keys: readonly Bytes[], args: readonly Bytes[]): Promise<Reply> {
+    return this.#engine?.act(command, keys, args) ?? this.#loaded().then((engine) => engine.act(command, keys, args));
   }
 
   command(parts: readonly Bytes[]): Promise<Reply> {

@@ -132,7 +132,7 @@ export class EmbeddedEngine implements Engine {
       keyWaits: this.#keyWaits,
       watches: new Watches(this.#keyspace),
       step: (action) => this.#step(action),
-      perform: (verb, keys, args) => this.#perform(verb, keys, args),
+      perform: (command, keys, args) => this.#perform(command, keys, args),
       versionRejection: () => this.#versionRejection(),
       held: () => this.#held(),
     });
@@ -161,9 +161,9 @@ export class EmbeddedEngine implements Engine {
     return this.#state === "closed" ? Promise.reject(closedError()) : Promise.resolve();
   }
 
-  act(verb: Verb, keys: readonly Bytes[], args: readonly Bytes[]): Promise<Reply> {
+  act(command: Verb, keys: readonly Bytes[], args: readonly Bytes[]): Promise<Reply> {
     try {
-      return this.#reply(this.#act(verb, keys, args));
+      return this.#reply(this.#runOperation(command, keys, args));
     } catch (error) {
       return this.#rejectCall(hostError(error));
     }
@@ -298,25 +298,25 @@ export class EmbeddedEngine implements Engine {
     if (messages.length > 0) journal.hold(() => this.#channels.send(messages), ignore);
   }
 
-  #act(verb: Verb, keys: readonly Bytes[], args: readonly Bytes[]): Reply {
-    return hostReply(this.#perform(verb, keys, args));
+  #runOperation(command: Verb, keys: readonly Bytes[], args: readonly Bytes[]): Reply {
+    return hostReply(this.#perform(command, keys, args));
   }
 
   /** Runs a transition and returns its raw reply. */
-  #perform(verb: Verb, keys: readonly Bytes[], args: readonly Bytes[]): TransitionReply {
+  #perform(command: Verb, keys: readonly Bytes[], args: readonly Bytes[]): TransitionReply {
     if (this.#state === "closed") throw closedError();
-    const transition = this.#transitions[verb];
-    if (transition === undefined) throw new CommandError(`ERR unknown command 'EMQ.${verb}'`);
+    const transition = this.#transitions[command];
+    if (transition === undefined) throw new CommandError(`ERR unknown command 'EMQ.${command}'`);
     this.#enter();
     try {
-      return this.#run(verb, transition, { keys, args });
+      return this.#run(command, transition, { keys, args });
     } finally {
       this.#leave();
     }
   }
 
   #run(
-    verb: Verb,
+    command: Verb,
     transition: Transition,
     { keys, args }: { readonly keys: readonly Bytes[]; readonly args: readonly Bytes[] },
   ): TransitionReply {
@@ -327,7 +327,7 @@ export class EmbeddedEngine implements Engine {
     try {
       // Transitions never mutate their inputs; the types are mutable only for Lua's sake.
       reply = transition(this.#server, keys as Bytes[], args as Bytes[]);
-      if (!this.#isFenceRight() || this.#foreignKeys.any) this.#judge(verb, keys, reply);
+      if (!this.#isFenceRight() || this.#foreignKeys.any) this.#judge(command, keys, reply);
     } catch (error) {
       this.#keyspace.rollBack();
       this.#channels.rewind(messages);
@@ -351,13 +351,13 @@ export class EmbeddedEngine implements Engine {
   }
 
   /** Rejects a transition's result on a protocol version mismatch or a key of the wrong type. */
-  #judge(verb: Verb, keys: readonly Bytes[], reply: TransitionReply): void {
+  #judge(command: Verb, keys: readonly Bytes[], reply: TransitionReply): void {
     // Shape, value and layout errors precede the version check. Type errors come last.
     if (isError(reply) && reply.err.startsWith("ERR ")) return;
     const rejection = this.#versionRejection();
     if (rejection !== undefined) throw rejection;
     if (isError(reply) || !this.#keyspace.undo.hasRecords) return;
-    if (this.#foreignKeys.any && this.#foreignKeys.concern(verb, keys)) throw wrongType();
+    if (this.#foreignKeys.any && this.#foreignKeys.concern(command, keys)) throw wrongType();
     this.#claimFence();
   }
 

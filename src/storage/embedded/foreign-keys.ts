@@ -56,14 +56,14 @@ export class ForeignKeys {
   }
 
   /** Whether an operation with these declared keys could access a wrongly typed key. */
-  concern(verb: Verb, keys: readonly Bytes[]): boolean {
+  concern(command: Verb, keys: readonly Bytes[]): boolean {
     let base = "";
     for (const key of keys) {
       if (key.endsWith("}:")) base = key;
       else if (this.#isForeign(key)) return true;
     }
     if (base === "" || queueFromKey(base, "") === undefined) return false;
-    for (const type of VERBS[verb].uses) {
+    for (const type of VERBS[command].uses) {
       if (!type.includes("<") && this.#isForeign(base + type)) return true;
     }
     return false;

@@ -27,7 +27,7 @@ export interface ServerAdapterOptions {
   readonly keyWaits: KeyWaits;
   readonly watches: Watches;
   readonly step: <Result>(action: () => Result) => Result;
-  readonly perform: (verb: Verb, keys: readonly Bytes[], args: readonly Bytes[]) => TransitionReply;
+  readonly perform: (command: Verb, keys: readonly Bytes[], args: readonly Bytes[]) => TransitionReply;
   readonly versionRejection: () => CommandError | undefined;
   readonly held: () => Promise<void> | undefined;
 }
@@ -80,8 +80,8 @@ export class ServerAdapter {
   }
 
   /** Runs a transition with the protocol's error precedence. @throws CommandError */
-  act(verb: Verb, keys: readonly Bytes[], args: readonly Bytes[]): TransitionReply {
-    return this.#options.perform(verb, keys, args);
+  act(command: Verb, keys: readonly Bytes[], args: readonly Bytes[]): TransitionReply {
+    return this.#options.perform(command, keys, args);
   }
 
   /**

@@ -35,7 +35,7 @@ interface Channel {
   /** Whether the current session has confirmed the subscription. */
   isLive: boolean;
   /** The session with an unconfirmed `SUBSCRIBE`, if any. */
-  asked: Session | undefined;
+  requestedOn: Session | undefined;
 }
 
 /** One socket for all subscriptions. */
@@ -60,7 +60,7 @@ export class Subscriber {
     this.#options.start();
     // Retry a subscription that was rejected on reconnect, because ACL permissions can change.
     const session = this.#session;
-    if (session !== undefined && !channel.isLive && channel.asked !== session) this.#join(channel, session);
+    if (session !== undefined && !channel.isLive && channel.requestedOn !== session) this.#join(channel, session);
     if (!channel.isLive) await this.#untilLive(channel, listener);
     return { close: () => this.#leave(channel, listener) };
   }
@@ -93,7 +93,7 @@ export class Subscriber {
   }
 
   #create(name: Bytes): Channel {
-    const channel: Channel = { name, listeners: new Set(), isLive: false, asked: undefined };
+    const channel: Channel = { name, listeners: new Set(), isLive: false, requestedOn: undefined };
     this.#channels.set(name, channel);
     return channel;
   }
@@ -117,7 +117,7 @@ export class Subscriber {
 
   #join(channel: Channel, session: Session): void {
     const { clock } = this.#options.ports;
-    channel.asked = session;
+    channel.requestedOn = session;
     runOnSession(session, ["SUBSCRIBE", channel.name], { clock, timeoutMs: this.#options.timeoutMs }).then(
       () => this.#joined(channel, session),
       (error: unknown) => this.#onRejected(channel, session, error),
@@ -125,7 +125,7 @@ export class Subscriber {
   }
 
   #joined(channel: Channel, session: Session): void {
-    if (channel.asked === session) channel.asked = undefined;
+    if (channel.requestedOn === session) channel.requestedOn = undefined;
     if (this.#session !== session || this.#channels.get(channel.name) !== channel) return;
     channel.isLive = true;
     for (const { settle, onResumed } of channel.listeners) if (settle === undefined) onResumed?.();
@@ -134,7 +134,7 @@ export class Subscriber {
 
   /** The next session retries after a lost reply. Server errors go to pending listeners or the log. */
   #onRejected(channel: Channel, session: Session, error: unknown): void {
-    if (channel.asked === session) channel.asked = undefined;
+    if (channel.requestedOn === session) channel.requestedOn = undefined;
     if (!isEchoMQError(error) || error.code === "disconnected") return;
     if (error.code === "timeout") {
       // The subscription state is unknown, so reconnect.

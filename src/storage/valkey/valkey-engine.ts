@@ -187,13 +187,13 @@ export class ValkeyEngine implements Engine {
     return new Promise((resolve, reject) => this.#waiters.push({ resolve, reject }));
   }
 
-  act(verb: Verb, keys: readonly Bytes[], args: readonly Bytes[]): Promise<Reply> {
+  act(command: Verb, keys: readonly Bytes[], args: readonly Bytes[]): Promise<Reply> {
     return new Promise((resolve, reject) => {
       if (this.#rejection !== undefined) return reject(this.#rejection);
-      if (this.#isReadonly && !SCRIPTS[verb].readonly) return reject(onlyReads(verb));
-      const content = this.#native.contentOf({ verb, keys, args });
+      if (this.#isReadonly && !SCRIPTS[command].readonly) return reject(onlyReads(command));
+      const content = this.#native.contentOf({ command, keys, args });
       const end = { onDone: resolve, onFailed: reject };
-      this.#dispatcher.start(content, this.#durableWrites?.guard(end, { command: verb, key: keys[0] }) ?? end);
+      this.#dispatcher.start(content, this.#durableWrites?.guard(end, { command: command, key: keys[0] }) ?? end);
     });
   }
 
@@ -372,6 +372,6 @@ function assertOptions(options: ValkeyEngineOptions): void {
   assertEngineOptions(options);
 }
 
-function onlyReads(verb: Verb): EchoMQError {
-  return new EchoMQError("unsupported", `${verb} writes, and this connection was opened with isReadonly.`);
+function onlyReads(command: Verb): EchoMQError {
+  return new EchoMQError("unsupported", `${command} writes, and this connection was opened with isReadonly.`);
 }

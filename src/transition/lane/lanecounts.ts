@@ -22,7 +22,7 @@ export function lanecounts(s: Server, keys: Bytes[], args: Bytes[]): TransitionR
     out[out.length] = counts.weight;
     out[out.length] = counts.paused;
     out[out.length] = counts.ordered;
-    out[out.length] = counts.restMs;
+    out[out.length] = counts.rateLimitedMs;
   }
   return out;
 }

@@ -12,7 +12,7 @@ import { type LaneDefaults, readLaneDefaults, storedFlags } from "../logic/lane/
 import { isSuspended } from "../logic/lane/lane-hold.ts";
 import { storedReadyTime } from "../logic/lane/lane-index.ts";
 import { isBackingOff, readEffectiveRate } from "../logic/lane/lane-rate.ts";
-import { numberIn, type Rate, restsUntil } from "../logic/rate-limit/limit.ts";
+import { numberIn, type Rate, rateLimitedUntil } from "../logic/rate-limit/limit.ts";
 import type { Server, TransitionReply } from "../server.ts";
 
 /** The flags of the settings that a lane has itself. */
@@ -39,7 +39,7 @@ function awaitsDelay(s: Server, base: Bytes, lane: Bytes): boolean {
 /** Returns why a lane can start no job, or an empty string. */
 function obstacleOf(s: Server, base: Bytes, lane: Bytes, counts: LaneCounts, rate: Rate | false): Bytes {
   if (counts.paused === 1) return "paused";
-  if (restsUntil(s, base, lane) > s.now()) return isBackingOff(s, base, lane) ? "backoff" : "rate";
+  if (rateLimitedUntil(s, base, lane) > s.now()) return isBackingOff(s, base, lane) ? "backoff" : "rate";
   if (counts.limit > 0 && counts.active >= counts.limit) return counts.ordered === 1 ? "order" : "concurrency";
   if (counts.ordered === 1 && (isSuspended(s, base, lane) || awaitsDelay(s, base, lane))) return "order";
   return rate !== false && rate.left === 0 ? "rate" : "";
@@ -58,7 +58,7 @@ function statusOf(s: Server, base: Bytes, lane: Bytes, defaults: LaneDefaults, d
     counts.weight,
     counts.paused,
     counts.ordered,
-    counts.restMs,
+    counts.rateLimitedMs,
     obstacle,
     obstacle === "" ? Math.min(counts.depth, headroom, rate === false ? headroom : rate.left) : 0,
     head.length === 0 ? "" : head[0],

@@ -78,13 +78,13 @@ export function writePairs(s: Server, key: Bytes, pairs: Bytes[]): void {
 }
 
 /** Deletes keys and returns how many existed. `UNLINK` frees memory in the background. */
-export function deleteKeys(s: Server, command: "DEL" | "UNLINK", doomed: Bytes[]): number {
-  const stop = doomed.length;
-  if (stop > 0 && stop <= SPREAD_MAX) return s.call(command, ...doomed);
+export function deleteKeys(s: Server, command: "DEL" | "UNLINK", toDelete: Bytes[]): number {
+  const stop = toDelete.length;
+  if (stop > 0 && stop <= SPREAD_MAX) return s.call(command, ...toDelete);
   let part: Bytes[] = [];
   let deleted = 0;
   for (let i = 0; i < stop; i += 1) {
-    part[part.length] = doomed[i];
+    part[part.length] = toDelete[i];
     if (part.length >= SPREAD_MAX || i === stop - 1) {
       deleted += s.call(command, ...part);
       part = [];

@@ -6,7 +6,7 @@ import type { Bytes } from "../../protocol/bytes.ts";
 import type { Server } from "../server.ts";
 
 /** Keys per `DEL`: as many as fit the server's script argument cache. */
-const DOOMED_MAX = 28;
+const KEYS_PER_DELETE = 28;
 
 /** A job's related keys that never expire. */
 export const SIDE_TYPES = [
@@ -98,30 +98,30 @@ function deleteRest(s: Server, rows: Bytes[], from: number, past: number, withOu
  */
 export function deleteRows(s: Server, rows: Bytes[], withOutcomes: boolean): void {
   const stop = rows.length;
-  let doomed: Bytes[] = ["", "", "", ""];
+  let toDelete: Bytes[] = ["", "", "", ""];
   let at = 0;
   for (let i = 0; i < stop; i += 1) {
     const row = rows[i];
-    doomed[at] = row;
-    doomed[at + 1] = `${row}:logs`;
-    doomed[at + 2] = `${row}:lock`;
-    doomed[at + 3] = `${row}:dependencies`;
+    toDelete[at] = row;
+    toDelete[at + 1] = `${row}:logs`;
+    toDelete[at + 2] = `${row}:lock`;
+    toDelete[at + 3] = `${row}:dependencies`;
     at += 4;
-    if (at === DOOMED_MAX || i === stop - 1) {
+    if (at === KEYS_PER_DELETE || i === stop - 1) {
       const jobs = at / 4;
-      if (s.call("DEL", ...doomed) !== jobs) deleteRest(s, rows, i + 1 - jobs, i + 1, withOutcomes);
+      if (s.call("DEL", ...toDelete) !== jobs) deleteRest(s, rows, i + 1 - jobs, i + 1, withOutcomes);
       // Reuse the list when all its entries will be overwritten.
-      if (i < stop - 1 && stop - 1 - i < DOOMED_MAX / 4) doomed = [];
+      if (i < stop - 1 && stop - 1 - i < KEYS_PER_DELETE / 4) toDelete = [];
       at = 0;
     }
   }
 }
 
 /** Appends a job hash and all its related keys to a deletion list. */
-export function gatherRow(doomed: Bytes[], row: Bytes): void {
-  doomed[doomed.length] = row;
-  doomed[doomed.length] = `${row}:result`;
-  for (const type of SIDE_TYPES) doomed[doomed.length] = `${row}:${type}`;
+export function gatherRow(toDelete: Bytes[], row: Bytes): void {
+  toDelete[toDelete.length] = row;
+  toDelete[toDelete.length] = `${row}:result`;
+  for (const type of SIDE_TYPES) toDelete[toDelete.length] = `${row}:${type}`;
 }
 
 /**

@@ -47,10 +47,10 @@ function noteGone(s: Server, base: Bytes, ids: Bytes[], failure: Bytes): Notice[
 function wipe(s: Server, base: Bytes, set: Bytes, most: number, failure: Bytes): number {
   if (most <= 0) return 0;
   const ids = s.call("ZRANGE", set, 0, most - 1);
-  const doomed: Bytes[] = [];
+  const toDelete: Bytes[] = [];
   const notices = noteGone(s, base, ids, failure);
-  for (const id of ids) gatherRow(doomed, `${base}job:${id}`);
-  deleteKeys(s, "UNLINK", doomed);
+  for (const id of ids) gatherRow(toDelete, `${base}job:${id}`);
+  deleteKeys(s, "UNLINK", toDelete);
   removeMembers(s, set, ids);
   for (const notice of notices) notifyRemoved(s, base, notice);
   return ids.length;

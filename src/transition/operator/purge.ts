@@ -21,7 +21,7 @@ export function purge(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply 
   const stop = keys.length;
   if (stop > KEYS_MAX + 2) return s.error("ERR EMQ.PURGE bad argument keys");
   if (isOpen(s, keys[1])) return s.error("EMQSTATE not paused");
-  const doomed: Bytes[] = [];
-  for (let i = 2; i < stop; i += 1) doomed[doomed.length] = keys[i];
-  return deleteKeys(s, "UNLINK", doomed);
+  const toDelete: Bytes[] = [];
+  for (let i = 2; i < stop; i += 1) toDelete[toDelete.length] = keys[i];
+  return deleteKeys(s, "UNLINK", toDelete);
 }

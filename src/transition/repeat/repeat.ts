@@ -132,7 +132,7 @@ function writeContent(
 }
 
 /** Keys: set, record, base. Arguments: name, mode, every_ms, template, first_at, pairs. Returns 1, 0 or 2. */
-export function repeatAct(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
+export function upsertRepeat(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
   const rejection = checkRepeat(s, keys, args);
   if (rejection !== "") return s.error(rejection);
   const call = s.call;

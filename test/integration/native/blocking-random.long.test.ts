@@ -83,7 +83,7 @@ function jobsOf(reply: ReplyValue | undefined): ReplyValue[] {
 async function play(client: WireClient, source: ActSource, step: Exclude<Step, { kind: "clock" }>): Promise<void> {
   if (step.kind === "command") return void (await replyOf(client, step.parts));
   try {
-    source.learn(step, await client.command(...act(step.verb, step.keys, ...step.args)));
+    source.learn(step, await client.command(...act(step.command, step.keys, ...step.args)));
   } catch {
     // A rejected command is also a valid step.
   }

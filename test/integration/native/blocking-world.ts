@@ -17,13 +17,13 @@ export function idOf(number: number): string {
 }
 
 /** A call of the native module. */
-export function act(verb: Verb, keys: readonly string[], ...args: readonly (string | number)[]): string[] {
-  return [`EMQ.${verb}`, String(keys.length), ...keys, ...args.map(String)];
+export function act(command: Verb, keys: readonly string[], ...args: readonly (string | number)[]): string[] {
+  return [`EMQ.${command}`, String(keys.length), ...keys, ...args.map(String)];
 }
 
 /** The same call as a full script. */
-export function script(verb: Verb, keys: readonly string[], ...args: readonly (string | number)[]): string[] {
-  return ["EVAL", bytesOf(SCRIPTS[verb].text), String(keys.length), ...keys, ...args.map(String)];
+export function script(command: Verb, keys: readonly string[], ...args: readonly (string | number)[]): string[] {
+  return ["EVAL", bytesOf(SCRIPTS[command].text), String(keys.length), ...keys, ...args.map(String)];
 }
 
 /** The calls of one queue. */

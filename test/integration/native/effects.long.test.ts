@@ -125,7 +125,8 @@ describe.skipIf(why !== undefined)(withReason("the native module's writes", why)
     await client.command("FLUSHALL");
     await client.command("SET", "{emq}:version", "echomq:4.0.0");
     received.length = 0;
-    for (const [verb, keys, args] of ACTS) await client.command(...head(verb), String(keys.length), ...keys, ...args);
+    for (const [command, keys, args] of ACTS)
+      await client.command(...head(command), String(keys.length), ...keys, ...args);
     await client.command("SET", "mark", "x");
     const end = performance.now() + REPLICA_MS_MAX;
     while (!received.includes("set mark") && performance.now() < end) await pause(1);

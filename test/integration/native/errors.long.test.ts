@@ -170,12 +170,12 @@ describe.skipIf(why !== undefined)(withReason("the native module", why), () => {
   });
 
   it("rejects writes by a read-only user, by command category and by key permission", async () => {
-    for (const verb of Object.keys(VERBS) as Verb[]) {
-      const [info] = (await client.command("COMMAND", "INFO", `EMQ.${verb}`)) as ReplyValue[][];
+    for (const command of Object.keys(VERBS) as Verb[]) {
+      const [info] = (await client.command("COMMAND", "INFO", `EMQ.${command}`)) as ReplyValue[][];
       const [flags, categories] = [info?.[2] as string[], info?.[6] as string[]];
-      const reads = SCRIPTS[verb].readonly;
-      expect([verb, flags.includes("readonly"), flags.includes("write")]).toEqual([verb, reads, false]);
-      expect([verb, categories.includes("@read"), categories.includes("@write")]).toEqual([verb, reads, !reads]);
+      const reads = SCRIPTS[command].readonly;
+      expect([command, flags.includes("readonly"), flags.includes("write")]).toEqual([command, reads, false]);
+      expect([command, categories.includes("@read"), categories.includes("@write")]).toEqual([command, reads, !reads]);
     }
     const counts = ["EMQ.COUNTS", "2", "emq:{a}:", "emq:{a}:pending"];
     await client.command("ACL", "SETUSER", "reader", "on", ">secret", "resetkeys", "%R~emq:{a}:*", "-@all", "+@echomq");
@@ -191,15 +191,22 @@ describe.skipIf(why !== undefined)(withReason("the native module", why), () => {
   });
 
   it("declares keys and a summary for every command", async () => {
-    for (const verb of Object.keys(VERBS) as Verb[]) {
-      const keys = VERBS[verb].keys.map((_, at) => `emq:{a}:key-${at}`);
-      const given = await client.command("COMMAND", "GETKEYS", `EMQ.${verb}`, String(keys.length), ...keys, "argument");
-      expect([verb, given]).toEqual([verb, keys]);
-      const docs = (await client.command("COMMAND", "DOCS", `EMQ.${verb}`)) as [string, string[]];
-      expect(docs[0]).toBe(`emq.${verb.toLowerCase()}`);
+    for (const command of Object.keys(VERBS) as Verb[]) {
+      const keys = VERBS[command].keys.map((_, at) => `emq:{a}:key-${at}`);
+      const given = await client.command(
+        "COMMAND",
+        "GETKEYS",
+        `EMQ.${command}`,
+        String(keys.length),
+        ...keys,
+        "argument",
+      );
+      expect([command, given]).toEqual([command, keys]);
+      const docs = (await client.command("COMMAND", "DOCS", `EMQ.${command}`)) as [string, string[]];
+      expect(docs[0]).toBe(`emq.${command.toLowerCase()}`);
       const facts = new Map(docs[1].map((word, at) => [word, docs[1][at + 1]]));
-      expect(facts.get("summary"), verb).toMatch(/^[A-Z].{10,}\.$/);
-      expect(facts.get("module"), verb).toBe("trafikey");
+      expect(facts.get("summary"), command).toMatch(/^[A-Z].{10,}\.$/);
+      expect(facts.get("module"), command).toBe("trafikey");
     }
   });
 

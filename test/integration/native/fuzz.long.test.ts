@@ -56,24 +56,24 @@ describe.skipIf(why !== undefined)(withReason("the native module under fuzzing",
     async (seed) => {
       const random = createRandom(seed);
       const pick = <T>(items: readonly T[]): T => items[Math.floor(random() * items.length)] as T;
-      const verbs = Object.keys(VERBS) as Verb[];
+      const commands = Object.keys(VERBS) as Verb[];
       await client.command("FLUSHALL");
       await client.command("SET", `${BASE}ring`, "foreign");
       await client.command("HSET", `${BASE}job:${IDS[1]}`, "state", "active", "attempts", "many");
       await client.command("ZADD", `${BASE}pending`, "0", String(IDS[1]), "1.5", "stray");
       let rejected = 0;
       for (let at = 0; at < CALLS; at++) {
-        const verb = pick(verbs);
+        const command = pick(commands);
         const args = Array.from({ length: Math.floor(random() * 8) }, () => pick(random() < 0.8 ? WORDS : ODD));
-        const keys = keysOf(verb, args, random, pick);
+        const keys = keysOf(command, args, random, pick);
         const before = await client.command("DEBUG", "DIGEST");
-        const error = await rejectionOf(client, [`EMQ.${verb}`, String(keys.length), ...keys, ...args]);
+        const error = await rejectionOf(client, [`EMQ.${command}`, String(keys.length), ...keys, ...args]);
         if (error === undefined) continue;
         rejected += 1;
         // An internal error would mean that a transition met input that it does not handle.
-        expect(error, `${verb} ${JSON.stringify([keys, args])}`).not.toContain("fault of the module");
+        expect(error, `${command} ${JSON.stringify([keys, args])}`).not.toContain("fault of the module");
         if (error.startsWith("EMQ") || error.startsWith("ERR EMQ.") || error.startsWith("ERR wrong")) {
-          expect(await client.command("DEBUG", "DIGEST"), `${verb} ${error} ${JSON.stringify([keys, args])}`).toBe(
+          expect(await client.command("DEBUG", "DIGEST"), `${command} ${error} ${JSON.stringify([keys, args])}`).toBe(
             before,
           );
         }
@@ -97,9 +97,9 @@ describe.skipIf(why !== undefined)(withReason("the native module under fuzzing",
       { weight: 1, arbitrary: fc.integer({ min: 200, max: 70_000 }).map((length) => "\u00ff".repeat(length)) },
     );
     const call = fc.tuple(fc.constantFrom(...Object.keys(VERBS), "FENCE"), fc.array(word, { maxLength: 30 }));
-    const property = fc.asyncProperty(call, async ([verb, words]) => {
+    const property = fc.asyncProperty(call, async ([command, words]) => {
       const before = [await client.command("DEBUG", "DIGEST"), await client.command("DBSIZE")];
-      const error = await rejectionOf(client, [`EMQ.${verb}`, ...words]);
+      const error = await rejectionOf(client, [`EMQ.${command}`, ...words]);
       if (error === undefined) return;
       expect(error).not.toContain("fault of the module");
       expect([await client.command("DEBUG", "DIGEST"), await client.command("DBSIZE")]).toEqual(before);
@@ -111,12 +111,12 @@ describe.skipIf(why !== undefined)(withReason("the native module under fuzzing",
 
 /** Mostly the keys that the call should have, at times with one of another queue, of another type, or too few. */
 function keysOf(
-  verb: Verb,
+  command: Verb,
   args: readonly string[],
   random: () => number,
   pick: <T>(items: readonly T[]) => T,
 ): readonly string[] {
-  const keys = VERBS[verb].keys.map(
+  const keys = VERBS[command].keys.map(
     ({ type, id }) => `${BASE}${type.replace(/<\w+>/, id === undefined ? String(IDS[0]) : (args[id] ?? ""))}`,
   );
   if (random() < 0.9) return keys;

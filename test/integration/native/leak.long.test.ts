@@ -69,7 +69,7 @@ it.skipIf(why !== undefined)(
       expect(after.residentBytes - before.residentBytes).toBeLessThan(RSS_GROWTH_BYTES_MAX);
       // Every act of the round was one: a name that is misspelt would be refused as unknown and keep no memory either.
       const stats = String(await server.command("INFO", "commandstats"));
-      for (const [verb] of ROUND) expect(stats).toContain(`cmdstat_emq.${verb.toLowerCase()}:`);
+      for (const [command] of ROUND) expect(stats).toContain(`cmdstat_emq.${command.toLowerCase()}:`);
     } finally {
       await server.stop();
     }
@@ -80,8 +80,8 @@ it.skipIf(why !== undefined)(
 /** Sends the rounds of so many calls; counts replies by their first bytes alone, so that the server is what is busy. */
 async function callMany(server: TestServer, calls: number): Promise<void> {
   const repeats = Math.ceil(BATCH / ROUND.length);
-  const text = ROUND.map(([verb, keys, args]) =>
-    commandFrame([`EMQ.${verb}`, String(keys.length), ...keys, ...args]),
+  const text = ROUND.map(([command, keys, args]) =>
+    commandFrame([`EMQ.${command}`, String(keys.length), ...keys, ...args]),
   ).join("");
   const batch = Buffer.from(text.repeat(repeats) + commandFrame(["ECHO", "end-of-batch"]), "latin1");
   const socket = connect(server.socketPath);

@@ -71,17 +71,17 @@ function sortedIf(isSet: boolean, value: ReplyValue): ReplyValue {
 }
 
 /** How a transition is called: by its command name or as a script. */
-export type Head = (verb: Verb) => readonly string[];
+export type Head = (command: Verb) => readonly string[];
 
-export const nativeHead: Head = (verb) => [`EMQ.${verb}`];
+export const nativeHead: Head = (command) => [`EMQ.${command}`];
 
 /** Loads the transitions into the server as scripts. */
 export async function scriptHead(client: WireClient): Promise<Head> {
   const digests = new Map<string, string>();
-  for (const [verb, { text }] of Object.entries(SCRIPTS)) {
-    digests.set(verb, String(await client.command("SCRIPT", "LOAD", bytesOf(text))));
+  for (const [command, { text }] of Object.entries(SCRIPTS)) {
+    digests.set(command, String(await client.command("SCRIPT", "LOAD", bytesOf(text))));
   }
-  return (verb) => ["EVALSHA", digests.get(verb) ?? ""];
+  return (command) => ["EVALSHA", digests.get(command) ?? ""];
 }
 
 /** The settings for a run of random transitions. */
@@ -101,7 +101,7 @@ export async function playActs(client: WireClient, options: PlayOptions): Promis
     const parts =
       step.kind === "command"
         ? step.parts
-        : [...nativeHead(step.verb), String(step.keys.length), ...step.keys, ...step.args];
+        : [...nativeHead(step.command), String(step.keys.length), ...step.keys, ...step.args];
     try {
       const reply = await client.command(...parts);
       if (step.kind === "act") source.learn(step, reply);

@@ -16,10 +16,10 @@ function setup(name: string, handler: Handler) {
   /** The commands in order, with a `|` after those of each tick. */
   const calls: string[] = [];
   const act = test.engine.act.bind(test.engine);
-  vi.spyOn(test.engine, "act").mockImplementation((verb, keys, args) => {
-    calls.push(verb);
+  vi.spyOn(test.engine, "act").mockImplementation((command, keys, args) => {
+    calls.push(command);
     process.nextTick(() => calls.at(-1) !== "|" && calls.push("|"));
-    return act(verb, keys, args);
+    return act(command, keys, args);
   });
   const worker = test.worker(handler, { connection: test.engine, concurrency: 10 });
   const results: unknown[] = [];
@@ -38,7 +38,7 @@ function setup(name: string, handler: Handler) {
 it("a resumed job gets its journal with the claim", async () => {
   const { calls, resumed } = setup("carried", (_, { step }) => step.wait("go"));
   expect(await resumed()).toEqual({ name: "go", data: 7 });
-  expect(calls.filter((verb) => ["SREAD", "SPOLL", "SSAVE"].includes(verb))).toEqual(["SSAVE"]);
+  expect(calls.filter((command) => ["SREAD", "SPOLL", "SSAVE"].includes(command))).toEqual(["SSAVE"]);
 });
 
 it("a handler that reaches its first step late reads its journal again", async () => {

@@ -164,9 +164,9 @@ describe("drain", () => {
     const host = fakeHost({ env: { ECHOMQ_URL: "valkey://store" } });
     const request = { url: "", isReadonly: false, wireVersion: undefined, logger: console };
     const breaking = openEngine(request);
-    breaking.act = (verb, keys, args) => {
-      if (verb === "DRAIN") host.interrupt();
-      return engine.act(verb, keys, args);
+    breaking.act = (command, keys, args) => {
+      if (command === "DRAIN") host.interrupt();
+      return engine.act(command, keys, args);
     };
     const once = { ...host, abandon: () => {} };
     expect(await runCli(["drain", "mail", "--yes", "--json"], once, () => breaking)).toBe(130);
@@ -254,9 +254,9 @@ describe("obliterate", () => {
     await queue.addBulk(Array.from({ length: 1200 }, (_, n) => ({ name: "welcome", data: n })));
     const host = fakeHost({ env: { ECHOMQ_URL: "valkey://store" } });
     const breaking = openEngine({ url: "", isReadonly: false, wireVersion: undefined, logger: console });
-    breaking.act = (verb, keys, args) => {
-      if (verb === "OBLITERATE") host.interrupt();
-      return engine.act(verb, keys, args);
+    breaking.act = (command, keys, args) => {
+      if (command === "OBLITERATE") host.interrupt();
+      return engine.act(command, keys, args);
     };
     const once = { ...host, abandon: () => {} };
     expect(await runCli(["obliterate", "mail", "--force", "--yes"], once, () => breaking)).toBe(130);

@@ -60,7 +60,7 @@ function lasting(engine: EmbeddedEngine): Engine {
       return engine.state;
     },
     ready: () => engine.ready(),
-    act: (verb, keys, args) => engine.act(verb, keys, args),
+    act: (command, keys, args) => engine.act(command, keys, args),
     command: (parts) => engine.command(parts),
     listenForWake: (key, listener) => engine.listenForWake(key, listener),
     listenForEntries: (key, listener) => engine.listenForEntries(key, listener),

@@ -171,9 +171,9 @@ describe("retry --all", () => {
     const dying = openEngine({ url: "", isReadonly: false, wireVersion: undefined, logger: console });
     const act = dying.act.bind(dying);
     // Whatever is brought back is claimed and dies within the same step.
-    dying.act = async (verb, keys, args) => {
-      const reply = await act(verb, keys, args);
-      if (verb === "FEDIT") {
+    dying.act = async (command, keys, args) => {
+      const reply = await act(command, keys, args);
+      if (command === "FEDIT") {
         const failure = { delayMs: 0, maxAttempts: 1, error: "no" };
         for (const { id, attempts } of await jobs.claimBatch("mail", 700, 30_000)) {
           await jobs.retry("mail", id, attempts, failure);
@@ -191,9 +191,9 @@ describe("retry --all", () => {
     const host = fakeHost({ env: { ECHOMQ_URL: "valkey://store" } });
     const engine = openEngine({ url: "", isReadonly: false, wireVersion: undefined, logger: console });
     const act = engine.act.bind(engine);
-    engine.act = (verb, keys, args) => {
-      if (verb === "FEDIT") host.interrupt();
-      return act(verb, keys, args);
+    engine.act = (command, keys, args) => {
+      if (command === "FEDIT") host.interrupt();
+      return act(command, keys, args);
     };
     const once = { ...host, abandon: () => {} };
     expect(await runCli(["retry", "mail", "--all", "--json"], once, () => engine)).toBe(130);

@@ -36,12 +36,12 @@ const strictServer = {
   char: (text: string, at: number) => text.charAt(at),
 } as unknown as Server;
 
-async function setup(verb: Verb): Promise<{ shape: VerbShape; check: Check }> {
-  const shape = VERBS[verb];
-  const path = `../../../src/transition/check/${shape.plane}/${verb.toLowerCase()}.generated.ts`;
+async function setup(command: Verb): Promise<{ shape: VerbShape; check: Check }> {
+  const shape = VERBS[command];
+  const path = `../../../src/transition/check/${shape.plane}/${command.toLowerCase()}.generated.ts`;
   const module = (await import(/* @vite-ignore */ path)) as Record<string, Check>;
-  const check = module[`check${verb[0]}${verb.slice(1).toLowerCase()}`];
-  if (check === undefined) throw new Error(`${path} exports no check of ${verb}`);
+  const check = module[`check${command[0]}${command.slice(1).toLowerCase()}`];
+  if (check === undefined) throw new Error(`${path} exports no check of ${command}`);
   return { shape, check };
 }
 
@@ -150,8 +150,8 @@ const DAMAGES: Readonly<Record<string, Damage>> = {
 };
 
 describe("the client's layout check", () => {
-  it.each(Object.keys(VERBS) as Verb[])("agrees with the check inside %s", async (verb) => {
-    const { shape, check } = await setup(verb);
+  it.each(Object.keys(VERBS) as Verb[])("agrees with the check inside %s", async (command) => {
+    const { shape, check } = await setup(command);
     const damage = fc.constantFrom(...Object.keys(DAMAGES));
     const index = fc.nat(shape.keys.length - 1);
     const text = fc.oneof(fc.string({ maxLength: 6 }), fc.constantFrom("orders", "{", "}", "}:", "emq:{q}:", ":logs"));
@@ -159,7 +159,7 @@ describe("the client's layout check", () => {
       fc.property(call(shape), damage, index, text, anyId, (good, name, at, other, id) => {
         const { keys, args } = DAMAGES[name]?.(good, at, other, id) ?? good;
         const server = check(strictServer, keys, args);
-        const host = checkLayout(verb, keys, args);
+        const host = checkLayout(command, keys, args);
         // Values are checked after the shape and before the layout, so a bad value implies a valid shape.
         if (server.includes(" bad argument ")) expect(host ?? "layout").toContain("layout");
         else expect(host ?? "").toBe(server);
@@ -168,13 +168,13 @@ describe("the client's layout check", () => {
     );
   });
 
-  it.each(Object.keys(VERBS) as Verb[])("accepts valid calls of %s", async (verb) => {
-    const { shape, check } = await setup(verb);
+  it.each(Object.keys(VERBS) as Verb[])("accepts valid calls of %s", async (command) => {
+    const { shape, check } = await setup(command);
     fc.assert(
       fc.property(call(shape), (good) => {
         fc.pre(strictServer.base(`emq:{${/^emq:\{(.*)\}:/s.exec(good.keys[0] ?? "")?.[1] ?? ""}}:`));
         expect(check(strictServer, good.keys, good.args)).toBe("");
-        expect(checkLayout(verb, good.keys, good.args)).toBeUndefined();
+        expect(checkLayout(command, good.keys, good.args)).toBeUndefined();
       }),
       { numRuns: 30 },
     );

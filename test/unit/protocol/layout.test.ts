@@ -9,7 +9,7 @@ const OTHER = "JOB0Nb1VTbfnu5";
 const PENDING = "emq:{orders}:pending";
 const ROW = `emq:{orders}:job:${ID}`;
 
-const layout = (verb: string) => `ERR EMQ.${verb} keys do not match the wire-4 layout`;
+const layout = (command: string) => `ERR EMQ.${command} keys do not match the wire-4 layout`;
 
 describe("checkLayout", () => {
   it("accepts the job key and the pending key of one queue", () => {

@@ -61,7 +61,7 @@ it("matches the general code on random commands", async () => {
       if (step.kind === "clock") ports.clock.shift(step.ms);
       else if (step.kind === "command") await both((engine) => engine.command(step.parts), step);
       else {
-        const reply = await both((engine) => engine.act(step.verb, step.keys, step.args), step);
+        const reply = await both((engine) => engine.act(step.command, step.keys, step.args), step);
         if (typeof reply !== "string") source.learn(step, reply);
         await both(takeChanges, step);
       }

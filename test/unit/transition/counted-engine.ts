@@ -25,8 +25,8 @@ function counted(calls: Call[]): Readonly<Record<Verb, Transition>> {
       };
       return transition({ ...server, call: call as Server["call"] }, keys, args);
     };
-  const verbs = Object.keys(TRANSITIONS) as Verb[];
-  return Object.fromEntries(verbs.map((verb) => [verb, wrap(TRANSITIONS[verb])])) as Record<Verb, Transition>;
+  const names = Object.keys(TRANSITIONS) as Verb[];
+  return Object.fromEntries(names.map((name) => [name, wrap(TRANSITIONS[name])])) as Record<Verb, Transition>;
 }
 
 /** One engine. `take` returns the commands since its last call. */

@@ -30,8 +30,8 @@ function setup() {
       };
       return transition({ ...server, call: call as Server["call"] }, keys, args);
     };
-  const verbs = Object.keys(TRANSITIONS) as Verb[];
-  const transitions = Object.fromEntries(verbs.map((verb) => [verb, wrap(TRANSITIONS[verb])])) as Record<
+  const names = Object.keys(TRANSITIONS) as Verb[];
+  const transitions = Object.fromEntries(names.map((name) => [name, wrap(TRANSITIONS[name])])) as Record<
     Verb,
     Transition
   >;

@@ -15,20 +15,23 @@ const RING = "emq:{q}:ring";
 /** An engine that records each search of the ring that goes beyond its head. */
 function watchedEngine(mayUseLset: boolean) {
   const searches: string[] = [];
-  const watch = (verb: string, transition: Transition): Transition => {
+  const watch = (transitionName: string, transition: Transition): Transition => {
     return (server, keys, args) => {
       const call = (command: Command, ...parts: Argument[]) => {
         if (command === "LSET" && !mayUseLset) throw new Error("NOPERM");
         if (parts[0] === RING && (command === "LREM" || (command === "LPOS" && !parts.includes("MAXLEN")))) {
           const [index = Infinity] = server.call("LPOS", RING, parts[command === "LREM" ? 2 : 1] ?? "", "COUNT", 1);
-          if (index >= 1000 || parts[1] === 0) searches.push(verb);
+          if (index >= 1000 || parts[1] === 0) searches.push(transitionName);
         }
         return server.call(command, ...parts);
       };
       return transition({ ...server, call: call as Server["call"], settable: () => mayUseLset }, keys, args);
     };
   };
-  const watched = Object.entries(TRANSITIONS).map(([verb, transition]) => [verb, watch(verb, transition)]);
+  const watched = Object.entries(TRANSITIONS).map(([transitionName, transition]) => [
+    transitionName,
+    watch(transitionName, transition),
+  ]);
   const ports = createTestPorts();
   return { ports, searches, engine: new EmbeddedEngine({ ports, transitions: Object.fromEntries(watched) }) };
 }

@@ -63,7 +63,7 @@ export interface HandlerRunnerOptions {
   readonly queue: string;
   readonly workerId: string;
   readonly handlers: HandlerTable;
-  readonly verbs: WorkerCommands;
+  readonly actions: WorkerCommands;
   readonly calls: HandlerCalls;
   readonly log: ThrottledLog;
   readonly settings: WorkerSettings;
@@ -492,7 +492,7 @@ export class HandlerRunner {
     const control = timedOut ? undefined : isFinal ? UNRECOVERABLE : controlOfThrown(thrown);
     if (control !== undefined) {
       if (control.kind === "delay" && control.limiter !== undefined) {
-        void this.#options.verbs.noteLimiter(attempt.id, attempt.claimed.token, control.limiter);
+        void this.#options.actions.noteLimiter(attempt.id, attempt.claimed.token, control.limiter);
       }
       settleControlled(attempt, thrown, control);
       this.#end(attempt);

@@ -28,7 +28,7 @@ interface JobCalls {
 
 /** Server access shared by a worker's jobs. */
 interface JobAccess {
-  readonly verbs: WorkerCommands;
+  readonly actions: WorkerCommands;
   readonly calls: JobCalls;
 }
 
@@ -46,7 +46,7 @@ export class WorkerJob<Data = unknown, Name extends string = string> extends Job
   readonly delayMs: number;
   /** The job's lane, if any. */
   readonly lane: string | undefined;
-  readonly #verbs: WorkerCommands;
+  readonly #actions: WorkerCommands;
   readonly #keepLogs: number | undefined;
   readonly #calls: JobCalls;
   readonly #attempt: JobAttempt;
@@ -54,14 +54,14 @@ export class WorkerJob<Data = unknown, Name extends string = string> extends Job
   #updating: Promise<unknown> | undefined;
 
   constructor(
-    { verbs, calls }: JobAccess,
+    { actions, calls }: JobAccess,
     attempt: JobAttempt,
     data: Data,
     { keepLogs, delayMs = 0 }: Pick<JobOverrides, "keepLogs" | "delayMs">,
   ) {
     const { claimed } = attempt;
-    super(verbs, claimed.id, (claimed.name === "" ? NAME_DEFAULT : claimed.name) as Name);
-    this.#verbs = verbs;
+    super(actions, claimed.id, (claimed.name === "" ? NAME_DEFAULT : claimed.name) as Name);
+    this.#actions = actions;
     this.#keepLogs = keepLogs;
     this.data = data;
     this.delayMs = delayMs;
@@ -114,7 +114,7 @@ export class WorkerJob<Data = unknown, Name extends string = string> extends Job
   }
 
   async #updateData(data: Data): Promise<"ok" | "gone"> {
-    const write = () => this.#retrying(() => this.#verbs.updateData(this.id, data, this.token));
+    const write = () => this.#retrying(() => this.#actions.updateData(this.id, data, this.token));
     // One at a time, or the retry of an older checkpoint could overwrite a newer one.
     const updating = this.#updating?.then(write, write) ?? write();
     this.#updating = updating;
@@ -133,7 +133,11 @@ export class WorkerJob<Data = unknown, Name extends string = string> extends Job
    * @throws EchoMQError `lease_lost` if the lease has ended.
    */
   override updateProgress(progress: unknown): Promise<"ok" | "gone"> {
-    return this.#calls.bestEffort(this.#attempt, () => this.#verbs.updateProgress(this.id, progress, this.token), "ok");
+    return this.#calls.bestEffort(
+      this.#attempt,
+      () => this.#actions.updateProgress(this.id, progress, this.token),
+      "ok",
+    );
   }
 
   /**
@@ -142,7 +146,7 @@ export class WorkerJob<Data = unknown, Name extends string = string> extends Job
    * @throws EchoMQError `lease_lost` if the lease has ended.
    */
   override log(line: string): Promise<number | "gone"> {
-    return this.#calls.bestEffort(this.#attempt, () => this.#verbs.log(this.id, line, this.#keepLogs, this.token), 0);
+    return this.#calls.bestEffort(this.#attempt, () => this.#actions.log(this.id, line, this.#keepLogs, this.token), 0);
   }
 
   /** The job's current state. Waits while the server is unreachable. */

@@ -99,7 +99,7 @@ export class StalledJobSweeper extends PeriodicService {
     this.#isSweeping = true;
     this.#isBehind = false;
     try {
-      for (let acts = 0; acts < SWEEPS_PER_ROUND_MAX && this.#options.engine.state === "ready"; acts++) {
+      for (let sweeps = 0; sweeps < SWEEPS_PER_ROUND_MAX && this.#options.engine.state === "ready"; sweeps++) {
         // A full reply means that there may be more.
         if ((await this.#sweep()) < SWEEP_LIMIT_DEFAULT || !this.isRunning) return;
       }

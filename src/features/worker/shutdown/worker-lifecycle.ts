@@ -131,7 +131,7 @@ export class WorkerLifecycle {
     this.#parts.leases.start();
     this.#parts.sweeper.start();
     this.#parts.control.start();
-    this.#parts.pump?.start();
+    this.#parts.flowRelay?.start();
     this.#parts.flowWatch.start();
     this.#parts.laneCleaner.start();
     this.#parts.repeats?.start();
@@ -167,7 +167,7 @@ export class WorkerLifecycle {
       this.#parts.wake.requireTurn();
       this.#parts.leases.kick();
       this.#parts.control.start();
-      this.#parts.pump?.kick();
+      this.#parts.flowRelay?.kick();
       this.#parts.repeats?.kick();
       this.#parts.outage.retryNow();
     } else if (state === "closed" && this.#closing === undefined) {
@@ -201,7 +201,7 @@ export class WorkerLifecycle {
     this.#stopWatching();
     const leftMs = () => deadline.at + CLOSE_FLUSH_MS_MAX - clock.now();
     // Deliver the last child results without relying on another process.
-    if (hasBegun) await within(clock, this.#parts.pump?.drained() ?? Promise.resolve(), leftMs());
+    if (hasBegun) await within(clock, this.#parts.flowRelay?.drained() ?? Promise.resolve(), leftMs());
     const services = Promise.all([...this.#stopServices(), this.#parts.adder.release()]);
     // A sweep in flight may have found more to report.
     await within(
@@ -227,7 +227,7 @@ export class WorkerLifecycle {
       this.#parts.leases,
       this.#parts.sweeper,
       this.#parts.control,
-      this.#parts.pump,
+      this.#parts.flowRelay,
       this.#parts.flowWatch,
       this.#parts.laneCleaner,
       this.#parts.repeats,

@@ -25,14 +25,14 @@ export function remoteJob(
   steps: Omit<StepRunSource, "id" | "host">,
 ): { job: WorkerJob; context: JobContext; attempt: Attempt } {
   // Each command takes the job's ID, then the arguments of the job method with the same name.
-  const verbs = new Proxy({} as WorkerCommands, {
+  const actions = new Proxy({} as WorkerCommands, {
     get:
       (_verbs, method: string) =>
       (_id: string, ...args: unknown[]) =>
         forward({ run, target: "job", method, args }),
   });
   const attempt = new Attempt({ ...claimed, payload: new Uint8Array(0) }, 0, 0);
-  const job = new WorkerJob({ verbs, calls }, attempt, data, claimed.opts === "" ? {} : readOverrides(claimed.opts));
+  const job = new WorkerJob({ actions, calls }, attempt, data, claimed.opts === "" ? {} : readOverrides(claimed.opts));
   const context = new JobContext(job, attempt, {
     childrenOf: () => remoteChildren(run, forward),
     stepsOf: () => new StepRun({ ...steps, id: claimed.id, host: remoteStepHost(run, forward) }),

@@ -103,8 +103,8 @@ export class Keyspace {
   }
 
   /** Sets whether replayed commands belong to a transition. */
-  replay(isAct: boolean): void {
-    this.#inOperation = isAct;
+  replay(isOperation: boolean): void {
+    this.#inOperation = isOperation;
   }
 
   /** Ends an operation and keeps its writes. */

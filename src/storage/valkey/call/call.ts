@@ -52,8 +52,8 @@ export function scriptHead(sha: string, isReadonly: boolean): CallHead {
 }
 
 /** The head of a native command. Keys follow as for a script. */
-export function nativeHead(verb: string): CallHead {
-  const name = `EMQ.${verb}`;
+export function nativeHead(command: string): CallHead {
+  const name = `EMQ.${command}`;
   return { name: name.toLowerCase(), bytes: encoded([name]), parts: 1, isScript: true };
 }
 

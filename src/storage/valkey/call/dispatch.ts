@@ -261,9 +261,9 @@ export class Dispatcher implements CallOwner {
   }
 
   /** The server lacks a native command or `EVALSHA_RO`: resends the operation in a form that it has. */
-  #fallBack(call: PendingCall, { verb }: Operation): void {
+  #fallBack(call: PendingCall, { command }: Operation): void {
     if (call.name === "evalsha_ro") this.#hasReadonlyEval = false;
-    const error = call.name === "evalsha_ro" ? undefined : this.#options.form?.fallBack(verb);
+    const error = call.name === "evalsha_ro" ? undefined : this.#options.form?.fallBack(command);
     if (error !== undefined) return this.#fail(call, error);
     const fresh = this.#renewed(call);
     const session = this.#sessionFor(fresh);
@@ -300,10 +300,10 @@ export class Dispatcher implements CallOwner {
     fresh.busyText = text;
     fresh.redirectCount = 0;
     fresh.askAddress = undefined;
-    fresh.place = "resting";
+    fresh.place = "delayed";
     const wake = (): void => {
       fresh.retryTimer = undefined;
-      if (fresh.place !== "resting") return;
+      if (fresh.place !== "delayed") return;
       fresh.place = "waiting";
       const session = this.#sessionFor(fresh);
       if (session !== undefined) this.#send(fresh, session);

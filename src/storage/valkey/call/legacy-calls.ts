@@ -100,7 +100,7 @@ export const RELEASE_OF_REVISION: ReadonlyMap<unknown, OutdatedRelease> = new Ma
 export function downgrade(operation: Operation, release: OutdatedRelease): Operation | undefined {
   let current = operation;
   for (const step of RELEASES.slice(0, RELEASES.indexOf(release) + 1)) {
-    const rewrite = DOWNGRADES[step][current.verb];
+    const rewrite = DOWNGRADES[step][current.command];
     if (rewrite === undefined) continue;
     const change = rewrite(current.args, current.keys);
     if (change === undefined) return undefined;

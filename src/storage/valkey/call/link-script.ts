@@ -50,7 +50,7 @@ if c=="ZSCORE"or c=="ZINCRBY"or type(r)=="table"and string.sub(c,1,1)=="Z"then r
 return map(s[1](KEYS,ARGV),math.floor)end`;
 
 /** Returns the script of a command whose transition is the definition `entry`. */
-export function linkScript(verb: string, entry: string, shipped: Definitions): string {
+export function linkScript(command: string, entry: string, shipped: Definitions): string {
   const definitions = expanded(entry, shipped);
   const callers = countCallers(entry, definitions, () => true);
   const isShared = (name: string): boolean => name === entry || callers.get(name) !== 1;
@@ -67,7 +67,7 @@ export function linkScript(verb: string, entry: string, shipped: Definitions): s
   const lines = [
     // Dragonfly needs this first line, because the scripts derive keys. Other servers see a comment.
     "--!df flags=allow-undeclared-keys",
-    `-- EMQ.${verb}. Generated from src/transition/. Keys, arguments and replies are in spec/.`,
+    `-- EMQ.${command}. Generated from src/transition/. Keys, arguments and replies are in spec/.`,
     "local s s={call=redis.call,instant=false,",
     `${functions.slice(0, hot.length).join(",\n")}}`,
   ];

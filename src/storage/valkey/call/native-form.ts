@@ -1,5 +1,5 @@
 /**
- * Chooses between native commands (`EMQ.<VERB>`) and Lua scripts. Both take the same keys and arguments.
+ * Chooses between native commands (`EMQ.<COMMAND>`) and Lua scripts. Both take the same keys and arguments.
  *
  * A script always runs this client's transitions. A native command runs the server's, so the module is used only when
  * it reports this client's revision, a generated digest of all transitions. `echomq serve` has no Lua to fall back to:
@@ -40,9 +40,9 @@ interface Heads {
   readonly script: LoadableScript;
 }
 
-const HEADS = Object.fromEntries((Object.keys(VERBS) as Verb[]).map((verb) => [verb, headsOf(verb)])) as Readonly<
-  Record<Verb, Heads>
->;
+const HEADS = Object.fromEntries(
+  (Object.keys(VERBS) as Verb[]).map((command) => [command, headsOf(command)]),
+) as Readonly<Record<Verb, Heads>>;
 
 /** The form in which one engine sends its operations. */
 export class NativeForm {
@@ -61,8 +61,8 @@ export class NativeForm {
 
   /** The call for an operation. Pass it through {@link adapt} before each send. */
   contentOf(operation: Operation): PendingContent {
-    const { verb, keys, args } = operation;
-    return { head: this.#headOf(verb), keys, args, script: HEADS[verb].script, operation };
+    const { command, keys, args } = operation;
+    return { head: this.#headOf(command), keys, args, script: HEADS[command].script, operation };
   }
 
   /** Returns `content` if it suits the current server, otherwise a replacement or the error to reject with. */
@@ -71,14 +71,15 @@ export class NativeForm {
     if (operation === undefined) return content;
     const release = this.outdatedServer;
     const sent = release === undefined ? operation : downgrade(operation, release);
-    if (sent === undefined) return unsupported(`the options of this ${operation.verb} call`);
-    const isSame = content.head === this.#headOf(sent.verb) && content.keys === sent.keys && content.args === sent.args;
+    if (sent === undefined) return unsupported(`the options of this ${operation.command} call`);
+    const isSame =
+      content.head === this.#headOf(sent.command) && content.keys === sent.keys && content.args === sent.args;
     return isSame ? content : { ...this.contentOf(sent), operation };
   }
 
   /** The server does not know a native command. Switches to Lua, or returns an error if the server has no Lua. */
-  fallBack(verb: Verb): EchoMQError | undefined {
-    if (this.#target === "serve" || this.outdatedServer !== undefined) return unsupported(`the ${verb} command`);
+  fallBack(command: Verb): EchoMQError | undefined {
+    if (this.#target === "serve" || this.outdatedServer !== undefined) return unsupported(`the ${command} command`);
     this.#target = "lua";
     return undefined;
   }
@@ -103,8 +104,8 @@ export class NativeForm {
     this.#target = target === undefined || (this.#options.isCluster && this.#hasMetOtherModule) ? "lua" : target;
   }
 
-  #headOf(verb: Verb): CallHead {
-    return this.#target === "lua" ? HEADS[verb].lua : HEADS[verb].native;
+  #headOf(command: Verb): CallHead {
+    return this.#target === "lua" ? HEADS[command].lua : HEADS[command].native;
   }
 
   async #nativeTarget(runCommand: RunCommand): Promise<Target | undefined> {
@@ -132,9 +133,9 @@ export class NativeForm {
   }
 }
 
-function headsOf(verb: Verb): Heads {
-  const script = SCRIPTS[verb];
-  return { lua: scriptHead(script.sha, script.readonly), native: nativeHead(verb), script };
+function headsOf(command: Verb): Heads {
+  const script = SCRIPTS[command];
+  return { lua: scriptHead(script.sha, script.readonly), native: nativeHead(command), script };
 }
 
 /** Recognises an `echomq serve` that may not know this client's scripts. */

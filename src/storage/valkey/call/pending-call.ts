@@ -28,7 +28,7 @@ export interface CallEnd {
 
 /** An atomic operation as the caller requested it, before its form for a server is chosen. */
 export interface Operation {
-  readonly verb: Verb;
+  readonly command: Verb;
   readonly keys: readonly Bytes[];
   readonly args: readonly Bytes[];
 }
@@ -46,8 +46,8 @@ export class PendingCall extends Call {
   readonly script: LoadableScript | undefined;
   readonly operation: Operation | undefined;
   readonly end: CallEnd;
-  /** `waiting` for a connection, `sent`, `resting` (backing off before a retry), or `over` (removed from the list). */
-  place: "waiting" | "sent" | "resting" | "over" = "waiting";
+  /** `waiting` for a connection, `sent`, `delayed` (backing off before a retry), or `over` (removed from the list). */
+  place: "waiting" | "sent" | "delayed" | "over" = "waiting";
   /** The deadline, by the client clock. */
   deadlineAt = 0;
   /** The session that carried the call, and its sequence number. */

@@ -45,7 +45,7 @@ export class SessionWriter {
       this.#soon(this.#release);
     }
     this.#client.sendCommand(call as never);
-    const isStep = (call as Partial<PendingCall>).operation?.verb === "SSAVE";
+    const isStep = (call as Partial<PendingCall>).operation?.command === "SSAVE";
     if (stream.writableLength >= (isStep ? STEP_FLUSH_BYTES_MIN : FLUSH_BYTES_MIN)) this.#release();
     // No known library queues a call in this state. If one does, make sure that it is never written.
     if (!call.isWritten && !call.isSettled) call.abandon();

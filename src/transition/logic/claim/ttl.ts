@@ -21,7 +21,7 @@ import { type Notice, noteEnd, notifyDead } from "../flow/notify-parents.ts";
 import { type Notified, startNotified } from "../flow/parent-links.ts";
 import { readLanes, releaseLane } from "../lane/lane.ts";
 import { lastToken, rememberTokens } from "../remove/tokens.ts";
-import { bury, readDeaths } from "../retry/dead-letter.ts";
+import { deadLetter, readDeaths } from "../retry/dead-letter.ts";
 import { deleteKept } from "../row.ts";
 import { stopWaiting } from "./waiting.ts";
 
@@ -168,7 +168,7 @@ export function endOverdue(s: Server, base: Bytes, job: Overdue, names: Names | 
   if (job.isHeld && job.state === "scheduled" && job.group !== false) releaseLane(s, base, job.group);
   if (job.state === "awaiting_children" || job.error === CHILD_ERROR)
     s.call("HSET", `${base}job:${job.id}`, "failed_child", "");
-  bury(s, base, job.id, job.error, policy, job.until);
+  deadLetter(s, base, job.id, job.error, policy, job.until);
   notifyDead(s, base, job.notice, job.error);
   releaseNames(s, base, names);
 }

@@ -115,14 +115,14 @@ export function dropUnusedLanes(s: Server, base: Bytes, most: number): number {
   const key = `${base}gimplicit`;
   const lanes = call("ZRANGEBYSCORE", key, "-inf", s.now(), "LIMIT", 0, most);
   // However many lanes are in use, about 1000 are checked per second.
-  const restMs = Math.max(CHECK_MS, call("ZCARD", key));
+  const waitMs = Math.max(CHECK_MS, call("ZCARD", key));
   for (const lane of lanes) {
     const isLane = s.name(lane);
     const ownsLimit = isLane && isLimitImplicit(s, base, lane);
     if (isLane) readLanes(s, base, [lane], 1);
     const awayMs = isLane ? pruneAway(s, base, lane) : 0;
-    if (isLane && isInUse(s, base, lane)) checkIn(s, base, lane, restMs, ownsLimit);
-    else if (awayMs > 0) checkIn(s, base, lane, Math.max(restMs, awayMs), ownsLimit);
+    if (isLane && isInUse(s, base, lane)) checkIn(s, base, lane, waitMs, ownsLimit);
+    else if (awayMs > 0) checkIn(s, base, lane, Math.max(waitMs, awayMs), ownsLimit);
     else {
       if (ownsLimit && isSchedulerLane(lane)) {
         // Unlisted first, so that a missing permission for `SREM` does not block the lanes behind it.

@@ -20,7 +20,7 @@ import { readTally } from "../finish/counters.ts";
 import { notifyWaiters, waitedUntil } from "../finish/result.ts";
 import { defaultPolicy } from "../finish/retention.ts";
 import { endHold, resumeHolder } from "../lane/lane-hold.ts";
-import { bury } from "../retry/dead-letter.ts";
+import { deadLetter } from "../retry/dead-letter.ts";
 import { signalSteps } from "../steps/resume.ts";
 import {
   CONTINUE,
@@ -192,7 +192,7 @@ function killParent(s: Server, base: Bytes, parent: Bytes, child: Bytes, error: 
   call("HDEL", row, "expires");
   call("HSET", row, "failed_child", child);
   call("ZADD", `${base}ttl`, s.now(), parent);
-  bury(s, base, parent, error, defaultPolicy(), waitedUntil(s, fields[READ_WAIT], 0));
+  deadLetter(s, base, parent, error, defaultPolicy(), waitedUntil(s, fields[READ_WAIT], 0));
   const own = fields[READ_PARENT];
   if (own !== false) signalFailed(s, base, readParentLinks(s, base, parent, own, false), error);
   releaseNames(s, base, names);

@@ -4,7 +4,7 @@
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
-import { restsUntil } from "../rate-limit/limit.ts";
+import { rateLimitedUntil } from "../rate-limit/limit.ts";
 import { countOf } from "../row.ts";
 import { hasOwnOrder, laneKey } from "./lane.ts";
 import { defaultLimit, exemptionsOf, inheritsOrder, type LaneDefaults } from "./lane-defaults.ts";
@@ -18,7 +18,7 @@ export interface LaneCounts {
   readonly paused: number;
   readonly ordered: number;
   /** The ms left of a cooldown; 0 for none. */
-  readonly restMs: number;
+  readonly rateLimitedMs: number;
 }
 
 export function readLaneCounts(s: Server, base: Bytes, lane: Bytes, defaults: LaneDefaults): LaneCounts {
@@ -26,7 +26,7 @@ export function readLaneCounts(s: Server, base: Bytes, lane: Bytes, defaults: La
   const weight = call("HGET", `${base}gweight`, lane);
   const stored = countOf(s, call("HGET", `${base}glimit`, lane));
   const isOrdered = hasOwnOrder(s, base, lane) || (defaults.isOrdered && inheritsOrder(s, base, lane));
-  const until = restsUntil(s, base, lane);
+  const until = rateLimitedUntil(s, base, lane);
   return {
     depth: call("ZCARD", laneKey(base, lane)),
     active: countOf(s, call("HGET", `${base}gactive`, lane)),
@@ -35,6 +35,6 @@ export function readLaneCounts(s: Server, base: Bytes, lane: Bytes, defaults: La
     paused: call("SISMEMBER", `${base}paused`, lane),
     ordered: isOrdered ? 1 : 0,
     // A due lane stays off the ring until the next claim, so report 1.
-    restMs: until === 0 ? 0 : Math.max(1, until - s.now()),
+    rateLimitedMs: until === 0 ? 0 : Math.max(1, until - s.now()),
   };
 }

@@ -8,12 +8,12 @@ import { NUMBER_MAX } from "../bound.ts";
 import { type Claim, effectsOf, JOB_BLOCKED } from "../claim/claim-state.ts";
 import { META_CONCURRENCY, META_RATE_BURST, META_RATE_DURATION, META_RATE_MAX } from "../claim/features.ts";
 import { untilCooldownEnds } from "./lane-cooldown.ts";
-import { coolDown, numberIn, priceOf, type Rate, readQueueRate, restsUntil, saveUsage } from "./limit.ts";
+import { coolDown, numberIn, priceOf, type Rate, rateLimitedUntil, readQueueRate, saveUsage } from "./limit.ts";
 
 /** Returns how many of `want` jobs the queue's limits allow, and sets the claim's `queueRate`. @cold */
 export function roomUnderLimits(s: Server, claim: Claim, want: number): number {
   const features = claim.features;
-  if (features.hasCooldowns && restsUntil(s, claim.base, "") > s.now()) return 0;
+  if (features.hasCooldowns && rateLimitedUntil(s, claim.base, "") > s.now()) return 0;
   const meta = features.settings;
   if (meta === false) return want;
   const ceiling = meta[META_CONCURRENCY] === false ? 0 : numberIn(s, meta[META_CONCURRENCY], NUMBER_MAX, 0);

@@ -9,14 +9,14 @@ import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
 import { readLaneDefaults } from "../lane/lane-defaults.ts";
 import { isBackingOff, readEffectiveRate } from "../lane/lane-rate.ts";
-import { type Rate, readQueueRate, restsUntil } from "./limit.ts";
+import { type Rate, rateLimitedUntil, readQueueRate } from "./limit.ts";
 
 /** Lanes examined per sweep. */
 const PAGE = 100;
 
 /** Makes a cooldown due if its limit was last used in the future. Returns whether it did. */
 function endIfRewound(s: Server, base: Bytes, rate: Rate | false): boolean {
-  if (rate === false || !rate.isRewound || restsUntil(s, base, rate.subject) <= s.now()) return false;
+  if (rate === false || !rate.isRewound || rateLimitedUntil(s, base, rate.subject) <= s.now()) return false;
   // A server at maxmemory accepts the write only after a deletion.
   s.call("ZREM", `${base}rest`, rate.subject);
   s.call("ZADD", `${base}rest`, s.now(), rate.subject);

@@ -124,7 +124,7 @@ export function freeAt(s: Server, rate: Rate, need: number): number {
 }
 
 /** The cooldown end of a lane, or of the queue for an empty name; 0 for none. */
-export function restsUntil(s: Server, base: Bytes, subject: Bytes): number {
+export function rateLimitedUntil(s: Server, base: Bytes, subject: Bytes): number {
   const until = s.call("ZSCORE", `${base}rest`, subject);
   return until === false ? 0 : s.num(until);
 }
@@ -136,7 +136,7 @@ export function isThrottled(s: Server, base: Bytes, lane: Bytes): boolean {
 
 /** Starts or extends a lane or queue cooldown. Deletes before writing, so that it works at `maxmemory`. */
 export function startCooldown(s: Server, base: Bytes, subject: Bytes, until: number): void {
-  if (restsUntil(s, base, subject) >= until) return;
+  if (rateLimitedUntil(s, base, subject) >= until) return;
   s.call("ZREM", `${base}rest`, subject);
   s.call("ZADD", `${base}rest`, until, subject);
 }
@@ -244,7 +244,7 @@ export function coolDown(s: Server, base: Bytes, rate: Rate): void {
 /** Whether limits block claims. Runs after writes, so it tolerates keys of the wrong type. */
 export function isLimited(s: Server, base: Bytes): boolean {
   const call = s.call;
-  if (s.holds(`${base}rest`) === "zset" && restsUntil(s, base, "") > s.now()) return true;
+  if (s.holds(`${base}rest`) === "zset" && rateLimitedUntil(s, base, "") > s.now()) return true;
   const ceiling = numberIn(s, call("HGET", `${base}meta`, "concurrency"), NUMBER_MAX, 0);
   return ceiling > 0 && s.holds(`${base}active`) === "zset" && call("ZCARD", `${base}active`) >= ceiling;
 }

@@ -45,7 +45,7 @@ function emitRemoved(s: Server, base: Bytes, id: Bytes, dedup: Bytes | false, st
 export function drainWaiting(s: Server, base: Bytes, set: Bytes, most: number, drain: Drain): number {
   if (most <= 0) return 0;
   const ids = s.call("ZRANGE", set, 0, most - 1);
-  const doomed: Bytes[] = [];
+  const toDelete: Bytes[] = [];
   const held: Names[] = [];
   const waited: Bytes[] = [];
   const tokens: number[] = [];
@@ -60,14 +60,14 @@ export function drainWaiting(s: Server, base: Bytes, set: Bytes, most: number, d
     const notice = noteRemoval(s, base, id, fields[PARENT], drain.failure, notified);
     if (notice !== false) notices[notices.length] = notice;
     if (drain.audience > 0) emitRemoved(s, base, id, fields[DEDUP], "pending");
-    gatherRow(doomed, row);
+    gatherRow(toDelete, row);
     if (names !== false) held[held.length] = names;
   }
   const timed = s.call("ZCARD", `${base}ttl`);
   for (const id of waited) notifyWaiters(s, base, id);
   removeMembers(s, set, ids);
   if (timed > 0) removeMembers(s, `${base}ttl`, ids);
-  deleteKeys(s, "DEL", doomed);
+  deleteKeys(s, "DEL", toDelete);
   rememberTokens(s, base, ids, tokens);
   for (const notice of notices) notifyRemoved(s, base, notice);
   for (const names of held) releaseNames(s, base, names);

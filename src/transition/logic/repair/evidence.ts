@@ -138,7 +138,7 @@ export function ringPlaces(s: Server, base: Bytes, lane: Bytes): number {
 }
 
 /** Returns 1 for a lane in cooldown, 2 for one in cooldown without a rate limit or back-off, otherwise 0. */
-export function restOf(s: Server, base: Bytes, lane: Bytes): number {
+export function cooldownOf(s: Server, base: Bytes, lane: Bytes): number {
   if (!isThrottled(s, base, lane)) return 0;
   if (s.call("HEXISTS", `${base}rate`, `m${lane}`) === 1) return 1;
   const hasDefault = s.call("HEXISTS", `${base}meta`, "lane_max") === 1;
@@ -159,7 +159,7 @@ export function examineLane(s: Server, base: Bytes, lane: Bytes, count: Bytes): 
     call("SISMEMBER", `${base}gordered`, lane),
     ringPlaces(s, base, lane),
     leased,
-    restOf(s, base, lane),
+    cooldownOf(s, base, lane),
   ];
 }
 

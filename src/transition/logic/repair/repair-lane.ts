@@ -10,7 +10,7 @@ import type { Server } from "../../server.ts";
 import { NUMBER_MAX } from "../bound.ts";
 import { hasOwnOrder, laneKey } from "../lane/lane.ts";
 import { joinRing } from "../lane/ring.ts";
-import { countLeased, restOf, ringPlaces } from "./evidence.ts";
+import { cooldownOf, countLeased, ringPlaces } from "./evidence.ts";
 import { REPAIRED, RIGHT } from "./repair-job.ts";
 
 /** The hashes whose fields are lanes. */
@@ -80,7 +80,7 @@ export function repairLane(s: Server, base: Bytes, lane: Bytes, holders: Bytes[]
   const ordered = hasOwnOrder(s, base, lane);
   const ceiling: Bytes | false = ordered ? "1" : limit;
   const isFull = ceiling !== false && s.int(ceiling, 1, NUMBER_MAX) && active >= s.num(ceiling);
-  const rest = restOf(s, base, lane);
+  const rest = cooldownOf(s, base, lane);
   const wanted = waits && !isFull && rest !== 1 ? 1 : 0;
   let changes = dropSettings(s, base, lane, limit, weight);
   // A lane without a rate limit cannot be in cooldown.

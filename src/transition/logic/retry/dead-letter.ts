@@ -21,7 +21,14 @@ export function readDeaths(s: Server, base: Bytes, policy: RetentionPolicy, deat
 }
 
 /** Marks a released job dead and applies retention. `until` is when its stored outcome expires; 0 if not requested. */
-export function bury(s: Server, base: Bytes, id: Bytes, error: Bytes, policy: RetentionPolicy, until: number): void {
+export function deadLetter(
+  s: Server,
+  base: Bytes,
+  id: Bytes,
+  error: Bytes,
+  policy: RetentionPolicy,
+  until: number,
+): void {
   const call = s.call;
   const row = `${base}job:${id}`;
   if (policy.deadCount === 0) {

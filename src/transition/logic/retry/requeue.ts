@@ -31,7 +31,7 @@ import { endLease, keepLane } from "../finish/settle.ts";
 import { noteEnd, notifyDead } from "../flow/notify-parents.ts";
 import { readLanes } from "../lane/lane.ts";
 import { countOf } from "../row.ts";
-import { bury, readDeaths } from "./dead-letter.ts";
+import { deadLetter, readDeaths } from "./dead-letter.ts";
 import { recordAttempt } from "./history.ts";
 
 /**
@@ -112,7 +112,7 @@ export function kill(
   }
   endLease(s, base, id, holder);
   if (policy.deadCount !== 0) recordAttempt(s, `${base}job:${id}`, holder[JOB_OWNER], error);
-  bury(s, base, id, error, policy, until);
+  deadLetter(s, base, id, error, policy, until);
   notifyDead(s, base, notice, error);
   dropOldest(s, base, "dead", oldest);
   releaseNames(s, base, names);

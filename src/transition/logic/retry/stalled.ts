@@ -20,7 +20,7 @@ import { startNotified } from "../flow/parent-links.ts";
 import { readLanes, releaseLane } from "../lane/lane.ts";
 import { countOf } from "../row.ts";
 import { hasStarted } from "../steps/journal.ts";
-import { bury, readDeaths } from "./dead-letter.ts";
+import { deadLetter, readDeaths } from "./dead-letter.ts";
 import { recordAttempt } from "./history.ts";
 
 /** A sweep's results. */
@@ -46,7 +46,7 @@ function killStalled(
   recordAttempt(s, row, call("HGET", row, "owner"), false);
   call("HDEL", row, "owner", "held");
   call("HSET", row, "stalled", stalled);
-  bury(s, base, id, error, policy, until);
+  deadLetter(s, base, id, error, policy, until);
 }
 
 /** Positions in a stalled job's fields. */

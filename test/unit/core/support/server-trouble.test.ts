@@ -74,7 +74,7 @@ describe("server trouble", () => {
     world.worker(run);
     await world.advance(100);
     world.engine.faultOf = (act) =>
-      act.verb === "TURN" ? { error: new EchoMQError("server_busy", "BUSY"), when: "before" } : undefined;
+      act.command === "TURN" ? { error: new EchoMQError("server_busy", "BUSY"), when: "before" } : undefined;
     await world.add(...Array.from({ length: 10 }, (_, at) => ({ data: at, dueInMs: 10 })));
     await world.advance(3000);
     expect(await world.counts()).toMatchObject({ completed: 0 });
@@ -115,7 +115,7 @@ describe("server trouble", () => {
     await world.addMany(4);
     let isFirst = true;
     world.engine.faultOf = (act) => {
-      if (act.verb !== "TURN" || !isFirst) return undefined;
+      if (act.command !== "TURN" || !isFirst) return undefined;
       isFirst = false;
       // The connection goes with the reply, and is back two seconds later.
       world.engine.goDown();
@@ -141,7 +141,7 @@ describe("server trouble", () => {
     // Two turns are in flight with two of these each, and the command that recovers them returns two more.
     let lost = 0;
     world.engine.faultOf = (act) => {
-      if (act.verb !== "TURN" || lost === 2) return undefined;
+      if (act.command !== "TURN" || lost === 2) return undefined;
       lost += 1;
       return { error: broken(), when: "after" };
     };
@@ -159,7 +159,7 @@ describe("server trouble", () => {
     const { world } = setup();
     let isFirst = true;
     world.engine.faultOf = (act) => {
-      if (act.verb !== "TURN" || !act.args.includes("f") || !isFirst) return undefined;
+      if (act.command !== "TURN" || !act.args.includes("f") || !isFirst) return undefined;
       isFirst = false;
       return { error: broken(), when: "after" };
     };

@@ -92,9 +92,9 @@ describe("retryDead", () => {
   it("terminates even if jobs keep dying", async () => {
     const { queue, engine } = await setup("retryDead");
     const act = engine.act.bind(engine);
-    engine.act = async (verb, keys, args) => {
-      const reply = await act(verb, keys, args);
-      if (verb !== "FEDIT") return reply;
+    engine.act = async (command, keys, args) => {
+      const reply = await act(command, keys, args);
+      if (command !== "FEDIT") return reply;
       // As many jobs as were revived, including new ones, die at once and join the set behind those being scanned.
       await queue.addBulk(Array.from({ length: 250 }, (_, data) => ({ name: "a", data, opts: { priority: 0 } })));
       for (const { id, attempts } of await queue.jobs.claimBatch("q", 1000, 60_000)) {

@@ -17,19 +17,21 @@ type AnyQueue = QueueCore<Record<string, unknown>>;
 function countingEngine() {
   const ports = createTestPorts();
   const most = new Map<Verb, number>();
-  const counted = (verb: Verb): Transition => {
+  const counted = (name: Verb): Transition => {
     return (server, keys, args) => {
       let members = 0;
       const call = (command: Command, ...parts: Argument[]): unknown => {
         if (command === "ZREM") members += parts.length - 1;
         return server.call(command, ...parts);
       };
-      const reply = TRANSITIONS[verb]({ ...server, call: call as Server["call"] }, keys, args);
-      most.set(verb, Math.max(most.get(verb) ?? 0, members));
+      const reply = TRANSITIONS[name]({ ...server, call: call as Server["call"] }, keys, args);
+      most.set(name, Math.max(most.get(name) ?? 0, members));
       return reply;
     };
   };
-  const transitions = Object.fromEntries((Object.keys(TRANSITIONS) as Verb[]).map((verb) => [verb, counted(verb)]));
+  const transitions = Object.fromEntries(
+    (Object.keys(TRANSITIONS) as Verb[]).map((command) => [command, counted(command)]),
+  );
   return { ports, most, engine: new EmbeddedEngine({ ports, transitions }) };
 }
 
@@ -115,9 +117,9 @@ describe("drain", () => {
     const { queue, addMany, engine } = setup();
     await addMany(600);
     const act = engine.act.bind(engine);
-    engine.act = async (verb, ...rest) => {
-      if (verb === "DRAIN") await addMany(100);
-      return await act(verb, ...rest);
+    engine.act = async (command, ...rest) => {
+      if (command === "DRAIN") await addMany(100);
+      return await act(command, ...rest);
     };
     expect(await queue.drain()).toBe(600);
     expect(await queue.getJobCounts("pending")).toEqual({ pending: 600 });

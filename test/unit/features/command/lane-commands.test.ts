@@ -146,9 +146,9 @@ describe("a lane", () => {
     const { engine, queue, fill } = setup();
     await fill("a", 500);
     const act = engine.act.bind(engine);
-    engine.act = async (verb, keys, args) => {
-      const reply = await act(verb, keys, args);
-      if (verb === "GDRAIN") await fill("a", 300);
+    engine.act = async (command, keys, args) => {
+      const reply = await act(command, keys, args);
+      if (command === "GDRAIN") await fill("a", 300);
       return reply;
     };
     expect(await queue.lane("a").drain()).toBe(500);

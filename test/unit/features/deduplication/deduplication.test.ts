@@ -109,7 +109,7 @@ describe("a deduplication ID", () => {
         release: async () => {},
       });
       await add(0, {});
-      world.engine.faultOf = ({ verb }) => (verb === "ADMIT" ? { error: broken(), when } : undefined);
+      world.engine.faultOf = ({ command }) => (command === "ADMIT" ? { error: broken(), when } : undefined);
       const first = queue.add("mail", "first", X).catch((error: unknown) => error);
       const second = other.add("mail", "second", X);
       await world.settle();
@@ -132,8 +132,8 @@ describe("a deduplication ID", () => {
     const { world, queue, add, sound } = setup();
     await add(0, {});
     let isFirst = true;
-    world.engine.faultOf = ({ verb }) => {
-      if (verb !== "ADMIT" || !isFirst) return undefined;
+    world.engine.faultOf = ({ command }) => {
+      if (command !== "ADMIT" || !isFirst) return undefined;
       isFirst = false;
       return { error: broken(), when: "after" };
     };

@@ -22,9 +22,9 @@ function meddled(engine: Engine, when: string, meddle: () => Promise<unknown>): 
   const wrapped: Pick<Engine, "kind" | "ports" | "act" | "command"> = {
     kind: engine.kind,
     ports: engine.ports,
-    act: async (verb, keys, args) => {
-      await before(verb);
-      return await engine.act(verb, keys, args);
+    act: async (command, keys, args) => {
+      await before(command);
+      return await engine.act(command, keys, args);
     },
     command: async (parts) => {
       await before(parts[0] ?? "");

@@ -46,7 +46,7 @@ function faulty(inner: Engine) {
     ports: inner.ports,
     state: "ready",
     ready: () => inner.ready(),
-    act: (verb, keys, args) => inner.act(verb, keys, args),
+    act: (command, keys, args) => inner.act(command, keys, args),
     command: async (parts) => {
       if (faults.error !== undefined) throw faults.error;
       return await inner.command(parts);

@@ -282,8 +282,8 @@ describe("a batch", () => {
     const world = setup();
     const seen = runAll(world);
     let sent = 0;
-    world.engine.faultOf = ({ verb }) => {
-      if (!["FLOW", "HOLD", "CHILD", "FADD", "ADMIT"].includes(verb)) return undefined;
+    world.engine.faultOf = ({ command }) => {
+      if (!["FLOW", "HOLD", "CHILD", "FADD", "ADMIT"].includes(command)) return undefined;
       sent += 1;
       return sent === n ? { error: new EchoMQError("disconnected", "cut"), when } : undefined;
     };

@@ -124,8 +124,8 @@ describe("children.run", () => {
   it("does not treat a removed job as suspended if its PARK was never sent", async () => {
     const world = setup();
     let isFirst = true;
-    world.engine.faultOf = ({ verb }) => {
-      if (verb !== "PARK" || !isFirst) return undefined;
+    world.engine.faultOf = ({ command }) => {
+      if (command !== "PARK" || !isFirst) return undefined;
       isFirst = false;
       return { error: new EchoMQError("disconnected", "away", { details: { sent: false } }), when: "before" };
     };
@@ -238,8 +238,8 @@ describe("children.run", () => {
     const results: unknown[] = [];
     const children = name === "below" ? [{ name, queueName: "c" }] : [];
     let isCut = true;
-    world.engine.faultOf = ({ verb, args }) => {
-      if ((verb !== "CHILD" && verb !== "FADD") || !isCut || !args.some((arg) => arg === name)) return undefined;
+    world.engine.faultOf = ({ command, args }) => {
+      if ((command !== "CHILD" && command !== "FADD") || !isCut || !args.some((arg) => arg === name)) return undefined;
       isCut = false;
       return { error: new EchoMQError("disconnected", "cut"), when: "before" };
     };
@@ -285,8 +285,8 @@ describe("children.run", () => {
     const world = setup();
     const ran: string[] = [];
     let rejections = 1;
-    world.engine.faultOf = ({ verb }) => {
-      if ((verb !== "CHILD" && verb !== "FADD") || rejections === 0) return undefined;
+    world.engine.faultOf = ({ command }) => {
+      if ((command !== "CHILD" && command !== "FADD") || rejections === 0) return undefined;
       rejections -= 1;
       return { error: Object.assign(new Error("cut"), {}) as EchoMQError, when: "before" };
     };
@@ -345,8 +345,8 @@ describe("children.run", () => {
     const ran: string[] = [];
     let runs = 0;
     let rejections = 6;
-    world.engine.faultOf = ({ verb }) => {
-      if ((verb !== "FDELIVER" && verb !== "FEDIT") || rejections === 0) return undefined;
+    world.engine.faultOf = ({ command }) => {
+      if ((command !== "FDELIVER" && command !== "FEDIT") || rejections === 0) return undefined;
       rejections -= 1;
       return { error: new EchoMQError("server_busy", "BUSY"), when: "before" };
     };
@@ -378,11 +378,11 @@ describe("children.run", () => {
       endLeaf = resolve;
     });
     const again: string[] = [];
-    far.faultOf = ({ verb }) => {
-      if (runs !== 2 || !["HOLD", "CHILD", "FADD"].includes(verb)) return undefined;
-      again.push(verb);
+    far.faultOf = ({ command }) => {
+      if (runs !== 2 || !["HOLD", "CHILD", "FADD"].includes(command)) return undefined;
+      again.push(command);
       // The leaf ends while the act is on its way.
-      if (verb === "CHILD") endLeaf();
+      if (command === "CHILD") endLeaf();
       return undefined;
     };
     const handler = async (_: WorkerJob, { children }: Context) => {
@@ -413,8 +413,8 @@ describe("children.run", () => {
     const bad = { name: "bad", queueName: "c", opts: { onFailure: "continue", attempts: 1 } } as const;
     const tree = { top: { name: "top", queueName: "t", children: [bad, { name: "late", queueName: "d" }] } };
     let isCut = false;
-    world.engine.faultOf = ({ verb, args }) => {
-      if ((verb !== "CHILD" && verb !== "FADD") || !args.includes("late") || isCut) return undefined;
+    world.engine.faultOf = ({ command, args }) => {
+      if ((command !== "CHILD" && command !== "FADD") || !args.includes("late") || isCut) return undefined;
       isCut = true;
       return { error: new EchoMQError("disconnected", "cut"), when: "before" };
     };
@@ -448,8 +448,8 @@ describe("children.run", () => {
     const mid = { name: "mid", queueName: "c", children: [{ name: "leaf", queueName: "d" }] };
     const tree = { top: { name: "top", queueName: "t", children: [bad, mid] } };
     let isCut = false;
-    world.engine.faultOf = ({ verb, args }) => {
-      if ((verb !== "CHILD" && verb !== "FADD") || !args.includes("leaf") || isCut) return undefined;
+    world.engine.faultOf = ({ command, args }) => {
+      if ((command !== "CHILD" && command !== "FADD") || !args.includes("leaf") || isCut) return undefined;
       isCut = true;
       return { error: new EchoMQError("disconnected", "cut"), when: "before" };
     };
@@ -584,8 +584,8 @@ describe("children.run", () => {
     it.each([1, 2, 3, 4])("is stored completely, although add number %i was lost", async (number) => {
       const world = setup();
       let sent = 0;
-      world.engine.faultOf = ({ verb }) => {
-        if (!["HOLD", "CHILD", "FADD"].includes(verb)) return undefined;
+      world.engine.faultOf = ({ command }) => {
+        if (!["HOLD", "CHILD", "FADD"].includes(command)) return undefined;
         sent += 1;
         return sent === number ? { error: new Error("cut") as EchoMQError, when: "before" } : undefined;
       };

@@ -45,7 +45,7 @@ describe("a tree in one queue", () => {
     expect([job.outcome, await job.getState()]).toEqual(["added", "awaiting_children"]);
     expect(await children[0]?.job.getState()).toBe("pending");
     // One level in one queue takes one command.
-    expect(world.engine.acts.map(({ verb }) => verb)).toEqual(["FLOW", "STATE", "STATE"]);
+    expect(world.engine.acts.map(({ command }) => command)).toEqual(["FLOW", "STATE", "STATE"]);
     const seen: unknown[] = [];
     world.worker("q", telling(seen));
     await world.settle();

@@ -99,8 +99,8 @@ describe("a worker", () => {
     await completeAll(world, "c");
     const tries: number[] = [];
     const engine = world.otherEngine();
-    engine.faultOf = ({ verb }) => {
-      if (verb !== "FEDIT") return undefined;
+    engine.faultOf = ({ command }) => {
+      if (command !== "FEDIT") return undefined;
       tries.push(world.elapsedMs);
       return { error: new EchoMQError("server_busy", "BUSY"), when: "before" };
     };
@@ -197,8 +197,8 @@ describe("an outbox", () => {
     const away = await flows.add({ name: "top", queueName: "away", children });
     const there = await flows.add({ name: "top", queueName: "p", children });
     await completeAll(world, "c");
-    world.engine.faultOf = ({ verb }) => {
-      const isAway = verb === "FDELIVER" && world.engine.acts.at(-1)?.args[2] === away.job.id;
+    world.engine.faultOf = ({ command }) => {
+      const isAway = command === "FDELIVER" && world.engine.acts.at(-1)?.args[2] === away.job.id;
       return isAway ? { error: new EchoMQError("disconnected", "cut"), when: "before" } : undefined;
     };
     const pass = await deliverSignals(world.engine, "c", 100);

@@ -17,10 +17,10 @@ function setup(): FlowWorld {
 
 /** Fails the n-th flow command, before or after it runs. */
 function breakAt(world: FlowWorld, n: number, when: "before" | "after"): void {
-  const verbs: readonly Verb[] = ["FLOW", "HOLD", "CHILD", "FADD", "EXPECT"];
+  const commands: readonly Verb[] = ["FLOW", "HOLD", "CHILD", "FADD", "EXPECT"];
   let acts = 0;
-  world.engine.faultOf = ({ verb }) => {
-    if (!verbs.includes(verb)) return undefined;
+  world.engine.faultOf = ({ command }) => {
+    if (!commands.includes(command)) return undefined;
     acts += 1;
     return acts === n ? { error: new EchoMQError("disconnected", "cut"), when } : undefined;
   };
@@ -195,8 +195,8 @@ describe("a child stored by a command whose reply was lost", () => {
     for (const queue of ["b", "a"]) world.worker(queue, async ({ name }) => void runs.push(name));
     await world.settle();
     let isCut = false;
-    world.engine.faultOf = ({ verb }) => {
-      if ((verb !== "CHILD" && verb !== "FADD") || isCut) return undefined;
+    world.engine.faultOf = ({ command }) => {
+      if ((command !== "CHILD" && command !== "FADD") || isCut) return undefined;
       isCut = true;
       return { error: new EchoMQError("timeout", "late"), when: "after" };
     };
@@ -217,8 +217,8 @@ describe("a job whose command was lost and whose parent finishes before the rese
     const runs: string[] = [];
     const isChild = kind === "child";
     let isCut = false;
-    world.engine.faultOf = ({ verb, args }) => {
-      if (verb !== (isChild ? "CHILD" : "HOLD") || !args.includes("late") || isCut) return undefined;
+    world.engine.faultOf = ({ command, args }) => {
+      if (command !== (isChild ? "CHILD" : "HOLD") || !args.includes("late") || isCut) return undefined;
       isCut = true;
       return { error: new EchoMQError("disconnected", "cut"), when: "before" };
     };

@@ -181,7 +181,7 @@ it("a flow that has run before its add is resent counts as added", async () => {
   const { world, runs, work } = setup("bad");
   await work("p");
   const faults = [{ error: new EchoMQError("timeout", "late"), when: "after" } as const];
-  world.engine.faultOf = ({ verb }) => (verb === "FLOW" ? faults.pop() : undefined);
+  world.engine.faultOf = ({ command }) => (command === "FLOW" ? faults.pop() : undefined);
   const child = { ...node("bad", "p"), opts: { onFailure: "ignore" } } as const;
   const adding = world.producer({ retryOnDisconnect: true }).add(node("top", "p", child));
   await world.advance(1000);

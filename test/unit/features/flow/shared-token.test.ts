@@ -36,9 +36,9 @@ describe.each<[string, (context: Context) => Promise<unknown>]>([
   ])("adds one child if %s claims the job again", async (_, workers, concurrency) => {
     const { world, runs, act } = setup();
     // Both runs read the children before either has recorded one.
-    world.engine.act = async (verb, keys, args) => {
-      if (verb === "EXPECT") await world.pause(1000);
-      return await act(verb, keys, args);
+    world.engine.act = async (command, keys, args) => {
+      if (command === "EXPECT") await world.pause(1000);
+      return await act(command, keys, args);
     };
     const handler = async (_: unknown, context: Context) => {
       await Promise.all([add(context), world.pause(2000)]);
@@ -57,13 +57,13 @@ it("a child that a timed-out call stores late keeps the descendants that it reco
   const { world, runs, act } = setup();
   let late: (() => Promise<unknown>) | undefined;
   let holds = 0;
-  world.engine.act = async (verb, keys, args) => {
-    if (verb === "HOLD" && ++holds === 1) {
-      late = () => act(verb, keys, args);
+  world.engine.act = async (command, keys, args) => {
+    if (command === "HOLD" && ++holds === 1) {
+      late = () => act(command, keys, args);
       throw new EchoMQError("timeout", "no reply");
     }
-    if (verb === "HOLD" && holds === 2) await late?.();
-    return await act(verb, keys, args);
+    if (command === "HOLD" && holds === 2) await late?.();
+    return await act(command, keys, args);
   };
   world.worker("p", async (_, { children }) => {
     await children.run({ child });

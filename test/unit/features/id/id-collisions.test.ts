@@ -18,11 +18,11 @@ function setup() {
   const dataOf = (jobs: readonly { id: string }[]) =>
     Promise.all(jobs.map(async ({ id }) => (await world.queue("q").getJob(id))?.data));
   /** Stores an unrelated job under the ID of each of the next `times` calls, just before the call arrives. */
-  const steal = (verb: Verb, idAt: number, times = 1): string[] => {
+  const steal = (command: Verb, idAt: number, times = 1): string[] => {
     const stolen: string[] = [];
     const act = world.engine.act.bind(world.engine);
     world.engine.act = async (sent, keys, args) => {
-      if (sent === verb && stolen.length < times) {
+      if (sent === command && stolen.length < times) {
         const id = args[idAt] ?? "";
         stolen.push(id);
         await world.queue("q").add("other", "other", { id, delay: "1d" });

@@ -62,7 +62,7 @@ describe("AddBatcher", () => {
     expect(engine.asks).toEqual([]);
     await settle();
     expect(engine.asks).toHaveLength(1);
-    expect(engine.asks[0]).toMatchObject({ verb: "ADMIT", keys: ["emq:{q}:", "emq:{q}:pending"] });
+    expect(engine.asks[0]).toMatchObject({ command: "ADMIT", keys: ["emq:{q}:", "emq:{q}:pending"] });
     expect(settled).toEqual(ids.map((id) => `${id} added`));
   });
 

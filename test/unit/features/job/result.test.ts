@@ -48,14 +48,14 @@ class WatchedEngine {
       ports: inner.ports,
       state: "ready",
       ready: () => inner.ready(),
-      act: async (verb, keys, args): Promise<Reply> => {
-        if (verb === "RESULT") {
+      act: async (command, keys, args): Promise<Reply> => {
+        if (command === "RESULT") {
           this.looks++;
           if (this.lookDelayMs > 0) await later(inner.ports.clock, this.lookDelayMs);
         }
         if (this.isAway) throw away();
-        const reply = await inner.act(verb, keys, args);
-        if (verb === "ADMIT" && this.addReplyDelayMs > 0) await later(inner.ports.clock, this.addReplyDelayMs);
+        const reply = await inner.act(command, keys, args);
+        if (command === "ADMIT" && this.addReplyDelayMs > 0) await later(inner.ports.clock, this.addReplyDelayMs);
         return reply;
       },
       command: async (parts) => {

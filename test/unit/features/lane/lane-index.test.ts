@@ -40,11 +40,11 @@ it("holds the total after each of 10,000 random commands", async () => {
       const step = source.next();
       if (step.kind === "clock") await world.advance(step.ms);
       // GENQUEUE cannot reach the index, and GINDEX would hide a missed update.
-      if (step.kind !== "act" || step.verb === "GENQUEUE" || step.verb === "GINDEX") continue;
-      source.learn(step, await store.act(step.verb, step.keys, step.args).catch(() => null));
+      if (step.kind !== "act" || step.command === "GENQUEUE" || step.command === "GINDEX") continue;
+      source.learn(step, await store.act(step.command, step.keys, step.args).catch(() => null));
       const total = await store.command(["ZSCORE", `${KEYS.base}gindex:depths`, "{total}"]);
-      if (step.verb === "OBLITERATE" || step.verb === "PURGE") continue;
-      expect(Number(total), step.verb).toBe((await world.jobs.getCounts(QUEUE, ["lanes"])).lanes);
+      if (step.command === "OBLITERATE" || step.command === "PURGE") continue;
+      expect(Number(total), step.command).toBe((await world.jobs.getCounts(QUEUE, ["lanes"])).lanes);
       totals.add(Number(total));
     }
   }
@@ -68,9 +68,9 @@ it("counts and lists 3,300 lanes with as many calls as 1,100", async () => {
 it("misses no lane when claims rotate the ring during the build", async () => {
   const { store, pending } = await queueWith(1500);
   const act = store.act.bind(store);
-  vi.spyOn(store, "act").mockImplementation(async (verb, keys, args) => {
-    if (verb === "GINDEX") await act("GCLAIM", [`${KEYS.base}ring`, KEYS.active, KEYS.base], ["30000"]);
-    return await act(verb, keys, args);
+  vi.spyOn(store, "act").mockImplementation(async (command, keys, args) => {
+    if (command === "GINDEX") await act("GCLAIM", [`${KEYS.base}ring`, KEYS.active, KEYS.base], ["30000"]);
+    return await act(command, keys, args);
   });
   const counted = await pending();
   expect(counted).toBeLessThan(1600);

@@ -130,12 +130,12 @@ describe("a custom codec", () => {
     ["rejects", () => Promise.reject(new Error("no such type"))],
   ])("that %s is named in the error", async (_, fail: () => Promise<string>) => {
     const codec = new PayloadCodec({ name: "picky", encode: fail, decode: fail });
-    for (const verb of ["encode", "decode"] as const) {
+    for (const command of ["encode", "decode"] as const) {
       const act = async () =>
-        verb === "encode" ? await codec.encode(1, MAX) : await codec.decode(`${headerOf("picky")}x`, MAX);
+        command === "encode" ? await codec.encode(1, MAX) : await codec.decode(`${headerOf("picky")}x`, MAX);
       const error = await errorOf(act);
       expect(error).toMatchObject({ code: "invalid_payload", details: { codec: "picky" } });
-      expect(error.message).toContain(`picky could not ${verb}`);
+      expect(error.message).toContain(`picky could not ${command}`);
       expect(error.message).toContain("no such type");
     }
   });

@@ -190,8 +190,8 @@ describe("add", () => {
     let losses = 2;
     const engine = new ScriptedEngine(ports);
     engine.respond = async (send) => {
-      if (send.verb === "command") return await store.command(send.args);
-      const reply = await store.act(send.verb, send.keys, send.args);
+      if (send.command === "command") return await store.command(send.args);
+      const reply = await store.act(send.command, send.keys, send.args);
       losses -= 1;
       if (losses >= 0) throw away();
       return reply;
@@ -348,7 +348,7 @@ describe("addBulk", () => {
     let underWay = 0;
     let most = 0;
     engine.respond = async (send) => {
-      if (send.verb !== "ADMIT") return 1;
+      if (send.command !== "ADMIT") return 1;
       underWay++;
       most = Math.max(most, underWay);
       await Promise.resolve();
@@ -401,7 +401,7 @@ describe("addBulk", () => {
     const { queue, engine } = scripted();
     let acts = 0;
     engine.respond = (send) => {
-      if (send.verb === "ADMIT" && ++acts === 2) throw away();
+      if (send.command === "ADMIT" && ++acts === 2) throw away();
       return [];
     };
     const items = Array.from({ length: 250 }, (_, at) => ({ name: "a", data: at }));
@@ -418,8 +418,8 @@ describe("addBulk", () => {
   it("is independent of another queue's bulk, and each chunk is atomic", async () => {
     const engine = new ScriptedEngine();
     const stored: string[] = [];
-    engine.respond = ({ verb, keys, args }) => {
-      if (verb !== "ADMIT") return 1;
+    engine.respond = ({ command, keys, args }) => {
+      if (command !== "ADMIT") return 1;
       const [base = ""] = keys;
       if (base === "emq:{files}:" && stored.filter((key) => key === base).length === 1) throw away();
       stored.push(base);

@@ -9,7 +9,7 @@ import type { Verb } from "../../../../src/protocol/verbs.generated.ts";
 import { WIRE_VERSION } from "../../../../src/protocol/wire-version.ts";
 
 export interface RunCommand {
-  readonly verb: Verb | "command";
+  readonly command: Verb | "command";
   readonly keys: readonly string[];
   readonly args: readonly string[];
 }
@@ -22,7 +22,7 @@ export class ScriptedEngine implements Engine {
   /** Every call, in order. */
   readonly asks: RunCommand[] = [];
   /** Replies to a call. By default, every add succeeds and every other command returns 1. */
-  respond: (send: RunCommand) => Reply | Promise<Reply> = (send) => (send.verb === "ADMIT" ? [] : 1);
+  respond: (send: RunCommand) => Reply | Promise<Reply> = (send) => (send.command === "ADMIT" ? [] : 1);
 
   constructor(ports: TestPorts = createTestPorts(), kind: "embedded" | "valkey" = "embedded") {
     this.ports = ports;
@@ -30,20 +30,20 @@ export class ScriptedEngine implements Engine {
   }
 
   /** The calls of one command. */
-  actsOf(verb: Verb): RunCommand[] {
-    return this.asks.filter((send) => send.verb === verb);
+  actsOf(command: Verb): RunCommand[] {
+    return this.asks.filter((send) => send.command === command);
   }
 
   ready(): Promise<void> {
     return Promise.resolve();
   }
 
-  act(verb: Verb, keys: readonly string[], args: readonly string[]): Promise<Reply> {
-    return this.#send({ verb, keys, args });
+  act(command: Verb, keys: readonly string[], args: readonly string[]): Promise<Reply> {
+    return this.#send({ command, keys, args });
   }
 
   command(parts: readonly string[]): Promise<Reply> {
-    return this.#send({ verb: "command", keys: [], args: parts });
+    return this.#send({ command: "command", keys: [], args: parts });
   }
 
   listenForWake(): WakeHandle {

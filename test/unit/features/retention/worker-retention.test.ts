@@ -114,8 +114,8 @@ describe("a completed job", () => {
     const { world, queue } = setup();
     const reported: string[] = [];
     let lost = 0;
-    world.engine.faultOf = ({ verb, args }) => {
-      if (verb !== "TURN" || !args.includes("r") || lost > 0) return undefined;
+    world.engine.faultOf = ({ command, args }) => {
+      if (command !== "TURN" || !args.includes("r") || lost > 0) return undefined;
       lost += 1;
       return { error: broken(), when: "after" };
     };

@@ -163,8 +163,8 @@ describe("a scheduler", () => {
     world.keeper(stopped);
     await world.queue.upsertJobScheduler("ten", { every: "10s" });
     // It has read what is due, and its next command is sent a minute late.
-    stopped.faultOf = ({ verb }) => {
-      if (verb === "FIRE" && stopped.latencyMs === 0) stopped.latencyMs = MINUTE;
+    stopped.faultOf = ({ command }) => {
+      if (command === "FIRE" && stopped.latencyMs === 0) stopped.latencyMs = MINUTE;
       return undefined;
     };
     await world.advance(5 * SECOND);
@@ -349,9 +349,9 @@ describe("a firing process", () => {
   /** The faults that can hit one command of the scheduler that fires first. */
   const ends = ["before", "after", "never"] as const;
 
-  test.each(ends.flatMap((when) => (["DUE", "FIRE"] as const).map((verb) => [when, verb] as const)))(
+  test.each(ends.flatMap((when) => (["DUE", "FIRE"] as const).map((command) => [when, command] as const)))(
     "can die %s its %s, and another fires the occurrence once",
-    async (when, verb) => {
+    async (when, command) => {
       const world = new SchedulerWorld();
       const dying = world.otherEngine();
       world.keeper(dying);
@@ -360,7 +360,7 @@ describe("a firing process", () => {
       await world.queue.upsertJobScheduler("s", { every: "1m" });
       await world.advance(30 * SECOND);
       dying.faultOf = (act) => {
-        if (act.verb !== verb) return undefined;
+        if (act.command !== command) return undefined;
         dying.goDown();
         return when === "never" ? "never" : { error: lost(), when };
       };
@@ -375,14 +375,14 @@ describe("a firing process", () => {
     const world = new SchedulerWorld();
     world.keeper();
     await world.advance(SECOND);
-    expect(world.engine.acts.map(({ verb }) => verb)).toEqual(["DUE"]);
+    expect(world.engine.acts.map(({ command }) => command)).toEqual(["DUE"]);
     await world.queue.upsertJobScheduler("s", { every: "1h" });
     world.keepers[0]?.kick();
     await world.advance(DAY + SECOND);
-    const verbs = world.engine.acts.map(({ verb }) => verb);
-    expect(verbs.filter((verb) => verb === "FIRE").length).toBe(24);
-    expect(verbs.filter((verb) => verb === "DUE").length).toBeLessThanOrEqual(2 + 24 * 2);
-    expect(verbs.length).toBeLessThanOrEqual(2 + 24 * 3);
+    const commands = world.engine.acts.map(({ command }) => command);
+    expect(commands.filter((command) => command === "FIRE").length).toBe(24);
+    expect(commands.filter((command) => command === "DUE").length).toBeLessThanOrEqual(2 + 24 * 2);
+    expect(commands.length).toBeLessThanOrEqual(2 + 24 * 3);
     await world.closeAll();
   });
 

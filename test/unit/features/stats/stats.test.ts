@@ -19,7 +19,7 @@ it("measures 100 jobs with one call and keeps the result for a week", async () =
   await world.advance(60_000);
   const { total, names, points } = await queue.getStats();
   await world.closeAll();
-  expect(act.mock.calls.filter(([verb]) => verb === "MEASURE")).toHaveLength(1);
+  expect(act.mock.calls.filter(([command]) => command === "MEASURE")).toHaveLength(1);
   expect(names).toMatchObject([
     { name: "a", completed: 60 },
     { name: "b", completed: 40 },

@@ -60,9 +60,9 @@ test("a job keeps its deadline while workers without its handler pass it on", as
 /** Loses the reply to the claim that is sent next, and delays the recovery by a second. */
 async function loseClaimReply(world: WorkerWorld, start: () => void): Promise<void> {
   const error = new EchoMQError("disconnected", "the connection was lost");
-  world.engine.faultOf = ({ verb }) => {
-    if (verb === "TURN") return { error, when: "after" };
-    return verb === "OWNED" ? { error, when: "before" } : undefined;
+  world.engine.faultOf = ({ command }) => {
+    if (command === "TURN") return { error, when: "after" };
+    return command === "OWNED" ? { error, when: "before" } : undefined;
   };
   start();
   await world.advance(1000);

@@ -25,9 +25,9 @@ function setup() {
     return id;
   };
   /** Advances time to the millisecond at which the next command is a poll of this kind. */
-  const untilJustBefore = async (verb: "TURN" | "SWEEP"): Promise<void> => {
-    const count = world.engine.sent(verb).length;
-    while (world.engine.sent(verb).length === count) await world.advance(1);
+  const untilJustBefore = async (command: "TURN" | "SWEEP"): Promise<void> => {
+    const count = world.engine.sent(command).length;
+    while (world.engine.sent(command).length === count) await world.advance(1);
     await world.advance(HEARTBEATS_PER_SWEEP * HEARTBEAT_MS - 2);
   };
   return { world, startedAt, run, freeId, untilJustBefore };
@@ -45,9 +45,9 @@ describe("an idle worker", () => {
     const acts = world.engine.acts.slice(before);
     expect(acts.length).toBeLessThanOrEqual(heartbeats);
     expect(acts.length).toBeGreaterThanOrEqual(heartbeats - 1);
-    const verbs = acts.map(({ verb }) => verb);
-    expect(new Set(verbs)).toEqual(new Set(["TURN", "SWEEP"]));
-    expect(verbs.filter((verb, at) => verb === verbs[at + 1])).toEqual([]);
+    const commands = acts.map(({ command }) => command);
+    expect(new Set(commands)).toEqual(new Set(["TURN", "SWEEP"]));
+    expect(commands.filter((command, at) => command === commands[at + 1])).toEqual([]);
     await world.closeAll();
   });
 
@@ -69,24 +69,24 @@ describe("an idle worker", () => {
     await world.advance(5000);
     const before = world.engine.acts.length;
     await world.advance(300 * HEARTBEAT_MS);
-    const acts = world.engine.acts.slice(before).filter(({ verb }) => verb !== "EXTENDM");
+    const acts = world.engine.acts.slice(before).filter(({ command }) => command !== "EXTENDM");
     expect(acts.length).toBeLessThanOrEqual(300);
     await world.closeAll();
   });
 
   test.each(["TURN", "SWEEP"] as const)(
     "finds a job without a wake-up signal by the %s of the next heartbeat",
-    async (verb) => {
+    async (command) => {
       const { world, startedAt, run, freeId, untilJustBefore } = setup();
       world.worker(run);
       const id = await freeId();
       await world.advance(5000);
-      await untilJustBefore(verb);
+      await untilJustBefore(command);
       expect(startedAt).toEqual([]);
       await world.jobs.enqueue(QUEUE, id, "{}");
       await world.advance(10);
       expect(startedAt).toHaveLength(1);
-      expect(world.engine.sent(verb).at(-1)?.at).toBeGreaterThanOrEqual(world.ports.clock.now() - 10);
+      expect(world.engine.sent(command).at(-1)?.at).toBeGreaterThanOrEqual(world.ports.clock.now() - 10);
       await world.closeAll();
     },
   );
@@ -105,7 +105,7 @@ describe("an idle worker", () => {
   });
 
   test("promotes a due job within a heartbeat if the worker with the schedule timer died", async () => {
-    for (const verb of ["TURN", "SWEEP"] as const) {
+    for (const command of ["TURN", "SWEEP"] as const) {
       const { world, run, startedAt, untilJustBefore } = setup();
       const keeperEngine = world.otherEngine();
       const keeper = world.workerOn(keeperEngine, run);
@@ -115,7 +115,7 @@ describe("an idle worker", () => {
       keeperEngine.setState("closed");
       world.worker(run);
       await world.advance(19_000);
-      await untilJustBefore(verb);
+      await untilJustBefore(command);
       await world.advance(HEARTBEATS_PER_SWEEP * HEARTBEAT_MS);
       expect(startedAt).toHaveLength(1);
       expect(startedAt[0]).toBeLessThanOrEqual(20_050 + HEARTBEAT_MS);
@@ -146,7 +146,7 @@ describe("an idle worker", () => {
     const id = await freeId();
     await world.advance(5000);
     const error = new EchoMQError("internal", "WRONGTYPE Operation against a key holding the wrong kind of value");
-    world.engine.faultOf = ({ verb }) => (verb === "SWEEP" ? { error, when: "before" } : undefined);
+    world.engine.faultOf = ({ command }) => (command === "SWEEP" ? { error, when: "before" } : undefined);
     await world.advance(10_000);
     const from = world.elapsedMs;
     await world.jobs.enqueue(QUEUE, id, "{}");
@@ -333,7 +333,7 @@ describe("the health of an idle worker", () => {
       const { world, run } = setup();
       const worker = world.worker(run);
       await world.advance(5000);
-      world.engine.faultOf = ({ verb }) => (verb === "TURN" ? fault : undefined);
+      world.engine.faultOf = ({ command }) => (command === "TURN" ? fault : undefined);
       await world.advance(10_000);
       expect(worker.health()).toMatchObject({
         isConsuming: false,

@@ -20,7 +20,7 @@ import { EmbeddedEngine } from "../../../../src/storage/embedded/embedded-engine
 
 /** One command as it was sent. */
 export interface SentAct {
-  readonly verb: Verb;
+  readonly command: Verb;
   readonly args: readonly string[];
   readonly at: number;
 }
@@ -63,8 +63,8 @@ export class RemoteEngine implements Engine {
   }
 
   /** The calls of one command. */
-  sent(verb: Verb): SentAct[] {
-    return this.acts.filter((act) => act.verb === verb);
+  sent(command: Verb): SentAct[] {
+    return this.acts.filter((act) => act.command === command);
   }
 
   setState(state: EngineState): void {
@@ -102,15 +102,15 @@ export class RemoteEngine implements Engine {
     });
   }
 
-  async act(verb: Verb, keys: readonly string[], args: readonly string[]): Promise<Reply> {
-    const sent = { verb, args: [...args], at: this.ports.clock.now() };
+  async act(command: Verb, keys: readonly string[], args: readonly string[]): Promise<Reply> {
+    const sent = { command, args: [...args], at: this.ports.clock.now() };
     this.acts.push(sent);
     if (this.state !== "ready") throw new EchoMQError("disconnected", "the server is away");
     const fault = this.faultOf(sent);
     await this.#travel();
     if (fault === "never") return await new Promise<Reply>(() => {});
     if (fault?.when === "before") throw fault.error;
-    const reply = await this.store.act(verb, keys, args);
+    const reply = await this.store.act(command, keys, args);
     await this.#travel();
     if (fault !== undefined) throw fault.error;
     return reply;

@@ -92,7 +92,7 @@ describe("the health of a worker", () => {
     const worker = world.worker(async () => {});
     await world.advance(1500);
     const error = new EchoMQError("internal", "WRONGTYPE Operation against a key holding the wrong kind of value");
-    world.engine.faultOf = ({ verb }) => (verb === "TURN" ? { error, when: "before" } : undefined);
+    world.engine.faultOf = ({ command }) => (command === "TURN" ? { error, when: "before" } : undefined);
     await world.advance(10_000);
     expect(worker.health()).toMatchObject({
       isConsuming: false,

@@ -336,7 +336,7 @@ describe("batching", () => {
     let inFlight = 0;
     let most = 0;
     world.engine.faultOf = (act) => {
-      if (act.verb !== "TURN") return undefined;
+      if (act.command !== "TURN") return undefined;
       inFlight += 1;
       most = Math.max(most, inFlight);
       world.ports.clock.after(6, () => {
@@ -406,7 +406,7 @@ describe("batching", () => {
     const worker = world.worker(() => {});
     const wants: number[] = [];
     world.engine.faultOf = (act) => {
-      if (act.verb === "TURN") wants.push(Number(act.args[2]) + Number(act.args.at(-2)));
+      if (act.command === "TURN") wants.push(Number(act.args[2]) + Number(act.args.at(-2)));
       return undefined;
     };
     await world.advance(400);
@@ -1109,7 +1109,7 @@ describe("a failing server", () => {
     const world = setup();
     let failures = 3;
     world.engine.faultOf = (act) => {
-      if (act.verb !== "TURN" || act.args.length === 3 || failures === 0) return undefined;
+      if (act.command !== "TURN" || act.args.length === 3 || failures === 0) return undefined;
       failures -= 1;
       return { error: broken(), when: "before" };
     };
@@ -1129,7 +1129,7 @@ describe("a failing server", () => {
     const world = setup();
     let isFirst = true;
     world.engine.faultOf = (act) => {
-      if (act.verb !== "TURN" || act.args.length === 3 || !isFirst) return undefined;
+      if (act.command !== "TURN" || act.args.length === 3 || !isFirst) return undefined;
       isFirst = false;
       return { error: broken(), when: "after" };
     };
@@ -1149,7 +1149,7 @@ describe("a failing server", () => {
     const [id] = await world.add();
     let isFirst = true;
     world.engine.faultOf = (act) => {
-      if (act.verb !== "TURN" || !act.args.includes("r") || !isFirst) return undefined;
+      if (act.command !== "TURN" || !act.args.includes("r") || !isFirst) return undefined;
       isFirst = false;
       return { error: new EchoMQError("disconnected", "away", { details: { sent: false } }), when: "before" };
     };
@@ -1170,7 +1170,7 @@ describe("a failing server", () => {
     const world = setup();
     let isFirst = true;
     world.engine.faultOf = (act) => {
-      if (act.verb !== "TURN" || act.args.length === 3 || !isFirst) return undefined;
+      if (act.command !== "TURN" || act.args.length === 3 || !isFirst) return undefined;
       isFirst = false;
       return { error: broken(), when: "after" };
     };
@@ -1194,7 +1194,7 @@ describe("a failing server", () => {
     await world.addMany(4);
     let isFirst = true;
     world.engine.faultOf = (act) => {
-      if (act.verb !== "TURN" || !isFirst) return undefined;
+      if (act.command !== "TURN" || !isFirst) return undefined;
       isFirst = false;
       return { error: broken(), when: "after" };
     };
@@ -1214,7 +1214,7 @@ describe("a failing server", () => {
     await world.addMany(200);
     let turns = 0;
     world.engine.faultOf = (act) => {
-      if (act.verb !== "TURN") return undefined;
+      if (act.command !== "TURN") return undefined;
       turns += 1;
       return turns % 3 === 0 ? { error: broken(), when: "after" } : undefined;
     };

@@ -419,11 +419,11 @@ describe("faults", () => {
 
   it("reject the next operation without executing it", async () => {
     const { world, mail } = setup();
-    world.faults.rejectNext({ verb: "ADMIT" });
+    world.faults.rejectNext({ command: "ADMIT" });
     expect(await rejection(mail.add("digest", { day: 1 }))).toMatch(/^server_busy: /);
     expect(await mail.count()).toBe(0);
     await mail.add("digest", { day: 1 });
-    world.faults.rejectNext({ verb: "ADMIT", code: "out_of_memory", times: 2 });
+    world.faults.rejectNext({ command: "ADMIT", code: "out_of_memory", times: 2 });
     expect(await rejection(mail.add("digest", { day: 1 }))).toMatch(/^out_of_memory: /);
     expect(await rejection(mail.add("digest", { day: 1 }))).toMatch(/^out_of_memory: /);
     expect(await mail.count()).toBe(1);
@@ -432,7 +432,7 @@ describe("faults", () => {
 
   it("lose the reply of the next operation after executing it", async () => {
     const { world, mail } = setup();
-    world.faults.dropNextReply({ verb: "ADMIT" });
+    world.faults.dropNextReply({ command: "ADMIT" });
     expect(await rejection(mail.add("digest", { day: 1 }))).toMatch(/^disconnected: /);
     expect(await mail.count()).toBe(1);
     await world.close();
@@ -446,7 +446,7 @@ describe("faults", () => {
     const job = await mail.add("digest", { day: 1 });
     await world.clock.settle();
     expect(runs).toBe(1);
-    worker.on("active", () => world.faults.dropNextReply({ verb: "TURN" }));
+    worker.on("active", () => world.faults.dropNextReply({ command: "TURN" }));
     const second = await mail.add("digest", { day: 2 });
     await world.waitForState(job, "completed");
     await world.waitForState(second, "completed");

@@ -54,8 +54,8 @@ function failingAfter(engine: Engine, writes: number): Engine {
     wireVersion: { value: engine.wireVersion },
     command: { value: (parts: string[]) => (mayGoOn(parts[0] ?? "") ? engine.command(parts) : cut()) },
     act: {
-      value: (verb: "EXAMINE", keys: string[], args: string[]) =>
-        verb === "EXAMINE" || mayGoOn(verb) ? engine.act(verb, keys, args) : cut(),
+      value: (command: "EXAMINE", keys: string[], args: string[]) =>
+        command === "EXAMINE" || mayGoOn(command) ? engine.act(command, keys, args) : cut(),
     },
   }) as Engine;
 }

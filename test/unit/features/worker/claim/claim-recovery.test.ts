@@ -17,9 +17,9 @@ it("does not restart a run that was aborted during an outage with the same token
   await world.add();
   await world.advance(100);
   // Lost replies start a recovery. Without a sweep, the server still lists the job as this worker's.
-  world.engine.faultOf = ({ verb }) => ({ error: broken(), when: verb === "TURN" ? "after" : "before" });
+  world.engine.faultOf = ({ command }) => ({ error: broken(), when: command === "TURN" ? "after" : "before" });
   await world.advance(5000);
-  world.engine.faultOf = ({ verb }) => (verb === "MAINTAIN" ? { error: broken(), when: "before" } : undefined);
+  world.engine.faultOf = ({ command }) => (command === "MAINTAIN" ? { error: broken(), when: "before" } : undefined);
   await world.advance(3000);
   expect(world.engine.sent("OWNED").length).toBeGreaterThan(0);
   expect(tokens).toEqual([1, 2]);

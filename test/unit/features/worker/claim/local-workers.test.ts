@@ -63,7 +63,7 @@ describe("an idle worker in a producer's process", () => {
     const before = world.engine.acts.length;
     const bulk = queue.addBulk(Array.from({ length: 250 }, () => ({ name: "a", data: {} })));
     await world.settle();
-    expect(world.engine.acts.slice(before).map(({ verb }) => verb)).toEqual(["ADMIT", "TURN", "ADMIT", "ADMIT"]);
+    expect(world.engine.acts.slice(before).map(({ command }) => command)).toEqual(["ADMIT", "TURN", "ADMIT", "ADMIT"]);
     await world.advance(20_000);
     await bulk;
     expect(startedAt).toHaveLength(250);
@@ -81,7 +81,7 @@ describe("an idle worker in a producer's process", () => {
     const before = world.engine.acts.length;
     void queue.add("a", {});
     await world.settle();
-    expect(world.engine.acts.slice(before).map(({ verb }) => verb)).toEqual(["ADMIT"]);
+    expect(world.engine.acts.slice(before).map(({ command }) => command)).toEqual(["ADMIT"]);
     await world.closeAll();
   });
 
@@ -90,7 +90,7 @@ describe("an idle worker in a producer's process", () => {
     const before = world.engine.acts.length;
     void queue.add("a", {}, { delay: 60_000 });
     await world.settle();
-    expect(world.engine.acts.slice(before).map(({ verb }) => verb)).toEqual(["ADMIT"]);
+    expect(world.engine.acts.slice(before).map(({ command }) => command)).toEqual(["ADMIT"]);
     await world.closeAll();
   });
 
@@ -122,8 +122,8 @@ describe("an idle worker in a producer's process", () => {
   test("handles the signal if the pipelined TURN is rejected or lost", async () => {
     const { world, queue, startedAt } = await setup();
     let faults = 1;
-    world.engine.faultOf = ({ verb }) => {
-      if (verb !== "TURN" || faults === 0) return undefined;
+    world.engine.faultOf = ({ command }) => {
+      if (command !== "TURN" || faults === 0) return undefined;
       faults -= 1;
       return { error: broken(), when: "after" };
     };
@@ -139,7 +139,7 @@ describe("an idle worker in a producer's process", () => {
     const { world, queue, worker, turns } = await setup(10_000);
     void queue.add("a", {});
     await world.settle();
-    world.engine.faultOf = ({ verb }) => (verb === "TURN" ? "never" : undefined);
+    world.engine.faultOf = ({ command }) => (command === "TURN" ? "never" : undefined);
     worker.concurrency = 4;
     await world.settle();
     world.engine.faultOf = () => undefined;
@@ -165,9 +165,9 @@ describe("an idle worker in a producer's process", () => {
       const before = world.engine.acts.length;
       void queue.add("b", {});
       await world.settle();
-      const verbs = world.engine.acts.slice(before).map(({ verb }) => verb);
+      const commands = world.engine.acts.slice(before).map(({ command }) => command);
       await world.advance(QUIET_MS);
-      return verbs;
+      return commands;
     };
     expect(await addOne()).toEqual(["ADMIT", "TURN"]);
     expect(met).toEqual(["b"]);

@@ -85,7 +85,7 @@ describe.each(Object.entries(TROUBLES))("on a server that is %s", (_, begin) => 
 describe("server trouble", () => {
   test("holds a handler up once, however many log lines get no reply", async () => {
     const world = await worldWithJob();
-    world.engine.faultOf = ({ verb }) => (verb === "LOG" ? "never" : undefined);
+    world.engine.faultOf = ({ command }) => (command === "LOG" ? "never" : undefined);
     world.worker(async (_, { log }) => {
       for (let line = 0; line < 1100; line++) await log("line");
     });

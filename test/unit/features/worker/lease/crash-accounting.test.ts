@@ -284,7 +284,7 @@ describe("a permanently rejected worker", () => {
   test("leaves no timer for a handler whose job it had claimed again", async () => {
     const { world } = setup();
     await world.add({ opts: { timeout: 3_600_000 } });
-    world.engine.faultOf = ({ verb }) => (verb === "EXTENDM" ? "never" : undefined);
+    world.engine.faultOf = ({ command }) => (command === "EXTENDM" ? "never" : undefined);
     const worker = world.worker(() => new Promise(() => {}), { lease: 1000, concurrency: 2 });
     worker.on("error", () => {});
     while (world.engine.sent("EXTENDM").length === 0 || worker.health().running < 2) await world.advance(100);

@@ -25,7 +25,7 @@ const LEASE_MS = 30_000;
 
 const ids = (count: number, from = 0) => Array.from({ length: count }, (_, at) => `JOB00000000${100 + from + at}`);
 
-const verbs =
+const jobCalls =
   (run: (jobs: Jobs) => Promise<unknown>): Call =>
   (engine) =>
     run(new Jobs(engine));
@@ -40,31 +40,31 @@ const failure = { delayMs: 1000, maxAttempts: 2, error: "no" };
 
 /** The calls of the small course. */
 export const WORKLOAD: readonly Step[] = [
-  { calls: [verbs((jobs) => jobs.enqueue("q", a, "one"))], restMs: 0 },
-  { calls: [b, c].map((id) => verbs((jobs) => jobs.enqueue("q", id, id.repeat(9)))), restMs: 5 },
-  { calls: [verbs((jobs) => jobs.claim("q", LEASE_MS)), command("SET", "k", "v", "PX", "700000")], restMs: 3 },
+  { calls: [jobCalls((jobs) => jobs.enqueue("q", a, "one"))], restMs: 0 },
+  { calls: [b, c].map((id) => jobCalls((jobs) => jobs.enqueue("q", id, id.repeat(9)))), restMs: 5 },
+  { calls: [jobCalls((jobs) => jobs.claim("q", LEASE_MS)), command("SET", "k", "v", "PX", "700000")], restMs: 3 },
   {
     calls: [
-      verbs((jobs) => jobs.complete("q", a, 1, "42", { count: 9, ms: 0 })),
-      verbs((jobs) => jobs.claim("q", LEASE_MS)),
+      jobCalls((jobs) => jobs.complete("q", a, 1, "42", { count: 9, ms: 0 })),
+      jobCalls((jobs) => jobs.claim("q", LEASE_MS)),
     ],
     restMs: 0,
   },
-  { calls: [verbs((jobs) => jobs.retry("q", b, 1, failure)), command("XADD", "s", "*", "f", "v")], restMs: 1200 },
-  { calls: [verbs((jobs) => jobs.turn("q", { worker: "w", leaseMs: LEASE_MS, want: 2 }))], restMs: 0 },
+  { calls: [jobCalls((jobs) => jobs.retry("q", b, 1, failure)), command("XADD", "s", "*", "f", "v")], restMs: 1200 },
+  { calls: [jobCalls((jobs) => jobs.turn("q", { worker: "w", leaseMs: LEASE_MS, want: 2 }))], restMs: 0 },
   {
     calls: [
-      verbs((jobs) => jobs.complete("q", c, 1)),
-      verbs((jobs) => jobs.retry("q", b, 2, failure)),
-      verbs((jobs) => jobs.admit("q", [{ id: d, payload: "d", name: "n", priority: 3 }])),
+      jobCalls((jobs) => jobs.complete("q", c, 1)),
+      jobCalls((jobs) => jobs.retry("q", b, 2, failure)),
+      jobCalls((jobs) => jobs.admit("q", [{ id: d, payload: "d", name: "n", priority: 3 }])),
       command("ZADD", "z", "1.5", "m", "-inf", "n"),
       command("HINCRBY", "h", "f", "7"),
     ],
     restMs: 2,
   },
-  { calls: [verbs((jobs) => jobs.reprocessJob("q", b)), command("DEL", "z", "k")], restMs: 0 },
+  { calls: [jobCalls((jobs) => jobs.reprocessJob("q", b)), command("DEL", "z", "k")], restMs: 0 },
   {
-    calls: [verbs((jobs) => jobs.removeJob("q", d)), command("RPUSH", "l", "1", "2"), command("LPOP", "l")],
+    calls: [jobCalls((jobs) => jobs.removeJob("q", d)), command("RPUSH", "l", "1", "2"), command("LPOP", "l")],
     restMs: 9,
   },
 ];

@@ -3,7 +3,7 @@
 import { createHash } from "node:crypto";
 import { readFileSync, statSync } from "node:fs";
 import { expect, it } from "vitest";
-import { SCRIPT_VERBS } from "../../../../../src/integrations/server/scripts.generated.ts";
+import { SCRIPT_COMMANDS } from "../../../../../src/integrations/server/scripts.generated.ts";
 import { VERBS, type Verb } from "../../../../../src/protocol/verbs.generated.ts";
 import { linkScript } from "../../../../../src/storage/valkey/call/link-script.ts";
 import { SCRIPTS } from "../../../../../src/storage/valkey/scripts.generated.ts";
@@ -11,11 +11,11 @@ import { SCRIPTS } from "../../../../../src/storage/valkey/scripts.generated.ts"
 const fileAt = (path: string): URL => new URL(`../../../../../${path}`, import.meta.url);
 
 it("links each script to the published file, whose digest echomq serve knows", () => {
-  for (const verb of Object.keys(VERBS) as Verb[]) {
-    const { sha, text } = SCRIPTS[verb];
-    expect(text).toBe(readFileSync(fileAt(`lua/${VERBS[verb].plane}/${verb.toLowerCase()}.lua`), "latin1"));
+  for (const command of Object.keys(VERBS) as Verb[]) {
+    const { sha, text } = SCRIPTS[command];
+    expect(text).toBe(readFileSync(fileAt(`lua/${VERBS[command].plane}/${command.toLowerCase()}.lua`), "latin1"));
     expect(createHash("sha1").update(text).digest("hex")).toBe(sha);
-    expect(SCRIPT_VERBS.get(sha)).toBe(verb);
+    expect(SCRIPT_COMMANDS.get(sha)).toBe(command);
   }
 });
 

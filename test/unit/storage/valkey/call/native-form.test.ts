@@ -32,7 +32,7 @@ function setup(mode: NativeMode = "auto", { isCluster = false } = {}) {
   });
   const results: unknown[] = [];
   const call = (...args: string[]) =>
-    dispatcher.start(form.contentOf({ verb: "STATE", keys: ["k"], args }), {
+    dispatcher.start(form.contentOf({ command: "STATE", keys: ["k"], args }), {
       onDone: (reply) => void results.push(reply),
       onFailed: (error) => void results.push(error.code),
     });
@@ -146,13 +146,13 @@ describe("choosing between native commands and Lua", () => {
 });
 
 describe("downgrading a call", () => {
-  const operation = { verb: "STATE", keys: ["k", "new"], args: ["a", "since 0.2", "since 0.3"] } as const;
+  const operation = { command: "STATE", keys: ["k", "new"], args: ["a", "since 0.2", "since 0.3"] } as const;
 
   it("applies the table of every release down to the server's", () => {
     setDowngrade("0.2.0", (args, keys) => ({ keys: keys.slice(0, 1), args: args.slice(0, -1) }));
     setDowngrade("0.1.0", (args) => args.slice(0, -1));
-    expect(downgrade(operation, "0.2.0")).toEqual({ verb: "STATE", keys: ["k"], args: ["a", "since 0.2"] });
-    expect(downgrade(operation, "0.1.0")).toEqual({ verb: "STATE", keys: ["k"], args: ["a"] });
+    expect(downgrade(operation, "0.2.0")).toEqual({ command: "STATE", keys: ["k"], args: ["a", "since 0.2"] });
+    expect(downgrade(operation, "0.1.0")).toEqual({ command: "STATE", keys: ["k"], args: ["a"] });
   });
 
   it("rejects for 0.1.0 what 0.2.0 cannot run", () => {
@@ -161,7 +161,7 @@ describe("downgrading a call", () => {
   });
 
   it("replaces a command with a released one, which later tables then rewrite", () => {
-    setDowngrade("0.2.0", () => ({ verb: "SWEEP", args: [..."123456"] }));
-    expect(downgrade(operation, "0.1.0")).toMatchObject({ verb: "SWEEP", args: [..."12345"] });
+    setDowngrade("0.2.0", () => ({ command: "SWEEP", args: [..."123456"] }));
+    expect(downgrade(operation, "0.1.0")).toMatchObject({ command: "SWEEP", args: [..."12345"] });
   });
 });

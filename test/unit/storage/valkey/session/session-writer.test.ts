@@ -28,8 +28,14 @@ function setup() {
     },
   };
   const writer = new SessionWriter(client as unknown as LibraryClient, (action) => atEnd.push(action));
-  const write = (bytes: number, verb = "TURN") =>
-    writer.write({ bytes, operation: { verb }, isWritten: false, isSettled: false, abandon() {} } as unknown as Call);
+  const write = (bytes: number, command = "TURN") =>
+    writer.write({
+      bytes,
+      operation: { command },
+      isWritten: false,
+      isSettled: false,
+      abandon() {},
+    } as unknown as Call);
   const endStep = () => {
     for (const action of atEnd.splice(0)) action();
   };
