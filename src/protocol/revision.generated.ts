@@ -3,4 +3,4 @@
  */
 
 /** A digest of all transitions. `EMQ.REVISION` returns the server's. */
-export const REVISION: string = "d4b1fa8b642cddc3";
+export const REVISION: string = "569d4b543f9fcbb7";

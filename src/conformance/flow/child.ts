@@ -129,6 +129,25 @@ export const childScenarios: readonly ScenarioDraft[] = [
     },
   },
   {
+    name: "flow_parent_added_again",
+    contract:
+      "A finished child that is already linked reports its outcome to a parent that was removed and added again.",
+    async run(t) {
+      const world = new FlowWorld(t);
+      const [parent, child] = t.ids(2);
+      await world.hold({ id: parent, children: [{ id: child }] });
+      await world.child({ id: child }, parent);
+      same(await t.jobs.removeJob(t.queue, parent), "ok", "the parent's removal");
+      await t.jobs.claim(t.queue, 30_000);
+      same(await t.jobs.complete(t.queue, child, 1, "kept", { count: 10, ms: 0 }), "ok", "a retained completion");
+      await world.hold({ id: parent, children: [{ id: child }] });
+      same(await world.child({ id: child }, parent), "duplicate", "the reply");
+      await world.sweep();
+      same(await world.state(parent), "pending", "the new parent");
+      same(await world.said(parent, "processed"), { [child]: "kept" }, "its results");
+    },
+  },
+  {
     name: "flow_deduplicated_child",
     contract: "A job that holds a child's deduplication ID or alias substitutes for it, under the child's ID.",
     async run(t) {

@@ -6,15 +6,15 @@ import type { Verb } from "../../protocol/verbs.generated.ts";
 
 /** The command of each published script, by the digest of its text. */
 export const SCRIPT_COMMANDS: ReadonlyMap<string, Verb> = new Map<string, Verb>([
-  ["d1ee9736cde13ae2917a874276ec1009c7748276", "CHILD"],
+  ["83992f50c5eed0688dd961b48e08f987e18ca85b", "CHILD"],
   ["13a10613677691614c7852e49cd8807658cd154b", "EXPECT"],
-  ["d4c109b3e3dd9c4f67e93bee08f641a6af0b446c", "FADD"],
+  ["ee268593f19d35c3673f2daa32b7dabb2fe3fd50", "FADD"],
   ["096d6a454026a25f54c9ca61f91089bebcd817bc", "FCLEAR"],
   ["0a30a58bd3c16e2cfec34a6b13b93c20944df41a", "FDELIVER"],
-  ["60032abed563f93647e093548ee87896b9ffbc2f", "FEDIT"],
+  ["cc9b4f9d5a969ad8b933aab9740dd9cfc4508ba9", "FEDIT"],
   ["3770876c3b141d983e9452e0ca78b4c0e4e39dc9", "FFAIL"],
   ["c218b61bbebd6e003c28b06c0c5e750c16d5c0b4", "FLOW"],
-  ["60d85e43a7770508075743a522dc10aa17b25898", "HOLD"],
+  ["ca4244cdca13a51b3a12bc02eb524c040d04f7c3", "HOLD"],
   ["92422f873b64c8046be97129a30d1d8fb9ea6c0f", "PARK"],
   ["35e898d418ecde90eb9d30fa7ef0f7870e0b3f6b", "ACK"],
   ["aa16c9944181439c0add35cd0d2d001074116816", "ADMIT"],

@@ -130,11 +130,13 @@ function signalOutcome(
  */
 export function linkExisting(s: Server, base: Bytes, id: Bytes, args: Bytes[], links: number[], childId: Bytes): Bytes {
   const missing = missingLinks(s, base, id, args, links, childId);
-  if (missing.length === 0) return "";
   const fields = s.call("HMGET", `${base}job:${id}`, "state", "result", "last_error");
-  if (fields[STATE] !== "completed" && fields[STATE] !== "dead") return storeLinks(s, base, id, args, missing, childId);
-  signalOutcome(s, base, fields, args, missing, childId);
-  return "";
+  if (fields[STATE] === "completed" || fields[STATE] === "dead") {
+    // A linked parent is signalled too, because it may have been removed and added again since the job finished.
+    signalOutcome(s, base, fields, args, links, childId);
+    return "";
+  }
+  return missing.length === 0 ? "" : storeLinks(s, base, id, args, missing, childId);
 }
 
 /** Stores the links at these positions, which the job lacks. Returns an error or an empty string. */
