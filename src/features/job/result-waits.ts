@@ -2,8 +2,7 @@
  * Waits for job results of one queue.
  *
  * A job is marked first, so that its outcome survives deletion. Pub/sub wakes waiters, with polling as a fallback.
- * A completion's message carries a small result, and the number of callers: if all of them are here, the stored
- * outcome has been delivered and expires early. Callers waiting for one job share its requests. The subscription
+ * A completion's message carries a small result. Callers waiting for one job share its requests. The subscription
  * lingers after the last wait to avoid resubscribing.
  *
  * Bounds: {@link RESULT_WAITS_MAX} waits; per job, one request in flight and one poll every 1 to 10 seconds.
@@ -11,11 +10,12 @@
 
 import type { Engine, Subscription } from "../../core/engine/engine.ts";
 import type { Timer } from "../../core/engine/ports.ts";
-import { RESULT_KEPT_MS_DEFAULT, RESULT_WAITS_MAX } from "../../core/support/defaults.ts";
+import { RESULT_WAITS_MAX } from "../../core/support/defaults.ts";
 import { EchoMQError, isEchoMQError } from "../../protocol/errors.ts";
 import type { Jobs } from "../command/job-commands.ts";
 import { QueueKeys } from "../command/queue-keys.ts";
 import { type Outcome, type ResultMessage, resultMessage } from "../command/result-outcome.ts";
+import { DeliveredResults, type KnownCallers } from "./delivered-results.ts";
 import { EarlyResults } from "./early-results.ts";
 import type { AddedJob } from "./job.ts";
 
@@ -44,8 +44,7 @@ interface Waiter {
   timer: Timer | undefined;
 }
 
-interface Wait {
-  readonly id: string;
+interface Wait extends KnownCallers {
   readonly waiters: Set<Waiter>;
   pollMs: number;
   timer: Timer | undefined;
@@ -53,12 +52,7 @@ interface Wait {
   isRequesting: boolean;
   /** Another request is needed after the current one. */
   mustRequest: boolean;
-  /** How many of the job's `waiters` are known to be this wait's. */
-  joins: number;
-  /** The latest deadline that this wait has stored, in local time. */
-  markedUntil: number;
-  /** The message that announced the job's completion. */
-  completion: ResultMessage | undefined;
+  isDelivered: boolean;
 }
 
 /** The pending `result` calls of one queue. */
@@ -67,6 +61,7 @@ export class ResultWaits {
   readonly #waits: Map<string, Wait> = new Map();
   readonly #early = new EarlyResults();
   readonly #keys: QueueKeys;
+  readonly #delivered: DeliveredResults;
   #waiterCount = 0;
   /** `refused` is permanent; `unreachable` is retried. */
   #subscription: Promise<Subscription | "refused" | "unreachable"> | undefined;
@@ -78,6 +73,7 @@ export class ResultWaits {
   constructor(options: ResultWaitsOptions) {
     this.#options = options;
     this.#keys = new QueueKeys(options.queue);
+    this.#delivered = new DeliveredResults(options.engine, this.#keys);
   }
 
   /**
@@ -182,6 +178,7 @@ export class ResultWaits {
       timer: undefined,
       isRequesting: false,
       mustRequest: false,
+      isDelivered: false,
       joins: 0,
       markedUntil: 0,
       completion: undefined,
@@ -236,11 +233,16 @@ export class ResultWaits {
     const join = wait.joins === 0;
     jobs.outcome(queue, wait.id, waitMs, { join }).then(
       (outcome) => {
-        if (join && outcome === undefined) wait.joins++;
+        if (join && outcome === undefined) this.#joined(wait);
         this.#onReply(wait, outcome);
       },
       (error: unknown) => this.#failed(wait, error),
     );
+  }
+
+  #joined(wait: Wait): void {
+    wait.joins++;
+    if (wait.isDelivered) this.#delivered.note(wait);
   }
 
   #onReply(wait: Wait, outcome: Outcome | undefined): void {
@@ -257,14 +259,8 @@ export class ResultWaits {
 
   #deliver(wait: Wait, outcome: Outcome): void {
     if (wait.waiters.size === 0) return;
-    const { engine } = this.#options;
-    const { waiters = Number.POSITIVE_INFINITY, keepMs = 0 } = wait.completion ?? {};
-    // Never below the default, because clients of earlier releases wait without being counted.
-    const leftMs = Math.max(keepMs, RESULT_KEPT_MS_DEFAULT);
-    if (waiters <= wait.joins && wait.markedUntil > engine.ports.clock.now() + leftMs) {
-      // If this fails, the outcome expires with the wait's deadline.
-      engine.command(["PEXPIRE", `${this.#keys.row(wait.id)}:result`, String(leftMs)]).catch(() => undefined);
-    }
+    wait.isDelivered = true;
+    this.#delivered.note(wait);
     this.#end(wait, (waiter) => waiter.resolve(outcome));
   }
 
@@ -313,6 +309,7 @@ export class ResultWaits {
         const message = resultMessage(text);
         const wait = this.#waits.get(message.id);
         this.#early.hold(message);
+        this.#delivered.receive(message);
         if (wait !== undefined) this.#receive(wait, message);
       });
     } catch (error) {
@@ -335,6 +332,7 @@ export class ResultWaits {
 
   #unsubscribe(): void {
     this.#isListening = false;
+    this.#delivered.clear();
     this.#linger?.cancel();
     this.#linger = undefined;
     this.#stopWatching?.();

@@ -27,6 +27,8 @@ class WatchedEngine {
   /** How long a question about a result is on its way, in ms. */
   lookDelayMs = 0;
   addReplyDelayMs = 0;
+  lookReplyDelayMs = 0;
+  messageDelayMs = 0;
   /** How long a command is on its way, in ms. */
   commandDelayMs = 0;
   readonly #listeners = new Set<(state: EngineState) => void>();
@@ -56,6 +58,7 @@ class WatchedEngine {
         if (this.isAway) throw away();
         const reply = await inner.act(command, keys, args);
         if (command === "ADMIT" && this.addReplyDelayMs > 0) await later(inner.ports.clock, this.addReplyDelayMs);
+        if (command === "RESULT" && this.lookReplyDelayMs > 0) await later(inner.ports.clock, this.lookReplyDelayMs);
         return reply;
       },
       command: async (parts) => {
@@ -71,7 +74,8 @@ class WatchedEngine {
           throw new EchoMQError("timeout", "the subscription did not hold");
         }
         const subscription = await inner.subscribe(channel, (message) => {
-          if (!this.isAway) onMessage(message);
+          if (this.messageDelayMs > 0) inner.ports.clock.after(this.messageDelayMs, () => onMessage(message));
+          else if (!this.isAway) onMessage(message);
         });
         this.subscriptions++;
         return {
@@ -412,6 +416,28 @@ describe("a delivered result", () => {
     expect([waits.value, await stored(store)]).toMatchObject([{ length: 2 }, { length: 2 }]);
     await clock.advance(60_000);
     expect(await stored(store)).toEqual([]);
+  });
+
+  it.each(["messageDelayMs", "lookReplyDelayMs"] as const)("expires as early with a %s of 3 s", async (delay) => {
+    const { clock, queue, worker, store, watched } = setup();
+    watched[delay] = 3000;
+    worker(() => later(clock, 100).then(() => "done"));
+    const job = await queue.add("a", 1);
+    const waits = followed(Promise.all([queue.addAndWait("a", 1, HOUR), job.result(HOUR)]));
+    await clock.advance(2000);
+    expect([waits.value, await stored(store)]).toMatchObject([["done", "done"], { length: 2 }]);
+    await clock.advance(65_000);
+    expect(await stored(store)).toEqual([]);
+  });
+
+  it("stays for a second caller, although polling delivered it to the first", async () => {
+    const { clock, queue, other, watched, worker, store } = setup();
+    watched.messageDelayMs = 3000;
+    const options = { ...HOUR, opts: { jobId: "a" } };
+    followed(Promise.all([queue.addAndWait("a", 1, options), other.addAndWait("a", 1, options)]));
+    worker(() => later(clock, 100));
+    await clock.advance("10m");
+    expect(await stored(store)).toHaveLength(1);
   });
 
   it("is found by its jobId for keepResult, which does not block that ID", async () => {
