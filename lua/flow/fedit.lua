@@ -101,8 +101,7 @@ function(a)local b=s.call local c=a.."gindex:places"local d=b("ZCARD",c)-math.ma
 f=function(a,b)return s[52](s.call("ZSCORE",a.."gexempt",b),31,0)end else
 f=function(a,b)local c=a.."job:"..b local d=s.call("HGET",c,"state")return d=="awaiting_children"or d=="scheduled"and s[28](c,s.call("HGET",c,"attempts"))end end else if k<=49 then
 f=function(a,b)local c=a.."g:"..b..":hold"s.call("ZREM",a.."gheld",b);s[53](c,s.call("ZRANGE",c,0,-1))end else if k<=50 then
-f=function(a,b)if s.call("HEXISTS",a.."ginherited",b)==1 then (
-function(a,b)local c=s.call local d=c("HMGET",a.."ginherited",unpack(b))local e={nil,nil,nil,nil}local f={nil,nil,nil,nil}local g=#b for h=0,g-1 do if d[h+1]~=false then e[#e+1]=b[h+1]end end if#e==0 then return end local h=c("HMGET",a.."glimit",unpack(b))for i=0,g-1 do if d[i+1]~=false and d[i+1]==h[i+1]then f[#f+1]=b[i+1]end end c("HDEL",a.."ginherited",unpack(e))if#f>0 then c("HDEL",a.."glimit",unpack(f))end end)(a,{b})end end else
+f=function(a,b)local c=s.call local d=c("HGET",a.."ginherited",b)if d==false then return end local e=d==c("HGET",a.."glimit",b)c("HDEL",a.."ginherited",b)if e then c("HDEL",a.."glimit",b)end end else
 f=function(a,b,c)if not s[41](a,b,c)then return false end;(
 function(a,b,c)s.call("HSET",a.."job:"..b,"held","1");s[18](a,c,b,-1)end)(a,b,c)return true end end end end end else if k<=56 then if k<=53 then if k<=52 then
 f=function(a,b,c)return a~=false and s[2](a,0,b)and tonumber(a)or c end else

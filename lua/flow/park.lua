@@ -83,8 +83,7 @@ f=function(a)return a[1]=="sum"and s[2](a[2],0,9007199254740991)and tonumber(a[2
 f=function(a,b)s.call("ZREM",a.."awaiting",b)s.call("ZREM",a.."schedule",b)end end end else if k<=39 then if k<=38 then
 f=function(a,b,c)local d=s.call local e=a.."g:"..c..":hold"if d("ZSCORE",e,b)~="0"then return false end d("ZREM",e,b)if#d("ZRANGEBYSCORE",e,0,0,"LIMIT",0,1)==0 then (
 function(a,b)local c=a.."g:"..b..":hold"s.call("ZREM",a.."gheld",b);s[21](c,s.call("ZRANGE",c,0,-1))end)(a,c)end;s[41](a,c)return true end else
-f=function(a,b)if s.call("HEXISTS",a.."ginherited",b)==1 then (
-function(a,b)local c=s.call local d=c("HMGET",a.."ginherited",unpack(b))local e={nil,nil,nil,nil}local f={nil,nil,nil,nil}local g=#b for h=0,g-1 do if d[h+1]~=false then e[#e+1]=b[h+1]end end if#e==0 then return end local h=c("HMGET",a.."glimit",unpack(b))for i=0,g-1 do if d[i+1]~=false and d[i+1]==h[i+1]then f[#f+1]=b[i+1]end end c("HDEL",a.."ginherited",unpack(e))if#f>0 then c("HDEL",a.."glimit",unpack(f))end end)(a,{b})end end end else if k<=40 then
+f=function(a,b)local c=s.call local d=c("HGET",a.."ginherited",b)if d==false then return end local e=d==c("HGET",a.."glimit",b)c("HDEL",a.."ginherited",b)if e then c("HDEL",a.."glimit",b)end end end else if k<=40 then
 f=function(a,b)local c=(
 function(a,b,c)local d=s.call if (
 function(a)return string.sub(a,1,1)=="@"or string.sub(a,1,7)=="repeat:"end)(b)then return 15 end local e=c and (

@@ -12,8 +12,7 @@ function(a,b)if b==false then return false end if s.call("SISMEMBER",a.."gordere
 function(a,b,c)local d=s.call local e=c[4]local f=a.."job:"..b;(
 function(a,b,c)local d=c[4]if c[2]=="active"then s.call("ZREM",a.."active",b)if d~=false then (
 function(a,b)local c=s.call local d=c("HINCRBY",a.."gactive",b,-1)if d<=0 then c("HDEL",a.."gactive",b)end local e=c("HGET",a.."glimit",b)if e==false then return end local f=tonumber(e)if d>=f or d+1<f then return end;(
-function(a,b)if s.call("HEXISTS",a.."ginherited",b)==1 then (
-function(a,b)local c=s.call local d=c("HMGET",a.."ginherited",unpack(b))local e={nil,nil,nil,nil}local f={nil,nil,nil,nil}local g=#b for h=0,g-1 do if d[h+1]~=false then e[#e+1]=b[h+1]end end if#e==0 then return end local h=c("HMGET",a.."glimit",unpack(b))for i=0,g-1 do if d[i+1]~=false and d[i+1]==h[i+1]then f[#f+1]=b[i+1]end end c("HDEL",a.."ginherited",unpack(e))if#f>0 then c("HDEL",a.."glimit",unpack(f))end end)(a,{b})end end)(a,b)if c("ZCARD",a.."g:"..b..":pending")==0 then return end if c("SISMEMBER",a.."paused",b)==1 or s.call("ZSCORE",a.."rest",b)~=false then return end;s[6](a,b)end)(a,d)end else (
+function(a,b)local c=s.call local d=c("HGET",a.."ginherited",b)if d==false then return end local e=d==c("HGET",a.."glimit",b)c("HDEL",a.."ginherited",b)if e then c("HDEL",a.."glimit",b)end end)(a,b)if c("ZCARD",a.."g:"..b..":pending")==0 then return end if c("SISMEMBER",a.."paused",b)==1 or s.call("ZSCORE",a.."rest",b)~=false then return end;s[6](a,b)end)(a,d)end else (
 function(a,b,c)(
 function(a,b,c)if c==false then return s.call("ZREM",a.."pending",b)end return (
 function(a,b,c)local d=s.call local e=a.."g:"..b..":pending"local f=d("ZREM",e,c)if f==1 then do if s[11](a)then s[12](a,b)end end end if f==1 and d("ZCARD",e)==0 and s[8](a,b)then (

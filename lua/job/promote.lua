@@ -42,8 +42,7 @@ function(a,b,c)local d=s.call local e=a.."g:"..c..":hold"if d("ZSCORE",e,b)~="0"
 function(a,b)local c=a.."g:"..b..":hold"s.call("ZREM",a.."gheld",b);s[4](c,s.call("ZRANGE",c,0,-1))end)(a,c)end;s[13](a,c)return true end)(a,b,c)then return false end;(
 function(a,b,c)s.call("HSET",a.."job:"..b,"held","1");s[6](a,c,b,-1)end)(a,b,c)return true end else
 f=function(a,b,c)return a~=false and s[2](a,0,b)and tonumber(a)or c end end else if k<=12 then
-f=function(a,b)if s.call("HEXISTS",a.."ginherited",b)==1 then (
-function(a,b)local c=s.call local d=c("HMGET",a.."ginherited",unpack(b))local e={nil,nil,nil,nil}local f={nil,nil,nil,nil}local g=#b for h=0,g-1 do if d[h+1]~=false then e[#e+1]=b[h+1]end end if#e==0 then return end local h=c("HMGET",a.."glimit",unpack(b))for i=0,g-1 do if d[i+1]~=false and d[i+1]==h[i+1]then f[#f+1]=b[i+1]end end c("HDEL",a.."ginherited",unpack(e))if#f>0 then c("HDEL",a.."glimit",unpack(f))end end)(a,{b})end end else if k<=13 then
+f=function(a,b)local c=s.call local d=c("HGET",a.."ginherited",b)if d==false then return end local e=d==c("HGET",a.."glimit",b)c("HDEL",a.."ginherited",b)if e then c("HDEL",a.."glimit",b)end end else if k<=13 then
 f=function(a,b)if s[9](a,b)then s[12](a,b)end if s.call("ZCARD",a.."g:"..b..":pending")==0 or not s[8](a,b)then return end;(
 function(a,b,c,d)local e=s.call local f=a.."ring"local g=e("LLEN",f)local h=g>1000 and(redis.acl_check_cmd~=nil and redis.acl_check_cmd("LSET",f,"0",""))and (
 function(a,b)local c=s.call local d=a.."gindex:places"local e=b-c("ZCARD",d)if e<0 or e>1000 then return false end return c("LRANGE",a.."ring",e,e)[1]==c("ZRANGE",d,0,0)[1]end)(a,g)local i=h and (

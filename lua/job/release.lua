@@ -42,8 +42,7 @@ f=function(a,b,c)if not (
 function(a,b,c)local d=s.call local e=a.."g:"..c..":hold"if d("ZSCORE",e,b)~="0"then return false end d("ZREM",e,b)if#d("ZRANGEBYSCORE",e,0,0,"LIMIT",0,1)==0 then (
 function(a,b)local c=a.."g:"..b..":hold"s.call("ZREM",a.."gheld",b);s[18](c,s.call("ZRANGE",c,0,-1))end)(a,c)end;s[12](a,c)return true end)(a,b,c)then return false end;(
 function(a,b,c)s.call("HSET",a.."job:"..b,"held","1");s[5](a,c,b,-1)end)(a,b,c)return true end else if k<=10 then
-f=function(a,b)if s.call("HEXISTS",a.."ginherited",b)==1 then (
-function(a,b)local c=s.call local d=c("HMGET",a.."ginherited",unpack(b))local e={nil,nil,nil,nil}local f={nil,nil,nil,nil}local g=#b for h=0,g-1 do if d[h+1]~=false then e[#e+1]=b[h+1]end end if#e==0 then return end local h=c("HMGET",a.."glimit",unpack(b))for i=0,g-1 do if d[i+1]~=false and d[i+1]==h[i+1]then f[#f+1]=b[i+1]end end c("HDEL",a.."ginherited",unpack(e))if#f>0 then c("HDEL",a.."glimit",unpack(f))end end)(a,{b})end end else
+f=function(a,b)local c=s.call local d=c("HGET",a.."ginherited",b)if d==false then return end local e=d==c("HGET",a.."glimit",b)c("HDEL",a.."ginherited",b)if e then c("HDEL",a.."glimit",b)end end else
 f=function(a,b,c)return a~=false and s[3](a,0,b)and tonumber(a)or c end end end else if k<=12 then
 f=function(a,b)if s[8](a,b)then s[10](a,b)end if s.call("ZCARD",a.."g:"..b..":pending")==0 or not s[7](a,b)then return end;(
 function(a,b,c,d)local e=s.call local f=a.."ring"local g=e("LLEN",f)local h=g>1000 and(redis.acl_check_cmd~=nil and redis.acl_check_cmd("LSET",f,"0",""))and (

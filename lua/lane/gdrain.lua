@@ -72,8 +72,7 @@ function(a,b,c)local d=s.call local e=#b if e==0 then return end local f={nil,ni
 f=function(a,b)if s[3](a,b)then s[33](a,b)end if s.call("ZCARD",a.."g:"..b..":pending")==0 or not s[34](a,b)then return end;s[16](a,b,0,false);s[35](a,b)end else
 f=function(a,b,c)if not s[26](a,b,c)then return false end;(
 function(a,b,c)s.call("HSET",a.."job:"..b,"held","1");s[41](a,c,b,-1)end)(a,b,c)return true end end end else if k<=34 then if k<=33 then
-f=function(a,b)if s.call("HEXISTS",a.."ginherited",b)==1 then (
-function(a,b)local c=s.call local d=c("HMGET",a.."ginherited",unpack(b))local e={nil,nil,nil,nil}local f={nil,nil,nil,nil}local g=#b for h=0,g-1 do if d[h+1]~=false then e[#e+1]=b[h+1]end end if#e==0 then return end local h=c("HMGET",a.."glimit",unpack(b))for i=0,g-1 do if d[i+1]~=false and d[i+1]==h[i+1]then f[#f+1]=b[i+1]end end c("HDEL",a.."ginherited",unpack(e))if#f>0 then c("HDEL",a.."glimit",unpack(f))end end)(a,{b})end end else
+f=function(a,b)local c=s.call local d=c("HGET",a.."ginherited",b)if d==false then return end local e=d==c("HGET",a.."glimit",b)c("HDEL",a.."ginherited",b)if e then c("HDEL",a.."glimit",b)end end else
 f=function(a,b)return s[3](a,b)and not(s.call("ZSCORE",a.."rest",b)~=false)end end else if k<=35 then
 f=function(a,b)local c=s.call("RPUSH",a.."ring",b)if c>1000 then (
 function(a,b)local c=a.."gindex:places"local d=s.call("ZRANGE",c,-1,-1,"WITHSCORES")do local e=#d==0 and 0 if not e then local f=d[2]e=math.floor(tonumber(f)*1+0.5)+1 end s.call("ZADD",c,e,b)end end)(a,b)end return c end else

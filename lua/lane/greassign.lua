@@ -23,8 +23,7 @@ function(a,b,c,d)local e=s.call local f=a.."g:"..c..":hold"if e("ZCARD",f)==0 th
 function(a,b)local c=a.."job:"..b local d=s.call("HGET",c,"state")return d=="awaiting_children"or d=="scheduled"and (
 function(a,b)do local c=s.call("HGET",a,"steps")do return c~=false and c==b end end end)(c,s.call("HGET",c,"attempts"))end)(a,d)then return end local g do local h=e("HGET",a.."job:"..b,"priority")g=1+(h==false and 0 or tonumber(h))end if e("ZADD",f,g,b)==1 then (
 function(a,b)if s[2](a,b)then (
-function(a,b)if s.call("HEXISTS",a.."ginherited",b)==1 then (
-function(a,b)local c=s.call local d=c("HMGET",a.."ginherited",unpack(b))local e={nil,nil,nil,nil}local f={nil,nil,nil,nil}local g=#b for h=0,g-1 do if d[h+1]~=false then e[#e+1]=b[h+1]end end if#e==0 then return end local h=c("HMGET",a.."glimit",unpack(b))for i=0,g-1 do if d[i+1]~=false and d[i+1]==h[i+1]then f[#f+1]=b[i+1]end end c("HDEL",a.."ginherited",unpack(e))if#f>0 then c("HDEL",a.."glimit",unpack(f))end end)(a,{b})end end)(a,b)end if s.call("ZCARD",a.."g:"..b..":pending")==0 or not s[3](a,b)then return end;s[7](a,b,0,false);s[4](a,b)end)(a,c)end end)(a,b,c,d)end end)(a,b,c,g)end end)(e,f,b[2],g[2]);(
+function(a,b)local c=s.call local d=c("HGET",a.."ginherited",b)if d==false then return end local e=d==c("HGET",a.."glimit",b)c("HDEL",a.."ginherited",b)if e then c("HDEL",a.."glimit",b)end end)(a,b)end if s.call("ZCARD",a.."g:"..b..":pending")==0 or not s[3](a,b)then return end;s[7](a,b,0,false);s[4](a,b)end)(a,c)end end)(a,b,c,d)end end)(a,b,c,g)end end)(e,f,b[2],g[2]);(
 function(a,b)local c=s.call local d=a.."wake"if not b or c("EXISTS",d)==1 or c("EXISTS",a.."pending",a.."ring")==0 then return end if c("EXISTS",a.."meta",a.."rest")>0 and (
 function(a)local b=s.call do local c=a.."rest"if redis.call("TYPE",c).ok=="zset"and (
 function(a,b)local c=s.call("ZSCORE",a.."rest",b)return c==false and 0 or tonumber(c)end)(a,"")>(s.instant or (

@@ -40,8 +40,7 @@ function(a,b,c)local d=s.call local e=a.."g:"..c..":hold"if d("ZSCORE",e,b)~="0"
 function(a,b)local c=a.."g:"..b..":hold"s.call("ZREM",a.."gheld",b);s[19](c,s.call("ZRANGE",c,0,-1))end)(a,c)end;s[12](a,c)return true end)(a,b,c)then return false end;(
 function(a,b,c)s.call("HSET",a.."job:"..b,"held","1");s[8](a,c,b,-1)end)(a,b,c)return true end end else if k<=8 then
 f=function(a,b,c,d)local e=s.call local f=a.."g:"..b..":pending"local g=e("ZADD",f,d,c)do if s[13](a)then s[14](a,b)end end if g==1 and e("ZCARD",f)==1 and s[15](a,b)then s[10](a,b)end end else
-f=function(a,b)if s.call("HEXISTS",a.."ginherited",b)==1 then (
-function(a,b)local c=s.call local d=c("HMGET",a.."ginherited",unpack(b))local e={nil,nil,nil,nil}local f={nil,nil,nil,nil}local g=#b for h=0,g-1 do if d[h+1]~=false then e[#e+1]=b[h+1]end end if#e==0 then return end local h=c("HMGET",a.."glimit",unpack(b))for i=0,g-1 do if d[i+1]~=false and d[i+1]==h[i+1]then f[#f+1]=b[i+1]end end c("HDEL",a.."ginherited",unpack(e))if#f>0 then c("HDEL",a.."glimit",unpack(f))end end)(a,{b})end end end end else if k<=11 then if k<=10 then
+f=function(a,b)local c=s.call local d=c("HGET",a.."ginherited",b)if d==false then return end local e=d==c("HGET",a.."glimit",b)c("HDEL",a.."ginherited",b)if e then c("HDEL",a.."glimit",b)end end end end else if k<=11 then if k<=10 then
 f=function(a,b)local c=s.call("RPUSH",a.."ring",b)if c>1000 then (
 function(a,b)local c=a.."gindex:places"local d=s.call("ZRANGE",c,-1,-1,"WITHSCORES")do local e=#d==0 and 0 if not e then local f=d[2]e=math.floor(tonumber(f)*1+0.5)+1 end s.call("ZADD",c,e,b)end end)(a,b)end return c end else
 f=function(a,b,c)return a~=false and s[5](a,0,b)and tonumber(a)or c end end else if k<=12 then

@@ -27,6 +27,26 @@ export const gdefaultsScenarios: readonly ScenarioDraft[] = [
     },
   },
   {
+    name: "default_emptied",
+    contract: "A full lane without waiting jobs stores no limit, and its next job still waits for the slot.",
+    async run(t) {
+      const scene = new TenantScene(t);
+      await scene.set({ lanes: { ordered: true } });
+      await scene.add("a");
+      const [first] = await scene.turn(9);
+      same(await scene.laneKeys(), ["gactive"], "the keys of the emptied lane");
+      await scene.add("a");
+      const [second, ...others] = await scene.turn(9, ...scene.done(first));
+      same([second?.lane, others], ["a", []], "the claim that follows the first job");
+      await scene.add("a");
+      same(await scene.lanesOf(9), [], "the claim beside the second job");
+      same(await scene.laneKeys(), ["g:a:pending", "gactive", "ginherited", "glimit"], "the keys of the waiting lane");
+      const last = await scene.turn(9, ...scene.done(second));
+      await scene.turn(9, ...scene.done(...last));
+      same([last.length, await scene.laneKeys()], [1, []], "the last claim, and the keys of the idle lane");
+    },
+  },
+  {
     name: "default_overridden",
     contract: "A lane's own limit overrides the default, `exempt` lifts it, and internal lanes do not inherit it.",
     async run(t) {

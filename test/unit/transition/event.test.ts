@@ -31,7 +31,7 @@ describe("a command on a queue without listeners", () => {
     }
   });
 
-  it("reads the subscribers once in a queue with settings and lanes", async () => {
+  it("does not read the subscribers in a queue with settings and lanes", async () => {
     const { engine, jobs, rows, take } = countedEngine();
     await engine.command(["HSET", "emq:{q}:meta", "keep_n", "5"]);
     await jobs.admit(
@@ -42,7 +42,7 @@ describe("a command on a queue without listeners", () => {
     await jobs.turn("q", TURN);
     const calls = take();
     const requested = calls.filter(({ parts }) => parts.includes(LISTENERS));
-    expect(requested.map(({ command }) => command)).toEqual(["EXISTS", "GET"]);
+    expect(requested.map(({ command }) => command)).toEqual(["EXISTS"]);
     expect(published(calls)).toEqual([]);
   });
 });

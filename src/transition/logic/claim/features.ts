@@ -23,7 +23,6 @@ export const META_ORDER = 5;
 export const META_KEEP_COUNT = 6;
 export const META_KEEP_MS = 7;
 const META_EVENT_STREAM = 8;
-const META_TENANCY = 9;
 
 /** Positions in {@link Features.rates}, after the three that hold the queue's usage. */
 export const RATE_LIMITED_NAMES = 3;
@@ -51,8 +50,8 @@ export interface Features {
   /** Whether removed jobs left fencing tokens. */
   hasTokens: boolean;
   hasCooldowns: boolean;
-  /** Whether it has lane defaults, backlog caps or slot fairness. They matter only once there are lanes. */
-  hasTenancy: boolean;
+  /** The fields and values of `meta` if it has lane defaults, backlog caps or slot fairness; otherwise `false`. */
+  tenancy: Bytes[] | false;
 }
 
 /** Reads the first scheduled job. Returns 1 if there is one. @cold */
@@ -74,31 +73,41 @@ function positionOf(field: Bytes): number {
   if (field === "keep_ms") return META_KEEP_MS;
   if (field === "burst") return META_RATE_BURST;
   if (field === "paused") return META_PAUSED;
-  if (field === "tenancy") return META_TENANCY;
   return field === "events_bytes" ? META_EVENT_STREAM : -1;
 }
 
 /** Positions in the fields that {@link readEach} reads. */
 const ANY_RATE = 0;
 
+/** How often the keys that lanes use are counted. A count that high suggests reading them first. */
+const LANE_KEY_COUNT = 2;
+
+/** Reads the ring and the active lanes, while `left` keys are unaccounted for. Returns what the two keys count. */
+function readLaneKeys(s: Server, base: Bytes, features: Features, left: number): number {
+  const lanes = s.call("LLEN", `${base}ring`);
+  features.lanes = lanes;
+  const counted = lanes > 0 ? LANE_KEY_COUNT : 0;
+  const isActive = left - counted >= LANE_KEY_COUNT && s.call("HLEN", `${base}gactive`) > 0;
+  return isActive ? counted + LANE_KEY_COUNT : counted;
+}
+
 /** Reads the features of a queue on which `found` of their keys exist. The most common come first. @cold */
 function readEach(s: Server, base: Bytes, features: Features, found: number): void {
   const call = s.call;
   // Few fields are set, and the server charges for each one that `HMGET` names.
   const stored = call("HGETALL", `${base}meta`);
-  const meta: (Bytes | false)[] = [false, false, false, false, false, false, false, false, false, false];
+  const meta: (Bytes | false)[] = [false, false, false, false, false, false, false, false, false];
   const stop = stored.length;
   for (let i = 0; i < stop; i += 2) {
     const position = positionOf(stored[i]);
     if (position >= 0) {
       meta[position] = stored[i + 1];
       features.settings = meta;
-    }
+    } else if (stored[i] === "tenancy") features.tenancy = stored;
   }
   let left = stop > 0 ? found - 1 : found;
   features.isPaused = meta[META_PAUSED] !== false;
   features.hasOrder = meta[META_ORDER] !== false;
-  features.hasTenancy = meta[META_TENANCY] !== false;
   let restricts = features.isPaused || meta[META_CONCURRENCY] !== false;
   if (meta[META_RATE_MAX] !== false) {
     const rates = call("HMGET", `${base}rate`, "a", "l", "p", "n");
@@ -106,6 +115,8 @@ function readEach(s: Server, base: Bytes, features: Features, found: number): vo
     features.rates = rates;
     restricts = true;
   }
+  const ofLanes = left >= LANE_KEY_COUNT ? readLaneKeys(s, base, features, left) : 0;
+  left -= ofLanes;
   const level = left > 0 ? readAudience(s, base) : NO_AUDIENCE;
   if (level !== NO_AUDIENCE) {
     features.audience = meta[META_EVENT_STREAM] === false ? level + LIVE_ONLY : level;
@@ -114,9 +125,6 @@ function readEach(s: Server, base: Bytes, features: Features, found: number): vo
   if (left > 0) left -= readSchedule(s, base, features);
   // Every key from here on restricts claims.
   const others = left;
-  if (left > 0) features.lanes = call("LLEN", `${base}ring`);
-  if (features.lanes > 0) left -= 1;
-  if (left > 0 && call("HLEN", `${base}gactive`) > 0) left -= 1;
   features.hasExpiry = left > 0 && call("ZCARD", `${base}ttl`) > 0;
   if (features.hasExpiry) left -= 1;
   features.hasCooldowns = left > 0 && call("ZCARD", `${base}rest`) > 0;
@@ -125,7 +133,7 @@ function readEach(s: Server, base: Bytes, features: Features, found: number): vo
     features.rates = call("HMGET", `${base}rate`, "a", "l", "p", "n");
     left -= 1;
   }
-  features.restrictsClaims = restricts || left < others;
+  features.restrictsClaims = restricts || ofLanes > 0 || left < others;
   features.hasTokens = left > 0 && call("ZCARD", `${base}tokens`) > 0;
 }
 
@@ -144,15 +152,20 @@ export function readFeatures(s: Server, base: Bytes): Features {
     hasExpiry: false,
     hasTokens: false,
     hasCooldowns: false,
-    hasTenancy: false,
+    tenancy: false,
   };
+  const ring = `${base}ring`;
+  const active = `${base}gactive`;
+  // `EXISTS` counts a repeated key each time.
   const found = s.call(
     "EXISTS",
     `${base}meta`,
     `${base}listeners`,
     `${base}schedule`,
-    `${base}ring`,
-    `${base}gactive`,
+    ring,
+    ring,
+    active,
+    active,
     `${base}ttl`,
     `${base}rest`,
     `${base}rate`,

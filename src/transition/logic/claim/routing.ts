@@ -18,7 +18,7 @@ import { moveToLanes, readPlace, stopWaiting } from "./waiting.ts";
 /** One operation's cache of the worker registry. */
 export interface Routing {
   readonly base: Bytes;
-  /** The calling worker's entry; empty if it handles every name or is not listed. */
+  /** The calling worker's entry. */
   readonly own: Bytes;
   /** The entry of each live worker in the same form, read when first needed. */
   readonly listed: Bytes[];
@@ -37,10 +37,16 @@ function listsName(entry: Bytes, quoted: Bytes): boolean {
   return entry.indexOf(`,${quoted},`) >= 0 || entry.indexOf(`,${quoted}]`) >= 0;
 }
 
-/** Reads which names a worker handles. Never raises, so it may follow a write. */
-export function startRouting(s: Server, base: Bytes, worker: Bytes): Routing {
-  const entry = s.holds(`${base}workers`) === "hash" ? s.call("HGET", `${base}workers`, worker) : false;
-  return { base, own: entry === false ? "" : namesIn(entry), listed: [], handled: {} };
+/**
+ * Reads which names a worker handles; `false` if it handles all or is not listed. Never raises, so it may follow a
+ * write.
+ */
+export function startRouting(s: Server, base: Bytes, worker: Bytes): Routing | false {
+  const workers = `${base}workers`;
+  const entry = s.holds(workers) === "hash" ? s.call("HGET", workers, worker) : false;
+  if (entry === false || namesIn(entry) === "") return false;
+  const routing: Routing = { base, own: entry, listed: [], handled: {} };
+  return routing;
 }
 
 /** Whether the calling worker has no handler for a name and another live, unpaused worker has one. */

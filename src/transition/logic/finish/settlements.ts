@@ -91,7 +91,7 @@ function settleOne(s: Server, base: Bytes, settled: Settled, run: Requeue, args:
     return "";
   }
   const routing = run.routing;
-  if (routing !== false && routing.own !== "" && handOver(s, routing, id, holder)) {
+  if (routing !== false && handOver(s, routing, id, holder)) {
     if (holder[JOB_LANE] !== false) run.returned[run.returned.length] = id;
     return "";
   }

@@ -21,52 +21,51 @@ const EXEMPT_ALL = 15;
 /** The most jobs that are read to tell a tenant's lane from a deduplication lane. */
 const LEADING_JOBS_MAX = 100;
 
-/** Positions in the fields that {@link readLaneDefaults} reads. */
-const CONCURRENCY = 0;
-const ORDERED = 1;
-const RATE_MAX = 2;
-const RATE_DURATION = 3;
-const RATE_BURST = 4;
-const FAIRNESS = 5;
-
 /** The defaults that act on claims. */
 export interface LaneDefaults {
   /** 0 for no limit. */
-  readonly concurrency: number;
-  readonly isOrdered: boolean;
-  readonly rateMax: Bytes | false;
-  readonly rateDuration: Bytes | false;
-  readonly rateBurst: Bytes | false;
-  readonly sharesSlots: boolean;
+  concurrency: number;
+  isOrdered: boolean;
+  rateMax: Bytes | false;
+  rateDuration: Bytes | false;
+  rateBurst: Bytes | false;
+  sharesSlots: boolean;
   readonly hasExemptions: boolean;
   /** Whether a suspended job holds any lane. */
   readonly hasHolds: boolean;
 }
 
-/** @cold */
-export function readLaneDefaults(s: Server, base: Bytes): LaneDefaults {
-  const fields = s.call(
-    "HMGET",
-    `${base}meta`,
-    "lane_concurrency",
-    "lane_ordered",
-    "lane_max",
-    "lane_duration",
-    "lane_burst",
-    "fairness",
-  );
+/** Reads the defaults, given the fields and values of `meta`. @cold */
+export function laneDefaultsIn(s: Server, base: Bytes, meta: Bytes[]): LaneDefaults {
+  const held = `${base}gheld`;
   // `EXISTS` counts a repeated key each time.
-  const found = s.call("EXISTS", `${base}gexempt`, `${base}gheld`, `${base}gheld`);
-  return {
-    concurrency: numberIn(s, fields[CONCURRENCY], NUMBER_MAX, 0),
-    isOrdered: fields[ORDERED] !== false,
-    rateMax: fields[RATE_MAX],
-    rateDuration: fields[RATE_DURATION],
-    rateBurst: fields[RATE_BURST],
-    sharesSlots: fields[FAIRNESS] === "slots",
+  const found = s.call("EXISTS", `${base}gexempt`, held, held);
+  const defaults: LaneDefaults = {
+    concurrency: 0,
+    isOrdered: false,
+    rateMax: false,
+    rateDuration: false,
+    rateBurst: false,
+    sharesSlots: false,
     hasExemptions: found === 1 || found === 3,
     hasHolds: found >= 2,
   };
+  const stop = meta.length;
+  for (let i = 0; i < stop; i += 2) {
+    const field = meta[i];
+    if (field === "lane_ordered") defaults.isOrdered = true;
+    else if (field === "lane_concurrency") defaults.concurrency = numberIn(s, meta[i + 1], NUMBER_MAX, 0);
+    else if (field === "lane_max") defaults.rateMax = meta[i + 1];
+    else if (field === "lane_duration") defaults.rateDuration = meta[i + 1];
+    else if (field === "lane_burst") defaults.rateBurst = meta[i + 1];
+    else if (field === "fairness") defaults.sharesSlots = meta[i + 1] === "slots";
+  }
+  return defaults;
+}
+
+/** @cold */
+export function readLaneDefaults(s: Server, base: Bytes): LaneDefaults {
+  return laneDefaultsIn(s, base, s.call("HGETALL", `${base}meta`));
 }
 
 export function hasFlag(flags: number, flag: number): boolean {
@@ -126,6 +125,7 @@ export function markDeduplicationLane(s: Server, base: Bytes, lane: Bytes): void
 
 /** Returns the concurrency limit of a lane that has none of its own; 0 for none. @cold */
 export function defaultLimit(defaults: LaneDefaults, exemptions: number): number {
+  if (exemptions === 0) return defaults.isOrdered ? 1 : defaults.concurrency;
   if (hasFlag(exemptions, EXEMPT_CONCURRENCY)) return 0;
   return defaults.isOrdered && !hasFlag(exemptions, EXEMPT_ORDER) ? 1 : defaults.concurrency;
 }

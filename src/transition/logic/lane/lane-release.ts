@@ -6,53 +6,79 @@ import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
 import type { Features } from "../claim/features.ts";
 import { isThrottled } from "../rate-limit/limit.ts";
-import { dropInheritedLimits } from "./inherited-limit.ts";
 import { laneKey } from "./lane.ts";
 import { joinRingTogether } from "./ring.ts";
 
-/** The writes that free the slots. */
+/** The writes that free the slots. Most calls need few of the lists, so each is `false` while it is empty. */
 export interface Releases {
   /** Lanes without other active jobs. */
-  readonly idle: Bytes[];
+  idle: Bytes[] | false;
   /** The other lanes, alternating with their new active counts. */
-  readonly counts: (Bytes | number)[];
+  counts: Bytes[] | false;
   /** Lanes that drop below their limit and rejoin the ring. */
-  readonly reopened: Bytes[];
-  /** Lanes that drop below a limit which may be an inherited one. */
-  readonly unfilled: Bytes[];
+  reopened: Bytes[] | false;
+  /** Lanes that drop below an inherited limit (inherited-limit.ts). */
+  copied: Bytes[] | false;
+  /** Lanes whose inherited limit an older client has replaced with a setting. */
+  replaced: Bytes[] | false;
 }
 
-/** Plans the release of one slot for each of `groups`, and type-checks their keys before the first write. @cold */
-export function planReleases(s: Server, base: Bytes, features: Features, groups: Bytes[]): Releases {
-  const call = s.call;
+function append(list: Bytes[] | false, item: Bytes): Bytes[] {
+  if (list === false) return [item];
+  list[list.length] = item;
+  return list;
+}
+
+/** Returns the distinct lanes of `groups`, and counts their jobs in `finished`. @cold */
+function countByLane(groups: Bytes[], finished: Record<string, number>): Bytes[] {
   const lanes: Bytes[] = [];
-  const finished: Record<string, number> = {};
   for (const group of groups) {
     const key = `s:${group}`;
     const count = finished[key];
     if (count === undefined) lanes[lanes.length] = group;
     finished[key] = count === undefined ? 1 : count + 1;
   }
+  return lanes;
+}
+
+/** Plans what follows when a lane drops below `limit`. `copy` is its entry in `ginherited`. @cold */
+function planOpening(
+  s: Server,
+  base: Bytes,
+  features: Features,
+  plan: Releases,
+  lane: Bytes,
+  limit: Bytes,
+  copy: Bytes | false,
+): void {
+  if (copy === limit) plan.copied = append(plan.copied, lane);
+  else if (copy !== false) plan.replaced = append(plan.replaced, lane);
+  if (s.call("ZCARD", laneKey(base, lane)) === 0 || (features.hasCooldowns && isThrottled(s, base, lane))) return;
+  if (s.call("SISMEMBER", `${base}paused`, lane) === 0) plan.reopened = append(plan.reopened, lane);
+}
+
+/** Plans the release of one slot for each of `groups`, and type-checks their keys before the first write. @cold */
+export function planReleases(s: Server, base: Bytes, features: Features, groups: Bytes[]): Releases {
+  const call = s.call;
+  const finished: Record<string, number> | false = groups.length === 1 ? false : {};
+  const lanes = finished === false ? groups : countByLane(groups, finished);
   const actives = call("HMGET", `${base}gactive`, ...lanes);
   const limits = call("HMGET", `${base}glimit`, ...lanes);
-  const plan: Releases = { idle: [], counts: [], reopened: [], unfilled: [] };
+  let copies: (Bytes | false)[] | false = false;
+  const plan: Releases = { idle: false, counts: false, reopened: false, copied: false, replaced: false };
   const stop = lanes.length;
   for (let i = 0; i < stop; i += 1) {
     const lane = lanes[i];
     const active = actives[i];
     const limit = limits[i];
     const before = active === false ? 0 : s.num(active);
-    const after = before - finished[`s:${lane}`];
-    if (after <= 0) plan.idle[plan.idle.length] = lane;
-    else {
-      plan.counts[plan.counts.length] = lane;
-      plan.counts[plan.counts.length] = after;
-    }
-    const wasFull = limit !== false && before >= s.num(limit) && after < s.num(limit);
-    if (wasFull && features.hasTenancy) plan.unfilled[plan.unfilled.length] = lane;
-    if (wasFull && call("ZCARD", laneKey(base, lane)) > 0) {
-      const isCooling = features.hasCooldowns && isThrottled(s, base, lane);
-      if (!isCooling && call("SISMEMBER", `${base}paused`, lane) === 0) plan.reopened[plan.reopened.length] = lane;
+    const after = before - (finished === false ? 1 : finished[`s:${lane}`]);
+    if (after <= 0) plan.idle = append(plan.idle, lane);
+    else plan.counts = append(append(plan.counts, lane), s.text(after));
+    if (limit !== false && before >= s.num(limit) && after < s.num(limit)) {
+      if (copies === false && features.tenancy !== false) copies = call("HMGET", `${base}ginherited`, ...lanes);
+      const copy = copies === false ? false : copies[i];
+      planOpening(s, base, features, plan, lane, limit, copy);
     }
   }
   return plan;
@@ -60,8 +86,13 @@ export function planReleases(s: Server, base: Bytes, features: Features, groups:
 
 /** Applies a plan from {@link planReleases}. The lanes must not have changed since. @cold */
 export function releaseLanes(s: Server, base: Bytes, features: Features, plan: Releases): void {
-  if (plan.idle.length > 0) s.call("HDEL", `${base}gactive`, ...plan.idle);
-  if (plan.counts.length > 0) s.call("HSET", `${base}gactive`, ...plan.counts);
-  if (plan.unfilled.length > 0) dropInheritedLimits(s, base, plan.unfilled);
-  if (plan.reopened.length > 0) features.lanes = joinRingTogether(s, base, plan.reopened);
+  const call = s.call;
+  if (plan.idle !== false) call("HDEL", `${base}gactive`, ...plan.idle);
+  if (plan.counts !== false) call("HSET", `${base}gactive`, ...plan.counts);
+  if (plan.replaced !== false) call("HDEL", `${base}ginherited`, ...plan.replaced);
+  if (plan.copied !== false) {
+    call("HDEL", `${base}ginherited`, ...plan.copied);
+    call("HDEL", `${base}glimit`, ...plan.copied);
+  }
+  if (plan.reopened !== false) features.lanes = joinRingTogether(s, base, plan.reopened);
 }

@@ -5,7 +5,7 @@
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
 import { offerLane } from "../rate-limit/lane-cooldown.ts";
-import { dropInheritedLimits } from "./inherited-limit.ts";
+import { dropInheritedLimit } from "./inherited-limit.ts";
 import { isServable, isUnderLimit, laneKey } from "./lane.ts";
 import { joinRing, leaveRing } from "./ring.ts";
 
@@ -15,7 +15,7 @@ export function reviewLimit(s: Server, base: Bytes, lane: Bytes): void {
   const waits = s.call("ZCARD", laneKey(base, lane)) > 0;
   // Below its limit, the lane is on the ring unless a suspended job holds it.
   if (waits && isUnderLimit(s, base, lane)) leaveRing(s, base, lane, 0, true);
-  dropInheritedLimits(s, base, [lane]);
+  dropInheritedLimit(s, base, lane);
   if (waits && isServable(s, base, lane)) joinRing(s, base, lane);
 }
 

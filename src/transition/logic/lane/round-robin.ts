@@ -17,7 +17,7 @@ import { isLaneForOthers, type Routing, startRouting } from "../claim/routing.ts
 import { push } from "../claim/wake.ts";
 import { countOf } from "../row.ts";
 import { RING_HEAD, rotateRing, trimPlaces } from "./ring.ts";
-import { type LaneService, laneWeight, serveLane, startLaneService } from "./serve-lane.ts";
+import { countLaneKeys, type LaneService, laneWeight, serveLane, startLaneService } from "./serve-lane.ts";
 import { claimBySlots } from "./slot-fairness.ts";
 
 /** Positions in the fields of `cursor`. */
@@ -36,6 +36,8 @@ interface Round {
   /** Jobs in one turn of a lane of weight 1; 0 before a round has begun. */
   share: number;
   readonly service: LaneService;
+  /** The lanes that were skipped for other workers. */
+  skipped: Bytes[] | false;
 }
 
 /** Sizes a new round's share so that the call visits each lane and `pending` about once. */
@@ -91,14 +93,16 @@ function servePending(s: Server, claim: Claim, round: Round, room: number): numb
 }
 
 /** Skips the lane at the head of the ring if its next job is for other workers. Returns whether it did. @cold */
-function skipHead(s: Server, routing: Routing, round: Round, skipped: Bytes[]): boolean {
+function skipHead(s: Server, routing: Routing, round: Round): boolean {
   const ring = `${routing.base}ring`;
   const group = s.call("LINDEX", ring, 0);
   if (group === false || !isLaneForOthers(s, routing, group)) return false;
   // The trim changes nothing, but a full server accepts the move only after a write that cannot grow.
   s.call("LTRIM", ring, 0, -1);
   rotateRing(s, routing.base, group, round.lanes);
+  const skipped: Bytes[] = round.skipped === false ? [] : round.skipped;
   skipped[skipped.length] = group;
+  round.skipped = skipped;
   round.passed += 1;
   round.credit = 0;
   return true;
@@ -113,33 +117,50 @@ function restoreSkipped(s: Server, base: Bytes, skipped: Bytes[], lanes: number)
   }
 }
 
+/** Returns the fields of `cursor`, or `false` if it has none of them. */
+function readCursor(s: Server, base: Bytes): (Bytes | false)[] | false {
+  const place = s.call("HMGET", `${base}cursor`, "passed", "credit", "share");
+  return place[PASSED] === false && place[CREDIT] === false && place[SHARE] === false ? false : place;
+}
+
 /** Saves the cursor if it changed. */
-function saveCursor(s: Server, base: Bytes, round: Round, stored: (Bytes | false)[]): void {
-  const cursor = `${base}cursor`;
-  const isSame =
-    stored[SHARE] !== false && s.num(stored[SHARE]) === round.share && countOf(s, stored[PASSED]) === round.passed;
+function saveCursor(s: Server, base: Bytes, round: Round, stored: (Bytes | false)[] | false): void {
   if (round.lanes <= 0) {
-    if (stored[PASSED] !== false || stored[CREDIT] !== false || stored[SHARE] !== false) s.call("DEL", cursor);
-  } else if (!isSame || countOf(s, stored[CREDIT]) !== round.credit) {
-    s.call("HSET", cursor, "passed", round.passed, "credit", round.credit, "share", round.share);
+    if (stored !== false) s.call("DEL", `${base}cursor`);
+    return;
   }
+  if (stored !== false && stored[SHARE] !== false && s.num(stored[SHARE]) === round.share) {
+    if (countOf(s, stored[PASSED]) === round.passed && countOf(s, stored[CREDIT]) === round.credit) return;
+  }
+  s.call("HSET", `${base}cursor`, "passed", round.passed, "credit", round.credit, "share", round.share);
 }
 
 /** Claims up to `want` jobs round-robin, until it has enough, has visited every lane or reaches its budget. */
-function claimInTurns(s: Server, claim: Claim, service: LaneService, hadPending: boolean, want: number): void {
+function claimInTurns(
+  s: Server,
+  claim: Claim,
+  service: LaneService,
+  hadPending: boolean,
+  want: number,
+  place: (Bytes | false)[] | false,
+): void {
   const base = claim.base;
   let hasPending = hadPending;
-  const place = s.call("HMGET", `${base}cursor`, "passed", "credit", "share");
   const round: Round = {
     lanes: claim.features.lanes,
-    passed: countOf(s, place[PASSED]),
-    credit: countOf(s, place[CREDIT]),
-    share: countOf(s, place[SHARE]),
+    passed: 0,
+    credit: 0,
+    share: 0,
     service,
+    skipped: false,
   };
+  if (place !== false) {
+    round.passed = countOf(s, place[PASSED]);
+    round.credit = countOf(s, place[CREDIT]);
+    round.share = countOf(s, place[SHARE]);
+  }
   const routing = startRouting(s, base, claim.worker);
   const hasMovedJobs = claim.scans > 0;
-  const skipped: Bytes[] = [];
   let skips = 0;
   let taken = 0;
   while (taken < want && claim.stop === RUNNING && (hasPending || (skips < round.lanes && skips < SKIPS_MAX))) {
@@ -150,7 +171,7 @@ function claimInTurns(s: Server, claim: Claim, service: LaneService, hadPending:
     if (isPast && hasPending) {
       taken += servePending(s, claim, round, room);
       hasPending = claim.hasMore;
-    } else if (routing.own !== "" && skipHead(s, routing, round, skipped)) {
+    } else if (routing !== false && skipHead(s, routing, round)) {
       skips += 1;
       claim.scans += 1;
     } else {
@@ -161,10 +182,12 @@ function claimInTurns(s: Server, claim: Claim, service: LaneService, hadPending:
   }
   claim.hasMore = hasPending;
   claim.features.lanes = round.lanes;
-  // After too many skips the ring stays rotated, so that the next claim looks further.
-  if (skipped.length > 0 && skips < SKIPS_MAX) restoreSkipped(s, base, skipped, round.lanes);
-  // An idle turn sends no signal: workers without a handler would pass it around forever.
-  if (skipped.length > 0 && hasMovedJobs) push(s, `${base}wake`);
+  if (round.skipped !== false) {
+    // After too many skips the ring stays rotated, so that the next claim looks further.
+    if (skips < SKIPS_MAX) restoreSkipped(s, base, round.skipped, round.lanes);
+    // An idle turn sends no signal: workers without a handler would pass it around forever.
+    if (hasMovedJobs) push(s, `${base}wake`);
+  }
   saveCursor(s, base, round, place);
 }
 
@@ -179,8 +202,12 @@ export function claimRound(s: Server, claim: Claim, want: number): void {
   // Serving a lane can change `pending`.
   claim.head = false;
   const isLarge = claim.features.lanes > RING_HEAD;
-  const service = startLaneService(s, claim);
-  if (service.defaults !== false && service.defaults.sharesSlots) claimBySlots(s, claim, service, hasPending, want);
-  else claimInTurns(s, claim, service, hasPending, want);
+  const found = countLaneKeys(s, claim.base);
+  const place = found > 0 ? readCursor(s, claim.base) : false;
+  const service = startLaneService(s, claim, place === false ? found : found - 1);
+  if (service.defaults !== false && service.defaults.sharesSlots) {
+    const passed = place === false ? false : place[PASSED];
+    claimBySlots(s, claim, service, hasPending, want, passed);
+  } else claimInTurns(s, claim, service, hasPending, want, place);
   if (isLarge) trimPlaces(s, claim.base);
 }

@@ -11,12 +11,12 @@ import { type Rate, readLaneRate, saveUsage } from "../rate-limit/limit.ts";
 import { countOf } from "../row.ts";
 import { inheritLimit } from "./inherited-limit.ts";
 import { laneKey } from "./lane.ts";
-import { defaultLimit, exemptionsOf, type LaneDefaults, readLaneDefaults } from "./lane-defaults.ts";
+import { defaultLimit, exemptionsOf, type LaneDefaults, laneDefaultsIn } from "./lane-defaults.ts";
 import { isLaneHeld } from "./lane-hold.ts";
 import { hasLaneIndex, indexLane } from "./lane-index.ts";
 import { readDefaultRate } from "./lane-rate.ts";
 
-/** Which lane settings a queue has, and the result of serving the last lane. */
+/** Which lane settings a queue may have, and the result of serving the last lane. */
 export interface LaneService {
   readonly hasWeights: boolean;
   hasLimits: boolean;
@@ -28,19 +28,31 @@ export interface LaneService {
   isHeld: boolean;
 }
 
-/** Finds out once per call which lane settings exist. @cold */
-export function startLaneService(s: Server, claim: Claim): LaneService {
-  const base = claim.base;
-  const limits = `${base}glimit`;
+/** What `gweight` and the index each add to {@link countLaneKeys}; `glimit` and `cursor` add 1. */
+const RARE_KEY_COUNT = 2;
+
+/** Finds out with one command which keys a lane claim must read. `EXISTS` counts a repeated key each time. @cold */
+export function countLaneKeys(s: Server, base: Bytes): number {
+  const weights = `${base}gweight`;
   const index = `${base}gindex:depths`;
-  // `EXISTS` counts a repeated key each time, so the sum has one bit per key.
-  const found = s.call("EXISTS", `${base}gweight`, limits, limits, index, index, index, index);
-  const settings = found >= 4 ? found - 4 : found;
+  return s.call("EXISTS", `${base}cursor`, `${base}glimit`, weights, weights, index, index);
+}
+
+/**
+ * Finds out once per call which lane settings may exist. `found` comes from {@link countLaneKeys}, less 1 if the caller
+ * has found the cursor. A count that is too high only costs reads.
+ *
+ * @cold
+ */
+export function startLaneService(s: Server, claim: Claim, found: number): LaneService {
+  const tenancy = claim.features.tenancy;
+  const isIndexed = found >= RARE_KEY_COUNT && hasLaneIndex(s, claim.base);
+  const left = isIndexed ? found - RARE_KEY_COUNT : found;
   return {
-    hasWeights: settings === 1 || settings === 3,
-    hasLimits: settings >= 2,
-    isIndexed: found >= 4 && hasLaneIndex(s, base),
-    defaults: claim.features.hasTenancy ? readLaneDefaults(s, base) : false,
+    hasWeights: left >= RARE_KEY_COUNT,
+    hasLimits: left > 0,
+    isIndexed,
+    defaults: tenancy === false ? false : laneDefaultsIn(s, claim.base, tenancy),
     isDone: false,
     isHeld: false,
   };
@@ -77,7 +89,8 @@ export function serveLane(s: Server, claim: Claim, service: LaneService, lane: B
   const limit = stored === false ? inherited : s.num(stored);
   const headroom = isLimited ? freeSlots(s, base, lane, limit, defaults) : want;
   const own = claim.features.rates === false ? false : readLaneRate(s, base, lane);
-  const rate = own !== false || defaults === false ? own : readDefaultRate(s, base, lane, defaults, exemptions);
+  const inheritsRate = own === false && defaults !== false && defaults.rateDuration !== false;
+  const rate = !inheritsRate ? own : readDefaultRate(s, base, lane, defaults, exemptions);
   const scans = claim.scans;
   claim.laneRate = rate;
   claim.isLaneOrdered = inherited === 1 && exemptions === 0 && defaults !== false && defaults.isOrdered;
@@ -90,7 +103,7 @@ export function serveLane(s: Server, claim: Claim, service: LaneService, lane: B
   // A job that blocks its lane counts as active.
   service.isHeld = claim.stop === LANE_HELD;
   const isFull = isLimited && got + (service.isHeld ? 1 : 0) >= headroom;
-  if (isFull && inherited > 0) {
+  if (isFull && inherited > 0 && claim.hasMore) {
     inheritLimit(s, base, lane, inherited, hasChanged);
     service.hasLimits = true;
   }

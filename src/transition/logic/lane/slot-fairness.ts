@@ -41,7 +41,7 @@ interface Candidate {
 /** The state of one claim. */
 interface Sharing {
   readonly service: LaneService;
-  readonly routing: Routing;
+  readonly routing: Routing | false;
   /** The jobs still wanted. */
   room: number;
   hasPending: boolean;
@@ -105,7 +105,7 @@ function serveCandidate(s: Server, claim: Claim, sharing: Sharing, candidate: Ca
     sharing.passed = 0;
     candidate.isOpen = claim.hasMore && got === want;
     claim.scans += 1;
-  } else if (sharing.routing.own !== "" && isLaneForOthers(s, sharing.routing, lane)) {
+  } else if (sharing.routing !== false && isLaneForOthers(s, sharing.routing, lane)) {
     sharing.hasSkipped = true;
     candidate.isOpen = false;
     candidate.movesBack = true;
@@ -146,12 +146,21 @@ function serveLeastLoaded(s: Server, claim: Claim, sharing: Sharing, candidates:
 }
 
 /**
- * Claims up to `want` jobs. The ring must not be empty. Afterwards, the claim's `hasMore` refers to `pending`. @cold
+ * Claims up to `want` jobs. The ring must not be empty. Afterwards, the claim's `hasMore` refers to `pending`. `stored`
+ * is the field `passed` of `cursor`.
+ *
+ * @cold
  */
-export function claimBySlots(s: Server, claim: Claim, service: LaneService, hasPending: boolean, want: number): void {
+export function claimBySlots(
+  s: Server,
+  claim: Claim,
+  service: LaneService,
+  hasPending: boolean,
+  want: number,
+  stored: Bytes | false,
+): void {
   const base = claim.base;
   const cursor = `${base}cursor`;
-  const stored = s.call("HGET", cursor, "passed");
   const hasMovedJobs = claim.scans > 0;
   const sharing: Sharing = {
     service,
