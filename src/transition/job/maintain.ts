@@ -4,10 +4,14 @@ import type { Bytes } from "../../protocol/bytes.ts";
 import { checkMaintain } from "../check/job/maintain.generated.ts";
 import { DEAD_KEPT } from "../logic/options/job-policy.ts";
 import type { Server, TransitionReply } from "../server.ts";
-import { sweep } from "./sweep.ts";
+import { sweepQueue } from "./sweep.ts";
 
 const DEFAULT_STALL_LIMIT = "3";
 const SWEPT_MAX = "500";
+
+/** An expired job may empty a lane, which costs more than the rest of a sweep's work. */
+const TIMED_MAX = 50;
+
 const SIGNALS_RETURNED_MAX = 100;
 const SIGNAL_BYTES_MAX = 1048576;
 
@@ -21,7 +25,7 @@ export function maintain(s: Server, keys: Bytes[], args: Bytes[]): TransitionRep
   s.call("LLEN", outbox);
   const sweepKeys: Bytes[] = [`${base}active`, keys[1], `${base}dead`, base];
   const sweepArgs: Bytes[] = [args.length > 0 ? args[0] : DEFAULT_STALL_LIMIT, SWEPT_MAX, s.text(DEAD_KEPT)];
-  sweep(s, sweepKeys, sweepArgs);
+  sweepQueue(s, sweepKeys, sweepArgs, TIMED_MAX);
   const signals: Bytes[] = [];
   let size = 0;
   for (let i = 0; i < SIGNALS_RETURNED_MAX; i += 1) {

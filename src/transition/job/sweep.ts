@@ -13,6 +13,7 @@ import { endUntimely, findUntimely } from "../logic/claim/ttl.ts";
 import { isOpen, push, pushIfClaimable } from "../logic/claim/wake.ts";
 import { hasLaneToCheck } from "../logic/deduplication/exclusive-lane.ts";
 import { deadPolicy, dropExpired, findExpired } from "../logic/finish/retention.ts";
+import { hasLaneIndex, reviewIndexExpiry } from "../logic/lane/lane-index.ts";
 import { endRewoundCooldowns } from "../logic/rate-limit/clock-correction.ts";
 import { takeBack } from "../logic/retry/stalled.ts";
 import { repeatIn } from "../logic/scheduler/repeat-record.ts";
@@ -74,6 +75,11 @@ function nextDeadlineIn(s: Server, base: Bytes, horizon: number, hasUpkeep: bool
 export function sweep(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
   const rejection = checkSweep(s, keys, args);
   if (rejection !== "") return s.error(rejection);
+  return sweepQueue(s, keys, args, NUMBER_MAX);
+}
+
+/** Runs a validated `SWEEP` that examines at most `timedMax` entries of `ttl`. */
+export function sweepQueue(s: Server, keys: Bytes[], args: Bytes[], timedMax: number): TransitionReply {
   const base = keys[3];
   const wake = `${base}wake`;
   const open = isOpen(s, base);
@@ -84,12 +90,14 @@ export function sweep(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply 
   const repeats = args.length > 2 && s.call("EXISTS", `${base}repeat`, `${base}cron`) > 0 ? repeatIn(s, base) : -1;
   const expired = findExpired(s, base, args.length > 2 ? limit : 0);
   const policy = deadPolicy(s, args, 2);
-  const untimely = findUntimely(s, base, args.length > 2 ? limit - stalledCount(s, keys[0], base, limit) : 0, policy);
+  const timed = args.length > 2 ? Math.min(timedMax, limit - stalledCount(s, keys[0], base, limit)) : 0;
+  const untimely = findUntimely(s, base, timed, policy);
   const expiredLeases = takeBack(s, keys[0], base, s.num(args[0]), limit, policy);
   const overdue = endUntimely(s, base, untimely, policy);
   const isRewound = hasCooldowns && endRewoundCooldowns(s, base);
   if (open && (due || isRewound)) push(s, wake);
   else pushIfClaimable(s, base, open);
+  if (hasLaneIndex(s, base)) reviewIndexExpiry(s, base);
   if (args.length === 2) return [expiredLeases.recovered, expiredLeases.dead];
   const scanned = expiredLeases.recovered.length + expiredLeases.dead.length + expiredLeases.dropped;
   const gone = dropExpired(s, base, expired, limit - scanned - untimely.ids.length);

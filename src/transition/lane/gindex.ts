@@ -2,7 +2,8 @@
  * `GINDEX`: builds the lane index page by page, and then keeps verifying it (docs/protocol/lanes.md).
  *
  * A pass visits every key that names lanes. The index is ready after one whole pass. If a ready index turns out wrong,
- * some client does not maintain it, and it needs another whole pass.
+ * some client does not maintain it, and it needs another whole pass. The first pass over an index that started with
+ * the ring's mirror skips the mirrored lanes.
  */
 
 import type { Bytes } from "../../protocol/bytes.ts";
@@ -12,11 +13,13 @@ import {
   hasLaneIndex,
   INDEX_TTL_MS,
   indexAge,
-  indexLane,
+  indexLanes,
   indexValue,
+  RING_STAGE,
   renewIndex,
 } from "../logic/lane/lane-index.ts";
 import { type LanePage, scanLanes } from "../logic/lane/lane-scan.ts";
+import { isMirrored, RING_HEAD } from "../logic/lane/ring.ts";
 import type { Server, TransitionReply } from "../server.ts";
 
 /** Lanes per page of the ring or the index. */
@@ -40,7 +43,7 @@ function pageBefore(s: Server, key: Bytes, isRing: boolean, cursor: number): Lan
 /** `paused` is read before and after the ring, so that a lane is found even if it is paused or resumed meanwhile. */
 function pageOfStage(s: Server, base: Bytes, stage: number, cursor: number): LanePage {
   if (stage === 1) return pageBefore(s, `${base}gindex:names`, false, cursor);
-  if (stage === 2) return pageBefore(s, `${base}ring`, true, cursor);
+  if (stage === RING_STAGE) return pageBefore(s, `${base}ring`, true, cursor);
   if (stage === COOLDOWN_STAGE) return pageBefore(s, `${base}rest`, false, cursor);
   return scanLanes(s, base, stage === 3 ? "glimit" : stage === 4 ? "rate" : "paused", s.text(cursor));
 }
@@ -66,6 +69,12 @@ function renewAges(s: Server, base: Bytes): void {
   indexAges(s, base, s.call("ZRANGE", ages, 1, AGES_VERIFIED));
 }
 
+/** Whether an older script has appended lanes to a large ring before the index's first pass. */
+function hasMissedLanes(s: Server, base: Bytes, onRing: number): boolean {
+  if (onRing <= RING_HEAD || s.call("ZSCORE", `${base}gindex:depths`, "{passes}") !== false) return false;
+  return !isMirrored(s, base, onRing);
+}
+
 /**
  * Keys: ring, base. Arguments: optionally `ages`. Returns the total, 1 if the index is ready, and the number of
  * finished passes.
@@ -81,17 +90,21 @@ export function gindex(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply
   const exists = hasLaneIndex(s, base);
   const hasAges = exists && call("ZCARD", `${base}gindex:ages`) > 0;
   // New ages need a whole pass too.
-  const continues = exists && (hasAges || args.length === 0);
+  const continues = exists && (hasAges || args.length === 0) && !hasMissedLanes(s, base, onRing);
   const stages = call("ZCARD", `${base}rest`) > 0 ? COOLDOWN_STAGE + 1 : COOLDOWN_STAGE;
   let stage = continues ? indexValue(s, base, "{stage}") : 0;
   const page = pageOfStage(s, base, stage, continues ? indexValue(s, base, "{cursor}") : 0);
-  // Type-checks the lanes before the first write.
-  for (const group of page.lanes) if (s.name(group)) call("ZCARD", `${base}g:${group}:pending`);
-  if (!exists) resetIndex(s, base);
+  const lanes: Bytes[] = [];
+  for (const group of page.lanes) if (s.name(group)) lanes[lanes.length] = group;
+  if (!exists) {
+    // Type-checks the lanes before the first write, as `indexLanes` does.
+    for (const group of lanes) call("ZCARD", `${base}g:${group}:pending`);
+    resetIndex(s, base);
+  }
+  const lacksLanes = call("ZCARD", names) - 1 < onRing;
+  const isWrong = indexLanes(s, base, lanes) || lacksLanes;
   if (args.length > 0) renewAges(s, base);
-  if (hasAges || args.length > 0) indexAges(s, base, page.lanes);
-  let isWrong = call("ZCARD", names) - 1 < onRing;
-  for (const group of page.lanes) if (s.name(group) && indexLane(s, base, group)) isWrong = true;
+  if (hasAges || args.length > 0) indexAges(s, base, lanes);
   let ready = continues ? indexValue(s, base, "{ready}") : 0;
   let passes = indexValue(s, base, "{passes}");
   let cursor = s.num(page.cursor);

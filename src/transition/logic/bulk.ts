@@ -41,6 +41,23 @@ export function removeMembers(s: Server, set: Bytes, members: Bytes[]): void {
   }
 }
 
+/** Adds scores and members to a set, in chunks. */
+export function addMembers(s: Server, set: Bytes, members: (Bytes | number)[]): void {
+  let part: (Bytes | number)[] = [];
+  const stop = members.length;
+  if (stop > 0 && stop <= SPREAD_MAX) {
+    s.call("ZADD", set, ...members);
+    return;
+  }
+  for (let i = 0; i < stop; i += 1) {
+    part[part.length] = members[i];
+    if (part.length >= SPREAD_MAX || i === stop - 1) {
+      s.call("ZADD", set, ...part);
+      part = [];
+    }
+  }
+}
+
 /** Adds members with one score and returns how many are new. Reverse order is faster in a small set. */
 export function addAtScore(s: Server, set: Bytes, score: number, members: Bytes[]): number {
   if (members.length === 1) return s.call("ZADD", set, score, members[0]);

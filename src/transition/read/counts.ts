@@ -5,11 +5,9 @@
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkCounts } from "../check/read/counts.generated.ts";
 import { laneKey } from "../logic/lane/lane.ts";
+import { UNINDEXED_MAX } from "../logic/lane/lane-index.ts";
 import { countOf } from "../logic/row.ts";
 import type { Server, TransitionReply } from "../server.ts";
-
-/** Maximum lane names examined per call. */
-const LANES_MAX = 1000;
 
 /** Counts waiting jobs in lanes, on or off the ring. Returns -1 if there are too many lanes for one call. */
 function countLanes(s: Server, base: Bytes): number {
@@ -19,7 +17,7 @@ function countLanes(s: Server, base: Bytes): number {
   const limits = `${base}glimit`;
   const rest = `${base}rest`;
   const names = call("LLEN", ring) + call("SCARD", paused) + call("HLEN", limits) + call("ZCARD", rest);
-  if (names > LANES_MAX) return -1;
+  if (names > UNINDEXED_MAX) return -1;
   const seen: Record<string, boolean> = {};
   let waiting = 0;
   for (const some of [

@@ -1,7 +1,7 @@
 /**
  * Recovers jobs with expired leases and applies age-based retention (docs/protocol/jobs.md).
  *
- * Each worker sweeps every second heartbeat, 100 jobs per command, starting at a random offset. A job that stalls too
+ * Each worker sweeps every second heartbeat, 25 jobs per command, starting at a random offset. A job that stalls too
  * often is marked dead, so it cannot crash workers forever.
  *
  * A sweep also reports claimable work (docs/protocol/wake.md, rule 4). It replaces every second poll, so an idle worker
@@ -10,15 +10,17 @@
 
 import type { Engine, Reply } from "../../../core/engine/engine.ts";
 import type { Logger } from "../../../core/engine/ports.ts";
-import { SWEEP_LIMIT_DEFAULT } from "../../../core/support/defaults.ts";
 import { type PeriodicOptions, PeriodicService } from "../../../core/support/service.ts";
 import { bytesReply, listOf, numberReply } from "../../command/command-reply.ts";
 import type { QueueKeys } from "../../command/queue-keys.ts";
 import { type Keep, keepArguments } from "../../command/retention-policy.ts";
 import type { PollPace } from "../claim/poll-pace.ts";
 
+/** Jobs per command. Ending this many in as many lanes blocks the server for a few milliseconds. */
+const JOBS_PER_SWEEP = 25;
+
 /** Work beyond this limit continues at the next heartbeat. */
-export const SWEEPS_PER_ROUND_MAX = 10;
+export const SWEEPS_PER_ROUND_MAX = 40;
 
 /** An idle worker alternates sweeps and TURNs. */
 export const HEARTBEATS_PER_SWEEP = 2;
@@ -101,7 +103,7 @@ export class StalledJobSweeper extends PeriodicService {
     try {
       for (let sweeps = 0; sweeps < SWEEPS_PER_ROUND_MAX && this.#options.engine.state === "ready"; sweeps++) {
         // A full reply means that there may be more.
-        if ((await this.#sweep()) < SWEEP_LIMIT_DEFAULT || !this.isRunning) return;
+        if ((await this.#sweep()) < JOBS_PER_SWEEP || !this.isRunning) return;
       }
       this.#isBehind = this.#options.engine.state === "ready";
     } finally {
@@ -113,7 +115,7 @@ export class StalledJobSweeper extends PeriodicService {
   async #sweep(): Promise<number> {
     const { engine, keys, clock, crashLimit, keepDead, pace, onSent, onReplied } = this.#options;
     const places = [keys.active, keys.pending, keys.dead, keys.base];
-    const args = [String(crashLimit), String(SWEEP_LIMIT_DEFAULT), ...keepArguments(keepDead)];
+    const args = [String(crashLimit), String(JOBS_PER_SWEEP), ...keepArguments(keepDead)];
     const { horizonMs } = pace;
     args.push("0", String(horizonMs), "upkeep");
     const sentAt = clock.now();

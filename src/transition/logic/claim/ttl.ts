@@ -200,6 +200,7 @@ export function findUntimely(s: Server, base: Bytes, limit: number, policy: Rete
   const untils: Bytes[] = [];
   const waiting: Bytes[] = [];
   const rows: (Bytes | false)[][] = [];
+  const lanes: Bytes[] = [];
   for (const id of ids) {
     const fields = readTimed(s, base, id);
     const state = fields[STATE];
@@ -207,7 +208,7 @@ export function findUntimely(s: Server, base: Bytes, limit: number, policy: Rete
       if (isOver(s, fields[EXPIRES])) {
         waiting[waiting.length] = id;
         rows[rows.length] = fields;
-        if (fields[LANE] !== false) readLanes(s, base, [fields[LANE]], 1);
+        if (fields[LANE] !== false) lanes[lanes.length] = fields[LANE];
       } else if (fields[EXPIRES] !== false && s.int(fields[EXPIRES], 0, NUMBER_MAX)) {
         later[later.length] = id;
         untils[untils.length] = fields[EXPIRES];
@@ -218,6 +219,7 @@ export function findUntimely(s: Server, base: Bytes, limit: number, policy: Rete
   if (waiting.length + ended.length === 0) {
     return { ids, overdue, ended, aliases: [], later, untils, oldest: { ids: [], aliases: [] } };
   }
+  readLanes(s, base, lanes, 1);
   call("ZCARD", `${base}pending`);
   call("ZCARD", `${base}schedule`);
   call("ZCARD", `${base}awaiting`);

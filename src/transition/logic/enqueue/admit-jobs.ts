@@ -7,13 +7,14 @@
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
+import { addMembers } from "../bulk.ts";
 import { limitTime } from "../claim/ttl.ts";
 import { isOpen, push, pushIfClaimable } from "../claim/wake.ts";
 import { judgeNamed, placeNamed, writeNamed } from "../deduplication/dedup-rows.ts";
 import { LIVE_ONLY, NO_AUDIENCE } from "../event/event.ts";
 import { isServable, laneKey, readLanes } from "../lane/lane.ts";
-import { hasLaneIndex, indexLane } from "../lane/lane-index.ts";
-import { joinRing } from "../lane/ring.ts";
+import { hasLaneIndex, indexLanes } from "../lane/lane-index.ts";
+import { joinRingTogether } from "../lane/ring.ts";
 import { isLimited } from "../rate-limit/limit.ts";
 import { isJobId, NO_JOB_ID } from "../row.ts";
 import { type Admission, type Arrival, addLetters, dueOf, except, passCaps, place, stateOf } from "./admission.ts";
@@ -163,23 +164,6 @@ function writeRun(s: Server, admission: Admission, run: Run, args: Bytes[]): voi
   }
 }
 
-/** Adds scores and members to a set, in chunks. */
-function addMembers(s: Server, set: Bytes, members: (Bytes | number)[]): void {
-  let part: (Bytes | number)[] = [];
-  const stop = members.length;
-  if (stop > 0 && stop <= SPREAD_MAX) {
-    s.call("ZADD", set, ...members);
-    return;
-  }
-  for (let i = 0; i < stop; i += 1) {
-    part[part.length] = members[i];
-    if (part.length >= SPREAD_MAX || i === stop - 1) {
-      s.call("ZADD", set, ...part);
-      part = [];
-    }
-  }
-}
-
 /**
  * Adds jobs to their lanes. A lane joins the ring with its first job.
  *
@@ -190,15 +174,19 @@ function addToLanes(s: Server, admission: Admission): void {
   const base = admission.base;
   const lanes = admission.lanes;
   const stop = lanes.length;
+  const mayBeBlocked = call("EXISTS", `${base}paused`, `${base}glimit`, `${base}rest`) > 0;
+  const changed: Bytes[] = [];
+  const opened: Bytes[] = [];
   for (let i = 0; i < stop; i += 2) {
     const lane = laneKey(base, lanes[i]);
     const added = call("ZADD", lane, admission.laneScores[i / 2], lanes[i + 1]);
-    if (added === 1 && call("ZCARD", lane) === 1 && isServable(s, base, lanes[i])) {
-      joinRing(s, base, lanes[i]);
+    changed[changed.length] = lanes[i];
+    if (added === 1 && call("ZCARD", lane) === 1 && (!mayBeBlocked || isServable(s, base, lanes[i]))) {
+      opened[opened.length] = lanes[i];
     }
   }
-  if (!hasLaneIndex(s, base)) return;
-  for (let i = 0; i < stop; i += 2) indexLane(s, base, lanes[i]);
+  if (hasLaneIndex(s, base)) indexLanes(s, base, changed);
+  if (opened.length > 0) joinRingTogether(s, base, opened);
 }
 
 /**

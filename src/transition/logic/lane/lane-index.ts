@@ -1,6 +1,6 @@
 /**
- * Keeps the lane index current while it exists (docs/protocol/lanes.md). `GINDEX` creates it, and so does an add under
- * a backlog cap.
+ * Keeps the lane index current while it exists (docs/protocol/lanes.md). It is created when the ring becomes large,
+ * by `GINDEX`, and by an add under a backlog cap.
  *
  * An update copies the lane's real depth instead of applying a difference, so it also corrects whatever a client
  * without the index did to that lane. It uses only commands that the producer and worker ACL rules already allow.
@@ -9,12 +9,19 @@
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
 import { NUMBER_MAX } from "../bound.ts";
+import { addAtScore, addMembers } from "../bulk.ts";
 
-/** An index that is no longer read expires after an hour, and writers stop paying for it. */
+/** An index that is no longer needed or read expires after an hour, and writers stop paying for it. */
 export const INDEX_TTL_MS = 3600000;
 
-/** A backlog cap needs the index for good. The operator's ACL has no `PERSIST`, so this is a century. */
-const CAPPED_TTL_MS = 3155760000000;
+/** The expiry of an index that is needed. The ACL rules have no `PERSIST`, so this is a century. */
+const NEEDED_TTL_MS = 3155760000000;
+
+/** The stage in which `GINDEX` reads the ring, backwards. */
+export const RING_STAGE = 2;
+
+/** `COUNTS` reads up to this many lanes without the index. */
+export const UNINDEXED_MAX = 1000;
 
 /** The digits of an ID, and where the leading seven are, which give its time to within 4 ms. */
 const ID_DIGITS = "0123456789ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz";
@@ -32,11 +39,30 @@ export function createIndex(s: Server, base: Bytes): void {
   s.call("ZADD", `${base}gindex:names`, 0, "");
 }
 
+/** Creates an index that lacks only the first `head` lanes of the ring, and those off the ring. @cold */
+export function createIndexAfter(s: Server, base: Bytes, head: number): void {
+  createIndex(s, base);
+  s.call("ZADD", `${base}gindex:depths`, RING_STAGE, "{stage}", head, "{cursor}");
+}
+
+/** Whether the queue has many lanes or a backlog cap. A lane counts twice, so the index outlasts a small dip. @cold */
+function needsIndex(s: Server, base: Bytes): boolean {
+  if (s.call("LLEN", `${base}ring`) + s.call("ZCARD", `${base}gindex:names`) > UNINDEXED_MAX) return true;
+  return s.holds(`${base}meta`) === "hash" && s.call("HEXISTS", `${base}meta`, "max_waiting") === 1;
+}
+
 /** Postpones the expiry of an existing index. @cold */
 export function renewIndex(s: Server, base: Bytes): void {
-  const isCapped = s.holds(`${base}meta`) === "hash" && s.call("HEXISTS", `${base}meta`, "max_waiting") === 1;
-  s.call("PEXPIRE", `${base}gindex:depths`, isCapped ? CAPPED_TTL_MS : INDEX_TTL_MS);
-  s.call("PEXPIRE", `${base}gindex:names`, isCapped ? CAPPED_TTL_MS : INDEX_TTL_MS);
+  const ms = needsIndex(s, base) ? NEEDED_TTL_MS : INDEX_TTL_MS;
+  s.call("PEXPIRE", `${base}gindex:depths`, ms);
+  s.call("PEXPIRE", `${base}gindex:names`, ms);
+}
+
+/** Lets an existing index expire once it is not needed, and stops that once it is needed again. @cold */
+export function reviewIndexExpiry(s: Server, base: Bytes): void {
+  const ms = s.call("PTTL", `${base}gindex:depths`);
+  const isKept = ms < 0 || ms > INDEX_TTL_MS;
+  if (isKept !== needsIndex(s, base)) renewIndex(s, base);
 }
 
 /** Returns the Unix time of an ID, in ms. @cold */
@@ -79,24 +105,57 @@ export function indexValue(s: Server, base: Bytes, member: Bytes): number {
 }
 
 /**
- * Records a lane's depth in an existing index. Returns whether it had changed.
+ * Records a lane's depth in an existing index.
  *
  * @cold
  */
-export function indexLane(s: Server, base: Bytes, group: Bytes): boolean {
+export function indexLane(s: Server, base: Bytes, group: Bytes): void {
   const call = s.call;
   const depth = call("ZCARD", `${base}g:${group}:pending`);
   const recorded = indexValue(s, base, group);
-  if (depth === recorded) return false;
+  if (depth === recorded) return;
   const depths = `${base}gindex:depths`;
-  call("ZADD", depths, depth, group, indexValue(s, base, "{total}") + depth - recorded, "{total}");
+  const total = indexValue(s, base, "{total}") + depth - recorded;
+  if (depth === 0) {
+    call("ZADD", depths, total, "{total}");
+    call("ZREM", depths, group);
+    call("ZREM", `${base}gindex:names`, group);
+  } else call("ZADD", depths, depth, group, total, "{total}");
   if (recorded === 0) call("ZADD", `${base}gindex:names`, 0, group);
   // A job that is added behind others does not change the lane's age.
   if ((recorded === 0 || depth < recorded) && s.holds(`${base}gindex:ages`) === "zset") indexAge(s, base, group);
-  if (depth === 0) {
-    call("ZREM", depths, group);
-    call("ZREM", `${base}gindex:names`, group);
+}
+
+/** Like {@link indexLane} for each of these lanes, with shared writes. Returns whether any had changed. @cold */
+export function indexLanes(s: Server, base: Bytes, groups: Bytes[]): boolean {
+  const seen: Record<string, boolean> = {};
+  const scores: (Bytes | number)[] = [];
+  const added: Bytes[] = [];
+  const shrunk: Bytes[] = [];
+  let growth = 0;
+  for (const group of groups) {
+    const key = `${base}g:${group}:pending`;
+    if (seen[key] !== true) {
+      seen[key] = true;
+      const depth = s.call("ZCARD", key);
+      const recorded = indexValue(s, base, group);
+      if (depth < recorded) shrunk[shrunk.length] = group;
+      else if (depth > recorded) {
+        growth += depth - recorded;
+        scores[scores.length] = depth;
+        scores[scores.length] = group;
+        if (recorded === 0) added[added.length] = group;
+      }
+    }
   }
+  for (const group of shrunk) indexLane(s, base, group);
+  if (growth === 0) return shrunk.length > 0;
+  scores[scores.length] = indexValue(s, base, "{total}") + growth;
+  scores[scores.length] = "{total}";
+  addMembers(s, `${base}gindex:depths`, scores);
+  if (added.length === 0) return true;
+  addAtScore(s, `${base}gindex:names`, 0, added);
+  if (s.holds(`${base}gindex:ages`) === "zset") for (const group of added) indexAge(s, base, group);
   return true;
 }
 

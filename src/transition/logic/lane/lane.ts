@@ -55,14 +55,13 @@ export function readLanes(s: Server, base: Bytes, groups: Bytes[], step: number)
   const seen: Record<string, boolean> = {};
   call("LLEN", `${base}ring`);
   call("ZCARD", `${base}rest`);
+  call("SISMEMBER", `${base}paused`, groups[0]);
+  call("HGET", `${base}glimit`, groups[0]);
+  call("HGET", `${base}gactive`, groups[0]);
   for (let i = 0; i < stop; i += step) {
-    const group = groups[i];
-    const lane = laneKey(base, group);
+    const lane = laneKey(base, groups[i]);
     if (seen[lane] !== true) {
       seen[lane] = true;
-      call("SISMEMBER", `${base}paused`, group);
-      call("HGET", `${base}glimit`, group);
-      call("HGET", `${base}gactive`, group);
       call("ZCARD", lane);
     }
   }

@@ -6,11 +6,14 @@
  *
  * Older scripts do not maintain the mirror. An index is therefore verified before use, and the ring is searched if it
  * is wrong. One full round corrects the mirror.
+ *
+ * The lane index starts with the mirror and holds every lane in it, so the first count has only the head to read.
  */
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
-import { removeMembers } from "../bulk.ts";
+import { addMembers, removeMembers } from "../bulk.ts";
+import { createIndexAfter, hasLaneIndex, indexLanes } from "./lane-index.ts";
 
 /** The entries at the head of the ring, which are searched instead of mirrored. */
 export const RING_HEAD = 1000;
@@ -18,11 +21,34 @@ export const RING_HEAD = 1000;
 /** Maximum outdated places deleted per call. It exceeds the lanes that one call can serve. */
 const TRIM_MAX = 2000;
 
-/** Records that a lane is now last on a large ring. @cold */
-function recordPlace(s: Server, base: Bytes, lane: Bytes): void {
-  const places = `${base}gindex:places`;
-  const last = s.call("ZRANGE", places, -1, -1, "WITHSCORES");
-  s.call("ZADD", places, last.length === 0 ? 0 : s.scaled(last[1], 1) + 1, lane);
+/** Maximum lanes appended per command. */
+const SPREAD_MAX = 400;
+
+/** Returns the score for the next lane at the tail of a large ring. @cold */
+function nextPlace(s: Server, base: Bytes): number {
+  const last = s.call("ZRANGE", `${base}gindex:places`, -1, -1, "WITHSCORES");
+  return last.length === 0 ? 0 : s.scaled(last[1], 1) + 1;
+}
+
+/** Records that these lanes are now last on a ring of `length` lanes, as far as they are beyond its head. @cold */
+function recordPlaces(s: Server, base: Bytes, lanes: Bytes[], length: number): void {
+  const stop = lanes.length;
+  const depths = `${base}gindex:depths`;
+  const type = s.holds(depths);
+  const isNew = type === "none" && length - stop <= RING_HEAD && s.holds(`${base}gindex:names`) === "none";
+  if (isNew) createIndexAfter(s, base, RING_HEAD);
+  const next = nextPlace(s, base);
+  const places: (Bytes | number)[] = [];
+  const unindexed: Bytes[] = [];
+  for (let i = Math.max(0, stop + RING_HEAD - length); i < stop; i += 1) {
+    places[places.length] = next + i;
+    places[places.length] = lanes[i];
+    if (isNew || (type === "zset" && s.call("ZSCORE", depths, lanes[i]) === false)) {
+      unindexed[unindexed.length] = lanes[i];
+    }
+  }
+  addMembers(s, `${base}gindex:places`, places);
+  if (unindexed.length > 0 && hasLaneIndex(s, base)) indexLanes(s, base, unindexed);
 }
 
 /** Forgets the lanes that have advanced into the head. Call after serving or removing lanes of a large ring. @cold */
@@ -35,15 +61,17 @@ export function trimPlaces(s: Server, base: Bytes): void {
 /** Appends a lane that is not on the ring. Returns the ring's length. */
 export function joinRing(s: Server, base: Bytes, lane: Bytes): number {
   const length = s.call("RPUSH", `${base}ring`, lane);
-  if (length > RING_HEAD) recordPlace(s, base, lane);
+  if (length > RING_HEAD) recordPlaces(s, base, [lane], length);
   return length;
 }
 
-/** Appends up to 400 lanes that are not on the ring. Returns the ring's length. */
+/** Appends one or more lanes that are not on the ring. Returns the ring's length. */
 export function joinRingTogether(s: Server, base: Bytes, lanes: Bytes[]): number {
-  const length = s.call("RPUSH", `${base}ring`, ...lanes);
   const stop = lanes.length;
-  for (let i = Math.max(0, stop + RING_HEAD - length); i < stop; i += 1) recordPlace(s, base, lanes[i]);
+  let length = 0;
+  if (stop <= SPREAD_MAX) length = s.call("RPUSH", `${base}ring`, ...lanes);
+  else for (const lane of lanes) length = s.call("RPUSH", `${base}ring`, lane);
+  if (length > RING_HEAD) recordPlaces(s, base, lanes, length);
   return length;
 }
 
@@ -51,11 +79,11 @@ export function joinRingTogether(s: Server, base: Bytes, lanes: Bytes[]): number
 export function rotateRing(s: Server, base: Bytes, lane: Bytes, length: number): void {
   const ring = `${base}ring`;
   s.call("LMOVE", ring, ring, "LEFT", "RIGHT");
-  if (length > RING_HEAD) recordPlace(s, base, lane);
+  if (length > RING_HEAD) recordPlaces(s, base, [lane], length);
 }
 
 /** Whether the mirror covers a large ring. An entry that an older script appended shifts the first mirrored lane. */
-function isMirrored(s: Server, base: Bytes, length: number): boolean {
+export function isMirrored(s: Server, base: Bytes, length: number): boolean {
   const places = `${base}gindex:places`;
   const index = length - s.call("ZCARD", places);
   if (index < 0 || index > RING_HEAD) return false;
@@ -71,15 +99,15 @@ function isSetAside(s: Server, base: Bytes, lane: Bytes): boolean {
 const ABSENT = -1;
 const UNKNOWN = -2;
 
-/** Returns a lane's index on a mirrored ring. @cold */
-function mirroredIndex(s: Server, base: Bytes, lane: Bytes, length: number): number {
+/** Returns a lane's index on a large ring. `score` is its entry in the mirror. @cold */
+function mirroredIndex(s: Server, base: Bytes, lane: Bytes, score: Bytes | false, length: number): number {
   const ring = `${base}ring`;
-  const score = s.call("ZSCORE", `${base}gindex:places`, lane);
   if (score !== false) {
     const index = length - s.call("ZCOUNT", `${base}gindex:places`, score, "+inf");
     const found: Bytes[] = index < 0 ? [] : s.call("LRANGE", ring, index, index);
     if (found.length > 0 && found[0] === lane) return index;
   }
+  if (!isMirrored(s, base, length)) return UNKNOWN;
   const early = s.call("LPOS", ring, lane, "COUNT", 1, "MAXLEN", RING_HEAD);
   if (early.length > 0) return early[0];
   return score === false ? ABSENT : UNKNOWN;
@@ -88,23 +116,24 @@ function mirroredIndex(s: Server, base: Bytes, lane: Bytes, length: number): num
 /** Returns a lane's indexes on the ring, up to `most`. Only a search of a small ring finds a duplicate. @cold */
 export function findOnRing(s: Server, base: Bytes, lane: Bytes, most: number): number[] {
   const length = s.call("LLEN", `${base}ring`);
-  const index = length > RING_HEAD && isMirrored(s, base, length) ? mirroredIndex(s, base, lane, length) : UNKNOWN;
-  if (index >= 0) return [index];
-  if (index === ABSENT) return [];
+  if (length > RING_HEAD) {
+    const index = mirroredIndex(s, base, lane, s.call("ZSCORE", `${base}gindex:places`, lane), length);
+    if (index >= 0) return [index];
+    if (index === ABSENT) return [];
+  }
   return s.call("LPOS", `${base}ring`, lane, "COUNT", most);
 }
 
 /** Removes the entry at `index`, beyond the head, by moving the last one there. @cold */
-function replaceWithLast(s: Server, base: Bytes, lane: Bytes, index: number): void {
+function replaceWithLast(s: Server, base: Bytes, lane: Bytes, score: Bytes, index: number): void {
   const call = s.call;
   const ring = `${base}ring`;
   const places = `${base}gindex:places`;
   const last = call("LRANGE", ring, -1, -1)[0];
-  const score = call("ZSCORE", places, lane);
   // The trim needs no memory, so a full server accepts the writes after it.
   call("LTRIM", ring, 0, -2);
   call("ZREM", places, lane);
-  if (last === lane || score === false) return;
+  if (last === lane) return;
   call("LSET", ring, index, last);
   call("ZADD", places, score, last);
 }
@@ -119,11 +148,15 @@ export function leaveRing(s: Server, base: Bytes, lane: Bytes, count: number, is
   const ring = `${base}ring`;
   const length = s.call("LLEN", ring);
   // The ACL rules of earlier releases do not allow `LSET`.
-  const isFast = length > RING_HEAD && s.settable(ring) && isMirrored(s, base, length);
-  const index = isFast ? mirroredIndex(s, base, lane, length) : UNKNOWN;
+  const isFast = length > RING_HEAD && s.settable(ring);
+  const score = isFast ? s.call("ZSCORE", `${base}gindex:places`, lane) : false;
+  const index = isFast ? mirroredIndex(s, base, lane, score, length) : UNKNOWN;
   if (index === ABSENT && (!isExpected || isSetAside(s, base, lane))) return;
-  if (index >= RING_HEAD) replaceWithLast(s, base, lane, index);
-  else s.call("LREM", ring, index >= 0 ? 1 : count, lane);
+  if (index >= RING_HEAD && score !== false) {
+    replaceWithLast(s, base, lane, score, index);
+    return;
+  }
+  s.call("LREM", ring, index >= 0 ? 1 : count, lane);
   if (length <= RING_HEAD) return;
   s.call("ZREM", `${base}gindex:places`, lane);
   trimPlaces(s, base);

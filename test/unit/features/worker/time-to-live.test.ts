@@ -51,7 +51,7 @@ test("jobs expire in slices while the worker claims none of them", async () => {
   await world.advance(20_000);
   expect(await world.counts()).toMatchObject({ pending: 0, dead: 3000, failed: 3000 });
   const sweeps = world.engine.sent("SWEEP");
-  expect(sweeps.every(({ args }) => args[1] === "100")).toBe(true);
+  expect(sweeps.every(({ args }) => args[1] === "25")).toBe(true);
   expect(world.ports.logger.messages("warn").join()).toContain("expired before starting");
   expect(await world.violations()).toEqual([]);
   await world.closeAll();
