@@ -411,7 +411,7 @@ export const REFUSALS: Readonly<Record<Verb, readonly string[]>> = {
   GPAUSE: ["EMQFULL settings of lanes"],
   GRATE: ["EMQFULL settings of lanes"],
   GREAP: [],
-  GREASSIGN: [],
+  GREASSIGN: ["EMQBACKLOG no room in lane <lane>"],
   GRESUME: [],
   GREVIEW: [],
   GROUTE: [],

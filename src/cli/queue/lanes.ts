@@ -100,7 +100,7 @@ function pageText(
 }
 
 function laneLine(status: LaneStatus, out: Output): string {
-  const { lane, depth, active, ageMs, limit, rate, maxWaiting, weight, isOrdered } = status;
+  const { lane, depth, active, ageMs, limit, rate, maxWaiting, backlog = 0, weight, isOrdered } = status;
   const info = [`${depth} pending`, `${active} active`];
   if (ageMs !== undefined) info.push(`age ${Math.floor(ageMs / 1000)}s`);
   if (isOrdered) info.push("ordered");
@@ -110,7 +110,7 @@ function laneLine(status: LaneStatus, out: Output): string {
   if (weight !== 1) info.push(`weight ${weight}`);
   const obstacle = obstacleText(status);
   if (obstacle !== undefined) info.push(paint(out, "note", obstacle));
-  if (maxWaiting !== undefined && depth >= maxWaiting) info.push(paint(out, "note", "full"));
+  if (maxWaiting !== undefined && backlog >= maxWaiting) info.push(paint(out, "note", "full"));
   return `${paint(out, "strong", printable(lane))}  ${info.join("  ")}`;
 }
 

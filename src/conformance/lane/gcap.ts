@@ -24,12 +24,17 @@ export const gcapScenarios: readonly ScenarioDraft[] = [
   },
   {
     name: "backlog_delayed",
-    contract: "Delayed jobs take room in their lane only if it is ordered, also within one call.",
+    contract: "A delayed job takes room in its lane until it leaves the schedule, and a full lane accepts no moved job.",
     async run(t) {
       await new TenantScene(t).set({ lanes: { maxWaiting: 1 } });
       await t.act("GORDER", ["ordered", "on"]);
       const rows = ["a", "a", "ordered", "ordered"].flatMap((lane) => [t.id(), "p", lane, "3600000"]);
-      same(await t.act("ADMIT", ["gi", "4", ...rows]), [3, [5, "lane"]], "the exceptions");
+      same(await t.act("ADMIT", ["gi", "4", ...rows]), [1, [5, "lane"], 3, [5, "lane"]], "the exceptions");
+      const id = t.id();
+      same(await t.act("ADMIT", ["g", "2", t.id(), "p", "a", id, "p", "b"]), [0, [5, "lane"]], "those of a later call");
+      await t.refuses("GREASSIGN", [id, "a"], "EMQBACKLOG no room in lane a");
+      await t.jobs.removeJob(t.queue, rows[0] ?? "");
+      same(await t.lanes.reassign(t.queue, id, "a"), "reassigned", "the move after the removal");
     },
   },
   {

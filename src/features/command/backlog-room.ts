@@ -6,6 +6,7 @@
 import type { Engine } from "../../core/engine/engine.ts";
 import type { Bytes } from "../../protocol/bytes.ts";
 import type { AdmitBytesRow } from "./admit-rows.ts";
+import { bytesReply, listOf } from "./command-reply.ts";
 import type { QueueKeys } from "./queue-keys.ts";
 
 type Letters = Pick<AdmitBytesRow, "shape" | "values">;
@@ -63,10 +64,22 @@ export async function readBacklogRoom(engine: Engine, keys: QueueKeys, lanes: It
       read("ZCARD", `g:${lane}:pending`),
     ]);
     const laneCap = own || (flags & EXEMPT_FROM_CAP || UNCAPPED_LANE.test(lane) ? 0 : defaultCap);
-    return [lane, laneCap > 0 ? laneCap - depth : Infinity];
+    return [lane, laneCap > 0 ? laneCap - depth - (await countDelayed(engine, keys, lane)) : Infinity];
   };
   const ofLanes = new Map(await Promise.all([...new Set(lanes)].map(roomOf)));
   return new BacklogRoom(cap > 0 ? cap - pending - scheduled - inLanes : Infinity, ofLanes);
+}
+
+/** Counts the delayed jobs that a lane's cap covers. An outdated list counts as empty, as on the server. */
+async function countDelayed(engine: Engine, { base, schedule }: QueueKeys, lane: Bytes): Promise<number> {
+  const key = `${base}g:${lane}:away`;
+  const [first] = listOf(await engine.command(["ZRANGE", key, "0", "0"]));
+  if (first === undefined) return 0;
+  const [due, count] = await Promise.all([
+    engine.command(["ZSCORE", schedule, bytesReply(first)]),
+    engine.command(["ZCARD", key]),
+  ]);
+  return due === null ? 0 : Number(count);
 }
 
 /** The lane whose cap applies to a job; empty for none. A job with a lane limit is in a deduplication lane. */

@@ -36,6 +36,8 @@ export interface LaneStatus extends LaneCounts {
   readonly runnable: number;
   readonly rate: Rate | undefined;
   readonly maxWaiting: number | undefined;
+  /** How many pending and delayed jobs count towards `maxWaiting`; `undefined` without a cap. */
+  readonly backlog: number | undefined;
   readonly heldBy: LaneObstacle | undefined;
   readonly own: OwnLaneSettings;
 }
@@ -54,6 +56,7 @@ const RATE_BURST = 13;
 const OWN_FLAGS = 14;
 const EXEMPT_FLAGS = 15;
 const READY_AT = 16;
+const BACKLOG = 17;
 
 /** The flag of each setting, in both sets of flags. */
 const FLAGS = { limit: 1, rate: 2, ordered: 4, maxWaiting: 8 } as const;
@@ -93,7 +96,8 @@ function statusOf(lane: string, row: readonly Reply[], now: number): LaneStatus 
   }
   const heldBy = (bytesReply(row[OBSTACLE]) || undefined) as LaneObstacle | undefined;
   const ageMs = ageOf(bytesReply(row[NEXT_JOB]), now, numberReply(row[READY_AT]));
-  return { ...counts, ageMs, runnable: numberReply(row[RUNNABLE]), rate, maxWaiting, heldBy, own };
+  const backlog = maxWaiting === undefined ? undefined : numberReply(row[BACKLOG]);
+  return { ...counts, ageMs, runnable: numberReply(row[RUNNABLE]), rate, maxWaiting, backlog, heldBy, own };
 }
 
 function ageOf(id: string, now: number, readyAt = 0): number | undefined {
@@ -117,6 +121,7 @@ async function statusFromCounts(engine: Engine, queue: string, counts: LaneCount
     runnable: heldBy === undefined ? headroom : 0,
     rate,
     maxWaiting: undefined,
+    backlog: undefined,
     heldBy,
     own: { ...(limit !== undefined && { limit }), ...(rate && { rate }), ...(isOrdered && { ordered: true }) },
   };

@@ -79,7 +79,7 @@ export class Lane {
   }
 
   /**
-   * Sets how many pending jobs the lane accepts, 1 to 2^31. A further add throws `backlog_full`. `null` restores the
+   * Sets how many pending and delayed jobs the lane accepts, 1 to 2^31. A further add throws `backlog_full`. `null` restores the
    * queue's default, and `false` exempts the lane from it.
    *
    * @throws EchoMQError `invalid_limit`, `shared_mode`; `full` when 100,000 lanes have a cap.
@@ -158,6 +158,8 @@ export class Lane {
   /**
    * Moves a waiting job here from another lane, keeping its priority and age. Returns `not_found` if it is missing or
    * has no lane, and `not_pending` if it is active, scheduled or dead.
+   *
+   * @throws EchoMQError `backlog_full` if this lane is at its cap.
    */
   async reassign(id: string): Promise<"reassigned" | "noop" | "not_found" | "not_pending"> {
     return await this.#lanes.reassign(this.#queue, id, this.name);

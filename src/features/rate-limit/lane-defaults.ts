@@ -19,7 +19,7 @@ export interface LaneDefaults {
   readonly rate?: Rate;
   /** Whether each lane runs its jobs in strict order, one at a time. It takes precedence over `concurrency`. */
   readonly ordered?: boolean;
-  /** Maximum pending jobs in each lane: 1 to 2^31. A further add throws `backlog_full`. */
+  /** Maximum pending and delayed jobs in each lane: 1 to 2^31. A further add throws `backlog_full`. */
   readonly maxWaiting?: number;
 }
 

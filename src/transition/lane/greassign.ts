@@ -6,6 +6,7 @@ import type { Bytes } from "../../protocol/bytes.ts";
 import { checkGreassign } from "../check/lane/greassign.generated.ts";
 import { placeReady } from "../logic/claim/waiting.ts";
 import { isOpen, pushIfClaimable } from "../logic/claim/wake.ts";
+import { hasTenancy, laneRoom, readDefaultCap } from "../logic/enqueue/backlog.ts";
 import { laneKey, leaveLane, readLanes } from "../logic/lane/lane.ts";
 import type { Server, TransitionReply } from "../server.ts";
 
@@ -25,6 +26,9 @@ export function greassign(s: Server, keys: Bytes[], args: Bytes[]): TransitionRe
   if (source === false) return -1;
   if (source === args[1]) return 0;
   if (call("ZSCORE", laneKey(base, source), id) === false) return -2;
+  if (hasTenancy(s, base) && laneRoom(s, base, args[1], readDefaultCap(s, base)) <= 0) {
+    return s.error(`EMQBACKLOG no room in lane ${args[1]}`);
+  }
   const open = isOpen(s, base);
   readLanes(s, base, [source, args[1]], 1);
   leaveLane(s, base, source, id);

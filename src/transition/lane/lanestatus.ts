@@ -5,7 +5,8 @@
 import type { Bytes } from "../../protocol/bytes.ts";
 import { checkLanestatus } from "../check/lane/lanestatus.generated.ts";
 import { NUMBER_MAX } from "../logic/bound.ts";
-import { capOf } from "../logic/enqueue/backlog.ts";
+import { capOf, readDefaultCap } from "../logic/enqueue/backlog.ts";
+import { countDelayed } from "../logic/lane/away-jobs.ts";
 import { hasOwnOrder, laneKey } from "../logic/lane/lane.ts";
 import { type LaneCounts, readLaneCounts } from "../logic/lane/lane-counts.ts";
 import { type LaneDefaults, readLaneDefaults, storedFlags } from "../logic/lane/lane-defaults.ts";
@@ -49,6 +50,7 @@ function statusOf(s: Server, base: Bytes, lane: Bytes, defaults: LaneDefaults, d
   const counts = readLaneCounts(s, base, lane, defaults);
   const rate = readEffectiveRate(s, base, lane, defaults);
   const obstacle = obstacleOf(s, base, lane, counts, rate);
+  const cap = capOf(s, base, lane, defaultCap);
   const headroom = counts.limit > 0 ? counts.limit - counts.active : counts.depth;
   const head = s.call("ZRANGE", laneKey(base, lane), 0, 0);
   return [
@@ -62,13 +64,14 @@ function statusOf(s: Server, base: Bytes, lane: Bytes, defaults: LaneDefaults, d
     obstacle,
     obstacle === "" ? Math.min(counts.depth, headroom, rate === false ? headroom : rate.left) : 0,
     head.length === 0 ? "" : head[0],
-    capOf(s, base, lane, defaultCap),
+    cap,
     rate === false ? 0 : rate.max,
     rate === false ? 0 : rate.duration,
     rate === false ? 0 : rate.burst,
     ownFlags(s, base, lane, rate),
     storedFlags(s, base, lane),
     head.length === 0 ? 0 : storedReadyTime(s, base, head[0]),
+    cap === 0 ? 0 : counts.depth + countDelayed(s, base, lane),
   ];
 }
 
@@ -78,7 +81,7 @@ export function lanestatus(s: Server, keys: Bytes[], args: Bytes[]): TransitionR
   if (rejection !== "") return s.error(rejection);
   const base = keys[1];
   const defaults = readLaneDefaults(s, base);
-  const defaultCap = numberIn(s, s.call("HGET", `${base}meta`, "lane_max_waiting"), NUMBER_MAX, 0);
+  const defaultCap = readDefaultCap(s, base);
   const out: TransitionReply[] = [s.now()];
   for (const lane of args) out[out.length] = statusOf(s, base, lane, defaults, defaultCap);
   return out;

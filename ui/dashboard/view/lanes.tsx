@@ -44,12 +44,12 @@ function queueHoldOf({ isPaused, limits, counts }: Props["status"]): string | un
   return counts.active >= (limits.concurrency ?? Infinity) ? "Queue at its concurrency limit" : undefined;
 }
 
-function Backlog({ depth, maxWaiting }: Lane) {
+function Backlog({ depth, maxWaiting, backlog = 0 }: Lane) {
   return (
     <>
       {number(depth)}
       {maxWaiting !== undefined && (
-        <small class="clip">{depth >= maxWaiting ? "full" : `of ${number(maxWaiting)}`}</small>
+        <small class="clip">{backlog >= maxWaiting ? "full" : `of ${number(maxWaiting)}`}</small>
       )}
     </>
   );

@@ -8,6 +8,7 @@ import { placeOne, readPlace, sideOf, stopWaiting } from "../claim/waiting.ts";
 import { pushIfHead } from "../claim/wake.ts";
 import { JOB_LANE, JOB_PRIORITY, JOB_STATE } from "../finish/job-fields.ts";
 import { endLease, readHolder } from "../finish/settle.ts";
+import { endAbsence } from "../lane/away-jobs.ts";
 import { releaseLane } from "../lane/lane.ts";
 import { scoreOf } from "../row.ts";
 import { type Batch, logChange, orEmpty, publishChange, readState, refOf, wholeOr } from "./batch.ts";
@@ -32,6 +33,7 @@ function leaveState(s: Server, base: Bytes, id: Bytes, holder: (Bytes | false)[]
     call("ZCARD", `${base}awaiting`);
     call("ZREM", `${base}schedule`, id);
     call("ZREM", `${base}awaiting`, id);
+    if (group !== false) endAbsence(s, base, id, group);
     if (group !== false && call("HDEL", row, "held") === 1) releaseLane(s, base, group);
   }
 }

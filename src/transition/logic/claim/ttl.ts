@@ -19,6 +19,7 @@ import { notifyWaiters, waitedUntil } from "../finish/result.ts";
 import { dropOldest, type Leavers, type RetentionPolicy } from "../finish/retention.ts";
 import { type Notice, noteEnd, notifyDead } from "../flow/notify-parents.ts";
 import { type Notified, startNotified } from "../flow/parent-links.ts";
+import { endAbsence } from "../lane/away-jobs.ts";
 import { readLanes, releaseLane } from "../lane/lane.ts";
 import { lastToken, rememberTokens } from "../remove/tokens.ts";
 import { deadLetter, readDeaths } from "../retry/dead-letter.ts";
@@ -165,7 +166,10 @@ export function readOverdue(
 /** Fails an expired job that has left its set, and releases its names. */
 export function endOverdue(s: Server, base: Bytes, job: Overdue, names: Names | false, policy: RetentionPolicy): void {
   s.call("HDEL", `${base}job:${job.id}`, "expires", "owner", "doomed", "held");
-  if (job.isHeld && job.state === "scheduled" && job.group !== false) releaseLane(s, base, job.group);
+  if (job.state === "scheduled" && job.group !== false) {
+    endAbsence(s, base, job.id, job.group);
+    if (job.isHeld) releaseLane(s, base, job.group);
+  }
   if (job.state === "awaiting_children" || job.error === CHILD_ERROR)
     s.call("HSET", `${base}job:${job.id}`, "failed_child", "");
   deadLetter(s, base, job.id, job.error, policy, job.until);

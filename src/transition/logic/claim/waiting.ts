@@ -5,7 +5,7 @@
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
 import { PRIORITY_MAX } from "../bound.ts";
-import { endAbsence } from "../deduplication/exclusive-lane.ts";
+import { endAbsence } from "../lane/away-jobs.ts";
 import { BEGUN_SCORE, enterLane, hasOwnOrder, isServable, laneKey, leaveLane, readLanes } from "../lane/lane.ts";
 import { inheritsOrder } from "../lane/lane-defaults.ts";
 import { allowPass } from "../lane/lane-hold.ts";

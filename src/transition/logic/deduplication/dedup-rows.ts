@@ -26,6 +26,7 @@ import {
   type Slot,
 } from "../enqueue/admission.ts";
 import type { Run } from "../enqueue/run.ts";
+import { endAbsence } from "../lane/away-jobs.ts";
 import { countOwnLimits, LANE_SETTINGS_MAX, readLanes, SETTINGS_FULL } from "../lane/lane.ts";
 import { DEDUPLICATION_LANE, markDeduplicationLane, storedFlags } from "../lane/lane-defaults.ts";
 import { leaveRing } from "../lane/ring.ts";
@@ -507,13 +508,12 @@ export function placeNamed(s: Server, admission: Admission, args: Bytes[]): void
 function leaveOldPlace(s: Server, base: Bytes, entry: Entry, args: Bytes[]): void {
   const stored = entry.stored;
   const later = entry.state === "scheduled";
-  if (stored[STATE] === "scheduled") {
-    if (!later) s.call("ZREM", `${base}schedule`, entry.id);
-    return;
-  }
   const group = stored[GROUP];
   const lane = entry.run.lane > 0 ? args[entry.at + entry.run.lane] : false;
-  if (later || group !== lane) stopWaiting(s, base, entry.id, group);
+  if (stored[STATE] === "scheduled") {
+    if (!later) s.call("ZREM", `${base}schedule`, entry.id);
+    if (group !== false && (!later || group !== lane)) endAbsence(s, base, entry.id, group);
+  } else if (later || group !== lane) stopWaiting(s, base, entry.id, group);
 }
 
 /** Links a predecessor to its new successor, whichever job ends up holding the name. */

@@ -63,12 +63,6 @@ export function restoreExclusive(s: Server, base: Bytes, id: Bytes, lane: Bytes)
   if (hasTenancy(s, base)) markDeduplicationLane(s, base, lane);
 }
 
-/** Takes a job off its lane's list of jobs that are away. Never raises, so it may follow a write. @cold */
-export function endAbsence(s: Server, base: Bytes, id: Bytes, lane: Bytes): void {
-  const key = `${base}g:${lane}:away`;
-  if (s.holds(key) === "zset") s.call("ZREM", key, id);
-}
-
 /** Whether a lane's limit would be dropped. Call before the first write. */
 export function isLimitImplicit(s: Server, base: Bytes, lane: Bytes): boolean {
   return isOdd(s, s.call("ZSCORE", `${base}gimplicit`, lane));

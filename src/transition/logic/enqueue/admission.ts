@@ -9,7 +9,7 @@ import type { Server, TransitionReply } from "../../server.ts";
 import { dueIn } from "../bound.ts";
 import { BY_ID, readPlace, sideOf } from "../claim/waiting.ts";
 import { hasOwnOrder, isOrdered } from "../lane/lane.ts";
-import { type Backlog, returnLaneRoom, takeRoom } from "./backlog.ts";
+import { type Backlog, takeRoom } from "./backlog.ts";
 import type { Run } from "./run.ts";
 
 /** A job that enters its priority at the front or the back, not by ID. */
@@ -223,10 +223,6 @@ export function passCaps(s: Server, admission: Admission, run: Run, args: Bytes[
   // A row with a lane limit goes to a deduplication lane, which has no cap.
   const lane = run.lane > 0 && run.limit === 0 ? args[at + run.lane] : false;
   const full = takeRoom(s, admission.backlog, lane);
-  // A delayed job leaves its lane's depth unchanged, so a batch must accept what separate adds would.
-  if (full === "" && lane !== false && run.dueAt + run.dueIn > 0 && !isOrdered(s, admission.base, lane)) {
-    returnLaneRoom(admission.backlog, lane);
-  }
   if (full !== "") except(admission, pos, [BACKLOG_FULL, full]);
   return full === "";
 }

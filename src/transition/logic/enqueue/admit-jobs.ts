@@ -21,7 +21,7 @@ import { type Admission, type Arrival, addLetters, dueOf, except, passCaps, plac
 import { emitAddEvents } from "./admit-event.ts";
 import { placeArrivals } from "./admit-order.ts";
 import { markAwaited } from "./admit-waiters.ts";
-import { hasTenancy, readBacklog } from "./backlog.ts";
+import { hasTenancy, occupyBacklog, readBacklog } from "./backlog.ts";
 import { type Run, startRun } from "./run.ts";
 
 /** Keys or members per call, well below Lua's unpack limit. */
@@ -274,6 +274,13 @@ export function admitRuns(s: Server, admission: Admission, pending: Bytes, args:
   return "";
 }
 
+/** Makes the delayed jobs count towards the caps of their lanes. @cold */
+function countTowardsCaps(s: Server, admission: Admission): void {
+  const later = admission.later;
+  const stop = later.length;
+  for (let i = 0; i < stop; i += 2) occupyBacklog(s, admission.base, later[i + 1] as Bytes, later[i] as number);
+}
+
 /** Writes the planned jobs and wakes a worker. */
 function writeRuns(s: Server, admission: Admission, pending: Bytes, args: Bytes[], hasSettings: boolean): void {
   const base = admission.base;
@@ -295,6 +302,7 @@ function writeRuns(s: Server, admission: Admission, pending: Bytes, args: Bytes[
     s.call("LPUSH", `${base}wake`, "1");
   }
   if (admission.later.length > 0) {
+    if (admission.hasTenancy) countTowardsCaps(s, admission);
     const head = s.call("ZRANGE", `${base}schedule`, 0, 0);
     if (head.length > 0 && admission.admitted[head[0]] === "scheduled") push(s, `${base}wake`);
   }

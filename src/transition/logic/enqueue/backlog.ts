@@ -1,13 +1,15 @@
 /**
  * Backlog caps: how many more jobs a queue and its lanes accept.
  *
- * A lane's cap counts its pending jobs. The queue's counts all pending and scheduled jobs, with those in lanes taken
- * from the lane index. Only new jobs are checked. Every read here is one that a producer's ACL allows.
+ * A lane's cap counts its pending jobs and those that were added with a delay. The queue's counts all pending and
+ * scheduled jobs, with those in lanes taken from the lane index. Only new jobs are checked. Every command here is one
+ * that a producer's ACL allows.
  */
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
 import { NUMBER_MAX } from "../bound.ts";
+import { countDelayed, listDelayed } from "../lane/away-jobs.ts";
 import { laneKey } from "../lane/lane.ts";
 import { inheritsCap } from "../lane/lane-defaults.ts";
 import { createIndex, hasLaneIndex, indexValue } from "../lane/lane-index.ts";
@@ -36,10 +38,15 @@ function countWaiting(s: Server, base: Bytes): number {
   return outsideLanes;
 }
 
+/** Returns the default cap of lanes; 0 for none. */
+export function readDefaultCap(s: Server, base: Bytes): number {
+  return numberIn(s, s.call("HGET", `${base}meta`, "lane_max_waiting"), NUMBER_MAX, 0);
+}
+
 /** @cold */
 export function readBacklog(s: Server, base: Bytes): Backlog {
   const cap = numberIn(s, s.call("HGET", `${base}meta`, "max_waiting"), NUMBER_MAX, 0);
-  const laneCap = numberIn(s, s.call("HGET", `${base}meta`, "lane_max_waiting"), NUMBER_MAX, 0);
+  const laneCap = readDefaultCap(s, base);
   return { base, queueRoom: cap === 0 ? NUMBER_MAX : cap - countWaiting(s, base), laneCap, laneRooms: {} };
 }
 
@@ -55,7 +62,7 @@ export function takeRoom(s: Server, backlog: Backlog, lane: Bytes | false): Byte
   if (backlog.queueRoom <= 0) return "queue";
   if (lane !== false) {
     const known = backlog.laneRooms[`l:${lane}`];
-    const room = known === undefined ? laneRoom(s, backlog, lane) : known;
+    const room = known === undefined ? laneRoom(s, backlog.base, lane, backlog.laneCap) : known;
     backlog.laneRooms[`l:${lane}`] = room - 1;
     if (room <= 0) return "lane";
   }
@@ -63,15 +70,16 @@ export function takeRoom(s: Server, backlog: Backlog, lane: Bytes | false): Byte
   return "";
 }
 
-/** Gives back the room in a lane that {@link takeRoom} has just taken. @cold */
-export function returnLaneRoom(backlog: Backlog, lane: Bytes): void {
-  const room = backlog.laneRooms[`l:${lane}`];
-  if (room !== undefined) backlog.laneRooms[`l:${lane}`] = room + 1;
+/** Returns how many more jobs a lane accepts. @cold */
+export function laneRoom(s: Server, base: Bytes, lane: Bytes, defaultCap: number): number {
+  const cap = capOf(s, base, lane, defaultCap);
+  return cap === 0 ? NUMBER_MAX : cap - s.call("ZCARD", laneKey(base, lane)) - countDelayed(s, base, lane);
 }
 
-function laneRoom(s: Server, backlog: Backlog, lane: Bytes): number {
-  const cap = capOf(s, backlog.base, lane, backlog.laneCap);
-  return cap === 0 ? NUMBER_MAX : cap - s.call("ZCARD", laneKey(backlog.base, lane));
+/** Makes a job that was just stored as scheduled count towards the cap of its lane, if there is one. @cold */
+export function occupyBacklog(s: Server, base: Bytes, id: Bytes, due: number): void {
+  const lane = s.call("HGET", `${base}job:${id}`, "group");
+  if (lane !== false && capOf(s, base, lane, readDefaultCap(s, base)) > 0) listDelayed(s, base, id, lane, due);
 }
 
 /** The error for a job that found no room. */

@@ -12,6 +12,7 @@ import { addAtScore } from "../bulk.ts";
 import { limitTime } from "../claim/ttl.ts";
 import { BY_ID, orderOf, placeAll, placeOne, readPlace, sideOf } from "../claim/waiting.ts";
 import { badValue, lettersOf } from "../enqueue/admit-rows.ts";
+import { hasTenancy, occupyBacklog } from "../enqueue/backlog.ts";
 import { emitEvent } from "../event/event.ts";
 import { isOrdered } from "../lane/lane.ts";
 import { scoreOf } from "../row.ts";
@@ -158,6 +159,7 @@ export function writeJob(s: Server, base: Bytes, args: Bytes[], at: number, link
     placeOne(s, base, id, lane, scoreOf(s, priorityOf(args, at)), side);
   }
   writeRow(s, base, args, at, state, links);
+  if (state === "scheduled" && hasTenancy(s, base)) occupyBacklog(s, base, id, due);
   if (state === "pending" && due >= 0) s.call("HSET", `${base}job:${id}`, "due", due);
   return state;
 }

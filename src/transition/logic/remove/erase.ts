@@ -6,7 +6,7 @@
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
 import { readNames, releaseNames } from "../deduplication/dedup.ts";
-import { endAbsence } from "../deduplication/exclusive-lane.ts";
+import { endAbsence } from "../lane/away-jobs.ts";
 import { notifyWaiters, waitedUntil } from "../finish/result.ts";
 import { noteRemoval, notifyRemoved } from "../flow/notify-parents.ts";
 import { leaveLane, readLanes, releaseLane } from "../lane/lane.ts";

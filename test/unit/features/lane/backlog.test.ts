@@ -1,5 +1,6 @@
 import { Queue as BullQueue } from "bullmq";
 import { expect, it } from "vitest";
+import { borrowed } from "../../../../src/core/support/engine-lease.ts";
 import { FlowProducerCore } from "../../../../src/features/queue/flow-producer.ts";
 import { createBackend } from "../../../../src/integrations/bullmq/index.ts";
 import { QUEUE } from "../worker/worker-world.ts";
@@ -26,12 +27,69 @@ it("stores the items of a bulk that fit, and lists the others", async () => {
   expect(await queue.count()).toBe(3);
 });
 
-it("bounds a lane's delayed jobs by the queue's cap, and rejects them while the lane is full", async () => {
-  const world = await tenantWorld({ lanes: { maxWaiting: 1 }, maxWaiting: 4 });
+it("counts a lane's delayed jobs, so that they cannot use up the queue's cap", async () => {
+  const world = await tenantWorld({ lanes: { maxWaiting: 2 }, maxWaiting: 4 });
+  await expect(world.fill("a", 4, { delay: "1h" })).rejects.toMatchObject({ ...FULL, details: { failed: [2, 3] } });
+  await expect(world.fill("a", 1)).rejects.toMatchObject(FULL);
+  expect(await world.queue.lane("a").status()).toMatchObject({ depth: 0, backlog: 2 });
+  await world.fill("b", 2);
+});
+
+type TenantWorld = Awaited<ReturnType<typeof tenantWorld>>;
+const REPLACE = { deduplication: { id: "d", replace: true } } as const;
+
+it.each<[string, (world: TenantWorld, id: string) => Promise<unknown>]>([
+  ["removed", ({ queue }, id) => queue.jobs.removeJob(QUEUE, id)],
+  ["drained", ({ queue }) => queue.drain({ scheduled: true })],
+  ["moved by a replacement", ({ queue }) => queue.add("job", 1, { ...REPLACE, lane: "b", delay: "1h" })],
+  [
+    "expired",
+    async (world) => {
+      await world.advance(5000);
+      await world.jobs.sweep(QUEUE, { keep: { count: 9, ms: 0 } });
+    },
+  ],
+  [
+    "started",
+    async (world) => {
+      await world.advance(1000);
+      await world.jobs.turn(QUEUE, { worker: "w", leaseMs: 1000, want: 1 });
+    },
+  ],
+])("frees the room of a delayed job that is %s, and stores nothing for it", async (_, leave) => {
+  const world = await tenantWorld({ lanes: { maxWaiting: 1 } });
+  const { id } = await world.queue.add("job", 1, { ...REPLACE, lane: "a", delay: 1000, expireIn: 1000 });
+  await expect(world.fill("a", 1)).rejects.toMatchObject(FULL);
+  await leave(world, id);
+  expect(await world.engine.store.command(["EXISTS", `emq:{${QUEUE}}:g:a:away`])).toBe(0);
+  await world.fill("a", 1);
+});
+
+it("does not stay full of delayed jobs that an older worker has run", async () => {
+  const world = await tenantWorld({ lanes: { maxWaiting: 2 } });
+  const key = `emq:{${QUEUE}}:g:a:away`;
+  await world.engine.store.command(["ZADD", key, "1", "gone-1", "2", "gone-2"]);
+  const { id } = await world.queue.add("job", 1, { lane: "a", delay: "1h" });
+  await world.jobs.removeJob(QUEUE, id);
+  expect(await world.engine.store.command(["EXISTS", key])).toBe(0);
+});
+
+it("counts the delayed children of a flow, also before a flow of several calls", async () => {
+  const world = await tenantWorld({ lanes: { maxWaiting: 1 } });
+  const flows = new FlowProducerCore(borrowed(world.engine));
+  const child = { name: "child", queueName: QUEUE, opts: { lane: "a", delay: "1h" } } as const;
+  await flows.add({ name: "parent", queueName: QUEUE, children: [child] });
+  await expect(flows.add({ name: "parent", queueName: QUEUE, children: [child] })).rejects.toMatchObject(FULL);
+  await expect(flows.add({ name: "parent", queueName: "other", children: [child] })).rejects.toMatchObject(FULL);
+});
+
+it("rejects a move into a full lane, but never a replacement", async () => {
+  const world = await tenantWorld({ lanes: { maxWaiting: 1 } });
   await world.fill("full", 1);
-  await expect(world.fill("full", 1, { delay: "1h" })).rejects.toMatchObject(FULL);
-  await expect(world.fill("a", 5, { delay: "1h" })).rejects.toMatchObject({ ...FULL, details: { failed: [3, 4] } });
-  await expect(world.fill("a", 1, { delay: "1h" })).rejects.toMatchObject(FULL);
+  const { id } = await world.queue.add("job", 1, { ...REPLACE, lane: "a" });
+  await expect(world.queue.lane("full").reassign(id)).rejects.toMatchObject(FULL);
+  await world.queue.add("job", 2, { ...REPLACE, lane: "full" });
+  expect(await world.queue.lane("full").depth()).toBe(2);
 });
 
 it("never rejects a duplicate, a replacement or an operator's retry", async () => {

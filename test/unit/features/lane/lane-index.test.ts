@@ -65,8 +65,44 @@ it("counts and lists 3,300 lanes with as many calls as 1,100", async () => {
   expect(calls[1]).toBe(calls[0]);
 });
 
-it("misses no lane when claims rotate the ring during the build", async () => {
+it("makes the first count of 2,200 lanes as cheap as that of 1,100, also after a lane moves to the tail", async () => {
+  const calls: number[] = [];
+  for (const lanes of [1100, 2200]) {
+    const { store, queue, pending } = await queueWith(lanes);
+    await queue.lane("l0").pause();
+    await queue.lane("l0").resume();
+    await queue.lane("l1").pause();
+    const act = vi.spyOn(store, "act");
+    expect(await pending()).toBe(lanes + 100);
+    calls.push(act.mock.calls.length);
+  }
+  expect(calls[1]).toBe(calls[0]);
+});
+
+it("includes in the first count the lanes that a client without the index has added", async () => {
+  const { store, pending } = await queueWith(1100);
+  await store.command(["ZADD", `${KEYS.base}g:old:pending`, "0", "JOB0Nb1VTbfnu4"]);
+  await store.command(["RPUSH", `${KEYS.base}ring`, "old"]);
+  expect(await pending()).toBe(1201);
+});
+
+it("keeps the index while the queue has many lanes, and lets a sweep start its expiry afterwards", async () => {
+  const { store, queue, pending } = await queueWith(1100);
+  const sweepAndReadTtl = async () => {
+    await queue.jobs.sweep(QUEUE);
+    return await store.command(["PTTL", `${KEYS.base}gindex:depths`]);
+  };
+  await pending();
+  expect(await sweepAndReadTtl()).toBeGreaterThan(3_600_000);
+  await queue.drain({ lanes: true });
+  expect(await sweepAndReadTtl()).toBe(3_600_000);
+  await queue.addBulk(Array.from({ length: 1100 }, (_, n) => ({ name: "a", data: n, opts: { lane: `l${n}` } })));
+  expect(await sweepAndReadTtl()).toBeGreaterThan(3_600_000);
+});
+
+it.each(["the ring's head", "the whole ring"])("misses no lane when claims rotate %s during the build", async (part) => {
   const { store, pending } = await queueWith(1500);
+  if (part === "the whole ring") await store.command(["DEL", `${KEYS.base}gindex:depths`, `${KEYS.base}gindex:names`]);
   const act = store.act.bind(store);
   vi.spyOn(store, "act").mockImplementation(async (command, keys, args) => {
     if (command === "GINDEX") await act("GCLAIM", [`${KEYS.base}ring`, KEYS.active, KEYS.base], ["30000"]);

@@ -1,0 +1,44 @@
+/**
+ * `g:<lane>:away` lists jobs that belong to a lane while they wait outside it.
+ *
+ * An exclusive job has the score 0 (deduplication/exclusive-lane.ts). A delayed job that counts towards the lane's cap
+ * is scored with its due time, so the entries that older scripts leave behind collect at the start.
+ */
+
+import type { Bytes } from "../../../protocol/bytes.ts";
+import type { Server } from "../../server.ts";
+
+/** Maximum outdated entries deleted with each job that leaves the list. */
+const PRUNED_MAX = 10;
+
+/** Lists a scheduled job. Never raises, so it may follow a write. @cold */
+export function listDelayed(s: Server, base: Bytes, id: Bytes, lane: Bytes, due: number): void {
+  const key = `${base}g:${lane}:away`;
+  const type = s.holds(key);
+  if (type === "zset" || type === "none") s.call("ZADD", key, Math.max(1, due), id);
+}
+
+/** Counts a lane's listed jobs. An outdated list counts as empty, because it could keep the lane full for good. */
+export function countDelayed(s: Server, base: Bytes, lane: Bytes): number {
+  const key = `${base}g:${lane}:away`;
+  const first = s.call("ZRANGE", key, 0, 0);
+  return first.length === 0 || s.call("ZSCORE", `${base}schedule`, first[0]) === false ? 0 : s.call("ZCARD", key);
+}
+
+/** Deletes the first entries of delayed jobs while they are not scheduled. @cold */
+function pruneDelayed(s: Server, base: Bytes, key: Bytes): void {
+  const type = s.holds(`${base}schedule`);
+  if (type !== "zset" && type !== "none") return;
+  for (const id of s.call("ZRANGE", key, 1, "+inf", "BYSCORE", "LIMIT", 0, PRUNED_MAX)) {
+    if (s.call("ZSCORE", `${base}schedule`, id) !== false) return;
+    s.call("ZREM", key, id);
+  }
+}
+
+/** Takes a job off its lane's list. Never raises, so it may follow a write. @cold */
+export function endAbsence(s: Server, base: Bytes, id: Bytes, lane: Bytes): void {
+  const key = `${base}g:${lane}:away`;
+  if (s.holds(key) !== "zset") return;
+  s.call("ZREM", key, id);
+  pruneDelayed(s, base, key);
+}
