@@ -19,7 +19,7 @@ import type { WorkerInfo } from "./worker-registry.ts";
  *   `isCancelled` means that cancellation was requested.
  * - `paused`: the queue is paused. Only active jobs continue.
  * - `delayed`: it is scheduled. If `inMs` is 0 or less, it is promoted when a worker next polls.
- * - `limiter`: the `Limiter` called `name` had no permit for its last run. `delayed` follows, with the time.
+ * - `limiter`: the `Limiter` called `name` had no permit for its last run. `delayed` or `steps` follows.
  * - `follows`: it runs after job `id`, which has the same deduplication ID.
  * - `lane-paused`, `lane-full`: its lane is paused or at its concurrency limit. In an ordered lane (`isOrdered`), a
  *   job waiting for a retry counts as active.

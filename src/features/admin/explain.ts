@@ -13,7 +13,8 @@ import { bytesReply, listOf } from "../command/command-reply.ts";
 import { type ParentName, readParents } from "../flow/flow-parents.ts";
 import { readHolders } from "../flow/held-lanes.ts";
 import { type JobPlace, readFields } from "../flow/job-place.ts";
-import { readSteps } from "../steps/read-steps.ts";
+import { listSteps } from "../steps/read-steps.ts";
+import { StepCommands } from "../steps/step-commands.ts";
 import { withoutSuspended } from "../steps/suspended-jobs.ts";
 import { hindrancesOf, pauseOf, type Reason, reasonsOf } from "./explain-reasons.ts";
 import { type ExplainSource, type ExplainState, infoOf, LISTED_NAMES_MAX, readHolds } from "./explain-state.ts";
@@ -61,8 +62,8 @@ async function withFlowReasons(
   reasons: Reason[],
 ): Promise<Reason[]> {
   if (info.state === "scheduled" && (await withoutSuspended(engine, job.queueName, [job.id])).length === 0) {
-    const atSteps = await stepsReason(engine, job);
-    return reasons.map((reason) => (reason.kind === "delayed" ? atSteps : reason));
+    const atSteps = await stepsReasons(engine, job);
+    return reasons.flatMap((reason) => (reason.kind === "delayed" ? atSteps : reason));
   }
   if (reasons[0]?.kind === "delayed" && info.state === "scheduled") {
     const [note] = await readFields(engine, job, "limiter");
@@ -83,13 +84,19 @@ async function withFlowReasons(
   return [{ kind: "lane-held", lane, id }, ...reasons.filter(({ kind }) => kind !== "next")];
 }
 
-async function stepsReason(engine: Engine, job: JobPlace): Promise<Reason> {
-  const read = await readSteps(engine, job, () => undefined);
-  const steps = read === "gone" ? [] : read;
+/** Returns the limiters that steps wait for, and then the steps. */
+async function stepsReasons(engine: Engine, job: JobPlace): Promise<Reason[]> {
+  const read = await new StepCommands(engine, job).read();
+  if (read === "gone") return [{ kind: "steps", completed: 0, waiting: [] }];
+  const steps = listSteps(read.journal);
   const waiting = steps.filter(({ state }) => state === "waiting").slice(0, LISTED_NAMES_MAX);
-  return {
-    kind: "steps",
-    completed: steps.filter(({ state }) => state === "completed").length,
-    waiting: waiting.map(({ name, kind, dueAt, child, for: names }) => ({ name, kind, dueAt, child, for: names })),
-  };
+  const limiters = new Set(waiting.flatMap(({ name }) => read.journal.entries.get(name)?.limiter ?? []));
+  return [
+    ...[...limiters].map((name) => ({ kind: "limiter", name }) as const),
+    {
+      kind: "steps",
+      completed: steps.filter(({ state }) => state === "completed").length,
+      waiting: waiting.map(({ name, kind, dueAt, child, for: names }) => ({ name, kind, dueAt, child, for: names })),
+    },
+  ];
 }

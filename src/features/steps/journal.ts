@@ -69,6 +69,8 @@ export interface StepEntry {
   readonly finishedAt?: number | undefined;
   /** When its sleep, timeout or backoff ends. */
   readonly dueAt?: number | undefined;
+  /** The limiter that had no permit for its function's latest call. */
+  readonly limiter?: string | undefined;
   /** Set while a sleep or wait is `waiting`, but has lost a race. */
   readonly lost?: true | undefined;
   /** How many attempts have failed since the last manual retry, and the latest failures. */

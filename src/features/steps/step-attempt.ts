@@ -36,9 +36,10 @@ export interface RetryDefaults {
  * @throws the function's error if it asks for the whole job to be requeued or rate-limited.
  */
 export async function judgeAttempt(
-  { entry, request, ending, startedAt, finishedAt }: EndedAttempt,
+  { entry: before, request, ending, startedAt, finishedAt }: EndedAttempt,
   { host, attempts, random }: RetryDefaults,
 ): Promise<{ readonly entry: StepEntry; readonly deadline?: Deadline }> {
+  const entry = { ...before, limiter: undefined };
   const failedWith = (error: unknown) => withFailure(entry, { startedAt, finishedAt, error: storedError(error) });
   if ("value" in ending) {
     try {
@@ -51,7 +52,8 @@ export async function judgeAttempt(
   }
   const { error } = ending;
   const control = controlOf(error);
-  if (control?.kind === "delay") return { entry, deadline: { inMs: control.ms } };
+  if (control?.kind === "delay")
+    return { entry: { ...entry, limiter: control.limiter }, deadline: { inMs: control.ms } };
   if (control?.kind === "delayUntil") return { entry, deadline: { atMs: control.atMs } };
   if (control !== undefined && control.kind !== "unrecoverable") throw error;
   if (isServerTrouble(error)) return { entry, deadline: { inMs: TROUBLE_DELAY_MS } };

@@ -239,6 +239,27 @@ describe("bad input", () => {
 });
 
 describe("explain", () => {
+  it("names the limiter that a step waits for, but not once the step waits for its backoff", async () => {
+    const { world, queue, add } = setup({});
+    const lease = borrowed(world.engine);
+    const limiter = new LimiterCore("api", lease, { rate: { max: 1, duration: "1m" } });
+    const fail = () => Promise.reject(new Error("down"));
+    const handler: Handler = (_, context) =>
+      context.step.run("charge", () => limiter.run(context, fail), {
+        attempts: 2,
+        backoff: { type: "fixed", delay: "1h" },
+      });
+    world.workers.push(new WorkerCore("a", handler, lease, { concurrency: 1 }));
+    const [, second = ""] = (await add("a", 2, 0)).map(({ id }) => id);
+    await world.advance(5000);
+    expect((await queue("a").explain(second)).reasons).toMatchObject([
+      { kind: "limiter", name: "api" },
+      { kind: "steps" },
+    ]);
+    await world.advance(61_000);
+    expect((await queue("a").explain(second)).reasons).toMatchObject([{ kind: "steps" }]);
+  });
+
   it("names the limiter that rescheduled a job, until the job runs again", async () => {
     const { world, queue, add } = setup({ concurrency: 1 });
     const engine = world.otherEngine();
