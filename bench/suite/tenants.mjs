@@ -18,12 +18,14 @@ const MANY = Number(process.argv[2] ?? 1_000_000);
 if (!Number.isInteger(MANY) || MANY <= FEW) throw new Error(`LANES must be a whole number above ${FEW}`);
 
 /** Each operation is measured in this many rounds of this many calls. */
-const ROUNDS = 5;
+const ROUNDS = 9;
 const CALLS = 100;
+
+/** The jobs per call of a worker's sweep. */
+const SWEPT = 25;
 
 const server = await startBenchServer();
 const connection = server.url;
-const admin = new Valkey(Number(new URL(connection).port), "127.0.0.1");
 const median = (values) => values.toSorted((a, b) => a - b)[values.length >> 1];
 const format = (number) => number.toLocaleString("en-US", { maximumFractionDigits: number < 100 ? 1 : 0 });
 
@@ -37,30 +39,47 @@ async function fill(queue, count, optionsOf) {
   return ids;
 }
 
-/** Returns the µs that the server spends in scripts for each item. */
-async function scriptUs(items, call) {
-  await admin.config("RESETSTAT");
-  for (const item of items) await call(item);
-  const times = (await admin.info("commandstats")).matchAll(/^cmdstat_evalsha\w*:calls=\d+,usec=(\d+)/gm);
-  return [...times].reduce((sum, [, us]) => sum + Number(us), 0) / items.length;
+/** Fills a queue on a server with one job in each of `lanes` lanes. */
+async function openSide({ url }, lanes) {
+  const admin = new Valkey(Number(new URL(url).port), "127.0.0.1");
+  const lease = connect(url);
+  const queue = new Queue("tenants", { connection: url });
+  await queue.setLimits({ lanes: { concurrency: 2 } });
+  const ids = await fill(queue, lanes, (at) => ({ lane: `t${at}` }));
+  await admin.config("SET", "slowlog-log-slower-than", "500", "slowlog-max-len", "100000");
+  const close = () => Promise.all([queue.close(), lease.release(), admin.quit()]);
+  return { admin, engine: lease.engine, queue, ids, close, costs: new Map() };
 }
 
-/** Measures each operation once, on lanes all over the ring, and leaves every lane with one job in `ids`. */
-async function measureRound(queue, ids, round) {
+/** Records the µs that the server spends in scripts for each item, and its longest call. */
+async function measure({ admin, costs }, name, items, call) {
+  await Promise.all([admin.config("RESETSTAT"), admin.slowlog("RESET")]);
+  for (const item of items) await call(item);
+  const times = (await admin.info("commandstats")).matchAll(/^cmdstat_evalsha\w*:calls=\d+,usec=(\d+)/gm);
+  const us = [...times].reduce((sum, [, part]) => sum + Number(part), 0) / items.length;
+  const longestUs = (await admin.slowlog("GET", "100000")).reduce((most, entry) => Math.max(most, entry[2]), 0);
+  costs.set(name, [...(costs.get(name) ?? []), { us, longestUs }]);
+}
+
+/**
+ * Measures each operation once, on lanes all over the ring, and yields after each. It leaves every lane with one job in
+ * `ids`.
+ */
+async function* measureRound(side, round) {
+  const { engine, queue, ids } = side;
   const { jobs, name } = queue;
   const lanes = Array.from({ length: CALLS }, (_, at) => Math.floor((at * ids.length) / CALLS) + round);
   const add = async (at, options) => {
     ids[at] = (await queue.add("job", 0, { lane: `t${at}`, ...options })).id;
   };
-  const costs = {};
-  costs["remove a lane's last job"] = await scriptUs(lanes, (at) => jobs.removeJob(name, ids[at]));
-  costs["add to an empty lane"] = await scriptUs(lanes, add);
-  costs["pause and resume a lane"] = await scriptUs(lanes, async (at) => {
+  yield await measure(side, "remove a lane's last job", lanes, (at) => jobs.removeJob(name, ids[at]));
+  yield await measure(side, "add to an empty lane", lanes, add);
+  yield await measure(side, "pause and resume a lane", lanes, async (at) => {
     await queue.lane(`t${at}`).pause();
     await queue.lane(`t${at}`).resume();
   });
   const claimed = [];
-  costs["claim and complete"] = await scriptUs(lanes, async () => {
+  yield await measure(side, "claim and complete", lanes, async () => {
     const request = { worker: "w", leaseMs: 60_000 };
     const [job] = (await jobs.turn(name, { ...request, want: 1 })).jobs;
     await jobs.turn(name, { ...request, want: 0, settlements: [{ op: "c", id: job.id, token: job.token }] });
@@ -71,34 +90,49 @@ async function measureRound(queue, ids, round) {
     await jobs.removeJob(name, ids[at]);
     await add(at, { expireIn: 1 });
   }
-  await sleep(5);
+  yield await sleep(5);
   const base = `emq:{${name}}:`;
   const keys = [`${base}active`, `${base}pending`, `${base}dead`, base];
-  costs["sweep 100 expired jobs"] = await scriptUs([0], () => engine.act("SWEEP", keys, ["3", "100", "0", "0", "0"]));
-  for (const at of lanes) await add(at);
-  return costs;
+  const sweep = () => engine.act("SWEEP", keys, ["3", String(SWEPT), "0", "0", "0"]);
+  yield await measure(side, `sweep ${SWEPT} expired jobs`, lanes.slice(0, CALLS / SWEPT), sweep);
+  const again = await fill(queue, CALLS, (at) => ({ lane: `t${lanes[at]}` }));
+  for (const [at, lane] of lanes.entries()) ids[lane] = again[at];
+  yield await measure(side, "count the jobs", lanes.slice(0, 20), () => queue.getJobCounts());
 }
 
-async function measure(queue, ids) {
-  const rounds = [];
-  for (let round = 0; round < ROUNDS; round++) rounds.push(await measureRound(queue, ids, round));
-  return Object.fromEntries(Object.keys(rounds[0]).map((name) => [name, median(rounds.map((costs) => costs[name]))]));
-}
-
-/** Returns the costs before and after the first count, which builds the index of a large queue. */
-async function costsBeside(lanes) {
-  await server.flush();
-  const queue = new Queue("tenants", { connection });
-  await queue.setLimits({ lanes: { concurrency: 2 } });
-  const ids = await fill(queue, lanes, (at) => ({ lane: `t${at}` }));
-  await admin.config("SET", "slowlog-log-slower-than", "500", "slowlog-max-len", "100000");
-  const before = await measure(queue, ids);
-  const firstCountUs = await scriptUs([0], () => queue.getJobCounts());
-  const after = await measure(queue, ids);
-  after["count the jobs"] = await scriptUs(Array(20).fill(0), () => queue.getJobCounts());
-  const longestUs = (await admin.slowlog("GET", "100000")).reduce((most, entry) => Math.max(most, entry[2]), 0);
-  await queue.close();
-  return { before, after, firstCountMs: firstCountUs / 1000, longestMs: longestUs / 1000 };
+/** Prints the costs beside few and many lanes. Two servers take turns, so that a slow spell affects both. */
+async function printCosts() {
+  const other = await startBenchServer();
+  const sides = [await openSide(other, FEW), await openSide(server, MANY)];
+  const [few, many] = sides;
+  await measure(many, "first count", [0], () => many.queue.getJobCounts());
+  for (let round = 0; round <= ROUNDS; round++) {
+    const steps = sides.map((side) => measureRound(side, round));
+    for (let isDone = false; !isDone; ) for (const step of steps) isDone = (await step.next()).done;
+  }
+  console.log(`Server µs per operation with Lua, under a default lane limit. Medians of ${ROUNDS} rounds.\n`);
+  console.log(`| Operation | ${format(FEW)} lanes | ${format(MANY)} lanes | Ratio | Longest call, ms |`);
+  console.log("| --- | ---: | ---: | ---: | ---: |");
+  for (const name of few.costs.keys()) {
+    // The first round loads the scripts.
+    const [small, large] = sides.map(({ costs }) =>
+      median(
+        costs
+          .get(name)
+          .slice(1)
+          .map(({ us }) => us),
+      ),
+    );
+    const longestUs = Math.max(...many.costs.get(name).map((cost) => cost.longestUs));
+    const longest = longestUs === 0 ? "under 0.5" : format(longestUs / 1000);
+    console.log(`| ${name} | ${format(small)} | ${format(large)} | ${(large / small).toFixed(2)} | ${longest} |`);
+  }
+  const [{ us, longestUs }] = many.costs.get("first count");
+  console.log(
+    `\nThe first count took ${format(us / 1000)} ms in all, in calls of at most ${format(longestUs / 1000)} ms.\n`,
+  );
+  await Promise.all(sides.map(({ close }) => close()));
+  await other.stop();
 }
 
 /** Returns the ms from the add to the start of a quiet tenant's job, beside the jobs of a noisy one. */
@@ -138,24 +172,8 @@ async function orderedCosts(lanes) {
   return [median(costs.echomq), median(costs.groupmq)];
 }
 
-const lease = connect(connection);
-const { engine } = lease;
 try {
-  // Loads the scripts and warms the server up, so that the small queue is not measured cold.
-  await costsBeside(FEW);
-  const [few, many] = [await costsBeside(FEW), await costsBeside(MANY)];
-  console.log(`Server µs per operation with Lua, under a default lane limit. Medians of ${ROUNDS} rounds.\n`);
-  console.log(`| Operation | ${format(FEW)} lanes | ${format(MANY)} lanes | The same, once counted | Highest ratio |`);
-  console.log("| --- | ---: | ---: | ---: | ---: |");
-  for (const [name, us] of Object.entries(few.after)) {
-    const large = [many.before[name], many.after[name]];
-    const ratio = Math.max(...large.map((value) => value ?? 0)) / us;
-    console.log(
-      `| ${name} | ${[us, ...large].map((value) => (value ? format(value) : "")).join(" | ")} | ${ratio.toFixed(2)} |`,
-    );
-  }
-  console.log(`| longest of these calls, ms | ${format(few.longestMs)} | | ${format(many.longestMs)} | |\n`);
-  console.log(`The first count builds an index in short calls, which took ${format(many.firstCountMs)} ms in all.\n`);
+  await printCosts();
   const waits = await quietWaits();
   console.log(
     `Beside ${format(MANY)} jobs of 5 ms in one lane, another lane's job started ${format(median(waits))} ms after its add`,
@@ -166,7 +184,5 @@ try {
     `Server CPU per job in 1,000 lanes ordered by default: ${format(ours)} µs. GroupMQ: ${format(theirs)} µs.`,
   );
 } finally {
-  await lease.release();
-  admin.disconnect();
   await server.stop();
 }
