@@ -24,7 +24,8 @@ export const gcapScenarios: readonly ScenarioDraft[] = [
   },
   {
     name: "backlog_delayed",
-    contract: "A delayed job takes room in its lane until it leaves the schedule, and a full lane accepts no moved job.",
+    contract:
+      "A delayed job takes room in its lane until it leaves the schedule, and a full lane accepts no moved job.",
     async run(t) {
       await new TenantScene(t).set({ lanes: { maxWaiting: 1 } });
       await t.act("GORDER", ["ordered", "on"]);
@@ -32,7 +33,11 @@ export const gcapScenarios: readonly ScenarioDraft[] = [
       same(await t.act("ADMIT", ["gi", "4", ...rows]), [1, [5, "lane"], 3, [5, "lane"]], "the exceptions");
       const id = t.id();
       same(await t.act("ADMIT", ["g", "2", t.id(), "p", "a", id, "p", "b"]), [0, [5, "lane"]], "those of a later call");
-      await t.refuses("GREASSIGN", [id, "a"], "EMQBACKLOG no room in lane a");
+      const keys = [
+        t.row(id),
+        ...["g:a:pending", "ring", "paused", "glimit", "gactive", "wake"].map((type) => t.key(type)),
+      ];
+      same(await t.rejection("GREASSIGN", [...keys, t.base], [id, "a"]), "EMQBACKLOG no room in lane a", "the error");
       await t.jobs.removeJob(t.queue, rows[0] ?? "");
       same(await t.lanes.reassign(t.queue, id, "a"), "reassigned", "the move after the removal");
     },

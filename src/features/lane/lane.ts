@@ -79,8 +79,8 @@ export class Lane {
   }
 
   /**
-   * Sets how many pending and delayed jobs the lane accepts, 1 to 2^31. A further add throws `backlog_full`. `null` restores the
-   * queue's default, and `false` exempts the lane from it.
+   * Sets how many pending and delayed jobs the lane accepts, 1 to 2^31. A further add throws `backlog_full`. `null`
+   * restores the queue's default, and `false` exempts the lane from it.
    *
    * @throws EchoMQError `invalid_limit`, `shared_mode`; `full` when 100,000 lanes have a cap.
    */

@@ -6,9 +6,9 @@
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
 import { readNames, releaseNames } from "../deduplication/dedup.ts";
-import { endAbsence } from "../lane/away-jobs.ts";
 import { notifyWaiters, waitedUntil } from "../finish/result.ts";
 import { noteRemoval, notifyRemoved } from "../flow/notify-parents.ts";
+import { endAbsence } from "../lane/away-jobs.ts";
 import { leaveLane, readLanes, releaseLane } from "../lane/lane.ts";
 import { endHold } from "../lane/lane-hold.ts";
 import { deleteRow } from "../row.ts";

@@ -100,18 +100,22 @@ it("keeps the index while the queue has many lanes, and lets a sweep start its e
   expect(await sweepAndReadTtl()).toBeGreaterThan(3_600_000);
 });
 
-it.each(["the ring's head", "the whole ring"])("misses no lane when claims rotate %s during the build", async (part) => {
-  const { store, pending } = await queueWith(1500);
-  if (part === "the whole ring") await store.command(["DEL", `${KEYS.base}gindex:depths`, `${KEYS.base}gindex:names`]);
-  const act = store.act.bind(store);
-  vi.spyOn(store, "act").mockImplementation(async (command, keys, args) => {
-    if (command === "GINDEX") await act("GCLAIM", [`${KEYS.base}ring`, KEYS.active, KEYS.base], ["30000"]);
-    return await act(command, keys, args);
-  });
-  const counted = await pending();
-  expect(counted).toBeLessThan(1600);
-  expect(counted).toBe(1600 - Number(await store.command(["ZCARD", KEYS.active])));
-});
+it.each(["the ring's head", "the whole ring"])(
+  "misses no lane when claims rotate %s during the build",
+  async (part) => {
+    const { store, pending } = await queueWith(1500);
+    if (part === "the whole ring")
+      await store.command(["DEL", `${KEYS.base}gindex:depths`, `${KEYS.base}gindex:names`]);
+    const act = store.act.bind(store);
+    vi.spyOn(store, "act").mockImplementation(async (command, keys, args) => {
+      if (command === "GINDEX") await act("GCLAIM", [`${KEYS.base}ring`, KEYS.active, KEYS.base], ["30000"]);
+      return await act(command, keys, args);
+    });
+    const counted = await pending();
+    expect(counted).toBeLessThan(1600);
+    expect(counted).toBe(1600 - Number(await store.command(["ZCARD", KEYS.active])));
+  },
+);
 
 it("catches up with a client that ignores the index", async () => {
   const { store, queue, pending } = await queueWith(1100);
