@@ -3,4 +3,4 @@
  */
 
 /** A digest of all transitions. `EMQ.REVISION` returns the server's. */
-export const REVISION: string = "d96083a8056c31ff";
+export const REVISION: string = "0f628146bd99f464";

@@ -2447,7 +2447,7 @@ export const VERBS: Readonly<Record<Verb, VerbShape>> = {
       { name: "fairness", kind: "word", words: ["same", "jobs", "slots"] },
     ],
     optional: [],
-    uses: ["gcap", "gindex:<part>", "ginherited", "meta", "rest"],
+    uses: ["gcap", "gindex:<part>", "ginherited", "meta", "rest", "ring"],
   },
   GDRAIN: {
     plane: "lane",
@@ -2775,6 +2775,7 @@ export const VERBS: Readonly<Record<Verb, VerbShape>> = {
       "job:<id>",
       "pending",
       "rest",
+      "schedule",
       "g:<group>:hold",
       "gheld",
       "g:<group>:away",
@@ -3004,6 +3005,7 @@ export const VERBS: Readonly<Record<Verb, VerbShape>> = {
     optional: [],
     rest: { kind: "names" },
     uses: [
+      "g:<group>:away",
       "g:<group>:hold",
       "g:<group>:pending",
       "g:<group>:usage",
@@ -3021,6 +3023,7 @@ export const VERBS: Readonly<Record<Verb, VerbShape>> = {
       "paused",
       "rate",
       "rest",
+      "schedule",
     ],
   },
   ACQUIRE: {

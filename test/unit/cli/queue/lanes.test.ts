@@ -77,6 +77,7 @@ describe("lanes", () => {
       runnable: 1,
       rate: null,
       maxWaiting: null,
+      backlog: null,
       heldBy: null,
       own: {},
     };
