@@ -91,38 +91,40 @@ async function examine(core: QueueCore, host: Host, options: DoctorCommandOption
   if (!repair) return await check();
   if (yes) return await check({ repair, destroy: true });
   const kept = await check({ repair });
-  const doomed = kept.findings.filter(({ outcome, destroys }) => outcome === "left" && destroys);
-  if (doomed.length === 0 || json || !host.input.isTerminal) return kept;
-  if (!(await isDeletionConfirmed(host, doomed))) return kept;
+  const destructive = kept.findings.filter(({ outcome, destroys }) => outcome === "left" && destroys);
+  if (destructive.length === 0 || json || !host.input.isTerminal) return kept;
+  if (!(await isDeletionConfirmed(host, destructive))) return kept;
   return joined(kept, await check({ repair, destroy: true }));
 }
 
-async function isDeletionConfirmed(host: Host, doomed: readonly Finding[]): Promise<boolean> {
-  host.error.write(doomed.map((finding) => findingText(finding, host.error)).join(""));
-  return await isConfirmed(host, `Permanently delete the data listed in ${countText(doomed.length)}?`);
+async function isDeletionConfirmed(host: Host, destructive: readonly Finding[]): Promise<boolean> {
+  host.error.write(destructive.map((finding) => findingText(finding, host.error)).join(""));
+  return await isConfirmed(host, `Permanently delete the data listed in ${countText(destructive.length)}?`);
 }
 
 /** Merges the first pass's repairs with the second pass's report. */
 function joined(first: DoctorReport, second: DoctorReport): DoctorReport {
-  const mended = first.findings.filter(({ outcome }) => outcome !== "left");
+  const repaired = first.findings.filter(({ outcome }) => outcome !== "left");
   const counts: Record<string, number> = { ...second.counts };
-  for (const { code } of mended) counts[code] = (counts[code] ?? 0) + 1;
+  for (const { code } of repaired) counts[code] = (counts[code] ?? 0) + 1;
   const passes = first.passes + second.passes;
-  return { ...second, findings: [...mended, ...second.findings], counts, passes };
+  return { ...second, findings: [...repaired, ...second.findings], counts, passes };
 }
 
 function reportText(report: DoctorReport, out: Output): string {
-  const { queue, findings, omitted, unchecked, looked, isClean } = report;
+  const { queue, findings, omitted, unchecked, scanned, isClean } = report;
   const lines = [paint(out, "strong", printable(queue)), ""];
   lines.push(...findings.map((finding) => findingText(finding, out).trimEnd()));
   if (omitted > 0) lines.push(paint(out, "note", `and ${omitted} more; raise --limit to list them`));
   lines.push(...unchecked.map((what) => paint(out, "note", `not checked: ${printable(what)}`)));
   if (lines.length > 2) lines.push("");
-  const size = `${looked.keys} keys, ${looked.lanes} lanes`;
+  const size = `${scanned.keys} keys, ${scanned.lanes} lanes`;
   lines.push(isClean ? paint(out, "good", `clean  ${size}`) : paint(out, "bad", `${leftText(report)}  ${size}`));
-  const doomed = findings.filter(({ outcome, destroys }) => outcome === "left" && destroys).length;
-  if (doomed > 0)
-    lines.push(paint(out, "faint", `${countText(doomed)} can only be repaired by deleting data: use --repair --yes`));
+  const destructive = findings.filter(({ outcome, destroys }) => outcome === "left" && destroys).length;
+  if (destructive > 0)
+    lines.push(
+      paint(out, "faint", `${countText(destructive)} can only be repaired by deleting data: use --repair --yes`),
+    );
   return `${lines.join("\n")}\n`;
 }
 

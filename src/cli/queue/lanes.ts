@@ -114,8 +114,8 @@ function laneLine(status: LaneStatus, out: Output): string {
   return `${paint(out, "strong", printable(lane))}  ${info.join("  ")}`;
 }
 
-function obstacleText({ heldBy, restMs }: LaneStatus): string | undefined {
-  const left = `${Math.ceil(restMs / 1000)}s`;
+function obstacleText({ heldBy, rateLimitedMs }: LaneStatus): string | undefined {
+  const left = `${Math.ceil(rateLimitedMs / 1000)}s`;
   const texts = {
     paused: "paused",
     backoff: `backing off for ${left}`,

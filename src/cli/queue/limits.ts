@@ -151,7 +151,15 @@ function jsonOf({ concurrency, rate, ...more }: QueueLimits): object {
   return { concurrency: concurrency ?? null, rate: rate ?? null, ...more };
 }
 
-function linesOf({ concurrency, rate, names, restsUntil, maxWaiting, fairness, lanes = {} }: QueueLimits): string[] {
+function linesOf({
+  concurrency,
+  rate,
+  names,
+  rateLimitedUntil,
+  maxWaiting,
+  fairness,
+  lanes = {},
+}: QueueLimits): string[] {
   const defaults = [
     lanes.ordered === true && "ordered",
     lanes.concurrency !== undefined && `${lanes.concurrency} at once`,
@@ -166,7 +174,7 @@ function linesOf({ concurrency, rate, names, restsUntil, maxWaiting, fairness, l
     ...(defaults.length === 0 ? [] : [`per lane ${defaults.join("; ")}`]),
     ...Object.entries(names).map(([name, named]) => `${printable(JSON.stringify(name))}  ${wordsOf(named)}`),
   ];
-  return restsUntil === 0 ? lines : [...lines, `rate-limited until ${new Date(restsUntil).toISOString()}`];
+  return rateLimitedUntil === 0 ? lines : [...lines, `rate-limited until ${new Date(rateLimitedUntil).toISOString()}`];
 }
 
 function wordsOf({ max, duration, algorithm = "window", burst }: Rate): string {

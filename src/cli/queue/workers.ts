@@ -79,11 +79,20 @@ async function setWorkerPaused(context: CommandContext, pause: Pause, options: S
   );
 }
 
-function workerLine({ id, askedAt, concurrency, names, isPaused, active, startedAt = 0, version }: WorkerInfo): string {
+function workerLine({
+  id,
+  lastSeenAt,
+  concurrency,
+  names,
+  isPaused,
+  active,
+  startedAt = 0,
+  version,
+}: WorkerInfo): string {
   const details =
     version === undefined ? "" : `  ${active} active  started ${new Date(startedAt).toJSON()}  v${version}`;
   const served = names === undefined ? "all names" : names.join(", ");
   return printable(
-    `${id}  last seen ${new Date(askedAt).toISOString()}  ${concurrency} at once  ${served}${details}${isPaused ? "  paused" : ""}`,
+    `${id}  last seen ${new Date(lastSeenAt).toISOString()}  ${concurrency} at once  ${served}${details}${isPaused ? "  paused" : ""}`,
   );
 }

@@ -113,8 +113,8 @@ async function runImport(
 }
 
 function reportText({ queues, jobs }: ImportReport, { out }: Host): string {
-  const lines = queues.map(({ queue, jobs, mended, isPaused }) => {
-    const notes = [...(isPaused ? ["still paused"] : []), ...(mended > 0 ? [`${mended} repaired`] : [])];
+  const lines = queues.map(({ queue, jobs, repaired, isPaused }) => {
+    const notes = [...(isPaused ? ["still paused"] : []), ...(repaired > 0 ? [`${repaired} repaired`] : [])];
     const note = notes.length === 0 ? "" : paint(out, "note", `  ${notes.join(", ")}`);
     return `${paint(out, "strong", printable(queue))}  ${jobCount(jobs)}${note}`;
   });

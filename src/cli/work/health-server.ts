@@ -129,8 +129,8 @@ export function healthReport(health: WorkerHealth | undefined, probe: Probe = "h
     longRunning: health?.longRunning ?? 0,
     buffered: health?.buffered ?? 0,
     unsettled: health?.unsettled ?? 0,
-    lastAskedAt: instant(health?.lastAskedAt),
-    lastAnsweredAt: instant(health?.lastAnsweredAt),
+    lastAskedAt: instant(health?.lastRequestAt),
+    lastAnsweredAt: instant(health?.lastReplyAt),
     notConsumingSince: instant(health?.notConsumingSince),
     lastError:
       lastError === undefined

@@ -151,9 +151,9 @@ function waitOf(info: ExplainState, workers: readonly WorkerInfo[], { lane, limi
 /** Returns the reasons caused by queue limits. */
 function limitsOf({ now, active }: ExplainState, limits: LimitState | undefined): Reason[] {
   if (limits === undefined) return [];
-  const { concurrency, restsUntil, cost } = limits;
+  const { concurrency, rateLimitedUntil, cost } = limits;
   const reasons: Reason[] = [];
-  if (restsUntil > now) reasons.push({ kind: "rate", inMs: restsUntil - now, cost });
+  if (rateLimitedUntil > now) reasons.push({ kind: "rate", inMs: rateLimitedUntil - now, cost });
   if (concurrency > 0 && active >= concurrency) reasons.push({ kind: "queue-full", active, limit: concurrency });
   return reasons;
 }
@@ -164,15 +164,15 @@ function laneReasons(
   { counts, sharesSlots, turns, due }: LaneState,
   cost: number,
 ): Reason[] {
-  const { lane, active, limit, isPaused, isOrdered, restMs, weight, heldBy } = counts;
+  const { lane, active, limit, isPaused, isOrdered, rateLimitedMs, weight, heldBy } = counts;
   const reasons: Reason[] = [];
   if (due > now) reasons.push({ kind: "delayed", dueAt: due, inMs: due - now, lastError });
   if (isPaused) reasons.push({ kind: "lane-paused", lane });
   // A suspended or delayed job holds its ordered lane without being active. A delayed one may be this job.
   const isFull = limit !== undefined && (active >= limit || (heldBy === "order" && due <= now));
   if (isFull) reasons.push({ kind: "lane-full", lane, active, limit, isOrdered });
-  if (heldBy === "backoff") reasons.push({ kind: "lane-backoff", lane, inMs: restMs });
-  else if (restMs > 0) reasons.push({ kind: "lane-rate", lane, inMs: restMs, cost });
+  if (heldBy === "backoff") reasons.push({ kind: "lane-backoff", lane, inMs: rateLimitedMs });
+  else if (rateLimitedMs > 0) reasons.push({ kind: "lane-rate", lane, inMs: rateLimitedMs, cost });
   if (sharesSlots && active > 0 && heldBy === undefined) reasons.push({ kind: "lane-share", lane, active, weight });
   else if (turns > 0) reasons.push({ kind: "turns", lane, turns });
   return reasons;
@@ -207,11 +207,11 @@ function silenceOf(info: ExplainState, workers: readonly WorkerInfo[]): Reason[]
   const heartbeats = info.active < slotsOf(living) ? FREE_SILENT_HEARTBEATS : SILENT_HEARTBEATS;
   if (living.some((worker) => !isSilent(worker, info, heartbeats))) return [];
   const last = workers[0];
-  return [{ kind: "no-worker", silentMs: last === undefined ? undefined : Math.max(0, info.now - last.askedAt) }];
+  return [{ kind: "no-worker", silentMs: last === undefined ? undefined : Math.max(0, info.now - last.lastSeenAt) }];
 }
 
-function isSilent({ askedAt, beatMs }: WorkerInfo, { now }: ExplainState, heartbeats: number): boolean {
-  return now - askedAt > heartbeats * beatMs;
+function isSilent({ lastSeenAt, heartbeatInterval }: WorkerInfo, { now }: ExplainState, heartbeats: number): boolean {
+  return now - lastSeenAt > heartbeats * heartbeatInterval;
 }
 
 function slotsOf(workers: readonly WorkerInfo[]): number {

@@ -40,7 +40,7 @@ export interface LimitState {
   /** Maximum active jobs; 0 for no limit. */
   readonly concurrency: number;
   /** When the queue may start jobs again, in server ms; 0 if it is not throttled. */
-  readonly restsUntil: number;
+  readonly rateLimitedUntil: number;
   /** The job's rate limit cost. */
   readonly cost: number;
 }
@@ -127,7 +127,7 @@ async function readLimits(
   const cost = Number(stored === null ? 1 : bytesReply(stored));
   return {
     concurrency: Number.isSafeInteger(concurrency) ? concurrency : 0,
-    restsUntil: rest === null ? 0 : numberReply(rest),
+    rateLimitedUntil: rest === null ? 0 : numberReply(rest),
     cost: Number.isSafeInteger(cost) && cost > 0 ? cost : 1,
   };
 }
@@ -144,7 +144,7 @@ async function readLane(
   const lanes = new Lanes(engine);
   const [[counts], turns, due, fairness] = await Promise.all([
     readLaneStatuses(engine, keys.queue, [lane]),
-    lanes.turnsAway(keys.queue, lane),
+    lanes.ringPosition(keys.queue, lane),
     engine.command(["HGET", keys.row(id), "due"]),
     engine.command(["HGET", keys.meta, "fairness"]),
   ]);

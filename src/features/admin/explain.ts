@@ -6,6 +6,7 @@
  */
 
 import type { Engine } from "../../core/engine/engine.ts";
+import { withAliases } from "../../core/support/renamed.ts";
 import { bytesOf, textOf } from "../../protocol/bytes.ts";
 import type { StateAnswer } from "../../protocol/registry.generated.ts";
 import { PARKED_AT } from "../../protocol/score.ts";
@@ -26,6 +27,8 @@ export interface Explanation {
   readonly id: string;
   readonly state: StateAnswer;
   /** The server time of the query. */
+  readonly explainedAt: number;
+  /** @deprecated Use `explainedAt`. */
   readonly askedAt: number;
   /** The reasons, most immediate first. Never empty. */
   readonly reasons: readonly Reason[];
@@ -51,7 +54,9 @@ export async function explainJob({ engine, keys }: ExplainSource, id: string): P
     : reasonsOf(info, workers, holds);
   const reasons = await withFlowReasons(engine, { id, queueName: keys.queue }, info, own);
   const text = [...reasons.map(wordsOf), ...parentWords(parents)].join(" ");
-  return { id, state: info.state, askedAt: info.now, reasons, parents: parents.slice(0, LISTED_NAMES_MAX), text };
+  const listed = parents.slice(0, LISTED_NAMES_MAX);
+  const explanation = { id, state: info.state, askedAt: info.now, reasons, parents: listed, text };
+  return withAliases(explanation, { explainedAt: info.now });
 }
 
 /** Adds what a scheduled job waits for, the child that failed a dead job, or the holder of a pending job's lane. */

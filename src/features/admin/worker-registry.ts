@@ -4,6 +4,7 @@
  */
 
 import type { Engine } from "../../core/engine/engine.ts";
+import { withAliases } from "../../core/support/renamed.ts";
 import { textOf } from "../../protocol/bytes.ts";
 import { bytesReply, listOf } from "../command/command-reply.ts";
 import type { QueueKeys } from "../command/queue-keys.ts";
@@ -19,8 +20,12 @@ export interface WorkerInfo {
   /** Host name, process ID, boot and a random suffix. Matches `owner` on the worker's active jobs. */
   readonly id: string;
   /** The server time of the worker's last report. */
+  readonly lastSeenAt: number;
+  /** @deprecated Use `lastSeenAt`. */
   readonly askedAt: number;
   /** The heartbeat interval in ms. A fully busy worker reports every five heartbeats. */
+  readonly heartbeatInterval: number;
+  /** @deprecated Use `heartbeatInterval`. */
   readonly beatMs: number;
   readonly concurrency: number;
   /** The job names that it handles; `undefined` for all. */
@@ -43,7 +48,7 @@ export async function readWorkers({ engine, keys }: RegistrySource): Promise<Wor
     const worker = workerOf(textOf(bytesReply(parts[at])), textOf(bytesReply(parts[at + 1])));
     if (worker !== undefined) workers.push(worker);
   }
-  return workers.sort((left, right) => right.askedAt - left.askedAt);
+  return workers.sort((left, right) => right.lastSeenAt - left.lastSeenAt);
 }
 
 /** Parses an entry. Returns `undefined` for other values, such as the last-pruned timestamp. */
@@ -58,7 +63,7 @@ function workerOf(id: string, text: string): WorkerInfo | undefined {
   const { askedAt, beatMs, concurrency, names, paused, active, startedAt, version } = entry as Record<string, unknown>;
   if (typeof askedAt !== "number" || typeof beatMs !== "number" || typeof concurrency !== "number") return undefined;
   const known = Array.isArray(names) ? names.filter((name): name is string => typeof name === "string") : undefined;
-  return {
+  const worker = {
     id,
     askedAt,
     beatMs,
@@ -69,4 +74,5 @@ function workerOf(id: string, text: string): WorkerInfo | undefined {
     startedAt: typeof startedAt === "number" ? startedAt : undefined,
     version: typeof version === "string" ? version : undefined,
   };
+  return withAliases(worker, { lastSeenAt: askedAt, heartbeatInterval: beatMs });
 }

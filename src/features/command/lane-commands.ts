@@ -9,6 +9,7 @@ import type { Engine, Reply } from "../../core/engine/engine.ts";
 import { LANE_LIMIT_MAX, LANE_WEIGHT_MAX, SWEEP_LIMIT_DEFAULT } from "../../core/support/defaults.ts";
 import { assertLane } from "../../core/support/option-check.ts";
 import { type Rate, rateArguments } from "../../core/support/rate.ts";
+import { withAliases } from "../../core/support/renamed.ts";
 import { arrayOf, type Bytes, bytesOf, textOf } from "../../protocol/bytes.ts";
 import type { ErrorCode } from "../../protocol/error-codes.generated.ts";
 import { EchoMQError } from "../../protocol/errors.ts";
@@ -39,6 +40,8 @@ export interface LaneCounts {
   readonly isPaused: boolean;
   readonly isOrdered: boolean;
   /** Milliseconds until the rate limit allows another job; 0 if not limited. */
+  readonly rateLimitedMs: number;
+  /** @deprecated Use `rateLimitedMs`. */
   readonly restMs: number;
 }
 
@@ -245,8 +248,13 @@ export class Lanes {
     return { size: numberReply(reply[0]), lanes: reply.slice(1).map((lane) => textOf(bytesReply(lane))) };
   }
 
-  /** Counts the lanes ahead of this one. Returns `undefined` if it is not on the ring. */
+  /** @deprecated Use {@link Lanes.ringPosition}. */
   async turnsAway(queue: string, lane: string): Promise<number | undefined> {
+    return await this.ringPosition(queue, lane);
+  }
+
+  /** Counts the lanes ahead of this one. Returns `undefined` if it is not on the ring. */
+  async ringPosition(queue: string, lane: string): Promise<number | undefined> {
     const { ring, base } = this.#keysOf(queue);
     const name = laneBytes(lane);
     const [early, place, mirrored, size] = await Promise.all([
@@ -317,7 +325,7 @@ function claimedJob(parts: readonly Reply[]): LaneClaimedJob {
 /** Parses the values of one lane in a `LANECOUNTS` reply. */
 export function countsAt(lane: string, reply: readonly Reply[], at: number): LaneCounts {
   const limit = numberReply(reply[at + 2]);
-  return {
+  return withRateLimitedMs({
     lane,
     depth: numberReply(reply[at]),
     active: numberReply(reply[at + 1]),
@@ -326,5 +334,12 @@ export function countsAt(lane: string, reply: readonly Reply[], at: number): Lan
     isPaused: numberReply(reply[at + 4]) === 1,
     isOrdered: numberReply(reply[at + 5]) === 1,
     restMs: numberReply(reply[at + 6]),
-  };
+  });
+}
+
+/** Adds the alias `rateLimitedMs`, which a copy of a lane's counts loses. */
+export function withRateLimitedMs<Counts extends { readonly restMs: number }>(
+  counts: Counts,
+): Counts & { rateLimitedMs: number } {
+  return withAliases(counts, { rateLimitedMs: counts.restMs });
 }

@@ -82,7 +82,7 @@ export async function inspectQueue(engine: Engine, queue: string, options: Inspe
     const examination = new Examination(engine, queue, how);
     await examination.run();
     summary.add(examination);
-    if (mode === "none" || examination.faults.mended.size === 0) break;
+    if (mode === "none" || examination.faults.repaired.size === 0) break;
   }
   return summary.report();
 }
@@ -91,7 +91,7 @@ export async function inspectQueue(engine: Engine, queue: string, options: Inspe
 class Summary {
   readonly #queue: string;
   readonly #findingsMax: number;
-  readonly #mended: Finding[] = [];
+  readonly #repaired: Finding[] = [];
   readonly #repairedCounts: Map<FindingCode, number> = new Map();
   #last: Examination | undefined;
   #passes = 0;
@@ -102,19 +102,19 @@ class Summary {
   }
 
   add(examination: Examination): void {
-    const { findings, mended } = examination.faults;
+    const { findings, repaired } = examination.faults;
     this.#last = examination;
     this.#passes += 1;
     for (const finding of findings) {
-      if (finding.outcome !== "left" && this.#mended.length < this.#findingsMax) this.#mended.push(finding);
+      if (finding.outcome !== "left" && this.#repaired.length < this.#findingsMax) this.#repaired.push(finding);
     }
-    addCounts(this.#repairedCounts, mended);
+    addCounts(this.#repairedCounts, repaired);
   }
 
   report(): DoctorReport {
     const left = this.#last?.faults.left ?? new Map<FindingCode, number>();
     const leftFindings = this.#last?.faults.findings.filter(({ outcome }) => outcome === "left") ?? [];
-    const findings = [...this.#mended, ...leftFindings].slice(0, this.#findingsMax);
+    const findings = [...this.#repaired, ...leftFindings].slice(0, this.#findingsMax);
     const counts = new Map(this.#repairedCounts);
     addCounts(counts, left);
     const total = [...counts.values()].reduce((sum, count) => sum + count, 0);

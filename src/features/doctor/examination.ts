@@ -361,8 +361,8 @@ export class Examination {
     if (paused !== undefined) return false;
     if (concurrency !== undefined && active >= Number(concurrency)) return false;
     if (claims !== undefined && max !== undefined && Number(claims) >= Number(max)) return false;
-    const restsUntil = textIn(await this.#engine.command(["ZSCORE", `${base}rest`, ""]));
-    if (restsUntil !== undefined && Number(restsUntil) > (await this.inspector.serverTime())) return false;
+    const rateLimitedUntil = textIn(await this.#engine.command(["ZSCORE", `${base}rest`, ""]));
+    if (rateLimitedUntil !== undefined && Number(rateLimitedUntil) > (await this.inspector.serverTime())) return false;
     return Number(await this.#engine.command(["EXISTS", `${base}pending`, `${base}ring`])) > 0;
   }
 

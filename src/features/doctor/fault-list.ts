@@ -15,7 +15,7 @@ export class FaultList {
   /** Unresolved findings per code. */
   readonly left: Map<FindingCode, number> = new Map();
   /** Repaired or vanished findings per code. */
-  readonly mended: Map<FindingCode, number> = new Map();
+  readonly repaired: Map<FindingCode, number> = new Map();
   /** The number of findings over the limit. */
   omitted = 0;
 
@@ -35,7 +35,7 @@ export class FaultList {
     const name = `${code} ${suffix} ${member}`;
     if (this.#seen.has(name)) return;
     if (this.#seen.size < SEEN_MAX) this.#seen.add(name);
-    const counts = outcome === "left" ? this.left : this.mended;
+    const counts = outcome === "left" ? this.left : this.repaired;
     counts.set(code, (counts.get(code) ?? 0) + 1);
     if (this.#findings.length >= this.#most) {
       this.omitted += 1;

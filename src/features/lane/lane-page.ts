@@ -14,7 +14,7 @@ import { type Bytes, bytesOf, textOf } from "../../protocol/bytes.ts";
 import { EchoMQError } from "../../protocol/errors.ts";
 import { baseKey } from "../../protocol/key.ts";
 import { bytesReply, listOf, unexpected } from "../command/command-reply.ts";
-import type { LaneCounts, Lanes } from "../command/lane-commands.ts";
+import { type LaneCounts, type Lanes, withRateLimitedMs } from "../command/lane-commands.ts";
 import { type LaneStatus, readLaneStatuses } from "./lane-status.ts";
 
 /** Pagination options for lanes. */
@@ -88,9 +88,9 @@ const FOREIGN: Readonly<Record<string, string>> = {
 };
 
 /** The key under which a lane is reported. */
-function keyOf({ depth, active, limit, weight, isPaused, restMs, heldBy, own }: LaneStatus): string {
+function keyOf({ depth, active, limit, weight, isPaused, rateLimitedMs, heldBy, own }: LaneStatus): string {
   if (isPaused) return "paused";
-  if (restMs > 0) return "rest";
+  if (rateLimitedMs > 0) return "rest";
   if (depth > 0 && (limit === undefined || active < limit) && heldBy !== "order") return "ring";
   if (active > 0) return "gactive";
   if (own.ordered) return "gordered";
@@ -101,8 +101,8 @@ function keyOf({ depth, active, limit, weight, isPaused, restMs, heldBy, own }: 
   return Object.keys(own).length > 0 ? "gexempt" : "rate";
 }
 
-function countsOf({ lane, depth, active, limit, weight, isPaused, isOrdered, restMs }: LaneStatus): LaneCounts {
-  return { lane, depth, active, limit, weight, isPaused, isOrdered, restMs };
+function countsOf({ lane, depth, active, limit, weight, isPaused, isOrdered, rateLimitedMs }: LaneStatus): LaneCounts {
+  return withRateLimitedMs({ lane, depth, active, limit, weight, isPaused, isOrdered, restMs: rateLimitedMs });
 }
 
 async function stepRing(source: LaneSource, place: Place & { ring: true }, limit: number): Promise<Step> {

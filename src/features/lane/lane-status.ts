@@ -6,7 +6,7 @@ import { bytesOf } from "../../protocol/bytes.ts";
 import { isEchoMQError } from "../../protocol/errors.ts";
 import { idTime, isValidId } from "../../protocol/id.ts";
 import { bytesReply, listOf, numberReply } from "../command/command-reply.ts";
-import { countsAt, type LaneCounts, Lanes } from "../command/lane-commands.ts";
+import { countsAt, type LaneCounts, Lanes, withRateLimitedMs } from "../command/lane-commands.ts";
 import { QueueKeys } from "../command/queue-keys.ts";
 import { readLaneRate } from "../rate-limit/limits.ts";
 
@@ -97,7 +97,8 @@ function statusOf(lane: string, row: readonly Reply[], now: number): LaneStatus 
   const heldBy = (bytesReply(row[OBSTACLE]) || undefined) as LaneObstacle | undefined;
   const ageMs = ageOf(bytesReply(row[NEXT_JOB]), now, numberReply(row[READY_AT]));
   const backlog = maxWaiting === undefined ? undefined : numberReply(row[BACKLOG]);
-  return { ...counts, ageMs, runnable: numberReply(row[RUNNABLE]), rate, maxWaiting, backlog, heldBy, own };
+  const runnable = numberReply(row[RUNNABLE]);
+  return withRateLimitedMs({ ...counts, ageMs, runnable, rate, maxWaiting, backlog, heldBy, own });
 }
 
 function ageOf(id: string, now: number, readyAt = 0): number | undefined {
@@ -106,7 +107,7 @@ function ageOf(id: string, now: number, readyAt = 0): number | undefined {
 
 /** Derives a status from released commands. It treats every setting as the lane's own. */
 async function statusFromCounts(engine: Engine, queue: string, counts: LaneCounts): Promise<LaneStatus> {
-  const { lane, depth, active, limit, isPaused, isOrdered, restMs } = counts;
+  const { lane, depth, active, limit, isPaused, isOrdered, rateLimitedMs } = counts;
   const [rate, head] = await Promise.all([
     readLaneRate(engine, queue, lane),
     engine.command(["ZRANGE", `${new QueueKeys(queue).base}g:${bytesOf(lane)}:pending`, "0", "0"]),
@@ -114,8 +115,8 @@ async function statusFromCounts(engine: Engine, queue: string, counts: LaneCount
   const headroom = Math.min(depth, limit === undefined ? depth : limit - active);
   const isFull = limit !== undefined && active >= limit;
   const full = isOrdered ? "order" : "concurrency";
-  const heldBy = isPaused ? "paused" : restMs > 1 ? "rate" : isFull ? full : undefined;
-  return {
+  const heldBy: LaneObstacle | undefined = isPaused ? "paused" : rateLimitedMs > 1 ? "rate" : isFull ? full : undefined;
+  return withRateLimitedMs({
     ...counts,
     ageMs: ageOf(String(listOf(head)[0]), engine.ports.clock.now()),
     runnable: heldBy === undefined ? headroom : 0,
@@ -124,5 +125,5 @@ async function statusFromCounts(engine: Engine, queue: string, counts: LaneCount
     backlog: undefined,
     heldBy,
     own: { ...(limit !== undefined && { limit }), ...(rate && { rate }), ...(isOrdered && { ordered: true }) },
-  };
+  });
 }

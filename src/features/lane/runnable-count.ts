@@ -23,7 +23,7 @@ export async function countRunnable(engine: Engine, queue: string): Promise<numb
   const keys = new QueueKeys(queue);
   const now = String(await readServerNow(engine));
   const due = async (set: string) => numberReply(await engine.command(["ZCOUNT", keys.base + set, "-inf", now]));
-  const [settings, restsUntil, windowCount, pending, active, stalled, ...dueCounts] = await Promise.all([
+  const [settings, rateLimitedUntil, windowCount, pending, active, stalled, ...dueCounts] = await Promise.all([
     engine.command(["HMGET", keys.meta, "paused", "concurrency", "max", "duration", "burst"]),
     engine.command(["ZSCORE", `${keys.base}rest`, ""]),
     engine.command(["GET", `${keys.base}limiter`]),
@@ -36,7 +36,7 @@ export async function countRunnable(engine: Engine, queue: string): Promise<numb
   const [paused, concurrency, max = null, duration = null, burst = null] = listOf(settings).map((part) =>
     part === null ? null : bytesReply(part),
   );
-  if (paused !== null || Number(restsUntil) > Number(now)) return 0;
+  if (paused !== null || Number(rateLimitedUntil) > Number(now)) return 0;
   const outsideLanes = dueCounts.reduce((sum, count) => sum + count, numberReply(pending) + stalled);
   const slots = Number(concurrency) > 0 ? Number(concurrency) - numberReply(active) + stalled : Infinity;
   const rate = rateOf(max, duration, burst);

@@ -9,6 +9,7 @@ import { assertOwnWire } from "../../core/engine/shared-mode.ts";
 import { NAME_DEFAULT } from "../../core/support/defaults.ts";
 import { assertKnownOptions, isName } from "../../core/support/option-check.ts";
 import { type Rate, rateArguments, rateOf } from "../../core/support/rate.ts";
+import { withAliases } from "../../core/support/renamed.ts";
 import { bytesOf, textOf } from "../../protocol/bytes.ts";
 import { EchoMQError } from "../../protocol/errors.ts";
 import { quote } from "../../protocol/quote.ts";
@@ -50,6 +51,8 @@ export interface QueueLimits extends TenantLimits {
   /** Rate limits for up to 1000 job names. */
   readonly names: Readonly<Record<string, Rate>>;
   /** The server time in ms until which the queue is rate-limited, or 0. */
+  readonly rateLimitedUntil: number;
+  /** @deprecated Use `rateLimitedUntil`. */
   readonly restsUntil: number;
 }
 
@@ -102,13 +105,14 @@ export async function readQueueLimits({ engine, queue }: LimitsPlace): Promise<Q
   ]);
   const [concurrency, max, duration, burst] = listOf(settings).map((part) => (part === null ? null : bytesReply(part)));
   const ceiling = Number(concurrency ?? 0);
-  return {
+  const limits = {
     concurrency: Number.isSafeInteger(ceiling) && ceiling > 0 ? ceiling : undefined,
     rate: rateOf(max ?? null, duration ?? null, burst ?? null),
     names: await readNameRates(engine, keys),
     restsUntil: rest === null ? 0 : Number(bytesReply(rest)),
     ...tenancy,
   };
+  return withAliases(limits, { rateLimitedUntil: limits.restsUntil });
 }
 
 /** Reads a lane's rate limit, if any. */

@@ -161,7 +161,7 @@ export class StreamGroup {
    * Copies a record to the dead stream, which keeps about `keep` records, then acknowledges it. A crash in between
    * duplicates the record but cannot lose it. After `not_durable`, the next call waits for the same copy.
    */
-  async bury(
+  async deadLetter(
     record: StreamRecord,
     note: { readonly key: Bytes; readonly keep: number; readonly why: Bytes[] },
   ): Promise<void> {
@@ -180,6 +180,11 @@ export class StreamGroup {
       throw error;
     }
     await this.acknowledge([record.entryId]);
+  }
+
+  /** @deprecated Use {@link StreamGroup.deadLetter}. */
+  async bury(...args: Parameters<StreamGroup["deadLetter"]>): Promise<void> {
+    await this.deadLetter(...args);
   }
 
   /** The group's last delivered entry ID; `undefined` if the group does not exist. */

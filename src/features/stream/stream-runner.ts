@@ -179,7 +179,7 @@ export class StreamRunner {
     ];
     why.push("dead:attempts", String(delivery.attempts));
     try {
-      await this.#parts.group.bury(delivery, { key: this.#deadKey, keep: deadLength, why });
+      await this.#parts.group.deadLetter(delivery, { key: this.#deadKey, keep: deadLength, why });
     } catch (failure) {
       this.#parts.inFlight.failed(held, this.#parts.now() + RETRY_MS_MAX);
       this.#parts.onError(failure);

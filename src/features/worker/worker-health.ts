@@ -5,6 +5,7 @@
  */
 
 import type { EngineState } from "../../core/engine/engine.ts";
+import { withAliases } from "../../core/support/renamed.ts";
 import { causeText } from "../../protocol/cause-text.ts";
 import type { WorkerState } from "./worker-state.ts";
 
@@ -36,7 +37,12 @@ export interface WorkerHealth {
   readonly state: WorkerState;
   readonly engine: EngineState;
   /** When the worker last requested jobs. */
+  readonly lastRequestAt: number | undefined;
+  /** When the server last replied to such a request. */
+  readonly lastReplyAt: number | undefined;
+  /** @deprecated Use `lastRequestAt`. */
   readonly lastAskedAt: number | undefined;
+  /** @deprecated Use `lastReplyAt`. */
   readonly lastAnsweredAt: number | undefined;
   /** True if the server replies to polls in time, or if all slots are busy and no request is failing. */
   readonly isConsuming: boolean;
@@ -75,8 +81,8 @@ export interface HealthInput {
   /** The polling interval, if it differs from the heartbeat. */
   readonly pollMs?: number;
   readonly begunAt: number;
-  readonly lastAskedAt: number;
-  readonly lastAnsweredAt: number;
+  readonly lastRequestAt: number;
+  readonly lastReplyAt: number;
   /** The last request failed. */
   readonly isFailing: boolean;
   readonly lastError: unknown;
@@ -98,16 +104,16 @@ const RESTART_HEARTBEATS = 60;
 
 /** Computes health from a snapshot. */
 export function judgeHealth(info: HealthInput): WorkerHealth {
-  const { state, engine, lastAskedAt, lastAnsweredAt, concurrency, running, stuck, buffered, unsettled } = info;
-  const since = Math.max(lastAnsweredAt, info.begunAt);
+  const { state, engine, lastRequestAt, lastReplyAt, concurrency, running, stuck, buffered, unsettled } = info;
+  const since = Math.max(lastReplyAt, info.begunAt);
   const reason = reasonOf(info, since);
   const isWilled = reason === undefined || reason === "idle" || reason === "paused" || reason === "closing";
   const needsRestartNow = reason === "silent" && info.now - since > RESTART_HEARTBEATS * info.heartbeatMs;
-  return {
+  const health = {
     state,
     engine,
-    lastAskedAt: lastAskedAt === 0 ? undefined : lastAskedAt,
-    lastAnsweredAt: lastAnsweredAt === 0 ? undefined : lastAnsweredAt,
+    lastAskedAt: lastRequestAt === 0 ? undefined : lastRequestAt,
+    lastAnsweredAt: lastReplyAt === 0 ? undefined : lastReplyAt,
     isConsuming: reason === undefined,
     reason,
     reasonText: reason === undefined ? undefined : wordsOf(reason, info, since),
@@ -121,6 +127,7 @@ export function judgeHealth(info: HealthInput): WorkerHealth {
     unsettled,
     lastError: info.lastError,
   };
+  return withAliases(health, { lastRequestAt: health.lastAskedAt, lastReplyAt: health.lastAnsweredAt });
 }
 
 function reasonOf(info: HealthInput, since: number): NotConsuming | undefined {
@@ -145,14 +152,14 @@ function lackOf(info: HealthInput, since: number): NotConsuming | undefined {
   if (info.isFailing) return "refused";
   if (stuck >= concurrency) return "stuck";
   const isSilent = now - since > pollMs + (SILENT_HEARTBEATS - 1) * heartbeatMs;
-  if (!isSilent && info.lastAnsweredAt === 0) return "starting";
+  if (!isSilent && info.lastReplyAt === 0) return "starting";
   return isSilent && running + buffered < concurrency ? "silent" : undefined;
 }
 
 function wordsOf(reason: NotConsuming, info: HealthInput, since: number): string {
-  const { state, lastError, stuck, lastAnsweredAt } = info;
+  const { state, lastError, stuck, lastReplyAt } = info;
   const because = lastError === undefined ? "" : `: ${causeText(lastError)}`;
-  const replied = lastAnsweredAt === 0 ? "no reply received yet" : `last reply at ${instant(since)}`;
+  const replied = lastReplyAt === 0 ? "no reply received yet" : `last reply at ${instant(since)}`;
   switch (reason) {
     case "idle":
       return "the worker has not started";

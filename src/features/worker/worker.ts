@@ -159,7 +159,7 @@ export class WorkerCore<Payloads = Record<string, unknown>, Result = unknown> im
 
   /** Reports whether the worker is consuming jobs, why not, and whether it needs a restart. */
   health(): WorkerHealth {
-    const { running, stuck, buffered, unsettled, concurrency, lastAskedAt, lastAnsweredAt } = this.#parts.loop;
+    const { running, stuck, buffered, unsettled, concurrency, lastRequestAt, lastReplyAt } = this.#parts.loop;
     return judgeHealth({
       state: this.#life.state,
       engine: this.#engine.state,
@@ -167,8 +167,8 @@ export class WorkerCore<Payloads = Record<string, unknown>, Result = unknown> im
       heartbeatMs: this.#settings.heartbeatMs,
       pollMs: this.#parts.pace.recentIntervalMs,
       begunAt: this.#life.begunAt,
-      lastAskedAt,
-      lastAnsweredAt,
+      lastRequestAt,
+      lastReplyAt,
       isFailing: this.#parts.outage.isOn,
       // An idle worker sends nothing during an outage, so fall back to the connection error.
       lastError: this.#parts.outage.lastError ?? this.#engine.whyDown,

@@ -66,7 +66,9 @@ export async function readClientList(store: QueueStore, workerName: string): Pro
     session.call(() => readWorkers({ engine: session.engine, keys: new QueueKeys(store.name) })),
     session.call(() => readServerNow(session.engine)),
   ]);
-  const live = workers.filter(({ askedAt, beatMs }) => now - askedAt <= Math.max(EXPIRY_MS, 3 * beatMs)).reverse();
+  const live = workers
+    .filter(({ lastSeenAt, heartbeatInterval }) => now - lastSeenAt <= Math.max(EXPIRY_MS, 3 * heartbeatInterval))
+    .reverse();
   const lines = [...live.map(({ id }) => id), ...readers.map(textOf)].map((entry) => {
     const [id, ...name] = entry.replace(/\s/g, "_").split("/");
     return `id=${id} name=${name.join("/") || workerName}`;

@@ -31,7 +31,7 @@ export const HISTORY_MINUTES = 60;
 /** The latest reading of one queue. */
 export interface QueueSample extends QueueOverview {
   readonly name: string;
-  readonly workers: readonly (WorkerInfo & { readonly isSilent: boolean })[];
+  readonly workers: readonly (Omit<WorkerInfo, "lastSeenAt" | "heartbeatInterval"> & { readonly isSilent: boolean })[];
   /** Only the minutes in which jobs finished. */
   readonly minutes: readonly MinuteCount[];
 }
@@ -94,7 +94,10 @@ export class Sampler {
       name,
       minutes: minutes.filter(({ completed, failed }) => completed + failed > 0),
       // A fully busy worker reports every five heartbeats.
-      workers: workers.map((worker) => ({ ...worker, isSilent: this.now - worker.askedAt > 10 * worker.beatMs })),
+      workers: workers.map((worker) => ({
+        ...worker,
+        isSilent: this.now - worker.lastSeenAt > 10 * worker.heartbeatInterval,
+      })),
     };
     this.samples.set(name, sample);
     this.errors.delete(name);

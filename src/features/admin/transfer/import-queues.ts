@@ -6,6 +6,7 @@
 
 import type { Engine } from "../../../core/engine/engine.ts";
 import { assertKnownOptions } from "../../../core/support/option-check.ts";
+import { withAliases } from "../../../core/support/renamed.ts";
 import { progressHook, type SliceOptions } from "../../../core/support/slice-options.ts";
 import { type Bytes, bytesOf } from "../../../protocol/bytes.ts";
 import { EchoMQError } from "../../../protocol/errors.ts";
@@ -42,6 +43,8 @@ export interface ImportedQueue {
   readonly keys: number;
   readonly jobs: number;
   /** Repairs made by the doctor. None after an uninterrupted import of an exact export. */
+  readonly repaired: number;
+  /** @deprecated Use `repaired`. */
   readonly mended: number;
   /** Whether the queue is paused. The exported pause state is preserved. */
   readonly isPaused: boolean;
@@ -176,22 +179,23 @@ class Import {
     await this.#settle();
     await this.#raiseNodes();
     const queues: ImportedQueue[] = [];
-    const mended = new Map<string, number>();
+    const repaired = new Map<string, number>();
     for (const arrival of this.#arrivals.values()) {
-      mended.set(arrival.queue, await this.#judge(arrival, trailer));
+      repaired.set(arrival.queue, await this.#judge(arrival, trailer));
       await this.#request(["HSET", arrival.keys.meta, IMPORT_FIELD, `${this.#header.id} done`]);
     }
     // Jobs can signal parents in other queues, so no queue starts until all are imported.
     for (const arrival of this.#arrivals.values()) {
       await this.#open(arrival);
       const total = trailer.queues.find(({ queue }) => queue === arrival.queue);
-      queues.push({
+      const imported = {
         queue: arrival.queue,
         keys: total?.keys ?? 0,
         jobs: total?.jobs ?? 0,
-        mended: mended.get(arrival.queue) ?? 0,
+        mended: repaired.get(arrival.queue) ?? 0,
         isPaused: arrival.settings.has("paused"),
-      });
+      };
+      queues.push(withAliases(imported, { repaired: imported.mended }));
     }
     const { isExact } = trailer;
     const jobs = queues.reduce((sum, queue) => sum + queue.jobs, 0);

@@ -221,11 +221,11 @@ export class TurnLoop {
   }
 
   /** Client time of the last request for work; 0 for never. */
-  get lastAskedAt(): number {
+  get lastRequestAt(): number {
     return this.#times.sentAt;
   }
 
-  get lastAnsweredAt(): number {
+  get lastReplyAt(): number {
     return this.#times.repliedAt;
   }
 

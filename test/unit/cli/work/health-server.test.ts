@@ -12,6 +12,8 @@ const LOCAL = { host: "127.0.0.1", port: 0 };
 const HEALTHY: WorkerHealth = {
   state: "running",
   engine: "ready",
+  lastRequestAt: 1000,
+  lastReplyAt: 2000,
   lastAskedAt: 1000,
   lastAnsweredAt: 2000,
   isConsuming: true,

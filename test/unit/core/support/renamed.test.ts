@@ -9,7 +9,9 @@ import {
   FlowRelay,
   Flows,
   GiveBackError,
+  Lanes,
   RequeueError,
+  StreamGroup,
 } from "../../../../src/index.ts";
 import { createTestWorld } from "../../../../src/integrations/testing/index.ts";
 
@@ -97,4 +99,59 @@ it.each(["substituteId", "stands"])("Flows.expect sends a child's %s", async (na
   const act = vi.spyOn(connection, "act");
   await new Flows(connection).expect("mail", parent, [{ id, queue: "", policy: "fp", key: "", [name]: substitute }]);
   expect(act).toHaveBeenCalledWith("EXPECT", expect.anything(), [parent, "", id, "", "fp", substitute, ""]);
+});
+
+/** Asserts that each current name has the value of its released name, and that only the released one is serialised. */
+function expectAliases(result: object | undefined, aliases: Readonly<Record<string, string>>): void {
+  const json = JSON.parse(JSON.stringify(result)) as Record<string, unknown>;
+  for (const [current, released] of Object.entries(aliases)) {
+    expect(json[released], released).toBeGreaterThan(0);
+    expect(result).toHaveProperty(current, json[released]);
+    expect(Object.keys(json)).not.toContain(current);
+  }
+}
+
+it("worker lists, health and explanations have their times under both names", async () => {
+  const { world, queue } = setup();
+  const worker = world.worker("mail", () => {});
+  const { id } = await queue.add("later", {}, { delay: "1h" });
+  await world.ports.clock.advance(60_000);
+  expectAliases((await queue.workers())[0], { lastSeenAt: "askedAt", heartbeatInterval: "beatMs" });
+  expectAliases(worker.health(), { lastRequestAt: "lastAskedAt", lastReplyAt: "lastAnsweredAt" });
+  expectAliases(await queue.explain(id), { explainedAt: "askedAt" });
+});
+
+it("queues and lanes report a rate limit under both names", async () => {
+  const { world, queue } = setup();
+  const rate = { max: 1, duration: "1h" } as const;
+  await queue.setLimits({ rate });
+  await queue.lane("a").rate(rate);
+  for (const name of ["first", "second"]) await queue.add(name, {}, { lane: "a" });
+  world.worker("mail", () => {});
+  await world.ports.clock.advance(1000);
+  expectAliases(await queue.limits(), { rateLimitedUntil: "restsUntil" });
+  const lane = queue.lane("a");
+  const listed: object[] = await queue.topLanes();
+  for (let page = await queue.lanes(); ; page = await queue.lanes({ cursor: page.cursor })) {
+    listed.push(...page.lanes);
+    if (page.cursor === undefined) break;
+  }
+  expect(listed).toHaveLength(2);
+  for (const counts of [await lane.counts(), await lane.status(), ...listed]) {
+    expectAliases(counts, { rateLimitedMs: "restMs" });
+  }
+});
+
+it("Lanes.turnsAway returns the ring position", async () => {
+  const { world, queue } = setup();
+  for (const lane of ["a", "b"]) await queue.add("welcome", {}, { lane });
+  expect(await new Lanes(world.connection).turnsAway("mail", "b")).toBe(1);
+});
+
+it("StreamGroup.bury copies a record to the dead stream", async () => {
+  const { connection } = setup().world;
+  const group = new StreamGroup(connection, { queue: "mail", stream: "s", group: "g", consumer: "c" });
+  const key = "emq:{mail}:stream:s.dead";
+  await group.bury({ entryId: "1-0", id: undefined, fields: { n: "1" } } as never, { key, keep: 10, why: [] });
+  expect(await connection.command(["XLEN", key])).toBe(1);
 });

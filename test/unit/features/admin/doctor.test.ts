@@ -65,9 +65,9 @@ describe("a report", () => {
     const found = await queue.doctor();
     expect(found).toMatchObject({ counts: { "member-row": 2500 }, omitted: 1500 });
     expect(found.findings).toHaveLength(1000);
-    const mended = await queue.doctor({ repair: true, limit: 10 });
-    expect(mended).toMatchObject({ isClean: true, counts: { "member-row": 2500 }, omitted: 2490 });
-    expect(mended.findings).toHaveLength(10);
+    const repaired = await queue.doctor({ repair: true, limit: 10 });
+    expect(repaired).toMatchObject({ isClean: true, counts: { "member-row": 2500 }, omitted: 2490 });
+    expect(repaired.findings).toHaveLength(10);
     expect(await engine.command(["ZCARD", "emq:{mail}:pending"])).toBe(0);
   });
 });

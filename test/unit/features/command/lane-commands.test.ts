@@ -55,7 +55,7 @@ describe("an invalid lane name", () => {
       () => lanes.reap(QUEUE, lane),
       () => lanes.depth(QUEUE, lane),
       () => lanes.counts(QUEUE, [lane]),
-      () => lanes.turnsAway(QUEUE, lane),
+      () => lanes.ringPosition(QUEUE, lane),
     ];
     for (const call of calls) expect((await errorOf(call)).code).toBe("invalid_lane");
     expect(engine.asks).toEqual([]);
@@ -189,10 +189,10 @@ describe("a lane", () => {
       ["a", 1],
     ]);
     expect(batch[0]?.payload).toEqual(new TextEncoder().encode("1"));
-    expect(await lanes.turnsAway(QUEUE, "a")).toBe(0);
+    expect(await lanes.ringPosition(QUEUE, "a")).toBe(0);
     expect((await lanes.claim(QUEUE, LEASE_MS))?.lane).toBe("a");
     expect(await lanes.claim(QUEUE, LEASE_MS)).toBeUndefined();
-    expect(await lanes.turnsAway(QUEUE, "a")).toBeUndefined();
+    expect(await lanes.ringPosition(QUEUE, "a")).toBeUndefined();
     expect((await errorOf(() => lanes.claim(QUEUE, 0))).code).toBe("refused");
   });
 });

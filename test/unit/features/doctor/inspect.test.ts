@@ -101,8 +101,8 @@ describe("a key of the wrong type", () => {
     const { counts, unchecked } = await inspectQueue(engine, "q");
     expect(counts).toEqual({ "key-type": 1, "row-place": 135 });
     expect(unchecked).toHaveLength(16);
-    const mended = await inspectQueue(engine, "q", { repair: true, destroy: true });
-    expect(mended).toMatchObject({ isClean: true, unchecked: [] });
+    const repaired = await inspectQueue(engine, "q", { repair: true, destroy: true });
+    expect(repaired).toMatchObject({ isClean: true, unchecked: [] });
     expect(await engine.command(["ZCARD", patient.key("g:spoiled:pending")])).toBe(15);
   });
 

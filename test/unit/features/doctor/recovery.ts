@@ -26,9 +26,9 @@ export async function expectRecovery(patient: Patient, damage: Damage): Promise<
   const kept = await inspectQueue(engine, queue, { repair: true });
   expect(kept.isClean).toBe(damage.destroys !== true);
 
-  const mended = await inspectQueue(engine, queue, { repair: true, destroy: true });
-  expect(mended.findings.filter(({ outcome }) => outcome === "left")).toEqual([]);
-  expect(mended.isClean).toBe(true);
+  const repaired = await inspectQueue(engine, queue, { repair: true, destroy: true });
+  expect(repaired.findings.filter(({ outcome }) => outcome === "left")).toEqual([]);
+  expect(repaired.isClean).toBe(true);
   expect(await inspectQueue(engine, queue)).toMatchObject({ isClean: true, findings: [], unchecked: [] });
   await expectToRun(patient, ids);
   expect(await inspectQueue(engine, queue)).toMatchObject({ isClean: true, findings: [] });

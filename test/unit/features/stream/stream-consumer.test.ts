@@ -124,11 +124,11 @@ describe("a stream consumer", () => {
       [2, "retry"],
       [3, "dead"],
     ]);
-    const [buried, ...others] = await world.streams.read("q", "s.dead");
+    const [dead, ...others] = await world.streams.read("q", "s.dead");
     expect(others).toEqual([]);
-    expect(buried?.id).toBe(id);
-    expect(buried?.fields).toMatchObject({ n: "poison", "dead:group": "g", "dead:stream": "s", "dead:attempts": "3" });
-    expect(buried?.fields["dead:error"]).toMatch(/^Error: no poison#3\n/);
+    expect(dead?.id).toBe(id);
+    expect(dead?.fields).toMatchObject({ n: "poison", "dead:group": "g", "dead:stream": "s", "dead:attempts": "3" });
+    expect(dead?.fields["dead:error"]).toMatch(/^Error: no poison#3\n/);
     expect(await world.pending()).toBe(0);
     await consumer.close();
   });
@@ -161,8 +161,8 @@ describe("a stream consumer", () => {
     const consumer = world.consumer(handler, { maxDeliveries: 3 }, world.otherEngine());
     await world.advance(IDLE_MS);
     expect(notes).toEqual([]);
-    const [buried] = await world.streams.read("q", "s.dead");
-    expect(buried?.fields["dead:error"]).toContain("delivered 4 times");
+    const [dead] = await world.streams.read("q", "s.dead");
+    expect(dead?.fields["dead:error"]).toContain("delivered 4 times");
     expect(await world.pending()).toBe(0);
     await consumer.close();
   });
@@ -177,11 +177,11 @@ describe("a stream consumer", () => {
     expect(await world.streams.length("q", "s.dead")).toBe(0);
     await consumer.close();
     await world.append(...names(400));
-    const burying = world.consumer(handler, { maxDeliveries: 1, deadLength: 150 });
+    const deadLettering = world.consumer(handler, { maxDeliveries: 1, deadLength: 150 });
     await world.advance(5000);
     expect(await world.streams.length("q", "s.dead")).toBeLessThan(300);
     expect(await world.streams.length("q", "s.dead")).toBeGreaterThanOrEqual(150);
-    await burying.close();
+    await deadLettering.close();
   });
 });
 

@@ -320,10 +320,10 @@ describe("the health of an idle worker", () => {
     await world.advance(5000);
     for (let at = 0; at < 20; at++) {
       await world.advance(530);
-      const { lastAnsweredAt = 0, lastAskedAt = 0, isConsuming } = worker.health();
+      const { lastReplyAt = 0, lastRequestAt = 0, isConsuming } = worker.health();
       expect(isConsuming).toBe(true);
-      expect(world.ports.clock.now() - lastAnsweredAt).toBeLessThanOrEqual(HEARTBEAT_MS);
-      expect(world.ports.clock.now() - lastAskedAt).toBeLessThanOrEqual(HEARTBEAT_MS);
+      expect(world.ports.clock.now() - lastReplyAt).toBeLessThanOrEqual(HEARTBEAT_MS);
+      expect(world.ports.clock.now() - lastRequestAt).toBeLessThanOrEqual(HEARTBEAT_MS);
     }
     await world.closeAll();
   });

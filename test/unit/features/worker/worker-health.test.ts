@@ -11,8 +11,8 @@ const DETAILS: HealthInput = {
   now: 100_000,
   heartbeatMs: 1000,
   begunAt: 10_000,
-  lastAskedAt: 99_500,
-  lastAnsweredAt: 99_501,
+  lastRequestAt: 99_500,
+  lastReplyAt: 99_501,
   isFailing: false,
   lastError: undefined,
   concurrency: 4,
@@ -58,29 +58,29 @@ describe("the health verdict", () => {
       "the server is rejecting this worker's requests, last reply at 1970-01-01T00:01:39.501Z: WRONGTYPE no set",
     ],
     [
-      { lastAnsweredAt: 96_000 },
+      { lastReplyAt: 96_000 },
       "silent",
       "the server is not responding to job requests, last reply at 1970-01-01T00:01:36.000Z",
     ],
-    [{ begunAt: 99_000, lastAnsweredAt: 0 }, "starting", "the server has not answered yet"],
-    [{ lastAnsweredAt: 0 }, "silent", "the server is not responding to job requests, no reply received yet"],
+    [{ begunAt: 99_000, lastReplyAt: 0 }, "starting", "the server has not answered yet"],
+    [{ lastReplyAt: 0 }, "silent", "the server is not responding to job requests, no reply received yet"],
     [{ running: 4, stuck: 4 }, "stuck", "all slots are taken by 4 handlers that ignored their abort signal"],
   ] as readonly (readonly [Partial<HealthInput>, string, string])[])("of %j is %s", (facts, reason, reasonText) => {
     expect(judgeHealth({ ...DETAILS, ...facts })).toMatchObject({ isConsuming: false, reason, reasonText });
   });
 
   it("is consuming for a worker whose slots are all busy, however long ago it polled", () => {
-    expect(judgeHealth({ ...DETAILS, running: 4, lastAnsweredAt: 20_000 }).isConsuming).toBe(true);
+    expect(judgeHealth({ ...DETAILS, running: 4, lastReplyAt: 20_000 }).isConsuming).toBe(true);
   });
 
   it("asks for a restart only where it helps, never for an unreachable server", () => {
     const needs = (facts: Partial<HealthInput>) => judgeHealth({ ...DETAILS, ...facts }).needsRestart;
-    expect(needs({ engine: "down", isFailing: true, lastError: AWAY, lastAnsweredAt: 20_000 })).toBe(false);
-    expect(needs({ isFailing: true, lastError: AWAY, lastAnsweredAt: 20_000 })).toBe(false);
+    expect(needs({ engine: "down", isFailing: true, lastError: AWAY, lastReplyAt: 20_000 })).toBe(false);
+    expect(needs({ isFailing: true, lastError: AWAY, lastReplyAt: 20_000 })).toBe(false);
     expect(needs({ state: "starting" })).toBe(false);
     expect(needs({ state: "paused" })).toBe(false);
-    expect(needs({ lastAnsweredAt: 96_000 })).toBe(false);
-    expect(needs({ lastAnsweredAt: 39_999 })).toBe(true);
+    expect(needs({ lastReplyAt: 96_000 })).toBe(false);
+    expect(needs({ lastReplyAt: 39_999 })).toBe(true);
     expect(needs({ state: "failed" })).toBe(true);
     expect(needs({ running: 4, stuck: 4 })).toBe(true);
   });
@@ -147,11 +147,11 @@ describe("the health of a worker", () => {
     const worker = world.worker(async () => {});
     expect(worker.health()).toMatchObject({ reason: "starting", isConsuming: false });
     await world.advance(1500);
-    expect(worker.health()).toMatchObject({ isConsuming: true, lastAskedAt: expect.any(Number) });
+    expect(worker.health()).toMatchObject({ isConsuming: true, lastRequestAt: expect.any(Number) });
     world.engine.goDown();
-    const { lastAnsweredAt } = worker.health();
+    const { lastReplyAt } = worker.health();
     await world.advance(3_600_000);
-    expect(worker.health()).toMatchObject({ reason: "away", notConsumingSince: lastAnsweredAt, needsRestart: false });
+    expect(worker.health()).toMatchObject({ reason: "away", notConsumingSince: lastReplyAt, needsRestart: false });
     world.engine.comeBack();
     await world.advance(2000);
     expect(worker.health()).toMatchObject({ isConsuming: true });

@@ -294,7 +294,7 @@ describe("an export of changing queues", () => {
     const chunks = await exportedWith(again, drain, { running: true });
     const report = await importChunks(target, () => chunks);
     expect(report.isExact).toBe(false);
-    expect(report.queues[0]?.mended).toBeGreaterThan(0);
+    expect(report.queues[0]?.repaired).toBeGreaterThan(0);
     expect((await inspectQueue(target, "mail")).isClean).toBe(true);
   });
 
