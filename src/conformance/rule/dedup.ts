@@ -5,9 +5,9 @@
 
 import type { Reply } from "../../core/engine/engine.ts";
 import { bytesFrom } from "../../protocol/bytes.ts";
-import { isEchoMQError } from "../../protocol/errors.ts";
 import type { Verb } from "../../protocol/verbs.generated.ts";
 import { holds, same } from "../expectation.ts";
+import { probeKeyTypes } from "../key-type-probe.ts";
 import type { ScenarioDraft } from "../scenario.ts";
 import { LEASE_MS, type Trial } from "../trial.ts";
 
@@ -60,13 +60,11 @@ const LANE = "lane-a";
 /** An active job, its successor, a dead job and a waiting job. All hold names and share a lane. */
 type Cast = readonly [active: string, follower: string, dead: string, waiting: string];
 
-/** Builds the fixture with basic commands. */
+/** Builds the fixture in an empty queue, with basic commands. */
 async function arrange(t: Trial, [active, follower, dead, waiting]: Cast): Promise<void> {
-  const keys = [...(await t.snapshot()).keys(), t.key("nothing")];
   const row = (id: string, state: string, ...more: string[]) =>
     ["HSET", t.row(id), "state", state, "attempts", "1", "payload", "p", "group", LANE, ...more] as const;
   const commands = [
-    ["DEL", ...keys],
     row(active, "active", "dedup", "x", "alias", "a", "next", follower),
     row(follower, "scheduled", "dedup", "x", "alias", "b", "follows", active),
     row(dead, "dead", "dedup", "", "alias", "d"),
@@ -90,7 +88,7 @@ async function arrange(t: Trial, [active, follower, dead, waiting]: Cast): Promi
 }
 
 /** Operations that add, replace or finish the fixture's jobs. */
-function namedActs(t: Trial, [active]: Cast): readonly (readonly [command: Verb, args: string[], id: string])[] {
+function fixtureCalls(t: Trial, [active]: Cast): readonly (readonly [command: Verb, args: string[], id: string])[] {
   const one = (shape: string, ...values: string[]): readonly [Verb, string[], string] => [
     "ADMIT",
     [shape, "1", t.id(), "q", ...values],
@@ -106,17 +104,6 @@ function namedActs(t: Trial, [active]: Cast): readonly (readonly [command: Verb,
     ["RETRY", [active, "1", "1", "1", "e"], active],
     ["REMOVE", [active, ""], active],
   ];
-}
-
-/** Returns `done` or the first word of the operation's error. */
-async function wordOf(t: Trial, command: Verb, args: readonly string[], id: string): Promise<string> {
-  try {
-    await t.act(command, args, { id });
-    return "done";
-  } catch (error) {
-    if (!isEchoMQError(error)) throw error;
-    return error.message.split(" ", 1)[0] ?? "";
-  }
 }
 
 /** Removes a waiting job like a client without deduplication support. */
@@ -541,8 +528,6 @@ export const dedupScenarios: readonly ScenarioDraft[] = [
     expectFindings: ["key-type"],
     async run(t) {
       const jobs = t.ids(4) as unknown as Cast;
-      await arrange(t, jobs);
-      const before = await t.snapshot();
       const lane = `g:${LANE}:pending`;
       const sets = ["pending", "active", "schedule", "dead", "completed", "expiry", "ring", "glimit", "gactive", lane];
       const rows = [0, 1, 2, 3].map((at) => `job:${jobs[at]}`);
@@ -553,23 +538,13 @@ export const dedupScenarios: readonly ScenarioDraft[] = [
         ...["x", "w", "a", "b", "d"].map((n) => `de:${n}`),
         ...rows,
       ];
-      for (const [command, args, id] of namedActs(t, jobs)) {
-        for (const target of targets) {
-          await arrange(t, jobs);
-          const isText = target.startsWith("de:");
-          await t.command("DEL", t.key(target));
-          await t.command(isText ? "RPUSH" : "SET", t.key(target), "x");
-          const reply = await wordOf(t, command, args, id);
-          if (reply === "done") continue;
-          const where = `${command} with ${args.join(" ")} when ${target} has the wrong type`;
-          same(reply, "WRONGTYPE", `the error of ${where}`);
-          const after = await t.snapshot();
-          const keys = [...new Set([...before.keys(), ...after.keys()])].filter((key) => key !== t.key(target));
-          const changed = keys.filter((key) => before.get(key) !== after.get(key));
-          same(changed, [], `keys changed by ${where}`);
-        }
-        await arrange(t, jobs);
-        same(await wordOf(t, command, args, id), "done", `${command} with ${args.join(" ")}`);
+      for (const [command, args, id] of fixtureCalls(t, jobs)) {
+        await probeKeyTypes(t, {
+          what: `${command} with ${args.join(" ")}`,
+          groups: targets.map((target) => [target]),
+          arrange: () => arrange(t, jobs),
+          call: () => t.act(command, args, { id }),
+        });
       }
       await arrange(t, jobs);
       await t.command("DEL", t.key("pending"));
