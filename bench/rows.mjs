@@ -200,7 +200,7 @@ export const ROWS = [
     work: "recovery",
     columns: SERVERS,
     ...TIME,
-    full: { leaseMs: 1000, beat: 1000 },
+    full: { leaseMs: 1000, heartbeatInterval: 1000 },
   },
   {
     name: "reopen",

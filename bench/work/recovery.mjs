@@ -76,7 +76,7 @@ async function addWithRetry(driver) {
 }
 
 /** Returns the ms that an idle EchoMQ worker takes to react to each event. */
-export async function recovery({ add, protocol, queue, startWorker }, { leaseMs, beat }) {
+export async function recovery({ add, protocol, queue, startWorker }, { leaseMs, heartbeatInterval }) {
   const figures = {};
   const measure = async (name, action) => {
     const startedAt = performance.now();
@@ -94,12 +94,12 @@ export async function recovery({ add, protocol, queue, startWorker }, { leaseMs,
   // To the server, a claim that is never renewed looks like a crashed worker.
   await add();
   await protocol.turn([], { want: 1, leaseMs });
-  const starting = startWorker("bench", handler, { beat });
+  const starting = startWorker("bench", handler, { heartbeatInterval });
   await measure("rerun a crashed worker's job", () => started.heard);
   const worker = await starting;
 
   started = signal();
-  await pause(beat * Math.random());
+  await pause(heartbeatInterval * Math.random());
   await measure("start a job added without a wake-up", () => Promise.all([protocol.enqueue(), started.heard]));
 
   started = signal();

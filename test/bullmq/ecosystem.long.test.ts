@@ -1,16 +1,16 @@
 /** Real NestJS, Bull Board, bullmq-otel and sandboxed processors, installed from the lock file in `ecosystem/`. */
 
 import { execFile } from "node:child_process";
-import { cp, mkdtemp, rm, symlink } from "node:fs/promises";
-import { tmpdir } from "node:os";
+import { cp, symlink } from "node:fs/promises";
 import { join } from "node:path";
 import { promisify } from "node:util";
-import { afterAll, beforeAll, expect, it } from "vitest";
+import { beforeAll, expect, it } from "vitest";
 import { useServer } from "../server/use-server.ts";
+import { suiteFolder } from "../support/temp-folder.ts";
 
 const root = join(import.meta.dirname, "../..");
 const server = useServer({ tcp: true });
-let folder: string;
+const folder = suiteFolder();
 
 async function run(program: string, args: string[], env = {}): Promise<string> {
   return (await promisify(execFile)(program, args, { cwd: folder, env: { ...process.env, ...env }, timeout: 300_000 }))
@@ -18,14 +18,11 @@ async function run(program: string, args: string[], env = {}): Promise<string> {
 }
 
 beforeAll(async () => {
-  folder = await mkdtemp(join(tmpdir(), "echomq-bullmq-"));
   for (const source of ["test/bullmq/ecosystem", "examples/nestjs"])
     await cp(join(root, source), folder, { recursive: true });
   await run("npm", ["ci", "--ignore-scripts", "--no-audit", "--no-fund", "--prefer-offline"]);
   await symlink(root, join(folder, "node_modules/echomq"));
 }, 360_000);
-
-afterAll(() => rm(folder, { recursive: true, force: true }));
 
 it("the NestJS example compiles, runs a job and exits, with and without a server", async () => {
   await run(join(root, "node_modules/.bin/tsc"), []);

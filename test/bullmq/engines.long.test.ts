@@ -1,14 +1,12 @@
 /** The differential scenarios on the remaining engines. */
 
-import { mkdtemp, rm } from "node:fs/promises";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
 import { type BackendFactory, createRedisBackend } from "bullmq";
-import { afterAll, describe, expect, it } from "vitest";
+import { describe, expect, it } from "vitest";
 import { createBackend } from "../../src/integrations/bullmq/index.ts";
 import { nativeModule, whyNoNative } from "../server/native-module.ts";
 import { useCluster, useServer, whyNoRedis } from "../server/use-server.ts";
 import { withReason } from "../support/skip-reason.ts";
+import { suiteFolder } from "../support/temp-folder.ts";
 import { Application, connectionTo } from "./application.ts";
 import { CASES, observe } from "./scenarios.ts";
 
@@ -29,8 +27,7 @@ describe.skipIf(whyNoRedis())(withReason("on Redis", whyNoRedis()), () => compar
 
 describe("on a cluster", () => compareOn(useCluster()));
 
-describe("in a folder", async () => {
-  const folder = await mkdtemp(join(tmpdir(), "echomq-bullmq-"));
-  afterAll(() => rm(folder, { recursive: true, force: true }));
+describe("in a folder", () => {
+  const folder = suiteFolder();
   compareOn(() => ({ url: `file:${folder}` }));
 });

@@ -33,7 +33,7 @@ for (const queue of JSON.parse(queuesText)) {
     connection: url,
     concurrency: 4,
     lease: 1000,
-    beat: 200,
+    heartbeatInterval: 200,
     // Nothing that a killed process, or a busy machine, does to a job is its own fault.
     attempts: 1000,
     backoff: 20,

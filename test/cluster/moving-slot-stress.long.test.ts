@@ -53,7 +53,9 @@ it(`loses no job and runs none twice in ${MOVES} moves`, async () => {
   const queue = new Queue(QUEUE, { connection });
   const runs = new Map<string, number>();
   const handler = async (job: { id: string }) => void runs.set(job.id, (runs.get(job.id) ?? 0) + 1);
-  const workers = [1, 2, 3].map(() => new Worker(QUEUE, handler, { connection, concurrency: 10, beat: "1s" }));
+  const workers = [1, 2, 3].map(
+    () => new Worker(QUEUE, handler, { connection, concurrency: 10, heartbeatInterval: "1s" }),
+  );
   onTestFinished(async () => void (await Promise.all([...workers, queue].map((each) => each.close()))));
   const added: string[] = [];
   const flow = { isOn: true };

@@ -3,23 +3,19 @@
  * folder is opened again and every key is compared.
  */
 
-import { mkdtempSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
-import { afterAll, expect } from "vitest";
+import { expect } from "vitest";
 import { EnginePort } from "../../src/conformance/engine-port.ts";
 import { createTestPorts } from "../../src/integrations/testing/test-ports.ts";
 import { nodeFileLayer } from "../../src/runtime/platform/node-file-layer.ts";
 import { EmbeddedEngine } from "../../src/storage/embedded/embedded-engine.ts";
+import { suiteFolder } from "../support/temp-folder.ts";
 import { everything } from "../unit/storage/embedded/journal/open-store.ts";
 import { describeSuite } from "./describe-suite.ts";
 
-const folder = mkdtempSync(join(tmpdir(), "echomq-conformance-"));
+const folder = suiteFolder();
 
 /** A snapshot every 64 KiB, so that there are many in the course of the suite. */
 const STORE = { folder, fsync: "everysec", compactBytesMin: 1 << 16 } as const;
-
-afterAll(() => rmSync(folder, { recursive: true }));
 
 describeSuite("conformance of the embedded engine with a file store", async () => {
   const ports = createTestPorts();

@@ -14,7 +14,7 @@ const BOOTS_AT_ONCE = 4;
 
 describe(`${BOOTS} process starts`, () => {
   it("never rerun a job whose lease another process renews", async () => {
-    const test = new CrashSetup(server().url, "boots", { lease: 15_000, beat: 100 });
+    const test = new CrashSetup(server().url, "boots", { lease: 15_000, heartbeatInterval: 100 });
     const held = await test.add(20, { ms: 10 * 60_000 });
     const busy = [test.start({ concurrency: 10 }), test.start({ concurrency: 10 })];
     await test.heard("start", held.length);

@@ -17,6 +17,7 @@ import { isEchoMQError } from "../../src/protocol/errors.ts";
 import { openFileEngine } from "../../src/runtime/platform/node-file-engine.ts";
 import { openFolderCopy } from "../../src/runtime/platform/node-folder-copy.ts";
 import { nodePorts } from "../../src/runtime/platform/node-ports.ts";
+import { tempFolder } from "../support/temp-folder.ts";
 
 /** Bytes of the device. */
 const ROOM = 2 << 20;
@@ -78,17 +79,13 @@ describe.each(["always", "everysec", "no"] as const)("with %s", (fsync) => {
     await engine.close();
 
     async function expectSame(): Promise<void> {
-      const copied = mkdtempSync(join(tmpdir(), "echomq-full-copy-"));
-      try {
-        cpSync(folder, copied, { recursive: true });
-        const copy = await openFolderCopy({ ports, folder: copied });
-        expect(await dumpQueue(copy, "mail")).toEqual(await dumpQueue(engine, "mail"));
-        expect(await checkInvariants(copy, "mail")).toEqual([]);
-        for (const id of kept) expect(await copy.command(["EXISTS", `emq:{mail}:job:${id}`])).toBe(1);
-        await copy.close();
-      } finally {
-        rmSync(copied, { recursive: true });
-      }
+      const copied = tempFolder();
+      cpSync(folder, copied, { recursive: true });
+      const copy = await openFolderCopy({ ports, folder: copied });
+      expect(await dumpQueue(copy, "mail")).toEqual(await dumpQueue(engine, "mail"));
+      expect(await checkInvariants(copy, "mail")).toEqual([]);
+      for (const id of kept) expect(await copy.command(["EXISTS", `emq:{mail}:job:${id}`])).toBe(1);
+      await copy.close();
     }
   }, 60_000);
 });

@@ -17,7 +17,7 @@ describe("schedulers under process faults", () => {
 
   /** Plays a run of one scheduler; resolves to the slots of its jobs in the order of their ids. */
   async function play(name: string, harm: (workers: WorkerProcess[], setup: CrashSetup) => Promise<void>) {
-    const setup = new CrashSetup(server().url, name, { lease: 1000, beat: 100 });
+    const setup = new CrashSetup(server().url, name, { lease: 1000, heartbeatInterval: 100 });
     await setup.queue.pause();
     const repeat = { every: EVERY_MS, missed: { all: 100 }, limit: SLOTS } as const;
     const { facts } = await setup.queue.upsertJobScheduler("s", repeat, { data: {} });

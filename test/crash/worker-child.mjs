@@ -40,7 +40,7 @@ const onPoison = async (job) => {
 const worker = new Worker(queue, handler, {
   connection: url,
   concurrency: 10,
-  beat: 100,
+  heartbeatInterval: 100,
   // A job may be in the hands of every process that is killed; that must not count as its own fault.
   crashLimit: 100,
   ...(poisoned === undefined ? {} : { onPoison }),

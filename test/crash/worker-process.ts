@@ -19,7 +19,7 @@ export interface ChildLine {
 
 /** What a child gets as options: those of a worker that JSON can hold, and what its handlers and its hook are. */
 export interface ChildOptions
-  extends Pick<WorkerOptions, "concurrency" | "lease" | "beat" | "crashLimit" | "attempts"> {
+  extends Pick<WorkerOptions, "concurrency" | "lease" | "heartbeatInterval" | "crashLimit" | "attempts"> {
   /** The job names that it knows; absent for all. */
   readonly names?: readonly string[];
   /** Where its hook puts jobs that died of crashes; absent for no hook. */

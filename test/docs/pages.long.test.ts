@@ -3,13 +3,14 @@
  */
 
 import { execFile, execFileSync } from "node:child_process";
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
 import { promisify } from "node:util";
 import { transformWithOxc } from "vite";
-import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import { describe, expect, it } from "vitest";
 import { useServer } from "../server/use-server.ts";
+import { suiteFolder } from "../support/temp-folder.ts";
 import { readJson, readText, root, trackedFiles } from "../tidy/repository.ts";
 import { type Block, blocksOf } from "./page.ts";
 
@@ -27,14 +28,7 @@ const entries = Object.entries(exports).flatMap(([name, { default: path }]) => (
 /** Longest time of one block; a database in process takes seconds to begin, and more where all cores are taken. */
 const BLOCK_MS_MAX = 120_000;
 
-let folder = "";
-
-beforeAll(() => {
-  mkdirSync(CACHE, { recursive: true });
-  folder = mkdtempSync(join(CACHE, "docs-"));
-});
-
-afterAll(() => rmSync(folder, { recursive: true, force: true }));
+const folder = suiteFolder(CACHE);
 
 function fileOf({ page, line }: Block): string {
   return `${page.replaceAll(/[/.]/g, "-")}-${line}`;

@@ -8,7 +8,7 @@ import { last, openWorld, PATIENCE, report } from "./fault-world.ts";
 import { halfOpen } from "./outage-case.ts";
 
 /** A heartbeat interval longer than any test, so that it cannot explain what a worker does. */
-const LONG_HEARTBEAT = { beat: 60_000 };
+const LONG_HEARTBEAT = { heartbeatInterval: 60_000 };
 
 /**
  * A clock that runs ten times too fast for the heartbeat, and a time of calls that a busy machine keeps all the same.
@@ -184,7 +184,7 @@ describe("lost wake-up signals", () => {
   }, 120_000);
 
   it("every job runs at the next heartbeat if all signals are lost", async () => {
-    const world = await openWorld(server(), { worker: { beat: 50 } });
+    const world = await openWorld(server(), { worker: { heartbeatInterval: 50 } });
     world.proxy.inject({ does: "mute", what: "wakes" });
     const ids: string[] = [];
     let lateMs = 0;
@@ -195,7 +195,7 @@ describe("lost wake-up signals", () => {
       lateMs = Math.max(lateMs, performance.now() - addedAt);
     }
     console.info(
-      `measured: without a single wake the last of 5 jobs is done within ${Math.round(lateMs)} ms (beat 50)`,
+      `measured: without a single wake the last of 5 jobs is done within ${Math.round(lateMs)} ms (heartbeat 50)`,
     );
     await world.expectAllDone(ids);
     expect(world.troubles()).toEqual([]);

@@ -47,7 +47,9 @@ describe("a long outage", () => {
       lateMs = Math.max(lateMs, performance.now() - addedAt);
       await last(Math.max(0, 600 - (performance.now() - addedAt)));
     }
-    console.info(`measured: the latest of 100 jobs without a wake is done after ${Math.round(lateMs)} ms (beat 1000)`);
+    console.info(
+      `measured: the latest of 100 jobs without a wake is done after ${Math.round(lateMs)} ms (heartbeat 1000)`,
+    );
     await world.expectAllDone(ids);
   });
 

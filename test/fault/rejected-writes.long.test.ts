@@ -52,7 +52,7 @@ describe.each(WAYS)("a server that rejects commands, with %s", (_name, way) => {
   it("jobs that fall due during another client's busy script run afterwards", async () => {
     const world = await openWorld(server(), { way, worker: { concurrency: 10 } });
     const error = "BUSY Valkey is busy running a script. You can only call SCRIPT KILL or SHUTDOWN NOSAVE.";
-    const busy = world.proxy.inject({ does: "answer", error, to: { script: ["TURN", "PROMOTE"] } });
+    const busy = world.proxy.inject({ does: "reply-error", error, to: { script: ["TURN", "PROMOTE"] } });
     const ids = await world.addElsewhere(10, 1);
     await last(300);
     expect(world.runs.size).toBe(0);
@@ -79,7 +79,7 @@ describe("a server that rejects everything", () => {
       const word = errorPrefix(error);
       const world = await openWorld(server(), { commandTimeoutMs: 3000 });
       const before = await world.footprint();
-      const rejection = world.proxy.inject({ does: "answer", error, to: { when: ({ name }) => name !== "PING" } });
+      const rejection = world.proxy.inject({ does: "reply-error", error, to: { when: ({ name }) => name !== "PING" } });
       const ids = await world.addElsewhere(5);
       const errors = await world.refusedAdds(5);
       expectRejections(errors, 5, word);
@@ -160,7 +160,7 @@ describe("a queue with a key of the wrong type", () => {
   const server = useServer({ tcp: true });
 
   it("the worker backs off, reports why it is not consuming, and resumes after a repair", async () => {
-    const world = await openWorld(server(), { worker: { beat: 100 } });
+    const world = await openWorld(server(), { worker: { heartbeatInterval: 100 } });
     const errors: unknown[] = [];
     await server().command("SET", "emq:{mail}:pending", "no sorted set");
     await expect

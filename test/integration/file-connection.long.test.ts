@@ -1,32 +1,20 @@
 /** Queues and workers on `file:`, on the files of this machine, with other processes beside them. */
 
 import { execFileSync, spawn } from "node:child_process";
-import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { mkdirSync, readdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { afterEach, describe, expect, it } from "vitest";
+import { describe, expect, it } from "vitest";
 import { Queue, Worker } from "../../src/index.ts";
+import { tempFolder } from "../support/temp-folder.ts";
 import { errorOf } from "../unit/features/queue/scripted-engine.ts";
-
-const folders: string[] = [];
-
-afterEach(() => {
-  for (const folder of folders.splice(0)) rmSync(folder, { recursive: true });
-});
-
-function tempFolder(): string {
-  const folder = mkdtempSync(join(tmpdir(), "echomq-file-"));
-  folders.push(folder);
-  return folder;
-}
 
 describe("file:", () => {
   it("keeps jobs across reopening, under any path to the folder", async () => {
     const folder = tempFolder();
-    symlinkSync(folder, `${folder}-link`);
-    folders.push(`${folder}-link`);
+    const link = join(tempFolder(), "link");
+    symlinkSync(folder, link);
     const first = new Queue("mail", { connection: `file:${folder}` });
-    const second = new Queue("mail", { connection: `file://${folder}-link/` });
+    const second = new Queue("mail", { connection: `file://${link}/` });
     const { id } = await first.add("welcome", { to: "ada@example.com" });
     expect(await second.getState(id)).toBe("pending");
     await Promise.all([first.close(), second.close()]);

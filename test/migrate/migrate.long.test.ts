@@ -2,10 +2,9 @@
 
 import { execFile, execFileSync } from "node:child_process";
 import { once } from "node:events";
-import { existsSync, mkdtempSync, rmSync } from "node:fs";
+import { existsSync } from "node:fs";
 import { createRequire } from "node:module";
 import { type AddressInfo, createServer } from "node:net";
-import { tmpdir } from "node:os";
 import { join } from "node:path";
 import * as bullmq6 from "bullmq";
 import { beforeAll, beforeEach, expect, it, onTestFinished, vi } from "vitest";
@@ -14,6 +13,7 @@ import { queueNameOf } from "../../src/integrations/bullmq/names.ts";
 import { bytesOf } from "../../src/protocol/bytes.ts";
 import { Application, connectionTo, emitted, take } from "../bullmq/application.ts";
 import { useServer } from "../server/use-server.ts";
+import { tempFolder } from "../support/temp-folder.ts";
 import { fill, snapshot } from "./bullmq-data.ts";
 
 vi.setConfig({ testTimeout: 120_000 });
@@ -67,8 +67,7 @@ function open(url?: string, prefix = "bull"): Application {
 }
 
 function folderUrl(): string {
-  const folder = mkdtempSync(join(tmpdir(), "echomq-migrate-"));
-  onTestFinished(() => rmSync(folder, { recursive: true }));
+  const folder = tempFolder();
   return `file:${folder}`;
 }
 

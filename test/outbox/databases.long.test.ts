@@ -5,8 +5,6 @@
 
 import { execFileSync, spawn } from "node:child_process";
 import { once } from "node:events";
-import { mkdtempSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, describe, expect, it, onTestFinished, vi } from "vitest";
 import { startPostgres } from "../../scripts/server/start-postgres.mjs";
@@ -14,6 +12,7 @@ import { Queue, Worker } from "../../src/index.ts";
 import { Outbox, OutboxRelay, outboxMigration } from "../../src/integrations/outbox/index.ts";
 import { postgresStore } from "../../src/integrations/outbox/postgres-store.ts";
 import { startServer } from "../server/start-server.ts";
+import { suiteFolder } from "../support/temp-folder.ts";
 import { readText, root } from "../tidy/repository.ts";
 import { LIBRARIES, loadLibraries } from "./libraries.ts";
 
@@ -21,7 +20,7 @@ const { pg, Database } = await loadLibraries();
 const postgres = await startPostgres();
 const valkey = await startServer({ tcp: true });
 const connection = valkey.url;
-const folder = mkdtempSync(join(tmpdir(), "echomq-outbox-"));
+const folder = suiteFolder();
 const pool = new pg.Pool({ connectionString: postgres.url });
 const client = await pool.connect();
 const sqlite = new Database(join(folder, "app.db"));
@@ -33,7 +32,6 @@ afterAll(async () => {
   sqlite.close();
   await pool.on("error", () => undefined).end();
   await Promise.all([postgres.stop(), valkey.stop()]);
-  rmSync(folder, { recursive: true });
 });
 
 const eventually = (read) => expect.poll(read, { timeout: 30_000, interval: 10 });

@@ -4,8 +4,7 @@
 /* oxlint-disable typescript/no-unsafe-member-access, typescript/no-unsafe-return -- libraries load untyped */
 
 import { execFile, spawnSync } from "node:child_process";
-import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { promisify } from "node:util";
 import { afterAll, describe, expect, it, onTestFinished, vi } from "vitest";
@@ -14,6 +13,7 @@ import { startPostgres } from "../../scripts/server/start-postgres.mjs";
 import { Queue } from "../../src/index.ts";
 import { Outbox, OutboxRelay, outboxMigration } from "../../src/integrations/outbox/index.ts";
 import { condaProgram } from "../server/conda-server.ts";
+import { suiteFolder } from "../support/temp-folder.ts";
 import { root } from "../tidy/repository.ts";
 import { LIBRARIES, loadLibraries, loadOrms } from "./libraries.ts";
 
@@ -24,7 +24,7 @@ const run = promisify(execFile);
 const postgres = await startPostgres();
 const connectionString = postgres.url;
 const connection = "memory:outbox-recipes";
-const folder = mkdtempSync(join(tmpdir(), "echomq-outbox-"));
+const folder = suiteFolder();
 const pool = new pg.Pool({ connectionString });
 const client = await pool.connect();
 const sqlite = new Database(join(folder, "app.db"));
@@ -47,7 +47,6 @@ afterAll(async () => {
   await Promise.all([ended, prisma.$disconnect(), knexPostgres.destroy(), knexSqlite.destroy(), typeorm.destroy()]);
   await sql.end();
   await postgres.stop();
-  rmSync(folder, { recursive: true });
 });
 
 let queueCount = 0;

@@ -4,10 +4,10 @@
  */
 
 import { execFileSync } from "node:child_process";
-import { mkdtempSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import { beforeAll, describe, expect, it } from "vitest";
+import { suiteFolder } from "../support/temp-folder.ts";
 import { root } from "../tidy/repository.ts";
 import { nodeProgram } from "./node-program.ts";
 
@@ -76,10 +76,9 @@ export const key: string = jobKey("mail", createIdGenerator({ node: 1, clock: ()
 export const code = (error: EchoMQError): string => error.code + parseId("JOB00000000001").namespace;
 `;
 
-let folder = "";
+const folder = suiteFolder();
 
 beforeAll(() => {
-  folder = mkdtempSync(join(tmpdir(), "echomq-installed-"));
   const pack = ["pack", "--ignore-scripts", "--json", `--pack-destination=${folder}`];
   const [{ filename }] = JSON.parse(run("npm", pack, root)) as [{ filename: string }];
   writeFileSync(join(folder, "package.json"), '{ "name": "consumer", "private": true }');
@@ -93,8 +92,6 @@ beforeAll(() => {
   writeFileSync(join(folder, "typed.mts"), TYPED);
   writeFileSync(join(folder, "portable.mts"), PORTABLE);
 }, 120_000);
-
-afterAll(() => rmSync(folder, { recursive: true, force: true }));
 
 function run(program: string, args: readonly string[], cwd = folder): string {
   const env = { ...process.env, NODE_OPTIONS: "", ECHOMQ_URL: "" };

@@ -5,12 +5,12 @@
 
 import { spawn } from "node:child_process";
 import { once } from "node:events";
-import { cpSync, existsSync, mkdtempSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { cpSync, existsSync } from "node:fs";
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
-import { afterAll, beforeAll, describe, expect, it, onTestFinished } from "vitest";
+import { beforeAll, describe, expect, it, onTestFinished } from "vitest";
 import { useServer } from "../server/use-server.ts";
+import { suiteFolder, uniqueFolder } from "../support/temp-folder.ts";
 import { readJson, readText, root, trackedFiles } from "../tidy/repository.ts";
 import { ConsumerProject } from "./consumer-project.ts";
 
@@ -28,7 +28,7 @@ const WITHOUT_PEERS = {
 };
 
 const server = useServer({ tcp: true });
-let folder: string;
+const folder = suiteFolder();
 let tarball: string;
 /** Has the package, the tools and the optional peers. */
 let full: ConsumerProject;
@@ -36,10 +36,9 @@ let full: ConsumerProject;
 let bare: ConsumerProject;
 
 const url = () => `redis://127.0.0.1:${server().port}`;
-const emptyProject = () => new ConsumerProject(mkdtempSync(join(folder, "project-")), { url: url() });
+const emptyProject = () => new ConsumerProject(uniqueFolder(folder), { url: url() });
 
 beforeAll(async () => {
-  folder = mkdtempSync(join(tmpdir(), "echomq-toolchains-"));
   bare = emptyProject();
   const [packed] = (await bare.json("npm", "pack", root, "--ignore-scripts", "--json")) as [{ filename: string }];
   tarball = join(bare.folder, packed.filename);
@@ -49,11 +48,9 @@ beforeAll(async () => {
   await full.run("npm", "install", "--no-save", tarball);
 }, 600_000);
 
-afterAll(() => rmSync(folder, { recursive: true, force: true }));
-
 /** Commits this checkout to a new repository, and returns the URL of that commit. */
 async function gitUrl(project: ConsumerProject): Promise<string> {
-  const repository = mkdtempSync(join(folder, "repository-"));
+  const repository = uniqueFolder(folder);
   for (const path of trackedFiles()) cpSync(join(root, path), join(repository, path));
   const settings = ["user.name=test", "user.email=test@example.com", "commit.gpgsign=false"];
   const git = (...args: string[]) =>

@@ -78,7 +78,7 @@ describe("the fault proxy", () => {
 
   it("injects replies in protocol order, the requested number of times", async () => {
     const { client, proxy } = await setup();
-    proxy.inject({ does: "answer", error: "OOM full", to: { name: "SET" }, times: 1 });
+    proxy.inject({ does: "reply-error", error: "OOM full", to: { name: "SET" }, times: 1 });
     const all = [
       ended(client.command("INCR", "n")),
       ended(client.command("SET", "k", "v")),
@@ -91,7 +91,7 @@ describe("the fault proxy", () => {
 
   it("identifies a command by its script, and a connection by its traffic", async () => {
     const { client, proxy, connect } = await setup();
-    proxy.inject({ does: "answer", error: "READONLY it is", to: { script: ["TURN", "ADMIT"] } });
+    proxy.inject({ does: "reply-error", error: "READONLY it is", to: { script: ["TURN", "ADMIT"] } });
     expect(await ended(client.command("EVALSHA", SCRIPTS.TURN.sha, "0"))).toBe("READONLY it is");
     expect(await ended(client.command("EVALSHA", SCRIPTS.CLAIM.sha, "0"))).toMatch(/^NOSCRIPT/);
     const blocking = await connect();

@@ -46,7 +46,7 @@ export interface Match {
 /** What goes wrong. */
 export type Fault =
   /** The client gets this error, such as `BUSY …` or `READONLY …`, and the server never sees the command. */
-  | { readonly does: "answer"; readonly error: string; readonly to: Match; readonly times?: number }
+  | { readonly does: "reply-error"; readonly error: string; readonly to: Match; readonly times?: number }
   /** The command runs but its reply is dropped. The connection is then cut, or stays open and silent. */
   | { readonly does: "lose-reply"; readonly to: Match; readonly leaves: "cut" | "silence"; readonly times?: number }
   /** Tokens of wake lists, or messages of channels, vanish; everything else passes. */
@@ -329,7 +329,7 @@ export class ProxyLink {
     this.#classify(name, parts);
     if (name === "PSYNC") this.#isRaw = true;
     const left = /^[PS]?(?:UN)?SUBSCRIBE$/.test(name) ? Math.max(1, parts.length - 1) : 1;
-    for (const counted of this.#proxy.faults("answer")) {
+    for (const counted of this.#proxy.faults("reply-error")) {
       if (!this.#aims(counted, command)) continue;
       counted.struck += 1;
       this.#expected.push({ command, left: 1, answer: `-${counted.fault.error}\r\n` });

@@ -11,7 +11,7 @@ import { firstWorld, hasWorker, invariantHolds, isDone, keyOf, WakeModel } from 
 /** What a state was found guilty of. */
 export type Fault =
   | "asleep over claimable work"
-  | "a due job waits for a beat"
+  | "a due job waits for a heartbeat"
   | "the invariant does not hold"
   | "more than one token in the list"
   | "ended with work left"
@@ -87,7 +87,7 @@ class Exploration {
       this.#expand(index, world);
       if (this.#options.until !== undefined && this.#faults.has(this.#options.until)) return this.#findings();
     }
-    if (this.#configuration.beat !== undefined) this.#checkReachability();
+    if (this.#configuration.heartbeat !== undefined) this.#checkReachability();
     else this.#checkFiniteness();
     return this.#findings();
   }
@@ -136,7 +136,7 @@ class Exploration {
     if (world.wake > 1) this.#blame("more than one token in the list", index);
     if (!invariantHolds(world)) this.#blame("the invariant does not hold", index);
     if (this.#model.isAsleep(world)) this.#blame("asleep over claimable work", index);
-    if (this.#model.isLate(world)) this.#blame("a due job waits for a beat", index);
+    if (this.#model.isLate(world)) this.#blame("a due job waits for a heartbeat", index);
   }
 
   #blame(fault: Fault, index: number): void {

@@ -6,15 +6,15 @@ import type { Configuration } from "./wake-model.ts";
 
 const LARGE: readonly (readonly [string, Configuration])[] = [
   [
-    "work that falls due out of order, with the beat",
-    { workers: [1, 1], producers: [[{ later: 2 }, { later: 1 }]], beat: true },
+    "work that falls due out of order, with the heartbeat",
+    { workers: [1, 1], producers: [[{ later: 2 }, { later: 1 }]], heartbeat: true },
   ],
   ["jobs that fall due beside flat work", { workers: [1, 2], producers: [[{ later: 1 }, { later: 2 }, { flat: 1 }]] }],
   ["retries beside jobs that fall due", { workers: [1, 2], producers: [[{ later: 1 }, { flat: 1 }]], failures: 1 }],
   ["three workers and a lane", { workers: [1, 1, 2], producers: [[{ flat: 2 }, { lane: 2 }], [{ flat: 1 }]] }],
   [
-    "three workers, one of which dies, with the beat",
-    { workers: [1, 1, 1], producers: [[{ flat: 2 }, { lane: 1 }]], deaths: 1, beat: true },
+    "three workers, one of which dies, with the heartbeat",
+    { workers: [1, 1, 1], producers: [[{ flat: 2 }, { lane: 1 }]], deaths: 1, heartbeat: true },
   ],
   [
     "death, loss, close and pause together",
@@ -24,14 +24,17 @@ const LARGE: readonly (readonly [string, Configuration])[] = [
       deaths: 1,
       losses: 1,
       closes: 1,
-      beat: true,
+      heartbeat: true,
     },
   ],
   [
     "two TURNs on their way, due jobs and a lost connection",
     { workers: [1, 2], producers: [[{ flat: 2 }, { later: 1 }]], turnsInFlight: 2, losses: 1 },
   ],
-  ["a keeper of time that dies", { workers: [1, 1], producers: [[{ later: 1 }, { later: 2 }]], deaths: 1, beat: true }],
+  [
+    "a keeper of time that dies",
+    { workers: [1, 1], producers: [[{ later: 1 }, { later: 2 }]], deaths: 1, heartbeat: true },
+  ],
 ];
 
 test.each(LARGE)("no worker stays idle while a job is claimable: %s", { timeout: 300_000 }, (_name, configuration) => {

@@ -24,17 +24,17 @@ const SOUND: readonly (readonly [string, Configuration])[] = [
   ["one worker, one batch", { workers: [1], producers: [[{ flat: 2 }]] }],
   ["two workers and flat batches", FLAT],
   ["two workers, flat work and a lane of limit 1", LANE],
-  ["the same with the beat", { ...LANE, workers: [1, 2], beat: true }],
-  ["the same with sweeps at the beat", { ...LANE, workers: [1, 2], beat: "sweep" }],
+  ["the same with the heartbeat", { ...LANE, workers: [1, 2], heartbeat: true }],
+  ["the same with sweeps at the heartbeat", { ...LANE, workers: [1, 2], heartbeat: "sweep" }],
   ["work that falls due out of order", LATER],
-  ["work that falls due, with the beat", { workers: [1, 1], producers: [[{ later: 1 }]], beat: true }],
+  ["work that falls due, with the heartbeat", { workers: [1, 1], producers: [[{ later: 1 }]], heartbeat: true }],
   ["a handler that throws and is retried", { workers: [1, 2], producers: [[{ flat: 2 }]], failures: 1 }],
   ["pause and resume", PAUSE],
   ["a worker that dies anywhere", { ...TWO, deaths: 1 }],
-  ["a worker that dies anywhere, with the beat", { ...TWO, deaths: 1, beat: true }],
-  ["a worker that dies anywhere, with sweeps at the beat", { ...TWO, deaths: 1, beat: "sweep" }],
-  ["a keeper of time that dies, with sweeps at the beat", { ...LATER, deaths: 1, beat: "sweep" }],
-  ["pause and resume, with sweeps at the beat", { ...PAUSE, workers: [1, 1], beat: "sweep" }],
+  ["a worker that dies anywhere, with the heartbeat", { ...TWO, deaths: 1, heartbeat: true }],
+  ["a worker that dies anywhere, with sweeps at the heartbeat", { ...TWO, deaths: 1, heartbeat: "sweep" }],
+  ["a keeper of time that dies, with sweeps at the heartbeat", { ...LATER, deaths: 1, heartbeat: "sweep" }],
+  ["pause and resume, with sweeps at the heartbeat", { ...PAUSE, workers: [1, 1], heartbeat: "sweep" }],
   ["workers that ask behind adds of their process", { ...LANE, workers: [1, 2], asks: 1 }],
   ["a worker that asks behind adds, and dies anywhere", { ...TWO, deaths: 1, asks: 2 }],
   ["a worker that asks behind adds, and closes anywhere", { ...TWO, closes: 1, turnsInFlight: 2, asks: 2 }],
@@ -46,7 +46,7 @@ const SOUND: readonly (readonly [string, Configuration])[] = [
 ];
 
 const ASLEEP: Fault = "asleep over claimable work";
-const LATE: Fault = "a due job waits for a beat";
+const LATE: Fault = "a due job waits for a heartbeat";
 const PILE: Fault = "more than one token in the list";
 
 /** The rule that is left out, where that shows, and as what. */
@@ -99,7 +99,7 @@ describe("the wake-up rule", () => {
 describe("a heartbeat that only sweeps", () => {
   const UNREACHED: Fault = "the end cannot be reached";
   // Enqueueing wakes no worker, as with a foreign producer, so only the heartbeat finds the work.
-  const FOREIGN: Configuration = { workers: [1, 1], producers: [[{ flat: 2 }]], deaths: 1, beat: "sweep" };
+  const FOREIGN: Configuration = { workers: [1, 1], producers: [[{ flat: 2 }]], deaths: 1, heartbeat: "sweep" };
   const faultsWithout = (rules: Partial<Rules>) =>
     explore({ ...FOREIGN, rules: { pushOnAdmit: false, ...rules } }, { statesMax: 400_000 }).faults;
 

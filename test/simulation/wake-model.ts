@@ -79,7 +79,7 @@ export interface Configuration {
   /** TURNs that idle workers send right after an add, while they remain blocked. */
   readonly asks?: number;
   /** Whether a blocked worker may poll. With `sweep`, it polls only with sweeps, never with a TURN. */
-  readonly beat?: boolean | "sweep";
+  readonly heartbeat?: boolean | "sweep";
   /** TURNs of one worker on their way at once; 1 unless given. */
   readonly turnsInFlight?: 1 | 2;
   readonly rules?: Partial<Rules>;
@@ -512,12 +512,13 @@ export class WakeModel {
     }
     if (current.line === LINE.tokenComing) this.#receiveToken(world, index);
     if (current.line === LINE.blocked && world.asks > 0) this.#claimBehind(world, index);
-    if (current.line === LINE.blocked && this.#configuration.beat === "sweep") this.#sweepAtBeat(world, index);
-    if (current.line === LINE.blocked && this.#configuration.beat === true) {
+    if (current.line === LINE.blocked && this.#configuration.heartbeat === "sweep")
+      this.#sweepAtHeartbeat(world, index);
+    if (current.line === LINE.blocked && this.#configuration.heartbeat === true) {
       const { next, worker } = this.#with(world, index);
       worker.line = LINE.none;
       worker.ask = true;
-      this.#add(`${index} beat`, next);
+      this.#add(`${index} heartbeat`, next);
     }
   }
 
@@ -531,7 +532,7 @@ export class WakeModel {
   }
 
   /** The heartbeat of a worker that sweeps instead of polling. */
-  #sweepAtBeat(world: World, index: number): void {
+  #sweepAtHeartbeat(world: World, index: number): void {
     const { next, worker } = this.#with(world, index);
     const head = headOf(world);
     const isDue = !world.paused && head > 0 && head <= world.now;

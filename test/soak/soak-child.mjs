@@ -54,7 +54,7 @@ const worker = new Worker(
     connection: url,
     concurrency: 10,
     lease: 2000,
-    beat: 250,
+    heartbeatInterval: 250,
     attempts: 3,
     backoff: 50,
     // A job may be in the hands of many processes that die; that must not count as its own fault.

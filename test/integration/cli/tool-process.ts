@@ -3,11 +3,11 @@
  */
 
 import { type ChildProcess, spawn } from "node:child_process";
-import { existsSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { existsSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { onTestFinished } from "vitest";
+import { tempFolder } from "../../support/temp-folder.ts";
 
 const program = fileURLToPath(new URL("../../../dist/cli/main.js", import.meta.url));
 
@@ -92,8 +92,7 @@ export class ToolProcess {
 
 /** The path of a module with this text, which goes with the test. */
 export function handlerModule(text: string): string {
-  const folder = mkdtempSync(join(tmpdir(), "echomq-tool-"));
-  onTestFinished(() => rmSync(folder, { recursive: true, force: true }));
+  const folder = tempFolder();
   const path = join(folder, "handler.mjs");
   writeFileSync(path, text);
   return path;

@@ -473,8 +473,8 @@ describe("a user with the documented ACL rules", () => {
       await damage.seed(patient);
       const scanned = await inspectQueue(engineOf("reader"), QUEUE);
       expect(scanned.isClean, damage.what).toBe(false);
-      const mended = await inspectQueue(engineOf("operator"), QUEUE, { repair: true, destroy: true });
-      expect(mended.isClean, damage.what).toBe(true);
+      const repaired = await inspectQueue(engineOf("operator"), QUEUE, { repair: true, destroy: true });
+      expect(repaired.isClean, damage.what).toBe(true);
       expect((await inspectQueue(engineOf("reader"), QUEUE)).isClean, damage.what).toBe(true);
     }
   });

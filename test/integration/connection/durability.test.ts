@@ -67,17 +67,18 @@ describe("durability.replicas", () => {
     const connection = { url: primary.url, durability: { replicas: 1, timeout: 100 } };
     const { engine, release } = connect(connection);
     onTestFinished(release);
-    const group = new StreamGroup(engine, { queue: "bury", stream: "s", group: "g", consumer: "c" });
+    const group = new StreamGroup(engine, { queue: "poison", stream: "s", group: "g", consumer: "c" });
     await group.create("start");
-    await primary.command("XADD", "emq:{bury}:stream:s", "*", "a", "1");
+    await primary.command("XADD", "emq:{poison}:stream:s", "*", "a", "1");
     const [record] = await group.readNew(1);
-    const key = "emq:{bury}:stream:dead";
-    const bury = () => group.bury(record, { key, keep: 100, why: [] }).catch(({ code }: { code: string }) => code);
-    const pending = async () => ((await primary.command("XPENDING", "emq:{bury}:stream:s", "g")) as unknown[])[0];
+    const key = "emq:{poison}:stream:dead";
+    const deadLetter = () =>
+      group.deadLetter(record, { key, keep: 100, why: [] }).catch(({ code }: { code: string }) => code);
+    const pending = async () => ((await primary.command("XPENDING", "emq:{poison}:stream:s", "g")) as unknown[])[0];
     freezeReplica();
-    expect([await bury(), await bury(), await pending()]).toEqual(["not_durable", "not_durable", 1]);
+    expect([await deadLetter(), await deadLetter(), await pending()]).toEqual(["not_durable", "not_durable", 1]);
     replica.thaw();
-    await until(async () => (await bury()) === undefined);
+    await until(async () => (await deadLetter()) === undefined);
     expect([await replica.command("XLEN", key), await pending()]).toEqual([1, 0]);
   });
 

@@ -67,8 +67,8 @@ it(`finds and repairs damage among ${JOBS} jobs in ${LANES} lanes while workers 
   expect(view.held() - before).toBeLessThan(HEAP_BYTES_MAX);
   expect(runs).toBeGreaterThan(0);
 
-  const mended = await inspectQueue(view.engine, QUEUE, { repair: true, destroy: true });
-  expect(mended.isClean).toBe(true);
+  const repaired = await inspectQueue(view.engine, QUEUE, { repair: true, destroy: true });
+  expect(repaired.isClean).toBe(true);
   expect(view.held() - before).toBeLessThan(HEAP_BYTES_MAX);
   await worker.close();
   expect(await inspectQueue(view.engine, QUEUE)).toMatchObject({ isClean: true, findings: [] });

@@ -1,8 +1,7 @@
 /** The module as a package of its own: packed, installed elsewhere, found by the tool, and loaded by a server. */
 
 import { execFileSync } from "node:child_process";
-import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, it, onTestFinished } from "vitest";
 import { packageVersion } from "../../../src/cli/package-root.ts";
@@ -10,6 +9,7 @@ import { findPrebuilt, prebuiltName } from "../../../src/cli/server/native.ts";
 import { whyNoNative } from "../../server/native-module.ts";
 import { startServer } from "../../server/start-server.ts";
 import { withReason } from "../../support/skip-reason.ts";
+import { tempFolder } from "../../support/temp-folder.ts";
 import { root } from "../../tidy/repository.ts";
 import { enqueueOf } from "./native-world.ts";
 
@@ -17,8 +17,7 @@ const why = whyNoNative();
 
 describe.skipIf(why !== undefined)(withReason("the prebuilt module", why), () => {
   it("is found where its tarball was installed, and loads into a server", async () => {
-    const folder = mkdtempSync(join(tmpdir(), "echomq-prebuilt-"));
-    onTestFinished(() => rmSync(folder, { recursive: true, force: true }));
+    const folder = tempFolder();
     const packed = execFileSync(process.execPath, [join(root, "tools/rust/pack.mjs"), "--as-built"], {
       cwd: folder,
       encoding: "utf8",

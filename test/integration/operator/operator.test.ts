@@ -58,7 +58,7 @@ describe("a pause", () => {
     await addMany(queue, 10);
     // Every worker has since completed several polls.
     const from = Date.now();
-    await until(() => workers.every((each) => (each.health().lastAnsweredAt ?? 0) > from + 200));
+    await until(() => workers.every((each) => (each.health().lastReplyAt ?? 0) > from + 200));
     expect(started).toEqual([-1]);
     expect(await queue.getJobCounts("pending", "active")).toEqual({ pending: 10, active: 0 });
     await queue.resume();

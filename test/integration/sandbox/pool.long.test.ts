@@ -18,7 +18,7 @@ it("holds the pool's slot while its sandbox runs, and returns it when the sandbo
   const worker = new echomq.Worker(other.name, () => "ran", { connection: "memory:", pool });
   onTestFinished(async () => void (await Promise.all([worker.close(), other.close()])));
   const result = other.addAndWait("quick", {});
-  await until(async () => worker.health().lastAnsweredAt !== undefined && (await other.getJobCounts()).pending === 1);
+  await until(async () => worker.health().lastReplyAt !== undefined && (await other.getJobCounts()).pending === 1);
   expect(worker.health().running).toBe(0);
   await queue.cancel(id);
   expect(await result).toBe("ran");

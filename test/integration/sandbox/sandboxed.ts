@@ -1,10 +1,10 @@
 /** Sandboxed workers for tests. They use the compiled package, because a sandbox runs a compiled script. */
 
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { basename, dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { onTestFinished } from "vitest";
 import type * as Package from "../../../src/index.ts";
+import { tempFolder } from "../../support/temp-folder.ts";
 
 export const root = fileURLToPath(new URL("../../..", import.meta.url));
 export const MODES = ["process", "thread"] as const;
@@ -14,10 +14,7 @@ export const echomq = process.getBuiltinModule("node:module").createRequire(impo
 
 /** Writes a file, for the length of the test, to an ignored folder in which `echomq` resolves. */
 export function writeModule(source: string, name = "handler.mjs"): string {
-  mkdirSync(join(root, "coverage"), { recursive: true });
-  const folder = mkdtempSync(join(root, "coverage", "sandbox-"));
-  onTestFinished(() => rmSync(folder, { recursive: true }));
-  writeFileSync(join(folder, name), source);
+  const folder = tempFolder({ [name]: source }, join(root, "coverage"));
   return join(folder, name);
 }
 

@@ -1,8 +1,7 @@
 /** What clients of the project's own server may not do to it and to one another. */
 
-import { lstatSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { lstatSync, writeFileSync } from "node:fs";
 import { connect, type Socket } from "node:net";
-import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { describe, expect, it, onTestFinished } from "vitest";
 import { createServer, type ServerOptions } from "../../../src/integrations/server/index.ts";
@@ -11,6 +10,7 @@ import { nodePorts } from "../../../src/runtime/platform/node-ports.ts";
 import { type Served, type ServedOptions, startServed } from "../../server/start-served.ts";
 import { WireClient } from "../../server/wire-client.ts";
 import { commandFrame } from "../../server/wire-frame.ts";
+import { tempFolder } from "../../support/temp-folder.ts";
 
 const PATIENCE = { timeout: 60_000, interval: 10 };
 
@@ -280,8 +280,7 @@ describe("the listen address", () => {
   it("cannot be another server's address or a file that is not a socket", async () => {
     const served = await setup({ port: 0 });
     await expect(listen({ port: served.server.port })).rejects.toMatchObject({ code: "cannot_listen" });
-    const folder = mkdtempSync(join(tmpdir(), "echomq-listen-"));
-    onTestFinished(() => rmSync(folder, { recursive: true }));
+    const folder = tempFolder();
     const path = join(folder, "file");
     writeFileSync(path, "mine");
     await expect(listen({ path })).rejects.toMatchObject({ code: "cannot_listen" });

@@ -43,7 +43,7 @@ describe("a worker", () => {
     const { server, queue, create } = await setup();
     const worker = create();
     await until(() => worker.health().isConsuming);
-    const before = worker.health().lastAnsweredAt ?? 0;
+    const before = worker.health().lastReplyAt ?? 0;
     await server.kill();
     await until(() => worker.health().reason === "away");
     expect(worker.health()).toMatchObject({ isConsuming: false, needsRestart: false });
@@ -83,7 +83,9 @@ describe("a worker on a server at maxmemory", () => {
     const worker = create();
     await until(async () => (await queue.getState(id)) === "absent");
     const [first] = await queue.workers();
-    await until(async () => ((await queue.workers())[0]?.askedAt ?? 0) > (first?.askedAt ?? Number.MAX_SAFE_INTEGER));
+    await until(
+      async () => ((await queue.workers())[0]?.lastSeenAt ?? 0) > (first?.lastSeenAt ?? Number.MAX_SAFE_INTEGER),
+    );
     await until(() => worker.health().isConsuming && worker.health().lastError === undefined);
   });
 });

@@ -53,7 +53,7 @@ describe.each([
       const worker = new Worker(test.name, () => {}, { connection: engine, heartbeatInterval: beatMs });
       onTestFinished(() => worker.close({ timeout: 0 }));
       await worker.waitUntilReady();
-      await until(() => worker.health().lastAnsweredAt !== undefined, "the worker got no reply");
+      await until(() => worker.health().lastReplyAt !== undefined, "the worker got no reply");
       await pause(1000);
       const startedAt = performance.now();
       const commandsBefore = commandCount();
@@ -87,7 +87,7 @@ describe("an idle worker", () => {
     const test = new WorkerSetup(server(), "foreign");
     const ran: string[] = [];
     const worker = test.worker((job) => void ran.push(job.id), { heartbeatInterval: 200 });
-    await until(() => worker.health().lastAnsweredAt !== undefined, "the worker got no reply");
+    await until(() => worker.health().lastReplyAt !== undefined, "the worker got no reply");
     const ids = (
       await test.queue.addBulk(Array.from({ length: 6 }, () => ({ name: "a", data: {}, opts: { delay: 9e5 } })))
     ).map(({ id }) => id);

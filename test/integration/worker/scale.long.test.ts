@@ -42,7 +42,7 @@ describe("a thousand queues in one process", () => {
     const workers = names.map(
       (name) => new Worker(name, () => void ran.push(name), { connection: engine, heartbeatInterval: 1000 }),
     );
-    await until(() => workers.every((worker) => worker.health().lastAnsweredAt !== undefined), "some never asked");
+    await until(() => workers.every((worker) => worker.health().lastReplyAt !== undefined), "some never asked");
     await pause(1000);
     const before = await counted();
     expect(before.sockets - sockets).toBe(2 + GROUPS);

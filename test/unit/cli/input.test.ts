@@ -1,25 +1,24 @@
 /** Files as editors and other programs save them. */
 
 import { execFileSync } from "node:child_process";
-import { existsSync, mkdirSync, mkdtempSync, readdirSync, rmSync } from "node:fs";
+import { existsSync, mkdirSync, readdirSync } from "node:fs";
 import { readFile, writeFile } from "node:fs/promises";
-import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { Readable } from "node:stream";
 import { gzipSync } from "node:zlib";
-import { afterAll, describe, expect, it } from "vitest";
+import { describe, expect, it } from "vitest";
 import type { Host } from "../../../src/cli/host.ts";
 import { exceededHeap, withinHeap } from "../../../src/cli/input/heap-limit.ts";
 import { readPassword, readPasswordFile } from "../../../src/cli/input/password-file.ts";
 import { readPemFile } from "../../../src/cli/input/pem-file.ts";
 import { withReason } from "../../support/skip-reason.ts";
+import { suiteFolder } from "../../support/temp-folder.ts";
 import { fakeHost } from "./fake-host.ts";
 import { run } from "./run.ts";
 import { setupStore } from "./store.ts";
 
-const folder = mkdtempSync(join(tmpdir(), "echomq-input-"));
+const folder = suiteFolder();
 const file = join(folder, "input");
-afterAll(() => rmSync(folder, { recursive: true }));
 
 async function add(content: string | Uint8Array) {
   await writeFile(file, content);

@@ -77,7 +77,7 @@ it.each([
 
     const counts = [...(await lanes.counts("q", names.slice(0, 700))), ...(await lanes.counts("q", names.slice(700)))];
     const servable = counts.filter(
-      (it) => it.depth > 0 && !it.isPaused && it.restMs === 0 && it.active < (it.limit ?? 99),
+      (it) => it.depth > 0 && !it.isPaused && it.rateLimitedMs === 0 && it.active < (it.limit ?? 99),
     );
     const ring = (await engine.command(["LRANGE", RING, "0", "-1"])) as string[];
     expect(ring.length).toBeGreaterThan(1000);

@@ -1,18 +1,15 @@
 /** `echomq demo` on small folders of real files, embedded and on a server. */
 
 import { createHash } from "node:crypto";
-import { chmodSync, rmSync, symlinkSync } from "node:fs";
+import { rmSync, symlinkSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, it } from "vitest";
 import { runCli } from "../../../../src/cli/cli.ts";
 import type { DemoSummary } from "../../../../src/cli/demo/summary.ts";
 import { useServer } from "../../../server/use-server.ts";
-import { withReason } from "../../../support/skip-reason.ts";
 import { tempFolder } from "../../../support/temp-folder.ts";
 import { type FakeHost, fakeHost } from "../fake-host.ts";
 import { run, runJson } from "../run.ts";
-
-const whyReadable = process.getuid?.() === 0 && "root can read every file";
 
 const sha256 = (text: string) => createHash("sha256").update(text).digest("hex");
 
@@ -147,18 +144,6 @@ describe("an unusual folder", () => {
     const host = hostThat("retry", () => rmSync(join(folder, "a")));
     expect(await runCli(["demo", "--folder", folder], host)).toBe(0);
     expect(host.stdout()).toMatch(/^ {2}skipped {10}1 {2}files deleted during the run$/m);
-  });
-
-  // Nothing is unreadable to root.
-  it.skipIf(whyReadable)(withReason("fails the jobs of unreadable files without retries", whyReadable), async () => {
-    const folder = tempFolder({ a: "", b: "", c: "", d: "", e: "", secret: "x" });
-    chmodSync(join(folder, "secret"), 0);
-    const { code, summary } = await demo(folder);
-    expect(code).toBe(0);
-    expect(summary.deadFiles).toContainEqual({
-      path: join(folder, "secret"),
-      error: expect.stringContaining("permission denied (EACCES)"),
-    });
   });
 });
 

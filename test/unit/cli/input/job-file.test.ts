@@ -1,14 +1,13 @@
 /** `echomq add --file` with CSV and JSON arrays. */
 
-import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import fc from "fast-check";
-import { afterAll, describe, expect, it } from "vitest";
+import { describe, expect, it } from "vitest";
+import { suiteFolder } from "../../../support/temp-folder.ts";
 import { setupStore } from "../store.ts";
 
-const folder = mkdtempSync(join(tmpdir(), "echomq-job-file-"));
-afterAll(() => rmSync(folder, { recursive: true }));
+const folder = suiteFolder();
 
 async function run(args: string[], input: (string | Uint8Array)[] = []) {
   const store = setupStore();

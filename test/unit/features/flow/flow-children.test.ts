@@ -332,7 +332,7 @@ describe("children.run", () => {
     };
     world.worker("p", handler, { attempts: 3, backoff: 10 });
     // Nobody carries its signals.
-    world.worker("c", async (job) => void ran.push(job.id), { pump: false });
+    world.worker("c", async (job) => void ran.push(job.id), { flowRelay: false });
     await world.queue("p").add("whole", {});
     await world.advance(3000);
     expect(ran).toHaveLength(2);
@@ -359,7 +359,7 @@ describe("children.run", () => {
     };
     world.worker("p", handler, { attempts: 6, backoff: 10 });
     // Nobody but who adds carries its signals.
-    world.worker("c", async (job) => void ran.push(job.id), { pump: false });
+    world.worker("c", async (job) => void ran.push(job.id), { flowRelay: false });
     await world.queue("p").add("whole", {});
     await world.advance(3000);
     expect([ran.length, rejections]).toEqual([2, 0]);

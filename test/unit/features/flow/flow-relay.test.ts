@@ -16,13 +16,13 @@ function setup(): FlowWorld {
 }
 
 function relayOn(world: FlowWorld, engine: RemoteEngine, options: FlowRelayOptions = {}): FlowRelayCore {
-  const pump = new FlowRelayCore(["c"], { engine, release: async () => {} }, options);
+  const flowRelay = new FlowRelayCore(["c"], { engine, release: async () => {} }, options);
   onTestFinished(async () => {
-    const end = pump.close();
+    const end = flowRelay.close();
     await world.advance(1000);
     await end;
   });
-  return pump;
+  return flowRelay;
 }
 
 const flow = (children: number): FlowJob => ({

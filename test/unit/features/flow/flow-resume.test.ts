@@ -173,8 +173,8 @@ describe("a flow that is added again while a child's outcome is being relayed", 
     const flows = world.producer();
     await flows.add(flow);
     const handler = async ({ name }: { readonly name: string }) => void runs.push(name);
-    world.worker("c", handler, { pump: unheard !== "leaf" });
-    if (unheard === "mid") world.worker("b", handler, { pump: false });
+    world.worker("c", handler, { flowRelay: unheard !== "leaf" });
+    if (unheard === "mid") world.worker("b", handler, { flowRelay: false });
     await world.settle();
     const before = unheard === "leaf" ? ["leaf"] : ["leaf", "mid"];
     expect(runs).toEqual(before);

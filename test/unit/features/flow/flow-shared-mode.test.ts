@@ -18,10 +18,10 @@ describe("in shared mode", () => {
   it.each([
     [undefined, "awaiting_children"],
     [true, "pending"],
-  ])("a worker with pump %s leaves a parent in another queue %s", async (pump, state) => {
+  ])("a worker with flowRelay %s leaves a parent in another queue %s", async (flowRelay, state) => {
     const { ports, lease, flows, jobs } = setup();
     const { job } = await flows.add({ name: "top", queueName: "p", children: [{ name: "one", queueName: "c" }] });
-    const worker = new WorkerCore("c", async () => {}, lease, pump === undefined ? {} : { pump });
+    const worker = new WorkerCore("c", async () => {}, lease, flowRelay === undefined ? {} : { flowRelay });
     await ports.clock.advance(5000);
     expect(await jobs.getState("c", "JOB0Nb1VTbfnu4")).toBe("absent");
     expect(await job.getState()).toBe(state);
@@ -46,9 +46,9 @@ describe("in shared mode", () => {
   });
 });
 
-it("a worker rejects a pump that is not a boolean", () => {
+it("a worker rejects a flowRelay that is not a boolean", () => {
   const { lease } = setup();
-  expect(() => new WorkerCore("c", async () => {}, lease, { pump: "no" as never })).toThrow(
-    /pump must be true or false/,
+  expect(() => new WorkerCore("c", async () => {}, lease, { flowRelay: "no" as never })).toThrow(
+    /flowRelay must be true or false/,
   );
 });

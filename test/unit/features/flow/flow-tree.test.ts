@@ -176,9 +176,9 @@ describe("removal", () => {
       else await queue.obliterate({ force: true });
       await world.settle();
     }
-    const pump = world.worker("c", async () => {});
+    const flowRelay = world.worker("c", async () => {});
     await world.advance(1000);
-    expect(pump.isRunning()).toBe(true);
+    expect(flowRelay.isRunning()).toBe(true);
     expect(ran).toEqual(["drained", "cleaned", "obliterated"]);
     expect([await world.flowKeys("p"), await world.flowKeys("c")]).toEqual([[], []]);
   });

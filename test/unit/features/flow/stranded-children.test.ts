@@ -39,7 +39,7 @@ it("the doctor finds a missing child, and its repair fails the parent", async ()
 it("an outcome in the outbox is not reported, and a lost one is delivered again", async () => {
   const { world, send, doctor, add } = setup();
   await add();
-  world.worker("c", async () => 42, { pump: false, removeOnComplete: false });
+  world.worker("c", async () => 42, { flowRelay: false, removeOnComplete: false });
   await world.advance(100);
   expect(await doctor()).toEqual([]);
   await send("DEL", "emq:{c}:flow:outbox");

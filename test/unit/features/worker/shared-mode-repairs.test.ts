@@ -133,8 +133,8 @@ describe("a worker in shared mode", () => {
 
   it.each([
     [{}, 0],
-    [{ pump: true }, 1],
-    [{ pump: true, schedulers: false }, 0],
+    [{ flowRelay: true }, 1],
+    [{ flowRelay: true, schedulers: false }, 0],
   ])("with %j fires a protocol 3 repeat %i times", async (options, count) => {
     const { engine, runs, work } = setup();
     await new Repeats(engine).register("q", "old", { everyMs: 60_000, template: "1" });

@@ -47,13 +47,13 @@ describe("advance", () => {
 
   it("fires timers that other timers set", async () => {
     const { clock, fired, note } = setup();
-    const beat = () => {
-      note("beat")();
-      clock.after(10, beat);
+    const tick = () => {
+      note("tick")();
+      clock.after(10, tick);
     };
-    clock.after(10, beat);
+    clock.after(10, tick);
     await clock.advance(35);
-    expect(fired).toEqual(["beat@10", "beat@20", "beat@30"]);
+    expect(fired).toEqual(["tick@10", "tick@20", "tick@30"]);
   });
 
   it("fires a timer of 0 ms without moving time", async () => {

@@ -1,8 +1,5 @@
 /** A folder that cannot be opened because the disk is full opens by itself once there is space. */
 
-import { mkdtempSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
 import { expect, it, onTestFinished } from "vitest";
 import { onFatalError } from "../../../../src/core/engine/fatal-error.ts";
 import { QueueCore } from "../../../../src/features/queue/queue.ts";
@@ -12,9 +9,10 @@ import { DeferredEngine } from "../../../../src/runtime/connection/deferred-engi
 import { nodeFileLayer } from "../../../../src/runtime/platform/node-file-layer.ts";
 import { nodePorts } from "../../../../src/runtime/platform/node-ports.ts";
 import { EmbeddedEngine } from "../../../../src/storage/embedded/embedded-engine.ts";
+import { tempFolder } from "../../../support/temp-folder.ts";
 
 it.each(["ENOSPC", "EDQUOT"])("a worker waits through %s at startup, and an add may be retried", async (code) => {
-  const folder = mkdtempSync(join(tmpdir(), "echomq-full-"));
+  const folder = tempFolder();
   const ports = nodePorts();
   const real = nodeFileLayer();
   let isFull = true;
@@ -32,7 +30,6 @@ it.each(["ENOSPC", "EDQUOT"])("a worker waits through %s at startup, and an add 
   onTestFinished(async () => {
     await Promise.all([worker.close(), queue.close()]);
     await engine.close();
-    rmSync(folder, { recursive: true });
   });
   const temporary = { code: "not_stored", retryable: true };
   expect(await new Promise((resolve) => worker.on("error", resolve))).toMatchObject(temporary);

@@ -44,7 +44,7 @@ describe("twenty thousand leases that expired at once", () => {
       concurrency: 100,
     });
     // A thousand per heartbeat, so a little over twenty heartbeats.
-    for (let beat = 0; beat < 60 && runs.size < COUNT; beat++) await ports.clock.advance(1000);
+    for (let heartbeat = 0; heartbeat < 60 && runs.size < COUNT; heartbeat++) await ports.clock.advance(1000);
     await worker.close();
     expect(runs.size).toBe(COUNT);
     expect(Math.max(...runs.values())).toBe(1);

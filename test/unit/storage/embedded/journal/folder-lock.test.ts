@@ -195,7 +195,7 @@ describe("the lock of a folder", () => {
     const ports = createTestPorts();
     await take(files, { pid: 90 }, ports);
     const texts = new Set<string>();
-    for (let beat = 0; beat < 120; beat++) {
+    for (let heartbeat = 0; heartbeat < 120; heartbeat++) {
       texts.add(files.bytes("lock-000001").toString());
       await ports.clock.advance(HEARTBEAT_MS);
     }
