@@ -7,7 +7,7 @@ function(a,b,c,d)local e=(
 function(a,b)return (
 function(a,b,c)return a~=false and s[2](a,0,b)and tonumber(a)or c end)(s.call("ZSCORE",a.."gexempt",b),31,0)end)(a,b)if math.floor(e/c)~=2*math.floor(e/(2*c))==d then return end s.call("ZREM",a.."gexempt",b)if d or e>c then s.call("ZADD",a.."gexempt",d and e+c or e-c,b)end end)(e,f,8,g);(
 function(a)local b=s.call local c=a.."meta"local d={"lane_concurrency","lane_ordered","lane_max","lane_max_waiting","max_waiting","fairness"}local e=b("HLEN",a.."gcap")>0 for f,g in ipairs(b("HMGET",c,unpack(d)))do if g~=false then e=true end end b("HDEL",c,"tenancy")if e then b("HSET",c,"tenancy","1")end end)(e)return 1 end,
-function(a,b,c)local d if a=="0"then d=0 elseif a=="1"then d=1 elseif#a>16 or not string.find(a,"^[1-9]%d*$")then return false else d=a+0 end return d>=b and d<=c end}
+function(a,b,c)if a=="0"then return b<=0 end if a=="1"then return b<=1 and c>=1 end if#a>16 or not string.find(a,"^[1-9]%d*$")then return false end if c>=1e15 and b<=1 and#a<16 then return true end local d=a+0 return d>=b and d<=c end}
 if math.type then
 local function map(v,f)if type(v)=="table"then for i=1,#v do v[i]=map(v[i],f)end elseif type(v)=="number"then return f(v)end return v end
 local function score(v)return string.format("%.17g",v)end

@@ -6,7 +6,7 @@ function(a)return s.call("HMGET",a,"every_ms","template","rev","limit","until","
 function(a,b)local c if s[3](a)==9007199254740991 then c=b else c=false end return c end)(f,d("HGET",a[2],"paused"))if h~=false==(b[2]=="on")then return 1 end if h==false then d("ZREM",a[1],e)d("ZADD",a[1],9007199254740991,e)d("HSET",a[2],"paused",s[3](f))return 1 end local i=s[3](h)local j=(
 function(a,b,c)local d=a[4]local e=a[5]if d~=false and c>=s[3](d)then return 9007199254740991 end if e~=false and b>s[3](e)then return 9007199254740991 end return b end)(g,i>(s.instant or (
 function()local a=redis.call("TIME")s.instant=a[1]*1000+math.floor(a[2]/1000)return s.instant end)())and i or b[4]+0,s[3](g[7]))d("PUBLISH",a[3].."control","r")d("HDEL",a[2],"paused")d("ZADD",a[1],j,e)return 1 end,
-function(a,b,c)local d if a=="0"then d=0 elseif a=="1"then d=1 elseif#a>16 or not string.find(a,"^[1-9]%d*$")then return false else d=a+0 end return d>=b and d<=c end,
+function(a,b,c)if a=="0"then return b<=0 end if a=="1"then return b<=1 and c>=1 end if#a>16 or not string.find(a,"^[1-9]%d*$")then return false end if c>=1e15 and b<=1 and#a<16 then return true end local d=a+0 return d>=b and d<=c end,
 function(a)return a~=false and s[2](a,0,9007199254740991)and tonumber(a)or 0 end}
 if math.type then
 local function map(v,f)if type(v)=="table"then for i=1,#v do v[i]=map(v[i],f)end elseif type(v)=="number"then return f(v)end return v end

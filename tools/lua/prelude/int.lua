@@ -1,9 +1,10 @@
---- Whether text is a canonical decimal integer from min to max.
+--- Whether text is a canonical decimal integer from min to max, where max is not negative.
 local function int(text, min, max)
-    local number
-    if text == "0" then number = 0
-    elseif text == "1" then number = 1
-    elseif #text > 16 or not string.find(text, "^[1-9]%d*$") then return false
-    else number = text + 0 end
+    if text == "0" then return min <= 0 end
+    if text == "1" then return min <= 1 and max >= 1 end
+    if #text > 16 or not string.find(text, "^[1-9]%d*$") then return false end
+    -- Parsing costs as much as the search, and up to 15 digits are within such bounds.
+    if max >= 1e15 and min <= 1 and #text < 16 then return true end
+    local number = text + 0
     return number >= min and number <= max
 end

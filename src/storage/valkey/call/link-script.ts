@@ -57,24 +57,26 @@ export function linkScript(command: string, entry: string, shipped: Definitions)
   const isHot = (marks: string, name: string): boolean => marks === "`" && !definitions[name]?.startsWith("?");
   const hot = [...countCallers(entry, definitions, isHot).keys()].filter(isShared);
   const names = [...new Set([...hot, ...callers.keys()])].filter(isShared);
+  const slotOf = (name: string): string => {
+    const slot = names.indexOf(name) + 1;
+    return slot <= hot.length ? `s[${slot}]` : `(s[${slot}]or s.create(${slot}))`;
+  };
   const textOf = (name: string): string =>
     (definitions[name] ?? "")
       .replace(/^\??/, "function")
-      .replace(REFERENCE, (_, _marks, to: string) =>
-        isShared(to) ? `s[${names.indexOf(to) + 1}]` : `(\n${textOf(to)})`,
-      );
+      .replace(REFERENCE, (_, _marks, to: string) => (isShared(to) ? slotOf(to) : `(\n${textOf(to)})`));
   const functions = names.map(textOf);
+  const creator =
+    names.length > hot.length
+      ? [`create=function(k)local f ${searchTree(functions, hot.length, names.length)} s[k]=f return f end`]
+      : [];
   const lines = [
     // Dragonfly needs this first line, because the scripts derive keys. Other servers see a comment.
     "--!df flags=allow-undeclared-keys",
     `-- EMQ.${command}. Generated from src/transition/. Keys, arguments and replies are in spec/.`,
     "local s s={call=redis.call,instant=false,",
-    `${functions.slice(0, hot.length).join(",\n")}}`,
+    `${[...functions.slice(0, hot.length), ...creator].join(",\n")}}`,
   ];
-  if (names.length > hot.length) {
-    const search = searchTree(functions, hot.length, names.length);
-    lines.push(`setmetatable(s,{__index=function(_,k)local f ${search} s[k]=f return f end})`);
-  }
   return `${lines.join("\n").replaceAll(" \n", "\n")}\n${LUA_54}\nreturn s[1](KEYS,ARGV)\n`;
 }
 

@@ -112,8 +112,8 @@ export interface Pass {
   readonly aliases: Bytes[];
   /** The lanes of lane jobs that were found in `pending`. */
   misplaced: Bytes[] | false;
-  /** Jobs to lease that had a TTL. */
-  started: Bytes[] | false;
+  /** The position of the entry in {@link Claim.jobs}, and the deadline, of each job to lease that had a TTL. */
+  started: (Bytes | number)[] | false;
   /** Jobs that leave the set without a lease. */
   expired: Overdue[] | false;
   delayed: Bytes[] | false;

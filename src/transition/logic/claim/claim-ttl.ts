@@ -4,28 +4,17 @@
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
-import { NUMBER_MAX } from "../bound.ts";
 import { readTally } from "../finish/counters.ts";
 import { defaultPolicy } from "../finish/retention.ts";
 import { startNotified } from "../flow/parent-links.ts";
-import { BUDGET_SPENT, type Claim, effectsOf, type Pass } from "./claim-state.ts";
+import { BUDGET_SPENT, CLAIMED_TOKEN, CLAIMED_WIDTH, type Claim, effectsOf, type Pass } from "./claim-state.ts";
 import { endOverdue, type Overdue, readOverdue, readTimed } from "./ttl.ts";
 
 /** Maximum jobs expired per call. Each costs as much as an acknowledgement. */
 const EXPIRED_MAX = 100;
 
-/** Positions in the fields that {@link clearDeadlines} reads. */
-const CLAIM_OWNER = 0;
-const CLAIM_TOKEN = 1;
-const CLAIM_EXPIRES = 2;
-
-/** Returns whether a job's TTL expired, and records it after type-checking the affected keys. @cold */
-export function noteExpired(s: Server, claim: Claim, pass: Pass, id: Bytes, expires: Bytes): boolean {
-  return s.int(expires, 0, s.now()) && noteOverdue(s, claim, pass, id);
-}
-
-/** @cold */
-function noteOverdue(s: Server, claim: Claim, pass: Pass, id: Bytes): boolean {
+/** Records a job whose TTL has expired, after type-checking the affected keys. Returns whether it did. @cold */
+export function noteExpired(s: Server, claim: Claim, pass: Pass, id: Bytes): boolean {
   const base = claim.base;
   const effects = effectsOf(claim);
   if (effects.takesDoomed && s.call("HEXISTS", `${base}job:${id}`, "doomed") === 1) return false;
@@ -48,17 +37,25 @@ export function expireJobs(s: Server, base: Bytes, jobs: Overdue[]): void {
   for (const job of jobs) endOverdue(s, base, job, job.names, policy);
 }
 
-/** Records a job that is claimed before its deadline, which the worker learns so that it can restore it. @cold */
-export function noteStart(s: Server, claim: Claim, pass: Pass, id: Bytes, expires: Bytes): void {
-  const started: Bytes[] = pass.started === false ? [] : pass.started;
-  started[started.length] = id;
+/**
+ * Records that the next job of the pass is claimed before its deadline, which the worker learns so that it can restore
+ * it. `deadline` is -1 if `expires` is malformed.
+ *
+ * @cold
+ */
+export function noteStart(s: Server, claim: Claim, pass: Pass, id: Bytes, expires: Bytes, deadline: number): void {
+  const started: (Bytes | number)[] = pass.started === false ? [] : pass.started;
+  const next = started.length;
+  started[next] = pass.from + pass.rows.length * CLAIMED_WIDTH;
+  started[next + 1] = expires;
   pass.started = started;
-  if (!s.int(expires, 0, NUMBER_MAX)) return;
+  if (deadline < 0) return;
   const deadlines = effectsOf(claim).deadlines;
-  const deadline = s.num(expires);
-  deadlines[deadlines.length] = id;
-  deadlines[deadlines.length] = deadline;
-  deadlines[deadlines.length] = Math.max(0, deadline - s.now());
+  const at = deadlines.length;
+  const now = s.now();
+  deadlines[at] = id;
+  deadlines[at + 1] = deadline;
+  deadlines[at + 2] = deadline > now ? deadline - now : 0;
 }
 
 /**
@@ -66,19 +63,21 @@ export function noteStart(s: Server, claim: Claim, pass: Pass, id: Bytes, expire
  *
  * @cold
  */
-export function clearDeadlines(s: Server, base: Bytes, ids: Bytes[]): void {
-  for (const id of ids) {
-    const row = `${base}job:${id}`;
-    const fields = s.call("HMGET", row, "owner", "attempts", "expires");
-    const owner = fields[CLAIM_OWNER];
-    const token = fields[CLAIM_TOKEN];
-    const expires = fields[CLAIM_EXPIRES];
+export function clearDeadlines(s: Server, claim: Claim, started: (Bytes | number)[]): void {
+  const hasOwner = claim.recordsStart || claim.worker !== "";
+  const ids: Bytes[] = [];
+  const stop = started.length;
+  for (let i = 0; i < stop; i += 2) {
+    const at = started[i] as number;
+    const id = claim.jobs[at] as Bytes;
+    const token = claim.jobs[at + CLAIMED_TOKEN] as number;
+    const expires = started[i + 1] as Bytes;
+    const row = `${claim.base}job:${id}`;
+    ids[ids.length] = id;
     s.call("HDEL", row, "expires");
-    if (owner !== false && token !== false && expires !== false) {
-      s.call("HSET", row, "claim_expires", `${token} ${expires}`);
-    }
+    if (hasOwner) s.call("HSET", row, "claim_expires", `${token === 1 ? "1" : s.text(token)} ${expires}`);
   }
-  s.call("ZREM", `${base}ttl`, ...ids);
+  s.call("ZREM", `${claim.base}ttl`, ...ids);
 }
 
 /**

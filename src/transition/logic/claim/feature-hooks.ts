@@ -6,8 +6,10 @@
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
+import { NUMBER_MAX } from "../bound.ts";
 import { delayJobs, noteDelayed } from "../lane/delayed-job.ts";
 import { chargeJob, endRateLimits, roomUnderLimits } from "../rate-limit/claim-limits.ts";
+import { numberIn } from "../rate-limit/limit.ts";
 import { noteRouted, routeJobs } from "../rate-limit/name-limit.ts";
 import { resumesSteps } from "../steps/journal.ts";
 import { type Claim, type Pass, WAITING_ATTEMPTS, WAITING_COST, WAITING_DUE, WAITING_EXPIRES } from "./claim-state.ts";
@@ -31,7 +33,8 @@ export function allowedJobs(s: Server, claim: Claim, want: number): number {
 export function mayStart(s: Server, claim: Claim, pass: Pass, id: Bytes, job: (Bytes | false)[]): boolean {
   const rates = claim.features.rates;
   const expires = claim.features.hasExpiry ? job[WAITING_EXPIRES] : false;
-  if (expires !== false && noteExpired(s, claim, pass, id, expires)) return false;
+  const deadline = expires === false ? -1 : numberIn(s, expires, NUMBER_MAX, -1);
+  if (deadline >= 0 && deadline <= s.now() && noteExpired(s, claim, pass, id)) return false;
   if (rates !== false && rates[RATE_LIMITED_NAMES] !== false && noteRouted(s, claim, pass, id, job)) return false;
   if (job[WAITING_DUE] !== false && noteDelayed(s, claim, pass, id, job[WAITING_DUE])) return false;
   const attempts = job[WAITING_ATTEMPTS];
@@ -39,7 +42,7 @@ export function mayStart(s: Server, claim: Claim, pass: Pass, id: Bytes, job: (B
   const isCharged = isRated && (attempts === "0" || !resumesSteps(s, `${claim.base}job:${id}`, attempts));
   if (isCharged && !chargeJob(s, claim, job[WAITING_COST])) return false;
   // Last, so that the TTL keeps running for a job that does not start.
-  if (expires !== false) noteStart(s, claim, pass, id, expires);
+  if (expires !== false) noteStart(s, claim, pass, id, expires, deadline);
   return true;
 }
 
@@ -47,7 +50,7 @@ export function mayStart(s: Server, claim: Claim, pass: Pass, id: Bytes, job: (B
 export function endPass(s: Server, claim: Claim, pass: Pass): void {
   if (pass.delayed !== false) delayJobs(s, claim, pass.lane, pass.delayed);
   if (pass.routed !== false) routeJobs(s, claim.base, pass.routed);
-  if (pass.started !== false) clearDeadlines(s, claim.base, pass.started);
+  if (pass.started !== false) clearDeadlines(s, claim, pass.started);
   if (pass.expired !== false) expireJobs(s, claim.base, pass.expired);
 }
 

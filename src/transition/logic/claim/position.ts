@@ -96,6 +96,17 @@ function shiftForward(s: Server, band: Band, ids: Bytes[]): boolean {
 /** Places distinct jobs behind all others of their priority, in the given order. */
 export function appendJobs(s: Server, band: Band, ids: Bytes[]): void {
   writePositions(s, band, ids, 0, 0);
+  moveToBack(s, band, ids);
+}
+
+/** Places one job as {@link appendJobs} does. It usually sorts last in the whole set, which is cheaper to verify. */
+export function appendJob(s: Server, key: Bytes, priority: number, id: Bytes): void {
+  s.call("ZADD", key, priority, id);
+  if (s.call("ZRANGE", key, "-1", "-1")[0] !== id) moveToBack(s, bandOf(key, priority), [id]);
+}
+
+/** Moves jobs that are at the whole number behind all others of their priority. */
+function moveToBack(s: Server, band: Band, ids: Bytes[]): void {
   if (endsWithJobs(s, band, ids)) return;
   const last = findPosition(s, band, band.edge, 0, 0);
   if (last > 0 || !shiftForward(s, band, ids)) writePositions(s, band, ids, last + 1, 1);

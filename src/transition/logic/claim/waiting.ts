@@ -12,7 +12,7 @@ import { allowPass } from "../lane/lane-hold.ts";
 import { laneChanged } from "../lane/lane-index.ts";
 import { joinRing } from "../lane/ring.ts";
 import { scoreOf } from "../row.ts";
-import { appendJobs, bandOf, prependJobs, recallYielded, yieldToOthers } from "./position.ts";
+import { appendJob, appendJobs, bandOf, prependJobs, recallYielded, yieldToOthers } from "./position.ts";
 
 /** Places a job in ID order within its priority. */
 export const BY_ID = 0;
@@ -67,11 +67,12 @@ export function placeAll(
   level: number,
   side: number,
 ): void {
-  const band = bandOf(waitingKey(base, group), level);
-  const opensLane = group !== false && s.call("ZCARD", band.key) === 0;
-  if (side === FRONT) prependJobs(s, band, ids);
-  else if (side === BACK) appendJobs(s, band, ids);
-  else for (const id of ids) yieldToOthers(s, band, id);
+  const key = waitingKey(base, group);
+  const opensLane = group !== false && s.call("ZCARD", key) === 0;
+  if (side === BACK && ids.length === 1) appendJob(s, key, level, ids[0]);
+  else if (side === BACK) appendJobs(s, bandOf(key, level), ids);
+  else if (side === FRONT) prependJobs(s, bandOf(key, level), ids);
+  else for (const id of ids) yieldToOthers(s, bandOf(key, level), id);
   if (group !== false) laneChanged(s, base, group);
   if (group !== false && opensLane && isServable(s, base, group)) joinRing(s, base, group);
 }

@@ -21,6 +21,10 @@ const PAYLOAD_MAX = 1048576;
 /** The letters of a shape in their order; `a` and `i` exclude each other, and so do `j` and `k`. */
 const LETTERS = "npgoaidmtwjklxcfrqu";
 
+/** The positions of `o` and `u`. */
+const OPTIONS_AT = 3;
+const LIFETIME_AT = 18;
+
 /** The space-delimited values of the letter `m`. */
 const MODES = " keep extend replace throttle slide debounce short follow latest ";
 
@@ -36,27 +40,38 @@ const WAIT_MS_MAX = 2147483648;
 /** The longest name of a lane or job, in bytes. */
 const NAME_MAX = 256;
 
+/** The position of a letter in {@link LETTERS}, or -1. Nearly every shape has the two that need no search. */
+function positionOf(letter: Bytes): number {
+  return letter === "n" ? 0 : letter === "o" ? OPTIONS_AT : LETTERS.indexOf(letter);
+}
+
+function needsDedup(letter: Bytes): boolean {
+  return letter === "m" || letter === "t" || letter === "w" || letter === "q";
+}
+
 /** Splits a shape into letters. Returns one empty string for unknown, repeated or misordered letters. */
 export function lettersOf(s: Server, shape: Bytes): Bytes[] {
   const letters: Bytes[] = [];
   let last = -1;
   let hasLane = false;
   let hasDedup = false;
+  let hasReceipt = false;
   const stop = shape.length;
   for (let i = 0; i < stop; i += 1) {
     const letter = s.char(shape, i);
-    const at = LETTERS.indexOf(letter);
-    const isExcluded = (letter === "i" || letter === "k") && at === last + 1;
-    const needsDedup = letter === "m" || letter === "t" || letter === "w" || letter === "q";
-    if (at <= last || isExcluded || (needsDedup && !hasDedup) || (letter === "l" && !hasLane)) return [""];
-    if (letter === "g") hasLane = true;
-    if (letter === "d") hasDedup = true;
+    const at = positionOf(letter);
+    if (at <= last) return [""];
+    if (at > OPTIONS_AT) {
+      const isExcluded = (letter === "i" || letter === "k") && at === last + 1;
+      if (isExcluded || (needsDedup(letter) && !hasDedup) || (letter === "l" && !hasLane)) return [""];
+      if (letter === "d") hasDedup = true;
+      if (letter === "q") hasReceipt = true;
+    } else if (letter === "g") hasLane = true;
     last = at;
     letters[i] = letter;
   }
   // A receipt has both a name and a lifetime.
-  const hasReceipt = shape.indexOf("q") >= 0;
-  const hasLifetime = shape.indexOf("u") >= 0;
+  const hasLifetime = last === LIFETIME_AT;
   return hasReceipt === hasLifetime ? letters : [""];
 }
 
@@ -147,7 +162,7 @@ function badValues(s: Server, letters: Bytes[], args: Bytes[], from: number, pas
   const stop = letters.length;
   for (let row = from; row < past; row += 2 + stop) {
     for (let i = 0; i < stop; i += 1) {
-      const bad = badValue(s, letters[i], args[row + 2 + i]);
+      const bad = letters[i] === "o" ? "" : badValue(s, letters[i], args[row + 2 + i]);
       if (bad !== "") return bad;
     }
   }

@@ -96,16 +96,22 @@ const STARTED_AT = 7;
 const ALIAS = 0;
 const SUCCESSOR = 1;
 
+/** What retention and events need of each job. */
+interface Details {
+  /** Its position in `args`. */
+  readonly positions: number[];
+  /** The worker to record if it is retained; empty for a job without history. */
+  readonly workers: Bytes[];
+}
+
 /** The jobs that are completed together, collected before any is written. The lists of features exist on demand. */
 interface Completing {
   readonly args: Bytes[];
   readonly hasResults: boolean;
   readonly ids: Bytes[];
   readonly rows: Bytes[];
-  /** Each job's position in `args`, if the jobs are retained or have subscribers. */
-  readonly positions: number[];
-  /** The worker to record for each retained job; empty for one without history. */
-  readonly workers: Bytes[];
+  /** Exists if the jobs are retained or have subscribers. */
+  readonly details: Details | false;
   lanes: Bytes[] | false;
   children: Completions | false;
   /** The deduplication and alias keys to delete. */
@@ -177,12 +183,12 @@ function gatherLinks(run: Completing, lane: Bytes | false, parent: Bytes | false
 }
 
 /** @cold */
-function emitRun(s: Server, base: Bytes, run: Completing, audience: number): void {
+function emitRun(s: Server, base: Bytes, run: Completing, positions: number[], audience: number): void {
   const args = run.args;
   const aliases = run.aliases;
-  const stop = run.positions.length;
+  const stop = positions.length;
   for (let i = 0; i < stop; i += 1) {
-    const at = run.positions[i];
+    const at = positions[i];
     const alias = aliases === false ? "" : aliases[run.rows[i]];
     const result = run.hasResults ? args[at + 2] : false;
     emitCompleted(s, base, audience, args[at], args[at + 1], alias === undefined ? "" : alias, result);
@@ -193,14 +199,15 @@ function emitRun(s: Server, base: Bytes, run: Completing, audience: number): voi
 function writeCompletions(s: Server, base: Bytes, settled: Settled, run: Completing, policy: RetentionPolicy): void {
   const count = run.ids.length;
   const children = run.children;
+  const details = run.details;
   const releases = run.lanes === false ? false : planReleases(s, base, settled.features, run.lanes);
   readTally(s, base, "completed");
   const allLinks = children === false ? false : noteRun(s, base, children);
-  if (policy.audience > 0) emitRun(s, base, run, policy.audience);
+  if (details !== false && policy.audience > 0) emitRun(s, base, run, details.positions, policy.audience);
   s.call("ZREM", `${base}active`, ...run.ids);
-  if (policy.doneCount > 0) {
+  if (details !== false && policy.doneCount > 0) {
     for (let i = 0; i < count; i += 1) {
-      markCompleted(s, run.rows[i], run.workers[i], run.hasResults ? run.args[run.positions[i] + 2] : false);
+      markCompleted(s, run.rows[i], details.workers[i], run.hasResults ? run.args[details.positions[i] + 2] : false);
     }
     listCompleted(s, base, run.ids, policy.doneMs);
   } else deleteRows(s, run.rows, true);
@@ -219,11 +226,15 @@ function readCompleting(s: Server, row: Bytes, keeps: boolean): (Bytes | false)[
   return s.call("HMGET", row, "attempts", "state", "group", "dedup", "wait", "parent");
 }
 
+function noDetails(): Details {
+  return { positions: [], workers: [] };
+}
+
 /** Collects what retention and events need. @cold */
-function gatherDetails(run: Completing, job: (Bytes | false)[], at: number, keeps: boolean): void {
-  const next = run.positions.length;
-  run.positions[next] = at;
-  if (keeps) run.workers[next] = job[OWNER] === false || job[STARTED_AT] === false ? "" : job[OWNER];
+function gatherDetails(details: Details, job: (Bytes | false)[], at: number, keeps: boolean): void {
+  const next = details.positions.length;
+  details.positions[next] = at;
+  if (keeps) details.workers[next] = job[OWNER] === false || job[STARTED_AT] === false ? "" : job[OWNER];
 }
 
 /** Completes the jobs in `args` from `from` to `past`. The first has the reply position `position`. */
@@ -236,11 +247,11 @@ function completeBatch(
   past: number,
   width: number,
   position: number,
+  policy: RetentionPolicy,
 ): void {
   const prefix = `${base}job:`;
-  const policy = retentionFor(s, settled);
   const keeps = policy.doneCount > 0;
-  const needsDetails = keeps || policy.audience > 0;
+  const details = keeps || policy.audience > 0 ? noDetails() : false;
   const goesTogether = policy.resultMs === 0 && (past - from === width || areDistinctAt(args, from, past, width));
   const ids: Bytes[] = [];
   const rows: Bytes[] = [];
@@ -249,8 +260,7 @@ function completeBatch(
     hasResults: width > 2,
     ids,
     rows,
-    positions: [],
-    workers: [],
+    details,
     lanes: false,
     children: false,
     names: false,
@@ -268,7 +278,7 @@ function completeBatch(
     if (isOrdinary && (dedup === false || gatherNames(s, base, run, id, row, dedup, policy))) {
       ids[count] = id;
       rows[count] = row;
-      if (needsDetails) gatherDetails(run, job, at, keeps);
+      if (details !== false) gatherDetails(details, job, at, keeps);
       if (job[LANE] !== false || job[PARENT] !== false) gatherLinks(run, job[LANE], job[PARENT], at);
       count += 1;
     } else completeAlone(s, base, settled, run, at, position + (at - from) / width);
@@ -293,18 +303,19 @@ export function completeRun(
   settled: Settled,
   args: Bytes[],
   from: number,
+  count: number,
   width: number,
   position: number,
 ): void {
-  const count = s.num(args[from - 1]);
   const policy = retentionFor(s, settled);
   const keeps = policy.doneCount > 0;
   // These reads also type-check the sets.
   const before = keeps ? s.call("ZCARD", `${base}completed`) : 0;
   const hasExpiry = keeps && s.call("ZCARD", `${base}expiry`) + policy.doneMs > 0;
   for (let done = 0; done < count; done += BATCH_MAX) {
-    const past = from + Math.min(count, done + BATCH_MAX) * width;
-    completeBatch(s, base, settled, args, from + done * width, past, width, position + done);
+    const next = done + BATCH_MAX;
+    const past = from + Math.min(count, next) * width;
+    completeBatch(s, base, settled, args, from + done * width, past, width, position + done, policy);
   }
   if (keeps && before + count > policy.doneCount) evictCompleted(s, base, policy.doneCount, count, hasExpiry);
 }

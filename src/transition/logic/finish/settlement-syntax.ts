@@ -10,11 +10,21 @@ import { badPresence, PRESENCE_WIDTH } from "../claim/presence.ts";
 /** Maximum acknowledgements plus claims per call. */
 const TURN_MAX = 1000;
 
+/** @cold */
+function widthOfRare(op: Bytes): number {
+  if (op === "b" || op === "p" || op === "s" || op === "u") return 2;
+  if (op === "k" || op === "d" || op === "a" || op === "l" || op === "g" || op === "x") return 3;
+  return op === "f" ? 5 : op === "o" || op === "j" ? 1 : 0;
+}
+
 /** Arguments of one row of an op, 0 for an unknown op. */
 export function widthOf(op: Bytes): number {
-  if (op === "c" || op === "b" || op === "p" || op === "q" || op === "s" || op === "u") return 2;
-  if (op === "r" || op === "k" || op === "d" || op === "a" || op === "l" || op === "g" || op === "x") return 3;
-  return op === "f" || op === "t" ? 5 : op === "o" || op === "j" ? 1 : 0;
+  return op === "q" ? 2 : op === "r" ? 3 : op === "t" ? 5 : op === "c" ? 2 : widthOfRare(op);
+}
+
+/** Whether text is a whole number. Most are 0, which needs no call. */
+function isWhole(s: Server, text: Bytes): boolean {
+  return text === "0" || s.int(text, 0, NUMBER_MAX);
 }
 
 /** Validates the values after a row's token. Returns the invalid value's name, or an empty string. */
@@ -26,11 +36,11 @@ function badRow(s: Server, op: Bytes, args: Bytes[], at: number): Bytes {
 
 /** The name of the first invalid value of the retention policy at position `at`. */
 function badPolicies(s: Server, args: Bytes[], at: number): Bytes {
-  if (args[at] !== "" && !s.int(args[at], 0, NUMBER_MAX)) return "keep_n";
-  if (!s.int(args[at + 1], 0, NUMBER_MAX)) return "keep_ms";
+  if (args[at] !== "" && !isWhole(s, args[at])) return "keep_n";
+  if (!isWhole(s, args[at + 1])) return "keep_ms";
   if (!s.int(args[at + 2], 0, NUMBER_MAX)) return "dead_n";
-  if (!s.int(args[at + 3], 0, NUMBER_MAX)) return "dead_ms";
-  return s.int(args[at + 4], 0, NUMBER_MAX) ? "" : "result_ms";
+  if (!isWhole(s, args[at + 3])) return "dead_ms";
+  return isWhole(s, args[at + 4]) ? "" : "result_ms";
 }
 
 /**
@@ -38,8 +48,7 @@ function badPolicies(s: Server, args: Bytes[], at: number): Bytes {
  *
  * @cold
  */
-function badRows(s: Server, op: Bytes, args: Bytes[], from: number, past: number): Bytes {
-  const width = widthOf(op);
+function badRows(s: Server, op: Bytes, width: number, args: Bytes[], from: number, past: number): Bytes {
   for (let row = from; row < past; row += width) {
     const bad = badRow(s, op, args, row);
     if (bad !== "") return bad;
@@ -49,24 +58,23 @@ function badRows(s: Server, op: Bytes, args: Bytes[], from: number, past: number
 
 /** The name of the first invalid value of the `p` row at position `at`. */
 function badPrefetch(s: Server, args: Bytes[], at: number): Bytes {
-  if (!s.int(args[at], 0, TURN_MAX)) return "ahead";
+  if (args[at] !== "0" && !s.int(args[at], 0, TURN_MAX)) return "ahead";
   return s.int(args[at + 1], 0, NUMBER_MAX) ? "" : "suspect_at";
 }
 
 /** The name of the first invalid value of one run. */
-function badRun(s: Server, op: Bytes, args: Bytes[], from: number, past: number): Bytes {
-  const width = widthOf(op);
+function badRun(s: Server, op: Bytes, width: number, args: Bytes[], from: number, past: number): Bytes {
   if (op === "t") return badPolicies(s, args, from);
-  if (op === "p" || op === "q") return badPrefetch(s, args, from);
+  if (op === "q" || op === "p") return badPrefetch(s, args, from);
   if (op === "o" || op === "j") return s.int(args[from], 1, TURN_MAX) ? "" : "size";
   // Tokens are usually equal, so skip one that matches the last valid token.
-  let good = "0";
+  let good = "1";
   for (let row = from; row < past; row += width) {
     const token = args[row + 1];
     if (token !== good && !s.int(token, 0, NUMBER_MAX)) return "token";
     good = token;
   }
-  return width > 2 && op !== "r" && op !== "k" ? badRows(s, op, args, from, past) : "";
+  return width > 2 && op !== "r" && op !== "k" ? badRows(s, op, width, args, from, past) : "";
 }
 
 /** The name of the first invalid argument from position `from` on; `want` is before it and shares the budget. */
@@ -83,14 +91,16 @@ export function badSettlement(s: Server, args: Bytes[], from: number): Bytes {
     const op = args[at];
     const width = widthOf(op);
     if (width === 0) return "op";
-    const isSingle = op === "t" || op === "o" || op === "j" || op === "p" || op === "q";
-    if (at + 1 >= stop || !s.int(args[at + 1], 1, isSingle ? 1 : TURN_MAX)) return "count";
-    const count = s.num(args[at + 1]);
+    const isSingle = op === "q" || op === "t" || op === "p" || width === 1;
+    if (at + 1 >= stop) return "count";
+    const isOne = args[at + 1] === "1";
+    if (!isOne && (isSingle || !s.int(args[at + 1], 1, TURN_MAX))) return "count";
+    const count = isOne ? 1 : s.num(args[at + 1]);
     const past = at + 2 + count * width;
     if (!isSingle) units += count;
     if (units > TURN_MAX) return "count";
     if (past > stop) return "row";
-    const bad = badRun(s, op, args, at + 2, past);
+    const bad = badRun(s, op, width, args, at + 2, past);
     if (bad !== "") return bad;
     at = past;
   }

@@ -140,14 +140,19 @@ function settleRun(
   if (run.returned.length > 1) restoreOrder(s, base, run.returned);
 }
 
+/** Returns a validated argument. Most are 0, which needs no parsing. */
+function numberAt(s: Server, args: Bytes[], at: number): number {
+  return args[at] === "0" ? 0 : s.num(args[at]);
+}
+
 /** Applies the retention policy at position `at` to later runs. */
 function takePolicy(s: Server, settled: Settled, args: Bytes[], at: number): void {
   const policy: RetentionPolicy = {
-    doneCount: args[at] === "" ? -1 : s.num(args[at]),
-    doneMs: s.num(args[at + 1]),
+    doneCount: args[at] === "" ? -1 : numberAt(s, args, at),
+    doneMs: numberAt(s, args, at + 1),
     deadCount: s.num(args[at + 2]),
-    deadMs: s.num(args[at + 3]),
-    resultMs: s.num(args[at + 4]),
+    deadMs: numberAt(s, args, at + 3),
+    resultMs: numberAt(s, args, at + 4),
     audience: settled.features.audience,
     wakes: false,
   };
@@ -175,13 +180,13 @@ export function settleAll(s: Server, base: Bytes, features: Features, args: Byte
   let at = from;
   while (at < stop) {
     const op = args[at];
-    const count = s.num(args[at + 1]);
+    const count = args[at + 1] === "1" ? 1 : s.num(args[at + 1]);
     const width = widthOf(op);
     if (op === "t") {
       takePolicy(s, settled, args, at + 2);
-    } else if (op === "p" || op === "q") {
+    } else if (op === "q" || op === "p") {
       settled.wantsDeadlines = op === "q";
-      settled.ahead = s.num(args[at + 2]);
+      settled.ahead = numberAt(s, args, at + 2);
       settled.suspectAt = s.num(args[at + 3]);
     } else if (op === "o") {
       settled.laneBatch = s.num(args[at + 2]);
@@ -193,7 +198,7 @@ export function settleAll(s: Server, base: Bytes, features: Features, args: Byte
     } else if (op === "s") {
       confirmStarts(s, base, args, at + 2, count);
     } else {
-      if (op === "c" || op === "r") completeRun(s, base, settled, args, at + 2, width, settled.count);
+      if (op === "c" || op === "r") completeRun(s, base, settled, args, at + 2, count, width, settled.count);
       else settleRun(s, base, settled, args, at + 2, width, settled.count);
       settled.count += count;
     }

@@ -7,16 +7,16 @@
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
-import { limitTime } from "../claim/ttl.ts";
+import { dueIn } from "../bound.ts";
+import { appendJob } from "../claim/position.ts";
 import { BY_ID, placeOne, sideOf } from "../claim/waiting.ts";
 import { isOpen, pushIfClaimable } from "../claim/wake.ts";
-import { addLetters } from "../enqueue/admission.ts";
 import { emitAdded } from "../enqueue/admit-event.ts";
 import { hasTenancy } from "../enqueue/backlog.ts";
 import { type Run, startRun } from "../enqueue/run.ts";
 import { hasOwnOrder, laneKey, readLanes } from "../lane/lane.ts";
 import { joinRing } from "../lane/ring.ts";
-import { isLimited } from "../rate-limit/limit.ts";
+import { isAtCeiling, isLimited } from "../rate-limit/limit.ts";
 import { isJobId } from "../row.ts";
 
 /** The position of the row in the arguments. */
@@ -53,18 +53,40 @@ function isLaneEmpty(s: Server, base: Bytes, group: Bytes): boolean {
   return s.call("ZCARD", laneKey(base, group)) === 0;
 }
 
-function writeHash(s: Server, row: Bytes, run: Run, args: Bytes[]): void {
-  const fields: Bytes[] = ["state", "pending", "attempts", "0", "payload", args[ROW + 1]];
-  addLetters(fields, run, args, ROW);
-  if (run.isNamed) {
-    fields[fields.length] = "dedup";
-    fields[fields.length] = run.dedup > 0 ? args[ROW + run.dedup] : "";
-  }
-  if (run.alias > 0) {
-    fields[fields.length] = "alias";
-    fields[fields.length] = args[ROW + run.alias];
-  }
-  s.call("HSET", row, ...fields);
+function priorityOf(s: Server, run: Run, args: Bytes[]): number {
+  return run.priority > 0 ? s.num(args[ROW + run.priority]) : 0;
+}
+
+function addField(fields: (Bytes | number)[], name: Bytes, value: Bytes | number): void {
+  fields[fields.length] = name;
+  fields[fields.length] = value;
+}
+
+/** Writes the job's hash. The usual fields stay out of the list, because Lua copies a list each time it doubles. */
+function writeHash(s: Server, row: Bytes, run: Run, args: Bytes[], expires: number): void {
+  const call = s.call;
+  const fields: (Bytes | number)[] = [];
+  fields[0] = "payload";
+  fields[1] = args[ROW + 1];
+  if (run.lane > 0) addField(fields, "group", args[ROW + run.lane]);
+  if (run.priority > 0 && args[ROW + run.priority] !== "0") addField(fields, "priority", args[ROW + run.priority]);
+  if (run.isNamed) addField(fields, "dedup", run.dedup > 0 ? args[ROW + run.dedup] : "");
+  if (run.alias > 0) addField(fields, "alias", args[ROW + run.alias]);
+  if (expires > 0) addField(fields, "expires", expires);
+  const name = run.name > 0 ? args[ROW + run.name] : "";
+  const opts = run.opts > 0 ? args[ROW + run.opts] : "";
+  if (name === "" || name === "default") {
+    if (opts === "") call("HSET", row, "state", "pending", "attempts", "0", ...fields);
+    else call("HSET", row, "state", "pending", "attempts", "0", "opts", opts, ...fields);
+  } else if (opts === "") call("HSET", row, "state", "pending", "attempts", "0", "name", name, ...fields);
+  else call("HSET", row, "state", "pending", "attempts", "0", "name", name, "opts", opts, ...fields);
+}
+
+/** Writes the job's hash and starts its TTL. */
+function writeJob(s: Server, base: Bytes, row: Bytes, run: Run, args: Bytes[]): void {
+  const expires = run.expire > 0 ? dueIn(s, s.num(args[ROW + run.expire])) : 0;
+  writeHash(s, row, run, args, expires);
+  if (expires > 0) s.call("ZADD", `${base}ttl`, expires, args[ROW]);
 }
 
 /** Returns the queue's order, as `orderOf` does. */
@@ -74,12 +96,20 @@ function readOrder(s: Server, base: Bytes, hasSettings: boolean): Bytes {
   return order === "fifo" || order === "lifo" ? order : "";
 }
 
+/** Whether a queue with settings needs a signal: it has none, and is neither paused nor at a limit. */
+function needsSignal(s: Server, base: Bytes, wake: Bytes): boolean {
+  // `EXISTS` counts a repeated key each time.
+  const found = s.call("EXISTS", wake, wake, `${base}rest`);
+  if (found >= 2 || !isOpen(s, base)) return false;
+  if (found === 1) return !isLimited(s, base);
+  const concurrency = s.call("HGET", `${base}meta`, "concurrency");
+  return concurrency === false || !isAtCeiling(s, base, concurrency);
+}
+
 function wakeWorker(s: Server, base: Bytes, mayBeBlocked: boolean, hasSettings: boolean): void {
   const wake = `${base}wake`;
   if (mayBeBlocked) pushIfClaimable(s, base, isOpen(s, base));
-  else if (s.call("EXISTS", wake) === 0 && (!hasSettings || (isOpen(s, base) && !isLimited(s, base)))) {
-    s.call("LPUSH", wake, "1");
-  }
+  else if (hasSettings ? needsSignal(s, base, wake) : s.call("EXISTS", wake) === 0) s.call("LPUSH", wake, "1");
 }
 
 /**
@@ -108,15 +138,15 @@ export function admitSingle(
   const isOrdered = group !== false && mayBeBlocked && hasOwnOrder(s, base, group);
   const order = isOrdered ? "fifo" : readOrder(s, base, hasSettings);
   const side = order === "" ? BY_ID : sideOf(order, true, false);
-  const priority = run.priority > 0 ? s.num(args[ROW + run.priority]) : 0;
+  const priority = priorityOf(s, run, args);
   if (run.expire > 0) s.call("ZCARD", `${base}ttl`);
 
   if (hasAudience) emitAdded(s, base, run, args, ROW, id, "pending");
-  if (mayBeBlocked || side !== BY_ID) placeOne(s, base, id, group, priority, side);
+  if (group === false && order === "fifo") appendJob(s, `${base}pending`, priority, id);
+  else if (mayBeBlocked || side !== BY_ID) placeOne(s, base, id, group, priority, side);
   else s.call("ZADD", group === false ? `${base}pending` : laneKey(base, group), priority, id);
   if (group !== false && opensLane && side === BY_ID) joinRing(s, base, group);
-  writeHash(s, row, run, args);
-  if (run.expire > 0) limitTime(s, base, id, -1, args[ROW + run.expire]);
+  writeJob(s, base, row, run, args);
   if (dedupKey !== "") s.call("SET", dedupKey, id);
   if (aliasKey !== "") s.call("SET", aliasKey, id);
   wakeWorker(s, base, mayBeBlocked, hasSettings);

@@ -154,14 +154,18 @@ export function rateOf(
   const max = numberIn(s, maxField, RATE_MAX, 0);
   const duration = numberIn(s, durationField, RATE_MS_MAX, 0);
   if (max === 0 || duration === 0) return false;
+  const burst = burstField === false ? WINDOW : numberIn(s, burstField, RATE_MAX, WINDOW);
+  const at = numberIn(s, usage[USAGE_AT], NUMBER_MAX, 0);
+  const level = numberIn(s, usage[USAGE_LEVEL], NUMBER_MAX, 0);
+  const before = usage[USAGE_BEFORE] === false ? 0 : numberIn(s, usage[USAGE_BEFORE], RATE_MAX, 0);
   const rate: Rate = {
     subject,
     max,
     duration,
-    burst: numberIn(s, burstField, RATE_MAX, WINDOW),
-    at: numberIn(s, usage[USAGE_AT], NUMBER_MAX, 0),
-    level: numberIn(s, usage[USAGE_LEVEL], NUMBER_MAX, 0),
-    before: numberIn(s, usage[USAGE_BEFORE], RATE_MAX, 0),
+    burst,
+    at,
+    level,
+    before,
     left: 0,
     spent: 0,
     lacks: 0,
@@ -243,10 +247,15 @@ export function coolDown(s: Server, base: Bytes, rate: Rate): void {
 
 /** Whether limits block claims. Runs after writes, so it tolerates keys of the wrong type. */
 export function isLimited(s: Server, base: Bytes): boolean {
-  const call = s.call;
   if (s.holds(`${base}rest`) === "zset" && rateLimitedUntil(s, base, "") > s.now()) return true;
-  const ceiling = numberIn(s, call("HGET", `${base}meta`, "concurrency"), NUMBER_MAX, 0);
-  return ceiling > 0 && s.holds(`${base}active`) === "zset" && call("ZCARD", `${base}active`) >= ceiling;
+  const concurrency = s.call("HGET", `${base}meta`, "concurrency");
+  return concurrency !== false && isAtCeiling(s, base, concurrency);
+}
+
+/** Whether the active jobs have reached the queue's concurrency limit. @cold */
+export function isAtCeiling(s: Server, base: Bytes, concurrency: Bytes): boolean {
+  const ceiling = numberIn(s, concurrency, NUMBER_MAX, 0);
+  return ceiling > 0 && s.holds(`${base}active`) === "zset" && s.call("ZCARD", `${base}active`) >= ceiling;
 }
 
 /** Whether the queue has a concurrency limit, so that finishing any job can unblock another. */
