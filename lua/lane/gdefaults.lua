@@ -7,7 +7,7 @@ function(a)do local b=a.."gindex:depths"local c=redis.call("TYPE",b).ok=="zset"i
 function(a)local b=(
 function(a)local b=s.call if b("LLEN",a.."ring")+b("ZCARD",a.."gindex:names")>1000 then return true end do local c=a.."meta"return redis.call("TYPE",c).ok=="hash"and b("HEXISTS",a.."meta","max_waiting")==1 end end)(a)and 3155760000000 or 3600000 s.call("PEXPIRE",a.."gindex:depths",b)s.call("PEXPIRE",a.."gindex:names",b)end)(f)end;(
 function(a)local b=s.call local c=a.."meta"local d={"lane_concurrency","lane_ordered","lane_max","lane_max_waiting","max_waiting","fairness"}local e=b("HLEN",a.."gcap")>0 for f,g in ipairs(b("HMGET",c,unpack(d)))do if g~=false then e=true end end b("HDEL",c,"tenancy")if e then b("HSET",c,"tenancy","1")end end)(f)return{i+j>0 and g or 0,k>0 and h or 0}end,
-function(a,b,c)local d if a=="0"then d=0 elseif a=="1"then d=1 elseif#a>16 or not string.find(a,"^[1-9]%d*$")then return false else d=a+0 end return d>=b and d<=c end,
+function(a,b,c)if a=="0"then return b<=0 end if a=="1"then return b<=1 and c>=1 end if#a>16 or not string.find(a,"^[1-9]%d*$")then return false end if c>=1e15 and b<=1 and#a<16 then return true end local d=a+0 return d>=b and d<=c end,
 function(a,b,c,d)local e=s.call local f=e("HGET",a,b)if c==""or c==(f==false and d or f)then return 0 end e("HDEL",a,b)if c~=d then e("HSET",a,b,c)end return 1 end}
 if math.type then
 local function map(v,f)if type(v)=="table"then for i=1,#v do v[i]=map(v[i],f)end elseif type(v)=="number"then return f(v)end return v end

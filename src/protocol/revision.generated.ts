@@ -3,4 +3,4 @@
  */
 
 /** A digest of all transitions. `EMQ.REVISION` returns the server's. */
-export const REVISION: string = "0f628146bd99f464";
+export const REVISION: string = "fb2b856349985f05";

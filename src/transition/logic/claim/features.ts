@@ -82,6 +82,15 @@ const ANY_RATE = 0;
 /** How often the keys that lanes use are counted. A count that high suggests reading them first. */
 const LANE_KEY_COUNT = 2;
 
+/** How often `ttl` is counted. If exactly that much is left, it is read first. */
+const TTL_KEY_COUNT = 3;
+
+/** Reads whether a job has a TTL. Returns what the key counts. */
+function readExpiry(s: Server, base: Bytes, features: Features): number {
+  features.hasExpiry = s.call("ZCARD", `${base}ttl`) > 0;
+  return features.hasExpiry ? TTL_KEY_COUNT : 0;
+}
+
 /** Reads the ring and the active lanes, while `left` keys are unaccounted for. Returns what the two keys count. */
 function readLaneKeys(s: Server, base: Bytes, features: Features, left: number): number {
   const lanes = s.call("LLEN", `${base}ring`);
@@ -115,6 +124,7 @@ function readEach(s: Server, base: Bytes, features: Features, found: number): vo
     features.rates = rates;
     restricts = true;
   }
+  if (left === TTL_KEY_COUNT) left -= readExpiry(s, base, features);
   const ofLanes = left >= LANE_KEY_COUNT ? readLaneKeys(s, base, features, left) : 0;
   left -= ofLanes;
   const level = left > 0 ? readAudience(s, base) : NO_AUDIENCE;
@@ -125,15 +135,14 @@ function readEach(s: Server, base: Bytes, features: Features, found: number): vo
   if (left > 0) left -= readSchedule(s, base, features);
   // Every key from here on restricts claims.
   const others = left;
-  features.hasExpiry = left > 0 && call("ZCARD", `${base}ttl`) > 0;
-  if (features.hasExpiry) left -= 1;
+  if (left >= TTL_KEY_COUNT) left -= readExpiry(s, base, features);
   features.hasCooldowns = left > 0 && call("ZCARD", `${base}rest`) > 0;
   if (features.hasCooldowns) left -= 1;
   if (left > 0 && features.rates === false && call("HLEN", `${base}rate`) > 0) {
     features.rates = call("HMGET", `${base}rate`, "a", "l", "p", "n");
     left -= 1;
   }
-  features.restrictsClaims = restricts || ofLanes > 0 || left < others;
+  features.restrictsClaims = restricts || ofLanes > 0 || features.hasExpiry || left < others;
   features.hasTokens = left > 0 && call("ZCARD", `${base}tokens`) > 0;
 }
 
@@ -156,6 +165,7 @@ export function readFeatures(s: Server, base: Bytes): Features {
   };
   const ring = `${base}ring`;
   const active = `${base}gactive`;
+  const ttl = `${base}ttl`;
   // `EXISTS` counts a repeated key each time.
   const found = s.call(
     "EXISTS",
@@ -166,7 +176,9 @@ export function readFeatures(s: Server, base: Bytes): Features {
     ring,
     active,
     active,
-    `${base}ttl`,
+    ttl,
+    ttl,
+    ttl,
     `${base}rest`,
     `${base}rate`,
     `${base}tokens`,
