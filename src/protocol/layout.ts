@@ -29,9 +29,9 @@ export function checkLayout(command: Verb, keys: readonly string[], args: readon
 
 function hasRightKeyCount({ keys: fixed, moreKeys }: VerbShape, keys: readonly string[]): boolean {
   const extra = keys.length - fixed.length;
-  // A released command that gained an optional base key still rejects any other extra key as a wrong count.
-  if (moreKeys.length === 1 && moreKeys[0] === "")
-    return extra === 0 || (extra === 1 && keys.at(-1)?.endsWith("}:") === true);
+  // A released command that gained an optional base or wake key still rejects any other extra key as a wrong count.
+  if (moreKeys.length === 1 && (moreKeys[0] === "" || moreKeys[0] === "wake"))
+    return extra === 0 || (extra === 1 && keys.at(-1)?.endsWith(`}:${moreKeys[0]}`) === true);
   return moreKeys.length > 0 ? extra >= 0 : extra === 0;
 }
 

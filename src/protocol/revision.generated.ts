@@ -3,4 +3,4 @@
  */
 
 /** A digest of all transitions. `EMQ.REVISION` returns the server's. */
-export const REVISION: string = "fb2b856349985f05";
+export const REVISION: string = "5a40a06a0a791349";

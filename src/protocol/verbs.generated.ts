@@ -740,7 +740,7 @@ export const VERBS: Readonly<Record<Verb, VerbShape>> = {
       { name: "base", type: "" },
       { name: "pending", type: "pending" },
     ],
-    moreKeys: [],
+    moreKeys: ["wake"],
     args: [],
     optional: [],
     rest: { kind: "admit" },

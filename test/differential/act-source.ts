@@ -625,7 +625,7 @@ export class ActSource {
       const rows = this.#some(5, () => [this.#id(), this.#text(), ...[...shape].map((letter) => this.#value(letter))]);
       if (rows.length > 0) args.push(shape, String(rows.length), ...rows.flat());
     }
-    if (this.#chance(0.85)) return this.#act("ADMIT", args);
+    if (this.#chance(0.85)) return this.#act("ADMIT", args, { more: args.length % 4 === 0 ? ["wake"] : [] });
     const receipt = [this.#one(["%tx:a", "%tx:b"]), this.#one(["0", "0", "1"]), this.#one(["1", "2"]), "2000000000"];
     return this.#act("RELAY", [...receipt, ...args]);
   }

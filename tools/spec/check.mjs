@@ -50,10 +50,12 @@ function shape(verb) {
   const fixed = verb.args.length;
   const optional = verb.optional?.length ?? 0;
   const keys = verb.keys.length;
-  // A command that gained an optional base key keeps its released error for any other extra key.
-  const unlessBase = ` && (keys.length !== ${keys + 1} || keys[${keys}].slice(-2) !== "}:")`;
+  // A command that gained an optional base or wake key keeps its released error for any other extra key.
+  const [more] = verb.moreKeys ?? [];
+  const end = `}:${more}`;
+  const unlessOptional = ` && (keys.length !== ${keys + 1} || keys[${keys}].slice(-${end.length}) !== "${end}")`;
   const isMiscounted =
-    verb.moreKeys?.[0] === "" ? `!== ${keys}${unlessBase}` : `${verb.moreKeys ? "<" : "!=="} ${keys}`;
+    more === "" || more === "wake" ? `!== ${keys}${unlessOptional}` : `${verb.moreKeys ? "<" : "!=="} ${keys}`;
   const takes = `if (keys.length ${isMiscounted}) return "ERR EMQ.${verb.verb} takes ${keys} keys";`;
   const wrong = `return "ERR wrong number of arguments for 'EMQ.${verb.verb}' command";`;
   if (verb.rest) return [takes, ...(fixed > 0 ? [`if (args.length < ${fixed}) ${wrong}`] : [])];

@@ -107,7 +107,7 @@ export const rejectionScenarios: readonly ScenarioDraft[] = [
         }
         const [more] = VERBS[command].moreKeys;
         if (more === undefined) return;
-        if (more === "") return await rejected(t, call, [...keys, other], args, text);
+        if (more === "" || more === "wake") return await rejected(t, call, [...keys, other + more], args, text);
         if (more === "*") return await rejected(t, call, [...keys, `${other}ring`], args, text);
         await rejected(t, call, [...keys, t.key("ring")], args, text);
         await rejected(t, call, [...keys, t.key(more), t.key("ring")], args, text);

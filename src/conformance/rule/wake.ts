@@ -139,6 +139,19 @@ export const wakeScenarios: readonly ScenarioDraft[] = [
     },
   },
   {
+    name: "wake_taken_by_add",
+    contract: "An ADMIT with the wake key leaves no wake-up token, and the next TURN pushes one if work remains.",
+    async run(t) {
+      const more = ["wake"];
+      same(await t.act("ADMIT", ["", "1", t.id(), "p"], { more }), [], "the reply for a plain job");
+      same(await t.tokens(), 0, "wake-up tokens after a plain job");
+      await t.act("ADMIT", ["", "1", t.id(), "p"]);
+      same(await t.act("ADMIT", ["g", "2", t.id(), "p", "a", t.id(), "p", "b"], { more }), [], "the reply for lanes");
+      same(await t.tokens(), 0, "wake-up tokens after jobs in lanes, when one was present");
+      same([(await turn(t, 1)).jobs.length, await t.tokens()], [1, 1], "claims and wake-up tokens after a turn");
+    },
+  },
+  {
     name: "wake_no_work",
     contract: "An operation that makes no work claimable pushes no wake-up token.",
     async run(t) {

@@ -169,18 +169,13 @@ export class Jobs extends OperatorCommands {
 
   /**
    * Like {@link Jobs.admit}, for encoded jobs with validated IDs. If a backlog cap rejects some jobs, the others are
-   * still stored. The call then throws `backlog_full` with their positions in `details.failed`, unless `onRejected`
-   * takes the errors.
+   * still stored. The call then throws `backlog_full` with their positions in `details.failed`.
    */
-  async admitBytes(
-    queue: string,
-    rows: readonly AdmitBytesRow[],
-    onRejected?: (errors: ReadonlyMap<number, EchoMQError>) => void,
-  ): Promise<AdmitOutcome[]> {
+  async admitBytes(queue: string, rows: readonly AdmitBytesRow[]): Promise<AdmitOutcome[]> {
     const keys = this.keysOf(queue);
     const reply = await this.engine.act("ADMIT", [keys.base, keys.pending], admitArguments(rows));
     const rejections = admitRejections(reply, queue, rows);
-    if (rejections !== undefined) (onRejected ?? throwRejections)(rejections);
+    if (rejections !== undefined) throwRejections(rejections);
     return admitOutcomes(reply, rows.length);
   }
 

@@ -13,11 +13,20 @@
  */
 
 import { isCut, isOutage, isSilence, isUncertain } from "../../core/engine/connection-errors.ts";
-import type { Ports, Timer } from "../../core/engine/ports.ts";
+import type { Engine, Reply } from "../../core/engine/engine.ts";
+import type { Timer } from "../../core/engine/ports.ts";
 import { ADMIT_BYTES_MAX, ADMIT_CALLS_MAX, ADMIT_ROWS_ENOUGH, ADMIT_ROWS_MAX } from "../../core/support/defaults.ts";
 import { EchoMQError, isEchoMQError } from "../../protocol/errors.ts";
-import type { AdmitBytesRow, AdmitOutcome } from "../command/admit-rows.ts";
+import {
+  type AdmitBytesRow,
+  type AdmitOutcome,
+  admitArguments,
+  admitOutcomes,
+  admitRejections,
+} from "../command/admit-rows.ts";
 import type { Jobs } from "../command/job-commands.ts";
+import { QueueKeys } from "../command/queue-keys.ts";
+import { claimAfterAdd, workerForAdd } from "./local-workers.ts";
 
 /** A queued add and its callbacks. */
 export interface WaitingAdd extends AdmitBytesRow {
@@ -42,7 +51,7 @@ export interface WaitingAdd extends AdmitBytesRow {
 export interface AddBatcherOptions {
   readonly jobs: Jobs;
   readonly queue: string;
-  readonly ports: Ports;
+  readonly engine: Engine;
   /** Maximum pending adds, including those in flight. */
   readonly pendingMax: number;
   /** Receives errors that fail adds. */
@@ -52,8 +61,6 @@ export interface AddBatcherOptions {
   readonly onGather?: () => void;
   /** Called with each batch directly after it is sent. */
   readonly onBatch?: (adds: readonly WaitingAdd[]) => void;
-  /** Called after sending a batch that contains an undelayed job. */
-  readonly onSent?: () => void;
 }
 
 /** Matches the shape of a delayed job (docs/protocol/jobs.md). */
@@ -69,6 +76,7 @@ const WAIT_SHARE_MIN = 0.9;
 /** Queues adds and sends them in batches. */
 export class AddBatcher {
   readonly #options: AddBatcherOptions;
+  readonly #keys: QueueKeys;
   /** Entries before `#head` have been sent. */
   #waiting: WaitingAdd[] = [];
   #head = 0;
@@ -86,6 +94,7 @@ export class AddBatcher {
 
   constructor(options: AddBatcherOptions) {
     this.#options = options;
+    this.#keys = new QueueKeys(options.queue);
   }
 
   get pendingCount(): number {
@@ -115,7 +124,7 @@ export class AddBatcher {
 
   /** Runs once per tick, because this work is too costly to do per add. */
   #begin(): void {
-    this.#gatheredSince = this.#options.ports.clock.now();
+    this.#gatheredSince = this.#options.engine.ports.clock.now();
     this.#options.onGather?.();
   }
 
@@ -140,7 +149,7 @@ export class AddBatcher {
   #plan(): void {
     if (this.#isPlanned) return;
     this.#isPlanned = true;
-    this.#options.ports.soon(this.#sendPlanned);
+    this.#options.engine.ports.soon(this.#sendPlanned);
   }
 
   readonly #sendPlanned = (): void => {
@@ -191,7 +200,7 @@ export class AddBatcher {
 
   /** Sends one batch. Never rejects. */
   async #run(adds: readonly WaitingAdd[]): Promise<void> {
-    const sentAt = this.#options.ports.clock.now();
+    const sentAt = this.#options.engine.ports.clock.now();
     const silence = await this.#admit(adds);
     this.#batchesInFlight--;
     this.#rowsInFlight -= adds.length;
@@ -214,13 +223,9 @@ export class AddBatcher {
     let outcomes: AdmitOutcome[];
     let rejected: ReadonlyMap<number, EchoMQError> | undefined;
     try {
-      const { jobs, queue, onSent } = this.#options;
-      const reply = jobs.admitBytes(queue, adds, (errors) => {
-        rejected = errors;
-      });
-      this.#options.onBatch?.(adds);
-      if (onSent !== undefined && adds.some(({ shape }) => !DELAYED_SHAPE.test(shape))) onSent();
-      outcomes = await reply;
+      const reply = await this.#request(adds);
+      rejected = admitRejections(reply, this.#options.queue, adds);
+      outcomes = admitOutcomes(reply, adds.length);
     } catch (error) {
       return await this.#fail(adds, error);
     }
@@ -241,6 +246,20 @@ export class AddBatcher {
       else suspects = (suspects ?? new Map<WaitingAdd, AdmitOutcome>()).set(add, outcome);
     }
     return suspects === undefined ? undefined : await this.#resolveSuspects(suspects);
+  }
+
+  /** Sends the `ADMIT`, and lets a worker on this connection claim directly behind it. */
+  #request(adds: readonly WaitingAdd[]): Promise<Reply> {
+    const { engine } = this.#options;
+    const { base, pending, wake } = this.#keys;
+    const args = admitArguments(adds);
+    const hasWork = adds.some(isUndelayed);
+    const worker = hasWork ? workerForAdd(engine, wake) : undefined;
+    const reply = engine.act("ADMIT", worker === undefined ? [base, pending] : [base, pending, wake], args);
+    this.#options.onBatch?.(adds);
+    if (worker !== undefined) worker.claimForAdd();
+    else if (hasWork) claimAfterAdd(engine, wake);
+    return reply;
   }
 
   /** Finishes adds whose generated IDs exist: each was stored by an earlier send, or gets a new ID. */
@@ -281,7 +300,7 @@ export class AddBatcher {
 
   /** Fails unsent adds that have waited about as long as the batch that timed out. */
   #endBehind(sentAt: number, silence: EchoMQError): void {
-    const now = this.#options.ports.clock.now();
+    const now = this.#options.engine.ports.clock.now();
     const until = now - (now - sentAt) * WAIT_SHARE_MIN;
     let end = this.#head;
     while (end < this.#waiting.length && (this.#waiting[end]?.waitsSince ?? now) <= until) end++;
@@ -292,7 +311,7 @@ export class AddBatcher {
   }
 
   #failOrRetry(adds: readonly WaitingAdd[], error: unknown): void {
-    const now = this.#options.ports.clock.now();
+    const now = this.#options.engine.ports.clock.now();
     const ended: WaitingAdd[] = [];
     for (const add of adds) {
       if (isUncertain(error)) add.wasSent = true;
@@ -309,12 +328,16 @@ export class AddBatcher {
   #rest(): void {
     if (this.#retryTimer !== undefined) return;
     this.#retryMs = Math.min(Math.max(this.#retryMs * 2, RETRY_MS_MIN), RETRY_MS_MAX);
-    this.#retryTimer = this.#options.ports.clock.after(this.#retryMs, () => {
+    this.#retryTimer = this.#options.engine.ports.clock.after(this.#retryMs, () => {
       this.#retryTimer = undefined;
       for (const { add } of this.#retrying.splice(0)) this.push(add);
       this.#send();
     });
   }
+}
+
+function isUndelayed({ shape }: WaitingAdd): boolean {
+  return !DELAYED_SHAPE.test(shape);
 }
 
 /** Attaches the job ID, so that the caller can retry the same add. */

@@ -14,7 +14,6 @@ import type { Bytes } from "../../protocol/bytes.ts";
 import { causeText } from "../../protocol/cause-text.ts";
 import { EchoMQError, isEchoMQError } from "../../protocol/errors.ts";
 import type { Jobs } from "../command/job-commands.ts";
-import { QueueKeys } from "../command/queue-keys.ts";
 import { NamedQueues } from "../command/queue-names.ts";
 import { COLLISIONS_MAX, idCollision, isOtherJob } from "../id/id-collision.ts";
 import { generateIds, generateThroughOutage, type IdGeneratorSource, openIdGenerator } from "../id/id-source.ts";
@@ -38,7 +37,6 @@ import {
 } from "./job-draft.ts";
 import { type JobOptions, JobPlanner, type SharedJobOptions } from "./job-options.ts";
 import { assertValidUpdate } from "./job-schema.ts";
-import { claimAfterAdd } from "./local-workers.ts";
 import { ResultMarks } from "./result-marks.ts";
 import { type AddSpan, beginAdd, checkedTelemetry, type Telemetry, tracedAdd, tracedDraft } from "./telemetry.ts";
 import { withReceipt } from "./with-receipt.ts";
@@ -110,18 +108,15 @@ export class JobAdder {
     this.#telemetry = checkedTelemetry(options.options.telemetry, engine);
     const pendingMax = maxPending ?? PENDING_ADDS_MAX_DEFAULT;
     const onGather = (): void => this.#names.note(queue);
-    const { wake } = new QueueKeys(queue);
-    const onSent = (): void => claimAfterAdd(engine, wake);
     this.resultMarks = new ResultMarks(jobs, queue);
     this.#batcher = new AddBatcher({
       renameCollided: (adds) => this.#renameCollided(adds),
       jobs,
       queue,
-      ports: engine.ports,
+      engine,
       pendingMax,
       onError,
       onGather,
-      onSent,
       onBatch: (adds) => this.resultMarks.mark(adds),
     });
     this.#idSource = openIdGenerator(engine, node, onError);

@@ -1,17 +1,30 @@
 /**
- * Tracks workers that share a connection with each other or with a producer.
+ * Tracks workers that share a connection with each other or with a producer (docs/protocol/wake.md).
  *
- * An idle worker pipelines its `TURN` behind the add, so the job starts after one round trip instead of two. The
- * wake-up signal is still handled normally (docs/protocol/wake.md, rule 3). The embedded engine has no round trip to
- * save.
+ * A worker can pipeline its `TURN` behind an add, so the job starts after one round trip instead of two. If the add
+ * also takes its own wake-up signal, that `TURN` is the only request. This would keep jobs from the workers of other
+ * processes, so adds do it only while every signal comes back to this connection. The embedded engine has no round trip
+ * to save.
  */
 
 import type { Engine } from "../../core/engine/engine.ts";
 import type { Bytes } from "../../protocol/bytes.ts";
 
+/** Waiting connections get signals in rotation, so this many in a row mean that no other one is waiting. */
+export const RETURNED_SIGNALS_MIN = 4;
+
+/** How long after a returned signal adds take their own, in ms. The next add then checks for other workers again. */
+export const ALONE_MS = 1000;
+
 /** A worker on the producer's connection. */
 export interface LocalWorker {
   readonly holdsNothing: boolean;
+  /** Whether it has a free slot and can send a `TURN` now. */
+  readonly canClaim: boolean;
+  /** Whether completions are waiting for its next `TURN`. */
+  readonly isDelayingAcks: boolean;
+  /** Sends the `TURN` for a signal that the add just sent has taken. */
+  claimForAdd(): void;
   /** Claims directly behind an add if the worker is idle. Returns whether it did. */
   claimAfterAdd(): boolean;
   /** Takes over a wake-up signal if the worker is about to send a `TURN` anyway. Returns whether it did. */
@@ -19,44 +32,87 @@ export interface LocalWorker {
   noteArrival(now: number): void;
 }
 
-/** Workers by engine and wake key. Empty sets are removed. */
-const LOCAL_WORKERS = new WeakMap<Engine, Map<Bytes, Set<LocalWorker>>>();
+/** The workers of one queue on one connection. */
+interface Group {
+  /** In the order in which they take turns. */
+  readonly workers: Set<LocalWorker>;
+  /** Whether the signal of a local add has not arrived yet. */
+  isSignalOut: boolean;
+  /** How many such signals in a row have arrived, and the local time of the last. */
+  returnedCount: number;
+  returnedAt: number;
+}
+
+/** Groups by engine and wake key. Empty ones are removed. */
+const GROUPS = new WeakMap<Engine, Map<Bytes, Group>>();
 
 /** Registers a worker and returns an idempotent function that unregisters it. */
 export function addLocalWorker(engine: Engine, wakeKey: Bytes, worker: LocalWorker): () => void {
   if (engine.kind === "embedded") return () => {};
-  const lists = LOCAL_WORKERS.get(engine) ?? new Map<Bytes, Set<LocalWorker>>();
-  LOCAL_WORKERS.set(engine, lists);
-  const workers = lists.get(wakeKey) ?? new Set();
-  lists.set(wakeKey, workers);
-  workers.add(worker);
+  const groups = GROUPS.get(engine) ?? new Map<Bytes, Group>();
+  GROUPS.set(engine, groups);
+  const group = groups.get(wakeKey) ?? { workers: new Set(), isSignalOut: false, returnedCount: 0, returnedAt: 0 };
+  groups.set(wakeKey, group);
+  group.workers.add(worker);
   return () => {
-    if (workers.delete(worker) && workers.size === 0) lists.delete(wakeKey);
+    if (group.workers.delete(worker) && group.workers.size === 0) groups.delete(wakeKey);
   };
 }
 
-/** Makes one worker claim behind the add that was just sent, if all are idle. */
+/**
+ * Call this before sending an add with an undelayed job. If it returns a worker, the add must take its own signal, and
+ * be followed at once by that worker's `claimForAdd`.
+ */
+export function workerForAdd(engine: Engine, wakeKey: Bytes): LocalWorker | undefined {
+  const group = GROUPS.get(engine)?.get(wakeKey);
+  if (group === undefined) return undefined;
+  if (group.isSignalOut) group.returnedCount = 0;
+  const ageMs = engine.ports.clock.now() - group.returnedAt;
+  const isAlone = group.returnedCount >= RETURNED_SIGNALS_MIN && ageMs >= 0 && ageMs < ALONE_MS;
+  const worker = isAlone ? nextClaimer(group.workers) : undefined;
+  group.isSignalOut = worker === undefined;
+  return worker;
+}
+
+/** Prefers a worker whose `TURN` also carries completions. */
+function nextClaimer(workers: Set<LocalWorker>): LocalWorker | undefined {
+  let first: LocalWorker | undefined;
+  for (const worker of workers) {
+    if (worker.isDelayingAcks && worker.canClaim) return worker;
+    if (first === undefined && worker.canClaim) first = worker;
+  }
+  if (first !== undefined) rotate(workers, first);
+  return first;
+}
+
+function rotate(workers: Set<LocalWorker>, worker: LocalWorker): void {
+  workers.delete(worker);
+  workers.add(worker);
+}
+
+/** Makes one worker claim behind a command that was just sent and that signals, if all are idle. */
 export function claimAfterAdd(engine: Engine, wakeKey: Bytes): void {
-  const workers = LOCAL_WORKERS.get(engine)?.get(wakeKey);
+  const workers = GROUPS.get(engine)?.get(wakeKey)?.workers;
   if (workers === undefined) return;
   // The early claim costs an extra call, which a queue with steady traffic would pay for most jobs.
   for (const worker of workers) if (!worker.holdsNothing) return;
-  for (const worker of workers) {
-    if (!worker.claimAfterAdd()) continue;
-    // Rotate, so that workers take turns.
-    workers.delete(worker);
-    workers.add(worker);
-    return;
-  }
+  for (const worker of workers) if (worker.claimAfterAdd()) return rotate(workers, worker);
 }
 
 /** Offers a wake-up signal to the workers on this connection. Returns whether one of them handles it. */
 export function passToken(engine: Engine, wakeKey: Bytes): boolean {
-  for (const worker of LOCAL_WORKERS.get(engine)?.get(wakeKey) ?? []) if (worker.adoptToken()) return true;
+  const group = GROUPS.get(engine)?.get(wakeKey);
+  if (group === undefined) return false;
+  if (group.isSignalOut) {
+    group.isSignalOut = false;
+    group.returnedCount += 1;
+    group.returnedAt = engine.ports.clock.now();
+  }
+  for (const worker of group.workers) if (worker.adoptToken()) return true;
   return false;
 }
 
 /** Reports to the workers on this connection that a wake-up signal brought one of them a job. */
 export function shareArrival(engine: Engine, wakeKey: Bytes, now: number): void {
-  for (const worker of LOCAL_WORKERS.get(engine)?.get(wakeKey) ?? []) worker.noteArrival(now);
+  for (const worker of GROUPS.get(engine)?.get(wakeKey)?.workers ?? []) worker.noteArrival(now);
 }

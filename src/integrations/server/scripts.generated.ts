@@ -17,7 +17,7 @@ export const SCRIPT_COMMANDS: ReadonlyMap<string, Verb> = new Map<string, Verb>(
   ["9287d7f80a130b37b361b779324e82885bae3f0a", "HOLD"],
   ["495773bce68864a17c20028cdc23f85e990e9d07", "PARK"],
   ["c12ef533f96fea2bd8290ead3f3f9674bce4a475", "ACK"],
-  ["b63b5da1172ef105d7116ecf34d5faa307ac49dd", "ADMIT"],
+  ["5a506fd2181570e60ab363a94ccb7fa9506689ba", "ADMIT"],
   ["0cc39094f7d0578f49f191f543fef42740766c05", "BCLAIM"],
   ["796e64d35596afcb24b7861bca25cf6a06162b40", "CANCEL"],
   ["95a4d163b67385e5f7154ec906df7d080ab1b2fc", "CLAIM"],

@@ -16,12 +16,21 @@ import type { Server, TransitionReply } from "../server.ts";
 export function generalAdmit(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
   const admission = startAdmission(keys[0]);
   const verdict = admitRuns(s, admission, keys[1], args);
-  return verdict === "" ? admission.exceptions : s.error(verdict);
+  if (verdict !== "") return s.error(verdict);
+  if (keys.length > 2) s.call("DEL", keys[2]);
+  return admission.exceptions;
 }
 
-/** Keys: base, pending. Arguments: runs of (shape, count, row…). Returns the exceptions. */
+/**
+ * Keys: base, pending, optionally wake. Arguments: runs of (shape, count, row…). Returns the exceptions.
+ *
+ * With the wake key, the caller takes the signal. Blocked clients are served only after the call, so none of them
+ * wakes.
+ */
 export function admit(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
   const rejection = checkAdmit(s, keys, args);
   if (rejection !== "") return s.error(rejection);
-  return plainAdmit(s, keys[0], keys[1], args) ? [] : generalAdmit(s, keys, args);
+  if (!plainAdmit(s, keys[0], keys[1], args)) return generalAdmit(s, keys, args);
+  if (keys.length > 2) s.call("DEL", keys[2]);
+  return [];
 }

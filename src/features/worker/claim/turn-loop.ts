@@ -262,6 +262,21 @@ export class TurnLoop {
     return true;
   }
 
+  get canClaim(): boolean {
+    if (this.#isClaimingPaused() || this.#hasNoSlot() || this.#recovery.isNeeded) return false;
+    return this.#maySend() && this.#pool?.available() !== 0;
+  }
+
+  get isDelayingAcks(): boolean {
+    return this.#ackDelay.isOn;
+  }
+
+  /** Sends the TURN for the wake token that a local add has taken. Requires {@link canClaim}. */
+  claimForAdd(): void {
+    this.#options.wake.holdToken();
+    this.#sendTurn(this.#want());
+  }
+
   /** Handles another worker's wake token if delayed completions need a TURN anyway. Returns whether it does. */
   adoptToken(): boolean {
     if (!this.#ackDelay.isOn || this.#isClaimingPaused() || this.#hasNoSlot() || !this.#maySend()) return false;

@@ -128,6 +128,11 @@ export class WakeKeeper {
     this.#isDeferred = false;
   }
 
+  /** Records a token for which the caller sends a TURN at once. */
+  holdToken(): void {
+    this.#hasToken = true;
+  }
+
   /** Requires a TURN for a token that was taken or possibly lost. */
   requireTurn(): void {
     this.#hasToken = true;

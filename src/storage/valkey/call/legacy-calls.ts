@@ -43,7 +43,7 @@ const unlessLifo: Downgrade = (args) => {
 };
 
 /** Drops the letters `r` (a waiting caller), `q` and `u` (a receipt), which are the last of a shape. */
-const withoutWaitsOrReceipts: Downgrade = (args) => {
+const withoutWaitsOrReceipts = (args: readonly Bytes[]): Bytes[] => {
   const plain: Bytes[] = [];
   for (let at = 0; at < args.length; ) {
     const shape = args[at] ?? "";
@@ -59,7 +59,7 @@ const withoutWaitsOrReceipts: Downgrade = (args) => {
 export const DOWNGRADES: Record<OutdatedRelease, Partial<Record<Verb, Downgrade>>> = {
   "0.2.0": {
     // One line per command, in alphabetical order.
-    ADMIT: withoutWaitsOrReceipts,
+    ADMIT: (args, keys) => ({ keys: keys.slice(0, 2), args: withoutWaitsOrReceipts(args) }),
     CANCEL: dropAfter(2),
     CLEAN: (args) => (args.at(-1) === "fail" ? args.slice(0, -1) : args),
     DRAIN: dropAfter(2),

@@ -41,6 +41,17 @@ export interface PendingContent extends CallContent {
   readonly operation?: Operation | undefined;
 }
 
+/** Whether a call is an add that takes its own wake-up signal, for the `TURN` that is sent directly behind it. */
+export function takesSignal({ operation }: Pick<PendingContent, "operation">): boolean {
+  return operation?.command === "ADMIT" && operation.keys.length > 2;
+}
+
+/** A resent add may run after that `TURN`, so it must leave the signal to a waiting worker. */
+function signalling({ head, args, script, operation }: PendingContent): PendingContent {
+  const keys = operation?.keys.slice(0, 2) ?? [];
+  return { head, keys, args, script, operation: operation && { ...operation, keys } };
+}
+
 /** A pending call. Only the dispatcher writes its fields. */
 export class PendingCall extends Call {
   readonly script: LoadableScript | undefined;
@@ -76,7 +87,7 @@ export class PendingCall extends Call {
 
   /** Returns an unlinked copy for a retry, since a call is written at most once. */
   again(content: PendingContent = this): PendingCall {
-    const copy = new PendingCall(this.owner, this.end, content);
+    const copy = new PendingCall(this.owner, this.end, takesSignal(content) ? signalling(content) : content);
     copy.deadlineAt = this.deadlineAt;
     copy.repairCount = this.repairCount;
     copy.backoffCount = this.backoffCount;

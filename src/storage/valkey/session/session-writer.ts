@@ -6,7 +6,7 @@
  */
 
 import type { Call } from "../call/call.ts";
-import type { PendingCall } from "../call/pending-call.ts";
+import { type PendingCall, takesSignal } from "../call/pending-call.ts";
 import type { LibraryClient, LibraryStream } from "../client-types.ts";
 
 /** Buffered size that triggers a flush before the tick ends. A multi-job operation reaches it. */
@@ -45,10 +45,15 @@ export class SessionWriter {
       this.#soon(this.#release);
     }
     this.#client.sendCommand(call as never);
-    const isStep = (call as Partial<PendingCall>).operation?.command === "SSAVE";
-    if (stream.writableLength >= (isStep ? STEP_FLUSH_BYTES_MIN : FLUSH_BYTES_MIN)) this.#release();
+    if (stream.writableLength >= flushBytesMin(call)) this.#release();
     // No known library queues a call in this state. If one does, make sure that it is never written.
     if (!call.isWritten && !call.isSettled) call.abandon();
     return call.isWritten;
   }
+}
+
+function flushBytesMin(call: Partial<PendingCall>): number {
+  // Its `TURN` follows at once, and shares the write.
+  if (takesSignal(call)) return Number.POSITIVE_INFINITY;
+  return call.operation?.command === "SSAVE" ? STEP_FLUSH_BYTES_MIN : FLUSH_BYTES_MIN;
 }

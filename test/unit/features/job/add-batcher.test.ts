@@ -13,7 +13,7 @@ function setup(pendingMax = 10_000) {
   const batcher = new AddBatcher({
     jobs: new Jobs(engine),
     queue: "q",
-    ports: engine.ports,
+    engine,
     pendingMax,
     onError: (error) => errors.push(error),
   });

@@ -1,6 +1,7 @@
 /** An idle worker claims right after an add by a producer in its process: what that saves, and what it may cost. */
 
 import { describe, expect, test } from "vitest";
+import { ALONE_MS, RETURNED_SIGNALS_MIN } from "../../../../../src/features/job/local-workers.ts";
 import { QueueCore } from "../../../../../src/features/queue/queue.ts";
 import type { WorkerCore } from "../../../../../src/features/worker/worker.ts";
 import { broken, type RemoteEngine } from "../remote-engine.ts";
@@ -193,6 +194,98 @@ describe("an idle worker in a producer's process", () => {
     const counts = [startedAt.length, ...ran];
     expect(counts.reduce((sum, count) => sum + count)).toBe(30);
     for (const count of counts) expect(count).toBeGreaterThan(3);
+    await world.closeAll();
+  });
+});
+
+describe("the only waiting process", () => {
+  const GAP_MS = 10;
+
+  /** A worker near its server, to which enough signals have come back. */
+  async function alone(handlerMs: number) {
+    const parts = await setup(handlerMs);
+    const { world, queue, worker } = parts;
+    world.engine.latencyMs = 1;
+    worker.concurrency = 10;
+    const addMany = async (count: number, options = {}) => {
+      for (let left = count; left > 0; left--) {
+        await world.advance(GAP_MS);
+        void queue.add("a", {}, options);
+      }
+      await world.advance(GAP_MS);
+    };
+    await addMany(RETURNED_SIGNALS_MIN);
+    parts.turns();
+    parts.startedAt.length = 0;
+    return { ...parts, addMany };
+  }
+
+  test("starts each job after one round trip, with one TURN that also carries the completions", async () => {
+    const { world, queue, startedAt, turns } = await alone(26);
+    const addedAt: number[] = [];
+    for (let left = 50; left > 0; left--) {
+      addedAt.push(world.elapsedMs);
+      void queue.add("a", {});
+      await world.advance(GAP_MS);
+    }
+    expect(startedAt).toEqual(addedAt.map((at) => at + 2));
+    expect(turns()).toBeLessThanOrEqual(51);
+    await world.closeAll();
+  });
+
+  test("shares its jobs with a process that joins", async () => {
+    const { world, addMany } = await alone(1);
+    let theirs = 0;
+    world.workerOn(world.otherEngine(), () => void theirs++);
+    await addMany((2 * ALONE_MS) / GAP_MS + 10);
+    theirs = 0;
+    await addMany(100);
+    expect(theirs).toBeGreaterThan(20);
+    await world.closeAll();
+  });
+
+  test("leaves the signal to others while it is full or paused", async () => {
+    const { world, worker, addMany } = await alone(10_000);
+    let theirs = 0;
+    world.workerOn(world.otherEngine(), () => void theirs++);
+    await addMany(10 - RETURNED_SIGNALS_MIN + 3);
+    expect(theirs).toBe(3);
+    worker.concurrency = 20;
+    void worker.pause();
+    await addMany(3);
+    expect(theirs).toBe(6);
+    await world.closeAll();
+  });
+
+  test("passes on the signal if a bulk is larger than its free slots", async () => {
+    const { world, queue } = await alone(10_000);
+    let theirs = 0;
+    world.workerOn(world.otherEngine(), () => void theirs++);
+    await world.advance(GAP_MS);
+    void queue.addBulk(Array.from({ length: 20 }, () => ({ name: "a", data: {} })));
+    await world.advance(QUIET_MS);
+    expect(theirs).toBe(20 - (10 - RETURNED_SIGNALS_MIN));
+    await world.closeAll();
+  });
+
+  test("keeps time for a delayed job whose signal its add has taken", async () => {
+    const { world, queue, startedAt } = await alone(1);
+    const addedAt = world.elapsedMs;
+    void queue.add("a", {}, { delay: 100 });
+    void queue.add("a", {});
+    await world.advance(200);
+    expect(startedAt.map((at) => Math.round((at - addedAt) / 100))).toEqual([0, 1]);
+    await world.closeAll();
+  });
+
+  test.each(["before", "after"] as const)("runs the job once if the TURN fails %s it ran", async (when) => {
+    const { world, startedAt, addMany } = await alone(1);
+    let faults = 1;
+    world.engine.faultOf = ({ command }) =>
+      command === "TURN" && faults-- > 0 ? { error: broken(), when } : undefined;
+    await addMany(1);
+    await world.advance(QUIET_MS);
+    expect([startedAt.length, await world.violations()]).toEqual([1, []]);
     await world.closeAll();
   });
 });

@@ -49,6 +49,21 @@ describe("the dispatcher", () => {
     expect(dispatcher.pendingCount).toBe(0);
   });
 
+  it.each(["NOSCRIPT no such script", "TRYAGAIN later"])(
+    "resends an add without its wake key after %s",
+    async (text) => {
+      const { dispatcher, session, ports } = setup();
+      const operation = { command: "ADMIT", keys: ["base", "pending", "wake"], args: ["job"] } as const;
+      dispatcher.onUp(session);
+      const content = { ...operation, head: scriptHead(SCRIPT.sha, false), script: SCRIPT, operation };
+      dispatcher.start(content, { onDone() {}, onFailed() {} });
+      expect(session.texts).toEqual(["EVALSHA base pending wake job"]);
+      session.reject(text);
+      await ports.clock.advance(100);
+      expect(session.texts.at(-1)).toBe("EVALSHA base pending job");
+    },
+  );
+
   it("rejects sent calls when the session ends, and resends none of them", () => {
     const { dispatcher, act, session, told } = setup();
     dispatcher.onUp(session);
