@@ -28,6 +28,7 @@ import { emitIfDrained } from "../logic/event/claim-event.ts";
 import { NO_AUDIENCE } from "../logic/event/event.ts";
 import type { Settled } from "../logic/finish/settled.ts";
 import { settleAll } from "../logic/finish/settlements.ts";
+import { RING_HEAD } from "../logic/lane/ring.ts";
 import { claimRound } from "../logic/lane/round-robin.ts";
 import { endCooldowns } from "../logic/rate-limit/lane-cooldown.ts";
 import { appendJournal } from "../logic/steps/resumed-journal.ts";
@@ -47,8 +48,9 @@ const RUNS = 3;
 /** The position of the concurrency in a `w` run. */
 const CONCURRENCY = 6;
 
-/** Maximum due jobs promoted per call. */
+/** Maximum due jobs promoted per call, and beside a large ring, where each may also be indexed. */
 const PROMOTE_MAX = 100;
+const LARGE_RING_PROMOTE_MAX = 50;
 
 /** From this many leases, claims in one of every `UNPACK_MS` milliseconds convert the set. Asking would cost more. */
 const UNPACK_MIN = 24;
@@ -60,7 +62,8 @@ function releaseDue(s: Server, claim: Claim, schedule: Bytes): number {
   const features = claim.features;
   let moved = 0;
   if (features.firstScheduled !== "" && features.firstDueAt <= s.now()) {
-    const promoted = promoteDue(s, schedule, base, PROMOTE_MAX, SCANS_MAX - claim.scans);
+    const most = features.lanes > RING_HEAD ? LARGE_RING_PROMOTE_MAX : PROMOTE_MAX;
+    const promoted = promoteDue(s, schedule, base, most, SCANS_MAX - claim.scans);
     claim.scans += promoted.scans;
     claim.head = false;
     moved = promoted.moved;

@@ -16,7 +16,7 @@ import { countOf } from "../row.ts";
 import { dropInheritedLimit } from "./inherited-limit.ts";
 import { inheritsOrder } from "./lane-defaults.ts";
 import { laneChanged } from "./lane-index.ts";
-import { joinRing, leaveRing } from "./ring.ts";
+import { joinRing, joinRingIndexed, leaveRing } from "./ring.ts";
 
 /** Maximum lanes per setting, so that abandoned lanes cannot fill the server. */
 export const LANE_SETTINGS_MAX = 100000;
@@ -98,7 +98,7 @@ export function enterLane(s: Server, base: Bytes, group: Bytes, id: Bytes, score
   const lane = laneKey(base, group);
   const added = call("ZADD", lane, score, id);
   laneChanged(s, base, group);
-  if (added === 1 && call("ZCARD", lane) === 1 && isServable(s, base, group)) joinRing(s, base, group);
+  if (added === 1 && call("ZCARD", lane) === 1 && isServable(s, base, group)) joinRingIndexed(s, base, group);
 }
 
 /** Removes a waiting job from its lane. An emptied lane leaves the ring. */

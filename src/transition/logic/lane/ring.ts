@@ -30,25 +30,33 @@ function nextPlace(s: Server, base: Bytes): number {
   return last.length === 0 ? 0 : s.scaled(last[1], 1) + 1;
 }
 
-/** Records that these lanes are now last on a ring of `length` lanes, as far as they are beyond its head. @cold */
+/** Creates the lane index, unless it exists, when the ring first reaches beyond its head. @cold */
+function startIndex(s: Server, base: Bytes): void {
+  if (s.call("EXISTS", `${base}gindex:depths`, `${base}gindex:names`) === 0) createIndexAfter(s, base, RING_HEAD);
+}
+
+/** Records that a lane is now last on a large ring. @cold */
+function recordPlace(s: Server, base: Bytes, lane: Bytes): void {
+  s.call("ZADD", `${base}gindex:places`, nextPlace(s, base), lane);
+}
+
+/** Records the lanes that have just joined a ring of `length` lanes, as far as they are beyond its head. @cold */
 function recordPlaces(s: Server, base: Bytes, lanes: Bytes[], length: number): void {
   const stop = lanes.length;
-  const depths = `${base}gindex:depths`;
-  const type = s.holds(depths);
-  const isNew = type === "none" && length - stop <= RING_HEAD && s.holds(`${base}gindex:names`) === "none";
-  if (isNew) createIndexAfter(s, base, RING_HEAD);
+  if (length - stop <= RING_HEAD) startIndex(s, base);
+  const isIndexed = hasLaneIndex(s, base);
   const next = nextPlace(s, base);
   const places: (Bytes | number)[] = [];
   const unindexed: Bytes[] = [];
   for (let i = Math.max(0, stop + RING_HEAD - length); i < stop; i += 1) {
     places[places.length] = next + i;
     places[places.length] = lanes[i];
-    if (isNew || (type === "zset" && s.call("ZSCORE", depths, lanes[i]) === false)) {
+    if (isIndexed && s.call("ZSCORE", `${base}gindex:depths`, lanes[i]) === false) {
       unindexed[unindexed.length] = lanes[i];
     }
   }
   addMembers(s, `${base}gindex:places`, places);
-  if (unindexed.length > 0 && hasLaneIndex(s, base)) indexLanes(s, base, unindexed);
+  if (unindexed.length > 0) indexLanes(s, base, unindexed);
 }
 
 /** Forgets the lanes that have advanced into the head. Call after serving or removing lanes of a large ring. @cold */
@@ -65,6 +73,13 @@ export function joinRing(s: Server, base: Bytes, lane: Bytes): number {
   return length;
 }
 
+/** Like {@link joinRing}, for a lane that the index already holds, if there is one. */
+export function joinRingIndexed(s: Server, base: Bytes, lane: Bytes): void {
+  const length = s.call("RPUSH", `${base}ring`, lane);
+  if (length === RING_HEAD + 1) recordPlaces(s, base, [lane], length);
+  else if (length > RING_HEAD) recordPlace(s, base, lane);
+}
+
 /** Appends one or more lanes that are not on the ring. Returns the ring's length. */
 export function joinRingTogether(s: Server, base: Bytes, lanes: Bytes[]): number {
   const stop = lanes.length;
@@ -75,11 +90,11 @@ export function joinRingTogether(s: Server, base: Bytes, lanes: Bytes[]): number
   return length;
 }
 
-/** Moves `lane`, the first of the ring's `length` lanes, to the tail. */
+/** Moves `lane`, the first of the ring's `length` lanes, to the tail. The caller indexes it. */
 export function rotateRing(s: Server, base: Bytes, lane: Bytes, length: number): void {
   const ring = `${base}ring`;
   s.call("LMOVE", ring, ring, "LEFT", "RIGHT");
-  if (length > RING_HEAD) recordPlaces(s, base, [lane], length);
+  if (length > RING_HEAD) recordPlace(s, base, lane);
 }
 
 /** Whether the mirror covers a large ring. An entry that an older script appended shifts the first mirrored lane. */

@@ -16,6 +16,7 @@ import { BUDGET_SPENT, type Claim, RUNNING, SCANS_MAX } from "../claim/claim-sta
 import { isLaneForOthers, type Routing, startRouting } from "../claim/routing.ts";
 import { push } from "../claim/wake.ts";
 import { countOf } from "../row.ts";
+import { indexLanes } from "./lane-index.ts";
 import { RING_HEAD, rotateRing, trimPlaces } from "./ring.ts";
 import { countLaneKeys, type LaneService, laneWeight, serveLane, startLaneService } from "./serve-lane.ts";
 import { claimBySlots } from "./slot-fairness.ts";
@@ -185,6 +186,7 @@ function claimInTurns(
   if (round.skipped !== false) {
     // After too many skips the ring stays rotated, so that the next claim looks further.
     if (skips < SKIPS_MAX) restoreSkipped(s, base, round.skipped, round.lanes);
+    else if (service.isIndexed) indexLanes(s, base, round.skipped);
     // An idle turn sends no signal: workers without a handler would pass it around forever.
     if (hasMovedJobs) push(s, `${base}wake`);
   }

@@ -15,6 +15,10 @@ import { defaultLimit, exemptionsOf, type LaneDefaults, laneDefaultsIn } from ".
 import { isLaneHeld } from "./lane-hold.ts";
 import { hasLaneIndex, indexLane } from "./lane-index.ts";
 import { readDefaultRate } from "./lane-rate.ts";
+import { RING_HEAD } from "./ring.ts";
+
+/** What serving a lane of a large ring takes from a call's budget, so that one call serves about 50 of them. */
+const LARGE_RING_SCANS = 19;
 
 /** Which lane settings a queue may have, and the result of serving the last lane. */
 export interface LaneService {
@@ -99,7 +103,7 @@ export function serveLane(s: Server, claim: Claim, service: LaneService, lane: B
   claim.isLaneOrdered = false;
   const hasChanged = claim.scans > scans;
   if (service.isIndexed && hasChanged) indexLane(s, base, lane);
-  claim.scans += 1;
+  claim.scans += got > 0 && claim.features.lanes > RING_HEAD ? LARGE_RING_SCANS : 1;
   // A job that blocks its lane counts as active.
   service.isHeld = claim.stop === LANE_HELD;
   const isFull = isLimited && got + (service.isHeld ? 1 : 0) >= headroom;

@@ -8,19 +8,23 @@ import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
 import type { Features } from "../claim/features.ts";
 import { push } from "../claim/wake.ts";
-import { isServable, laneKey, readLanes } from "../lane/lane.ts";
-import { joinRing } from "../lane/ring.ts";
+import { isUnderLimit, laneKey, readLanes } from "../lane/lane.ts";
+import { joinRing, joinRingTogether, RING_HEAD } from "../lane/ring.ts";
 
-/** Maximum lanes restored per call. */
+/** Maximum lanes restored per call, and beside a large ring, where each needs a full search of its head. */
 const RETURNS_MAX = 100;
+const LARGE_RING_RETURNS_MAX = 50;
 
 /** Maximum ring entries searched for a lane added by a command without a base key. */
 const RING_SCANS = "1000";
 
+function isNearHead(s: Server, base: Bytes, lane: Bytes): boolean {
+  return s.call("LPOS", `${base}ring`, lane, "COUNT", 1, "MAXLEN", RING_SCANS).length > 0;
+}
+
 /** Adds a servable lane to the ring unless it is already there. */
 export function offerLane(s: Server, base: Bytes, lane: Bytes): void {
-  const places = s.call("LPOS", `${base}ring`, lane, "COUNT", 1, "MAXLEN", RING_SCANS);
-  if (places.length === 0) joinRing(s, base, lane);
+  if (!isNearHead(s, base, lane)) joinRing(s, base, lane);
 }
 
 /**
@@ -31,16 +35,19 @@ export function offerLane(s: Server, base: Bytes, lane: Bytes): void {
 export function endCooldowns(s: Server, base: Bytes, features: Features): number {
   const call = s.call;
   const rest = `${base}rest`;
-  const due = call("ZRANGEBYSCORE", rest, "-inf", s.now(), "LIMIT", 0, RETURNS_MAX);
+  const most = features.lanes > RING_HEAD ? LARGE_RING_RETURNS_MAX : RETURNS_MAX;
+  const due = call("ZRANGEBYSCORE", rest, "-inf", s.now(), "LIMIT", 0, most);
   const stop = due.length;
   if (stop === 0) return 0;
   readLanes(s, base, due, 1);
   call("ZREM", `${base}gbackoff`, ...due);
   call("ZREM", rest, ...due);
+  const returning: Bytes[] = [];
   for (const lane of due) {
-    if (lane !== "" && call("ZCARD", laneKey(base, lane)) > 0 && isServable(s, base, lane)) offerLane(s, base, lane);
+    const hasWork = lane !== "" && call("ZCARD", laneKey(base, lane)) > 0;
+    if (hasWork && isUnderLimit(s, base, lane) && !isNearHead(s, base, lane)) returning[returning.length] = lane;
   }
-  features.lanes = call("LLEN", `${base}ring`);
+  features.lanes = returning.length > 0 ? joinRingTogether(s, base, returning) : call("LLEN", `${base}ring`);
   return stop;
 }
 

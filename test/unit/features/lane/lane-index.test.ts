@@ -11,7 +11,8 @@ import { QUEUE, WorkerWorld } from "../worker/worker-world.ts";
 const KEYS = new QueueKeys(QUEUE);
 
 async function queueWith(lanes: number) {
-  const { store } = new WorkerWorld().engine;
+  const world = new WorkerWorld();
+  const { store } = world.engine;
   const queue = new QueueCore(QUEUE, borrowed(store));
   await queue.addBulk(
     Array.from({ length: lanes + 100 }, (_, n) => ({
@@ -20,7 +21,7 @@ async function queueWith(lanes: number) {
       opts: { lane: `l${Math.min(n, lanes - 1)}` },
     })),
   );
-  return { store, queue, pending: async () => (await queue.getOverview()).counts.pending };
+  return { world, store, queue, pending: async () => (await queue.getOverview()).counts.pending };
 }
 
 it("holds the total after each of 10,000 random commands", async () => {
@@ -116,6 +117,14 @@ it.each(["the ring's head", "the whole ring"])(
     expect(counted).toBe(1600 - Number(await store.command(["ZCARD", KEYS.active])));
   },
 );
+
+it("serves 50 lanes of a large ring per call, and still fills every slot of a worker", async () => {
+  const { world, queue } = await queueWith(1500);
+  expect((await world.jobs.turn(QUEUE, { worker: "w", leaseMs: 60_000, want: 400 })).jobs).toHaveLength(50);
+  world.worker(() => world.pause(1000), { concurrency: 300 });
+  await world.advance(1);
+  expect(await queue.getJobCounts("active")).toEqual({ active: 350 });
+});
 
 it("catches up with a client that ignores the index", async () => {
   const { store, queue, pending } = await queueWith(1100);
