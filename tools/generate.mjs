@@ -10,8 +10,8 @@ import { dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { checkFile } from "./spec/check.mjs";
 import { formatted } from "./spec/format.mjs";
-import { errorsPage, keysPage, recordPage, verbsPage } from "./spec/pages.mjs";
-import { errorTable, registryTable, replyTable, transitionTable, verbTable } from "./spec/tables.mjs";
+import { commandsPage, errorsPage, keysPage, recordPage } from "./spec/pages.mjs";
+import { commandTable, errorTable, registryTable, replyTable, transitionTable } from "./spec/tables.mjs";
 
 const root = join(dirname(fileURLToPath(import.meta.url)), "..");
 
@@ -22,13 +22,13 @@ function readSpec() {
     .filter((entry) => entry.isDirectory())
     .map((entry) => entry.name)
     .sort();
-  const verbs = planes.flatMap((plane) =>
+  const commands = planes.flatMap((plane) =>
     readdirSync(join(root, "spec", plane))
       .filter((file) => file.endsWith(".json"))
       .sort()
       .map((file) => json(`spec/${plane}/${file}`)),
   );
-  return { verbs, errors: json("spec/errors.json"), keys: json("spec/keys.json"), record: json("spec/record.json") };
+  return { commands, errors: json("spec/errors.json"), keys: json("spec/keys.json"), record: json("spec/record.json") };
 }
 
 function versionModule() {
@@ -45,16 +45,16 @@ export const PACKAGE_VERSION: string = "${version}";
 /** Returns the content of every generated file, by path. */
 export function generated(spec = readSpec()) {
   const files = new Map();
-  files.set("src/protocol/verbs.generated.ts", verbTable(spec.verbs));
+  files.set("src/protocol/verbs.generated.ts", commandTable(spec.commands));
   files.set("src/protocol/error-codes.generated.ts", errorTable(spec.errors));
   files.set("src/protocol/registry.generated.ts", registryTable(spec));
   files.set("src/protocol/version.generated.ts", versionModule());
-  files.set("src/transition/transitions.generated.ts", transitionTable(spec.verbs));
-  files.set("src/conformance/replies.generated.ts", replyTable(spec.verbs));
-  for (const verb of spec.verbs) {
-    files.set(`src/transition/check/${verb.plane}/${verb.verb.toLowerCase()}.generated.ts`, checkFile(verb));
+  files.set("src/transition/transitions.generated.ts", transitionTable(spec.commands));
+  files.set("src/conformance/replies.generated.ts", replyTable(spec.commands));
+  for (const command of spec.commands) {
+    files.set(`src/transition/check/${command.plane}/${command.verb.toLowerCase()}.generated.ts`, checkFile(command));
   }
-  files.set("docs/reference/verbs.md", verbsPage(spec.verbs));
+  files.set("docs/reference/verbs.md", commandsPage(spec.commands));
   files.set("docs/reference/errors.md", errorsPage(spec.errors));
   files.set("docs/reference/keys.md", keysPage(spec.keys));
   files.set("docs/reference/record.md", recordPage(spec.record));

@@ -34,14 +34,14 @@ export interface EnginePortOptions {
 export class EnginePort implements ConformancePort {
   readonly engine: Engine;
   readonly wireVersion: string;
-  readonly mint: IdGenerator;
+  readonly generateId: IdGenerator;
   readonly #options: EnginePortOptions;
 
   constructor(options: EnginePortOptions) {
     const { clock, random } = options.engine.ports;
     this.engine = options.engine;
     this.wireVersion = options.wireVersion ?? WIRE_VERSION;
-    this.mint = createIdGenerator({ node: Math.floor(random() * NODES), clock: () => clock.now() });
+    this.generateId = createIdGenerator({ node: Math.floor(random() * NODES), clock: () => clock.now() });
     this.#options = options;
   }
 

@@ -101,7 +101,7 @@ export class FlowWorld {
   }
 
   /** Reads a parent's child data: `processed`, `failed`, `unsuccessful` or `children`. */
-  async said(id: string, side: string, queue?: string): Promise<Record<string, Bytes>> {
+  async childHash(id: string, side: string, queue?: string): Promise<Record<string, Bytes>> {
     const flat = (await this.#t.command("HGETALL", this.row(id, queue, `:${side}`))) as Bytes[];
     const pairs: [string, Bytes][] = [];
     for (let at = 0; at < flat.length; at += 2) pairs.push([flat[at] ?? "", flat[at + 1] ?? ""]);

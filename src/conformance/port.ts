@@ -23,7 +23,7 @@ export interface ConformancePort {
   /** The expected value of the fence key. */
   readonly wireVersion: string;
   /** Generates the next ID in a namespace. IDs from one port increase. */
-  mint(namespace: string): string;
+  generateId(namespace: string): string;
   /** Opens another connection to the same server. */
   open(): Promise<ConformanceConnection>;
   /** Flushes the script cache, so that the next operation must reload its script. */

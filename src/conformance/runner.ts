@@ -45,7 +45,7 @@ export interface ConformanceReport {
 
 /** Runs all scenarios sequentially. Engine failures are reported, never thrown. */
 export async function runConformance(port: ConformancePort, options: ConformanceOptions): Promise<ConformanceReport> {
-  const queue = options.queue ?? `conf${port.mint("JOB")}`;
+  const queue = options.queue ?? `conf${port.generateId("JOB")}`;
   const exercised = nothingExercised();
   const scenarios = SCENARIOS.filter(({ name }) => options.only?.includes(name) ?? true);
   const failed: string[] = [];

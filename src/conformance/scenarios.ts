@@ -1,7 +1,7 @@
 /** All scenarios in run order: reference contract rows, then numbered corrections, then the rest by file. */
 
 import { fenceScenarios } from "./connection/fence.ts";
-import { idGeneratorScenarios } from "./connection/mint.ts";
+import { idGeneratorScenarios } from "./connection/id-generator.ts";
 import { poolScenarios } from "./connection/pool.ts";
 import { subscriptionScenarios } from "./connection/subscription.ts";
 import { childScenarios } from "./flow/child.ts";

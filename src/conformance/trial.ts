@@ -78,7 +78,7 @@ export class Trial {
 
   /** Generates a job ID greater than all previous ones. */
   id(): string {
-    return this.port.mint("JOB");
+    return this.port.generateId("JOB");
   }
 
   /** Returns `count` increasing job IDs, typed as a tuple if `count` is a literal. */

@@ -119,7 +119,7 @@ describe.skipIf(why !== undefined)(withReason("in Chromium", why), { timeout: 60
   });
 
   it("emits events", async () => {
-    expect(await check("events")).toEqual({ told: ["added", "active", "completed"], isSame: true });
+    expect(await check("events")).toEqual({ events: ["added", "active", "completed"], isSame: true });
   });
 
   it("includes the test kit", async () => {

@@ -126,7 +126,7 @@ async function events(): Promise<unknown> {
   await worker.close();
   await reader.close();
   await queue.close();
-  return { told: reported.filter((event) => event !== "drained"), isSame: completed.id === id };
+  return { events: reported.filter((event) => event !== "drained"), isSame: completed.id === id };
 }
 
 /** The testing kit runs there as well. */

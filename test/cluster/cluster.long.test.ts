@@ -203,7 +203,7 @@ describe("a cluster", () => {
     await Promise.all(consumers.map((consumer) => consumer.waitUntilReady()));
     for (const n of ["a", "b", "c"]) {
       await Promise.all(streams.map((stream) => stream.append({ n })));
-      // Each record wakes its reader: the next look by itself would be half an hour away.
+      // Each record wakes its reader: the next poll would be half an hour away.
       await until(() => [...handled.values()].every((seen) => seen.at(-1) === n));
     }
     expect([...handled.values()]).toEqual(names.map(() => ["a", "b", "c"]));

@@ -40,7 +40,7 @@ describe("the declared-key check", () => {
   const forbidden: Record<string, (s: Server, keys: string[]) => void> = {
     "the base key itself": (s, keys) => s.call("EXISTS", keys[2] ?? ""),
     "a key of another queue": (s) => s.call("ZCARD", "emq:{other}:pending"),
-    "a type that its verb does not use": (s, keys) => s.call("ZCARD", `${keys[2]}cursor`),
+    "a type that its command does not use": (s, keys) => s.call("ZCARD", `${keys[2]}cursor`),
     "a row of which it was not given the id": (s, keys) => s.call("HGET", `${keys[2]}job:${ID}`, "state"),
     "a lane named by a payload": (s, keys) => {
       const [id = ""] = s.call("ZPOPMIN", keys[0] ?? "", 1);

@@ -14,7 +14,7 @@ import { describeSuite } from "./describe-suite.ts";
 
 const folder = suiteFolder();
 
-/** A snapshot every 64 KiB, so that there are many in the course of the suite. */
+/** A snapshot every 64 KiB, so that the suite writes many. */
 const STORE = { folder, fsync: "everysec", compactBytesMin: 1 << 16 } as const;
 
 describeSuite("conformance of the embedded engine with a file store", async () => {

@@ -1,6 +1,6 @@
 /**
- * Makes one file of a child program and all that it loads: a heap in which every module has been loaded already, so
- * that a process of it costs little more than one of an empty program.
+ * Bundles a child program into a startup snapshot with every module loaded, so that it starts almost as fast as an
+ * empty program.
  */
 
 import { execFileSync } from "node:child_process";
@@ -10,14 +10,14 @@ import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { build } from "vite";
 
-/** What a killed process leaves is with the system, so no device is needed; one would only be slow. */
+/** A killed process's writes survive in the page cache, so a real disk would only be slower. */
 export const MEMORY = existsSync("/dev/shm") ? "/dev/shm" : tmpdir();
 
 /** A child that can be started. */
 export interface BuiltChild {
   /** The Node.js arguments that precede its own. */
   readonly args: readonly string[];
-  /** Takes its files away. */
+  /** Deletes its files. */
   remove(): void;
 }
 

@@ -13,16 +13,16 @@ import { expect } from "vitest";
 import { createRandom } from "../../src/integrations/testing/test-ports.ts";
 import { type BuiltChild, MEMORY } from "./build-child.ts";
 
-/** Lines after which a process is killed, at most. */
+/** The most lines that a process prints before it is killed. */
 const LINES_MAX = 80;
 
-/** One of so many is killed while it opens the store. */
+/** One in this many processes is killed while it opens the store. */
 const KILLED_OPENING = 6;
 
-/** Lives of one folder, before another one begins empty: each life judges all jobs of those before it. */
+/** Processes per folder. It is limited because each one verifies all its predecessors' jobs. */
 const FOLDER_LIVES = 10;
 
-/** Folders whose processes live at the same time: while one begins, and while one is buried, another works. */
+/** Folders tested concurrently, so that one process works while others start or exit. */
 const FOLDERS_AT_ONCE = 3;
 
 /** What is known of the jobs of one folder. */
@@ -35,7 +35,7 @@ interface Ledger {
   readonly faults: string[];
 }
 
-/** What all lives came to. */
+/** The totals of all processes. */
 export interface LivesReport {
   readonly added: number;
   readonly ended: number;
@@ -52,7 +52,7 @@ export interface LivesOptions {
   readonly lies?: boolean;
 }
 
-/** Kills `lives` processes, each at a random instant, and has the store judged after each. */
+/** Kills `lives` processes, each at a random time, and verifies the store after each. */
 export async function liveAndDie(options: LivesOptions): Promise<LivesReport> {
   const report = { added: 0, ended: 0, killed: 0, killedOpening: 0 };
   let left = options.lives;
@@ -116,7 +116,7 @@ interface Life {
   readonly kind: "works" | "lies" | "looks";
 }
 
-/** How a life went. */
+/** How a process ended. */
 interface Reported {
   readonly isReady: boolean;
   readonly signal: NodeJS.Signals | null;
@@ -133,7 +133,7 @@ async function liveOnce(child: BuiltChild, place: string, { ledger, life, lines,
     const [event = "", id = ""] = line.split(" ");
     if (event === "ready") isReady = true;
     else note(ledger, event, event === "fault" ? line : id);
-    // A while after the last line that was waited for, in the middle of whatever it does then.
+    // Kills shortly after the awaited line, in the middle of whatever the process is doing.
     if (--left === 0) process.kill("SIGKILL");
   });
   const signal = await new Promise<NodeJS.Signals | null>((resolve, reject) => {
@@ -153,7 +153,7 @@ function note({ added, ending, ended, faults }: Ledger, event: string, id: strin
   } else faults.push(event === "fault" ? id : `a process said ${event} ${id}`);
 }
 
-/** What each job may be by now. */
+/** The states that each job may be in by now. */
 function textOf({ added, ending, ended }: Ledger): string {
   let text = "";
   for (const id of new Set([...added, ...ending])) {

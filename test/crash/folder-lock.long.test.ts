@@ -167,7 +167,7 @@ describe("the lock of a dead owner", () => {
     const folder = temporaryFolder();
     const at = { operation: "text lock", count: 1, signal: "SIGKILL" } as const;
     const owner = await LockProcess.start({ folder, at });
-    owner.tell("open");
+    owner.writeLine("open");
     await owner.ended();
     expect([owner.lines.at(-1), contentOf(folder)]).toEqual(["at", ["lock-000001 0 0"]]);
     const taken = await take(folder);
@@ -188,7 +188,7 @@ describe("the lock of a dead owner", () => {
     const at = { operation, count: 2, signal: "SIGKILL" } as const;
     const owner = await LockProcess.start({ folder, at });
     await owner.send("open");
-    owner.tell("load");
+    owner.writeLine("load");
     await owner.ended();
     expect(owner.wrote.length).toBeGreaterThan(10);
     const taken = await take(folder);
@@ -205,7 +205,7 @@ describe.skipIf(whyNoProc)(withReason("a frozen owner on another host whose fold
     const owner = await LockProcess.start({ folder, space: ELSEWHERE });
     await owner.send("open");
     await owner.send("write a");
-    owner.tell("stop");
+    owner.writeLine("stop");
     await owner.stopped();
     const taken = await take(folder);
     expect(taken.waitedMs).toBe(SILENCE_MS);
@@ -236,7 +236,7 @@ describe.skipIf(whyNoProc)(withReason("a frozen owner on another host whose fold
     const at = { operation, count, signal: "SIGSTOP" } as const;
     const owner = await LockProcess.start({ folder, space: ELSEWHERE, fsync, at });
     await owner.send("open");
-    owner.tell("load");
+    owner.writeLine("load");
     await owner.next("at");
     await owner.stopped();
     const reported = owner.wrote;
@@ -260,7 +260,7 @@ describe.skipIf(whyNoFlock)(withReason("an owner in another container", whyNoFlo
     const owner = await LockProcess.start({ folder, space });
     await owner.send("open");
     await owner.send("write a");
-    owner.tell("stop");
+    owner.writeLine("stop");
     await owner.stopped();
     await expect(take(folder)).rejects.toMatchObject({ code: "folder_in_use" });
     await owner.kill();

@@ -86,13 +86,13 @@ export class LockProcess {
     return this.lines.filter((line) => line.startsWith("wrote ")).map((line) => line.slice("wrote ".length));
   }
 
-  tell(command: string): void {
+  writeLine(command: string): void {
     this.#process.stdin.write(`${command}\n`);
   }
 
   /** Sends one command and resolves with the reply. */
   async send(command: string): Promise<string> {
-    this.tell(command);
+    this.writeLine(command);
     return await this.next("");
   }
 

@@ -85,7 +85,7 @@ describe("a handler that outlives its lease in another process", () => {
     const thawedAt = performance.now();
     await test.heard("aborted");
     const reportedMs = performance.now() - thawedAt;
-    console.log(`told after ${Math.round(reportedMs)} ms; a renewal comes every 500 ms`);
+    console.log(`notified after ${Math.round(reportedMs)} ms; a renewal comes every 500 ms`);
     expect(test.lines.find(({ event }) => event === "aborted")).toMatchObject({ why: "lease_lost", from: first });
     expect(test.idsOf("settled")).toEqual([]);
   }, 200_000);

@@ -1,7 +1,7 @@
 /** Mixes random `PUT`, `EDIT` and `CYCLE` calls into the steps of an {@link ActSource}, on the same jobs. */
 
 import type { Reply } from "../../src/core/engine/engine.ts";
-import { ActSource, type ActSourceOptions, type Step } from "./act-source.ts";
+import { CommandSource, type CommandSourceOptions, type Step } from "./command-source.ts";
 
 const TEXTS = ["", "p", '{"a":1}', "\u00ff\u0000", "job", "x".repeat(80)];
 const ALIASES = ["%id:a", "%id:b", "%id:3", "%id:40"];
@@ -12,7 +12,7 @@ const ALL = String(Number.MAX_SAFE_INTEGER);
 /** Keys expire by the server's real clock, so a time to live must outlast the run. */
 const LONG_MS = "2000000000";
 
-export class BatchSource extends ActSource {
+export class BatchSource extends CommandSource {
   readonly #random: () => number;
   readonly #base: string;
   readonly #share: number;
@@ -20,7 +20,7 @@ export class BatchSource extends ActSource {
   #now: number;
   readonly #queued: Step[] = [];
 
-  constructor(options: ActSourceOptions, share: number) {
+  constructor(options: CommandSourceOptions, share: number) {
     super(options);
     this.#random = options.random;
     this.#base = `emq:{${options.queue}}:`;

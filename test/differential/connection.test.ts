@@ -210,7 +210,7 @@ const CASES: readonly string[] = [
   // Scripts.
   lines("SCRIPT EXISTS a b", "SCRIPT FLUSH x", "SCRIPT FLUSH", "SCRIPT FLUSH ASYNC", "SCRIPT FLUSH SYNC x"),
   lines("EVALSHA a 0", "EVALSHA a", `EVALSHA ${"0".repeat(40)} 0`, `EVALSHA_RO ${"0".repeat(40)} 0`, "SCRIPT KILL"),
-  // Facts.
+  // Server information.
   lines("CONFIG GET maxmemory", "CONFIG GET MAXMEMORY-POLICY", "CONFIG GET nothing", "CONFIG GET databases nothing"),
   lines("HELLO 3", "CONFIG GET maxmemory", "CONFIG GET maxmemory-policy"),
   lines("COMMAND GETKEYS get a", "COMMAND GETKEYS ping", "COMMAND GETKEYS foo", "COMMAND GETKEYS get"),

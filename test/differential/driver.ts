@@ -18,14 +18,14 @@ import { isEchoMQError } from "../../src/protocol/errors.ts";
 import type { Verb } from "../../src/protocol/verbs.generated.ts";
 import { EmbeddedEngine } from "../../src/storage/embedded/embedded-engine.ts";
 import { watchedTransitions } from "../conformance/declared-keys.ts";
-import { ActSource, type Step } from "./act-source.ts";
 import { BatchSource } from "./batch-source.ts";
+import { CommandSource, type Step } from "./command-source.ts";
 import type { ClockedEngine } from "./script-server.ts";
 
 const QUEUE = "twin";
 const CHANNELS = [`emq:{${QUEUE}}:events`, `emq:{${QUEUE}}:results`, `emq:{${QUEUE}}:control`];
 
-/** Where the clock of a run starts, in the year 2060: a key that expires by it never does by the server's own. */
+/** When a run's clock starts. It is in 2060, so that no key expires by the server's real clock. */
 const START_AT = 2_840_140_800_000;
 
 /** Steps that a report shows before the one that differed. */
@@ -93,7 +93,7 @@ class Run {
   readonly #ports: TestPorts;
   readonly #embedded: EmbeddedEngine;
   readonly #faults: readonly string[];
-  readonly #source: ActSource;
+  readonly #source: CommandSource;
   readonly #history: string[] = [];
   readonly #received = { embedded: [] as string[], server: [] as string[] };
 
@@ -107,7 +107,7 @@ class Run {
     this.#faults = faults;
     const isForeign = options.mode === "foreign";
     const source = { queue: QUEUE, random, now: this.#ports.clock.now(), isForeign };
-    this.#source = options.batchShare ? new BatchSource(source, options.batchShare) : new ActSource(source);
+    this.#source = options.batchShare ? new BatchSource(source, options.batchShare) : new CommandSource(source);
   }
 
   async play(): Promise<Divergence | undefined> {
@@ -174,7 +174,7 @@ class Run {
     return await Promise.all([replyOf(call(this.#embedded)), replyOf(call(this.#side.server))]);
   }
 
-  /** Compares keys and messages, and judges the invariants of a clean run. */
+  /** Compares keys and messages, and checks the invariants of a clean run. */
   async #compare(): Promise<string | undefined> {
     const [embedded, server] = await Promise.all([
       dumpQueue(this.#embedded, QUEUE),
@@ -207,7 +207,7 @@ function review(what: "limits" | "rates"): Step {
 /** A reply, or an error's text. */
 type CommandReply = Reply | { readonly refused: string };
 
-/** The reply with the names of fields in an order of their own: no two hashes keep the same one. */
+/** The reply with its field names sorted, because hashes have no defined order. */
 function orderless(command: Verb, reply: Reply): Reply {
   // The rest of a rate limit is a key's time to live, which follows the server's real clock.
   if (command === "CYCLE") return (reply as readonly Reply[]).map((part, at) => (at === 3 ? 0 : part));

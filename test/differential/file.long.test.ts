@@ -10,7 +10,7 @@ import { createRandom, createTestPorts } from "../../src/integrations/testing/te
 import { EmbeddedEngine } from "../../src/storage/embedded/embedded-engine.ts";
 import { MemoryFiles } from "../unit/storage/embedded/journal/memory-files.ts";
 import { everything, openStore } from "../unit/storage/embedded/journal/open-store.ts";
-import { ActSource, type Step } from "./act-source.ts";
+import { CommandSource, type Step } from "./command-source.ts";
 
 const START_AT = 2_840_140_800_000;
 const STEPS = 1200;
@@ -27,7 +27,7 @@ async function reply(engine: Engine, step: Step): Promise<unknown> {
 async function play(seed: number, isForeign: boolean): Promise<string | undefined> {
   const ports = createTestPorts({ seed, now: START_AT });
   const random = createRandom(seed);
-  const source = new ActSource({ queue: "twin", random: createRandom(seed), now: START_AT, isForeign });
+  const source = new CommandSource({ queue: "twin", random: createRandom(seed), now: START_AT, isForeign });
   const store = { fsync: seed % 2 === 0 ? "always" : "everysec", compactBytesMin: 20_000 } as const;
   const memory = new EmbeddedEngine({ ports });
   let { engine, files } = await openStore(new MemoryFiles(), store, ports);

@@ -248,8 +248,8 @@ async function compareSteps([real, own]: readonly [Side, Side], steps: readonly 
     )) as [Outcome, Outcome];
     for (const each of [theirs, ours]) for (const one of isLeaving) each.sent[one] = inLines(each.sent[one] ?? "");
     expect({ before, ...ours }).toEqual({ before, ...theirs });
-    blocked = theirs.told.map((fields) => /flags=[a-zA-Z]*b/.test(fields));
-    for (const one of isLeaving) if (blocked[one] !== true && !hasBegun(theirs.told[one])) isLeaving.delete(one);
+    blocked = theirs.reports.map((fields) => /flags=[a-zA-Z]*b/.test(fields));
+    for (const one of isLeaving) if (blocked[one] !== true && !hasBegun(theirs.reports[one])) isLeaving.delete(one);
   }
 }
 
@@ -266,7 +266,7 @@ interface Outcome {
   /** What each client was sent. */
   readonly sent: string[];
   /** The server's description of each. */
-  readonly told: readonly string[];
+  readonly reports: readonly string[];
 }
 
 function send(each: Side, who: number, calls: readonly Call[]): Promise<Outcome> {
@@ -285,7 +285,7 @@ async function outcome({ control, clients, ids, trips }: Side): Promise<Outcome>
   const lines = new Map(all.split("\n").map((line) => [/\bid=([0-9]+) /.exec(line)?.[1] ?? "", line]));
   return {
     sent: clients.map((client) => blotted(client.take())),
-    told: ids.map((id) => fieldsOf(lines.get(id) ?? "")),
+    reports: ids.map((id) => fieldsOf(lines.get(id) ?? "")),
   };
 }
 

@@ -39,7 +39,7 @@ export class LoneProcess {
   }
 
   /** Sends a command and resolves with the reply. Send one at a time. */
-  async tell(word: Word): Promise<unknown> {
+  async request(word: Word): Promise<unknown> {
     this.#child.send(word);
     return word === "close" ? await this.ended : await this.#reply();
   }

@@ -127,10 +127,10 @@ export async function startWithout(server: TestServer, outageMs: number): Promis
   onTestFinished(() => proxy.close());
   const rejection = proxy.inject({ does: "refuse" });
   const program = await LoneProcess.start(proxy.url);
-  const cpuBefore = Number(await program.tell("cpu"));
+  const cpuBefore = Number(await program.request("cpu"));
   const [triesBefore, begunAt] = [proxy.acceptedCount, performance.now()];
   await last(outageMs);
-  const cpuMs = Number(await program.tell("cpu")) - cpuBefore;
+  const cpuMs = Number(await program.request("cpu")) - cpuBefore;
   const lastedMs = performance.now() - begunAt;
   console.info(`measured: a worker without a server takes ${Math.round((100 * cpuMs) / lastedMs)} % (promised 10 %)`);
   expect(cpuMs / lastedMs).toBeLessThan(0.5);
@@ -138,9 +138,9 @@ export async function startWithout(server: TestServer, outageMs: number): Promis
   expect(proxy.acceptedCount - triesBefore).toBeLessThanOrEqual(10 + lastedMs / 1000);
   expect(program.lines.length, program.lines.join("\n")).toBeGreaterThan(0);
   expect(program.lines.length, program.lines.join("\n")).toBeLessThanOrEqual(20);
-  await expect.poll(() => program.tell("health"), PATIENCE).toBe(false);
+  await expect.poll(() => program.request("health"), PATIENCE).toBe(false);
   rejection.lift();
-  expect(await program.tell("add")).toBe("added");
-  await expect.poll(() => program.tell("completed"), PATIENCE).toBe(1);
-  expect(await program.tell("close")).toBe(0);
+  expect(await program.request("add")).toBe("added");
+  await expect.poll(() => program.request("completed"), PATIENCE).toBe(1);
+  expect(await program.request("close")).toBe(0);
 }

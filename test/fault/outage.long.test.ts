@@ -36,23 +36,23 @@ describe("an unreachable server", () => {
   it("does not end a program without an error listener, and jobs resume later", async () => {
     await server().command("FLUSHALL");
     const program = await LoneProcess.start(server().url);
-    expect(await program.tell("add")).toBe("added");
-    await expect.poll(() => program.tell("completed"), PATIENCE).toBe(1);
+    expect(await program.request("add")).toBe("added");
+    await expect.poll(() => program.request("completed"), PATIENCE).toBe(1);
     expect(program.lines).toEqual([]);
     await server().kill();
-    await expect.poll(() => program.tell("health"), PATIENCE).toBe(false);
-    const added = program.tell("add");
+    await expect.poll(() => program.request("health"), PATIENCE).toBe(false);
+    const added = program.request("add");
     await expect.poll(() => program.lines.length, PATIENCE).toBeGreaterThan(0);
     await server().start();
     expect(await added).toBe("added");
-    await expect.poll(() => program.tell("completed"), PATIENCE).toBe(2);
+    await expect.poll(() => program.request("completed"), PATIENCE).toBe(2);
     console.info(`measured: an outage without listeners shows\n${program.lines.join("\n")}`);
     // One line when the connection goes, one for each new reason why there is none, and one when it is back.
     const warnings = program.lines.filter((line) => line.startsWith("echomq warn: "));
     const reasons = new Set(warnings.map((line) => line.replace(/ pauseMs=.*$/, "")));
     expect(reasons.size, program.lines.join("\n")).toBe(warnings.length);
     expect(warnings.length).toBeLessThanOrEqual(5);
-    expect(await program.tell("close")).toBe(0);
+    expect(await program.request("close")).toBe(0);
   }, 120_000);
 
   it("makes adds time out, and none of them is stored later", async () => {

@@ -26,7 +26,7 @@ export type LinkKind = "command" | "blocking" | "subscriber";
 /** From the client to the server, or back. */
 export type Direction = "up" | "down";
 
-/** One command that came by. */
+/** A command that passed through the proxy. */
 export interface SeenCommand {
   /** In capitals: `EVALSHA`, `BLPOP`. */
   readonly name: string;
@@ -35,7 +35,7 @@ export interface SeenCommand {
   readonly script: Verb | undefined;
 }
 
-/** Which commands a fault strikes: every condition that is given must hold. */
+/** Selects the commands that a fault affects. Every given condition must hold. */
 export interface Match {
   readonly script?: Verb | readonly Verb[];
   readonly name?: string;
@@ -49,23 +49,23 @@ export type Fault =
   | { readonly does: "reply-error"; readonly error: string; readonly to: Match; readonly times?: number }
   /** The command runs but its reply is dropped. The connection is then cut, or stays open and silent. */
   | { readonly does: "lose-reply"; readonly to: Match; readonly leaves: "cut" | "silence"; readonly times?: number }
-  /** Tokens of wake lists, or messages of channels, vanish; everything else passes. */
+  /** Wake-up signals or channel messages are dropped. Everything else passes. */
   | { readonly does: "mute"; readonly what: "wakes" | "messages" }
-  /** Every byte comes later. */
+  /** Every byte is delayed. */
   | { readonly does: "delay"; readonly ms: number; readonly direction?: Direction }
   /** Bytes wait until the fault is lifted, and then go on. */
   | { readonly does: "stall"; readonly direction?: Direction; readonly kind?: LinkKind }
   /**
-   * Bytes vanish in silence and neither side learns anything, also of the end of the other: a half-open connection. It
-   * never recovers; connections made while the fault is on are silent from the beginning.
+   * A half-open connection: bytes are dropped, and neither side sees the other close. It never recovers. Connections
+   * made while the fault is active are silent from the start.
    */
   | { readonly does: "silence"; readonly kind?: LinkKind }
-  /** New connections are ended at once. */
+  /** New connections are closed at once. */
   | { readonly does: "refuse" };
 
-/** A fault that is on. */
+/** An active fault. */
 export interface ActiveFault {
-  /** How often it struck; counted for what strikes single commands and replies. */
+  /** How many commands or replies it has affected. */
   readonly struck: number;
   /** Ends it. Doing so twice is harmless. */
   lift(): void;
@@ -76,8 +76,8 @@ export type Target = { readonly port: number } | { readonly path: string };
 
 interface Counted {
   readonly fault: Fault;
-  /** Commands that it was meant for, and how often it has struck: a reply is lost only when it comes. */
-  aimed: number;
+  /** The commands that matched, and those affected so far. A reply is dropped only when it arrives. */
+  matched: number;
   struck: number;
 }
 
@@ -96,10 +96,10 @@ export async function startFaultProxy(target: Target): Promise<FaultProxy> {
   return new FaultProxy(server, target);
 }
 
-/** The proxy, and the faults that are on. */
+/** The proxy and its active faults. */
 export class FaultProxy {
   readonly port: number;
-  /** Where new connections lead. Another server takes over the address when this is set. */
+  /** The target of new connections. Set it to move the address to another server. */
   target: Target;
   /** Ports of a cluster's nodes by their own number, as its clients must see them. */
   ports: ReadonlyMap<number, number> = new Map();
@@ -128,7 +128,7 @@ export class FaultProxy {
 
   /** Turns a fault on. */
   inject(fault: Fault): ActiveFault {
-    const counted: Counted = { fault, aimed: 0, struck: 0 };
+    const counted: Counted = { fault, matched: 0, struck: 0 };
     this.#faults.add(counted);
     if (fault.does === "silence") for (const link of this.links(fault.kind)) link.fallSilent();
     for (const link of this.#links) link.flow();
@@ -148,12 +148,12 @@ export class FaultProxy {
     for (const link of this.links(kind)) link.cut();
   }
 
-  /** Ends what silent connections still hold at the server, as its own keep-alive does in the end. */
+  /** Closes the server's side of silent connections, as its keep-alive eventually would. */
   endSilent(): void {
     for (const link of this.#links) if (link.isSilent) link.cut();
   }
 
-  /** Ends all connections and listens no more. */
+  /** Closes all connections and stops listening. */
   async close(): Promise<void> {
     this.#faults.clear();
     const closed = new Promise<void>((resolve) => this.#server.close(() => resolve()));
@@ -161,12 +161,12 @@ export class FaultProxy {
     await closed;
   }
 
-  /** Part of a link: the faults of one kind that are on. */
+  /** For links: the active faults of one kind. */
   faults<Does extends Fault["does"]>(does: Does): (Counted & { readonly fault: Extract<Fault, { does: Does }> })[] {
     return [...this.#faults].filter(({ fault }) => fault.does === does) as never;
   }
 
-  /** Part of a link: it is over. */
+  /** For links: reports that one has closed. */
   forget(link: ProxyLink): void {
     this.#links.delete(link);
   }
@@ -186,20 +186,20 @@ export class FaultProxy {
   }
 }
 
-/** What waits for its place in the order of replies. */
+/** A reply that is awaited, in pipeline order. */
 interface Expected {
   readonly command: SeenCommand;
   /** Replies that the server gives to it; more than one for a subscription to several channels. */
   left: number;
   /** A reply from the proxy. The server never sees the command. */
-  readonly answer?: string;
+  readonly injectedReply?: string;
   readonly loss?: Counted & { readonly fault: { readonly leaves: "cut" | "silence" } };
 }
 
 /** One connection through the proxy. */
 export class ProxyLink {
   kind: LinkKind = "command";
-  /** Commands that came by. */
+  /** The commands that have passed through. */
   commandCount = 0;
   readonly #proxy: FaultProxy;
   readonly #near: Socket;
@@ -209,7 +209,7 @@ export class ProxyLink {
   #downInput: Buffer = Buffer.alloc(0);
   #isSilent = false;
   #isOver = false;
-  /** The bytes are no commands any more (a replica's stream): they pass as they are. */
+  /** The bytes are a replication stream instead of commands, and pass unchanged. */
   #isRaw = false;
   readonly #delayed = { up: 0, down: 0 };
 
@@ -233,7 +233,7 @@ export class ProxyLink {
     return this.#isSilent;
   }
 
-  /** Reads from each side what the other takes and no stall forbids. */
+  /** Reads from each side unless the other is full or a stall is active. */
   flow(): void {
     this.#let(this.#near, this.#far, "up");
     this.#let(this.#far, this.#near, "down");
@@ -249,7 +249,7 @@ export class ProxyLink {
   cut(): void {
     this.#proxy.forget(this);
     this.#isOver = true;
-    // Only the sockets of TCP know a reset.
+    // Only TCP sockets can be reset.
     if (this.#near.destroyed) this.#near.destroy();
     else this.#near.resetAndDestroy();
     this.#far.destroy();
@@ -269,7 +269,7 @@ export class ProxyLink {
     if (this.#near.destroyed && this.#far.destroyed) this.#proxy.forget(this);
   }
 
-  /** A frame that cannot be read is a fault of the test, and must not pass for one of the network. */
+  /** An unreadable frame is a bug in the test, and must not look like a network fault. */
   #guarded(read: () => void): void {
     if (this.#isSilent || this.#isOver) return;
     read();
@@ -330,13 +330,13 @@ export class ProxyLink {
     if (name === "PSYNC") this.#isRaw = true;
     const left = /^[PS]?(?:UN)?SUBSCRIBE$/.test(name) ? Math.max(1, parts.length - 1) : 1;
     for (const counted of this.#proxy.faults("reply-error")) {
-      if (!this.#aims(counted, command)) continue;
+      if (!this.#matches(counted, command)) continue;
       counted.struck += 1;
-      this.#expected.push({ command, left: 1, answer: `-${counted.fault.error}\r\n` });
+      this.#expected.push({ command, left: 1, injectedReply: `-${counted.fault.error}\r\n` });
       return false;
     }
     for (const counted of this.#proxy.faults("lose-reply")) {
-      if (!this.#aims(counted, command)) continue;
+      if (!this.#matches(counted, command)) continue;
       this.#expected.push({ command, left, loss: counted });
       return true;
     }
@@ -354,15 +354,15 @@ export class ProxyLink {
     if (this.#proxy.faults("silence").some(({ fault }) => fault.kind === this.kind)) this.fallSilent();
   }
 
-  #aims(counted: Counted & { readonly fault: { to: Match; times?: number } }, command: SeenCommand): boolean {
+  #matches(counted: Counted & { readonly fault: { to: Match; times?: number } }, command: SeenCommand): boolean {
     const { to, times = Number.POSITIVE_INFINITY } = counted.fault;
-    if (counted.aimed >= times) return false;
+    if (counted.matched >= times) return false;
     if (to.kind !== undefined && to.kind !== this.kind) return false;
     if (to.name !== undefined && to.name !== command.name) return false;
     if (to.script !== undefined && (command.script === undefined || ![to.script].flat().includes(command.script)))
       return false;
     if (to.when !== undefined && !to.when(command)) return false;
-    counted.aimed += 1;
+    counted.matched += 1;
     return true;
   }
 
@@ -386,7 +386,7 @@ export class ProxyLink {
     if (passing.length > 0) this.#write(this.#near, Buffer.concat(passing), "down");
   }
 
-  /** What the client gets of a reply; `undefined` for nothing, `over` when the connection ended by it. */
+  /** The reply as the client receives it: `undefined` if it is dropped, `over` if the connection is cut. */
   #reply(frame: Buffer, before: readonly Buffer[]): Buffer | "over" | undefined {
     const mutes = this.#proxy.faults("mute");
     if (this.kind === "subscriber" && isMessage(frame)) {
@@ -402,7 +402,7 @@ export class ProxyLink {
     const mute = mutes.find(({ fault }) => fault.what === "wakes");
     if (mute !== undefined && expected.command.name === "BLPOP" && isPair(frame)) {
       mute.struck += 1;
-      // As if its time had passed without a token.
+      // As if the wait had timed out.
       return Buffer.from("*-1\r\n", "latin1");
     }
     return this.#translated(frame, expected.command);
@@ -434,9 +434,9 @@ export class ProxyLink {
   /** Takes the proxy's own replies that are next in order. */
   #takeOwnReplies(): Buffer[] {
     const replies: Buffer[] = [];
-    for (let first = this.#expected[0]; first?.answer !== undefined; first = this.#expected[0]) {
+    for (let first = this.#expected[0]; first?.injectedReply !== undefined; first = this.#expected[0]) {
       this.#expected.shift();
-      replies.push(Buffer.from(first.answer, "utf8"));
+      replies.push(Buffer.from(first.injectedReply, "utf8"));
     }
     return replies;
   }

@@ -15,7 +15,7 @@ import { type ServerOptions, startServer, type TestServer } from "./start-server
  *
  * @example
  * const server = useServer({ config: { appendonly: "yes" } });
- * it("answers", async () => expect(await server().command("PING")).toBe("PONG"));
+ * it("replies", async () => expect(await server().command("PING")).toBe("PONG"));
  */
 export function useServer(options: ServerOptions = {}): () => TestServer {
   return useStarted(() => startServer(options));

@@ -9,7 +9,7 @@ import { Ajv2020 } from "ajv/dist/2020.js";
 import { describe, expect, it } from "vitest";
 import { readJson, trackedFiles } from "./repository.ts";
 
-interface VerbSpec {
+interface CommandSpec {
   readonly verb: string;
   readonly plane: string;
   readonly keys: readonly { readonly name: string; readonly type: string; readonly id?: string }[];
@@ -25,7 +25,7 @@ interface VerbSpec {
 }
 
 const specFiles = trackedFiles().filter((path) => /^spec\/.*\.json$/.test(path) && path !== "spec/_schema.json");
-const verbFiles = specFiles.filter((path) => path.split("/").length === 3);
+const commandFiles = specFiles.filter((path) => path.split("/").length === 3);
 const keyTypes = (readJson("spec/keys.json") as { types: { type: string }[] }).types.map((entry) => entry.type);
 const wireWords = Object.keys((readJson("spec/errors.json") as { wire: object }).wire);
 
@@ -47,45 +47,45 @@ describe("every file of spec/", () => {
 });
 
 describe("every command", () => {
-  rule("lies under its own plane and name", verbFiles, (path) => {
-    const { verb, plane } = readJson(path) as VerbSpec;
+  rule("lies under its own plane and name", commandFiles, (path) => {
+    const { verb, plane } = readJson(path) as CommandSpec;
     expect(path).toBe(`spec/${plane}/${verb.toLowerCase()}.json`);
   });
 
-  rule("names only key types of spec/keys.json", verbFiles, (path) => {
-    const { keys, moreKeys = [], uses } = readJson(path) as VerbSpec;
+  rule("names only key types of spec/keys.json", commandFiles, (path) => {
+    const { keys, moreKeys = [], uses } = readJson(path) as CommandSpec;
     const named = [...keys.map((key) => key.type), ...moreKeys, ...uses].filter((type) => type !== "" && type !== "*");
     expect(named.filter((type) => !keyTypes.includes(type))).toEqual([]);
   });
 
-  rule("declares one more key than the base when it derives keys", verbFiles, (path) => {
-    const { keys, uses, moreKeys = [] } = readJson(path) as VerbSpec & { moreKeys?: string[] };
+  rule("declares one more key than the base when it derives keys", commandFiles, (path) => {
+    const { keys, uses, moreKeys = [] } = readJson(path) as CommandSpec & { moreKeys?: string[] };
     const derived = uses.filter((type) => !keys.some((key) => key.type === type));
     if (derived.length > 0) expect([...keys.map((key) => key.type), ...moreKeys]).toContain("");
     if (keys.some((key) => key.type === "")) expect(keys.length).toBeGreaterThan(1);
   });
 
-  rule("names each argument once, and ids of rows by an argument of its own", verbFiles, (path) => {
-    const { keys, args, optional = [] } = readJson(path) as VerbSpec;
+  rule("names each argument once, and ids of rows by an argument of its own", commandFiles, (path) => {
+    const { keys, args, optional = [] } = readJson(path) as CommandSpec;
     const names = [...args, ...optional].map((arg) => arg.name);
     expect(new Set(names).size).toBe(names.length);
     const ids = keys.flatMap((key) => (key.id === undefined ? [] : [key.id]));
     expect(ids.filter((id) => !args.some((arg) => arg.name === id))).toEqual([]);
   });
 
-  rule("refuses by words of spec/errors.json", verbFiles, (path) => {
-    const { refusals: rejections } = readJson(path) as VerbSpec;
+  rule("refuses by words of spec/errors.json", commandFiles, (path) => {
+    const { refusals: rejections } = readJson(path) as CommandSpec;
     const words = rejections.map((text) => text.split(" ")[0] ?? "");
     expect(words.filter((word) => word !== "ERR" && !wireWords.includes(word))).toEqual([]);
   });
 
-  rule("has a reply that is a schema", verbFiles, (path) => {
-    const { reply } = readJson(path) as VerbSpec;
+  rule("has a reply that is a schema", commandFiles, (path) => {
+    const { reply } = readJson(path) as CommandSpec;
     expect(() => new Ajv2020({ strict: false }).compile(reply)).not.toThrow();
   });
 
-  rule("neither grows nor wakes when it only reads", verbFiles, (path) => {
-    const { access, grows, wakes } = readJson(path) as VerbSpec;
+  rule("neither grows nor wakes when it only reads", commandFiles, (path) => {
+    const { access, grows, wakes } = readJson(path) as CommandSpec;
     if (access === "read") expect([grows, wakes]).toEqual([false, false]);
   });
 });

@@ -37,7 +37,7 @@ function expectingNewData(scenario: Scenario, engine: EmbeddedEngine, oldInspect
 }
 
 /** `refuse_shape` sends one argument too many. Omits that call for a command that has gained an optional argument. */
-function allowingNewArguments(scenario: Scenario, oldVerbs: typeof VERBS): Scenario {
+function allowingNewArguments(scenario: Scenario, oldCommands: typeof VERBS): Scenario {
   if (scenario.name !== "refuse_shape") return scenario;
   const most = ({ args, optional, rest }: VerbShape) => (rest === undefined ? args.length + optional.length : Infinity);
   const run: Scenario["run"] = (trial) => {
@@ -45,7 +45,7 @@ function allowingNewArguments(scenario: Scenario, oldVerbs: typeof VERBS): Scena
     const released = trial as unknown as { refusal: typeof trial.rejection };
     const rejection = released.refusal.bind(trial);
     released.refusal = async (command, keys, args) =>
-      args.length > most(oldVerbs[command]) && args.length <= most(VERBS[command])
+      args.length > most(oldCommands[command]) && args.length <= most(VERBS[command])
         ? `ERR wrong number of arguments for 'EMQ.${command}' command`
         : await rejection(command, keys, args);
     return scenario.run(trial);
@@ -60,16 +60,18 @@ it.each(RELEASES)("the current transitions pass the conformance suite of %s", as
   const { nothingExercised } = old.load("./dist/conformance/checked-engine.js") as typeof Checked;
   const { SCENARIOS } = old.load("./dist/conformance/scenarios.js") as { SCENARIOS: Scenario[] };
   const doctor = old.load("./dist/doctor/doctor.js") as { inspectQueue: typeof inspectQueue };
-  const { VERBS: oldVerbs } = old.load("echomq/protocol") as { VERBS: typeof VERBS };
+  const { VERBS: oldCommands } = old.load("echomq/protocol") as { VERBS: typeof VERBS };
   const ports = createTestPorts();
   const engine = closing(new EmbeddedEngine({ ports }));
   const port = new EnginePort({ engine, advance: (ms) => ports.clock.advance(ms) });
-  const options = { queue: `conf${port.mint("JOB")}`, exercised: nothingExercised() };
+  // Released ports call their ID generator `mint`.
+  const { mint } = port as unknown as { mint: (namespace: string) => string };
+  const options = { queue: `conf${mint("JOB")}`, exercised: nothingExercised() };
   const verdicts: (Runner.Verdict & { name: string })[] = [];
   for (const scenario of SCENARIOS) {
     const verdict = await runScenario(
       port,
-      expectingNewData(allowingNewArguments(scenario, oldVerbs), engine, doctor.inspectQueue),
+      expectingNewData(allowingNewArguments(scenario, oldCommands), engine, doctor.inspectQueue),
       options,
     );
     verdicts.push({ name: scenario.name, ...verdict });

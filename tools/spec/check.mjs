@@ -27,16 +27,16 @@ const REST = {
 };
 
 /** Returns the source of a command's validator module. */
-export function checkFile(verb) {
-  const rest = REST[verb.rest?.kind];
-  const lines = [...shape(verb), ...values(verb), ...(rest ? restCheck(verb, rest) : []), ...layout(verb)];
-  const name = `check${pascal(verb.verb)}`;
+export function checkFile(command) {
+  const rest = REST[command.rest?.kind];
+  const lines = [...shape(command), ...values(command), ...(rest ? restCheck(command, rest) : []), ...layout(command)];
+  const name = `check${pascal(command.verb)}`;
   return `${HEADER}
 import type { Bytes } from "../../../protocol/bytes.ts";
 ${rest ? `import { ${rest.name} } from "${rest.module}";\n` : ""}import type { Server } from "../../server.ts";
 
-/** Validates the arguments and keys of \`EMQ.${verb.verb}\`. Returns the error, or an empty string. */
-export function ${name}(${usesServer(verb) ? "s" : "_s"}: Server, keys: Bytes[], ${usesArgs(verb) ? "args" : "args"}: Bytes[]): Bytes {
+/** Validates the arguments and keys of \`EMQ.${command.verb}\`. Returns the error, or an empty string. */
+export function ${name}(${usesServer(command) ? "s" : "_s"}: Server, keys: Bytes[], ${usesArgs(command) ? "args" : "args"}: Bytes[]): Bytes {
 ${lines.map((line) => `  ${line}`).join("\n")}
   return "";
 }
@@ -46,45 +46,45 @@ ${lines.map((line) => `  ${line}`).join("\n")}
 const usesServer = () => true;
 const usesArgs = () => true;
 
-function shape(verb) {
-  const fixed = verb.args.length;
-  const optional = verb.optional?.length ?? 0;
-  const keys = verb.keys.length;
+function shape(command) {
+  const fixed = command.args.length;
+  const optional = command.optional?.length ?? 0;
+  const keys = command.keys.length;
   // A command that gained an optional base or wake key keeps its released error for any other extra key.
-  const [more] = verb.moreKeys ?? [];
+  const [more] = command.moreKeys ?? [];
   const end = `}:${more}`;
   const unlessOptional = ` && (keys.length !== ${keys + 1} || keys[${keys}].slice(-${end.length}) !== "${end}")`;
   const isMiscounted =
-    more === "" || more === "wake" ? `!== ${keys}${unlessOptional}` : `${verb.moreKeys ? "<" : "!=="} ${keys}`;
-  const takes = `if (keys.length ${isMiscounted}) return "ERR EMQ.${verb.verb} takes ${keys} keys";`;
-  const wrong = `return "ERR wrong number of arguments for 'EMQ.${verb.verb}' command";`;
-  if (verb.rest) return [takes, ...(fixed > 0 ? [`if (args.length < ${fixed}) ${wrong}`] : [])];
+    more === "" || more === "wake" ? `!== ${keys}${unlessOptional}` : `${command.moreKeys ? "<" : "!=="} ${keys}`;
+  const takes = `if (keys.length ${isMiscounted}) return "ERR EMQ.${command.verb} takes ${keys} keys";`;
+  const wrong = `return "ERR wrong number of arguments for 'EMQ.${command.verb}' command";`;
+  if (command.rest) return [takes, ...(fixed > 0 ? [`if (args.length < ${fixed}) ${wrong}`] : [])];
   const count =
     optional > 0 ? `args.length < ${fixed} || args.length > ${fixed + optional}` : `args.length !== ${fixed}`;
   return [takes, `if (${count}) ${wrong}`];
 }
 
-function values(verb) {
+function values(command) {
   const lines = [];
   const check = (arg, at, guard) => {
     const bad = badValue(arg, `args[${at}]`);
-    if (bad) lines.push(`if (${guard}${bad}) return "${badArgument(verb, arg.name)}";`);
+    if (bad) lines.push(`if (${guard}${bad}) return "${badArgument(command, arg.name)}";`);
   };
-  verb.args.forEach((arg, at) => check(arg, at, ""));
-  (verb.optional ?? []).forEach((arg, index) => {
-    const at = verb.args.length + index;
+  command.args.forEach((arg, at) => check(arg, at, ""));
+  (command.optional ?? []).forEach((arg, index) => {
+    const at = command.args.length + index;
     check(arg, at, `args.length > ${at} && `);
   });
-  if (verb.rest?.kind === "words") {
+  if (command.rest?.kind === "words") {
     lines.push(
-      `for (let i = ${verb.args.length}; i < args.length; i += 1) {`,
-      `  if (${badValue({ kind: "word", words: verb.rest.words }, "args[i]")}) return "${badArgument(verb, verb.rest.name)}";`,
+      `for (let i = ${command.args.length}; i < args.length; i += 1) {`,
+      `  if (${badValue({ kind: "word", words: command.rest.words }, "args[i]")}) return "${badArgument(command, command.rest.name)}";`,
       "}",
     );
   }
-  if (verb.rest?.kind === "names") {
-    const fixed = verb.args.length;
-    const rejection = `return "${badArgument(verb, verb.rest.name)}";`;
+  if (command.rest?.kind === "names") {
+    const fixed = command.args.length;
+    const rejection = `return "${badArgument(command, command.rest.name)}";`;
     lines.push(
       `if (args.length > ${fixed + NAMES_MAX}) ${rejection}`,
       `for (let i = ${fixed}; i < args.length; i += 1) {`,
@@ -92,8 +92,10 @@ function values(verb) {
       "}",
     );
   }
-  if (verb.rest?.max) {
-    lines.push(`if (args.length > ${verb.args.length + verb.rest.max}) return "${badArgument(verb, verb.rest.name)}";`);
+  if (command.rest?.max) {
+    lines.push(
+      `if (args.length > ${command.args.length + command.rest.max}) return "${badArgument(command, command.rest.name)}";`,
+    );
   }
   return lines;
 }
@@ -101,8 +103,8 @@ function values(verb) {
 /** Maximum names per call, equal to one operation's work budget. */
 const NAMES_MAX = 1000;
 
-function badArgument(verb, name) {
-  return `ERR EMQ.${verb.verb} bad argument ${name}`;
+function badArgument(command, name) {
+  return `ERR EMQ.${command.verb} bad argument ${name}`;
 }
 
 function badValue(arg, text) {
@@ -112,37 +114,37 @@ function badValue(arg, text) {
   return "";
 }
 
-function restCheck(verb, rest) {
+function restCheck(command, rest) {
   return [
-    `const bad = ${rest.name}(s, args, ${verb.args.length});`,
-    `if (bad !== "") return \`ERR EMQ.${verb.verb} bad argument \${bad}\`;`,
+    `const bad = ${rest.name}(s, args, ${command.args.length});`,
+    `if (bad !== "") return \`ERR EMQ.${command.verb} bad argument \${bad}\`;`,
   ];
 }
 
-function layout(verb) {
-  const rejection = `return "ERR EMQ.${verb.verb} keys do not match the wire-4 layout";`;
-  const [anchor, base] = anchorOf(verb);
+function layout(command) {
+  const rejection = `return "ERR EMQ.${command.verb} keys do not match the wire-4 layout";`;
+  const [anchor, base] = anchorOf(command);
   const conditions = ["!s.base(base)"];
-  verb.keys.forEach((key, at) => {
+  command.keys.forEach((key, at) => {
     if (at === anchor && key.type === "") return;
     if (key.type.startsWith("job:<id>") && key.id === undefined && at === anchor) {
       conditions.push(`!s.branded(keys[${at}].slice(-14))`);
     }
-    conditions.push(`keys[${at}] !== ${keyText(verb, key, anchor)}`);
+    conditions.push(`keys[${at}] !== ${keyText(command, key, anchor)}`);
   });
-  const lines = [`const base = ${base};`, ...planeOf(verb), `if (${conditions.join(" || ")}) ${rejection}`];
-  if (verb.moreKeys) {
-    const other = verb.moreKeys.map(otherKey).join(" && ");
-    lines.push(`for (let i = ${verb.keys.length}; i < keys.length; i += 1) {`, `  if (${other}) ${rejection}`, "}");
+  const lines = [`const base = ${base};`, ...planeOf(command), `if (${conditions.join(" || ")}) ${rejection}`];
+  if (command.moreKeys) {
+    const other = command.moreKeys.map(otherKey).join(" && ");
+    lines.push(`for (let i = ${command.keys.length}; i < keys.length; i += 1) {`, `  if (${other}) ${rejection}`, "}");
   }
   return lines;
 }
 
 /** For a command that accepts two families of keys, determines which one a call uses. */
-function planeOf(verb) {
-  const at = verb.keys.findIndex((key) => key.or !== undefined);
+function planeOf(command) {
+  const at = command.keys.findIndex((key) => key.or !== undefined);
   if (at < 0) return [];
-  const { type, or } = verb.keys[at];
+  const { type, or } = command.keys[at];
   return [`const plane = keys[${at}] === \`\${base}${or}\` ? ${JSON.stringify(or)} : ${JSON.stringify(type)};`];
 }
 
@@ -161,24 +163,26 @@ function eitherBase({ type, or }, key) {
 }
 
 /** The key that determines the base, and the expression that extracts it. */
-function anchorOf(verb) {
-  const base = verb.keys.findIndex((key) => key.type === "");
+function anchorOf(command) {
+  const base = command.keys.findIndex((key) => key.type === "");
   if (base >= 0) return [base, `keys[${base}]`];
-  const either = verb.keys.findIndex((key) => key.or !== undefined && !key.type.includes("<"));
-  if (either >= 0) return [either, eitherBase(verb.keys[either], `keys[${either}]`)];
-  const plain = verb.keys.findIndex((key) => !key.type.includes("<"));
-  if (plain >= 0) return [plain, `keys[${plain}].slice(0, -${verb.keys[plain].type.length})`];
-  const row = verb.keys.findIndex((key) => key.type === "job:<id>");
+  const either = command.keys.findIndex((key) => key.or !== undefined && !key.type.includes("<"));
+  if (either >= 0) return [either, eitherBase(command.keys[either], `keys[${either}]`)];
+  const plain = command.keys.findIndex((key) => !key.type.includes("<"));
+  if (plain >= 0) return [plain, `keys[${plain}].slice(0, -${command.keys[plain].type.length})`];
+  const row = command.keys.findIndex((key) => key.type === "job:<id>");
   return [row, `keys[${row}].slice(0, -${"job:".length + 14})`];
 }
 
-function keyText(verb, key, anchor) {
+function keyText(command, key, anchor) {
   if (key.or !== undefined) {
-    const [type] = verb.keys.filter((one) => one.or !== undefined).map((one) => one.type);
-    return keyText(verb, { ...key, or: undefined, type: key.type.replace(type, `\${plane}`) }, anchor);
+    const [type] = command.keys.filter((one) => one.or !== undefined).map((one) => one.type);
+    return keyText(command, { ...key, or: undefined, type: key.type.replace(type, `\${plane}`) }, anchor);
   }
   if (!key.type.includes("<")) return `\`\${base}${key.type}\``;
   const id =
-    key.id === undefined ? `keys[${anchor}].slice(-14)` : `args[${verb.args.findIndex((arg) => arg.name === key.id)}]`;
+    key.id === undefined
+      ? `keys[${anchor}].slice(-14)`
+      : `args[${command.args.findIndex((arg) => arg.name === key.id)}]`;
   return `\`\${base}${key.type.replace(/<\w+>/, `\${${id}}`)}\``;
 }

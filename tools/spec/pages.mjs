@@ -12,11 +12,11 @@ function table(head, rows) {
 const code = (text) => `\`${text}\``;
 
 /** `docs/reference/verbs.md` */
-export function verbsPage(verbs) {
-  const planes = [...new Set(verbs.map((verb) => verb.plane))];
+export function commandsPage(commands) {
+  const planes = [...new Set(commands.map((command) => command.plane))];
   const sections = planes.map((plane) => {
-    const own = verbs.filter((verb) => verb.plane === plane);
-    return `## ${plane[0].toUpperCase()}${plane.slice(1)} commands\n\n${own.map(verbSection).join("\n\n")}`;
+    const own = commands.filter((command) => command.plane === plane);
+    return `## ${plane[0].toUpperCase()}${plane.slice(1)} commands\n\n${own.map(commandSection).join("\n\n")}`;
   });
   return `${NOTE}
 # Commands
@@ -29,37 +29,39 @@ ${sections.join("\n\n")}
 `;
 }
 
-function verbSection(verb) {
-  const keys = verb.keys.map((key) => code(key.type || "base")).concat(verb.moreKeys ? ["…"] : []);
-  const args = verb.args.map((arg) => code(arg.name)).concat((verb.optional ?? []).map((arg) => `[${code(arg.name)}]`));
-  if (verb.rest) args.push("…");
-  const rows = [...verb.args, ...(verb.optional ?? [])].map((arg) => [code(arg.name), domain(arg), arg.doc]);
-  if (verb.rest) rows.push(["…", "repeated", verb.rest.doc]);
+function commandSection(command) {
+  const keys = command.keys.map((key) => code(key.type || "base")).concat(command.moreKeys ? ["…"] : []);
+  const args = command.args
+    .map((arg) => code(arg.name))
+    .concat((command.optional ?? []).map((arg) => `[${code(arg.name)}]`));
+  if (command.rest) args.push("…");
+  const rows = [...command.args, ...(command.optional ?? [])].map((arg) => [code(arg.name), domain(arg), arg.doc]);
+  if (command.rest) rows.push(["…", "repeated", command.rest.doc]);
   const parts = [
-    `### ${verb.verb}`,
-    [verb.summary, verb.doc].filter(Boolean).join(" "),
+    `### ${command.verb}`,
+    [command.summary, command.doc].filter(Boolean).join(" "),
     `${keys.join(", ")} · ${args.join(", ") || "no arguments"}`,
   ];
   if (rows.length > 0) parts.push(table(["Argument", "Values", "Meaning"], rows));
-  if (verb.letters) {
-    const letters = Object.entries(verb.letters).map(([letter, meaning]) => [code(letter), meaning]);
+  if (command.letters) {
+    const letters = Object.entries(command.letters).map(([letter, meaning]) => [code(letter), meaning]);
     parts.push(table(["Letter", "Meaning"], letters));
   }
-  if (verb.outcomes)
+  if (command.outcomes)
     parts.push(
       table(
         ["Reply", "Meaning"],
-        Object.entries(verb.outcomes).map(([k, v]) => [code(k), v]),
+        Object.entries(command.outcomes).map(([k, v]) => [code(k), v]),
       ),
     );
-  if (verb.refusals.length > 0) parts.push(`Errors, in order: ${verb.refusals.map(code).join(", ")}.`);
+  if (command.refusals.length > 0) parts.push(`Errors, in order: ${command.refusals.map(code).join(", ")}.`);
   const facts = [
-    verb.access === "read" ? "reads" : "writes",
-    verb.grows ? "rejected at maxmemory" : "",
-    verb.wakes ? "may wake workers" : "",
-    verb.blocks ? "may [block](../protocol/calls.md#claims-that-block) with the native module" : "",
-    `cost ${verb.cost}`,
-    `since EchoMQ ${verb.release}`,
+    command.access === "read" ? "reads" : "writes",
+    command.grows ? "rejected at maxmemory" : "",
+    command.wakes ? "may wake workers" : "",
+    command.blocks ? "may [block](../protocol/calls.md#claims-that-block) with the native module" : "",
+    `cost ${command.cost}`,
+    `since EchoMQ ${command.release}`,
   ];
   parts.push(`*${facts.filter(Boolean).join(" · ")}*`);
   return parts.join("\n\n");

@@ -3,12 +3,12 @@
 import { HEADER, source } from "./text.mjs";
 
 /** `src/protocol/verbs.generated.ts` */
-export function verbTable(verbs) {
-  const names = verbs.map((verb) => JSON.stringify(verb.verb)).join(" | ");
-  const rows = verbs.map((verb) => `  ${verb.verb}: ${source(verbRow(verb))},`).join("\n");
+export function commandTable(commands) {
+  const names = commands.map((command) => JSON.stringify(command.verb)).join(" | ");
+  const rows = commands.map((command) => `  ${command.verb}: ${source(commandRow(command))},`).join("\n");
   return `${HEADER}
 /** The command groups, which are also the folders of \`spec/\`. */
-export type Plane = ${[...new Set(verbs.map((verb) => JSON.stringify(verb.plane)))].join(" | ")};
+export type Plane = ${[...new Set(commands.map((command) => JSON.stringify(command.plane)))].join(" | ")};
 
 /** All protocol commands. */
 export type Verb = ${names};
@@ -67,37 +67,41 @@ ${rows}
 `;
 }
 
-function verbRow(verb) {
-  const fixed = verb.args.map(argumentRow);
+function commandRow(command) {
+  const fixed = command.args.map(argumentRow);
   const row = {
-    plane: verb.plane,
-    access: verb.access,
-    grows: verb.grows,
-    keys: verb.keys.map(({ name, type, id, or }) => ({
+    plane: command.plane,
+    access: command.access,
+    grows: command.grows,
+    keys: command.keys.map(({ name, type, id, or }) => ({
       name,
       type,
-      ...(id === undefined ? {} : { id: verb.args.findIndex((arg) => arg.name === id) }),
+      ...(id === undefined ? {} : { id: command.args.findIndex((arg) => arg.name === id) }),
       ...(or === undefined ? {} : { or }),
     })),
-    moreKeys: verb.moreKeys ?? [],
+    moreKeys: command.moreKeys ?? [],
     args: fixed,
-    optional: (verb.optional ?? []).map(argumentRow),
+    optional: (command.optional ?? []).map(argumentRow),
   };
-  if (verb.rest) {
-    row.rest = verb.rest.words ? { kind: verb.rest.kind, words: verb.rest.words } : { kind: verb.rest.kind };
+  if (command.rest) {
+    row.rest = command.rest.words
+      ? { kind: command.rest.kind, words: command.rest.words }
+      : { kind: command.rest.kind };
   }
   // A command that emits an event may also store it (docs/protocol/events.md).
-  const kept = verb.uses.includes("events") ? ["meta", "stream:<name>"] : [];
+  const kept = command.uses.includes("events") ? ["meta", "stream:<name>"] : [];
   // A command that changes a lane also updates the lane index (docs/protocol/lanes.md).
-  const types = [...verb.keys.map(({ type }) => type), ...verb.uses];
-  const changesLanes = verb.access === "write" && types.includes("") && types.includes("g:<group>:pending");
+  const types = [...command.keys.map(({ type }) => type), ...command.uses];
+  const changesLanes = command.access === "write" && types.includes("") && types.includes("g:<group>:pending");
   // Whatever places or removes a lane's job may also end or pass a hold on that lane, or list it as implicit.
   const holds = changesLanes ? ["g:<group>:hold", "gheld", "g:<group>:away", "gimplicit"] : [];
   // It may also read the lane defaults, and copy or delete an inherited limit.
   const defaults = changesLanes
     ? ["meta", "gexempt", "ginherited", "glimit", "gcap", "gbackoff", "g:<group>:usage"]
     : [];
-  row.uses = [...new Set([...defaults, ...verb.uses, ...kept, ...holds, ...(changesLanes ? ["gindex:<part>"] : [])])];
+  row.uses = [
+    ...new Set([...defaults, ...command.uses, ...kept, ...holds, ...(changesLanes ? ["gindex:<part>"] : [])]),
+  ];
   return row;
 }
 
@@ -175,13 +179,15 @@ export type StateAnswer = (typeof STATE_ANSWERS)[number];
 }
 
 /** `src/transition/transitions.generated.ts` */
-export function transitionTable(verbs) {
-  const name = (verb) => verb.verb.toLowerCase();
-  const imports = verbs.map((verb) => `import { ${functionName(verb)} } from "./${verb.plane}/${name(verb)}.ts";`);
+export function transitionTable(commands) {
+  const name = (command) => command.verb.toLowerCase();
+  const imports = commands.map(
+    (command) => `import { ${functionName(command)} } from "./${command.plane}/${name(command)}.ts";`,
+  );
   // The formatter wants imports in the order of their paths.
-  const before = verbs.filter(({ plane }) => plane < "server").length;
+  const before = commands.filter(({ plane }) => plane < "server").length;
   imports.splice(before, 0, 'import type { Transition } from "./server.ts";');
-  const rows = verbs.map((verb) => `  ${verb.verb}: ${functionName(verb)},`);
+  const rows = commands.map((command) => `  ${command.verb}: ${functionName(command)},`);
   return `${HEADER}
 import type { Verb } from "../protocol/verbs.generated.ts";
 ${imports.join("\n")}
@@ -194,9 +200,9 @@ ${rows.join("\n")}
 }
 
 /** `src/conformance/replies.generated.ts` */
-export function replyTable(verbs) {
-  const replies = verbs.map((verb) => `  ${verb.verb}: ${source(verb.reply)},`);
-  const refusals = verbs.map((verb) => `  ${verb.verb}: ${source(verb.refusals)},`);
+export function replyTable(commands) {
+  const replies = commands.map((command) => `  ${command.verb}: ${source(command.reply)},`);
+  const refusals = commands.map((command) => `  ${command.verb}: ${source(command.refusals)},`);
   return `${HEADER}
 import type { Verb } from "../protocol/verbs.generated.ts";
 import type { ReplySchema } from "./reply-schema.ts";
@@ -214,7 +220,7 @@ ${refusals.join("\n")}
 }
 
 /** The name of a transition's exported function: the command in lower case, unless that is a Lua keyword. */
-export function functionName(verb) {
-  const name = verb.verb.toLowerCase();
+export function functionName(command) {
+  const name = command.verb.toLowerCase();
   return name === "repeat" ? "upsertRepeat" : name;
 }

@@ -6,8 +6,8 @@ export const HEADER = `/**
 `;
 
 /** Converts `EXTENDM` to `Extendm`, for function names. */
-export function pascal(verb) {
-  return verb[0] + verb.slice(1).toLowerCase();
+export function pascal(command) {
+  return command[0] + command.slice(1).toLowerCase();
 }
 
 /** A value as TypeScript source on one line. */

@@ -66,7 +66,7 @@ export function read<Name extends keyof Reads>(name: Name, input: Input<Name>): 
   return request(urlOf(name, input), name === "doctor" ? {} : { signal: AbortSignal.timeout(TIMEOUT_MS) });
 }
 
-export function act<Name extends keyof typeof ACTIONS>(name: Name, input: Input<Name>): Promise<Output<Name>> {
+export function perform<Name extends keyof typeof ACTIONS>(name: Name, input: Input<Name>): Promise<Output<Name>> {
   return request(`${BASE}_api/${name}`, {}, JSON.stringify(input));
 }
 

@@ -2,7 +2,7 @@
 
 import { useEffect, useRef, useState } from "preact/hooks";
 import { ExplainState, Notice } from "../component/surfaces.tsx";
-import { act, type Input, read } from "./api.ts";
+import { type Input, perform, read } from "./api.ts";
 import { closeDialog, Modal, report } from "./dialog.tsx";
 import { dateTime, number, plural, STATES } from "./format.ts";
 
@@ -51,7 +51,7 @@ function useBulk({ change, selected, ...filter }: Props, includesSuspended: bool
     let cursor: string | undefined;
     setDone(0);
     do {
-      const page = await act("bulk", {
+      const page = await perform("bulk", {
         ...filter,
         change,
         ids,

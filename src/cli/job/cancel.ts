@@ -26,7 +26,7 @@ export function cancelCommand(context: CommandContext): Command {
         { context, spec: CANCEL, options, queue },
         {
           id,
-          act: (core) => core.cancel(id, options.reason),
+          change: (core) => core.cancel(id, options.reason),
           meanings: {
             marked: { isGood: true, text: "has started; its handler was asked to stop" },
             removed: { isGood: true, text: "was removed before it started" },

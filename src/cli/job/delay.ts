@@ -28,7 +28,7 @@ export function delayCommand(context: CommandContext): Command {
         { context, spec: DELAY, options, queue },
         {
           id,
-          act: (core) => core.changeDelay(id, delayMs),
+          change: (core) => core.changeDelay(id, delayMs),
           meanings: {
             ok: { isGood: true, text: `is due in ${durationText(delayMs)}` },
             gone: GONE,

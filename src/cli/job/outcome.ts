@@ -26,7 +26,7 @@ export const GONE: OutcomeMeaning = {
 /** A single-job operation and its possible outcomes. */
 export interface OutcomeRequest<Outcome extends string> {
   readonly id: string;
-  readonly act: (queue: QueueCore) => Promise<Outcome>;
+  readonly change: (queue: QueueCore) => Promise<Outcome>;
   readonly meanings: Readonly<Record<Outcome, OutcomeMeaning>>;
 }
 
@@ -36,9 +36,9 @@ export async function reportOutcome<Outcome extends string>(
   request: OutcomeRequest<Outcome>,
 ): Promise<void> {
   const { context, options, queue } = call;
-  const { id, act, meanings } = request;
+  const { id, change, meanings } = request;
   assertIdOrJobId(id);
-  const outcome = await withQueue(call, act);
+  const outcome = await withQueue(call, change);
   const { isGood, text } = meanings[outcome];
   const { out } = context.host;
   if (options.json === true) writeJson(context.host, { queue, id, outcome });

@@ -30,7 +30,7 @@ export function priorityCommand(context: CommandContext): Command {
         { context, spec: PRIORITY, options, queue },
         {
           id,
-          act: (core) => core.changePriority(id, priority),
+          change: (core) => core.changePriority(id, priority),
           meanings: {
             ok: { isGood: true, text: `now has priority ${priority}` },
             gone: GONE,

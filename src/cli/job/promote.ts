@@ -25,7 +25,7 @@ export function promoteCommand(context: CommandContext): Command {
         { context, spec: PROMOTE, options, queue },
         {
           id,
-          act: (core) => core.promote(id),
+          change: (core) => core.promote(id),
           meanings: {
             ok: { isGood: true, text: "is now pending" },
             gone: GONE,

@@ -28,7 +28,7 @@ export function removeCommand(context: CommandContext): Command {
         { context, spec: REMOVE, options, queue },
         {
           id,
-          act: async (core) => {
+          change: async (core) => {
             if (options.force !== true) return await core.remove(id);
             const { jobs } = core;
             const own = await findId(jobs, queue, id);

@@ -73,7 +73,7 @@ export function retryCommand(context: CommandContext): Command {
       const meanings = { ...MEANINGS, not_completed: MEANINGS.not_dead };
       await reportOutcome(call, {
         id,
-        act: (core) => core.retry(id, { ...how, fromStep: options.fromStep }),
+        change: (core) => core.retry(id, { ...how, fromStep: options.fromStep }),
         meanings,
       });
     });
@@ -85,7 +85,7 @@ async function retryFlow(call: QueueCall, id: string, how: RetryFlowOptions): Pr
     ok: { isGood: true, text: "is in a flow whose dead jobs were requeued" },
     not_dead: { isGood: false, text: "is in a flow without dead required jobs, so nothing was changed" },
   };
-  await reportOutcome(call, { id, act: async (core) => (await core.retryFlow(id, how)).outcome, meanings });
+  await reportOutcome(call, { id, change: async (core) => (await core.retryFlow(id, how)).outcome, meanings });
 }
 
 async function retryAll(call: QueueCall, how: RetryFlowOptions): Promise<void> {

@@ -158,7 +158,7 @@ async function removeMatches(call: SearchCall): Promise<void> {
   await runRemoval(call, {
     options,
     wish: { state },
-    look: async (core, engine) => {
+    preview: async (core, engine) => {
       filter = await filterOf(options, engine);
       const total = await core.removeJobs(filter, { limit, suspended, dryRun: true });
       return { total, text: `${jobCount(total, `matching ${state}`)} of ${printable(queue)}` };

@@ -42,7 +42,7 @@ export function sendCommand(context: CommandContext): Command {
       const data = text === undefined ? undefined : await readJsonArgument(text, "the data", context.host);
       await reportOutcome(
         { context, spec: SEND, options, queue },
-        { id, act: (core) => core.send(id, name, data, { key: options.key }), meanings: MEANINGS },
+        { id, change: (core) => core.send(id, name, data, { key: options.key }), meanings: MEANINGS },
       );
     });
 }

@@ -78,11 +78,11 @@ function removalOf({ queue, state, options }: CleanWish): Removal {
   return {
     options,
     wish: { state, olderThanMs: olderThan, ...(lane === undefined ? {} : { lane }) },
-    look: async (core) => {
+    preview: async (core) => {
       const total = await core.clean({ ...wish, dryRun: true });
       return { total, text: `${jobCount(total, state)}${place} of ${printable(queue)}${age}` };
     },
-    remove: async (core, _doomed, onProgress) => await core.clean({ ...wish, onProgress }),
+    remove: async (core, _found, onProgress) => await core.clean({ ...wish, onProgress }),
     successText: (removed) => `removed ${jobCount(removed, state)}${age}`,
   };
 }

@@ -10,7 +10,7 @@ import type { CommandContext } from "../command-context.ts";
 import { type QueueCall, type ServerCommandSpec, serverCommand } from "../connection/server-command.ts";
 import { DRY_RUN_OPTION, YES_OPTION } from "../terminal/confirm.ts";
 import { jobCount, printable } from "../terminal/printable.ts";
-import { type Doomed, type Removal, type RemovalOptions, runRemoval, SUSPENDED_OPTION } from "./removal.ts";
+import { type Removal, type RemovalOptions, type RemovalPreview, runRemoval, SUSPENDED_OPTION } from "./removal.ts";
 
 const DRAIN: ServerCommandSpec = {
   name: "drain",
@@ -57,7 +57,7 @@ function queueRemoval({ queue }: QueueCall, options: DrainCommandOptions): Remov
   return {
     options,
     wish: { lanes, schedule },
-    look: async (core, engine) => {
+    preview: async (core, engine) => {
       const counts = await core.getJobCounts("pending", "lanes", "schedule");
       const kept = schedule && !suspended ? Math.min(counts.schedule, await countSuspended(engine, queue)) : 0;
       const parts = [
@@ -76,8 +76,7 @@ function queueRemoval({ queue }: QueueCall, options: DrainCommandOptions): Remov
         ...(stays.length === 0 ? {} : { stays: `${stays.map(partText).join(" and ")} stay` }),
       };
     },
-    remove: async (core, _doomed, onProgress) =>
-      await core.drain({ lanes, scheduled: schedule, suspended, onProgress }),
+    remove: async (core, _found, onProgress) => await core.drain({ lanes, scheduled: schedule, suspended, onProgress }),
     successText: (removed) => `removed ${jobCount(removed)}`,
   };
 }
@@ -91,11 +90,11 @@ function laneRemoval({ queue }: QueueCall, options: DrainCommandOptions & { read
   return {
     options,
     wish: { lane },
-    look: async (core: QueueCore): Promise<Doomed> => {
+    preview: async (core: QueueCore): Promise<RemovalPreview> => {
       const total = await core.lane(lane).depth();
       return { total, text: `${jobCount(total, "pending")} in lane ${printable(lane)} of ${printable(queue)}` };
     },
-    remove: async (core, _doomed, onProgress) => await core.lane(lane).drain({ onProgress }),
+    remove: async (core, _found, onProgress) => await core.lane(lane).drain({ onProgress }),
     successText: (removed) => `removed ${jobCount(removed)}`,
   };
 }

@@ -10,7 +10,7 @@ import type { CommandContext } from "../command-context.ts";
 import { type QueueCall, type ServerCommandSpec, serverCommand } from "../connection/server-command.ts";
 import { DRY_RUN_OPTION, YES_OPTION } from "../terminal/confirm.ts";
 import { jobCount, printable, shellWord } from "../terminal/printable.ts";
-import { type Doomed, type Removal, type RemovalOptions, runRemoval } from "./removal.ts";
+import { type Removal, type RemovalOptions, type RemovalPreview, runRemoval } from "./removal.ts";
 
 const OBLITERATE: ServerCommandSpec = {
   name: "obliterate",
@@ -48,7 +48,7 @@ function removalOf({ queue }: QueueCall, options: ObliterateCommandOptions): Rem
     wish: { force },
     // An empty queue can still have settings, counters and a pause flag.
     isAlwaysDue: true,
-    look: async (core) => await inspect(core, queue, { isChecked: !force }),
+    preview: async (core) => await inspect(core, queue, { isChecked: !force }),
     remove: async (core, { total }, onProgress) => {
       await core.obliterate({ force, onProgress });
       return total;
@@ -63,7 +63,7 @@ async function inspect(
   core: QueueCore,
   queue: string,
   { isChecked }: { readonly isChecked: boolean },
-): Promise<Doomed> {
+): Promise<RemovalPreview> {
   const [counts, sizes, isPaused] = await Promise.all([
     core.getJobCounts(...COUNT_WORDS),
     core.jobs.getSizes(queue, ["completed"]),

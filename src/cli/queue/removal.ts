@@ -21,7 +21,7 @@ export interface RemovalOptions extends ServerOptions {
 }
 
 /** A preview of a removal. */
-export interface Doomed {
+export interface RemovalPreview {
   readonly total: number;
   /** Text for the prompt and `--dry-run`: `30 pending jobs of mail`. */
   readonly text: string;
@@ -35,9 +35,9 @@ export interface Doomed {
 export interface Removal {
   readonly options: RemovalOptions;
   /** Counts matching jobs. Throws if removal is not allowed. */
-  readonly look: (queue: QueueCore, engine: Engine) => Promise<Doomed>;
+  readonly preview: (queue: QueueCore, engine: Engine) => Promise<RemovalPreview>;
   /** Removes the jobs and returns the count. */
-  readonly remove: (queue: QueueCore, doomed: Doomed, onProgress: (done: number) => void) => Promise<number>;
+  readonly remove: (queue: QueueCore, found: RemovalPreview, onProgress: (done: number) => void) => Promise<number>;
   /** Request fields echoed in JSON: `{ state: "dead" }`. */
   readonly wish: Readonly<Record<string, unknown>>;
   /** Whether to run even if no jobs match. Default false. */
@@ -54,19 +54,19 @@ type Outcome = "removed" | "nothing" | "declined" | "would-remove" | "interrupte
 /** Runs a removal and sets the exit code. Throws CliError `needs_yes` if it cannot prompt. */
 export async function runRemoval(call: QueueCall, removal: Removal): Promise<void> {
   const { yes = false, dryRun = false } = removal.options;
-  if (!dryRun) assertCanConfirm(call, { isSure: yes, look: "preview with --dry-run" });
+  if (!dryRun) assertCanConfirm(call, { isSure: yes, advice: "preview with --dry-run" });
   const spec = dryRun ? { ...call.spec, isReadonly: true } : call.spec;
   await withQueue({ ...call, spec }, async (core, engine) => {
-    const doomed = await removal.look(core, engine);
-    const isDue = doomed.total > 0 || removal.isAlwaysDue === true;
-    if (dryRun) return printOutcome(call, removal, { outcome: "would-remove", removed: 0, doomed });
-    if (!isDue) return printOutcome(call, removal, { outcome: "nothing", removed: 0, doomed });
-    if (!yes && !(await isConfirmed(call.context.host, `Permanently remove ${doomed.text}?`))) {
-      return printOutcome(call, removal, { outcome: "declined", removed: 0, doomed });
+    const found = await removal.preview(core, engine);
+    const isDue = found.total > 0 || removal.isAlwaysDue === true;
+    if (dryRun) return printOutcome(call, removal, { outcome: "would-remove", removed: 0, found });
+    if (!isDue) return printOutcome(call, removal, { outcome: "nothing", removed: 0, found });
+    if (!yes && !(await isConfirmed(call.context.host, `Permanently remove ${found.text}?`))) {
+      return printOutcome(call, removal, { outcome: "declined", removed: 0, found });
     }
-    const work = (onProgress: (done: number) => void) => removal.remove(core, doomed, onProgress);
-    const { done, isInterrupted } = await inSlices(call, { total: doomed.total, work });
-    printOutcome(call, removal, { outcome: isInterrupted ? "interrupted" : "removed", removed: done, doomed });
+    const work = (onProgress: (done: number) => void) => removal.remove(core, found, onProgress);
+    const { done, isInterrupted } = await inSlices(call, { total: found.total, work });
+    printOutcome(call, removal, { outcome: isInterrupted ? "interrupted" : "removed", removed: done, found });
   });
 }
 
@@ -74,7 +74,7 @@ export async function runRemoval(call: QueueCall, removal: Removal): Promise<voi
 interface RemovalEnd {
   readonly outcome: Outcome;
   readonly removed: number;
-  readonly doomed: Doomed;
+  readonly found: RemovalPreview;
 }
 
 const EXIT_OF: Readonly<Record<Outcome, number>> = {
@@ -87,9 +87,9 @@ const EXIT_OF: Readonly<Record<Outcome, number>> = {
 
 function printOutcome({ context, options, queue }: QueueCall, removal: Removal, end: RemovalEnd): void {
   const { host } = context;
-  const { outcome, removed, doomed } = end;
+  const { outcome, removed, found } = end;
   if (options.json === true) {
-    writeJson(host, { queue, ...removal.wish, outcome, found: doomed.total, removed, ...doomed.details });
+    writeJson(host, { queue, ...removal.wish, outcome, found: found.total, removed, ...found.details });
   } else {
     host.out.write(`${endText(removal, end, (text) => paint(host.out, "good", text))}\n`);
   }
@@ -97,8 +97,8 @@ function printOutcome({ context, options, queue }: QueueCall, removal: Removal, 
 }
 
 function endText({ successText, interrupted = "" }: Removal, end: RemovalEnd, good: (text: string) => string): string {
-  const { outcome, removed, doomed } = end;
-  const stays = doomed.stays === undefined ? "" : `; ${doomed.stays}`;
+  const { outcome, removed, found } = end;
+  const stays = found.stays === undefined ? "" : `; ${found.stays}`;
   switch (outcome) {
     case "removed":
       return `${good("ok")}  ${successText(removed)}${stays}`;
@@ -107,7 +107,7 @@ function endText({ successText, interrupted = "" }: Removal, end: RemovalEnd, go
     case "declined":
       return "nothing was removed";
     case "would-remove":
-      return `would remove ${doomed.text}${stays}`;
+      return `would remove ${found.text}${stays}`;
     case "interrupted":
       return `interrupted: about ${removed} jobs were removed${interrupted}`;
   }

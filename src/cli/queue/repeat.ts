@@ -175,7 +175,7 @@ function listCommand(context: CommandContext): Command {
       const call = { context, spec: LIST, options, queue };
       const page = await withQueue(call, (core) => core.getJobSchedulers({ limit, cursor }));
       const next = page.cursor ?? null;
-      const schedulers = page.schedulers.map(({ facts }) => facts);
+      const schedulers = page.schedulers.map(({ info }) => info);
       if (options.json === true) {
         writeJson(host, { queue, schedulers: schedulers.map(report), next });
         return;
@@ -217,12 +217,12 @@ function addCommand(context: CommandContext): Command {
     });
 }
 
-function printUpsert(host: Host, { facts, outcome }: JobScheduler, options: ServerOptions): void {
+function printUpsert(host: Host, { info, outcome }: JobScheduler, options: ServerOptions): void {
   if (options.json === true) {
-    writeJson(host, { outcome, ...report(facts) });
+    writeJson(host, { outcome, ...report(info) });
     return;
   }
-  host.out.write(`${outcome}  ${schedulerLine(facts, host.out)}\n`);
+  host.out.write(`${outcome}  ${schedulerLine(info, host.out)}\n`);
 }
 
 function changeCommand(context: CommandContext, word: keyof typeof CHANGES): Command {

@@ -69,7 +69,7 @@ async function setWorkerPaused(context: CommandContext, pause: Pause, options: S
     { context, spec: PAUSE, options, queue },
     {
       id: worker,
-      act: async ({ jobs }) => await jobs.pauseWorker(queue, worker, isPaused),
+      change: async ({ jobs }) => await jobs.pauseWorker(queue, worker, isPaused),
       meanings: {
         ok: { isGood: true, text: isPaused ? "is paused" : "was resumed" },
         unchanged: { isGood: true, text: isPaused ? "was already paused" : "was not paused" },

@@ -81,7 +81,7 @@ async function setFence(call: ServerCall, wish: { version: string; isSure: boole
   const { context, options } = call;
   const { host } = context;
   const isJson = options.json === true;
-  assertCanConfirm(call, { isSure: wish.isSure, look: "check the version with echomq fence" });
+  assertCanConfirm(call, { isSure: wish.isSure, advice: "check the version with echomq fence" });
   const outcome = await pastFence(call, async (engine, { found }) => {
     if (found === wish.version) return { outcome: "unchanged", previous: found };
     if (!wish.isSure && !(await isChangeConfirmed(host, { found, version: wish.version }))) {

@@ -19,7 +19,7 @@ export interface ConfirmOptions {
   /** Whether `--yes` was given. */
   readonly isSure: boolean;
   /** How to preview the action, for the error message. */
-  readonly look: string;
+  readonly advice: string;
 }
 
 /**
@@ -27,9 +27,9 @@ export interface ConfirmOptions {
  *
  * @throws CliError `needs_yes`.
  */
-export function assertCanConfirm({ context, options }: ServerCall, { isSure, look }: ConfirmOptions): void {
+export function assertCanConfirm({ context, options }: ServerCall, { isSure, advice }: ConfirmOptions): void {
   if (isSure || (options.json !== true && context.host.input.isTerminal)) return;
-  throw new CliError("usage", `confirmation is required, but prompting is not possible: ${look}, then use --yes`, {
+  throw new CliError("usage", `confirmation is required, but prompting is not possible: ${advice}, then use --yes`, {
     code: "needs_yes",
   });
 }

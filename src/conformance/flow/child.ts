@@ -16,7 +16,7 @@ export const childScenarios: readonly ScenarioDraft[] = [
       const world = new FlowWorld(t);
       const [one, first, two, second, third] = t.ids(5);
       const far = t.otherQueue("bulkx");
-      const order = t.port.mint("ORD");
+      const order = t.port.generateId("ORD");
       await world.land({ id: one, children: [{ id: first }] });
       await world.land({ id: two, children: [{ id: second }] });
       const broken = { id: third, children: [{ id: order, queue: far }] };
@@ -43,7 +43,7 @@ export const childScenarios: readonly ScenarioDraft[] = [
       await world.complete(leaf, "g-done");
       same([await world.open(node), await world.state(node)], ["0", "pending"], "the node");
       same([await world.open(root), await world.state(root)], ["1", "awaiting_children"], "the root before");
-      same(await world.said(node, "processed"), { [leaf]: "g-done" }, "the node's results");
+      same(await world.childHash(node, "processed"), { [leaf]: "g-done" }, "the node's results");
       await world.complete(node, "n");
       same(await world.open(root), "0", "the root");
       await world.complete(root, "r");
@@ -76,7 +76,7 @@ export const childScenarios: readonly ScenarioDraft[] = [
       }));
       const row = { id: child, payload: "c", shape: "", values: [] };
       same((await world.flows.child(t.queue, row, links)).outcome, "added", "the CHILD reply");
-      same(await world.said(child, "parents"), { [second]: "fp\0", [third]: `fp\0${far}` }, "additional parents");
+      same(await world.childHash(child, "parents"), { [second]: "fp\0", [third]: `fp\0${far}` }, "additional parents");
       await world.complete(child, "shared");
       same(await world.state(first), "pending", "the first parent, updated in the same call");
       same(
@@ -87,7 +87,7 @@ export const childScenarios: readonly ScenarioDraft[] = [
       same(await world.sweep(), 2, "delivered");
       same([await world.state(second), await world.state(third, far)], ["pending", "pending"], "the others");
       for (const { id, queue } of parents)
-        same(await world.said(id, "processed", queue), { [child]: "shared" }, "results");
+        same(await world.childHash(id, "processed", queue), { [child]: "shared" }, "results");
       same(await t.exists(world.row(child, t.queue, ":parents")), false, "links of a deleted job");
     },
   },
@@ -119,13 +119,13 @@ export const childScenarios: readonly ScenarioDraft[] = [
       await world.child({ id: failed }, dead);
       await world.child({ id: failed, policy: "id" }, done);
       same(await world.sweep(), 3, "signals delivered for finished children");
-      same(await world.said(late, "processed"), { [finished.id]: "kept" }, "the result of a finished job");
+      same(await world.childHash(late, "processed"), { [finished.id]: "kept" }, "the result of a finished job");
       same(
         [await world.state(late), await world.state(dead), await world.state(done)],
         ["pending", "dead", "pending"],
         "the parents",
       );
-      same(await world.said(done, "unsuccessful"), { [failed]: "gave up" }, "the error of a dead child");
+      same(await world.childHash(done, "unsuccessful"), { [failed]: "gave up" }, "the error of a dead child");
     },
   },
   {
@@ -144,7 +144,7 @@ export const childScenarios: readonly ScenarioDraft[] = [
       same(await world.child({ id: child }, parent), "duplicate", "the reply");
       await world.sweep();
       same(await world.state(parent), "pending", "the new parent");
-      same(await world.said(parent, "processed"), { [child]: "kept" }, "its results");
+      same(await world.childHash(parent, "processed"), { [child]: "kept" }, "its results");
     },
   },
   {
@@ -167,7 +167,7 @@ export const childScenarios: readonly ScenarioDraft[] = [
       same(await t.exists(t.row(child)), false, "a job hash of the child");
       await world.complete(held, "shared");
       same(await world.sweep(), 2, "delivered");
-      same(await world.said(parent, "processed", far), { [child]: "shared", [twin]: "shared" }, "the results");
+      same(await world.childHash(parent, "processed", far), { [child]: "shared", [twin]: "shared" }, "the results");
       same(await world.state(parent, far), "pending", "the parent");
       const [next, fresh] = t.ids(2);
       await world.hold({ id: next, children: [{ id: fresh }] });

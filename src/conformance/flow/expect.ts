@@ -38,8 +38,8 @@ export const expectScenarios: readonly ScenarioDraft[] = [
         same(await world.flows.expect(t.queue, parent.id, children, 1), [open], `the ${round} reply`);
         same(await world.open(parent.id), "1", `the count after the ${round}`);
       }
-      same(await world.said(parent.id, "unsuccessful"), { [ignored]: "no" }, "ignored failures");
-      const known = await world.said(parent.id, "children");
+      same(await world.childHash(parent.id, "unsuccessful"), { [ignored]: "no" }, "ignored failures");
+      const known = await world.childHash(parent.id, "children");
       same([known[open], known[forgotten]], ["fp\0\0\0open", "-\0\0\0gone"], "children with a name");
     },
   },
@@ -116,7 +116,7 @@ export const expectScenarios: readonly ScenarioDraft[] = [
       await world.land({ id: parent, children: [{ id: child }] });
       const links = [{ id: child, queue: "", policy: "fp", key: "", substituteId: other }];
       same(await world.flows.expect(t.queue, parent, links), [child], "the reply");
-      same(await world.said(parent, "children"), { [child]: `fp\0\0${other}` }, "its registered children");
+      same(await world.childHash(parent, "children"), { [child]: `fp\0\0${other}` }, "its registered children");
       same(await world.open(parent), "1", "open children");
     },
   },

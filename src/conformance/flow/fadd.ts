@@ -22,7 +22,7 @@ export const faddScenarios: readonly ScenarioDraft[] = [
       await world.complete(one, "1");
       same(await world.state(parent), "awaiting_children", "the parent with one open child");
       await world.complete(two, "2");
-      same(await world.said(parent, "processed"), { [one]: "1", [two]: "2" }, "its results");
+      same(await world.childHash(parent, "processed"), { [one]: "1", [two]: "2" }, "its results");
       await world.complete(parent, "r");
     },
   },

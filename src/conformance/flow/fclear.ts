@@ -55,7 +55,7 @@ export const fclearScenarios: readonly ScenarioDraft[] = [
       same(await world.outbox(far), [], "the outbox");
       const aside = await t.command("LRANGE", world.key("flow:outbox:bad", far), "0", "-1");
       same(new Set(aside as string[]), new Set(bad), "undeliverable signals");
-      same(await world.said(parent, "processed"), { [child]: "r\0with zeros\0" }, "the result");
+      same(await world.childHash(parent, "processed"), { [child]: "r\0with zeros\0" }, "the result");
     },
   },
   {
@@ -106,7 +106,7 @@ export const fclearScenarios: readonly ScenarioDraft[] = [
       same(await t.command("KEYS", `emq:{${far}}:job:*`), [], "remaining job keys");
       same(await world.sweep(far), 2, "delivered");
       same(
-        await world.said(parent, "unsuccessful"),
+        await world.childHash(parent, "unsuccessful"),
         { [waiting]: "removed", [node]: "removed" },
         "outcomes delivered to the parent",
       );

@@ -24,7 +24,7 @@ export const fdeliverScenarios: readonly ScenarioDraft[] = [
       await world.idle();
       same(await world.sweep(far), 1, "delivered");
       same([await world.open(parent), await world.state(parent)], ["0", "pending"], "the parent afterwards");
-      same(await world.said(parent, "processed"), { [child]: `r-${child}` }, "the results");
+      same(await world.childHash(parent, "processed"), { [child]: `r-${child}` }, "the results");
       await t.command("RPUSH", world.key("flow:outbox", far), signal);
       same(await world.sweep(far), 1, "delivered again");
       same(await world.open(parent), "0", "open children at the end");
@@ -48,7 +48,7 @@ export const fdeliverScenarios: readonly ScenarioDraft[] = [
         same(await t.jobs.complete(queue, child, 1, "late"), "ok", "the late completion");
         if (queue === far) same(await world.sweep(far), 1, "delivered");
         same([await world.open(parent), await world.state(parent)], ["0", "pending"], "the parent");
-        same(await world.said(parent, "processed"), { [child]: "late" }, "its results");
+        same(await world.childHash(parent, "processed"), { [child]: "late" }, "its results");
         await world.complete(parent, "done");
       }
     },
@@ -70,7 +70,7 @@ export const fdeliverScenarios: readonly ScenarioDraft[] = [
       same(await t.jobs.retry(t.queue, three, 1, failure), "dead", "a death");
       same([await world.state(parent), await t.members("pending")], ["active", []], "the parent");
       same(await world.open(parent), "1", "open children, counting the dead child");
-      same(await world.said(parent, "failed"), { [three]: "late" }, "failures");
+      same(await world.childHash(parent, "failed"), { [three]: "late" }, "failures");
       same(await t.jobs.complete(t.queue, parent, 1), "ok", "its completion");
     },
   },

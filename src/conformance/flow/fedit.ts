@@ -17,7 +17,7 @@ export const feditScenarios: readonly ScenarioDraft[] = [
       same(await world.edit(done, done), [2, 0], "new completions");
       same([await world.open(parent), await world.state(parent)], ["1", "awaiting_children"], "the parent");
       same(await world.edit(["fail", parent, three, "id", "no"]), [1], "the failure");
-      same(await world.said(parent, "processed"), { [one]: "1", [two]: "2" }, "its results");
+      same(await world.childHash(parent, "processed"), { [one]: "1", [two]: "2" }, "its results");
       await world.complete(parent, "r");
     },
   },
@@ -32,7 +32,11 @@ export const feditScenarios: readonly ScenarioDraft[] = [
       same(await world.edit(["retry", "leaf", parent, child, child, gone]), [[2, 1, 0, -1]], "the outcomes");
       same(await world.state(parent), "dead", "the parent in mode leaf");
       same(await world.edit(["retry", "wait", parent]), [[1]], "the outcome in mode wait");
-      same([await world.state(parent), await world.said(parent, "failed")], ["awaiting_children", {}], "the parent");
+      same(
+        [await world.state(parent), await world.childHash(parent, "failed")],
+        ["awaiting_children", {}],
+        "the parent",
+      );
       await world.complete(child, "r");
       await world.complete(parent, "r");
     },
@@ -65,7 +69,7 @@ export const feditScenarios: readonly ScenarioDraft[] = [
       same(await world.edit(["skip", parent, child, "early"]), [0], "skipped while the parent waits");
       await world.die(child, "boom");
       same(await world.edit(["skip", parent, child, "boom"], ["retry", "wait", parent]), [1, [1]], "the replies");
-      same(await world.said(parent, "unsuccessful"), { [child]: "boom" }, "ignored failures");
+      same(await world.childHash(parent, "unsuccessful"), { [child]: "boom" }, "ignored failures");
       await world.complete(parent, "r");
     },
   },
@@ -80,7 +84,7 @@ export const feditScenarios: readonly ScenarioDraft[] = [
       const links = [job, job, gone].map((id) => ["link", id, known, parent, "", "fp"] as const);
       same(await world.edit(...links, ["retry", "leaf", job]), [1, 1, 0, [1]], "the replies");
       await world.complete(job, "r");
-      same(await world.said(parent, "processed"), { [known]: "r" }, "the parent's results");
+      same(await world.childHash(parent, "processed"), { [known]: "r" }, "the parent's results");
       await world.complete(parent, "r");
     },
   },

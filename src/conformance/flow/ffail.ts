@@ -16,7 +16,7 @@ export const ffailScenarios: readonly ScenarioDraft[] = [
       await world.land({ id: near, children: [{ id: child }] });
       await world.die(child, "boom-sq");
       same(await world.state(near), "dead", "the parent of the same queue");
-      same(await world.said(near, "failed"), { [child]: "boom-sq" }, "its failures");
+      same(await world.childHash(near, "failed"), { [child]: "boom-sq" }, "its failures");
       const [far, other] = t.ids(2);
       const queue = t.otherQueue("xqf");
       await world.land({ id: far, children: [{ id: other, queue }] });
@@ -29,7 +29,7 @@ export const ffailScenarios: readonly ScenarioDraft[] = [
       same(await world.state(far), "dead", "the parent");
       await t.command("RPUSH", world.key("flow:outbox", queue), signal);
       same(await world.sweep(queue), 1, "delivered again");
-      same(await world.said(far, "failed"), { [other]: "boom-xq" }, "its failures");
+      same(await world.childHash(far, "failed"), { [other]: "boom-xq" }, "its failures");
       same((await t.jobs.getMetrics(t.queue, "failed")).count, 3, "failed jobs of the queue");
     },
   },
@@ -68,7 +68,7 @@ export const ffailScenarios: readonly ScenarioDraft[] = [
       await world.die(good, "late");
       same((await world.outbox()).length, 1, "signals after another child");
       same(await world.sweep(), 1, "signals delivered to ancestors");
-      same([await world.state(root), await world.said(root, "failed")], ["dead", { [node]: "boom" }], "the root");
+      same([await world.state(root), await world.childHash(root, "failed")], ["dead", { [node]: "boom" }], "the root");
       same(await world.sweep(), 0, "remaining entries");
     },
   },
@@ -93,7 +93,7 @@ export const ffailScenarios: readonly ScenarioDraft[] = [
         const isDead = policy === "fp";
         same(await world.state(parent), isDead ? "dead" : "pending", `a parent with the policy ${policy}`);
         same(
-          await world.said(parent, isDead ? "failed" : "unsuccessful"),
+          await world.childHash(parent, isDead ? "failed" : "unsuccessful"),
           { [child]: "stalled" },
           "outcomes delivered to it",
         );
@@ -115,7 +115,7 @@ export const ffailScenarios: readonly ScenarioDraft[] = [
         await world.die(failed, "no", queue);
         await deliver();
         same([await world.state(eager), await world.open(eager)], ["pending", "1"], "a parent that continues");
-        same(await world.said(eager, "unsuccessful"), { [failed]: "no" }, "its failures");
+        same(await world.childHash(eager, "unsuccessful"), { [failed]: "no" }, "its failures");
         await world.complete(eager, "r");
         await world.complete(open, "r");
         const [parent, gone, good] = t.ids(3);
@@ -132,11 +132,11 @@ export const ffailScenarios: readonly ScenarioDraft[] = [
           "a parent that drops the child",
         );
         same(
-          [await world.said(parent, "unsuccessful"), await world.said(parent, "failed")],
+          [await world.childHash(parent, "unsuccessful"), await world.childHash(parent, "failed")],
           [{}, {}],
           "its child outcomes",
         );
-        const entry = (await world.said(parent, "children"))[gone];
+        const entry = (await world.childHash(parent, "children"))[gone];
         same(entry, `-\0${queue === far ? far : ""}`, "its record of the dropped child");
         await world.complete(good, "g");
         await world.complete(parent, "r");
@@ -156,7 +156,7 @@ export const ffailScenarios: readonly ScenarioDraft[] = [
           await remove(child);
           if (queue === far) same(await world.sweep(far), 1, `signals of ${name}`);
           same([await world.state(parent), await world.open(parent)], ["pending", "0"], `the parent after ${name}`);
-          same(await world.said(parent, "unsuccessful"), { [child]: "removed" }, `outcomes delivered by ${name}`);
+          same(await world.childHash(parent, "unsuccessful"), { [child]: "removed" }, `outcomes delivered by ${name}`);
           await world.complete(parent, "r");
         }
       }
@@ -174,7 +174,7 @@ export const ffailScenarios: readonly ScenarioDraft[] = [
       same(await world.sweep(far), 1, "delivered");
       same(await t.jobs.removeJob(far, bad), "ok", "the removal");
       same(await world.outbox(far), [], "the outbox");
-      same(await world.said(parent, "unsuccessful"), { [bad]: "no" }, "ignored failures");
+      same(await world.childHash(parent, "unsuccessful"), { [bad]: "no" }, "ignored failures");
     },
   },
   {
@@ -194,7 +194,7 @@ export const ffailScenarios: readonly ScenarioDraft[] = [
       await t.advance(1010);
       same((await t.jobs.sweep(t.queue, { keep })).overdue, [node], "expired jobs");
       same([await world.state(node), await world.state(root)], ["dead", "pending"], "node and root");
-      same(await world.said(root, "unsuccessful"), { [node]: "expired" }, "outcomes delivered to the root");
+      same(await world.childHash(root, "unsuccessful"), { [node]: "expired" }, "outcomes delivered to the root");
       same(await t.members("awaiting"), [], "waiting parents");
       await world.complete(leaf, "r", far);
       same(await world.sweep(far), 1, "signals delivered to a finished parent");
@@ -244,7 +244,7 @@ export const ffailScenarios: readonly ScenarioDraft[] = [
       await world.complete(other, "o");
       same([await world.state(parent), await world.open(parent)], ["dead", "0"], "a finished parent");
       same(await t.jobs.reprocessJob(t.queue, parent), "ok", "reprocess the parent");
-      same(await world.said(parent, "processed"), { [child]: "c", [other]: "o" }, "its results");
+      same(await world.childHash(parent, "processed"), { [child]: "c", [other]: "o" }, "its results");
       await world.complete(parent, "p");
       const [second, again, last] = t.ids(3);
       await world.land({ id: second, children: [{ id: again }, { id: last }] });
@@ -267,7 +267,7 @@ export const ffailScenarios: readonly ScenarioDraft[] = [
       await world.die(child, "boom");
       same(await t.jobs.reprocessJob(t.queue, parent), "ok", "reprocess");
       same([await world.state(parent), await world.open(parent)], ["awaiting_children", "1"], "the parent");
-      same(await world.said(parent, "unsuccessful"), { [child]: "boom" }, "its ignored failures");
+      same(await world.childHash(parent, "unsuccessful"), { [child]: "boom" }, "its ignored failures");
       await world.complete(other, "o");
       await world.complete(parent, "p");
     },
@@ -322,10 +322,10 @@ async function sameQueueChain(t: Trial): Promise<void> {
   const [root, node, leaf] = ids;
   await world.land(chain(ids, [t.queue, t.queue, t.queue], []));
   await world.die(leaf, "boom-gc");
-  same([await world.state(node), await world.said(node, "failed")], ["dead", { [leaf]: "boom-gc" }], "the node");
+  same([await world.state(node), await world.childHash(node, "failed")], ["dead", { [leaf]: "boom-gc" }], "the node");
   same(await world.state(root), "awaiting_children", "the root before the sweep");
   same(await world.sweep(), 1, "delivered");
-  same([await world.state(root), await world.said(root, "failed")], ["dead", { [node]: "boom-gc" }], "the root");
+  same([await world.state(root), await world.childHash(root, "failed")], ["dead", { [node]: "boom-gc" }], "the root");
 }
 
 async function fourLevels(t: Trial): Promise<void> {
@@ -338,13 +338,13 @@ async function fourLevels(t: Trial): Promise<void> {
   same(await states(), ["dead", "awaiting_children", "awaiting_children"], "before the sweeps");
   same(await world.sweep(), 1, "delivered first");
   same(
-    [await states(), await world.said(first, "failed")],
+    [await states(), await world.childHash(first, "failed")],
     [["dead", "dead", "awaiting_children"], { [second]: "boom4" }],
     "after the first sweep",
   );
   same(await world.sweep(), 1, "delivered next");
   same(
-    [await states(), await world.said(root, "failed")],
+    [await states(), await world.childHash(root, "failed")],
     [["dead", "dead", "dead"], { [first]: "boom4" }],
     "at the end",
   );
@@ -365,7 +365,7 @@ async function crossQueueChain(t: Trial): Promise<void> {
   const signal = world.failSignal(root, node, "fp", "boom-xgc");
   await t.command("RPUSH", world.key("flow:outbox", queues[1]), signal);
   same(await world.sweep(queues[1]), 1, "delivered again");
-  same(await world.said(root, "failed"), { [node]: "boom-xgc" }, "its failures");
+  same(await world.childHash(root, "failed"), { [node]: "boom-xgc" }, "its failures");
 }
 
 async function ignoredAtTheTop(t: Trial): Promise<void> {
@@ -376,7 +376,7 @@ async function ignoredAtTheTop(t: Trial): Promise<void> {
   await world.die(leaf, "boom2");
   same(await world.sweep(), 1, "delivered");
   same([await world.open(root), await world.state(root)], ["0", "pending"], "the root");
-  same(await world.said(root, "unsuccessful"), { [node]: "boom2" }, "its ignored failures");
-  same(await world.said(root, "failed"), {}, "its failures");
+  same(await world.childHash(root, "unsuccessful"), { [node]: "boom2" }, "its ignored failures");
+  same(await world.childHash(root, "failed"), {}, "its failures");
   same(await world.claim(root), 1, "its token");
 }

@@ -48,7 +48,7 @@ export const flowScenarios: readonly ScenarioDraft[] = [
       await world.idle();
       same(await t.jobs.complete(t.queue, second.id, second.attempts), "ok", "the second completion");
       same(await world.open(parent), "0", "open children at the end");
-      same(new Set(Object.keys(await world.said(parent, "processed"))), new Set([one, two]), "processed children");
+      same(new Set(Object.keys(await world.childHash(parent, "processed"))), new Set([one, two]), "processed children");
       same(await world.state(parent), "pending", "the parent's state");
       const claimed = await t.claimed();
       same([claimed.id, bytesIn(claimed.payload), claimed.attempts], [parent, "P", 1], "the claimed parent");
@@ -62,13 +62,13 @@ export const flowScenarios: readonly ScenarioDraft[] = [
       const world = new FlowWorld(t);
       const [parent, one, two] = t.ids(3);
       await world.land({ id: parent, children: [{ id: one }, { id: two }] });
-      same([await world.said(parent, "processed"), await world.open(parent)], [{}, "2"], "before");
+      same([await world.childHash(parent, "processed"), await world.open(parent)], [{}, "2"], "before");
       await world.complete(one, `r-${one}`);
       same(await world.open(parent), "1", "open children");
       await world.complete(two, `r-${two}`);
       const all = { [one]: `r-${one}`, [two]: `r-${two}` };
       for (const read of ["the first read", "another"]) {
-        same([await world.said(parent, "processed"), await world.open(parent)], [all, "0"], read);
+        same([await world.childHash(parent, "processed"), await world.open(parent)], [all, "0"], read);
       }
     },
   },
@@ -85,10 +85,10 @@ export const flowScenarios: readonly ScenarioDraft[] = [
       await world.complete(good, "g-done");
       same([await world.open(parent), await world.state(parent)], ["0", "pending"], "the parent");
       same(await world.claim(parent), 1, "its token");
-      same(await world.said(parent, "unsuccessful"), { [ignored]: "skip-me" }, "ignored failures");
-      same(await world.said(parent, "processed"), { [good]: "g-done" }, "results");
-      same(await world.said(parent, "failed"), {}, "failures");
-      same(await world.said(t.id(), "unsuccessful"), {}, "child outcomes of an unknown parent");
+      same(await world.childHash(parent, "unsuccessful"), { [ignored]: "skip-me" }, "ignored failures");
+      same(await world.childHash(parent, "processed"), { [good]: "g-done" }, "results");
+      same(await world.childHash(parent, "failed"), {}, "failures");
+      same(await world.childHash(t.id(), "unsuccessful"), {}, "child outcomes of an unknown parent");
     },
   },
   {
@@ -133,7 +133,7 @@ export const flowScenarios: readonly ScenarioDraft[] = [
         [parent],
         "jobs claimed by the same TURN",
       );
-      same(await world.said(parent, "processed"), { [one]: "eins", [two]: "", [three]: three }, "the results");
+      same(await world.childHash(parent, "processed"), { [one]: "eins", [two]: "", [three]: three }, "the results");
     },
   },
   {
@@ -143,7 +143,7 @@ export const flowScenarios: readonly ScenarioDraft[] = [
       const world = new FlowWorld(t);
       const [parent, fresh] = t.ids(2);
       const taken = await t.enqueued();
-      const order = t.port.mint("ORD");
+      const order = t.port.generateId("ORD");
       const before = await t.snapshot();
       const flow = async (root: string, ...children: string[]) => {
         const args = ["", root, "p", String(children.length)];
@@ -219,7 +219,7 @@ export const flowScenarios: readonly ScenarioDraft[] = [
       await t.advance(60);
       same(await t.jobs.promote(t.queue, 10), 1, "promoted");
       await world.complete(later, "d");
-      same(await world.said(parent, "processed"), { [later]: "d", [lane]: "l", [urgent]: "u" }, "the results");
+      same(await world.childHash(parent, "processed"), { [later]: "d", [lane]: "l", [urgent]: "u" }, "the results");
       same(await world.claim(parent), 1, "the parent's token");
     },
   },

@@ -25,8 +25,8 @@ export const holdScenarios: readonly ScenarioDraft[] = [
         "the job hash",
       );
       same(await t.members("awaiting"), [node], "waiting parents");
-      same(await world.said(node, "children"), { [leaf]: "fp\0" }, "its registered children");
-      same(await world.said(root, "children", far), { [node]: `rm\0${t.queue}` }, "the root's children");
+      same(await world.childHash(node, "children"), { [leaf]: "fp\0" }, "its registered children");
+      same(await world.childHash(root, "children", far), { [node]: `rm\0${t.queue}` }, "the root's children");
       same(await t.members("pending"), [leaf], "the queue");
     },
   },
@@ -59,9 +59,9 @@ export const holdScenarios: readonly ScenarioDraft[] = [
       same([await child(taken), await child(leaf), await child(leaf)], [-1, 1, 0], "the replies of CHILD");
       same(await t.fields(taken), before, "the unrelated job");
       await world.complete(leaf, "1");
-      same(await world.said(inner, "processed"), { [taken]: "1" }, "the result of the child");
+      same(await world.childHash(inner, "processed"), { [taken]: "1" }, "the result of the child");
       await world.complete(inner, "2");
-      same(await world.said(root, "processed"), { [taken]: "2" }, "the result of the inner parent");
+      same(await world.childHash(root, "processed"), { [taken]: "2" }, "the result of the inner parent");
     },
   },
   {

@@ -23,7 +23,7 @@ export const parkScenarios: readonly ScenarioDraft[] = [
       same(await t.members("awaiting"), [parent.id], "waiting parents");
       await world.complete(child, "r");
       same([await world.claim(parent.id), await world.open(parent.id)], [2, "0"], "its token and its open children");
-      same(await world.said(parent.id, "processed"), { [child]: "r" }, "its results");
+      same(await world.childHash(parent.id, "processed"), { [child]: "r" }, "its results");
       same(await world.flows.park(t.queue, parent.id, 2, 0), "open", "parking again");
       same(await t.jobs.complete(t.queue, parent.id, 2), "ok", "its final outcome");
       same(await t.command("KEYS", `emq:{${t.queue}}:job:*`), [], "remaining job keys");
@@ -63,7 +63,7 @@ export const parkScenarios: readonly ScenarioDraft[] = [
       same(await world.flows.park(t.queue, node, 1, 0), "dead", "the reply");
       same([await t.field(node, "last_error"), await t.field(node, "failed_child")], ["boom", child], "its hash");
       same(
-        [await world.state(root), await world.said(root, "unsuccessful")],
+        [await world.state(root), await world.childHash(root, "unsuccessful")],
         ["pending", { [node]: "boom" }],
         "the root",
       );
@@ -200,7 +200,7 @@ export const parkScenarios: readonly ScenarioDraft[] = [
         await end(node);
         same(await world.state(node), null, `the node after ${name}`);
         same(
-          await world.said(root, "unsuccessful"),
+          await world.childHash(root, "unsuccessful"),
           { [node]: "removed" },
           `outcomes delivered to the root by ${name}`,
         );

@@ -160,7 +160,7 @@ export const admitScenarios: readonly ScenarioDraft[] = [
     async run(t) {
       const [good, other] = t.ids(2);
       const before = await t.snapshot();
-      const foreign = t.port.mint("ORD");
+      const foreign = t.port.generateId("ORD");
       const kind = "EMQKIND job id must be JOB-namespaced";
       same(await t.rejectionOf("ADMIT", ["", "2", good, "p", foreign, "p"]), kind, "an ID from another namespace");
       same(await t.rejectionOf("ADMIT", ["", "1", good, "p", "p", "1", foreign, "p", "5"]), kind, "in a later run");

@@ -32,7 +32,7 @@ export const enqueueScenarios: readonly ScenarioDraft[] = [
     name: "kind",
     contract: "An ID from another namespace is rejected without creating a job hash.",
     async run(t) {
-      const id = t.port.mint("ORD");
+      const id = t.port.generateId("ORD");
       same(await t.jobs.enqueue(t.queue, id, "cargo"), "kind", "enqueue");
       same(await t.exists(t.row(id)), false, "a job hash");
     },
@@ -65,7 +65,7 @@ export const enqueueScenarios: readonly ScenarioDraft[] = [
     contract: "Jobs are enqueued independently in the given order; empty input gives an empty reply.",
     async run(t) {
       const [first, second] = t.ids(2);
-      const foreign = t.port.mint("ORD");
+      const foreign = t.port.generateId("ORD");
       const items = [first, foreign, second, first].map((id) => ({ id, payload: id }));
       const outcomes = await t.jobs.enqueueMany(t.queue, items);
       same(outcomes, ["enqueued", "kind", "enqueued", "duplicate"], "the outcomes");

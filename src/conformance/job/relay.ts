@@ -25,7 +25,11 @@ export const relayScenarios: readonly ScenarioDraft[] = [
     contract: "A rejected call stores neither jobs nor a receipt.",
     async run(t) {
       const errorOf = (...run: string[]) => t.rejectionOf("RELAY", ["%tx:b", "0", "1", "600000", ...run]);
-      same(await errorOf("", "1", t.port.mint("ORD"), "p"), "EMQKIND job id must be JOB-namespaced", "a foreign ID");
+      same(
+        await errorOf("", "1", t.port.generateId("ORD"), "p"),
+        "EMQKIND job id must be JOB-namespaced",
+        "a foreign ID",
+      );
       for (let at = 0; at < 100_000; at += 1000) {
         await t.command("HSET", t.key("glimit"), ...Array.from({ length: 1000 }, (_, n) => [`l${at + n}`, "1"]).flat());
       }

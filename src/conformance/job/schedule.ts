@@ -43,7 +43,7 @@ export const scheduleScenarios: readonly ScenarioDraft[] = [
       same(await t.jobs.enqueueAt(t.queue, past, "p", 1), "scheduled", "a past timestamp");
       same(await t.jobs.enqueueAt(t.queue, last, "p", Number.MAX_SAFE_INTEGER), "scheduled", "the largest timestamp");
       same(await t.jobs.enqueueAt(t.queue, past, "other", 5), "duplicate", "the same ID");
-      same(await t.jobs.enqueueAt(t.queue, t.port.mint("ORD"), "p", 5), "kind", "an ID of another namespace");
+      same(await t.jobs.enqueueAt(t.queue, t.port.generateId("ORD"), "p", 5), "kind", "an ID of another namespace");
       same(await t.score("schedule", past), 1, "the past score");
       same(await t.score("schedule", last), Number.MAX_SAFE_INTEGER, "the largest score");
       same(await t.jobs.promote(t.queue, 10), 1, "promoted");

@@ -159,7 +159,7 @@ export const turnScenarios: readonly ScenarioDraft[] = [
       await turn(t, 7);
       const dead = await t.dead();
       const gone = t.id();
-      const order = t.port.mint("ORD");
+      const order = t.port.generateId("ORD");
       const failure = { delayMs: 1, maxAttempts: 9, error: "e" };
       const wrong = (at: number) => ({ id: ids[at] ?? "", token: 2 });
       const { exceptions } = await turn(t, 0, [
@@ -530,8 +530,8 @@ export const turnScenarios: readonly ScenarioDraft[] = [
       const settlements = t.ids(300).map((id) => ({ op: "c", id, token: 1 }) as const);
       const left = async () => (await t.members("schedule")).length + (await t.members("pending")).length;
       let before = await left();
-      for (let acts = 0; before > 0; acts++) {
-        holds(acts < 20, "the calls never finished");
+      for (let calls = 0; before > 0; calls++) {
+        holds(calls < 20, "the calls never finished");
         await t.takeTokens();
         const { exceptions } = await t.jobs.turn(t.queue, { worker: "w", leaseMs: LEASE_MS, want: 5, settlements });
         same(exceptions.size, 300, "exceptions");

@@ -20,7 +20,7 @@ export const genqueueScenarios: readonly ScenarioDraft[] = [
       same([await t.list("ring"), await t.tokens()], [["a"], 1], "the ring and wake-up tokens after a second job");
       same(await t.jobs.getState(t.queue, next), "pending", "its state");
       same(
-        await t.lanes.enqueue(t.queue, "a", { id: t.port.mint("ORD"), payload: "p" }),
+        await t.lanes.enqueue(t.queue, "a", { id: t.port.generateId("ORD"), payload: "p" }),
         "kind",
         "an ID from another namespace",
       );

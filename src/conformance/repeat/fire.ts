@@ -212,7 +212,7 @@ export const fireScenarios: readonly ScenarioDraft[] = [
     async run(t) {
       const now = await dueNow(t, 1000);
       const before = await t.snapshot();
-      const order = t.port.mint("ORD");
+      const order = t.port.generateId("ORD");
       same(await t.repeats.fire(t.queue, "s", { id: order, dueAtMs: now }, "cron"), "kind", "another namespace");
       same([...(await t.snapshot())], [...before], "keys after the call");
       const id = await t.enqueued();

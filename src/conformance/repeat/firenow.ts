@@ -20,7 +20,7 @@ export const firenowScenarios: readonly ScenarioDraft[] = [
       same(await t.command("HMGET", t.key("cron:s"), "fired", "last"), [null, id], "the record");
       same(await t.repeats.fireNow(t.queue, "s", id), "not_due", "a duplicate ID");
       same(await t.repeats.fireNow(t.queue, "nobody", t.id()), "gone", "a missing scheduler");
-      same(await t.repeats.fireNow(t.queue, "s", t.port.mint("ORD")), "kind", "an ID from another namespace");
+      same(await t.repeats.fireNow(t.queue, "s", t.port.generateId("ORD")), "kind", "an ID from another namespace");
       same((await t.members("pending")).length, 1, "jobs");
     },
   },

@@ -28,7 +28,7 @@ async function waitForEvents(t: Trial, received: () => EventMessage[], count: nu
 }
 
 /** Runs every operation that can emit an event, each on its own jobs. */
-async function actOnAll(t: Trial): Promise<void> {
+async function runEveryChange(t: Trial): Promise<void> {
   const { jobs, queue } = t;
   await jobs.admit(queue, [{ id: t.id(), payload: "p" }]);
   const done = await t.claimed();
@@ -98,7 +98,7 @@ export const eventScenarios: readonly ScenarioDraft[] = [
     contract: "Without listeners, only progress is published.",
     async run(t) {
       const messages = await t.messages(t.key("events"));
-      await actOnAll(t);
+      await runEveryChange(t);
       const { id } = await t.active();
       await t.jobs.updateProgress(t.queue, id, "1");
       await t.until(() => messages.length > 0, "the progress");

@@ -41,7 +41,7 @@ type Place = keyof typeof PLACES;
 type Scene = Readonly<Record<Place, string>>;
 
 /** A command, its target job and a builder for its arguments. The job is `""` if there is none. */
-type Act = readonly [command: Verb, about: Place | "", args: (id: string, t: Trial) => readonly Bytes[]];
+type Probe = readonly [command: Verb, about: Place | "", args: (id: string, t: Trial) => readonly Bytes[]];
 
 const HOLDERS = ["held", "heldLane", "late", "lateLane"] as const;
 const turn = (want: string, ...settlements: Bytes[]) => ["w", LEASE, want, ...settlements];
@@ -49,7 +49,7 @@ const turn = (want: string, ...settlements: Bytes[]) => ["w", LEASE, want, ...se
 const cycle = (...steps: Bytes[]) => ["1", "w", LEASE, "0", "0", "0", ...steps];
 
 /** Every write command, for each job location that it supports. */
-const ACTS: readonly Act[] = [
+const PROBES: readonly Probe[] = [
   ["ENQUEUE", "", (_, t) => [t.id(), "p"]],
   ["SCHEDULE", "", (_, t) => [t.id(), "p", "at", "1"]],
   ["ADMIT", "", (_, t) => ["", "1", t.id(), "p", "g", "1", t.id(), "p", LANE, "i", "1", t.id(), "p", "1"]],
@@ -65,7 +65,7 @@ const ACTS: readonly Act[] = [
   ["OWNED", "", () => ["w", LEASE]],
   ["TURN", "", () => turn("9")],
   ["TURN", "", () => turn("9", "w", "1", "1000", "1", "null")],
-  ...HOLDERS.flatMap((place): Act[] => [
+  ...HOLDERS.flatMap((place): Probe[] => [
     ["COMPLETE", place, (id) => [id, "1"]],
     ["COMPLETE", place, (id) => [id, "1", "r", "1", LEASE, LEASE]],
     ["RETRY", place, (id) => [id, "1", "1", "9", "e"]],
@@ -81,19 +81,19 @@ const ACTS: readonly Act[] = [
     ["TURN", place, (id) => turn("9", "d", "1", id, "1", LEASE)],
     ["TURN", place, (id) => turn("9", "b", "1", id, "1")],
   ]),
-  ...(Object.keys(PLACES) as Place[]).map((place): Act => ["REMOVE", place, (id) => [id, DEDUP]]),
-  ...(["waiting", "waitingLane", "due", "held"] as const).map((place): Act => ["CANCEL", place, (id) => [id, "r"]]),
+  ...(Object.keys(PLACES) as Place[]).map((place): Probe => ["REMOVE", place, (id) => [id, DEDUP]]),
+  ...(["waiting", "waitingLane", "due", "held"] as const).map((place): Probe => ["CANCEL", place, (id) => [id, "r"]]),
   ["REPROCESS", "dead", (id) => [id]],
   ["REPROCESS", "deadLane", (id) => [id]],
   ["RESULT", "held", (id) => [id, LEASE]],
   ["RELEASE", "due", (id) => [id]],
   ["RELEASE", "dueLane", (id) => [id]],
-  ...(["due", "dueLane"] as const).map((place): Act => ["RESCHEDULE", place, (id) => [id, "at", "1"]]),
+  ...(["due", "dueLane"] as const).map((place): Probe => ["RESCHEDULE", place, (id) => [id, "at", "1"]]),
   ...(["waiting", "waitingLane", "due", "dueLane"] as const).map(
-    (place): Act => ["PRIORITY", place, (id) => [id, "7"]],
+    (place): Probe => ["PRIORITY", place, (id) => [id, "7"]],
   ),
   ...(["waiting", "waitingLane", "due", "dueLane", "dead", "completed"] as const).map(
-    (place): Act => ["CLEAN", place, (id) => [PLACES[place].state, id]],
+    (place): Probe => ["CLEAN", place, (id) => [PLACES[place].state, id]],
   ),
   ["REVIVE", "dead", (id) => [id]],
   ["REVIVE", "deadLane", (id) => [id]],
@@ -103,7 +103,7 @@ const ACTS: readonly Act[] = [
   ["PROGRESS", "held", (id) => ["p", id]],
   ["LOG", "held", () => ["l", "1"]],
   ...(["waiting", "waitingLane", "heldLane", "dueLane"] as const).map(
-    (place): Act => ["REPAIR", place, (id) => ["job", id, LANE, "destroy", "colour"]],
+    (place): Probe => ["REPAIR", place, (id) => ["job", id, LANE, "destroy", "colour"]],
   ),
   ["REPAIR", "", () => ["lane", LANE, "", "destroy"]],
   ["GENQUEUE", "", (_, t) => [t.id(), "p", LANE]],
@@ -120,7 +120,7 @@ const ACTS: readonly Act[] = [
   ["GRATE", "", () => [LANE, "2", "1000", "window", "0"]],
   ["GRATE", "", () => [LANE, "0", "1", "window", "0"]],
   ["LIMITS", "", () => ["2", "3", "1000", "sliding", "0", "both"]],
-  ...(["waitingLane", "lateLane"] as const).map((place): Act => ["GREASSIGN", place, (id) => [id, "lane-z"]]),
+  ...(["waitingLane", "lateLane"] as const).map((place): Probe => ["GREASSIGN", place, (id) => [id, "lane-z"]]),
   ["GINDEX", "", () => []],
   ["GDRAIN", "", () => [LANE, "9"]],
   ["GREAP", "", () => [LANE, "9"]],
@@ -128,7 +128,7 @@ const ACTS: readonly Act[] = [
   ["QRESUME", "", () => []],
 ];
 
-const BATCHES: readonly Act[] = [
+const BATCHES: readonly Probe[] = [
   ["PUT", "", (_, t) => ["1", ...addGroup(t.id(), "")]],
   ["PUT", "", (_, t) => ["1", ...addGroup(t.id(), "", "scheduled", "dedup", DEDUP, "", "0")]],
   ["EDIT", "heldLane", (id) => ["1", "job", id, "move", "scheduled", "1"]],
@@ -146,7 +146,7 @@ export const foreignTypeScenarios: readonly ScenarioDraft[] = [
     name: "foreign_types",
     contract: "A wrong key type fails an operation before any write; TURN never loses or duplicates a job.",
     async run(t) {
-      await tryEveryKey(t, ACTS);
+      await tryEveryKey(t, PROBES);
     },
   },
   {
@@ -174,10 +174,10 @@ export const foreignTypeScenarios: readonly ScenarioDraft[] = [
   },
 ];
 
-async function tryEveryKey(t: Trial, acts: readonly Act[]): Promise<void> {
+async function tryEveryKey(t: Trial, probes: readonly Probe[]): Promise<void> {
   const scene = Object.fromEntries(Object.keys(PLACES).map((place) => [place, t.id()])) as Scene;
   const far = String((await t.port.serverNow()) + 10 * LEASE_MS);
-  for (const [command, about, args] of acts) {
+  for (const [command, about, args] of probes) {
     const id = about === "" ? "" : scene[about];
     const suffixes = targets(command, scene);
     const isOtherJob = (suffix: string): boolean => id !== "" && suffix.startsWith("job:") && suffix !== `job:${id}`;
@@ -190,7 +190,7 @@ async function tryEveryKey(t: Trial, acts: readonly Act[]): Promise<void> {
       arrange: () => arrange(t, scene, far),
       call: () => t.act(command, args(id, t), { id, more: [] }),
       partial: {
-        isAllowed: (suffix) => (command === "TURN" ? !AHEAD_OF_TURN.has(suffix) : acts === BATCHES),
+        isAllowed: (suffix) => (command === "TURN" ? !AHEAD_OF_TURN.has(suffix) : probes === BATCHES),
         check: async (where) => await everyJobInItsPlace(t, await t.snapshot(), where),
       },
     });

@@ -40,14 +40,14 @@ const NO_INTEGERS = [
 /** A valid but unused job ID. */
 const ROW_ID = "JOB00000000000";
 
-const VERB_NAMES = Object.keys(VERBS) as Verb[];
+const COMMAND_NAMES = Object.keys(VERBS) as Verb[];
 
 export const rejectionScenarios: readonly ScenarioDraft[] = [
   {
     name: "refuse_shape",
     contract: "Every command first rejects a wrong number of keys or arguments with its own error message.",
     async run(t) {
-      await eachVerb(t, async (call) => {
+      await eachCommand(t, async (call) => {
         const { command, shape, keys, args } = call;
         const takes = `ERR EMQ.${command} takes ${shape.keys.length} keys`;
         const wrong = `ERR wrong number of arguments for 'EMQ.${command}' command`;
@@ -72,7 +72,7 @@ export const rejectionScenarios: readonly ScenarioDraft[] = [
     contract:
       "A non-canonical, out-of-range or unknown value is rejected by argument name, before the key layout check.",
     async run(t) {
-      await eachVerb(t, async (call) => {
+      await eachCommand(t, async (call) => {
         const { command, shape, keys } = call;
         const foreign = [...keys.slice(0, -1), "foreign"];
         for (const [bad, name] of badCalls(call)) {
@@ -91,7 +91,7 @@ export const rejectionScenarios: readonly ScenarioDraft[] = [
     contract:
       "Declared keys must exactly match one queue and the command's key types, before namespace and existence checks.",
     async run(t) {
-      await eachVerb(t, async (call) => {
+      await eachCommand(t, async (call) => {
         const { command, keys, args } = call;
         const text = `ERR EMQ.${command} keys do not match the wire-4 layout`;
         const other = `emq:{${t.queue}x}:`;
@@ -118,7 +118,7 @@ export const rejectionScenarios: readonly ScenarioDraft[] = [
     name: "refuse_row_key",
     contract: "A job key must match the ID argument, or end in a branded ID if the command has no such argument.",
     async run(t) {
-      await eachVerb(t, async (call) => {
+      await eachCommand(t, async (call) => {
         const { command, shape, keys, args } = call;
         const text = `ERR EMQ.${command} keys do not match the wire-4 layout`;
         if (shape.keys.some(({ type, id }) => type === "job:<id>" && id === undefined)) {
@@ -143,7 +143,7 @@ export const rejectionScenarios: readonly ScenarioDraft[] = [
       "Commands that enqueue or delay reject an ID from another namespace, after layout and before existence checks.",
     expectFindings: ["row-place"],
     async run(t) {
-      const id = t.port.mint("ORD");
+      const id = t.port.generateId("ORD");
       await t.command("HSET", t.row(id), "state", "active", "attempts", "1", "payload", "p");
       const before = await t.snapshot();
       const kind = "EMQKIND job id must be JOB-namespaced";
@@ -272,10 +272,10 @@ function settlementCalls(id: string, token: string): [Verb, readonly Bytes[]][] 
 }
 
 /** Runs the callback for every command and asserts that nothing was written. */
-async function eachVerb(t: Trial, run: (call: Call) => Promise<void>): Promise<void> {
+async function eachCommand(t: Trial, run: (call: Call) => Promise<void>): Promise<void> {
   const id = await t.enqueued();
   const before = await t.snapshot();
-  for (const command of VERB_NAMES) {
+  for (const command of COMMAND_NAMES) {
     const args = goodArgs(VERBS[command], id);
     await run({ command, shape: VERBS[command], keys: callKeys(command, args, { base: t.base, id }), args });
   }

@@ -33,7 +33,9 @@ export const streamScenarios: readonly ScenarioDraft[] = [
     contract: "Records share an ID namespace and are in ID order; an ID not greater than the newest is rejected.",
     async run(t) {
       const streams = new Streams(t.engine);
-      const drafts = range(5).map((at): RecordDraft => ({ id: t.port.mint("EVT"), fields: { seq: `v${at + 1}` } }));
+      const drafts = range(5).map(
+        (at): RecordDraft => ({ id: t.port.generateId("EVT"), fields: { seq: `v${at + 1}` } }),
+      );
       for (const draft of drafts) same(await streams.append(t.queue, "wl", draft), "appended", "an append");
       const read = await streams.read(t.queue, "wl");
       const receipts = drafts.map(({ id }) => id);
@@ -45,16 +47,16 @@ export const streamScenarios: readonly ScenarioDraft[] = [
         "fields read",
       );
 
-      const foreign = t.port.mint("ORD");
+      const foreign = t.port.generateId("ORD");
       const rejection = await codeOf(streams.append(t.queue, "kd", { id: foreign, fields: {} }));
       same([rejection, await t.exists(t.key("stream:kd"))], ["kind", false], "a record from another namespace");
       same(
-        await streams.append(t.queue, "kd", { id: t.port.mint("EVT"), fields: {} }),
+        await streams.append(t.queue, "kd", { id: t.port.generateId("EVT"), fields: {} }),
         "appended",
         "a record from the stream's namespace",
       );
 
-      const [older, newer] = [t.port.mint("EVT"), t.port.mint("EVT")];
+      const [older, newer] = [t.port.generateId("EVT"), t.port.generateId("EVT")];
       same(await streams.append(t.queue, "nm", { id: newer, fields: { k: "v" } }), "appended", "the newer one");
       same(await streams.append(t.queue, "nm", { id: older, fields: { k: "v" } }), "nonmonotonic", "the older one");
       same(await streams.length(t.queue, "nm"), 1, "the length");
@@ -99,7 +101,7 @@ export const streamScenarios: readonly ScenarioDraft[] = [
     contract: "The archive watermark can be written, read, replaced and deleted.",
     async run(t) {
       const streams = new Streams(t.engine);
-      const [w1, w2] = [t.port.mint("EVT"), t.port.mint("EVT")];
+      const [w1, w2] = [t.port.generateId("EVT"), t.port.generateId("EVT")];
       same(await streams.getArchived(t.queue, "arc"), undefined, "no watermark");
       await streams.putArchived(t.queue, "arc", w1);
       same(await t.command("GET", t.key("stream:arc:archived")), w1, "the watermark key");
@@ -225,7 +227,7 @@ export const streamScenarios: readonly ScenarioDraft[] = [
     contract: "A batch append returns a result per record, and a rejected record does not block later ones.",
     async run(t) {
       const streams = new Streams(t.engine);
-      const [a, b, c] = [t.port.mint("EVT"), t.port.mint("EVT"), t.port.mint("EVT")] as const;
+      const [a, b, c] = [t.port.generateId("EVT"), t.port.generateId("EVT"), t.port.generateId("EVT")] as const;
       const draft = (id: string): RecordDraft => ({ id, fields: { n: id } });
       const verdicts = await streams.appendMany(t.queue, "ba", [draft(b), draft(a), draft(c), draft(c)]);
       same(verdicts, ["appended", "nonmonotonic", "appended", "nonmonotonic"], "the verdicts");
@@ -343,7 +345,7 @@ async function shareWithSubscription(t: Trial): Promise<void> {
 
 /** Appends records and returns their new IDs. */
 async function appended(t: Trial, stream: string, count: number): Promise<string[]> {
-  const drafts = range(count).map((at): RecordDraft => ({ id: t.port.mint("EVT"), fields: { n: String(at) } }));
+  const drafts = range(count).map((at): RecordDraft => ({ id: t.port.generateId("EVT"), fields: { n: String(at) } }));
   return await appendedDrafts(t, stream, drafts);
 }
 

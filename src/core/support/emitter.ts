@@ -121,9 +121,9 @@ export class Emitter<Events extends { [Name in keyof Events]: readonly unknown[]
     this.#listeners.set(name, [...(this.#listeners.get(name) ?? []), { listener, isOnce }]);
   }
 
-  #remove(name: keyof Events, isMeant: (entry: Entry) => boolean): boolean {
+  #remove(name: keyof Events, matches: (entry: Entry) => boolean): boolean {
     const entries = this.#listeners.get(name) ?? [];
-    const at = entries.findIndex(isMeant);
+    const at = entries.findIndex(matches);
     if (at >= 0) this.#listeners.set(name, entries.toSpliced(at, 1));
     return at >= 0;
   }

@@ -346,10 +346,10 @@ export class FlowWriter {
   async #awaited(item: FlowItem, children: readonly KnownChild[]): Promise<readonly string[]> {
     const { engine, jobs, ids } = this.#options;
     const open = new Set(await this.#expected(item, children));
-    const asked = new Set(children.map(({ id }) => id));
+    const requested = new Set(children.map(({ id }) => id));
     const items = item.children.filter((child) => {
       const id = ids.knownId(child);
-      return asked.has(id) && (open.has(id) || child.children.length > 0);
+      return requested.has(id) && (open.has(id) || child.children.length > 0);
     });
     const places = items.map((child) => ({ id: ids.jobId(child), queueName: child.queue }));
     const states = await this.#withRetries(() => flushFinished(engine, jobs, places));

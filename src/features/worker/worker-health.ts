@@ -107,7 +107,7 @@ export function judgeHealth(info: HealthInput): WorkerHealth {
   const { state, engine, lastRequestAt, lastReplyAt, concurrency, running, stuck, buffered, unsettled } = info;
   const since = Math.max(lastReplyAt, info.begunAt);
   const reason = reasonOf(info, since);
-  const isWilled = reason === undefined || reason === "idle" || reason === "paused" || reason === "closing";
+  const isExpected = reason === undefined || reason === "idle" || reason === "paused" || reason === "closing";
   const needsRestartNow = reason === "silent" && info.now - since > RESTART_HEARTBEATS * info.heartbeatMs;
   const health = {
     state,
@@ -117,7 +117,7 @@ export function judgeHealth(info: HealthInput): WorkerHealth {
     isConsuming: reason === undefined,
     reason,
     reasonText: reason === undefined ? undefined : wordsOf(reason, info, since),
-    notConsumingSince: isWilled ? undefined : since,
+    notConsumingSince: isExpected ? undefined : since,
     needsRestart: reason === "failed" || reason === "stuck" || needsRestartNow,
     concurrency,
     running,

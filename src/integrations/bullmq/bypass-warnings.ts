@@ -25,7 +25,7 @@ export class KeyNames {
   readonly #qualifiedName: string;
   readonly #ports: Ports;
   /** The key that was asked for in this tick. */
-  #asked: string | undefined;
+  #requestedKey: string | undefined;
   #hasWarned = false;
 
   constructor(qualifiedName: string, ports: Ports) {
@@ -39,22 +39,22 @@ export class KeyNames {
   toKey(type: string): string {
     const key = `${this.#qualifiedName}:${type}`;
     if (this.#hasWarned || !KEY_NAMES.includes(type)) return key;
-    if (this.#asked === undefined) this.#ports.soon(() => this.#warn());
-    this.#asked = key;
+    if (this.#requestedKey === undefined) this.#ports.soon(() => this.#warn());
+    this.#requestedKey = key;
     return key;
   }
 
   /** BullMQ's own `getRanges` asks for key names just before it calls the backend. */
   excuse(): void {
-    this.#asked = undefined;
+    this.#requestedKey = undefined;
   }
 
   #warn(): void {
-    if (this.#asked === undefined || this.#hasWarned) return;
+    if (this.#requestedKey === undefined || this.#hasWarned) return;
     this.#hasWarned = true;
     this.#ports.logger.warn("queue.keys and queue.toKey() name Redis keys that are empty on the EchoMQ backend", {
       code: "bullmq_keys_unused",
-      key: this.#asked,
+      key: this.#requestedKey,
       action: "use BullMQ's methods, such as getWaitingCount() and getJobSchedulers()",
     });
   }

@@ -18,12 +18,12 @@ export const transitionCommands: ServedRows = {
   ...Object.fromEntries(
     (Object.entries(VERBS) as [Verb, VerbShape][]).map(([command, shape]) => [
       `EMQ.${command}`,
-      [`-1 ${shape.access === "read" ? "readonly" : "write"},movablekeys 0 0 0 slow`, actOf(command)],
+      [`-1 ${shape.access === "read" ? "readonly" : "write"},movablekeys 0 0 0 slow`, handlerOf(command)],
     ]),
   ),
 };
 
-function actOf(command: Verb) {
+function handlerOf(command: Verb) {
   return (session: Session, words: readonly Bytes[]): Bytes => {
     const [count, ...rest] = words;
     if (count === undefined) throw new CommandError(`ERR wrong number of arguments for 'EMQ.${command}' command`);

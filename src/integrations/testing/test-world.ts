@@ -124,7 +124,7 @@ type Manual = Pick<Worker, "pause" | "resume" | "run">;
 type QueueOrName = string | { readonly name: string };
 
 /** Infers a queue's job names and data types. */
-type PayloadsOf<Asked> = Asked extends QueueCore<infer Payloads> ? Payloads : Record<string, unknown>;
+type PayloadsOf<Target> = Target extends QueueCore<infer Payloads> ? Payloads : Record<string, unknown>;
 
 /** The union of record types for a queue's job names. */
 export type AddedRecordOf<Payloads> = {
@@ -318,8 +318,8 @@ export class TestWorld implements AsyncDisposable {
    * Returns the jobs added to one queue or all queues, oldest first, regardless of their current state. A world retains
    * the latest 100,000.
    */
-  async added<Asked extends QueueOrName = string>(queue?: Asked): Promise<AddedRecordOf<PayloadsOf<Asked>>[]> {
-    return (await this.#added(queue)) as AddedRecordOf<PayloadsOf<Asked>>[];
+  async added<Target extends QueueOrName = string>(queue?: Target): Promise<AddedRecordOf<PayloadsOf<Target>>[]> {
+    return (await this.#added(queue)) as AddedRecordOf<PayloadsOf<Target>>[];
   }
 
   /**
@@ -328,11 +328,11 @@ export class TestWorld implements AsyncDisposable {
    * @example
    * await world.assertAdded(mail, { name: "welcome", data: { to: "ada@example.com" }, delay: "1h" });
    */
-  async assertAdded<Asked extends QueueOrName>(
-    queue: Asked,
-    pattern: AddedPatternOf<PayloadsOf<Asked>>,
+  async assertAdded<Target extends QueueOrName>(
+    queue: Target,
+    pattern: AddedPatternOf<PayloadsOf<Target>>,
     options: AssertAddedOptions = {},
-  ): Promise<AddedRecordOf<PayloadsOf<Asked>>> {
+  ): Promise<AddedRecordOf<PayloadsOf<Target>>> {
     assertKnownOptions(options, { owner: "assertAdded", known: ["times"], foreign: { count: "it is called times" } });
     const { times } = options;
     if (times !== undefined) assertWhole(times, "times", { min: 1, max: Number.MAX_SAFE_INTEGER });
@@ -341,7 +341,7 @@ export class TestWorld implements AsyncDisposable {
     const found = likePattern(jobs, pattern);
     const [first] = found;
     if (first !== undefined && (times === undefined || found.length === times)) {
-      return first as AddedRecordOf<PayloadsOf<Asked>>;
+      return first as AddedRecordOf<PayloadsOf<Target>>;
     }
     throw new AddedAssertionError(missText(name, jobs, { pattern, times, found }));
   }
@@ -350,9 +350,9 @@ export class TestWorld implements AsyncDisposable {
    * Asserts that no added job matches the pattern.
    * @throws Error named `AssertionError` that lists the matches.
    */
-  async assertNotAdded<Asked extends QueueOrName>(
-    queue: Asked,
-    pattern: AddedPatternOf<PayloadsOf<Asked>>,
+  async assertNotAdded<Target extends QueueOrName>(
+    queue: Target,
+    pattern: AddedPatternOf<PayloadsOf<Target>>,
   ): Promise<void> {
     const name = nameOf(queue);
     const found = likePattern(await this.#added(queue), pattern);

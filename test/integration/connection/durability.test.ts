@@ -153,7 +153,7 @@ describe("durability.replicas", () => {
       return true;
     };
     onTestFinished(() => replica.thaw());
-    proxy.inject({ does: "lose-reply", to: { command: "CHILD", when }, leaves: "cut", times: 1 });
+    proxy.inject({ does: "lose-reply", to: { script: "CHILD", when }, leaves: "cut", times: 1 });
     const connection = { url: proxy.url, durability: { replicas: 1, timeout: 1000 } };
     const flows = closedAfterTest(new FlowProducer({ connection, retryOnDisconnect: true }));
     const children = [{ name: "a", queueName: "children", data: {} }];

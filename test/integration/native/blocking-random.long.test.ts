@@ -8,7 +8,7 @@
 
 import { describe, expect, it } from "vitest";
 import { createRandom } from "../../../src/integrations/testing/test-ports.ts";
-import { ActSource, type Step } from "../../differential/act-source.ts";
+import { CommandSource, type Step } from "../../differential/command-source.ts";
 import { nativeModule, whyNoNative } from "../../server/native-module.ts";
 import { startServer } from "../../server/start-server.ts";
 import type { ReplyValue, WireClient } from "../../server/wire-client.ts";
@@ -31,7 +31,7 @@ describe.skipIf(why !== undefined)(withReason("a blocked client", why), () => {
       const client = await server.client();
       const crowd = new Crowd(server, client);
       await client.command("SET", CLOCK, String(NOW));
-      const source = new ActSource({ queue: "q", random: createRandom(seed), now: NOW, isForeign: false });
+      const source = new CommandSource({ queue: "q", random: createRandom(seed), now: NOW, isForeign: false });
       let served = 0;
       let waited = 0;
       try {
@@ -80,7 +80,7 @@ function jobsOf(reply: ReplyValue | undefined): ReplyValue[] {
   return Array.isArray(reply) && Array.isArray(reply[3]) ? reply[3] : [];
 }
 
-async function play(client: WireClient, source: ActSource, step: Exclude<Step, { kind: "clock" }>): Promise<void> {
+async function play(client: WireClient, source: CommandSource, step: Exclude<Step, { kind: "clock" }>): Promise<void> {
   if (step.kind === "command") return void (await replyOf(client, step.parts));
   try {
     source.learn(step, await client.command(...act(step.command, step.keys, ...step.args)));

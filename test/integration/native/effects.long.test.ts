@@ -9,7 +9,7 @@ import { nativeModule, whyNoNative } from "../../server/native-module.ts";
 import { startReplica, startServer, type TestServer } from "../../server/start-server.ts";
 import type { WireClient } from "../../server/wire-client.ts";
 import { withReason } from "../../support/skip-reason.ts";
-import { dumpAll, type Head, nativeHead, playActs, scriptHead } from "./native-world.ts";
+import { dumpAll, type Head, nativeHead, playCalls, scriptHead } from "./native-world.ts";
 
 const STEPS = 1500;
 const MODULE = ["--loadmodule", nativeModule()];
@@ -86,7 +86,7 @@ describe.skipIf(why !== undefined)(withReason("the native module's writes", why)
     const bare = await startReplica(primary);
     const equipped = await startReplica(primary, { args: MODULE });
     servers.push(bare, equipped);
-    const rejected = await playActs(client, { seed: 7, steps: STEPS });
+    const rejected = await playCalls(client, { seed: 7, steps: STEPS });
     expect(rejected).toBeLessThan(STEPS / 2);
     const expected = await dumpAll(client);
     expect(expected.length).toBeGreaterThan(20);

@@ -1,4 +1,4 @@
-/** Millions of mixed calls leave the server's memory where it was: nothing of an act outlives it. */
+/** Millions of mixed calls do not increase the server's memory use. */
 
 import { readFileSync } from "node:fs";
 import { connect } from "node:net";
@@ -10,11 +10,11 @@ import { commandFrame } from "../../server/wire-frame.ts";
 import { withReason } from "../../support/skip-reason.ts";
 
 const CALLS = rounds(10_000_000);
-/** Calls after which everything that is made once has been made. */
+/** The calls after which all one-time allocations have happened. */
 const WARM_UP = rounds(500_000);
-/** Calls of one write; the next goes out when the replies of all are there. */
+/** Calls per write. The next write is sent when all replies have arrived. */
 const BATCH = 4000;
-/** A byte lost in one call of each hundred would show: allocators themselves keep some more or less. */
+/** Allows for allocator noise. One leaked allocation per call would exceed it. */
 const GROWTH_BYTES_MAX = 2 * 1024 * 1024;
 const RSS_GROWTH_BYTES_MAX = 16 * 1024 * 1024;
 
@@ -23,7 +23,7 @@ const [FIRST, SECOND, THIRD] = ["JOB0Nb1VTbfnu4", "JOB0Nb1VTbfnu5", "JOB0Nb1VTbf
 const TURN_KEYS = [`${B}pending`, `${B}active`, `${B}schedule`, `${B}wake`, B];
 const rowOf = (id: string): string => `${B}job:${id}`;
 
-/** A round that ends where it began: every way into a queue and out of it, refusals of every kind, and reads. */
+/** A round that leaves the queue as it was: every way to add and remove a job, every kind of rejection, and reads. */
 const ROUND: readonly (readonly [string, readonly string[], readonly string[]])[] = [
   ["ENQUEUE", [rowOf(FIRST), `${B}pending`], [FIRST, "payload"]],
   ["ENQUEUE", [rowOf(FIRST), `${B}pending`], [FIRST, "payload"]],
@@ -67,7 +67,7 @@ it.skipIf(why !== undefined)(
       expect(after.keys).toBe(before.keys);
       expect(after.usedBytes - before.usedBytes).toBeLessThan(GROWTH_BYTES_MAX);
       expect(after.residentBytes - before.residentBytes).toBeLessThan(RSS_GROWTH_BYTES_MAX);
-      // Every act of the round was one: a name that is misspelt would be refused as unknown and keep no memory either.
+      // A misspelt command would be rejected as unknown, and would leak nothing either.
       const stats = String(await server.command("INFO", "commandstats"));
       for (const [command] of ROUND) expect(stats).toContain(`cmdstat_emq.${command.toLowerCase()}:`);
     } finally {
@@ -77,7 +77,7 @@ it.skipIf(why !== undefined)(
   1_200_000,
 );
 
-/** Sends the rounds of so many calls; counts replies by their first bytes alone, so that the server is what is busy. */
+/** Sends rounds for this many calls. It counts replies by their first bytes, so that the server is the bottleneck. */
 async function callMany(server: TestServer, calls: number): Promise<void> {
   const repeats = Math.ceil(BATCH / ROUND.length);
   const text = ROUND.map(([command, keys, args]) =>

@@ -5,7 +5,7 @@ import { nativeModule, whyNoNative } from "../../server/native-module.ts";
 import { type ServerOptions, startReplica, startServer, type TestServer } from "../../server/start-server.ts";
 import type { WireClient } from "../../server/wire-client.ts";
 import { withReason } from "../../support/skip-reason.ts";
-import { claimOf, dumpAll, enqueueOf, ID, playActs, replyOf } from "./native-world.ts";
+import { claimOf, dumpAll, enqueueOf, ID, playCalls, replyOf } from "./native-world.ts";
 
 const STEPS = 600;
 const MODULE = ["--loadmodule", nativeModule()];
@@ -104,7 +104,7 @@ async function setup(options: ServerOptions = {}): Promise<{ server: TestServer;
 
 /** Every key after random transitions. */
 async function played(client: WireClient, seed: number, steps = STEPS): Promise<string[]> {
-  await playActs(client, { seed, steps });
+  await playCalls(client, { seed, steps });
   const keys = await dumpAll(client);
   expect(keys.length).toBeGreaterThan(10);
   return keys;

@@ -4,7 +4,7 @@ import { createRandom } from "../../../src/integrations/testing/test-ports.ts";
 import { bytesOf } from "../../../src/protocol/bytes.ts";
 import type { Verb } from "../../../src/protocol/verbs.generated.ts";
 import { SCRIPTS } from "../../../src/storage/valkey/scripts.generated.ts";
-import { ActSource } from "../../differential/act-source.ts";
+import { CommandSource } from "../../differential/command-source.ts";
 import type { ReplyValue, WireClient } from "../../server/wire-client.ts";
 
 /** An id of a job. */
@@ -91,9 +91,9 @@ export interface PlayOptions {
 }
 
 /** Runs random transitions on a server and returns the number rejected. */
-export async function playActs(client: WireClient, options: PlayOptions): Promise<number> {
+export async function playCalls(client: WireClient, options: PlayOptions): Promise<number> {
   const { seed, steps } = options;
-  const source = new ActSource({ queue: "q", random: createRandom(seed), now: Date.now(), isForeign: false });
+  const source = new CommandSource({ queue: "q", random: createRandom(seed), now: Date.now(), isForeign: false });
   let rejected = 0;
   for (let at = 0; at < steps; at++) {
     const step = source.next();

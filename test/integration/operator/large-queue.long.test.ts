@@ -1,7 +1,6 @@
 /**
- * Many jobs in many lanes on a real server: listed, counted, drained and taken away in slices.
- * That no slice is larger than its budget is shown in `test/unit/features/admin/operator.test.ts`, by counting members,
- * since the time that an act takes is the machine's; here is shown that the whole comes to an end and leaves nothing.
+ * Lists, counts, drains and deletes many jobs in many lanes on a real server, and checks that nothing is left.
+ * `test/unit/features/admin/operator.test.ts` checks that no slice exceeds its budget.
  */
 
 import { expect, it, onTestFinished } from "vitest";

@@ -1,5 +1,5 @@
 /**
- * Operators beside workers on a real server: pauses, large queues in slices, and a queue that is taken away.
+ * Operators beside workers on a real server: pauses, large queues in slices, and a queue that is deleted.
  */
 
 import { describe, expect, it, onTestFinished } from "vitest";

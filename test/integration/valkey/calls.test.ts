@@ -133,7 +133,7 @@ describe.each(WAYS)("calls with %s", (_name, way) => {
     await hasty.ready();
     const error = await errorOf(hasty.command(["SET", "k", "w"]));
     await server().command("CONFIG", "SET", "min-replicas-to-write", "0");
-    // Which of the two depends on whether it rested or was on its way at that instant.
+    // Which of the two depends on whether it was waiting for a retry or in flight.
     expect(error).toMatchObject({ code: expect.stringMatching(/^(server_busy|timeout)$/), retryable: true });
     expect(await engine.command(["GET", "k"])).toBe("v");
   });

@@ -21,28 +21,28 @@ describe("flows on a server", () => {
 
   async function setup() {
     const engine = await openOnEmpty(server());
-    const mint = createIdGenerator({ node: 1, clock: () => engine.ports.clock.now() });
+    const generateId = createIdGenerator({ node: 1, clock: () => engine.ports.clock.now() });
     const jobs = new Jobs(engine);
     const flows = new Flows(engine);
     const row = (id: string) => ({ id, payload: "p", shape: "", values: [] });
     /** A parent with children of its own queue, all of which are claimed. */
     const flow = async (count: number, policy = "fp") => {
-      const parent = mint("JOB");
-      const children = Array.from({ length: count }, () => mint("JOB"));
+      const parent = generateId("JOB");
+      const children = Array.from({ length: count }, () => generateId("JOB"));
       const jobsOf = children.map((id) => ({ policy, row: row(id) }));
       expect(await flows.flow(QUEUE, row(parent), jobsOf)).toBe(count);
       expect(await jobs.claimBatch(QUEUE, count, LEASE_MS)).toHaveLength(count);
       return { parent, children };
     };
     const state = async (id: string, queue = QUEUE) => await jobs.getState(queue, id);
-    return { engine, mint, jobs, flows, row, flow, state };
+    return { engine, generateId, jobs, flows, row, flow, state };
   }
 
   it("a server at maxmemory rejects new flows, but lets existing ones finish", async () => {
-    const { engine, mint, jobs, flows, row, flow, state } = await setup();
+    const { engine, generateId, jobs, flows, row, flow, state } = await setup();
     const near = await flow(1);
     const fallen = await flow(1);
-    const [parent, child, running, own] = [mint("JOB"), mint("JOB"), mint("JOB"), mint("JOB")];
+    const [parent, child, running, own] = [generateId("JOB"), generateId("JOB"), generateId("JOB"), generateId("JOB")];
     const link = { id: parent, queue: QUEUE, policy: "id" };
     await flows.hold(QUEUE, row(parent), { children: [{ id: child, queue: FAR, policy: "id", key: "" }], parents: [] });
     await flows.child(FAR, row(child), [link]);
@@ -53,9 +53,9 @@ describe("flows on a server", () => {
     await flows.expect(QUEUE, running, [{ id: own, queue: "", policy: "fp", key: "" }], 1);
     await server().command("CONFIG", "SET", "maxmemory", "1");
 
-    const fresh = mint("JOB");
+    const fresh = generateId("JOB");
     const rejected = [
-      flows.flow(QUEUE, row(fresh), [{ policy: "fp", row: row(mint("JOB")) }]),
+      flows.flow(QUEUE, row(fresh), [{ policy: "fp", row: row(generateId("JOB")) }]),
       flows.hold(QUEUE, row(fresh), { children: [{ id: own, queue: "", policy: "fp", key: "" }], parents: [] }),
       flows.child(QUEUE, row(fresh), [link]),
       flows.expect(QUEUE, running, [{ id: fresh, queue: "", policy: "fp", key: "" }], 1),

@@ -30,7 +30,7 @@ describe("a job that is removed while it runs", () => {
     await until(async () => (await test.queue.getJob(id))?.state === "active", "the job never ran");
     expect(await test.queue.remove(id)).toBe("ok");
     finish();
-    await until(() => lost.length > 0, "the holder was not told");
+    await until(() => lost.length > 0, "the holder was not notified");
     expect(lost).toEqual(["the job no longer exists"]);
     expect(await test.jobs.complete(test.name, id, 1)).toBe("gone");
     expect(await keysWith(test, id)).toEqual([]);

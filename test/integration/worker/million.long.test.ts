@@ -1,6 +1,6 @@
 /**
- * A queue of a million jobs: added, counted, listed, gone through by the doctor, and run, each job once. What a job
- * takes on the server and how many acts it costs are those of a short queue, and no answer is larger.
+ * Adds, counts, lists, inspects and runs a million jobs, each once. Memory per job, commands per job and reply sizes
+ * match those of a short queue.
  */
 
 import { expect, it, onTestFinished } from "vitest";
@@ -20,7 +20,7 @@ const WORKERS = 2;
 /** A payload of a hundred bytes with its number in it. */
 const dataOf = (at: number) => ({ at: 1_000_000 + at, text: "x".repeat(100 - '{"at":1000000,"text":""}'.length) });
 
-/** Bytes that a waiting job with a name and a payload of a hundred bytes takes: its row, its member and its name. */
+/** The bytes used by a waiting job with a name and a 100-byte payload: its hash, set member and name. */
 const JOB_BYTES_MAX = 632;
 
 const server = useServer();
@@ -36,7 +36,7 @@ async function infoOf(pattern: RegExp): Promise<number> {
 }
 
 const usedBytes = () => infoOf(/used_memory:(\d+)/);
-const actCount = () => infoOf(/cmdstat_evalsha:calls=(\d+)/);
+const callCount = () => infoOf(/cmdstat_evalsha:calls=(\d+)/);
 
 it(`a job costs no more commands and bytes among ${JOBS} jobs than among a thousand`, async () => {
   const engine = openEngine();
@@ -49,10 +49,10 @@ it(`a job costs no more commands and bytes among ${JOBS} jobs than among a thous
   };
   await fill(0, 1000);
   const bytesBefore = await usedBytes();
-  const actsBefore = await actCount();
+  const callsBefore = await callCount();
   await fill(1000, JOBS);
   const bytes = ((await usedBytes()) - bytesBefore) / (JOBS - 1000);
-  const addActs = ((await actCount()) - actsBefore) / (JOBS - 1000);
+  const addCalls = ((await callCount()) - callsBefore) / (JOBS - 1000);
   expect(bytes).toBeLessThanOrEqual(JOB_BYTES_MAX);
   expect(await queue.getJobCounts("pending")).toEqual({ pending: JOBS });
   expect((await queue.listIds("pending", { limit: 1000 })).ids).toHaveLength(1000);
@@ -71,7 +71,7 @@ it(`a job costs no more commands and bytes among ${JOBS} jobs than among a thous
   const all = new Promise<void>((resolve) => {
     onAll = resolve;
   });
-  const startedAt = await actCount();
+  const startedAt = await callCount();
   const workers = Array.from({ length: WORKERS }, () => {
     const handler = async ({ data }: { data: { at: number } }) => {
       const at = data.at - 1_000_000;
@@ -89,12 +89,14 @@ it(`a job costs no more commands and bytes among ${JOBS} jobs than among a thous
   });
   await all;
   await Promise.all(workers.map((worker) => worker.close()));
-  const runActs = ((await actCount()) - startedAt) / JOBS;
-  console.log(`a job: ${bytes.toFixed(0)} bytes, ${addActs.toFixed(4)} acts to add, ${runActs.toFixed(4)} acts to run`);
+  const runCalls = ((await callCount()) - startedAt) / JOBS;
+  console.log(
+    `a job: ${bytes.toFixed(0)} bytes, ${addCalls.toFixed(4)} acts to add, ${runCalls.toFixed(4)} acts to run`,
+  );
   expect(runs).toBe(JOBS);
   expect(runsOf.every((count) => count === 1)).toBe(true);
-  expect(addActs).toBeLessThan(0.02);
-  expect(runActs).toBeLessThan(0.1);
+  expect(addCalls).toBeLessThan(0.02);
+  expect(runCalls).toBeLessThan(0.1);
   expect(await queue.getJobCounts("pending", "active", "failed")).toEqual({ pending: 0, active: 0, failed: 0 });
   expect(await inspectQueue(engine, "million")).toMatchObject({ isClean: true, findings: [], looked: { jobs: 0 } });
   await queue.close();

@@ -1,4 +1,4 @@
-/** The error class: its facts, and the brand that outlives a second copy of the package. */
+/** The error class: its fields, and the brand that works across copies of the package. */
 
 import { describe, expect, it } from "vitest";
 import { EchoMQError, isEchoMQError } from "../../../src/protocol/errors.ts";

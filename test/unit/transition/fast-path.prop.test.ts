@@ -166,10 +166,10 @@ it.each(Object.keys(SETUPS))("adds single jobs as the general path does on a que
   const { clock, events, both } = await openPair(paths);
   for (const [command, key, ...rest] of SETUPS[name])
     await both((engine) => engine.command([command, BASE + key, ...rest]));
-  const mint = createIdGenerator({ node: 1, clock: () => clock.now() });
+  const generateId = createIdGenerator({ node: 1, clock: () => clock.now() });
   for (const [at, shape] of SHAPES.entries()) {
     // The second ID is the lower one, and the third add repeats the names of the first.
-    const [low, high, other] = [mint("JOB"), mint("JOB"), mint("JOB")];
+    const [low, high, other] = [generateId("JOB"), generateId("JOB"), generateId("JOB")];
     for (const [id, key] of [high, low, other].map((each, place) => [each, `${at}-${place % 2}`])) {
       const values: Record<string, string> = { g: "lane", d: `d${key}`, j: key, k: key, m: "replace", f: "1" };
       const args = [shape, "1", id, "{}", ...shape.split("").map((letter) => values[letter] ?? "900")];

@@ -97,7 +97,7 @@ class World {
         const { id, queue } = this.node(child);
         return { id, queue: queue === node.queue ? "" : queue, policy, key: "" };
       });
-      // What is over needs no landing; its row may be gone, and it would run twice.
+      // A finished job is not added again: its hash may be gone, and it would run twice.
       if (node.end !== undefined) continue;
       if (children.length > 0) await this.flows.hold(node.queue, row, { children, parents });
       else await this.flows.child(node.queue, row, parents);

@@ -38,9 +38,9 @@ function setup() {
   const ports = createTestPorts();
   const engine = new EmbeddedEngine({ ports, transitions });
   const jobs = new Jobs(engine);
-  const mint = createIdGenerator({ node: 1, clock: () => ports.clock.now() });
+  const generateId = createIdGenerator({ node: 1, clock: () => ports.clock.now() });
   const added = async () => {
-    const id = mint("JOB");
+    const id = generateId("JOB");
     await jobs.admit("q", [{ id, payload: "p" }]);
     return id;
   };
@@ -49,7 +49,7 @@ function setup() {
     await jobs.claim("q", leaseMs);
     return id;
   };
-  return { calls, engine, ports, jobs, flows: new Flows(engine), mint, added, claimed };
+  return { calls, engine, ports, jobs, flows: new Flows(engine), generateId, added, claimed };
 }
 
 type Setup = ReturnType<typeof setup>;
@@ -100,10 +100,10 @@ describe("a command on a job without a flow", () => {
 
 describe("a command that finishes a child", () => {
   it("reads only its parent's keys, and as few for the thousandth child as for the first", async () => {
-    const { calls, jobs, flows, mint } = setup();
+    const { calls, jobs, flows, generateId } = setup();
     const row = (id: string) => ({ id, payload: "p", shape: "", values: [] });
-    const parent = mint("JOB");
-    const children = Array.from({ length: 999 }, () => ({ policy: "fp", row: row(mint("JOB")) }));
+    const parent = generateId("JOB");
+    const children = Array.from({ length: 999 }, () => ({ policy: "fp", row: row(generateId("JOB")) }));
     await flows.flow("q", row(parent), children);
     const counts: number[] = [];
     for (const { row: child } of children.slice(0, 998)) {

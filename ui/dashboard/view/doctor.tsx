@@ -2,7 +2,7 @@
 
 import { useState } from "preact/hooks";
 import { Badge, Card, Empty, Notice } from "../../component/surfaces.tsx";
-import { act, type Output, type Reading, read } from "../api.ts";
+import { type Output, perform, type Reading, read } from "../api.ts";
 import { Action, FormDialog } from "../dialog.tsx";
 import { plural } from "../format.ts";
 import { Loaded } from "../parts.tsx";
@@ -20,7 +20,7 @@ function Findings({ report, onRepair }: { report: Report; onRepair: (report: Rep
       title={`Repair ${problems}?`}
       submit="Repair"
       done="The repair has finished."
-      run={(values) => act("repair", { queue, destroy: "destroy" in values }).then(onRepair)}
+      run={(values) => perform("repair", { queue, destroy: "destroy" in values }).then(onRepair)}
     >
       <p class="full muted">The queue is checked again and repaired while its workers keep running.</p>
       {destructive > 0 && (

@@ -1,6 +1,6 @@
 /** The forms that add a job and edit its payload. */
 
-import { act } from "../api.ts";
+import { perform } from "../api.ts";
 import { Field, FormDialog } from "../dialog.tsx";
 import { go, href, type Params } from "../route.ts";
 
@@ -19,7 +19,7 @@ export function AddJobForm({ queue }: { queue: string }) {
   async function run({ name = "", payload = "", priority, attempts, ...rest }: Params) {
     // Spaces around a name are invisible in the form, and would make another lane or job name.
     const typed = Object.entries(rest).flatMap(([field, text]) => (text?.trim() ? [[field, text.trim()]] : []));
-    const { id } = await act("addJob", {
+    const { id } = await perform("addJob", {
       ...(Object.fromEntries(typed) as Params),
       queue,
       name: name.trim(),
@@ -48,7 +48,7 @@ export function EditJobForm({ text, ...job }: { queue: string; id: string; text:
       title="Edit the payload"
       submit={job.retry ? "Save and retry" : "Save"}
       done="The payload was saved."
-      run={({ payload = "" }) => act("editJob", { ...job, payload })}
+      run={({ payload = "" }) => perform("editJob", { ...job, payload })}
     >
       <PayloadField text={text} />
     </FormDialog>

@@ -58,7 +58,7 @@ export function Timeline({ history, error, createdAt }: Details) {
                 Attempt {attempt.attempt} {attempt.outcome === "active" ? "is running" : attempt.outcome}
               </strong>
               <small>
-                {[attempt.worker, optionalDuration(attempt.durationMs)].map((fact) => fact && `${fact} · `)}
+                {[attempt.worker, optionalDuration(attempt.durationMs)].map((detail) => detail && `${detail} · `)}
                 <Time at={attempt.finishedAt ?? attempt.startedAt} />
               </small>
             </div>

@@ -138,7 +138,7 @@ function StepMoment(props: StepProps) {
   const { step } = props;
   const { name, kind, attempts, startedAt, finishedAt } = step;
   const [label, tone] = statusOf(props);
-  const facts = [
+  const details = [
     kind,
     attempts > 1 && plural(attempts, "attempt"),
     finishedAt !== undefined && duration(finishedAt - startedAt),
@@ -150,7 +150,7 @@ function StepMoment(props: StepProps) {
           <strong>{name}</strong>
           <Badge>{label}</Badge>
           <small>
-            {facts.map((fact) => fact && `${fact} · `)}
+            {details.map((detail) => detail && `${detail} · `)}
             <Time at={startedAt} />
           </small>
         </div>

@@ -2,7 +2,7 @@
 
 import { useState } from "preact/hooks";
 import { Card, ExplainState, Heading, Notice } from "../../component/surfaces.tsx";
-import { act, type Input, type Output, useRead } from "../api.ts";
+import { type Input, type Output, perform, useRead } from "../api.ts";
 import { Action, FormDialog } from "../dialog.tsx";
 import { dateTime, optionalDuration } from "../format.ts";
 import { Loaded, StateBadge } from "../parts.tsx";
@@ -41,7 +41,7 @@ function Actions({ job, ...place }: Place & { job: Job }) {
   const isParent = hasChildren && (!isWorkflow || diedOfChild);
   const isInFlow = isParent || hasParents;
   const canCancel = state === "active" || (isWorkflow && state !== "dead" && state !== "completed");
-  const run = (change: Input<"changeJob">["change"]) => () => act("changeJob", { ...place, change });
+  const run = (change: Input<"changeJob">["change"]) => () => perform("changeJob", { ...place, change });
   const cancel = (
     <FormDialog danger title="Cancel 1 job?" submit="Cancel job" done="Cancellation was requested." run={run("cancel")}>
       {isWorkflow

@@ -2,7 +2,7 @@
 
 import { Badge, Card, Empty, ExplainState } from "../../component/surfaces.tsx";
 import { Table } from "../../component/table.tsx";
-import { act, type Input, type Output, useRead, viewer } from "../api.ts";
+import { type Input, type Output, perform, useRead, viewer } from "../api.ts";
 import { Action, PauseAction } from "../dialog.tsx";
 import { duration, exactDuration, number, optionalDuration } from "../format.ts";
 import { Loaded, Pager, SearchBox, skewMs } from "../parts.tsx";
@@ -157,7 +157,7 @@ function LaneTable({ queue, status, lanes }: Props & { lanes: Lane[] }) {
               <PauseAction
                 subject="lane"
                 isPaused={lane.isPaused}
-                run={(change) => act("changeQueue", { queue, lane: lane.lane, change })}
+                run={(change) => perform("changeQueue", { queue, lane: lane.lane, change })}
               />
               <Action opens={<LaneForm queue={queue} lane={lane} defaults={status.limits.lanes} />}>Edit</Action>
             </div>

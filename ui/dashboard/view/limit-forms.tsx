@@ -1,6 +1,6 @@
 /** The forms that edit limits. An empty field removes its limit. */
 
-import { act, type Input, type Output } from "../api.ts";
+import { type Input, type Output, perform } from "../api.ts";
 import { Field, FormDialog } from "../dialog.tsx";
 import { exactDuration } from "../format.ts";
 import type { Params } from "../route.ts";
@@ -70,7 +70,7 @@ export function LimitsForm({ queue, limits }: { queue: string; limits: Limits })
   function run(values: Params) {
     const maxWaiting = limitOf(values["maxWaiting"]);
     const fairness = values["fairness"] as Limits["fairness"];
-    return act("setLimits", {
+    return perform("setLimits", {
       queue,
       concurrency: limitOf(values["concurrency"]),
       rate: rateOf(values),
@@ -91,7 +91,7 @@ export function LimitsForm({ queue, limits }: { queue: string; limits: Limits })
 
 export function LaneDefaultsForm({ queue, defaults = {} }: { queue: string; defaults: Limits["lanes"] }) {
   const run = (values: Params) =>
-    act("setLimits", {
+    perform("setLimits", {
       queue,
       lanes: {
         concurrency: limitOf(values["concurrency"]),
@@ -116,7 +116,7 @@ export function NameRateForm({ queue, name, rate }: { queue: string; name?: stri
       title="Rate limit for a job name"
       submit="Save"
       done="The rate limit was saved."
-      run={(values) => act("setLimits", { queue, name: values["name"], rate: rateOf(values) })}
+      run={(values) => perform("setLimits", { queue, name: values["name"], rate: rateOf(values) })}
     >
       <div class="full">
         <Field label="Job name" name="name" initial={name} required />
@@ -130,7 +130,7 @@ export function NameRateForm({ queue, name, rate }: { queue: string; name?: stri
 export function LaneForm({ queue, lane, defaults }: { queue: string; lane: Lane; defaults: Limits["lanes"] }) {
   const { own } = lane;
   const run = (values: Params) =>
-    act("setLane", {
+    perform("setLane", {
       queue,
       lane: lane.lane,
       concurrency: ownLimitOf(values["concurrency"]),

@@ -3,7 +3,7 @@
 import { Plus } from "lucide-preact";
 import type { FunctionComponent } from "preact";
 import { Heading } from "../../component/surfaces.tsx";
-import { act, type Output, useRead } from "../api.ts";
+import { type Output, perform, useRead } from "../api.ts";
 import { Action, PauseAction } from "../dialog.tsx";
 import { Loaded } from "../parts.tsx";
 import { href } from "../route.ts";
@@ -33,7 +33,11 @@ export function QueuePage({ queue, tab }: { queue: string; tab: string }) {
   const Content = TABS.find(([view]) => view === tab)?.[2] ?? Jobs;
   const tools = data && (
     <>
-      <PauseAction subject="queue" isPaused={data.isPaused} run={(change) => act("changeQueue", { queue, change })} />
+      <PauseAction
+        subject="queue"
+        isPaused={data.isPaused}
+        run={(change) => perform("changeQueue", { queue, change })}
+      />
       <Action class="primary" opens={<AddJobForm queue={queue} />}>
         <Plus />
         Add job

@@ -2,7 +2,7 @@
 
 import { useState } from "preact/hooks";
 import { Notice } from "../../component/surfaces.tsx";
-import { act, type Output, useRead } from "../api.ts";
+import { type Output, perform, useRead } from "../api.ts";
 import { Action, Field, FormDialog } from "../dialog.tsx";
 import { duration, number, plural } from "../format.ts";
 
@@ -37,7 +37,7 @@ export function RetentionForm({ status }: { status: Status }) {
       danger={excess > 0}
       submit={excess > 0 ? `Save and delete ${plural(excess, "job")}` : "Save"}
       done="The retention setting was saved."
-      run={({ count }) => act("keepCompleted", { queue: name, count: Number(count) })}
+      run={({ count }) => perform("keepCompleted", { queue: name, count: Number(count) })}
     >
       <p class="full muted">
         Keeping jobs uses memory and lowers peak throughput. The oldest jobs beyond this number are deleted as new ones

@@ -2,14 +2,14 @@
 
 import { Badge, Card, Empty } from "../../component/surfaces.tsx";
 import { Table } from "../../component/table.tsx";
-import { act, type Input, useRead, viewer } from "../api.ts";
+import { type Input, perform, useRead, viewer } from "../api.ts";
 import { Action, FormDialog, PauseAction } from "../dialog.tsx";
 import { dateTime, exactDuration, number } from "../format.ts";
 import { Loaded, Pager, QueueLink, Time } from "../parts.tsx";
 import { href, useView } from "../route.ts";
 
 function Actions({ queue, id, isPaused }: { queue: string; id: string; isPaused: boolean }) {
-  const run = (change: Input<"changeScheduler">["change"]) => () => act("changeScheduler", { queue, id, change });
+  const run = (change: Input<"changeScheduler">["change"]) => () => perform("changeScheduler", { queue, id, change });
   return (
     <div class="row end">
       <Action run={run("run")} done="A job was added.">

@@ -1,7 +1,7 @@
 /** The dialogs that act on a job's steps. */
 
 import { useState } from "preact/hooks";
-import { act, type Input } from "../api.ts";
+import { type Input, perform } from "../api.ts";
 import { Field, FormDialog } from "../dialog.tsx";
 
 /** `names` are the messages that the job waits for. */
@@ -14,7 +14,7 @@ export function SendForm({ names, ...job }: { queue: string; id: string; names: 
       submit="Send"
       done="The message was sent."
       run={({ name = "", payload }) =>
-        act("sendMessage", {
+        perform("sendMessage", {
           ...job,
           key,
           name: names.includes(name) ? name : name.trim(),
@@ -45,7 +45,7 @@ export function EndSleepForm({ label, ...input }: Input<"endSleep"> & { label: s
       title={`${label} of ${input.step}?`}
       submit={label}
       done="The job was resumed."
-      run={() => act("endSleep", input)}
+      run={() => perform("endSleep", input)}
     >
       The job continues now. This also ends its other pending sleeps and backoffs, but not its waits.
     </FormDialog>
@@ -59,7 +59,7 @@ export function RetryFromStepForm(input: Input<"retryFromStep">) {
       title={`Retry from ${input.step}?`}
       submit="Retry from step"
       done="The job was requeued."
-      run={() => act("retryFromStep", input)}
+      run={() => perform("retryFromStep", input)}
     >
       This step and those that started after it ended lose their results. They run again with new idempotency keys, so
       their side effects are repeated. A wait needs a new message.

@@ -2,7 +2,7 @@
 
 import { Badge, Card, Empty } from "../../component/surfaces.tsx";
 import { Table } from "../../component/table.tsx";
-import { act, useRead, viewer } from "../api.ts";
+import { perform, useRead, viewer } from "../api.ts";
 import { PauseAction } from "../dialog.tsx";
 import { number, plural } from "../format.ts";
 import { Loaded, QueueLink, Time } from "../parts.tsx";
@@ -58,7 +58,7 @@ export function Workers({ queue }: { queue?: string }) {
                   <PauseAction
                     subject="worker"
                     isPaused={row.isPaused}
-                    run={(change) => act("changeWorker", { queue: row.queue, id: row.id, change })}
+                    run={(change) => perform("changeWorker", { queue: row.queue, id: row.id, change })}
                   />
                 ),
                 "number",

@@ -66,16 +66,16 @@ export type ExportPart =
  * @throws EchoMQError `bad_export` with `details.line` and `details.reason`: `format`, `version`, `cut` or `checksum`.
  */
 export async function* readExport(chunks: ExportChunks): AsyncGenerator<ExportPart> {
-  const judge = new Judge();
+  const validator = new ExportValidator();
   for await (const line of linesOf(chunks)) {
-    const part = judge.take(line);
+    const part = validator.take(line);
     if (part !== undefined) yield part;
   }
-  judge.end();
+  validator.end();
 }
 
 /** Validates line order and the trailer's totals. */
-class Judge {
+class ExportValidator {
   #line = 0;
   #blankLines = 0;
   #crc = 0;

@@ -181,7 +181,7 @@ class Import {
     const queues: ImportedQueue[] = [];
     const repaired = new Map<string, number>();
     for (const arrival of this.#arrivals.values()) {
-      repaired.set(arrival.queue, await this.#judge(arrival, trailer));
+      repaired.set(arrival.queue, await this.#verify(arrival, trailer));
       await this.#request(["HSET", arrival.keys.meta, IMPORT_FIELD, `${this.#header.id} done`]);
     }
     // Jobs can signal parents in other queues, so no queue starts until all are imported.
@@ -220,7 +220,7 @@ class Import {
   }
 
   /** Runs the doctor. An exact export must pass without repairs. */
-  async #judge({ queue, stage }: Arrival, { isExact }: ExportTrailer): Promise<number> {
+  async #verify({ queue, stage }: Arrival, { isExact }: ExportTrailer): Promise<number> {
     const repair = !isExact || stage !== "new";
     const report = await inspectQueue(this.#engine, queue, {
       repair,

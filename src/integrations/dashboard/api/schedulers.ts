@@ -37,7 +37,7 @@ export const changeScheduler = queueEndpoint(
 
 /** Omits the job template's payload, which may need redaction. */
 async function rowOf(queue: string, scheduler: JobScheduler) {
-  const { id, name, every, pattern, tz, isPaused, fired, lastJobId, lastSlotAt, skipped } = scheduler.facts;
+  const { id, name, every, pattern, tz, isPaused, fired, lastJobId, lastSlotAt, skipped } = scheduler.info;
   const next = (await scheduler.preview(3)).map((date) => date.getTime());
   return {
     queue,

@@ -27,7 +27,7 @@ export function remoteJob(
   // Each command takes the job's ID, then the arguments of the job method with the same name.
   const actions = new Proxy({} as WorkerCommands, {
     get:
-      (_verbs, method: string) =>
+      (_target, method: string) =>
       (_id: string, ...args: unknown[]) =>
         forward({ run, target: "job", method, args }),
   });

@@ -50,14 +50,14 @@ function setup(options: { losses?: number; code?: ErrorCode; count?: number; ans
 }
 
 describe("bulkAdd", () => {
-  it("adds a slice whose answer was lost again under the same ids", async () => {
+  it("resends a slice with the same IDs when its reply is lost", async () => {
     const { run, stored, state } = setup({ losses: 3 });
     await run();
     expect([...stored.values()]).toEqual(Array.from({ length: 2500 }, (_, at) => at + 1));
     expect(state.added).toBe(2500);
   });
 
-  it("adds none again that was answered, for it may be over by now", async () => {
+  it("does not resend an acknowledged slice, whose jobs may have finished", async () => {
     const { run, stored, state } = setup({ losses: 2, answered: 300 });
     await run();
     expect(state.runs).toEqual(Array.from({ length: 600 }, (_, at) => at + 1));

@@ -1,4 +1,4 @@
-/** `echomq repeat`: schedulers made, listed, run, looked ahead at and taken away from the command line. */
+/** `echomq repeat`: creating, listing, running, previewing and removing schedulers. */
 
 import { describe, expect, it } from "vitest";
 import { setupStore } from "../store.ts";

@@ -91,7 +91,7 @@ describe("HealthServer", () => {
     ["501 with what to install, where that is missing", 501, () => "npm install prom-client"],
     ["503 while the worker is starting", 503, () => undefined],
     [
-      "500 with the reason when they cannot be told",
+      "500 with the reason when they cannot be read",
       500,
       () => ({ contentType: "text/plain", text: () => Promise.reject(new Error("npm install failed")) }),
     ],

@@ -127,7 +127,7 @@ describe("drain", () => {
 });
 
 /** Lets other clients' commands run. */
-async function letActsPass(queue: AnyQueue, acts: number): Promise<void> {
+async function letCallsPass(queue: AnyQueue, acts: number): Promise<void> {
   for (let act = 0; act < acts; act++) await queue.getJobCounts();
 }
 
@@ -200,7 +200,7 @@ describe("obliterate", () => {
     for (const force of [true, false]) {
       await addMany(1200, ["x", "y", "z"]);
       if (!force) await queue.pause();
-      const late = letActsPass(queue, 1).then(() => queue.obliterate({ force }));
+      const late = letCallsPass(queue, 1).then(() => queue.obliterate({ force }));
       await Promise.all([queue.obliterate({ force }), queue.obliterate({ force }), late]);
       expect(await keys()).toEqual([]);
     }
@@ -210,7 +210,7 @@ describe("obliterate", () => {
     const { queue, keys, addMany } = setup();
     await addMany(600);
     const obliterated = queue.obliterate({ force: true });
-    await letActsPass(queue, 1);
+    await letCallsPass(queue, 1);
     await queue.resume();
     await obliterated;
     expect(await keys()).toEqual([]);
@@ -221,7 +221,7 @@ describe("obliterate", () => {
     await addMany(600);
     await queue.pause();
     const code = errorOf(() => queue.obliterate()).then((error) => error.code);
-    await letActsPass(queue, 1);
+    await letCallsPass(queue, 1);
     await queue.resume();
     expect(await code).toBe("not_paused");
     expect(await queue.count()).toBeGreaterThan(0);

@@ -1,4 +1,4 @@
-/** What the doctor does not report: what is on its way, what hides behind another fault, what it cannot judge. */
+/** The doctor does not report work in progress, consequences of another fault, or what it cannot check. */
 
 import { describe, expect, it } from "vitest";
 import type { Engine } from "../../../../src/core/engine/engine.ts";

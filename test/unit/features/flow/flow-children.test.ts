@@ -83,7 +83,7 @@ describe("children.run", () => {
     );
     const job = await queue.add("rests", {}, { lane: "acme", priority: 3 });
     await world.settle();
-    // The lane is free while it rests.
+    // The lane is free while the parent waits.
     await queue.add("passes", {}, { lane: "acme", priority: 9 });
     await world.settle();
     expect(order).toEqual(["rests", "passes"]);
@@ -129,9 +129,9 @@ describe("children.run", () => {
       isFirst = false;
       return { error: new EchoMQError("disconnected", "away", { details: { sent: false } }), when: "before" };
     };
-    const told: unknown[] = [];
+    const events: unknown[] = [];
     world.worker("p", async (_, { children }) => {
-      await children.run(parts).catch((error: unknown) => told.push((error as EchoMQError).code));
+      await children.run(parts).catch((error: unknown) => events.push((error as EchoMQError).code));
     });
     const job = await world.queue("p").add("whole", {});
     await world.settle();
@@ -139,20 +139,20 @@ describe("children.run", () => {
     await world.engine.store.command(["ZREM", "emq:{p}:active", job.id]);
     await world.advance(1000);
     expect(world.engine.sent("PARK")).toHaveLength(2);
-    expect(told).toEqual(["lease_lost"]);
+    expect(events).toEqual(["lease_lost"]);
   });
 
   it("times out on schedule, whichever worker runs the job then", async () => {
     const world = setup();
     const first = world.otherEngine();
-    const told: unknown[] = [];
+    const events: unknown[] = [];
     const handler = async (_: WorkerJob, { children }: Context) => {
       try {
         await children.run(parts, { timeout: "1s" });
       } catch (error) {
         const { code, details } = error as EchoMQError;
         if (code !== "children_timeout") throw error;
-        told.push([world.elapsedMs, (details["pending"] as { key: string }[]).map(({ key }) => key)]);
+        events.push([world.elapsedMs, (details["pending"] as { key: string }[]).map(({ key }) => key)]);
       }
     };
     const dying = world.worker("p", handler, {}, first);
@@ -162,9 +162,9 @@ describe("children.run", () => {
     void dying.close({ timeout: 0 });
     world.worker("p", handler);
     await world.advance(3000);
-    expect(told).toHaveLength(1);
-    expect(told[0]).toEqual([expect.any(Number), ["left", "right"]]);
-    expect((told[0] as [number])[0]).toBeLessThanOrEqual(2000);
+    expect(events).toHaveLength(1);
+    expect(events[0]).toEqual([expect.any(Number), ["left", "right"]]);
+    expect((events[0] as [number])[0]).toBeLessThanOrEqual(2000);
     // What comes late changes nothing for a job that is over.
     world.worker("c", async () => {});
     await world.advance(1000);
@@ -331,7 +331,7 @@ describe("children.run", () => {
       return await children.run(parts);
     };
     world.worker("p", handler, { attempts: 3, backoff: 10 });
-    // Nobody carries its signals.
+    // No worker relays its results.
     world.worker("c", async (job) => void ran.push(job.id), { flowRelay: false });
     await world.queue("p").add("whole", {});
     await world.advance(3000);
@@ -358,7 +358,7 @@ describe("children.run", () => {
       return await children.run(parts);
     };
     world.worker("p", handler, { attempts: 6, backoff: 10 });
-    // Nobody but who adds carries its signals.
+    // Only the producer relays its results.
     world.worker("c", async (job) => void ran.push(job.id), { flowRelay: false });
     await world.queue("p").add("whole", {});
     await world.advance(3000);
@@ -381,7 +381,7 @@ describe("children.run", () => {
     far.faultOf = ({ command }) => {
       if (runs !== 2 || !["HOLD", "CHILD", "FADD"].includes(command)) return undefined;
       again.push(command);
-      // The leaf ends while the act is on its way.
+      // The leaf finishes while the command is in flight.
       if (command === "CHILD") endLeaf();
       return undefined;
     };
@@ -472,7 +472,7 @@ describe("children.run", () => {
     ["before it rests", 0, 50, [["job_failed", "dead"]]],
     // Then no worker has it in hand.
     ["while it rests", 50, 0, []],
-  ])("fails the job when a required child fails %s", async (_, childMs, waitMs, told) => {
+  ])("fails the job when a required child fails %s", async (_, childMs, waitMs, events) => {
     const world = setup();
     const failed: unknown[] = [];
     const worker = world.worker("p", async (_job, { children }) => {
@@ -490,7 +490,7 @@ describe("children.run", () => {
     await world.advance(100);
     expect(await job.getState()).toBe("dead");
     expect((await world.queue("p").getJob(job.id))?.lastError).toContain("broken");
-    expect(failed).toEqual(told);
+    expect(failed).toEqual(events);
     expect(await world.violations("p", "c")).toEqual([]);
   });
 

@@ -1,4 +1,4 @@
-/** What of a flow is judged before anything is written: its form, its circles, its names and its size. */
+/** A flow's shape, cycles, names and size are validated before anything is written. */
 
 import { describe, expect, it } from "vitest";
 import { FLOW_JOBS_MAX } from "../../../../src/core/support/defaults.ts";

@@ -153,7 +153,7 @@ describe("removal", () => {
     expect([await world.flowKeys("p"), await world.flowKeys("c")]).toEqual([[], []]);
   });
 
-  it("of one parent leaves its children, which notify nobody", async () => {
+  it("of one parent leaves its children, which then notify no parent", async () => {
     const world = setup();
     const { job } = await world.producer().add({ name: "top", queueName: "p", children: [node("a", "c")] });
     expect(await job.remove()).toBe("ok");

@@ -40,14 +40,14 @@ export function startWorld() {
       },
     } as unknown as Engine;
     const source = new ReservedIdGenerator(engine, (error) => errors.push(error));
-    const mint = () => source.tryGenerateId("JOB");
+    const generateId = () => source.tryGenerateId("JOB");
     const generateSoon = async () => {
-      const id = mint();
+      const id = generateId();
       if (id !== undefined) return id;
       await source.whenReady();
-      return mint() ?? "";
+      return generateId() ?? "";
     };
-    return { ...process, process, engine, source, mint, generateSoon };
+    return { ...process, process, engine, source, generateId, generateSoon };
   };
   return { clock, server, startProcess };
 }

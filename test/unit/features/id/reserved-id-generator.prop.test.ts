@@ -6,7 +6,7 @@ const PROCESSES = 3;
 const process = fc.nat(PROCESSES - 1);
 
 const step = fc.oneof(
-  fc.record({ kind: fc.constant("mint" as const), process, count: fc.integer({ min: 1, max: 40 }) }),
+  fc.record({ kind: fc.constant("generate" as const), process, count: fc.integer({ min: 1, max: 40 }) }),
   fc.record({ kind: fc.constant("pass" as const), ms: fc.integer({ min: 0, max: 100_000 }) }),
   fc.record({ kind: fc.constant("skew" as const), process, ms: fc.integer({ min: -200_000, max: 200_000 }) }),
   fc.record({ kind: fc.constant("away" as const), process, isAway: fc.boolean() }),
@@ -20,11 +20,11 @@ function setup() {
   const start = () => ({ ...world.startProcess(1), last: "" });
   const processes = Array.from({ length: PROCESSES }, start);
   const ids: string[] = [];
-  const generateId = async (at: number, count: number) => {
+  const generateMany = async (at: number, count: number) => {
     const one = processes[at]!;
-    if (one.mint() === undefined) one.source.whenReady().catch(() => undefined);
+    if (one.generateId() === undefined) one.source.whenReady().catch(() => undefined);
     await world.clock.settle();
-    for (let id = one.mint(); id !== undefined && count > 0; id = one.mint(), count--) {
+    for (let id = one.generateId(); id !== undefined && count > 0; id = one.generateId(), count--) {
       expect(id > one.last).toBe(true);
       one.last = id;
       ids.push(id);
@@ -32,7 +32,7 @@ function setup() {
   };
   const run = async (one: Step) => {
     if (one.kind === "pass") await world.clock.advance(one.ms);
-    else if (one.kind === "mint") await generateId(one.process, one.count);
+    else if (one.kind === "generate") await generateMany(one.process, one.count);
     else if (one.kind === "skew") processes[one.process]!.process.skewMs = one.ms;
     else if (one.kind === "away") processes[one.process]!.process.isAway = one.isAway;
     else processes[one.process] = start();

@@ -8,10 +8,10 @@ import { startWorld } from "./id-world.ts";
 describe("ReservedIdGenerator", () => {
   it("generates no ID before a block is reserved", async () => {
     const { startProcess } = startWorld();
-    const { source, mint } = startProcess(1);
-    expect(mint()).toBeUndefined();
+    const { source, generateId } = startProcess(1);
+    expect(generateId()).toBeUndefined();
     await source.whenReady();
-    expect(mint()).toMatch(/^JOB/);
+    expect(generateId()).toMatch(/^JOB/);
   });
 
   it("gives 3,000 producers that never close distinct IDs with the true time", async () => {
@@ -51,25 +51,25 @@ describe("ReservedIdGenerator", () => {
 
   it("sends nothing while idle, and reserves again after a freeze or a reconnect", async () => {
     const { clock, startProcess } = startWorld();
-    const { process, mint, generateSoon } = startProcess(1);
+    const { process, generateId, generateSoon } = startProcess(1);
     await generateSoon();
     const sent: unknown[] = [];
     process.before = (parts) => void sent.push(parts);
     await clock.advance(3_600_000);
     expect(sent).toEqual([]);
-    expect(mint()).toBeUndefined();
+    expect(generateId()).toBeUndefined();
     expect(idParts(await generateSoon()).ms).toBe(clock.now());
     process.reconnect();
-    expect(mint()).toBeUndefined();
+    expect(generateId()).toBeUndefined();
   });
 
   it("never makes a steady producer wait", async () => {
     const { clock, startProcess } = startWorld();
-    const { mint, generateSoon } = startProcess(1);
+    const { generateId, generateSoon } = startProcess(1);
     await generateSoon();
     for (let at = 0; at < 30; at++) {
       await clock.advance(10_000);
-      expect(idParts(mint() ?? "").ms).toBe(clock.now());
+      expect(idParts(generateId() ?? "").ms).toBe(clock.now());
     }
   });
 
@@ -143,11 +143,11 @@ describe("ReservedIdGenerator", () => {
 
   it("generates nothing after its release, and rejects waiting callers", async () => {
     const { clock, startProcess } = startWorld();
-    const { process, source, generateSoon, mint } = startProcess(1);
+    const { process, source, generateSoon, generateId } = startProcess(1);
     await generateSoon();
     await source.release();
     await source.release();
-    expect(mint()).toBeUndefined();
+    expect(generateId()).toBeUndefined();
     expect((await errorOf(() => source.whenReady())).code).toBe("closed");
     const other = startProcess(2);
     other.process.isAway = true;
@@ -174,8 +174,8 @@ describe("openIdGenerator", () => {
   });
 
   it("uses the given node number", () => {
-    const generateId = openIdGenerator(new ScriptedEngine(undefined, "valkey"), 9, () => undefined);
-    expect(idParts(generateId.tryGenerateId("JOB") ?? "").node).toBe(9);
+    const source = openIdGenerator(new ScriptedEngine(undefined, "valkey"), 9, () => undefined);
+    expect(idParts(source.tryGenerateId("JOB") ?? "").node).toBe(9);
   });
 
   it("reserves no block on an embedded engine", () => {

@@ -5,7 +5,7 @@ import { borrowed } from "../../../../src/core/support/engine-lease.ts";
 import { refreshLaneIndex } from "../../../../src/features/command/lane-index.ts";
 import { QueueKeys } from "../../../../src/features/command/queue-keys.ts";
 import { QueueCore } from "../../../../src/features/queue/queue.ts";
-import { ActSource } from "../../../differential/act-source.ts";
+import { CommandSource } from "../../../differential/command-source.ts";
 import { QUEUE, WorkerWorld } from "../worker/worker-world.ts";
 
 const KEYS = new QueueKeys(QUEUE);
@@ -30,7 +30,7 @@ it("holds the total after each of 10,000 random commands", async () => {
     const world = new WorkerWorld();
     const { store } = world.engine;
     for (let skip = 0; skip < run * 50_000; skip++) world.ports.random();
-    const source = new ActSource({
+    const source = new CommandSource({
       queue: QUEUE,
       random: world.ports.random,
       now: world.ports.clock.now(),

@@ -27,7 +27,7 @@ function sentRetention(world: WorkerWorld): string[] {
 }
 
 describe("a completed job", () => {
-  test("is deleted by default, and TURN carries no retention terms", async () => {
+  test("is deleted by default, and TURN carries no retention policy", async () => {
     const { world, queue } = setup();
     await queue.add("a", 1);
     world.worker(() => ({ done: true }));
@@ -227,7 +227,7 @@ describe("a dead job", () => {
 });
 
 describe("a worker's TURN calls", () => {
-  test("send retention terms once for consecutive jobs that share them", async () => {
+  test("send a retention policy once for consecutive jobs that share it", async () => {
     const { world, queue } = setup();
     world.worker(() => 1, { removeOnComplete: 3, concurrency: 10, prefetch: 0 });
     await queue.pause();
@@ -259,7 +259,7 @@ describe("a queue's stored retention", () => {
     await world.settle();
     expect(await kept()).toHaveLength(20);
     await queue.setRetention({ removeOnComplete: 5 });
-    // A completion takes nine away beyond the one that it adds.
+    // A completion deletes nine more jobs than it adds.
     await queue.add("a", 1);
     await world.settle();
     expect(await kept()).toHaveLength(11);

@@ -380,7 +380,7 @@ describe("messages", () => {
     expect([await queue.send(job.id, "item"), await queue.send("order-2", "item")]).toEqual(["finished", "gone"]);
   });
 
-  it("are judged by when they were sent, if the worker comes late", async () => {
+  it("count from when they were sent, if the worker is late", async () => {
     const { world, queue, started, result } = stepWorld((_, { step }) => step.wait("go", { timeout: "1m" }));
     const [early, late] = [await started(), await started()];
     await queue.pause();

@@ -14,16 +14,16 @@ function setup() {
   const ports = createTestPorts({ now: NOW });
   const engine = new EmbeddedEngine({ ports });
   const streams = new Streams(engine);
-  const mint = createIdGenerator({ node: 1, clock: () => ports.clock.now() });
-  const append = (fields: Record<string, string>) => streams.append("q", "s", { id: mint("EVT"), fields });
+  const generateId = createIdGenerator({ node: 1, clock: () => ports.clock.now() });
+  const append = (fields: Record<string, string>) => streams.append("q", "s", { id: generateId("EVT"), fields });
   const isEmpty = async () => (await engine.command(["KEYS", "emq:{q}:*"])) as readonly unknown[];
-  return { engine, streams, mint, append, isEmpty };
+  return { engine, streams, generateId, append, isEmpty };
 }
 
 describe("appending", () => {
   it("writes the ID first and then the fields in order, in UTF-8", async () => {
-    const { engine, streams, mint } = setup();
-    const id = mint("EVT");
+    const { engine, streams, generateId } = setup();
+    const id = generateId("EVT");
     expect(await streams.append("q", "s", { id, fields: { b: "2", ä: "ü😀", a: "" } })).toBe("appended");
     const entry = [entryIdOf(id), ["id", id, "b", "2", bytesOf("ä"), bytesOf("ü😀"), "a", ""]];
     expect(await engine.command(["XRANGE", "emq:{q}:stream:s", "-", "+"])).toEqual([entry]);
@@ -61,8 +61,8 @@ describe("appending", () => {
   it.each(["", "a:archived", ":archived", "a{b", "a}b", "a\u0000b", "x".repeat(257), 7])(
     "rejects the stream name %j before anything is written",
     async (name) => {
-      const { streams, mint, isEmpty } = setup();
-      const append = streams.append("q", name as string, { id: mint("EVT"), fields: {} });
+      const { streams, generateId, isEmpty } = setup();
+      const append = streams.append("q", name as string, { id: generateId("EVT"), fields: {} });
       await expect(append).rejects.toMatchObject({ code: "invalid_stream" });
       expect(await isEmpty()).toEqual([]);
     },
@@ -72,9 +72,9 @@ describe("appending", () => {
     ["JOB", "kind"],
     ["text", "invalid_id"],
   ])("rejects a whole batch if one ID is %s", async (namespace, code) => {
-    const { streams, mint, isEmpty } = setup();
-    const bad = namespace === "text" ? "text" : mint(namespace);
-    const drafts = [mint("EVT"), bad].map((id) => ({ id, fields: {} }));
+    const { streams, generateId, isEmpty } = setup();
+    const bad = namespace === "text" ? "text" : generateId(namespace);
+    const drafts = [generateId("EVT"), bad].map((id) => ({ id, fields: {} }));
     await expect(streams.appendMany("q", "s", drafts)).rejects.toMatchObject({ code });
     expect(await isEmpty()).toEqual([]);
   });
@@ -82,8 +82,8 @@ describe("appending", () => {
 
 describe("reading", () => {
   it("keeps the first of two fields with one name, so that nothing replaces the record's ID", async () => {
-    const { engine, streams, mint } = setup();
-    const id = mint("EVT");
+    const { engine, streams, generateId } = setup();
+    const id = generateId("EVT");
     await engine.command(["XADD", "emq:{q}:stream:s", entryIdOf(id), "id", id, "a", "1", "a", "2", "id", "forged"]);
     expect(await streams.read("q", "s")).toMatchObject([{ id, fields: { a: "1" } }]);
   });
@@ -158,17 +158,17 @@ describe("reading", () => {
 
 describe("removing", () => {
   it("deletes the stream and its archive position", async () => {
-    const { streams, append, mint, isEmpty } = setup();
+    const { streams, append, generateId, isEmpty } = setup();
     await append({});
-    await streams.putArchived("q", "s", mint("EVT"));
+    await streams.putArchived("q", "s", generateId("EVT"));
     expect(await streams.remove("q", "s")).toBe(true);
     expect(await streams.remove("q", "s")).toBe(false);
     expect(await isEmpty()).toEqual([]);
   });
 
   it("rejects an archive position that is not a record ID", async () => {
-    const { streams, mint, isEmpty } = setup();
-    await expect(streams.putArchived("q", "s", mint("JOB"))).rejects.toMatchObject({ code: "kind" });
+    const { streams, generateId, isEmpty } = setup();
+    await expect(streams.putArchived("q", "s", generateId("JOB"))).rejects.toMatchObject({ code: "kind" });
     expect(await isEmpty()).toEqual([]);
   });
 

@@ -55,7 +55,7 @@ describe("a cancelled job", () => {
     await world.closeAll();
   });
 
-  test("is told as soon as a new worker has subscribed", async () => {
+  test("is delivered as soon as a new worker has subscribed", async () => {
     const { world, reasons, cancel } = setup(({ signal }) => obey(signal));
     const subscribe = world.engine.subscribe.bind(world.engine);
     world.engine.subscribe = (...args) => world.pause(200).then(() => subscribe(...args));

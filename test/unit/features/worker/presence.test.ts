@@ -14,17 +14,17 @@ function setup() {
     workers: () => readWorkers(source),
     explain: (id: string) => explainJob(source, id),
     /** The concurrency reported by each TURN that carried presence. */
-    told: () => world.engine.sent("TURN").flatMap(({ args }) => (args[3] === "w" ? [Number(args[6])] : [])),
+    reports: () => world.engine.sent("TURN").flatMap(({ args }) => (args[3] === "w" ? [Number(args[6])] : [])),
   };
 }
 
 describe("a worker's registration", () => {
   test("is sent with every second heartbeat's TURN, without its own command", async () => {
-    const { world, told, workers } = setup();
+    const { world, reports, workers } = setup();
     const worker = world.worker(async () => {}, { concurrency: 3 });
     await world.advance(10_500);
     const turns = world.engine.sent("TURN");
-    expect(told()).toEqual(turns.map(() => 3));
+    expect(reports()).toEqual(turns.map(() => 3));
     expect(turns.length).toBeGreaterThanOrEqual(5);
     expect(turns.length).toBeLessThanOrEqual(7);
     expect(await workers()).toEqual([
@@ -44,7 +44,7 @@ describe("a worker's registration", () => {
   });
 
   test("is sent once per heartbeat on a busy queue, however many TURNs there are", async () => {
-    const { world, told } = setup();
+    const { world, reports } = setup();
     world.engine.latencyMs = 1;
     world.worker(() => {}, { concurrency: 10 });
     for (let second = 0; second < 5; second++) {
@@ -52,17 +52,17 @@ describe("a worker's registration", () => {
       await world.advance(1000);
     }
     expect(world.engine.sent("TURN").length).toBeGreaterThan(50);
-    expect(told().length).toBeLessThanOrEqual(6);
+    expect(reports().length).toBeLessThanOrEqual(6);
     await world.closeAll();
   });
 
   test("is sent every five heartbeats while all slots are busy", async () => {
-    const { world, told, workers } = setup();
+    const { world, reports, workers } = setup();
     await world.add();
     world.worker(() => world.pause(60_000));
     await world.advance(30_500);
-    expect(told().length).toBeGreaterThanOrEqual(5);
-    expect(told().length).toBeLessThanOrEqual(8);
+    expect(reports().length).toBeGreaterThanOrEqual(5);
+    expect(reports().length).toBeLessThanOrEqual(8);
     expect(await workers()).toHaveLength(1);
     await world.closeAll();
   });

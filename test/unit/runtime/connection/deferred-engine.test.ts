@@ -8,11 +8,11 @@ import { errorOf, ScriptedEngine } from "../../features/queue/scripted-engine.ts
 
 /** An engine that also supports listeners, and records the calls on its wake handles. */
 class ListeningEngine extends ScriptedEngine {
-  readonly told: string[] = [];
+  readonly events: string[] = [];
   readonly stateListeners = new Set<(state: EngineState) => void>();
 
   override listenForWake(): WakeHandle {
-    const reported = this.told;
+    const reported = this.events;
     reported.push("listen");
     return {
       arm: () => void reported.push("arm"),
@@ -25,7 +25,7 @@ class ListeningEngine extends ScriptedEngine {
   }
 
   override listenForEntries(): EntryHandle {
-    const reported = this.told;
+    const reported = this.events;
     reported.push("listen");
     return {
       arm: (after) => void reported.push(`arm ${after}`),
@@ -107,11 +107,11 @@ describe("DeferredEngine", () => {
     await closed?.close();
     arrive();
     await engine.ready();
-    expect(inner.told).toEqual(["listen", "arm", "listen"]);
+    expect(inner.events).toEqual(["listen", "arm", "listen"]);
     idle?.arm();
     armed?.disarm();
     await armed?.close();
-    expect(inner.told.slice(3)).toEqual(["arm", "disarm", "close"]);
+    expect(inner.events.slice(3)).toEqual(["arm", "disarm", "close"]);
   });
 
   it("replays the ID above which a stream waiter was armed", async () => {
@@ -126,10 +126,10 @@ describe("DeferredEngine", () => {
     await closed?.close();
     arrive();
     await engine.ready();
-    expect(inner.told).toEqual(["listen", "arm 1-2", "listen"]);
+    expect(inner.events).toEqual(["listen", "arm 1-2", "listen"]);
     idle?.arm("1-3");
     await armed?.close();
-    expect(inner.told.slice(3)).toEqual(["arm 1-3", "close"]);
+    expect(inner.events.slice(3)).toEqual(["arm 1-3", "close"]);
   });
 
   it("forwards states to listeners that are still subscribed", async () => {

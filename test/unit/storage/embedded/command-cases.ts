@@ -6,7 +6,7 @@
 
 import fc from "fast-check";
 
-/** An instant so far away that it passes in no test. */
+/** A time that no test reaches. */
 const FAR_AT = "4102444800000";
 
 const member = fc.constantFrom("a", "b", "c", "dd", "e\x00f", "\xff", "", "0", "10");

@@ -70,7 +70,7 @@ describe("waiting for entries", () => {
     expect(seen.entries).toBe(1);
   });
 
-  it("notifies nobody after a wait is cancelled, its waiter closed or the engine closed", async () => {
+  it("notifies no waiter after a wait is cancelled, its waiter closed or the engine closed", async () => {
     const { engine, add, listen, settle } = setup();
     const [back, closed, ended] = [listen(), listen(), listen()];
     for (const { handle } of [back, closed, ended]) handle.arm("0-0");

@@ -19,7 +19,7 @@ const LEASE_MS = 60_000;
 /** Bytes that are no UTF-8, with NUL and a line feed among them. */
 export const BINARY: Uint8Array = Uint8Array.from([0, 255, 10, 128, 34, 92, 193, 13, 123, 125]);
 
-/** Names of the furnished queues: one with characters that patterns give a meaning to, and its partner. */
+/** The names of the populated queues. One contains glob characters. */
 export const POPULATED = ["mail*[1]", "files"] as const;
 
 type AnyQueue = QueueCore<Record<string, unknown>>;
@@ -107,15 +107,15 @@ export async function contentOf(engine: Engine, queue: string): Promise<Map<stri
   for (const { key, suffix, ...held } of await dumpQueue(engine, queue)) {
     if (isTransient(suffix)) continue;
     const expiresAt = await engine.command(["PEXPIRETIME", key]);
-    const more = held.type === "stream" ? await streamFacts(engine, key) : undefined;
+    const more = held.type === "stream" ? await streamInfo(engine, key) : undefined;
     content.set(suffix, { ...held, expiresAt, ...more });
   }
   return content;
 }
 
-async function streamFacts(engine: Engine, key: string): Promise<Record<string, unknown>> {
+async function streamInfo(engine: Engine, key: string): Promise<Record<string, unknown>> {
   const facts = (await engine.command(["XINFO", "STREAM", key])) as unknown[];
-  const fact = (name: string) => facts[facts.indexOf(name) + 1];
+  const field = (name: string) => facts[facts.indexOf(name) + 1];
   const groups = (await engine.command(["XINFO", "GROUPS", key])) as unknown[][];
   const pending = groups.map(async (group) => {
     const name = String(group[group.indexOf("name") + 1]);
@@ -124,9 +124,9 @@ async function streamFacts(engine: Engine, key: string): Promise<Record<string, 
     return rows.map(([id, consumer, , count]) => [id, consumer, count]);
   });
   return {
-    lastId: fact("last-generated-id"),
-    added: fact("entries-added"),
-    deleted: fact("max-deleted-entry-id"),
+    lastId: field("last-generated-id"),
+    added: field("entries-added"),
+    deleted: field("max-deleted-entry-id"),
     groups: groups.map((group) => group.map(String)),
     pending: await Promise.all(pending),
   };

@@ -22,7 +22,7 @@ function setup() {
   return { push, take };
 }
 
-describe("the retention terms of a TURN", () => {
+describe("the retention policy of a TURN", () => {
   it.each<[SettlementOp, string[]]>([
     ["b", []],
     ["d", ["50"]],

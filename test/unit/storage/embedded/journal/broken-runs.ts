@@ -1,5 +1,5 @@
 /**
- * Runs of a course on a disk that breaks, and the judgement of what is there afterwards.
+ * Runs a workload on a failing disk, and checks what the store holds afterwards.
  */
 
 import { expect } from "vitest";
@@ -14,15 +14,15 @@ import { follow, historyOf, type Step, textOf } from "./workload.ts";
 
 const FOLDER = "/store";
 
-/** How a run is made. */
+/** The options of a run. */
 export interface RunPlan {
-  readonly course: readonly Step[];
+  readonly workload: readonly Step[];
   readonly fsync: FsyncMode;
-  /** Bytes of journals with which a snapshot is written. */
+  /** The journal size in bytes that triggers a snapshot. */
   readonly compactBytesMin: number;
   /** Power cuts that are tried at each operation, at most. */
   readonly cutsMax: number;
-  /** Where the cuts are drawn at random; else all are gone through, up to `cutsMax`. */
+  /** Chooses power cuts at random. Without it, all are tried, up to `cutsMax`. */
   readonly random?: () => number;
   /** The disk reports every sync as successful but does nothing. */
   readonly lies?: boolean;
@@ -41,7 +41,7 @@ interface Image {
 export interface RunReport {
   readonly operations: number;
   readonly images: number;
-  /** Whether every way was gone through at every operation. */
+  /** Whether every possible power cut was tried at every operation. */
   readonly isExhaustive: boolean;
 }
 
@@ -72,7 +72,7 @@ export async function openOn(
  * cut without `always`, the state after any call is allowed.
  */
 export async function breakEverywhere(plan: RunPlan): Promise<RunReport> {
-  const history = await historyOf(plan.course);
+  const history = await historyOf(plan.workload);
   const images = new Map<string, Image>();
   const report = await gather(plan, images);
   const judged = new Set<string>();
@@ -82,7 +82,7 @@ export async function breakEverywhere(plan: RunPlan): Promise<RunReport> {
 }
 
 async function gather(plan: RunPlan, images: Map<string, Image>): Promise<Omit<RunReport, "images">> {
-  const { course, fsync, cutsMax, random } = plan;
+  const { workload, fsync, cutsMax, random } = plan;
   const disk = new TornDisk();
   const ports = createTestPorts();
   let replied = 0;
@@ -110,7 +110,7 @@ async function gather(plan: RunPlan, images: Map<string, Image>): Promise<Omit<R
     else for (let at = 0; at < cutsMax; at++) cut((count) => Math.floor(random() * count));
     return plan.lies === true && operation === "sync" ? "lie" : undefined;
   };
-  await follow(engine, ports, course, (_, error) => {
+  await follow(engine, ports, workload, (_, error) => {
     if (error !== undefined) throw error;
     replied += 1;
   });
@@ -148,8 +148,8 @@ async function judge(
 }
 
 /** A disk on which some operations fail. */
-export interface FaultyPlan extends Pick<RunPlan, "course" | "fsync" | "compactBytesMin"> {
-  /** What becomes of an operation, by its number from the opening on. */
+export interface FaultyPlan extends Pick<RunPlan, "workload" | "fsync" | "compactBytesMin"> {
+  /** The outcome of an operation, by its number since the store was opened. */
   readonly fault: (operation: number, what: DiskOperation, bytes: number) => DiskFault;
 }
 
@@ -164,16 +164,16 @@ export async function followWithFaults(plan: FaultyPlan): Promise<{ operations: 
   const opened = disk.operations;
   disk.plan = (what, _, bytes) => plan.fault(disk.operations - opened, what, bytes);
   const rejected = new Set<number>();
-  await follow(engine, ports, plan.course, (call, error) => {
+  await follow(engine, ports, plan.workload, (call, error) => {
     if (error === undefined) return;
     // Any other error would mean that something else broke.
     if (!isEchoMQError(error, "not_stored")) throw error;
     rejected.add(call);
   });
   disk.plan = () => undefined;
-  // A file to go on in is tried for once a second.
+  // The store tries to open a new journal once a second.
   await ports.clock.advance(2000);
-  const wanted = (await historyOf(plan.course, (call) => !rejected.has(call))).at(-1);
+  const wanted = (await historyOf(plan.workload, (call) => !rejected.has(call))).at(-1);
   expect(await textOf(engine), "in memory").toBe(wanted);
   await expectAfter(disk.afterKill(), plan, { wanted, how: "after a kill", now: ports.clock.now() });
   await engine.command(["SET", "further", "1"]);

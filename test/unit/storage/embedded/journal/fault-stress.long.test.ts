@@ -22,8 +22,8 @@ describe.each(["always", "everysec", "no"] as const)("with %s", (fsync) => {
   it("loses nothing in random power cuts during snapshots", async () => {
     for (let seed = 1; seed <= rounds(10); seed++) {
       const random = createRandom(seed);
-      const course = [...WORKLOAD, ...WORKLOAD.slice(2)];
-      const report = await breakEverywhere({ course, fsync, compactBytesMin: 300 * seed, cutsMax: 20, random });
+      const workload = [...WORKLOAD, ...WORKLOAD.slice(2)];
+      const report = await breakEverywhere({ workload, fsync, compactBytesMin: 300 * seed, cutsMax: 20, random });
       expect(report.operations, `seed ${seed}`).toBeGreaterThan(30);
     }
   }, 600_000);
@@ -31,7 +31,7 @@ describe.each(["always", "everysec", "no"] as const)("with %s", (fsync) => {
 
 it("loses nothing with fsync always, for every possible outcome of a power cut", async () => {
   // A job is added; it is claimed beside another write. More blocks would have more ways than can be gone through.
-  const course = [WORKLOAD[0], WORKLOAD[2]].filter((step) => step !== undefined);
-  const plan = { course, fsync: "always", compactBytesMin: 2 ** 40, cutsMax: 20_000 } as const;
+  const workload = [WORKLOAD[0], WORKLOAD[2]].filter((step) => step !== undefined);
+  const plan = { workload, fsync: "always", compactBytesMin: 2 ** 40, cutsMax: 20_000 } as const;
   expect((await breakEverywhere(plan)).isExhaustive).toBe(true);
 }, 1_200_000);

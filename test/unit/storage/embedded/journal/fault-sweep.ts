@@ -24,7 +24,7 @@ export async function sweepFaults(
   reject: Rejection,
   rows: readonly { readonly length: number; readonly step: number }[],
 ): Promise<void> {
-  const base = { course: WORKLOAD, fsync, compactBytesMin: OFTEN };
+  const base = { workload: WORKLOAD, fsync, compactBytesMin: OFTEN };
   const { operations, refused } = await followWithFaults({ ...base, fault: () => undefined });
   expect(refused).toBe(0);
   let hits = 0;

@@ -13,7 +13,7 @@ const NEVER = 2 ** 40;
 const OFTEN = 600;
 
 it("loses no acknowledged write with fsync always, for any outcome of a power cut", async () => {
-  const plan = { course: WORKLOAD, fsync: "always", compactBytesMin: NEVER, cutsMax: 60 } as const;
+  const plan = { workload: WORKLOAD, fsync: "always", compactBytesMin: NEVER, cutsMax: 60 } as const;
   const report = await breakEverywhere(plan);
   expect(report.operations).toBeGreaterThan(20);
   expect(report.images).toBeGreaterThan(100);
@@ -23,14 +23,14 @@ it.each(["always", "everysec", "no"] as const)(
   "loses nothing while a snapshot replaces journals, with %s",
   async (fsync) => {
     const random = createRandom(7);
-    const report = await breakEverywhere({ course: WORKLOAD, fsync, compactBytesMin: OFTEN, cutsMax: 5, random });
+    const report = await breakEverywhere({ workload: WORKLOAD, fsync, compactBytesMin: OFTEN, cutsMax: 5, random });
     expect(report.operations).toBeGreaterThan(40);
   },
   60_000,
 );
 
 it("the power-cut test detects a disk that ignores syncs", async () => {
-  const course = WORKLOAD.slice(0, 3);
-  const plan = { course, fsync: "always", compactBytesMin: NEVER, cutsMax: 20, lies: true } as const;
+  const workload = WORKLOAD.slice(0, 3);
+  const plan = { workload, fsync: "always", compactBytesMin: NEVER, cutsMax: 20, lies: true } as const;
   await expect(breakEverywhere(plan)).rejects.toThrow(/what it held after \d calls/);
 });

@@ -15,7 +15,7 @@ import { everything } from "./open-store.ts";
 /** One call. */
 export type Call = (engine: Engine) => Promise<unknown>;
 
-/** Calls that are made at the same time, and how long nothing happens behind them, in ms. */
+/** Concurrent calls, and the idle time after them in ms. */
 export interface Step {
   readonly calls: readonly Call[];
   readonly restMs: number;
@@ -38,7 +38,7 @@ const command =
 const [a = "", b = "", c = "", d = ""] = ids(4);
 const failure = { delayMs: 1000, maxAttempts: 2, error: "no" };
 
-/** The calls of the small course. */
+/** The calls of the small workload. */
 export const WORKLOAD: readonly Step[] = [
   { calls: [jobCalls((jobs) => jobs.enqueue("q", a, "one"))], restMs: 0 },
   { calls: [b, c].map((id) => jobCalls((jobs) => jobs.enqueue("q", id, id.repeat(9)))), restMs: 5 },
@@ -74,15 +74,15 @@ export async function follow(
   engine: Engine,
   ports: TestPorts,
   workload: readonly Step[],
-  onAnswer: (call: number, error: Error | undefined) => void = () => {},
+  onReply: (call: number, error: Error | undefined) => void = () => {},
 ): Promise<void> {
   let first = 0;
   for (const { calls, restMs } of workload) {
     const begun = first;
     const replies = calls.map((call, at) =>
       call(engine).then(
-        () => onAnswer(begun + at, undefined),
-        (error: Error) => onAnswer(begun + at, error),
+        () => onReply(begun + at, undefined),
+        (error: Error) => onReply(begun + at, error),
       ),
     );
     await Promise.all(replies);

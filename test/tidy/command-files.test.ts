@@ -30,8 +30,8 @@ it.each(TREES)("every command of spec/ has a file in %s", (tree, extension, advi
 describe("a removed command leaves no file", () => {
   it("in src/transition and lua", () => {
     const planes = [...new Set(commands.map((command) => command.split("/")[0] ?? ""))].join("|");
-    const acts = new RegExp(`^(?:src/transition|lua)/((?:${planes})/\\w+)\\.(?:ts|lua)$`);
-    const left = trackedFiles().flatMap((path) => acts.exec(path)?.[1] ?? []);
+    const pattern = new RegExp(`^(?:src/transition|lua)/((?:${planes})/\\w+)\\.(?:ts|lua)$`);
+    const left = trackedFiles().flatMap((path) => pattern.exec(path)?.[1] ?? []);
     expect(left.filter((command) => !commands.includes(command))).toEqual([]);
   });
 });

@@ -41,7 +41,7 @@ describe("checkedRetention", () => {
   });
 });
 
-describe("Terms", () => {
+describe("RetentionPolicy", () => {
   it("are plain without retention for completed jobs, so that TURN can omit them", () => {
     expect(new RetentionPolicy({ dead: DEAD_KEEP_DEFAULT })).toMatchObject({
       args: ["", "0", "10000", "0", "0"],
@@ -52,8 +52,9 @@ describe("Terms", () => {
   });
 
   it("share a key if they are equal", () => {
-    const terms = () => new RetentionPolicy({ completed: { count: 1, ms: 2 }, dead: { count: 3, ms: 4 }, resultMs: 5 });
-    expect(terms().key).toBe(terms().key);
-    expect(terms().args).toEqual(["1", "2", "3", "4", "5"]);
+    const policy = () =>
+      new RetentionPolicy({ completed: { count: 1, ms: 2 }, dead: { count: 3, ms: 4 }, resultMs: 5 });
+    expect(policy().key).toBe(policy().key);
+    expect(policy().args).toEqual(["1", "2", "3", "4", "5"]);
   });
 });

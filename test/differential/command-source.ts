@@ -1,9 +1,9 @@
 /**
- * Draws the acts of a run: mostly such as a worker and a producer send, sometimes such as nobody should.
+ * Generates the random commands of a run: mostly valid ones, as workers and producers send, and some invalid ones.
  *
- * It knows a handful of ids and the tokens that claims gave, so that most acts hit a job that exists; everything that
- * it draws depends on the seed and on earlier replies only. In a `foreign` run plain commands also pull rows, members
- * and counters away under the acts, as other speakers, half-finished migrations and operators do.
+ * It tracks a few IDs and their fencing tokens, so that most commands hit an existing job. The sequence depends only
+ * on the seed and on earlier replies. In a `foreign` run, plain commands also delete hashes, members and counters, as
+ * other clients, half-finished migrations and operators do.
  */
 
 import { callKeys } from "../../src/conformance/call-keys.ts";
@@ -19,42 +19,42 @@ export type Step =
   | { readonly kind: "command"; readonly parts: readonly string[] }
   | { readonly kind: "clock"; readonly ms: number };
 
-export interface ActSourceOptions {
+export interface CommandSourceOptions {
   readonly queue: string;
   /** From 0 (inclusive) to 1 (exclusive), the same sequence for the same seed. */
   readonly random: () => number;
-  /** The instant at which the run starts, in Unix ms. */
+  /** When the run starts, in Unix ms. */
   readonly now: number;
-  /** Whether plain commands break what acts keep. */
+  /** Whether plain commands break the invariants. */
   readonly isForeign: boolean;
 }
 
-/** Job ids in play; few, so that acts meet. */
+/** The number of job IDs. It is small, so that commands hit the same jobs. */
 const IDS = 64;
 
-/** Lanes in play. Two have names that a table of a host language would trip over. */
+/** Lane names. One is special in JavaScript objects, and one contains the key separator. */
 const LANES = ["a", "b", "c", "__proto__", "x:y"];
 
 const WORKERS = ["w1", "w2"];
 
-/** Names in play: few, so that jobs meet. One is both, as raw callers may have it. */
+/** Deduplication IDs and aliases. They are few, so that jobs collide, and one is used as both. */
 const DEDUPS = ["d1", "__proto__", "x:y", "both"];
 const ALIASES = ["%id:a", "constructor", "both"];
 
-/** Repeats in play. */
+/** Scheduler names. */
 const REPEATS = ["r1", "r2", "x:y"];
 
-/** The words that say what a living holder of a name means. */
+/** Deduplication modes. */
 const MODES = ["keep", "extend", "replace", "throttle", "slide", "debounce", "short", "follow", "latest"];
 
 /** Policies of children in flows, and queues of parents and children: that of the run, and another. */
 const POLICIES = ["fp", "fp", "id", "co", "rm"];
 const QUEUES = ["", "", "", "far"];
 
-/** A payload of which two exceed what one act may hand over. */
+/** A payload so large that two exceed the reply limit of one command. */
 const LARGE_BYTES = 600_000;
 
-/** Ids without a row of a flood, more than one act may look at. */
+/** The IDs without a job hash in a flood: more than one command may scan. */
 const FLOOD = 1100;
 
 /** Bytes of every kind: ASCII, UTF-8, invalid UTF-8, control characters and NUL. */
@@ -71,26 +71,26 @@ const TEXTS = [
 
 type Draw = () => Step;
 
-export class ActSource {
+export class CommandSource {
   readonly #random: () => number;
   readonly #queue: string;
   readonly #base: string;
   readonly #ids: string[];
   readonly #orders: string[];
   readonly #now: number;
-  /** The token that the last claim of an id gave. */
+  /** The fencing token of each job's last claim. */
   readonly #tokens = new Map<string, number>();
-  /** Ids that were claimed and, as far as the answers tell, not settled since. */
+  /** IDs that were claimed and, according to the replies, not acknowledged since. */
   readonly #held = new Set<string>();
   readonly #draws: readonly (readonly [weight: number, draw: Draw])[];
   readonly #weights: number;
   readonly #isForeign: boolean;
-  /** The next occurrence of each repeat that was told as due last. */
+  /** The next occurrence of each scheduler in the last `DUE` reply. */
   readonly #dueAts = new Map<string, string>();
   #elapsedMs = 0;
   #hasGroup = false;
 
-  constructor(options: ActSourceOptions) {
+  constructor(options: CommandSourceOptions) {
     const generateId = createIdGenerator({ node: 1, clock: () => options.now });
     this.#random = options.random;
     this.#queue = options.queue;
@@ -100,14 +100,20 @@ export class ActSource {
     this.#orders = Array.from({ length: 3 }, () => generateId("ORD"));
     this.#draws = options.isForeign
       ? [
-          ...this.#actDraws(),
+          ...this.#commandDraws(),
           ...this.#laneDraws(),
           ...this.#repeatDraws(),
           ...this.#flowDraws(),
           ...this.#stepDraws(),
           ...this.#foreignDraws(),
         ]
-      : [...this.#actDraws(), ...this.#laneDraws(), ...this.#repeatDraws(), ...this.#flowDraws(), ...this.#stepDraws()];
+      : [
+          ...this.#commandDraws(),
+          ...this.#laneDraws(),
+          ...this.#repeatDraws(),
+          ...this.#flowDraws(),
+          ...this.#stepDraws(),
+        ];
     this.#isForeign = options.isForeign;
     this.#weights = this.#draws.reduce((sum, [weight]) => sum + weight, 0);
   }
@@ -116,8 +122,8 @@ export class ActSource {
     return this.#ids;
   }
 
-  /** What comes before the first step: limits and weights of lanes, which no verb of this plane can set, and
-   * listeners to events. */
+  /** The setup before the first step: lane limits and weights, written with plain commands, and event
+   * listeners. */
   preparation(): Step[] {
     const steps: Step[] = [];
     if (this.#chance(0.5)) steps.push(this.#command("SET", "listeners", this.#chance(0.5) ? "0" : "9007199254740991"));
@@ -170,26 +176,26 @@ export class ActSource {
     this.#held.add(id);
   }
 
-  // What schedulers and those who fire them send.
+  // Scheduler commands.
 
   #repeatDraws(): [number, Draw][] {
     return [
       [4, () => this.#repeat()],
-      [1, () => this.#repeatAct("UNREPEAT", [this.#one(REPEATS)])],
-      [1, () => this.#repeatAct("ADVANCE", [this.#one(REPEATS), this.#occurrenceAt()])],
+      [1, () => this.#repeatStep("UNREPEAT", [this.#one(REPEATS)])],
+      [1, () => this.#repeatStep("ADVANCE", [this.#one(REPEATS), this.#occurrenceAt()])],
       [8, () => this.#fire()],
-      [1, () => this.#repeatAct("FIRENOW", [this.#one(REPEATS), this.#id()])],
+      [1, () => this.#repeatStep("FIRENOW", [this.#one(REPEATS), this.#id()])],
       [
         1,
         () =>
-          this.#repeatAct("IDSUFFIX", [
+          this.#repeatStep("IDSUFFIX", [
             this.#one(REPEATS),
             this.#one(["create", "replace"]),
             String(this.#whole(0, 9)),
           ]),
       ],
       [2, () => this.#skip()],
-      [2, () => this.#repeatAct("RPAUSE", [this.#one(REPEATS), this.#one(["on", "off"]), "0", this.#occurrenceAt()])],
+      [2, () => this.#repeatStep("RPAUSE", [this.#one(REPEATS), this.#one(["on", "off"]), "0", this.#occurrenceAt()])],
       [6, () => this.#due()],
       [2, () => this.#appendRecords()],
       [1, () => this.#consume()],
@@ -211,13 +217,13 @@ export class ActSource {
     return { kind: "command", parts: ["XGROUP", "CREATE", `${this.#base}stream:s`, "g", "0", "MKSTREAM"] };
   }
 
-  /** An act about a repeat of either set. */
-  #repeatAct(command: Verb, args: readonly string[]): Step {
+  /** A command for an interval or cron scheduler. */
+  #repeatStep(command: Verb, args: readonly string[]): Step {
     const keys = callKeys(command, args, { base: this.#base, isOther: this.#chance(0.7) });
     return { kind: "act", command, keys, args };
   }
 
-  /** An instant about now: few, so that a firing names the next occurrence at times. */
+  /** One of a few times near now, so that a firing sometimes names the next occurrence. */
   #occurrenceAt(): string {
     return this.#chance(0.05) ? "9007199254740991" : String(this.#now + this.#elapsedMs + this.#whole(-3, 3) * 100);
   }
@@ -238,26 +244,26 @@ export class ActSource {
     if (this.#chance(0.3)) pairs.push("rule", this.#one(["a", "b"]));
     const every = this.#one(["0", "100", "1000"]);
     const mode = this.#one(["create", "replace", "amend"]);
-    return this.#repeatAct("REPEAT", [this.#one(REPEATS), mode, every, this.#text(), this.#occurrenceAt(), ...pairs]);
+    return this.#repeatStep("REPEAT", [this.#one(REPEATS), mode, every, this.#text(), this.#occurrenceAt(), ...pairs]);
   }
 
   #fire(): Step {
     const args = [this.#one(REPEATS), this.#chance(0.05) ? this.#one(this.#orders) : this.#id()];
-    // What was told as due last is named most of the time.
+    // Usually names an occurrence from the last `DUE` reply.
     args.push(this.#dueAts.get(args[0] ?? "") ?? this.#occurrenceAt(), this.#chance(0.5) ? "" : this.#occurrenceAt());
     if (this.#chance(0.5)) args.push("0");
     if (args.length === 5 && this.#chance(0.5)) {
       args.push(this.#occurrenceAt(), String(this.#whole(0, 300)), String(this.#whole(0, 2)), this.#occurrenceAt());
       args.push(this.#one(["missed", "dst"]));
     }
-    return this.#repeatAct("FIRE", args);
+    return this.#repeatStep("FIRE", args);
   }
 
   #skip(): Step {
     const name = this.#one(REPEATS);
     const due = this.#dueAts.get(name) ?? this.#occurrenceAt();
     const count = String(this.#whole(0, 2));
-    return this.#repeatAct("SKIP", [name, due, "0", this.#occurrenceAt(), count, this.#occurrenceAt(), "hand"]);
+    return this.#repeatStep("SKIP", [name, due, "0", this.#occurrenceAt(), count, this.#occurrenceAt(), "hand"]);
   }
 
   #due(): Step {
@@ -266,7 +272,7 @@ export class ActSource {
 
   // What producers, workers and operators send.
 
-  #actDraws(): [number, Draw][] {
+  #commandDraws(): [number, Draw][] {
     const settle = (command: Verb, ...more: (() => string)[]): Draw => {
       return () => {
         const id = this.#claimed();
@@ -286,7 +292,7 @@ export class ActSource {
       [2, () => this.#act("OWNED", [this.#one(WORKERS), this.#lease(), ...this.#some(3, () => this.#claimed())])],
       [4, settle("COMPLETE")],
       [1, settle("COMPLETE", text)],
-      [2, settle("COMPLETE", text, ...this.#terms())],
+      [2, settle("COMPLETE", text, ...this.#retention())],
       [3, () => this.#result()],
       [
         4,
@@ -304,15 +310,15 @@ export class ActSource {
           () => this.#delay(),
           () => "1",
           text,
-          ...this.#terms(),
+          ...this.#retention(),
         ),
       ],
-      [4, () => this.#delayAct(mode())],
+      [4, () => this.#delayStep(mode())],
       [3, settle("GIVEBACK")],
       [3, () => this.#act("PROMOTE", [String(this.#whole(0, 8))])],
       [3, () => this.#act("REAP", [String(this.#whole(0, 8))])],
       [3, () => this.#act("SWEEP", [String(this.#whole(0, 6)), String(this.#whole(0, 8))])],
-      [3, () => this.#act("SWEEP", [String(this.#whole(0, 6)), "8", ...this.#terms().map((draw) => draw())])],
+      [3, () => this.#act("SWEEP", [String(this.#whole(0, 6)), "8", ...this.#retention().map((draw) => draw())])],
       [
         1,
         () => this.#act("SWEEP", ["3", "8", "5", "0", "0", String(this.#whole(0, 100_000)), ...this.#flag("upkeep")]),
@@ -331,8 +337,8 @@ export class ActSource {
           ]),
       ],
       [4, () => this.#act("CANCEL", [this.#chance(0.4) ? this.#claimed() : this.#id(), text(), ...this.#flag("fail")])],
-      [2, () => this.#rowAct("UPDATE", [text()])],
-      [2, () => this.#rowAct("LOG", [text(), String(this.#whole(0, 3))])],
+      [2, () => this.#rowStep("UPDATE", [text()])],
+      [2, () => this.#rowStep("LOG", [text(), String(this.#whole(0, 3))])],
       [2, () => this.#act("PROGRESS", [text(), this.#id()])],
       [3, () => this.#act("REMOVE", [this.#id(), this.#one(["", "d1"]), ...(this.#chance(0.3) ? ["force"] : [])])],
       [5, () => this.#act("REPROCESS", [this.#id()])],
@@ -382,7 +388,7 @@ export class ActSource {
   }
 
   /** keep_n, keep_ms and result_ms. */
-  #terms(): (() => string)[] {
+  #retention(): (() => string)[] {
     const ms = () => this.#one(["0", "0", "200", "5000", "9007199254740991"]);
     return [() => this.#one(["0", "1", "3", "9007199254740991"]), ms, ms];
   }
@@ -399,8 +405,8 @@ export class ActSource {
         .with(0, this.#one(["1", "3"]))
         .with(1, "5000"),
     ).flat();
-    const terms = [this.#one(["0", "1", "2"]), "600000", this.#one(["0", "60000"])];
-    return this.#act("ACQUIRE", [this.#one(WORKERS), this.#one(["", "a", "b"]), ...terms, ...rates]);
+    const retention = [this.#one(["0", "1", "2"]), "600000", this.#one(["0", "60000"])];
+    return this.#act("ACQUIRE", [this.#one(WORKERS), this.#one(["", "a", "b"]), ...retention, ...rates]);
   }
 
   #part(): string {
@@ -487,7 +493,7 @@ export class ActSource {
     ];
   }
 
-  /** A job as flow verbs take it. */
+  /** A job as the flow commands take it. */
   #job(id: string, letters: string): string[] {
     let shape = "";
     for (const letter of letters) if (this.#chance(0.15)) shape += letter;
@@ -536,7 +542,7 @@ export class ActSource {
     const groups = children.flatMap((child) => ["c", child, this.#one(QUEUES), this.#one(POLICIES), this.#key()]);
     const link = this.#chance(0.5) ? this.#link() : ["", "", ""];
     const job = this.#job(id, "npgoixcf");
-    // A parent that is told of no children counts whatever ends, so its count says nothing of its list.
+    // A parent without registered children counts any child that finishes, so its count need not match its list.
     const isPlain = this.#isForeign && this.#chance(0.2);
     return [String(children.length), ...job, ...(isPlain ? [] : [...link, ...this.#furtherLinks(), ...groups])];
   }
@@ -560,8 +566,8 @@ export class ActSource {
 
   #park(): Step {
     const id = this.#claimed();
-    const terms = this.#chance(0.7) ? [...this.#terms().map((draw) => draw()), ...this.#flag("hold")] : [];
-    return this.#act("PARK", [id, this.#token(id), this.#one(["0", "200", "5000"]), ...terms]);
+    const retention = this.#chance(0.7) ? [...this.#retention().map((draw) => draw()), ...this.#flag("hold")] : [];
+    return this.#act("PARK", [id, this.#token(id), this.#one(["0", "200", "5000"]), ...retention]);
   }
 
   #link(): string[] {
@@ -607,7 +613,7 @@ export class ActSource {
     return this.#some(5, () => this.#id());
   }
 
-  #delayAct(mode: string): Step {
+  #delayStep(mode: string): Step {
     const id = this.#claimed();
     return this.#act("DELAY", [id, this.#token(id), mode, mode === "in" ? this.#delay() : this.#instant()]);
   }
@@ -630,7 +636,7 @@ export class ActSource {
     return this.#act("RELAY", [...receipt, ...args]);
   }
 
-  /** Letters of names for half of the shapes; a mode that needs a time nearly always has one. */
+  /** Deduplication letters for half of the shapes. A mode that needs a time nearly always gets one. */
   #nameLetters(shape: string): string {
     let letters = "";
     if (this.#chance(0.4)) {
@@ -693,7 +699,7 @@ export class ActSource {
     }
     for (let run = this.#whole(0, 3); run > 0; run--) {
       if (this.#chance(0.2)) {
-        const [count, ms, resultMs] = this.#terms().map((draw) => draw()) as [string, string, string];
+        const [count, ms, resultMs] = this.#retention().map((draw) => draw()) as [string, string, string];
         args.push("t", "1", this.#chance(0.3) ? "" : count, ms, this.#one(["0", "1", "3", count]), ms, resultMs);
       }
       const op = this.#one(["c", "c", "c", "r", "f", "f", "k", "d", "a", "b", "l", "g", "u", "s", "x"]);
@@ -737,7 +743,7 @@ export class ActSource {
     }
   }
 
-  #rowAct(command: Verb, args: string[]): Step {
+  #rowStep(command: Verb, args: string[]): Step {
     const id = this.#id();
     return this.#act(command, this.#chance(0.3) ? [...args, this.#token(id)] : args, { id });
   }
@@ -748,7 +754,7 @@ export class ActSource {
     return this.#act("EXAMINE", [lane, this.#one(["", "d1"]), this.#one(["0", "1"]), ...ids]);
   }
 
-  /** Mostly of what is right, which must stay as it is; in a foreign run of what is not. */
+  /** Mostly repairs intact data, which must not change. In a foreign run, it repairs damage. */
   #repair(): Step {
     const mode = this.#one(["keep", "destroy"]);
     const subject = this.#one([
@@ -781,13 +787,13 @@ export class ActSource {
     }
   }
 
-  /** A good act with one part spoiled. */
+  /** A valid command with one part made invalid. */
   #garbled(): Step {
     const step = this.#one([
       () => this.#admit(),
       () => this.#turn(),
       () => this.#schedule(),
-      () => this.#delayAct("in"),
+      () => this.#delayStep("in"),
     ])();
     if (step.kind !== "act") return step;
     const spoiled = [...step.args];
@@ -809,7 +815,7 @@ export class ActSource {
     return { ...step, keys, args: spoiled };
   }
 
-  // What breaks the order that acts keep.
+  // Plain commands that break the invariants.
 
   #foreignDraws(): [number, Draw][] {
     const place = () => this.#one(["pending", "active", "schedule", "dead", `g:${this.#one(LANES)}:pending`]);
@@ -890,7 +896,7 @@ export class ActSource {
     ];
   }
 
-  /** More ids without a row than one act may look at. */
+  /** Adds more IDs without a job hash than one command may scan. */
   #flood(): Step {
     const members = Array.from({ length: FLOOD }, (_, at) => ["0", `JOB${String(at).padStart(11, "0")}`]);
     return this.#command("ZADD", this.#one(["pending", "schedule", "active"]), ...members.flat());
@@ -915,7 +921,7 @@ export class ActSource {
     return this.#chance(0.01) ? this.#one(this.#orders) : this.#one(this.#ids);
   }
 
-  /** An id that is held, or was once, most of the time. */
+  /** Usually an ID that is or was leased. */
   #claimed(): string {
     if (this.#held.size > 0 && this.#chance(0.8)) return this.#one([...this.#held]);
     const claimed = [...this.#tokens.keys()];
@@ -935,7 +941,7 @@ export class ActSource {
     return String(this.#one([0, 1, 40, 250, 5000, Number.MAX_SAFE_INTEGER]));
   }
 
-  /** An instant before, at or after now, or a far one. */
+  /** A time before, at or after now, or a distant one. */
   #instant(): string {
     const now = this.#now + this.#elapsedMs;
     return String(this.#one([0, now - 10, now, now + 40, now + 250, now + 5000, Number.MAX_SAFE_INTEGER]));
