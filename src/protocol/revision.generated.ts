@@ -3,4 +3,4 @@
  */
 
 /** A digest of all transitions. `EMQ.REVISION` returns the server's. */
-export const REVISION: string = "0ef0c8f230d9b3f8";
+export const REVISION: string = "47bed30148fafa9b";

@@ -118,6 +118,12 @@ function restoreSkipped(s: Server, base: Bytes, skipped: Bytes[], lanes: number)
   }
 }
 
+/** Restores the skipped lanes. After too many skips in a row they stay last, so the next claim looks further. @cold */
+function placeSkipped(s: Server, base: Bytes, round: Round, skipped: Bytes[], skips: number): void {
+  if (skips < SKIPS_MAX) restoreSkipped(s, base, skipped, round.lanes);
+  else if (round.service.isIndexed) indexLanes(s, base, skipped);
+}
+
 /** Returns the fields of `cursor`, or `false` if it has none of them. */
 function readCursor(s: Server, base: Bytes): (Bytes | false)[] | false {
   const place = s.call("HMGET", `${base}cursor`, "passed", "credit", "share");
@@ -184,9 +190,7 @@ function claimInTurns(
   claim.hasMore = hasPending;
   claim.features.lanes = round.lanes;
   if (round.skipped !== false) {
-    // After too many skips the ring stays rotated, so that the next claim looks further.
-    if (skips < SKIPS_MAX) restoreSkipped(s, base, round.skipped, round.lanes);
-    else if (service.isIndexed) indexLanes(s, base, round.skipped);
+    placeSkipped(s, base, round, round.skipped, skips);
     // An idle turn sends no signal: workers without a handler would pass it around forever.
     if (hasMovedJobs) push(s, `${base}wake`);
   }
