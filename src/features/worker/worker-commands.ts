@@ -105,7 +105,10 @@ export class WorkerCommands implements JobActions {
     return unlessStale(await this.#jobs.addLog(this.#queue, id, line, keep, token));
   }
 
-  /** Records which limiter rescheduled a run, for `explain`. It may arrive after the settlement. Never rejects. */
+  /**
+   * Records which limiter rescheduled a run, for `explain` and rate limits. It may arrive after the settlement. Never
+   * rejects.
+   */
   async noteLimiter(id: string, token: number, limiter: string): Promise<void> {
     const { base, pending } = new QueueKeys(this.#queue);
     const note = `${token} ${bytesOf(limiter)}`;

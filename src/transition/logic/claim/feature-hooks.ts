@@ -1,7 +1,8 @@
 /**
  * Where the features of features.ts act on a claim. Every claim command goes through these hooks, in this order.
  *
- * They run only on a queue whose features restrict claims, and for lane jobs.
+ * {@link allowedJobs} and {@link endClaim} run for every claim. {@link mayStart} and {@link endPass} run only for the
+ * jobs that `isChecked` in claim.ts selects.
  */
 
 import type { Bytes } from "../../../protocol/bytes.ts";
@@ -9,9 +10,9 @@ import type { Server } from "../../server.ts";
 import { NUMBER_MAX } from "../bound.ts";
 import { delayJobs, noteDelayed } from "../lane/delayed-job.ts";
 import { chargeJob, endRateLimits, roomUnderLimits } from "../rate-limit/claim-limits.ts";
+import { isContinued } from "../rate-limit/continued-job.ts";
 import { numberIn } from "../rate-limit/limit.ts";
 import { noteRouted, routeJobs } from "../rate-limit/name-limit.ts";
-import { resumesSteps } from "../steps/journal.ts";
 import { type Claim, type Pass, WAITING_ATTEMPTS, WAITING_COST, WAITING_DUE, WAITING_EXPIRES } from "./claim-state.ts";
 import { clearDeadlines, expireJobs, noteExpired, noteStart } from "./claim-ttl.ts";
 import { RATE_LIMITED_NAMES } from "./features.ts";
@@ -39,7 +40,7 @@ export function mayStart(s: Server, claim: Claim, pass: Pass, id: Bytes, job: (B
   if (job[WAITING_DUE] !== false && noteDelayed(s, claim, pass, id, job[WAITING_DUE])) return false;
   const attempts = job[WAITING_ATTEMPTS];
   const isRated = rates !== false || claim.laneRate !== false;
-  const isCharged = isRated && (attempts === "0" || !resumesSteps(s, `${claim.base}job:${id}`, attempts));
+  const isCharged = isRated && (attempts === "0" || !isContinued(s, `${claim.base}job:${id}`, attempts));
   if (isCharged && !chargeJob(s, claim, job[WAITING_COST])) return false;
   // Last, so that the TTL keeps running for a job that does not start.
   if (expires !== false) noteStart(s, claim, pass, id, expires, deadline);

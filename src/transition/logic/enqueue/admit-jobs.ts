@@ -213,7 +213,7 @@ function readSettings(s: Server, admission: Admission): void {
 }
 
 /** Reads subscribers and job order into the plan. Returns whether the queue has settings or cooldowns. */
-function readFeatures(s: Server, admission: Admission): boolean {
+function readAddSettings(s: Server, admission: Admission): boolean {
   const base = admission.base;
   // `EXISTS` counts repeated keys, so subscribers add 3 and settings or cooldowns at most 2.
   const listeners = `${base}listeners`;
@@ -258,7 +258,7 @@ export function admitRuns(s: Server, admission: Admission, pending: Bytes, args:
   let at = 0;
   let position = 0;
   let isAwaited = false;
-  const hasSettings = readFeatures(s, admission);
+  const hasSettings = readAddSettings(s, admission);
   while (at < stop) {
     if (args[at].indexOf("r") >= 0) isAwaited = true;
     const verdict = judgeRun(s, admission, args, at, position);

@@ -28,7 +28,7 @@ export function isSuspended(steps: Bytes | false, attempts: Bytes | false): bool
   return steps !== false && steps === attempts;
 }
 
-/** Whether a waiting job continues after a step, so that its claim is not a new start. @cold */
+/** Whether a waiting job continues after a step. @cold */
 export function resumesSteps(s: Server, row: Bytes, attempts: Bytes | false): boolean {
   return isSuspended(s.call("HGET", row, "steps"), attempts);
 }

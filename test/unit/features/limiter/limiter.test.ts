@@ -276,3 +276,12 @@ describe("explain", () => {
     expect(await kindsOf(second)).toEqual(["delayed"]);
   });
 });
+
+it("charges a job that it reschedules to its lane's rate only once", async () => {
+  const { world, calls, start, queue, add } = setup({ rate: { max: 1, duration: "2s" } });
+  await queue("a").setLimits({ lanes: { rate: { max: 5, duration: "1m" } } });
+  await add("a", 4, 0, { lane: "acme" });
+  start("a");
+  await world.advance(15_000);
+  expect(calls).toHaveLength(4);
+});
