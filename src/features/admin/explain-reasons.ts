@@ -35,11 +35,12 @@ import type { WorkerInfo } from "./worker-registry.ts";
  * - `unknown-name`: no worker handles this job name. `known` lists up to 20 handled names.
  * - `workers-paused`: every registered worker is paused.
  * - `busy`: every worker is at full concurrency.
+ * - `pool-full`: the workers that could take it are in a `WorkerPool` that has no free slot.
  * - `stray`: the job hash exists but is in no set, which indicates corruption.
  * - `next`: nothing is blocking it.
  */
 export type Reason =
-  | { readonly kind: "absent" | "completed" | "paused" | "next" }
+  | { readonly kind: "absent" | "completed" | "paused" | "pool-full" | "next" }
   | {
       readonly kind: "awaiting_children";
       readonly open: number;
@@ -195,8 +196,9 @@ export function hindrancesOf(info: ExplainState, workers: readonly WorkerInfo[])
     return [{ kind: "unknown-name", name: info.name, known: [...known].sort().slice(0, LISTED_NAMES_MAX) }];
   }
   const concurrency = slotsOf(serving);
-  const isBusy = info.state === "pending" && info.active >= concurrency;
-  return isBusy ? [{ kind: "busy", active: info.active, concurrency }] : [];
+  if (info.state !== "pending" || info.active < concurrency) return [];
+  if (serving.some(({ isPoolFull }) => isPoolFull)) return [{ kind: "pool-full" }];
+  return [{ kind: "busy", active: info.active, concurrency }];
 }
 
 /**
@@ -215,5 +217,8 @@ function isSilent({ lastSeenAt, heartbeatInterval }: WorkerInfo, { now }: Explai
 }
 
 function slotsOf(workers: readonly WorkerInfo[]): number {
-  return workers.reduce((slots, { concurrency }) => slots + concurrency, 0);
+  return workers.reduce(
+    (slots, { concurrency, active = 0, isPoolFull }) => slots + (isPoolFull ? active : concurrency),
+    0,
+  );
 }

@@ -67,6 +67,8 @@ export function wordsOf(reason: Reason): string {
       return `All known workers are paused (${reason.workers}): resume one by its id.`;
     case "busy":
       return `All workers are busy: ${countOf(reason.active, "job")} active, total concurrency ${reason.concurrency}.`;
+    case "pool-full":
+      return "Its workers' pool has no free slot.";
     case "stray":
       return "Its hash exists but is not in any state set, so it will never run: use echomq doctor --repair.";
   }
@@ -77,12 +79,17 @@ function rateEnd({ inMs, cost }: { readonly inMs: number; readonly cost: number 
   return cost === 1 ? `${spanOf(inMs)}.` : `${spanOf(inMs)}. This job has a cost of ${cost}.`;
 }
 
+/** An error without its stack and final full stop. */
+function firstLine(error: string): string {
+  return error.replace(/\.?(?:\n.*|$)/s, "");
+}
+
 function deathWords({ cause, error, failedChild }: Extract<Reason, { kind: "dead" }>): string {
   if (failedChild !== undefined) {
-    return `It is dead because of its required child ${failedChild}: ${error}. Retrying it retries its dead children first.`;
+    return `It is dead because of its required child ${failedChild}: ${firstLine(error)}. Retrying it retries its dead children first.`;
   }
   const why = {
-    failed: error === "" ? "no error was recorded" : error,
+    failed: error === "" ? "no error was recorded" : firstLine(error),
     crashed: "it stalled too many times, so it may be crashing its workers",
     cancelled: "it was cancelled while it ran",
     expired: "its time to live expired before it started",
@@ -112,7 +119,7 @@ function stepWords({ completed, waiting }: Extract<Reason, { kind: "steps" }>): 
 }
 
 function delayWords({ dueAt, inMs, lastError }: Extract<Reason, { kind: "delayed" }>): string {
-  const because = lastError === undefined ? "" : ` after it failed: ${lastError}`;
+  const because = lastError === undefined ? "" : ` after it failed: ${firstLine(lastError)}`;
   const at = isoOf(dueAt);
   if (inMs <= 0) return `It was due at ${at}${because}: it is promoted when a worker next polls.`;
   return `It is delayed until ${at}, ${spanOf(inMs)} from now${because}.`;

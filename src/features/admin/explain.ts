@@ -7,7 +7,7 @@
 
 import type { Engine } from "../../core/engine/engine.ts";
 import { withAliases } from "../../core/support/renamed.ts";
-import { bytesOf, textOf } from "../../protocol/bytes.ts";
+import { type Bytes, bytesOf, textOf } from "../../protocol/bytes.ts";
 import type { StateAnswer } from "../../protocol/registry.generated.ts";
 import { PARKED_AT } from "../../protocol/score.ts";
 import { bytesReply, listOf } from "../command/command-reply.ts";
@@ -42,7 +42,7 @@ export interface Explanation {
 export async function explainJob({ engine, keys }: ExplainSource, id: string): Promise<Explanation> {
   const places = [keys.pending, keys.active, keys.schedule, keys.dead, keys.row(id), keys.base];
   const [reply, workers] = await Promise.all([engine.act("EXPLAIN", places, [id]), readWorkers({ engine, keys })]);
-  const info = infoOf(listOf(reply));
+  const info = await withCancellation(engine, keys.row(id), infoOf(listOf(reply)));
   const leader = info.score >= PARKED_AT ? await engine.command(["HGET", keys.row(id), "follows"]) : null;
   const isParked = info.state === "scheduled" && leader !== null;
   const [holds, parents] = await Promise.all([
@@ -57,6 +57,12 @@ export async function explainJob({ engine, keys }: ExplainSource, id: string): P
   const listed = parents.slice(0, LISTED_NAMES_MAX);
   const explanation = { id, state: info.state, askedAt: info.now, reasons, parents: listed, text };
   return withAliases(explanation, { explainedAt: info.now });
+}
+
+/** `EXPLAIN` returns a cancellation's reason, so it does not show one whose reason is empty. */
+async function withCancellation(engine: Engine, row: Bytes, info: ExplainState): Promise<ExplainState> {
+  if (info.isCancelled || (info.state !== "active" && info.state !== "dead")) return info;
+  return { ...info, isCancelled: (await engine.command(["HEXISTS", row, "cancel"])) === 1 };
 }
 
 /** Adds what a scheduled job waits for, the child that failed a dead job, or the holder of a pending job's lane. */

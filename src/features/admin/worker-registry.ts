@@ -38,6 +38,8 @@ export interface WorkerInfo {
   readonly startedAt?: number | undefined;
   /** Its EchoMQ version. */
   readonly version?: string | undefined;
+  /** Present if its `WorkerPool` had no slot for it at the last report. */
+  readonly isPoolFull?: true;
 }
 
 /** Lists registered workers, most recently seen first, including unresponsive ones. */
@@ -60,7 +62,8 @@ function workerOf(id: string, text: string): WorkerInfo | undefined {
     return undefined;
   }
   if (typeof entry !== "object" || entry === null) return undefined;
-  const { askedAt, beatMs, concurrency, names, paused, active, startedAt, version } = entry as Record<string, unknown>;
+  const fields = entry as Record<string, unknown>;
+  const { askedAt, beatMs, concurrency, names, paused, active, startedAt, version, isPoolFull } = fields;
   if (typeof askedAt !== "number" || typeof beatMs !== "number" || typeof concurrency !== "number") return undefined;
   const known = Array.isArray(names) ? names.filter((name): name is string => typeof name === "string") : undefined;
   const worker = {
@@ -73,6 +76,7 @@ function workerOf(id: string, text: string): WorkerInfo | undefined {
     active: typeof active === "number" ? active : undefined,
     startedAt: typeof startedAt === "number" ? startedAt : undefined,
     version: typeof version === "string" ? version : undefined,
+    ...(isPoolFull === true && { isPoolFull: true as const }),
   };
   return withAliases(worker, { lastSeenAt: askedAt, heartbeatInterval: beatMs });
 }

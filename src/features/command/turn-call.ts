@@ -100,7 +100,12 @@ export interface Presence {
   /** The job names it handles; `undefined` for all. A list over 1024 bytes of JSON is reported as all. */
   readonly names?: readonly string[] | undefined;
   /** Further members of the registry entry. They are omitted if the names leave no room. */
-  readonly details?: { readonly active: number; readonly startedAt: number; readonly version: string };
+  readonly details?: {
+    readonly active: number;
+    readonly startedAt: number;
+    readonly version: string;
+    readonly isPoolFull?: true;
+  };
 }
 
 /** The protocol's size limit for the name list. */

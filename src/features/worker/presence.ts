@@ -56,15 +56,16 @@ export class Presence {
    * Appends an update to a TURN if one is due, and returns whether it did.
    *
    * @param concurrency 0 unregisters the worker.
+   * @param isPoolFull whether only its pool keeps the worker from taking another job.
    */
-  appendTo(args: Bytes[], concurrency: number, active: number): boolean {
+  appendTo(args: Bytes[], concurrency: number, active: number, isPoolFull = false): boolean {
     const leaves = concurrency === 0;
     if (leaves ? !this.#isListed : !this.isDue(1)) return false;
     const { clock, pollMs, names } = this.#options;
     const heartbeatMs = Math.max(this.#options.heartbeatMs, Math.ceil(pollMs() / 2));
     this.#listedHeartbeatMs = heartbeatMs;
     this.#startedAt ??= clock.now();
-    const details = { active, startedAt: this.#startedAt, version: PACKAGE_VERSION };
+    const details = { active, startedAt: this.#startedAt, version: PACKAGE_VERSION, ...(isPoolFull && { isPoolFull }) };
     args.push(...presenceArguments({ beatMs: heartbeatMs, concurrency, names: names(), details }));
     this.#updatedAt = clock.now();
     this.#isListed = !leaves;

@@ -575,9 +575,12 @@ export class TurnLoop {
     const ahead = claims - want;
     this.#pool?.take(claims);
     // Without a slot of the pool, this TURN cannot show whether jobs wait, so the worker asks for the next one.
-    if (this.#pool !== undefined && claims === 0 && !this.#hasNoSlot()) this.#queue = "backlog";
+    const lacksPoolSlot = this.#pool !== undefined && claims === 0 && !this.#hasNoSlot();
+    if (lacksPoolSlot) this.#queue = "backlog";
     const args: Bytes[] = [this.#workerBytes, this.#leaseText, String(want)];
-    const isPresence = this.#presence.appendTo(args, this.#isPaused() ? 0 : this.#concurrency, this.running);
+    const concurrency = this.#isPaused() ? 0 : this.#concurrency;
+    const isPoolFull = lacksPoolSlot && this.#pool?.available() === 0;
+    const isPresence = this.#presence.appendTo(args, concurrency, this.running, isPoolFull);
     this.#ackDelay.cancel();
     const attempts = this.#settled.take(args);
     const starts = this.#starts.take(args);

@@ -181,9 +181,9 @@ function abridged(reason: Reason, { redactor, directory }: Services): Reason {
     return { ...reason, waiting: waiting.slice(0, BLOCKERS_MAX) };
   }
   if (reason.kind === "awaiting_children") return { ...reason, children: [] };
-  const firstLine = (text: string) => redactor.errorText(text).replace(/\.?(?:\n.*|$)/s, "");
-  if (reason.kind === "dead") return { ...reason, error: firstLine(reason.error) };
-  return reason.kind === "delayed" && reason.lastError ? { ...reason, lastError: firstLine(reason.lastError) } : reason;
+  if (reason.kind === "dead") return { ...reason, error: redactor.errorText(reason.error) };
+  if (reason.kind !== "delayed" || !reason.lastError) return reason;
+  return { ...reason, lastError: redactor.errorText(reason.lastError) };
 }
 
 async function countChildren(engine: Engine, queue: QueueCore, id: string): Promise<number> {

@@ -199,6 +199,18 @@ describe("explain", () => {
     ]);
   });
 
+  it("reports a cancellation that has no reason, and only the first line of an error", async () => {
+    const { queue, jobs } = setup();
+    const [cancelled, failed] = [await queue.add("welcome", {}), await queue.add("welcome", {})];
+    await jobs.turn("mail", { worker: "w1", leaseMs: 30_000, want: 2 });
+    await queue.cancel(cancelled.id);
+    expect((await queue.explain(cancelled.id)).reasons).toMatchObject([{ kind: "active", isCancelled: true }]);
+    const failure = { delayMs: 0, maxAttempts: 1, error: "Error: boom\n    at send (mail.js:1:1)" };
+    for (const { id } of [cancelled, failed]) await jobs.retry("mail", id, 1, failure);
+    expect((await queue.explain(cancelled.id)).reasons).toMatchObject([{ cause: "cancelled" }]);
+    expect((await queue.explain(failed.id)).text).toBe("It is dead: Error: boom. Retry it manually to run it again.");
+  });
+
   it("reports an active job's worker, lease and pending cancellation", async () => {
     const { queue, jobs } = setup();
     const { id } = await queue.add("welcome", {});

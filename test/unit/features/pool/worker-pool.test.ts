@@ -149,3 +149,17 @@ it("rejects a bad size, pool or weight", () => {
     expect(() => start("a", options)).toThrow(invalid);
   }
 });
+
+it("is named by explain while another queue holds all its slots", async () => {
+  const { world, start, add, queue } = setup(1);
+  await add("other", 1, 30_000);
+  start("other");
+  await world.advance(1000);
+  start("mail");
+  await world.advance(1000);
+  const { id } = await queue("mail").add("work", 0);
+  for (let second = 6; second < 26; second++) {
+    await world.advance(second === 6 ? 6000 : 1000);
+    expect((await queue("mail").explain(id)).reasons).toEqual([{ kind: "pool-full" }]);
+  }
+});
