@@ -55,14 +55,16 @@ export function commandTree(command: Command, path: readonly string[] = []): Com
       isRequired: argument.required,
       choices: argument.argChoices ?? [],
     })),
-    options: command.options.map((option) => ({
-      flags: option.flags,
-      long: option.long ?? option.flags,
-      description: option.description,
-      value: /[<[]([^>\]]+)[>\]]/.exec(option.flags)?.[1],
-      choices: option.argChoices ?? [],
-      defaultValue: option.defaultValueDescription ?? (option.defaultValue as unknown),
-    })),
+    options: command.options
+      .filter(({ hidden }) => !hidden)
+      .map((option) => ({
+        flags: option.flags,
+        long: option.long ?? option.flags,
+        description: option.description,
+        value: /[<[]([^>\]]+)[>\]]/.exec(option.flags)?.[1],
+        choices: option.argChoices ?? [],
+        defaultValue: option.defaultValueDescription ?? (option.defaultValue as unknown),
+      })),
     commands: command.commands.map((child) => commandTree(child, [...path, child.name()])),
   };
 }

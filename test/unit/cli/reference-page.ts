@@ -44,7 +44,7 @@ function sections(node: CommandNode): string[] {
     node.aliases.length === 0 ? [] : [`Also called ${node.aliases.map((name) => `\`${name}\``).join(", ")}.`];
   const parts = [`## ${node.path.join(" ")}`, node.description, ...alias, `\`\`\`sh\n${node.usage}\n\`\`\``];
   if (node.arguments.length > 0) parts.push(table(["Argument", "Meaning"], node.arguments.map(argumentCells)));
-  const options = node.options.filter(({ hidden }) => !hidden);
+  const { options } = node;
   if (options.length > 0) parts.push(table(["Option", "Meaning"], options.map(optionCells)));
   return [parts.join("\n\n"), ...node.commands.flatMap(sections)];
 }
