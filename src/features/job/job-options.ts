@@ -143,7 +143,7 @@ const FOREIGN: Readonly<Record<string, string>> = {
   retries: "use attempts, which counts the first run too",
   retryDelay: "use backoff",
   runAt: "use delay, counted by the server's clock",
-  inheritLane: "it applies only to the trees of FlowProducer.add and children.add; set lane instead",
+  inheritLane: "it applies only to a job with one parent, and not to addDAG; set lane instead",
   singletonKey: "use deduplication: { id, policy }",
   singletonSeconds: "use deduplication: { id, ttl }",
   jobKey: "use deduplication: { id, replace: true }, or jobId for a custom ID",

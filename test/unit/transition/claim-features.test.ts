@@ -55,6 +55,16 @@ describe.each(FEATURES)("a queue with $name", ({ name, open, claimed }) => {
     expect(await leases(world)).toBe(claimed);
   });
 
+  it("leaves no wake-up signal once nothing can be claimed, so that workers do not spin", async () => {
+    const { turn, engine } = await open();
+    // A claim that finds a job blocked may signal once more.
+    for (let round = 0; round < 3; round++) {
+      await engine.command(["DEL", `${BASE}wake`]);
+      await turn("3");
+    }
+    expect(await engine.command(["LLEN", `${BASE}wake`])).toBe(0);
+  });
+
   it("is prefetched only without features", async () => {
     const world = await open();
     await world.turn("0", "p", "1", "3", "0");

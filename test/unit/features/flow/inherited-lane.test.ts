@@ -67,5 +67,5 @@ it("rejects a value that is not a boolean, and graph nodes, which can have sever
   const flows = setup().world.producer();
   await expect(flows.add(job("x", { inheritLane: "yes" as never }))).rejects.toMatchObject({ code: "invalid_option" });
   const nodes = { x: { name: "x", queueName: "a", opts: { inheritLane: true } } };
-  await expect(flows.addDAG({ nodes })).rejects.toThrow("only to the trees");
+  await expect(flows.addDAG({ nodes })).rejects.toThrow("not to addDAG");
 });
