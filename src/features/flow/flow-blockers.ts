@@ -1,13 +1,15 @@
 /**
  * Reads the children that hold up a parent, without reading all children of a large one.
  *
- * Unfinished children have no key of their own, so they are found by scanning the parent's list until there are enough.
- * If they are few, that reads every ID, up to the limit of 10,000 children. A caller that polls avoids repeating the
- * scan by passing {@link KnownBlockers}.
+ * Unfinished children have no key of their own. While they are common, a short scan of the parent's list finds enough.
+ * The last few are looked for at the heads of their queues. Only if they are not there, for example in lanes or behind
+ * other work, is every ID read, up to the limit of 10,000 children. A caller that polls avoids repeating that scan by
+ * passing {@link KnownBlockers}.
  */
 
 import type { Engine } from "../../core/engine/engine.ts";
 import type { Bytes } from "../../protocol/bytes.ts";
+import { isEchoMQError } from "../../protocol/errors.ts";
 import { bytesReply, listOf, numberReply, pairsOf } from "../command/command-reply.ts";
 import { QueueKeys } from "../command/queue-keys.ts";
 import { type Child, childOf, readChildStates } from "./flow-children.ts";
@@ -18,6 +20,13 @@ const PAGE = 200;
 
 /** Checking one child with commands of its own costs about as much as downloading this many IDs. */
 const IDS_PER_CHECK = 30;
+
+/** How many jobs of other flows a search passes in one set, and how many queues it visits. */
+const OTHER_JOBS_MAX = 50;
+const QUEUES_MAX = 3;
+
+/** How many children are read to learn their queues. */
+const QUEUE_SAMPLE = 20;
 
 const RANKS = { failed: 0, open: 1, ignored: 2, forgotten: 2, done: 3 };
 const END_KEYS = { failed: "failed", ignored: "unsuccessful", done: "processed" } as const;
@@ -118,7 +127,7 @@ class ParentRecord {
     const expectedChecks = Math.ceil((wanted * (count + ended)) / count);
     const isRare = expectedChecks * IDS_PER_CHECK >= ended;
     const scan = `${blockers}:${this.#row}`;
-    const remaining = isRare ? await this.#stillUnfinished(known?.get(scan) ?? [], wanted) : [];
+    const remaining = isRare ? await this.#withoutScan(known?.get(scan) ?? [], wanted) : [];
     if (remaining.length >= wanted) return remaining;
     const endedIds = isRare ? await this.#endedIds() : undefined;
     const children: Child[] = [];
@@ -135,17 +144,44 @@ class ParentRecord {
     return children;
   }
 
-  /** Checks nothing if there are fewer than `wanted`. */
-  async #stillUnfinished(ids: readonly Bytes[], wanted: number): Promise<Child[]> {
-    if (ids.length < wanted) return [];
-    const [entries, hasEnded] = await Promise.all([
-      this.#read("HMGET", "children", ...ids).then(listOf),
-      Promise.all(ids.map((id) => this.#hasEnded(id))),
-    ]);
-    return ids.flatMap((id, at) => {
+  /** Returns the unfinished children among `knownIds` and the first jobs of the children's queues. */
+  async #withoutScan(knownIds: readonly Bytes[], wanted: number): Promise<Child[]> {
+    const found = new Map<string, Child>();
+    const add = async (ids: readonly Bytes[]): Promise<boolean> => {
+      for (const child of await this.#unfinishedAmong(ids.filter((id) => !found.has(id)))) found.set(child.id, child);
+      return found.size >= wanted;
+    };
+    if (!(await add(knownIds))) {
+      for await (const ids of this.#queueHeads(wanted + OTHER_JOBS_MAX)) if (await add(ids)) break;
+    }
+    return [...found.values()];
+  }
+
+  /** Yields the first IDs of each set in which a child can wait or run. It skips a queue that it may not read. */
+  async *#queueHeads(count: number): AsyncGenerator<Bytes[]> {
+    const [, sample = []] = listOf(await this.#read("HSCAN", "children", "0", "COUNT", String(QUEUE_SAMPLE)));
+    const names = new Set([...pairsOf(sample)].map(([id, entry]) => childOf(this.#queue, id, entry, NO_END).queueName));
+    for (const name of [...names].slice(0, QUEUES_MAX)) {
+      const { active, pending, schedule, awaiting } = new QueueKeys(name);
+      try {
+        for (const key of [active, pending, schedule, awaiting]) {
+          yield listOf(await this.#engine.command(["ZRANGE", key, "0", String(count - 1)])).map(bytesReply);
+        }
+      } catch (error) {
+        if (!isEchoMQError(error) || error.code !== "permission") throw error;
+      }
+    }
+  }
+
+  async #unfinishedAmong(ids: readonly Bytes[]): Promise<Child[]> {
+    if (ids.length === 0) return [];
+    const entries = listOf(await this.#read("HMGET", "children", ...ids));
+    const children = ids.flatMap((id, at) => {
       const entry = entries[at];
-      return typeof entry === "string" && !hasEnded[at] ? [childOf(this.#queue, id, entry, NO_END)] : [];
+      return typeof entry === "string" ? [childOf(this.#queue, id, entry, NO_END)] : [];
     });
+    const hasEnded = await Promise.all(children.map(({ id }) => this.#hasEnded(id)));
+    return children.filter((_, at) => !hasEnded[at]);
   }
 
   async #endedIds(): Promise<Set<Bytes>> {

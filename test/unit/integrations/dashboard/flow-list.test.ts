@@ -95,10 +95,11 @@ it("pages through the jobs of all queues, and rejects an invalid cursor", async 
 });
 
 it.each([
-  ["none", 0, 200],
-  ["half", 500, 200],
-  ["all but two", 998, 2100],
-])("finds the blockers of a parent with 1,000 children when %s have completed", async (_, done, idsMax) => {
+  ["none have completed", 0, 200, 0],
+  ["half have completed", 500, 200, 0],
+  ["two are left", 998, 200, 0],
+  ["two are left behind other jobs", 998, 2200, 60],
+])("finds the blockers of a parent with 1,000 children when %s", async (_, done, idsMax, others) => {
   const { connection, flows, queue } = setup();
   const children = Array.from({ length: 1000 }, () => node("part", "parts"));
   const { job } = await flows.add(node("report", "reports", ...children));
@@ -106,6 +107,8 @@ it.each([
   const isDone = (at: number) => (done === 500 ? at % 2 === 0 : at < done);
   const results = ids.filter((_id, at) => isDone(at)).flatMap((id) => [id, "1"]);
   if (done > 0) await connection.command(["HSET", `emq:{reports}:job:${job.id}:processed`, ...results]);
+  if (done > 0) await connection.command(["ZREM", "emq:{parts}:pending", ...ids.filter((_id, at) => isDone(at))]);
+  for (let at = 0; at < others; at++) await connection.command(["ZADD", "emq:{parts}:pending", "-1", `JOBother${at}`]);
   const command = vi.spyOn(connection, "command");
   const limits = { blockers: 4, completed: 1, known: new KnownBlockers() };
   const readAgain = () => readBlockersFirst(connection, { id: job.id, queueName: "reports" }, limits);
