@@ -29,6 +29,9 @@ export const progressScenarios: readonly ScenarioDraft[] = [
       const values = [
         `${control}\u007f`,
         '"quoted" \\ and / slashed',
+        "Error: one\n\n    at two (%1)",
+        '\n"quoted"\nC:\\new\n',
+        "line\n\tand tab",
         "\u00c3\u00a9 \u00e2\u0082\u00ac \u00f0\u009f\u0098\u0080",
         // A lone continuation, an overlong form, a cut-off sequence, a surrogate, and a byte that never occurs.
         "a\u0080b",

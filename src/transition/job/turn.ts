@@ -68,7 +68,7 @@ function releaseDue(s: Server, claim: Claim, schedule: Bytes): number {
     claim.head = false;
     moved = promoted.moved;
     readSchedule(s, base, features);
-    features.lanes = s.call("LLEN", `${base}ring`);
+    if (promoted.hasLanes) features.lanes = s.call("LLEN", `${base}ring`);
     if (features.lanes > 0) features.restrictsClaims = true;
   }
   const ended = features.hasCooldowns ? endCooldowns(s, base, features) : 0;
@@ -147,6 +147,7 @@ export function turn(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
   const registers = args.length > RUNS && args[RUNS] === "w";
   const presence = registers ? notePresence(s, base, args[WORKER], args, RUNS) : -1;
   const settled = settleAll(s, base, features, args, registers ? RUNS + PRESENCE_WIDTH : RUNS);
+  if (settled.scheduled !== false && !settled.hasMovedJobs) readSchedule(s, base, features);
   const claim = startClaim(
     base,
     settled.hasMovedJobs ? readFeatures(s, base) : features,

@@ -41,11 +41,22 @@ local function escape(text)
     end)
     return escaped
 end
+--- Escapes printable ASCII lines, such as a stack trace. A match per line is cheaper than an attempt at each byte.
+-- @cold
+local function lines(text)
+    if string.find(text, '"', 1, true) or string.find(text, "\\", 1, true) then
+        text = string.gsub(text, '["\\]', "\\%0")
+    end
+    local escaped = string.gsub(text .. "\n", "([^\n]*)\n", "%1\\n")
+    return string.sub(escaped, 1, -3)
+end
 --- The text as a JSON string with its quotes.
 local function json(text)
     local _, plain = string.find(text, "^[a-~#-[ !_]*")
     if plain == #text then return '"' .. text .. '"' end
     _, plain = string.find(text, "^[ -~]*")
     if plain == #text then return '"' .. string.gsub(text, '["\\]', "\\%0") .. '"' end
+    _, plain = string.find(text, "^[ -~\n]*", plain + 1)
+    if plain == #text then return '"' .. lines(text) .. '"' end
     return '"' .. escape(string.find(text, "[\128-\255]") and repair(text) or text) .. '"'
 end

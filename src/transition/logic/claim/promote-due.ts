@@ -16,6 +16,8 @@ import { placeAtLaneFront, placeDue } from "./waiting.ts";
 export interface Promoted {
   moved: number;
   scans: number;
+  /** Whether a promoted job is in a lane. */
+  hasLanes: boolean;
 }
 
 /** Positions in the fields that {@link readDue} reads. */
@@ -83,7 +85,7 @@ export function promoteJob(s: Server, base: Bytes, id: Bytes, fields: (Bytes | f
 /** Promotes up to `batch` due jobs, examining at most `most` members. */
 export function promoteDue(s: Server, schedule: Bytes, base: Bytes, batch: number, most: number): Promoted {
   const now = s.now();
-  const promoted: Promoted = { moved: 0, scans: 0 };
+  const promoted: Promoted = { moved: 0, scans: 0, hasLanes: false };
   while (promoted.moved < batch && promoted.scans < most) {
     const room = Math.min(batch - promoted.moved, most - promoted.scans);
     const due = s.call("ZRANGEBYSCORE", schedule, "-inf", now, "LIMIT", 0, room);
@@ -97,6 +99,7 @@ export function promoteDue(s: Server, schedule: Bytes, base: Bytes, batch: numbe
       if (isParent || rows[i][STATE] === "scheduled") {
         promoteJob(s, base, due[i], rows[i]);
         promoted.moved += 1;
+        if (rows[i][GROUP] !== false) promoted.hasLanes = true;
       }
     }
     promoted.scans += stop;

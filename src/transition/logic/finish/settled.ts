@@ -21,7 +21,7 @@ export interface Settled {
   laneBatch: number;
   /** The size of a `j` run, or 0. */
   journalMax: number;
-  /** Whether a job may have become waiting or scheduled, which outdates what the call has read about the queue. */
+  /** Whether more than the schedule may have changed, which outdates what the call has read about the queue. */
   hasMovedJobs: boolean;
   /** The retention policy; `false` until {@link retentionFor} or a `t` run sets it. */
   policy: RetentionPolicy | false;

@@ -27,7 +27,7 @@ import { startCooldown } from "../rate-limit/limit.ts";
 import { defer, fail, kill, requeueHeld } from "../retry/requeue.ts";
 import { isJobId, NO_JOB_ID } from "../row.ts";
 import { completeRun } from "./complete-run.ts";
-import { JOB_LANE } from "./job-fields.ts";
+import { JOB_LANE, JOB_STATE } from "./job-fields.ts";
 import type { RetentionPolicy } from "./retention.ts";
 import { judge, readHolder } from "./settle.ts";
 import { applyQueuePolicy, except, retentionFor, type Settled } from "./settled.ts";
@@ -54,6 +54,14 @@ function noteCooldown(settled: Settled, subject: Bytes): void {
   settled.cooldowns = cooldowns;
 }
 
+/** Records a scheduled job. One that was active outside lanes has changed nothing but the schedule. */
+function noteScheduled(settled: Settled, id: Bytes, holder: (Bytes | false)[], hadMovedJobs: boolean): void {
+  const scheduled: Bytes[] = settled.scheduled === false ? [] : settled.scheduled;
+  scheduled[scheduled.length] = id;
+  settled.scheduled = scheduled;
+  if (holder[JOB_LANE] === false && holder[JOB_STATE] === "active") settled.hasMovedJobs = hadMovedJobs;
+}
+
 /** Delays, requeues or fails one job. Returns the verdict, or an empty string for the requested outcome. */
 function settleOne(s: Server, base: Bytes, settled: Settled, run: Requeue, args: Bytes[], at: number): Bytes {
   const op = run.op;
@@ -62,6 +70,8 @@ function settleOne(s: Server, base: Bytes, settled: Settled, run: Requeue, args:
   const holder = readHolder(s, `${base}job:${id}`);
   const rejection = judge(holder, args[at + 1], "EMQSTALE job gone", staleText(op));
   if (rejection !== "") return rejection;
+  const hadMovedJobs = settled.hasMovedJobs;
+  settled.hasMovedJobs = true;
   if (op === "u") {
     const verdict = unclaim(s, base, id, holder, args[0]);
     if (verdict === "") run.returned[run.returned.length] = id;
@@ -107,9 +117,7 @@ function settleOne(s: Server, base: Bytes, settled: Settled, run: Requeue, args:
     const ms = s.num(args[at + 2]);
     defer(s, base, id, holder, op === "a" ? ms : dueIn(s, ms), settled.features.audience);
   }
-  const scheduled: Bytes[] = settled.scheduled === false ? [] : settled.scheduled;
-  scheduled[scheduled.length] = id;
-  settled.scheduled = scheduled;
+  noteScheduled(settled, id, holder, hadMovedJobs);
   return "";
 }
 
@@ -130,7 +138,6 @@ function settleRun(
   const op = args[from - 2];
   const past = from + s.num(args[from - 1]) * width;
   const run: Requeue = { op, routing: op === "d" ? startRouting(s, base, args[0]) : false, returned: [] };
-  settled.hasMovedJobs = true;
   let place = position;
   for (let at = from; at < past; at += width) {
     const verdict = settleOne(s, base, settled, run, args, at);
