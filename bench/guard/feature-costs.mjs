@@ -8,7 +8,8 @@
 import { mkdtempSync, readdirSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { Queue } from "../../dist/index.js";
+import { setTimeout as pause } from "node:timers/promises";
+import { FlowProducer, FlowRelay, Queue } from "../../dist/index.js";
 import { SCRIPTS } from "../../dist/storage/valkey/scripts.generated.js";
 import { MODULE_PATH } from "../../tools/rust/module-path.mjs";
 import { startBenchServer } from "../bench-server.mjs";
@@ -35,8 +36,12 @@ const CALLGRIND = [
   "--collect-atstart=yes",
 ];
 
-/** Retries and flows need a real worker. */
-const COUNTED_FEATURES = Object.keys(FEATURES).filter((name) => !FEATURES[name].failsOnce && !FEATURES[name].children);
+/** `add-and-wait` is the server's part of that latency row. That of "add to start" is `plain`. */
+const COUNTED = { ...FEATURES, "add-and-wait": { isAwaited: true } };
+const COUNTED_FEATURES = Object.keys(COUNTED);
+
+/** The delay of a retry. A call's clock stands still, so the retry is never due in the call that fails the job. */
+const RETRY_MS = 1;
 
 /** Returns the figures by baseline key. `column` is `lua` or `native`. */
 export async function featureCosts(column, { names = COUNTED_FEATURES, countsInstructions = false } = {}) {
@@ -56,12 +61,11 @@ export async function featureCosts(column, { names = COUNTED_FEATURES, countsIns
   const native = column === "native" ? "require" : "off";
   const connection = { url: server.url, native, commandTimeoutMs: COMMAND_MS_MAX };
   const figures = {};
-  let queue;
+  let client;
   try {
     await exchange.ask("SCRIPT", "LOAD", SCRIPTS.TURN.text);
     for (const name of names) {
-      queue = new Queue(name, { connection });
-      const client = await openClient(queue, name, column, exchange);
+      client = await openClient(name, connection, column, exchange);
       for (const [mode, jobs, work] of await phasesOf(client)) {
         const before = await read();
         await work();
@@ -69,10 +73,10 @@ export async function featureCosts(column, { names = COUNTED_FEATURES, countsIns
         if (countsInstructions) figures[`${name} ${mode} ${column}: instructions a job`] = lastCount(folder) / jobs;
         figures[`${name} ${mode} ${column}: commands a job`] = ((await read()) - before) / jobs;
       }
-      await queue.close();
+      await client.close();
     }
   } finally {
-    await queue?.close();
+    await client?.close();
     exchange.close();
     await server.stop();
     rmSync(folder, { recursive: true, force: true });
@@ -81,46 +85,71 @@ export async function featureCosts(column, { names = COUNTED_FEATURES, countsIns
 }
 
 /** Warms up, which also fills the retained jobs, and returns the measured phases. */
-async function phasesOf({ add, addMany, drain }) {
+async function phasesOf({ runOne, addMany, drain, size }) {
   const singles = async (count) => {
-    for (let at = 0; at < count; at++) await add().then(drain);
+    for (let at = 0; at < count; at += size) await runOne();
   };
-  await addMany(100).then(drain);
-  await singles(3);
-  return [
-    ["single", SINGLES, () => singles(SINGLES)],
-    ["add", BACKLOG, () => addMany(BACKLOG)],
-    ["backlog", BACKLOG, drain],
-  ];
+  await addMany?.(100).then(drain);
+  await singles(3 * size);
+  const single = ["single", SINGLES, () => singles(SINGLES)];
+  if (addMany === undefined) return [single];
+  return [single, ["add", BACKLOG, () => addMany(BACKLOG)], ["backlog", BACKLOG, drain]];
 }
 
-async function openClient(queue, name, column, exchange) {
-  const { options, setup, keep = 0, hasListener } = FEATURES[name];
-  const base = `emq:{${name}}:`;
+/** `size` is the number of jobs that one add creates. */
+async function openClient(name, connection, column, exchange) {
+  const feature = COUNTED[name];
+  const { options, setup, hasListener, children = 0, isAcross, isAwaited } = feature;
+  const queue = new Queue(name, { connection });
+  const flows = children > 0 ? new FlowProducer({ connection }) : undefined;
+  const childQueue = isAcross ? `${name}-children` : name;
   await setup?.(queue);
-  if (hasListener) await exchange.ask("SET", `${base}listeners`, "9000000000000", "PX", "3600000");
+  if (hasListener) await exchange.ask("SET", `emq:{${name}}:listeners`, "9000000000000", "PX", "3600000");
+  let serial = 0;
+  const job = () => ({ name: JOB_NAME, data: PAYLOAD, opts: options?.(serial++) });
+  const child = () => ({ ...job(), queueName: childQueue });
+  const flow = () => ({ ...job(), queueName: name, children: Array.from({ length: children }, child) });
+  const drain = async () => {
+    if (isAcross) {
+      await drainQueue(childQueue, feature, column, exchange);
+      // Closing delivers the children's outcomes.
+      await new FlowRelay([childQueue], { connection }).close({ timeout: COMMAND_MS_MAX });
+    }
+    await drainQueue(name, feature, column, exchange);
+  };
+  const runOne = async () => {
+    const { data, opts } = job();
+    if (isAwaited) {
+      const stored = exchange.ask("BLPOP", `emq:{${name}}:wake`, "0");
+      await Promise.all([queue.addAndWait(JOB_NAME, data, opts), stored.then(drain)]);
+    } else await (flows?.add(flow()) ?? queue.add(JOB_NAME, data, opts)).then(drain);
+  };
+  const size = 1 + children;
+  const addMany = (count) => (flows ?? queue).addBulk(Array.from({ length: count / size }, flows ? flow : job));
+  const close = () => Promise.all([queue.close(), flows?.close()]);
+  return { runOne, addMany: isAwaited ? undefined : addMany, drain, size, close };
+}
+
+/** Sends a worker's calls until the queue has no job left to claim or retry. */
+async function drainQueue(name, { keep = 0, failsOnce }, column, exchange) {
+  const base = `emq:{${name}}:`;
   const keys = ["pending", "active", "schedule", "wake", ""].map((key) => base + key);
   const command = [...(column === "native" ? ["EMQ.TURN"] : ["EVALSHA", SCRIPTS.TURN.sha]), "5", ...keys];
   const terms = ["t", "1", String(keep), "0", "10000", "0", "0"];
-  let serial = 0;
-  const next = () => ({ name: JOB_NAME, data: PAYLOAD, opts: options?.(serial++) });
-  const turn = async (jobs) => {
-    const done = jobs.flatMap((id, at) => (at % 8 === 0 ? [id, String(jobs[at + 1]), "1"] : []));
-    const runs = done.length === 0 ? [] : [...terms, "r", String(done.length / 3), ...done];
-    const prefetch = ["q", "1", String(PREFETCH), "2"];
-    return (await exchange.ask(...command, "worker-1", "30000", String(CONCURRENCY), ...runs, ...prefetch))[3];
-  };
-  return {
-    add: async () => {
-      const { data, opts } = next();
-      await queue.add(JOB_NAME, data, opts);
-    },
-    addMany: (count) => queue.addBulk(Array.from({ length: count }, next)),
-    drain: async () => {
-      await exchange.ask("LPOP", `${base}wake`);
-      for (let jobs = await turn([]); jobs.length > 0; ) jobs = await turn(jobs);
-    },
-  };
+  const prefetch = ["q", "1", String(PREFETCH), "2"];
+  const runOf = (op, rows) => (rows.length === 0 ? [] : [op, String(rows.length), ...rows.flat()]);
+  await exchange.ask("LPOP", `${base}wake`);
+  let held = [];
+  let failed;
+  do {
+    const fails = ([, token]) => failsOnce && token === "1";
+    failed = held.filter(fails).map((job) => [...job, String(RETRY_MS), "3", "Error: Try again"]);
+    const done = held.filter((job) => !fails(job)).map((job) => [...job, "1"]);
+    const runs = held.length === 0 ? [] : [...terms, ...runOf("f", failed), ...runOf("r", done)];
+    const [, , , jobs] = await exchange.ask(...command, "worker-1", "30000", String(CONCURRENCY), ...runs, ...prefetch);
+    held = jobs.flatMap((id, at) => (at % 8 === 0 ? [[id, String(jobs[at + 1])]] : []));
+    if (failed.length > 0) await pause(3 * RETRY_MS);
+  } while (held.length + failed.length > 0);
 }
 
 function lastCount(folder) {
