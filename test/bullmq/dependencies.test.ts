@@ -1,7 +1,7 @@
 /** Reading the children of a wide flow. */
 
 import type { Job } from "bullmq";
-import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from "vitest";
 import { createBackend } from "../../src/integrations/bullmq/index.ts";
 import { useServer } from "../server/use-server.ts";
 import { withReason } from "../support/skip-reason.ts";
@@ -65,4 +65,19 @@ describe.each(["memory", "valkey"])("on %s", (engine) => {
       expect(Number(/total_net_output_bytes:(\d+)/.exec(stats)?.[1])).toBeLessThan((HALF * RESULT.length) / 4);
     },
   );
+
+  it("lists the last unprocessed children without reading every ID", async () => {
+    let release = () => {};
+    const released = new Promise<void>((resolve) => {
+      release = resolve;
+    });
+    const isHeld = (job: Job) => job.id === "open1" || job.id === "open7";
+    const worker = app.worker(async (job: Job) => void (isHeld(job) && (await released)), { concurrency: 100 }, "open");
+    onTestFinished(() => release());
+    await emitted(worker, "completed", HALF - 2);
+    await server().command("CONFIG", "RESETSTAT");
+    const { unprocessed } = await parent.getDependencies({ unprocessed: { count: 100 } });
+    expect(unprocessed).toEqual(["wide:open:open1", "wide:open:open7"]);
+    expect(String(await server().command("INFO", "commandstats"))).not.toContain("cmdstat_hkeys");
+  });
 });

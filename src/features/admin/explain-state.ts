@@ -8,7 +8,8 @@ import type { StateAnswer } from "../../protocol/registry.generated.ts";
 import { bytesReply, numberReply } from "../command/command-reply.ts";
 import { Lanes } from "../command/lane-commands.ts";
 import type { QueueKeys } from "../command/queue-keys.ts";
-import { type Child, openChildren, readChildren } from "../flow/flow-children.ts";
+import { readOpenChildren } from "../flow/flow-blockers.ts";
+import { openChildren } from "../flow/flow-children.ts";
 import type { ParentName } from "../flow/flow-parents.ts";
 import { type LaneStatus, readLaneStatuses } from "../lane/lane-status.ts";
 
@@ -86,19 +87,14 @@ async function readWait(
   if (info.state !== "awaiting_children") return undefined;
   const [open, children, until] = await Promise.all([
     openChildren(engine, keys.queue, id),
-    readChildren(engine, keys.queue, id, (seen) => openOf(seen).length >= LISTED_NAMES_MAX),
+    readOpenChildren(engine, { id, queueName: keys.queue }, LISTED_NAMES_MAX),
     engine.command(["ZSCORE", keys.schedule, id]),
   ]);
-  const names = openOf(children).slice(0, LISTED_NAMES_MAX);
   return {
     open,
-    children: names.map((child) => ({ id: child.substituteId ?? child.id, queueName: child.queueName })),
+    children: children.map((child) => ({ id: child.substituteId ?? child.id, queueName: child.queueName })),
     until: until === null ? undefined : numberReply(until),
   };
-}
-
-function openOf(children: readonly Child[]): Child[] {
-  return children.filter(({ state }) => state === "open");
 }
 
 /** Reads the queue and lane conditions that may block a waiting job. */

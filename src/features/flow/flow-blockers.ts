@@ -12,7 +12,7 @@ import type { Bytes } from "../../protocol/bytes.ts";
 import { isEchoMQError } from "../../protocol/errors.ts";
 import { bytesReply, listOf, numberReply, pairsOf } from "../command/command-reply.ts";
 import { QueueKeys } from "../command/queue-keys.ts";
-import { type Child, childOf, readChildStates } from "./flow-children.ts";
+import { type Child, childOf, openChildren, readChildStates } from "./flow-children.ts";
 import type { JobPlace } from "./job-place.ts";
 
 /** A parent with at most this many children is read whole. Also the size of a scan's pages. */
@@ -57,7 +57,10 @@ export class KnownBlockers {
   }
 }
 
-/** Reads some children, without results: failed ones, then unfinished ones, then the rest. The counts cover all. */
+/**
+ * Reads some children, without results: failed ones, then unfinished ones, then the rest. A large parent's forgotten
+ * children are left out. The counts cover all.
+ */
 export async function readBlockersFirst(
   engine: Engine,
   parent: JobPlace,
@@ -80,14 +83,34 @@ export async function readBlockersFirst(
   };
 }
 
+/** Reads up to `most` open children, sorted by ID. Those of a large parent need not be its first. */
+export async function readOpenChildren(engine: Engine, parent: JobPlace, most: number): Promise<Child[]> {
+  const record = new ParentRecord(engine, parent);
+  const listed = await record.size("children");
+  const found = await (listed <= PAGE
+    ? readChildStates(engine, parent.queueName, parent.id)
+    : record.unfinished(listed, { blockers: most }));
+  return found
+    .filter(({ state }) => state === "open")
+    .sort((a, b) => (a.id < b.id ? -1 : 1))
+    .slice(0, most);
+}
+
+/** Looks for `wanted` open children at the heads of their queues, and returns those that it finds. */
+export function findOpenChildren(engine: Engine, parent: JobPlace, wanted: number): Promise<Child[]> {
+  return new ParentRecord(engine, parent).withoutScan([], wanted);
+}
+
 class ParentRecord {
   readonly #engine: Engine;
   readonly #queue: string;
+  readonly #id: string;
   readonly #row: Bytes;
 
   constructor(engine: Engine, { id, queueName }: JobPlace) {
     this.#engine = engine;
     this.#queue = queueName;
+    this.#id = id;
     this.#row = new QueueKeys(queueName).row(id);
   }
 
@@ -96,11 +119,9 @@ class ParentRecord {
   }
 
   async sample(total: number, limits: Limits): Promise<Child[]> {
-    const sizes = await Promise.all(Object.values(END_KEYS).map((suffix) => this.size(suffix)));
-    const ended = sizes.reduce((sum, size) => sum + size);
     const groups = await Promise.all([
       this.#ended("failed", limits.blockers),
-      this.#unfinished({ count: total - ended, ended }, limits),
+      this.unfinished(total, limits),
       this.#ended("ignored", limits.blockers),
       this.#ended("done", limits.completed),
     ]);
@@ -121,20 +142,27 @@ class ParentRecord {
     }));
   }
 
-  async #unfinished({ count, ended }: { count: number; ended: number }, { blockers, known }: Limits): Promise<Child[]> {
+  async unfinished(total: number, { blockers, known }: Omit<Limits, "completed">): Promise<Child[]> {
+    const [blocking, failed = 0, ...others] = await Promise.all([
+      openChildren(this.#engine, this.#queue, this.#id),
+      ...Object.values(END_KEYS).map((suffix) => this.size(suffix)),
+    ]);
+    // Failed children still count as blocking, and forgotten ones are under no outcome.
+    const count = Math.min(blocking, total - others.reduce((sum, size) => sum + size, 0)) - failed;
+    const ended = total - count;
     const wanted = Math.min(count, blockers);
     if (wanted <= 0) return [];
     const expectedChecks = Math.ceil((wanted * (count + ended)) / count);
     const isRare = expectedChecks * IDS_PER_CHECK >= ended;
     const scan = `${blockers}:${this.#row}`;
-    const remaining = isRare ? await this.#withoutScan(known?.get(scan) ?? [], wanted) : [];
+    const remaining = isRare ? await this.withoutScan(known?.get(scan) ?? [], wanted) : [];
     if (remaining.length >= wanted) return remaining;
     const endedIds = isRare ? await this.#endedIds() : undefined;
     const children: Child[] = [];
     for await (const page of this.#pages("children", Math.min(PAGE, expectedChecks))) {
       const hasEnded = await Promise.all(page.map(async ([id]) => endedIds?.has(id) ?? (await this.#hasEnded(id))));
-      const open = page.filter((_, at) => !hasEnded[at]);
-      if (children.push(...open.map(([id, entry]) => childOf(this.#queue, id, entry, NO_END))) >= wanted) break;
+      const open = page.flatMap(([id, entry], at) => (hasEnded[at] ? [] : this.#ifOpen(id, entry)));
+      if (children.push(...open) >= wanted) break;
     }
     if (isRare)
       known?.set(
@@ -145,7 +173,7 @@ class ParentRecord {
   }
 
   /** Returns the unfinished children among `knownIds` and the first jobs of the children's queues. */
-  async #withoutScan(knownIds: readonly Bytes[], wanted: number): Promise<Child[]> {
+  async withoutScan(knownIds: readonly Bytes[], wanted: number): Promise<Child[]> {
     const found = new Map<string, Child>();
     const add = async (ids: readonly Bytes[]): Promise<boolean> => {
       for (const child of await this.#unfinishedAmong(ids.filter((id) => !found.has(id)))) found.set(child.id, child);
@@ -178,10 +206,15 @@ class ParentRecord {
     const entries = listOf(await this.#read("HMGET", "children", ...ids));
     const children = ids.flatMap((id, at) => {
       const entry = entries[at];
-      return typeof entry === "string" ? [childOf(this.#queue, id, entry, NO_END)] : [];
+      return typeof entry === "string" ? this.#ifOpen(id, entry) : [];
     });
     const hasEnded = await Promise.all(children.map(({ id }) => this.#hasEnded(id)));
     return children.filter((_, at) => !hasEnded[at]);
+  }
+
+  /** Decodes the entry of a child without an outcome, unless it is forgotten. */
+  #ifOpen(id: Bytes, entry: Bytes): Child[] {
+    return [childOf(this.#queue, id, entry, NO_END)].filter(({ state }) => state === "open");
   }
 
   async #endedIds(): Promise<Set<Bytes>> {

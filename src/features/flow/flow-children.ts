@@ -45,30 +45,13 @@ const POLICY_OF_WORD = new Map(
 /** Replaces the policy of a child that failed under `remove`. */
 const FORGOTTEN = "-";
 
-/**
- * Reads a job's children in ID order; empty if the job does not exist.
- *
- * @param hasEnough called after every 100 children; return true to stop. Default: read all, up to 10,000.
- */
-export async function readChildren(
-  engine: Engine,
-  queue: string,
-  id: string,
-  hasEnough: (children: readonly Child[]) => boolean = () => false,
-): Promise<Child[]> {
+/** Reads a job's children and their results in ID order, up to 10,000; empty if the job does not exist. */
+export async function readChildren(engine: Engine, queue: string, id: string): Promise<Child[]> {
   const row = new QueueKeys(queue).row(id);
   const entries = await knownChildren(engine, row);
-  return await readListed(engine, { queue, row, entries }, [...entries.keys()].sort(), hasEnough);
-}
-
-async function readListed(
-  engine: Engine,
-  { queue, row, entries }: { queue: string; row: Bytes; entries: ReadonlyMap<string, Bytes> },
-  ids: readonly string[],
-  hasEnough: (children: readonly Child[]) => boolean,
-): Promise<Child[]> {
+  const ids = [...entries.keys()].sort();
   const children: Child[] = [];
-  for (let at = 0; at < ids.length && !hasEnough(children); at += FLOW_CHILDREN_AT_ONCE) {
+  for (let at = 0; at < ids.length; at += FLOW_CHILDREN_AT_ONCE) {
     const slice = ids.slice(at, at + FLOW_CHILDREN_AT_ONCE);
     const [done, failed, ignored] = await Promise.all(
       ENDS.map(async (end) => listOf(await engine.command(["HMGET", `${row}:${end}`, ...slice]))),

@@ -5,7 +5,7 @@
 import type { Engine } from "../../core/engine/engine.ts";
 import { numberReply } from "../command/command-reply.ts";
 import { QueueKeys } from "../command/queue-keys.ts";
-import { openChildren, readChildren } from "./flow-children.ts";
+import { openChildren, readChildStates } from "./flow-children.ts";
 
 /** Child counts. They are not read atomically and may lag slightly. */
 export interface FlowProgress {
@@ -43,7 +43,5 @@ export async function isBatchDone(engine: Engine, queue: string, id: string): Pr
     engine.command(["HLEN", `${row}:unsuccessful`]).then(numberReply),
   ]);
   if (open === 0 && failures.every((count) => count === 0)) return true;
-  const isUndone = (child: { readonly key: string | undefined; readonly state: string }) =>
-    child.key === undefined && child.state !== "done";
-  return !(await readChildren(engine, queue, id, (children) => children.some(isUndone))).some(isUndone);
+  return (await readChildStates(engine, queue, id)).every(({ key, state }) => key !== undefined || state === "done");
 }

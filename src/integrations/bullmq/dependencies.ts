@@ -6,6 +6,7 @@
  */
 
 import type { Reply } from "../../core/engine/engine.ts";
+import { findOpenChildren } from "../../features/flow/flow-blockers.ts";
 import { type Bytes, textOf } from "../../protocol/bytes.ts";
 import { fullIdOf, isShortened } from "./long-ids.ts";
 import { childKeyOf, qualifiedNameOf } from "./names.ts";
@@ -44,12 +45,12 @@ const isRegistered = (id: Bytes, entry: Bytes | null | undefined): entry is Byte
 
 export class Dependencies {
   readonly #store: QueueStore;
-  readonly #jobKey: Bytes;
+  readonly #parent: Bytes;
 
   /** `parent` is an EchoMQ ID. */
   constructor(store: QueueStore, parent: Bytes) {
     this.#store = store;
-    this.#jobKey = `job:${parent}`;
+    this.#parent = parent;
   }
 
   /** A job that does not exist has no children. */
@@ -104,12 +105,21 @@ export class Dependencies {
   }
 
   #read<Result extends Reply>(command: string, suffix: string, ...args: (Bytes | number)[]): Promise<Result> {
-    return this.#store.command<Result>(command, `${this.#jobKey}:${suffix}`, ...args);
+    return this.#store.command<Result>(command, `job:${this.#parent}:${suffix}`, ...args);
   }
 
   async #ids(status: ChildStatus): Promise<Bytes[]> {
     if (status !== "unprocessed") return (await this.#read<Bytes[]>("HKEYS", OUTCOME_KEYS[status])).sort();
-    if ((await this.count(status)) === 0) return [];
+    const [count, total] = await Promise.all([this.count(status), this.#read<number>("HLEN", "children")]);
+    if (count === 0) return [];
+    if (count <= READ_MAX && total > READ_MAX && count * 10 < total) {
+      const found = await findOpenChildren(
+        this.#store.session.engine,
+        { id: this.#parent, queueName: this.#store.name },
+        count,
+      );
+      if (found.length >= count) return found.map(({ id }) => id).sort();
+    }
     const [ids, ...finished] = await Promise.all(
       ["children", ...Object.values(OUTCOME_KEYS)].map((suffix) => this.#read<Bytes[]>("HKEYS", suffix)),
     );

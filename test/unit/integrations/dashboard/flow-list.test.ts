@@ -126,3 +126,20 @@ it.each([
   expect([blockers.length, blockers.includes(finished)]).toEqual([Math.min(4, 999 - done), false]);
   expect(await idsRead()).toBeLessThan(200);
 });
+
+it("explains a large parent's wait without its results or forgotten children", async () => {
+  const { connection, flows, queue } = setup();
+  const children = Array.from({ length: 1000 }, () => node("part", "parts"));
+  const { job } = await flows.add(node("report", "reports", ...children));
+  const ids = (await queue("parts").getJobs("pending", 0, 999)).map(({ id }) => id).sort();
+  const row = `emq:{reports}:job:${job.id}`;
+  await connection.command(["HSET", `${row}:processed`, ...ids.slice(0, 499).flatMap((id) => [id, '"secret"'])]);
+  await connection.command(["HSET", `${row}:children`, ...ids.slice(499, 998).flatMap((id) => [id, "-\0parts"])]);
+  await connection.command(["SET", `${row}:dependencies`, "2"]);
+  await connection.command(["ZREM", "emq:{parts}:pending", ...ids.slice(0, 998)]);
+  const command = vi.spyOn(connection, "command");
+  const { reasons } = await queue("reports").explain(job.id);
+  expect(reasons[0]).toMatchObject({ open: 2, children: ids.slice(998).map((id) => ({ id, queueName: "parts" })) });
+  const replies = JSON.stringify(await Promise.all(command.mock.results.map(({ value }) => value)));
+  expect([replies.includes("secret"), replies.match(/JOB/g).length < 200]).toEqual([false, true]);
+});
