@@ -46,6 +46,32 @@ export const gdefaultsScenarios: readonly ScenarioDraft[] = [
       same([last.length, await scene.laneKeys()], [1, []], "the last claim, and the keys of the idle lane");
     },
   },
+  ...(["jobs", "slots"] as const).map(
+    (fairness): ScenarioDraft => ({
+      name: `rejoining_lanes_${fairness}`,
+      contract: `With fairness by ${fairness}, lanes that keep leaving and rejoining the ring do not starve other jobs.`,
+      async run(t) {
+        const scene = new TenantScene(t);
+        await scene.set({ lanes: { ordered: true }, fairness });
+        const serve = async (count: number): Promise<string[]> => {
+          const jobs = await scene.turn(1);
+          while (jobs.length < count) jobs.push(...(await scene.turn(1, ...scene.done(jobs.at(-1)))));
+          await scene.turn(0, ...scene.done(jobs.at(-1)));
+          return jobs.map(({ lane }) => lane);
+        };
+        await t.jobs.admit(
+          t.queue,
+          t.ids(4).map((id) => ({ id, payload: "p" })),
+        );
+        await scene.add(...times(4, "a"));
+        same(await serve(4), ["a", "", "a", ""], "the turns beside one lane");
+        await scene.add(...times(3, "b"));
+        same((await serve(6)).sort(), ["", "", "a", "a", "b", "b"], "two rounds beside two lanes");
+        await serve(1);
+        same(await t.exists(t.key("cursor")), false, "the cursor of an idle queue");
+      },
+    }),
+  ),
   {
     name: "default_overridden",
     contract: "A lane's own limit overrides the default, `exempt` lifts it, and internal lanes do not inherit it.",

@@ -4,27 +4,32 @@
  * A turn is weight x share jobs. The call that starts a round sets share to max(1, floor(want / lanes)), so one call
  * visits each lane about once. For fairness, the share is fixed for the round. Empty and full lanes are skipped.
  *
- * The `cursor` hash stores `passed` (lanes served), `credit` (jobs left in this turn, negative for `pending`) and
- * `share`. It is used only while the ring has lanes. Other implementations would drop a marker in the ring itself.
+ * The `cursor` hash stores `passed` (lanes served), `credit` (jobs left in this turn, negative for `pending`), `share`
+ * and `ahead` (lanes before the turn of `pending`). Other implementations would drop a marker in the ring itself.
+ *
+ * Lanes that join while `pending` waits are behind it. Otherwise, lanes that keep leaving and rejoining would starve it.
  */
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
+import { NUMBER_MAX } from "../bound.ts";
 import { removeMembers } from "../bulk.ts";
 import { claimFrom } from "../claim/claim.ts";
 import { BUDGET_SPENT, type Claim, RUNNING, SCANS_MAX } from "../claim/claim-state.ts";
 import { isLaneForOthers, type Routing, startRouting } from "../claim/routing.ts";
 import { push } from "../claim/wake.ts";
+import { numberIn } from "../rate-limit/limit.ts";
 import { countOf } from "../row.ts";
 import { indexLanes } from "./lane-index.ts";
 import { RING_HEAD, rotateRing, trimPlaces } from "./ring.ts";
-import { countLaneKeys, type LaneService, laneWeight, serveLane, startLaneService } from "./serve-lane.ts";
+import { countLaneKeys, LANE_KEY_COUNT, type LaneService, laneWeight, serveLane, startLaneService } from "./serve-lane.ts";
 import { claimBySlots } from "./slot-fairness.ts";
 
 /** Positions in the fields of `cursor`. */
 const PASSED = 0;
 const CREDIT = 1;
 const SHARE = 2;
+const AHEAD = 3;
 
 /** The most lanes in a row that one claim skips because their next jobs are for other workers. */
 const SKIPS_MAX = 500;
@@ -43,7 +48,9 @@ interface Round {
 
 /** Sizes a new round's share so that the call visits each lane and `pending` about once. */
 function shareOf(want: number, lanes: number, hasPending: boolean): number {
-  return Math.max(1, Math.floor(want / Math.max(1, lanes + (hasPending ? 1 : 0))));
+  const turns = hasPending ? lanes + 1 : lanes;
+  if (turns <= 1) return want;
+  return want < 2 * turns ? 1 : Math.floor(want / turns);
 }
 
 /** The round is complete. The next claim sets a new share. */
@@ -64,7 +71,7 @@ function serveHead(s: Server, claim: Claim, round: Round, room: number): number 
     return 0;
   }
   const service = round.service;
-  const share = Math.max(round.share, claim.laneBatch);
+  const share = claim.laneBatch > round.share ? claim.laneBatch : round.share;
   const turn = service.hasWeights ? share * laneWeight(s, base, group) : share;
   const rest = round.credit > 0 ? Math.min(round.credit, turn) : turn;
   const got = serveLane(s, claim, service, group, Math.min(rest, room));
@@ -126,20 +133,37 @@ function placeSkipped(s: Server, base: Bytes, round: Round, skipped: Bytes[], sk
 
 /** Returns the fields of `cursor`, or `false` if it has none of them. */
 function readCursor(s: Server, base: Bytes): (Bytes | false)[] | false {
-  const place = s.call("HMGET", `${base}cursor`, "passed", "credit", "share");
+  const place = s.call("HMGET", `${base}cursor`, "passed", "credit", "share", "ahead");
   return place[PASSED] === false && place[CREDIT] === false && place[SHARE] === false ? false : place;
 }
 
-/** Saves the cursor if it changed. */
-function saveCursor(s: Server, base: Bytes, round: Round, stored: (Bytes | false)[] | false): void {
-  if (round.lanes <= 0) {
-    if (stored !== false) s.call("DEL", `${base}cursor`);
-    return;
+/** Returns the cursor's `ahead`; -1 if `pending` was empty. */
+function aheadOf(s: Server, stored: (Bytes | false)[]): number {
+  return stored[AHEAD] === "-1" ? -1 : numberIn(s, stored[AHEAD], NUMBER_MAX, -1);
+}
+
+/** Continues the stored round. @cold */
+function resumeRound(s: Server, round: Round, stored: (Bytes | false)[], hasPending: boolean): void {
+  const ahead = hasPending ? aheadOf(s, stored) : -1;
+  round.passed = countOf(s, stored[PASSED]);
+  round.credit = countOf(s, stored[CREDIT]);
+  round.share = countOf(s, stored[SHARE]);
+  if (ahead >= 0) round.passed = Math.max(round.passed, round.lanes - ahead);
+}
+
+/** Whether the next claim needs the cursor: `pending` waits behind lanes, or a lane on the ring has had a turn. */
+function needsCursor(round: Round, hasPending: boolean): boolean {
+  if (round.lanes <= 0) return hasPending && round.service.expectsReturn;
+  return hasPending || round.passed !== 0 || round.credit !== 0;
+}
+
+/** Saves the cursor if it changed. @cold */
+function saveCursor(s: Server, base: Bytes, round: Round, stored: (Bytes | false)[] | false, hasPending: boolean): void {
+  const ahead = hasPending ? Math.max(0, round.lanes - round.passed) : -1;
+  if (stored !== false && countOf(s, stored[PASSED]) === round.passed && countOf(s, stored[CREDIT]) === round.credit) {
+    if (countOf(s, stored[SHARE]) === round.share && aheadOf(s, stored) === ahead) return;
   }
-  if (stored !== false && stored[SHARE] !== false && s.num(stored[SHARE]) === round.share) {
-    if (countOf(s, stored[PASSED]) === round.passed && countOf(s, stored[CREDIT]) === round.credit) return;
-  }
-  s.call("HSET", `${base}cursor`, "passed", round.passed, "credit", round.credit, "share", round.share);
+  s.call("HSET", `${base}cursor`, "passed", round.passed, "credit", round.credit, "share", round.share, "ahead", ahead);
 }
 
 /** Claims up to `want` jobs round-robin, until it has enough, has visited every lane or reaches its budget. */
@@ -161,11 +185,7 @@ function claimInTurns(
     service,
     skipped: false,
   };
-  if (place !== false) {
-    round.passed = countOf(s, place[PASSED]);
-    round.credit = countOf(s, place[CREDIT]);
-    round.share = countOf(s, place[SHARE]);
-  }
+  if (place !== false) resumeRound(s, round, place, hasPending);
   const routing = startRouting(s, base, claim.worker);
   const hasMovedJobs = claim.scans > 0;
   let skips = 0;
@@ -194,7 +214,8 @@ function claimInTurns(
     // An idle turn sends no signal: workers without a handler would pass it around forever.
     if (hasMovedJobs) push(s, `${base}wake`);
   }
-  saveCursor(s, base, round, place);
+  if (needsCursor(round, hasPending)) saveCursor(s, base, round, place, hasPending);
+  else if (place !== false) s.call("DEL", `${base}cursor`);
 }
 
 /**
@@ -209,8 +230,8 @@ export function claimRound(s: Server, claim: Claim, want: number): void {
   claim.head = false;
   const isLarge = claim.features.lanes > RING_HEAD;
   const found = countLaneKeys(s, claim.base);
-  const place = found > 0 ? readCursor(s, claim.base) : false;
-  const service = startLaneService(s, claim, place === false ? found : found - 1);
+  const place = found >= LANE_KEY_COUNT ? readCursor(s, claim.base) : false;
+  const service = startLaneService(s, claim, place === false ? found : found - LANE_KEY_COUNT);
   if (service.defaults !== false && service.defaults.sharesSlots) {
     const passed = place === false ? false : place[PASSED];
     claimBySlots(s, claim, service, hasPending, want, passed);

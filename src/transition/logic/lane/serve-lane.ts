@@ -30,35 +30,39 @@ export interface LaneService {
   isDone: boolean;
   /** Whether its next job moved to the schedule and blocks it. */
   isHeld: boolean;
+  /** Whether any lane had to leave the ring with jobs waiting, and so will come back. */
+  expectsReturn: boolean;
 }
 
-/** What `gweight` and the index each add to {@link countLaneKeys}; `glimit` and `cursor` add 1. */
-const RARE_KEY_COUNT = 2;
+/** What `cursor`, `gweight` and the index each add to {@link countLaneKeys}; `glimit` adds 1. */
+export const LANE_KEY_COUNT = 2;
 
 /** Finds out with one command which keys a lane claim must read. `EXISTS` counts a repeated key each time. @cold */
 export function countLaneKeys(s: Server, base: Bytes): number {
+  const cursor = `${base}cursor`;
   const weights = `${base}gweight`;
   const index = `${base}gindex:depths`;
-  return s.call("EXISTS", `${base}cursor`, `${base}glimit`, weights, weights, index, index);
+  return s.call("EXISTS", `${base}glimit`, cursor, cursor, weights, weights, index, index);
 }
 
 /**
- * Finds out once per call which lane settings may exist. `found` comes from {@link countLaneKeys}, less 1 if the caller
- * has found the cursor. A count that is too high only costs reads.
+ * Finds out once per call which lane settings may exist. `found` comes from {@link countLaneKeys}, less the cursor if the
+ * caller has found it. A count that is too high only costs reads.
  *
  * @cold
  */
 export function startLaneService(s: Server, claim: Claim, found: number): LaneService {
   const tenancy = claim.features.tenancy;
-  const isIndexed = found >= RARE_KEY_COUNT && hasLaneIndex(s, claim.base);
-  const left = isIndexed ? found - RARE_KEY_COUNT : found;
+  const isIndexed = found >= LANE_KEY_COUNT && hasLaneIndex(s, claim.base);
+  const left = isIndexed ? found - LANE_KEY_COUNT : found;
   return {
-    hasWeights: left >= RARE_KEY_COUNT,
+    hasWeights: left >= LANE_KEY_COUNT,
     hasLimits: left > 0,
     isIndexed,
     defaults: tenancy === false ? false : laneDefaultsIn(s, claim.base, tenancy),
     isDone: false,
     isHeld: false,
+    expectsReturn: false,
   };
 }
 
@@ -69,7 +73,8 @@ export function laneWeight(s: Server, base: Bytes, lane: Bytes): number {
 
 /** Returns how many more jobs a lane with this limit may run. @cold */
 function freeSlots(s: Server, base: Bytes, lane: Bytes, limit: number, defaults: LaneDefaults | false): number {
-  const free = Math.max(0, limit - countOf(s, s.call("HGET", `${base}gactive`, lane)));
+  const active = countOf(s, s.call("HGET", `${base}gactive`, lane));
+  const free = active < limit ? limit - active : 0;
   const mayBeHeld = limit === 1 && free === 1 && (defaults === false || defaults.hasHolds);
   return mayBeHeld && isLaneHeld(s, base, lane) ? 0 : free;
 }
@@ -98,7 +103,8 @@ export function serveLane(s: Server, claim: Claim, service: LaneService, lane: B
   const scans = claim.scans;
   claim.laneRate = rate;
   claim.isLaneOrdered = inherited === 1 && exemptions === 0 && defaults !== false && defaults.isOrdered;
-  const got = claimFrom(s, claim, key, lane, Math.min(want, headroom, rate === false ? want : rate.left));
+  const room = Math.min(want, headroom);
+  const got = claimFrom(s, claim, key, lane, rate === false ? room : Math.min(room, rate.left));
   claim.laneRate = false;
   claim.isLaneOrdered = false;
   const hasChanged = claim.scans > scans;
@@ -115,5 +121,6 @@ export function serveLane(s: Server, claim: Claim, service: LaneService, lane: B
   // If only this lane is blocked, others can still be served.
   if (service.isHeld || (rate !== false && rate.lacks > 0)) claim.stop = RUNNING;
   service.isDone = isCooling || isFull || !claim.hasMore;
+  if (service.isDone && claim.hasMore) service.expectsReturn = true;
   return got;
 }

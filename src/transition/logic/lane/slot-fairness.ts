@@ -188,6 +188,7 @@ export function claimBySlots(
   claim.hasMore = sharing.hasPending;
   // An idle turn sends no signal: workers without a handler would pass it around forever.
   if (sharing.hasSkipped && hasMovedJobs) push(s, `${base}wake`);
-  if (claim.features.lanes > 0 && hasPending && sharing.room < want) s.call("HSET", cursor, "passed", sharing.passed);
-  else if (claim.features.lanes <= 0 && stored !== false) s.call("DEL", cursor);
+  if (claim.features.lanes <= 0 && !(sharing.hasPending && service.expectsReturn)) {
+    if (stored !== false) s.call("DEL", cursor);
+  } else if (hasPending && sharing.room < want) s.call("HSET", cursor, "passed", sharing.passed);
 }
