@@ -143,6 +143,9 @@ const SETUPS: Record<string, string[][]> = {
   "LIFO order": [["HSET", "meta", "order", "lifo"]],
   "a backlog cap": [["HSET", "meta", "tenancy", "1", "max_waiting", "1"]],
   "lane defaults": [["HSET", "meta", "tenancy", "1", "lane_ordered", "1", "lane_concurrency", "1"]],
+  "caps with room": [["HSET", "meta", "tenancy", "1", "max_waiting", "9999", "lane_max_waiting", "9999"]],
+  "a default lane cap": [["HSET", "meta", "tenancy", "1", "lane_max_waiting", "2"]],
+  "LIFO order and lanes ordered by default": [["HSET", "meta", "order", "lifo", "tenancy", "1", "lane_ordered", "1"]],
   "a paused lane": [["SADD", "paused", "lane"]],
   "a lane limit": [["HSET", "glimit", "lane", "1"]],
   "a lane cooldown": [["ZADD", "rest", FAR, "lane"]],
@@ -182,6 +185,6 @@ it.each(Object.keys(SETUPS))("adds single jobs as the general path does on a que
   await both((engine) => dumpQueue(engine, "q"));
   await clock.settle();
   expect(events[0]).toEqual(events[1]);
-  expect(paths.fastAdds > 200).toBe(!SETUPS[name].flat().includes("tenancy"));
+  expect(paths.fastAdds > 200).toBe(name !== "a backlog cap");
   await both((engine) => engine.close());
 });

@@ -117,6 +117,13 @@ export function prependJobs(s: Server, band: Band, ids: Bytes[]): void {
   writePositions(s, band, ids, findPosition(s, band, -band.edge, -1, -(band.steps / 4)) - 1, -1);
 }
 
+/** Places one new job by an order: `fifo`, `lifo`, or the empty string for ID order. */
+export function placeInOrder(s: Server, key: Bytes, order: Bytes, id: Bytes, priority: number): void {
+  if (order === "") s.call("ZADD", key, priority, id);
+  else if (order === "fifo") appendJob(s, key, priority, id);
+  else prependJobs(s, bandOf(key, priority), [id]);
+}
+
 /** Places a job behind all others of its priority without changing their scores. */
 export function yieldToOthers(s: Server, band: Band, id: Bytes): void {
   writePositions(s, band, [id], findPosition(s, band, band.edge, 0, -1) + 1, 0);

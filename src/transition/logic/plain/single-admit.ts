@@ -1,23 +1,21 @@
 /**
  * The shortcut of `ADMIT` for one new job that is ready at once, which needs none of the general path's planning.
  *
- * It gives up before its first write if the job's ID or one of its names is in use, if the queue has backlog caps or
- * lane defaults, or if the row has a letter that is not listed here.
+ * It gives up before its first write if the job's ID or one of its names is in use, if a backlog cap leaves no
+ * room, or if the row has a letter that is not listed here.
  */
 
 import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
 import { dueIn } from "../bound.ts";
-import { appendJob } from "../claim/position.ts";
-import { BY_ID, placeOne, sideOf } from "../claim/waiting.ts";
+import { placeInOrder } from "../claim/position.ts";
 import { isOpen, pushIfClaimable } from "../claim/wake.ts";
 import { emitAdded } from "../enqueue/admit-event.ts";
-import { hasTenancy } from "../enqueue/backlog.ts";
+import { hasTenancy, readBacklog, takeRoom } from "../enqueue/backlog.ts";
 import { type Run, startRun } from "../enqueue/run.ts";
-import { hasOwnOrder, laneKey, readLanes } from "../lane/lane.ts";
-import { joinRing } from "../lane/ring.ts";
 import { isAtCeiling, isLimited } from "../rate-limit/limit.ts";
 import { isJobId } from "../row.ts";
+import { enterSingle, readLaneEntry } from "./lane-entry.ts";
 
 /** The position of the row in the arguments. */
 const ROW = 2;
@@ -38,19 +36,6 @@ function nameKey(base: Bytes, args: Bytes[], offset: number): Bytes {
 function isTaken(s: Server, row: Bytes, dedupKey: Bytes, aliasKey: Bytes): boolean {
   if (dedupKey === "") return (aliasKey === "" ? s.call("EXISTS", row) : s.call("EXISTS", row, aliasKey)) > 0;
   return (aliasKey === "" ? s.call("EXISTS", row, dedupKey) : s.call("EXISTS", row, dedupKey, aliasKey)) > 0;
-}
-
-/** Whether any lane is ordered, paused, limited or indexed. If none is, a lane with a job is on the ring. */
-function hasLaneSettings(s: Server, base: Bytes): boolean {
-  return (
-    s.call("EXISTS", `${base}gordered`, `${base}paused`, `${base}glimit`, `${base}rest`, `${base}gindex:depths`) > 0
-  );
-}
-
-/** Type-checks the keys of a lane without settings, and returns whether it is empty. */
-function isLaneEmpty(s: Server, base: Bytes, group: Bytes): boolean {
-  s.call("LLEN", `${base}ring`);
-  return s.call("ZCARD", laneKey(base, group)) === 0;
 }
 
 function priorityOf(s: Server, run: Run, args: Bytes[]): number {
@@ -127,28 +112,24 @@ export function admitSingle(
   const id = args[ROW];
   const row = `${base}job:${id}`;
   const run = startRun(s, args[0], [row]);
-  if (!isSupported(run) || !isJobId(id) || (hasSettings && hasTenancy(s, base))) return false;
+  if (!isSupported(run) || !isJobId(id)) return false;
   const dedupKey = nameKey(base, args, run.dedup);
   const aliasKey = nameKey(base, args, run.alias);
-  if (isTaken(s, row, dedupKey, aliasKey)) return false;
-  const group = run.lane > 0 ? args[ROW + run.lane] : false;
-  const mayBeBlocked = group !== false && hasLaneSettings(s, base);
-  if (group !== false && mayBeBlocked) readLanes(s, base, [group], 1);
-  const opensLane = group !== false && !mayBeBlocked && isLaneEmpty(s, base, group);
-  const isOrdered = group !== false && mayBeBlocked && hasOwnOrder(s, base, group);
-  const order = isOrdered ? "fifo" : readOrder(s, base, hasSettings);
-  const side = order === "" ? BY_ID : sideOf(order, true, false);
+  const lane = run.lane > 0 ? args[ROW + run.lane] : false;
+  const isTenanted = hasSettings && hasTenancy(s, base);
+  const order = readOrder(s, base, hasSettings);
+  const entry = lane === false ? false : readLaneEntry(s, base, lane, row, order, isTenanted);
+  if ((entry === false || entry.hasOtherKeys || run.isNamed) && isTaken(s, row, dedupKey, aliasKey)) return false;
+  if (isTenanted && takeRoom(s, readBacklog(s, base), lane) !== "") return false;
   const priority = priorityOf(s, run, args);
   if (run.expire > 0) s.call("ZCARD", `${base}ttl`);
 
   if (hasAudience) emitAdded(s, base, run, args, ROW, id, "pending");
-  if (group === false && order === "fifo") appendJob(s, `${base}pending`, priority, id);
-  else if (mayBeBlocked || side !== BY_ID) placeOne(s, base, id, group, priority, side);
-  else s.call("ZADD", group === false ? `${base}pending` : laneKey(base, group), priority, id);
-  if (group !== false && opensLane && side === BY_ID) joinRing(s, base, group);
+  if (entry === false) placeInOrder(s, `${base}pending`, order, id, priority);
+  else enterSingle(s, base, entry, id, priority);
   writeJob(s, base, row, run, args);
   if (dedupKey !== "") s.call("SET", dedupKey, id);
   if (aliasKey !== "") s.call("SET", aliasKey, id);
-  wakeWorker(s, base, mayBeBlocked, hasSettings);
+  wakeWorker(s, base, entry !== false && entry.hasOtherKeys && !entry.opens, hasSettings);
   return true;
 }

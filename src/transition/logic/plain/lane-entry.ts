@@ -1,0 +1,62 @@
+/**
+ * Places the one job of single-admit.ts in its lane, reading only the lane settings that exist and matter.
+ */
+
+import type { Bytes } from "../../../protocol/bytes.ts";
+import type { Server } from "../../server.ts";
+import { placeInOrder } from "../claim/position.ts";
+import { hasOwnOrder, isOrdered, isServable, laneKey } from "../lane/lane.ts";
+import { laneChanged } from "../lane/lane-index.ts";
+import { joinRing } from "../lane/ring.ts";
+
+/** What is known about a lane before the first write. */
+export interface LaneEntry {
+  readonly lane: Bytes;
+  readonly key: Bytes;
+  /** Whether the job's hash may exist, or any lane may be ordered, paused, limited or indexed. */
+  readonly hasOtherKeys: boolean;
+  /** Whether the job brings the lane onto the ring. */
+  readonly opens: boolean;
+  /** The order that places the job, as `orderOf` returns it. */
+  readonly order: Bytes;
+}
+
+/** Reads and type-checks what {@link enterSingle} needs. `row` is the job's hash, and `order` the queue's. */
+export function readLaneEntry(
+  s: Server,
+  base: Bytes,
+  lane: Bytes,
+  row: Bytes,
+  order: Bytes,
+  hasDefaults: boolean,
+): LaneEntry {
+  const call = s.call;
+  const key = laneKey(base, lane);
+  const ring = `${base}ring`;
+  let left = call(
+    "EXISTS",
+    ring,
+    key,
+    row,
+    `${base}gordered`,
+    `${base}paused`,
+    `${base}glimit`,
+    `${base}rest`,
+    `${base}gindex:depths`,
+  );
+  if (left > 0 && call("LLEN", ring) > 0) left -= 1;
+  const isEmpty = left === 0 || call("ZCARD", key) === 0;
+  const hasOtherKeys = left > (isEmpty ? 0 : 1);
+  const opens = isEmpty && (!hasOtherKeys || isServable(s, base, lane));
+  // Only LIFO order gives the first job of a lane another score.
+  if (isEmpty && order !== "lifo") return { lane, key, hasOtherKeys, opens, order: "" };
+  const isStrict = hasDefaults ? isOrdered(s, base, lane) : hasOtherKeys && hasOwnOrder(s, base, lane);
+  return { lane, key, hasOtherKeys, opens, order: isStrict ? "fifo" : order };
+}
+
+/** Adds a new job to its lane. */
+export function enterSingle(s: Server, base: Bytes, entry: LaneEntry, id: Bytes, priority: number): void {
+  placeInOrder(s, entry.key, entry.order, id, priority);
+  if (entry.hasOtherKeys) laneChanged(s, base, entry.lane);
+  if (entry.opens) joinRing(s, base, entry.lane);
+}
