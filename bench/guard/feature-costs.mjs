@@ -136,7 +136,7 @@ async function drainQueue(name, { keep = 0, failsOnce }, column, exchange) {
   const keys = ["pending", "active", "schedule", "wake", ""].map((key) => base + key);
   const command = [...(column === "native" ? ["EMQ.TURN"] : ["EVALSHA", SCRIPTS.TURN.sha]), "5", ...keys];
   const terms = ["t", "1", String(keep), "0", "10000", "0", "0"];
-  const prefetch = ["q", "1", String(PREFETCH), "2"];
+  const prefetch = ["h", "1", String(PREFETCH), "2"];
   const runOf = (op, rows) => (rows.length === 0 ? [] : [op, String(rows.length), ...rows.flat()]);
   await exchange.ask("LPOP", `${base}wake`);
   let held = [];

@@ -3,4 +3,4 @@
  */
 
 /** A digest of all transitions. `EMQ.REVISION` returns the server's. */
-export const REVISION: string = "65724cf98e77224d";
+export const REVISION: string = "909142f4195df4f1";

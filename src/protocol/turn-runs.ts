@@ -20,6 +20,7 @@ const WIDTHS: Readonly<Record<string, number>> = {
   t: 5,
   p: 2,
   q: 2,
+  h: 2,
   s: 2,
   x: 3,
 };
@@ -50,12 +51,12 @@ export function turnRuns(args: readonly Bytes[]): TurnRun[] {
   return runs;
 }
 
-/** Rewrites a `TURN` for a server that cannot restore TTLs: drops the run `x`, and turns `q` into `p`. */
+/** Rewrites a `TURN` for a server that cannot restore TTLs: drops the run `x`, and turns `q` and `h` into `p`. */
 export function withoutDeadlines(args: readonly Bytes[]): Bytes[] {
   const plain = [...args];
   for (const { op, from, past } of turnRuns(args).reverse()) {
     if (op === "x") plain.splice(from, past - from);
-    else if (op === "q") plain[from] = "p";
+    else if (op === "q" || op === "h") plain[from] = "p";
   }
   return plain;
 }

@@ -709,7 +709,7 @@ export class CommandSource {
       if (op === "x" && rows.length > 0) args.push("b", String(rows.length), ...rows.flatMap((row) => row.slice(0, 2)));
     }
     if (this.#chance(0.5))
-      args.push(this.#one(["p", "q"]), "1", this.#one(["0", "2", "20"]), this.#one(["0", "1", "2"]));
+      args.push(this.#one(["p", "q", "h"]), "1", this.#one(["0", "2", "20"]), this.#one(["0", "1", "2"]));
     if (this.#chance(0.1)) args.push("o", "1", this.#one(["1", "3"]));
     if (this.#chance(0.3)) args.push("j", "1", this.#one(["2", "100"]));
     return this.#act("TURN", args);

@@ -1,7 +1,7 @@
 /** The order within one priority: arrival, LIFO, and jobs that keep snoozing (docs/protocol/order.md). */
 
 import type { AdmitRow } from "../../features/command/job-commands.ts";
-import type { Settlement } from "../../features/command/turn-call.ts";
+import { type Settlement, turnReply } from "../../features/command/turn-call.ts";
 import { same } from "../expectation.ts";
 import type { ScenarioDraft } from "../scenario.ts";
 import { LEASE_MS, type Trial } from "../trial.ts";
@@ -141,6 +141,19 @@ export const orderScenarios: readonly ScenarioDraft[] = [
       same(await claim("mail", 9), [], "the third claim");
       same(await t.tokens(), 0, "wake-up signals after an idle turn");
       same(await claim("report", 9), [inLane, report], "the other worker's claim");
+    },
+  },
+  {
+    name: "order_all_names",
+    contract: "A worker that says it handles every name is not held to the names that it registered.",
+    async run(t) {
+      const claim = async (worker: string, ...runs: string[]) =>
+        turnReply(await t.act("TURN", [worker, String(LEASE_MS), "1", ...runs])).jobs.map(({ id }) => id);
+      for (const name of ["report", "mail"]) await claim(name, "w", "1", "60000", "1", `["${name}"]`);
+      const id = t.id();
+      await add(t, [id], { name: "report", lane: "a" });
+      same(await claim("mail", "q", "1", "0", "0"), [], "the claim by registered names");
+      same(await claim("mail", "h", "1", "0", "0"), [id], "the claim for all names");
     },
   },
 ];

@@ -157,6 +157,7 @@ export function turn(s: Server, keys: Bytes[], args: Bytes[]): TransitionReply {
   if (!settled.hasMovedJobs) claim.head = head;
   claim.scans = settled.count;
   claim.laneBatch = settled.laneBatch;
+  claim.needsRouting = !settled.handlesAllNames;
   // Callers without a `p` run keep the job hash of 0.1.0.
   claim.recordsStart = settled.ahead >= 0;
   if (presence === 1) settled.ahead = Math.min(settled.ahead, 0);

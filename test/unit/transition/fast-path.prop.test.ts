@@ -185,6 +185,7 @@ it.each(Object.keys(SETUPS))("adds single jobs as the general path does on a que
   await both((engine) => dumpQueue(engine, "q"));
   await clock.settle();
   expect(events[0]).toEqual(events[1]);
-  expect(paths.fastAdds > 200).toBe(name !== "a backlog cap");
+  // A job that a cap rejects takes the general path.
+  expect(paths.fastAdds > 200).toBe(!name.endsWith(" cap"));
   await both((engine) => engine.close());
 });

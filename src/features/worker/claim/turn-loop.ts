@@ -63,7 +63,7 @@ export interface TurnLoopOptions {
   readonly keys: QueueKeys;
   /** Stored in `owner`. It must be unique, because `OWNED` finds lost jobs by it. */
   readonly workerId: string;
-  /** The handled job names, for diagnostics; `undefined` for all. */
+  /** The handled job names; `undefined` for all. */
   readonly names: () => readonly string[] | undefined;
   readonly leaseMs: number;
   /** The default retention. */
@@ -584,7 +584,7 @@ export class TurnLoop {
     this.#ackDelay.cancel();
     const attempts = this.#settled.take(args);
     const starts = this.#starts.take(args);
-    args.push("q", "1", String(ahead), String(this.#suspects.threshold));
+    args.push(this.#options.names() === undefined ? "h" : "q", "1", String(ahead), String(this.#suspects.threshold));
     if (this.#options.laneBatch > 1) args.push("o", "1", String(this.#options.laneBatch));
     if (this.#wantsJournals && want > 0) args.push("j", "1", JOURNAL_FIELDS_MAX);
     const sentAt = this.#clock.now();

@@ -64,6 +64,8 @@ export interface Claim {
   recordsStart: boolean;
   /** The fewest jobs in one turn of a lane, for a worker that batches by lane; otherwise 0. */
   laneBatch: number;
+  /** Whether the worker's names must be looked up, to skip the lanes whose next job is for others. */
+  needsRouting: boolean;
   /** Whether the lane being served is known to be ordered. */
   isLaneOrdered: boolean;
   /** The rate limits of the queue and of the lane being served. */
@@ -136,6 +138,7 @@ export function startClaim(base: Bytes, features: Features, worker: Bytes, lease
     isPrefetch: false,
     recordsStart: false,
     laneBatch: 0,
+    needsRouting: true,
     isLaneOrdered: false,
     queueRate: false,
     laneRate: false,

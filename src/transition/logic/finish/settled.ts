@@ -32,6 +32,8 @@ export interface Settled {
   suspectAt: number;
   /** Whether the reply lists the deadlines that the claim cleared. */
   wantsDeadlines: boolean;
+  /** Whether the caller says that it handles every job name. */
+  handlesAllNames: boolean;
 }
 
 /** Records an unexpected outcome. @cold */

@@ -19,7 +19,7 @@ function widthOfRare(op: Bytes): number {
 
 /** Arguments of one row of an op, 0 for an unknown op. */
 export function widthOf(op: Bytes): number {
-  return op === "q" ? 2 : op === "r" ? 3 : op === "t" ? 5 : op === "c" ? 2 : widthOfRare(op);
+  return op === "h" || op === "q" ? 2 : op === "r" ? 3 : op === "t" ? 5 : op === "c" ? 2 : widthOfRare(op);
 }
 
 /** Whether text is a whole number. Most are 0, which needs no call. */
@@ -65,7 +65,7 @@ function badPrefetch(s: Server, args: Bytes[], at: number): Bytes {
 /** The name of the first invalid value of one run. */
 function badRun(s: Server, op: Bytes, width: number, args: Bytes[], from: number, past: number): Bytes {
   if (op === "t") return badPolicies(s, args, from);
-  if (op === "q" || op === "p") return badPrefetch(s, args, from);
+  if (op === "h" || op === "q" || op === "p") return badPrefetch(s, args, from);
   if (op === "o" || op === "j") return s.int(args[from], 1, TURN_MAX) ? "" : "size";
   // Tokens are usually equal, so skip one that matches the last valid token.
   let good = "1";
@@ -91,7 +91,7 @@ export function badSettlement(s: Server, args: Bytes[], from: number): Bytes {
     const op = args[at];
     const width = widthOf(op);
     if (width === 0) return "op";
-    const isSingle = op === "q" || op === "t" || op === "p" || width === 1;
+    const isSingle = op === "h" || op === "t" || op === "q" || op === "p" || width === 1;
     if (at + 1 >= stop) return "count";
     const isOne = args[at + 1] === "1";
     if (!isOne && (isSingle || !s.int(args[at + 1], 1, TURN_MAX))) return "count";

@@ -8,7 +8,7 @@
  * standalone command would report it.
  *
  * The other ops have no reply position. `t` keep_n, keep_ms, dead_n, dead_ms, result_ms sets retention for the jobs
- * that follow (retention.ts). `s` id, token reports a start, and `p` or `q` ahead, suspect_at requests prefetch
+ * that follow (retention.ts). `s` id, token reports a start, and `p`, `q` or `h` ahead, suspect_at requests prefetch
  * (docs/protocol/prefetch.md). `x` id, token, deadline restores a TTL. `o` size asks for that many jobs of each lane,
  * and `j` size for the journal of a resumed job.
  */
@@ -182,6 +182,7 @@ export function settleAll(s: Server, base: Bytes, features: Features, args: Byte
     ahead: -1,
     suspectAt: 0,
     wantsDeadlines: false,
+    handlesAllNames: false,
   };
   const stop = args.length;
   let at = from;
@@ -191,8 +192,9 @@ export function settleAll(s: Server, base: Bytes, features: Features, args: Byte
     const width = widthOf(op);
     if (op === "t") {
       takePolicy(s, settled, args, at + 2);
-    } else if (op === "q" || op === "p") {
-      settled.wantsDeadlines = op === "q";
+    } else if (op === "h" || op === "q" || op === "p") {
+      settled.wantsDeadlines = op !== "p";
+      settled.handlesAllNames = op === "h";
       settled.ahead = numberAt(s, args, at + 2);
       settled.suspectAt = s.num(args[at + 3]);
     } else if (op === "o") {

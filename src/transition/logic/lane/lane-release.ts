@@ -60,8 +60,8 @@ function planOpening(
 /** Plans the release of one slot for each of `groups`, and type-checks their keys before the first write. @cold */
 export function planReleases(s: Server, base: Bytes, features: Features, groups: Bytes[]): Releases {
   const call = s.call;
-  const finished: Record<string, number> | false = groups.length === 1 ? false : {};
-  const lanes = finished === false ? groups : countByLane(groups, finished);
+  const finished: Record<string, number> = {};
+  const lanes = groups.length === 1 ? groups : countByLane(groups, finished);
   const actives = call("HMGET", `${base}gactive`, ...lanes);
   const limits = call("HMGET", `${base}glimit`, ...lanes);
   let copies: (Bytes | false)[] | false = false;
@@ -72,7 +72,7 @@ export function planReleases(s: Server, base: Bytes, features: Features, groups:
     const active = actives[i];
     const limit = limits[i];
     const before = active === false ? 0 : s.num(active);
-    const after = before - (finished === false ? 1 : finished[`s:${lane}`]);
+    const after = before - (stop === groups.length ? 1 : finished[`s:${lane}`]);
     if (after <= 0) plan.idle = append(plan.idle, lane);
     else plan.counts = append(append(plan.counts, lane), s.text(after));
     if (limit !== false && before >= s.num(limit) && after < s.num(limit)) {

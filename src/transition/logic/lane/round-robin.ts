@@ -7,7 +7,8 @@
  * The `cursor` hash stores `passed` (lanes served), `credit` (jobs left in this turn, negative for `pending`), `share`
  * and `ahead` (lanes before the turn of `pending`). Other implementations would drop a marker in the ring itself.
  *
- * Lanes that join while `pending` waits are behind it. Otherwise, lanes that keep leaving and rejoining would starve it.
+ * Lanes that join while `pending` waits are behind it. Otherwise, lanes that keep leaving and rejoining would starve
+ * it.
  */
 
 import type { Bytes } from "../../../protocol/bytes.ts";
@@ -22,7 +23,14 @@ import { numberIn } from "../rate-limit/limit.ts";
 import { countOf } from "../row.ts";
 import { indexLanes } from "./lane-index.ts";
 import { RING_HEAD, rotateRing, trimPlaces } from "./ring.ts";
-import { countLaneKeys, LANE_KEY_COUNT, type LaneService, laneWeight, serveLane, startLaneService } from "./serve-lane.ts";
+import {
+  countLaneKeys,
+  LANE_KEY_COUNT,
+  type LaneService,
+  laneWeight,
+  serveLane,
+  startLaneService,
+} from "./serve-lane.ts";
 import { claimBySlots } from "./slot-fairness.ts";
 
 /** Positions in the fields of `cursor`. */
@@ -71,7 +79,7 @@ function serveHead(s: Server, claim: Claim, round: Round, room: number): number 
     return 0;
   }
   const service = round.service;
-  const share = claim.laneBatch > round.share ? claim.laneBatch : round.share;
+  const share = Math.max(round.share, claim.laneBatch);
   const turn = service.hasWeights ? share * laneWeight(s, base, group) : share;
   const rest = round.credit > 0 ? Math.min(round.credit, turn) : turn;
   const got = serveLane(s, claim, service, group, Math.min(rest, room));
@@ -125,10 +133,13 @@ function restoreSkipped(s: Server, base: Bytes, skipped: Bytes[], lanes: number)
   }
 }
 
-/** Restores the skipped lanes. After too many skips in a row they stay last, so the next claim looks further. @cold */
-function placeSkipped(s: Server, base: Bytes, round: Round, skipped: Bytes[], skips: number): void {
+/** Ends a claim that skipped lanes, the last `skips` of them in a row. @cold */
+function endSkips(s: Server, base: Bytes, round: Round, skipped: Bytes[], skips: number, hasMovedJobs: boolean): void {
+  // After too many skips the ring stays rotated, so that the next claim looks further.
   if (skips < SKIPS_MAX) restoreSkipped(s, base, skipped, round.lanes);
   else if (round.service.isIndexed) indexLanes(s, base, skipped);
+  // An idle turn sends no signal: workers without a handler would pass it around forever.
+  if (hasMovedJobs) push(s, `${base}wake`);
 }
 
 /** Returns the fields of `cursor`, or `false` if it has none of them. */
@@ -158,7 +169,13 @@ function needsCursor(round: Round, hasPending: boolean): boolean {
 }
 
 /** Saves the cursor if it changed. @cold */
-function saveCursor(s: Server, base: Bytes, round: Round, stored: (Bytes | false)[] | false, hasPending: boolean): void {
+function saveCursor(
+  s: Server,
+  base: Bytes,
+  round: Round,
+  stored: (Bytes | false)[] | false,
+  hasPending: boolean,
+): void {
   const ahead = hasPending ? Math.max(0, round.lanes - round.passed) : -1;
   if (stored !== false && countOf(s, stored[PASSED]) === round.passed && countOf(s, stored[CREDIT]) === round.credit) {
     if (countOf(s, stored[SHARE]) === round.share && aheadOf(s, stored) === ahead) return;
@@ -186,7 +203,7 @@ function claimInTurns(
     skipped: false,
   };
   if (place !== false) resumeRound(s, round, place, hasPending);
-  const routing = startRouting(s, base, claim.worker);
+  const routing = claim.needsRouting ? startRouting(s, base, claim.worker) : false;
   const hasMovedJobs = claim.scans > 0;
   let skips = 0;
   let taken = 0;
@@ -209,11 +226,7 @@ function claimInTurns(
   }
   claim.hasMore = hasPending;
   claim.features.lanes = round.lanes;
-  if (round.skipped !== false) {
-    placeSkipped(s, base, round, round.skipped, skips);
-    // An idle turn sends no signal: workers without a handler would pass it around forever.
-    if (hasMovedJobs) push(s, `${base}wake`);
-  }
+  if (round.skipped !== false) endSkips(s, base, round, round.skipped, skips, hasMovedJobs);
   if (needsCursor(round, hasPending)) saveCursor(s, base, round, place, hasPending);
   else if (place !== false) s.call("DEL", `${base}cursor`);
 }

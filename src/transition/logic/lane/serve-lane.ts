@@ -46,8 +46,8 @@ export function countLaneKeys(s: Server, base: Bytes): number {
 }
 
 /**
- * Finds out once per call which lane settings may exist. `found` comes from {@link countLaneKeys}, less the cursor if the
- * caller has found it. A count that is too high only costs reads.
+ * Finds out once per call which lane settings may exist. `found` comes from {@link countLaneKeys}, less the cursor if
+ * the caller has found it. A count that is too high only costs reads.
  *
  * @cold
  */
@@ -79,6 +79,19 @@ function freeSlots(s: Server, base: Bytes, lane: Bytes, limit: number, defaults:
   return mayBeHeld && isLaneHeld(s, base, lane) ? 0 : free;
 }
 
+/** Returns a lane's own rate limit or else the default, or `false`. */
+function rateOfLane(
+  s: Server,
+  claim: Claim,
+  lane: Bytes,
+  defaults: LaneDefaults | false,
+  exemptions: number,
+): Rate | false {
+  const own = claim.features.rates === false ? false : readLaneRate(s, claim.base, lane);
+  if (own !== false || defaults === false || defaults.rateDuration === false) return own;
+  return readDefaultRate(s, claim.base, lane, defaults, exemptions);
+}
+
 /** Like `spend`, but the default rate gives an emptied lane no cooldown, which would outlast its usage. @cold */
 function spendLaneRate(s: Server, claim: Claim, rate: Rate): boolean {
   if (rate.counting === "" || claim.hasMore) return spend(s, claim, rate);
@@ -97,9 +110,7 @@ export function serveLane(s: Server, claim: Claim, service: LaneService, lane: B
   const isLimited = stored !== false || inherited > 0;
   const limit = stored === false ? inherited : s.num(stored);
   const headroom = isLimited ? freeSlots(s, base, lane, limit, defaults) : want;
-  const own = claim.features.rates === false ? false : readLaneRate(s, base, lane);
-  const inheritsRate = own === false && defaults !== false && defaults.rateDuration !== false;
-  const rate = !inheritsRate ? own : readDefaultRate(s, base, lane, defaults, exemptions);
+  const rate = rateOfLane(s, claim, lane, defaults, exemptions);
   const scans = claim.scans;
   claim.laneRate = rate;
   claim.isLaneOrdered = inherited === 1 && exemptions === 0 && defaults !== false && defaults.isOrdered;

@@ -145,6 +145,18 @@ function serveLeastLoaded(s: Server, claim: Claim, sharing: Sharing, candidates:
   return weights > 0;
 }
 
+/** Moves the lanes that have had their turn to the tail. Returns how many of the candidates are lanes. */
+function moveServedBack(s: Server, base: Bytes, candidates: Candidate[]): number {
+  let lanes = 0;
+  for (const candidate of candidates) {
+    if (candidate.lane !== "") lanes += 1;
+    if (candidate.movesBack && s.call("LREM", `${base}ring`, 1, candidate.lane) === 1) {
+      joinRing(s, base, candidate.lane);
+    }
+  }
+  return lanes;
+}
+
 /**
  * Claims up to `want` jobs. The ring must not be empty. Afterwards, the claim's `hasMore` refers to `pending`. `stored`
  * is the field `passed` of `cursor`.
@@ -164,7 +176,7 @@ export function claimBySlots(
   const hasMovedJobs = claim.scans > 0;
   const sharing: Sharing = {
     service,
-    routing: startRouting(s, base, claim.worker),
+    routing: claim.needsRouting ? startRouting(s, base, claim.worker) : false,
     room: want,
     hasPending,
     passed: countOf(s, stored),
@@ -178,17 +190,12 @@ export function claimBySlots(
       isOpen = serveLeastLoaded(s, claim, sharing, candidates);
     }
     if (candidates.length === 0) unseen = 0;
-    for (const candidate of candidates) {
-      if (candidate.lane !== "") unseen -= 1;
-      if (candidate.movesBack && s.call("LREM", `${base}ring`, 1, candidate.lane) === 1) {
-        joinRing(s, base, candidate.lane);
-      }
-    }
+    unseen -= moveServedBack(s, base, candidates);
   }
   claim.hasMore = sharing.hasPending;
   // An idle turn sends no signal: workers without a handler would pass it around forever.
   if (sharing.hasSkipped && hasMovedJobs) push(s, `${base}wake`);
-  if (claim.features.lanes <= 0 && !(sharing.hasPending && service.expectsReturn)) {
-    if (stored !== false) s.call("DEL", cursor);
-  } else if (hasPending && sharing.room < want) s.call("HSET", cursor, "passed", sharing.passed);
+  const needsCursor = claim.features.lanes > 0 || (sharing.hasPending && service.expectsReturn);
+  if (needsCursor && hasPending && sharing.room < want) s.call("HSET", cursor, "passed", sharing.passed);
+  else if (!needsCursor && stored !== false) s.call("DEL", cursor);
 }

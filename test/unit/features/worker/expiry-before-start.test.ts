@@ -107,4 +107,5 @@ test("a job whose handler has started does not expire after it is requeued", asy
 test("a released server gets the TURN without deadlines", () => {
   const args = ["w", "1000", "1", "x", "1", "id", "1", "99", "b", "1", "id", "1", "q", "1", "0", "2"];
   expect(withoutDeadlines(args)).toEqual(["w", "1000", "1", "b", "1", "id", "1", "p", "1", "0", "2"]);
+  expect(withoutDeadlines(["w", "1000", "1", "h", "1", "0", "2"])).toEqual(["w", "1000", "1", "p", "1", "0", "2"]);
 });
