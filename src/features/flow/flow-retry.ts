@@ -12,12 +12,13 @@ import { assertValidId } from "../../protocol/id.ts";
 import { listOf } from "../command/command-reply.ts";
 import { Jobs } from "../command/job-commands.ts";
 import type { RetryOutcome, RetryRequest } from "../job/job-arguments.ts";
-import { openChildren, placeOf } from "./flow-children.ts";
+import { openChildren, placeOf, readChildStates } from "./flow-children.ts";
+import { POLICY_WORDS } from "./flow-commands.ts";
 import { flushSignals } from "./flow-delivery.ts";
 import { readParents, rowState } from "./flow-parents.ts";
 import { batchesByQueue, editFlow, JOBS_PER_CALL } from "./flow-steps.ts";
-import { type JobPlace, keyOf, readEach } from "./job-place.ts";
-import { type PlannedRetry, RetryPlan, type Skipping } from "./retry-plan.ts";
+import { type JobPlace, keyOf, readEach, readFields } from "./job-place.ts";
+import { isRequired, type PlannedRetry, RetryPlan, type Skipping } from "./retry-plan.ts";
 import { findStranded, resolveStranded } from "./stranded-children.ts";
 
 /** The result of `retryFlow`. */
@@ -132,16 +133,32 @@ async function retryWithDescendants(engine: Engine, jobs: readonly JobPlace[], s
   return { outcome, retried, missing: [] };
 }
 
-/** Records skipped children in a parent, and links its substitutes to it. */
-async function prepare(engine: Engine, { id, queueName, skipped, substitutes }: PlannedRetry): Promise<void> {
+/** Records skipped children in a parent, and links the other children to it. */
+async function prepare(engine: Engine, { id, queueName, height, skipped }: PlannedRetry): Promise<void> {
   for (let at = 0; at < skipped.length; at += JOBS_PER_CALL) {
     const pairs = skipped
       .slice(at, at + JOBS_PER_CALL)
       .flatMap((child) => [child.id, bytesOf(child.error ?? "removed")]);
     await editFlow(engine, queueName, ["skip", id, ...pairs]);
   }
-  await readEach(substitutes, (child) =>
-    editFlow(engine, child.queueName, ["link", placeOf(child).id, child.id, id, bytesOf(queueName), "fp"]),
+  if (height > 0) await linkChildren(engine, { id, queueName });
+}
+
+/**
+ * Links the unfinished children that may not know a dead parent: a substitute that was dead when it was adopted, or a
+ * shared child that was stored for another parent after this one had died.
+ */
+async function linkChildren(engine: Engine, { id, queueName }: JobPlace): Promise<void> {
+  const children = await readChildStates(engine, queueName, id);
+  await readEach(
+    children.filter((child) => child.state === "open" || isRequired(child)),
+    async (child) => {
+      const place = placeOf(child);
+      const [firstParent] = await readFields(engine, place, "parent");
+      if (place.id === id || (firstParent === id && child.substituteId === undefined)) return;
+      const link = [id, bytesOf(queueName), POLICY_WORDS[child.policy]];
+      await editFlow(engine, child.queueName, ["link", place.id, child.id, ...link]);
+    },
   );
 }
 

@@ -16,7 +16,7 @@ export interface PlannedRetry extends JobPlace {
   readonly mode: "wait" | "run";
   /** Required children to count as ignored failures. */
   readonly skipped: readonly Child[];
-  /** Required substitutes. One that was dead when it was adopted has no link to this parent yet. */
+  /** Required substitutes, whose outcomes arrive through an outbox. */
   readonly substitutes: readonly Child[];
 }
 
@@ -109,6 +109,7 @@ export class RetryPlan {
   }
 }
 
-function isRequired({ policy, state }: Child): boolean {
+/** Whether a child is required and has not completed. */
+export function isRequired({ policy, state }: Child): boolean {
   return policy === "fail-parent" && (state === "open" || state === "failed");
 }

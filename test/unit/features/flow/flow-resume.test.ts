@@ -289,3 +289,26 @@ describe.each([
     await expect(flows.add(flow)).rejects.toMatchObject({ code: "flow_child_exists", details: { id } });
   });
 });
+
+it("retries a parent that expired before its shared child was stored", async () => {
+  const world = setup();
+  const flows = world.producer();
+  const nodes = {
+    shared: { name: "shared", queueName: "b", opts: { delay: 60_000 } },
+    early: { name: "early", queueName: "a", opts: { expireIn: 1000 } },
+    late: { name: "late", queueName: "a" },
+  };
+  breakAt(world, 2, "before");
+  const graph = { nodes, deps: { early: ["shared"], late: ["shared"] } };
+  const resumed = await flows.addDAG(graph).then(
+    () => expect.fail("The add resolved"),
+    (error: EchoMQError) => error.details["flow"] as typeof graph,
+  );
+  const runs = await runAll(world);
+  await world.advance(30_000);
+  const { early } = await flows.addDAG(resumed);
+  expect(await early.getState()).toBe("dead");
+  expect(await world.queue("a").retry(early.id)).toBe("ok");
+  await world.advance(70_000);
+  expect(runs).toEqual({ shared: 1, early: 1, late: 1 });
+});
