@@ -148,7 +148,8 @@ export class WakeHub implements CallOwner {
     registration.armedAt = ++this.#armCount;
     this.#armedKeys.add(registration.key);
     this.#options.start();
-    if (this.#socket.wait?.has(registration.key) !== true) this.#socket.planUpdate();
+    // The handlers that have just started go first, and so does the acknowledgement of one that returns at once.
+    if (this.#socket.wait?.has(registration.key) !== true) this.#options.ports.later(() => this.#socket.planUpdate());
   }
 
   disarmed(registration: Registration): void {
