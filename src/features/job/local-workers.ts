@@ -21,19 +21,23 @@ export interface LocalWorker {
   readonly holdsNothing: boolean;
   /** Whether it has a free slot and can send a `TURN` now. */
   readonly canClaim: boolean;
-  /** Whether completions are waiting for its next `TURN`. */
-  readonly isDelayingAcks: boolean;
   /** Sends the `TURN` for a signal that the add just sent has taken. */
   claimForAdd(): void;
   /** Claims directly behind an add if the worker is idle. Returns whether it did. */
   claimAfterAdd(): boolean;
-  /** Takes over a wake-up signal if the worker is about to send a `TURN` anyway. Returns whether it did. */
+  /** Takes over a wake-up signal if the worker can claim. Returns whether it did. */
   adoptToken(): boolean;
-  noteArrival(now: number): void;
 }
 
-/** The workers of one queue on one connection. */
-interface Group {
+/** What the workers of one queue on one connection share, so that no job has to visit each of them. */
+export interface SharedTraffic {
+  /** The local time at which a wake-up signal last brought one of them a job. */
+  arrivedAt: number;
+  /** The workers whose completions are waiting for the next `TURN`, longest first. */
+  readonly delaying: Set<LocalWorker>;
+}
+
+interface Group extends SharedTraffic {
   /** In the order in which they take turns. */
   readonly workers: Set<LocalWorker>;
   /** Whether the signal of a local add has not arrived yet. */
@@ -46,17 +50,30 @@ interface Group {
 /** Groups by engine and wake key. Empty ones are removed. */
 const GROUPS = new WeakMap<Engine, Map<Bytes, Group>>();
 
-/** Registers a worker and returns an idempotent function that unregisters it. */
-export function addLocalWorker(engine: Engine, wakeKey: Bytes, worker: LocalWorker): () => void {
-  if (engine.kind === "embedded") return () => {};
+/** Registers a worker. Returns `undefined` for the embedded engine. */
+export function addLocalWorker(engine: Engine, wakeKey: Bytes, worker: LocalWorker): SharedTraffic | undefined {
+  if (engine.kind === "embedded") return undefined;
   const groups = GROUPS.get(engine) ?? new Map<Bytes, Group>();
   GROUPS.set(engine, groups);
-  const group = groups.get(wakeKey) ?? { workers: new Set(), isSignalOut: false, returnedCount: 0, returnedAt: 0 };
+  const group = groups.get(wakeKey) ?? {
+    workers: new Set(),
+    delaying: new Set(),
+    arrivedAt: Number.NEGATIVE_INFINITY,
+    isSignalOut: false,
+    returnedCount: 0,
+    returnedAt: 0,
+  };
   groups.set(wakeKey, group);
   group.workers.add(worker);
-  return () => {
-    if (group.workers.delete(worker) && group.workers.size === 0) groups.delete(wakeKey);
-  };
+  return group;
+}
+
+/** Unregisters a worker. Idempotent. */
+export function removeLocalWorker(engine: Engine, wakeKey: Bytes, worker: LocalWorker): void {
+  const groups = GROUPS.get(engine);
+  const group = groups?.get(wakeKey);
+  group?.delaying.delete(worker);
+  if (group?.workers.delete(worker) === true && group.workers.size === 0) groups?.delete(wakeKey);
 }
 
 /**
@@ -69,20 +86,20 @@ export function workerForAdd(engine: Engine, wakeKey: Bytes): LocalWorker | unde
   if (group.isSignalOut) group.returnedCount = 0;
   const ageMs = engine.ports.clock.now() - group.returnedAt;
   const isAlone = group.returnedCount >= RETURNED_SIGNALS_MIN && ageMs >= 0 && ageMs < ALONE_MS;
-  const worker = isAlone ? nextClaimer(group.workers) : undefined;
+  const worker = isAlone ? nextClaimer(group) : undefined;
   group.isSignalOut = worker === undefined;
   return worker;
 }
 
 /** Prefers a worker whose `TURN` also carries completions. */
-function nextClaimer(workers: Set<LocalWorker>): LocalWorker | undefined {
-  let first: LocalWorker | undefined;
+function nextClaimer({ workers, delaying }: Group): LocalWorker | undefined {
+  for (const worker of delaying) if (worker.canClaim) return worker;
   for (const worker of workers) {
-    if (worker.isDelayingAcks && worker.canClaim) return worker;
-    if (first === undefined && worker.canClaim) first = worker;
+    if (!worker.canClaim) continue;
+    rotate(workers, worker);
+    return worker;
   }
-  if (first !== undefined) rotate(workers, first);
-  return first;
+  return undefined;
 }
 
 function rotate(workers: Set<LocalWorker>, worker: LocalWorker): void {
@@ -108,11 +125,6 @@ export function passToken(engine: Engine, wakeKey: Bytes): boolean {
     group.returnedCount += 1;
     group.returnedAt = engine.ports.clock.now();
   }
-  for (const worker of group.workers) if (worker.adoptToken()) return true;
+  for (const worker of group.delaying) if (worker.adoptToken()) return true;
   return false;
-}
-
-/** Reports to the workers on this connection that a wake-up signal brought one of them a job. */
-export function shareArrival(engine: Engine, wakeKey: Bytes, now: number): void {
-  for (const worker of GROUPS.get(engine)?.get(wakeKey)?.workers ?? []) worker.noteArrival(now);
 }

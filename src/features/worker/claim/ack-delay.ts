@@ -6,6 +6,7 @@
  */
 
 import type { Clock, Timer } from "../../../core/engine/ports.ts";
+import type { LocalWorker, SharedTraffic } from "../../job/local-workers.ts";
 import type { Attempt } from "../attempt.ts";
 
 /** The longest delay, in ms. */
@@ -19,16 +20,19 @@ const STEADY_MS = 20;
 
 /** The delay of one worker's pending completions. */
 export class AckDelay {
+  /** Nothing is delayed without it. */
+  traffic: SharedTraffic | undefined;
   readonly #clock: Clock;
+  readonly #worker: LocalWorker;
   readonly #onEnd: () => void;
   #timer: Timer | undefined;
   #endsAt = 0;
-  #arrivedAt = Number.NEGATIVE_INFINITY;
 
-  constructor(clock: Clock, onEnd: () => void) {
+  constructor(clock: Clock, worker: LocalWorker, onEnd: () => void) {
     this.#clock = clock;
+    this.#worker = worker;
     this.#onEnd = () => {
-      this.#timer = undefined;
+      this.cancel();
       onEnd();
     };
   }
@@ -39,23 +43,27 @@ export class AckDelay {
 
   /** Records that a wake token brought a job. A queue at its concurrency limit sends none, so it is never delayed. */
   noteArrival(now: number): void {
-    this.#arrivedAt = now;
+    if (this.traffic !== undefined) this.traffic.arrivedAt = now;
   }
 
   /** Delays a settlement if it is a completion outside a lane and jobs keep arriving. Returns whether it did. */
   add({ op, claimed, runMs, startedAt }: Attempt): boolean {
-    if ((op !== "c" && op !== "r") || claimed.lane !== "") return false;
+    const { traffic } = this;
+    if (traffic === undefined || (op !== "c" && op !== "r") || claimed.lane !== "") return false;
     const now = startedAt + runMs;
     const delayMs = Math.min(Math.floor(runMs / RUN_TIME_FACTOR), ACK_DELAY_MS_MAX);
-    if (delayMs <= 0 || now - this.#arrivedAt >= Math.min(runMs, STEADY_MS)) return false;
+    if (delayMs <= 0 || now - traffic.arrivedAt >= Math.min(runMs, STEADY_MS)) return false;
     if (this.#timer !== undefined) return this.#endsAt <= now + delayMs;
     this.#endsAt = now + delayMs;
     this.#timer = this.#clock.after(delayMs, this.#onEnd);
+    traffic.delaying.add(this.#worker);
     return true;
   }
 
   cancel(): void {
-    this.#timer?.cancel();
+    if (this.#timer === undefined) return;
+    this.#timer.cancel();
     this.#timer = undefined;
+    this.traffic?.delaying.delete(this.#worker);
   }
 }

@@ -17,7 +17,7 @@ import { type Bytes, bytesOf } from "../../../protocol/bytes.ts";
 import type { QueueKeys } from "../../command/queue-keys.ts";
 import type { RetentionPolicy } from "../../command/retention-policy.ts";
 import { type TurnJob, type TurnReply, turnJournal, turnReply } from "../../command/turn-call.ts";
-import { addLocalWorker, shareArrival } from "../../job/local-workers.ts";
+import { addLocalWorker, removeLocalWorker } from "../../job/local-workers.ts";
 import type { PoolMember } from "../../pool/pool-member.ts";
 import type { JoinPool } from "../../pool/worker-pool.ts";
 import { Attempt, type SettlementOp } from "../attempt.ts";
@@ -139,7 +139,6 @@ export class TurnLoop {
   #startsSinceIdle = 0;
   #isStepQueued = false;
   #wantsJournals = false;
-  #removeLocalWorker: () => void = () => {};
   readonly #times: RequestTimes;
   readonly #presence: Presence;
   readonly #waits: Waits = new Waits();
@@ -150,7 +149,7 @@ export class TurnLoop {
     this.#clock = options.engine.ports.clock;
     this.#concurrency = options.concurrency;
     this.#settled = new SettlementQueue(options.retention);
-    this.#ackDelay = new AckDelay(this.#clock, this.#step);
+    this.#ackDelay = new AckDelay(this.#clock, this, this.#step);
     this.#times = new RequestTimes(this.#clock, options.wake.heartbeatMs);
     const { names } = options;
     this.#presence = new Presence({
@@ -240,7 +239,7 @@ export class TurnLoop {
   /** Starts claiming. Idempotent. */
   start(): void {
     if (!this.#changeState("start")) return;
-    this.#removeLocalWorker = addLocalWorker(this.#engine, this.#options.keys.wake, this);
+    this.#ackDelay.traffic = addLocalWorker(this.#engine, this.#options.keys.wake, this);
     this.#options.wake.requestTurn();
   }
 
@@ -267,19 +266,15 @@ export class TurnLoop {
     return this.#maySend() && this.#pool?.available() !== 0;
   }
 
-  get isDelayingAcks(): boolean {
-    return this.#ackDelay.isOn;
-  }
-
   /** Sends the TURN for the wake token that a local add has taken. Requires {@link canClaim}. */
   claimForAdd(): void {
     this.#options.wake.holdToken();
     this.#sendTurn(this.#want());
   }
 
-  /** Handles another worker's wake token if delayed completions need a TURN anyway. Returns whether it does. */
+  /** Handles another worker's wake token, because delayed completions need a TURN anyway. Returns whether it does. */
   adoptToken(): boolean {
-    if (!this.#ackDelay.isOn || this.#isClaimingPaused() || this.#hasNoSlot() || !this.#maySend()) return false;
+    if (this.#isClaimingPaused() || this.#hasNoSlot() || !this.#maySend()) return false;
     this.#options.wake.requireTurn();
     return true;
   }
@@ -287,10 +282,6 @@ export class TurnLoop {
   /** From now on, asks for the journal of a resumed job with its claim. Workers without steps never do. */
   expectSteps(): void {
     this.#wantsJournals = true;
-  }
-
-  noteArrival(now: number): void {
-    this.#ackDelay.noteArrival(now);
   }
 
   /** The last known remote pause state. */
@@ -401,7 +392,8 @@ export class TurnLoop {
 
   /** Stops pipelining claims after local adds, because the queue has jobs that this worker cannot handle. */
   expectOtherNames(): void {
-    this.#removeLocalWorker();
+    removeLocalWorker(this.#engine, this.#options.keys.wake, this);
+    this.#ackDelay.traffic = undefined;
   }
 
   /** Queues the settlement recorded on an attempt. */
@@ -453,7 +445,7 @@ export class TurnLoop {
   stop(): void {
     this.#changeState("stop");
     this.#pool?.leave();
-    this.#removeLocalWorker();
+    removeLocalWorker(this.#engine, this.#options.keys.wake, this);
     this.#buffer.stop();
     this.#ackDelay.cancel();
     for (const attempt of this.#held.atWork()) attempt.timer?.cancel();
@@ -626,9 +618,7 @@ export class TurnLoop {
     }
     if (!this.#isPaused() && this.#remotePause.update(result.isPaused)) this.#queue = "backlog";
     if (this.#times.takePoll() && result.jobs.length > 0) this.#options.pace.alert();
-    if (turn.wakeUps.forToken && result.jobs.length > 0) {
-      shareArrival(this.#engine, this.#options.keys.wake, this.#times.repliedAt);
-    }
+    if (turn.wakeUps.forToken && result.jobs.length > 0) this.#ackDelay.noteArrival(this.#times.repliedAt);
     this.#takeClaims(turn, result, turnJournal(reply));
     this.#options.wake.keepTime(turn.wakeUps, { moved, dueMs, scheduled });
     this.wakeUp();
