@@ -21,7 +21,7 @@ import { roundTrip } from "../work/round-trip.mjs";
 
 const { values } = parseArgs({ options: { quick: { type: "boolean" }, row: { type: "string", multiple: true } } });
 const ROUNDS = values.quick ? 1 : 3;
-const JOBS = values.quick ? { single: 20, backlog: 100, latency: 20 } : { single: 500, backlog: 1500, latency: 300 };
+const JOBS = values.quick ? { single: 20, backlog: 100, latency: 20, earlier: 20 } : { single: 500, backlog: 1500, latency: 300, earlier: 5000 };
 const ORDINARY_ROWS = ROWS.filter(({ work, columns }) => work === "ordinary" && columns.includes("bullmq")).map(
   ({ name }) => name,
 );
@@ -86,13 +86,16 @@ async function compareFeatures(names, server, moduleServer) {
 
 async function compareLatency({ url }) {
   const rows = [];
-  for (const measure of ["add to start", "addAndWait"]) {
-    const libraries = ["echomq", "bullmq", "bee-queue"];
-    const [ours, ...peers] = await takeTurns(libraries, (library) => roundTrip(library, url, measure, JOBS.latency));
-    rows.push([measure, median(ours), ...peers.map((peer) => ratioOf(peer, ours, (us) => us))]);
+  for (const earlierJobs of [0, JOBS.earlier]) {
+    for (const measure of ["add to start", "addAndWait"]) {
+      const run = (library) => roundTrip(library, url, measure, { jobs: JOBS.latency, earlierJobs });
+      const [ours, ...peers] = await takeTurns(["echomq", "bullmq", "bee-queue"], run);
+      const title = earlierJobs === 0 ? measure : `${measure}, after ${earlierJobs.toLocaleString("en")} jobs`;
+      rows.push([title, median(ours), ...peers.map((peer) => ratioOf(peer, ours, (us) => us))]);
+    }
   }
   printTable(
-    "Median latency with the worker in another process.",
+    "Median latency with the worker in another process, which is new for each row.",
     ["", "EchoMQ, µs", "BullMQ, ratio", "bee-queue, ratio"],
     rows,
   );

@@ -71,8 +71,11 @@ function addressOf(url) {
   return { host: hostname, port: Number(port) };
 }
 
-/** Returns the median in µs of `add to start` or `addAndWait`, after as many jobs of warm-up. */
-export async function roundTrip(library, url, measure, jobs) {
+/**
+ * Returns the median in µs of `add to start` or `addAndWait`, after as many jobs of warm-up. `earlierJobs` run before
+ * those without pauses, so that Node.js has optimised the code of both processes.
+ */
+export async function roundTrip(library, url, measure, { jobs, earlierJobs }) {
   const hasResults = measure === "addAndWait";
   const task = [library, url, `trip-${nowUs()}`, hasResults];
   const worker = fork(PROGRAM, [JSON.stringify(task)]);
@@ -81,17 +84,19 @@ export async function roundTrip(library, url, measure, jobs) {
   try {
     await Promise.race([once(worker, "message"), failed]);
     const queue = await LIBRARIES[library](...task.slice(1));
+    const send = hasResults ? queue.addAndWait : queue.add;
+    for (let at = 0; at < earlierJobs; at++) await send({ ...PAYLOAD, sentAt: nowUs() });
     const times = [];
     for (let at = 0; at < 2 * jobs; at++) {
       const sentAt = nowUs();
-      await (hasResults ? queue.addAndWait : queue.add)({ ...PAYLOAD, sentAt });
+      await send({ ...PAYLOAD, sentAt });
       times.push(nowUs() - sentAt);
       await pause(GAP_MS);
     }
     worker.send("report");
     const [waits] = await Promise.race([once(worker, "message"), failed]);
     await queue.close();
-    return percentile((hasResults ? times : waits).slice(jobs), 0.5);
+    return percentile((hasResults ? times : waits).slice(-jobs), 0.5);
   } finally {
     worker.kill("SIGKILL");
   }
