@@ -21,7 +21,9 @@ import { roundTrip } from "../work/round-trip.mjs";
 
 const { values } = parseArgs({ options: { quick: { type: "boolean" }, row: { type: "string", multiple: true } } });
 const ROUNDS = values.quick ? 1 : 3;
-const JOBS = values.quick ? { single: 20, backlog: 100, latency: 20, earlier: 20 } : { single: 500, backlog: 1500, latency: 300, earlier: 5000 };
+const JOBS = values.quick
+  ? { single: 20, backlog: 100, latency: 20, earlier: 20 }
+  : { single: 500, backlog: 1500, latency: 300, earlier: 5000 };
 const ORDINARY_ROWS = ROWS.filter(({ work, columns }) => work === "ordinary" && columns.includes("bullmq")).map(
   ({ name }) => name,
 );
