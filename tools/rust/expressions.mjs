@@ -67,10 +67,10 @@ export const isAppend = (target) =>
 
 /** Translates everything in a module except statements. */
 export class ExpressionWriter {
-  constructor(facts, source, path) {
-    this.facts = facts;
-    this.checker = facts.checker;
-    this.typeOf = facts.typeOf;
+  constructor(analysis, source, path) {
+    this.analysis = analysis;
+    this.checker = analysis.checker;
+    this.typeOf = analysis.typeOf;
     this.source = source;
     this.path = path;
     this.isCheck = path.startsWith("check/");
@@ -91,7 +91,7 @@ export class ExpressionWriter {
 
   /** Records a required import. */
   use(declaration, name) {
-    const path = this.facts.pathOf(declaration.getSourceFile());
+    const path = this.analysis.pathOf(declaration.getSourceFile());
     if (path === this.path) return;
     const module = modulePath(path);
     if (!this.uses.has(module)) this.uses.set(module, new Set());
@@ -433,16 +433,16 @@ export class ExpressionWriter {
   }
 
   functionCall(node, declaration) {
-    const fact = this.facts.functions.get(declaration);
-    if (!fact) this.fail(node, "unknown function");
+    const info = this.analysis.functions.get(declaration);
+    if (!info) this.fail(node, "unknown function");
     const name = snake(declaration.name.text);
     this.use(declaration, name);
     const rest = node.arguments
-      .map((argument, at) => ({ argument, parameter: fact.given[at] }))
+      .map((argument, at) => ({ argument, parameter: info.given[at] }))
       .filter(({ parameter }) => parameter.type.kind !== "server")
       .map(({ argument, parameter }) => this.want(argument, parameter.type));
-    const args = fact.needsServer ? ["s", ...rest] : rest;
-    return { code: `${name}(${args.join(", ")})${fact.fails ? "?" : ""}`, type: fact.type };
+    const args = info.needsServer ? ["s", ...rest] : rest;
+    return { code: `${name}(${args.join(", ")})${info.fails ? "?" : ""}`, type: info.type };
   }
 
   serverCall(node) {
@@ -454,7 +454,7 @@ export class ExpressionWriter {
       : `&[${fixed.join(", ")}]`;
     if (ts.isStringLiteral(command)) {
       if (command.text === "HMGET") this.assertDistinct(node, args.slice(1));
-      return { code: `s.${snake(command.text)}(${given})?`, type: this.facts.replyOf(command.text) };
+      return { code: `s.${snake(command.text)}(${given})?`, type: this.analysis.replyOf(command.text) };
     }
     // One of several commands that return a number.
     return { code: `s.number(${this.want(command, TEXT)}, ${given})?`, type: INT };

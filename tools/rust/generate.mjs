@@ -8,17 +8,17 @@ import { mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from "nod
 import { dirname, join, relative } from "node:path";
 import { fileURLToPath } from "node:url";
 import { revisionIn } from "../spec/revision.mjs";
-import { infoOf } from "./facts.mjs";
+import { analyse } from "./analysis.mjs";
+import { commandTable } from "./command-table.mjs";
 import { ModuleWriter } from "./module.mjs";
 import { moduleFile } from "./names.mjs";
 import { moduleTree } from "./tree.mjs";
-import { verbTable } from "./verb-table.mjs";
 
 const root = join(dirname(fileURLToPath(import.meta.url)), "../..");
 const crate = join(root, "native/trafikey/src/generated");
 
 /** All commands in `spec/`, sorted by group and name. */
-function readVerbs() {
+function readSpecs() {
   return readdirSync(join(root, "spec"), { withFileTypes: true })
     .filter((entry) => entry.isDirectory())
     .flatMap((plane) =>
@@ -31,14 +31,14 @@ function readVerbs() {
 
 /** Every generated file, by its path below `native/trafikey/src/generated`. */
 export function generated() {
-  const verbs = readVerbs();
-  const facts = infoOf(root, verbs);
+  const specs = readSpecs();
+  const analysis = analyse(root, specs);
   const files = new Map();
-  for (const [path, source] of facts.sources) {
-    files.set(moduleFile(path), new ModuleWriter(facts, source, path).module());
+  for (const [path, source] of analysis.sources) {
+    files.set(moduleFile(path), new ModuleWriter(analysis, source, path).module());
   }
   for (const [path, text] of moduleTree([...files.keys()])) files.set(path, text);
-  files.set("verbs.rs", verbTable(verbs, revisionIn(join(root, "lua"))));
+  files.set("commands.rs", commandTable(specs, revisionIn(join(root, "lua"))));
   return files;
 }
 

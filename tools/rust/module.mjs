@@ -114,24 +114,24 @@ export class ModuleWriter extends ExpressionWriter {
 
   functionItem(node) {
     const isCold = this.docComment(node);
-    const fact = this.facts.functions.get(node);
-    this.fact = fact;
+    const info = this.analysis.functions.get(node);
+    this.info = info;
     this.body = node.body;
-    const parameters = fact.parameters.map(({ name, type, declaration }) => {
+    const parameters = info.parameters.map(({ name, type, declaration }) => {
       this.useType(type);
       this.locals.set(this.checker.getSymbolAtLocation(declaration.name), type);
       const mutable = isReassigned(this.checker, node.body, declaration.name) ? "mut " : "";
       return `${mutable}${snake(name)}: ${rustType(type)}`;
     });
-    if (fact.needsServer) parameters.unshift("s: &Server<'a>");
-    this.useType(fact.type);
-    const type = rustType(fact.type);
-    const reply = fact.fails ? `Act<${type}>` : type;
+    if (info.needsServer) parameters.unshift("s: &Server<'a>");
+    this.useType(info.type);
+    const type = rustType(info.type);
+    const reply = info.fails ? `Fallible<${type}>` : type;
     if (isCold) this.line("#[cold]");
     this.line(`pub fn ${snake(node.name.text)}<'a>(${parameters.join(", ")})${reply === "()" ? "" : ` -> ${reply}`} {`);
     this.depth += 1;
     for (const statement of node.body.statements) this.statement(statement);
-    if (fact.type.kind === "unit" && fact.fails) this.line("Ok(())");
+    if (info.type.kind === "unit" && info.fails) this.line("Ok(())");
     this.depth -= 1;
     this.line("}");
   }
@@ -184,7 +184,7 @@ export class ModuleWriter extends ExpressionWriter {
   }
 
   returns(node) {
-    const { type, fails } = this.fact;
+    const { type, fails } = this.info;
     // The version check runs after arity, value and layout validation, and before the operation's own checks.
     if (this.isCheck && node.parent === this.body)
       return this.line(fails ? "return Ok(s.fence());" : "return s.fence();");

@@ -9,7 +9,7 @@ export function moduleTree(paths) {
     if (!folders.has(folder)) folders.set(folder, new Set());
     folders.get(folder).add(name);
   };
-  for (const path of [...paths, "verbs.rs"]) {
+  for (const path of [...paths, "commands.rs"]) {
     const parts = path.replace(/\.rs$/, "").split("/");
     parts.forEach((part, at) => {
       add(parts.slice(0, at).join("/"), part);

@@ -14,7 +14,7 @@ use std::sync::{Mutex, OnceLock, PoisonError};
 use bumpalo::Bump;
 use valkey_module::raw;
 
-use crate::runtime::{Act, Arg, Text, Value, text};
+use crate::runtime::{Arg, Fallible, Text, Value, text};
 use crate::server::Server;
 
 const KEY: Text<'static> = text!(b"{emq}:version");
@@ -85,7 +85,7 @@ fn rejection<'a>(s: &Server<'a>, found: &[u8]) -> Text<'a> {
 }
 
 /// Stores the version if it is missing. A cluster node does so after the operation, if it owns the key.
-pub fn claim(s: &Server) -> Act<()> {
+pub fn claim(s: &Server) -> Fallible<()> {
     if IS_CLUSTER.load(Ordering::Relaxed) {
         CLAIMS.store(true, Ordering::Relaxed);
         return Ok(());
@@ -93,7 +93,7 @@ pub fn claim(s: &Server) -> Act<()> {
     if s.is_marked.get() { Ok(()) } else { set(s) }
 }
 
-fn set(s: &Server) -> Act<()> {
+fn set(s: &Server) -> Fallible<()> {
     s.run_apart(c"SET", &[Arg::Text(KEY), Arg::Text(Text(own())), Arg::Text(text!(b"NX"))])
 }
 

@@ -10,7 +10,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 
 use valkey_module::raw;
 
-use crate::runtime::{Act, Arg, Text, Value, text};
+use crate::runtime::{Arg, Fallible, Text, Value, text};
 use crate::server::Server;
 
 /// Whether the last check passed and is still valid.
@@ -52,7 +52,7 @@ unsafe extern "C" fn forget(_: *mut raw::RedisModuleCtx, _: raw::RedisModuleEven
 }
 
 /// Fails if the server would currently reject this operation's writes.
-pub fn pass(s: &Server, grows: bool, anchor: Text) -> Act<()> {
+pub fn pass(s: &Server, grows: bool, anchor: Text) -> Fallible<()> {
     // SAFETY: `ctx` is the current command's context.
     let flags = unsafe { raw::RedisModule_GetContextFlags.unwrap()(s.ctx) } as u32;
     if flags & CHECK_ALWAYS == 0 && IS_KNOWN.load(Ordering::Relaxed) {

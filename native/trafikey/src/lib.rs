@@ -1,7 +1,7 @@
 //! `trafikey`: EchoMQ's native Valkey module, which exposes each operation as an `EMQ.<VERB>` command.
 //!
 //! The operations (`generated/`) are generated from the same source as the Lua scripts. The rest of the crate provides server
-//! access (`server/`), runtime types (`runtime/`), and argument parsing and replies (`verb.rs`).
+//! access (`server/`), runtime types (`runtime/`), and argument parsing and replies (`dispatch.rs`).
 
 #![deny(unsafe_op_in_unsafe_fn)]
 
@@ -10,6 +10,7 @@
 mod generated;
 mod block;
 mod clock;
+mod dispatch;
 mod fence;
 mod guard;
 mod keyspace;
@@ -17,7 +18,6 @@ mod load;
 mod register;
 mod runtime;
 mod server;
-mod verb;
 
 #[cfg(not(feature = "system-alloc"))]
 #[global_allocator]

@@ -4,10 +4,10 @@ use std::ffi::{CStr, c_int};
 
 use valkey_module::raw;
 
-use crate::generated::verbs::VERBS;
+use crate::dispatch::{handle_fence, handle_revision};
+use crate::generated::commands::COMMANDS;
 use crate::register::Command;
 use crate::server::argument;
-use crate::verb::{handle_fence, handle_revision};
 use crate::{block, clock, fence, guard, register};
 
 const NAME: &CStr = c"trafikey";
@@ -77,7 +77,7 @@ unsafe fn begin(ctx: *mut raw::RedisModuleCtx) -> bool {
 fn commands() -> impl Iterator<Item = Command> {
     let fence = Command {
         name: c"emq.fence",
-        summary: c"Tells whether the server speaks a version of the wire.",
+        summary: c"Checks that the server uses a protocol version.",
         handler: handle_fence,
         reads: true,
         blocks: false,
@@ -89,13 +89,13 @@ fn commands() -> impl Iterator<Item = Command> {
         handler: handle_revision,
         ..fence
     };
-    let verbs = VERBS.iter().map(|verb| Command {
-        name: verb.name,
-        summary: verb.summary,
-        handler: verb.handler,
-        reads: verb.reads,
-        blocks: verb.blocks.is_some(),
+    let transitions = COMMANDS.iter().map(|spec| Command {
+        name: spec.name,
+        summary: spec.summary,
+        handler: spec.handler,
+        reads: spec.reads,
+        blocks: spec.blocks.is_some(),
         has_keys: true,
     });
-    [fence, revision].into_iter().chain(verbs)
+    [fence, revision].into_iter().chain(transitions)
 }

@@ -5,9 +5,9 @@ use std::mem::{size_of, zeroed};
 
 use valkey_module::raw;
 
+use crate::dispatch::Handler;
 use crate::runtime::whole;
 use crate::server::argument;
-use crate::verb::Handler;
 
 const OK: c_int = raw::REDISMODULE_OK as c_int;
 

@@ -19,9 +19,9 @@ pub use changes::begin;
 pub use waiters::Kind;
 pub use wake::{Call, run_or_block};
 
+use crate::dispatch::CommandSpec;
 use crate::keyspace;
 use crate::runtime::{Text, Value, whole};
-use crate::verb::Verb;
 
 /// The keyword that precedes the timeout.
 const BLOCK: &[u8] = b"BLOCK";
@@ -42,8 +42,8 @@ pub enum Wait<'b, 'a> {
 /// Splits a trailing `BLOCK <ms>` from the arguments.
 ///
 /// This is unambiguous: without the option, a valid call's second-to-last argument is a number or an ID.
-pub fn split<'b, 'a>(verb: &Verb, keys: &[Text<'a>], args: &'b [Text<'a>]) -> Wait<'b, 'a> {
-    let Some(kind) = verb.blocks else {
+pub fn split<'b, 'a>(spec: &CommandSpec, keys: &[Text<'a>], args: &'b [Text<'a>]) -> Wait<'b, 'a> {
+    let Some(kind) = spec.blocks else {
         return Wait::No;
     };
     let [own @ .., Text(BLOCK), most_ms] = args else {
@@ -54,7 +54,7 @@ pub fn split<'b, 'a>(verb: &Verb, keys: &[Text<'a>], args: &'b [Text<'a>]) -> Wa
     }
     // An arity error takes precedence.
     let count = own.len() as i64;
-    let fits = keys.len() as i64 == verb.keys && (count == verb.args || (verb.has_more && count > verb.args));
+    let fits = keys.len() as i64 == spec.keys && (count == spec.args || (spec.has_more && count > spec.args));
     if fits { Wait::Unreadable } else { Wait::No }
 }
 

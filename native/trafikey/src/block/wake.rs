@@ -12,11 +12,11 @@ use valkey_module::raw;
 use super::changes::{WAITERS, clock, key_of, listen, on_change, set_timer, signal, stop, trying};
 use super::is_idle;
 use super::waiters::{Kind, QueueKey, Ticket, Waiters};
+use crate::dispatch::{CommandSpec, execute, finish, reply, reply_error, with_arena};
 use crate::guard;
 use crate::keyspace;
-use crate::runtime::{Act, Arg, Text, Value, text};
+use crate::runtime::{Arg, Fallible, Text, Value, text};
 use crate::server::{Fault, OwnedString, Server};
-use crate::verb::{Verb, act, finish, reply, reply_error, with_arena};
 
 const SERVED: c_int = raw::REDISMODULE_OK as c_int;
 const STAYS: c_int = raw::REDISMODULE_ERR as c_int;
@@ -44,7 +44,7 @@ pub struct Call<'b, 'a> {
 
 /// A blocked client's state.
 struct Parked {
-    verb: &'static Verb,
+    spec: &'static CommandSpec,
     kind: Kind,
     queue_key: QueueKey,
     ticket: Ticket,
@@ -56,13 +56,13 @@ struct Parked {
 }
 
 /// Runs a blocking call, then replies or blocks the client.
-pub fn run_or_block(ctx: *mut raw::RedisModuleCtx, arena: &Bump, verb: &'static Verb, call: &Call) {
+pub fn run_or_block(ctx: *mut raw::RedisModuleCtx, arena: &Bump, spec: &'static CommandSpec, call: &Call) {
     let base = call.keys.last().copied().unwrap_or(text!(b""));
     let before = amounts(ctx, arena, base);
-    match act(ctx, arena, verb, call.keys, call.args) {
+    match execute(ctx, arena, spec, call.keys, call.args) {
         Ok(value) if call.most_ms > 0 && is_idle(call.kind, call.args, value) => {
             let has_moved = amounts(ctx, arena, base) != before;
-            park(ctx, arena, verb, call, value, has_moved);
+            park(ctx, arena, spec, call, value, has_moved);
         }
         outcome => finish(ctx, outcome),
     }
@@ -86,7 +86,14 @@ fn amounts(ctx: *mut raw::RedisModuleCtx, arena: &Bump, base: Text) -> [i64; 3] 
 }
 
 /// Blocks a client that claimed nothing. `value` is the reply it would otherwise get.
-fn park(ctx: *mut raw::RedisModuleCtx, arena: &Bump, verb: &'static Verb, call: &Call, value: Value, has_moved: bool) {
+fn park(
+    ctx: *mut raw::RedisModuleCtx,
+    arena: &Bump,
+    spec: &'static CommandSpec,
+    call: &Call,
+    value: Value,
+    has_moved: bool,
+) {
     // SAFETY: `ctx` is the current command's context.
     let flags = unsafe { raw::RedisModule_GetContextFlags.unwrap()(ctx) } as u32;
     if flags & NO_WAIT != 0 || !listen(ctx) {
@@ -99,7 +106,7 @@ fn park(ctx: *mut raw::RedisModuleCtx, arena: &Bump, verb: &'static Verb, call: 
     }
     let due_ms = due_after(&server, call.kind, base_of(call), value);
     server.end();
-    let parked = enter(ctx, verb, call, value);
+    let parked = enter(ctx, spec, call, value);
     let queue_key = parked.queue_key.clone();
     note_due(&parked, due_ms);
     let key = key_of(&queue_key.base, parked.ticket);
@@ -146,7 +153,7 @@ fn base_of<'a>(call: &Call<'_, 'a>) -> Text<'a> {
     call.keys[call.keys.len() - 1]
 }
 
-fn enter(ctx: *mut raw::RedisModuleCtx, verb: &'static Verb, call: &Call, value: Value) -> Box<Parked> {
+fn enter(ctx: *mut raw::RedisModuleCtx, spec: &'static CommandSpec, call: &Call, value: Value) -> Box<Parked> {
     let copy = |texts: &[Text]| texts.iter().map(|text| text.0.to_vec()).collect();
     // SAFETY: `ctx` is the current command's context.
     let db = unsafe { raw::RedisModule_GetSelectedDb.unwrap()(ctx) };
@@ -158,7 +165,7 @@ fn enter(ctx: *mut raw::RedisModuleCtx, verb: &'static Verb, call: &Call, value:
     };
     let has_pause_flag = matches!(value, Value::List(parts) if call.kind == Kind::Whole && parts.len() > 4);
     Box::new(Parked {
-        verb,
+        spec,
         kind: call.kind,
         queue_key,
         ticket,
@@ -178,7 +185,7 @@ fn due_after(s: &Server, kind: Kind, base: Text, value: Value) -> Option<i64> {
     (due_ms >= 0).then_some(due_ms)
 }
 
-fn cooldown_left(s: &Server, base: Text) -> Act<i64> {
+fn cooldown_left(s: &Server, base: Text) -> Fallible<i64> {
     let rest = s.concat(&[base, text!(b"rest")]);
     if s.exists(&[Arg::Text(rest)])? == 0 {
         return Ok(-1);
@@ -219,7 +226,7 @@ unsafe extern "C" fn on_call(ctx: *mut raw::RedisModuleCtx, _: *mut *mut raw::Re
     let parked = unsafe { parked_of(ctx) };
     let tried = catch_unwind(AssertUnwindSafe(|| with_arena(|arena| attempt(ctx, arena, parked))));
     let outcome = tried.unwrap_or_else(|_| {
-        reply_error(ctx, format!("ERR EMQ.{} failed by a fault of the module", parked.verb.verb).as_bytes());
+        reply_error(ctx, format!("ERR EMQ.{} failed by a fault of the module", parked.spec.label).as_bytes());
         Outcome::Rejected
     });
     // SAFETY: as above.
@@ -268,7 +275,7 @@ fn attempt<'a>(ctx: *mut raw::RedisModuleCtx, arena: &'a Bump, parked: &'a Parke
     }
     for _ in 0..TRIES_MAX {
         let before = amounts(ctx, arena, base);
-        let outcome = trying(|| act(ctx, arena, parked.verb, &keys, &args));
+        let outcome = trying(|| execute(ctx, arena, parked.spec, &keys, &args));
         let Ok(value) = outcome else {
             finish(ctx, outcome);
             return Outcome::Rejected;
@@ -300,7 +307,7 @@ fn has_work<'a>(s: &Server<'a>, kind: Kind, base: Text<'a>) -> bool {
 
 /// Checks that all keys are on this node. The server skips this check for blocked clients, and a partly migrated queue
 /// must not be written to.
-fn is_here(s: &Server, keys: &[Text]) -> Act<()> {
+fn is_here(s: &Server, keys: &[Text]) -> Fallible<()> {
     // SAFETY: `ctx` is the current callback's context.
     let flags = unsafe { raw::RedisModule_GetContextFlags.unwrap()(s.ctx) } as u32;
     if flags & raw::REDISMODULE_CTX_FLAGS_CLUSTER == 0 {

@@ -24,7 +24,7 @@ pub(crate) use text::text;
 pub use value::{Arg, Value};
 
 /// The result of a step that calls the server. An error aborts the operation.
-pub type Act<T> = Result<T, Fault>;
+pub type Fallible<T> = Result<T, Fault>;
 
 /// Ties a struct to the operation's lifetime when no other field does.
 pub struct Here<'a>(std::marker::PhantomData<Cell<&'a ()>>);

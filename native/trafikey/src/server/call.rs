@@ -7,7 +7,7 @@ use valkey_module::raw;
 use super::Server;
 use super::fault::Fault;
 use super::strings::OwnedString;
-use crate::runtime::{Act, Arg, Text, Value};
+use crate::runtime::{Arg, Fallible, Text, Value};
 
 /// Returns errors as replies, and propagates writes to replicas and the AOF.
 const RUN: &CStr = c"!Ev";
@@ -27,7 +27,7 @@ impl Drop for Reply {
 
 impl<'a> Server<'a> {
     /// Runs one command and returns its reply.
-    pub(crate) fn run(&self, command: &CStr, args: &[Arg]) -> Act<Value<'a>> {
+    pub(crate) fn run(&self, command: &CStr, args: &[Arg]) -> Fallible<Value<'a>> {
         // Open handles would miss the command's changes, so close every key among its arguments.
         for arg in args {
             if let Arg::Text(name) | Arg::Word(name) = arg {
@@ -38,21 +38,21 @@ impl<'a> Server<'a> {
     }
 
     /// Runs a command on a key outside the queue, without closing any handles.
-    pub(crate) fn run_apart(&self, command: &CStr, args: &[Arg]) -> Act<()> {
+    pub(crate) fn run_apart(&self, command: &CStr, args: &[Arg]) -> Fallible<()> {
         self.query_apart(command, args).map(|_| ())
     }
 
     /// Like `run_apart`, but returns the reply.
-    pub(crate) fn query_apart(&self, command: &CStr, args: &[Arg]) -> Act<Value<'a>> {
+    pub(crate) fn query_apart(&self, command: &CStr, args: &[Arg]) -> Fallible<Value<'a>> {
         self.invoke(command, RUN, args).map(|reply| reply.unwrap_or(Value::Nil))
     }
 
     /// Checks whether the server would accept a write, without executing it.
-    pub(crate) fn dry_run(&self, command: &CStr, args: &[Arg]) -> Act<()> {
+    pub(crate) fn dry_run(&self, command: &CStr, args: &[Arg]) -> Fallible<()> {
         self.invoke(command, DRY, args).map(|_| ())
     }
 
-    fn invoke(&self, command: &CStr, flags: &CStr, args: &[Arg]) -> Act<Option<Value<'a>>> {
+    fn invoke(&self, command: &CStr, flags: &CStr, args: &[Arg]) -> Fallible<Option<Value<'a>>> {
         let owned: Vec<OwnedString> = args.iter().map(OwnedString::of).collect();
         let mut given: Vec<*mut raw::RedisModuleString> = owned.iter().map(|string| string.0).collect();
         // SAFETY: the format expects a string array and its length, and the array outlives the call.

@@ -6,7 +6,7 @@
 use std::ffi::CStr;
 
 use super::{Fault, Server};
-use crate::runtime::{Act, Arg, List, Text, Value, whole};
+use crate::runtime::{Arg, Fallible, List, Text, Value, whole};
 
 type Args<'b, 'a> = &'b [Arg<'a>];
 
@@ -17,7 +17,7 @@ type Entries<'a> = List<'a, (Text<'a>, List<'a, Text<'a>>)>;
 macro_rules! numbers {
     ($($name:ident $command:literal)*) => {
         impl<'a> Server<'a> {
-            $(pub fn $name(&self, args: Args<'_, 'a>) -> Act<i64> {
+            $(pub fn $name(&self, args: Args<'_, 'a>) -> Fallible<i64> {
                 self.writing_number($command, args)
             })*
         }
@@ -28,7 +28,7 @@ macro_rules! numbers {
 macro_rules! texts {
     ($($name:ident $command:literal)*) => {
         impl<'a> Server<'a> {
-            $(pub fn $name(&self, args: Args<'_, 'a>) -> Act<Option<Text<'a>>> {
+            $(pub fn $name(&self, args: Args<'_, 'a>) -> Fallible<Option<Text<'a>>> {
                 Ok(match self.writing($command, args)? {
                     Value::Text(text) => Some(text),
                     _ => None,
@@ -42,7 +42,7 @@ macro_rules! texts {
 macro_rules! lists {
     ($($name:ident $command:literal)*) => {
         impl<'a> Server<'a> {
-            $(pub fn $name(&self, args: Args<'_, 'a>) -> Act<List<'a, Text<'a>>> {
+            $(pub fn $name(&self, args: Args<'_, 'a>) -> Fallible<List<'a, Text<'a>>> {
                 self.texts_of(self.run($command, args)?)
             })*
         }
@@ -75,17 +75,17 @@ lists! {
 
 impl<'a> Server<'a> {
     /// Runs a command that may write.
-    pub(super) fn writing(&self, command: &CStr, args: Args<'_, 'a>) -> Act<Value<'a>> {
+    pub(super) fn writing(&self, command: &CStr, args: Args<'_, 'a>) -> Fallible<Value<'a>> {
         self.begin_writing()?;
         self.run(command, args)
     }
 
-    pub(super) fn writing_number(&self, command: &CStr, args: Args<'_, 'a>) -> Act<i64> {
+    pub(super) fn writing_number(&self, command: &CStr, args: Args<'_, 'a>) -> Fallible<i64> {
         number_of(self.writing(command, args)?)
     }
 
     /// Dispatches by name to a command that returns an integer.
-    pub fn number(&self, command: Text, args: Args<'_, 'a>) -> Act<i64> {
+    pub fn number(&self, command: Text, args: Args<'_, 'a>) -> Fallible<i64> {
         match command.0 {
             b"DEL" => self.del(args),
             b"UNLINK" => self.unlink(args),
@@ -93,29 +93,29 @@ impl<'a> Server<'a> {
         }
     }
 
-    pub fn get(&self, args: Args<'_, 'a>) -> Act<Option<Text<'a>>> {
+    pub fn get(&self, args: Args<'_, 'a>) -> Fallible<Option<Text<'a>>> {
         Ok(match self.run(c"GET", args)? {
             Value::Text(text) => Some(text),
             _ => None,
         })
     }
 
-    pub fn lindex(&self, args: Args<'_, 'a>) -> Act<Option<Text<'a>>> {
+    pub fn lindex(&self, args: Args<'_, 'a>) -> Fallible<Option<Text<'a>>> {
         Ok(match self.run(c"LINDEX", args)? {
             Value::Text(text) => Some(text),
             _ => None,
         })
     }
 
-    pub fn set(&self, args: Args<'_, 'a>) -> Act<()> {
+    pub fn set(&self, args: Args<'_, 'a>) -> Fallible<()> {
         self.writing(c"SET", args).map(|_| ())
     }
 
-    pub fn ltrim(&self, args: Args<'_, 'a>) -> Act<()> {
+    pub fn ltrim(&self, args: Args<'_, 'a>) -> Fallible<()> {
         self.writing(c"LTRIM", args).map(|_| ())
     }
 
-    pub fn lset(&self, args: Args<'_, 'a>) -> Act<()> {
+    pub fn lset(&self, args: Args<'_, 'a>) -> Fallible<()> {
         self.writing(c"LSET", args).map(|_| ())
     }
 
@@ -124,30 +124,30 @@ impl<'a> Server<'a> {
         true
     }
 
-    pub fn pttl(&self, args: Args<'_, 'a>) -> Act<i64> {
+    pub fn pttl(&self, args: Args<'_, 'a>) -> Fallible<i64> {
         number_of(self.run(c"PTTL", args)?)
     }
 
-    pub fn scard(&self, args: Args<'_, 'a>) -> Act<i64> {
+    pub fn scard(&self, args: Args<'_, 'a>) -> Fallible<i64> {
         number_of(self.run(c"SCARD", args)?)
     }
 
-    pub fn sismember(&self, args: Args<'_, 'a>) -> Act<i64> {
+    pub fn sismember(&self, args: Args<'_, 'a>) -> Fallible<i64> {
         number_of(self.run(c"SISMEMBER", args)?)
     }
 
-    pub fn zcount(&self, args: Args<'_, 'a>) -> Act<i64> {
+    pub fn zcount(&self, args: Args<'_, 'a>) -> Fallible<i64> {
         number_of(self.run(c"ZCOUNT", args)?)
     }
 
-    pub fn zrank(&self, args: Args<'_, 'a>) -> Act<Option<i64>> {
+    pub fn zrank(&self, args: Args<'_, 'a>) -> Fallible<Option<i64>> {
         Ok(match self.run(c"ZRANK", args)? {
             Value::Int(rank) => Some(rank),
             _ => None,
         })
     }
 
-    pub fn lpos(&self, args: Args<'_, 'a>) -> Act<List<'a, i64>> {
+    pub fn lpos(&self, args: Args<'_, 'a>) -> Fallible<List<'a, i64>> {
         let places = self.list(&[]);
         for place in self.members_of(self.run(c"LPOS", args)?)?.iter() {
             places.push(number_of(place)?);
@@ -155,31 +155,31 @@ impl<'a> Server<'a> {
         Ok(places)
     }
 
-    pub fn hscan(&self, args: Args<'_, 'a>) -> Act<(Text<'a>, List<'a, Text<'a>>)> {
+    pub fn hscan(&self, args: Args<'_, 'a>) -> Fallible<(Text<'a>, List<'a, Text<'a>>)> {
         self.page_of(self.run(c"HSCAN", args)?)
     }
 
-    pub fn sscan(&self, args: Args<'_, 'a>) -> Act<(Text<'a>, List<'a, Text<'a>>)> {
+    pub fn sscan(&self, args: Args<'_, 'a>) -> Fallible<(Text<'a>, List<'a, Text<'a>>)> {
         self.page_of(self.run(c"SSCAN", args)?)
     }
 
-    pub fn xadd(&self, args: Args<'_, 'a>) -> Act<Text<'a>> {
+    pub fn xadd(&self, args: Args<'_, 'a>) -> Fallible<Text<'a>> {
         Ok(self.writing(c"XADD", args)?.text())
     }
 
-    pub fn xpending(&self, args: Args<'_, 'a>) -> Act<List<'a, Value<'a>>> {
+    pub fn xpending(&self, args: Args<'_, 'a>) -> Fallible<List<'a, Value<'a>>> {
         self.members_of(self.run(c"XPENDING", args)?)
     }
 
-    pub fn xrange(&self, args: Args<'_, 'a>) -> Act<Entries<'a>> {
+    pub fn xrange(&self, args: Args<'_, 'a>) -> Fallible<Entries<'a>> {
         self.entries_of(self.run(c"XRANGE", args)?)
     }
 
-    pub fn xrevrange(&self, args: Args<'_, 'a>) -> Act<Entries<'a>> {
+    pub fn xrevrange(&self, args: Args<'_, 'a>) -> Fallible<Entries<'a>> {
         self.entries_of(self.run(c"XREVRANGE", args)?)
     }
 
-    fn entries_of(&self, value: Value<'a>) -> Act<Entries<'a>> {
+    fn entries_of(&self, value: Value<'a>) -> Fallible<Entries<'a>> {
         let entries = self.list(&[]);
         for entry in self.members_of(value)?.iter() {
             entries.push(self.page_of(entry)?);
@@ -188,19 +188,19 @@ impl<'a> Server<'a> {
     }
 
     /// The cursor and the members of one page.
-    fn page_of(&self, value: Value<'a>) -> Act<(Text<'a>, List<'a, Text<'a>>)> {
+    fn page_of(&self, value: Value<'a>) -> Fallible<(Text<'a>, List<'a, Text<'a>>)> {
         let parts = self.members_of(value)?;
         Ok((parts.get(0).text(), self.texts_of(parts.get(1))?))
     }
 
-    fn members_of(&self, value: Value<'a>) -> Act<List<'a, Value<'a>>> {
+    fn members_of(&self, value: Value<'a>) -> Fallible<List<'a, Value<'a>>> {
         match value {
             Value::List(list) => Ok(list),
             _ => Ok(self.list(&[])),
         }
     }
 
-    pub(super) fn texts_of(&self, value: Value<'a>) -> Act<List<'a, Text<'a>>> {
+    pub(super) fn texts_of(&self, value: Value<'a>) -> Fallible<List<'a, Text<'a>>> {
         let texts = self.list(&[]);
         for member in self.members_of(value)?.iter() {
             texts.push(member.text());
@@ -209,7 +209,7 @@ impl<'a> Server<'a> {
     }
 }
 
-pub(super) fn number_of(value: Value) -> Act<i64> {
+pub(super) fn number_of(value: Value) -> Fallible<i64> {
     match value {
         Value::Int(number) => Ok(number),
         _ => Err(Fault::new(b"ERR a command has not answered a number")),

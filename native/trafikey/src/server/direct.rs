@@ -8,7 +8,7 @@ use super::Server;
 use super::fault::Fault;
 use super::keys::Handle;
 use super::strings::{OwnedString, Strings, bytes_of};
-use crate::runtime::{Act, Arg, Text};
+use crate::runtime::{Arg, Fallible, Text};
 
 /// The server's key type codes.
 pub(super) const EMPTY: c_int = raw::REDISMODULE_KEYTYPE_EMPTY as c_int;
@@ -48,7 +48,7 @@ pub(super) fn kind_of(handle: Handle) -> c_int {
 
 impl<'a> Server<'a> {
     /// Opens a key that must be empty or of the given type.
-    pub(super) fn open(&self, name: Text<'a>, kind: c_int) -> Act<Open> {
+    pub(super) fn open(&self, name: Text<'a>, kind: c_int) -> Fallible<Open> {
         let open = self.open_any(name);
         if open.kind != kind && open.kind != EMPTY { Err(Fault::wrong_type()) } else { Ok(open) }
     }
@@ -69,7 +69,7 @@ impl<'a> Server<'a> {
     }
 
     /// Returns a key's type name, as `TYPE` does.
-    pub fn holds(&self, key: Text<'a>) -> Act<Text<'a>> {
+    pub fn holds(&self, key: Text<'a>) -> Fallible<Text<'a>> {
         let name: &'static [u8] = match self.open_any(key).kind {
             EMPTY => b"none",
             STRING => b"string",

@@ -8,7 +8,7 @@ use super::Server;
 use super::commands::whole_of;
 use super::direct::{HASH, Open, key_of};
 use super::strings::{OwnedString, with_string};
-use crate::runtime::{Act, Arg, DECIMAL_MAX, List, Text, decimal, text, whole};
+use crate::runtime::{Arg, DECIMAL_MAX, Fallible, List, Text, decimal, text, whole};
 
 /// The sentinel value that deletes a field.
 const DELETE: *mut raw::RedisModuleString = std::ptr::without_provenance_mut(1);
@@ -21,12 +21,12 @@ const END: *mut raw::RedisModuleString = std::ptr::null_mut();
 const USUAL: [Text<'static>; 3] = [text!(b"payload"), text!(b"name"), text!(b"owner")];
 
 impl<'a> Server<'a> {
-    pub fn hget(&self, args: &[Arg<'a>]) -> Act<Option<Text<'a>>> {
+    pub fn hget(&self, args: &[Arg<'a>]) -> Fallible<Option<Text<'a>>> {
         let open = self.open(key_of(args), HASH)?;
         Ok(self.field(open, &args[1]))
     }
 
-    pub fn hmget(&self, args: &[Arg<'a>]) -> Act<List<'a, Option<Text<'a>>>> {
+    pub fn hmget(&self, args: &[Arg<'a>]) -> Fallible<List<'a, Option<Text<'a>>>> {
         let open = self.open(key_of(args), HASH)?;
         let requested = &args[1..];
         let fields = self.sized_list(requested.len());
@@ -64,7 +64,7 @@ impl<'a> Server<'a> {
         true
     }
 
-    pub fn hexists(&self, args: &[Arg<'a>]) -> Act<i64> {
+    pub fn hexists(&self, args: &[Arg<'a>]) -> Fallible<i64> {
         let open = self.open(key_of(args), HASH)?;
         Ok(i64::from(!open.is_empty() && self.holds_field(open, &args[1])))
     }
@@ -81,7 +81,7 @@ impl<'a> Server<'a> {
         is_there != 0
     }
 
-    pub fn hlen(&self, args: &[Arg<'a>]) -> Act<i64> {
+    pub fn hlen(&self, args: &[Arg<'a>]) -> Fallible<i64> {
         let open = self.open(key_of(args), HASH)?;
         Ok(self.length(open) as i64)
     }
@@ -105,7 +105,7 @@ impl<'a> Server<'a> {
         if value.is_null() { None } else { Some(self.take(value)) }
     }
 
-    pub fn hset(&self, args: &[Arg<'a>]) -> Act<i64> {
+    pub fn hset(&self, args: &[Arg<'a>]) -> Fallible<i64> {
         let open = self.open(key_of(args), HASH)?;
         self.begin_writing()?;
         let strings = self.strings_of(open, args);
@@ -127,7 +127,7 @@ impl<'a> Server<'a> {
         Ok(added)
     }
 
-    pub fn hdel(&self, args: &[Arg<'a>]) -> Act<i64> {
+    pub fn hdel(&self, args: &[Arg<'a>]) -> Fallible<i64> {
         let open = self.open(key_of(args), HASH)?;
         if open.is_empty() {
             return Ok(0);
@@ -148,7 +148,7 @@ impl<'a> Server<'a> {
     }
 
     /// Increments a numeric or missing field. Other values are left for the server to reject.
-    pub fn hincrby(&self, args: &[Arg<'a>]) -> Act<i64> {
+    pub fn hincrby(&self, args: &[Arg<'a>]) -> Fallible<i64> {
         let open = self.open(key_of(args), HASH)?;
         let Some(sum) = self.sum(open, args) else {
             return self.writing_number(c"HINCRBY", args);

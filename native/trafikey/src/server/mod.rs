@@ -26,7 +26,7 @@ use crate::clock;
 use crate::fence;
 use crate::guard;
 use crate::keyspace;
-use crate::runtime::{Act, Arg, Dict, List, Text, Value, decimal, whole};
+use crate::runtime::{Arg, Dict, Fallible, List, Text, Value, decimal, whole};
 
 /// The context of one operation.
 pub struct Server<'a> {
@@ -117,7 +117,7 @@ impl<'a> Server<'a> {
     }
 
     /// Parses a number. Invalid input aborts the operation, as on the other engines.
-    pub fn num(&self, text: Text) -> Act<i64> {
+    pub fn num(&self, text: Text) -> Fallible<i64> {
         if let Some(number) = whole(text.0) {
             return Ok(number);
         }
@@ -129,7 +129,7 @@ impl<'a> Server<'a> {
     }
 
     /// A score multiplied by a factor and rounded to the nearest whole number.
-    pub fn scaled(&self, score: Text, factor: i64) -> Act<i64> {
+    pub fn scaled(&self, score: Text, factor: i64) -> Fallible<i64> {
         match std::str::from_utf8(score.0).ok().and_then(|text| text.parse::<f64>().ok()) {
             Some(number) => Ok((number * factor as f64 + 0.5).floor() as i64),
             None => Err(Fault::new(b"ERR a number was expected")),
@@ -173,7 +173,7 @@ impl<'a> Server<'a> {
     }
 
     /// Runs the write checks and stores the protocol version before an operation's first write.
-    pub(crate) fn begin_writing(&self) -> Act<()> {
+    pub(crate) fn begin_writing(&self) -> Fallible<()> {
         if self.is_writing.get() {
             return Ok(());
         }

@@ -7,14 +7,14 @@ use valkey_module::raw;
 use super::direct::{Open, ZSET, key_of};
 use super::strings::{OwnedString, bytes_of, with_string};
 use super::{Fault, Server};
-use crate::runtime::{Act, Arg, DECIMAL_MAX, List, Text, decimal};
+use crate::runtime::{Arg, DECIMAL_MAX, Fallible, List, Text, decimal};
 use crate::server::commands::whole_of;
 
 /// Integer scores up to this value are exact and are formatted the same as by the server.
 const EXACT_MAX: f64 = 9_007_199_254_740_992.0;
 
 /// Parses an argument as a score.
-fn score_of(arg: &Arg) -> Act<f64> {
+fn score_of(arg: &Arg) -> Fallible<f64> {
     let score = match arg {
         Arg::Int(number) => Some(*number as f64),
         Arg::Text(text) | Arg::Word(text) => std::str::from_utf8(text.0).ok().and_then(|text| text.parse::<f64>().ok()),
@@ -34,14 +34,14 @@ fn remove(open: Open, member: *mut raw::RedisModuleString) -> bool {
 }
 
 impl<'a> Server<'a> {
-    pub fn zcard(&self, args: &[Arg<'a>]) -> Act<i64> {
+    pub fn zcard(&self, args: &[Arg<'a>]) -> Fallible<i64> {
         let open = self.open(key_of(args), ZSET)?;
         // SAFETY: the key is open.
         Ok(unsafe { raw::RedisModule_ValueLength.unwrap()(open.handle.key) } as i64)
     }
 
     /// `ZADD` with scores and members only, without flags.
-    pub fn zadd(&self, args: &[Arg<'a>]) -> Act<i64> {
+    pub fn zadd(&self, args: &[Arg<'a>]) -> Fallible<i64> {
         let open = self.open(key_of(args), ZSET)?;
         let mut scores = bumpalo::collections::Vec::with_capacity_in(args.len() / 2, self.arena);
         for pair in args[1..].chunks_exact(2) {
@@ -60,7 +60,7 @@ impl<'a> Server<'a> {
         Ok(added)
     }
 
-    pub fn zrem(&self, args: &[Arg<'a>]) -> Act<i64> {
+    pub fn zrem(&self, args: &[Arg<'a>]) -> Fallible<i64> {
         let open = self.open(key_of(args), ZSET)?;
         if open.is_empty() {
             return Ok(0);
@@ -80,7 +80,7 @@ impl<'a> Server<'a> {
 
     /// Removes members by rank. Removing only the first dominates a single-job claim, so it uses the key API. Other
     /// ranges use the server's command.
-    pub fn zremrangebyrank(&self, args: &[Arg<'a>]) -> Act<i64> {
+    pub fn zremrangebyrank(&self, args: &[Arg<'a>]) -> Fallible<i64> {
         let open = self.open(key_of(args), ZSET)?;
         if open.is_empty() {
             return Ok(0);
@@ -103,7 +103,7 @@ impl<'a> Server<'a> {
         Ok(1)
     }
 
-    pub fn zscore(&self, args: &[Arg<'a>]) -> Act<Option<Text<'a>>> {
+    pub fn zscore(&self, args: &[Arg<'a>]) -> Fallible<Option<Text<'a>>> {
         let open = self.open(key_of(args), ZSET)?;
         if open.is_empty() {
             return Ok(None);
@@ -129,7 +129,7 @@ impl<'a> Server<'a> {
     }
 
     /// Returns members by rank. Ranges starting at 0 use the key API, and others use the server's command.
-    pub fn zrange(&self, args: &[Arg<'a>]) -> Act<List<'a, Text<'a>>> {
+    pub fn zrange(&self, args: &[Arg<'a>]) -> Fallible<List<'a, Text<'a>>> {
         let open = self.open(key_of(args), ZSET)?;
         if open.is_empty() {
             return Ok(self.list(&[]));
@@ -148,7 +148,7 @@ impl<'a> Server<'a> {
     }
 
     /// Implements `ZRANGEBYSCORE key -inf max LIMIT 0 count`.
-    pub fn zrangebyscore(&self, args: &[Arg<'a>]) -> Act<List<'a, Text<'a>>> {
+    pub fn zrangebyscore(&self, args: &[Arg<'a>]) -> Fallible<List<'a, Text<'a>>> {
         let open = self.open(key_of(args), ZSET)?;
         if open.is_empty() {
             return Ok(self.list(&[]));

@@ -7,10 +7,10 @@ use valkey_module::raw;
 use super::Server;
 use super::direct::{EMPTY, key_of, kind_of};
 use super::strings::{OwnedString, Strings};
-use crate::runtime::{Act, Arg, Text};
+use crate::runtime::{Arg, Fallible, Text};
 
 impl<'a> Server<'a> {
-    pub fn exists(&self, args: &[Arg<'a>]) -> Act<i64> {
+    pub fn exists(&self, args: &[Arg<'a>]) -> Fallible<i64> {
         let mut count = 0;
         for at in 0..args.len() {
             count += i64::from(self.is_there(key_of(&args[at..])));
@@ -27,15 +27,15 @@ impl<'a> Server<'a> {
         unsafe { raw::RedisModule_KeyExists.unwrap()(self.ctx, string.0) == 1 }
     }
 
-    pub fn del(&self, args: &[Arg<'a>]) -> Act<i64> {
+    pub fn del(&self, args: &[Arg<'a>]) -> Fallible<i64> {
         self.delete(c"DEL", args)
     }
 
-    pub fn unlink(&self, args: &[Arg<'a>]) -> Act<i64> {
+    pub fn unlink(&self, args: &[Arg<'a>]) -> Fallible<i64> {
         self.delete(c"UNLINK", args)
     }
 
-    fn delete(&self, command: &CStr, args: &[Arg<'a>]) -> Act<i64> {
+    fn delete(&self, command: &CStr, args: &[Arg<'a>]) -> Fallible<i64> {
         self.begin_writing()?;
         let mut gone = Strings::new(self.arena, args.len());
         for at in 0..args.len() {

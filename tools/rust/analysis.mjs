@@ -8,9 +8,9 @@ import { ts } from "./typescript.mjs";
 const FAILING = new Set(["num", "scaled", "holds"]);
 
 /** Reads the program of all transitions. */
-export function infoOf(root, verbs) {
+export function analyse(root, specs) {
   const folder = join(root, "src/transition");
-  const entries = verbs.map((verb) => join(folder, verb.plane, `${verb.verb.toLowerCase()}.ts`));
+  const entries = specs.map((spec) => join(folder, spec.plane, `${spec.verb.toLowerCase()}.ts`));
   const program = ts.createProgram(entries, {
     target: ts.ScriptTarget.ES2022,
     module: ts.ModuleKind.ESNext,
@@ -32,7 +32,7 @@ export function infoOf(root, verbs) {
       .sort(),
   );
   const typeOf = typeReader(checker);
-  const facts = {
+  const analysis = {
     checker,
     typeOf,
     sources,
@@ -40,9 +40,9 @@ export function infoOf(root, verbs) {
     functions: new Map(),
     replyOf: replyReader(program, folder, checker, typeOf),
   };
-  for (const source of sources.values()) collect(facts, source);
-  spread(facts);
-  return facts;
+  for (const source of sources.values()) collect(analysis, source);
+  spread(analysis);
+  return analysis;
 }
 
 /** The reply type of a command. */
@@ -62,28 +62,28 @@ function replyReader(program, folder, checker, typeOf) {
 }
 
 /** Records the functions of a file. */
-function collect(facts, source) {
+function collect(analysis, source) {
   for (const node of source.statements.filter(ts.isFunctionDeclaration)) {
     const given = node.parameters.map((declaration) => ({
       name: declaration.name.text,
-      type: facts.typeOf(facts.checker.getTypeAtLocation(declaration)),
+      type: analysis.typeOf(analysis.checker.getTypeAtLocation(declaration)),
       declaration,
     }));
-    const signature = facts.checker.getSignatureFromDeclaration(node);
-    const found = check(facts, node.body);
+    const signature = analysis.checker.getSignatureFromDeclaration(node);
+    const found = check(analysis, node.body);
     // The version check calls the server.
-    if (facts.pathOf(source).startsWith("check/")) found.needsServer = true;
-    facts.functions.set(node, {
+    if (analysis.pathOf(source).startsWith("check/")) found.needsServer = true;
+    analysis.functions.set(node, {
       ...found,
       given,
       parameters: given.filter(({ type }) => type.kind !== "server"),
-      type: facts.typeOf(facts.checker.getReturnTypeOfSignature(signature)),
+      type: analysis.typeOf(analysis.checker.getReturnTypeOfSignature(signature)),
     });
   }
 }
 
 /** Records a function body's direct effects and the functions it calls. */
-function check(facts, body) {
+function check(analysis, body) {
   const found = { fails: false, needsServer: false, calls: new Set() };
   const visit = (node) => {
     if (ts.isCallExpression(node)) {
@@ -92,10 +92,10 @@ function check(facts, body) {
       if (isCall || FAILING.has(primitive)) found.fails = true;
       if (isCall || (primitive && primitive !== "error")) found.needsServer = true;
       if (!isCall && !primitive && ts.isIdentifier(node.expression)) {
-        found.calls.add(declarationOf(facts.checker, node.expression));
+        found.calls.add(declarationOf(analysis.checker, node.expression));
       }
     }
-    if (makes(facts, node)) found.needsServer = true;
+    if (makes(analysis, node)) found.needsServer = true;
     ts.forEachChild(node, visit);
   };
   visit(body);
@@ -103,11 +103,11 @@ function check(facts, body) {
 }
 
 /** Whether an expression allocates in the arena. */
-function makes(facts, node) {
+function makes(analysis, node) {
   if (ts.isTemplateExpression(node) || ts.isArrayLiteralExpression(node) || ts.isObjectLiteralExpression(node))
     return true;
   if (ts.isIdentifier(node)) {
-    const declaration = declarationOf(facts.checker, node);
+    const declaration = declarationOf(analysis.checker, node);
     return (
       declaration !== undefined &&
       ts.isVariableDeclaration(declaration) &&
@@ -118,20 +118,20 @@ function makes(facts, node) {
   if (!ts.isBinaryExpression(node)) return false;
   const kind = node.operatorToken.kind;
   const isPlus = kind === ts.SyntaxKind.PlusToken || kind === ts.SyntaxKind.PlusEqualsToken;
-  return isPlus && facts.typeOf(facts.checker.getTypeAtLocation(node)).kind === "text";
+  return isPlus && analysis.typeOf(analysis.checker.getTypeAtLocation(node)).kind === "text";
 }
 
 /** Propagates both properties from callees to callers until nothing changes. */
-function spread(facts) {
+function spread(analysis) {
   let isChanged = true;
   while (isChanged) {
     isChanged = false;
-    for (const fact of facts.functions.values()) {
-      for (const callee of fact.calls) {
-        const other = facts.functions.get(callee);
+    for (const info of analysis.functions.values()) {
+      for (const callee of info.calls) {
+        const other = analysis.functions.get(callee);
         if (!other) continue;
-        if (other.fails && !fact.fails) isChanged = fact.fails = true;
-        if (other.needsServer && !fact.needsServer) isChanged = fact.needsServer = true;
+        if (other.fails && !info.fails) isChanged = info.fails = true;
+        if (other.needsServer && !info.needsServer) isChanged = info.needsServer = true;
       }
     }
   }

@@ -9,18 +9,20 @@ use valkey_module::raw;
 
 use crate::block::{self, Kind, Wait};
 use crate::fence;
-use crate::generated::verbs::{REVISION, VERBS};
+use crate::generated::commands::{COMMANDS, REVISION};
 use crate::register;
-use crate::runtime::{Act, List, Text, Value, whole};
+use crate::runtime::{Fallible, List, Text, Value, whole};
 use crate::server::{Server, argument};
 
 /// An operation's entry point.
-pub type ActOf = for<'a> fn(&Server<'a>, List<'a, Text<'a>>, List<'a, Text<'a>>) -> Act<Value<'a>>;
+pub type Transition = for<'a> fn(&Server<'a>, List<'a, Text<'a>>, List<'a, Text<'a>>) -> Fallible<Value<'a>>;
 
 /// A protocol command.
-pub struct Verb {
+pub struct CommandSpec {
+    /// The registered name, such as `emq.claim`.
     pub name: &'static CStr,
-    pub verb: &'static str,
+    /// The name in error messages, such as `CLAIM`.
+    pub label: &'static str,
     pub summary: &'static CStr,
     /// Whether it only reads.
     pub reads: bool,
@@ -34,7 +36,7 @@ pub struct Verb {
     pub has_more: bool,
     /// The kind of work it waits for with `BLOCK`, or `None` if it cannot block.
     pub blocks: Option<Kind>,
-    pub act: ActOf,
+    pub transition: Transition,
     pub handler: Handler,
 }
 
@@ -59,12 +61,12 @@ pub unsafe extern "C" fn handle<const AT: usize>(
 ) -> c_int {
     // SAFETY: the server passes `argc` valid strings.
     let given = unsafe { std::slice::from_raw_parts(argv, argc as usize) };
-    let verb = &VERBS[AT];
+    let spec = &COMMANDS[AT];
     // SAFETY: guaranteed by the caller.
-    if unsafe { register::reported_keys(ctx, given, verb.reads) } {
+    if unsafe { register::reported_keys(ctx, given, spec.reads) } {
         return raw::REDISMODULE_OK as c_int;
     }
-    with_arena(|arena| dispatch(ctx, verb, arena, given));
+    with_arena(|arena| dispatch(ctx, spec, arena, given));
     raw::REDISMODULE_OK as c_int
 }
 
@@ -84,11 +86,16 @@ pub fn with_arena<T>(run: impl FnOnce(&Bump) -> T) -> T {
     })
 }
 
-fn dispatch(ctx: *mut raw::RedisModuleCtx, verb: &'static Verb, arena: &Bump, given: &[*mut raw::RedisModuleString]) {
+fn dispatch(
+    ctx: *mut raw::RedisModuleCtx,
+    spec: &'static CommandSpec,
+    arena: &Bump,
+    given: &[*mut raw::RedisModuleString],
+) {
     // A panic is a module bug. It must abort only the operation, not the server.
-    let outcome = catch_unwind(AssertUnwindSafe(|| run(ctx, verb, arena, given)));
+    let outcome = catch_unwind(AssertUnwindSafe(|| run(ctx, spec, arena, given)));
     if outcome.is_err() {
-        reply_error(ctx, format!("ERR EMQ.{} failed by a fault of the module", verb.verb).as_bytes());
+        reply_error(ctx, format!("ERR EMQ.{} failed by a fault of the module", spec.label).as_bytes());
     }
 }
 
@@ -139,42 +146,42 @@ pub unsafe extern "C" fn handle_revision(
     raw::REDISMODULE_OK as c_int
 }
 
-fn run(ctx: *mut raw::RedisModuleCtx, verb: &'static Verb, arena: &Bump, given: &[*mut raw::RedisModuleString]) {
+fn run(ctx: *mut raw::RedisModuleCtx, spec: &'static CommandSpec, arena: &Bump, given: &[*mut raw::RedisModuleString]) {
     let words = words_of(arena, given);
     let Some((count, rest)) = words.split_first() else {
-        return reply_error(ctx, format!("ERR wrong number of arguments for 'EMQ.{}' command", verb.verb).as_bytes());
+        return reply_error(ctx, format!("ERR wrong number of arguments for 'EMQ.{}' command", spec.label).as_bytes());
     };
     let count = match whole(count.0) {
         Some(count) if count >= 0 && count as usize <= rest.len() => count as usize,
-        _ => return reply_error(ctx, format!("ERR EMQ.{} takes {} keys", verb.verb, verb.keys).as_bytes()),
+        _ => return reply_error(ctx, format!("ERR EMQ.{} takes {} keys", spec.label, spec.keys).as_bytes()),
     };
     let (keys, args) = rest.split_at(count);
-    match block::split(verb, keys, args) {
-        Wait::No => finish(ctx, act(ctx, arena, verb, keys, args)),
-        Wait::Unreadable => reply_error(ctx, format!("ERR EMQ.{} bad argument block_ms", verb.verb).as_bytes()),
+    match block::split(spec, keys, args) {
+        Wait::No => finish(ctx, execute(ctx, arena, spec, keys, args)),
+        Wait::Unreadable => reply_error(ctx, format!("ERR EMQ.{} bad argument block_ms", spec.label).as_bytes()),
         Wait::Most(kind, args, most_ms) => {
-            block::run_or_block(ctx, arena, verb, &block::Call { kind, keys, args, most_ms })
+            block::run_or_block(ctx, arena, spec, &block::Call { kind, keys, args, most_ms })
         }
     }
 }
 
 /// Runs an operation with its keys and arguments.
-pub fn act<'a>(
+pub fn execute<'a>(
     ctx: *mut raw::RedisModuleCtx,
     arena: &'a Bump,
-    verb: &Verb,
+    spec: &CommandSpec,
     keys: &[Text<'a>],
     args: &[Text<'a>],
-) -> Act<Value<'a>> {
+) -> Fallible<Value<'a>> {
     let anchor = keys.first().copied().unwrap_or(Text(b""));
-    let server = Server::new(ctx, arena, verb.grows, anchor);
-    let outcome = (verb.act)(&server, server.list(keys), server.list(args));
+    let server = Server::new(ctx, arena, spec.grows, anchor);
+    let outcome = (spec.transition)(&server, server.list(keys), server.list(args));
     server.end();
     outcome
 }
 
 /// Sends an operation's reply or error.
-pub fn finish(ctx: *mut raw::RedisModuleCtx, outcome: Act<Value>) {
+pub fn finish(ctx: *mut raw::RedisModuleCtx, outcome: Fallible<Value>) {
     match outcome {
         Ok(value) => reply(ctx, value),
         Err(fault) => reply_error(ctx, fault.text()),
