@@ -21,7 +21,7 @@ export function commandsPage(commands) {
   return `${NOTE}
 # Commands
 
-The call form is \`EMQ.<VERB> <numkeys> <key>… <arg>…\`; on a plain server the same keys and arguments go to \`EVALSHA\`.
+The call form is \`EMQ.<COMMAND> <numkeys> <key>… <arg>…\`; on a plain server the same keys and arguments go to \`EVALSHA\`.
 Keys are listed by their [type](keys.md), which follows the prefix \`emq:{q}:\`. \`base\` is that prefix alone.
 See [the protocol](../protocol/README.md) for the order of validation.
 

@@ -1,4 +1,4 @@
-//! `trafikey`: EchoMQ's native Valkey module, which exposes each operation as an `EMQ.<VERB>` command.
+//! `trafikey`: EchoMQ's native Valkey module, which exposes each operation as an `EMQ.<COMMAND>` command.
 //!
 //! The operations (`generated/`) are generated from the same source as the Lua scripts. The rest of the crate provides server
 //! access (`server/`), runtime types (`runtime/`), and argument parsing and replies (`dispatch.rs`).
