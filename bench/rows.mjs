@@ -60,6 +60,7 @@ export const ROWS = [
     title: `ordinary: ${title}`,
     work: "ordinary",
     columns: ["lua", "native", "lanes" in counts ? "groupmq" : "bullmq"],
+    extraColumns: "isKept" in counts || "lanes" in counts ? [] : ["bee-queue"],
     isDefault: true,
     ...MICROS,
     full: { jobs: 600, ...counts },

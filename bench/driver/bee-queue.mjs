@@ -32,6 +32,7 @@ export async function open(url) {
       const errors = await queue.saveAll(items.map(({ data, opts }) => jobOf(data, opts)));
       if (errors.size > 0) throw new AggregateError(errors.values(), "Some jobs were not saved.");
     },
+    traffic: (name) => openTraffic(name, settings),
     retryOptions: { attempts: 3 },
     noName: "",
     work: async (handler, concurrency) => {
@@ -50,5 +51,21 @@ export async function open(url) {
       // bee-queue cannot close while a handler is running.
       process.exit(0);
     },
+  };
+}
+
+/** Opens a queue for the ordinary workloads that keep no results. */
+async function openTraffic(name, settings) {
+  const queue = await new BeeQueue(name, { ...settings, isWorker: false }).ready();
+  const open = [queue];
+  return {
+    add: (data) => queue.createJob(data).retries(2).backoff("exponential", 1000).save(),
+    work: async (handler, concurrency, onCompleted) => {
+      const worker = new BeeQueue(name, { ...settings, activateDelayedJobs: true }).on("succeeded", onCompleted);
+      open.push(worker);
+      await worker.ready();
+      worker.process(concurrency, () => handler());
+    },
+    close: () => Promise.all(open.map((one) => one.close())),
   };
 }

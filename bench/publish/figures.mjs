@@ -58,7 +58,7 @@ function tableOf(lines, names) {
   return [rows.map((row) => `| ${row.join(" | ")} |`).join("\n"), ...methods].join("\n\n");
 }
 
-/** The README's summary of the `features` suite: the worst feature row, and where bee-queue is faster. */
+/** The README's summary of the `features` suite: the worst feature row, and where bee-queue does better. */
 function weakestResults() {
   if (!readdirSync(RESULTS).includes("features.txt")) return [];
   const rows = read("features.txt")
@@ -68,10 +68,13 @@ function weakestResults() {
     .filter(([, , jobs]) => jobs === "single" || jobs === "backlog")
     .sort(([, , , , one], [, , , , other]) => Number(one) - Number(other));
   const slower = rows.filter(([, name, , , bee]) => ["add to start", "addAndWait"].includes(name) && Number(bee) < 1);
+  const [, , , , server, client] = rows.find(([, name]) => name === "ordinary-single") ?? [];
+  const cheaper = Object.entries({ server, client }).filter(([, bee]) => bee && Number(bee) < 1);
   return [
     [
       `In our worst feature row (${feature}, ${mode}), BullMQ uses ${ratio} times our server CPU with Lua.`,
       ...slower.map(([, name, , , bee]) => `bee-queue needs ${bee} times our median time for ${name}.`),
+      ...cheaper.map(([side, bee]) => `bee-queue needs ${bee} times our ${side} CPU for ordinary single adds.`),
     ].join("\n"),
   ];
 }

@@ -1,5 +1,5 @@
 /**
- * Each feature's cost beside BullMQ, and single-job latency beside BullMQ and bee-queue:
+ * Each feature's cost beside BullMQ, and latency and ordinary traffic beside BullMQ and bee-queue:
  * `npm run bench -- features [--quick] [--row NAME]...`. A row is a feature, `latency` or `ordinary`.
  *
  * Libraries take turns. A ratio is the peer's cost over EchoMQ's, as the median of paired rounds.
@@ -105,13 +105,15 @@ async function compareLatency({ url }) {
 
 async function compareOrdinary() {
   const rows = [];
-  for (const row of selectRows(ROWS, { row: ORDINARY_ROWS, column: ["lua", "bullmq"], quick: values.quick })) {
-    const [ours, peer] = await takeTurns(row.columns, (column) => runCell(row, column), 1);
-    rows.push([row.name, ...COSTS.slice(1).map((cost) => ratioOf(peer, ours, cost))]);
+  const column = ["lua", "bullmq", "bee-queue"];
+  for (const row of selectRows(ROWS, { row: ORDINARY_ROWS, column, quick: values.quick })) {
+    const [ours, ...peers] = await takeTurns(row.columns, (each) => runCell(row, each), 1);
+    const ratios = (peer) => COSTS.slice(1).map((cost) => (peer === undefined ? "" : ratioOf(peer, ours, cost)));
+    rows.push([row.name, ...ratios(peers[0]), ...ratios(peers[1])]);
   }
   printTable(
-    "BullMQ's cost over EchoMQ's under ordinary traffic, in one round.",
-    ["Row", "Server CPU", "Client CPU"],
+    "The peer's cost over EchoMQ's under ordinary traffic, in one round. bee-queue runs the rows that keep no results.",
+    ["Row", "BullMQ, server CPU", "BullMQ, client CPU", "bee-queue, server CPU", "bee-queue, client CPU"],
     rows,
   );
 }
