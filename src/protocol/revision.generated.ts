@@ -3,4 +3,4 @@
  */
 
 /** A digest of all transitions. `EMQ.REVISION` returns the server's. */
-export const REVISION: string = "909142f4195df4f1";
+export const REVISION: string = "1082e8e535f56cd6";

@@ -2447,7 +2447,7 @@ export const VERBS: Readonly<Record<Verb, VerbShape>> = {
       { name: "fairness", kind: "word", words: ["same", "jobs", "slots"] },
     ],
     optional: [],
-    uses: ["gcap", "gindex:<part>", "ginherited", "meta", "rest", "ring"],
+    uses: ["gcap", "gindex:<part>", "ginherited", "meta", "paused", "rest", "ring", "glimit"],
   },
   GDRAIN: {
     plane: "lane",

@@ -45,9 +45,18 @@ export function createIndexAfter(s: Server, base: Bytes, head: number): void {
   s.call("ZADD", `${base}gindex:depths`, RING_STAGE, "{stage}", head, "{cursor}");
 }
 
-/** Whether the queue has many lanes or a backlog cap. A lane counts twice, so the index outlasts a small dip. @cold */
+/**
+ * Whether the queue has many lanes or a backlog cap. Half of {@link UNINDEXED_MAX} is enough, so that the index
+ * outlasts a dip. Never raises, so it may follow a write.
+ *
+ * @cold
+ */
 function needsIndex(s: Server, base: Bytes): boolean {
-  if (s.call("LLEN", `${base}ring`) + s.call("ZCARD", `${base}gindex:names`) > UNINDEXED_MAX) return true;
+  let lanes = s.holds(`${base}ring`) === "list" ? s.call("LLEN", `${base}ring`) : 0;
+  if (s.holds(`${base}paused`) === "set") lanes += s.call("SCARD", `${base}paused`);
+  if (s.holds(`${base}glimit`) === "hash") lanes += s.call("HLEN", `${base}glimit`);
+  if (s.holds(`${base}rest`) === "zset") lanes += s.call("ZCARD", `${base}rest`);
+  if (lanes * 2 > UNINDEXED_MAX) return true;
   return s.holds(`${base}meta`) === "hash" && s.call("HEXISTS", `${base}meta`, "max_waiting") === 1;
 }
 

@@ -6,15 +6,16 @@ import type { Bytes } from "../../../protocol/bytes.ts";
 import type { Server } from "../../server.ts";
 import { placeInOrder } from "../claim/position.ts";
 import { hasOwnOrder, isOrdered, isServable, laneKey } from "../lane/lane.ts";
-import { laneChanged } from "../lane/lane-index.ts";
-import { joinRing } from "../lane/ring.ts";
+import { hasLaneIndex, indexLane } from "../lane/lane-index.ts";
+import { joinRingIndexed } from "../lane/ring.ts";
 
 /** What is known about a lane before the first write. */
 export interface LaneEntry {
   readonly lane: Bytes;
   readonly key: Bytes;
-  /** Whether the job's hash may exist, or any lane may be ordered, paused, limited or indexed. */
+  /** Whether the job's hash may exist, or any lane may be ordered, paused or limited. */
   readonly hasOtherKeys: boolean;
+  readonly isIndexed: boolean;
   /** Whether the job brings the lane onto the ring. */
   readonly opens: boolean;
   /** The order that places the job, as `orderOf` returns it. */
@@ -46,17 +47,19 @@ export function readLaneEntry(
   );
   if (left > 0 && call("LLEN", ring) > 0) left -= 1;
   const isEmpty = left === 0 || call("ZCARD", key) === 0;
-  const hasOtherKeys = left > (isEmpty ? 0 : 1);
+  if (!isEmpty) left -= 1;
+  const isIndexed = left > 0 && hasLaneIndex(s, base);
+  const hasOtherKeys = left > (isIndexed ? 1 : 0);
   const opens = isEmpty && (!hasOtherKeys || isServable(s, base, lane));
   // Only LIFO order gives the first job of a lane another score.
-  if (isEmpty && order !== "lifo") return { lane, key, hasOtherKeys, opens, order: "" };
+  if (isEmpty && order !== "lifo") return { lane, key, hasOtherKeys, isIndexed, opens, order: "" };
   const isStrict = hasDefaults ? isOrdered(s, base, lane) : hasOtherKeys && hasOwnOrder(s, base, lane);
-  return { lane, key, hasOtherKeys, opens, order: isStrict ? "fifo" : order };
+  return { lane, key, hasOtherKeys, isIndexed, opens, order: isStrict ? "fifo" : order };
 }
 
 /** Adds a new job to its lane. */
 export function enterSingle(s: Server, base: Bytes, entry: LaneEntry, id: Bytes, priority: number): void {
   placeInOrder(s, entry.key, entry.order, id, priority);
-  if (entry.hasOtherKeys) laneChanged(s, base, entry.lane);
-  if (entry.opens) joinRing(s, base, entry.lane);
+  if (entry.isIndexed) indexLane(s, base, entry.lane);
+  if (entry.opens) joinRingIndexed(s, base, entry.lane);
 }

@@ -95,9 +95,10 @@ it("keeps the index while the queue has many lanes, and lets a sweep start its e
   };
   await pending();
   expect(await sweepAndReadTtl()).toBeGreaterThan(3_600_000);
-  await queue.drain({ lanes: true });
+  // Like a worker of 0.1.0, which leaves the index as it is.
+  await store.command(["LTRIM", `${KEYS.base}ring`, "0", "9"]);
   expect(await sweepAndReadTtl()).toBe(3_600_000);
-  await queue.addBulk(Array.from({ length: 1100 }, (_, n) => ({ name: "a", data: n, opts: { lane: `l${n}` } })));
+  await queue.addBulk(Array.from({ length: 1100 }, (_, n) => ({ name: "a", data: n, opts: { lane: `m${n}` } })));
   expect(await sweepAndReadTtl()).toBeGreaterThan(3_600_000);
 });
 

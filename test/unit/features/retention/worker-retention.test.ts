@@ -132,7 +132,7 @@ describe("a completed job", () => {
 });
 
 describe("a thousand expired completed jobs", () => {
-  test("are deleted in slices of a hundred by the sweeps", async () => {
+  test("are deleted in slices of 25 by the sweeps", async () => {
     const { world, queue, kept } = setup();
     world.worker(() => {}, { removeOnComplete: { age: 500 }, concurrency: 100 });
     await queue.addBulk(Array.from({ length: 2500 }, (_, n) => ({ name: "a", data: n })));
@@ -141,7 +141,7 @@ describe("a thousand expired completed jobs", () => {
     // The first sweep has a random start. If it runs just before the jobs expire, three more follow 2, 3 and 4 s later.
     await world.advance(4500);
     expect(await kept()).toEqual([]);
-    expect(world.engine.sent("SWEEP").every(({ args }) => args[1] === "100")).toBe(true);
+    expect(world.engine.sent("SWEEP").every(({ args }) => args[1] === "25")).toBe(true);
     await world.closeAll();
   });
 });
