@@ -66,7 +66,6 @@ texts! {
 }
 
 lists! {
-    hgetall c"HGETALL"
     hkeys c"HKEYS"
     lrange c"LRANGE"
     smembers c"SMEMBERS"
@@ -93,22 +92,11 @@ impl<'a> Server<'a> {
         }
     }
 
-    pub fn get(&self, args: Args<'_, 'a>) -> Fallible<Option<Text<'a>>> {
-        Ok(match self.run(c"GET", args)? {
-            Value::Text(text) => Some(text),
-            _ => None,
-        })
-    }
-
     pub fn lindex(&self, args: Args<'_, 'a>) -> Fallible<Option<Text<'a>>> {
         Ok(match self.run(c"LINDEX", args)? {
             Value::Text(text) => Some(text),
             _ => None,
         })
-    }
-
-    pub fn set(&self, args: Args<'_, 'a>) -> Fallible<()> {
-        self.writing(c"SET", args).map(|_| ())
     }
 
     pub fn ltrim(&self, args: Args<'_, 'a>) -> Fallible<()> {

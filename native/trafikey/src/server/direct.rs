@@ -12,7 +12,7 @@ use crate::runtime::{Arg, Fallible, Text};
 
 /// The server's key type codes.
 pub(super) const EMPTY: c_int = raw::REDISMODULE_KEYTYPE_EMPTY as c_int;
-const STRING: c_int = raw::REDISMODULE_KEYTYPE_STRING as c_int;
+pub(super) const STRING: c_int = raw::REDISMODULE_KEYTYPE_STRING as c_int;
 pub(super) const LIST: c_int = raw::REDISMODULE_KEYTYPE_LIST as c_int;
 pub(super) const HASH: c_int = raw::REDISMODULE_KEYTYPE_HASH as c_int;
 const SET: c_int = raw::REDISMODULE_KEYTYPE_SET as c_int;

@@ -1,13 +1,13 @@
 //! Hashes.
 
-use std::ffi::c_int;
+use std::ffi::{c_int, c_void};
 
 use valkey_module::raw;
 
 use super::Server;
 use super::commands::whole_of;
 use super::direct::{HASH, Open, key_of};
-use super::strings::{OwnedString, with_string};
+use super::strings::{OwnedString, bytes_of, with_string};
 use crate::runtime::{Arg, DECIMAL_MAX, Fallible, List, Text, decimal, text, whole};
 
 /// The sentinel value that deletes a field.
@@ -17,10 +17,55 @@ const NONE: c_int = raw::REDISMODULE_HASH_NONE as c_int;
 const EXISTS: c_int = raw::REDISMODULE_HASH_EXISTS as c_int;
 const END: *mut raw::RedisModuleString = std::ptr::null_mut();
 
+/// The largest hash that is read whole through the key API. The server's command is faster for a large one.
+const SCANNED_MAX: usize = 32;
+
 /// The fields that most job hashes have besides `state`.
 const USUAL: [Text<'static>; 3] = [text!(b"payload"), text!(b"name"), text!(b"owner")];
 
+/// Collects the fields and values of a scan.
+struct Scan<'s, 'a> {
+    server: &'s Server<'a>,
+    pairs: List<'a, Text<'a>>,
+}
+
+/// Receives one field from `RedisModule_ScanKey`.
+unsafe extern "C" fn collect(
+    _key: *mut raw::RedisModuleKey,
+    field: *mut raw::RedisModuleString,
+    value: *mut raw::RedisModuleString,
+    scan: *mut c_void,
+) {
+    // SAFETY: `hgetall` passes its `Scan`. The strings are valid during this call, and are copied.
+    unsafe {
+        let Scan { server, pairs } = &*scan.cast::<Scan>();
+        pairs.push(server.keep(bytes_of(field)));
+        pairs.push(server.keep(bytes_of(value)));
+    }
+}
+
 impl<'a> Server<'a> {
+    /// A scan repeats no field, because nothing changes the hash meanwhile.
+    pub fn hgetall(&self, args: &[Arg<'a>]) -> Fallible<List<'a, Text<'a>>> {
+        let open = self.open(key_of(args), HASH)?;
+        if open.is_empty() {
+            return Ok(self.list(&[]));
+        }
+        let size = self.length(open);
+        if size > SCANNED_MAX {
+            return self.texts_of(self.run(c"HGETALL", args)?);
+        }
+        let mut scan = Scan { server: self, pairs: self.sized_list(2 * size) };
+        // SAFETY: the key is an open hash, and the cursor and `scan` outlive the loop.
+        unsafe {
+            let cursor = raw::RedisModule_ScanCursorCreate.unwrap()();
+            let scan_key = raw::RedisModule_ScanKey.unwrap();
+            while scan_key(open.handle.key, cursor, Some(collect), (&raw mut scan).cast()) != 0 {}
+            raw::RedisModule_ScanCursorDestroy.unwrap()(cursor);
+        }
+        Ok(scan.pairs)
+    }
+
     pub fn hget(&self, args: &[Arg<'a>]) -> Fallible<Option<Text<'a>>> {
         let open = self.open(key_of(args), HASH)?;
         Ok(self.field(open, &args[1]))

@@ -9,6 +9,7 @@ mod json;
 mod keys;
 mod list;
 mod sorted_set;
+mod string_keys;
 mod strings;
 mod whole_keys;
 

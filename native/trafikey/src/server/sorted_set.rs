@@ -128,13 +128,16 @@ impl<'a> Server<'a> {
         is_exact.then(|| self.keep(decimal(score as i64, &mut [0; DECIMAL_MAX])))
     }
 
-    /// Returns members by rank. Ranges starting at 0 use the key API, and others use the server's command.
+    /// Returns members by rank. The last member and ranges from 0 use the key API, and others use the server's command.
     pub fn zrange(&self, args: &[Arg<'a>]) -> Fallible<List<'a, Text<'a>>> {
         let open = self.open(key_of(args), ZSET)?;
         if open.is_empty() {
             return Ok(self.list(&[]));
         }
         let (first, last) = (whole_of(&args[1]), whole_of(&args[2]));
+        if (first, last, args.len()) == (Some(-1), Some(-1), 3) {
+            return Ok(self.list(&[self.last_member(open)]));
+        }
         let with_scores = args.len() == 4;
         if let (Some(0), Some(last), 3 | 4) = (first, last, args.len()) {
             let most = if last < 0 { i64::MAX.saturating_add(last + 1) } else { last + 1 };
@@ -145,6 +148,17 @@ impl<'a> Server<'a> {
             }
         }
         self.texts_of(self.run(c"ZRANGE", args)?)
+    }
+
+    fn last_member(&self, open: Open) -> Text<'a> {
+        let key = open.handle.key;
+        // SAFETY: the key is an open, non-empty sorted set.
+        unsafe {
+            raw::RedisModule_ZsetLastInScoreRange.unwrap()(key, f64::NEG_INFINITY, f64::INFINITY, 0, 0);
+            let member = raw::RedisModule_ZsetRangeCurrentElement.unwrap()(key, std::ptr::null_mut());
+            raw::RedisModule_ZsetRangeStop.unwrap()(key);
+            self.take(member)
+        }
     }
 
     /// Implements `ZRANGEBYSCORE key -inf max LIMIT 0 count`.

@@ -12,8 +12,16 @@ use crate::runtime::{Arg, Fallible, Text};
 impl<'a> Server<'a> {
     pub fn exists(&self, args: &[Arg<'a>]) -> Fallible<i64> {
         let mut count = 0;
+        // Operations repeat a key to make it count more.
+        let mut last: Option<(Text, bool)> = None;
         for at in 0..args.len() {
-            count += i64::from(self.is_there(key_of(&args[at..])));
+            let name = key_of(&args[at..]);
+            let is_there = match last {
+                Some((previous, is_there)) if previous == name => is_there,
+                _ => self.is_there(name),
+            };
+            last = Some((name, is_there));
+            count += i64::from(is_there);
         }
         Ok(count)
     }
