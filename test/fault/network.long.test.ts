@@ -19,7 +19,8 @@ describe.each(WAYS)("a broken connection, with %s", (_name, way) => {
   const server = useServer({ tcp: true });
 
   it("the worker polls when a wake-up signal is lost with the blocking socket", async () => {
-    const world = await openWorld(server(), { way, worker: LONG_HEARTBEAT });
+    // On a busy machine, prefetched jobs are requeued, and only a further signal would bring them back.
+    const world = await openWorld(server(), { way, worker: { ...LONG_HEARTBEAT, prefetch: 0 } });
     const before = await world.footprint();
     const mute = world.proxy.inject({ does: "mute", what: "wakes" });
     const ids = [...(await world.addElsewhere(5)), ...(await world.addElsewhere(3, 1))];
