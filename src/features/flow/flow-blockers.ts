@@ -87,9 +87,8 @@ export async function readBlockersFirst(
 export async function readOpenChildren(engine: Engine, parent: JobPlace, most: number): Promise<Child[]> {
   const record = new ParentRecord(engine, parent);
   const listed = await record.size("children");
-  const found = await (listed <= PAGE
-    ? readChildStates(engine, parent.queueName, parent.id)
-    : record.unfinished(listed, { blockers: most }));
+  const sampled = listed <= PAGE ? undefined : await record.unfinished(listed, { blockers: most }).catch(ifDenied);
+  const found = sampled ?? (await readChildStates(engine, parent.queueName, parent.id));
   return found
     .filter(({ state }) => state === "open")
     .sort((a, b) => (a.id < b.id ? -1 : 1))
@@ -97,8 +96,14 @@ export async function readOpenChildren(engine: Engine, parent: JobPlace, most: n
 }
 
 /** Looks for `wanted` open children at the heads of their queues, and returns those that it finds. */
-export function findOpenChildren(engine: Engine, parent: JobPlace, wanted: number): Promise<Child[]> {
-  return new ParentRecord(engine, parent).withoutScan([], wanted);
+export async function findOpenChildren(engine: Engine, parent: JobPlace, wanted: number): Promise<Child[]> {
+  return (await new ParentRecord(engine, parent).withoutScan([], wanted).catch(ifDenied)) ?? [];
+}
+
+/** Ignores a denied read. A worker's ACL has no `HSCAN`, and any ACL may exclude a child's queue. */
+function ifDenied(error: unknown): undefined {
+  if (isEchoMQError(error) && error.code === "permission") return undefined;
+  throw error;
 }
 
 class ParentRecord {
@@ -191,12 +196,10 @@ class ParentRecord {
     const names = new Set([...pairsOf(sample)].map(([id, entry]) => childOf(this.#queue, id, entry, NO_END).queueName));
     for (const name of [...names].slice(0, QUEUES_MAX)) {
       const { active, pending, schedule, awaiting } = new QueueKeys(name);
-      try {
-        for (const key of [active, pending, schedule, awaiting]) {
-          yield listOf(await this.#engine.command(["ZRANGE", key, "0", String(count - 1)])).map(bytesReply);
-        }
-      } catch (error) {
-        if (!isEchoMQError(error) || error.code !== "permission") throw error;
+      for (const key of [active, pending, schedule, awaiting]) {
+        const ids = await this.#engine.command(["ZRANGE", key, "0", String(count - 1)]).catch(ifDenied);
+        if (ids === undefined) break;
+        yield listOf(ids).map(bytesReply);
       }
     }
   }

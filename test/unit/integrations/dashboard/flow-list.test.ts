@@ -4,9 +4,10 @@
 /* oxlint-disable typescript/no-unsafe-member-access, typescript/no-unsafe-return -- responses are untyped JSON */
 
 import { expect, it, onTestFinished, vi } from "vitest";
-import { KnownBlockers, readBlockersFirst } from "../../../../src/features/flow/flow-blockers.ts";
+import { findOpenChildren, KnownBlockers, readBlockersFirst } from "../../../../src/features/flow/flow-blockers.ts";
 import { FlowProducer, Queue, Worker } from "../../../../src/index.ts";
 import { createDashboard } from "../../../../src/integrations/dashboard/index.ts";
+import { EchoMQError } from "../../../../src/protocol/errors.ts";
 import { nodePorts } from "../../../../src/runtime/platform/node-ports.ts";
 import { EmbeddedEngine } from "../../../../src/storage/embedded/embedded-engine.ts";
 
@@ -142,4 +143,13 @@ it("explains a large parent's wait without its results or forgotten children", a
   expect(reasons[0]).toMatchObject({ open: 2, children: ids.slice(998).map((id) => ({ id, queueName: "parts" })) });
   const replies = JSON.stringify(await Promise.all(command.mock.results.map(({ value }) => value)));
   expect([replies.includes("secret"), replies.match(/JOB/g).length < 200]).toEqual([false, true]);
+
+  // A worker's ACL has no HSCAN.
+  command.mockImplementation((words) =>
+    words[0] === "HSCAN"
+      ? Promise.reject(new EchoMQError("permission", "NOPERM"))
+      : EmbeddedEngine.prototype.command.call(connection, words),
+  );
+  expect((await queue("reports").explain(job.id)).reasons).toEqual(reasons);
+  expect(await findOpenChildren(connection, { id: job.id, queueName: "reports" }, 2)).toEqual([]);
 });
