@@ -14,6 +14,8 @@ const RESULT_WAIT_MS = 3_000_000;
 /** An interrupted flow is resumed this often. */
 const RESUMES_MAX = 100;
 
+const OUTAGE_CODES = ["disconnected", "timeout", "not_durable"];
+
 export class Caller {
   readonly #session: Session;
   readonly #fleet: WorkerFleet;
@@ -80,7 +82,7 @@ export class Caller {
     if (member !== undefined && step.method === "close") member.isGone = true;
     const invoke = async (call: number) => {
       const result: unknown = await Reflect.apply(Reflect.get(receiver, step.method) as () => unknown, receiver, args);
-      if (step.method === "drain" && this.#session.target.isVirtual) {
+      if (step.method === "drain" && this.#session.hasExactTiming) {
         this.#session.report({ type: "listing", call, jobs: await this.#session.list(step.queue, UNFINISHED) });
       }
       return result;
@@ -160,7 +162,12 @@ export class Caller {
       const appendEach = async () => {
         for (const record of records) await one.append(record);
       };
-      await Promise.all([appendEach(), ...records.map(() => other.appendBatch(records.slice(0, 1)))]);
+      const appendBatch = async () => {
+        const [{ error } = {}] = await other.appendBatch(records.slice(0, 1));
+        // A batch returns its errors. After one of these, the caller knows that the record may be missing.
+        if (error !== undefined && OUTAGE_CODES.includes(error.code)) throw error;
+      };
+      await Promise.all([appendEach(), ...records.map(appendBatch)]);
       return (await one.read({ count: 1000 })).length;
     } finally {
       await Promise.all([one.close(), other.close()]);

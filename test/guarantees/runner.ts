@@ -34,7 +34,7 @@ export async function runProgram(program: Program, target: Target): Promise<Hist
   };
   await session.stage.drive(run());
   const events = [...session.events, ...fromSandboxes].sort((one, other) => one.at - other.at);
-  return { events, isVirtual: target.isVirtual, isDisrupted: session.stage.onSetUp !== undefined };
+  return { events, isVirtual: session.hasExactTiming, isDisrupted: session.isDisrupted };
 }
 
 class Run {

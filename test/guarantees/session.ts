@@ -51,6 +51,16 @@ export class Session {
     this.flows = new this.api.FlowProducer(producer as Api.FlowProducerOptions);
   }
 
+  /** Whether the program runs through an outage or a failover. */
+  get isDisrupted(): boolean {
+    return this.stage.onSetUp !== undefined;
+  }
+
+  /** Whether calls take a known time, so that deadlines can be checked. */
+  get hasExactTiming(): boolean {
+    return this.target.isVirtual && !this.isDisrupted;
+  }
+
   newProcess(): SimulatedProcess {
     const { latencyMs = 0 } = this.program;
     return new SimulatedProcess({ api: this.api, engine: this.stage.engine, latencyMs, number: this.#processCount++ });
