@@ -36,7 +36,7 @@ import type { FlowIds } from "./flow-ids.ts";
 import type { ChildPolicy } from "./flow-literal.ts";
 import { waitsFor } from "./flow-parents.ts";
 import type { FlowItem, FlowLink, FlowPlan } from "./flow-plan.ts";
-import { readEach, readFields } from "./job-place.ts";
+import { readFields } from "./job-place.ts";
 import { CYCLE_ERROR } from "./stranded-children.ts";
 
 /** Dependencies and options for writing a flow. */
@@ -156,12 +156,12 @@ export class FlowWriter {
     }
     if (this.#options.isRootStored === true) this.#markStored(plan.root);
     this.#hasBegun = plan.items.length > 1;
+    for (const item of plan.items) if (item.parents.length === 0) this.#wanted.set(item, []);
     await this.#writeLevels(plan.items);
   }
 
   /** Stores one level at a time, parents first. Order within a level does not matter. */
   async #writeLevels(items: readonly FlowItem[]): Promise<void> {
-    for (const item of items) if (item.parents.length === 0) this.#wanted.set(item, []);
     for (const level of levelsOf(items)) {
       for (let at = 0; at < level.length; at += FLOW_CALLS_AT_ONCE) {
         await Promise.all(level.slice(at, at + FLOW_CALLS_AT_ONCE).map((item) => this.#writeItem(item)));
@@ -169,7 +169,7 @@ export class FlowWriter {
     }
   }
 
-  /** Throws if the flow must not be stored. Returns true for a resumed flow that has ended and left a job behind. */
+  /** Throws if the flow must not be stored. Returns true after finishing a resumed flow whose roots are gone. */
   async #checkBeforeLevels(plan: FlowPlan): Promise<boolean> {
     const orphan = await this.#findOrphan(plan);
     if (orphan === undefined) {
@@ -178,7 +178,7 @@ export class FlowWriter {
     }
     const isOwn = this.#options.isResumed === true && (await this.#isStoredEarlier(orphan));
     if (!isOwn) throw childExists(this.#options.ids.jobId(orphan), orphan.at);
-    await readEach(plan.items, async (item) => this.#outcomes.set(item, await this.#found(item)));
+    await this.#writeLevels(plan.items);
     return true;
   }
 
@@ -253,8 +253,9 @@ export class FlowWriter {
   async #writeItem(item: FlowItem): Promise<void> {
     const links = this.#wanted.get(item);
     if (links === undefined) {
-      // It finished after an earlier try.
-      this.#outcomes.set(item, await this.#found(item));
+      // It finished after an earlier try, or its parents were removed and it may still lack children.
+      if (this.#mayBeStored) await this.#resume(item);
+      else this.#outcomes.set(item, await this.#found(item));
     } else if (this.#stored.has(item)) await this.#resume(item);
     else if (item.children.length > 0) await this.#hold(item, links);
     else if (this.#linksOf(item, links).length > 0) await this.#writeChild(item, links);
@@ -368,11 +369,15 @@ export class FlowWriter {
     return lacking.length === 0 ? wanted : [...wanted, ...(await this.#expected(item, lacking))];
   }
 
-  /** The children that a parent still awaits; none if it is finished or missing. */
+  /** The children that a parent still awaits. One that died during an interrupted add needs them for a retry. */
   async #expected(item: FlowItem, children: readonly KnownChild[]): Promise<readonly string[]> {
-    const { flows, ids } = this.#options;
+    const { engine, flows, ids } = this.#options;
     const reply = await this.#withRetries(() => flows.expect(item.queue, ids.jobId(item), children));
-    return typeof reply === "string" ? [] : reply;
+    if (typeof reply !== "string") return reply;
+    if (reply !== "over" || !this.#mayBeStored) return [];
+    const recorded = await this.#withRetries(() => readChildStates(engine, item.queue, ids.jobId(item)));
+    const open = new Set(recorded.filter(({ state }) => state === "open").map(({ id }) => id));
+    return children.map(({ id }) => id).filter((id) => open.has(id));
   }
 
   async #writeChild(item: FlowItem, links: readonly FlowLink[]): Promise<void> {

@@ -312,3 +312,38 @@ it("retries a parent that expired before its shared child was stored", async () 
   await world.advance(70_000);
   expect(runs).toEqual({ shared: 1, early: 1, late: 1 });
 });
+
+describe("a flow whose add was interrupted before its last level", () => {
+  const leaf = { name: "leaf", queueName: "b" };
+  const interrupted = (world: FlowWorld, commands: number, flow: FlowJob) => {
+    breakAt(world, commands + 1, "before");
+    return world
+      .producer()
+      .add(flow)
+      .then(
+        () => expect.fail("The add resolved"),
+        (error: EchoMQError) => error.details["flow"] as FlowJob,
+      );
+  };
+
+  it("is completed below a root that was removed meanwhile", async () => {
+    const world = setup();
+    const middle = { name: "middle", queueName: "a", children: [leaf] };
+    const flow = await interrupted(world, 2, { name: "top", queueName: "a", children: [middle] });
+    expect(await world.jobs.removeJob("a", String(flow.opts?.id))).toBe("ok");
+    await world.producer().add(flow);
+    expect(await runAll(world)).toEqual({ leaf: 1, middle: 1 });
+  });
+
+  it("is completed below a root that expired meanwhile, so that the root can be retried", async () => {
+    const world = setup();
+    const top = { name: "top", queueName: "a", opts: { expireIn: 1000 }, children: [leaf] };
+    const flow = await interrupted(world, 1, top);
+    const runs = await runAll(world);
+    await world.advance(30_000);
+    const { job } = await world.producer().add(flow);
+    expect(await world.queue("a").retry(job.id)).toBe("ok");
+    await world.advance(3000);
+    expect(runs).toEqual({ leaf: 1, top: 1 });
+  });
+});
