@@ -1,6 +1,6 @@
 /** Guarantees 5, 6 and 8: every call and every job is accounted for, and nothing else stays behind. */
 
-import { type Call, type Facts, mayHaveCompleted, NEVER, nameOf, sharedKeyOf } from "../facts.ts";
+import { type Call, type Facts, mayHaveCompleted, NEVER, nameOf, type Run, sharedKeyOf } from "../facts.ts";
 import { type JobSpec, jobsOf, type Options } from "../program.ts";
 
 /** Errors after which a call may have taken effect. */
@@ -85,7 +85,10 @@ export function* addAndWaitGetsItsResult(facts: Facts): Iterable<string> {
       const isDeleted = mayBeDeleted(facts, job, String(error.details["id"]), since) || mayForgetDeadJobs(facts);
       // A throttled add joins a job that may have finished and gone long before.
       const isThrottled = /^(?:throttle|once) /.test(sharedKeyOf(job) ?? "");
-      if (!isDeleted && !isThrottled) yield `addAndWait of ${job.label} missed its result`;
+      // An outage can delay the read of a kept job until its retention has ended.
+      const endedEarlier = (run: Run) => mayHaveCompleted(run) && (run.end ?? NEVER).order < call.begin.order;
+      const isOutlived = facts.history.isDisrupted && facts.runsOf(String(error.details["id"])).some(endedEarlier);
+      if (!isDeleted && !isThrottled && !isOutlived) yield `addAndWait of ${job.label} missed its result`;
     }
   }
 }
