@@ -12,8 +12,7 @@ import { pause, WorkerSetup } from "./setup-worker.ts";
 const server = useServer();
 /** Groups of a thousand queues. */
 const GROUPS = Math.ceil(1000 / QUEUES_PER_GROUP);
-/** The minimum traffic for a heartbeat's command and a group's blocking wait. */
-const CALL_BYTES = 200;
+/** The minimum traffic for a group's blocking wait. */
 const PARK_BYTES = 600;
 const JOBS = 200;
 
@@ -71,7 +70,10 @@ describe("a thousand queues in one process", () => {
     const idleHeartbeats = (performance.now() - addedAt) / 1000 + 2;
     const idleParks = (idleHeartbeats / 5) * GROUPS;
     const parks = spent.parks - after.parks - idleParks;
-    const bytes = spent.received - after.received - idleHeartbeats * 1000 * CALL_BYTES - idleParks * PARK_BYTES;
+    // A job takes three calls. The others are polls, whose number depends on the machine's load.
+    const pollBytes = (after.received - before.received) / (after.acts - before.acts);
+    const polls = Math.min(spent.acts - after.acts - 3 * JOBS, idleHeartbeats * 1000);
+    const bytes = spent.received - after.received - polls * pollBytes - idleParks * PARK_BYTES;
     console.log(`a job: ${(parks / JOBS).toFixed(1)} parks and ${Math.round(bytes / JOBS)} bytes beside the beats`);
     expect(parks).toBeLessThanOrEqual(3 * JOBS);
     expect(bytes).toBeLessThanOrEqual(4096 * JOBS);
