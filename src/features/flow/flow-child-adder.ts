@@ -22,9 +22,11 @@ import { flushFinished } from "./finished-children.ts";
 import { byKey, type Child, placeOf, readChildStates } from "./flow-children.ts";
 import { type Flows, type KnownChild, POLICY_WORDS } from "./flow-commands.ts";
 import { FlowIds } from "./flow-ids.ts";
+import { waitsFor } from "./flow-parents.ts";
 import { type FlowItem, type FlowPlan, FlowPlanner, type FlowQueue } from "./flow-plan.ts";
 import { warnOfIgnoredFlowOptions } from "./flow-shared-mode.ts";
-import { type AddedFlowJob, childExists, FlowWriter } from "./flow-writer.ts";
+import { type AddedFlowJob, childExists, FlowWriter, flowCycle } from "./flow-writer.ts";
+import { CYCLE_ERROR } from "./stranded-children.ts";
 
 /** Dependencies of {@link ChildAdder}. */
 export interface ChildAdderOptions {
@@ -99,6 +101,7 @@ export class ChildAdder {
     const unstored = open.filter((child) => !isStored(child));
     if (unstored.length > 0)
       await addition.expect(unstored.map(({ key, plan }) => knownOf(addition, key, plan.root, ids)));
+    for (const child of open.filter(isStored)) await this.#rejectCycle(addition, child);
     const incomplete = open.filter((child) => !isStored(child) || child.plan.root.children.length > 0);
     for (let at = 0; at < incomplete.length; at += FLOW_CALLS_AT_ONCE) {
       const writes = incomplete
@@ -111,6 +114,14 @@ export class ChildAdder {
     for (const queue of new Set(open.filter(isStored).map(({ plan }) => plan.root.queue))) {
       await this.#options.engine.confirmDurable?.(new QueueKeys(queue).pending);
     }
+  }
+
+  /** An earlier try may have adopted a substitute and been interrupted before it checked for a cycle. */
+  async #rejectCycle({ id, queue }: ChildAddition, { known, plan }: Planned): Promise<void> {
+    if (known?.substituteId === undefined) return;
+    if (!(await waitsFor(this.#options.engine, placeOf(known), { id, queueName: queue }))) return;
+    await this.#flows.fail(queue, { parent: id, child: known.id, policy: "fp", error: CYCLE_ERROR });
+    throw flowCycle(plan.root.at);
   }
 
   async #write(

@@ -420,8 +420,7 @@ export class FlowWriter {
     for (const { id, queue } of this.#linksOf(item, links)) {
       await flows.fail(queue === "" ? item.queue : textOf(queue), { parent: id, ...failure });
     }
-    const message = `The child ${item.at} has the jobId or deduplication ID of a job that waits for it`;
-    throw new EchoMQError("flow_cycle", message, { details: { at: item.at } });
+    throw flowCycle(item.at);
   }
 
   /**
@@ -570,4 +569,10 @@ function levelsOf(items: readonly FlowItem[]): FlowItem[][] {
 export function childExists(id: string, at: string): EchoMQError {
   const message = `${at === "" ? "A child" : `The job ${at}`} already exists as job ${id}, so nothing was stored`;
   return new EchoMQError("flow_child_exists", message, { details: { id, at } });
+}
+
+/** The error for a child whose substitute waits for it. */
+export function flowCycle(at: string): EchoMQError {
+  const message = `The child ${at} has the jobId or deduplication ID of a job that waits for it`;
+  return new EchoMQError("flow_cycle", message, { details: { at } });
 }

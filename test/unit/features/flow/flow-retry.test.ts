@@ -177,6 +177,19 @@ it("a child that is deduplicated against its ancestor is an error", async () => 
   expect([errors, await root.getState()]).toEqual([["flow_cycle"], "dead"]);
 });
 
+it("a cycle is an error also if the add is interrupted after adopting the ancestor", async () => {
+  const { world } = setup();
+  const faults = [{ error: new EchoMQError("disconnected", "cut"), when: "after" } as const];
+  world.engine.faultOf = ({ command, args }) => (command === "EXPECT" && args[5] !== "" ? faults.pop() : undefined);
+  const handler: Handler = async ({ name }, { children }) => {
+    await children.run({ next: { name: "below", queueName: "p", opts: name === "root" ? {} : { jobId: "root" } } });
+  };
+  world.worker("p", handler, { attempts: 1 });
+  const root = await world.queue("p").add("root", {}, { jobId: "root" });
+  await world.advance(10_000);
+  expect([faults, await root.getState()]).toEqual([[], "dead"]);
+});
+
 it("a flow that has run before its add is resent counts as added", async () => {
   const { world, runs, work } = setup("bad");
   await work("p");
