@@ -53,10 +53,8 @@ const LIBRARIES = {
     const queue = await new BeeQueue(name, { ...settings, isWorker: false, getEvents: hasResults }).ready();
     return {
       add: (data) => queue.createJob(data).save(),
-      addAndWait: (data) => {
-        const job = queue.createJob(data);
-        return Promise.all([once(job, "succeeded"), job.save()]);
-      },
+      // The job's own event is lost if it overtakes the reply to `save`. Only one job runs at a time.
+      addAndWait: (data) => Promise.all([once(queue, "job succeeded"), queue.createJob(data).save()]),
       work: async (handler) => {
         await queue.close();
         (await new BeeQueue(name, { ...settings, getEvents: false }).ready()).process(CONCURRENCY, handler);
