@@ -211,6 +211,9 @@ type CommandReply = Reply | { readonly refused: string };
 function orderless(command: Verb, reply: Reply): Reply {
   // The rest of a rate limit is a key's time to live, which follows the server's real clock.
   if (command === "CYCLE") return (reply as readonly Reply[]).map((part, at) => (at === 3 ? 0 : part));
+  if (command === "PARK") return sortedPairs(reply);
+  if (command === "SREAD") return withSortedJournal(reply);
+  if (command === "TURN") return mapItem(reply, 7, withSortedJournal);
   if (command !== "EXAMINE") return reply;
   const [now = null, lane = null, dedup = null, jobs] = reply as readonly Reply[];
   // Valkey sometimes prints a fractional score with one digit more than it needs.
@@ -219,6 +222,24 @@ function orderless(command: Verb, reply: Reply): Reply {
     job.map((part, at) => (at === 1 ? [...(part as readonly string[])].sort() : at === 2 ? exact(part) : part)),
   );
   return [now, lane, dedup, sorted];
+}
+
+function mapItem(reply: Reply, index: number, change: (item: Reply) => Reply): Reply {
+  return Array.isArray(reply)
+    ? (reply as readonly Reply[]).map((item, at) => (at === index ? change(item) : item))
+    : reply;
+}
+
+function withSortedJournal(read: Reply): Reply {
+  return mapItem(read, 3, sortedPairs);
+}
+
+/** Sorts a flat list of fields and values, and keeps each value with its field. */
+function sortedPairs(flat: Reply): Reply {
+  if (!Array.isArray(flat)) return flat;
+  const parts = flat as readonly string[];
+  const pairs = parts.flatMap((field, at) => (at % 2 === 0 ? [[field, parts[at + 1] ?? ""] as const] : []));
+  return pairs.sort(([one], [other]) => (one < other ? -1 : 1)).flat();
 }
 
 function isRejected(reply: CommandReply): reply is { readonly refused: string } {
