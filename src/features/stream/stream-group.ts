@@ -70,7 +70,7 @@ export class StreamGroup {
   readonly #place: GroupPlace;
   readonly #group: Bytes;
   readonly #consumer: Bytes;
-  /** Copies in the dead stream that are not durable yet, by the entry ID of their original. */
+  /** Copies in the dead stream whose originals are not acknowledged yet, by the entry ID of the original. */
   readonly #unconfirmed = new Map<string, Confirmation>();
 
   /** @throws EchoMQError `invalid_queue`, `invalid_stream`, `invalid_name`. */
@@ -171,15 +171,18 @@ export class StreamGroup {
     const copy = () => this.#engine.command(["XADD", note.key, ...trim, "*", ...receipt, ...note.why, ...fields]);
     const earlier = this.#unconfirmed.get(record.entryId);
     this.#unconfirmed.delete(record.entryId);
+    let isCopied = false;
     try {
       await (earlier ?? copy)();
+      isCopied = true;
+      await this.acknowledge([record.entryId]);
     } catch (error) {
       const confirm = isEchoMQError(error, "not_durable") ? (earlier ?? unconfirmedWriteOf(error)?.confirm) : undefined;
-      if (confirm !== undefined && this.#unconfirmed.size < UNCONFIRMED_MAX)
-        this.#unconfirmed.set(record.entryId, confirm);
+      // After a confirmed copy, a retry only repeats the acknowledgement.
+      const next = isCopied ? () => Promise.resolve() : confirm;
+      if (next !== undefined && this.#unconfirmed.size < UNCONFIRMED_MAX) this.#unconfirmed.set(record.entryId, next);
       throw error;
     }
-    await this.acknowledge([record.entryId]);
   }
 
   /** @deprecated Use {@link StreamGroup.deadLetter}. */

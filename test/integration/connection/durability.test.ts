@@ -2,10 +2,11 @@
 
 import { join } from "node:path";
 import { Redis } from "iovalkey";
-import { afterAll, beforeAll, describe, expect, it, onTestFinished } from "vitest";
+import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from "vitest";
 import { StreamGroup } from "../../../src/features/stream/stream-group.ts";
 import {
   connect,
+  EchoMQError,
   EventStream,
   FlowProducer,
   type Handler,
@@ -78,6 +79,8 @@ describe("durability.replicas", () => {
     freezeReplica();
     expect([await deadLetter(), await deadLetter(), await pending()]).toEqual(["not_durable", "not_durable", 1]);
     replica.thaw();
+    const failure = new EchoMQError("not_durable", "late");
+    vi.spyOn(group, "acknowledge").mockRejectedValueOnce(failure);
     await until(async () => (await deadLetter()) === undefined);
     expect([await replica.command("XLEN", key), await pending()]).toEqual([1, 0]);
   });
