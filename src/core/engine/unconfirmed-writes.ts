@@ -11,14 +11,15 @@ interface UnconfirmedWrite {
   readonly confirm: Confirmation;
 }
 
-const WRITES = new WeakMap<object, UnconfirmedWrite>();
+/** A registered symbol, because the engine and its caller may come from different copies of this module. */
+const WRITE = Symbol.for("echomq.unconfirmedWrite");
 
 /** Records the write that `error` rejected. */
 export function noteUnconfirmed(error: object, write: UnconfirmedWrite): void {
-  WRITES.set(error, write);
+  Object.defineProperty(error, WRITE, { value: write });
 }
 
 /** Returns the write that `error` rejected; `undefined` unless its server stored it. */
 export function unconfirmedWriteOf(error: unknown): UnconfirmedWrite | undefined {
-  return typeof error === "object" && error !== null ? WRITES.get(error) : undefined;
+  return typeof error === "object" && error !== null ? (error as { [WRITE]?: UnconfirmedWrite })[WRITE] : undefined;
 }
