@@ -9,7 +9,7 @@ import { bytesReply, numberReply } from "../command/command-reply.ts";
 import { Lanes } from "../command/lane-commands.ts";
 import type { QueueKeys } from "../command/queue-keys.ts";
 import { readOpenChildren } from "../flow/flow-blockers.ts";
-import { openChildren } from "../flow/flow-children.ts";
+import { openChildren, placeOf } from "../flow/flow-children.ts";
 import type { ParentName } from "../flow/flow-parents.ts";
 import { type LaneStatus, readLaneStatuses } from "../lane/lane-status.ts";
 
@@ -92,7 +92,7 @@ async function readWait(
   ]);
   return {
     open,
-    children: children.map((child) => ({ id: child.substituteId ?? child.id, queueName: child.queueName })),
+    children: children.map(placeOf),
     until: until === null ? undefined : numberReply(until),
   };
 }

@@ -102,7 +102,7 @@ export async function findOpenChildren(engine: Engine, parent: JobPlace, wanted:
 
 /** Ignores a denied read. A worker's ACL has no `HSCAN`, and any ACL may exclude a child's queue. */
 function ifDenied(error: unknown): undefined {
-  if (isEchoMQError(error) && error.code === "permission") return undefined;
+  if (isEchoMQError(error, "permission")) return undefined;
   throw error;
 }
 
@@ -157,7 +157,7 @@ class ParentRecord {
     const ended = total - count;
     const wanted = Math.min(count, blockers);
     if (wanted <= 0) return [];
-    const expectedChecks = Math.ceil((wanted * (count + ended)) / count);
+    const expectedChecks = Math.ceil((wanted * total) / count);
     const isRare = expectedChecks * IDS_PER_CHECK >= ended;
     const scan = `${blockers}:${this.#row}`;
     const remaining = isRare ? await this.withoutScan(known?.get(scan) ?? [], wanted) : [];

@@ -371,13 +371,19 @@ export class FlowWriter {
 
   /** The children that a parent still awaits. One that died during an interrupted add needs them for a retry. */
   async #expected(item: FlowItem, children: readonly KnownChild[]): Promise<readonly string[]> {
-    const { engine, flows, ids } = this.#options;
+    const { flows, ids } = this.#options;
     const reply = await this.#withRetries(() => flows.expect(item.queue, ids.jobId(item), children));
     if (typeof reply !== "string") return reply;
     if (reply !== "over" || !this.#mayBeStored) return [];
-    const recorded = await this.#withRetries(() => readChildStates(engine, item.queue, ids.jobId(item)));
-    const open = new Set(recorded.filter(({ state }) => state === "open").map(({ id }) => id));
+    const open = await this.#openIds(item);
     return children.map(({ id }) => id).filter((id) => open.has(id));
+  }
+
+  /** The children that a parent records as open, whatever its own state. */
+  async #openIds(parent: FlowItem): Promise<ReadonlySet<string>> {
+    const { engine, ids } = this.#options;
+    const children = await this.#withRetries(() => readChildStates(engine, parent.queue, ids.jobId(parent)));
+    return new Set(children.filter(({ state }) => state === "open").map(({ id }) => id));
   }
 
   async #writeChild(item: FlowItem, links: readonly FlowLink[]): Promise<void> {
@@ -434,10 +440,7 @@ export class FlowWriter {
     const states = await this.#withRetries(() => flushFinished(engine, jobs, [{ id, queueName: item.queue }]));
     // Another producer may have stored this ID without the parent links.
     if (states.get(id) !== "absent") return item.draft.plan.id !== undefined;
-    for (const { parent } of links) {
-      const children = await this.#withRetries(() => readChildStates(engine, parent.queue, ids.jobId(parent)));
-      if (children.some((child) => child.id === ids.knownId(item) && child.state === "open")) return true;
-    }
+    for (const { parent } of links) if ((await this.#openIds(parent)).has(ids.knownId(item))) return true;
     return false;
   }
 
