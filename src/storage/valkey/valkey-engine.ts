@@ -193,7 +193,7 @@ export class ValkeyEngine implements Engine {
       if (this.#isReadonly && !SCRIPTS[command].readonly) return reject(onlyReads(command));
       const content = this.#native.contentOf({ command, keys, args });
       const end = { onDone: resolve, onFailed: reject };
-      this.#dispatcher.start(content, this.#durableWrites?.guard(end, { command: command, key: keys[0] }) ?? end);
+      this.#dispatcher.start(content, this.#durableWrites?.guard(end, { command, key: keys[0] }) ?? end);
     });
   }
 

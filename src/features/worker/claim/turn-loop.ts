@@ -262,8 +262,11 @@ export class TurnLoop {
   }
 
   get canClaim(): boolean {
-    if (this.#isClaimingPaused() || this.#hasNoSlot() || this.#recovery.isNeeded) return false;
-    return this.#maySend() && this.#pool?.available() !== 0;
+    return this.#mayClaimNow() && !this.#recovery.isNeeded && this.#pool?.available() !== 0;
+  }
+
+  #mayClaimNow(): boolean {
+    return !this.#isClaimingPaused() && !this.#hasNoSlot() && this.#maySend();
   }
 
   /** Sends the TURN for the wake token that a local add has taken. Requires {@link canClaim}. */
@@ -274,7 +277,7 @@ export class TurnLoop {
 
   /** Handles another worker's wake token, because delayed completions need a TURN anyway. Returns whether it does. */
   adoptToken(): boolean {
-    if (this.#isClaimingPaused() || this.#hasNoSlot() || !this.#maySend()) return false;
+    if (!this.#mayClaimNow()) return false;
     this.#options.wake.requireTurn();
     return true;
   }
