@@ -2,6 +2,7 @@
 
 import { describe, expect, it } from "vitest";
 import { Lanes } from "../../../../src/features/command/lane-commands.ts";
+import { until } from "../../../support/until.ts";
 import { setupStore } from "../store.ts";
 
 describe("lanes", () => {
@@ -28,7 +29,11 @@ describe("lanes", () => {
   it("opens on the largest backlog, sorts by age and activity, and says what holds a lane back", async () => {
     const { run, queue, engine } = setupStore();
     await queue.setLimits({ lanes: { concurrency: 1, maxWaiting: 3 } });
-    for (const lane of ["old", "busy", "busy", "deep", "deep", "deep"]) await queue.add("welcome", {}, { lane });
+    await queue.add("welcome", {}, { lane: "old" });
+    // The index knows ages to within 4 ms, and orders equal ones by name.
+    const addedAt = Date.now();
+    await until(() => Date.now() > addedAt + 10);
+    for (const lane of ["busy", "busy", "deep", "deep", "deep"]) await queue.add("welcome", {}, { lane });
     for (const lane of ["old", "deep"]) await queue.lane(lane).pause();
     await new Lanes(engine).claim("mail", 30_000);
     const first = async (...args: string[]) =>
