@@ -3,4 +3,4 @@
  */
 
 /** A digest of all transitions. `EMQ.REVISION` returns the server's. */
-export const REVISION: string = "1082e8e535f56cd6";
+export const REVISION: string = "bd64c12609b8a7cb";

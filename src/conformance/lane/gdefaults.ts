@@ -72,6 +72,31 @@ export const gdefaultsScenarios: readonly ScenarioDraft[] = [
       },
     }),
   ),
+  ...(["jobs", "slots"] as const).map(
+    (fairness): ScenarioDraft => ({
+      name: `refilled_lanes_${fairness}`,
+      contract: `With fairness by ${fairness}, lanes that every claim empties do not starve jobs without a lane.`,
+      async run(t) {
+        const scene = new TenantScene(t);
+        await scene.set({ fairness });
+        const serve = async (...lanes: string[]): Promise<string> => {
+          await scene.add(...lanes);
+          const jobs = await scene.turn(lanes.length);
+          for (const job of jobs) await scene.turn(0, ...scene.done(job));
+          return jobs.map(({ lane }) => lane || "-").join("");
+        };
+        await t.jobs.admit(
+          t.queue,
+          t.ids(2).map((id) => ({ id, payload: "p" })),
+        );
+        same([await serve("a"), await serve("a")], ["a", "-"], "the turns beside one lane");
+        same((await scene.turn(1)).map(({ lane }) => lane).join(), "a", "the lane's next turn");
+        same([...(await serve("b", "c"))].sort(), ["-", "b"], "the turn after the ring was emptied");
+        await scene.turn(1);
+        same(await t.exists(t.key("cursor")), false, "the cursor when no job waits");
+      },
+    }),
+  ),
   {
     name: "default_overridden",
     contract: "A lane's own limit overrides the default, `exempt` lifts it, and internal lanes do not inherit it.",

@@ -8,7 +8,7 @@
  * and `ahead` (lanes before the turn of `pending`). Other implementations would drop a marker in the ring itself.
  *
  * Lanes that join while `pending` waits are behind it. Otherwise, lanes that keep leaving and rejoining would starve
- * it.
+ * it. So are lanes that refill a ring that a claim emptied before it reached `pending`.
  */
 
 import type { Bytes } from "../../../protocol/bytes.ts";
@@ -52,6 +52,8 @@ interface Round {
   readonly service: LaneService;
   /** The lanes that were skipped for other workers. */
   skipped: Bytes[] | false;
+  /** Whether this call has given `pending` a turn. */
+  hasServedPending: boolean;
 }
 
 /** Sizes a new round's share so that the call visits each lane and `pending` about once. */
@@ -104,6 +106,7 @@ function servePending(s: Server, claim: Claim, round: Round, room: number): numb
   const got = claimFrom(s, claim, `${claim.base}pending`, "", Math.min(rest, room));
   if (got >= rest || got < room) endRound(round);
   else round.credit = got - rest;
+  round.hasServedPending = true;
   claim.scans += 1;
   return got;
 }
@@ -164,7 +167,7 @@ function resumeRound(s: Server, round: Round, stored: (Bytes | false)[], hasPend
 
 /** Whether the next claim needs the cursor: `pending` waits behind lanes, or a lane on the ring has had a turn. */
 function needsCursor(round: Round, hasPending: boolean): boolean {
-  if (round.lanes <= 0) return hasPending && round.service.expectsReturn;
+  if (round.lanes <= 0) return hasPending && !round.hasServedPending;
   return hasPending || round.passed !== 0 || round.credit !== 0;
 }
 
@@ -176,6 +179,8 @@ function saveCursor(
   stored: (Bytes | false)[] | false,
   hasPending: boolean,
 ): void {
+  // Claims on an empty ring ignore the cursor, so its share could be long out of date when a lane returns.
+  if (round.lanes <= 0) endRound(round);
   const ahead = hasPending ? Math.max(0, round.lanes - round.passed) : -1;
   if (stored !== false && countOf(s, stored[PASSED]) === round.passed && countOf(s, stored[CREDIT]) === round.credit) {
     if (countOf(s, stored[SHARE]) === round.share && aheadOf(s, stored) === ahead) return;
@@ -201,6 +206,7 @@ function claimInTurns(
     share: 0,
     service,
     skipped: false,
+    hasServedPending: false,
   };
   if (place !== false) resumeRound(s, round, place, hasPending);
   const routing = claim.needsRouting ? startRouting(s, base, claim.worker) : false;

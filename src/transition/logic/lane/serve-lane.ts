@@ -30,8 +30,6 @@ export interface LaneService {
   isDone: boolean;
   /** Whether its next job moved to the schedule and blocks it. */
   isHeld: boolean;
-  /** Whether any lane had to leave the ring with jobs waiting, and so will come back. */
-  expectsReturn: boolean;
 }
 
 /** What `cursor`, `gweight` and the index each add to {@link countLaneKeys}; `glimit` adds 1. */
@@ -62,7 +60,6 @@ export function startLaneService(s: Server, claim: Claim, found: number): LaneSe
     defaults: tenancy === false ? false : laneDefaultsIn(s, claim.base, tenancy),
     isDone: false,
     isHeld: false,
-    expectsReturn: false,
   };
 }
 
@@ -132,6 +129,5 @@ export function serveLane(s: Server, claim: Claim, service: LaneService, lane: B
   // If only this lane is blocked, others can still be served.
   if (service.isHeld || (rate !== false && rate.lacks > 0)) claim.stop = RUNNING;
   service.isDone = isCooling || isFull || !claim.hasMore;
-  if (service.isDone && claim.hasMore) service.expectsReturn = true;
   return got;
 }

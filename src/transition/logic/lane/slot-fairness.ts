@@ -195,7 +195,7 @@ export function claimBySlots(
   claim.hasMore = sharing.hasPending;
   // An idle turn sends no signal: workers without a handler would pass it around forever.
   if (sharing.hasSkipped && hasMovedJobs) push(s, `${base}wake`);
-  const needsCursor = claim.features.lanes > 0 || (sharing.hasPending && service.expectsReturn);
+  const needsCursor = claim.features.lanes > 0 || (sharing.hasPending && sharing.passed > 0);
   if (needsCursor && hasPending && sharing.room < want) s.call("HSET", cursor, "passed", sharing.passed);
   else if (!needsCursor && stored !== false) s.call("DEL", cursor);
 }
